@@ -5,6 +5,8 @@
  *   "2/here/120:118/7:7"     number; whether this region is the home; for each queue two offsets that mean the same place:
  *                            that in the home, and that in the other region
  *
+ * A mirror learns of a switch seconds later. So all that it writes names its epoch, and brokers refuse an older one.
+ *
  * Thread-safe. Results are views into the arguments.
  */
 #ifndef CROCKET_MIRROR_EPOCH_H
@@ -29,6 +31,10 @@ struct mirror_epoch mirror_epoch_of(const struct topic_config *c, struct str pee
 struct mirror_epoch mirror_epoch_newer(struct mirror_epoch own, struct mirror_epoch other);
 /* Takes the start of the next queue. Queues that were added later begin at 0. */
 struct mirror_start mirror_start_next(struct str *starts);
+/* Returns the start for another region whose queue ends at `end`. One that has lost its last messages goes on there. One
+ * that was set up anew gets all messages. */
+struct mirror_start mirror_start_within(struct mirror_start s, int64_t end, bool was_mirrored);
+void mirror_starts_add(struct buf *starts, struct mirror_start s);
 void mirror_epoch_write(struct buf *out, struct mirror_epoch e);
 
 #endif

@@ -32,7 +32,7 @@ struct late_queue {
     struct rmq_queue from, to;
     int32_t spread; /* the messages go to so many queues in turn; 0: to `to` */
     struct str group, origin;
-    int64_t next, end;
+    int64_t epoch, next, end;
     struct buf records;
     struct err *err;
 };
@@ -107,7 +107,7 @@ static int pass_batch(struct late_queue *s)
                        (long long)s->next, s->from.id, STR_ARG(s->from.topic));
     if (s->spread)
         s->to.id = (int32_t)(str_hash(buf_str(&s->records)) % (uint64_t)s->spread);
-    return rmq_copy_anywhere(&s->pair->source, &s->to, need_text(&s->records), s->err);
+    return rmq_copy_anywhere(&s->pair->source, &s->to, s->epoch, need_text(&s->records), s->err);
 }
 
 /* Reads where the queue is passed on to. */
@@ -162,10 +162,32 @@ static int pass_on(struct late_queue *s, const struct mirror_side *side)
 
 /* ---- the three kinds ---- */
 
+/* Checks that the target has not become the home since the pair last looked. The source would not refuse its messages if
+ * the switch was forced. */
+static int check_former_home(struct mirror_pair *p, const struct mirror_topic *t, struct err *err)
+{
+    struct topic_config c;
+    if (rmq_topic_config(&p->target, p->to, t->name, &c, err))
+        return -1;
+    if (mirror_epoch_of(&c, p->from_side.cluster, p->from_side.broker).number <= t->epoch)
+        return 0;
+    mirror_pair_look_now(p);
+    return err_set(err, ESTALE, "topic %.*s has changed its home meanwhile", STR_ARG(t->name));
+}
+
 int mirror_pass_tail(struct mirror_pair *p, struct mirror_queue *q, struct err *err)
 {
-    struct late_queue s = {
-        p, &p->target, q->to, q->from, .group = STR_LIT(LATE_GROUP), .next = q->tail, .end = q->end, .err = err};
+    struct late_queue s = {p,
+                           &p->target,
+                           q->to,
+                           q->from,
+                           .group = STR_LIT(LATE_GROUP),
+                           .epoch = q->topic->epoch,
+                           .next = q->tail,
+                           .end = q->end,
+                           .err = err};
+    if (q->tail < q->end && !p->to_java && check_former_home(p, q->topic, err))
+        return -1;
     return pass_on(&s, &p->to_side);
 }
 
@@ -178,6 +200,7 @@ int mirror_pass_due(struct mirror_pair *p, struct mirror_topic *t, bool of_home,
                            .to = {t->name, p->from_side.broker, p->from},
                            .spread = (int32_t)t->count,
                            .group = STR_LIT(LATE_GROUP),
+                           .epoch = t->epoch,
                            .err = err};
     if (rmq_max_offset(s.client, &s.from, &s.end, err) || pass_on(&s, side))
         return -1;

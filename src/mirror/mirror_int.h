@@ -96,6 +96,8 @@ enum { MIRROR_TIMEOUT_MS = 5000 /* for each connect and each answer */ };
 int mirror_pair_init(struct mirror_pair *p, const struct mirror_conf *conf, const struct mirror_side *from,
                      const struct mirror_side *to, struct err *err);
 void mirror_pair_free(struct mirror_pair *p);
+/* Makes both directions look at the topics in their next round. */
+void mirror_pair_look_now(struct mirror_pair *p);
 /* Adds a topic, or brings it up to date. */
 struct mirror_topic *mirror_pair_set_topic(struct mirror_pair *p, struct str name, int32_t queues,
                                            struct mirror_epoch epoch);
@@ -114,9 +116,9 @@ int mirror_look_up(struct mirror_pair *p, bool create, struct err *err);
 /* What a region notes about a topic. */
 struct mirror_marks {
     enum mirror_role role;
-    const struct mirror_side *peer;   /* NULL: stays as it is */
-    int32_t write_queues;             /* of the home, for `peer` */
-    const struct mirror_epoch *epoch; /* NULL: stays as it is */
+    const struct mirror_side *peer; /* NULL: stays as it is */
+    int32_t write_queues;           /* of the home, for `peer` */
+    struct mirror_epoch epoch;      /* written with `peer`; `here` follows from the role */
 };
 /* Returns the change that gives a topic these marks, in the arena. */
 struct rmq_topic_change mirror_marked(struct arena *a, const struct topic_config *c, const struct mirror_marks *m);

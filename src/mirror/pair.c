@@ -109,6 +109,13 @@ int mirror_pair_init(struct mirror_pair *p, const struct mirror_conf *conf, cons
                : 0;
 }
 
+void mirror_pair_look_now(struct mirror_pair *p)
+{
+    atomic_store(&p->looks_now, true);
+    if (p->opposite)
+        atomic_store(&p->opposite->looks_now, true);
+}
+
 void mirror_pair_free(struct mirror_pair *p)
 {
     map_free(&p->topics, free_topic);

@@ -50,7 +50,7 @@ int mirror_place(struct mirror_pair *p, struct mirror_queue *q, struct err *err)
     struct mirror_ends e = {.first = q->start.home, .committed = -1};
     struct newest_copy n = {.queue = q, .at = -1, .origin = -1};
     bool moved = q->topic->epoch > 0;
-    if ((!moved && !p->alone && rmq_min_offset(&p->source, &q->from, &e.first, err)) ||
+    if ((e.first == 0 && !p->alone && rmq_min_offset(&p->source, &q->from, &e.first, err)) ||
         rmq_written_offset(&p->target, &q->to, &e.to_max, err) || rmq_min_offset(&p->target, &q->to, &e.to_min, err))
         return -1;
     int64_t low = moved ? q->start.other : e.to_max - 1;

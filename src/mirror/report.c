@@ -53,9 +53,7 @@ static int take_answer(struct mirror_pair *p, const struct mirror_lag *lags, siz
     EACH_TOPIC(t, p) {
         const struct mirror_lag *there = n ? bsearch(&t->name, lags, n, sizeof *lags, str_order) : NULL;
         if (there == NULL && !p->to_java) { /* it has become the home, or was deleted */
-            atomic_store(&p->looks_now, true);
-            if (p->opposite)
-                atomic_store(&p->opposite->looks_now, true);
+            mirror_pair_look_now(p);
         } else if (t->epoch && pass_late(p, t, there, err)) {
             if (rmq_is_lost(err))
                 return -1;

@@ -211,9 +211,11 @@ static void copied(struct mirror_queue *q)
 }
 
 /* The target did not store the messages, or perhaps it did. */
-static void not_copied(struct mirror_queue *q, const struct err *why)
+static void not_copied(struct mirror_pair *p, struct mirror_queue *q, const struct err *why)
 {
     struct err other;
+    if (why->code == RESP_NO_PERMISSION) /* the topic may have moved */
+        mirror_pair_look_now(p);
     if (why->code != RESP_ILLEGAL_OPERATION) {
         queue_failed(q, why);
     } else if (q->failures == 0) { /* an earlier request, given up by now, has stored them */
@@ -236,7 +238,7 @@ static int copy(struct mirror_pair *p, struct err *err)
             continue;
         if (q->records.failed)
             return err_set(err, ENOMEM, "out of memory");
-        if (rmq_copy_begin(&p->target, &q->to, q->end, buf_str(&q->records), &q->copy, err))
+        if (rmq_copy_begin(&p->target, &q->to, q->topic->epoch, q->end, buf_str(&q->records), &q->copy, err))
             return -1;
         waiting++;
     }
@@ -252,7 +254,7 @@ static int copy(struct mirror_pair *p, struct err *err)
         q->copy = 0;
         waiting--;
         if (rc)
-            not_copied(q, err);
+            not_copied(p, q, err);
         else
             copied(q);
     }

@@ -234,9 +234,13 @@ static int set_old_role(struct region_move *m, enum mirror_role role, struct err
         return -1;
     struct rmq_topic_change *changes = need(arena_alloc(&p->source.arena, p->topics.count * sizeof *changes));
     for (const struct topic_config *c = all.topics; c < all.topics + all.topic_count; c++) {
-        const struct mirror_marks marks = {role, &m->to, mirror_write_queues(c)};
-        if (map_get(&p->topics, c->name) == NULL)
+        const struct mirror_topic *t = map_get(&p->topics, c->name);
+        if (t == NULL)
             continue;
+        struct mirror_marks marks = {role, &m->to, mirror_write_queues(c),
+                                     mirror_epoch_of(c, m->to.cluster, m->to.broker)};
+        if (marks.epoch.number > t->epoch)
+            return err_set(err, ESTALE, "another switch has moved topic %.*s meanwhile", STR_ARG(c->name));
         changes[n] = mirror_marked(&p->source.arena, c, &marks);
         changes[n++].config.write_queue_nums = role == MIRROR_HOME ? marks.write_queues : 0;
     }
@@ -270,10 +274,9 @@ static int promote(struct switching *s, struct region_move *m)
             continue;
         buf_clear(&starts);
         for (size_t i = 0; i < t->count; i++)
-            buf_printf(&starts, "%s%lld:%lld", i ? "/" : "", (long long)t->queues[i]->tail,
-                       (long long)t->queues[i]->copied);
+            mirror_starts_add(&starts, (struct mirror_start){t->queues[i]->tail, t->queues[i]->copied});
         const struct mirror_epoch epoch = {t->epoch + 1, true, need_text(&starts)};
-        const struct mirror_marks marks = {MIRROR_HOME, &m->from, mirror_write_queues(c), &epoch};
+        const struct mirror_marks marks = {MIRROR_HOME, &m->from, mirror_write_queues(c), epoch};
         changes[n] = mirror_marked(&p->target.arena, c, &marks);
         changes[n++].config.write_queue_nums = marks.write_queues;
     }
@@ -292,8 +295,10 @@ static int reopen(struct switching *s, struct region_move *m, struct mirror_pair
         if (asked ? map_get(&back->topics, c->name) == NULL : !s->args->force)
             return err_set(s->err, EAGAIN, "a switch of topic %.*s to %.*s was interrupted: %s", STR_ARG(c->name),
                            STR_ARG(m->from.namesrv), asked ? "complete that one first" : "complete it, or use --force");
-        struct rmq_topic_change change = mirror_marked(&s->client.arena, c, &(struct mirror_marks){MIRROR_HOME});
-        change.config.write_queue_nums = mirror_write_queues(c);
+        const struct mirror_marks marks = {MIRROR_HOME, &m->from, mirror_write_queues(c),
+                                           mirror_epoch_of(c, m->from.cluster, m->from.broker)};
+        struct rmq_topic_change change = mirror_marked(&s->client.arena, c, &marks);
+        change.config.write_queue_nums = marks.write_queues;
         if (mirror_find_address(&back->source, m->to.broker, back->from, s->err) ||
             rmq_update_topics(&back->source, back->from, &change, 1, s->err))
             return -1;

@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/need.h"
 #include "client/admin/mirror_lag.h"
+#include "client/message/pull.h"
 #include "model/queue_places.h"
 #include "wire/remoting/codes.h"
 #include <errno.h>
@@ -38,10 +39,9 @@ struct rmq_topic_change mirror_marked(struct arena *a, const struct topic_config
         buf_add_lit(&text, ",+" MIRROR_PEER "=");
         mirror_peer_write(&text,
                           &(struct mirror_peer){m->peer->namesrv, m->peer->cluster, m->peer->broker, m->write_queues});
-    }
-    if (m->epoch) {
         buf_add_lit(&text, ",+" MIRROR_EPOCH "=");
-        mirror_epoch_write(&text, *m->epoch);
+        mirror_epoch_write(&text,
+                           (struct mirror_epoch){m->epoch.number, !mirror_gets_copies(m->role), m->epoch.starts});
     }
     struct rmq_topic_change change = {*c, need_str(arena_str(a, need_text(&text)))};
     buf_free(&text);
@@ -74,14 +74,35 @@ static bool can_move(const struct mirror_pair *p)
 
 /* ---- making the topic in the target ---- */
 
-static int make_topic(struct mirror_pair *p, const struct topic_sides *s, int32_t queues, struct err *err)
+/* Makes the starts of the epoch fit what the target has, before it notes them. */
+static int fit_starts(struct mirror_pair *p, struct topic_sides *s, struct err *err)
 {
-    struct mirror_epoch there = {s->epoch.number, false, s->epoch.starts};
+    struct mirror_peer peer;
+    struct rmq_queue q = {s->from->name, p->to_side.broker, p->to};
+    struct buf fitted = {0};
+    int rc = 0;
+    if (s->to && mirror_role_of(s->to) == MIRROR_CLOSED) /* the switch has just seen its queues */
+        return 0;
+    for (struct str rest = s->epoch.starts; rc == 0 && s->to && rest.len; q.id++) {
+        int64_t end = 0;
+        rc = rmq_written_offset(&p->target, &q, &end, err);
+        mirror_starts_add(&fitted, mirror_start_within(mirror_start_next(&rest), end, mirror_peer_of(s->to, &peer)));
+    }
+    s->epoch.starts = fitted.len ? need_str(arena_str(&p->target.arena, need_text(&fitted))) : STR_LIT("");
+    buf_free(&fitted);
+    return rc;
+}
+
+static int make_topic(struct mirror_pair *p, struct topic_sides *s, int32_t queues, struct err *err)
+{
+    bool knows_epoch = s->to_epoch.number == s->epoch.number;
+    if (!knows_epoch && fit_starts(p, s, err))
+        return -1;
     enum mirror_role role = s->to ? mirror_role_of(s->to) : MIRROR_NONE;
     bool standby = p->conf->standby || s->epoch.number || role == MIRROR_STANDBY;
     const struct mirror_marks marks = {standby ? MIRROR_STANDBY : MIRROR_COPY, can_move(p) ? &p->from_side : NULL,
-                                       mirror_write_queues(s->from), s->to_epoch.number < there.number ? &there : NULL};
-    if (s->to && s->to->read_queue_nums >= queues && marks.epoch == NULL && role == marks.role &&
+                                       mirror_write_queues(s->from), s->epoch};
+    if (s->to && s->to->read_queue_nums >= queues && knows_epoch && role == marks.role &&
         (marks.peer == NULL || knows_peer(s->to, marks.peer, marks.write_queues, p->round == 0 && p->only == NULL)))
         return 0;
     struct rmq_topic_change change = mirror_marked(&p->target.arena, s->to ? s->to : s->from, &marks);
@@ -99,12 +120,13 @@ static int make_topic(struct mirror_pair *p, const struct topic_sides *s, int32_
 }
 
 /* Tells the home where its standby is, for the day when its name servers have lost all brokers. */
-static void mark_home(struct mirror_pair *p, const struct topic_config *from)
+static void mark_home(struct mirror_pair *p, const struct topic_sides *s)
 {
+    const struct topic_config *from = s->from;
     struct err why;
     if (!p->conf->standby || mirror_role_of(from) != MIRROR_NONE)
         return;
-    const struct mirror_marks marks = {MIRROR_HOME, &p->to_side, from->write_queue_nums};
+    const struct mirror_marks marks = {MIRROR_HOME, &p->to_side, from->write_queue_nums, s->from_epoch};
     const struct rmq_topic_change change = mirror_marked(&p->source.arena, from, &marks);
     if (rmq_update_topics(&p->source, p->from, &change, 1, &why) && p->round == 0)
         LOG_LIMITED(LOG_INFO, "mirror", "name servers of the source will not send clients to the standby: %s",
@@ -146,7 +168,7 @@ static const char *refuse_topic(const struct mirror_pair *p, const struct topic_
     return NULL;
 }
 
-static int take_topic(struct mirror_pair *p, const struct topic_sides *s, bool create, struct err *err)
+static int take_topic(struct mirror_pair *p, struct topic_sides *s, bool create, struct err *err)
 {
     const struct topic_config *from = s->from;
     int32_t most = from->read_queue_nums > from->write_queue_nums ? from->read_queue_nums : from->write_queue_nums;
@@ -154,7 +176,7 @@ static int take_topic(struct mirror_pair *p, const struct topic_sides *s, bool c
     if (create && !p->to_java && make_topic(p, s, queues + p->first_queue, err))
         return -1;
     if (create)
-        mark_home(p, from);
+        mark_home(p, s);
     mirror_pair_set_topic(p, from->name, queues, s->epoch)->standby =
         p->conf->standby || s->epoch.number || (s->to && mirror_role_of(s->to) == MIRROR_STANDBY);
     return 0;
@@ -169,6 +191,8 @@ static void look_at_topic(struct mirror_pair *p, const struct topic_config_wrapp
     s->epoch = mirror_epoch_newer(s->from_epoch, s->to_epoch);
     if (s->epoch.number ? !s->epoch.here : p->backward && p->conf->both_ways == 0)
         return;
+    if (s->to_epoch.number == s->epoch.number) /* its starts fit what it has */
+        s->epoch.starts = s->to_epoch.starts;
     const char *refused = refuse_topic(p, all, s);
     if (refused == NULL && take_topic(p, s, create, &why) == 0)
         return;

@@ -25,6 +25,21 @@ void mirror_peer_write(struct buf *out, const struct mirror_peer *p)
     buf_printf(out, "%.*s/%.*s/%.*s/%d", STR_ARG(p->namesrv), STR_ARG(p->cluster), STR_ARG(p->broker), p->write_queues);
 }
 
+int64_t mirror_epoch_number(const struct topic_config *c)
+{
+    struct str rest = topic_attribute_get(c, STR_LIT(MIRROR_EPOCH)), text;
+    int64_t number;
+    return str_split(&rest, '/', &text) && str_to_i64(text, &number) && number >= 0 && number < INT64_MAX ? number : -1;
+}
+
+bool mirror_epoch_goes_back(const struct topic_config *current, const struct topic_config *wanted)
+{
+    struct mirror_peer before, now;
+    int64_t number = mirror_epoch_number(wanted);
+    return number >= 0 && number < mirror_epoch_number(current) && mirror_peer_of(current, &before) &&
+           mirror_peer_of(wanted, &now) && str_eq(before.cluster, now.cluster) && str_eq(before.broker, now.broker);
+}
+
 void mirror_lags_write(struct jw *w, const struct mirror_lag *lags, size_t n)
 {
     jw_begin_object(w);

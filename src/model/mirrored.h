@@ -12,7 +12,7 @@
 
 #define MIRROR_ROLE  "mirror.role"
 #define MIRROR_PEER  "mirror.peer"
-#define MIRROR_EPOCH "mirror.epoch" /* read by the mirror alone: mirror/epoch.h */
+#define MIRROR_EPOCH "mirror.epoch" /* see mirror/epoch.h; brokers read only its number */
 
 /* A switch leads the old home through CLOSING and CLOSED to STANDBY, and the other region from COPY or STANDBY to HOME. */
 enum mirror_role {
@@ -38,6 +38,11 @@ struct mirror_peer {
 };
 bool mirror_peer_of(const struct topic_config *c, struct mirror_peer *out); /* returns false if it has none */
 void mirror_peer_write(struct buf *out, const struct mirror_peer *p);
+
+/* Returns the number of the topic's epoch; -1 if it has none. */
+int64_t mirror_epoch_number(const struct topic_config *c);
+/* Returns whether a change comes from somebody who has missed a switch. */
+bool mirror_epoch_goes_back(const struct topic_config *current, const struct topic_config *wanted);
 
 /* Queue for delayed messages and transactions that come due in a standby, whose other queues only the mirror writes to. */
 enum { MIRROR_DUE_QUEUE = 65535 };

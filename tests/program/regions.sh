@@ -3,56 +3,9 @@
 # messages that the other one lacks. Then two regions write to one topic.
 # usage: regions.sh CROCKET
 set -u
-. "$(dirname "$0")/own_network"
-
-east=127.0.0.2:9876 west=127.0.0.3:9876
-
-# region NAME ADDRESS: a cluster of one
-region() {
-    "$crocket" server --data "$1" --listen "${2%:*}" --advertise "${2%:*}" --set "brokerName=$1" --grpc-port -1 --remoting-port -1 \
-        --set enablePropertyFilter=true --set mappedFileSizeCommitLog=16777216 >"$1.log" 2>&1 &
-    pid=$!
-    servers="$servers $pid"
-    await '^ready' cat "$1.log"
-}
-# mirror OPTION...
-mirror() {
-    "$crocket" mirror --from $east --to $west --brokers east=west "$@" >>mirror.log 2>&1 &
-    mirror=$!
-    servers="$servers $mirror"
-}
-failed() {
-    echo "$1:"
-    cat out
-    tail -n 8 ./*.log
-    exit 1
-}
-# await WHAT COMMAND...: until the output has it
-await() {
-    wanted=$1
-    shift
-    for _ in $(seq 300); do
-        "$@" >out 2>&1
-        grep -qE -- "$wanted" out && return
-        sleep 0.2
-    done
-    failed "\"$*\" does not say \"$wanted\""
-}
-# says WHAT COMMAND...: at its first try
-says() {
-    wanted=$1
-    shift
-    "$@" >out 2>&1 </dev/null
-    grep -qE -- "$wanted" out || failed "\"$*\" does not say \"$wanted\""
-}
-send() { seq "$2" "$3" | "$crocket" send -n "$1" -q "${4:-orders}" >out 2>&1 || failed "messages $2 to $3 were not sent"; }
-# gets NAMESRV FIRST LAST: the group gets just these messages.
-gets() {
-    "$crocket" consume -n "$1" orders -g readers --count $(($3 - $2 + 1)) --timeout 40s --json >out 2>&1
-    [ "$(sed -n 's/.*"body":"\([0-9]*\)".*/\1/p' out | sort -n)" = "$(seq "$2" "$3")" ] || failed "the group does not get $2 to $3"
-}
-status() { "$crocket" mirror --from $east --to $west --brokers east=west --topics 'ord*' --status; }
-stored() { "$crocket" tail -n "$1" "${2:-orders}" --from-beginning --end --raw | sort -n | uniq -c | awk '{ n += $1 } END { print NR " different, " n + 0 " in all" }'; }
+here=$(cd "$(dirname "$0")" && pwd)
+. "$here/own_network"
+. "$here/two_regions"
 
 region east $east
 first=$pid

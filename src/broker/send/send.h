@@ -108,6 +108,7 @@ struct send_copies_args {
     int64_t queue_offset; /* offset that the first message has to get: if the queue ends elsewhere, none is stored.
                              Or COPY_ANYWHERE */
     struct str records;   /* consecutive records, as in the answer to a pull */
+    int64_t epoch;        /* of the topic, as the mirror knows it */
 };
 /* Like send_start, for copies. The refusal, also that of op->done(), is ILLEGAL_OPERATION if the queue ends
  * elsewhere. */

@@ -7,9 +7,21 @@
 #include "message/message.h"
 #include "model/mirrored.h"
 
+/* Returns why the topic's role allows no such copies; NULL: it does. Late ones go to the home, all others away from it. */
+static const char *refuse_role(const struct topic *t, const struct send_copies_args *a)
+{
+    enum mirror_role role = (enum mirror_role)atomic_load(&t->mirror_role);
+    if (role != MIRROR_NONE && role != MIRROR_COPY && a->epoch < atomic_load(&t->mirror_epoch))
+        return "it has changed its home since the mirror last looked";
+    if (a->queue_offset == COPY_ANYWHERE)
+        return role >= MIRROR_CLOSED ? "this region is not its home" : NULL;
+    return role == MIRROR_NONE || mirror_gets_copies(role) ? NULL : "this region is its home";
+}
+
 static struct topic *find_topic(struct broker_loop *bl, const struct send_copies_args *a, struct refusal *no)
 {
     struct topic *t = broker_loop_topic(bl, a->topic);
+    const char *why = t ? refuse_role(t, a) : NULL;
     if (t == NULL)
         refuse(no, REFUSED_TOPIC_NOT_EXIST, "topic %.*s does not exist", STR_ARG(a->topic));
     else if (t->system || (t->retry && a->queue_offset != COPY_ANYWHERE) || t->dlq || t->batch || send_has_places(t))
@@ -18,9 +30,8 @@ static struct topic *find_topic(struct broker_loop *bl, const struct send_copies
             "topic %.*s takes no copies of messages: it is a system, retry, dead-letter, batch or static topic, or has "
             "queues on several brokers",
             STR_ARG(a->topic));
-    else if (a->queue_offset != COPY_ANYWHERE && atomic_load(&t->mirror_role) == MIRROR_HOME)
-        refuse(no, REFUSED_NO_PERMISSION, "topic %.*s takes no copies of messages: this region is its home",
-               STR_ARG(a->topic));
+    else if (why)
+        refuse(no, REFUSED_NO_PERMISSION, "topic %.*s takes no copies of messages: %s", STR_ARG(a->topic), why);
     else
         return t;
     return NULL;

@@ -174,5 +174,8 @@ int topic_attributes_alter(struct arena *a, const struct topic_config *current, 
     out->attribute_count = changes.count;
     if (current)
         keep_queues(current, out);
+    if (current && mirror_epoch_goes_back(current, out))
+        return err_set(err, EAGAIN, "topic %.*s has changed its home meanwhile; repeat the command",
+                       STR_ARG(out->name));
     return check_together(current, out, err);
 }

@@ -257,6 +257,7 @@ struct topic_entry *topic_entry_set(struct topic_manager *m, const struct topic_
     atomic_store(&e->t.lite_minutes, topic_lite_minutes(c));
     atomic_store(&e->t.reserve_hours, topic_reserve_hours(c));
     topic_places_set(e, c);
+    atomic_store(&e->t.mirror_epoch, mirror_epoch_number(c));
     topic_mirror_set(m, &e->t, mirror_role_of(c));
     if (atomic_load(&e->t.deleted)) {
         atomic_store(&e->t.mapping, topic_mapping_of(m, c->name));

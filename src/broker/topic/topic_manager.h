@@ -46,9 +46,10 @@ struct topic {
     struct str name; /* NUL-terminated */
     atomic_int perm, read_queues, write_queues, sys_flag;
     atomic_bool multi_tag, order, deleted;
-    atomic_bool compacted;  /* cleanup.policy=COMPACTION: messages need a key */
-    atomic_int messages;    /* type of its messages: a value of enum topic_messages */
-    atomic_int mirror_role; /* a value of enum mirror_role */
+    atomic_bool compacted;        /* cleanup.policy=COMPACTION: messages need a key */
+    atomic_int messages;          /* type of its messages: a value of enum topic_messages */
+    atomic_int mirror_role;       /* a value of enum mirror_role */
+    _Atomic int64_t mirror_epoch; /* its number; -1: none */
     /* attribute lite.topic.expiration: minutes after which unused lite topics expire; -1: never */
     atomic_int lite_minutes;
     /* reserve.time: how long tiered storage keeps messages; TOPIC_RESERVE_DEFAULT: not set */

@@ -96,11 +96,11 @@ int rmq_send_many(struct rmq_client *c, const struct rmq_queue *to, const char *
     return rc;
 }
 
-int rmq_copy_begin(struct rmq_client *c, const struct rmq_queue *to, int64_t queue_offset, struct str records,
-                   int32_t *ticket, struct err *err)
+int rmq_copy_begin(struct rmq_client *c, const struct rmq_queue *to, int64_t epoch, int64_t queue_offset,
+                   struct str records, int32_t *ticket, struct err *err)
 {
     struct request *rq = REQUEST(REQ_COPY_MESSAGES, copy_messages_req, .topic = to->topic, .queue_id = to->id,
-                                 .queue_offset = queue_offset);
+                                 .queue_offset = queue_offset, .epoch = epoch);
     rq->body = records;
     return rmq_post(c, to->address, rq, ticket, err);
 }
@@ -115,10 +115,11 @@ int rmq_copy_next(struct rmq_client *c, int64_t timeout_ms, const char **address
     return rem_is_stored(answer.code) ? 0 : sync_refused(*address, &answer, err);
 }
 
-int rmq_copy_anywhere(struct rmq_client *c, const struct rmq_queue *to, struct str records, struct err *err)
+int rmq_copy_anywhere(struct rmq_client *c, const struct rmq_queue *to, int64_t epoch, struct str records,
+                      struct err *err)
 {
     struct request *rq = REQUEST(REQ_COPY_MESSAGES, copy_messages_req, .topic = to->topic, .queue_id = to->id,
-                                 .queue_offset = COPY_ANYWHERE);
+                                 .queue_offset = COPY_ANYWHERE, .epoch = epoch);
     rq->body = records;
     return rmq_ask(c, to->address, rq, NULL, err);
 }

@@ -29,15 +29,16 @@ int rmq_send_many(struct rmq_client *c, const struct rmq_queue *to, const char *
 
 /* Starts to store copies of messages from another cluster, without waiting. queue_offset: offset that the first one has to
  * get; if the queue ends elsewhere, none is stored. records: as in struct rmq_pulled. *ticket identifies the answer.
- * Brokers of Crocket only. */
-int rmq_copy_begin(struct rmq_client *c, const struct rmq_queue *to, int64_t queue_offset, struct str records,
-                   int32_t *ticket, struct err *err);
+ * epoch: see mirror/epoch.h. Brokers of Crocket only. */
+int rmq_copy_begin(struct rmq_client *c, const struct rmq_queue *to, int64_t epoch, int64_t queue_offset,
+                   struct str records, int32_t *ticket, struct err *err);
 /* Waits for the next answer of any broker, as rmq_pull_next does. err->code is RESP_ILLEGAL_OPERATION if the queue ends
  * elsewhere. */
 int rmq_copy_next(struct rmq_client *c, int64_t timeout_ms, const char **address, int32_t *ticket, struct err *err);
 
 /* Stores copies wherever the queue ends, and waits for that. */
-int rmq_copy_anywhere(struct rmq_client *c, const struct rmq_queue *to, struct str records, struct err *err);
+int rmq_copy_anywhere(struct rmq_client *c, const struct rmq_queue *to, int64_t epoch, struct str records,
+                      struct err *err);
 
 /* Recalls a message that waits for its delivery time. *id: id of the recall message. */
 int rmq_recall(struct rmq_client *c, const char *address, struct str topic, struct str handle, struct str *id,

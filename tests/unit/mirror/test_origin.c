@@ -133,6 +133,35 @@ static void the_higher_epoch_names_the_home(void **state)
     assert_int_equal(mirror_start_next(&first.starts).home, 0);
 }
 
+static bool goes_back(const char *peer, const char *epoch)
+{
+    const struct kv_pair before[] = {{STR_LIT(MIRROR_PEER), STR_LIT("n:1/West/x/8")},
+                                     {STR_LIT(MIRROR_EPOCH), STR_LIT("2/here/")}};
+    const struct kv_pair now[] = {{STR_LIT(MIRROR_PEER), str_from(peer)}, {STR_LIT(MIRROR_EPOCH), str_from(epoch)}};
+    return mirror_epoch_goes_back(&(struct topic_config){.attributes = before, .attribute_count = 2},
+                                  &(struct topic_config){.attributes = now, .attribute_count = 2});
+}
+
+static void an_epoch_goes_back_only_with_another_region(void **state)
+{
+    assert_true(goes_back("n:2/West/x/8", "1/there/"));
+    assert_true(goes_back("n:1/West/x/8", "0/there/"));
+    assert_false(goes_back("n:1/West/x/8", "2/here/"));
+    assert_false(goes_back("n:1/West/x/8", "")); /* taken away by an operator */
+    assert_false(goes_back("n:1/North/x/8", "0/here/"));
+}
+
+static void starts_fit_what_the_other_region_has(void **state)
+{
+    const struct mirror_start s = {120, 100};
+    assert_int_equal(mirror_start_within(s, 103, true).other, 100);
+    assert_int_equal(mirror_start_within(s, 97, true).other, 97);
+    assert_int_equal(mirror_start_within(s, 97, true).home, 120);
+    assert_int_equal(mirror_start_within(s, 0, true).home, 0);
+    assert_int_equal(mirror_start_within(s, 3, false).home, 0);
+    assert_int_equal(mirror_start_within(s, 3, false).other, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -142,6 +171,8 @@ int main(void)
         cmocka_unit_test(a_queue_goes_on_where_the_target_ends),
         cmocka_unit_test(positions_mean_the_same_message),
         cmocka_unit_test(the_higher_epoch_names_the_home),
+        cmocka_unit_test(an_epoch_goes_back_only_with_another_region),
+        cmocka_unit_test(starts_fit_what_the_other_region_has),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -266,7 +266,7 @@ static void handle_copies(struct rem_request *rq, const void *header)
 {
     const struct copy_messages_req *h = header;
     const struct caller caller = face_caller(rq);
-    const struct send_copies_args args = {h->topic, h->queue_id, h->queue_offset, rq->cmd->body};
+    const struct send_copies_args args = {h->topic, h->queue_id, h->queue_offset, rq->cmd->body, h->epoch};
     struct broker_loop *bl = broker_loop_of(face_of(rq)->broker, rq->ref.loop);
     struct refusal no;
     struct rem_send *s = begin_send(face_loop_of(rq));
