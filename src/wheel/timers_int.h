@@ -1,0 +1,47 @@
+/* Internals of the timers. */
+#ifndef CROCKET_WHEEL_TIMERS_INT_H
+#define CROCKET_WHEEL_TIMERS_INT_H
+
+#include "wheel/timers.h"
+#include <pthread.h>
+
+enum {
+    BLANK_SLOTS = 60 /* a message waits at most timers_conf.slots minus this many slots in the wheel, as in Java */
+};
+
+struct timers {
+    const struct fs *fs;
+    struct timers_conf conf;
+    char wheel_path[FS_PATH_SIZE], log_path[FS_PATH_SIZE], check_path[FS_PATH_SIZE], boot_id[TCHECK_BOOT_SIZE];
+    char new_wheel_path[FS_PATH_SIZE]; /* file of a new wheel while it is made from the timer log */
+    int check_fd;
+    _Atomic(struct wheel *) wheel; /* NULL until the first message */
+    struct tlog *log;              /* NULL until the first message */
+    struct wheel_slot *changed;    /* array of TABLE slots; a slot with time 0 is free */
+    struct tlog_entry *entries;    /* array of ADD_MAX entries */
+
+    _Atomic int64_t read_ms, queue_offset, total;
+    int64_t delivered_ms; /* at the start: read_ms before it was rounded to the precision of the wheel */
+    int64_t slot_done;
+    pthread_mutex_t lock; /* guards check.java */
+    struct tcheck check;
+    struct tcheck_java snapshot;
+    /* Timer log entries that the checkpoint may not cover, sorted by physical offset. */
+    struct tlog_entry *known;
+    size_t n_known, cap_known;
+};
+
+/* ---- timers.c ---- */
+
+/* Opens the wheel and the timer log: at the start if they exist, otherwise for the first message. */
+int timers_open_files(struct timers *t, const char *wheel_path, struct err *err);
+void timers_take_live(struct timers *t);
+void timers_add_to_slot(struct wheel_slot *s, int64_t pos, bool deletes);
+int64_t timers_round_down(const struct timers *t, int64_t ms);
+int timers_by_place(const void *a, const void *b);
+
+/* ---- timers_load.c ---- */
+
+int timers_load(struct timers *t, int64_t now_ms, struct err *err);
+
+#endif

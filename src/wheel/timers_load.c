@@ -1,0 +1,279 @@
+/*
+ * Brings checkpoint, timer log and wheel into agreement at the start. The timer log ends at its first entry whose message
+ * the commit log has lost. The wheel gets the entries that it lacks, or is made again from the timer log. If that log is
+ * lost, too, the timer topic is read again.
+ */
+#include "wheel/timers_int.h"
+
+#include "base/array.h"
+#include "base/log.h"
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { KNOWN_SLACK = 4096 /* recovery also reads this many entries before the durable end of the timer log */ };
+
+struct timers_recovery {
+    struct timers *t;
+    int64_t known_from; /* timer log entries from this position on may be missing in the wheel */
+    int64_t min_first;
+    bool no_memory;
+    /* new_wheel: the wheel is built again from the timer log, without delivered messages. These are all that were due
+     * before `delivered_ms`, and the first `delivered` ones due at that time. */
+    bool new_wheel;
+    int64_t delivered_ms, delivered;
+    int error;
+};
+
+/* Remembers an entry of the log. Returns false at the first entry whose message is missing in the commit log: the timer
+ * log ends there, as another message will get that offset. */
+static bool remember(void *arg, int64_t pos, const struct tlog_entry *u)
+{
+    struct timers_recovery *r = arg;
+    struct timers *t = r->t;
+    if (u->physical_offset + u->size > t->conf.physical_max)
+        return false;
+    if (pos < r->known_from)
+        return true;
+    if (!ARRAY_ROOM(t->known, &t->cap_known, t->n_known + 1)) {
+        r->no_memory = true;
+        return false;
+    }
+    t->known[t->n_known++] = *u;
+    return true;
+}
+
+/* Drops slots that point beyond the end of the log, which a crash has shortened. */
+static void drop_wrong(void *arg, const struct wheel_slot *s)
+{
+    struct timers_recovery *r = arg;
+    if (s->last < tlog_end(r->t->log) && s->last >= 0)
+        return;
+    if (s->first < r->min_first)
+        r->min_first = s->first;
+    wheel_drop(r->t->wheel, s->time_ms);
+}
+
+/* Returns whether the entry's message was delivered, so that a new wheel can do without it. The last time whose
+ * delivery had begun may be in the middle of a slot of the new wheel. */
+static bool was_delivered(struct timers_recovery *r, const struct tlog_entry *u)
+{
+    return tlog_time(u) < r->delivered_ms || (tlog_time(u) == r->delivered_ms && r->delivered-- > 0);
+}
+
+/* Adds an entry that the wheel lacks. */
+static bool add_if_missing(void *arg, int64_t pos, const struct tlog_entry *u)
+{
+    struct timers_recovery *r = arg;
+    struct timers *t = r->t;
+    struct wheel_slot s;
+    int64_t time = timers_round_down(t, tlog_time(u));
+    bool deletes = u->magic & TLOG_DELETE;
+    if (time < t->read_ms || (r->new_wheel && was_delivered(r, u)))
+        return true;
+    if (!wheel_get(t->wheel, time, &s))
+        s = (struct wheel_slot){.time_ms = time, .first = -1, .last = -1};
+    /* A new wheel has another precision and so other chains: link the entry again. */
+    if (r->new_wheel && u->prev != s.last)
+        r->error = tlog_chain(t->log, pos, s.last);
+    if (s.last < pos) {
+        timers_add_to_slot(&s, pos, deletes);
+        wheel_put(t->wheel, &s);
+    }
+    /* Count the entry even if the wheel has it, as the checkpoint does not include it. */
+    t->total += deletes ? -1 : 1;
+    return r->error == 0;
+}
+
+static void add_up(void *arg, const struct wheel_slot *s)
+{
+    *(int64_t *)arg += s->num;
+}
+
+/* Replaces the wheel by the one made from the timer log, after writing a checkpoint that fits the new one. */
+static int use_new_wheel(struct timers *t, struct err *err)
+{
+    t->slot_done = 0;
+    timers_take_live(t);
+    int r = tlog_sync(t->log);
+    if (r == 0)
+        r = tcheck_write(&t->check, t->fs, t->check_fd, t->boot_id, true);
+    if (r == 0)
+        r = t->fs->rename(t->fs, t->new_wheel_path, t->wheel_path);
+    if (r == 0)
+        r = t->fs->sync_dir(t->fs, t->conf.root);
+    return r ? err_sys(err, -r, "cannot replace the timer wheel %s", t->wheel_path) : 0;
+}
+
+static int recover(struct timers *t, bool new_wheel, struct err *err)
+{
+    bool live = t->check.have_live && !new_wheel;
+    int64_t flushed = t->check.java.log_flushed > 0 ? t->check.java.log_flushed : 0;
+    struct timers_recovery r = {
+        .t = t,
+        .min_first = INT64_MAX,
+        .new_wheel = new_wheel,
+        .delivered_ms = t->delivered_ms,
+        .delivered = t->slot_done,
+    };
+    r.known_from = live ? t->check.live.log_end : flushed - KNOWN_SLACK * (int64_t)TLOG_ENTRY_SIZE;
+    int64_t from = new_wheel ? tlog_min(t->log)
+                   : live    ? t->check.live.log_end
+                             : tlog_file_of(t->log, flushed - t->conf.log_file_size);
+    int64_t end = tlog_scan(t->log, from, remember, &r);
+    if (end < 0 || r.no_memory)
+        return err_sys(err, r.no_memory ? ENOMEM : (int)-end, "cannot read the timer log %s", t->log_path);
+    if (tlog_set_end(t->log, end, flushed, err) < 0)
+        return -1;
+    if (t->n_known)
+        qsort(t->known, t->n_known, sizeof t->known[0], timers_by_place);
+    if (!live)
+        wheel_each(t->wheel, t->read_ms, drop_wrong, &r);
+    if (r.min_first < from)
+        from = r.min_first > tlog_min(t->log) ? r.min_first : tlog_min(t->log);
+    end = tlog_scan(t->log, from, add_if_missing, &r);
+    if (end >= 0 && r.error)
+        end = r.error;
+    if (end < 0)
+        return err_sys(err, (int)-end, "cannot read the timer log %s", t->log_path);
+    if (!live) {
+        int64_t total = 0;
+        wheel_each(t->wheel, t->read_ms, add_up, &total);
+        t->total = total;
+        /* Make the removal of slots durable: a slot that a crash restores would look valid once the timer log has
+         * grown. */
+        int e = wheel_sync(t->wheel);
+        if (e)
+            return err_sys(err, -e, "cannot sync the timer wheel %s", t->wheel_path);
+    }
+    if (new_wheel && use_new_wheel(t, err) < 0)
+        return -1;
+    LOG(LOG_INFO, "timer",
+        "timer loaded: %" PRId64 " messages waiting, timer log ends at %" PRId64 ", timer topic read up to %" PRId64,
+        (int64_t)t->total, end, (int64_t)t->queue_offset);
+    return 0;
+}
+
+/* Lowers the read position to the end of the timer topic's queue, which may have been cut or emptied: otherwise new
+ * messages below the position would be skipped. */
+static void fit_to_queue(struct timers *t)
+{
+    int64_t end = t->conf.queue_end;
+    if (t->check.again.below > end)
+        t->check.again.below = end;
+    if (t->queue_offset <= end)
+        return;
+    LOG(LOG_WARN, "timer",
+        "timed messages were read up to %" PRId64 ", but the timer topic ends at %" PRId64 ": continuing there",
+        (int64_t)t->queue_offset, end);
+    t->queue_offset = end;
+}
+
+/* Reads the timer topic again if the timer log is lost: only the topic still has the messages that wait. */
+static void begin_again(struct timers *t)
+{
+    struct tcheck_again *again = &t->check.again;
+    int64_t read = t->queue_offset, ms = t->read_ms;
+    if (!t->check.there) {
+        read = t->conf.queue_end;
+        ms = t->conf.last_ms;
+    } else if (t->check.java.log_flushed == 0 && t->check.live.log_end == 0) {
+        return; /* there has never been a timer log */
+    }
+    if (read == 0)
+        return;
+    LOG(LOG_WARN, "timer",
+        "%s is missing: reading the %" PRId64 " messages of the timer topic again to find those that still wait",
+        t->log_path, read);
+    again->ms = again->below && again->ms < ms ? again->ms : ms;
+    again->below = again->below > read ? again->below : read;
+    t->check.java.log_flushed = t->check.java.queue_offset = t->check.live.log_end = 0;
+    t->queue_offset = t->slot_done = 0;
+    t->total = 0;
+}
+
+static void take_positions(struct timers *t, int64_t now_ms, bool files)
+{
+    const struct tcheck *c = &t->check;
+    int64_t read = c->have_live ? c->live.read_ms : c->java.read_ms;
+    t->queue_offset = c->have_live ? c->live.queue_offset : c->java.queue_offset;
+    t->slot_done = c->have_live ? c->live.slot_done : 0;
+    t->total = c->have_live ? c->live.total : 0;
+    /* Without a checkpoint it is unknown what was delivered: go back by the longest time that a message waits in the
+     * wheel. */
+    if (read <= 0)
+        read = files ? now_ms - (t->conf.slots - BLANK_SLOTS) * t->conf.precision_ms : now_ms;
+    t->delivered_ms = read;
+    t->read_ms = timers_round_down(t, read);
+}
+
+/* Returns whether the wheel can be used. A slot is a time divided by the precision, so another precision makes another
+ * wheel. */
+static int is_wheel_current(struct timers *t, bool *current, struct err *err)
+{
+    struct wheel *w;
+    *current = t->check.precision_ms == t->conf.precision_ms;
+    if (t->check.precision_ms == 0) {
+        if (wheel_open(&w, t->fs, t->wheel_path, 2 * t->conf.slots, t->conf.precision_ms, err) < 0)
+            return -1;
+        *current = wheel_is_plausible(w, t->read_ms);
+        wheel_close(w);
+    }
+    if (!*current)
+        LOG(LOG_INFO, "timer", "timerPrecisionMs has changed to %d: making the timer wheel again from %s",
+            (int)t->conf.precision_ms, t->log_path);
+    return 0;
+}
+
+/* Returns whether the wheel is in another file: with timerWheelSnapshotFlush, Java's broker saves it as
+ * timerwheel.POSITION, and does not update the file timerwheel. */
+static bool java_keeps_snapshots(const struct timers *t)
+{
+    char **names;
+    size_t n, found = 0;
+    if (t->check.have_live || fs_list_sorted(t->fs, t->conf.root, false, &names, &n))
+        return false;
+    for (size_t i = 0; i < n; i++)
+        found += strncmp(names[i], "timerwheel.", 11) == 0 && names[i][11] >= '0' && names[i][11] <= '9';
+    fs_names_free(names, n);
+    return found > 0;
+}
+
+/* Removes a wheel that was not completed, and one whose log is lost. */
+static int remove_rest(struct timers *t, bool no_log, struct err *err)
+{
+    const char *path = t->new_wheel_path;
+    int r = t->fs->unlink(t->fs, path);
+    if (no_log && (r == 0 || r == -ENOENT))
+        r = t->fs->unlink(t->fs, path = t->wheel_path);
+    return r && r != -ENOENT ? err_sys(err, -r, "cannot remove %s", path) : 0;
+}
+
+int timers_load(struct timers *t, int64_t now_ms, struct err *err)
+{
+    if (tcheck_read(&t->check, t->fs, t->check_path, t->boot_id, err) < 0)
+        return -1;
+    bool wheel = fs_exists(t->fs, t->wheel_path), log = fs_exists(t->fs, t->log_path);
+    take_positions(t, now_ms, log);
+    fit_to_queue(t);
+    if (!log)
+        begin_again(t);
+    else if (wheel && is_wheel_current(t, &wheel, err) < 0)
+        return -1;
+    t->check_fd = tcheck_open(t->fs, t->check_path, err);
+    if (t->check_fd < 0)
+        return -1;
+    t->check.precision_ms = t->conf.precision_ms;
+    wheel = wheel && !java_keeps_snapshots(t);
+    if (remove_rest(t, !log, err) < 0 ||
+        (log &&
+         (timers_open_files(t, wheel ? t->wheel_path : t->new_wheel_path, err) < 0 || recover(t, !wheel, err) < 0)))
+        return -1;
+    bool was_clean = t->check.live.clean;
+    t->check.live.clean = false;
+    if (!was_clean)
+        return 0;
+    int r = tcheck_write(&t->check, t->fs, t->check_fd, t->boot_id, true);
+    return r ? err_sys(err, -r, "cannot write %s", t->check_path) : 0;
+}
