@@ -18,11 +18,11 @@ bool mirror_lags_report(struct broker *b, const struct caller *c, struct str sou
 
 bool mirror_lags_list(struct broker *b, struct arena *a, struct mirror_lag **out, size_t *n, struct refusal *no)
 {
-    if (!topics_mirror_lags(b->topics, atomic_load(&b->master_since_ms), a, out, n))
-        return refuse(no, REFUSED_SYSTEM_ERROR, "out of memory for the lags of mirrored topics");
-    if (b->store_conf->brokerRole == ROLE_SLAVE)
-        *n = 0;
-    return true;
+    *out = NULL;
+    *n = 0;
+    return b->store_conf->brokerRole == ROLE_SLAVE || /* mirrors report to the master */
+           topics_mirror_lags(b->topics, atomic_load(&b->master_since_ms), a, out, n) ||
+           refuse(no, REFUSED_SYSTEM_ERROR, "out of memory for the lags of mirrored topics");
 }
 
 static enum trouble_id trouble_of(const struct mirror_lag *l)

@@ -4,7 +4,7 @@
 #include "broker/broker_int.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/topic/topic_manager.h"
-#include "model/mirrored.h"
+#include "broker/topic/topic_mirrored.h"
 
 #include <stdlib.h>
 
@@ -22,8 +22,7 @@ static void look(void *arg, struct cq *q)
     if (cq_id(q) == 0 || cq_max(q) <= cq_min(q))
         return;
     const struct topic *t = topic_find(s->b->topics, cq_topic(q));
-    if (t == NULL || t->system || cq_id(q) < atomic_load(&t->read_queues) ||
-        (cq_id(q) == MIRROR_DUE_QUEUE && atomic_load(&t->mirror_role) != MIRROR_NONE))
+    if (t == NULL || t->system || cq_id(q) < atomic_load(&t->read_queues) || topic_is_due_queue(t, cq_id(q)))
         return;
     if (!ARRAY_ROOM(s->found, &s->cap, s->n + 1))
         s->failed = true;

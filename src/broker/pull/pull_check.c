@@ -5,7 +5,7 @@
 #include "broker/group/subscription_group.h"
 #include "broker/ha/replicas.h"
 #include "broker/pull/pull_int.h"
-#include "model/mirrored.h"
+#include "broker/topic/topic_mirrored.h"
 #include "os/clock.h"
 
 enum { HOLD_MAX_MS = 600000, HEARTBEAT_WAIT_MS = 1500 };
@@ -190,12 +190,6 @@ static bool check_segment(const struct topic *t, const struct pull_args **a, str
     return true;
 }
 
-/* Returns whether a mirror asks for the messages that have come due in a standby. */
-static bool is_due_queue(const struct topic *t, const struct pull_args *a)
-{
-    return a->queue.id == MIRROR_DUE_QUEUE && atomic_load(&t->mirror_role) != MIRROR_NONE && group_is_system(a->group);
-}
-
 bool pull_check(struct broker_loop *bl, const struct pull_args *a, struct pull_op *op, struct refusal *no)
 {
     struct broker *b = bl->broker;
@@ -209,12 +203,13 @@ bool pull_check(struct broker_loop *bl, const struct pull_args *a, struct pull_o
         return forbidden(PULL_FORBIDDEN_GROUP, no);
     struct topic *t = broker_loop_topic(bl, a->topic);
     if (!consume_check_topic(t, a->topic, no) || !check_readable(t, no) || !consume_check_region(t, a->group, no) ||
-        !check_segment(t, &a, &there, &segment, no) ||
-        !(is_due_queue(t, a) || consume_check_queue(t, a->queue.id, REFUSED_INVALID_PARAMETER, no)) ||
+        !check_segment(t, &a, &there, &segment, no))
+        return false;
+    bool due = topic_is_due_queue(t, a->queue.id) && group_is_system(a->group); /* only a mirror reads it */
+    if (!(due || consume_check_queue(t, a->queue.id, REFUSED_INVALID_PARAMETER, no)) ||
         !find_filter(b, a, t, &filter, no))
         return false;
-    struct cq *q =
-        is_due_queue(t, a) ? store_queue(b->store, t->name, a->queue.id, true) : topic_queue(b->topics, t, a->queue.id);
+    struct cq *q = due ? store_queue(b->store, t->name, a->queue.id, true) : topic_queue(b->topics, t, a->queue.id);
     if (q == NULL) {
         message_filter_done(&filter);
         return refuse(no, REFUSED_SYSTEM_BUSY, "[OVERLOAD]system busy, out of memory for a pull");

@@ -10,6 +10,12 @@
 #include "broker/topic/topic_manager.h"
 #include "model/mirrored.h"
 
+/* Returns whether the queue has the messages that have come due while the topic was a standby. */
+static inline bool topic_is_due_queue(const struct topic *t, int32_t queue_id)
+{
+    return queue_id == MIRROR_DUE_QUEUE && atomic_load(&t->mirror_role) != MIRROR_NONE;
+}
+
 /* Keeps a mirror's report. source: its broker in the other region; the queues of several may be in one topic. Topics that
  * get no copies are ignored. */
 void topics_mirror_reported(struct topic_manager *m, struct str source, const struct mirror_lag *lags, size_t n);
