@@ -33,7 +33,7 @@ static bool lacks_copies(const struct metrics *m, struct refusal *no)
 {
     int64_t there = replicas_in_sync(m->b->replicas);
     int least = m->b->store_conf->minInSyncReplicas;
-    if (!replicas_enough(m->b->replicas, no))
+    if (!replicas_enough(m->b->replicas, no) || !replicas_can_copy(m->b->replicas, no))
         return true;
     snprintf(no->text, sizeof no->text, "%" PRId64 " of %d copies are in sync (minInSyncReplicas)", there, least);
     return there < least;

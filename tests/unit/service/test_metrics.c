@@ -92,6 +92,15 @@ static void a_refusal_has_its_cause(void **state)
     assert_true(w.value == 1);
     assert_non_null(strstr(w.label, "in-sync replicas is not enough: 1 of 2"));
     bare.store_conf.minInSyncReplicas = 1;
+    const struct store_conf before = bare.store_conf;
+    bare.conf.enableSlaveActingMaster = true;
+    bare.store_conf.brokerRole = ROLE_SYNC_MASTER;
+    bare.store_conf.inSyncReplicas = 2;
+    replicas_recount(bare.b->replicas);
+    assert_non_null(strstr(look("crocket_refusing_messages").label, "1 of 2 (inSyncReplicas)"));
+    bare.conf.enableSlaveActingMaster = false;
+    bare.store_conf = before;
+    replicas_recount(bare.b->replicas);
 }
 
 static void what_a_group_will_not_get_is_counted(void **state)
