@@ -1,5 +1,5 @@
 #!/bin/sh
-# A topic moves to a standby region and back: as planned, with a group and a delayed message; by force, after which the lost region returns with
+# A topic moves to a standby region and back: as planned, with a group, a delayed message and a retry; by force, after which the lost region returns with
 # messages that the other one lacks. Then two regions write to one topic.
 # usage: regions.sh CROCKET
 set -u
@@ -24,11 +24,13 @@ says '"mirrored":\[\{"topic":"orders"' curl -s --noproxy '*' http://127.0.0.3:80
 
 # As planned: there ...
 "$crocket" send -n $east orders -q -m 161 --delay 9s || exit 1
+"$crocket" consume -n $east orders -g failing --fail --delay-level 2 --count 1 >out 2>&1 || failed 'no message was given back'
 says 'is the home of 1 topic' "$crocket" mirror switch --to $west
 says '"brokerName":"west"' "$crocket" admin topicRoute -n $east -t orders
 says 'takes no messages in this region' "$crocket" send --address 127.0.0.2:10911 orders -m 0
 send $east 151 160
 gets $east 101 161
+says '"reconsumeTimes":1.*MIRRORED_LATE|MIRRORED_LATE.*"reconsumeTimes":1' "$crocket" consume -n $west orders -g failing --count 161 --timeout 40s --json
 await '^orders +back +0 +0.0 +0 ' status
 
 # ... and back.
@@ -76,5 +78,13 @@ send $west 51 60 news
 await '^60 different, 60 in all' stored $east news
 says '^60 different, 60 in all' stored $west news
 [ "$("$crocket" tail -n $east news --from-beginning --end --raw --sql 'MIRRORED_FROM IS NULL' | sort -n)" = "$(seq 30)" ] || failed 'local messages'
+"$crocket" consume -n $east news -g moving >moving.log 2>&1 &
+consumer=$!
+servers="$servers $consumer"
+await '^moving +0 +0 ' "$crocket" groups -n $west
+kill -INT "$consumer"
+send $east 61 63 news
+send $west 64 66 news
+gets $west 61 66 news moving
 says 'mirrored both ways' "$crocket" mirror switch --to $west
 exit 0

@@ -8,7 +8,6 @@ Exit code 77: this machine cannot do it, which takes root and network namespaces
 """
 
 import argparse
-import json
 import os
 import random
 import shutil
@@ -28,6 +27,7 @@ LONGEST_S = 12  # of a fault
 BACK_S = 120  # until all is well after it
 SENT_AT_ONCE, SEND_PAUSE_S = 50, 0.2
 DISK = "1500m"
+WARMUP_S, MEASURED_S = 2, 20  # of --speed
 
 
 def name_servers(side: str) -> str:
@@ -95,6 +95,11 @@ class Regions:
         """Messages and seconds that the standby lacks; None: it cannot be told."""
         topics = self.cluster.json(*self.mirroring, "--status").get("topics")
         return (topics[0]["messagesBehind"], topics[0]["secondsBehind"]) if topics and not topics[0]["trouble"] else None
+
+    def reported_lag(self) -> float:
+        """Seconds by which the standby is behind, as the mirror has last told it."""
+        copies = self.cluster.json("top", "-n", name_servers(self.other())).get("mirrored")
+        return float(copies[0]["secondsBehind"]) if copies else float("inf")
 
     def is_mirrored(self) -> bool:
         lag = self.lag()
@@ -248,23 +253,38 @@ def campaign(regions: Regions, options: argparse.Namespace) -> int:
     return int(bool(missing) or home != copy or not sender.acknowledged)
 
 
+def bench(regions: Regions, *options: str) -> subprocess.Popen[bytes]:
+    return regions.cluster.spawn("bench", *options, "-n", name_servers("east"), "-t", "orders", "--connections", "3", "--json", stdout=subprocess.PIPE)
+
+
 def produce(regions: Regions, rate: int) -> subprocess.Popen[bytes]:
-    bench = ("bench", "produce", "-n", name_servers("east"), "-t", "orders", "--rate", str(rate), "--connections", "3", "--inflight", "256")
-    return regions.cluster.spawn(*bench, "--duration", "15", "--json", stdout=subprocess.PIPE)
+    return bench(regions, "produce", "--rate", str(rate), "--inflight", "256", "--warmup", str(WARMUP_S), "--duration", str(MEASURED_S))
+
+
+def finish(load: subprocess.Popen[bytes]) -> tuple[str, float]:
+    """What it printed, and its processor seconds."""
+    assert load.stdout
+    printed = load.stdout.read().decode().strip()
+    usage = os.wait4(load.pid, 0)[2]
+    return printed, usage.ru_utime + usage.ru_stime
 
 
 def speed(regions: Regions, rate: int) -> int:
-    """Sends to the east with and without the mirror."""
+    """Sends to the east with and without the mirror, and reads the messages once."""
+    count = rate * (WARMUP_S + MEASURED_S)
     until(regions.is_mirrored, BACK_S, "the mirror begins")
     load, used, lags = produce(regions, rate), processor_seconds(regions.mirror.pid), []
     while load.poll() is None:
-        lags.append((regions.lag() or (0, float("inf")))[1])
-    mirrored = json.loads(load.communicate()[0])
+        time.sleep(1)
+        lags.append(regions.reported_lag())
+    print(f"with the mirror: {load.communicate()[0].decode().strip()}\nlag: {', '.join(f'{lag:.1f}' for lag in lags)} s", flush=True)
     until(lambda: regions.lag() == (0, 0), 10 * BACK_S, "the mirror copies the rest")
     used = processor_seconds(regions.mirror.pid) - used
     regions.mirror.kill()
-    print(f"with the mirror: {mirrored}\nwithout it: {json.loads(produce(regions, rate).communicate()[0])}")
-    print(f"lag: {', '.join(f'{lag:.1f}' for lag in lags)} s; the mirror took {used / (rate * 17) * 1e6:.1f} s of processor time per million")
+    alone, sending = finish(produce(regions, rate))
+    consuming = finish(bench(regions, "consume", "--count", str(count)))[1]
+    print(f"without it: {alone}")
+    print(f"processor seconds per million: mirror {used / count * 1e6:.1f}, sending {sending / count * 1e6:.1f}, consuming {consuming / count * 1e6:.1f}")
     return 0
 
 
