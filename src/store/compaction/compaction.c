@@ -153,6 +153,13 @@ struct compaction_queue *compaction_queue_get(struct compaction *c, struct str t
     return q;
 }
 
+/* Returns whether a message of this time that the commit log lacks was behind its end, and not in front of its start. If
+ * the whole log has this time, both can be: then the message is kept. */
+static bool is_behind_log(struct store *s, int64_t time)
+{
+    return time >= s->append.last_time && !(clog_min(s->log) > 0 && time <= store_earliest_time(s));
+}
+
 /* Returns whether the commit log has lost its end. There are two reasons why the compaction log can be ahead of the
  * consume queue. Either the commit log was cut: then the first message that only the compaction log has is newer than
  * everything in the commit log. Or the consume queue was lost after its messages had expired, and was rebuilt from
@@ -167,7 +174,7 @@ static bool log_was_cut(struct compaction_queue *q, int64_t next)
         if (cfile_open(q, NULL, f))
             return true;
         int64_t at = cfile_find(f, next, true);
-        return at < 0 || cfile_entries(f, (uint32_t)at, &u, 1, true) != 1 || u.store_time >= q->c->s->append.last_time;
+        return at < 0 || cfile_entries(f, (uint32_t)at, &u, 1, true) != 1 || is_behind_log(q->c->s, u.store_time);
     }
     return false;
 }

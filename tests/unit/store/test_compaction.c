@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "os/clock.h"
 #include "store/compaction/key_map.h"
 #include "store/offline/check.h"
 #include "store/offline/dump.h"
@@ -436,6 +437,7 @@ static void lost_consume_queue_goes_on(void **state)
 {
     struct test *t = *state;
     char path[4096];
+    t->f.s->append.last_time = clock_wall_ms() + 900; /* all messages get this time, as after a step of the clock */
     put_many(t, 300, 4);
     for (int i = 0; i < 400; i++) /* other messages push them out of the log */
         assert_int_equal(fixture_put(&t->f, "plain", 0, i, NULL), PUT_OK);
