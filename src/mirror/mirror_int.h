@@ -81,6 +81,7 @@ struct mirror_pair {
     struct map groups;  /* groups that are known to exist in the target */
     unsigned round;
     int64_t look_ms, positions_ms; /* when to look at topics and at positions again */
+    int64_t collected_ms;          /* when the answers of the source were last taken */
     unsigned failures;
 };
 

@@ -10,10 +10,10 @@
 #include "os/clock.h"
 #include <stdlib.h>
 
-static struct mirror_lag lag_of(struct mirror_topic *t, const struct err *failure)
+static struct mirror_lag lag_of(const struct mirror_pair *p, struct mirror_topic *t, const struct err *failure)
 {
     struct mirror_lag lag = {.topic = t->name};
-    int64_t now = clock_mono_ms(), oldest_ms = 0;
+    int64_t now = clock_mono_ms(), oldest_ms = now - p->collected_ms; /* the source has gone on during the copying */
     bool known = failure == NULL;
     for (size_t i = 0; i < t->count; i++) {
         const struct mirror_queue *q = t->queues[i];
@@ -69,7 +69,7 @@ int mirror_report(struct mirror_pair *p, const struct err *failure, struct err *
     struct mirror_lag *lags = need(arena_alloc(&p->target.arena, (p->topics.count + 1) * sizeof *lags));
     if (!p->to_java) {
         EACH_TOPIC(t, p)
-            lags[n++] = lag_of(t, failure);
+            lags[n++] = lag_of(p, t, failure);
         if (n && rmq_report_mirror(&p->target, p->to, p->from_side.broker, &lags, &n, err))
             return -1;
     }

@@ -269,7 +269,10 @@ int mirror_copy_round(struct mirror_pair *p, struct err *err)
         thread_sleep_ms(PAUSE_MS);
         return 0;
     }
-    return collect(p, PAUSE_MS, err) || copy(p, err) ? -1 : 0;
+    if (collect(p, PAUSE_MS, err))
+        return -1;
+    p->collected_ms = clock_mono_ms();
+    return copy(p, err);
 }
 
 /* ---- the thread ---- */
