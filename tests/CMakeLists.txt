@@ -223,6 +223,8 @@ target_link_libraries(half_dead PRIVATE cluster_machines)
 add_library(stepped_clock MODULE EXCLUDE_FROM_ALL ${CLUSTER}/stepped_clock.c)
 target_compile_options(stepped_clock PRIVATE -D_GNU_SOURCE -Wall -Wextra) # no sanitizer: it is loaded into any server
 target_link_libraries(stepped_clock PRIVATE ${CMAKE_DL_LIBS})
+add_executable(far_line EXCLUDE_FROM_ALL ${CLUSTER}/far_line.c)
+crocket_target(far_line)
 add_dependencies(fault_cluster stepped_clock)
 add_dependencies(half_dead stepped_clock)
 add_executable(cluster_test_history ${CLUSTER}/test_history.c ${CLUSTER}/history.c ${CLUSTER}/results.c)

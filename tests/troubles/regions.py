@@ -2,12 +2,13 @@
 """Two regions of three machines, 40 ms apart with 0.1 % loss, and a mirror between them. Under load one fault follows another, on either side, on the
 line and on the mirror, and the topic changes its home. In the end both regions must have every acknowledged message, in the same order.
 
-usage: regions.py --crocket FILE --clock FILE [--minutes N] [--seed N] [--fault NAME]... | --speed RATE
+usage: regions.py --crocket FILE --clock FILE --line FILE [--minutes N] [--seed N] [--fault NAME]... | --speed RATE [--batch N]
 
 Exit code 77: this machine cannot do it, which takes root and network namespaces.
 """
 
 import argparse
+import json
 import os
 import random
 import shutil
@@ -53,7 +54,7 @@ class Regions:
         self.home = "east"
         pairs = ",".join(f"east-broker-{letter}=west-broker-{letter}" for letter in "abc")
         self.mirroring = ("mirror", "--from", name_servers("east"), "--to", name_servers("west"), "--topics", "orders", "--brokers", pairs)
-        self.lay_line()
+        self.lay_line(options.line)
         for machine in self.cluster.machines.values():
             os.makedirs(machine.data)
             if not options.speed:
@@ -63,21 +64,14 @@ class Regions:
         self.cluster.admin("updateTopic", "-n", name_servers("east"), "-c", "DefaultCluster", "-t", "orders")
         self.mirror = self.start_mirror()
 
-    def lay_line(self) -> None:
-        """The kernel may have no netem, so packets go through two taps and a program that holds them back."""
+    def lay_line(self, program: str) -> None:
         run("ip", "link", "add", "br1", "up", "type", "bridge")
         for tap, bridge in (("far0", "br0"), ("far1", "br1")):
             run("ip", "tuntap", "add", "dev", tap, "mode", "tap")
             run("ip", "link", "set", tap, "master", bridge, "txqueuelen", "10000", "up")
         for machine in SIDES["west"]:
             run("ip", "link", "set", f"v{machine}", "master", "br1")
-        hub = os.path.join(self.cluster.folder, "wire")
-        run("vde_switch", "--daemon", "--hub", "--tap", "far0", "--sock", hub)
-        self.wire = subprocess.Popen(
-            ["wirefilter", "-v", f"{hub}:tap://far1", "-d", str(ONE_WAY_MS), "-l", str(LOSS_PERCENT)],
-            stdin=subprocess.PIPE,
-            stdout=subprocess.DEVNULL,
-        )
+        self.line = subprocess.Popen([program, "far0", "far1", str(ONE_WAY_MS), str(LOSS_PERCENT)])
 
     def start_mirror(self) -> subprocess.Popen[bytes]:
         with open(os.path.join(self.cluster.folder, "mirror.log"), "ab") as log:
@@ -97,9 +91,10 @@ class Regions:
         return (topics[0]["messagesBehind"], topics[0]["secondsBehind"]) if topics and not topics[0]["trouble"] else None
 
     def reported_lag(self) -> float:
-        """Seconds by which the standby is behind, as the mirror has last told it."""
-        copies = self.cluster.json("top", "-n", name_servers(self.other())).get("mirrored")
-        return float(copies[0]["secondsBehind"]) if copies else float("inf")
+        """Seconds by which the west is behind, as the mirror has last told it. Asked there, because the line is busy."""
+        top = ("top", "--json", "-n", name_servers("west"))
+        copies = json.loads(self.cluster[SIDES["west"][0]].run(self.cluster.crocket, *top).stdout)["mirrored"]
+        return float(copies[0]["secondsBehind"])
 
     def is_mirrored(self) -> bool:
         lag = self.lag()
@@ -257,8 +252,9 @@ def bench(regions: Regions, *options: str) -> subprocess.Popen[bytes]:
     return regions.cluster.spawn("bench", *options, "-n", name_servers("east"), "-t", "orders", "--connections", "3", "--json", stdout=subprocess.PIPE)
 
 
-def produce(regions: Regions, rate: int) -> subprocess.Popen[bytes]:
-    return bench(regions, "produce", "--rate", str(rate), "--inflight", "256", "--warmup", str(WARMUP_S), "--duration", str(MEASURED_S))
+def produce(regions: Regions, rate: int, batch: int) -> subprocess.Popen[bytes]:
+    times = ("--warmup", str(WARMUP_S), "--duration", str(MEASURED_S))
+    return bench(regions, "produce", "--rate", str(rate), "--batch", str(batch), "--inflight", "256", *times)
 
 
 def finish(load: subprocess.Popen[bytes]) -> tuple[str, float]:
@@ -269,11 +265,11 @@ def finish(load: subprocess.Popen[bytes]) -> tuple[str, float]:
     return printed, usage.ru_utime + usage.ru_stime
 
 
-def speed(regions: Regions, rate: int) -> int:
+def speed(regions: Regions, rate: int, batch: int) -> int:
     """Sends to the east with and without the mirror, and reads the messages once."""
     count = rate * (WARMUP_S + MEASURED_S)
     until(regions.is_mirrored, BACK_S, "the mirror begins")
-    load, used, lags = produce(regions, rate), processor_seconds(regions.mirror.pid), []
+    load, used, lags = produce(regions, rate, batch), processor_seconds(regions.mirror.pid), []
     while load.poll() is None:
         time.sleep(1)
         lags.append(regions.reported_lag())
@@ -281,7 +277,7 @@ def speed(regions: Regions, rate: int) -> int:
     until(lambda: regions.lag() == (0, 0), 10 * BACK_S, "the mirror copies the rest")
     used = processor_seconds(regions.mirror.pid) - used
     regions.mirror.kill()
-    alone, sending = finish(produce(regions, rate))
+    alone, sending = finish(produce(regions, rate, batch))
     consuming = finish(bench(regions, "consume", "--count", str(count)))[1]
     print(f"without it: {alone}")
     print(f"processor seconds per million: mirror {used / count * 1e6:.1f}, sending {sending / count * 1e6:.1f}, consuming {consuming / count * 1e6:.1f}")
@@ -292,16 +288,18 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--crocket", required=True, type=os.path.abspath)
     parser.add_argument("--clock", required=True, type=os.path.abspath, help="libstepped_clock.so")
+    parser.add_argument("--line", required=True, type=os.path.abspath, help="the program far_line")
     parser.add_argument("--data", default="build/regions", type=os.path.abspath, help="the logs, which stay there")
     parser.add_argument("--minutes", type=float, default=10)
     parser.add_argument("--seed", type=int, default=int(time.time()))
     parser.add_argument("--fault", action="append", choices=FAULTS)
     parser.add_argument("--speed", type=int, help="instead of faults: so many messages/s of 1 KiB")
+    parser.add_argument("--batch", type=int, default=1, help="with --speed: messages per send")
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
     options = parser.parse_args()
     if options.inside:
         regions = Regions(options)
-        return speed(regions, options.speed) if options.speed else campaign(regions, options)
+        return speed(regions, options.speed, options.batch) if options.speed else campaign(regions, options)
     if subprocess.run([*ALONE, "true"], capture_output=True).returncode:
         print("regions: this takes root and network namespaces")
         return CANNOT
