@@ -86,6 +86,7 @@ MISTAKES = [
     Mistake(
         "queue files expire that still have messages", "store/queue/expire.c", "if (min_file < keep)", "if (min_file == 0)"
     ),
+    Mistake("a mirror copies its newest message again", "mirror/origin.c", "return e->origin + 1;", "return e->origin;"),
     Mistake(
         "parts of the tiered log with little left are not rewritten",
         "tier/expire.c",
