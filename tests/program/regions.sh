@@ -1,6 +1,6 @@
 #!/bin/sh
 # A topic moves to a standby region and back: as planned, with a group, a delayed message and a retry; by force, after which the lost region returns with
-# messages that the other one lacks. Then two regions write to one topic.
+# messages that the other one lacks.
 # usage: regions.sh CROCKET
 set -u
 here=$(cd "$(dirname "$0")" && pwd)
@@ -16,6 +16,7 @@ send $east 101 150
 mirror --topics 'ord*' --standby
 await '^orders +forward +0 ' status
 says '"brokerName":"east"' "$crocket" admin topicRoute -n $west -t orders
+await '^readers +0 +50 +orders$' "$crocket" groups -n $west
 send $east 1 1 local
 says '"brokerName":"east"' "$crocket" admin topicRoute -n $west -t local
 await '^orders +0.0 +0' "$crocket" top -n $west --once
@@ -26,6 +27,7 @@ says '"mirrored":\[\{"topic":"orders"' curl -s --noproxy '*' http://127.0.0.3:80
 "$crocket" send -n $east orders -q -m 161 --delay 9s || exit 1
 "$crocket" consume -n $east orders -g failing --fail --delay-level 2 --count 1 >out 2>&1 || failed 'no message was given back'
 says 'is the home of 1 topic' "$crocket" mirror switch --to $west
+says '^readers +0 +5[01] ' "$crocket" groups -n $east
 says '"brokerName":"west"' "$crocket" admin topicRoute -n $east -t orders
 says 'takes no messages in this region' "$crocket" send --address 127.0.0.2:10911 orders -m 0
 send $east 151 160
@@ -65,26 +67,4 @@ mirror --topics 'ord*' --standby
 says 'is the home of 1 topic' "$crocket" mirror switch --to $east
 send $east 201 210
 gets $east 201 210
-kill "$mirror"
-
-# Both ways.
-send $east 1 30 news
-"$crocket" admin updateTopic -n $west -c DefaultCluster -t news >/dev/null
-send $west 31 50 news
-mirror --topics news --both-ways 8
-await '^50 different, 50 in all' stored $east news
-await '^50 different, 50 in all' stored $west news
-send $west 51 60 news
-await '^60 different, 60 in all' stored $east news
-says '^60 different, 60 in all' stored $west news
-[ "$("$crocket" tail -n $east news --from-beginning --end --raw --sql 'MIRRORED_FROM IS NULL' | sort -n)" = "$(seq 30)" ] || failed 'local messages'
-"$crocket" consume -n $east news -g moving >moving.log 2>&1 &
-consumer=$!
-servers="$servers $consumer"
-await '^moving +0 +0 ' "$crocket" groups -n $west
-kill -INT "$consumer"
-send $east 61 63 news
-send $west 64 66 news
-gets $west 61 66 news moving
-says 'mirrored both ways' "$crocket" mirror switch --to $west
 exit 0

@@ -17,6 +17,7 @@
 #include "broker/offset/queue_offset.h"
 #include "broker/pop/pop.h"
 #include "broker/topic/topic_manager.h"
+#include "model/mirrored.h"
 #include "os/clock.h"
 
 static bool no_memory(struct str group, struct refusal *no)
@@ -102,6 +103,9 @@ bool consume_progress(struct broker *b, const struct caller *c, const struct pro
         if (!args->even_unsubscribed && !group_consumes(b, args->group, topics[i]))
             continue;
         const struct topic *t = topic_find(b->topics, topics[i]);
+        /* Tools add up the brokers of the group's retry topic, which is in both regions: only the home counts. */
+        if (args->topics == NULL && t && atomic_load(&t->mirror_role) == MIRROR_STANDBY)
+            continue;
         if (!topic_progress(b, args->group, topics[i], t ? t->read_queues : 0, a, &out->topics[out->topic_count++]))
             return no_memory(args->group, no);
     }
