@@ -21,7 +21,7 @@ says '^60 different, 60 in all' stored $west news
 "$crocket" consume -n $east news -g moving >moving.log 2>&1 &
 consumer=$!
 servers="$servers $consumer"
-await '^moving +0 +0 ' "$crocket" groups -n $west
+await '^moving +0 +0 +news' "$crocket" groups -n $west
 kill -INT "$consumer"
 send $east 61 63 news
 send $west 64 66 news
