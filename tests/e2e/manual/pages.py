@@ -20,13 +20,14 @@ from table import BEFORE, DEFAULT, LEFT_OUT, PAGES_LEFT_OUT, PRINTS, QUICK, WHEN
 TOP = Path(__file__).resolve().parents[3]
 ENDINGS = {"python": "py", "java": "java"}
 
-# A failed command does not end the page. LINENO is the line of the page.
+# A failed command does not end the page. It is named at the end, which is what a failed check shows. LINENO is the line of the page.
 BEGIN = """cd
-failed=0
-trap 'code=$?; echo "{page}:$LINENO: exit code $code: $BASH_COMMAND"; failed=1' ERR
+failed=0 failures=
+trap 'failures="${{failures}}{page}:$LINENO: exit code $?: $BASH_COMMAND "; failed=1' ERR
 {before}
 . ./commands
 trap - ERR
+[ -z "$failures" ] || echo "$failures"
 echo "$failed" >/ended
 exit $failed
 """

@@ -39,7 +39,7 @@ commands_run() {
     while IFS= read -r line; do
         case $line in
         'pass '*) E2E_PASSED=$((E2E_PASSED + 1)) ;; # some hundred
-        'FAIL '*) fail "commands: $name on $server: ${line#FAIL }" ;;
+        'FAIL '*) fail "commands: $name on $server: ${line#FAIL }" "$(grep -xF -A1 "run ${line#FAIL }" "$out" | sed -n '2s/^ *//p')" ;;
         '      '*) say "$line" ;;
         esac
     done <"$out"

@@ -75,7 +75,7 @@ public final class Commands {
         long begin = System.nanoTime();
         System.out.println("run " + String.join(" ", words));
         CommandTool.Outcome outcome = tool.run(words, lines);
-        for (int i = 1; i < TRIES && outcome.reason.matches("(?s).*(Timeout|TooMuchRequest)Exception.*"); i++) {
+        for (int i = 1; i < TRIES && outcome.reason.matches("(?s).*(Timeout|TooMuchRequest|RemotingConnect)Exception.*"); i++) {
             outcome = tool.run(words, lines); // a busy machine
         }
         List<String> text = new ArrayList<>(List.of("= " + outcome.end));
