@@ -75,12 +75,6 @@ int64_t timers_round_down(const struct timers *t, int64_t ms)
     return ms - ms % t->conf.precision_ms;
 }
 
-int timers_by_place(const void *a, const void *b)
-{
-    const struct tlog_entry *x = a, *y = b;
-    return x->physical_offset < y->physical_offset ? -1 : x->physical_offset > y->physical_offset;
-}
-
 static bool set_paths(struct timers *t, const struct timers_conf *c)
 {
     return fs_path(t->wheel_path, "%s/timerwheel", c->root) == 0 &&

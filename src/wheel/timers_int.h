@@ -38,7 +38,6 @@ int timers_open_files(struct timers *t, const char *wheel_path, struct err *err)
 void timers_take_live(struct timers *t);
 void timers_add_to_slot(struct wheel_slot *s, int64_t pos, bool deletes);
 int64_t timers_round_down(const struct timers *t, int64_t ms);
-int timers_by_place(const void *a, const void *b);
 
 /* ---- timers_load.c ---- */
 

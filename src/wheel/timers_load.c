@@ -44,6 +44,12 @@ static bool remember(void *arg, int64_t pos, const struct tlog_entry *u)
     return true;
 }
 
+static int by_place(const void *a, const void *b)
+{
+    const struct tlog_entry *x = a, *y = b;
+    return x->physical_offset < y->physical_offset ? -1 : x->physical_offset > y->physical_offset;
+}
+
 /* Drops slots that point beyond the end of the log, which a crash has shortened. */
 static void drop_wrong(void *arg, const struct wheel_slot *s)
 {
@@ -127,7 +133,7 @@ static int recover(struct timers *t, bool new_wheel, struct err *err)
     if (tlog_set_end(t->log, end, flushed, err) < 0)
         return -1;
     if (t->n_known)
-        qsort(t->known, t->n_known, sizeof t->known[0], timers_by_place);
+        qsort(t->known, t->n_known, sizeof t->known[0], by_place);
     if (!live)
         wheel_each(t->wheel, t->read_ms, drop_wrong, &r);
     if (r.min_first < from)
