@@ -225,6 +225,7 @@ target_compile_options(stepped_clock PRIVATE -D_GNU_SOURCE -Wall -Wextra) # no s
 target_link_libraries(stepped_clock PRIVATE ${CMAKE_DL_LIBS})
 add_executable(far_line EXCLUDE_FROM_ALL ${CLUSTER}/far_line.c)
 crocket_target(far_line)
+target_link_libraries(far_line PRIVATE crocket_os)
 add_dependencies(fault_cluster stepped_clock)
 add_dependencies(half_dead stepped_clock)
 add_executable(cluster_test_history ${CLUSTER}/test_history.c ${CLUSTER}/history.c ${CLUSTER}/results.c)

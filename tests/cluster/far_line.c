@@ -4,6 +4,7 @@
  *
  * usage: far_line TAP TAP DELAY_MS LOSS_PERCENT
  */
+#include "os/clock.h"
 #include <fcntl.h>
 #include <linux/if_tun.h>
 #include <net/if.h>
@@ -12,7 +13,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
-#include <time.h>
 #include <unistd.h>
 
 enum { PACKETS = 1 << 14, PACKET_BYTES = 1536, AT_A_TIME = 64 };
@@ -29,13 +29,6 @@ struct line_way {
     size_t sent, taken;
     struct delayed_packet packets[PACKETS];
 };
-
-static int64_t now_ms(void)
-{
-    struct timespec t;
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    return t.tv_sec * 1000 + t.tv_nsec / 1000000;
-}
 
 static int open_tap(const char *name)
 {
@@ -87,8 +80,8 @@ int main(int argc, char **argv)
         poll(taps, 2, ways[0].sent < ways[0].taken || ways[1].sent < ways[1].taken ? 1 : -1);
         for (int i = 0; i < 2; i++) {
             if (taps[i].revents)
-                take_packets(&ways[i], now_ms() + delay_ms, loss);
-            send_due(&ways[i], now_ms());
+                take_packets(&ways[i], clock_mono_ms() + delay_ms, loss);
+            send_due(&ways[i], clock_mono_ms());
         }
     }
 }
