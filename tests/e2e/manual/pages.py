@@ -22,14 +22,13 @@ ENDINGS = {"python": "py", "java": "java"}
 
 # A failed command does not end the page. It is named at the end, which is what a failed check shows. LINENO is the line of the page.
 BEGIN = """cd
-failed=0 failures=
-trap 'failures="${{failures}}{page}:$LINENO: exit code $?: $BASH_COMMAND "; failed=1' ERR
+failures=
+trap 'failures="${{failures}}{page}:$LINENO: exit code $?: $BASH_COMMAND "' ERR
 {before}
 . ./commands
 trap - ERR
-[ -z "$failures" ] || echo "$failures"
-echo "$failed" >/ended
-exit $failed
+: >/ended
+[ -z "$failures" ] || {{ echo "$failures"; exit 1; }}
 """
 
 
