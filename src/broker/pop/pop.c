@@ -304,7 +304,7 @@ static void pop_in_turn(struct broker *b, struct pop_op *p, struct pop_queue *pq
 {
     const struct topic *t = p->topic;
     uint32_t most = p->max_count;
-    int64_t until = atomic_load_explicit(&t->places, memory_order_relaxed)
+    int64_t until = pq->group->kind == POP_NORMAL && atomic_load_explicit(&t->places, memory_order_relaxed)
                         ? queue_turn_until(b, t, pq->id, pq->group->group, start)
                         : INT64_MAX;
     if (until <= start)
@@ -416,9 +416,10 @@ void pop_run(struct pop_op *p)
     begin_pop(p);
     const struct broker_conf *conf = bl->broker->conf;
     bool urgent = is_by_priority(p);
-    bool retries_first =
-        p->random < (uint32_t)(urgent ? conf->popFromRetryProbabilityForPriority : conf->popFromRetryProbability);
-    if (retries_first && !p->order)
+    /* An ordered pop makes no retries, but the group may have some from the time before it was ordered. */
+    bool retries_first = p->order || p->random < (uint32_t)(urgent ? conf->popFromRetryProbabilityForPriority
+                                                                   : conf->popFromRetryProbability);
+    if (retries_first)
         pop_retries(bl, p);
     if (p->queue_id >= 0)
         pop_queue_once(bl, p, p->topic, p->group, p->queue_id);
@@ -426,7 +427,7 @@ void pop_run(struct pop_op *p)
         pop_urgent(bl, p);
     else
         pop_topic(bl, p, p->topic, p->group);
-    if (!retries_first && !p->order && p->count < p->max_count)
+    if (!retries_first && p->count < p->max_count)
         pop_retries(bl, p);
     if (p->count > 0) {
         pop_put_checkpoints(p);

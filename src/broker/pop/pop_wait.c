@@ -148,7 +148,7 @@ bool pop_wait_ready(const struct pop_op *p, int64_t *free_at)
     if (p->queue_id >= 0 ? queue_ready(bl, p, p->topic, p->group, p->queue_id, free_at)
                          : topic_ready(bl, p, p->topic, p->group, free_at))
         return true;
-    for (int kind = POP_RETRY_V1; kind <= POP_RETRY_V2 && !(p->order && !p->notice); kind++) {
+    for (int kind = POP_RETRY_V1; kind <= POP_RETRY_V2; kind++) {
         struct pop_group *g = p->group->retry[kind];
         struct topic *t = pop_retry_of(b, p->group, (enum pop_kind)kind);
         if (t && topic_ready(bl, p, t, g, free_at))

@@ -482,6 +482,23 @@ static void ordered_pops_wait_for_each_other(void **state)
     assert_string_equal(pop_ordered("b").bodies, "two ");
 }
 
+static void a_group_that_becomes_ordered_gets_its_retries(void **state)
+{
+    bare_put(bare_topic("T"), "one", "");
+    assert_string_equal(pop_now(1, 100).bodies, "one ");
+    struct popper p = popper(1, PATIENCE_MS * 10, PATIENCE_MS);
+    p.args.order = true;
+    clock_forward(1000);
+    on_loop(start, &p);
+    TURN_UNTIL(p.done);
+    assert_string_equal(p.bodies, "one ");
+    assert_int_equal(pop_ordered("b").refused, REFUSED_POLLING_TIMEOUT);
+    struct acker a = acker(&p, 0);
+    expect_done(&a, ack);
+    clock_forward(PATIENCE_MS * 11);
+    assert_int_equal(pop_ordered("c").refused, REFUSED_POLLING_TIMEOUT);
+}
+
 /* Also when the next pop is a smaller one. */
 static void an_ordered_message_acknowledged_behind_another_does_not_come_again(void **state)
 {
@@ -785,6 +802,7 @@ int main(void)
         cmocka_unit_test(a_group_that_pauses_while_it_waits_gets_nothing),
         cmocka_unit_test(a_filter_gets_past_what_it_refuses_without_a_pause),
         TEST(ordered_pops_wait_for_each_other),
+        TEST(a_group_that_becomes_ordered_gets_its_retries),
         TEST(an_ordered_message_acknowledged_behind_another_does_not_come_again),
         TEST(acknowledgements_of_a_deleted_topic_end_also_if_another_master_set_the_offset),
         TEST(an_ordered_message_stays_in_flight_over_a_restart_in_a_topic_created_again),
