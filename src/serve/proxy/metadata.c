@@ -2,8 +2,8 @@
  * Cache of topics, groups and users. An entry for one of them is called a fact. How a request gets it:
  *
  *   1. metadata_ready returns whether the fact is fresh; then the request is served at once.
- *   2. Otherwise a worker calls metadata_renew. The first worker fetches the fact from a name server or from any
- *      broker. Others use the stale fact meanwhile, for 5 s at most.
+ *   2. Otherwise a worker calls metadata_renew. The first worker fetches the fact from a name server or from the
+ *      brokers. Others use the stale fact meanwhile, for 5 s at most.
  *   3. keep() replaces the old fact.
  *
  * If no server answers, the stale fact stays in use, and a later request tries again. The answer that something does
@@ -47,6 +47,7 @@ struct fact {
     _Atomic int64_t fresh_until_ms, renewing_until_ms; /* monotonic times */
     struct err err;                                    /* why the data could not be fetched; code 0: it was fetched */
     struct str route;                                  /* route of a topic as JSON, malloc'd */
+    bool is_provisional;                               /* a broker that did not answer may know better */
     struct broker_queues *members;
     size_t member_count;
 };
@@ -128,7 +129,7 @@ static bool is_absent(const struct fact *f)
 static void keep(struct cluster_metadata *m, enum metadata_kind kind, struct str name, struct fact *f)
 {
     void *old = NULL;
-    atomic_store(&f->fresh_until_ms, clock_mono_ms() + (f->err.code ? ABSENT_MS : FRESH_MS));
+    atomic_store(&f->fresh_until_ms, clock_mono_ms() + (f->err.code || f->is_provisional ? ABSENT_MS : FRESH_MS));
     pthread_rwlock_wrlock(&m->lock);
     m->absent[kind] += f->err.code != 0;
     if (m->absent[kind] > ABSENT_MAX) {
@@ -200,45 +201,53 @@ static int fetch_topic(struct cluster_metadata *m, struct rmq_client *c, struct 
     return copy ? 0 : err_set(&f->err, ENOMEM, "out of memory for a route");
 }
 
-typedef int ask_fn(struct rmq_client *c, const char *at, struct str name, void *out, struct err *err);
-
-/* Asks one broker after the other until one answers, as groups and users are the same on all brokers. */
-static int ask_any(struct cluster_metadata *m, struct rmq_client *c, ask_fn *ask, struct str name, void *out,
-                   struct err *err)
+/* Returns an address of each broker; NULL with err if there is none. */
+static const struct place **readers(struct cluster_metadata *m, struct rmq_client *c, size_t *n, struct err *err)
 {
-    size_t n;
-    const struct place **all = brokers_readers(metadata_brokers(m), &c->arena, &n);
-    if (n == 0 && find_brokers(m, c, err) < 0)
-        return -1;
-    if (n == 0)
-        all = brokers_readers(metadata_brokers(m), &c->arena, &n);
-    int rc = err_set(err, EIO, "the proxy has found no broker yet");
-    unsigned remedy = REM_OTHER_BROKER;
-    for (size_t i = 0; all && (remedy & REM_OTHER_BROKER) && i < n; i++) {
-        if (place_is_avoided(all[i]) && i + 1 < n)
-            continue;
-        rc = ask(c, all[i]->address.ptr, name, out, err);
-        remedy = rc ? rmq_remedy(err) : REM_GIVE_UP;
-        if (rc && rmq_is_lost(err))
-            metadata_doubt(m, all[i]);
-    }
-    return rc;
+    const struct place **all = brokers_readers(metadata_brokers(m), &c->arena, n);
+    if (*n == 0 && find_brokers(m, c, err) < 0)
+        return NULL;
+    if (*n == 0)
+        all = brokers_readers(metadata_brokers(m), &c->arena, n);
+    err_set(err, EIO, "the proxy has found no broker yet");
+    return *n ? all : NULL;
 }
 
-static int ask_group(struct rmq_client *c, const char *at, struct str group, void *out, struct err *err)
+/* Returns whether a group has the settings that a broker gives to one that it creates by itself. */
+static bool is_default(const struct group_config *g)
 {
-    struct kv_table members;
-    return rmq_group_config(c, at, group, &members, out, err);
+    return !g->consume_orderly && g->retry_max_times == GROUP_CONFIG_DEFAULT(g->name).retry_max_times &&
+           g->attribute_count == 0;
 }
 
+/* A broker that was added later lacks the group, or has created it with the defaults. Those would make a FIFO group
+ * consume out of order, so they count only if no broker has other settings. */
 static int fetch_group(struct cluster_metadata *m, struct rmq_client *c, struct str group, struct fact *f)
 {
-    const struct json *typed;
+    size_t n;
+    const struct place **all = readers(m, c, &n, &f->err);
     struct group_config config;
-    return ask_any(m, c, ask_group, group, &typed, &f->err) == 0 && group_config_read(&c->arena, typed, &config) &&
-                   group_put(m->groups, &config, &f->err)
-               ? 0
-               : -1;
+    bool found = false, all_answered = true;
+    for (size_t i = 0; all && i < n && !(found && !is_default(&config)); i++) {
+        struct kv_table members;
+        const struct json *typed;
+        struct group_config one;
+        if (place_is_avoided(all[i]) && (found || i + 1 < n)) {
+            all_answered = false;
+        } else if (rmq_group_config(c, all[i]->address.ptr, group, &members, &typed, &f->err)) {
+            all_answered &= !(rmq_remedy(&f->err) & REM_OTHER_BROKER) || is_absent(f);
+            if (rmq_is_lost(&f->err))
+                metadata_doubt(m, all[i]);
+        } else if (group_config_read(&c->arena, typed, &one) && (!found || !is_default(&one))) {
+            config = one;
+            found = true;
+        }
+    }
+    if (!found)
+        return all_answered ? -1 : err_set(&f->err, EIO, "no broker that answers has group %.*s", STR_ARG(group));
+    f->is_provisional = !all_answered && is_default(&config);
+    const struct group_config *known = f->is_provisional ? group_config_of(m->groups, group, &c->arena) : NULL;
+    return (known && !is_default(known)) || group_put(m->groups, &config, &f->err) ? 0 : -1;
 }
 
 struct user_answer {
@@ -246,17 +255,30 @@ struct user_answer {
     bool found;
 };
 
-static int ask_user(struct rmq_client *c, const char *at, struct str name, void *out, struct err *err)
+/* Asks one broker after the other until one answers, as users are the same on all brokers. */
+static int ask_user(struct cluster_metadata *m, struct rmq_client *c, struct str name, struct user_answer *u,
+                    struct err *err)
 {
-    struct user_answer *u = out;
-    return rmq_user(c, at, name, &u->user, &u->found, err);
+    size_t n;
+    const struct place **all = readers(m, c, &n, err);
+    int rc = -1;
+    unsigned remedy = REM_OTHER_BROKER;
+    for (size_t i = 0; all && (remedy & REM_OTHER_BROKER) && i < n; i++) {
+        if (place_is_avoided(all[i]) && i + 1 < n)
+            continue;
+        rc = rmq_user(c, all[i]->address.ptr, name, &u->user, &u->found, err);
+        remedy = rc ? rmq_remedy(err) : REM_GIVE_UP;
+        if (rc && rmq_is_lost(err))
+            metadata_doubt(m, all[i]);
+    }
+    return rc;
 }
 
 /* Reads a user with the secret, which brokers send only to a super user. */
 static int fetch_user(struct cluster_metadata *m, struct rmq_client *c, struct str name, struct fact *f)
 {
     struct user_answer u;
-    if (ask_any(m, c, ask_user, name, &u, &f->err)) {
+    if (ask_user(m, c, name, &u, &f->err)) {
         LOG_LIMITED(LOG_ERROR, "proxy", "cannot ask the brokers for a user: %s", f->err.text);
         return -1;
     }
@@ -325,6 +347,17 @@ void metadata_renew(struct cluster_metadata *m, enum metadata_kind kind, struct 
 {
     if (!metadata_ready(m, kind, name) && claim(m, kind, name))
         metadata_fetch(m, kind, name);
+}
+
+bool metadata_knows_group(struct cluster_metadata *m, struct str group, struct refusal *no)
+{
+    pthread_rwlock_rdlock(&m->lock);
+    const struct fact *f = map_get(&m->facts[METADATA_GROUP], group);
+    bool known = f == NULL || f->err.code == 0 || is_absent(f) ||
+                 refuse(no, REFUSED_SYSTEM_ERROR, "the proxy does not know yet whether group %.*s is FIFO: %s",
+                        STR_ARG(group), f->err.text);
+    pthread_rwlock_unlock(&m->lock);
+    return known;
 }
 
 void metadata_doubt(struct cluster_metadata *m, const struct place *at)

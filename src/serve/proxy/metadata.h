@@ -29,6 +29,8 @@ bool metadata_ready(struct cluster_metadata *m, enum metadata_kind kind, struct 
 void metadata_renew(struct cluster_metadata *m, enum metadata_kind kind, struct str name);
 /* Fetches a topic, group or user, even if its cache entry is fresh. */
 void metadata_fetch(struct cluster_metadata *m, enum metadata_kind kind, struct str name);
+/* Returns false and sets *no if no broker has said yet which settings the group has, or that there is no such group. */
+bool metadata_knows_group(struct cluster_metadata *m, struct str group, struct refusal *no);
 /* Records that a broker did not answer: messages are sent to other brokers for a while, and all routes are fetched
  * again soon. */
 void metadata_doubt(struct cluster_metadata *m, const struct place *at);

@@ -129,9 +129,11 @@ bool proxy_pop(const struct grpc_cluster *g, struct net_loop *loop, const struct
                const struct pop_args *a, struct pop_op *op, struct refusal *no)
 {
     const struct place *to = metadata_master(proxy_of(g)->metadata, broker_name, no);
-    struct popping *p = to ? malloc(sizeof *p) : NULL;
+    if (to == NULL || !metadata_knows_group(proxy_of(g)->metadata, a->group, no))
+        return false;
+    struct popping *p = malloc(sizeof *p);
     if (p == NULL)
-        return to ? refuse(no, REFUSED_SYSTEM_BUSY, "out of memory for a receive") : false;
+        return refuse(no, REFUSED_SYSTEM_BUSY, "out of memory for a receive");
     bool lite = a->client_id.len;
     *p = (struct popping){proxy_of(g), op, to, a->order || lite, lite};
     const struct lite_pop_req lite_header = {

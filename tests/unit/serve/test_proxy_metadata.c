@@ -227,6 +227,43 @@ static void facts_of_busy_topics_need_two_connections(void **state)
     buf_free(&names);
 }
 
+static bool is_ordered(void)
+{
+    ahead += 25000;
+    metadata_renew(t.m, METADATA_GROUP, STR_LIT("G"));
+    return group_known(t.groups, STR_LIT("G"))->consume_orderly;
+}
+
+static void the_defaults_of_one_broker_do_not_end_the_order_of_a_group(void **state)
+{
+    const struct canned_answer answers[] = {
+        {REQ_GET_SUBSCRIPTIONGROUP_CONFIG, .body = "{'groupName':'G'}"},
+        {REQ_GET_SUBSCRIPTIONGROUP_CONFIG, .body = "{'groupName':'G','consumeMessageOrderly':true}"},
+    };
+    const char *const names[] = {"a", "b"};
+    const int knows = *state != NULL;
+    struct canned_server brokers[2];
+    for (int i = 0; i < 2; i++) {
+        canned_start(&brokers[i], &answers[i == knows], 1);
+        start_broker(names[i], brokers[i].address, "0", "T");
+    }
+    assert_true(is_ordered());
+    canned_stop(&brokers[knows]);
+    assert_true(is_ordered());
+    assert_true(is_ordered());
+    canned_stop(&brokers[!knows]);
+    for (int i = 0; i < 2; i++)
+        buf_free(&brokers[i].asked);
+}
+
+static void a_group_is_not_known_while_no_broker_answers(void **state)
+{
+    struct refusal no;
+    start_broker("a", MASTER, "0", "T");
+    metadata_renew(t.m, METADATA_GROUP, STR_LIT("G"));
+    assert_false(metadata_knows_group(t.m, STR_LIT("G"), &no));
+}
+
 #define TEST(fn) cmocka_unit_test_setup_teardown(fn, setup, teardown)
 
 int main(void)
@@ -238,6 +275,10 @@ int main(void)
         TEST(consumers_of_a_dead_master_read_from_its_slave),
         TEST(a_consumer_gets_another_broker_than_one_that_is_gone),
         TEST(facts_of_busy_topics_need_two_connections),
+        TEST(a_group_is_not_known_while_no_broker_answers),
+        TEST(the_defaults_of_one_broker_do_not_end_the_order_of_a_group),
+        cmocka_unit_test_prestate_setup_teardown(the_defaults_of_one_broker_do_not_end_the_order_of_a_group, setup,
+                                                 teardown, &t),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
