@@ -245,11 +245,15 @@ class Cluster:
         """Whether all replicas of all groups are in sync."""
         if self.setup.roles:
             return bool(self.json("doctor") == {"findings": []})
+        return len(self.in_sync()) == GROUPS * len(MACHINES)
+
+    def in_sync(self) -> set[tuple[str, str, str]]:
+        """The group, id and host of each replica that is in sync."""
         for machine in MACHINES:  # a controller that does not lead does not tell
             done = self.tool("admin", "getSyncStateSet", "-a", f"{address(machine)}:9878", "-c", "DefaultCluster", check=False)
-            if len(re.findall("^InSync", done.stdout, re.M)) == GROUPS * len(MACHINES):
-                return True
-        return False
+            if found := re.findall(r"^InSync.*brokerName='(.*)', brokerId=(\d+), brokerAddress='(.*):", done.stdout, re.M):
+                return set(found)
+        return set()
 
     def master(self, group: str) -> Machine:
         """The machine that is the master of a group at this moment."""

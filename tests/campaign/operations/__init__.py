@@ -111,6 +111,16 @@ def make_master(trial, machine):
         trial.cluster.admin("switchMaster", "-b", trial.homes[0], "-i", number[1])
 
 
+def replace(trial, machine):
+    """Gives a machine an empty disk, and makes its new broker the master."""
+    trial.wait_until_whole()
+    former = {replica for replica in trial.cluster.in_sync() if replica[2] == machine.address}
+    machine.lose_data()
+    until(lambda: (now := trial.cluster.in_sync()) and not now & former, 60, "its former brokers leave the in-sync sets")
+    make_master(trial, machine)
+    machine.admin("cleanGoneBrokers")
+
+
 def stop_all(trial, crash=False):
     for machine in trial.servers() if crash else ():
         machine.hang()

@@ -1,7 +1,7 @@
 """the log expires, with tiered storage; then a machine is replaced and becomes master"""
 
 from ..ledger import Must
-from . import EXPIRES, TIER, Operation, expire_log, make_master
+from . import EXPIRES, TIER, Operation, expire_log, replace
 
 
 class Row(Operation):
@@ -12,10 +12,7 @@ class Row(Operation):
 
     def run(self, trial):
         expire_log(trial)
-        machine = trial.servers()[-1]
-        machine.lose_data()
-        make_master(trial, machine)
-        machine.admin("cleanGoneBrokers")
+        replace(trial, trial.servers()[-1])
 
     def excuse(self, kind, case):
         for promise in case.ledger.promises.values() if kind == "lite" else ():

@@ -1,8 +1,6 @@
 """all machines are replaced in turn"""
 
-import time
-
-from . import Operation, make_master
+from . import Operation, replace
 
 
 class Row(Operation):
@@ -11,7 +9,4 @@ class Row(Operation):
 
     def run(self, trial):
         for machine in trial.servers():
-            machine.lose_data()
-            time.sleep(3)  # until the controllers have dropped its former brokers from the in-sync sets
-            make_master(trial, machine)
-            machine.admin("cleanGoneBrokers")
+            replace(trial, machine)
