@@ -69,9 +69,14 @@ static void expire(struct net_loop *loop, struct net_timer *t)
 
 /* ---- start and end ---- */
 
+static bool admit(struct rem_request *rq)
+{
+    return true;
+}
+
 static struct rem_server *new_server(struct filtersrv *f, struct err *err)
 {
-    const struct rem_server_conf conf = {.what = "filtersrv", .role = f, .idle_timeout_ms = IDLE_MS};
+    const struct rem_server_conf conf = {.what = "filtersrv", .role = f, .idle_timeout_ms = IDLE_MS, .admit = admit};
     rem_schema_ready(&pull_resp_schema);
     return rem_server_new(&conf, filtersrv_rows, filtersrv_row_count, err);
 }

@@ -25,9 +25,15 @@ static const struct grpc_method methods[] = {
     {.name = "Telemetry", .request = &pb_telemetry_command_type, .fn = echo, .streams = true},
 };
 
+static bool admit(struct grpc_call *c)
+{
+    return true;
+}
+
 static struct grpc_server *new_server(void)
 {
     const struct grpc_server_conf conf = {
+        .admit = admit,
         .service = "apache.rocketmq.v2.MessagingService",
         .methods = methods,
         .method_count = sizeof methods / sizeof methods[0],

@@ -154,12 +154,18 @@ static void to_any(struct rem_request *rq, const void *header)
 #define ROW_ANY(request)    {REM_CODE(request), .fn = to_any, .raw = true},
 #define ROW_ALL(request)    {REM_CODE(request), .fn = to_all, .raw = true},
 static const struct rem_op rows[] = {
-#define REQUEST(number, name, header, effect, proxied, forwarded) ROW_##proxied(name)
+#define REQUEST(number, name, header, effect, proxied, ...) ROW_##proxied(name)
 #include "wire/remoting/requests.def"
 #undef REQUEST
 };
 
 /* ---- starting and stopping ---- */
+
+/* Requests reach the brokers with the signature of their client, so the brokers decide. */
+static bool admit(struct rem_request *rq)
+{
+    return true;
+}
 
 static void client_gone(void *role, struct net_conn *c)
 {
@@ -181,8 +187,12 @@ int remoting_port_open(struct remoting_port **out, struct cluster_metadata *m, s
                        const char *listen_host, uint16_t port, const char *host, struct err *err)
 {
     struct remoting_port *r = need(calloc(1, sizeof *r));
-    const struct rem_server_conf conf = {
-        .what = "proxy", .role = r, .idle_timeout_ms = IDLE_MS, .workers = WORKERS, .closed = client_gone};
+    const struct rem_server_conf conf = {.what = "proxy",
+                                         .role = r,
+                                         .idle_timeout_ms = IDLE_MS,
+                                         .workers = WORKERS,
+                                         .admit = admit,
+                                         .closed = client_gone};
     r->metadata = m;
     repeater_init(&r->thread);
     r->guests = guests_new(m);

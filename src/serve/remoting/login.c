@@ -78,13 +78,22 @@ static bool concerns_server(const struct rem_request *rq)
     return effect == REM_CONFIGURES || effect == REM_READS_USERS;
 }
 
+/* Checks the permission in the request's row, so that it holds even if a service forgets it. */
+static bool has_permission(const struct rem_request *rq, struct refusal *no)
+{
+    static const unsigned of_cluster[] = {
+        [REM_FOR_CLUSTER_GET] = MAY_GET, [REM_FOR_CLUSTER_UPDATE] = MAY_UPDATE, [REM_FOR_SERVER] = MAY_UPDATE};
+    unsigned needed = of_cluster[rq->info->permission];
+    return needed == 0 || access_may(rq->sender, rq->peer, needed, RESOURCE_CLUSTER, STR_NULL, no);
+}
+
 bool face_login(struct rem_request *rq, struct access *a)
 {
     if (__builtin_expect(!access_asks(a, concerns_server(rq)), 1)) {
         rq->sender = access_guest(a);
         return true;
     }
-    if (rq->op->anyone) {
+    if (rq->op->unserved || rq->info->permission == REM_FOR_ANYONE) {
         rq->sender = access_nobody(a);
         return true;
     }
@@ -99,7 +108,10 @@ bool face_login(struct rem_request *rq, struct access *a)
     }
     if (u) {
         is_sent_by(rq, u);
-        return true;
+        if (!face_refused(rq, has_permission(rq, &no), &no))
+            return true;
+        face_logout(rq);
+        return false;
     }
     char host[64];
     LOG_LIMITED(LOG_WARN, "audit", "%.*s refused: %s: %s", STR_ARG(net_address_host(rq->peer, host)), rq->op->name,

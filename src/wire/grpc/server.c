@@ -248,7 +248,7 @@ static void handle(const struct grpc_server *server, struct grpc_call *c, const 
     const struct grpc_method *m = c->method;
     if (m->open) {
         m->fn(c, request);
-    } else if (server->conf.admit == NULL || server->conf.admit(c)) {
+    } else if (server->conf.admit(c)) {
         m->fn(c, request);
         if (server->conf.handled)
             server->conf.handled(c);
@@ -381,6 +381,10 @@ void grpc_stream_call(struct grpc_stream *s, struct str message, bool compressed
 
 struct grpc_server *grpc_server_new(const struct grpc_server_conf *conf, struct err *err)
 {
+    if (conf->admit == NULL) {
+        err_fill(err, EINVAL, "the port of %s has no admission function", conf->service);
+        return NULL;
+    }
     struct grpc_server *s = need(calloc(1, sizeof *s));
     s->conf = *conf;
     s->workers = workers_new("grpc-worker", conf->workers, WAITING_MAX, err);

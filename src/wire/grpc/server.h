@@ -94,7 +94,7 @@ struct grpc_server_conf {
     const struct trusted *balancers; /* load balancers that may report the addresses of their clients; NULL: none */
     size_t message_max;              /* largest request, in bytes */
     unsigned workers;
-    /* `admit` is called before each handler, on its thread, and returns false if it has answered the call. `handled` is
+    /* `admit` is required. It is called before each handler, on its thread, and returns false if it has answered the call. `handled` is
      * called afterwards. */
     bool (*admit)(struct grpc_call *c);
     void (*handled)(struct grpc_call *c);

@@ -38,12 +38,24 @@ enum rem_forwarded {
     REM_FORWARDED_FOR_GROUP,
 };
 
+/* Who may send a request to a server with users. The server's admission function checks it before the handler runs. */
+enum rem_permission {
+    REM_FOR_NOBODY, /* no server answers it */
+    REM_FOR_ANYONE, /* needs no login: routes, and hints that only make a broker ask again */
+    /* Needs a login. The service then checks each topic and group that it touches (tests/data/permissions.tsv). */
+    REM_FOR_OBJECT,
+    REM_FOR_CLUSTER_GET, /* needs Cluster=Get; the service may ask for more */
+    REM_FOR_CLUSTER_UPDATE,
+    REM_FOR_SERVER, /* only the servers of the cluster send it */
+};
+
 struct rem_request_info {
     const char *name;
     struct rem_schema *header; /* schema of the request's header; NULL if the request has no header fields */
     enum rem_effect effect;
     enum rem_proxied proxied;
     enum rem_forwarded forwarded;
+    enum rem_permission permission;
 };
 
 /* Returns NULL if no request has this code. */

@@ -292,7 +292,7 @@ static void run_handler(struct rem_request *rq)
         rem_reply(rq, RESP_SYSTEM_ERROR, "%s: the header field %s is missing or malformed", rq->op->name, missing);
         return;
     }
-    if (rq->server->conf.admit == NULL || rq->server->conf.admit(rq)) {
+    if (rq->server->conf.admit(rq)) {
         rq->op->fn(rq, schema ? (const void *)header : NULL);
         if (rq->server->conf.handled)
             rq->server->conf.handled(rq);
@@ -483,6 +483,10 @@ static void on_closed(struct net_conn *c, const char *why)
 struct rem_server *rem_server_new(const struct rem_server_conf *conf, const struct rem_op *ops, size_t count,
                                   struct err *err)
 {
+    if (conf->admit == NULL) {
+        err_fill(err, EINVAL, "the port of the %s has no admission function", conf->what);
+        return NULL;
+    }
     struct rem_server *s = need(calloc(1, sizeof *s));
     s->conf = *conf;
     s->frames.most = net_frame_limit_of_host();

@@ -48,7 +48,7 @@ struct rem_op {
     bool whole_queues; /* refused while the store rebuilds its consume queues */
     bool messages;     /* sends or fetches messages: refused when a quota is used up */
     bool brings;       /* the request sends messages to store; rem_server_conf.busy may refuse it */
-    bool anyone;       /* the request needs no login */
+    bool unserved;     /* the handler only says that this port does not serve the request, which needs no login */
     bool raw;          /* the header is not decoded: fn gets NULL */
 };
 
@@ -67,7 +67,7 @@ struct rem_server_conf {
     /* Called for rows with `brings`, before the header is decoded. Returns true if it has refused the request. May be
      * NULL. */
     bool (*busy)(struct rem_request *rq);
-    /* Called before each handler. Returns false if it has answered the request. May be NULL. */
+    /* Called before each handler. Returns false if it has answered the request. Required. */
     bool (*admit)(struct rem_request *rq);
     void (*handled)(struct rem_request *rq); /* called after each handler. May be NULL */
     /* Called on a worker after it has handled a request. Returns true to hold back the answer until rem_let_go or

@@ -1,5 +1,6 @@
 /* The address, name, cluster and name servers of a running broker are changed: clients are told at once. */
 #include "unit/broker/broker_fixture.h"
+#include "unit/open_port.h"
 
 #include "unit/patience.h"
 #include "wire/remoting/headers/headers_namesrv.h"
@@ -58,7 +59,7 @@ static int setup(void **state)
         {REM_CODE(REGISTER_BROKER), .fn = handle_register},
         {REM_CODE(UNREGISTER_BROKER), .fn = handle_unregister},
     };
-    const struct rem_server_conf conf = {.what = "double"};
+    const struct rem_server_conf conf = {.what = "double", .admit = admit_anyone};
     struct err err;
     assert_int_equal(net_pool_init(&ns.pool, 1, &err), 0);
     ns.server = rem_server_new(&conf, ops, sizeof ops / sizeof ops[0], &err);

@@ -1,5 +1,6 @@
 /* The registration, seen from a name server that only writes down what it is told. */
 #include "unit/broker/broker_fixture.h"
+#include "unit/open_port.h"
 
 #include "base/codec/crc.h"
 #include "base/map.h"
@@ -81,7 +82,7 @@ static const struct rem_op ops[] = {
 static void ns_begin(uint16_t port)
 {
     struct err err;
-    struct rem_server_conf conf = {.what = "double"};
+    struct rem_server_conf conf = {.what = "double", .admit = admit_anyone};
     assert_int_equal(net_pool_init(&ns.pool, 1, &err), 0);
     ns.server = rem_server_new(&conf, ops, sizeof ops / sizeof ops[0], &err);
     assert_non_null(ns.server);

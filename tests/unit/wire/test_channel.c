@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "unit/open_port.h"
 #include "unit/patience.h"
 #include "unit/silent.h"
 #include "wire/remoting/call.h"
@@ -131,7 +132,7 @@ static struct rem_server *s;
 static void open_all(void)
 {
     static const struct rem_op ops[] = {{REM_CODE(GET_BROKER_CONFIG), .fn = handle}};
-    const struct rem_server_conf conf = {.what = "test"};
+    const struct rem_server_conf conf = {.what = "test", .admit = admit_anyone};
     struct err err;
     char address[64];
     assert_int_equal(net_pool_init(&pool, 1, &err), 0);

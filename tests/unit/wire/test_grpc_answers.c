@@ -129,10 +129,15 @@ static int call(const char *timeout, nghttp2_data_source_read_callback request)
     return number;
 }
 
+static bool admit(struct grpc_call *c)
+{
+    return true;
+}
+
 static int start(void **state)
 {
     const struct grpc_server_conf conf = {
-        .service = "Service", .methods = methods, .method_count = 1, .message_max = 1000, .workers = 1};
+        .admit = admit, .service = "Service", .methods = methods, .method_count = 1, .message_max = 1000, .workers = 1};
     struct err err;
     struct net_address from;
     nghttp2_session_callbacks *callbacks;

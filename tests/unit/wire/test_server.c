@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "unit/open_port.h"
 #include "unit/patience.h"
 #include "wire/remoting/server.h"
 
@@ -50,7 +51,7 @@ static void answer_after_the_end(void **state)
 {
     static const struct rem_op ops[] = {
         {.code = REQ_GET_BROKER_CONFIG, .name = "SLOW", .fn = handle_slowly, .lane = REM_LANE_WORKER}};
-    const struct rem_server_conf conf = {.what = "test"};
+    const struct rem_server_conf conf = {.what = "test", .admit = admit_anyone};
     struct net_pool pool;
     struct net_listener *listener;
     struct err err;
@@ -77,7 +78,7 @@ static void grpc_clients_are_told_their_port(void **state)
     static const char preface[] = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
     static const uint8_t settings[] = {0, 0, 0, 4, 0, 0, 0, 0, 0},
                          goaway[] = {7, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0};
-    const struct rem_server_conf conf = {.what = "test"};
+    const struct rem_server_conf conf = {.what = "test", .admit = admit_anyone};
     struct net_pool pool;
     struct net_listener *listener;
     struct err err;

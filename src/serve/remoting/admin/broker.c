@@ -173,7 +173,7 @@ static const struct rem_op rows[] = {
     {REM_CODE(GET_HISTORY_EVENTS), FACE_WRITE(handle_events), .lane = REM_LANE_WORKER},
     {REM_CODE(GET_HISTORY_MINUTES), FACE_WRITE(handle_minutes), .lane = REM_LANE_WORKER},
     {REM_CODE(EXCHANGE_BROKER_HA_INFO), .fn = handle_ha_info, .lane = REM_LANE_WORKER},
-    {REM_CODE(NOTIFY_BROKER_ROLE_CHANGED), .fn = handle_role_changed, .anyone = true},
+    {REM_CODE(NOTIFY_BROKER_ROLE_CHANGED), .fn = handle_role_changed},
     {REM_CODE(GET_BROKER_EPOCH_CACHE), FACE_WRITE(handle_epoch_cache), .lane = REM_LANE_WORKER},
     {REM_CODE(GET_BROKER_RUNTIME_INFO), FACE_WRITE(handle_runtime_info), .lane = REM_LANE_WORKER},
     {REM_CODE(CLEAN_EXPIRED_CONSUMEQUEUE), FACE_WRITE(handle_clean_queues), .lane = REM_LANE_WORKER},

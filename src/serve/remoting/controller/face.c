@@ -68,6 +68,11 @@ static void role_changed(void *arg, struct str broker_address, const struct repl
 
 /* ---- events of the loop ---- */
 
+static bool admit(struct rem_request *rq)
+{
+    return true;
+}
+
 static void on_closed(void *role, struct net_conn *c)
 {
     controller_connection_lost(role, net_conn_ref(c));
@@ -107,8 +112,12 @@ static int open_all(struct controller_face *f, const struct controller_conf *con
     f->controller = controller_create(conf, &link, err);
     if (f->controller == NULL)
         return -1;
-    const struct rem_server_conf server = {
-        .what = "controller", .role = f->controller, .idle_timeout_ms = IDLE_MS, .workers = 1, .closed = on_closed};
+    const struct rem_server_conf server = {.what = "controller",
+                                           .role = f->controller,
+                                           .idle_timeout_ms = IDLE_MS,
+                                           .workers = 1,
+                                           .admit = admit,
+                                           .closed = on_closed};
     rem_schema_ready(&replica_role_schema);
     f->server = rem_server_new(&server, controller_rows, controller_row_count, err);
     const struct controller_peers *p = controller_peers(f->controller);

@@ -121,6 +121,6 @@ static void handle_smallest_changed(struct rem_request *rq, const void *header)
 }
 
 static const struct rem_op rows[] = {
-    {REM_CODE(NOTIFY_MIN_BROKER_ID_CHANGE), .fn = handle_smallest_changed, .anyone = true},
+    {REM_CODE(NOTIFY_MIN_BROKER_ID_CHANGE), .fn = handle_smallest_changed},
 };
 const struct face_rows group_watch_rows = {rows, sizeof rows / sizeof rows[0]};
