@@ -81,13 +81,14 @@ class Kind:
         self.ledger.promise(body, must, not_before_ms=max(0, options.get("at_ms", 0) - PRECISION_MS), ordered="order" in options)
         return sent
 
-    def take_all(self, take):
+    def take_all(self, take, sort="taken"):
         """Sends messages, and has a consumer take them. They have to come once more."""
-        missing = {self.send(body).body for body in self.bodies("taken")}
+        missing = {self.send(body).body for body in self.bodies(sort)}
         end = time.monotonic() + 90
         while missing:
             assert time.monotonic() < end, f"before the operation a consumer does not get {sorted(missing)}"
             missing -= {message.body for message in patiently(lambda: list(take()))}
+        return self.bodies(sort)
 
     def later_ms(self, part):
         """Returns a time during the operation (a part below 1) or after it, and waits for it in the end."""

@@ -1,8 +1,10 @@
 """pop in flight"""
 
-from . import GRPC, REMOTING, Kind
+from ..ledger import Must
+from . import ALL, GRPC, REMOTING, Kind
 
 INVISIBLE_S = 10  # the shortest that the SDKs allow
+HELD_S = 7200  # longer than a trial, and than the step of a clock
 
 
 class Case(Kind):
@@ -11,9 +13,18 @@ class Case(Kind):
     without = {"go": "it only pulls"}
     waits = True
     ends_as = "open"
+    held = ()  # they must stay invisible
 
     def begin(self):
+        if self.protocol in ALL:  # a library's consumer has one invisible time
+            self.held = self.take_all(lambda: self.client.receive(self.topic, self.group, HELD_S), "held")
+        for body in self.held:
+            self.ledger.promise(body, Must.STAY_AWAY, key="")
         self.take_all(self.delivered)
+
+    def excuse(self, operation):
+        for body in () if operation.is_planned else self.held:
+            self.ledger.promise(body, Must.NOTHING)
 
     def delivered(self):
         return self.client.receive(self.topic, self.group, INVISIBLE_S)
