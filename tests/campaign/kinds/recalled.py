@@ -15,7 +15,9 @@ class Case(Kind):
 
     def begin(self):
         bodies = (f"{self.topic} recalled {number}" for number in itertools.count())
-        for _ in range(COUNT):  # a send that failed may have left a message without a handle, so each attempt has another body
-            sent = patiently(lambda: self.send(next(bodies), Must.NOTHING, seconds=0, at_ms=self.later_ms(0.8)))
-            patiently(lambda sent=sent: self.client.recall(sent), 3)
-            self.ledger.promise(sent.body, Must.STAY_AWAY)
+        for _ in range(COUNT):  # after a failed send or recall a message may come, so each attempt has another body
+            patiently(lambda: self.send_and_recall(next(bodies)))
+
+    def send_and_recall(self, body):
+        self.client.recall(self.send(body, Must.NOTHING, seconds=0, at_ms=self.later_ms(0.8)))
+        self.ledger.promise(body, Must.STAY_AWAY)
