@@ -474,8 +474,10 @@ static void test_what_operators_see(void **state)
     while (json_i64(json_get(c->json, "table"), "timerOffsetBehind", -1) > 0 && clock_mono_ms() < until);
     assert_int_equal(json_i64(json_get(c->json, "table"), "timerCongestNum", -1), 3);
     assert_int_equal(json_i64(json_get(c->json, "table"), "timerOffsetBehind", -1), 0);
-    assert_int_equal(ASK_PLAIN(c, REQ_GET_TIMER_CHECK_POINT), RESP_SUCCESS);
-    assert_int_equal(c->answer.body.len, 56);
+    do { /* the checkpoint follows when the log is confirmed */
+        assert_int_equal(ASK_PLAIN(c, REQ_GET_TIMER_CHECK_POINT), RESP_SUCCESS);
+        assert_int_equal(c->answer.body.len, 56);
+    } while (get_be64(c->answer.body.ptr + 16) < 3 && clock_mono_ms() < until);
     assert_int_equal(get_be64(c->answer.body.ptr + 16), 3);
     restart();
     assert_int_equal(ASK_PLAIN(c, REQ_GET_TIMER_METRICS), RESP_SUCCESS);
