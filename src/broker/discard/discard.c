@@ -119,6 +119,17 @@ void discard_scan(struct broker *b, void (*fn)(void *arg, const struct discard_r
     pthread_mutex_unlock(&j->lock);
 }
 
+bool discard_has_expired(struct broker *b, int64_t log_offset)
+{
+    struct discards *j = b->discards;
+    const struct discard_record r =
+        record_of(b, &(struct discard){.reason = DISCARD_EXPIRED, .log_offset = log_offset, .log_size = 1});
+    pthread_mutex_lock(&j->lock);
+    bool known = discard_set_has(&j->set, &r, INT64_MAX, 0) != 0;
+    pthread_mutex_unlock(&j->lock);
+    return known;
+}
+
 void discard_each_in(struct broker *b, struct str topic, struct str group, int32_t queue_id,
                      void (*fn)(void *arg, const struct discard_record *r), void *arg)
 {

@@ -35,6 +35,8 @@ void discard_scan(struct broker *b, void (*fn)(void *arg, const struct discard_r
  * the topic. */
 void discard_each_in(struct broker *b, struct str topic, struct str group, int32_t queue_id,
                      void (*fn)(void *arg, const struct discard_record *r), void *arg);
+/* Returns whether the commit log file with this offset is recorded as deleted for its age, so that nothing waited in it. */
+bool discard_has_expired(struct broker *b, int64_t log_offset);
 /* Describes the newest record of a reason, and counts the others: of those that wait for an operator or, with since_ms > 0,
  * of those that have grown after this time. Returns the time of the newest; 0: there is none. */
 int64_t discard_summary(struct broker *b, enum discard_reason reason, int64_t since_ms, struct buf *out);

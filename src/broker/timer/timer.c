@@ -173,8 +173,7 @@ static bool move_write_time(struct timer *t)
         set_back(t, ms);
     if (!t->follows)
         return timer_advance(t);
-    if (ms > t->write_ms)
-        t->write_ms = ms;
+    timer_follow_to(t, ms);
     return true;
 }
 

@@ -249,6 +249,8 @@ bool timer_take_in(struct timer *t);
 /* Advances write_ms on a broker that delivers. Returns false if it stays behind the clock, because unread messages may be
  * due before. */
 bool timer_advance(struct timer *t);
+/* Advances write_ms on a slave, towards the time that its master has reported. */
+void timer_follow_to(struct timer *t, int64_t ms);
 
 /* ---- timer_slot.c ---- */
 

@@ -2,8 +2,8 @@
  * Reads the timer topic into the wheel.
  *
  * Delivery times are rounded down to multiples of timerPrecisionMs, one slot of the wheel each. The messages of a slot
- * are delivered when timer.write_ms has passed it. That follows the clock, but never passes the store time of an unread
- * message: so a slot has all its messages and recalls when it is delivered, also after a stop or a failover.
+ * are delivered when timer.write_ms has passed it. That follows the clock, or a slave's master, but never passes the store
+ * time of an unread message: so a slot has all its messages and recalls when it is delivered, also after a stop or a failover.
  */
 #include "broker/timer/timer_int.h"
 
@@ -14,23 +14,50 @@
 enum {
     WANT_SPAN = 16 * 1024 * 1024,
     SAME_ID_MAX = 16, /* most records with one message id that are compared with a timed message */
+    /* All entries of a round arrive at one time, and the wheel reaches only so far from there. A message that was stored
+     * this much later begins the next round. */
+    ROUND_SPAN_MS = 3600 * 1000,
 };
+
+/* Returns how far the wheel may go towards a time. Without a checkpoint it begins in 1970, and a master that has lost its own
+ * reports no later time: then a slave goes by its clock, too. */
+static int64_t reachable(const struct timer *t, int64_t ms)
+{
+    bool has_no_time = t->write_ms <= t->precision_ms && t->elsewhere.read_ms <= t->precision_ms;
+    int64_t limit = t->follows && !has_no_time ? t->elsewhere.read_ms : clock_wall_ms();
+    return timer_floor(t, ms < limit ? ms : limit);
+}
 
 static void advance_to(struct timer *t, int64_t ms)
 {
-    int64_t now = clock_wall_ms();
-    ms = timer_floor(t, ms < now ? ms : now);
+    ms = reachable(t, ms);
     if (ms > t->write_ms)
         t->write_ms = ms;
+}
+
+static bool all_are_read(const struct timer *t)
+{
+    const struct cq *q = timer_queue(t);
+    return q == NULL || timers_queue_offset(t->files) >= cq_next(q) || t->b->store_conf->timerStopEnqueue;
 }
 
 bool timer_advance(struct timer *t)
 {
     int64_t now = clock_wall_ms();
-    const struct cq *q = timer_queue(t);
-    bool all_read = q == NULL || timers_queue_offset(t->files) >= cq_next(q) || t->b->store_conf->timerStopEnqueue;
-    advance_to(t, all_read ? now : t->read_store_ms);
+    advance_to(t, all_are_read(t) ? now : t->read_store_ms);
     return t->write_ms >= timer_floor(t, now);
+}
+
+/* The master may have read messages that this slave has not read, or not even copied. After a restart as master they would
+ * count as late, and be delivered before their recalls are read. */
+void timer_follow_to(struct timer *t, int64_t ms)
+{
+    if (timers_queue_offset(t->files) < t->elsewhere.queue_offset) {
+        int64_t copied_ms = store_last_time(t->b->store), read_ms = all_are_read(t) ? copied_ms : t->read_store_ms;
+        ms = read_ms < ms ? timer_floor(t, read_ms) : ms;
+    }
+    if (ms > t->write_ms)
+        t->write_ms = ms;
 }
 
 /* Returns whether new messages may enter the wheel. After a long pause, messages with a time one whole turn of the
@@ -141,12 +168,12 @@ static enum timer_outcome take(struct timer *t, const struct store_entry *at, in
     if (m.out_ms < 0)
         return t->follows ? TIMER_PASSED
                           : timer_discard_message(t, &m, DISCARD_REFUSED, "its delivery time is missing");
-    /* Without a checkpoint the wheel begins in 1970, and a master that has lost its own reports no later time. */
-    if (index == 0 && (!t->follows || t->write_ms <= t->precision_ms)) {
+    if (index == 0)
         advance_to(t, m.v.m.store_time);
-        if (!wheel_is_free(t))
-            return TIMER_WAITS;
-    }
+    bool is_far =
+        m.v.m.store_time - t->write_ms > ROUND_SPAN_MS && reachable(t, m.v.m.store_time) - t->write_ms > ROUND_SPAN_MS;
+    if (is_far || !wheel_is_free(t))
+        return TIMER_WAITS;
     t->round.store_ms = m.v.m.store_time;
     struct timer_entry e = timer_entry_of(t, &m);
     if (timers_known(t->files, &e))

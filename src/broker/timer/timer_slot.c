@@ -92,18 +92,6 @@ static enum read_verdict find_in_queue(struct timer *t, int64_t physical_offset,
     return found;
 }
 
-struct expiry {
-    int64_t log_offset;
-    bool by_age;
-};
-
-static void note_expiry(void *arg, const struct discard_record *r)
-{
-    struct expiry *e = arg;
-    e->by_age |= discard_is_routine(r) && r->scope == DISCARD_OF_RANGE && e->log_offset >= r->what.log_offset &&
-                 e->log_offset < r->what.log_offset + r->what.log_size;
-}
-
 /*
  * Returns whether an entry whose record is no longer in the log was not needed any more. Retention has waited until a
  * spare entry of a stage, or a recall, was superseded. A spare entry for the delivery time meets its copy then, unless a
@@ -112,12 +100,10 @@ static void note_expiry(void *arg, const struct discard_record *r)
  */
 static bool was_not_needed(struct timer *t, const struct tlog_entry *u)
 {
-    struct expiry e = {u->physical_offset, false};
     if (u->magic & TLOG_DELETE || (u->magic & TLOG_SPARE && u->magic & TLOG_ROLL))
         return true;
-    if (u->magic & TLOG_SPARE || t->slot.time_ms < timer_floor(t, t->elsewhere.read_ms))
-        discard_scan(t->b, note_expiry, &e);
-    return e.by_age;
+    return (u->magic & TLOG_SPARE || t->slot.time_ms < timer_floor(t, t->elsewhere.read_ms)) &&
+           discard_has_expired(t->b, u->physical_offset);
 }
 
 /* Passes an entry whose message has expired or is damaged. The timer log has no checksums, so the entry may be what is

@@ -256,13 +256,14 @@ static void a_recall_holds_when_stage_and_delivery_are_overdue(void **state)
     bare_expect_body("T", 0, "kept");
 }
 
-/* The replica hears that everything is delivered, passes one slot, and forgets the rest in a restart as master. */
-static void restart_while_catching_up(void)
+/* The replica hears that everything is delivered, takes a few steps, and forgets the rest in a restart as master. */
+static void restart_while_catching_up(int steps)
 {
     timer_stop(bare.b->timer);
     clock_forward(WINDOW_MS);
     assert_true(timer_follow(bare.b->timer, checkpoint_of(bare_count(WHEEL, 0), clock_wall_ms())));
-    timer_step(bare.b->timer);
+    while (steps--)
+        timer_step(bare.b->timer);
     bare_close();
     bare.store_conf.brokerRole = ROLE_ASYNC_MASTER;
     bare_open();
@@ -278,7 +279,7 @@ static void a_replica_enters_a_recall_whose_message_it_still_has(void **state)
     assert_true(recall(due, "recalled"));
     demote();
     follow(3);
-    restart_while_catching_up();
+    restart_while_catching_up(2); /* reads the recall, and passes one slot */
     expect_delivered(1);
     bare_expect_body("T", 0, "kept");
     assert_int_equal(progress().waiting, 0);
@@ -296,10 +297,56 @@ static void a_replica_keeps_a_recall_beyond_its_stage(void **state)
     follow(4);
     clock_forward(WINDOW_MS / 3); /* the stage of the messages is over, that of the recall is not */
     follow(4);
-    restart_while_catching_up();
+    restart_while_catching_up(1);
     expect_delivered(1);
     bare_expect_body("T", 0, "kept");
     assert_int_equal(progress().waiting, 0);
+}
+
+static void a_replica_passes_no_time_of_a_message_in_its_backlog(void **state)
+{
+    int64_t due = in_ms(40000);
+    bare.store_conf.timerStopEnqueue = true;
+    for (int i = 0; i < TIMER_BATCH; i++)
+        put_foreign(in_ms(HOUR_MS), "later", 0);
+    send_for(due, "recalled");
+    send_for(due, "kept");
+    assert_true(recall(due, "recalled"));
+    demote();
+    restart_while_catching_up(1);
+    expect_delivered(1);
+    bare_expect_body("T", 0, "kept");
+}
+
+/* The master's progress comes before the part of the log that it speaks of. */
+static void a_replica_passes_no_time_of_a_message_that_it_has_not_copied(void **state)
+{
+    int64_t due = in_ms(CLOCK_BACK_MS - 1000);
+    demote();
+    timer_stop(bare.b->timer);
+    assert_true(timer_follow(bare.b->timer, checkpoint_of(3, due + STEP)));
+    timer_step(bare.b->timer);
+    bare_close();
+    bare.store_conf.brokerRole = ROLE_ASYNC_MASTER;
+    bare_open();
+    send_for(due, "recalled");
+    assert_true(recall(due, "recalled"));
+    clock_forward(WINDOW_MS);
+    expect_delivered(0);
+}
+
+/* The wheel reaches less than a day ahead. A message beyond that would be carried on in a spare entry, and not be counted. */
+static void a_backlog_of_days_enters_the_right_slots(void **state)
+{
+    bare.store_conf.timerStopEnqueue = true;
+    send_for(in_ms(20000), "delivered");
+    timer_stop(bare.b->timer);
+    clock_forward(48 * HOUR_MS);
+    int64_t due = in_ms(40000);
+    send_for(due, "waits");
+    demote();
+    follow(2);
+    assert_int_equal(timer_waiting_at(bare.b->timer, due - 1), 1);
 }
 
 static void a_recall_that_cannot_be_read_is_waited_for(void **state)
@@ -473,6 +520,15 @@ static void what_the_former_master_has_delivered_is_no_loss(void **state)
     assert_int_equal(discarded(bare.b, DISCARD_FORCED, DISCARD_TIMED), 0);
 }
 
+static void only_a_file_that_has_expired_counts_as_expired(void **state)
+{
+    discard_note(bare.b, &(struct discard){.reason = DISCARD_EXPIRED, .log_size = 100});
+    discard_note(bare.b, &(struct discard){.reason = DISCARD_FORCED, .log_offset = 100, .log_size = 100});
+    discard_note(bare.b, &(struct discard){.reason = DISCARD_EXPIRED, .log_offset = 200, .log_size = 100});
+    for (int64_t at = 0; at < 400; at++)
+        assert_int_equal(discard_has_expired(bare.b, at), at / 100 % 2 == 0);
+}
+
 static void messages_of_a_deleted_file_are_recorded(void **state)
 {
     send_for(in_ms(20000), "A");
@@ -608,6 +664,9 @@ int main(void)
         TEST(a_recall_holds_when_stage_and_delivery_are_overdue),
         TEST(a_replica_enters_a_recall_whose_message_it_still_has),
         TEST(a_replica_keeps_a_recall_beyond_its_stage),
+        TEST(a_replica_passes_no_time_of_a_message_in_its_backlog),
+        TEST(a_replica_passes_no_time_of_a_message_that_it_has_not_copied),
+        TEST(a_backlog_of_days_enters_the_right_slots),
         TEST(a_recall_that_cannot_be_read_is_waited_for),
         TEST(a_recall_fails_without_its_replicas),
         TEST(unconfirmed_deliveries_come_again_after_a_cut),
@@ -616,6 +675,7 @@ int main(void)
         TEST(messages_stored_anew_come_once),
         TEST(messages_stored_anew_do_not_need_their_file),
         TEST(what_the_former_master_has_delivered_is_no_loss),
+        TEST(only_a_file_that_has_expired_counts_as_expired),
         TEST(messages_of_a_deleted_file_are_recorded),
         TEST(what_a_replica_kept_in_vain_is_no_loss),
         TEST(a_damaged_message_is_recorded),
