@@ -452,12 +452,6 @@ void cq_wait(struct cq *q, unsigned loop)
     atomic_fetch_or(&q->waiters, (uint64_t)1 << loop);
 }
 
-/* Returns whether the error is temporary: the entries exist and can be read later. */
-static bool is_for_now(int r)
-{
-    return r == -EAGAIN || r == -EMFILE || r == -ENFILE || r == -ENOMEM;
-}
-
 /* Returns how many of the n entries read from a file are valid. If the queue was deleted and used again during the
  * read, its new file has zeros up to `max`, the old end of the queue. */
 static int count_written(const struct cq *q, int64_t max, const struct store_entry *e, int n)
@@ -484,7 +478,7 @@ int cq_read(struct cq *q, int64_t position, struct store_entry *out, int n, bool
             got = cq_file_read(q, position + done, out + done, n - done, may_block);
             got = got > 0 ? count_written(q, max, out + done, got) : got;
         }
-        if (is_for_now(got) && done == 0)
+        if (cq_error_is_temporary(got) && done == 0)
             return -1;
         if (got <= 0)
             break;

@@ -319,4 +319,10 @@ static inline int64_t cq_file_of(const struct cq_set *set, int64_t position)
     return at - at % set->file_size;
 }
 
+/* Returns whether the error says nothing about the files: the same call can succeed later. */
+static inline bool cq_error_is_temporary(int r)
+{
+    return r == -EAGAIN || r == -EMFILE || r == -ENFILE || r == -ENOMEM;
+}
+
 #endif

@@ -124,34 +124,42 @@ static struct cq_file *lookup(struct cq_files *f, const struct cq *q, int64_t st
     return file;
 }
 
-/* Opens a queue file. A new one gets its full size at once (sparse), as in Java. */
+static int create_file(const struct fs *fs, char *path)
+{
+    char *slash = strrchr(path, '/');
+    *slash = '\0';
+    int r = fs_mkdirs(fs, path);
+    *slash = '/';
+    return r ? r : fs->open(fs, path, FS_WRITE | FS_CREATE);
+}
+
+/* Opens a queue file. A new one gets its full size at once (sparse), as in Java; also one that an earlier attempt has left
+ * empty. */
 static int open_file(struct cq *q, int64_t start, bool create, bool *created)
 {
     const struct fs *fs = q->set->fs;
+    struct fs_stat st = {0};
     char path[FS_PATH_SIZE];
     int r = cq_path(q, start, path);
     if (r)
         return r;
     int fd = fs->open(fs, path, FS_WRITE);
-    if (fd != -ENOENT || !create)
+    bool is_new = fd == -ENOENT;
+    if (create && is_new)
+        fd = create_file(fs, path);
+    if (fd < 0 || !create)
         return fd;
-    char *slash = strrchr(path, '/');
-    *slash = '\0';
-    r = fs_mkdirs(fs, path);
-    *slash = '/';
-    if (r)
-        return r;
-    fd = fs->open(fs, path, FS_WRITE | FS_CREATE);
-    if (fd < 0)
+    if (!is_new)
+        r = fs->fstat(fs, fd, &st);
+    *created = r == 0 && st.size == 0;
+    if (*created)
+        r = fs->truncate(fs, fd, q->set->file_size);
+    if (r == 0)
         return fd;
-    r = fs->truncate(fs, fd, q->set->file_size);
-    if (r) {
-        fs->close(fs, fd);
+    fs->close(fs, fd);
+    if (is_new)
         (void)fs->unlink(fs, path);
-        return r;
-    }
-    *created = true;
-    return fd;
+    return r;
 }
 
 int cq_file_acquire(struct cq *q, int64_t start, bool open, bool create, struct cq_file **out, bool *created)
@@ -164,13 +172,12 @@ int cq_file_acquire(struct cq *q, int64_t start, bool open, bool create, struct 
     if (file == NULL) {
         if (!open)
             return -EAGAIN;
-        int fd = open_file(q, start, create, &made);
-        if (fd < 0)
-            return fd;
+        /* Memory first: the next attempt would not know that the file is new, and its name would never be synced. */
         struct cq_file *fresh = malloc(sizeof *fresh);
-        if (fresh == NULL) {
-            q->set->fs->close(q->set->fs, fd);
-            return -ENOMEM;
+        int fd = fresh ? open_file(q, start, create, &made) : -ENOMEM;
+        if (fd < 0) {
+            free(fresh);
+            return fd;
         }
         *fresh = (struct cq_file){.q = q, .start = start, .fd = fd, .refs = 1};
         pthread_mutex_lock(&f->lock);
@@ -262,8 +269,9 @@ int cq_files_remove(struct cq *q)
     if (r == 0)
         r = fs_remove_tree(q->set->fs, path);
     if (r)
-        LOG(LOG_WARN, "store", "cannot remove the files of consume queue %s/%d: %s; remove its folder in %s by hand",
-            q->topic, q->id, strerror(-r), q->set->dir);
+        LOG_LIMITED(LOG_WARN, "store",
+                    "cannot remove the files of consume queue %s/%d: %s; if they stay, remove its folder in %s by hand",
+                    q->topic, q->id, strerror(-r), q->set->dir);
     return r;
 }
 

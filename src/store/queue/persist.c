@@ -134,13 +134,21 @@ static int remove_deleted(struct cq *q)
         if (r)
             return r;
     }
+    int64_t first_file = q->first_file;
     q->purge = false;
-    if (q->first_file < 0)
+    if (first_file < 0)
         return 0;
     cq_file_forget(q, -1);
     if (q->set->keep && cq_path(q, -1, path) == 0)
         q->set->keep(q->set->keep_arg, q, path);
-    if (cq_files_remove(q) == 0 && cq_path(q, -1, path) == 0) {
+    int r = cq_files_remove(q);
+    if (cq_error_is_temporary(r)) {
+        /* The next queue of that name would write into these files, and a start would find their old entries. */
+        q->first_file = first_file;
+        q->purge = true;
+        return r;
+    }
+    if (r == 0 && cq_path(q, -1, path) == 0) {
         *strrchr(path, '/') = '\0';
         (void)q->set->fs->rmdir(q->set->fs, path);
     }

@@ -109,6 +109,15 @@ static int fail_read(const struct cq *q, int error, struct err *err)
     return err_sys(err, -error, "cannot read consume queue %s/%d in %s", q->topic, q->id, q->set->dir);
 }
 
+/* Returns 1 if a short file ends in or right behind an entry. One that was made with a smaller setting ends with unused
+ * entries, unless it is full. */
+static int ends_with_entry(struct cq *q, const struct cq_file *file, int64_t size)
+{
+    const int entry_size = q->set->entry_size;
+    int r = size % entry_size ? 0 : fs_all_zero(q->set->fs, file->fd, size - entry_size, size);
+    return r < 0 ? r : !r;
+}
+
 /* Returns 1 if the file with index i has its full size now, 0 if it is empty. */
 static int check_size(struct entry_reader *in, const struct file_list *l, size_t i, struct err *err)
 {
@@ -120,14 +129,16 @@ static int check_size(struct entry_reader *in, const struct file_list *l, size_t
     if (r)
         return fail_read(q, r, err);
     r = q->set->fs->fstat(q->set->fs, file->fd, &st);
+    if (r == 0 && l->n == 1 && st.size > 0 && st.size < q->set->file_size && start % q->set->file_size == 0)
+        r = ends_with_entry(q, file, st.size);
     cq_file_release(q->set, file);
-    if (r)
+    if (r < 0)
         return fail_read(q, r, err);
     in->allocated = st.blocks_bytes;
     if (st.size == q->set->file_size && start % q->set->file_size == 0)
         return 1;
-    /* The name of the file before it shows that the configured size is right. */
-    bool shortened = st.size < q->set->file_size && i > 0 && start - l->starts[i - 1] == q->set->file_size;
+    /* The name of the file before it shows that the configured size is right; for a queue's only file, its end. */
+    bool shortened = r > 0 || (st.size < q->set->file_size && i > 0 && start - l->starts[i - 1] == q->set->file_size);
     in->lost_end |= st.size == 0 || shortened;
     if (st.size == 0)
         return 0;

@@ -660,6 +660,82 @@ static void test_failing_disk(void **state)
     check_entries(cq_get(f->set, TOPIC, 0, false), 0, 25);
 }
 
+static int no_descriptor_to_list(const struct fs *fs, const char *path, fs_list_fn fn, void *arg)
+{
+    return -EMFILE;
+}
+
+/* Otherwise the next queue of that name would get the old files, and after a restart their entries. */
+static void test_files_of_a_deleted_queue_go_when_there_are_descriptors_again(void **state)
+{
+    struct fixture *f = *state;
+    struct fs faulty = *fs_real();
+    struct cq_set *set = cq_set_new(&faulty, f->dir.path, f->file_size);
+    struct err err;
+    int64_t to;
+    fill(cq_get(set, TOPIC, 0, true), 0, 25);
+    persist(set, 25 * MSG);
+    delete_topic(set, TOPIC);
+    faulty.list = no_descriptor_to_list;
+    (void)cq_set_persist(set, true, 25 * MSG, &to, &err);
+    faulty.list = fs_real()->list;
+    assert_true(cq_append(cq_get(set, TOPIC, 0, true), 0, 25 * MSG, MSG, 0));
+    persist(set, 26 * MSG);
+    cq_set_free(set);
+    reload(f, INT64_MAX);
+    assert_int_equal(cq_max(cq_get(f->set, TOPIC, 0, false)), 1);
+}
+
+static int no_room_to_extend(const struct fs *fs, int fd, int64_t size)
+{
+    return -ENOSPC;
+}
+
+static int no_room_to_unlink(const struct fs *fs, const char *path)
+{
+    return -ENOSPC;
+}
+
+static void test_a_file_that_was_left_empty_gets_its_size(void **state)
+{
+    struct fixture *f = *state;
+    struct fs faulty = *fs_real();
+    struct cq_set *set = cq_set_new(&faulty, f->dir.path, f->file_size);
+    char path[FS_PATH_SIZE];
+    struct err err;
+    int64_t to;
+    faulty.truncate = no_room_to_extend;
+    faulty.unlink = no_room_to_unlink;
+    fill(cq_get(set, TOPIC, 0, true), 0, 2);
+    assert_int_equal(cq_set_persist(set, true, 2 * MSG, &to, &err), PERSIST_RETRY);
+    faulty = *fs_real();
+    persist(set, 2 * MSG);
+    cq_set_free(set);
+    assert_int_equal(fs_path(path, "%s/TopicTest/0/00000000000000000000", f->dir.path), 0);
+    assert_int_equal(file_size(path), SMALL_FILE);
+}
+
+static void test_an_only_file_that_ends_with_its_entries_is_extended(void **state)
+{
+    struct fixture *f = *state;
+    char path[FS_PATH_SIZE];
+    struct err err;
+    fill(cq_get(f->set, TOPIC, 0, true), 0, 2);
+    persist(f->set, 2 * MSG);
+    assert_int_equal(fs_path(path, "%s/TopicTest/0/00000000000000000000", f->dir.path), 0);
+    /* With room left in it, it was made with another setting. */
+    assert_int_equal(truncate(path, 3 * CQ_ENTRY_SIZE), 0);
+    cq_set_free(f->set);
+    f->set = cq_set_new(fs_real(), f->dir.path, f->file_size);
+    assert_int_equal(cq_set_load(f->set, &err), -1);
+    for (int size = 2 * CQ_ENTRY_SIZE; size < 3 * CQ_ENTRY_SIZE; size += 7) {
+        assert_int_equal(truncate(path, size), 0);
+        reload(f, INT64_MAX);
+        assert_int_equal(file_size(path), SMALL_FILE);
+        check_entries(cq_get(f->set, TOPIC, 0, false), 0, 2);
+    }
+}
+
 static unsigned synced_one, synced_all;
 
 static int counting_datasync(const struct fs *fs, int fd)
@@ -1166,6 +1242,9 @@ int main(void)
         T(idle_tail_is_dropped),
         T(small_tails_wait),
         T(failing_disk),
+        T(files_of_a_deleted_queue_go_when_there_are_descriptors_again),
+        T(a_file_that_was_left_empty_gets_its_size),
+        T(an_only_file_that_ends_with_its_entries_is_extended),
         T(many_files_are_synced_at_once),
         T(readers_race_appender),
         T(deletion_beside_others),
