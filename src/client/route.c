@@ -127,14 +127,6 @@ static void probe_brokers(struct rmq_client *c, const struct rmq_brokers *broker
     buf_free(&list);
 }
 
-static bool has_left(const struct topic_route *r, struct str broker)
-{
-    for (size_t i = 0; i < r->queue_count; i++)
-        if (str_eq(r->queues[i].broker_name, broker))
-            return r->queue_count > 1 && queue_data_is_void(&r->queues[i]);
-    return false;
-}
-
 int rmq_topic_brokers(struct rmq_client *c, struct str topic, struct rmq_brokers *out, struct err *err)
 {
     struct topic_route route;
@@ -142,8 +134,9 @@ int rmq_topic_brokers(struct rmq_client *c, struct str topic, struct rmq_brokers
         return -1;
     for (size_t i = 0; i < route.broker_count; i++) {
         struct str address = broker_data_select(&route.brokers[i]);
-        if (!str_is_null(address) && !has_left(&route, route.brokers[i].broker_name) &&
-            add_broker(c, out, route.brokers[i].broker_name, address, err))
+        /* The only broker of a topic has it, even without queues and permissions. */
+        bool has_topic = route.queue_count <= 1 || topic_route_has(&route, route.brokers[i].broker_name);
+        if (!str_is_null(address) && has_topic && add_broker(c, out, route.brokers[i].broker_name, address, err))
             return -1;
     }
     probe_brokers(c, out);

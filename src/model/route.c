@@ -69,6 +69,14 @@ void broker_data_write(struct jw *w, const struct broker_data *b, bool strict)
     jw_end_object(w);
 }
 
+bool topic_route_has(const struct topic_route *r, struct str broker_name)
+{
+    for (size_t i = 0; i < r->queue_count; i++)
+        if (str_eq(r->queues[i].broker_name, broker_name) && !queue_data_is_void(&r->queues[i]))
+            return true;
+    return false;
+}
+
 const struct broker_data *broker_data_find(const struct broker_data *list, size_t count, struct str broker_name)
 {
     for (size_t i = 0; i < count; i++)

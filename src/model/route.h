@@ -64,6 +64,9 @@ bool topic_route_read(struct arena *arena, const struct json *json, struct topic
  * fastjson's. */
 void topic_route_write(struct jw *w, const struct topic_route *r, bool strict);
 
+/* Returns whether the topic has queues or permissions on the broker: see queue_data_is_void. */
+bool topic_route_has(const struct topic_route *r, struct str broker_name);
+
 bool broker_data_read(struct arena *arena, const struct json *json, struct broker_data *out);
 void broker_data_write(struct jw *w, const struct broker_data *b, bool strict);
 /* Returns the broker of that name, or NULL. */

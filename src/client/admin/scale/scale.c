@@ -52,22 +52,16 @@ static int32_t led(const struct topic_queue_mapping *m, struct str broker)
     return n;
 }
 
-bool scale_is_in_route(struct rmq_client *c, struct str topic, struct str broker)
+struct topic_route scale_route(struct rmq_client *c, struct str topic)
 {
     struct topic_route r;
-    bool found = false;
-    if (rmq_route(c, topic, &r, IGNORED))
-        return false;
-    for (size_t i = 0; i < r.queue_count; i++)
-        found |= str_eq(r.queues[i].broker_name, broker) && !queue_data_is_void(&r.queues[i]);
-    return found;
+    return rmq_route(c, topic, &r, IGNORED) ? (struct topic_route){0} : r;
 }
 
 static int look_at(struct rmq_client *c, struct rmq_scale *s, struct rmq_carrier *b, struct err *err)
 {
     struct mapped_topic t;
     struct err why = {.code = RESP_TOPIC_NOT_EXIST};
-    b->away = b->address == NULL && scale_is_in_route(c, s->topic, b->name);
     b->has_topic = b->address && rmq_mapped_topic(c, b->address, s->topic, &t, &why) == 0;
     if (!b->has_topic)
         return why.code == RESP_TOPIC_NOT_EXIST ? 0 : err_set(err, why.code, "%s", why.text);
@@ -149,7 +143,9 @@ int rmq_scale_look(struct rmq_client *c, struct str topic, struct rmq_scale *out
             d->broker_name, d->cluster, str_is_null(master) ? NULL : need(arena_strz(&c->arena, master))};
     }
     qsort(out->brokers, out->count, sizeof *out->brokers, str_order);
+    const struct topic_route route = scale_route(c, topic);
     for (size_t i = 0; i < out->count; i++) {
+        out->brokers[i].away = out->brokers[i].address == NULL && topic_route_has(&route, out->brokers[i].name);
         if (look_at(c, out, &out->brokers[i], err))
             return -1;
         out->placed |= out->brokers[i].places.count > 0;

@@ -9,9 +9,9 @@ int64_t scale_step_number(struct str step); /* returns 0 for a null view: no ste
 
 enum { QUIET_MS = 35000 }; /* time after which all clients know a new route */
 
-/* Returns whether the topic's route contains the broker. Name servers keep a broker's topics as long as one of its
+/* Returns the topic's route; an empty one if there is none. Name servers keep a broker's topics as long as one of its
  * replicas runs, also those that it has deleted. */
-bool scale_is_in_route(struct rmq_client *c, struct str topic, struct str broker);
+struct topic_route scale_route(struct rmq_client *c, struct str topic);
 
 /* Sends the topic's configuration to a broker. places: where the queues of an ordered topic are; otherwise NULL. */
 int scale_update(struct rmq_client *c, struct rmq_scale *s, struct rmq_carrier *b, const struct queue_places *places,

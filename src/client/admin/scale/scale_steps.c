@@ -274,9 +274,10 @@ static int remove_from(struct rmq_client *c, const struct rmq_scale *s, const st
  * asking them for messages. Name servers before RocketMQ 5 cannot be told. */
 static int leave_route(struct rmq_client *c, const struct rmq_scale *s, struct err *err)
 {
+    const struct topic_route route = scale_route(c, s->topic);
     for (size_t i = 0; i < s->count; i++) {
         const struct rmq_carrier *b = &s->brokers[i];
-        if (b->address && !b->has_topic && b->next == 0 && scale_is_in_route(c, s->topic, b->name) &&
+        if (b->address && !b->has_topic && b->next == 0 && topic_route_has(&route, b->name) &&
             rmq_set_route(c, s->topic, &(struct queue_data){.broker_name = b->name}, 1, err) &&
             err->code != RESP_REQUEST_CODE_NOT_SUPPORTED)
             return -1;
