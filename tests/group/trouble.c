@@ -70,7 +70,7 @@ static struct {
     int64_t since;
 } weak;
 
-/* Elected as the only one in sync, it would leave the group without a master, until an operator names one. */
+/* Elected as the only one in sync, it would leave the group without a master, until an operator has it forgotten. */
 static bool lost_broker_is_in_sync(void)
 {
     static bool was_dropped;
@@ -297,6 +297,18 @@ void start_missing(void)
 {
     for (size_t i = 0; i < MACHINES; i++)
         start_again(&world.machines[i]);
+}
+
+void forget_lost_broker(void)
+{
+    for (size_t i = 0; i < CONTROLLERS && replaced_id; i++) {
+        const struct controller *c = world.machines[i].controller;
+        const struct replica_set *s = c ? controller_look(c, STR_LIT("broker-a")) : NULL;
+        if (s && s->in_sync.count == 1 && s->in_sync.ids[0] == replaced_id) {
+            forget_broker(replaced_id);
+            return;
+        }
+    }
 }
 
 void trouble_ends(void)
