@@ -55,11 +55,12 @@ static void check_order(struct arena *arena, const struct json *j)
     struct jw w;
     int64_t free_at;
     jw_init(&w, &out);
-    if (pop_order_read(&o, j)) {
+    int64_t log_end;
+    if (pop_order_read(&o, j, &log_end)) {
         pop_order_blocked(&o, STR_NULL, 1, 1, &free_at);
         pop_info_counts(&out, POP_NORMAL, 0, o.offset, o.consumed, o.count);
         buf_clear(&out);
-        pop_order_write(&o, &w);
+        pop_order_write(&o, log_end, &w);
         if (!pop_order_read(&o, json_parse(arena, buf_str(&out), NULL)))
             abort();
     }

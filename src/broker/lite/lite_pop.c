@@ -54,8 +54,9 @@ static int64_t begin_of(struct lite *l, const struct pop_op *p, struct lite_topi
 {
     struct offset_manager *offsets = l->b->offsets;
     int64_t offset = offset_query(offsets, p->group_name, t->queue, MSG_LMQ_QUEUE_ID);
-    int64_t reset =
-        offset_any_reset(offsets) ? offset_take_reset(offsets, p->group_name, t->queue, MSG_LMQ_QUEUE_ID, offset) : -1;
+    int64_t reset = offset_any_reset(offsets)
+                        ? offset_take_reset(offsets, p->group_name, t->queue, MSG_LMQ_QUEUE_ID, offset).offset
+                        : -1;
     struct lite_flight *f = reset >= 0 || offset < 0 ? lite_flight_of(t, p->group_name) : NULL;
     if (f)
         lite_flight_end(l, f);

@@ -319,19 +319,21 @@ void offset_start_over(struct offset_manager *m, struct str group, struct str to
     mark_reset(m, group, topic, queue_id, 0);
 }
 
-/* Returns the offset to which a consumer at offset `at` is reset; NONE if the reset does not apply to it. */
-static int64_t reset_of(int64_t reset, int64_t at)
+/* Returns what a stored reset means for a consumer at offset `at`. */
+static struct pending_reset reset_of(int64_t reset, int64_t at)
 {
     int64_t end = LOST - reset;
-    return reset > LOST ? reset : at > end ? end : NONE;
+    return (struct pending_reset){reset > LOST ? reset : at > end ? end : NONE, reset <= LOST};
 }
 
-int64_t offset_see_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t at)
+struct pending_reset offset_see_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id,
+                                      int64_t at)
 {
     return reset_of(get(m, group, topic, queue_id, RESET, false), at);
 }
 
-int64_t offset_take_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t at)
+struct pending_reset offset_take_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id,
+                                       int64_t at)
 {
     int64_t reset = get(m, group, topic, queue_id, RESET, true);
     if (reset != NONE)
@@ -341,7 +343,7 @@ int64_t offset_take_reset(struct offset_manager *m, struct str group, struct str
 
 bool offset_has_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t to)
 {
-    int64_t reset = offset_any_reset(m) ? offset_see_reset(m, group, topic, queue_id, to) : NONE;
+    int64_t reset = offset_any_reset(m) ? offset_see_reset(m, group, topic, queue_id, to).offset : NONE;
     return reset != NONE && reset != to;
 }
 

@@ -75,10 +75,15 @@ void offset_end_copy(struct offset_manager *m);
  * reset. In the functions below, `at` is the offset of that pull, and `to` an offset that the consumer wants to commit:
  * resets made after a power failure (offset_set_back) apply only to offsets beyond the end of the queue. */
 void offset_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t offset);
-/* Returns the new offset of a pending reset and removes the reset. Returns -1 if there is none. */
-int64_t offset_take_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t at);
-/* Returns the new offset of a pending reset, or -1 if there is none. */
-int64_t offset_see_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t at);
+struct pending_reset {
+    int64_t offset; /* -1: there is none */
+    bool is_loss;   /* made by offset_set_back: the queue has lost the messages from this offset on */
+};
+/* Both return the pending reset; the first also removes it. */
+struct pending_reset offset_take_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id,
+                                       int64_t at);
+struct pending_reset offset_see_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id,
+                                      int64_t at);
 bool offset_has_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t to);
 /* Resets the offset in a deleted topic to 0: if the topic is created again, its consumers begin with the first
  * message. */

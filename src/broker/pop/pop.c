@@ -99,7 +99,7 @@ static int64_t start_offset(struct broker *b, struct pop_op *p, struct pop_group
         begin_at(b, pq, offset);
     }
     if (offset_any_reset(b->offsets)) {
-        int64_t reset = offset_take_reset(b->offsets, g->group, g->topic, pq->id, offset);
+        int64_t reset = offset_take_reset(b->offsets, g->group, g->topic, pq->id, offset).offset;
         if (reset >= 0) {
             begin_at(b, pq, reset);
             return reset;
@@ -261,7 +261,6 @@ static bool give_ordered(struct broker *b, struct pop_op *p, struct pop_queue *p
     bool any = acked != (uint32_t)((UINT64_C(1) << count) - 1);
     bool known =
         any && pop_order_popped(&pq->order, pop_attempt(p), p->pop_time, p->invisible_ms, now, offsets, count, acked);
-    pq->order.log_end = pq->taken_at;
     for (uint32_t i = 0; i < count; i++)
         if (!(acked >> i & 1))
             p->consumed[part->first + left++] = known ? pq->order.consumed[i] : 0;
@@ -456,9 +455,13 @@ static void read_group(struct pop_state *s, const struct json *group, int64_t lo
         return;
     JSON_EACH(queue, group) {
         struct pop_queue *q = pop_group_queue(g, (int32_t)json_int(queue->key, -1), true);
-        /* Java's brokers and older releases do not save the end of the log. */
-        if (q && pop_order_read(&q->order, queue))
-            q->taken_at = q->order.log_end && q->order.log_end < log_end ? q->order.log_end : log_end;
+        int64_t saved;
+        if (q == NULL || !pop_order_read(&q->order, queue, &saved))
+            continue;
+        /* Java's brokers and older releases do not save the end of the log, and the log may have been cut since. */
+        q->taken_at = saved && saved < log_end ? saved : log_end;
+        if (q->taken_at != saved)
+            atomic_fetch_add(&s->order_changes, 1);
     }
 }
 
@@ -574,7 +577,7 @@ static void write_queue(void *arg, struct pop_queue *q)
             wr->group = q->group;
         }
         jw_key_i64(&wr->w, q->id, false);
-        pop_order_write(&q->order, &wr->w);
+        pop_order_write(&q->order, q->taken_at, &wr->w);
     }
     pthread_mutex_unlock(&q->lock);
 }

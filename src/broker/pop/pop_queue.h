@@ -39,7 +39,9 @@ struct pop_queue {
     int64_t next;     /* offset of the next pop; valid while pending > 0 */
     uint64_t refused; /* bit mask of loops that found the queue busy */
     struct pop_order order;
-    int64_t taken_at; /* end of the log when messages were last taken; only for the loop that pops this queue */
+    /* End of the log when messages were last taken, which tells them from those of a topic or group deleted since. Set
+     * without the lock, by the loop that pops this queue. */
+    _Atomic int64_t taken_at;
 };
 
 struct pop_group {

@@ -242,13 +242,13 @@ static bool any_visible(const struct pop_order *o)
     return false;
 }
 
-void pop_order_write(const struct pop_order *o, struct jw *w)
+void pop_order_write(const struct pop_order *o, int64_t log_end, struct jw *w)
 {
     jw_begin_object(w);
     jw_members(w, JW("a", str_from(o->attempt)), JW("cm", o->acked), JW("i", o->invisible_ms),
                JW("l", o->last_consumed));
-    if (o->log_end)
-        jw_ki64(w, "logEnd", o->log_end);
+    if (log_end)
+        jw_ki64(w, "logEnd", log_end);
     jw_karray(w, "o");
     for (uint32_t i = 0; i < o->count; i++)
         jw_i64(w, i ? o->offset[i] - o->offset[0] : o->offset[0]);
@@ -268,7 +268,7 @@ static int64_t of_offset(const struct json *map, int64_t offset)
     return map && map->kind == JSON_OBJECT ? json_i64(map, name, 0) : 0;
 }
 
-bool pop_order_read(struct pop_order *o, const struct json *j)
+bool pop_order_read(struct pop_order *o, const struct json *j, int64_t *log_end)
 {
     const struct json *offsets = json_get(j, "o");
     struct str attempt = json_str(j, "a");
@@ -279,7 +279,7 @@ bool pop_order_read(struct pop_order *o, const struct json *j)
     o->pop_time = json_i64(j, "popTime", 0);
     o->invisible_ms = json_i64(j, "i", 0);
     o->last_consumed = json_i64(j, "l", 0);
-    o->log_end = json_i64(j, "logEnd", 0);
+    *log_end = json_i64(j, "logEnd", 0);
     o->acked = (uint64_t)json_i64(j, "cm", 0);
     JSON_EACH(e, offsets) {
         if (o->count == POP_MAX_MESSAGES)

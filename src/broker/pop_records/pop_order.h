@@ -18,7 +18,6 @@ struct pop_order {
     bool known;    /* false until the first ordered pop: nothing is known about the queue */
     char *attempt; /* attemptId of the last pop; NULL: none */
     int64_t pop_time, invisible_ms, last_consumed;
-    int64_t log_end;    /* of the commit log at the last pop, which tells it from a deletion; 0: unknown */
     uint64_t acked;     /* bit i: offset[i] is acknowledged */
     uint64_t suspended; /* bit i: the redelivery of offset[i] does not count as a retry */
     uint32_t count;
@@ -64,7 +63,8 @@ void pop_order_suspend(struct pop_order *o, int64_t pop_time, int64_t visible);
 /* Makes one message visible again at `visible`. The redelivery counts as a retry unless `suspend` is set. */
 void pop_order_set_visible(struct pop_order *o, int64_t offset, int64_t pop_time, int64_t visible, bool suspend);
 
-void pop_order_write(const struct pop_order *o, struct jw *w);
-bool pop_order_read(struct pop_order *o, const struct json *j);
+/* log_end: pop_queue.taken_at; 0: unknown. */
+void pop_order_write(const struct pop_order *o, int64_t log_end, struct jw *w);
+bool pop_order_read(struct pop_order *o, const struct json *j, int64_t *log_end);
 
 #endif

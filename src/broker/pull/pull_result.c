@@ -2,6 +2,7 @@
  * Results of a pull. If the requested offset is outside the queue, the answer has the offset where the client should
  * continue. Messages refused by a filter are skipped in any case, so that the client does not ask for them again.
  */
+#include "broker/client/consumer_manager.h"
 #include "broker/counts/stats.h"
 #include "broker/group/consume_check.h"
 #include "broker/group/subscription_group.h"
@@ -69,6 +70,27 @@ void pull_found(struct pull_op *op, const struct get_result *get)
     finish_pull(op, &r);
 }
 
+/* Returns where a consumer continues whose queue has lost the messages from `end` on. It drops what it has fetched and not
+ * consumed, so it must get that again. Without an offset it has consumed nothing, and where it began is lost. */
+static int64_t after_loss(const struct pull_op *op, const struct pull_args *a, int64_t end)
+{
+    struct offset_manager *offsets = op->read.bl->broker->offsets;
+    int64_t consumed =
+        a && a->commit ? a->commit_offset : offset_query(offsets, op->group->name, op->topic->name, cq_id(op->queue));
+    consumed = consumed < 0 ? cq_min(op->queue) : consumed;
+    return consumed < end ? consumed : end;
+}
+
+/* Push consumers get beyond the end only if the queue has lost messages. Others may ask for any offset, and keep what they
+ * have fetched. */
+static bool has_lost_end(const struct pull_op *op, const struct get_result *get)
+{
+    struct consumer_group_info info;
+    return get->status == GET_OFFSET_OVERFLOW_BADLY && atomic_load(&op->topic->mapping) == NULL &&
+           consumer_group_live(op->read.bl->broker->consumers, op->group->name, &info) &&
+           info.type == CONSUME_PASSIVELY && info.model == MODEL_CLUSTERING;
+}
+
 void pull_not_found(struct pull_op *op, const struct get_result *get)
 {
     static const struct {
@@ -93,22 +115,14 @@ void pull_not_found(struct pull_op *op, const struct get_result *get)
     if (status == PULL_NOT_FOUND && op->offset > op->first_offset)
         status = PULL_RETRY_IMMEDIATELY;
     struct pull_result r = result_of(op, status, by_status[get->status].reason, get);
+    if (status == PULL_OFFSET_MOVED && has_lost_end(op, get))
+        r.next_offset = after_loss(op, NULL, r.next_offset);
     /* The consumer of a static topic may have to continue in the next segment, but not before it has the messages of
      * this one that are not durable yet. */
     if (__builtin_expect(atomic_load_explicit(&op->topic->mapping, memory_order_relaxed) != NULL, 0))
         r.max_offset = cq_next(op->queue);
     pull_note(op, r.next_offset);
     finish_pull(op, &r);
-}
-
-/* Returns where a consumer continues whose queue has lost the messages from `end` on. It drops what it has fetched and not
- * consumed, so it must get that again. */
-static int64_t after_loss(const struct pull_op *op, const struct pull_args *a, int64_t end)
-{
-    struct offset_manager *offsets = op->read.bl->broker->offsets;
-    int64_t consumed =
-        a && a->commit ? a->commit_offset : offset_query(offsets, op->group->name, op->topic->name, cq_id(op->queue));
-    return consumed >= 0 && consumed < end ? consumed : end;
 }
 
 /* Tells the client of a reset, unless the pull begins at the new offset and its consumer has no earlier messages left,
@@ -119,17 +133,15 @@ bool pull_tell_reset(struct pull_op *op, const struct pull_args *a)
     struct broker *b = op->read.bl->broker;
     if (!b->conf->useServerSideResetOffset || !offset_any_reset(b->offsets))
         return false;
-    /* An operator's reset applies to every offset, also to 0. */
-    bool is_loss = offset_see_reset(b->offsets, op->group->name, op->topic->name, cq_id(op->queue), 0) < 0;
-    int64_t reset = (a ? offset_take_reset : offset_see_reset)(b->offsets, op->group->name, op->topic->name,
-                                                               cq_id(op->queue), op->first_offset);
-    bool begins = reset == 0 || (a && a->commit && a->commit_offset == a->offset);
-    if (reset < 0 || (reset == op->first_offset && begins))
+    struct pending_reset reset = (a ? offset_take_reset : offset_see_reset)(
+        b->offsets, op->group->name, op->topic->name, cq_id(op->queue), op->first_offset);
+    bool begins = reset.offset == 0 || (a && a->commit && a->commit_offset == a->offset);
+    if (reset.offset < 0 || (reset.offset == op->first_offset && begins))
         return false;
     const struct pull_result r = {
         .status = PULL_OFFSET_RESET,
         .reason = "OFFSET_RESET",
-        .next_offset = is_loss ? after_loss(op, a, reset) : reset,
+        .next_offset = reset.is_loss ? after_loss(op, a, reset.offset) : reset.offset,
         .min_offset = cq_min(op->queue),
         .max_offset = cq_max(op->queue),
     };

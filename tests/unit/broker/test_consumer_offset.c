@@ -94,8 +94,8 @@ static void test_reset(void **state)
     assert_false(offset_has_reset(m, G, T, 0, 0));
     assert_int_equal(offset_query(m, G, T, 1), 10);
     offset_reset(m, G, T, 1, 12);
-    assert_int_equal(offset_take_reset(m, G, T, 1, 50), 12);
-    assert_int_equal(offset_take_reset(m, G, T, 1, 50), -1);
+    assert_int_equal(offset_take_reset(m, G, T, 1, 50).offset, 12);
+    assert_int_equal(offset_take_reset(m, G, T, 1, 50).offset, -1);
     assert_false(offset_any_reset(m));
     offset_reset(m, G, T, 2, 1);
     offset_delete_group(m, G);
@@ -118,13 +118,13 @@ static void test_loss_of_power(void **state)
     assert_int_equal(offset_query(m, G, T, 1), 100);
     assert_true(offset_has_reset(m, G, T, 1, 101));
     assert_false(offset_has_reset(m, G, T, 1, 100));
-    assert_int_equal(offset_take_reset(m, G, T, 0, 105), 100);
-    assert_int_equal(offset_take_reset(m, G, T, 0, 105), -1);
-    assert_int_equal(offset_take_reset(m, G, T, 1, 100), -1);
-    assert_int_equal(offset_take_reset(m, G, T, 1, 105), -1); /* it has gone on from 100 */
+    assert_int_equal(offset_take_reset(m, G, T, 0, 105).offset, 100);
+    assert_int_equal(offset_take_reset(m, G, T, 0, 105).offset, -1);
+    assert_int_equal(offset_take_reset(m, G, T, 1, 100).offset, -1);
+    assert_int_equal(offset_take_reset(m, G, T, 1, 105).offset, -1); /* it has gone on from 100 */
     offset_forget_lost(m);
-    assert_int_equal(offset_take_reset(m, G, T, 2, 105), -1);
-    assert_int_equal(offset_take_reset(m, G, T, 3, 105), 7);
+    assert_int_equal(offset_take_reset(m, G, T, 2, 105).offset, -1);
+    assert_int_equal(offset_take_reset(m, G, T, 3, 105).offset, 7);
     assert_false(offset_any_reset(m));
     offset_set_back(m, false, end_at_100, NULL);
     assert_false(offset_any_reset(m));

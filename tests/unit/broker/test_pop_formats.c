@@ -264,10 +264,10 @@ static void test_order_file(void **state)
     pop_order_set_visible(&o, 12, 100, 555, false);
     pop_order_ack(&o, 10, 100);
     jw_init(&w, &b);
-    pop_order_write(&o, &w);
+    pop_order_write(&o, 0, &w);
     expect_text(&b, "{\"a\":\"b\",\"cm\":1,\"i\":1000,\"l\":101,\"o\":[10,2],\"oc\":{10:1,12:1},\"ot\":{12:555},"
                     "\"popTime\":100}");
-    assert_true(pop_order_read(&read, json_parse(&arena, buf_str(&b), NULL)));
+    assert_true(pop_order_read(&read, json_parse(&arena, buf_str(&b), NULL), &(int64_t){0}));
     assert_int_equal(read.offset[1], 12);
     assert_int_equal(read.visible[1], 555);
     assert_int_equal(read.consumed[0], 1);

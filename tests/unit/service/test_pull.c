@@ -408,6 +408,26 @@ static void consume(const char *group)
         fail_msg("%s", no.text);
 }
 
+/* The broker has lost the group's offset together with the end of the queue, so it has no reset for it. */
+static void a_push_consumer_beyond_the_end_skips_nothing(void **state)
+{
+    struct topic *t = bare_topic("T");
+    struct consumer_data g = {.group = STR_LIT("g"), .type = CONSUME_PASSIVELY, .model = MODEL_CLUSTERING};
+    const struct heartbeat h = {.client_id = STR_LIT("c"), .consumers = &g, .consumer_count = 1};
+    struct refusal no;
+    bool again;
+    for (int i = 0; i < 3; i++)
+        bare_put(t, "m", "");
+    assert_true(client_heartbeat(bare.b, &bare_caller, &h, &again, &no));
+    for (int64_t consumed = 0; consumed <= 4; consumed += 2) {
+        struct waiter w = of_queue(5);
+        w.args.commit = consumed > 0;
+        w.args.commit_offset = consumed;
+        on_loop(start, &w);
+        expect(&w, PULL_OFFSET_MOVED, "OFFSET_OVERFLOW_BADLY", consumed < 3 ? consumed : 3);
+    }
+}
+
 /* A consumer that runs on pulls, and commits, where the old topic ended. */
 static void a_topic_made_again_is_read_from_its_begin(void **state)
 {
@@ -566,6 +586,7 @@ int main(void)
         cmocka_unit_test(a_reset_may_be_the_last_request),
         TEST(a_reset_is_told_once),
         TEST(a_consumer_beyond_a_lost_end_gets_again_what_it_has_not_consumed),
+        TEST(a_push_consumer_beyond_the_end_skips_nothing),
         TEST(a_reset_ends_a_wait),
         TEST(a_stuck_consumer_hears_of_a_reset_to_the_end),
         TEST(a_newer_subscription_is_waited_for),
