@@ -354,6 +354,12 @@ int64_t store_retention_question(struct store *s)
     return atomic_exchange(&s->cleaner.question, 0);
 }
 
+void store_retention_postpone(struct store *s, int64_t question)
+{
+    int64_t none = 0;
+    atomic_compare_exchange_strong(&s->cleaner.question, &none, question);
+}
+
 void store_retention_answer(struct store *s, int64_t needed_from)
 {
     int64_t end = clog_max(s->log);

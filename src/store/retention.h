@@ -24,6 +24,8 @@ typedef void retention_deleted_fn(void *arg, int64_t from, int64_t to, enum rete
 void store_retention_attach(struct store *s, retention_deleted_fn *deleted, void *arg);
 /* Takes the question: returns the end of the expired file that is kept until there is an answer; 0: there is none. */
 int64_t store_retention_question(struct store *s);
+/* Puts a question back, to be taken again. */
+void store_retention_postpone(struct store *s, int64_t question);
 /* Answers: nothing waits below this log offset. */
 void store_retention_answer(struct store *s, int64_t needed_from);
 

@@ -72,6 +72,33 @@ void clients_stay_with_a_master_that_is_cut_off(void)
     }
 }
 
+static void clean_for(int64_t ms)
+{
+    for (; ms > 0; ms -= 500, sim_run(500 * MS))
+        EACH_BROKER(m)
+            if (m->broker)
+                store_clean_now(broker_store(m->broker));
+}
+
+/* The next master began before the progress for which the files were deleted, and reported their half messages as lost. */
+void log_expires_while_replicas_lack_the_progress(void)
+{
+    world.expires = true;
+    world.delay_ns = MS;
+    start_clients();
+    healthy_master();
+    stop_all(7200000);
+    healthy_master();
+    EACH_BROKER(m)
+        m->unheard = true;
+    clean_for(12000);
+    CHECK(store_log_begin(broker_store(master()->broker)) == 0, "a file expires for progress that no replica has");
+    EACH_BROKER(m)
+        m->unheard = false;
+    clean_for(10000);
+    CHECK(store_log_begin(broker_store(master()->broker)) > 0, "no file expires");
+}
+
 /* Retention took the messages that still waited, and the new machine did not get the keys that only compaction logs had. */
 void machine_is_replaced_after_the_log_has_expired(void)
 {
@@ -80,9 +107,6 @@ void machine_is_replaced_after_the_log_has_expired(void)
     healthy_master();
     stop_all(7200000);
     trouble_ends();
-    for (int i = 0; i < 10; i++, sim_run(500 * MS))
-        EACH_BROKER(m)
-            if (m->broker)
-                store_clean_now(broker_store(m->broker));
+    clean_for(7000);
     machine_replace(&world.machines[CONTROLLERS + (master()->number - CONTROLLERS + 1) % BROKERS]);
 }

@@ -4,14 +4,24 @@
 
 #include "base/need.h"
 #include "broker/broker_int.h"
+#include "broker/ha/replicas.h"
 #include "os/clock.h"
 
-enum { FRESH_MS = 3000 }; /* a message can begin to wait at any offset: when it is popped */
+enum {
+    FRESH_MS = 3000, /* a message can begin to wait at any offset: when it is popped */
+    COPY_MS = 20000,
+};
 
 struct oldest_waiting {
     atomic_bool wanted;
     /* Written in this order and read in the opposite one, so that log_end is never older than offset. */
     _Atomic int64_t log_end, offset, valid_until;
+    struct progress_copy {
+        int64_t master_since_ms;
+        int64_t copied, asked; /* log offsets: what the replicas' progress covers, and will cover next */
+        int64_t version,
+            until_ms; /* of the tables that have `asked`, and how long they are waited for; 0: none is asked */
+    } copy;
 };
 
 struct oldest_waiting *oldest_waiting_new(void)
@@ -48,4 +58,25 @@ void oldest_waiting_set(struct broker *b, int64_t offset)
     atomic_store(&w->log_end, end);
     atomic_store(&w->offset, offset < end ? offset : end);
     atomic_store(&w->valid_until, clock_mono_ms() + FRESH_MS);
+}
+
+bool oldest_waiting_is_copied(struct broker *b, int64_t *offset)
+{
+    struct progress_copy *c = &b->oldest_waiting->copy;
+    int64_t now = clock_mono_ms(), since = atomic_load(&b->master_since_ms);
+    if (c->master_since_ms != since)
+        *c = (struct progress_copy){.master_since_ms = since};
+    if (*offset <= c->copied)
+        return true;
+    if (c->version == 0) {
+        c->asked = *offset;
+        c->version = replicas_tables_changed(b->replicas);
+        c->until_ms = now + COPY_MS;
+    }
+    if (c->version && now < c->until_ms && !replicas_have_tables(b->replicas, c->version))
+        return false;
+    c->version = 0;
+    c->copied = c->asked;
+    *offset = *offset < c->copied ? *offset : c->copied;
+    return true;
 }

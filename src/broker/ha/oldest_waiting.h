@@ -21,4 +21,10 @@ bool oldest_waiting_get(struct broker *b, const struct caller *c, int64_t *offse
 bool oldest_waiting_is_wanted(struct broker *b);
 void oldest_waiting_set(struct broker *b, int64_t offset);
 
+/* Has the replicas copy the progress by which nothing waits below *offset. The next master would otherwise begin further
+ * back, and report the messages of deleted files as lost. Returns false until they have it; then lowers *offset to what
+ * their copy covers. Replicas that cannot copy hold this up only for a while: their disks may need the room. For the
+ * background thread. */
+bool oldest_waiting_is_copied(struct broker *b, int64_t *offset);
+
 #endif

@@ -48,10 +48,10 @@ void retention_attach(struct broker *b)
     store_retention_attach(b->store, on_deleted, b);
 }
 
-/* Returns the lowest log offset at which something waits, and has what waits below `below` stored anew. */
+/* Returns the log offset below which nothing waits, and has what waits below `below` stored anew. */
 static int64_t clear_below(struct broker *b, int64_t below)
 {
-    int64_t lowest = WAITING_NONE;
+    int64_t lowest = store_log_end(b->store);
     for (size_t i = 0; i < sizeof waiting / sizeof waiting[0]; i++) {
         int64_t oldest = waiting[i].oldest(b);
         if (oldest < below)
@@ -76,10 +76,15 @@ void retention_step(struct broker *b)
     if (b->store_conf->brokerRole == ROLE_SLAVE) /* its master answers: serve/ha/table_copy_retention.c */
         return;
     int64_t below = store_retention_question(b->store);
-    if (!oldest_waiting_is_wanted(b) && below == 0)
+    bool wanted = oldest_waiting_is_wanted(b);
+    if (!wanted && below == 0)
         return;
     int64_t oldest = broker_waits(b) ? WAITING_UNKNOWN : clear_below(b, below);
-    oldest_waiting_set(b, oldest);
-    if (below > 0)
+    bool keeps_file = oldest < below, copied = oldest_waiting_is_copied(b, &oldest);
+    if (copied)
+        oldest_waiting_set(b, oldest);
+    if (below > 0 && (copied || keeps_file))
         store_retention_answer(b->store, oldest);
+    else if (below > 0)
+        store_retention_postpone(b->store, below);
 }
