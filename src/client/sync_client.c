@@ -11,7 +11,7 @@
 #include "net/lookup.h"
 #include "net/stream.h"
 #include "os/clock.h"
-#include "wire/remoting/signature.h"
+#include "wire/remoting/nonce.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -26,12 +26,16 @@ struct sync_conn {
     bool answered; /* something has been received on this connection */
     struct buf in;
     size_t used; /* length of the frames in `in` that were already returned */
+    struct rem_nonce nonce;
+    int32_t nonce_opaque;   /* number of the request for the nonce; 0: there was none */
+    int64_t nonce_until_ms; /* until then signed requests wait for its answer */
 };
 
 struct sync_client {
     int64_t timeout_ms;
     int32_t opaque;
     struct buf out; /* request that is being built */
+    int32_t code;
     struct sync_conn *conns;
     const struct rem_signer *signer;
 };
@@ -67,6 +71,8 @@ static void disconnect(struct sync_conn *k)
     k->answered = false;
     buf_clear(&k->in);
     k->used = 0;
+    k->nonce = (struct rem_nonce){0};
+    k->nonce_opaque = 0;
 }
 
 void sync_client_free(struct sync_client *c)
@@ -124,27 +130,8 @@ static int write_all(struct sync_conn *k, const uint8_t *data, size_t n, int64_t
 void sync_begin(struct sync_client *c, struct rem_frame *f, int32_t code)
 {
     buf_clear(&c->out);
+    c->code = code;
     rem_frame_begin(f, &c->out, code);
-}
-
-int sync_post(struct sync_client *c, const char *address, struct rem_frame *f, struct str body, int32_t *opaque,
-              struct err *err)
-{
-    int64_t deadline = clock_mono_ms() + c->timeout_ms;
-    struct sync_conn *k = conn_of(c, address, err);
-    /* The server has restarted, or has closed the idle connection. */
-    if (k && k->net.fd >= 0 && net_stream_is_closed(&k->net))
-        disconnect(k);
-    if (k == NULL || (k->net.fd < 0 && connect_to(k, deadline, err)))
-        return -1;
-    *opaque = ++c->opaque;
-    rem_frame_sign(f, c->signer, body);
-    rem_frame_header_end(f, 0, *opaque, STR_NULL);
-    buf_add_str(&c->out, body);
-    rem_frame_finish(f, 0);
-    if (!buf_ok(&c->out))
-        return err_set(err, ENOMEM, "out of memory");
-    return write_all(k, c->out.data, c->out.len, deadline, err);
 }
 
 static const struct sync_conn *connection_to(const struct sync_client *c, const char *address)
@@ -210,12 +197,13 @@ static int refuse_request(struct sync_client *c, struct sync_conn *k, const stru
     struct rem_frame f;
     if (rq->flag & REM_FLAG_ONEWAY)
         return 0;
-    int32_t opaque = rq->opaque;
-    buf_clear(&c->out);
-    rem_frame_begin(&f, &c->out, RESP_REQUEST_CODE_NOT_SUPPORTED);
-    rem_frame_header_end(&f, REM_FLAG_RESPONSE, opaque, STR_LIT("this client is a tool and takes no requests"));
+    struct buf out = {0}; /* c->out may have a request that waits for the nonce */
+    rem_frame_begin(&f, &out, RESP_REQUEST_CODE_NOT_SUPPORTED);
+    rem_frame_header_end(&f, REM_FLAG_RESPONSE, rq->opaque, STR_LIT("this client is a tool and takes no requests"));
     rem_frame_finish(&f, 0);
-    return write_all(k, c->out.data, c->out.len, clock_mono_ms() + c->timeout_ms, err);
+    int r = write_all(k, out.data, out.len, clock_mono_ms() + c->timeout_ms, err);
+    buf_free(&out);
+    return r;
 }
 
 /* Returns 1 with an answer, 0 if no complete answer has arrived yet, or -1 with err. */
@@ -238,11 +226,91 @@ static int next_answer(struct sync_client *c, struct sync_conn *k, struct rem_co
             return err_set(err, EPROTO, "%s does not speak RocketMQ's protocol: %s", k->address, why);
         }
         k->used += total;
-        if (answer->flag & REM_FLAG_RESPONSE)
+        if (!(answer->flag & REM_FLAG_RESPONSE)) {
+            if (refuse_request(c, k, answer, err))
+                return -1;
+        } else if (k->nonce_opaque && answer->opaque == k->nonce_opaque) {
+            rem_nonce_take(&k->nonce, answer);
+            k->nonce_until_ms = 0;
+        } else {
             return 1;
-        if (refuse_request(c, k, answer, err))
+        }
+    }
+}
+
+/* Asks for the connection's nonce once, and waits for it. After a timeout the next request waits for the same answer. */
+static int await_nonce(struct sync_client *c, struct sync_conn *k, int64_t deadline_ms, struct err *err)
+{
+    struct rem_command answer;
+    bool waits;
+    if (k->nonce_opaque == 0) {
+        struct buf out = {0};
+        k->nonce_opaque = ++c->opaque;
+        k->nonce_until_ms = clock_mono_ms() + REM_NONCE_MS;
+        rem_nonce_ask(&out, k->nonce_opaque);
+        int r =
+            buf_ok(&out) ? write_all(k, out.data, out.len, deadline_ms, err) : err_set(err, ENOMEM, "out of memory");
+        buf_free(&out);
+        if (r)
             return -1;
     }
+    while (k->nonce_until_ms) {
+        int64_t until = k->nonce_until_ms < deadline_ms ? k->nonce_until_ms : deadline_ms,
+                left = until - clock_mono_ms();
+        if (!net_stream_wait(&k->net, left > 0 ? left : 0)) {
+            if (until < k->nonce_until_ms)
+                return err_sys(err, ETIMEDOUT, "no answer from %s", k->address);
+            k->nonce_until_ms = 0;
+            break;
+        }
+        int r = read_more(k, &waits, err) ? -1 : 1;
+        while (r > 0) /* other answers are late ones, to requests that have timed out */
+            r = next_answer(c, k, &answer, err);
+        if (r)
+            return -1;
+    }
+    return 0;
+}
+
+static int sign(struct sync_client *c, struct sync_conn *k, struct rem_frame *f, struct str body, int64_t deadline_ms,
+                struct err *err)
+{
+    const struct rem_signer *signer = rem_signer_for(c->signer, c->code);
+    struct net_address to = {.len = sizeof to.sa};
+    if (signer == NULL || !signer->with_nonce) {
+        rem_frame_sign(f, signer, body);
+        return 0;
+    }
+    if (await_nonce(c, k, deadline_ms, err))
+        return -1;
+    if (k->nonce.sequence == 0 && getpeername(k->net.fd, (struct sockaddr *)&to.sa, &to.len)) {
+        err_sys(err, errno, "cannot send to %s", k->address);
+        disconnect(k);
+        return -1;
+    }
+    rem_frame_sign_for(f, signer, &k->nonce, &to, &(struct rem_rest){.body = body});
+    return 0;
+}
+
+int sync_post(struct sync_client *c, const char *address, struct rem_frame *f, struct str body, int32_t *opaque,
+              struct err *err)
+{
+    int64_t deadline = clock_mono_ms() + c->timeout_ms;
+    struct sync_conn *k = conn_of(c, address, err);
+    /* The server has restarted, or has closed the idle connection. */
+    if (k && k->net.fd >= 0 && net_stream_is_closed(&k->net))
+        disconnect(k);
+    if (k == NULL || (k->net.fd < 0 && connect_to(k, deadline, err)))
+        return -1;
+    if (sign(c, k, f, body, deadline, err))
+        return -1;
+    *opaque = ++c->opaque;
+    rem_frame_header_end(f, 0, *opaque, STR_NULL);
+    buf_add_str(&c->out, body);
+    rem_frame_finish(f, 0);
+    if (!buf_ok(&c->out))
+        return err_set(err, ENOMEM, "out of memory");
+    return write_all(k, c->out.data, c->out.len, deadline, err);
 }
 
 int sync_take(struct sync_client *c, const char *address, int64_t timeout_ms, struct rem_command *answer,

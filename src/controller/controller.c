@@ -60,6 +60,19 @@ const struct controller_conf *controller_conf(const struct controller *c)
     return &c->conf;
 }
 
+bool controller_has_broker_at(const struct controller *c, struct str host)
+{
+    struct str its;
+    int32_t port;
+    for (struct map_slot *slot = NULL; (slot = map_next(&c->replicas.sets, slot));) {
+        const struct replica_set *s = slot->value;
+        for (size_t i = 0; i < s->count; i++)
+            if (net_address_split(s->replicas[i].address, &its, &port) && str_eq(its, host))
+                return true;
+    }
+    return false;
+}
+
 const struct controller_peers *controller_peers(const struct controller *c)
 {
     return &c->peers;

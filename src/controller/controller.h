@@ -60,6 +60,8 @@ const struct controller_peers *controller_peers(const struct controller *c);
 int controller_leader(const struct controller *c);
 bool controller_leads(const struct controller *c); /* returns whether this controller is certainly the leader */
 const struct replica_set *controller_look(const struct controller *c, struct str name);
+/* Returns whether a broker has registered an address on this host. */
+bool controller_has_broker_at(const struct controller *c, struct str host);
 /* Explains why a broker is slow, as a text for people; empty if it is not slow. */
 void controller_why_slow(const struct controller *c, struct str name, int64_t id, char out[ASIDE_TEXT]);
 /* Returns for how many ms a broker has not been in sync; 0 also when its heartbeats have not told that yet. */

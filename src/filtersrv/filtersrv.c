@@ -69,14 +69,9 @@ static void expire(struct net_loop *loop, struct net_timer *t)
 
 /* ---- start and end ---- */
 
-static bool admit(struct rem_request *rq)
+static struct rem_server *new_server(struct filtersrv *f, const struct filtersrv_options *o, struct err *err)
 {
-    return true;
-}
-
-static struct rem_server *new_server(struct filtersrv *f, struct err *err)
-{
-    const struct rem_server_conf conf = {.what = "filtersrv", .role = f, .idle_timeout_ms = IDLE_MS, .admit = admit};
+    const struct rem_server_conf conf = {.what = "filtersrv", .role = f, .idle_timeout_ms = IDLE_MS, .admit = o->admit};
     rem_schema_ready(&pull_resp_schema);
     return rem_server_new(&conf, filtersrv_rows, filtersrv_row_count, err);
 }
@@ -87,7 +82,7 @@ static int open_all(struct filtersrv *f, const struct filtersrv_options *o, stru
     if (net_addresses_parse(&broker, str_from(o->broker), err) < 0 || net_pool_init(&f->pool, 1, err) < 0)
         return -1;
     f->loop = f->pool.loops[0];
-    f->server = new_server(f, err);
+    f->server = new_server(f, o, err);
     if (f->server == NULL ||
         net_listen(&f->listener, &f->pool, o->listen_host, o->port, rem_server_protocol(f->server), f->server, err) < 0)
         return -1;

@@ -15,6 +15,7 @@
 #include "net/conn.h"
 
 struct filtersrv;
+struct rem_request;
 
 struct filtersrv_options {
     struct str listen_host;
@@ -22,7 +23,8 @@ struct filtersrv_options {
     const char *advertised; /* IP address to which consumers connect, at the port of this filter server */
     const char *broker;     /* "host:port" of the broker */
     struct script_limits limits;
-    size_t source_max; /* limit for the size of a source, in bytes */
+    size_t source_max;                     /* limit for the size of a source, in bytes */
+    bool (*admit)(struct rem_request *rq); /* as rem_server_conf.admit; required */
 };
 
 /* Opens the port; requests are not served yet. */

@@ -66,3 +66,10 @@ bool hmac_sign(const struct hmac_key *k, const struct str *parts, size_t count, 
     EVP_MD_CTX_free(c);
     return ok;
 }
+
+bool hmac_sign_twice(const struct hmac_key *k, const struct str *parts, size_t count, uint8_t out[HMAC_SIZE])
+{
+    uint8_t once[HMAC_SIZE];
+    const struct str part = str_make(once, sizeof once);
+    return hmac_sign(k, parts, count, once) && hmac_sign(k, &part, 1, out);
+}

@@ -17,6 +17,7 @@
 #include "base/log.h"
 #include "base/need.h"
 #include "broker/saved/saved_file.h"
+#include "net/legacy_servers.h"
 #include "os/clock.h"
 #include "os/fs.h"
 #include <errno.h>
@@ -340,7 +341,8 @@ static bool has_made(const struct hmac_key *key, const struct access_proof *p, s
     struct buf text = {0};
     bool same = false;
     if (signatures.len < SIGNATURE_TEXT ||
-        !hmac_sign(key, parts, p->signed_text(p->request, others, parts, ACCESS_PARTS), digest))
+        !(p->with_nonce ? hmac_sign_twice : hmac_sign)(key, parts,
+                                                       p->signed_text(p->request, others, parts, ACCESS_PARTS), digest))
         return false;
     base64_add(&text, str_make(digest, sizeof digest));
     for (; text.len == SIGNATURE_TEXT && signatures.len >= SIGNATURE_TEXT;
@@ -383,6 +385,15 @@ static struct access_user *known(struct access *a, const struct access_proof *p,
     return NULL;
 }
 
+const struct access_user *access_signer(struct access *a, const struct access_proof *p)
+{
+    struct access_user *u = str_blank(p->name) ? NULL : take_user(a, p->name);
+    if (u && u->enabled && has_signed(u, p))
+        return u;
+    release(u);
+    return NULL;
+}
+
 bool access_asks(const struct access *a, bool changes_server)
 {
     return a->authentication || changes_server;
@@ -407,7 +418,7 @@ static bool is_white(struct access *a, const struct net_address *from)
     return white;
 }
 
-static bool is_other_trusted(const struct access *a, const struct net_address *from)
+bool access_is_other_trusted(const struct access *a, const struct net_address *from)
 {
     static const struct trusted own_machine;
     return trusted_lists(&a->administration.trusted, from) && !trusted_has(&own_machine, from);
@@ -460,14 +471,23 @@ static bool is_of_servers(const struct access *a, const struct access_user *u)
 void access_note_signer(struct access *a, const struct access_user *u, const struct net_address *from)
 {
     if (is_of_servers(a, u) && !trusted_is_empty(&a->administration.trusted) && !has_signer(a, from, false) &&
-        is_other_trusted(a, from))
+        access_is_other_trusted(a, from))
         (void)has_signer(a, from, true);
 }
 
-void access_note_server(struct access *a, const struct access_user *u, const struct net_address *from)
+void access_note_server(struct access *a, const struct access_user *u, const struct access_proof *p, bool only_replicas)
 {
-    if (is_of_servers(a, u) && !trusted_has(&a->administration.trusted, from))
-        (void)has_server(a, from, true);
+    if (is_of_servers(a, u) && !trusted_has(&a->administration.trusted, p->from))
+        (void)has_server(a, p->from, true);
+    if (p->with_nonce) {
+        if (access_is_super(u))
+            legacy_servers_note_nonce(p->from);
+        return;
+    }
+    /* An earlier release let in more replicas than can be told from tools and from clients on a white list. */
+    bool as_before = only_replicas ? u->kind == USER_UNASKED : is_of_servers(a, u);
+    if ((only_replicas && access_is_super(u)) || (as_before && legacy_servers_upgraded_store()))
+        legacy_servers_note_signature(p->from);
 }
 
 const struct access_user *access_login(struct access *a, const struct access_proof *p, struct refusal *no)
@@ -492,20 +512,15 @@ const struct access_user *access_login(struct access *a, const struct access_pro
 
 const struct access_user *access_replica(struct access *a, const struct access_proof *p)
 {
-    bool may = str_is_null(p->name) && is_other_trusted(a, p->from) && !has_signer(a, p->from, false);
+    bool may = str_is_null(p->name) &&
+               legacy_servers_let(p->from, access_is_other_trusted(a, p->from) && !has_signer(a, p->from, false));
     return may ? &a->no_one[USER_UNASKED] : NULL;
 }
 
-int access_lets_replica(const struct access *a, const struct net_address *from, struct err *err)
+bool access_knows_server(const struct access *a, const struct net_address *from)
 {
-    char host[64];
-    if (!a->authentication || trusted_has(&a->administration.trusted, from) ||
-        has_server((struct access *)(uintptr_t)a, from, false))
-        return 0;
-    return err_set(err, EPERM,
-                   "%.*s may not copy the log: with authenticationEnabled=true it must sign as the user in "
-                   "innerClientAuthenticationCredentials, or be in trustedAddresses",
-                   STR_ARG(net_address_host(from, host)));
+    return !a->authentication || trusted_has(&a->administration.trusted, from) ||
+           has_server((struct access *)(uintptr_t)a, from, false);
 }
 
 /* ---- permissions ---- */

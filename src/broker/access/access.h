@@ -62,6 +62,7 @@ struct access_proof {
      * themselves. Called only if a signature has to be checked. */
     size_t (*signed_text)(const void *request, bool others, struct str *parts, size_t most);
     const void *request;
+    bool with_nonce; /* `others` has the signatures of a server, over a text with the nonce of the connection */
 };
 enum { ACCESS_PARTS = 320 };
 bool access_has_signed(const struct hmac_key *key, const struct access_proof *p);
@@ -73,6 +74,8 @@ const struct access_user *access_guest(const struct access *a);
 const struct access_user *access_nobody(const struct access *a); /* returns a user without any permission */
 /* Authenticates the sender of a request. Returns NULL if refused. The user is valid until access_release. */
 const struct access_user *access_login(struct access *a, const struct access_proof *p, struct refusal *no);
+/* Returns the user who has signed the request, or NULL. White lists do not count. Valid until access_release. */
+const struct access_user *access_signer(struct access *a, const struct access_proof *p);
 const struct access_user *access_keep(const struct access_user *u); /* adds a reference; u may be NULL */
 void access_release(const struct access_user *u);
 /* Caches a user, or the fact that there is no such user, in a proxy that has asked a broker. Returns false if out of
@@ -80,14 +83,14 @@ void access_release(const struct access_user *u);
 bool access_learn(struct access *a, const struct user_info *info);
 void access_forget(struct access *a, struct str name);
 
-/* Records that the user signed a replication request from this address. */
-void access_note_server(struct access *a, const struct access_user *u, const struct net_address *from);
-/* Checks whether a replica at this address may copy the log. The replication protocol has no signatures. With users,
- * replicas are accepted from this machine, from trustedAddresses, and from addresses where the servers' user
- * (access_servers_sign_as) has signed a request. Returns -1 if refused, with the reason in err. */
-int access_lets_replica(const struct access *a, const struct net_address *from, struct err *err);
+/* Records that the user was let in with a request that replicas send. only_replicas: no tool sends it. */
+void access_note_server(struct access *a, const struct access_user *u, const struct access_proof *p,
+                        bool only_replicas);
+/* Returns whether this address may be that of another broker: with users, it is of this machine or of trustedAddresses,
+ * or the servers' user has signed a replica's request from there. */
+bool access_knows_server(const struct access *a, const struct net_address *from);
 /* Returns the user for an unsigned request of a replica; NULL if the request must be signed. Unsigned requests are
- * accepted from machines in trustedAddresses that have never signed one: while a cluster gets its users machine by
+ * accepted from legacy servers (net/legacy_servers.h) that have never signed one: while a cluster gets its users machine by
  * machine, some machines cannot sign yet. */
 const struct access_user *access_replica(struct access *a, const struct access_proof *p);
 

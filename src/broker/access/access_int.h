@@ -8,6 +8,7 @@
 #include "broker/access/plain_acl.h"
 #include "broker/access/policies.h"
 #include "broker/access/secret.h"
+#include "broker/access/tickets.h"
 #include "broker/saved/saved_table.h"
 #include "net/trusted.h"
 #include <stdatomic.h>
@@ -41,7 +42,12 @@ struct code_list {
     size_t count;
 };
 
-enum { FOUNDERS_MAX = 4, SIGNERS_MAX = 16 };
+enum { FOUNDERS_MAX = 4, SIGNERS_MAX = 16, TICKETS_MAX = 32 };
+
+struct ticket {
+    uint8_t bytes[TICKET_SIZE];
+    int64_t until_ms; /* monotonic time at which it expires; 0: it is used up */
+};
 
 /* A user named in the configuration (configured.c). */
 struct founder {
@@ -82,6 +88,9 @@ struct access {
      * oldest. */
     char servers[SIGNERS_MAX][64];
     size_t server_count;
+    struct ticket tickets[TICKETS_MAX]; /* a new one replaces the oldest; protected by signers_lock */
+    size_t ticket_count;
+    struct access *next_local; /* next in the list of local_users.c */
 };
 
 /* Creates a user from copies of the arguments, with one reference. Returns NULL if out of memory. */
@@ -91,6 +100,8 @@ struct access_user *access_make_user(struct access *a, const struct user_info *i
 bool access_put(struct access *a, struct access_user *u);
 void access_drop(struct access *a, struct str name);
 
+/* Returns whether the address is in trustedAddresses, and not of this machine. */
+bool access_is_other_trusted(const struct access *a, const struct net_address *from);
 /* Records that the user signed a request from this address. */
 void access_note_signer(struct access *a, const struct access_user *u, const struct net_address *from);
 

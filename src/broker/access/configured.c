@@ -17,6 +17,7 @@
 #include "base/need.h"
 #include "broker/access/access_int.h"
 #include "broker/access/users.h"
+#include "broker/saved/saved_file.h"
 #include "os/clock.h"
 #include "os/date.h"
 #include <errno.h>
@@ -179,5 +180,20 @@ size_t access_servers_secrets(struct access *a, struct arena *arena, struct str 
     for (size_t i = 0; u && i < u->info.old_count; i++)
         out[n++] = arena_str(arena, u->info.old[i].secret);
     pthread_rwlock_unlock(&a->file.lock);
+    return n;
+}
+
+size_t access_saved_secrets(const char *folder, const char *key_file, struct str name, struct arena *arena,
+                            struct str out[SERVERS_SECRETS_MAX])
+{
+    const struct access_conf conf = {.folder = folder, .key_file = key_file, .authentication = true};
+    struct err err;
+    size_t n = 0;
+    struct access *a = access_new(&conf, &err);
+    if (a && saved_file_exists(a->file.path) && access_load(a, &err) == 0) {
+        a->servers_user = need(str_dupz(name));
+        n = access_servers_secrets(a, arena, &name, out);
+    }
+    access_free(a);
     return n;
 }

@@ -31,5 +31,9 @@ bool access_signs_with_old(struct access *a, char about[SIGNS_TEXT]);
 /* Returns the name of the servers' user, its present secret and the old ones; 0: there is no such user. */
 size_t access_servers_secrets(struct access *a, struct arena *arena, struct str *name,
                               struct str out[SERVERS_SECRETS_MAX]);
+/* The same from the files of a broker that is not open; the caller has locked its store. Returns 0 if they cannot be
+ * read: the broker says why when it opens. */
+size_t access_saved_secrets(const char *folder, const char *key_file, struct str name, struct arena *arena,
+                            struct str out[SERVERS_SECRETS_MAX]);
 
 #endif

@@ -1,7 +1,5 @@
 /*
- * The users in initAuthenticationUser and innerClientAuthenticationCredentials are read when the server starts. A
- * request is accepted if one of these users has signed it, or if it comes from a trusted address. A value without name
- * or secret is ignored.
+ * The users in initAuthenticationUser and innerClientAuthenticationCredentials are read when the server starts. A value without name or secret is ignored.
  */
 #include "broker/access/founders.h"
 
@@ -10,29 +8,25 @@
 #include "base/log.h"
 #include "base/need.h"
 #include "broker/broker_conf.h"
-#include "net/trusted.h"
 #include <stdlib.h>
 
 enum { FOUNDERS = 2 };
 
 struct founders {
     struct arena arena;
-    struct trusted trusted;
     struct {
         struct str name;
         struct hmac_key *key;
     } users[FOUNDERS];
 };
 
-static int read_all(struct founders *f, const struct broker_conf *c, struct err *err)
+static void read_all(struct founders *f, const struct broker_conf *c)
 {
     const struct {
         const char *key, *text, *name, *secret;
     } from[FOUNDERS] = {
         {"initAuthenticationUser", c->initAuthenticationUser, "username", "password"},
         {"innerClientAuthenticationCredentials", c->innerClientAuthenticationCredentials, "accessKey", "secretKey"}};
-    if (trusted_read(&f->trusted, "trustedAddresses", c->trustedAddresses, err))
-        return -1;
     for (int i = 0; i < FOUNDERS; i++) {
         struct err why;
         if (str_blank(str_from(from[i].text)))
@@ -47,21 +41,15 @@ static int read_all(struct founders *f, const struct broker_conf *c, struct err 
                 "no user can be read from %s: it must look like this: {\"%s\":\"NAME\",\"%s\":\"SECRET\"}", from[i].key,
                 from[i].name, from[i].secret);
     }
-    return 0;
 }
 
-int founders_new(struct founders **out, const struct broker_conf *c, struct err *err)
+struct founders *founders_new(const struct broker_conf *c)
 {
-    *out = NULL;
     if (!c->authenticationEnabled)
-        return 0;
+        return NULL;
     struct founders *f = need(calloc(1, sizeof *f));
-    if (read_all(f, c, err)) {
-        founders_free(f);
-        return -1;
-    }
-    *out = f;
-    return 0;
+    read_all(f, c);
+    return f;
 }
 
 void founders_free(struct founders *f)
@@ -70,20 +58,19 @@ void founders_free(struct founders *f)
         return;
     for (int i = 0; i < FOUNDERS; i++)
         hmac_key_free(f->users[i].key);
-    trusted_free(&f->trusted);
     arena_free(&f->arena);
     free(f);
 }
 
-bool founders_let(const struct founders *f, const struct access_proof *p, struct refusal *no)
+bool founders_exist(const struct founders *f)
 {
-    char host[64];
+    return f->users[0].key || f->users[1].key;
+}
+
+bool founders_have_signed(const struct founders *f, const struct access_proof *p)
+{
     for (int i = 0; i < FOUNDERS; i++)
         if (f->users[i].key && str_eq(f->users[i].name, p->name) && access_has_signed(f->users[i].key, p))
             return true;
-    return trusted_has(&f->trusted, p->from) ||
-           refuse(
-               no, REFUSED_NO_PERMISSION,
-               "this server can be changed from its own machine, from trustedAddresses, or with requests signed by the user in initAuthenticationUser or innerClientAuthenticationCredentials of its configuration; this request comes from %.*s",
-               STR_ARG(net_address_host(p->from, host)));
+    return false;
 }

@@ -1,6 +1,5 @@
 /*
- * Super users named in the configuration, for servers without a user table: name servers. Once a login is required,
- * only these users and trusted addresses may change such a server.
+ * Super users named in the configuration, for servers without a user table: name servers, controllers and containers.
  *
  * Ownership: call founders_free after the last request. Threads: any.
  */
@@ -12,9 +11,10 @@
 struct broker_conf;
 struct founders;
 
-/* Creates the super users that the configuration names. *out is NULL if authenticationEnabled is off. */
-int founders_new(struct founders **out, const struct broker_conf *c, struct err *err);
-void founders_free(struct founders *f); /* f may be NULL */
-bool founders_let(const struct founders *f, const struct access_proof *p, struct refusal *no);
+/* Creates the super users that the configuration names. Returns NULL if authenticationEnabled is off. */
+struct founders *founders_new(const struct broker_conf *c);
+void founders_free(struct founders *f);        /* f may be NULL */
+bool founders_exist(const struct founders *f); /* returns whether the configuration names a user */
+bool founders_have_signed(const struct founders *f, const struct access_proof *p);
 
 #endif

@@ -22,6 +22,7 @@
 #include "broker/offset/consumer_offset.h"
 #include "broker/pop/pop.h"
 #include "broker/saved/saved_file.h"
+#include "net/legacy_servers.h"
 #include "os/clock.h"
 #include "os/repeater.h"
 #include "store/read/stalls.h"
@@ -53,7 +54,7 @@ static void look_at_clock(struct background *bg, int64_t now)
     bg->apart = apart;
 }
 
-/* Reports that the configuration still has an old secret. All brokers of a machine have the same configuration, so only
+/* Reports that the configuration still has an old secret, and legacy servers. All brokers of a machine have the same configuration, so only
  * the one whose home it is does that. */
 static void look_at_secret(const struct broker *b)
 {
@@ -63,6 +64,8 @@ static void look_at_secret(const struct broker *b)
         own_trouble(b, TROUBLE_SECRET_OLD, about);
     else
         own_trouble_is_over(b, TROUBLE_SECRET_OLD);
+    char hosts[LEGACY_SERVERS_TEXT];
+    own_trouble(b, TROUBLE_LEGACY_SERVER, is_home && legacy_servers_unlisted(hosts) ? hosts : NULL);
 }
 
 static void look_at_reads(const struct broker *b)

@@ -7,6 +7,7 @@
 #include "cli/server/server_run_int.h"
 #include "client/address_server.h"
 #include "filtersrv/filtersrv.h"
+#include "net/legacy_servers.h"
 #include "os/limits.h"
 #include "serve/console/console.h"
 #include "serve/ha/broker_server.h"
@@ -14,6 +15,7 @@
 #include "serve/proxy/proxy.h"
 #include "serve/remoting/controller/face.h"
 #include "serve/remoting/namesrv/face.h"
+#include "serve/remoting/server_login.h"
 #include "wire/remoting/signature.h"
 
 #include <errno.h>
@@ -35,7 +37,7 @@ const char *server_own_host(const struct server_conf *c)
 static int namesrv_role_create(struct server_process *s, struct err *err)
 {
     struct server_conf *c = s->conf;
-    s->namesrv = founders_new(&s->founders, &c->broker, err) ? NULL : namesrv_create(&c->namesrv, err);
+    s->namesrv = namesrv_create(&c->namesrv, err);
     if (s->namesrv)
         s->namesrv->founders = s->founders;
     if (s->namesrv == NULL || namesrv_face_open(&s->namesrv_face, s->namesrv, &s->pool, str_from(c->listen),
@@ -63,8 +65,9 @@ static int console_role_create(struct server_process *s, struct err *err)
 static int controller_role_create(struct server_process *s, struct err *err)
 {
     const struct controller_conf *c = &s->conf->controller;
-    return new_controller_check(c, err) || controller_face_open(&s->controller, c, str_from(s->conf->listen), err) ? -1
-                                                                                                                   : 0;
+    if (new_controller_check(c, err) || legacy_controller_store(s->conf, err))
+        return -1;
+    return controller_face_open(&s->controller, c, s->founders, str_from(s->conf->listen), err);
 }
 
 static int controller_role_start(struct server_process *s, struct err *err)
@@ -96,7 +99,7 @@ static void ask_address_server(struct broker_conf *c)
 static int open_broker(struct broker_server **out, const struct broker_options *o, const struct server_conf *c,
                        struct err *err)
 {
-    if (broker_server_open(out, o, c->listen, server_loops(c), err))
+    if (legacy_broker_store(o->conf, o->store_conf, err) || broker_server_open(out, o, c->listen, server_loops(c), err))
         return -1;
     saved_name_store(o->store_conf->storePathRootDir, o->conf->brokerName);
     return 0;
@@ -216,6 +219,7 @@ static int proxy_role_start(struct server_process *s, struct err *err)
             err, EINVAL,
             "authenticationEnabled=true: the proxy must be a super user of its cluster to check others. Set "
             "the keys of one with ROCKETMQ_ACCESS_KEY and ROCKETMQ_SECRET_KEY, or innerClientAuthenticationCredentials");
+    legacy_servers_add_open(NULL);
     return start_proxy(s, c->broker.grpcServerPort, err);
 }
 
@@ -250,6 +254,8 @@ static int filtersrv_role_start(struct server_process *s, struct err *err)
             .broker = broker,
             .limits = {c->broker.filterServerSteps, (size_t)c->broker.filterServerMemory},
             .source_max = (size_t)c->broker.filterServerMaxSource,
+            .admit = c->broker.authenticationEnabled || c->broker.aclEnable ? filter_server_login
+                                                                            : filter_server_without_users,
         };
         s->filtersrvs[s->filtersrv_count] = filtersrv_create(&options, err);
         if (s->filtersrvs[s->filtersrv_count] == NULL)

@@ -12,13 +12,16 @@
 #include "cli/server/server_cmd.h"
 
 #include "base/log.h"
+#include "broker/access/founders.h"
 #include "cli/server/conf/server_conf_int.h"
 #include "cli/server/server_run_int.h"
 #include "client/credentials.h"
+#include "net/legacy_servers.h"
 #include "net/tls/tls.h"
 #include "os/clock.h"
 #include "os/host.h"
 #include "os/thread.h"
+#include "wire/remoting/signature.h"
 
 #include <pthread.h>
 #include <signal.h>
@@ -80,8 +83,11 @@ static int start(struct server_process *s, struct err *err)
 {
     thread_stacks_at_least(STACK);
     const struct server_conf *c = s->conf;
-    if (tls_use(&c->tls, err) || tls_watch(err) || net_pool_init(&s->pool, server_loops(c), err) ||
-        cluster_number(s->conf, err))
+    rem_sign_with_nonces();
+    if (c->roles & (SERVER_NAMESRV | SERVER_CONTROLLER))
+        s->founders = founders_new(&c->broker);
+    if (legacy_servers_begin(c->broker.legacyServers, err) || tls_use(&c->tls, err) || tls_watch(err) ||
+        net_pool_init(&s->pool, server_loops(c), err) || cluster_number(s->conf, err))
         return -1;
     saved_changes_begin(c);
     for (size_t i = 0; i < server_role_count; i++)
@@ -101,6 +107,7 @@ static void stop(struct server_process *s)
     net_pool_stop(&s->pool);
     server_roles_free(s);
     net_pool_free(&s->pool);
+    legacy_servers_end();
     tls_end();
 }
 

@@ -62,5 +62,8 @@ void give_up_the_rest(const struct server_conf *c);
 /* Fails if new controllers, which have no state yet, would be the majority of their group while an existing controller
  * does not have them in its list. They would then elect a leader without the group's state. */
 int new_controller_check(const struct controller_conf *c, struct err *err);
+/* Call them before a store is opened (legacy_stores.c). */
+int legacy_broker_store(const struct broker_conf *b, const struct store_conf *s, struct err *err);
+int legacy_controller_store(const struct server_conf *c, struct err *err);
 
 #endif

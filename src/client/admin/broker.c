@@ -203,6 +203,11 @@ int rmq_master_returns(struct rmq_client *c, const char *slave, struct str ha_ad
                    NULL, err);
 }
 
+int rmq_replication_ticket(struct rmq_client *c, const char *master, struct str *ticket, struct err *err)
+{
+    return rmq_ask_text(c, master, REQ_GET_REPLICATION_TICKET, ticket, err);
+}
+
 int rmq_reset_master_flush(struct rmq_client *c, const char *address, int64_t offset, struct err *err)
 {
     return rmq_ask(c, address, REQUEST(REQ_RESET_MASTER_FLUSH_OFFSET, master_flush_req, .offset = offset), NULL, err);

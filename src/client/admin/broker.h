@@ -114,4 +114,7 @@ int rmq_switch_timer_engine(struct rmq_client *c, const char *address, const cha
 /* Makes the broker copy its records of popped messages from RocksDB to the commit log. */
 int rmq_export_pops(struct rmq_client *c, const char *address, struct err *err);
 
+/* Asks a master with users for a ticket that opens its replication port once. Only servers get one. */
+int rmq_replication_ticket(struct rmq_client *c, const char *master, struct str *ticket, struct err *err);
+
 #endif

@@ -82,6 +82,7 @@ static int start_control(struct broker_server *s, struct err *err)
     if ((s->claim = store_claim(s->options.store_conf, fs_real(), err)) < 0 ||
         net_try_port(str_from(s->listen_host), (uint16_t)c->listenPort, err))
         return -1;
+    life_sign_with_saved_secrets(s);
     s->options.store_conf->brokerRole = ROLE_SLAVE; /* until the controller gives this broker another role */
     s->port = (uint16_t)c->listenPort;
     snprintf(s->address, sizeof s->address, "%s:%u", c->brokerIP1, s->port);

@@ -64,6 +64,8 @@ struct broker_server {
 /* ---- opening and closing the broker ---- */
 
 bool life_is_slave(const struct broker_server *s);
+/* Signs with the secrets in the store, too, before it is open: the controllers may not know the configured one yet. */
+void life_sign_with_saved_secrets(const struct broker_server *s);
 int life_begin(struct broker_server *s, struct err *err);
 void life_end(struct broker_server *s);
 /* Closes the broker, changes the begin or end of its log as requested, and opens it again. Repeats this until it

@@ -1,7 +1,7 @@
 /*
  * Sends the log to replicas. The steps on a replica's connection:
  *
- *   1. Under a controller, the replica first sends its broker id and gets the epochs of this broker's log.
+ *   1. With users, the replica first sends a ticket (admit). Under a controller, it then sends its broker id and gets the epochs of this broker's log.
  *   2. The first report of the replica says where its log ends. pump() sends the log from there on, and continues
  *      whenever the log has grown.
  *   3. Each further report says up to which offset the replica has the log. Sends that waited for this offset are
@@ -16,7 +16,7 @@
 
 #include "base/log.h"
 #include "base/need.h"
-#include "broker/access/access.h"
+#include "broker/access/tickets.h"
 #include "broker/ha/epochs.h"
 #include "broker/ha/replicas.h"
 #include "net/limits/limit_rates.h"
@@ -50,6 +50,7 @@ struct copy {
     int64_t next;          /* offset of the next byte to send; -1 before the first report */
     struct net_task grown; /* runs when the log has grown */
     atomic_bool grown_posted;
+    bool admitted;
     bool greeted;        /* the handshake under a controller is finished */
     int64_t tables_told; /* table version that was announced to the replica last */
     struct net_timer beat;
@@ -299,12 +300,6 @@ static void beat(struct net_loop *l, struct net_timer *t)
 static void opened(struct net_conn *conn)
 {
     struct ha_port *p = net_conn_user(conn);
-    struct err err;
-    if (access_lets_replica(broker_access(p->broker), net_conn_peer(conn), &err)) {
-        LOG_LIMITED(LOG_WARN, "ha", "%s", err.text);
-        net_conn_close(conn, "not a replica of this broker");
-        return;
-    }
     struct copy *c = calloc(1, sizeof *c);
     if (c == NULL) {
         net_conn_close(conn, "out of memory");
@@ -378,14 +373,28 @@ static bool greet(struct copy *c, const uint8_t *bytes)
     return c->greeted = true;
 }
 
-static ptrdiff_t data(struct net_conn *conn, uint8_t *bytes, size_t len, size_t *want)
+/* Decides by the first bytes of a connection whether it may copy the log. Returns how many of them are a ticket, or -1. */
+static ptrdiff_t admit(struct copy *c, const uint8_t *bytes, size_t len, size_t *want)
 {
-    struct copy *c = *net_conn_state(conn);
-    bool epochs = c && c->port->epochs;
+    struct err err;
+    bool has_ticket = len >= HA_TICKET_MARK_SIZE && memcmp(bytes, HA_TICKET_MARK, HA_TICKET_MARK_SIZE) == 0;
+    *want = HA_TICKET_MARK_SIZE + (has_ticket ? TICKET_SIZE : 0);
+    if (len < *want)
+        return 0;
+    if (ticket_check(broker_access(c->port->broker), net_conn_peer(c->conn),
+                     has_ticket ? bytes + HA_TICKET_MARK_SIZE : NULL, &err)) {
+        LOG_LIMITED(LOG_WARN, "ha", "%s", err.text);
+        return -1;
+    }
+    c->admitted = true;
+    return has_ticket ? (ptrdiff_t)*want : 0;
+}
+
+static ptrdiff_t take_reports(struct copy *c, const uint8_t *bytes, size_t len, size_t *want)
+{
+    bool epochs = c->port->epochs;
     size_t size = ha_report_size(epochs), used = 0;
     int64_t offset = -1, report;
-    if (c == NULL)
-        return -1;
     if (epochs && !c->greeted) {
         *want = len < HA_HELLO ? HA_HELLO : size;
         return len < HA_HELLO ? 0 : greet(c, bytes) ? HA_HELLO : -1;
@@ -413,6 +422,16 @@ static ptrdiff_t data(struct net_conn *conn, uint8_t *bytes, size_t len, size_t 
         replica_has(c->port->replicas, &c->replica, offset);
     pump(c);
     return (ptrdiff_t)used;
+}
+
+static ptrdiff_t data(struct net_conn *conn, uint8_t *bytes, size_t len, size_t *want)
+{
+    struct copy *c = *net_conn_state(conn);
+    ptrdiff_t ticket = c == NULL ? -1 : c->admitted ? 0 : admit(c, bytes, len, want);
+    if (ticket < 0 || !c->admitted)
+        return ticket;
+    ptrdiff_t used = take_reports(c, bytes + ticket, len - (size_t)ticket, want);
+    return used < 0 ? -1 : ticket + used;
 }
 
 static void closed(struct net_conn *conn, const char *why)

@@ -1,7 +1,7 @@
 /*
  * Copies the log of the master:
  *
- *   1. Connect to the master. Under a controller, compare the epochs of both logs.
+ *   1. Connect to the master, with a ticket if there are users. Under a controller, compare the epochs of both logs.
  *   2. Report the end of this replica's log, append what the master sends, and report the new end.
  *   3. When the master announces a new version of its tables, copy them (ha_tables.c) and report that version.
  *
@@ -16,10 +16,13 @@
 
 #include "base/log.h"
 #include "base/need.h"
+#include "broker/access/tickets.h"
 #include "broker/ha/copying.h"
 #include "broker/ha/digest.h"
 #include "broker/ha/epochs.h"
 #include "broker/ha/replicas.h"
+#include "client/admin/broker.h"
+#include "client/peers.h"
 #include "net/lookup.h"
 #include "net/stream.h"
 #include "net/tls/tls.h"
@@ -29,6 +32,7 @@
 #include "serve/ha/ha_tables.h"
 #include "store/replica.h"
 #include "wire/ha/ha_frame.h"
+#include "wire/remoting/signature.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -55,6 +59,7 @@ struct ha_replica {
     struct epochs *epochs; /* NULL without a controller */
     struct ha_replica_events events;
     struct ha_tables *tables;
+    struct peers *peers;
     struct repeater thread;
     atomic_bool copies, refused;
     atomic_bool moved; /* the address of the master has changed */
@@ -402,6 +407,25 @@ static void tell(struct ha_replica *r, struct err *why)
     copy_fails(r->broker, COPIED_LOG, why);
 }
 
+/* Begins the connection with a ticket if the master gives one. Otherwise it may let this replica in all the same: it has no
+ * users, or it is a legacy server. Returns false with err if the connection is broken. */
+static bool show_ticket(struct ha_replica *r, struct stream *s, struct err *err)
+{
+    char master[sizeof r->address];
+    uint8_t bytes[HA_TICKET_MARK_SIZE + TICKET_SIZE] = HA_TICKET_MARK;
+    struct str ticket = STR_NULL;
+    pthread_mutex_lock(&r->lock);
+    memcpy(master, r->address, sizeof master);
+    pthread_mutex_unlock(&r->lock);
+    struct peer *peer = rem_own_signer() && master[0] ? peers_take(r->peers, "-", err) : NULL;
+    bool has = peer && rmq_replication_ticket(&peer->client, master, &ticket, err) == 0 && ticket.len == TICKET_SIZE;
+    if (has)
+        memcpy(bytes + HA_TICKET_MARK_SIZE, ticket.ptr, TICKET_SIZE);
+    peers_give(r->peers, peer, PEER_ANSWERED);
+    atomic_store(&r->heard_ms, clock_mono_ms());
+    return !has || say(r, s, bytes, sizeof bytes) || err_set(err, EPIPE, "the master closed the connection") == 0;
+}
+
 static void follow(struct ha_replica *r, const char *address)
 {
     struct err err;
@@ -418,8 +442,9 @@ static void follow(struct ha_replica *r, const char *address)
     if (going) {
         net_socket_watch_peer(s.net.fd, NET_LOST_MS);
         LOG(LOG_INFO, "ha", "copying the log of %s from offset %" PRId64 " on", address, s.at);
-        going =
-            (r->epochs ? agree(r, &s, &err) : ha_tables_check_master(r->tables, &err) == 0) && report_end(r, &s, &err);
+        going = show_ticket(r, &s, &err) &&
+                (r->epochs ? agree(r, &s, &err) : ha_tables_check_master(r->tables, &err) == 0) &&
+                report_end(r, &s, &err);
         r->complained &= !going;
         began = going ? clock_mono_ms() : 0;
         atomic_store(&r->copies, going);
@@ -516,6 +541,7 @@ int ha_replica_start(struct ha_replica **out, struct broker *b, struct peers *pe
     r->conf = broker_store_configuration(b);
     r->epochs = broker_epochs(b);
     r->events = *events;
+    r->peers = peers;
     r->again_ms = AGAIN_MS;
     r->fd = -1;
     pthread_mutex_init(&r->lock, NULL);

@@ -12,6 +12,7 @@
  */
 #include "base/log.h"
 #include "broker/access/configured.h"
+#include "broker/access/local_users.h"
 #include "broker/ha/replicas.h"
 #include "broker/pop/pop_cut.h"
 #include "client/message/query.h"
@@ -185,11 +186,26 @@ static bool sign_with_old_secrets(const struct broker *b)
     return true;
 }
 
+void life_sign_with_saved_secrets(const struct broker_server *s)
+{
+    const struct rem_signer *own = rem_own_signer();
+    struct arena arena = {0};
+    struct str secrets[SERVERS_SECRETS_MAX];
+    char folder[FS_PATH_SIZE];
+    if (own == NULL || fs_path(folder, "%s/config", s->options.store_conf->storePathRootDir))
+        return;
+    size_t n = access_saved_secrets(folder, s->options.conf->accessKeyFile, own->access_key, &arena, secrets);
+    for (size_t i = 0; i < n; i++)
+        rem_sign_also(own->access_key, secrets[i]);
+    arena_free(&arena);
+}
+
 static int start(struct broker_server *s, struct err *err)
 {
     if (net_pool_init(&s->pool, s->loops, err) || broker_create(&s->broker, &s->options, &s->pool, err) ||
         !sign_with_old_secrets(s->broker) || open_ports(s, err) || net_pool_start(&s->pool, err))
         return -1;
+    local_users_add(broker_access(s->broker));
     acting_take_back(s);
     if (broker_start(s->broker, err) || broker_face_register(s->face, err))
         return -1;
@@ -261,6 +277,7 @@ void life_end(struct broker_server *s)
     ha_answers_free(s->answers);
     ha_replica_free(s->ha_replica);
     ha_verify_stop(s->verify);
+    local_users_remove(s->broker ? broker_access(s->broker) : NULL);
     broker_free(s->broker);
     ha_verify_free(s->verify);
     s->verify = NULL;

@@ -70,6 +70,8 @@ struct access_proof face_proof(const struct rem_request *rq);
 bool face_login(struct rem_request *rq, struct access *a);
 /* Releases the user that face_login has set (callback rem_server_conf.handled). */
 void face_logout(struct rem_request *rq);
+/* Logs a change with its sender. user: null if there is none. outcome: NULL for that of the answer. */
+void face_audit(const struct rem_request *rq, struct str user, const char *outcome);
 
 /* ---- recording administrative changes in the broker's history ---- */
 struct rem_request;

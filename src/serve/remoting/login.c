@@ -12,7 +12,6 @@
 #include "net/trusted.h"
 #include "serve/remoting/answer.h"
 #include "wire/remoting/codes.h"
-#include "wire/remoting/signature.h"
 #include <stdio.h>
 
 enum { VALUE_MAX = 100, RECORD_MAX = 1000 };
@@ -23,9 +22,28 @@ static size_t signed_text(const void *request, bool others, struct str *parts, s
     return (others ? rem_other_signed_parts : rem_signed_parts)(rq->cmd, parts, most);
 }
 
+static size_t text_with_nonce(const void *request, bool others, struct str *parts, size_t most)
+{
+    const struct rem_request *rq = request;
+    struct buf head = {0};
+    rem_nonce_signed_head(rq->cmd, str_from(rq->nonce), &head);
+    parts[0] = buf_ok(&head) ? arena_str(rq->arena, buf_str(&head)) : STR_NULL;
+    parts[1] = rq->cmd->body;
+    buf_free(&head);
+    return str_is_null(parts[0]) ? 0 : 2;
+}
+
 struct access_proof face_proof(const struct rem_request *rq)
 {
     const struct rem_command *cmd = rq->cmd;
+    if (__builtin_expect(rq->nonce[0], 0))
+        return (struct access_proof){.code = cmd->code,
+                                     .from = rq->peer,
+                                     .name = rem_ext(cmd, "AccessKey"),
+                                     .others = rem_ext(cmd, REM_SERVER_SIGNATURES),
+                                     .signed_text = text_with_nonce,
+                                     .request = rq,
+                                     .with_nonce = true};
     return (struct access_proof){
         .code = cmd->code,
         .from = rq->peer,
@@ -70,6 +88,13 @@ static bool is_asked_by_replicas(int32_t code)
     return false;
 }
 
+/* Returns whether slaves repeat this request all the time, and no tool sends it. */
+static bool is_only_of_replicas(int32_t code)
+{
+    return code == REQ_GET_OFFSET_CHANGES || code == REQ_GET_ALL_DELAY_OFFSET || code == REQ_GET_TIMER_CHECK_POINT ||
+           code == REQ_EXCHANGE_BROKER_HA_INFO;
+}
+
 /* Returns whether a request concerns the server's configuration, files or users. Its sender is checked even if no users
  * are configured. */
 static bool concerns_server(const struct rem_request *rq)
@@ -102,7 +127,7 @@ bool face_login(struct rem_request *rq, struct access *a)
     const struct access_user *u = access_login(a, &proof, &no);
     if (__builtin_expect(is_asked_by_replicas(proof.code), 0)) {
         if (u)
-            access_note_server(a, u, proof.from);
+            access_note_server(a, u, &proof, is_only_of_replicas(proof.code));
         else
             u = access_replica(a, &proof);
     }
@@ -127,25 +152,26 @@ static void add_fields(struct buf *out, const struct rem_command *cmd)
 {
     for (uint32_t i = 0; i < cmd->n_ext && out->len < RECORD_MAX; i++) {
         const struct rem_field *f = &cmd->ext[i];
-        if (f->value.len == 0 || str_eqz(f->key, "Signature") || str_eqz(f->key, "AccessKey"))
+        if (f->value.len == 0 || str_eqz(f->key, "Signature") || str_eqz(f->key, "AccessKey") ||
+            str_eqz(f->key, REM_OTHER_SIGNATURES) || str_eqz(f->key, REM_SERVER_SIGNATURES) ||
+            str_eqz(f->key, REM_SEQUENCE))
             continue;
         buf_printf(out, " %.*s=%.*s", STR_ARG(f->key), (int)(f->value.len < VALUE_MAX ? f->value.len : VALUE_MAX),
                    f->value.ptr);
     }
 }
 
-static void record_change(const struct rem_request *rq)
+void face_audit(const struct rem_request *rq, struct str user, const char *outcome)
 {
     struct buf text = {0};
-    char host[64], outcome[32] = "done";
-    struct str name = access_user_name(rq->sender);
+    char host[64], answer[32] = "done";
     if (rq->answer < 0)
-        snprintf(outcome, sizeof outcome, "forwarded to the master");
+        snprintf(answer, sizeof answer, "forwarded to the master");
     else if (rq->answer != RESP_SUCCESS)
-        snprintf(outcome, sizeof outcome, "refused with code %d", rq->answer);
+        snprintf(answer, sizeof answer, "refused with code %d", rq->answer);
     add_fields(&text, rq->cmd);
-    LOG(LOG_INFO, "audit", "%.*s from %.*s: %s%.*s: %s", STR_ARG(str_is_null(name) ? STR_LIT("anonymous") : name),
-        STR_ARG(net_address_host(rq->peer, host)), rq->op->name, STR_ARG(buf_str(&text)), outcome);
+    LOG(LOG_INFO, "audit", "%.*s from %.*s: %s%.*s: %s", STR_ARG(str_is_null(user) ? STR_LIT("anonymous") : user),
+        STR_ARG(net_address_host(rq->peer, host)), rq->op->name, STR_ARG(buf_str(&text)), outcome ? outcome : answer);
     buf_free(&text);
 }
 
@@ -153,7 +179,7 @@ void face_logout(struct rem_request *rq)
 {
     enum rem_effect effect = rq->info->effect;
     if (effect == REM_CONFIGURES || (effect == REM_CHANGES && !str_is_null(access_user_name(rq->sender))))
-        record_change(rq);
+        face_audit(rq, access_user_name(rq->sender), NULL);
     if (effect == REM_CONFIGURES || effect == REM_CHANGES)
         note_change(rq);
     access_release(rq->sender);

@@ -16,6 +16,7 @@
  *            status (GET_BROKER_HA_STATUS) has a tablesVersion
  *   digests  travel over the port for clients. By 4 in "from the last file", a replica announces that it will send
  *            REPORT_DIGEST_RESULT there, and should not join the in-sync set before
+ *   tickets  with users, a Crocket replica begins with HA_TICKET_MARK and the 16 bytes of a ticket, in both dialects
  *
  * Plain functions over the caller's memory.
  */
@@ -36,6 +37,10 @@ enum {
     HA_CHUNK = 36,
     HA_HEAD_MAX = HA_CHUNK,
 };
+
+/* Neither an offset, as it is negative, nor a handshake. It is no longer than either. */
+#define HA_TICKET_MARK "\xC0TICKET1"
+enum { HA_TICKET_MARK_SIZE = 8 };
 
 /* The first message of a replica. */
 struct ha_hello {

@@ -5,6 +5,8 @@
  * When a connection breaks, all its calls end with REM_CLOSED; nothing is sent again. A channel then starts to look up
  * its host name again, and connects for the next request, to the old address if the new one is not known yet. If a
  * machine fails without closing the connection, the connection breaks after NET_LOST_MS.
+ *
+ * A server's first signed request on a connection, and all that follow it, are held until the peer has given its nonce.
  */
 #include "wire/remoting/call.h"
 
@@ -14,7 +16,7 @@
 #include "net/rounds.h"
 #include "os/clock.h"
 #include "wire/remoting/codes.h"
-#include "wire/remoting/signature.h"
+#include "wire/remoting/nonce.h"
 #include <stdatomic.h>
 #include <stdlib.h>
 
@@ -34,9 +36,23 @@ struct pending {
     void *arg;
 };
 
+/* A request that waits for the nonce. */
+struct held_call {
+    struct list node;
+    struct rem_call call;
+    struct buf text; /* the frame up to its last header field, the remark and the body */
+    size_t frame_len;
+};
+
 struct rem_calls {
     struct list waiting;
     bool goes_away; /* the peer has refused a call because it ends */
+    struct net_conn *conn;
+    struct rem_nonce nonce; /* the one that the peer has given to a channel, or that a server has given to its peer */
+    enum { NONCE_UNASKED, NONCE_AWAITED, NONCE_SETTLED } nonce_state;
+    int32_t nonce_opaque;
+    struct net_timer nonce_timer;
+    struct list held;
 };
 
 static atomic_int next_opaque;
@@ -46,10 +62,11 @@ static struct rem_calls *calls_of(struct net_conn *c)
 {
     void **state = net_conn_state(c);
     if (*state == NULL) {
-        struct rem_calls *calls = malloc(sizeof *calls);
+        struct rem_calls *calls = calloc(1, sizeof *calls);
         if (calls) {
             list_init(&calls->waiting);
-            calls->goes_away = false;
+            list_init(&calls->held);
+            calls->conn = c;
         }
         *state = calls;
     }
@@ -70,9 +87,118 @@ static void timed_out(struct net_loop *loop, struct net_timer *t)
     finish_call(loop, LIST_ENTRY(t, struct pending, timer), NULL, REM_TIMED_OUT, "no answer in time");
 }
 
+/* ---- writing requests, which may have to wait for the nonce ---- */
+
+static void write_call(struct rem_call *call, struct rem_calls *calls, struct str body)
+{
+    const struct rem_rest rest = {call->flags | (call->oneway ? REM_FLAG_ONEWAY : 0), call->remark, body};
+    if (call->signer && call->signer->with_nonce)
+        rem_frame_sign_for(&call->frame, call->signer, &calls->nonce, net_conn_peer(call->conn), &rest);
+    else
+        rem_frame_sign(&call->frame, call->signer, body);
+    rem_frame_header_end_as(&call->frame, call->version, rest.flag, call->opaque, call->remark);
+    buf_add_str(call->frame.out, body);
+    rem_frame_finish(&call->frame, 0);
+    net_conn_written(call->conn);
+}
+
+/* Ends the wait for the nonce. send: false if the connection is closed. */
+static void release_held(struct rem_calls *calls, bool send)
+{
+    calls->nonce_state = NONCE_SETTLED;
+    net_timer_cancel(net_conn_loop(calls->conn), &calls->nonce_timer);
+    LIST_EACH_SAFE(h, &calls->held, struct held_call, node) {
+        struct str rest = str_skip(buf_str(&h->text), h->frame_len);
+        if (send) {
+            struct rem_frame *f = &h->call.frame;
+            f->out = net_conn_out(calls->conn);
+            f->at = f->out->len;
+            buf_add(f->out, h->text.data, h->frame_len);
+            if (!str_is_null(h->call.remark))
+                h->call.remark.ptr = rest.ptr;
+            write_call(&h->call, calls, str_skip(rest, h->call.remark.len));
+        }
+        buf_free(&h->text);
+        free(h);
+    }
+    list_init(&calls->held);
+}
+
+static void nonce_is_late(struct net_loop *loop, struct net_timer *t)
+{
+    struct rem_calls *calls = LIST_ENTRY(t, struct rem_calls, nonce_timer);
+    const struct rem_channel *ch = net_conn_user(calls->conn);
+    if (ch && !rem_channel_was_open(ch))
+        net_timer_set(loop, t, REM_NONCE_MS);
+    else
+        release_held(calls, true);
+}
+
+static void ask_for_nonce(struct rem_calls *calls)
+{
+    calls->nonce_state = NONCE_AWAITED;
+    calls->nonce_opaque = atomic_fetch_add(&next_opaque, 1);
+    calls->nonce_timer.fn = nonce_is_late;
+    net_timer_set(net_conn_loop(calls->conn), &calls->nonce_timer, REM_NONCE_MS);
+    rem_nonce_ask(net_conn_out(calls->conn), calls->nonce_opaque);
+}
+
+/* Moves a request from the connection's buffer to `held`. Returns false when out of memory. */
+static bool hold_call(struct rem_call *call, struct rem_calls *calls, struct str body)
+{
+    struct rem_frame *f = &call->frame;
+    if (call->signer && !call->signer->with_nonce) { /* the signer of a client may be gone later */
+        rem_frame_sign(f, call->signer, body);
+        call->signer = NULL;
+    }
+    struct held_call *h = buf_ok(f->out) ? malloc(sizeof *h) : NULL;
+    if (h == NULL)
+        return false;
+    *h = (struct held_call){.call = *call, .frame_len = f->out->len - f->at};
+    buf_add(&h->text, f->out->data + f->at, h->frame_len);
+    buf_add_str(&h->text, call->remark);
+    buf_add_str(&h->text, body);
+    if (!buf_ok(&h->text)) {
+        buf_free(&h->text);
+        free(h);
+        return false;
+    }
+    f->out->len = f->at;
+    list_add_tail(&calls->held, &h->node);
+    if (calls->nonce_state == NONCE_UNASKED)
+        ask_for_nonce(calls);
+    return true;
+}
+
+static void write_or_hold(struct rem_call *call, struct str body)
+{
+    call->signer = rem_signer_for(call->signer, call->code);
+    bool needs_nonce = call->signer && call->signer->with_nonce;
+    struct rem_calls *calls = needs_nonce ? calls_of(call->conn) : *net_conn_state(call->conn);
+    if (needs_nonce ? calls && calls->nonce_state == NONCE_SETTLED
+                    : calls == NULL || calls->nonce_state != NONCE_AWAITED) {
+        write_call(call, calls, body);
+        return;
+    }
+    if (calls == NULL || !hold_call(call, calls, body))
+        call->frame.out->failed = true; /* closes the connection */
+    net_conn_written(call->conn);
+}
+
+struct rem_nonce *rem_nonce_given(struct net_conn *c, bool make)
+{
+    struct rem_calls *calls = make ? calls_of(c) : *net_conn_state(c);
+    if (calls && make && calls->nonce.text[0] == '\0')
+        rem_nonce_make(&calls->nonce);
+    return calls && calls->nonce.text[0] ? &calls->nonce : NULL;
+}
+
+/* ---- calls ---- */
+
 static bool begin_call(struct rem_call *call, struct net_conn *c, int32_t code, bool oneway)
 {
     call->conn = c;
+    call->code = code;
     call->opaque = atomic_fetch_add(&next_opaque, 1);
     call->oneway = oneway;
     call->signer = NULL;
@@ -92,12 +218,7 @@ bool rem_call_begin(struct rem_call *call, struct net_ref to, int32_t code, bool
 void rem_call_send(struct rem_call *call, struct str body, int64_t timeout_ms, rem_done_fn done, void *arg)
 {
     net_assert_on_loop(net_conn_loop(call->conn));
-    rem_frame_sign(&call->frame, call->signer, body);
-    rem_frame_header_end_as(&call->frame, call->version, call->flags | (call->oneway ? REM_FLAG_ONEWAY : 0),
-                            call->opaque, call->remark);
-    buf_add_str(call->frame.out, body);
-    rem_frame_finish(&call->frame, 0);
-    net_conn_written(call->conn);
+    write_or_hold(call, body);
     if (call->oneway)
         return;
     struct rem_calls *calls = calls_of(call->conn);
@@ -119,6 +240,11 @@ static void take_answer(struct net_conn *c, const struct rem_command *response)
     struct rem_calls *calls = *net_conn_state(c);
     if (calls == NULL)
         return;
+    if (calls->nonce_state != NONCE_UNASKED && response->opaque == calls->nonce_opaque) {
+        rem_nonce_take(&calls->nonce, response);
+        release_held(calls, true);
+        return;
+    }
     calls->goes_away |= response->code == RESP_GO_AWAY;
     LIST_EACH(p, &calls->waiting, struct pending, node) {
         if (p->opaque == response->opaque) {
@@ -164,6 +290,7 @@ void rem_calls_closed(struct net_conn *c, const char *why)
     if (calls == NULL)
         return;
     *net_conn_state(c) = NULL;
+    release_held(calls, false);
     while (!list_empty(&calls->waiting))
         finish_call(net_conn_loop(c), LIST_ENTRY(calls->waiting.next, struct pending, node), NULL, REM_CLOSED, why);
     free(calls);

@@ -13,6 +13,7 @@
 #include "wire/remoting/command.h"
 
 struct map;
+struct rem_nonce;
 struct rem_signer;
 
 /* Outcome of a request: answered, or the reason why there is no answer. */
@@ -26,7 +27,7 @@ typedef void (*rem_done_fn)(void *arg, const struct rem_command *response, enum 
 struct rem_call {
     struct rem_frame frame;
     struct net_conn *conn;
-    int32_t opaque;
+    int32_t code, opaque;
     bool oneway;
     /* Signer of the request; NULL: unsigned. Calls over a channel begin with rem_own_signer(). */
     const struct rem_signer *signer;
@@ -87,6 +88,8 @@ bool rem_channel_begin(struct rem_channel *ch, struct rem_call *c, int32_t code,
 ptrdiff_t rem_take_frames(struct net_conn *c, uint8_t *data, size_t len, size_t *want, rem_request_fn request,
                           void *arg, const char **why);
 void rem_calls_closed(struct net_conn *c, const char *why);
+/* Returns the nonce that a server has given to this connection (nonce.h); NULL: none. make: creates it if necessary. */
+struct rem_nonce *rem_nonce_given(struct net_conn *c, bool make);
 
 /* Clients that speak another protocol, mostly because ports were mixed up. Thread-safe. */
 

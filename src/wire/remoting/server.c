@@ -401,6 +401,26 @@ void rem_to_worker(struct rem_request *rq)
     answer_once(rq);
 }
 
+/* Answers GET_NONCE, which every port serves to anyone. */
+static void give_nonce(struct rem_request *rq)
+{
+    static const struct rem_op row = {REM_CODE(GET_NONCE)};
+    const struct rem_nonce *n = rem_nonce_given(rq->conn, true);
+    struct rem_frame f;
+    rq->op = &row;
+    rem_reply_begin(rq, &f, n ? RESP_SUCCESS : RESP_SYSTEM_BUSY);
+    rem_frame_str(&f, "nonce", n ? str_from(n->text) : STR_NULL);
+    rem_reply_end(rq, &f, STR_NULL, STR_NULL);
+}
+
+/* Uses up the request's sequence number. This happens on the loop, as workers handle requests in any order. */
+static void take_nonce(struct rem_request *rq)
+{
+    struct rem_nonce *n = rem_nonce_given(rq->conn, false);
+    if (__builtin_expect(n != NULL, 0) && rem_nonce_is_next(n, rq->cmd))
+        memcpy(rq->nonce, n->text, sizeof rq->nonce);
+}
+
 static void serve_request(void *arg, struct net_conn *c, struct rem_command *cmd, const uint8_t *frame, size_t len)
 {
     struct rem_server *s = arg;
@@ -424,7 +444,10 @@ static void serve_request(void *arg, struct net_conn *c, struct rem_command *cmd
     struct err busy;
     quota_count_request(c);
     net_work_begins(rq.op ? rq.op->name : "unknown request", 0);
-    if (rq.op == NULL)
+    take_nonce(&rq);
+    if (cmd->code == REQ_GET_NONCE)
+        give_nonce(&rq);
+    else if (rq.op == NULL)
         rem_reply(&rq, RESP_REQUEST_CODE_NOT_SUPPORTED, " request type %d not supported", cmd->code);
     else if (rq.op->messages && quota_refuses(c, &busy))
         rem_reply(&rq, RESP_SYSTEM_BUSY, "%s", busy.text);

@@ -14,6 +14,7 @@
 #include "base/list.h"
 #include "net/conn.h"
 #include "wire/remoting/latency.h"
+#include "wire/remoting/nonce.h"
 #include "wire/remoting/requests.h"
 
 struct jw;
@@ -108,6 +109,9 @@ struct rem_request {
     struct arena *arena; /* memory that is freed with the request */
     int32_t answer;      /* code of the last answer that was begun; -1: none. Answers with a token are not included */
     bool unchanged;      /* the handler had nothing to change, as all was as requested already */
+    /* Nonce of the connection, which a server's signature covers; "": it has none, or the request repeats a sequence
+     * number. */
+    char nonce[REM_NONCE_TEXT + 1];
     /* Members for the server only: */
     bool answered; /* answered, or passed to a worker or to the owner of the token */
     struct rem_server *server;

@@ -86,6 +86,12 @@ bool rem_sign_as(struct str access_key, struct str secret_key)
     return true;
 }
 
+void rem_sign_with_nonces(void)
+{
+    if (own)
+        own->with_nonce = true;
+}
+
 const struct rem_signer *rem_own_signer(void)
 {
     return own;
@@ -117,8 +123,18 @@ void rem_sign_also(struct str access_key, struct str secret_key)
         hmac_key_free(key);
 }
 
-/* Adds a field with signatures made with `keys`. The frame written so far is decoded again, to get the values without
- * their escapes. */
+bool rem_frame_read_back(const struct rem_frame *f, struct buf *room, struct rem_command *out)
+{
+    const char *why;
+    size_t from = f->at + 8;
+    if (!buf_ok(f->out))
+        return false;
+    buf_add(room, f->out->data + from, f->out->len - from);
+    buf_add_lit(room, "},\"version\":479}");
+    return buf_ok(room) && rem_decode_json_header((char *)room->data, room->len, out, &why);
+}
+
+/* Adds a field with signatures made with `keys`. */
 static bool add_signatures(struct rem_frame *f, const char *field, struct hmac_key *const *keys, size_t n,
                            struct str body)
 {
@@ -126,11 +142,7 @@ static bool add_signatures(struct rem_frame *f, const char *field, struct hmac_k
     struct str parts[REM_MAX_EXT + 1];
     struct buf header = {0}, text = {0};
     uint8_t digest[HMAC_SIZE];
-    const char *why;
-    size_t from = f->at + 8;
-    buf_add(&header, f->out->data + from, f->out->len - from);
-    buf_add_lit(&header, "},\"version\":479}");
-    bool done = buf_ok(&header) && rem_decode_json_header((char *)header.data, header.len, &cmd, &why);
+    bool done = rem_frame_read_back(f, &header, &cmd);
     cmd.body = body;
     size_t count = done ? rem_signed_parts(&cmd, parts, REM_MAX_EXT + 1) : 0;
     for (size_t i = 0; done && i < n; i++) {

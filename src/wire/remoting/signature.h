@@ -26,6 +26,7 @@ struct rem_signer {
     struct hmac_key *others[REM_OTHER_SECRETS];
     atomic_size_t other_count;
     atomic_size_t refused; /* how often a server has refused a signature */
+    bool with_nonce;       /* it is that of a server (nonce.h) */
 };
 /* Copies the keys; returns NULL when out of memory. */
 struct rem_signer *rem_signer_new(struct str access_key, struct str secret_key);
@@ -34,6 +35,8 @@ void rem_signer_free(struct rem_signer *s); /* accepts NULL */
 /* Signs all requests that this process sends from now on. Call it before other threads start. Returns false when out of
  * memory. */
 bool rem_sign_as(struct str access_key, struct str secret_key);
+/* Makes the signer of this process that of a server. Call it before other threads start. */
+void rem_sign_with_nonces(void);
 const struct rem_signer *rem_own_signer(void); /* returns NULL if requests are not signed */
 /* Signs all requests of this process with this secret, too: while a secret changes, some servers know only the old one.
  * Does nothing for another access key, or for a secret that it signs with already. */
@@ -43,5 +46,7 @@ void rem_sign_also(struct str access_key, struct str secret_key);
 void rem_signature_refused(const struct rem_signer *s);
 /* Adds the signature after the last header field. signer NULL: unsigned. */
 void rem_frame_sign(struct rem_frame *f, const struct rem_signer *signer, struct str body);
+/* Decodes the frame written so far, to get its values without their escapes. *out points into `room`. */
+bool rem_frame_read_back(const struct rem_frame *f, struct buf *room, struct rem_command *out);
 
 #endif

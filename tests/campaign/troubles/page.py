@@ -41,6 +41,8 @@ NOT_TRIED = {
     "discards-stuck": "told beside a failing disk or missing replicas, while a consumer is in front of expired messages",
     "offset-ahead": "left by lost messages; brokers refuse to set such an offset",
     "replica-old-master": "lasts only while a machine does not reach any controller",
+    "replica-refused": "takes fixed roles: controllers refuse such a broker earlier (`tests/program/refused_replica.sh`)",
+    "legacy-server": "takes a cluster in the middle of an upgrade (`tests/e2e/signing.sh`)",
     "replica-stuck": "for causes that no other row has",
     "replica-lacks": "passes by itself",
     "replica-differs": "passes by itself when the repair is done",

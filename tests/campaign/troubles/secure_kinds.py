@@ -62,11 +62,10 @@ KINDS = (
     Kind(
         "wrong-secret",
         "a machine is restarted with another user in `innerClientAuthenticationCredentials`",
-        ("replica-refused",),
+        ("broker-closed",),
         lambda cluster: change(cluster, inner("first", "other"), 1),
-        "the same innerClientAuthenticationCredentials",
+        "innerClientAuthenticationCredentials of its configuration",
         lambda cluster: change(cluster, inner("first"), 1),
-        also=("RocketMQReplicaMissing",),
         setup=USERS,
     ),
     Kind(

@@ -122,6 +122,20 @@ machines_rotate() {
     esac
 }
 
+# Users are turned on, or the release in CROCKET_OLDER is upgraded, one machine after the other.
+machines_sign() {
+    local out=$E2E_WORK/machines/signing name="machines: servers begin to sign with a nonce${1:+, after an upgrade}"
+    "$E2E_DIR/signing.sh" "$CROCKET" "$@" >"$out" 2>&1
+    case $? in
+    0) pass "$name" "$(tail -n 1 "$out")" ;;
+    77) say "skip  $name; needs root, network namespaces and ip" ;;
+    *)
+        fail "$name"
+        show_tail "$out"
+        ;;
+    esac
+}
+
 part_machines() {
     if [ "$1" = oracle ]; then
         say 'skip  machines: Java has no such cluster in one program'
@@ -129,6 +143,8 @@ part_machines() {
         machines_run all
         machines_with_users
         machines_rotate
+        machines_sign
+        [ ! -x "${CROCKET_OLDER:-}" ] || machines_sign "$CROCKET_OLDER"
     fi
 }
 

@@ -4,6 +4,7 @@
 #include "broker/access/access_int.h"
 #include "broker/access/configured.h"
 #include "broker/access/users.h"
+#include "net/legacy_servers.h"
 
 static const struct caller own;
 static const struct user_info inner = {STR_LIT("inner"), STR_LIT("a secret"), STR_LIT("Super")};
@@ -239,6 +240,10 @@ static void test_replicas_sign_from_the_first_signature_on(void **state)
     make_user(&f, "admin", "Super");
     assert_true(access_configure(f.b->access, &inner, CONFIGURED_FOR_SERVERS, &no));
     f.b->access->authentication = true;
+    assert_false(may_ask(&f, "192.0.2.7:1000"));
+    char file[FS_PATH_SIZE];
+    assert_int_equal(fs_path(file, "%s.legacy-servers", f.b->access->file.path), 0);
+    assert_int_equal(legacy_servers_add_store(file, true, &err), 0);
     assert_true(may_ask(&f, "192.0.2.7:1000") && may_ask(&f, "192.0.2.8:1000"));
     assert_false(may_ask(&f, "192.0.2.9:1000") || may_ask(&f, "127.0.0.1:1000"));
     assert_int_equal(net_address_parse(&machine, STR_LIT("192.0.2.7:2000"), &err), 0);
@@ -247,11 +252,12 @@ static void test_replicas_sign_from_the_first_signature_on(void **state)
     access_note_signer(f.b->access, map_get(&f.b->access->users, STR_LIT("inner")), &machine);
     assert_false(may_ask(&f, "192.0.2.7:1000"));
     assert_true(may_ask(&f, "192.0.2.8:1000"));
+    legacy_servers_end();
     fixture_stop(&f);
 }
 
 /* A machine that joins is in no list of the others yet. */
-static void test_a_replica_is_let_in_where_its_user_has_signed(void **state)
+static void test_a_server_is_known_where_its_user_has_signed(void **state)
 {
     struct fixture f;
     struct net_address machine, other;
@@ -264,13 +270,15 @@ static void test_a_replica_is_let_in_where_its_user_has_signed(void **state)
     a->authentication = true;
     assert_int_equal(net_address_parse(&machine, STR_LIT("192.0.2.9:1000"), &err), 0);
     assert_int_equal(net_address_parse(&other, STR_LIT("192.0.2.10:1000"), &err), 0);
-    access_note_server(a, map_get(&a->users, STR_LIT("admin")), &machine);
-    assert_int_equal(access_lets_replica(a, &machine, &err), -1);
+    access_note_server(a, map_get(&a->users, STR_LIT("admin")),
+                       &(struct access_proof){.from = &machine, .with_nonce = true}, true);
+    assert_false(access_knows_server(a, &machine));
     access_note_signer(a, map_get(&a->users, STR_LIT("inner")), &machine); /* any request */
-    assert_int_equal(access_lets_replica(a, &machine, &err), -1);
-    access_note_server(a, map_get(&a->users, STR_LIT("inner")), &machine);
-    assert_int_equal(access_lets_replica(a, &machine, &err), 0);
-    assert_int_equal(access_lets_replica(a, &other, &err), -1);
+    assert_false(access_knows_server(a, &machine));
+    access_note_server(a, map_get(&a->users, STR_LIT("inner")),
+                       &(struct access_proof){.from = &machine, .with_nonce = true}, true);
+    assert_true(access_knows_server(a, &machine));
+    assert_false(access_knows_server(a, &other));
     fixture_stop(&f);
 }
 
@@ -285,7 +293,7 @@ int main(void)
         cmocka_unit_test(test_a_slave_has_its_masters_users),
         cmocka_unit_test(test_users_of_the_configuration_stay),
         cmocka_unit_test(test_replicas_sign_from_the_first_signature_on),
-        cmocka_unit_test(test_a_replica_is_let_in_where_its_user_has_signed),
+        cmocka_unit_test(test_a_server_is_known_where_its_user_has_signed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,6 +4,7 @@
 #include "broker/access/access_int.h"
 #include "broker/access/users.h"
 #include "broker/topic/topic_manager.h"
+#include "client/sync_client.h"
 #include "os/thread.h"
 #include "serve/remoting/peers/forward_int.h"
 #include "store/replica.h"
@@ -460,6 +461,29 @@ static void the_master_knows_who_has_sent(void **state)
     assert_int_equal(send_as(to_former, "user-secret", "U"), RESP_NO_PERMISSION);
 }
 
+/* Its signature is valid only on the connection to the former master. */
+static void a_request_of_a_server_is_signed_anew(void **state)
+{
+    static const char *const fields[] = {"a", "PG", "b", "T", "c", "TBW102", "d", "4", "e",
+                                         "0", "f",  "0", "g", "1", "h",      "0", NULL};
+    struct rem_frame frame;
+    struct rem_command answer;
+    struct err err;
+    char address[64];
+    assert_true(rem_sign_as(STR_LIT("root"), STR_LIT("root-secret")));
+    rem_sign_with_nonces();
+    struct sync_client *server = sync_client_new(30000);
+    snprintf(address, sizeof address, "127.0.0.1:%u", broker_port(former.b));
+    sync_begin(server, &frame, REQ_SEND_MESSAGE_V2);
+    for (size_t i = 0; fields[i]; i += 2)
+        rem_frame_str(&frame, fields[i], str_from(fields[i + 1]));
+    if (sync_call_ok(server, address, &frame, STR_LIT("x"), &answer, &err))
+        fail_msg("%s", err.text);
+    assert_int_equal(store_log_end(former.b->store), 0);
+    assert_true(store_log_end(next.b->store) > 0);
+    sync_client_free(server);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -479,6 +503,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_master_that_takes_no_messages_says_why, setup, teardown),
         cmocka_unit_test_setup_teardown(a_last_commit_is_sent_again_if_it_came_too_early, setup, teardown),
         cmocka_unit_test_setup_teardown(the_master_knows_who_has_sent, setup_with_users, teardown),
+        cmocka_unit_test_setup_teardown(a_request_of_a_server_is_signed_anew, setup_with_users, teardown),
         cmocka_unit_test_setup_teardown(two_that_take_each_other_for_the_master_refuse, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -3,6 +3,7 @@
 #include "broker/filter/filter_servers.h"
 #include "filtersrv/filtersrv.h"
 #include "unit/broker/broker_fixture.h"
+#include "unit/open_port.h"
 #include "unit/patience.h"
 
 struct setting {
@@ -23,6 +24,7 @@ static void setting_start(struct setting *s)
         .broker = broker,
         .limits = {.steps = 100000, .memory = 1 << 20},
         .source_max = 10000,
+        .admit = admit_anyone,
     };
     s->server = filtersrv_create(&o, &err);
     if (s->server == NULL || filtersrv_start(s->server, &err) < 0)

@@ -44,7 +44,7 @@ static void start(struct controllers *c, size_t number)
     for (size_t i = 0; i < sizeof values / sizeof values[0]; i++)
         assert_int_equal(conf_set(&controller_conf_table, &conf, str_from(values[i][0]), str_from(values[i][1]), &err),
                          0);
-    int rc = controller_face_open(&c->faces[number], &conf, STR_LIT("127.0.0.1"), &err);
+    int rc = controller_face_open(&c->faces[number], &conf, NULL, STR_LIT("127.0.0.1"), &err);
     conf_free(&controller_conf_table, &conf);
     if (rc < 0 && err.code == ENOTSUP) {
         fs_remove_tree(fs_real(), c->dir);

@@ -7,6 +7,7 @@
  */
 #include "cli/server/conf/contained.h"
 
+#include "base/log.h"
 #include "base/need.h"
 #include "broker/metrics/metrics.h"
 #include "cli/server/conf/default_data.h"
@@ -74,6 +75,49 @@ static void take_name_servers(struct server_conf *c, const struct server_conf *c
     }
 }
 
+static void take_text(struct server_conf *c, char **own, const char *shared, const char *key)
+{
+    if (!str_blank(str_from(*own)) || str_blank(str_from(shared)))
+        return;
+    server_conf_text(own, shared);
+    protect(c, key);
+}
+
+/* Gives the container's users to a broker whose file says nothing about a login. A store that has run without users stays
+ * open, as its clients do not sign. */
+static void take_users(struct server_conf *c, const struct server_conf *container)
+{
+    const struct broker_conf *shared = &container->broker;
+    struct broker_conf *b = &c->broker;
+    char file[FS_PATH_SIZE];
+    if (!shared->authenticationEnabled || server_conf_was_set(c, "authenticationEnabled") || b->aclEnable)
+        return;
+    bool has_user = !str_blank(str_from(shared->initAuthenticationUser)) ||
+                    !str_blank(str_from(shared->innerClientAuthenticationCredentials));
+    bool had_users = fs_path(file, "%s/" BROKER_LEGACY_SERVERS, c->data) == 0 && fs_exists(fs_real(), file);
+    if (!had_users && (!has_user || server_conf_store_has_run(&c->store))) {
+        LOG(LOG_WARN, "server",
+            "anyone may use the broker of %s, although its container requires a login, because %s: set authenticationEnabled in that file",
+            c->file, has_user ? "its store has run without users" : "the container names no user");
+        return;
+    }
+    b->authenticationEnabled = true;
+    b->authorizationEnabled |= !server_conf_was_set(c, "authorizationEnabled");
+    take_text(c, &b->initAuthenticationUser, shared->initAuthenticationUser, "initAuthenticationUser");
+    take_text(c, &b->innerClientAuthenticationCredentials, shared->innerClientAuthenticationCredentials,
+              "innerClientAuthenticationCredentials");
+}
+
+/* Fails if the file lists other legacy servers than the container, whose list applies to the whole process. */
+static int check_legacy_servers(const struct server_conf *c, const struct server_conf *container, struct err *err)
+{
+    struct str own = str_trim(str_from(c->broker.legacyServers));
+    return own.len && !str_eq(own, str_trim(str_from(container->broker.legacyServers)))
+               ? err_set(err, EINVAL,
+                         "all brokers of a container share its legacyServers: write them in the container's file")
+               : 0;
+}
+
 /* ---- reading a broker's file ---- */
 
 static int read_file(struct server_conf *c, const struct server_conf *container, const char *path, struct err *err)
@@ -82,7 +126,8 @@ static int read_file(struct server_conf *c, const struct server_conf *container,
     c->explain = container->explain;
     if (server_conf_defaults(c, err) || conf_copy(&tls_conf_table, &c->tls, &container->tls, err) ||
         server_conf_file(c, path, err) || java_options_after(c, err) || check_tls(c, container, err) ||
-        check_alone(c, err) || server_conf_check_parts(c, err) || server_conf_check_number(c, err))
+        check_legacy_servers(c, container, err) || check_alone(c, err) || server_conf_check_parts(c, err) ||
+        server_conf_check_number(c, err))
         return -1;
     take_name_servers(c, container);
     if (!c->listen_set)
@@ -94,6 +139,7 @@ static int read_file(struct server_conf *c, const struct server_conf *container,
         default_data(c, "mqbroker");
     if (server_conf_complete(c, err))
         return -1;
+    take_users(c, container);
     c->store.haListenPort = c->broker.listenPort ? c->broker.listenPort + 1 : 0;
     protect(c, "haListenPort");
     return dledger_complete(c, err) || server_conf_check_log(c, err) || (c->explain && full_check(c, err)) ? -1 : 0;

@@ -32,5 +32,7 @@ int full_check(const struct server_conf *c, struct err *err)
         return -1;
     if ((c->roles & SERVER_NAMESRV) && check_addresses("trustedAddresses", c->namesrv.trustedAddresses, err))
         return -1;
+    if (check_addresses("legacyServers", c->broker.legacyServers, err))
+        return -1;
     return c->roles & SERVER_BROKER ? check_broker(c, err) : 0;
 }

@@ -27,6 +27,7 @@ static const struct {
     {"tlsKeyPath", "tls.server.keyPath"},
     {"remotingListenPort", "remotingListenPort"},
     {"innerClientAuthenticationCredentials", "innerClientAuthenticationCredentials"},
+    {"legacyServers", "legacyServers"},
     {"localServeAddr", "brokerIP1"}, /* address in the routes for Remoting clients */
     {"remotingAccessAddr", "brokerIP1"},
     {"metricsExporterType", "metricsExporterType"},

@@ -42,6 +42,16 @@ static bool exists_any(struct str folders)
     return false;
 }
 
+bool server_conf_store_has_run(const struct store_conf *s)
+{
+    static const char *const traces[] = {"config/topics.json", "consumequeue", "checkpoint"};
+    char path[FS_PATH_SIZE];
+    for (size_t i = 0; i < sizeof traces / sizeof traces[0]; i++)
+        if (fs_path(path, "%s/%s", s->storePathRootDir, traces[i]) == 0 && fs_exists(fs_real(), path))
+            return true;
+    return false;
+}
+
 /* Fails if there are consume queues but no commit log, because its disk is not mounted or the configuration file was
  * forgotten. The store would start empty and delete the queues, and groups would lose their offsets. */
 int server_conf_check_log(const struct server_conf *c, struct err *err)

@@ -18,6 +18,8 @@
 /* File in a broker's data directory with the keys that updateBrokerConfig changed, unless it writes them to the
  * configuration file. */
 #define BROKER_CHANGES "config/broker.properties"
+/* File in the data directory of a broker that has run with users (net/legacy_servers.h). */
+#define BROKER_LEGACY_SERVERS "config/legacy-servers"
 
 enum server_role {
     SERVER_NAMESRV = 1,
@@ -81,6 +83,8 @@ void server_conf_namesrv_listens(struct server_conf *c, uint16_t port);
 void server_conf_free(struct server_conf *c);
 /* Returns whether the configuration file, --set or another option set the key. */
 bool server_conf_was_set(const struct server_conf *c, const char *key);
+/* Returns whether a broker, of any release or Java's, has used this store. */
+bool server_conf_store_has_run(const struct store_conf *s);
 /* Replaces a text of the configuration by a copy of `text`. */
 void server_conf_text(char **at, const char *text);
 /* Adds key=value lines of all roles, as Java's servers print with -p. */

@@ -1,4 +1,5 @@
 /* Administration of the broker itself: configuration, state, statistics, history, cleaning. */
+#include "broker/access/tickets.h"
 #include "broker/admin/broker_admin.h"
 #include "broker/admin/mirror_lags.h"
 #include "broker/config/config_change.h"
@@ -81,6 +82,16 @@ static void handle_ha_info(struct rem_request *rq, const void *header)
                                   str_from(broker_address(b))};
     }
     rem_reply_header(rq, &ha_info_schema, &answer, STR_NULL);
+}
+
+static bool handle_ticket(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
+{
+    const struct access_proof proof = face_proof(rq);
+    uint8_t ticket[TICKET_SIZE];
+    if (!ticket_give(broker_access(face_of(rq)->broker), &proof, ticket, no))
+        return false;
+    buf_add(w->out, ticket, sizeof ticket);
+    return true;
 }
 
 static bool handle_epoch_cache(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
@@ -173,6 +184,7 @@ static const struct rem_op rows[] = {
     {REM_CODE(GET_HISTORY_EVENTS), FACE_WRITE(handle_events), .lane = REM_LANE_WORKER},
     {REM_CODE(GET_HISTORY_MINUTES), FACE_WRITE(handle_minutes), .lane = REM_LANE_WORKER},
     {REM_CODE(EXCHANGE_BROKER_HA_INFO), .fn = handle_ha_info, .lane = REM_LANE_WORKER},
+    {REM_CODE(GET_REPLICATION_TICKET), FACE_WRITE(handle_ticket)},
     {REM_CODE(NOTIFY_BROKER_ROLE_CHANGED), .fn = handle_role_changed},
     {REM_CODE(GET_BROKER_EPOCH_CACHE), FACE_WRITE(handle_epoch_cache), .lane = REM_LANE_WORKER},
     {REM_CODE(GET_BROKER_RUNTIME_INFO), FACE_WRITE(handle_runtime_info), .lane = REM_LANE_WORKER},

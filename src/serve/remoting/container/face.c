@@ -1,6 +1,7 @@
 /*
- * With authenticationEnabled, changes need the signature of a configured user or a trusted address, as in a name
- * server. Otherwise they are taken from this machine and from trusted addresses.
+ * With users, every request needs the signature of one of them, or a trusted address. The container's own machine is not
+ * enough: a broker that another account adds could serve any store. Without users, changes are taken from this machine
+ * and from trusted addresses.
  */
 #include "serve/remoting/container/face.h"
 
@@ -9,6 +10,7 @@
 #include "broker/access/founders.h"
 #include "net/trusted.h"
 #include "serve/remoting/answer.h"
+#include "serve/remoting/server_login.h"
 #include "wire/remoting/headers/headers_client.h"
 
 #include <stdlib.h>
@@ -74,24 +76,29 @@ static const struct rem_op rows[] = {
 
 /* ---- who may change the container ---- */
 
-static bool may_change(const struct container_face *f, struct rem_request *rq, struct refusal *no)
-{
-    const struct access_proof proof = face_proof(rq);
-    struct err err;
-    if (f->founders)
-        return founders_let(f->founders, &proof, no);
-    return administration_check(&f->administration, rq->peer, &err) == 0 ||
-           refuse(no, REFUSED_NO_PERMISSION, "%s", err.text);
-}
-
 static bool admit(struct rem_request *rq)
 {
-    struct refusal no;
-    if (rq->info->effect == REM_READS || may_change(rem_role(rq), rq, &no))
+    const struct container_face *f = rem_role(rq);
+    const struct trusted *trusted = &f->administration.trusted;
+    struct err err;
+    if (f->founders && server_login(rq, f->founders, false)) {
+        rq->sender = f->founders;
         return true;
-    LOG_LIMITED(LOG_WARN, "audit", "%s refused: %s", rq->op->name, no.text);
-    face_refuse(rq, &no);
+    }
+    if (f->founders)
+        return (founders_exist(f->founders) ? trusted_lists : trusted_has)(trusted, rq->peer) ||
+               server_login_refuse(rq, "from trustedAddresses");
+    if (rq->info->effect == REM_READS || administration_check(&f->administration, rq->peer, &err) == 0)
+        return true;
+    LOG_LIMITED(LOG_WARN, "audit", "%s refused: %s", rq->op->name, err.text);
+    rem_reply(rq, RESP_NO_PERMISSION, "%s", err.text);
     return false;
+}
+
+static void record_change(struct rem_request *rq)
+{
+    if (rq->info->effect != REM_READS)
+        face_audit(rq, rq->sender ? rem_ext(rq->cmd, "AccessKey") : STR_NULL, NULL);
 }
 
 /* ---- opening and closing the port ---- */
@@ -99,11 +106,15 @@ static bool admit(struct rem_request *rq)
 static int open_all(struct container_face *f, const struct broker_conf *conf, struct net_pool *pool, struct str host,
                     struct err *err)
 {
-    const struct rem_server_conf server = {
-        .what = "container", .role = f, .idle_timeout_ms = IDLE_MS, .workers = 1, .admit = admit};
+    const struct rem_server_conf server = {.what = "container",
+                                           .role = f,
+                                           .idle_timeout_ms = IDLE_MS,
+                                           .workers = 1,
+                                           .admit = admit,
+                                           .handled = record_change};
     f->administration.open = conf->administrationFromAnywhere;
-    if (founders_new(&f->founders, conf, err) ||
-        trusted_read(&f->administration.trusted, "trustedAddresses", conf->trustedAddresses, err))
+    f->founders = founders_new(conf);
+    if (trusted_read(&f->administration.trusted, "trustedAddresses", conf->trustedAddresses, err))
         return -1;
     f->server = rem_server_new(&server, rows, sizeof rows / sizeof rows[0], err);
     return f->server ? net_listen(&f->listener, pool, host, (uint16_t)conf->listenPort, rem_server_protocol(f->server),

@@ -17,7 +17,7 @@ enum { IDLE_MS = 120000, UNSENT_MAX = 4 << 20 };
 
 struct controller_face {
     struct net_pool pool;
-    struct controller *controller;
+    struct controller_port port;
     struct map channels; /* connections to brokers and other controllers, by address */
     struct rem_server *server;
     struct net_listener *listener;
@@ -51,8 +51,8 @@ static void send_to(struct controller_face *f, struct str address, int32_t code,
 static void send_message(void *arg, size_t peer, struct str message)
 {
     struct controller_face *f = arg;
-    send_to(f, str_from(controller_peers(f->controller)->list[peer].address), REQ_CROCKET_CONTROLLER_MESSAGE, NULL,
-            str_from(controller_conf(f->controller)->controllerDLegerGroup), message);
+    send_to(f, str_from(controller_peers(f->port.controller)->list[peer].address), REQ_CROCKET_CONTROLLER_MESSAGE, NULL,
+            str_from(controller_conf(f->port.controller)->controllerDLegerGroup), message);
 }
 
 static void role_changed(void *arg, struct str broker_address, const struct replica_set *set)
@@ -68,21 +68,17 @@ static void role_changed(void *arg, struct str broker_address, const struct repl
 
 /* ---- events of the loop ---- */
 
-static bool admit(struct rem_request *rq)
-{
-    return true;
-}
-
 static void on_closed(void *role, struct net_conn *c)
 {
-    controller_connection_lost(role, net_conn_ref(c));
+    const struct controller_port *p = role;
+    controller_connection_lost(p->controller, net_conn_ref(c));
 }
 
 static void tick(struct net_loop *loop, struct net_timer *t)
 {
     struct controller_face *f = LIST_ENTRY(t, struct controller_face, timer);
     f->due_ms = 0;
-    controller_tick(f->controller);
+    controller_tick(f->port.controller);
 }
 
 /* Sets the timer again after each round of the event loop, because any event may have changed when the controller has
@@ -90,11 +86,11 @@ static void tick(struct net_loop *loop, struct net_timer *t)
 static void set_timer(struct net_loop *loop, struct net_hook *h)
 {
     struct controller_face *f = LIST_ENTRY(h, struct controller_face, hook);
-    int64_t due = controller_due(f->controller), now = clock_mono_ms();
+    int64_t due = controller_due(f->port.controller), now = clock_mono_ms();
     atomic_store_explicit(&f->role,
-                          controller_leads(f->controller)         ? 3
-                          : controller_leader(f->controller) >= 0 ? 2
-                                                                  : 0,
+                          controller_leads(f->port.controller)         ? 3
+                          : controller_leader(f->port.controller) >= 0 ? 2
+                                                                       : 0,
                           memory_order_relaxed);
     if (due == f->due_ms)
         return;
@@ -104,35 +100,36 @@ static void set_timer(struct net_loop *loop, struct net_hook *h)
 
 /* ---- opening and closing the port ---- */
 
-static int open_all(struct controller_face *f, const struct controller_conf *conf, struct str host, struct err *err)
+static int open_all(struct controller_face *f, const struct controller_conf *conf, const struct founders *founders,
+                    struct str host, struct err *err)
 {
     const struct controller_link link = {f, send_message, role_changed};
     if (net_pool_init(&f->pool, 1, err) < 0)
         return -1;
-    f->controller = controller_create(conf, &link, err);
-    if (f->controller == NULL)
+    f->port.controller = controller_create(conf, &link, err);
+    if (f->port.controller == NULL || controller_login_begin(&f->port, founders, err))
         return -1;
     const struct rem_server_conf server = {.what = "controller",
-                                           .role = f->controller,
+                                           .role = &f->port,
                                            .idle_timeout_ms = IDLE_MS,
                                            .workers = 1,
-                                           .admit = admit,
+                                           .admit = controller_login,
                                            .closed = on_closed};
     rem_schema_ready(&replica_role_schema);
     f->server = rem_server_new(&server, controller_rows, controller_row_count, err);
-    const struct controller_peers *p = controller_peers(f->controller);
+    const struct controller_peers *p = controller_peers(f->port.controller);
     return f->server == NULL ? -1
                              : net_listen(&f->listener, &f->pool, host, p->list[p->self].port,
                                           rem_server_protocol(f->server), f->server, err);
 }
 
-int controller_face_open(struct controller_face **out, const struct controller_conf *conf, struct str host,
-                         struct err *err)
+int controller_face_open(struct controller_face **out, const struct controller_conf *conf,
+                         const struct founders *founders, struct str host, struct err *err)
 {
     struct controller_face *f = need(calloc(1, sizeof *f));
     f->timer.fn = tick;
     f->hook.fn = set_timer;
-    if (open_all(f, conf, host, err) < 0) {
+    if (open_all(f, conf, founders, host, err) < 0) {
         controller_face_stop(f);
         controller_face_close(f);
         return -1;
@@ -151,7 +148,7 @@ int controller_face_start(struct controller_face *f, struct err *err)
 
 const struct controller_peers *controller_face_peers(const struct controller_face *f)
 {
-    return controller_peers(f->controller);
+    return controller_peers(f->port.controller);
 }
 
 int controller_face_role(const struct controller_face *f)
@@ -171,12 +168,12 @@ static void say_stop(struct net_loop *loop, struct net_task *task)
 
 void controller_face_stop(struct controller_face *f)
 {
-    struct controller_stop stop = {{NULL, say_stop}, f ? f->controller : NULL};
+    struct controller_stop stop = {{NULL, say_stop}, f ? f->port.controller : NULL};
     if (f == NULL)
         return;
     if (f->listener)
         net_listener_stop(f->listener);
-    if (f->controller)
+    if (f->port.controller)
         net_loop_post(f->pool.loops[0], &stop.task);
     if (f->pool.count)
         net_pool_stop(&f->pool);
@@ -187,7 +184,8 @@ void controller_face_close(struct controller_face *f)
     if (f == NULL)
         return;
     net_listener_free(f->listener);
-    controller_free(f->controller);
+    controller_free(f->port.controller);
+    trusted_free(&f->port.members);
     rem_channels_free(&f->channels);
     rem_server_free(f->server);
     if (f->pool.count)

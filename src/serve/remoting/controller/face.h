@@ -10,10 +10,11 @@
 #include "controller/controller.h"
 
 struct controller_face;
+struct founders;
 
-/* Opens the port of this controller from controllerDLegerPeers, on the address `host`. */
-int controller_face_open(struct controller_face **out, const struct controller_conf *conf, struct str host,
-                         struct err *err);
+/* Opens the port of this controller from controllerDLegerPeers, on the address `host`. founders: NULL if no login is required; they must outlive the port. */
+int controller_face_open(struct controller_face **out, const struct controller_conf *conf,
+                         const struct founders *founders, struct str host, struct err *err);
 int controller_face_start(struct controller_face *f, struct err *err);
 /* Returns the list of all controllers, with this one's position in it. */
 const struct controller_peers *controller_face_peers(const struct controller_face *f);

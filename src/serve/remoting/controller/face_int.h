@@ -4,13 +4,27 @@
 
 #include "base/json/json.h"
 #include "controller/controller.h"
+#include "net/trusted.h"
 #include "serve/remoting/answer.h"
 #include "wire/remoting/headers/headers_namesrv.h"
+
+struct founders;
+
+/* The role of the port's server. */
+struct controller_port {
+    struct controller *controller;
+    const struct founders *founders; /* NULL: no login is required */
+    struct trusted members;          /* after an upgrade: the other controllers and trustedAddresses */
+};
+
+int controller_login_begin(struct controller_port *p, const struct founders *f, struct err *err);
+bool controller_login(struct rem_request *rq); /* callback rem_server_conf.admit */
 
 /* Returns the controller that handles a request. */
 static inline struct controller *controller_of(const struct rem_request *rq)
 {
-    return rem_role(rq);
+    const struct controller_port *p = rem_role(rq);
+    return p->controller;
 }
 
 extern const struct rem_op controller_rows[];

@@ -5,10 +5,10 @@
  */
 #include "serve/remoting/namesrv/face.h"
 
-#include "base/log.h"
 #include "base/need.h"
-#include "broker/access/founders.h"
+#include "net/legacy_servers.h"
 #include "serve/remoting/namesrv/face_int.h"
+#include "serve/remoting/server_login.h"
 #include <stdlib.h>
 
 /* ---- closed connections of brokers ---- */
@@ -36,16 +36,10 @@ static void min_id_changed(void *arg, const struct routes_notice *list)
  * broker. */
 static bool admit(struct rem_request *rq)
 {
-    const struct founders *f = namesrv_of(rq)->founders;
-    struct refusal no;
-    if (f == NULL || rq->info->effect == REM_READS)
-        return true;
-    const struct access_proof proof = face_proof(rq);
-    if (founders_let(f, &proof, &no))
-        return true;
-    LOG_LIMITED(LOG_WARN, "audit", "%s refused: %s", rq->op->name, no.text);
-    face_refuse(rq, &no);
-    return false;
+    const struct namesrv *ns = namesrv_of(rq);
+    return ns->founders == NULL || rq->info->permission == REM_FOR_ANYONE || server_login(rq, ns->founders, false) ||
+           trusted_has(&ns->administration.trusted, rq->peer) || legacy_servers_let(rq->peer, false) ||
+           server_login_refuse(rq, "from its own machine, from trustedAddresses");
 }
 
 static struct rem_server *new_server(struct namesrv_face *f, struct err *err)

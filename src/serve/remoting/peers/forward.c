@@ -78,6 +78,10 @@ static struct passing *copy_request(struct forward *f, const struct rem_request 
     p->version = c->version;
     msg_host_from(&client, rq->peer);
     buf_add(&p->remark, id, msg_id_format(id, &client, 0));
+    /* A server's signature is valid only on its connection. A super user may do all that this broker may. */
+    p->needs_signature = rq->nonce[0] && rq->sender && access_is_super(rq->sender);
+    if (p->needs_signature)
+        rem_nonce_unsign(rq->cmd);
     if (!rem_copy_of(&p->request, c) || !buf_ok(&p->remark)) {
         forward_copy_free(p);
         return NULL;
@@ -277,8 +281,7 @@ const struct msg_host *forward_client(struct rem_request *rq, const struct acces
 {
     struct forward_note note;
     struct msg_host *client;
-    struct err err;
-    if (__builtin_expect(!forward_note(rq, &note), 1) || access_lets_replica(a, rq->peer, &err) ||
+    if (__builtin_expect(!forward_note(rq, &note), 1) || !access_knows_server(a, rq->peer) ||
         (client = arena_alloc(rq->arena, sizeof *client)) == NULL)
         return NULL;
     *client = note.client;

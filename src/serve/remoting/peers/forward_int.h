@@ -75,6 +75,7 @@ struct passing {
     struct forward_line *home;
     char *broker; /* broker to which the request is sent; NULL: the master */
     bool half;
+    bool needs_signature; /* the request came from another server, and is signed anew */
     int hops;
     struct net_loop *loop;
     struct rem_token token;

@@ -320,7 +320,7 @@ static bool send_on(struct rem_channel *ch, struct passing *p)
     list_del(&p->node);
     list_add_tail(&p->home->sent, &p->node);
     rem_frame_fields(&call.frame, rem_copy_fields(&p->request));
-    if (p->op == NULL)
+    if (p->op == NULL && !p->needs_signature)
         call.signer = NULL; /* the request already has the client's signature */
     call.flags = PASSED_ON;
     call.version = p->version;

@@ -1,0 +1,287 @@
+#include "net/legacy_servers.h"
+
+#include "base/log.h"
+#include "base/map.h"
+#include "base/need.h"
+#include "net/trusted.h"
+#include "os/clock.h"
+#include "os/fs.h"
+#include "os/thread.h"
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum {
+    SIGNED_MS = 60000, /* how long a signature in RocketMQ's way vouches for its host */
+    MIXED_MS = 12000,  /* the same if the host has signed with a nonce, too: it may have servers of both kinds */
+    SHOWN_MS = 15000,  /* Java's slaves ask every 10 s */
+    FILE_MAX = 1 << 20,
+};
+
+#define STRICT   "strict"
+#define UPGRADED "upgraded"
+
+struct legacy_host {
+    bool has_nonce;    /* a host has signed with a nonce, or a port has given one */
+    int64_t signed_ms; /* when it last signed in RocketMQ's way; 0: never */
+    int64_t used_ms;   /* when it was last treated as a legacy server; 0: never */
+};
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_cond_t saved = PTHREAD_COND_INITIALIZER;
+static struct legacy_state {
+    struct trusted listed;
+    bool only_listed, open;
+    struct map hosts; /* struct legacy_host by "HOST", and by "HOST:PORT" for servers that this one connects to */
+    char **files;     /* those of upgraded stores */
+    size_t file_count;
+    bool saving, unsaved;
+} state;
+
+/* ---- hosts; the caller holds the lock ---- */
+
+static struct legacy_host *add_host(struct str name)
+{
+    struct legacy_host *h = map_get(&state.hosts, name);
+    if (h == NULL) {
+        h = need(calloc(1, sizeof *h));
+        need_ok(map_put(&state.hosts, name, h, NULL));
+    }
+    return h;
+}
+
+static struct legacy_host *host_at(const struct net_address *a, bool add)
+{
+    char text[64];
+    struct str name = net_address_host(a, text);
+    return add ? add_host(name) : map_get(&state.hosts, name);
+}
+
+static bool is_recent(int64_t then_ms, int64_t within_ms)
+{
+    return then_ms && clock_mono_ms() - then_ms < within_ms;
+}
+
+static bool is_not_upgraded(struct str name)
+{
+    const struct legacy_host *h = map_get(&state.hosts, name);
+    return !state.only_listed && state.file_count && !(h && h->has_nonce);
+}
+
+static bool has_signed(const struct net_address *a)
+{
+    const struct legacy_host *h = host_at(a, false);
+    return !state.only_listed && h && is_recent(h->signed_ms, h->has_nonce ? MIXED_MS : SIGNED_MS);
+}
+
+static void note_use(const struct net_address *a)
+{
+    char text[64];
+    struct legacy_host *h = host_at(a, true);
+    if (h->used_ms == 0)
+        LOG(LOG_INFO, "audit", "the server at %.*s does not sign with a nonce; it is let in as before the upgrade",
+            STR_ARG(net_address_host(a, text)));
+    h->used_ms = clock_mono_ms();
+}
+
+/* ---- the files ---- */
+
+static void save_files(void *unused)
+{
+    pthread_mutex_lock(&lock);
+    while (state.unsaved) {
+        struct buf text = {0};
+        state.unsaved = false;
+        buf_add_lit(&text, UPGRADED "\n");
+        for (struct map_slot *s = NULL; (s = map_next(&state.hosts, s));)
+            if (((const struct legacy_host *)s->value)->has_nonce)
+                buf_printf(&text, "%.*s\n", STR_ARG(s->key));
+        for (size_t i = 0; buf_ok(&text) && i < state.file_count; i++) {
+            const char *file = state.files[i];
+            pthread_mutex_unlock(&lock);
+            int r = fs_replace(fs_real(), file, text.data, text.len);
+            if (r)
+                LOG(LOG_WARN, "server",
+                    "cannot write %s: %s; after a restart, its hosts are let in until they sign again", file,
+                    strerror(-r));
+            pthread_mutex_lock(&lock);
+        }
+        buf_free(&text);
+    }
+    state.saving = false;
+    pthread_cond_broadcast(&saved);
+    pthread_mutex_unlock(&lock);
+}
+
+/* On a thread of its own, as the caller may be an event loop. The caller holds the lock. */
+static void save_soon(void)
+{
+    state.unsaved = true;
+    if (!state.saving)
+        state.saving = thread_start_alone(save_files, NULL) == 0;
+}
+
+static void add_upgraded(const char *file, struct str hosts)
+{
+    struct str one;
+    pthread_mutex_lock(&lock);
+    state.files = need(realloc(state.files, (state.file_count + 1) * sizeof *state.files));
+    state.files[state.file_count++] = need(strdup(file));
+    while (str_item(&hosts, '\n', &one))
+        add_host(one)->has_nonce = true;
+    pthread_mutex_unlock(&lock);
+}
+
+static int begin_file(const char *file, bool has_run, struct err *err)
+{
+    const char *text = has_run ? UPGRADED "\n" : STRICT "\n";
+    int r = fs_make_parent(fs_real(), file);
+    if (r || (r = fs_replace(fs_real(), file, text, strlen(text))))
+        return err_sys(err, -r, "cannot write %s", file);
+    if (has_run)
+        add_upgraded(file, STR_NULL);
+    return 0;
+}
+
+int legacy_servers_add_store(const char *file, bool has_run, struct err *err)
+{
+    char *data;
+    size_t len;
+    int r = fs_load(fs_real(), file, FILE_MAX, &data, &len);
+    if (r)
+        return r == -ENOENT ? begin_file(file, has_run, err) : err_sys(err, -r, "cannot read %s", file);
+    struct str rest = str_make(data, len), first = STR_NULL;
+    if (str_item(&rest, '\n', &first) && str_eqz(first, UPGRADED))
+        add_upgraded(file, rest);
+    else if (!str_eqz(first, STRICT))
+        LOG(LOG_WARN, "server", "%s is damaged: servers that cannot sign are let in only if legacyServers lists them",
+            file);
+    free(data);
+    return 0;
+}
+
+void legacy_servers_add_open(const char *file)
+{
+    const struct fs *fs = fs_real();
+    int r = file && fs_exists(fs, file) ? fs->unlink(fs, file) : 0;
+    if (r)
+        LOG(LOG_WARN, "server", "cannot remove %s: %s", file, strerror(-r));
+    pthread_mutex_lock(&lock);
+    state.open = true;
+    pthread_mutex_unlock(&lock);
+}
+
+bool legacy_servers_upgraded_store(void)
+{
+    pthread_mutex_lock(&lock);
+    bool is = state.file_count && !state.only_listed;
+    pthread_mutex_unlock(&lock);
+    return is;
+}
+
+int legacy_servers_begin(const char *listed, struct err *err)
+{
+    struct str text = str_trim(str_from(listed));
+    state.only_listed = text.len > 0;
+    return trusted_read(&state.listed, "legacyServers", str_ieq(text, STR_LIT("none")) ? NULL : listed, err);
+}
+
+void legacy_servers_end(void)
+{
+    pthread_mutex_lock(&lock);
+    while (state.saving)
+        pthread_cond_wait(&saved, &lock);
+    trusted_free(&state.listed);
+    map_free(&state.hosts, free);
+    for (size_t i = 0; i < state.file_count; i++)
+        free(state.files[i]);
+    free(state.files);
+    state = (struct legacy_state){0};
+    pthread_mutex_unlock(&lock);
+}
+
+/* ---- decisions ---- */
+
+static struct str with_port(const struct net_address *a, char text[64])
+{
+    return str_make(text, net_address_format(a, text));
+}
+
+static void note_upgraded(struct str name)
+{
+    pthread_mutex_lock(&lock);
+    struct legacy_host *h = state.file_count ? add_host(name) : map_get(&state.hosts, name);
+    if (h && !h->has_nonce) {
+        h->has_nonce = true;
+        save_soon();
+    }
+    pthread_mutex_unlock(&lock);
+}
+
+void legacy_servers_note_nonce(const struct net_address *from)
+{
+    char text[64];
+    note_upgraded(net_address_host(from, text));
+}
+
+void legacy_servers_note_port(const struct net_address *to)
+{
+    char text[64];
+    note_upgraded(with_port(to, text));
+}
+
+void legacy_servers_note_signature(const struct net_address *from)
+{
+    pthread_mutex_lock(&lock);
+    if (!state.only_listed)
+        host_at(from, true)->signed_ms = clock_mono_ms();
+    pthread_mutex_unlock(&lock);
+}
+
+/* Returns whether the address is listed, or else counts as a legacy server: because `name`, unless it is null, is not
+ * upgraded, or, with if_signed, because its host has just signed. */
+static bool counts(const struct net_address *a, struct str name, bool if_signed)
+{
+    if (trusted_lists(&state.listed, a))
+        return true;
+    pthread_mutex_lock(&lock);
+    bool does = (!str_is_null(name) && is_not_upgraded(name)) || (if_signed && has_signed(a));
+    if (does)
+        note_use(a);
+    pthread_mutex_unlock(&lock);
+    return does;
+}
+
+bool legacy_servers_let(const struct net_address *from, bool is_member)
+{
+    char text[64];
+    return counts(from, is_member ? net_address_host(from, text) : STR_NULL, false);
+}
+
+bool legacy_servers_has_signed(const struct net_address *from)
+{
+    return counts(from, STR_NULL, true);
+}
+
+bool legacy_servers_get_signature(const struct net_address *to)
+{
+    char text[64];
+    if (counts(to, with_port(to, text), true))
+        return true;
+    pthread_mutex_lock(&lock);
+    bool open = state.open && !state.only_listed;
+    pthread_mutex_unlock(&lock);
+    return open;
+}
+
+bool legacy_servers_unlisted(char out[LEGACY_SERVERS_TEXT])
+{
+    size_t len = 0;
+    pthread_mutex_lock(&lock);
+    for (struct map_slot *s = NULL; (s = map_next(&state.hosts, s));)
+        if (is_recent(((const struct legacy_host *)s->value)->used_ms, SHOWN_MS) &&
+            len + s->key.len + 2 < LEGACY_SERVERS_TEXT)
+            len += (size_t)snprintf(out + len, LEGACY_SERVERS_TEXT - len, "%s%.*s", len ? "," : "", STR_ARG(s->key));
+    pthread_mutex_unlock(&lock);
+    return len > 0;
+}
