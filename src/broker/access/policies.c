@@ -4,12 +4,15 @@
  *
  * The decision about a request uses the Custom rules that cover its resource, permission and address or, if there are
  * none, the Default rules. Among these the most specific rule decides: a literal name before a prefix, a longer prefix
- * before a shorter one, and "any name" last.
+ * before a shorter one, and "any name" last. Rules are found in a hash table, in that order: one look-up for the name,
+ * and one for each length that prefixes have. So the cost does not depend on the number of rules.
  */
 #include "broker/access/policies.h"
 
+#include "base/map.h"
 #include "net/trusted.h"
 #include <stdio.h>
+#include <stdlib.h>
 
 enum { CUSTOM, DEFAULT, POLICY_TYPES };
 enum pattern { PATTERN_ANY, PATTERN_PREFIX, PATTERN_LITERAL }; /* from general to specific */
@@ -26,11 +29,18 @@ struct policy_rule {
     bool deny;
     const struct address_range *from; /* empty: all addresses */
     size_t from_count;
+    const struct policy_rule *next; /* in the same bucket */
+};
+
+/* The rules of one type of policy. */
+struct rule_index {
+    const struct policy_rule **buckets; /* by target; NULL: there are no rules */
+    size_t mask;                        /* number of buckets - 1 */
+    size_t *lengths, length_count;      /* lengths of the prefixes, longest first */
 };
 
 struct rules {
-    struct policy_rule *list[POLICY_TYPES];
-    size_t count[POLICY_TYPES];
+    struct rule_index of[POLICY_TYPES];
 };
 
 static const char *const policy_types[POLICY_TYPES] = {"Custom", "Default"};
@@ -205,22 +215,6 @@ bool policies_normalize(struct arena *a, const struct acl_info *in, struct acl_i
 
 /* ---- changing ---- */
 
-static struct policy_entry *find_entry(struct policy_entry *entries, size_t count, struct str resource)
-{
-    for (size_t i = 0; i < count; i++)
-        if (str_eq(entries[i].resource, resource))
-            return &entries[i];
-    return NULL;
-}
-
-static void put_entry(struct policy_entry *entries, size_t *count, const struct policy_entry *e)
-{
-    struct policy_entry *there = find_entry(entries, *count, e->resource);
-    if (there == NULL)
-        there = &entries[(*count)++];
-    *there = *e;
-}
-
 static size_t count_entries(const struct acl_info *acl)
 {
     size_t n = 0;
@@ -229,11 +223,23 @@ static size_t count_entries(const struct acl_info *acl)
     return n;
 }
 
-static void put_all(struct policy_entry *entries, size_t *count, const struct acl_info *from, int type)
+/* Adds the entries of one type, or replaces those for the same resource. known: resource -> its entry. */
+static bool put_all(struct policy_entry *entries, size_t *count, struct map *known, const struct acl_info *from,
+                    int type)
 {
-    for (size_t i = 0; i < from->policy_count; i++)
-        for (size_t j = 0; policy_type(from->policies[i].type) == type && j < from->policies[i].entry_count; j++)
-            put_entry(entries, count, &from->policies[i].entries[j]);
+    for (size_t i = 0; i < from->policy_count; i++) {
+        for (size_t j = 0; policy_type(from->policies[i].type) == type && j < from->policies[i].entry_count; j++) {
+            const struct policy_entry *e = &from->policies[i].entries[j];
+            struct policy_entry *there = map_get(known, e->resource);
+            if (there == NULL) {
+                there = &entries[(*count)++];
+                if (!map_put(known, e->resource, there, NULL))
+                    return false;
+            }
+            *there = *e;
+        }
+    }
+    return true;
 }
 
 bool policies_merge(struct arena *a, const struct acl_info *old, const struct acl_info *changed, struct acl_info *out)
@@ -245,11 +251,12 @@ bool policies_merge(struct arena *a, const struct acl_info *old, const struct ac
     *out = (struct acl_info){str_is_null(old->subject) ? changed->subject : old->subject, list, 0};
     for (int type = 0; type < POLICY_TYPES; type++) {
         struct policy_entry *entries = arena_alloc(a, most * sizeof *entries);
+        struct map known = {0};
         size_t n = 0;
-        if (entries == NULL)
+        bool whole = entries && put_all(entries, &n, &known, old, type) && put_all(entries, &n, &known, changed, type);
+        map_free(&known, NULL);
+        if (!whole)
             return false;
-        put_all(entries, &n, old, type);
-        put_all(entries, &n, changed, type);
         if (n)
             list[out->policy_count++] = (struct policy){str_from(policy_types[type]), entries, n};
     }
@@ -288,12 +295,16 @@ bool policies_without(struct arena *a, const struct acl_info *old, struct str ty
 
 /* ---- judging ---- */
 
+static const struct target everything = {.type = RESOURCE_ANY, .pattern = PATTERN_ANY};
+
 static bool make_rule(struct arena *a, const struct policy_entry *e, struct policy_rule *out)
 {
     struct address_range *from = arena_alloc(a, (e->source_ip_count + 1) * sizeof *from);
     *out = (struct policy_rule){.deny = str_ieq(e->decision, STR_LIT("Deny")), .from = from};
     if (from == NULL || !read_target(e->resource, &out->target))
         return false;
+    if (out->target.type == RESOURCE_ANY)
+        out->target = everything;
     for (size_t i = 0; i < e->action_count; i++) {
         int at = find_action(e->actions[i]);
         out->permissions |= at < 0 ? 0 : actions[at].permissions;
@@ -303,59 +314,108 @@ static bool make_rule(struct arena *a, const struct policy_entry *e, struct poli
     return true;
 }
 
+static size_t bucket_of(const struct rule_index *x, const struct target *t)
+{
+    return (size_t)((t->name.len ? str_hash(t->name) : 0) + t->type * 3 + t->pattern) & x->mask;
+}
+
+static int longest_first(const void *x, const void *y)
+{
+    size_t a = *(const size_t *)x, b = *(const size_t *)y;
+    return a < b ? 1 : a > b ? -1 : 0;
+}
+
+static void sort_lengths(struct rule_index *x)
+{
+    size_t n = 0;
+    qsort(x->lengths, x->length_count, sizeof *x->lengths, longest_first);
+    for (size_t i = 0; i < x->length_count; i++)
+        if (n == 0 || x->lengths[n - 1] != x->lengths[i])
+            x->lengths[n++] = x->lengths[i];
+    x->length_count = n;
+}
+
+static bool index_begin(struct arena *a, struct rule_index *x, size_t rules)
+{
+    size_t buckets = 16;
+    while (buckets < rules)
+        buckets *= 2;
+    x->mask = buckets - 1;
+    x->buckets = arena_calloc(a, buckets * sizeof(const struct policy_rule *));
+    x->lengths = arena_alloc(a, rules * sizeof *x->lengths);
+    return x->buckets && x->lengths;
+}
+
+static bool index_add(struct arena *a, struct rule_index *x, const struct policy_entry *e)
+{
+    struct policy_rule *rule = arena_alloc(a, sizeof *rule);
+    if (rule == NULL || !make_rule(a, e, rule))
+        return false;
+    const struct policy_rule **bucket = &x->buckets[bucket_of(x, &rule->target)];
+    rule->next = *bucket;
+    *bucket = rule;
+    if (rule->target.pattern == PATTERN_PREFIX)
+        x->lengths[x->length_count++] = rule->target.name.len;
+    return true;
+}
+
 struct rules *rules_make(struct arena *a, const struct acl_info *acl)
 {
     struct rules *r = arena_calloc(a, sizeof *r);
-    size_t most = count_entries(acl) + 1;
-    for (int type = 0; r && type < POLICY_TYPES; type++)
-        if ((r->list[type] = arena_alloc(a, most * sizeof *r->list[type])) == NULL)
-            return NULL;
     for (size_t i = 0; r && i < acl->policy_count; i++) {
-        int type = policy_type(acl->policies[i].type);
+        struct rule_index *x = &r->of[policy_type(acl->policies[i].type)];
+        if (x->buckets == NULL && !index_begin(a, x, count_entries(acl) + 1))
+            return NULL;
         for (size_t j = 0; j < acl->policies[i].entry_count; j++)
-            if (!make_rule(a, &acl->policies[i].entries[j], &r->list[type][r->count[type]++]))
+            if (!index_add(a, x, &acl->policies[i].entries[j]))
                 return NULL;
     }
+    for (int type = 0; r && type < POLICY_TYPES; type++)
+        if (r->of[type].buckets)
+            sort_lengths(&r->of[type]);
     return r;
 }
 
-static bool covers(const struct target *t, enum resource type, struct str name)
+static bool same_target(const struct target *x, const struct target *y)
 {
-    if (t->type == RESOURCE_ANY || (t->type == type && t->pattern == PATTERN_ANY))
-        return true;
-    if (t->type != type || str_is_null(name))
-        return false;
-    return t->pattern == PATTERN_LITERAL ? str_eq(t->name, name) : str_starts(name, t->name);
+    return x->type == y->type && x->pattern == y->pattern && str_eq(x->name, y->name);
 }
 
-static bool outranks(const struct policy_rule *x, const struct policy_rule *y)
+/* Decides by the rules for exactly this target. */
+static enum verdict judge_target(const struct rule_index *x, const struct target *t, unsigned permissions,
+                                 const struct net_address *from)
 {
-    if ((x->target.type == RESOURCE_ANY) != (y->target.type == RESOURCE_ANY))
-        return y->target.type == RESOURCE_ANY;
-    if (x->target.pattern != y->target.pattern)
-        return x->target.pattern > y->target.pattern;
-    return x->target.name.len > y->target.name.len;
+    unsigned said[2] = {0}; /* permissions that the rules allow, and those that they deny */
+    for (const struct policy_rule *rule = x->buckets[bucket_of(x, t)]; rule; rule = rule->next)
+        if (same_target(&rule->target, t) &&
+            (rule->from_count == 0 || address_ranges_have(rule->from, rule->from_count, from)))
+            said[rule->deny] |= rule->permissions & permissions;
+    /* Among equally specific rules one that denies a permission wins. The request is allowed if one of its permissions
+     * is allowed by a rule and denied by none. */
+    return said[false] & ~said[true] ? VERDICT_ALLOW : said[true] ? VERDICT_DENY : VERDICT_NONE;
+}
+
+static enum verdict judge_index(const struct rule_index *x, enum resource type, struct str name, unsigned permissions,
+                                const struct net_address *from)
+{
+    enum verdict v = VERDICT_NONE;
+    if (!str_is_null(name))
+        v = judge_target(x, &(struct target){type, PATTERN_LITERAL, name}, permissions, from);
+    for (size_t i = 0; v == VERDICT_NONE && i < x->length_count; i++)
+        if (x->lengths[i] <= name.len)
+            v = judge_target(x, &(struct target){type, PATTERN_PREFIX, str_make(name.ptr, x->lengths[i])}, permissions,
+                             from);
+    if (v == VERDICT_NONE)
+        v = judge_target(x, &(struct target){.type = type, .pattern = PATTERN_ANY}, permissions, from);
+    return v == VERDICT_NONE ? judge_target(x, &everything, permissions, from) : v;
 }
 
 enum verdict rules_judge(const struct rules *r, enum resource type, struct str name, unsigned permissions,
                          const struct net_address *from)
 {
-    const struct policy_rule *best = NULL;
-    unsigned said[2] = {0}; /* permissions that the most specific rules allow, and those that they deny */
-    for (int policy = 0; best == NULL && policy < POLICY_TYPES; policy++) {
-        for (size_t i = 0; i < r->count[policy]; i++) {
-            const struct policy_rule *rule = &r->list[policy][i];
-            if ((rule->permissions & permissions) && covers(&rule->target, type, name) &&
-                (rule->from_count == 0 || address_ranges_have(rule->from, rule->from_count, from)) &&
-                (best == NULL || !outranks(best, rule))) {
-                if (best && outranks(rule, best))
-                    said[false] = said[true] = 0;
-                best = rule;
-                said[rule->deny] |= rule->permissions & permissions;
-            }
-        }
-    }
-    /* Among equally specific rules one that denies a permission wins. The request is allowed if one of its permissions
-     * is allowed by a rule and denied by none. */
-    return best == NULL ? VERDICT_NONE : said[false] & ~said[true] ? VERDICT_ALLOW : VERDICT_DENY;
+    enum verdict v = VERDICT_NONE;
+    for (int policy = 0; v == VERDICT_NONE && policy < POLICY_TYPES; policy++)
+        if (r->of[policy].buckets)
+            v = judge_index(&r->of[policy], type, name, permissions, from);
+    return v;
 }

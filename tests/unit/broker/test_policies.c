@@ -4,6 +4,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <time.h>
 
 #include <cmocka.h>
 
@@ -144,6 +145,75 @@ static void test_what_cannot_be_meant_is_refused(void **state)
     }
 }
 
+/* ---- cost ---- */
+
+/* n entries: names, prefixes and groups. */
+static struct acl_info many(size_t n)
+{
+    static const char *const forms[] = {"Topic:orders-", "Topic:stock-", "Group:shop-"};
+    struct policy_entry *list = arena_calloc(&a, n * sizeof *list);
+    struct policy *p = arena_alloc(&a, sizeof *p);
+    for (size_t i = 0; i < n; i++) {
+        list[i] = entry("*=Pub,Sub=Allow");
+        list[i].resource = str_from(arena_printf(&a, "%s%06zu%s", forms[i % 3], i, i % 3 == 1 ? "*" : ""));
+    }
+    *p = (struct policy){STR_LIT("Custom"), list, n};
+    return (struct acl_info){STR_LIT("User:u"), p, 1};
+}
+
+static int64_t processor_ns(void)
+{
+    struct timespec t;
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
+    return t.tv_sec * INT64_C(1000000000) + t.tv_nsec;
+}
+
+static void judge_some(const struct acl_info *all, const struct rules *r)
+{
+    static const struct net_address from;
+    for (int i = 0; i < 1000; i++) {
+        assert_int_equal(rules_judge(r, RESOURCE_TOPIC, STR_LIT("orders-000003"), MAY_PUB, &from), VERDICT_ALLOW);
+        assert_int_equal(rules_judge(r, RESOURCE_TOPIC, STR_LIT("stock-000004-eu"), MAY_PUB, &from), VERDICT_ALLOW);
+        assert_int_equal(rules_judge(r, RESOURCE_TOPIC, STR_LIT("shop-000005"), MAY_PUB, &from), VERDICT_NONE);
+    }
+}
+
+static void add_one(const struct acl_info *old, const struct rules *r)
+{
+    const struct acl_info one = acl("Custom", (const char *const[ENTRIES]){"Topic:more=Pub=Allow"});
+    struct acl_info merged;
+    assert_true(policies_merge(&a, old, &one, &merged));
+    assert_int_equal(merged.policies[0].entry_count, old->policies[0].entry_count + 1);
+    assert_non_null(rules_make(&a, &merged));
+}
+
+/* Returns the least processor time of several runs, for a user with n permissions. */
+static int64_t cost_ns(void (*work)(const struct acl_info *, const struct rules *), size_t n)
+{
+    const struct acl_info all = many(n);
+    const struct rules *r = rules_make(&a, &all);
+    int64_t least = INT64_MAX;
+    for (int run = 0; run < 9; run++) {
+        int64_t began = processor_ns();
+        work(&all, r);
+        int64_t took = processor_ns() - began;
+        least = took < least ? took : least;
+    }
+    return least;
+}
+
+static void test_8000_permissions_cost_a_request_what_10_do(void **state)
+{
+    int64_t few = cost_ns(judge_some, 10);
+    assert_in_range(cost_ns(judge_some, 8000), 0, 3 * few); /* a search takes 500 times as long */
+}
+
+static void test_a_new_permission_is_not_compared_with_all_others(void **state)
+{
+    int64_t few = cost_ns(add_one, 250);
+    assert_in_range(cost_ns(add_one, 8000), 0, 200 * few); /* 32 times as many: 1,000 times as many pairs */
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -151,6 +221,8 @@ int main(void)
         cmocka_unit_test_teardown(test_default_entries_count_without_custom_ones, clean),
         cmocka_unit_test_teardown(test_entries_are_replaced_and_removed, clean),
         cmocka_unit_test_teardown(test_what_cannot_be_meant_is_refused, clean),
+        cmocka_unit_test_teardown(test_8000_permissions_cost_a_request_what_10_do, clean),
+        cmocka_unit_test_teardown(test_a_new_permission_is_not_compared_with_all_others, clean),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
