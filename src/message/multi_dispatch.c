@@ -38,7 +38,7 @@ static bool topic_dispatches(struct str topic)
 bool msg_lmq_legal(struct str name)
 {
     return msg_is_lmq(name) && name.len <= NAME_MAX_LEN && memchr(name.ptr, '/', name.len) == NULL &&
-           memchr(name.ptr, '\0', name.len) == NULL;
+           memchr(name.ptr, '\0', name.len) == NULL && memchr(name.ptr, '\2', name.len) == NULL;
 }
 
 struct str msg_multi_names(struct str topic, struct str properties)

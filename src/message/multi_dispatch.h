@@ -22,8 +22,8 @@ enum { MSG_LMQ_QUEUE_ID = 0, MSG_INNER_MAX = 32767 };
 
 /* Returns whether `name` is a light message queue, or a consumer group that reads one. */
 bool msg_is_lmq(struct str name);
-/* Returns whether a light message queue with this name can be stored: all characters but / and the zero byte are
- * allowed. */
+/* Returns whether a light message queue with this name can be stored: all characters are allowed but /, the
+ * zero byte and the one that ends a property. */
 bool msg_lmq_legal(struct str name);
 /* Appends the name of a lite topic's queue: %LMQ%$PARENT$NAME. */
 void msg_lite_queue(struct buf *out, struct str parent, struct str name);

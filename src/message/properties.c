@@ -56,6 +56,13 @@ void msg_property_add(struct buf *out, struct str name, struct str value)
 {
     buf_add_str(out, name);
     buf_add_byte(out, NAME_END);
+    /* Values come from clients, who must not add the broker's own properties with them. */
+    for (const char *end; value.len && (end = memchr(value.ptr, PAIR_END, value.len));) {
+        size_t len = (size_t)(end - value.ptr);
+        buf_add_str(out, str_make(value.ptr, len));
+        buf_add_byte(out, '?');
+        value = str_skip(value, len + 1);
+    }
     buf_add_str(out, value);
     buf_add_byte(out, PAIR_END);
 }

@@ -17,6 +17,7 @@
 #include "base/log.h"
 #include "base/need.h"
 #include "broker/saved/saved_file.h"
+#include "message/multi_dispatch.h"
 #include "net/legacy_servers.h"
 #include "os/clock.h"
 #include "os/fs.h"
@@ -547,18 +548,9 @@ static bool guest_may(const struct access *a, const struct net_address *from, en
            refuse(no, REFUSED_NO_PERMISSION, "%s, or use users: authenticationEnabled=true", err.text);
 }
 
-static bool user_may(const struct access_user *u, const struct net_address *from, unsigned permissions,
-                     enum resource type, struct str name, struct refusal *no)
+static bool rules_let(const struct access_user *u, const struct net_address *from, unsigned permissions,
+                      enum resource type, struct str name, struct refusal *no)
 {
-    static const struct str retry = STR_LIT("%RETRY%");
-    if (type == RESOURCE_SERVER || type == RESOURCE_CLUSTER) {
-        type = RESOURCE_CLUSTER;
-        name = str_is_null(name) ? str_from(u->access->cluster) : name;
-    } else if (type == RESOURCE_TOPIC && name.len && str_starts(name, retry)) {
-        type = RESOURCE_GROUP; /* a permission for a group includes the group's retry topic */
-        name = str_skip(name, retry.len);
-        permissions |= permissions & MAY_PUB ? MAY_SUB : 0;
-    }
     enum verdict v = rules_judge(u->rules, type, name, permissions, from);
     char host[64], needed[PERMISSION_NAMES];
     /* The refusal has the text of Java's broker, followed by the permission needed. */
@@ -568,6 +560,28 @@ static bool user_may(const struct access_user *u, const struct net_address *from
                   STR_ARG(net_address_host(from, host)),
                   v == VERDICT_DENY ? "the decision is deny." : "no matched policies.",
                   permission_names(permissions, needed));
+}
+
+/* Topics whose names derive from others have the permissions of those. */
+static bool user_may(const struct access_user *u, const struct net_address *from, unsigned permissions,
+                     enum resource type, struct str name, struct refusal *no)
+{
+    static const struct str retry = STR_LIT("%RETRY%");
+    struct str owner, rest;
+    if (type == RESOURCE_SERVER || type == RESOURCE_CLUSTER)
+        return rules_let(u, from, permissions, RESOURCE_CLUSTER,
+                         str_is_null(name) ? str_from(u->access->cluster) : name, no);
+    if (type != RESOURCE_TOPIC || name.len == 0 || name.ptr[0] != '%')
+        return rules_let(u, from, permissions, type, name, no);
+    if (!str_starts(name, retry))
+        return rules_let(u, from, permissions, type, msg_lite_parse(name, &owner, &rest) ? owner : name, no);
+    /* A permission for a group includes the group's retry topic. That of pops, GROUP+TOPIC, needs both. */
+    rest = str_skip(name, retry.len);
+    permissions |= permissions & MAY_PUB ? MAY_SUB : 0;
+    const char *plus = rest.len ? memchr(rest.ptr, '+', rest.len) : NULL;
+    owner = plus ? str_make(rest.ptr, (size_t)(plus - rest.ptr)) : rest;
+    return rules_let(u, from, permissions, RESOURCE_GROUP, owner, no) &&
+           (plus == NULL || rules_let(u, from, permissions, RESOURCE_TOPIC, str_skip(rest, owner.len + 1), no));
 }
 
 bool access_lets(const struct access_user *u, const struct net_address *from, unsigned permissions, enum resource type,
@@ -590,6 +604,23 @@ bool access_may(const struct access_user *u, const struct net_address *from, uns
         return true;
     LOG_LIMITED(LOG_WARN, "broker", "refused: %s", no->text);
     return false;
+}
+
+struct str access_holder(const struct access_user *u)
+{
+    return u == NULL ? STR_NULL : u->kind == USER_NOBODY ? STR_LIT("") : access_user_name(u);
+}
+
+bool access_holder_may(struct access *a, struct str holder, const struct net_address *from, unsigned permissions,
+                       enum resource type, struct str name)
+{
+    struct refusal no;
+    if (str_is_null(holder) || !a->authorization)
+        return true;
+    struct access_user *u = take_user(a, holder);
+    bool may = u && u->enabled && access_lets(u, from, permissions, type, name, &no);
+    release(u);
+    return may;
 }
 
 static int load_accounts(struct access *a, struct err *err)

@@ -111,4 +111,11 @@ bool access_lets(const struct access_user *u, const struct net_address *from, un
 bool access_may(const struct access_user *u, const struct net_address *from, unsigned permissions, enum resource type,
                 struct str name, struct refusal *no);
 
+/* For checks after a request has ended, such as whether a registered client may be sent a message. */
+/* Returns the name to keep; null: a sender whose permissions are not checked. u may be NULL. */
+struct str access_holder(const struct access_user *u);
+/* Returns whether that sender has the permission now. */
+bool access_holder_may(struct access *a, struct str holder, const struct net_address *from, unsigned permissions,
+                       enum resource type, struct str name);
+
 #endif

@@ -37,4 +37,11 @@ static inline bool caller_may(const struct caller *c, unsigned permissions, enum
     return c->user == NULL || access_may(c->user, c->peer, permissions, r, name, no);
 }
 
+/* Returns whether the caller has a permission, without refusing or logging anything. */
+static inline bool caller_has(const struct caller *c, unsigned permissions, enum resource r, struct str name)
+{
+    struct refusal no;
+    return c->user == NULL || access_lets(c->user, c->peer, permissions, r, name, &no);
+}
+
 #endif

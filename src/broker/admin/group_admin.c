@@ -19,6 +19,18 @@
 #include "os/clock.h"
 #include "store/deletion.h"
 
+/* A group that is bound to a topic is listed with it, and its lags tell the topic's lite topics. */
+static bool may_bind(const struct caller *c, const struct group_config *config, struct refusal *no)
+{
+    for (size_t i = 0; i < config->attribute_count; i++) {
+        struct str key = config->attributes[i].key, topic = config->attributes[i].value;
+        if ((str_eqz(key, "+lite.bind.topic") || str_eqz(key, "lite.bind.topic")) &&
+            !caller_may(c, MAY_SUB | MAY_CREATE | MAY_UPDATE, RESOURCE_TOPIC, topic, no))
+            return false;
+    }
+    return true;
+}
+
 static bool update(struct broker *b, const struct caller *c, const struct group_config *configs, size_t n,
                    struct refusal *no)
 {
@@ -32,7 +44,7 @@ static bool update(struct broker *b, const struct caller *c, const struct group_
             return refuse(no, REFUSED_INVALID_PARAMETER,
                           "The specified group: %.*s, is longer than group max length: %d", STR_ARG(configs[i].name),
                           GROUP_NAME_NEW_MAX);
-        if (!caller_may(c, MAY_CREATE, RESOURCE_GROUP, configs[i].name, no))
+        if (!caller_may(c, MAY_CREATE, RESOURCE_GROUP, configs[i].name, no) || !may_bind(c, &configs[i], no))
             return false;
         for (size_t j = 0; j < configs[i].attribute_count && !b->lite; j++)
             if (str_eqz(configs[i].attributes[j].key, "+lite.bind.topic"))

@@ -1,5 +1,6 @@
 #include "broker/admin/message_query.h"
 
+#include "broker/access/named_record.h"
 #include "broker/admin/connections.h"
 #include "broker/broker_int.h"
 #include "broker/filter/consumer_filter.h"
@@ -48,7 +49,7 @@ bool message_view(struct broker *b, const struct caller *c, int64_t physical_off
 {
     struct msg_view view;
     size_t before = record->len;
-    enum read_verdict verdict = store_read(b->store, physical_offset, record, &view);
+    enum read_verdict verdict = named_record_read(b->store, c, physical_offset, record, &view);
     if (verdict == READ_UNREADABLE)
         return refuse(no, REFUSED_SYSTEM_ERROR, "the message at log offset %lld cannot be read now. Try again later",
                       (long long)physical_offset);

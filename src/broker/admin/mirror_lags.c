@@ -9,6 +9,8 @@ enum { TOO_LATE_MS = 30000 };
 bool mirror_lags_report(struct broker *b, const struct caller *c, struct str source, const struct mirror_lag *lags,
                         size_t n, struct refusal *no)
 {
+    if (!caller_may(c, MAY_GET, RESOURCE_CLUSTER, STR_NULL, no))
+        return false;
     for (size_t i = 0; i < n; i++)
         if (!caller_may(c, MAY_PUB, RESOURCE_TOPIC, lags[i].topic, no))
             return false;

@@ -7,7 +7,7 @@
 
 struct broker;
 
-/* Keeps a report, for which the caller has to be allowed to send to its topics. */
+/* Keeps a report, for which the caller has to be allowed to see the cluster and to send to its topics. */
 bool mirror_lags_report(struct broker *b, const struct caller *c, struct str source, const struct mirror_lag *lags,
                         size_t n, struct refusal *no);
 /* Lists the lags in the arena. A slave has none, as mirrors report to masters. */

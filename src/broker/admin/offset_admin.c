@@ -18,6 +18,7 @@
 #include "broker/offset/consumer_offset.h"
 #include "broker/offset/queue_offset.h"
 #include "broker/topic/topic_manager.h"
+#include "message/pop_handle.h"
 
 enum { CLIENT_KNOWS_RESET = 27 /* V3_0_7_SNAPSHOT */ };
 
@@ -186,7 +187,8 @@ bool offsets_clone(struct broker *b, const struct caller *c, struct str from_gro
     struct str *topics = &topic;
     size_t n = 1;
     if ((!str_blank(topic) && !caller_may(c, MAY_UPDATE, RESOURCE_TOPIC, topic, no)) ||
-        !caller_may(c, MAY_UPDATE, RESOURCE_GROUP, to_group, no) || !check_role(b, "clone", no))
+        !caller_may(c, MAY_UPDATE, RESOURCE_GROUP, to_group, no) ||
+        !caller_may(c, MAY_GET | MAY_UPDATE, RESOURCE_GROUP, from_group, no) || !check_role(b, "clone", no))
         return false;
     if (group_known(b->groups, to_group) == NULL)
         return refuse(no, REFUSED_SUBSCRIPTION_GROUP_NOT_EXIST, "Group %.*s does not exist", STR_ARG(to_group));
@@ -197,6 +199,8 @@ bool offsets_clone(struct broker *b, const struct caller *c, struct str from_gro
     for (size_t i = 0; i < n; i++)
         if (topic_find(b->topics, topics[i]) && (even_unsubscribed || group_consumes(b, from_group, topics[i])))
             topics[chosen++] = topics[i];
+    for (size_t i = 0; ok && str_blank(topic) && i < chosen; i++)
+        ok = pop_kind_of(topics[i]) != POP_NORMAL || caller_may(c, MAY_UPDATE, RESOURCE_TOPIC, topics[i], no);
     for (size_t i = 0; ok && i < chosen; i++)
         ok = discard_clone(b, from_group, to_group, topics[i], no);
     ok = ok && discard_order_is_kept(b, no);

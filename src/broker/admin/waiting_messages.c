@@ -85,6 +85,10 @@ bool waiting_messages(struct broker *b, const struct caller *c, const struct wai
     *next = -1;
     if (!caller_may(c, MAY_GET, RESOURCE_TOPIC, args->topic, no))
         return false;
+    /* Messages wait in system and retry topics. Of any other the answer would tell the length. */
+    if (!topic_is_system(b->topics, args->waits_in) && pop_kind_of(args->waits_in) == POP_NORMAL &&
+        !caller_may(c, MAY_GET, RESOURCE_TOPIC, args->waits_in, no))
+        return false;
     struct cq *q = store_queue(b->store, args->waits_in, args->queue_id, false);
     if (q == NULL)
         return true;

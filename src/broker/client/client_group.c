@@ -98,6 +98,7 @@ static void free_client(const struct consumer_client *c)
 {
     free_text(c->client_id);
     free_text(c->properties);
+    free_text(c->user);
 }
 
 void client_group_free(struct client_group *g)
@@ -136,8 +137,23 @@ static struct str copy_text(struct str s)
     return copy ? str_make(copy, s.len) : STR_NULL;
 }
 
+/* Returns false if out of memory. */
+static bool set_user(struct consumer_client *there, struct str user)
+{
+    if (str_is_null(there->user) == str_is_null(user) && str_eq(there->user, user))
+        return true;
+    struct str copy = copy_text(user);
+    if (str_is_null(copy) && !str_is_null(user))
+        return false;
+    free_text(there->user);
+    there->user = copy;
+    return true;
+}
+
 static int refresh(struct client_group *g, struct consumer_client *there, const struct consumer_client *client)
 {
+    if (!set_user(there, client->user))
+        return -1;
     there->last_update_ms = client->last_update_ms;
     there->version = client->version;
     there->language = client->language;
@@ -166,12 +182,15 @@ int client_group_put(struct client_group *g, const struct consumer_client *clien
     if (!ARRAY_ROOM(g->clients, &g->cap, g->count + 1))
         return -1;
     char *id = str_dupz(client->client_id);
-    if (id == NULL || !conns_add(g->conns, client->conn, g)) {
+    there = &g->clients[g->count];
+    *there = *client;
+    there->user = STR_NULL;
+    if (id == NULL || !set_user(there, client->user) || !conns_add(g->conns, client->conn, g)) {
+        free_text(there->user);
         free(id);
         return -1;
     }
-    there = &g->clients[g->count++];
-    *there = *client;
+    g->count++;
     there->client_id = str_make(id, client->client_id.len);
     there->properties = copy_text(client->properties);
     there->joined_ms = client->last_update_ms;
@@ -256,7 +275,8 @@ bool client_copy(struct arena *a, const struct consumer_client *from, struct con
     *to = *from;
     to->client_id = arena_str(a, from->client_id);
     to->properties = str_is_null(from->properties) ? STR_NULL : arena_str(a, from->properties);
-    return to->client_id.ptr != NULL;
+    to->user = str_is_null(from->user) ? STR_NULL : arena_str(a, from->user);
+    return to->client_id.ptr != NULL && str_is_null(to->user) == str_is_null(from->user);
 }
 
 void client_group_copy(const struct client_group *g, struct arena *a, struct consumer_client **clients, size_t *n)

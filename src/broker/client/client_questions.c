@@ -8,6 +8,7 @@
  */
 #include "broker/client/client_questions.h"
 
+#include "broker/access/named_record.h"
 #include "broker/broker_int.h"
 #include "broker/client/consumer_manager.h"
 #include "broker/group/subscription_group.h"
@@ -72,7 +73,7 @@ static bool read_message(struct broker *b, const struct caller *c, struct str id
     struct msg_view view;
     int64_t offset;
     if (!str_is_null(id) && msg_id_parse(id, &host, &offset) &&
-        store_read(b->store, offset, record, &view) == READ_FOUND)
+        named_record_read(b->store, c, offset, record, &view) == READ_FOUND)
         return caller_may(c, MAY_SUB, RESOURCE_TOPIC, view.m.topic, no);
     return refuse(no, REFUSED_SYSTEM_ERROR, "there is no message with the id <%.*s> on this broker", STR_ARG(id));
 }

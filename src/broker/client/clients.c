@@ -84,14 +84,14 @@ static void register_producer(struct broker *b, const struct consumer_client *cl
         producer_register(b->producers, group, client);
 }
 
-static bool may_join(const struct caller *c, const struct heartbeat *h, struct refusal *no)
+static bool may_join(struct broker *b, const struct caller *c, const struct heartbeat *h, struct refusal *no)
 {
     for (size_t i = 0; i < h->consumer_count; i++) {
         const struct consumer_data *consumer = &h->consumers[i];
         if (!caller_may(c, MAY_SUB, RESOURCE_GROUP, consumer->group, no))
             return false;
         for (size_t j = 0; j < consumer->sub_count; j++)
-            if (!consume_may(c, MAY_SUB, consumer->subs[j].topic, consumer->group, no))
+            if (!consume_may(b, c, MAY_SUB, consumer->subs[j].topic, consumer->group, no))
                 return false;
     }
     return true;
@@ -110,6 +110,7 @@ struct consumer_client client_calling(const struct caller *c, struct str client_
 {
     return (struct consumer_client){
         .client_id = client_id,
+        .user = access_holder(c->user),
         .conn = c->conn,
         .face = c->face,
         .peer = *c->peer,
@@ -124,7 +125,7 @@ bool client_heartbeat(struct broker *b, const struct caller *c, const struct hea
 {
     struct consumer_client client = client_calling(c, h->client_id);
     client.properties = h->properties;
-    if (!may_join(c, h, no))
+    if (!may_join(b, c, h, no))
         return false;
     if (str_blank(h->client_id))
         return refuse(no, REFUSED_SYSTEM_ERROR, "cannot read the heartbeat: it has no clientID");
@@ -156,7 +157,7 @@ bool client_check_filter(struct broker *b, const struct caller *c, struct str gr
                          struct refusal *no)
 {
     struct err err;
-    if (!consume_may(c, MAY_SUB, s->topic, group, no))
+    if (!consume_may(b, c, MAY_SUB, s->topic, group, no))
         return false;
     if (subscription_is_tag_type(s->type))
         return true;

@@ -15,6 +15,7 @@
 struct consumer_client {
     struct str client_id;
     struct str properties; /* how the application describes the client to operators, as a JSON object; may be null */
+    struct str user;       /* sender of the last heartbeat (access_holder) */
     struct net_ref conn;
     const struct client_face *face; /* functions to reach the client; NULL: it cannot be reached */
     struct net_address peer;
@@ -88,6 +89,7 @@ void consumer_groups_of_topic(struct consumer_manager *m, struct str topic, stru
                               size_t *n);
 
 /* ---- connected producers ---- */
+struct access;
 struct producer_manager;
 struct producer_manager *producer_manager_new(void);
 void producer_manager_free(struct producer_manager *m);
@@ -95,10 +97,19 @@ void producer_register(struct producer_manager *m, struct str group, const struc
 void producer_unregister(struct producer_manager *m, struct str group, struct str client_id, struct net_ref conn);
 void producer_conn_closed(struct producer_manager *m, struct net_ref conn);
 void producer_expire(struct producer_manager *m, int64_t now_ms, int64_t timeout_ms);
+/* The permission that a producer needs to be sent a message of a topic. */
+struct producer_need {
+    struct access *access;
+    unsigned permissions;
+    struct str topic;
+};
 /* Find a producer: producer_of_client by its client id, for reply messages; producer_pick one of a group, in turn, for
- * transaction checks. Both return false if there is none. */
-bool producer_of_client(struct producer_manager *m, struct str client_id, struct client_ref *out);
-bool producer_pick(struct producer_manager *m, struct str group, struct client_ref *out);
+ * transaction checks. Anybody may use any id and any group, so only producers count that have what is needed; NULL:
+ * nothing. Both return false if there is none. */
+bool producer_of_client(struct producer_manager *m, struct str client_id, const struct producer_need *need,
+                        struct client_ref *out);
+bool producer_pick(struct producer_manager *m, struct str group, const struct producer_need *need,
+                   struct client_ref *out);
 void producer_clients(struct producer_manager *m, struct str group, struct arena *a, struct consumer_client **clients,
                       size_t *n);
 void producer_groups(struct producer_manager *m, struct arena *a, struct str **names, size_t *n);

@@ -162,11 +162,11 @@ bool lock_maybe_held(struct lock_manager *m, struct str group)
     return clock_mono_ms() - atomic_load(&m->lost_ms) < m->max_live_ms || lock_any_held(m, group);
 }
 
-static bool may_hold(const struct caller *c, struct str group, const struct message_queue *queues, size_t n,
-                     struct refusal *no)
+static bool may_hold(struct broker *b, const struct caller *c, struct str group, const struct message_queue *queues,
+                     size_t n, struct refusal *no)
 {
     for (size_t i = 0; c->user && i < n; i++)
-        if (!consume_may(c, MAY_SUB, queues[i].topic, group, no))
+        if (!consume_may(b, c, MAY_SUB, queues[i].topic, group, no))
             return false;
     return caller_may(c, MAY_SUB, RESOURCE_GROUP, group, no);
 }
@@ -175,7 +175,7 @@ bool queues_lock(struct broker *b, const struct caller *c, struct str group, str
                  struct message_queue *queues, size_t *n, struct refusal *no)
 {
     size_t locked = 0;
-    if (!may_hold(c, group, queues, *n, no))
+    if (!may_hold(b, c, group, queues, *n, no))
         return false;
     for (size_t i = 0; i < *n; i++) {
         struct message_queue q = queues[i];
@@ -189,7 +189,7 @@ bool queues_lock(struct broker *b, const struct caller *c, struct str group, str
 bool queues_unlock(struct broker *b, const struct caller *c, struct str group, struct str client_id,
                    const struct message_queue *queues, size_t n, struct refusal *no)
 {
-    if (!may_hold(c, group, queues, n, no))
+    if (!may_hold(b, c, group, queues, n, no))
         return false;
     for (size_t i = 0; i < n; i++)
         lock_release(b->locks, group, queues[i].topic, queues[i].broker_name, queues[i].id, client_id);

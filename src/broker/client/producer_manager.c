@@ -1,10 +1,12 @@
 /*
  * Producer groups, managed like those in consumer_manager.c, but without subscriptions. A second table finds the
  * connection of a client by the client id. If several connections have the same id, it has the last one that
- * registered. An entry is removed when its connection leaves its last group.
+ * registered, unless that is another user's, who must not get the replies of the first. An entry is removed when its
+ * connection leaves its last group.
  */
 #include "base/map_value.h"
 #include "base/need.h"
+#include "broker/access/access.h"
 #include "broker/client/consumer_manager_int.h"
 #include "os/thread.h"
 #include <stdlib.h>
@@ -51,8 +53,19 @@ static void drop_if_empty(struct producer_manager *m, struct client_group *g)
     }
 }
 
+/* Returns the producer that has the id; NULL: none. */
+static const struct consumer_client *client_with_id(const struct producer_manager *m, struct str client_id)
+{
+    const struct client_ref *ref = map_get(&m->clients, client_id);
+    const struct client_group *g = ref ? client_conns_first(&m->conns, ref->conn) : NULL;
+    return g ? client_group_find(g, ref->conn) : NULL;
+}
+
 static void remember_client(struct producer_manager *m, const struct consumer_client *client)
 {
+    const struct consumer_client *first = client_with_id(m, client->client_id);
+    if (first && first->user.len && !str_is_null(client->user) && !str_eq(first->user, client->user))
+        return;
     struct client_ref *ref = map_value(&m->clients, client->client_id, sizeof *ref);
     if (ref)
         *ref = (struct client_ref){client->conn, client->face};
@@ -133,26 +146,39 @@ void producer_expire(struct producer_manager *m, int64_t now_ms, int64_t timeout
     }
 }
 
-bool producer_of_client(struct producer_manager *m, struct str client_id, struct client_ref *out)
+static bool has_needed(const struct consumer_client *c, const struct producer_need *need)
 {
-    pthread_mutex_lock(&m->lock);
-    const struct client_ref *ref = map_get(&m->clients, client_id);
-    if (ref)
-        *out = *ref;
-    pthread_mutex_unlock(&m->lock);
-    return ref != NULL;
+    return need == NULL ||
+           access_holder_may(need->access, c->user, &c->peer, need->permissions, RESOURCE_TOPIC, need->topic);
 }
 
-bool producer_pick(struct producer_manager *m, struct str group, struct client_ref *out)
+bool producer_of_client(struct producer_manager *m, struct str client_id, const struct producer_need *need,
+                        struct client_ref *out)
 {
     pthread_mutex_lock(&m->lock);
-    const struct client_group *g = map_get(&m->groups, group);
-    if (g) {
-        const struct consumer_client *c = &g->clients[m->next++ % g->count];
+    const struct consumer_client *c = client_with_id(m, client_id);
+    bool found = c && has_needed(c, need);
+    if (found)
         *out = (struct client_ref){c->conn, c->face};
+    pthread_mutex_unlock(&m->lock);
+    return found;
+}
+
+bool producer_pick(struct producer_manager *m, struct str group, const struct producer_need *need,
+                   struct client_ref *out)
+{
+    bool found = false;
+    pthread_mutex_lock(&m->lock);
+    const struct client_group *g = map_get(&m->groups, group);
+    size_t first = g ? m->next++ : 0;
+    for (size_t i = 0; g && !found && i < g->count; i++) {
+        const struct consumer_client *c = &g->clients[(first + i) % g->count];
+        found = has_needed(c, need);
+        if (found)
+            *out = (struct client_ref){c->conn, c->face};
     }
     pthread_mutex_unlock(&m->lock);
-    return g != NULL;
+    return found;
 }
 
 void producer_clients(struct producer_manager *m, struct str group, struct arena *a, struct consumer_client **clients,

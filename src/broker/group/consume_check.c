@@ -2,24 +2,32 @@
 
 #include "broker/broker_int.h"
 #include "broker/group/subscription_group.h"
+#include "message/pop_handle.h"
 #include "model/mirrored.h"
 
-/* Returns whether the topic is a retry topic of the group: %RETRY%GROUP or, for pops, %RETRY%GROUP+TOPIC or
- * %RETRY%GROUP_TOPIC. */
+/* Returns the topic whose permission counts if the group reads `topic`. For a retry topic of its pops,
+ * %RETRY%GROUP+TOPIC or %RETRY%GROUP_TOPIC, that is TOPIC. The second name may as well be that of another group's retry
+ * topic, so it counts only if there is such a topic. */
+static struct str topic_behind(struct broker *b, struct str topic, struct str group)
+{
+    struct str popped = pop_normal_topic(topic, group);
+    bool ambiguous = popped.len < topic.len && pop_kind_of(topic) == POP_RETRY_V1;
+    return !ambiguous || (b && topic_find(b->topics, popped)) ? popped : topic;
+}
+
 static bool is_retry_topic_of(struct str group, struct str topic)
 {
     static const struct str retry = STR_LIT("%RETRY%");
-    if (!str_starts(topic, retry) || !str_starts(str_skip(topic, retry.len), group))
-        return false;
-    struct str rest = str_skip(topic, retry.len + group.len);
-    return rest.len == 0 || rest.ptr[0] == '+' || rest.ptr[0] == '_';
+    return str_starts(topic, retry) && str_eq(str_skip(topic, retry.len), group);
 }
 
-bool consume_may(const struct caller *c, unsigned permissions, struct str topic, struct str group, struct refusal *no)
+bool consume_may(struct broker *b, const struct caller *c, unsigned permissions, struct str topic, struct str group,
+                 struct refusal *no)
 {
     if (c->user == NULL)
         return true;
-    return (is_retry_topic_of(group, topic) || caller_may(c, permissions, RESOURCE_TOPIC, topic, no)) &&
+    return (is_retry_topic_of(group, topic) ||
+            caller_may(c, permissions, RESOURCE_TOPIC, topic_behind(b, topic, group), no)) &&
            caller_may(c, permissions, RESOURCE_GROUP, group, no);
 }
 

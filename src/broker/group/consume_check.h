@@ -12,8 +12,10 @@ struct broker;
 struct group;
 
 /* Checks whether the caller may read the topic for this group; one of the permissions is sufficient. A group's retry
- * topics need no permission of their own. */
-bool consume_may(const struct caller *c, unsigned permissions, struct str topic, struct str group, struct refusal *no);
+ * topics need no permission of their own; those for pops need that for the topic that was popped. b: NULL in a
+ * proxy, whose clients do not name those. */
+bool consume_may(struct broker *b, const struct caller *c, unsigned permissions, struct str topic, struct str group,
+                 struct refusal *no);
 /* Checks a topic for a consumer. t: the topic found by `name`; NULL is refused. */
 bool consume_check_topic(const struct topic *t, struct str name, struct refusal *no);
 /* Refuses consumers of a topic whose home is another region. Tools and mirrors may read it. */

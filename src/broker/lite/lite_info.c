@@ -224,7 +224,8 @@ bool lite_client_info_get(struct broker *b, const struct caller *c, struct str t
                           struct str client_id, size_t max, struct arena *a, struct lite_client_info *out,
                           struct refusal *no)
 {
-    if (!caller_may(c, MAY_GET, RESOURCE_GROUP, group, no) || check_topic(b, topic, no) == NULL)
+    if (!caller_may(c, MAY_GET, RESOURCE_GROUP, group, no) ||
+        !caller_may(c, MAY_SUB | MAY_GET, RESOURCE_TOPIC, topic, no) || check_topic(b, topic, no) == NULL)
         return false;
     if (group_find(b->groups, group) == NULL)
         return refuse(no, REFUSED_SUBSCRIPTION_GROUP_NOT_EXIST, "Group [%.*s] not exist.", STR_ARG(group));
@@ -306,7 +307,8 @@ bool lite_group_info_get(struct broker *b, const struct caller *c, struct str gr
 {
     struct buf queue = {0};
     *out = (struct lite_group_info){0};
-    if (!caller_may(c, MAY_GET, RESOURCE_GROUP, group, no) || str_is_null(out->topic = check_group(b, group, a, no)))
+    if (!caller_may(c, MAY_GET, RESOURCE_GROUP, group, no) || str_is_null(out->topic = check_group(b, group, a, no)) ||
+        !caller_may(c, MAY_SUB | MAY_GET, RESOURCE_TOPIC, out->topic, no))
         return false;
     if (lite_topic.len == 0)
         return all_lags(b, group, max, a, out) || no_memory(no);

@@ -255,7 +255,7 @@ bool lite_subscribe(struct broker *b, const struct caller *c, const struct lite_
 {
     struct lite_change g = {.l = b->lite, .s = s};
     bool wants = s->action == LITE_ADD || s->action == LITE_SET;
-    if (!consume_may(c, MAY_SUB, s->topic, s->group, no) || !lite_is_on(b, no) || !check_names(s, no))
+    if (!consume_may(b, c, MAY_SUB, s->topic, s->group, no) || !lite_is_on(b, no) || !check_names(s, no))
         return false;
     g.group = wants ? group_find(b->groups, s->group) : group_known(b->groups, s->group);
     if (wants && (g.group == NULL || !atomic_load(&g.group->consume_enable)))

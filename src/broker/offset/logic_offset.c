@@ -155,10 +155,10 @@ static bool at_an_end(const struct mapped_offset *a, int64_t *answer, struct ref
 }
 
 /* Checks the caller's permission. Other brokers cannot check it, because this broker asks them under its own name. */
-static bool may(const struct caller *c, const struct offset_question *q, struct refusal *no)
+static bool may(struct broker *b, const struct caller *c, const struct offset_question *q, struct refusal *no)
 {
     if (q->what == OFFSET_CONSUMED || q->what == OFFSET_COMMIT)
-        return consume_may(c, MAY_SUB | (q->what == OFFSET_COMMIT ? MAY_UPDATE : MAY_GET), q->topic, q->group, no);
+        return consume_may(b, c, MAY_SUB | (q->what == OFFSET_COMMIT ? MAY_UPDATE : MAY_GET), q->topic, q->group, no);
     return queue_may_ask(c, q->topic, q->what != OFFSET_BEGIN && q->what != OFFSET_BEGIN_TIME, no);
 }
 
@@ -167,7 +167,7 @@ bool logic_offset_answer(struct broker *b, const struct caller *c, const struct 
                          struct refusal *no)
 {
     struct mapped_offset a = {b, c, m, logic_queue(m, q->queue_id), q, ask, arg};
-    if (!may(c, q, no))
+    if (!may(b, c, q, no))
         return false;
     if (logic_queue_leader(m, a.queue) == NULL || segment_at(a.queue, 0) == NULL) {
         refuse(no, REFUSED_NOT_LEADER_FOR_QUEUE, "%.*s-%d does not exit in request process of current broker %.*s",

@@ -24,7 +24,7 @@ static bool has_begin(struct broker *b, const struct offset_place *p, int64_t *o
 bool consumer_offset_get(struct broker *b, const struct caller *c, const struct offset_place *p, bool zero_if_new,
                          int64_t *offset, struct refusal *no)
 {
-    if (!consume_may(c, MAY_SUB | MAY_GET, p->topic, p->group, no))
+    if (!consume_may(b, c, MAY_SUB | MAY_GET, p->topic, p->group, no))
         return false;
     *offset = offset_query(b->offsets, p->group, p->topic, p->queue_id);
     if (*offset >= 0)
@@ -42,7 +42,7 @@ bool consumer_offset_get(struct broker *b, const struct caller *c, const struct 
 static bool may_commit(struct broker *b, const struct caller *c, const struct offset_place *p, int64_t offset,
                        struct refusal *no)
 {
-    if (!consume_may(c, MAY_SUB | MAY_UPDATE, p->topic, p->group, no))
+    if (!consume_may(b, c, MAY_SUB | MAY_UPDATE, p->topic, p->group, no))
         return false;
     if (group_known(b->groups, p->group) == NULL)
         return refuse(no, REFUSED_SUBSCRIPTION_GROUP_NOT_EXIST, "Group %.*s not exist!", STR_ARG(p->group));

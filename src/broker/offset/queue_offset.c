@@ -74,10 +74,9 @@ int64_t queue_last_offset(struct broker *b, struct cq *q)
 
 bool queue_may_ask(const struct caller *c, struct str topic, bool end, struct refusal *no)
 {
-    struct refusal silent;
     /* The permission to consume is not required, because an offset reveals no message: producers with a RocketMQ 4
      * account, for example, may ask for it. */
-    return c->user == NULL || (end && access_lets(c->user, c->peer, MAY_GET, RESOURCE_TOPIC, topic, &silent)) ||
+    return (end && caller_has(c, MAY_GET, RESOURCE_TOPIC, topic)) ||
            caller_may(c, end ? MAY_SUB | MAY_GET : MAY_GET, RESOURCE_TOPIC, topic, no);
 }
 

@@ -96,7 +96,7 @@ static struct group_request_mode mode_of(struct broker *b, const struct assign_a
 bool assign(struct broker *b, const struct caller *c, const struct assign_args *args, struct arena *a,
             struct assignment *out, struct refusal *no)
 {
-    if (!consume_may(c, MAY_SUB, args->topic, args->group, no))
+    if (!consume_may(b, c, MAY_SUB, args->topic, args->group, no))
         return false;
     const struct group_request_mode m = mode_of(b, args);
     size_t total, clients;

@@ -194,7 +194,7 @@ bool pop_ack(struct broker_loop *bl, const struct caller *c, const struct popped
              struct refusal *no)
 {
     net_assert_on_loop(bl->loop);
-    if (!consume_may(c, MAY_SUB, m->key.topic, m->key.group, no))
+    if (!consume_may(bl->broker, c, MAY_SUB, m->key.topic, m->key.group, no))
         return false;
     if (m->lite_topic.len)
         return lite_ack(bl->broker, m, no) && end_at_once(bl, op, NULL);
@@ -245,7 +245,7 @@ bool pop_ack_batch(struct broker_loop *bl, const struct caller *c, const struct 
 {
     net_assert_on_loop(bl->loop);
     for (size_t i = 0; i < n; i++)
-        if (!consume_may(c, MAY_SUB, batch[i].key.topic, batch[i].key.group, no))
+        if (!consume_may(bl->broker, c, MAY_SUB, batch[i].key.topic, batch[i].key.group, no))
             return false;
     if (n == 0)
         return refuse(no, REFUSED_NO_MESSAGE, NULL);
@@ -317,7 +317,7 @@ bool pop_change_invisible(struct broker_loop *bl, const struct caller *c, const 
 {
     struct pop_ack_result changed = {0};
     net_assert_on_loop(bl->loop);
-    if (!consume_may(c, MAY_SUB, m->key.topic, m->key.group, no))
+    if (!consume_may(bl->broker, c, MAY_SUB, m->key.topic, m->key.group, no))
         return false;
     if (m->lite_topic.len)
         return lite_change_invisible(bl->broker, m, invisible_ms, suspend, &changed, no) &&

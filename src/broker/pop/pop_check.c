@@ -77,7 +77,7 @@ bool pop_start(struct broker_loop *bl, const struct caller *c, const struct pop_
     int64_t now = clock_wall_ms(), born = a->born_time ? a->born_time : now;
     net_assert_on_loop(bl->loop);
     op->read.rights = consume_rights(b);
-    if (!consume_may(c, MAY_SUB, a->topic, a->group, no))
+    if (!consume_may(b, c, MAY_SUB, a->topic, a->group, no))
         return false;
     if (now - born - a->poll_ms > TOO_LATE_MS)
         return refuse(no, REFUSED_POLLING_TIMEOUT, "the broker[%s] pop message is timeout too much",
@@ -97,7 +97,7 @@ bool pop_notify(struct broker_loop *bl, const struct caller *c, const struct pop
                 struct refusal *no)
 {
     net_assert_on_loop(bl->loop);
-    if (!consume_may(c, MAY_SUB, a->topic, a->group, no) ||
+    if (!consume_may(bl->broker, c, MAY_SUB, a->topic, a->group, no) ||
         !begin_pop(bl, a, a->born_time ? a->born_time : clock_wall_ms(), op, no))
         return false;
     if (bl->broker->conf->useMessageFilterForNotification && !filter(bl->broker, a, op, no))
@@ -112,7 +112,7 @@ bool polling_info(struct broker *b, const struct caller *c, struct str topic, st
 {
     const struct pop_args a = {.topic = topic, .group = group, .queue_id = queue_id};
     struct pop_group *g =
-        consume_may(c, MAY_GET, topic, group, no) ? pop_check(b, topic_find(b->topics, topic), &a, "pop", no) : NULL;
+        consume_may(b, c, MAY_GET, topic, group, no) ? pop_check(b, topic_find(b->topics, topic), &a, "pop", no) : NULL;
     if (g == NULL)
         return false;
     struct pop_queue *q = queue_id >= 0 ? pop_group_queue(g, queue_id, false) : NULL;

@@ -103,7 +103,7 @@ static void peek(struct peek *p, struct topic *t, struct pop_group *g, int32_t q
 bool pop_peek(struct broker *b, const struct caller *c, const struct pop_args *a, struct pop_peeked *out,
               struct refusal *no)
 {
-    if (!consume_may(c, MAY_SUB, a->topic, a->group, no))
+    if (!consume_may(b, c, MAY_SUB, a->topic, a->group, no))
         return false;
     struct topic *t = topic_find(b->topics, a->topic);
     struct pop_group *g = pop_check(b, t, a, "peeking", no);

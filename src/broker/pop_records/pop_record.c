@@ -33,6 +33,10 @@ static void write_key(struct buf *out, const struct pop_key *k, int64_t offset)
  * records at once, so the property has the present time. */
 static void finish_message(struct msg *m, const char *tag, int64_t now, struct buf *body, struct buf *properties)
 {
+    /* The key has names from a client's receipt handle, which must not end it and add properties such as COPIES. */
+    for (size_t i = 0; i < properties->len; i++)
+        if (properties->data[i] == 2)
+            properties->data[i] = '?';
     /* The UNIQ_KEY ends with the record's tag. As in Java, that is "ack" even for a batch of acknowledgements
      * ("bAck"). */
     buf_add_str(properties, str_eqz(str_from(tag), TAG_CHECKPOINT) ? STR_LIT(TAG_CHECKPOINT) : STR_LIT(TAG_ACK));

@@ -255,7 +255,7 @@ bool pull_start(struct broker_loop *bl, const struct caller *c, const struct pul
 {
     net_assert_on_loop(bl->loop);
     uint32_t rights = consume_rights(bl->broker);
-    if (!consume_may(c, MAY_SUB, a->topic, a->group, no) || !pull_check(bl, a, op, no))
+    if (!consume_may(bl->broker, c, MAY_SUB, a->topic, a->group, no) || !pull_check(bl, a, op, no))
         return false;
     if (pull_tell_reset(op, a))
         return true;

@@ -35,8 +35,8 @@ static void pushed(void *arg, const struct client_answer *answer)
     finish_reply(op, answer->outcome == CLIENT_ANSWERED ? NULL : text);
 }
 
-static void push(struct broker *b, const struct caller *c, const struct send_args *a, struct str producer_group,
-                 struct buf *properties, struct reply_op *op)
+static void push(struct broker *b, const struct caller *c, const struct send_args *a, const struct topic *t,
+                 struct str producer_group, struct buf *properties, struct reply_op *op)
 {
     char born[64];
     struct str requester = msg_property(a->properties, STR_LIT(MSG_PROP_REPLY_TO_CLIENT));
@@ -46,7 +46,9 @@ static void push(struct broker *b, const struct caller *c, const struct send_arg
         return;
     }
     snprintf(op->requester, sizeof op->requester, "%.*s", STR_ARG(requester));
-    if (!producer_of_client(b->producers, requester, &to) || to.face == NULL) {
+    /* Requesters need no permission for the cluster's topic of replies. Those in other topics are not for everybody. */
+    const struct producer_need need = {b->access, MAY_PUB | MAY_SUB, t->name};
+    if (!producer_of_client(b->producers, requester, t->system ? NULL : &need, &to) || to.face == NULL) {
         char text[320];
         snprintf(text, sizeof text, "push reply message fail, channel of <%s> not found.", op->requester);
         finish_reply(op, text);
@@ -100,7 +102,7 @@ static void store(struct broker *b, const struct caller *c, const struct send_ar
 bool reply_start(struct broker *b, const struct caller *c, const struct send_args *a, struct str producer_group,
                  struct reply_op *op, struct refusal *no)
 {
-    if (!caller_may(c, MAY_PUB, RESOURCE_TOPIC, a->topic, no))
+    if (!send_may(c, a->topic, no) || !send_may_dispatch(b, c, a->topic, a->properties, no))
         return false;
     struct topic *t = send_check_topic(b, topic_find(b->topics, a->topic), a, no);
     int32_t queue_id = a->queue.id;
@@ -121,7 +123,7 @@ bool reply_start(struct broker *b, const struct caller *c, const struct send_arg
     }
     if (b->conf->storeReplyMessageEnable)
         store(b, c, a, t, buf_str(&properties), op);
-    push(b, c, a, producer_group, &properties, op);
+    push(b, c, a, t, producer_group, &properties, op);
     buf_free(&properties);
     return true;
 }

@@ -44,6 +44,7 @@ void send_look(struct str text, struct send_seen *s)
             break;
         case 'I':
             s->inner |= str_eqz(name, MSG_PROP_INNER_NUM);
+            s->dispatch |= str_eqz(name, MSG_PROP_MULTI_DISPATCH);
             break;
         case 'P':
             s->drop |= str_eqz(name, MSG_PROP_POP_CK);
@@ -143,12 +144,41 @@ static void add_lite_queue(struct broker *b, struct buf *properties, const struc
     buf_add_byte(properties, 2);
 }
 
+/* Returns false if out of memory. */
+static bool drop_queues(struct broker_loop *bl)
+{
+    const struct str dropped[] = {STR_LIT(MSG_PROP_MULTI_DISPATCH), STR_LIT(MSG_PROP_MULTI_OFFSET)};
+    struct buf kept = {0};
+    msg_properties_without(&kept, buf_str(&bl->scratch), dropped, 2);
+    bool whole = buf_ok(&bl->scratch) && buf_ok(&kept);
+    buf_clear(&bl->scratch);
+    buf_add_str(&bl->scratch, buf_str(&kept));
+    buf_free(&kept);
+    return whole;
+}
+
+/* Decides to which light message queues the message goes. A retry goes to none, nor when it becomes a dead letter,
+ * though clients leave the properties of the first delivery in it. */
+static bool choose_queues(struct broker_loop *bl, const struct caller *c, const struct topic *t, bool is_retry,
+                          const struct send_seen *s, struct refusal *no)
+{
+    if (is_retry)
+        return drop_queues(bl) || send_lacks_memory(no);
+    if (s->lite_topic.len == 0)
+        return send_may_dispatch(bl->broker, c, t->name, buf_str(&bl->scratch), no);
+    if (!send_check_lite_topic(t, s, no))
+        return false;
+    add_lite_queue(bl->broker, &bl->scratch, t, s->lite_topic);
+    return true;
+}
+
 static bool send_one(struct broker_loop *bl, const struct caller *c, const struct send_args *a, struct topic *t,
                      int32_t queue_id, struct send_op *op, struct refusal *no)
 {
     struct broker *b = bl->broker;
     struct send_seen s;
-    if (t->retry && !send_check_retry(b, c, a, &t, &queue_id, no))
+    bool is_retry = t->retry;
+    if (is_retry && !send_check_retry(b, c, a, &t, &queue_id, no))
         return false;
     if (a->body.len == 0)
         return refuse(no, REFUSED_SYSTEM_ERROR, "the message to topic %.*s has no body", STR_ARG(a->topic));
@@ -163,8 +193,8 @@ static bool send_one(struct broker_loop *bl, const struct caller *c, const struc
         s.uniq_key = str_make(id, msg_unique_id(id));
         msg_property_add(&bl->scratch, STR_LIT(MSG_PROP_UNIQ_KEY), s.uniq_key);
     }
-    if (s.lite_topic.len)
-        add_lite_queue(b, &bl->scratch, t, s.lite_topic);
+    if ((s.dispatch || s.lite_topic.len) && !choose_queues(bl, c, t, is_retry, &s, no))
+        return false;
     if (b->store_conf->enableLmqQuota && !send_check_lmq_quota(b, t->name, buf_str(&bl->scratch), no))
         return false;
     struct store_msg m = {.m = send_message(b, c, a, t, queue_id), .tags_code = s.tags.len ? java_hash(s.tags) : 0};
@@ -193,7 +223,7 @@ bool send_start(struct broker_loop *bl, const struct caller *c, const struct sen
                 struct refusal *no)
 {
     net_assert_on_loop(bl->loop);
-    if (!caller_may(c, MAY_PUB, RESOURCE_TOPIC, a->topic, no) || (a->batch && !send_check_batch(bl->broker, a, no)))
+    if (!send_may(c, a->topic, no) || (a->batch && !send_check_batch(bl->broker, a, no)))
         return false;
     struct topic *t = send_check_topic(bl->broker, broker_loop_topic(bl, a->topic), a, no);
     if (t == NULL)

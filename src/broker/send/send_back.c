@@ -1,7 +1,8 @@
 /*
  * Handles a message that a consumer could not process and sends back to the broker:
  *
- *   1. Read the message from the log, and compare its topic and id with those in the request.
+ *   1. Read the message from the log, and compare its topic and id with those in the request. The caller has to be
+ *      allowed to consume it.
  *   2. If the maximum number of retries is not reached, store it for %RETRY%GROUP, with its number of retries
  *      increased. The delay level grows with that number, so the message waits in the schedule topic first.
  *   3. Otherwise store it in %DLQ%GROUP.
@@ -11,9 +12,11 @@
  */
 #include "broker/send/send_back.h"
 
+#include "broker/access/named_record.h"
 #include "broker/broker_int.h"
 #include "broker/counts/stats.h"
 #include "broker/discard/discard.h"
+#include "broker/group/consume_check.h"
 #include "broker/group/subscription_group.h"
 #include "broker/ha/replicas.h"
 #include "broker/loop/put.h"
@@ -170,28 +173,44 @@ static bool has_others(const struct send_back_args *a, const struct msg *m)
     return (m->sys_flag & MSG_FLAG_INNER_BATCH) && !whole;
 }
 
+/* Checks that the caller could have got the message: from its topic, or from one of its light message queues. */
+static bool may_have(struct broker *b, const struct caller *c, struct str group, const struct msg *m,
+                     struct refusal *no)
+{
+    struct msg_multi multi;
+    struct str queue;
+    int64_t offset;
+    if (msg_multi_begin(&multi, m->topic, m->properties))
+        while (msg_multi_queue(&multi, &queue, &offset))
+            if (caller_has(c, MAY_SUB, RESOURCE_TOPIC, queue))
+                return true;
+    return consume_may(b, c, MAY_SUB, m->topic, group, no);
+}
+
 static bool take_back(struct broker *b, const struct caller *c, const struct send_back_args *a, const struct group *g,
                       struct topic *retry, int32_t queues, struct refusal *no)
 {
     struct buf record = {0};
     struct msg_view v;
     bool ok = false;
-    if (store_read(b->store, a->physical_offset, &record, &v) != READ_FOUND || !is_meant(a, &v.m))
+    if (named_record_read(b->store, c, a->physical_offset, &record, &v) != READ_FOUND || !is_meant(a, &v.m))
         refuse(no, REFUSED_SYSTEM_ERROR, "look message by offset failed, %lld", (long long)a->physical_offset);
     else if (has_others(a, &v.m))
         refuse(no, REFUSED_SYSTEM_ERROR, "%s", status_name(PUT_MESSAGE_ILLEGAL));
     else
-        ok = retry_or_bury(b, c, a, g, retry, queues, &v.m, no);
+        ok = may_have(b, c, a->group, &v.m, no) && retry_or_bury(b, c, a, g, retry, queues, &v.m, no);
     buf_free(&record);
     return ok;
 }
 
 /* A group without retry queues drops the messages on which it fails. They must not count as consumed. */
-static void record_dropped(struct broker *b, const struct send_back_args *a)
+static bool record_dropped(struct broker *b, const struct caller *c, const struct send_back_args *a, struct refusal *no)
 {
     struct buf record = {0};
     struct msg_view v;
-    if (store_read(b->store, a->physical_offset, &record, &v) == READ_FOUND && is_meant(a, &v.m))
+    bool found = named_record_read(b->store, c, a->physical_offset, &record, &v) == READ_FOUND && is_meant(a, &v.m);
+    bool ok = !found || may_have(b, c, a->group, &v.m, no);
+    if (found && ok)
         discard_note(b, &(struct discard){.reason = DISCARD_SKIPPED,
                                           .topic = v.m.topic,
                                           .queue_id = v.m.queue_id,
@@ -200,6 +219,7 @@ static void record_dropped(struct broker *b, const struct send_back_args *a)
                                           .group = a->group,
                                           .detail = STR_LIT("consuming failed, and the group has retryQueueNums=0")});
     buf_free(&record);
+    return ok;
 }
 
 bool send_back(struct broker *b, const struct caller *c, const struct send_back_args *a, struct refusal *no)
@@ -214,10 +234,8 @@ bool send_back(struct broker *b, const struct caller *c, const struct send_back_
         return refuse(no, REFUSED_NO_PERMISSION, "the broker[%s] sending message is forbidden (brokerPermission=%d)",
                       b->conf->brokerIP1, b->conf->brokerPermission);
     int32_t queues = atomic_load(&g->retry_queue_nums);
-    if (queues <= 0) {
-        record_dropped(b, a);
-        return true;
-    }
+    if (queues <= 0)
+        return record_dropped(b, c, a, no);
     struct topic *t = group_topic(b, "%RETRY%", a->group, queues, a->unit_mode ? TOPIC_FLAG_UNIT_SUB : 0, no);
     if (t == NULL)
         return false;

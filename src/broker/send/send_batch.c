@@ -93,7 +93,7 @@ static size_t count_entries(struct str body)
     return bad || body.len ? 0 : n;
 }
 
-static bool put_entries(struct broker_loop *bl, const struct store_msg *common, struct topic *t,
+static bool put_entries(struct broker_loop *bl, const struct caller *c, const struct store_msg *common, struct topic *t,
                         const struct send_args *a, const struct send_seen *batch, struct send_op *op,
                         struct refusal *no)
 {
@@ -113,7 +113,7 @@ static bool put_entries(struct broker_loop *bl, const struct store_msg *common, 
                           STR_ARG(a->topic), properties.len, MSG_PROPERTIES_MAX);
         send_look(properties, &s);
         /* Java's broker accepts a message without a key for a compaction topic, but never delivers it. */
-        if (!send_check_key(t, &s, no))
+        if (!send_check_key(t, &s, no) || (s.dispatch && !send_may_dispatch(bl->broker, c, t->name, properties, no)))
             return false;
         puts[n] = *common;
         puts[n].m.body = e.body;
@@ -151,6 +151,8 @@ bool send_batch(struct broker_loop *bl, const struct caller *c, const struct sen
     send_look(a->properties, &seen);
     arena_reset(&bl->arena);
     if (t->batch && seen.uniq_key.len) {
+        if (seen.dispatch && !send_may_dispatch(b, c, t->name, a->properties, no))
+            return false;
         send_complete(&bl->scratch, buf_str(&bl->stamp[b->conf->traceOn]), a->properties, &seen);
         struct str properties = arena_str(&bl->arena, buf_str(&bl->scratch));
         if (properties.ptr == NULL || !buf_ok(&bl->scratch))
@@ -158,5 +160,5 @@ bool send_batch(struct broker_loop *bl, const struct caller *c, const struct sen
         return put_inner_batch(bl, c, a, t, queue, queue_id, &seen, properties, op, no);
     }
     struct store_msg common = {.m = send_message(b, c, a, t, queue_id), .queue = queue};
-    return put_entries(bl, &common, t, a, &seen, op, no);
+    return put_entries(bl, c, &common, t, a, &seen, op, no);
 }

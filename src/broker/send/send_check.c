@@ -112,6 +112,37 @@ void send_by_priority(const struct topic *t, struct send_seen *s, int32_t *queue
     }
 }
 
+bool send_may(const struct caller *c, struct str topic, struct refusal *no)
+{
+    /* The records of these topics are orders to the broker: to deliver a message to any topic, to acknowledge those of
+     * any group. Only other brokers have a reason to send them. */
+    bool orders = topic.len && topic.ptr[0] == 'r' &&
+                  (str_starts(topic, STR_LIT("rmq_sys_REVIVE_LOG_")) || str_eqz(topic, "rmq_sys_wheel_timer"));
+    return caller_may(c, MAY_PUB, RESOURCE_TOPIC, topic, no) &&
+           (!orders || caller_may(c, MAY_UPDATE, RESOURCE_CLUSTER, STR_NULL, no));
+}
+
+bool send_may_dispatch(const struct broker *b, const struct caller *c, struct str topic, struct str properties,
+                       struct refusal *no)
+{
+    struct str name;
+    bool bad;
+    if (!b->store_conf->enableLmq || !b->store_conf->enableMultiDispatch)
+        return true;
+    for (struct str names = msg_multi_names(topic, properties); msg_multi_next(&names, &name, &bad);)
+        if (!bad && !caller_may(c, MAY_PUB, RESOURCE_TOPIC, name, no))
+            return false;
+    return true;
+}
+
+bool send_check_lite_topic(const struct topic *t, const struct send_seen *s, struct refusal *no)
+{
+    return (memchr(s->lite_topic.ptr, ',', s->lite_topic.len) == NULL &&
+            memchr(t->name.ptr, ',', t->name.len) == NULL) ||
+           refuse(no, REFUSED_MESSAGE_ILLEGAL, "'%.*s' cannot be a lite topic of %s: neither name may have a comma",
+                  STR_ARG(s->lite_topic), t->name.ptr);
+}
+
 /* Checks the maximum number of light message queues. They are counted only if the message would create a new one. */
 bool send_check_lmq_quota(struct broker *b, struct str topic, struct str properties, struct refusal *no)
 {

@@ -56,7 +56,8 @@ bool send_copies(struct broker_loop *bl, const struct caller *c, const struct se
     struct broker *b = bl->broker;
     int32_t queue_id = a->queue_id;
     net_assert_on_loop(bl->loop);
-    if (!caller_may(c, MAY_PUB, RESOURCE_TOPIC, a->topic, no))
+    /* A producer must not write to a standby, or choose offsets and store times. */
+    if (!caller_may(c, MAY_GET, RESOURCE_CLUSTER, STR_NULL, no) || !send_may(c, a->topic, no))
         return false;
     struct topic *t = find_topic(bl, a, no);
     if (t == NULL || !send_check_queue(t, c, 0, &queue_id, no))
@@ -75,6 +76,8 @@ bool send_copies(struct broker_loop *bl, const struct caller *c, const struct se
         struct msg_view v;
         msg_decode((const uint8_t *)rest.ptr, rest.len, &v);
         rest = str_skip(rest, v.size);
+        if (!send_may_dispatch(b, c, t->name, v.m.properties, no))
+            return false;
         puts[i] = (struct store_msg){.m = v.m, .queue = queue, .tags_code = msg_tags_code(v.m.properties)};
         puts[i].m.topic = t->name;
         puts[i].m.queue_id = queue_id;

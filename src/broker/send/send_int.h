@@ -9,7 +9,7 @@
 /* Properties of a message that matter for sending it, as views into the properties. */
 struct send_seen {
     struct str tags, keys, uniq_key, wait, delay, priority, lite_topic;
-    bool transaction, timer, drop, inner, sharding;
+    bool transaction, timer, drop, inner, sharding, dispatch;
 };
 
 void send_look(struct str properties, struct send_seen *s);
@@ -52,6 +52,13 @@ bool send_check_queue(const struct topic *t, const struct caller *c, uint32_t ra
 /* Sets *queue_id for a message with a priority: the priority is the queue id. Messages with a delay, a sharding key or
  * a transaction lose their priority. */
 void send_by_priority(const struct topic *t, struct send_seen *s, int32_t *queue_id);
+/* Checks the permission to send to a topic. */
+bool send_may(const struct caller *c, struct str topic, struct refusal *no);
+/* Checks the permission for the light message queues that the properties of a message to this topic name. */
+bool send_may_dispatch(const struct broker *b, const struct caller *c, struct str topic, struct str properties,
+                       struct refusal *no);
+/* Checks that the name of a lite topic cannot be read as a list of queues. */
+bool send_check_lite_topic(const struct topic *t, const struct send_seen *s, struct refusal *no);
 /* Checks enableLmqQuota: whether the light message queues that the message would create are allowed. */
 bool send_check_lmq_quota(struct broker *b, struct str topic, struct str properties, struct refusal *no);
 /* Checks that a message for a compaction topic has a key. */

@@ -81,8 +81,10 @@ static void commit_progress(struct transactions *t, int64_t patience_ms)
 static int64_t time_to_search(struct transactions *t)
 {
     struct client_ref producer;
+    const struct producer_need need = {t->b->access, MAY_PUB, str_from(t->unasked_topic)};
     int64_t left = t->last_check + t->b->conf->transactionCheckInterval - clock_mono_ms();
-    if (left > 0 || t->unasked_pause_ms == 0 || producer_pick(t->b->producers, str_from(t->unasked_group), &producer))
+    if (left > 0 || t->unasked_pause_ms == 0 ||
+        producer_pick(t->b->producers, str_from(t->unasked_group), &need, &producer))
         return left;
     return left + t->unasked_pause_ms;
 }

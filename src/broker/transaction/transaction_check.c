@@ -6,8 +6,9 @@
  *
  * A slave that acts for its master sends them to another master instead, which then asks.
  *
- * Only questions that reach a producer count. While none of its group is connected, a half message is stored again in
- * each search and never given up. transaction_progress.c keeps how far the searches have come.
+ * A question has the message's body, so it goes only to a producer that may send to its topic. Only questions that reach
+ * a producer count. While no such producer of its group is connected, a half message is stored again in each search and
+ * never given up. transaction_progress.c keeps how far the searches have come.
  */
 #include "base/array.h"
 #include "base/log.h"
@@ -268,10 +269,12 @@ static bool put_back_and_ask(struct half_search *s, const struct msg_view *v, bo
     struct str group = msg_property(m.properties, STR_LIT(MSG_PROP_PGROUP));
     if (group.len == 0) /* nobody can ever be asked, or decide */
         return give_up(s, v);
-    if (!producer_pick(s->b->producers, group, &to) || to.face == NULL) {
+    const struct producer_need need = {s->b->access, MAY_PUB, msg_property(m.properties, STR_LIT(MSG_PROP_REAL_TOPIC))};
+    if (!producer_pick(s->b->producers, group, &need, &to) || to.face == NULL) {
         int64_t age = s->begin - transaction_first_stored(&m);
         if (s->unasked++ == 0 || age > s->unasked_age_ms) {
             snprintf(s->t->unasked_group, sizeof s->t->unasked_group, "%.*s", STR_ARG(group));
+            snprintf(s->t->unasked_topic, sizeof s->t->unasked_topic, "%.*s", STR_ARG(need.topic));
             s->unasked_age_ms = age;
         }
         s->unasked_bytes += v->size;
@@ -294,11 +297,11 @@ static bool hand_over(struct half_search *s, struct msg *m)
     struct store_msg put = {.m = *m};
     struct str id = msg_property(m->properties, STR_LIT(MSG_PROP_UNIQ_KEY));
     buf_clear(&s->props);
-    buf_printf(&s->props, "%lld %.*s", (long long)m->born_time, STR_ARG(id));
+    put.m.topic = msg_property(m->properties, STR_LIT(MSG_PROP_REAL_TOPIC));
+    buf_printf(&s->props, "%.*s %lld %.*s", STR_ARG(put.m.topic), (long long)m->born_time, STR_ARG(id));
     bool *sent = id.len && buf_ok(&s->props) ? map_value(&s->t->handed_over, buf_str(&s->props), sizeof *sent) : NULL;
     if (sent && *sent)
         return true;
-    put.m.topic = msg_property(m->properties, STR_LIT(MSG_PROP_REAL_TOPIC));
     put.m.sys_flag |= MSG_FLAG_TRANSACTION_PREPARED;
     if (put_batch_add(s->t->away, &put, NULL) != PUT_OK || broker_put_batch(s->t->away).stored == 0)
         return false;
@@ -465,7 +468,7 @@ static void report(const struct half_search *s)
     if (s->unasked)
         LOG_LIMITED(
             LOG_WARN, "broker",
-            "%u undecided half messages wait: no producer of their group, such as %s, is connected that could be asked",
+            "%u undecided half messages wait: no producer of their group, such as %s, is connected that could be asked and may send to their topic",
             s->unasked, s->t->unasked_group);
     if (s->handed_over)
         LOG(LOG_INFO, "broker", "gave %u undecided half messages to another master, which asks their producers",

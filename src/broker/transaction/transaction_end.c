@@ -6,6 +6,7 @@
  */
 #include "base/list.h"
 #include "base/log.h"
+#include "broker/access/named_record.h"
 #include "broker/counts/counts.h"
 #include "broker/counts/stats.h"
 #include "broker/loop/broker_loop.h"
@@ -92,11 +93,14 @@ static void count_commit(struct broker *b, struct topic *t, const struct put_res
 
 enum { ENDED = 1 /* bit that is set in the number of a transaction once its commit or rollback is complete */ };
 
-/* Returns a number that identifies a transaction: the same for all copies of its half message, even, and not 0. */
+/* Returns a number that identifies a transaction: the same for all copies of its half message, even, and not 0. Producers
+ * choose id and time, so the topic is part of it. */
 static uint64_t number_of(const struct msg *half)
 {
     struct str id = msg_property(half->properties, STR_LIT(MSG_PROP_UNIQ_KEY));
-    uint64_t n = id.len ? str_hash(id) ^ (uint64_t)half->born_time : (uint64_t)half->queue_offset << 2;
+    uint64_t hash[2];
+    str_hash128(id, str_hash(msg_property(half->properties, STR_LIT(MSG_PROP_REAL_TOPIC))), hash);
+    uint64_t n = id.len ? hash[0] ^ (uint64_t)half->born_time : (uint64_t)half->queue_offset << 2;
     return (n | 2) & ~(uint64_t)ENDED;
 }
 
@@ -163,13 +167,13 @@ static bool commit(struct broker *b, const struct msg_view *half, struct refusal
 
 /* Reads the half message that a producer names. A question about it may have reached the producer before the replicas had
  * its copy. If retention has deleted it, its newest copy takes its place. */
-static enum read_verdict read_half(struct broker *b, const struct transaction_end *e, struct buf *record,
-                                   struct msg_view *half)
+static enum read_verdict read_half(struct broker *b, const struct caller *c, const struct transaction_end *e,
+                                   struct buf *record, struct msg_view *half)
 {
-    enum read_verdict found = store_read(b->store, e->physical_offset, record, half);
+    enum read_verdict found = named_record_read(b->store, c, e->physical_offset, record, half);
     for (int left = VISIBLE_MS; found == READ_NOT_YET && e->physical_offset < store_log_end(b->store) && left; left--) {
         thread_sleep_ms(1);
-        found = store_read(b->store, e->physical_offset, record, half);
+        found = named_record_read(b->store, c, e->physical_offset, record, half);
     }
     int64_t copy = found == READ_EXPIRED ? transaction_newest_copy(b->transactions, e->queue_offset) : -1;
     if (copy < 0)
@@ -187,7 +191,7 @@ bool transaction_end(struct broker *b, const struct caller *c, const struct tran
         return refuse(no, REFUSED_SLAVE_NOT_AVAILABLE, NULL);
     if (e->decision == TRANSACTION_UNDECIDED)
         return true;
-    enum read_verdict found = read_half(b, e, &record, &half);
+    enum read_verdict found = read_half(b, c, e, &record, &half);
     bool ok = found == READ_UNREADABLE
                   ? refuse(no, REFUSED_SYSTEM_BUSY, "the half message cannot be read now; try again")
                   : may_end(b, c, e, found == READ_FOUND ? &half : NULL, no);
@@ -290,7 +294,8 @@ bool transaction_end_on_loop(struct broker_loop *bl, const struct caller *c, con
         return false;
     /* The commit gets a new CRC, so it is made from a copy that is known to be intact. */
     bool intact = mapping_copy(&record, range.map, half.size) && msg_decode(record.data, record.len, &half) == MSG_OK &&
-                  msg_crc_ok(&half);
+                  msg_crc_ok(&half) &&
+                  (named_record_is_believed(c) || store_lists_now(b->store, e->physical_offset, &half.m));
     store_range_release(&range);
     if (intact)
         end_on_loop(bl, c, e, &half);

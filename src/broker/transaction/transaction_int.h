@@ -153,6 +153,7 @@ struct transactions {
     /* Set by a search that found no producer to ask: a group of these half messages, and by how much the next search is
      * delayed unless one of its producers connects. Used only by the check thread. */
     char unasked_group[256];
+    char unasked_topic[256]; /* of the same half message */
     int64_t unasked_pause_ms;
     _Atomic int64_t anew_below; /* request of transactions_store_anew; 0: none */
     pthread_mutex_t searching;  /* held during a search */

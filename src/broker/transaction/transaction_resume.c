@@ -3,6 +3,7 @@
  * TRANS_CHECK_MAX_TIME_TOPIC. The offset of the group CID_RMQ_SYS_TRANS in that topic says how far the latter has come.
  */
 #include "base/log.h"
+#include "broker/access/named_record.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/saved/confirmed.h"
 #include "broker/transaction/transaction_int.h"
@@ -65,7 +66,7 @@ bool transaction_resume_check(struct broker *b, const struct caller *c, struct s
     struct msg_view v;
     int64_t offset;
     bool found = !str_is_null(message_id) && msg_id_parse(message_id, &host, &offset) &&
-                 store_read(b->store, offset, &record, &v) == READ_FOUND && can_be_asked_about(&v.m);
+                 named_record_read(b->store, c, offset, &record, &v) == READ_FOUND && can_be_asked_about(&v.m);
     bool ok = found ? resume_one(b, c, &v.m, message_id, no)
                     : refuse(no, REFUSED_SYSTEM_ERROR,
                              "Exception was thrown when putting message back to RMQ_SYS_TRANS_HALF_TOPIC.");

@@ -62,7 +62,7 @@ static bool own_change_invisible(const struct grpc_cluster *g, struct net_loop *
 static bool own_lite_subscribe(const struct grpc_cluster *g, const struct caller *c, const struct lite_subscription *s,
                                struct refusal *no)
 {
-    if (!consume_may(c, MAY_SUB, s->topic, s->group, no))
+    if (!consume_may(g->broker, c, MAY_SUB, s->topic, s->group, no))
         return false;
     bool there = others_subscribe(g, s) > 0,
          here = g->limits->brokerRole != ROLE_SLAVE && topic_find(g->topics, s->topic);

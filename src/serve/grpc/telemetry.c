@@ -99,7 +99,7 @@ static void take_settings(const struct grpc_call *c, const struct pb_settings *s
     refused_settings_forget(f->refused, c->metadata.client_id);
     if (clients_come_back(f->clients, c->metadata.client_id, c->stream, &at))
         renewal_client_away(f->renewal, c->metadata.client_id, &at);
-    if (!clients_put(f->clients, c->metadata.client_id, c->stream, c->peer, s)) {
+    if (!clients_put(f->clients, c->metadata.client_id, access_holder(c->sender), c->stream, c->peer, s)) {
         grpc_end(c->stream, GRPC_RESOURCE_EXHAUSTED, "out of memory for the settings");
         return;
     }
@@ -110,6 +110,7 @@ static void take_settings(const struct grpc_call *c, const struct pb_settings *s
 static void handle_telemetry(struct grpc_call *c, const void *request)
 {
     const struct pb_telemetry_command *command = request;
+    clients_use_own_id(c);
     if (command->settings)
         take_settings(c, command->settings);
     else if (command->thread_stack_trace || command->verify_message_result)
@@ -144,6 +145,7 @@ static void handle_heartbeat(struct grpc_call *c, const void *request)
     struct answer_status status;
     struct refusal no;
     bool away = false;
+    clients_use_own_id(c);
     clients_heard(all, c->metadata.client_id);
     const struct pb_settings *s = clients_get(all, c->metadata.client_id, c->arena, &stream, &away);
     if (s == NULL)
@@ -163,6 +165,7 @@ static void handle_termination(struct grpc_call *c, const void *request)
     struct answer_status status;
     struct net_ref stream;
     bool away;
+    clients_use_own_id(c);
     const struct pb_settings *s = clients_get(f->clients, c->metadata.client_id, c->arena, &stream, &away);
     if (s && s->subscription && !check_group(rq->group, &status)) {
         reply(c, &status.pb);

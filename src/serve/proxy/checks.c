@@ -122,7 +122,9 @@ void proxy_asked(void *proxy, struct net_conn *c, struct rem_command *request, c
     half.m.physical_offset = h.commit_log_offset;
     half.m.queue_offset = h.tran_state_table_offset;
     struct str group = msg_property(half.m.properties, STR_LIT(MSG_PROP_PGROUP));
-    if (producer_pick(p->producers, group, &to) && to.face)
+    /* The groups here are topics. A producer of the older protocol may have given its group the name of a foreign one. */
+    bool of_topic = str_eq(group, msg_property(half.m.properties, STR_LIT(MSG_PROP_REAL_TOPIC)));
+    if (of_topic && producer_pick(p->producers, group, NULL, &to) && to.face)
         to.face->check_transaction(to.conn, &(struct transaction_question){&half.m, h.bname});
 }
 

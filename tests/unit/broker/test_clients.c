@@ -48,7 +48,7 @@ static void test_heartbeat_registers(void **state)
     assert_int_equal(info.type, CONSUME_PASSIVELY);
     assert_int_equal(info.model, MODEL_CLUSTERING);
     assert_true(str_eqz(info.from_where, "CONSUME_FROM_FIRST_OFFSET"));
-    assert_true(producer_of_client(f.b->producers, STR_LIT("c1"), &ref));
+    assert_true(producer_of_client(f.b->producers, STR_LIT("c1"), NULL, &ref));
 }
 
 static void test_bad_heartbeats(void **state)

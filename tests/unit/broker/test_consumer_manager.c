@@ -629,7 +629,7 @@ static void test_producers(void **state)
     struct client_ref ref, first;
     struct str *names;
     size_t n;
-    assert_false(producer_pick(p, STR_LIT("P"), &ref));
+    assert_false(producer_pick(p, STR_LIT("P"), NULL, &ref));
     produce("P", "c1", 1);
     produce("P", "c1", 1);
     produce("P", "c2", 2);
@@ -637,19 +637,19 @@ static void test_producers(void **state)
     assert_int_equal(producers("P"), 2);
     producer_groups(p, &arena, &names, &n);
     assert_int_equal(n, 2);
-    assert_true(producer_pick(p, STR_LIT("P"), &first));
-    assert_true(producer_pick(p, STR_LIT("P"), &ref));
+    assert_true(producer_pick(p, STR_LIT("P"), NULL, &first));
+    assert_true(producer_pick(p, STR_LIT("P"), NULL, &ref));
     assert_int_not_equal(first.conn.slot, ref.conn.slot); /* in turn */
-    assert_true(producer_of_client(p, STR_LIT("c1"), &ref));
+    assert_true(producer_of_client(p, STR_LIT("c1"), NULL, &ref));
     assert_int_equal(ref.conn.slot, 1);
     /* Known until the last of its groups is gone. */
     producer_unregister(p, STR_LIT("P"), STR_LIT("c1"), conn(1));
-    assert_true(producer_of_client(p, STR_LIT("c1"), &ref));
+    assert_true(producer_of_client(p, STR_LIT("c1"), NULL, &ref));
     producer_conn_closed(p, conn(1));
-    assert_false(producer_of_client(p, STR_LIT("c1"), &ref));
+    assert_false(producer_of_client(p, STR_LIT("c1"), NULL, &ref));
     assert_int_equal(producers("P"), 1);
     assert_int_equal(producers("Q"), 0);
-    assert_false(producer_pick(p, STR_LIT("Q"), &ref));
+    assert_false(producer_pick(p, STR_LIT("Q"), NULL, &ref));
 }
 
 /* A client that came back on a new connection is not forgotten when the old one closes. */
@@ -659,7 +659,7 @@ static void test_producer_reconnects(void **state)
     produce("P", "c1", 1);
     produce("P", "c1", 2);
     producer_conn_closed(p, conn(1));
-    assert_true(producer_of_client(p, STR_LIT("c1"), &ref));
+    assert_true(producer_of_client(p, STR_LIT("c1"), NULL, &ref));
     assert_int_equal(ref.conn.slot, 2);
 }
 
@@ -671,7 +671,7 @@ static void test_producer_expiry(void **state)
     assert_int_equal(producers("P"), 1);
     producer_expire(p, 121001, 120000);
     assert_int_equal(producers("P"), 0);
-    assert_false(producer_of_client(p, STR_LIT("c1"), &ref));
+    assert_false(producer_of_client(p, STR_LIT("c1"), NULL, &ref));
 }
 
 /* A process with two producers has one connection. When one of them has ended, replies still reach the other. */
@@ -686,10 +686,10 @@ static void test_producer_expires_in_one_group(void **state)
     producer_expire(p, 121001, 120000);
     assert_int_equal(producers("P"), 0);
     assert_int_equal(producers("Q"), 1);
-    assert_true(producer_of_client(p, STR_LIT("c1"), &ref));
+    assert_true(producer_of_client(p, STR_LIT("c1"), NULL, &ref));
     producer_expire(p, 220001, 120000);
     assert_int_equal(producers("Q"), 0);
-    assert_false(producer_of_client(p, STR_LIT("c1"), &ref));
+    assert_false(producer_of_client(p, STR_LIT("c1"), NULL, &ref));
 }
 
 /* ---- threads ---- */

@@ -291,7 +291,7 @@ static void test_every_request_needs_its_rights(void **state)
     int rows = 0, bad = 0, wanted = 0;
     while (str_split(&rest, '\n', &line)) {
         struct str columns[COLUMNS] = {{0}};
-        if (line.len == 0 || line.ptr[0] == '#')
+        if (line.len == 0 || line.ptr[0] < '0' || line.ptr[0] > '9') /* comments, and gRPC calls: tests/tenants */
             continue;
         for (size_t i = 0; i < COLUMNS && str_split(&line, '\t', &columns[i]); i++)
             ;

@@ -77,7 +77,7 @@ static void sign_on(uint32_t generation)
     struct client_break at;
     if (clients_come_back(t.face.clients, CLIENT, stream_of(generation), &at))
         renewal_client_away(t.face.renewal, CLIENT, &at);
-    assert_true(clients_put(t.face.clients, CLIENT, stream_of(generation), NULL, &settings));
+    assert_true(clients_put(t.face.clients, CLIENT, STR_NULL, stream_of(generation), NULL, &settings));
 }
 
 /* Its connection ends, seconds after it has asked for messages last. silent: the server notices that later. */

@@ -27,6 +27,7 @@ struct client_session {
     int64_t asked_ms, asked_elsewhere_ms;
     int64_t left_ms, gone_ms;
     struct str id;    /* client id, the key in `sessions` */
+    struct str user;  /* who has sent the settings; empty: nobody with a name */
     struct str group; /* of a consumer; null for a producer */
     struct list same_group;
     struct net_address peer;
@@ -113,12 +114,41 @@ void clients_free(struct clients *cs)
     free(cs);
 }
 
-bool clients_put(struct clients *cs, struct str id, struct net_ref stream, const struct net_address *peer,
-                 const struct pb_settings *settings)
+/* The caller holds the lock. */
+static bool is_foreign(const struct clients *cs, struct str id, struct str user)
+{
+    const struct client_session *s = map_get(&cs->sessions, id);
+    return s && s->user.len && !str_eq(s->user, user);
+}
+
+static struct str id_with_user(struct arena *a, struct str id, struct str user)
+{
+    return str_from(arena_printf(a, "%.*s@%.*s", STR_ARG(id), STR_ARG(user)));
+}
+
+void clients_use_own_id(struct grpc_call *c)
+{
+    if (!grpc_needs_users(c))
+        return;
+    struct clients *cs = face_of(c)->clients;
+    struct str user = access_holder(c->sender), id = c->metadata.client_id;
+    struct str longer = id_with_user(c->arena, id, user);
+    pthread_mutex_lock(&cs->lock);
+    /* A client keeps the longer id when the other one has left. */
+    if (user.len && map_get(&cs->sessions, longer) && !is_foreign(cs, longer, user))
+        id = longer;
+    while (id.len && is_foreign(cs, id, user))
+        id = id_with_user(c->arena, id, user);
+    pthread_mutex_unlock(&cs->lock);
+    c->metadata.client_id = id;
+}
+
+bool clients_put(struct clients *cs, struct str id, struct str user, struct net_ref stream,
+                 const struct net_address *peer, const struct pb_settings *settings)
 {
     struct arena a = {0};
     struct str group = settings->subscription ? resource_name(&a, settings->subscription->group) : STR_NULL;
-    struct client_session *s = calloc(1, sizeof *s + id.len + group.len);
+    struct client_session *s = calloc(1, sizeof *s + id.len + user.len + group.len);
     void *old = NULL;
     if (s == NULL) {
         arena_free(&a);
@@ -128,6 +158,7 @@ bool clients_put(struct clients *cs, struct str id, struct net_ref stream, const
     list_init(&s->node);
     list_init(&s->same_group);
     s->id = str_put(&at, id);
+    s->user = str_put(&at, user);
     s->group = str_is_null(group) ? STR_NULL : str_put(&at, group);
     arena_free(&a);
     if (peer)

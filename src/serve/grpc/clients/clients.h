@@ -38,9 +38,12 @@ struct str client_properties_text(const struct pb_settings *s, struct arena *a);
 
 struct clients *clients_new(void);
 void clients_free(struct clients *cs);
-/* Stores the settings that a client has sent on its telemetry stream. Returns false when out of memory. */
-bool clients_put(struct clients *cs, struct str id, struct net_ref stream, const struct net_address *peer,
-                 const struct pb_settings *s);
+/* Clients choose their ids. If the id of the call is that of another user's client, this replaces it by ID@USER, so that
+ * the call cannot end, replace or use that client's registration. Handlers call it before they look a client up. */
+void clients_use_own_id(struct grpc_call *c);
+/* Stores the settings that a client has sent on its telemetry stream. user: its name; null: none. Returns false when out of memory. */
+bool clients_put(struct clients *cs, struct str id, struct str user, struct net_ref stream,
+                 const struct net_address *peer, const struct pb_settings *s);
 /* Returns the client's type (enum pb_client_type), and sets *stream to its telemetry stream. Returns
  * PB_CLIENT_UNSPECIFIED if the client is unknown. */
 int32_t clients_type(struct clients *cs, struct str id, struct net_ref *stream);

@@ -2,9 +2,9 @@
 #include "base/json/json.h"
 #include "base/list.h"
 #include "os/clock.h"
+#include "os/host.h"
 #include "serve/grpc/clients/clients.h"
 #include "serve/grpc/face_int.h"
-#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -116,7 +116,7 @@ static void ask(struct net_loop *loop, struct net_task *task)
 
 static struct telemetry_question *new_question(struct net_ref to, client_done_fn done, void *arg)
 {
-    static atomic_uint_fast64_t last;
+    uint64_t nonce; /* any client may answer, so others must not guess it */
     struct telemetry_question *q = calloc(1, sizeof *q);
     if (q == NULL) {
         done(arg, &(struct client_answer){.outcome = CLIENT_LOST, .text = STR_LIT("out of memory")});
@@ -124,7 +124,8 @@ static struct telemetry_question *new_question(struct net_ref to, client_done_fn
     }
     *q = (struct telemetry_question){.task.fn = ask, .to = to, .done = done, .arg = arg};
     list_init(&q->node);
-    snprintf(q->nonce, sizeof q->nonce, "%llx", (unsigned long long)atomic_fetch_add(&last, 1) + 1);
+    host_random(&nonce, sizeof nonce);
+    snprintf(q->nonce, sizeof q->nonce, "%llx", (unsigned long long)nonce);
     return q;
 }
 

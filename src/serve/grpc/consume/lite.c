@@ -39,6 +39,7 @@ static void handle_sync(struct grpc_call *c, const void *request)
         reply(c, &s.pb);
         return;
     }
+    clients_use_own_id(c);
     struct lite_subscription sub = {
         .action = actions[rq->action],
         .client_id = c->metadata.client_id,

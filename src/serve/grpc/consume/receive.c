@@ -203,6 +203,7 @@ static void handle_receive(struct grpc_call *c, const void *request)
     args.topic = resource_name(c->arena, q->topic);
     args.group = resource_name(c->arena, rq->group);
     args.broker_name = g->reading(g, args.topic, q->broker ? q->broker->name : STR_NULL);
+    clients_use_own_id(c);
     clients_ask(face_of(c)->clients, c->metadata.client_id, c->stream);
     receive(c, &args);
 }

@@ -1,0 +1,15 @@
+/*
+ * Whether what lies at a log offset is a record of the log. The body of a message can look like one, with any topic and
+ * properties, and with a size that reaches into the records behind it. Only a queue's entry tells them apart. Any thread.
+ */
+#ifndef CROCKET_STORE_READ_LISTED_H
+#define CROCKET_STORE_READ_LISTED_H
+
+#include "store/store.h"
+
+/* m: what was read at that offset. READ_FOUND: its queue has it there. READ_DAMAGED: it does not. May block. */
+MUST_USE enum read_verdict store_lists(struct store *s, int64_t physical_offset, const struct msg *m);
+/* The same without blocking: false also if the entry is not in memory. */
+bool store_lists_now(struct store *s, int64_t physical_offset, const struct msg *m);
+
+#endif
