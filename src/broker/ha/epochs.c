@@ -199,14 +199,20 @@ static const struct epoch *same(const struct epoch *mine, const struct epoch *th
     return NULL;
 }
 
-int64_t epochs_common_end(struct epochs *e, int64_t end, const struct epoch *theirs, size_t n, int64_t their_end)
+int64_t epochs_common_end(struct epochs *e, int64_t begin, int64_t end, const struct epoch *theirs, size_t n,
+                          int64_t their_end)
 {
     int64_t common = -1;
     pthread_mutex_lock(&e->lock);
-    for (size_t i = e->count; i-- > 0 && common < 0; end = e->list[i].start) {
+    /* A new replica begins where its master's log does. It has no epoch until it has stored a message. */
+    if (e->count == 0 && begin == end && end <= their_end)
+        common = end;
+    for (size_t i = e->count; i-- > 0 && common < 0;) {
         int64_t other = their_end;
         if (same(&e->list[i], theirs, n, &other))
             common = end < other ? end : other;
+        /* A replica notes an epoch when it receives its messages, which it may then fail to store. */
+        end = e->list[i].start < end ? e->list[i].start : end;
     }
     /* The logs have no common epoch, but the other log is newer and begins at offset 0, so all its epochs are known:
      * none of its masters has ever copied a part of this broker's log. */

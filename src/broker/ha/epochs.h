@@ -36,8 +36,9 @@ struct epoch epochs_last(struct epochs *e); /* returns {0, 0} if there are no ep
 /* Returns the epoch of a log offset. *end: where that epoch ends, INT64_MAX for the last one. */
 struct epoch epochs_at(struct epochs *e, int64_t offset, int64_t *end);
 
-/* Returns the offset up to which two logs are the same: this broker's log, which ends at `end`, and one with the epochs
+/* Returns the offset up to which two logs are the same: this broker's log [begin, end), and one with the epochs
  * `theirs`, which ends at `their_end`. Returns -1 if the logs have nothing in common. */
-int64_t epochs_common_end(struct epochs *e, int64_t end, const struct epoch *theirs, size_t n, int64_t their_end);
+int64_t epochs_common_end(struct epochs *e, int64_t begin, int64_t end, const struct epoch *theirs, size_t n,
+                          int64_t their_end);
 
 #endif

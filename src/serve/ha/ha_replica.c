@@ -318,7 +318,8 @@ static bool agree(struct ha_replica *r, struct stream *s, struct err *err)
         .broker_id = broker_configuration(r->broker)->brokerId, .tables = true, .fetches = digest_fetches(r->broker)};
     ha_hello_write(bytes, &hello);
     bool heard = say(r, s, bytes, sizeof bytes) && hear_epochs(r, s, &g, &theirs);
-    int64_t common = heard && s->at ? epochs_common_end(r->epochs, s->at, theirs, g.epochs, g.log_end) : 0;
+    int64_t begin = store_log_begin(r->store);
+    int64_t common = heard && s->at ? epochs_common_end(r->epochs, begin, s->at, theirs, g.epochs, g.log_end) : 0;
     free(theirs);
     s->master_end = heard ? g.log_end : INT64_MAX;
     if (!heard)

@@ -514,21 +514,24 @@ static void logs_part_where_their_epochs_do(void **state)
     int64_t end;
     snprintf(path, sizeof path, "%s/epochs", bare.dir.path);
     struct epochs *e = epochs_open(path, &err);
-    assert_int_equal(epochs_common_end(e, 10, theirs, 3, 400), -1);
+    assert_int_equal(epochs_common_end(e, 0, 10, theirs, 3, 400), -1);
+    assert_int_equal(epochs_common_end(e, 250, 250, theirs, 3, 400), 250); /* a new replica without messages */
     assert_int_equal(epochs_add(e, (struct epoch){1, 0}, &err), 0);
     /* The first master died before anybody had its messages. */
-    assert_int_equal(epochs_common_end(e, 100, &(struct epoch){2, 0}, 1, 400), 0);
-    assert_int_equal(epochs_common_end(e, 100, &(struct epoch){2, 50}, 1, 400), -1);
+    assert_int_equal(epochs_common_end(e, 0, 100, &(struct epoch){2, 0}, 1, 400), 0);
+    assert_int_equal(epochs_common_end(e, 0, 100, &(struct epoch){2, 50}, 1, 400), -1);
     /* The one before, cut off, had messages of its own and is elected again. */
-    assert_int_equal(epochs_common_end(e, 100, (struct epoch[]){{0, 0}, {2, 50}}, 2, 400), 0);
-    assert_int_equal(epochs_common_end(e, 100, (struct epoch[]){{0, 0}}, 1, 400), -1);
+    assert_int_equal(epochs_common_end(e, 0, 100, (struct epoch[]){{0, 0}, {2, 50}}, 2, 400), 0);
+    assert_int_equal(epochs_common_end(e, 0, 100, (struct epoch[]){{0, 0}}, 1, 400), -1);
     assert_int_equal(epochs_add(e, (struct epoch){2, 100}, &err), 0);
     assert_int_equal(epochs_add(e, (struct epoch){2, 120}, &err), 0); /* known */
     assert_int_equal(epochs_add(e, (struct epoch){3, 200}, &err), 0);
     epochs_free(e);
     e = epochs_open(path, &err);
-    assert_int_equal(epochs_common_end(e, 300, theirs, 3, 400), 200); /* ours of 3 begins there */
-    assert_int_equal(epochs_common_end(e, 300, theirs, 2, 150), 150);
+    assert_int_equal(epochs_common_end(e, 0, 300, theirs, 3, 400), 200); /* ours of 3 begins there */
+    assert_int_equal(epochs_common_end(e, 0, 300, theirs, 2, 150), 150);
+    assert_int_equal(epochs_common_end(e, 0, 50, theirs, 3, 400), 50); /* it has not stored the messages of 2 and 3 */
+    assert_int_equal(epochs_common_end(e, 0, 150, theirs, 3, 400), 150);
     last = epochs_at(e, 150, &end);
     assert_int_equal(last.number, 2);
     assert_int_equal(end, 200);
