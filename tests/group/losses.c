@@ -72,6 +72,16 @@ void clients_stay_with_a_master_that_is_cut_off(void)
     }
 }
 
+/* The next master had asked it for offsets as a slave. When the response came, it gave it those of its own pops. */
+void master_stands_still_while_its_offsets_are_copied(void)
+{
+    start_clients();
+    for (int i = 0; i < 3; i++) {
+        healthy_master()->freezes_ns = 2900 * MS;
+        sim_run(4000 * MS);
+    }
+}
+
 static void clean_for(int64_t ms)
 {
     for (; ms > 0; ms -= 500, sim_run(500 * MS))

@@ -31,6 +31,7 @@ struct machine {
     bool powered, running; /* running: its process */
     bool stopping;
     bool unheard;                        /* what it asks other brokers gets lost; it still copies the log */
+    int64_t freezes_ns;                  /* it stands still for so long when a replica next asks for offsets */
     unsigned boots, losses;              /* processes so far, and how often the power was lost */
     int64_t mono_ns, wall_ns, drift_ppm; /* its clocks against the simulation's */
 

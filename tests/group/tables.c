@@ -195,6 +195,10 @@ static void serve(void *arg)
 static void arrive(void *arg)
 {
     struct question *q = arg;
+    if (q->code == REQ_GET_OFFSET_CHANGES && q->to->freezes_ns) {
+        fibres_freeze(q->to, q->to->freezes_ns);
+        q->to->freezes_ns = 0;
+    }
     if (q->to->running && q->to->broker)
         fibre_run(q->to, "question", serve, q);
 }
@@ -256,6 +260,9 @@ int __wrap_rmq_advance(struct rmq_client *c, struct str group, const struct rmq_
                        struct err *err)
 {
     struct question *q = question(REQ_UPDATE_CONSUMER_OFFSET);
+    /* A thread that pauses may have read the offset while its broker was still a slave. */
+    CHECK(world.lags || sim_here()->store_conf.brokerRole == ROLE_SLAVE,
+          "a master gives its offsets to another broker");
     q->group = copy_of(group);
     q->topic = copy_of(to->topic);
     q->queue_id = to->id;

@@ -48,6 +48,13 @@ static bool give_position(void *arg, const struct own_offset *o)
     const struct copying *y = arg;
     const struct rmq_queue q = {.topic = o->topic, .address = y->master, .id = o->queue_id};
     struct err err;
+    /* This broker may have become master while the copy waited for a response. Its offsets then rely on records, such as
+     * checkpoints of pops, that the other broker does not have. */
+    pthread_mutex_lock(&y->c->taking);
+    bool stopped = y->c->stopped;
+    pthread_mutex_unlock(&y->c->taking);
+    if (stopped)
+        return false;
     if (rmq_advance(y->client, o->group, &q, o->offset, &err) == 0)
         return true;
     LOG_LIMITED(LOG_WARN, "ha", "the master does not take the position %" PRId64 " of group %.*s: %s", o->offset,
