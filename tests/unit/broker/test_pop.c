@@ -367,6 +367,17 @@ static void test_first_offset_comes_from_the_log(void **state)
     expect_field(c, "msgOffsetInfo", "0 0 0,1");
 }
 
+/* The queue may be old by the time the group pops again. */
+static void test_first_offset_of_a_recent_queue_is_logged_too(void **state)
+{
+    prepare("Ordered", 3);
+    assert_int_equal(pop_from_end("Ordered", "true"), RESP_SUCCESS);
+    f.conf.initPopOffsetByCheckMsgInMem = false;
+    restart_without_offsets();
+    assert_int_equal(pop_from_end("Ordered", "true"), RESP_SUCCESS);
+    expect_field(c, "msgOffsetInfo", "0 0 0,1,2");
+}
+
 static void test_request_modes(void **state)
 {
     static const char set[] = "{\"consumerGroup\":\"G\",\"mode\":\"POP\",\"popShareQueueNum\":0,\"topic\":\"T\"}";
@@ -426,6 +437,7 @@ int main(void)
         TEST(test_old_pops_skip_nothing_for_a_new_group),
         TEST(test_a_late_ack_skips_nothing_of_a_new_topic),
         cmocka_unit_test_setup_teardown(test_first_offset_comes_from_the_log, setup_old_queues, teardown),
+        cmocka_unit_test_setup_teardown(test_first_offset_of_a_recent_queue_is_logged_too, setup, teardown),
         TEST(test_request_modes),
         TEST(test_bad_batch_acks),
         cmocka_unit_test_setup_teardown(test_retry_topic_v2, setup_sync, teardown),
