@@ -786,6 +786,8 @@ const struct group_case group_cases[] = {
      .every_kind = true},
     {"master_stands_still_while_its_offsets_are_copied", false, 2, master_stands_still_while_its_offsets_are_copied,
      .every_kind = true},
+    {"log_expires_while_a_timer_wheel_is_behind", false, 2, log_expires_while_a_timer_wheel_is_behind,
+     .every_kind = true},
     {"log_expires_while_replicas_lack_the_progress", false, 2, log_expires_while_replicas_lack_the_progress,
      .every_kind = true},
     {"machine_is_replaced_after_the_log_has_expired", false, 2, machine_is_replaced_after_the_log_has_expired,

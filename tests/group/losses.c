@@ -109,6 +109,26 @@ void log_expires_while_replicas_lack_the_progress(void)
     CHECK(store_log_begin(broker_store(master()->broker)) > 0, "no file expires");
 }
 
+/* As master after a restart, such a replica reported the timed messages of the deleted files as lost. */
+void log_expires_while_a_timer_wheel_is_behind(void)
+{
+    world.expires = true;
+    world.delay_ns = MS;
+    start_clients();
+    healthy_master();
+    stop_all(7200000);
+    /* Not the first broker, to which the master goes back. */
+    struct machine *m = &world.machines[MACHINES - 1];
+    m -= m == healthy_master();
+    m->store_conf.timerStopEnqueue = true;
+    sim_run(2000 * MS);
+    clean_for(8000);
+    CHECK(store_log_begin(broker_store(m->broker)) == 0, "a file expires before the wheel has passed it");
+    m->store_conf.timerStopEnqueue = false;
+    clean_for(7000);
+    CHECK(store_log_begin(broker_store(m->broker)) > 0, "no file expires");
+}
+
 /* Retention took the messages that still waited, and the new machine did not get the keys that only compaction logs had. */
 void machine_is_replaced_after_the_log_has_expired(void)
 {

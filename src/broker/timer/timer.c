@@ -44,13 +44,13 @@ static void flush(struct timer *t)
  * as far as the snapshot relies on it. */
 static void flush_when_due(struct timer *t, int64_t now)
 {
-    bool awaited = t->sweep.phase == SWEEP_CONFIRM;
+    bool awaited = t->sweep.phase == SWEEP_CONFIRM || t->flush_wanted;
     if (!t->has_snapshot && now >= t->next_flush_ms && (t->changed || awaited || now - t->next_flush_ms >= CLEAN_MS)) {
         t->next_flush_ms = now + t->b->store_conf->timerFlushIntervalMs;
         timers_snapshot(t->files, clock_wall_ms());
         t->snapshot_end = timers_mark(t->files).commit_end;
         t->has_snapshot = true;
-        t->changed = false;
+        t->changed = t->flush_wanted = false;
     }
     if (t->has_snapshot && timer_is_confirmed(t, t->snapshot_end)) {
         t->has_snapshot = false;

@@ -38,6 +38,14 @@ void timer_free(struct timer *t);
 int64_t timer_oldest_waiting(struct broker *b);
 void timer_store_anew(struct broker *b, int64_t below);
 
+struct timer_goal {
+    int64_t queue_offset, read_ms;
+};
+/* For a slave: returns whether its wheel has reached the master's progress, durably. Until then a restart would go back to
+ * messages that the master no longer needs. A zeroed goal is set to the progress reported last. With NULL the result is true
+ * only if there are no timed messages. */
+bool timer_has_saved(struct broker *b, struct timer_goal *goal);
+
 /* ---- comparing replicas ---- */
 
 /* Sums up the waiting messages that are stored below log_offset and stay in the wheel until due_after_ms. Replicas get the

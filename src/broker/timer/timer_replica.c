@@ -60,6 +60,22 @@ int64_t timer_take_reported(struct timer *t)
     return t->elsewhere.queue_offset >= timers_queue_offset(t->files) ? timer_floor(t, t->elsewhere.read_ms) : 0;
 }
 
+bool timer_has_saved(struct broker *b, struct timer_goal *goal)
+{
+    struct timer *t = b->timer;
+    const struct cq *q = t ? timer_queue(t) : NULL;
+    if (q == NULL || cq_next(q) == 0 || goal == NULL)
+        return q == NULL || cq_next(q) == 0;
+    pthread_mutex_lock(&t->lock);
+    if (goal->read_ms == 0)
+        *goal = (struct timer_goal){t->reported.queue_offset, timer_floor(t, t->reported.read_ms)};
+    pthread_mutex_unlock(&t->lock);
+    const struct tcheck_java saved = timers_checkpoint(t->files);
+    bool reached = saved.queue_offset >= goal->queue_offset && saved.read_ms >= goal->read_ms;
+    t->flush_wanted = !reached;
+    return reached;
+}
+
 /* ---- progress of this broker ---- */
 
 bool timer_is_confirmed(struct timer *t, int64_t commit_end)

@@ -96,7 +96,7 @@ static int copy_tables(struct ha_tables *t, const char *master, bool *whole, str
         return -1;
     if (r == 0 && *whole)
         r = table_copy_deletions(&t->copy, client, master, err);
-    if (table_copy_retention(&t->copy, client, master, &why))
+    if (table_copy_retention(&t->copy, client, master, *whole, &why))
         LOG_LIMITED(LOG_WARN, "ha", "keeping expired log files: cannot ask %s whether it needs them: %s", master,
                     why.text);
     /* If an administrator waits for this copy, the tables are written to files at once. */

@@ -12,6 +12,7 @@
 
 #include "broker/broker.h"
 #include "broker/ha/copying.h"
+#include "broker/timer/timer.h"
 #include "client/client.h"
 #include <pthread.h>
 #include <stdatomic.h>
@@ -37,7 +38,13 @@ struct table_copy {
     atomic_bool foreign;       /* its log does not continue this one, so nothing is copied */
     atomic_bool hurried;       /* ends a copy that waits for the log */
     _Atomic int64_t ahead;     /* by how many bytes this log is longer than the master's */
-    bool keeps_expired;        /* retention waits for the master's word about a log file */
+    /* The deletion of expired log files, which waits for the master's word and then for the timer wheel. */
+    struct table_copy_expiry {
+        int64_t file_end;       /* of the file that retention keeps; 0: none */
+        int64_t unneeded_below; /* the master's word; 0: not given yet */
+        int64_t until_ms;       /* how long the wheel is waited for */
+        struct timer_goal timer;
+    } expiry;
 };
 
 void table_copy_init(struct table_copy *c, struct broker *b);
@@ -60,8 +67,9 @@ int table_copy_deletions(struct table_copy *c, struct rmq_client *client, const 
  * master's. */
 int table_copy_progress(struct table_copy *c, struct rmq_client *client, const char *master, bool *whole,
                         struct err *err);
-/* Lets retention delete the expired log files that the master no longer needs. */
-int table_copy_retention(struct table_copy *c, struct rmq_client *client, const char *master, struct err *err);
+/* Lets retention delete the expired log files that the master no longer needs. whole: of the table_copy_progress just before. */
+int table_copy_retention(struct table_copy *c, struct rmq_client *client, const char *master, bool whole,
+                         struct err *err);
 /* Copies everything, after table_copy_stop, from a master that has stepped down and whose whole log is here. */
 int table_copy_last(struct table_copy *c, struct rmq_client *client, const char *master, struct err *err);
 
