@@ -57,7 +57,7 @@ enum transaction_verdict {
     /* its producer has asked for more time: store the half message again at the end of the half queue */
     TRANSACTION_IMMUNE,
     TRANSACTION_ASK,      /* ask a producer whether to commit or roll back */
-    TRANSACTION_ASK_LAST, /* ask, and give it up if that does not help: it is older than the log is kept */
+    TRANSACTION_ASK_LAST, /* ask, and give it up after a few questions: it is older than the log is kept */
     TRANSACTION_DISCARD,  /* give the half message up: producers were asked often enough */
 };
 
