@@ -284,7 +284,13 @@ void store_recovered(struct store *s)
     atomic_store_explicit(&s->reads.resident_from, clog_max(s->log), memory_order_relaxed);
     if (s->index)
         index_cut(s->index, clog_max(s->log));
-    atomic_store_explicit(&s->indexer.pos, indexed_up_to(s), memory_order_relaxed);
+    int64_t indexed = indexed_up_to(s);
+    atomic_store_explicit(&s->indexer.pos, indexed, memory_order_relaxed);
+    /* Index files may have been deleted. After a stop that cannot write the new ones, the next start would trust the mark. */
+    pthread_mutex_lock(&s->ckpt_lock);
+    if (s->ckpt.index_mark > indexed)
+        s->ckpt.index_mark = indexed;
+    pthread_mutex_unlock(&s->ckpt_lock);
     s->indexer.flushed_ms = clock_mono_ms();
 }
 

@@ -1,4 +1,5 @@
 /* The store as its users see it: put, get, restart, search. */
+#include "store/replica.h"
 #include "unit/os/counting_fs.h"
 #include "unit/store/store_fixture.h"
 #include "unit/store_reads.h"
@@ -525,6 +526,36 @@ static void keys_are_found_soon_and_after_a_crash(void **state)
     fixture_free(&f);
 }
 
+static int open_no_index_file(const struct fs *fs, const char *path, int flags)
+{
+    return strstr(path, "/index/") ? -ENOSPC : fs_real()->open(fs_real(), path, flags);
+}
+
+static void keys_of_a_cut_index_are_found_after_a_stop_without_room(void **state)
+{
+    struct fixture f;
+    struct fs full = *fs_real();
+    struct put_result r;
+    struct err err;
+    int64_t offsets[1], time, offset;
+    fixture_make(&f);
+    fixture_open(&f, false);
+    for (int i = 0; i < 50; i++)
+        assert_int_equal(fixture_put(&f, "T", 0, i, &r), PUT_OK);
+    fixture_close(&f);
+    assert_int_equal(store_cut(&f.conf, f.fs, r.end_offset - r.bytes, &err), 0);
+    f.fs = &full;
+    fixture_open(&f, false);
+    full.open = open_no_index_file;
+    fixture_close(&f);
+    f.fs = fs_real();
+    fixture_open(&f, false);
+    while (indexer_step(f.s))
+        continue;
+    assert_int_equal(store_query(f.s, STR_LIT("T"), STR_LIT("T-3"), 0, INT64_MAX, offsets, 1, &time, &offset), 1);
+    fixture_free(&f);
+}
+
 static void a_key_is_found_right_after_its_send(void **state)
 {
     struct fixture f;
@@ -783,6 +814,7 @@ int main(void)
         cmocka_unit_test(read_by_physical_offset),
         cmocka_unit_test(a_last_message_without_its_end_is_cut_off),
         cmocka_unit_test(keys_are_found_soon_and_after_a_crash),
+        cmocka_unit_test(keys_of_a_cut_index_are_found_after_a_stop_without_room),
         cmocka_unit_test(a_key_is_found_right_after_its_send),
         cmocka_unit_test(many_queues_are_read_without_new_work),
         cmocka_unit_test(many_queues_need_few_descriptors),
