@@ -61,7 +61,7 @@ static void check_order(struct arena *arena, const struct json *j)
         pop_info_counts(&out, POP_NORMAL, 0, o.offset, o.consumed, o.count);
         buf_clear(&out);
         pop_order_write(&o, log_end, &w);
-        if (!pop_order_read(&o, json_parse(arena, buf_str(&out), NULL)))
+        if (!pop_order_read(&o, json_parse(arena, buf_str(&out), NULL), &log_end))
             abort();
     }
     pop_order_clear(&o);

@@ -50,7 +50,8 @@ static void flush_when_due(struct timer *t, int64_t now)
         timers_snapshot(t->files, clock_wall_ms());
         t->snapshot_end = timers_mark(t->files).commit_end;
         t->has_snapshot = true;
-        t->changed = t->flush_wanted = false;
+        t->changed = false;
+        t->flush_wanted = false;
     }
     if (t->has_snapshot && timer_is_confirmed(t, t->snapshot_end)) {
         t->has_snapshot = false;
