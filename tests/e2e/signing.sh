@@ -101,17 +101,19 @@ for user in shop operator; do await 30 on 1 "$crocket" admin createUser -c Defau
 await 30 on 1 "$crocket" admin createAcl -c DefaultCluster -s User:shop -r Topic:orders -a Pub,Get -d Allow
 await 30 on 1 "$crocket" admin createAcl -c DefaultCluster -s User:operator -r 'Cluster:*,Topic:*' -a Get,List,Update -d Allow
 
-count() {
-    for ((n = 1; n <= 100000; n++)); do
-        echo "$n" | tee "$dir/count"
+# Each message asks for the route, so the restarts need not wait for a client to learn it.
+keep_sending() {
+    for ((n = 1; n <= 10000; n++)); do
+        as shop send orders -q -m "$1-$n" || return
+        echo "$n" >"$dir/count"
         [ -e "$dir/enough" ] && break
-        sleep 0.2
+        sleep 0.1
     done
 }
 # begin_sending, end_sending: no send fails between them, and every message arrives.
 begin_sending() {
     rm -f "$dir/enough"
-    count | sed -u "s/^/$1-/" | as shop send orders -q >"$dir/sent" 2>&1 &
+    keep_sending "$1" >"$dir/sent" 2>&1 &
     producer=$!
 }
 has_all() { [ "$("$crocket" tail orders --from-beginning --end --raw | grep "^$1-" | sort -u | wc -l)" = "$(cat "$dir/count")" ]; }
