@@ -2,7 +2,7 @@
 # A cluster becomes one whose servers sign with a nonce, machine by machine, while a producer sends. Prints what went wrong; exit code 77: not
 # possible here. Used by parts/machines.sh.
 #
-#   signing.sh CROCKET          users are turned on
+#   signing.sh CROCKET          users are turned on; in the end the secret changes
 #   signing.sh CROCKET OLDER    a cluster with users is upgraded from this executable, and goes back in the end
 HOSTS_NEED=python3
 . "$(dirname "$0")/hosts.sh"
@@ -157,4 +157,13 @@ if [ -n "$older" ]; then
     begin_sending back
     for i in 2 3 1; do restart $i "$older"; done
     end_sending back
+    exit
 fi
+
+# One machine gets a new secret while all are down. It forms a majority with one that has never heard of it.
+for i in 1 2 3; do stop $i KILL; done
+start 2 "$crocket" "${users/\"secret\"/\"the next one\"}"
+start 3 "$crocket" "$users"
+await 120 as shop send orders -m 'two secrets'
+start 1 "$crocket" "$users"
+await 120 is_whole
