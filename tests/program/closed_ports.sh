@@ -56,6 +56,14 @@ server() {
 }
 server --set trustedAddresses=127.0.0.1
 await "$crocket" send orders -m hello
+# As cleanGoneBrokers does. Brokers send this request, too.
+python3 -c 'import base64, hmac, json, socket, struct
+fields = dict(AccessKey="inner", brokerAddr="127.0.0.1:1", brokerId="1", brokerName="gone", clusterName="-")
+fields["Signature"] = base64.b64encode(hmac.digest(b"secret", "".join(fields.values()).encode(), "sha1")).decode()
+header = json.dumps(dict(code=104, opaque=1, flag=0, version=475, extFields=fields)).encode()
+s = socket.create_connection(("127.0.0.1", 9876), 30)
+s.sendall(struct.pack(">ii", 4 + len(header), len(header)) + header)
+assert b"\"code\":0" in s.recv(1000)' >out 2>&1 || fail 'a tool cannot unregister a broker'
 gets_log && fail 'the replication port gives the log to its own machine'
 refused 'username cannot be null' nobody admin brokerStatus -b 127.0.0.1:20000
 "$crocket" admin brokerStatus -b 127.0.0.1:20000 >out 2>&1 || fail 'the filter server refuses a super user'

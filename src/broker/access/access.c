@@ -486,8 +486,8 @@ void access_note_server(struct access *a, const struct access_user *u, const str
         return;
     }
     /* An earlier release let in more replicas than can be told from tools and from clients on a white list. */
-    bool as_before = only_replicas ? u->kind == USER_UNASKED : is_of_servers(a, u);
-    if ((only_replicas && access_is_super(u)) || (as_before && legacy_servers_upgraded_store()))
+    bool as_before = is_of_servers(a, u) || (only_replicas && (u->kind == USER_UNASKED || access_is_super(u)));
+    if ((only_replicas && is_of_servers(a, u)) || (as_before && legacy_servers_upgraded_store()))
         legacy_servers_note_signature(p->from);
 }
 

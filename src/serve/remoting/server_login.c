@@ -36,6 +36,14 @@ static bool has_old_secret(const struct access_proof *p)
     return false;
 }
 
+/* Returns whether only a server can have sent the request. Tools unregister brokers, too. */
+static bool is_of_server(const struct rem_request *rq, struct str user)
+{
+    const struct rem_signer *own = rem_own_signer();
+    return rq->info->permission == REM_FOR_SERVER && rq->cmd->code != REQ_UNREGISTER_BROKER && own &&
+           str_eq(user, own->access_key);
+}
+
 bool server_login(struct rem_request *rq, const struct founders *f, bool with_brokers)
 {
     struct access_proof p = face_proof(rq);
@@ -43,7 +51,7 @@ bool server_login(struct rem_request *rq, const struct founders *f, bool with_br
         return false;
     if (p.with_nonce)
         legacy_servers_note_nonce(rq->peer);
-    else if (rq->info->permission == REM_FOR_SERVER)
+    else if (is_of_server(rq, p.name))
         legacy_servers_note_signature(rq->peer);
     return true;
 }

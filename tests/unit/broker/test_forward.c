@@ -461,8 +461,8 @@ static void the_master_knows_who_has_sent(void **state)
     assert_int_equal(send_as(to_former, "user-secret", "U"), RESP_NO_PERMISSION);
 }
 
-/* Its signature is valid only on the connection to the former master. */
-static void a_request_of_a_server_is_signed_anew(void **state)
+/* Sends to the former master. sequence: NULL, or a field that only a server's signature should have. */
+static int32_t send_signed(const struct rem_signer *signer, const char *sequence)
 {
     static const char *const fields[] = {"a", "PG", "b", "T", "c", "TBW102", "d", "4", "e",
                                          "0", "f",  "0", "g", "1", "h",      "0", NULL};
@@ -470,18 +470,34 @@ static void a_request_of_a_server_is_signed_anew(void **state)
     struct rem_command answer;
     struct err err;
     char address[64];
-    assert_true(rem_sign_as(STR_LIT("root"), STR_LIT("root-secret")));
-    rem_sign_with_nonces();
-    struct sync_client *server = sync_client_new(30000);
+    struct sync_client *client = sync_client_new(30000);
+    sync_client_sign_as(client, signer);
     snprintf(address, sizeof address, "127.0.0.1:%u", broker_port(former.b));
-    sync_begin(server, &frame, REQ_SEND_MESSAGE_V2);
+    sync_begin(client, &frame, REQ_SEND_MESSAGE_V2);
     for (size_t i = 0; fields[i]; i += 2)
         rem_frame_str(&frame, fields[i], str_from(fields[i + 1]));
-    if (sync_call_ok(server, address, &frame, STR_LIT("x"), &answer, &err))
+    rem_frame_str(&frame, REM_SEQUENCE, sequence ? str_from(sequence) : STR_NULL);
+    if (sync_call(client, address, &frame, STR_LIT("x"), &answer, &err))
         fail_msg("%s", err.text);
+    sync_client_free(client);
+    return answer.code;
+}
+
+/* Its signature is valid only on the connection to the former master. */
+static void a_request_of_a_server_is_signed_anew(void **state)
+{
+    struct rem_signer *user = rem_signer_new(STR_LIT("user"), STR_LIT("user-secret"));
+    assert_true(rem_sign_as(STR_LIT("root"), STR_LIT("root-secret")));
+    rem_sign_with_nonces();
+    for (int round = 0; round < 2; round++) {
+        for (int loop = 0; loop < 4; loop++) /* each has its own connection to the master */
+            assert_int_equal(send_signed(rem_own_signer(), NULL), RESP_SUCCESS);
+        for (int loop = 0; loop < 4; loop++)
+            assert_int_equal(send_signed(user, "1000000"), RESP_NO_PERMISSION);
+    }
     assert_int_equal(store_log_end(former.b->store), 0);
     assert_true(store_log_end(next.b->store) > 0);
-    sync_client_free(server);
+    rem_signer_free(user);
 }
 
 int main(void)

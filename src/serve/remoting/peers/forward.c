@@ -65,6 +65,15 @@ static void add_request(struct net_loop *loop, struct net_task *t)
     forward_join(LIST_ENTRY(t, struct passing, begin));
 }
 
+/* A client's sequence number must not be forwarded: it would use up those of this broker's connection. */
+static bool has_sequence(const struct rem_command *c)
+{
+    for (uint32_t i = 0; i < c->n_ext; i++)
+        if (str_eqz(c->ext[i].key, REM_SEQUENCE))
+            return true;
+    return false;
+}
+
 static struct passing *copy_request(struct forward *f, const struct rem_request *rq)
 {
     const struct rem_command *c = rq->cmd;
@@ -80,7 +89,7 @@ static struct passing *copy_request(struct forward *f, const struct rem_request 
     buf_add(&p->remark, id, msg_id_format(id, &client, 0));
     /* A server's signature is valid only on its connection. A super user may do all that this broker may. */
     p->needs_signature = rq->nonce[0] && rq->sender && access_is_super(rq->sender);
-    if (p->needs_signature)
+    if (has_sequence(c))
         rem_nonce_unsign(rq->cmd);
     if (!rem_copy_of(&p->request, c) || !buf_ok(&p->remark)) {
         forward_copy_free(p);
