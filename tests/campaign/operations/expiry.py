@@ -1,12 +1,14 @@
 """the log expires"""
 
+from harness.protocols import now_ms
+
 from ..ledger import Must
 from . import EXPIRES, PEERS, SINGLE, Operation, expire_log
 
 
 class Row(Operation):
     topologies = (PEERS, SINGLE)
-    seconds = 20
+    seconds = 30
     settings = EXPIRES
     has_traffic = False
     findings = ("messages-expired",)
@@ -15,9 +17,10 @@ class Row(Operation):
 
     def run(self, trial):
         expire_log(trial)
+        self.expired_ms = now_ms()
 
     def excuse(self, kind, case):
         for body, promise in case.ledger.promises.items():
-            waits = case.waits and "after 0.4" not in body and kind not in ("delay-level", "retry", "popped")
+            waits = case.waits and not 0 < promise.not_before_ms < self.expired_ms and kind not in ("delay-level", "retry", "popped")
             if promise.must is Must.COME and not waits and "by a check" not in body:
                 promise.must = Must.NOTHING
