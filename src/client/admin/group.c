@@ -71,6 +71,37 @@ int rmq_update_groups(struct rmq_client *c, const char *address, struct str conf
     return rmq_ask(c, address, REQUEST_BODY(REQ_UPDATE_AND_CREATE_SUBSCRIPTIONGROUP_LIST, configs), NULL, err);
 }
 
+static int update_list(struct rmq_client *c, const char *address, const struct group_config *groups, size_t n,
+                       struct err *err)
+{
+    struct buf body = {0};
+    struct jw w = jw_to(&body);
+    jw_begin_object(&w);
+    jw_karray(&w, "groupConfigList");
+    for (size_t i = 0; i < n; i++)
+        group_config_write(&w, &groups[i]);
+    jw_end_array(&w);
+    jw_end_object(&w);
+    int rc = buf_ok(&body) ? rmq_update_groups(c, address, buf_str(&body), err) : rmq_no_memory(err);
+    buf_free(&body);
+    return rc;
+}
+
+int rmq_update_many_groups(struct rmq_client *c, const char *address, const struct group_config *groups, size_t n,
+                           struct err *err)
+{
+    enum { AT_ONCE = 500 };
+    size_t done = 0;
+    while (done < n && update_list(c, address, groups + done, n - done < AT_ONCE ? n - done : AT_ONCE, err) == 0)
+        done += AT_ONCE;
+    if (done < n && err->code != RESP_REQUEST_CODE_NOT_SUPPORTED)
+        return -1;
+    for (; done < n; done++) /* Java's older brokers take no lists */
+        if (rmq_update_group(c, address, &groups[done], err))
+            return -1;
+    return 0;
+}
+
 int rmq_delete_group(struct rmq_client *c, const char *address, struct str group, bool with_offsets, struct err *err)
 {
     return rmq_ask(

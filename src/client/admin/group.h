@@ -11,6 +11,9 @@ int rmq_update_group(struct rmq_client *c, const char *address, const struct gro
 void rmq_group_as_new(struct rmq_client *c, struct group_config *g);
 /* Creates or changes several groups. configs: {"groupConfigList":[SubscriptionGroupConfig, ...]} */
 int rmq_update_groups(struct rmq_client *c, const char *address, struct str configs, struct err *err);
+/* Creates or changes the groups with few requests: the broker saves and replicates its whole table for each. */
+int rmq_update_many_groups(struct rmq_client *c, const char *address, const struct group_config *groups, size_t n,
+                           struct err *err);
 int rmq_delete_group(struct rmq_client *c, const char *address, struct str group, bool with_offsets, struct err *err);
 
 /* Returns the group's configuration: each member as text, and all as JSON. */

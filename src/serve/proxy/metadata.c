@@ -213,13 +213,6 @@ static const struct place **readers(struct cluster_metadata *m, struct rmq_clien
     return *n ? all : NULL;
 }
 
-/* Returns whether a group has the settings that a broker gives to one that it creates by itself. */
-static bool is_default(const struct group_config *g)
-{
-    return !g->consume_orderly && g->retry_max_times == GROUP_CONFIG_DEFAULT(g->name).retry_max_times &&
-           g->attribute_count == 0;
-}
-
 /* A broker that was added later lacks the group, or has created it with the defaults. Those would make a FIFO group
  * consume out of order, so they count only if no broker has other settings. */
 static int fetch_group(struct cluster_metadata *m, struct rmq_client *c, struct str group, struct fact *f)
@@ -228,7 +221,7 @@ static int fetch_group(struct cluster_metadata *m, struct rmq_client *c, struct 
     const struct place **all = readers(m, c, &n, &f->err);
     struct group_config config;
     bool found = false, all_answered = true;
-    for (size_t i = 0; all && i < n && !(found && !is_default(&config)); i++) {
+    for (size_t i = 0; all && i < n && !(found && !group_config_is_default(&config)); i++) {
         struct kv_table members;
         const struct json *typed;
         struct group_config one;
@@ -238,16 +231,16 @@ static int fetch_group(struct cluster_metadata *m, struct rmq_client *c, struct 
             all_answered &= !(rmq_remedy(&f->err) & REM_OTHER_BROKER) || is_absent(f);
             if (rmq_is_lost(&f->err))
                 metadata_doubt(m, all[i]);
-        } else if (group_config_read(&c->arena, typed, &one) && (!found || !is_default(&one))) {
+        } else if (group_config_read(&c->arena, typed, &one) && (!found || !group_config_is_default(&one))) {
             config = one;
             found = true;
         }
     }
     if (!found)
         return all_answered ? -1 : err_set(&f->err, EIO, "no broker that answers has group %.*s", STR_ARG(group));
-    f->is_provisional = !all_answered && is_default(&config);
+    f->is_provisional = !all_answered && group_config_is_default(&config);
     const struct group_config *known = f->is_provisional ? group_config_of(m->groups, group, &c->arena) : NULL;
-    return (known && !is_default(known)) || group_put(m->groups, &config, &f->err) ? 0 : -1;
+    return (known && !group_config_is_default(known)) || group_put(m->groups, &config, &f->err) ? 0 : -1;
 }
 
 struct user_answer {

@@ -235,6 +235,27 @@ static void the_new_broker_knows_all_groups(void **state)
     assert_true(known);
 }
 
+static void the_new_broker_gets_the_settings_of_groups_that_it_has_created_itself(void **state)
+{
+    struct err err;
+    struct group_config fifo = GROUP_CONFIG_DEFAULT(STR_LIT("fifo")), own = GROUP_CONFIG_DEFAULT(STR_LIT("own"));
+    struct rmq_scale s = look();
+    assert_int_equal(rmq_update_group(&tool, s.brokers[2].address, &fifo, &err), 0);
+    own.retry_max_times = 3;
+    assert_int_equal(rmq_update_group(&tool, s.brokers[2].address, &own, &err), 0);
+    fifo.consume_orderly = true;
+    own.retry_max_times = 5;
+    assert_int_equal(rmq_update_many_groups(&tool, s.brokers[0].address, (struct group_config[]){fifo, own}, 2, &err),
+                     0);
+    move_to("broker-c");
+    struct kv_table members;
+    const struct json *there;
+    assert_int_equal(rmq_group_config(&tool, s.brokers[2].address, fifo.name, &members, &there, &err), 0);
+    assert_true(json_bool(there, "consumeMessageOrderly", false));
+    assert_int_equal(rmq_group_config(&tool, s.brokers[2].address, own.name, &members, &there, &err), 0);
+    assert_int_equal(json_i64(there, "retryMaxTimes", 0), 3);
+}
+
 static void expect_place(const struct rmq_carrier *at, const char *topic, const char *group, int32_t id, int64_t offset)
 {
     const struct rmq_queue q = {str_from(topic), at->name, at->address, id};
@@ -590,6 +611,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(brokers_that_leave_together_do_not_take_topics_of_each_other, setup, teardown),
         cmocka_unit_test_setup_teardown(an_ordered_topic_that_has_moved_keeps_its_queues, setup, teardown),
         cmocka_unit_test_setup_teardown(the_new_broker_knows_all_groups, setup, teardown),
+        cmocka_unit_test_setup_teardown(the_new_broker_gets_the_settings_of_groups_that_it_has_created_itself, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(a_group_that_is_away_has_a_place_in_the_new_queues, setup, teardown),
         cmocka_unit_test_setup_teardown(a_group_gets_what_a_topic_left_behind, setup, teardown),
         cmocka_unit_test_setup_teardown(a_new_group_gets_what_a_topic_left_behind, setup, teardown),

@@ -4,6 +4,7 @@
  */
 #include "client/admin/scale/scale_int.h"
 
+#include "base/map.h"
 #include "base/need.h"
 #include "client/admin/group.h"
 #include "client/admin/namesrv.h"
@@ -79,24 +80,28 @@ int scale_update(struct rmq_client *c, struct rmq_scale *s, struct rmq_carrier *
     return rc;
 }
 
-/* Copies the groups to a broker that gets the topic. Without them it would refuse their consumers, which may start
- * later, unless it creates groups automatically. */
+/* Copies the groups to a broker that gets the topic. Without them it would refuse their consumers, or create the groups
+ * with the defaults, so that a FIFO group would lose its order. The heartbeats of clients may have done that already. */
 static int copy_groups(struct rmq_client *c, const struct rmq_carrier *from, const struct rmq_carrier *to,
                        struct err *err)
 {
-    struct group_config_wrapper all;
-    struct str *there;
-    size_t n;
-    if (rmq_group_configs(c, from->address, &all, err) || rmq_group_names(c, to->address, &there, &n, err))
+    struct group_config_wrapper all, there;
+    if (rmq_group_configs(c, from->address, &all, err) || rmq_group_configs(c, to->address, &there, err))
         return -1;
+    struct group_config *wanted = need(arena_alloc(&c->arena, (all.group_count + 1) * sizeof *wanted));
+    struct map known = {0};
+    size_t n = 0;
+    for (size_t i = 0; i < there.group_count; i++)
+        need_ok(map_put(&known, there.groups[i].name, (void *)(uintptr_t)&there.groups[i], NULL));
     for (size_t i = 0; i < all.group_count; i++) {
-        struct group_config g = all.groups[i];
-        bool has = rmq_is_system_group(g.name) || str_among(there, n, g.name);
-        rmq_group_as_new(c, &g);
-        if (!has && rmq_update_group(c, to->address, &g, err))
-            return -1;
+        const struct group_config *g = &all.groups[i], *has = map_get(&known, g->name);
+        if (rmq_is_system_group(g->name) || (has && (group_config_is_default(g) || !group_config_is_default(has))))
+            continue;
+        wanted[n] = *g;
+        rmq_group_as_new(c, &wanted[n++]);
     }
-    return 0;
+    map_free(&known, NULL);
+    return rmq_update_many_groups(c, to->address, wanted, n, err);
 }
 
 /* Creates the topic on a broker, empty and configured as on the others. */
