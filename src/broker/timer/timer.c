@@ -71,13 +71,36 @@ static void clean(struct timer *t, int64_t now)
         LOG_LIMITED(LOG_ERROR, "broker", "%s", err.text);
 }
 
+struct count_sum {
+    int64_t sum;
+    bool any; /* some count is not 0 */
+};
+
+static void add_count(void *arg, struct str topic, int64_t count)
+{
+    struct count_sum *s = arg;
+    s->sum += count;
+    s->any |= count != 0;
+}
+
+/* Returns whether no message waits. A recall counts as -1, also if there is no such message: then the recalls in one
+ * topic can balance the messages of another. */
+static bool nothing_waits(struct timer *t)
+{
+    struct count_sum s = {0};
+    if (timers_total(t->files) != 0 || t->slot.open)
+        return false;
+    topic_counts_each(t->metrics, add_count, &s);
+    return s.sum != 0 || !s.any;
+}
+
 static void housekeep(struct timer *t, int64_t now)
 {
     struct err err;
     flush_when_due(t, now);
     if (clock_due(now, &t->next_metrics_ms, METRICS_MS)) {
         /* No message waits, so this corrects numbers that a crash has left wrong. */
-        if (timers_total(t->files) == 0 && !t->slot.open)
+        if (nothing_waits(t))
             topic_counts_clear(t->metrics);
         if (topic_counts_save(t->metrics, &err) < 0)
             LOG_LIMITED(LOG_ERROR, "broker", "%s", err.text);

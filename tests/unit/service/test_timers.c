@@ -363,6 +363,27 @@ static void a_recall_that_cannot_be_read_is_waited_for(void **state)
     expect_delivered(0);
 }
 
+static void recalls_in_another_topic_leave_the_count(void **state)
+{
+    struct buf handle = {0};
+    struct arena a = {0};
+    struct refusal no;
+    struct str recalled;
+    int64_t due = in_ms(WINDOW_MS / 2);
+    send_for(due, "A");
+    send_for(due, "B");
+    timer_recall_handle(&handle, bare.b, bare_topic("U")->name, due - 1, STR_LIT("unknown")); /* two records */
+    const struct recall_args args = {.topic = STR_LIT("U"), .handle = buf_str(&handle)};
+    assert_true(message_recall(bare.b, &bare_caller, &args, &a, &recalled, &no));
+    for (int i = 0; i < 3; i++) { /* counts are corrected every 5 s */
+        settle();
+        clock_forward(5000);
+    }
+    assert_int_equal(timer_waiting(bare.b->timer, STR_LIT("T")), 2);
+    buf_free(&handle);
+    arena_free(&a);
+}
+
 static void a_recall_fails_without_its_replicas(void **state)
 {
     int64_t due = in_ms(20000);
@@ -668,6 +689,7 @@ int main(void)
         TEST(a_replica_passes_no_time_of_a_message_that_it_has_not_copied),
         TEST(a_backlog_of_days_enters_the_right_slots),
         TEST(a_recall_that_cannot_be_read_is_waited_for),
+        TEST(recalls_in_another_topic_leave_the_count),
         TEST(a_recall_fails_without_its_replicas),
         TEST(unconfirmed_deliveries_come_again_after_a_cut),
         TEST(unconfirmed_deliveries_stay_delivered_without_a_cut),
