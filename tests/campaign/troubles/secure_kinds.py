@@ -64,8 +64,9 @@ KINDS = (
         "a machine is restarted with another user in `innerClientAuthenticationCredentials`",
         ("broker-closed",),
         lambda cluster: change(cluster, inner("first", "other"), 1),
-        "innerClientAuthenticationCredentials of its configuration",
+        "Remove this cause",
         lambda cluster: change(cluster, inner("first"), 1),
+        also=("RocketMQBrokerAway",),
         setup=USERS,
     ),
     Kind(
