@@ -299,7 +299,9 @@ void clients_check(struct machine *m)
         while (at < end) {
             struct get_result r;
             store_get(s, cq, at, 32, 1 << 20, NULL, NULL, true, &r);
-            CHECK(r.status == GET_FOUND && r.next_offset > at,
+            /* Retention may be running. Whether a missing message was allowed to expire is checked afterwards. */
+            bool has_expired = expired && r.status == GET_MESSAGE_WAS_REMOVING && r.gap.why == READ_EXPIRED;
+            CHECK((r.status == GET_FOUND || has_expired) && r.next_offset > at,
                   "offset %" PRId64 " of queue %d of broker %zu cannot be read: %d", at, q, m->number, r.status);
             read_records(m, "the log", q, r.ranges, r.n_ranges, found);
             at = r.next_offset;
