@@ -15,6 +15,7 @@
 #include "client/tls_option.h"
 #include "os/thread.h"
 
+#include "admin/print/safe_text.h"
 #include "base/need.h"
 #include <errno.h>
 #include <stdio.h>
@@ -82,7 +83,9 @@ static int fail(const char *command, bool json, const struct err *err)
         buf_free(&out);
     }
     fflush(stdout);
-    fprintf(stderr, "crocket: %.100s command failed: %s\n", command, err->text);
+    fprintf(stderr, "crocket: %.100s command failed: ", command);
+    safe_print_lines(stderr, str_from(err->text));
+    fputc('\n', stderr);
     return err->code == ARGS_WRONG ? 2 : 1;
 }
 

@@ -112,6 +112,5 @@ int export_save(struct admin *a, const char *name, const struct buf *text, struc
 /* ---- formatting ---- */
 
 struct str admin_version(struct admin *a, int64_t version); /* formats Java's MQVersion as "V5_3_3" */
-struct str admin_safe(struct admin *a, struct str text);    /* escapes text that a client chose, for output_text */
 
 #endif

@@ -1,5 +1,4 @@
 #include "admin/admin_int.h"
-#include "admin/print/safe_text.h"
 #include "admin/print/time_text.h"
 #include "os/fs.h"
 #include "os/saved_text.h"
@@ -69,11 +68,4 @@ struct str admin_version(struct admin *a, int64_t version)
             arena_printf(&a->client.arena, "V%d_%d_%d%s", major, at / MINOR, at % MINOR / 2, at % 2 ? "" : "_SNAPSHOT");
     }
     return str_from(text ? text : "?");
-}
-
-struct str admin_safe(struct admin *a, struct str text)
-{
-    struct buf safe = {0};
-    safe_text(&safe, text, "");
-    return buf_keep(&safe, &a->client.arena);
 }

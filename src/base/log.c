@@ -3,6 +3,7 @@
  * written is lost.
  */
 #include "base/log.h"
+#include "base/utf8.h"
 
 #include <stdarg.h>
 #include <stdint.h>
@@ -61,6 +62,19 @@ static size_t begin_line(char *line, size_t size, enum log_level level, const ch
            (size_t)snprintf(line + n, size - n, ".%03d %-5s %-10s ", (int)(tv.tv_usec / 1000), names[level], module);
 }
 
+/* Replaces control characters: a name sent by a client must not begin a new line, or give orders to a terminal. */
+static void hide_controls(char *text, size_t len)
+{
+    for (size_t i = 0, n; i < len; i += n) {
+        uint32_t cp;
+        n = utf8_decode(str_make(text + i, len - i), &cp);
+        if (n && !utf8_is_control(cp))
+            continue;
+        n = n ? n : 1;
+        memset(text + i, '?', n);
+    }
+}
+
 void log_write(enum log_level level, const char *module, const char *fmt, ...)
 {
     char line[2048];
@@ -72,9 +86,7 @@ void log_write(enum log_level level, const char *module, const char *fmt, ...)
     size_t text = n, begin = n;
     if (m > 0)
         n += (size_t)m < sizeof line - n - 1 ? (size_t)m : sizeof line - n - 2;
-    for (; text < n; text++) /* replaces control characters: a name sent by a client must not begin a new line */
-        if ((unsigned char)line[text] < 0x20 || line[text] == 0x7F)
-            line[text] = '?';
+    hide_controls(line + text, n - text);
     void (*sink)(enum log_level, const char *) = __atomic_load_n(&log_sink, __ATOMIC_ACQUIRE);
     if (sink) {
         line[n] = '\0';

@@ -148,26 +148,6 @@ char *str_put_utf8(char *out, uint32_t cp)
     return out;
 }
 
-/* Returns how many bytes follow the first one of a UTF-8 character; -1 if c cannot be a first byte. */
-static int utf8_more(unsigned char c)
-{
-    return c < 0x80 ? 0 : c < 0xC2 ? -1 : c < 0xE0 ? 1 : c < 0xF0 ? 2 : c < 0xF5 ? 3 : -1;
-}
-
-ptrdiff_t str_not_utf8(struct str s)
-{
-    for (size_t i = 0; i < s.len;) {
-        int more = utf8_more((unsigned char)s.ptr[i]);
-        if (more < 0 || s.len - i <= (size_t)more)
-            return (ptrdiff_t)i;
-        for (int k = 1; k <= more; k++)
-            if (((unsigned char)s.ptr[i + (size_t)k] & 0xC0) != 0x80)
-                return (ptrdiff_t)i;
-        i += (size_t)more + 1;
-    }
-    return -1;
-}
-
 struct str str_word(struct str *rest)
 {
     size_t n = 0;

@@ -79,7 +79,7 @@ int str_cmp(struct str a, struct str b); /* compares bytes; a prefix comes befor
 int str_order(const void *a, const void *b);
 int i64_order(const void *a, const void *b);
 ptrdiff_t str_find(struct str s, struct str sub); /* returns the index of the first occurrence, or -1 */
-/* Returns the index of the first byte that is not UTF-8, or -1; accepts overlong forms. */
+/* Returns the index of the first byte that is not UTF-8, or -1. Defined in utf8.c. */
 ptrdiff_t str_not_utf8(struct str s);
 /* writes a code point as UTF-8, up to 4 bytes; returns the end of what it wrote */
 char *str_put_utf8(char *out, uint32_t cp);

@@ -1,5 +1,6 @@
 #include "cli/cmd.h"
 
+#include "admin/print/safe_text.h"
 #include "base/need.h"
 
 #include <errno.h>
@@ -7,6 +8,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdio_ext.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 void cmd_help(const char *usage, const char *text, const struct arg_option *options, size_t count)
@@ -22,7 +24,8 @@ void cmd_help(const char *usage, const char *text, const struct arg_option *opti
 
 void cmd_print(struct buf *out)
 {
-    fwrite(need_text(out).ptr, 1, out->len, stdout);
+    if (need_text(out).len)
+        fwrite(out->data, 1, out->len, stdout);
     buf_free(out);
 }
 
@@ -44,9 +47,12 @@ int cmd_options(struct args *a, const char *usage, const char *text, bool words,
 static void complain(const char *fmt, va_list ap) __attribute__((format(printf, 1, 0)));
 static void complain(const char *fmt, va_list ap)
 {
+    char *text;
+    need_ok(vasprintf(&text, fmt, ap) >= 0);
     fflush(stdout);
     fputs("crocket: ", stderr);
-    vfprintf(stderr, fmt, ap);
+    safe_print_lines(stderr, str_from(text));
+    free(text);
     fputc('\n', stderr);
 }
 

@@ -391,9 +391,13 @@ static bool lacks_keys(const struct rem_command *answer)
 
 int sync_refused(const char *address, const struct rem_command *answer, struct err *err)
 {
-    return err_set(err, answer->code, "%s answered with code %d: %.*s%s", address, answer->code,
-                   STR_ARG(str_is_null(answer->remark) ? STR_LIT("no reason given") : answer->remark),
-                   lacks_keys(answer) ? " Sign in with ROCKETMQ_ACCESS_KEY and ROCKETMQ_SECRET_KEY" : "");
+    err_fill(err, answer->code, "%s answered with code %d: %.*s%s", address, answer->code,
+             STR_ARG(str_is_null(answer->remark) ? STR_LIT("no reason given") : answer->remark),
+             lacks_keys(answer) ? " Sign in with ROCKETMQ_ACCESS_KEY and ROCKETMQ_SECRET_KEY" : "");
+    /* The remark may be that of a client, which must not add lines to a tool's output. */
+    for (char *at = err ? err->text : NULL; at && (at = strchr(at, '\n'));)
+        *at = ' ';
+    return -1;
 }
 
 int sync_call_ok(struct sync_client *c, const char *address, struct rem_frame *f, struct str body,

@@ -35,7 +35,11 @@ struct waiting_request {
     struct controller_request rq;
     controller_answer answer;
     void *arg;
+    int events; /* how many have been committed for this request */
 };
+
+/* A registration may end a master's role, and then change its address. */
+enum { REGISTRATION_EVENTS_MAX = 4 };
 
 struct controller {
     struct controller_conf conf;
@@ -246,10 +250,13 @@ static void answer_open(struct controller *c)
     const struct replica_set *s = replica_sets_get(&c->replicas, w->rq.name);
     struct refusal no = {.code = REFUSED_NOT};
     c->open = NULL;
-    if (w->rq.wish == WISH_REGISTER) {
+    if (w->rq.wish == WISH_REGISTER && ++w->events < REGISTRATION_EVENTS_MAX) {
         handle(c, w);
         return;
     }
+    if (w->rq.wish == WISH_REGISTER) /* its events have no effect, and all other requests wait behind it */
+        refuse(&no, REFUSED_INVALID_PARAMETER, "the address of broker %.*s cannot be saved as it is",
+               STR_ARG(w->rq.name));
     if (w->rq.wish == WISH_ELECT && (s == NULL || s->master == NO_BROKER))
         refuse(&no, REFUSED_CONTROLLER_MASTER_NOT_AVAILABLE,
                "the master of %.*s is gone, and none of those in sync is alive", STR_ARG(w->rq.name));

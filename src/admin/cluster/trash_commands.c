@@ -166,7 +166,7 @@ static int restore_topic(struct admin *a, const struct rmq_broker *b, const stru
     if (r.skipped)
         output_line(&a->out, "%s: %lld messages are damaged", b->address, (long long)r.skipped);
     return output_done(&a->out, b->address, "%s: topic %.*s has %lld messages", b->address,
-                       STR_ARG(admin_safe(a, as.len ? as : item->topic)), (long long)r.messages);
+                       STR_ARG(as.len ? as : item->topic), (long long)r.messages);
 }
 
 /* The item goes when all its messages are stored, so that nobody restores them twice. */

@@ -31,8 +31,10 @@ static int cold_info(struct admin *a, struct err *err)
         if (rmq_cold_data_info(&a->client, address, &text, err))
             return -1;
         output_cells(&a->out, CELL(address), CELL_JSON(text));
-        output_text(&a->out, " ============%s%s============\n%.*s\n",
-                    args_has(&a->args, "brokerAddr") ? "" : "Master: ", address, STR_ARG(pretty(a, text)));
+        output_text(&a->out, " ============%s%s============\n",
+                    args_has(&a->args, "brokerAddr") ? "" : "Master: ", address);
+        output_lines(&a->out, pretty(a, text));
+        output_text(&a->out, "\n");
     }
     return output_table_end(&a->out);
 }

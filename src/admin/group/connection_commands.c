@@ -19,9 +19,8 @@ static void print_clients(struct admin *a, const struct rmq_connections *clients
         output_cells(&a->out, CELL(c->client_id), CELL(c->address), CELL(c->language),
                      CELL(admin_version(a, c->version)));
         if (numbered)
-            output_text(&a->out, "%04zu  %-32.*s %-22.*s %-8.*s %.*s\n", i + 1, STR_ARG(admin_safe(a, c->client_id)),
-                        STR_ARG(c->address), STR_ARG(admin_safe(a, c->language)),
-                        STR_ARG(admin_version(a, c->version)));
+            output_text(&a->out, "%04zu  %-32.*s %-22.*s %-8.*s %.*s\n", i + 1, STR_ARG(c->client_id),
+                        STR_ARG(c->address), STR_ARG(c->language), STR_ARG(admin_version(a, c->version)));
     }
     output_table_end(&a->out);
 }
@@ -77,7 +76,7 @@ static int consumer_connection(struct admin *a, struct err *err)
             &a->out,
             "\nSeveral consumers have the same client id, %.*s, so they take the same queues, and others have no "
             "consumer: give each an instanceName of its own\n",
-            STR_ARG(admin_safe(a, c.same_id)));
+            STR_ARG(c.same_id));
     return 0;
 }
 
@@ -96,7 +95,7 @@ static void print_info(struct admin *a, struct str json)
     if (a->out.json || consumer_text(&a->client.arena, &text, json))
         output_raw(&a->out, "consumerRunningInfo", json);
     else
-        output_text(&a->out, "%.*s", STR_ARG(buf_str(&text)));
+        output_lines(&a->out, buf_str(&text));
     buf_free(&text);
 }
 
@@ -172,8 +171,8 @@ static int producers(struct admin *a, struct err *err)
         output_text(&a->out,
                     "producer group (%.*s) instance : clientId=%.*s,remoteIP=%.*s, language=%.*s, version=%lld, "
                     "lastUpdateTimestamp=%lld\n",
-                    STR_ARG(admin_safe(a, p->group)), STR_ARG(admin_safe(a, p->client_id)), STR_ARG(p->address),
-                    STR_ARG(admin_safe(a, p->language)), (long long)p->version, (long long)p->updated_ms);
+                    STR_ARG(p->group), STR_ARG(p->client_id), STR_ARG(p->address), STR_ARG(p->language),
+                    (long long)p->version, (long long)p->updated_ms);
     }
     return output_table_end(&a->out);
 }

@@ -20,7 +20,8 @@ static void print(struct admin *a, struct jw *w, const struct msg_view *v)
     message_line_text(&text, v, STR_LIT("null"));
     buf_add_lit(&text, " BODY: ");
     message_body_text(&text, v);
-    output_text(&a->out, "%.*s\n", STR_ARG(buf_str(&text)));
+    buf_add_lit(&text, "\n");
+    output_lines(&a->out, buf_str(&text));
     buf_free(&text);
 }
 

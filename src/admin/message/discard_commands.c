@@ -110,7 +110,7 @@ static int acknowledge_at(struct admin *a, const struct rmq_broker *b, const str
             continue;
         struct buf text = {0};
         discard_record_describe(r, &text);
-        output_text(&a->out, "%.*s\n", STR_ARG(admin_safe(a, need_text(&text))));
+        output_text(&a->out, "%.*s\n", STR_ARG(need_text(&text)));
         buf_free(&text);
         version = r->version > version ? r->version : version;
         ++*found;

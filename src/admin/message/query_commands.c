@@ -87,7 +87,7 @@ static void print_message(struct admin *a, size_t index, const struct rmq_found 
         output_found(&a->out, buf_str(&text));
     } else {
         message_print(&text, &m->v);
-        output_text(&a->out, "%.*s", STR_ARG(buf_str(&text)));
+        output_lines(&a->out, buf_str(&text));
     }
     buf_free(&text);
 }
@@ -105,7 +105,7 @@ static int consume_directly(struct admin *a, const struct rmq_found *m, struct e
     if (rmq_deliver(&a->client, &m->v.m, admin_text(a, "consumerGroup"), admin_text(a, "clientId"), &result, err))
         return -1;
     const struct json *r = a->out.json ? NULL : json_parse(&a->client.arena, result, err);
-    struct str remark = admin_safe(a, json_str(r, "remark"));
+    struct str remark = json_str(r, "remark");
     if (r == NULL)
         output_raw(&a->out, "consumeMessageDirectlyResult", result);
     else
@@ -113,8 +113,7 @@ static int consume_directly(struct admin *a, const struct rmq_found *m, struct e
                     "ConsumeMessageDirectlyResult [order=%s, autoCommit=%s, consumeResult=%.*s, remark=%.*s, "
                     "spentTimeMills=%lld]\n",
                     json_bool(r, "order", false) ? "true" : "false",
-                    json_bool(r, "autoCommit", true) ? "true" : "false",
-                    STR_ARG(admin_safe(a, json_str(r, "consumeResult"))),
+                    json_bool(r, "autoCommit", true) ? "true" : "false", STR_ARG(json_str(r, "consumeResult")),
                     STR_ARG(remark.len ? remark : STR_LIT("null")), (long long)json_i64(r, "spentTimeMills", 0));
     return 0;
 }

@@ -45,14 +45,17 @@ static void print_line(struct message_printer *p, const struct msg_view *v, stru
 {
     struct buf text = {0};
     char id[56];
-    buf_printf(&text, "MSGID: %.*s ", STR_ARG(message_id(v, id)));
+    buf_add_lit(&text, "MSGID: ");
+    safe_text(&text, message_id(v, id), "");
+    buf_add_lit(&text, " ");
     message_line_text(&text, v, broker_name);
     buf_add_lit(&text, " BODY: ");
     if (p->body)
         message_body_text(&text, v);
     else
         buf_add_lit(&text, "NOT PRINT BODY");
-    output_text(&p->a->out, "%.*s\n", STR_ARG(buf_str(&text)));
+    buf_add_lit(&text, "\n");
+    output_lines(&p->a->out, buf_str(&text));
     buf_free(&text);
 }
 

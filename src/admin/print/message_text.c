@@ -3,6 +3,7 @@
 #include "admin/print/safe_text.h"
 #include "admin/print/time_text.h"
 #include "base/codec/base64.h"
+#include "base/utf8.h"
 #include "message/unpack.h"
 
 #include <inttypes.h>
@@ -93,7 +94,9 @@ void message_line_text(struct buf *out, const struct msg_view *v, struct str bro
 
 static void print_text(struct buf *out, const char *title, struct str value)
 {
-    buf_printf(out, "%-20s %.*s\n", title, STR_ARG(value));
+    buf_printf(out, "%-20s ", title);
+    safe_text(out, value, "");
+    buf_add_lit(out, "\n");
 }
 
 static void print_number(struct buf *out, const char *title, int64_t value)

@@ -57,15 +57,27 @@ static void add_item(struct output *o, enum output_list list, struct str text)
     jw_str(&w, text);
 }
 
+static void print_safely(const char *fmt, va_list ap) __attribute__((format(printf, 1, 0)));
+static void print_safely(const char *fmt, va_list ap)
+{
+    struct buf text = {0};
+    safe_vformat(&text, fmt, ap);
+    if (need_text(&text).len)
+        fwrite(text.data, 1, text.len, stdout);
+    buf_free(&text);
+}
+
 static void add_line(struct output *o, const char *fmt, va_list ap) __attribute__((format(printf, 2, 0)));
 static void add_line(struct output *o, const char *fmt, va_list ap)
 {
     char *text; /* allocated, as it can be long: a topic's order configuration names all its brokers */
+    if (!o->json) {
+        print_safely(fmt, ap);
+        putchar('\n');
+        return;
+    }
     need_ok(vasprintf(&text, fmt, ap) >= 0);
-    if (o->json)
-        add_item(o, OUTPUT_MESSAGES, str_from(text));
-    else
-        printf("%s\n", text);
+    add_item(o, OUTPUT_MESSAGES, str_from(text));
     free(text);
 }
 
@@ -114,8 +126,14 @@ void output_text(struct output *o, const char *fmt, ...)
     if (o->json)
         return;
     va_start(ap, fmt);
-    vprintf(fmt, ap);
+    print_safely(fmt, ap);
     va_end(ap);
+}
+
+void output_lines(struct output *o, struct str lines)
+{
+    if (!o->json)
+        safe_print_lines(stdout, lines);
 }
 
 static const char *gap(const char *title)
@@ -125,10 +143,12 @@ static const char *gap(const char *title)
 
 void output_str(struct output *o, const char *title, const char *json, struct str value)
 {
-    if (o->json)
+    if (o->json) {
         jw_kstr(&o->w, json, value);
-    else
-        printf("%s%s%.*s\n", title, gap(title), STR_ARG(value));
+    } else {
+        printf("%s%s", title, gap(title));
+        safe_print(stdout, "%.*s\n", STR_ARG(value));
+    }
 }
 
 void output_i64(struct output *o, const char *title, const char *json, int64_t value)
@@ -149,12 +169,15 @@ void output_double(struct output *o, const char *title, const char *json, double
 
 void output_raw(struct output *o, const char *json, struct str value)
 {
+    struct buf safe = {0};
+    safe_json(&safe, value);
     if (o->json) {
         jw_key(&o->w, str_from(json));
-        jw_raw(&o->w, value);
+        jw_raw(&o->w, need_text(&safe));
     } else {
-        printf("%.*s\n", STR_ARG(value));
+        printf("%.*s\n", STR_ARG(need_text(&safe)));
     }
+    buf_free(&safe);
 }
 
 /* ---- printing tables ---- */

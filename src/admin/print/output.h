@@ -1,6 +1,7 @@
 /*
  * Prints the results of a command: tables, fields and lines as text, or all of it as one JSON object. Text is written
- * to stdout immediately, JSON at the end. Not thread-safe.
+ * to stdout immediately, JSON at the end. Values may come from clients, so their control characters, line ends
+ * included, are printed as \xNN. Not thread-safe.
  */
 #ifndef CROCKET_ADMIN_OUTPUT_H
 #define CROCKET_ADMIN_OUTPUT_H
@@ -42,6 +43,8 @@ int output_done(struct output *o, const char *address, const char *fmt, ...) __a
 void output_found(struct output *o, struct str json);
 /* Prints text; does nothing with --json. */
 void output_text(struct output *o, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* Prints a text with several lines, whose values are escaped already; does nothing with --json. */
+void output_lines(struct output *o, struct str lines);
 
 /* Print a single value as "title value" (without the space if the title ends in a tab), or as a JSON member. */
 void output_str(struct output *o, const char *title, const char *json, struct str value);

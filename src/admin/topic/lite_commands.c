@@ -20,7 +20,7 @@ static struct str list_text(struct admin *a, const struct str *names, size_t cou
     struct arena *arena = &a->client.arena;
     struct buf json = {0};
     if (!a->out.json)
-        return str_from(arena_printf(arena, "[%.*s]", STR_ARG(admin_safe(a, arena_join(arena, ", ", names, count)))));
+        return str_from(arena_printf(arena, "[%.*s]", STR_ARG(arena_join(arena, ", ", names, count))));
     struct jw w = jw_to(&json);
     jw_begin_array(&w);
     for (size_t i = 0; i < count; i++)

@@ -172,6 +172,8 @@ int conf_check(const struct conf_table *t, struct str name, struct str value, st
     struct value v = {.text = value};
     if (k == NULL)
         return fail_unknown(t, name, err);
+    if (str_not_utf8(value) >= 0) /* the next start would refuse the file */
+        return err_set(err, EINVAL, "the value of %s is not UTF-8", k->name);
     return read_value(t, k, &v, err) ? -1 : check_part(k, &v, err);
 }
 
@@ -331,7 +333,7 @@ void conf_print(const struct conf_table *t, const void *s, struct buf *out)
 {
     for (size_t i = 0; i < t->count; i++) {
         const struct conf_key *k = &t->keys[i];
-        if (k->secret || (k->type == CONF_STR && text_of(k, s) == NULL))
+        if (k->type == CONF_STR && (text_of(k, s) == NULL || (k->secret && *text_of(k, s))))
             continue;
         buf_add_str(out, str_from(k->name));
         buf_add_byte(out, '=');

@@ -13,7 +13,7 @@
  * WHEN a change takes effect: AT_ONCE, AT_ONCE_WITHIN_LIMITS (a number beyond them becomes the limit, and the answer
  * says so), AT_ONCE_BY(function), AT_RESTART (SECRET_AT_RESTART for a value that is never shown, GUARD_AT_RESTART for a
  * boolean that a typing error must not turn to false), or NEVER for a key without effect that is read and printed for
- * compatibility with Java. NOT_BUILT(part) is for a key that needs a missing part: only its default is accepted.
+ * compatibility with Java (SECRET_NEVER). NOT_BUILT(part) is for a key that needs a missing part: only its default is accepted.
  * NOT_BUILT_BUT(part, "value;value", "effect") accepts these values too, and reports that effect unless it is NULL.
  * When the part is built, its rows get another WHEN. A default outside its limits does not compile.
  *
@@ -30,11 +30,13 @@
 
 /* Rows of keys without effect, for many keys with one reason. Define REASON before the rows: #define REASON subject,
  * "why" */
-#define IDLE_ROW(row, ...)    row(__VA_ARGS__)
-#define IDLE_BOOL(key, value) IDLE_ROW(BOOL, key, value, NEVER, REASON)
-#define IDLE_I32(key, value)  IDLE_ROW(I32, key, value, INT32_MIN, INT32_MAX, "", NEVER, REASON)
-#define IDLE_I64(key, value)  IDLE_ROW(I64, key, value, INT64_MIN, INT64_MAX, "", NEVER, REASON)
-#define IDLE_STR(key, value)  IDLE_ROW(STR, key, value, NEVER, REASON)
+#define IDLE_ROW(row, ...)        row(__VA_ARGS__)
+#define IDLE_BOOL(key, value)     IDLE_ROW(BOOL, key, value, NEVER, REASON)
+#define IDLE_I32(key, value)      IDLE_ROW(I32, key, value, INT32_MIN, INT32_MAX, "", NEVER, REASON)
+#define IDLE_I64(key, value)      IDLE_ROW(I64, key, value, INT64_MIN, INT64_MAX, "", NEVER, REASON)
+#define IDLE_STR(key, value)      IDLE_ROW(STR, key, value, NEVER, REASON)
+#define IDLE_SECRET(key)          IDLE_SECRET_ROW(key, REASON)
+#define IDLE_SECRET_ROW(key, ...) STR(key, NULL, SECRET_NEVER, __VA_ARGS__)
 
 typedef atomic_bool conf_bool;
 typedef _Atomic int32_t conf_i32;
@@ -143,7 +145,7 @@ void conf_apply(const struct conf_key *k, void *server);
 bool conf_is_protected(const char *black_list, struct str name);
 /* Appends the value of a key as Java prints it. */
 void conf_print_value(const struct conf_key *k, const void *s, struct buf *out);
-/* Appends all keys as "key=value\n", in the order of the table. Unset strings are left out. */
+/* Appends all keys as "key=value\n", in the order of the table. Unset strings and secrets are left out. */
 void conf_print(const struct conf_table *t, const void *s, struct buf *out);
 
 #endif

@@ -14,6 +14,7 @@
 #define SECRET_AT_RESTART     .when = CONF_AT_RESTART, .secret = true
 #define GUARD_AT_RESTART      .when = CONF_AT_RESTART, .guards = true
 #define NEVER                 .when = CONF_NEVER
+#define SECRET_NEVER          .when = CONF_NEVER, .secret = true
 #define NOT_BUILT(its_part)   .when = CONF_NEVER, .part = &its_part
 #define NOT_BUILT_BUT(its_part, values, effect)                                                                        \
     .when = CONF_NEVER, .part = &its_part, .harmless = values, .harmless_effect = effect
@@ -38,6 +39,7 @@
 #undef SECRET_AT_RESTART
 #undef GUARD_AT_RESTART
 #undef NEVER
+#undef SECRET_NEVER
 #undef NOT_BUILT
 #undef NOT_BUILT_BUT
 #undef ROW

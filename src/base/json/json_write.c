@@ -5,6 +5,8 @@
  */
 #include "base/json/json.h"
 
+#include "base/utf8.h"
+
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -71,23 +73,6 @@ void jw_end_array(struct jw *w)
     close_bracket(w, ']');
 }
 
-/* Decodes the UTF-8 sequence at p. Returns its length, or 0 if it is not well-formed. */
-static size_t utf8_decode(const unsigned char *p, size_t left, uint32_t *cp)
-{
-    static const uint32_t least[] = {0, 0, 0x80, 0x800, 0x10000};
-    size_t n = p[0] >= 0xF0 && p[0] < 0xF5 ? 4 : p[0] >= 0xE0 && p[0] < 0xF0 ? 3 : p[0] >= 0xC2 && p[0] < 0xE0 ? 2 : 0;
-    if (n == 0 || n > left)
-        return 0;
-    uint32_t v = p[0] & (0x7Fu >> n);
-    for (size_t i = 1; i < n; i++) {
-        if ((p[i] & 0xC0) != 0x80)
-            return 0;
-        v = v << 6 | (p[i] & 0x3Fu);
-    }
-    *cp = v;
-    return v >= least[n] && v <= 0x10FFFF && (v < 0xD800 || v > 0xDFFF) ? n : 0;
-}
-
 static void escape_unit(struct jw *w, uint32_t unit)
 {
     static const char hex[] = "0123456789ABCDEF";
@@ -110,14 +95,14 @@ static size_t write_special(struct jw *w, const unsigned char *p, size_t left)
         return 1;
     }
     uint32_t cp;
-    size_t n = utf8_decode(p, left, &cp);
+    size_t n = utf8_decode(str_make(p, left), &cp);
     if (n == 0) {
         /* The output must be valid UTF-8, whatever bytes a name has. Java's decoder puts the same character in their
          * place. */
         cp = 0xFFFD;
-        p = (const unsigned char *)"\xEF\xBF\xBD";
+        p = (const unsigned char *)UTF8_REPLACEMENT;
     }
-    if (!w->escape_non_ascii) {
+    if (!w->escape_non_ascii && !utf8_is_control(cp)) {
         buf_add(w->out, p, n ? n : 3);
     } else if (cp < 0x10000) {
         escape_unit(w, cp);

@@ -11,6 +11,7 @@
 #include "broker/client/clients.h"
 
 #include "base/log.h"
+#include "base/utf8.h"
 #include "broker/broker_int.h"
 #include "broker/client/consumer_manager.h"
 #include "broker/filter/consumer_filter.h"
@@ -120,6 +121,20 @@ struct consumer_client client_calling(const struct caller *c, struct str client_
     };
 }
 
+/* Expressions need not be UTF-8, as they are compared with properties. */
+static bool names_are_utf8(const struct heartbeat *h)
+{
+    bool all = is_utf8(h->client_id);
+    for (size_t i = 0; i < h->producer_count; i++)
+        all &= is_utf8(h->producers[i]);
+    for (size_t i = 0; i < h->consumer_count; i++) {
+        all &= is_utf8(h->consumers[i].group);
+        for (size_t j = 0; j < h->consumers[i].sub_count; j++)
+            all &= is_utf8(h->consumers[i].subs[j].topic);
+    }
+    return all;
+}
+
 bool client_heartbeat(struct broker *b, const struct caller *c, const struct heartbeat *h, bool *again,
                       struct refusal *no)
 {
@@ -129,6 +144,8 @@ bool client_heartbeat(struct broker *b, const struct caller *c, const struct hea
         return false;
     if (str_blank(h->client_id))
         return refuse(no, REFUSED_SYSTEM_ERROR, "cannot read the heartbeat: it has no clientID");
+    if (!names_are_utf8(h))
+        return refuse(no, REFUSED_INVALID_PARAMETER, "the client id, a group or a topic in the heartbeat is not UTF-8");
     *again = h->fingerprint == 0;
     for (size_t i = 0; i < h->consumer_count; i++)
         *again |= register_consumer(b, &client, &h->consumers[i], h);

@@ -158,7 +158,7 @@ bool config_may_be_secret(struct str key)
 {
     const struct conf_key *k = conf_find(&broker_conf_table, key);
     k = k ? k : conf_find(&store_conf_table, key);
-    return k == NULL || k->secret || str_find(key, STR_LIT("Header")) >= 0;
+    return k == NULL || k->secret;
 }
 
 static int set(struct broker *b, const struct property *p, struct buf *note, struct err *err)

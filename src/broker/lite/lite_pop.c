@@ -311,8 +311,9 @@ static bool begin(struct broker_loop *bl, const struct caller *c, const struct p
     int64_t now = clock_wall_ms(), born = a->born_time ? a->born_time : now;
     net_assert_on_loop(bl->loop);
     op->read.rights = consume_rights(bl->broker);
-    if (!consume_may(bl->broker, c, MAY_SUB, a->topic, a->group, no) || !check_pop(bl->broker, a, now, born, op, no) ||
-        !lite_is_on(bl->broker, no) || !pop_op_begin(op, bl, a, born, run, no))
+    if (!consume_may(bl->broker, c, MAY_SUB, a->topic, a->group, no) || !pop_check_times(a, no) ||
+        !check_pop(bl->broker, a, now, born, op, no) || !lite_is_on(bl->broker, no) ||
+        !pop_op_begin(op, bl, a, born, run, no))
         return false;
     op->order = true;
     op->revive_queue = POP_ORDER_QUEUE;

@@ -19,6 +19,7 @@
 #include "broker/offset/consumer_offset.h"
 #include "broker/pop/pop_int.h"
 #include "broker/pop/pop_revive.h"
+#include "model/times.h"
 #include "os/clock.h"
 #include <assert.h>
 
@@ -166,6 +167,12 @@ bool pop_message_exists(struct broker_loop *bl, struct str topic, int32_t queue_
                   queue_id, (long long)offset, (long long)min, (long long)max);
 }
 
+static bool check_times(const struct pop_key *k, int64_t invisible_ms, struct refusal *no)
+{
+    return time_check("the pop time in the receipt handle", k->pop_time, no) &&
+           time_check("the invisible time in the receipt handle", invisible_ms, no);
+}
+
 static bool is_revive_queue(const struct broker *b, int32_t id)
 {
     return id == POP_ORDER_QUEUE || (id >= 0 && id < b->conf->reviveQueueNum);
@@ -194,7 +201,8 @@ bool pop_ack(struct broker_loop *bl, const struct caller *c, const struct popped
              struct refusal *no)
 {
     net_assert_on_loop(bl->loop);
-    if (!consume_may(bl->broker, c, MAY_SUB, m->key.topic, m->key.group, no))
+    if (!consume_may(bl->broker, c, MAY_SUB, m->key.topic, m->key.group, no) ||
+        !check_times(&m->key, m->invisible_ms, no))
         return false;
     if (m->lite_topic.len)
         return lite_ack(bl->broker, m, no) && end_at_once(bl, op, NULL);
@@ -245,7 +253,8 @@ bool pop_ack_batch(struct broker_loop *bl, const struct caller *c, const struct 
 {
     net_assert_on_loop(bl->loop);
     for (size_t i = 0; i < n; i++)
-        if (!consume_may(bl->broker, c, MAY_SUB, batch[i].key.topic, batch[i].key.group, no))
+        if (!consume_may(bl->broker, c, MAY_SUB, batch[i].key.topic, batch[i].key.group, no) ||
+            !check_times(&batch[i].key, batch[i].key.invisible_ms, no))
             return false;
     if (n == 0)
         return refuse(no, REFUSED_NO_MESSAGE, NULL);
@@ -317,7 +326,8 @@ bool pop_change_invisible(struct broker_loop *bl, const struct caller *c, const 
 {
     struct pop_ack_result changed = {0};
     net_assert_on_loop(bl->loop);
-    if (!consume_may(bl->broker, c, MAY_SUB, m->key.topic, m->key.group, no))
+    if (!consume_may(bl->broker, c, MAY_SUB, m->key.topic, m->key.group, no) ||
+        !check_times(&m->key, m->invisible_ms, no) || !time_check("invisibleTime", invisible_ms, no))
         return false;
     if (m->lite_topic.len)
         return lite_change_invisible(bl->broker, m, invisible_ms, suspend, &changed, no) &&

@@ -77,7 +77,7 @@ bool pop_start(struct broker_loop *bl, const struct caller *c, const struct pop_
     int64_t now = clock_wall_ms(), born = a->born_time ? a->born_time : now;
     net_assert_on_loop(bl->loop);
     op->read.rights = consume_rights(b);
-    if (!consume_may(b, c, MAY_SUB, a->topic, a->group, no))
+    if (!consume_may(bl->broker, c, MAY_SUB, a->topic, a->group, no) || !pop_check_times(a, no))
         return false;
     if (now - born - a->poll_ms > TOO_LATE_MS)
         return refuse(no, REFUSED_POLLING_TIMEOUT, "the broker[%s] pop message is timeout too much",
@@ -97,7 +97,7 @@ bool pop_notify(struct broker_loop *bl, const struct caller *c, const struct pop
                 struct refusal *no)
 {
     net_assert_on_loop(bl->loop);
-    if (!consume_may(bl->broker, c, MAY_SUB, a->topic, a->group, no) ||
+    if (!consume_may(bl->broker, c, MAY_SUB, a->topic, a->group, no) || !pop_check_times(a, no) ||
         !begin_pop(bl, a, a->born_time ? a->born_time : clock_wall_ms(), op, no))
         return false;
     if (bl->broker->conf->useMessageFilterForNotification && !filter(bl->broker, a, op, no))

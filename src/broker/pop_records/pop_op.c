@@ -2,6 +2,7 @@
 #include "broker/pop_records/pop_op.h"
 
 #include "broker/group/consume_check.h"
+#include "model/times.h"
 
 #include <stdlib.h>
 
@@ -23,6 +24,12 @@ static void woken(struct broker_loop *bl, struct loop_waiter *w)
 static void dropped(struct loop_waiter *w)
 {
     pop_end(LIST_ENTRY(w, struct pop_op, read.waiter), NULL);
+}
+
+bool pop_check_times(const struct pop_args *a, struct refusal *no)
+{
+    return time_check("bornTime", a->born_time, no) && time_check("pollTime", a->poll_ms, no) &&
+           time_check("invisibleTime", a->invisible_ms, no);
 }
 
 bool pop_op_begin(struct pop_op *p, struct broker_loop *bl, const struct pop_args *a, int64_t born,

@@ -116,6 +116,7 @@ struct pop_op {
     struct buf body;
 };
 
+bool pop_check_times(const struct pop_args *a, struct refusal *no);
 /* Initializes a pop that has passed all checks. born: time of the consumer's request. Returns false if out of
  * memory. */
 bool pop_op_begin(struct pop_op *p, struct broker_loop *bl, const struct pop_args *a, int64_t born,

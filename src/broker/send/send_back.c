@@ -97,7 +97,8 @@ static void next_properties(struct buf *out, const struct msg *m, int level)
 static void count(struct broker *b, struct str group, const struct msg *old, bool dead)
 {
     struct str topic = msg_property(old->properties, STR_LIT(MSG_PROP_RETRY_TOPIC));
-    topic = topic.len ? topic : old->topic;
+    /* A producer can set the property, and each value would be a series of the metrics. */
+    topic = topic.len && topic_find(b->topics, topic) ? topic : old->topic;
     stats_add(stats_item_of(b->stats, STATS_SNDBCK_PUT_NUMS, topic, group), 1);
     if (dead)
         stats_add(stats_item_of(b->stats, STATS_DLQ_PUT_NUMS, topic, group), 1);

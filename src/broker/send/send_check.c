@@ -1,6 +1,7 @@
 /* Checks messages that producers send, in the same order as the Java broker. */
 #include "broker/send/send_int.h"
 
+#include "base/utf8.h"
 #include "broker/client/lock_manager.h"
 #include "broker/group/subscription_group.h"
 #include "message/multi_dispatch.h"
@@ -122,6 +123,13 @@ bool send_may(const struct caller *c, struct str topic, struct refusal *no)
            (!orders || caller_may(c, MAY_UPDATE, RESOURCE_CLUSTER, STR_NULL, no));
 }
 
+/* No consumer could ask for such a queue. */
+static bool check_queue_name(struct str name, struct refusal *no)
+{
+    return is_utf8(name) ||
+           refuse(no, REFUSED_MESSAGE_ILLEGAL, "the name of a lite topic or light message queue is not UTF-8");
+}
+
 bool send_may_dispatch(const struct broker *b, const struct caller *c, struct str topic, struct str properties,
                        struct refusal *no)
 {
@@ -130,13 +138,15 @@ bool send_may_dispatch(const struct broker *b, const struct caller *c, struct st
     if (!b->store_conf->enableLmq || !b->store_conf->enableMultiDispatch)
         return true;
     for (struct str names = msg_multi_names(topic, properties); msg_multi_next(&names, &name, &bad);)
-        if (!bad && !caller_may(c, MAY_PUB, RESOURCE_TOPIC, name, no))
+        if (!bad && !(check_queue_name(name, no) && caller_may(c, MAY_PUB, RESOURCE_TOPIC, name, no)))
             return false;
     return true;
 }
 
 bool send_check_lite_topic(const struct topic *t, const struct send_seen *s, struct refusal *no)
 {
+    if (!check_queue_name(s->lite_topic, no))
+        return false;
     return (memchr(s->lite_topic.ptr, ',', s->lite_topic.len) == NULL &&
             memchr(t->name.ptr, ',', t->name.len) == NULL) ||
            refuse(no, REFUSED_MESSAGE_ILLEGAL, "'%.*s' cannot be a lite topic of %s: neither name may have a comma",

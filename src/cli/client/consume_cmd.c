@@ -3,6 +3,7 @@
  * messages, prints each and reports its result, while the main thread waits for the end.
  */
 #include "admin/print/message_text.h"
+#include "admin/print/safe_text.h"
 #include "admin/print/time_text.h"
 #include "base/need.h"
 #include "broker/topic/topic_manager.h"
@@ -195,7 +196,7 @@ static int check_members(struct rmq_client *client, const struct consuming *c, s
 
 static void tell(void *arg, enum crocket_level level, const char *text)
 {
-    fprintf(stderr, "crocket: %s\n", text);
+    safe_print(stderr, "crocket: %s\n", text);
 }
 
 static bool set_up(crocket_client *client, const struct consuming *c, const crocket_error **why)

@@ -1,6 +1,5 @@
 /* "crocket doctor": checks a cluster (client/admin/doctor/doctor.h) and prints the findings. */
 #include "admin/print/output.h"
-#include "admin/print/safe_text.h"
 #include "base/need.h"
 #include "cli/client/doctor_reference.h"
 #include "cli/cmd.h"
@@ -24,7 +23,6 @@ static size_t print(struct output *out, const struct findings *found)
 {
     static const struct column columns[] = {{NULL, "kind", 0}, {NULL, "text", 0}, {NULL, "mend", 0}, {NULL, "name", 0}};
     size_t problems = 0;
-    struct buf safe = {0};
     output_rows(out, "findings", columns, 4);
     for (size_t i = 0; i < found->count; i++) {
         const struct finding *f = &found->items[i];
@@ -32,14 +30,8 @@ static size_t print(struct output *out, const struct findings *found)
         const char *kind = trouble->kind == FINDING_NOTE ? "note" : "PROBLEM";
         problems += trouble->kind != FINDING_NOTE;
         output_cells(out, CELL(kind), CELL(f->text), CELL(f->mend), CELL(trouble->name));
-        safe_text(&safe, f->text, "\n"); /* names are untrusted: any server can register one */
-        output_text(out, "%-8s %.*s\n", kind, STR_ARG(need_text(&safe)));
-        buf_clear(&safe);
-        safe_text(&safe, f->mend, "\n");
-        output_text(out, "         %.*s\n", STR_ARG(need_text(&safe)));
-        buf_clear(&safe);
+        output_text(out, "%-8s %.*s\n         %.*s\n", kind, STR_ARG(f->text), STR_ARG(f->mend));
     }
-    buf_free(&safe);
     output_table_end(out);
     if (found->count == 0)
         output_text(out, "Nothing found: name servers, brokers and groups are healthy.\n");

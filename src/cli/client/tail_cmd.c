@@ -1,5 +1,6 @@
 /* "crocket tail": follows all queues of a topic by long polling, with one request in flight for each queue. */
 #include "admin/print/message_text.h"
+#include "admin/print/safe_text.h"
 #include "admin/print/time_text.h"
 #include "base/need.h"
 #include "broker/topic/topic_manager.h"
@@ -228,7 +229,7 @@ static int refused(const struct tail_follower *f, const struct err *why, struct 
 static void tell_broken(bool *broken, const struct err *why)
 {
     if (!*broken)
-        fprintf(stderr, "crocket: %s; trying again\n", why->text);
+        safe_print(stderr, "crocket: %s; trying again\n", why->text);
     *broken = true;
 }
 

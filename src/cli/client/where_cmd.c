@@ -117,7 +117,7 @@ static void print(const struct rmq_where *found, size_t n, bool json)
         buf_free(&text);
     }
     for (size_t i = 0; i < n && !json; i++) {
-        output_text(&out, "%s", i ? "\n" : "");
+        output_lines(&out, i ? STR_LIT("\n") : STR_NULL);
         print_message(&out, &found[i]);
         print_groups(&out, &found[i]);
     }

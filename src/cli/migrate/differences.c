@@ -100,6 +100,7 @@ static void check_key(struct migrate_findings *f, const struct fleet *fleet, con
     if (k == NULL || is_default(t, k, value) || was_told(fleet, s, k->name, value))
         return;
     where(fleet, s, k->name, value, place);
+    value = k->secret ? STR_LIT("***") : value;
     if (fleet->back) {
         if (strstr(k->doc, "Crocket only"))
             finding(f, false, k->doc, "%s=%.*s of %s is unknown to Java's broker", k->name, STR_ARG(value), place);

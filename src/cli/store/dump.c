@@ -1,5 +1,6 @@
 /* "crocket store dump": prints messages, queues, index files and checkpoint of a store directory as text or JSON. */
 #include "store/offline/dump.h"
+#include "admin/print/safe_text.h"
 #include "admin/print/time_text.h"
 #include "cli/cmd.h"
 #include "cli/store/store_tool.h"
@@ -24,18 +25,17 @@ void store_tool_time(int64_t ms, char out[40])
     snprintf(out, 40, "%s.%03d", time_text(ms, second), (int)(ms % 1000));
 }
 
-/* Prints plain UTF-8 without control characters unchanged, and other bytes as \xNN. */
+/* Prints UTF-8 without control characters unchanged, and other bytes as \xNN. */
 static void print_body(struct str body)
 {
-    for (size_t i = 0; i < body.len; i++) {
-        unsigned char c = (unsigned char)body.ptr[i];
-        if (c == '\\')
-            fputs("\\\\", stdout);
-        else if (c >= 0x20 && c != 0x7F)
-            putchar(c);
-        else
-            printf("\\x%02X", c);
+    struct buf text = {0};
+    struct str piece;
+    while (str_split(&body, '\\', &piece)) {
+        safe_text(&text, piece, "");
+        if (!str_is_null(body))
+            buf_add_lit(&text, "\\\\");
     }
+    cmd_print(&text);
 }
 
 static void json_bytes(struct jw *w, const char *text_name, const char *hex_name, struct str bytes)
@@ -63,11 +63,13 @@ static void print_message(const struct dump_printer *p, const struct msg_view *v
 {
     char time[40];
     store_tool_time(v->m.store_time, time);
-    printf("%" PRId64 "  %.*s/%d @%" PRId64 "  %s  %.*s  %u bytes, body %zu", offset, STR_ARG(v->m.topic),
-           v->m.queue_id, v->m.queue_offset, time, STR_ARG(id), v->size, v->m.body.len);
+    safe_print(stdout, "%" PRId64 "  %.*s/%d @%" PRId64 "  %s  %.*s  %u bytes, body %zu", offset, STR_ARG(v->m.topic),
+               v->m.queue_id, v->m.queue_offset, time, STR_ARG(id), v->size, v->m.body.len);
     struct str rest = v->m.properties, name, value;
     while (msg_property_next(&rest, &name, &value)) {
-        printf("  %.*s=", STR_ARG(name));
+        fputs("  ", stdout);
+        print_body(name);
+        putchar('=');
         print_body(value);
     }
     if (!msg_crc_ok(v))

@@ -41,6 +41,10 @@ static const char *const checks[] = {
     {                                                                                                                  \
         ROW(key, member, text), .type = CONF_STR, .def_text = (value)                                                  \
     }
+#define SECRET(key, member, text)                                                                                      \
+    {                                                                                                                  \
+        ROW(key, member, text), .type = CONF_STR, .secret = true                                                       \
+    }
 
 static const struct conf_key keys[] = {
     WORD("tls.server.mode", mode, TLS_PERMISSIVE, modes,
@@ -58,7 +62,7 @@ static const struct conf_key keys[] = {
     TEXT("tls.server.certPath", server.cert, NULL,
          "File with the server's certificate (PEM), followed by those of its intermediate authorities."),
     TEXT("tls.server.keyPath", server.key, NULL, "File with the private key of tls.server.certPath (PEM)."),
-    TEXT("tls.server.keyPassword", server.password, NULL, "Password of tls.server.keyPath, if it is encrypted."),
+    SECRET("tls.server.keyPassword", server.password, "Password of tls.server.keyPath, if it is encrypted."),
     TEXT("tls.server.trustCertPath", server.trust, NULL,
          "File with the certificates of the authorities whose clients may connect (PEM)."),
     WORD("tls.server.need.client.auth", client_auth, TLS_CLIENT_NONE, client_auths,
@@ -70,7 +74,7 @@ static const struct conf_key keys[] = {
     TEXT("tls.client.certPath", client.cert, NULL,
          "File with the certificate to show to servers that ask for one (PEM)."),
     TEXT("tls.client.keyPath", client.key, NULL, "File with the private key of tls.client.certPath (PEM)."),
-    TEXT("tls.client.keyPassword", client.password, NULL, "Password of tls.client.keyPath, if it is encrypted."),
+    SECRET("tls.client.keyPassword", client.password, "Password of tls.client.keyPath, if it is encrypted."),
     TEXT("tls.client.trustCertPath", client.trust, NULL,
          "File with the certificates of the authorities whose servers are trusted (PEM)."),
     WORD("tls.client.authServer", client.check, TLS_CHECK_AUTO, checks,

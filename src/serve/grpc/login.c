@@ -9,6 +9,7 @@
  */
 
 #include "base/codec/base64.h"
+#include "base/utf8.h"
 #include "broker/access/access.h"
 #include "broker/access/rebuilding.h"
 #include "net/limits/limit_rates.h"
@@ -54,6 +55,10 @@ static bool who(struct grpc_call *c)
     struct refusal no;
     if (str_blank(c->metadata.client_id)) {
         reply_status(c, PB_CLIENT_ID_REQUIRED, "client id cannot be empty");
+        return false;
+    }
+    if (!is_utf8(c->metadata.client_id)) {
+        reply_status(c, PB_BAD_REQUEST, "the client id is not UTF-8");
         return false;
     }
     if (grpc_authenticate(c, &no))

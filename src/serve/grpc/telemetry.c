@@ -65,9 +65,12 @@ static bool check_settings(const struct grpc_call *c, const struct pb_settings *
 {
     if (!client_properties_check(s, status))
         return false;
-    if (s->subscription)
-        return check_group(s->subscription->group, status);
-    for (size_t i = 0; i < s->publishing->topics.n; i++)
+    if (s->subscription && !check_group(s->subscription->group, status))
+        return false;
+    for (size_t i = 0; s->subscription && i < s->subscription->subscriptions.n; i++)
+        if (resource_name(c->arena, s->subscription->subscriptions.at[i].topic).len == 0)
+            return status_set(status, PB_ILLEGAL_TOPIC, "a subscription has no topic");
+    for (size_t i = 0; s->publishing && i < s->publishing->topics.n; i++)
         if (!check_topic(c, &s->publishing->topics.at[i], status))
             return false;
     return true;

@@ -7,6 +7,7 @@
  */
 
 #include "base/array.h"
+#include "base/utf8.h"
 #include "os/clock.h"
 #include "serve/metrics/metrics_source.h"
 #include "wire/http/server.h"
@@ -38,32 +39,37 @@ static void add_text(struct buf *out, const char *text)
     buf_add_str(out, str_from(text));
 }
 
-/* Returns whether any of eight bytes must be escaped in a label. */
+/* Returns whether any of eight bytes must be escaped in a label, or is not ASCII. */
 static bool has_special(const char *at)
 {
     const uint64_t ones = 0x0101010101010101u, highs = 0x8080808080808080u;
     uint64_t word;
     memcpy(&word, at, sizeof word);
     uint64_t quote = word ^ ones * '"', slash = word ^ ones * '\\', line = word ^ ones * '\n';
-    return (((quote - ones) & ~quote) | ((slash - ones) & ~slash) | ((line - ones) & ~line)) & highs;
+    return (word | ((quote - ones) & ~quote) | ((slash - ones) & ~slash) | ((line - ones) & ~line)) & highs;
 }
 
-/* Adds a label value, escaped, as it may come from users. */
+/* Adds a label value, escaped, as it may come from users. Prometheus refuses a whole page for one byte that is not UTF-8. */
 static void add_value(struct buf *out, struct str value)
 {
     size_t from = 0;
+    bool ascii = true;
     for (size_t i = 0; i < value.len; i++) {
         while (i + 8 <= value.len && !has_special(value.ptr + i))
             i += 8;
         char c = i < value.len ? value.ptr[i] : ' ';
+        ascii &= (unsigned char)c < 0x80;
         if (c != '\\' && c != '"' && c != '\n')
             continue;
-        buf_add(out, value.ptr + from, i - from);
+        utf8_add_valid(out, str_make(value.ptr + from, i - from));
         buf_add_byte(out, '\\');
         buf_add_byte(out, (uint8_t)(c == '\n' ? 'n' : c));
         from = i + 1;
     }
-    buf_add(out, value.ptr + from, value.len - from);
+    if (ascii)
+        buf_add(out, value.ptr + from, value.len - from);
+    else
+        utf8_add_valid(out, str_skip(value, from));
 }
 
 static void add_label(struct buf *out, const char *name, struct str value)

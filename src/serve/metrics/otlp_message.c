@@ -8,6 +8,7 @@
 #include "serve/metrics/otlp_message.h"
 
 #include "base/json/json.h"
+#include "base/utf8.h"
 
 enum { LENGTH_BYTES = 4, DEPTH = 8 };
 
@@ -58,11 +59,16 @@ static void add_text(struct otlp_writer *w, unsigned number, const char *name, s
         jw_kstr(&w->json, name, text);
         return;
     }
-    if (str_not_utf8(text) >= 0)
-        text = STR_LIT("?"); /* protocol buffers allow only valid UTF-8 */
+    struct buf valid = {0};
+    if (!is_utf8(text)) { /* protocol buffers allow nothing else */
+        utf8_add_valid(&valid, text);
+        w->out.failed |= valid.failed;
+        text = buf_str(&valid);
+    }
     add_key(w, number, BYTES, name);
     add_varint(&w->out, text.len);
     buf_add_str(&w->out, text);
+    buf_free(&valid);
 }
 
 /* Adds a 64-bit number, which OpenTelemetry's JSON format writes as a string. */

@@ -1,5 +1,6 @@
 #include "serve/remoting/answer.h"
 
+#include "base/utf8.h"
 #include "broker/send/send.h"
 #include "wire/remoting/codes.h"
 #include "wire/remoting/headers/headers_client.h"
@@ -41,9 +42,16 @@ void face_write_members(struct rem_request *rq, const void *header)
     write_answer(rq, header, true);
 }
 
+bool face_body_is_utf8(const struct rem_request *rq, struct refusal *no)
+{
+    return is_utf8(rq->cmd->body) || refuse(no, REFUSED_INVALID_PARAMETER, "%s: the body is not UTF-8", rq->op->name);
+}
+
 const struct json *face_json(struct rem_request *rq, struct refusal *no)
 {
     struct err err;
+    if (!face_body_is_utf8(rq, no))
+        return NULL;
     const struct json *body = json_parse(rq->arena, rq->cmd->body, &err);
     if (body == NULL)
         refuse(no, REFUSED_SYSTEM_ERROR, "%s: the body is not JSON: %s", rq->op->name, err.text);

@@ -24,6 +24,8 @@ void face_write_members(struct rem_request *rq, const void *header);
 
 /* Parses the body of a request as JSON, in the request's arena. If it is not valid, returns NULL and sets *no. */
 const struct json *face_json(struct rem_request *rq, struct refusal *no);
+/* Refuses a body of names that is not UTF-8, as face_json does. */
+bool face_body_is_utf8(const struct rem_request *rq, struct refusal *no);
 
 struct send_args;
 /* Converts a message to the header of a request that sends it to another broker. */

@@ -32,7 +32,7 @@ static inline const struct pb_time *pb_time_new(struct arena *a, int64_t ms)
 /* Returns ms since 1970; 0 for NULL. */
 static inline int64_t pb_time_ms(const struct pb_time *t)
 {
-    int64_t most = INT64_MAX / 1000 - 1;
+    int64_t most = INT64_C(1) << 50; /* seconds; within TIME_MAX_MS */
     if (t == NULL)
         return 0;
     return (t->seconds > most ? most : t->seconds < -most ? -most : t->seconds) * 1000 + t->nanos / 1000000;

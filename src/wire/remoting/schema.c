@@ -77,6 +77,16 @@ bool rem_schema_decode(const struct rem_schema *s, const struct rem_command *c, 
     return true;
 }
 
+const char *rem_schema_not_utf8(const struct rem_schema *s, const void *header)
+{
+    for (const struct rem_schema_field *f = s->fields; f < s->fields + s->count; f++) {
+        const void *member = (const char *)header + f->offset;
+        if (f->is_text && str_not_utf8(*(const struct str *)member) >= 0)
+            return f->name;
+    }
+    return NULL;
+}
+
 /* Returns whether an optional number is absent: it equals its default, and that is below 0. */
 static bool is_absent(const struct rem_schema *s, const struct rem_schema_field *field, int64_t value)
 {

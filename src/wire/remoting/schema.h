@@ -14,6 +14,8 @@
 #include "wire/remoting/command.h"
 
 enum rem_type { REM_TYPE_STR, REM_TYPE_I32, REM_TYPE_I64, REM_TYPE_BOOL };
+/* A string that need not be UTF-8: properties of messages, and what is compared with them. */
+#define REM_TYPE_BYTES REM_TYPE_STR
 enum { REM_OPTIONAL = 0, REM_REQUIRED = 1 };
 
 struct rem_schema_field {
@@ -22,6 +24,7 @@ struct rem_schema_field {
     uint8_t type;
     uint8_t required;
     uint16_t offset;
+    bool is_text; /* has to be UTF-8 */
 };
 
 enum { REM_SCHEMA_SLOTS = 64, REM_HEADER_MAX = 1024 /* size of the largest header struct, in bytes */ };
@@ -36,10 +39,11 @@ struct rem_schema {
     uint8_t slot[REM_SCHEMA_SLOTS]; /* 1 + index of a field, by hash of its name; 0 empty */
 };
 
-#define REM_C_STR  struct str
-#define REM_C_I32  int32_t
-#define REM_C_I64  int64_t
-#define REM_C_BOOL bool
+#define REM_C_STR   struct str
+#define REM_C_BYTES struct str
+#define REM_C_I32   int32_t
+#define REM_C_I64   int64_t
+#define REM_C_BOOL  bool
 
 /* The rows of the .def files declare structs here; headers.c turns the same rows into tables. */
 #define REM_FIELD(type, member, wire, need, def) REM_C_##type member;
@@ -54,6 +58,8 @@ void rem_schema_ready(struct rem_schema *s);
 /* Fills header (s->size bytes). Returns false if a required field is missing or malformed, with its name in *bad. A
  * malformed optional number or boolean keeps its default, as in Java. */
 bool rem_schema_decode(const struct rem_schema *s, const struct rem_command *c, void *header, const char **bad);
+/* Returns the name of a field of the decoded header that is not UTF-8, though it has to be; NULL if there is none. */
+const char *rem_schema_not_utf8(const struct rem_schema *s, const void *header);
 /* Writes the header fields. Absent ones are left out: null strings, and optional numbers below 0 that equal their
  * default. */
 void rem_schema_write(const struct rem_schema *s, const void *header, struct rem_frame *f);

@@ -292,6 +292,11 @@ static void run_handler(struct rem_request *rq)
         rem_reply(rq, RESP_SYSTEM_ERROR, "%s: the header field %s is missing or malformed", rq->op->name, missing);
         return;
     }
+    /* Names are compared as bytes but saved as JSON, which would change such a name. */
+    if (schema && (missing = rem_schema_not_utf8(schema, header))) {
+        rem_reply(rq, RESP_INVALID_PARAMETER, "%s: the header field %s is not UTF-8", rq->op->name, missing);
+        return;
+    }
     if (rq->server->conf.admit(rq)) {
         rq->op->fn(rq, schema ? (const void *)header : NULL);
         if (rq->server->conf.handled)

@@ -10,6 +10,7 @@
 
 #include "base/conf/properties.h"
 #include "broker/broker_conf.h"
+#include "net/tls/tls_conf.h"
 #include "os/fs.h"
 
 #include <errno.h>
@@ -39,9 +40,11 @@ static void report_unusual(const struct config_reading *r, const struct property
     bool quoted = v.len >= 2 && (v.ptr[0] == '"' || v.ptr[0] == '\'') && v.ptr[v.len - 1] == v.ptr[0];
     if (!quoted && str_find(v, STR_LIT(" #")) < 0)
         return;
-    const struct conf_key *k = conf_find(&broker_conf_table, p->key);
-    if (k && k->secret)
-        v = STR_LIT("***");
+    const struct conf_table *const tables[] = {&broker_conf_table, &tls_conf_table};
+    for (size_t i = 0; i < sizeof tables / sizeof tables[0]; i++) {
+        const struct conf_key *k = conf_find(tables[i], p->key);
+        v = k && k->secret ? STR_LIT("***") : v;
+    }
     snprintf(now, sizeof now, "%.*s is now %.*s", STR_ARG(p->key), STR_ARG(v));
     report(r, p, quoted ? "the quotes are part of the value" : "the # and the text after it are part of the value",
            now);

@@ -1,5 +1,6 @@
 #include "serve/grpc/consume/receipt.h"
 
+#include "model/times.h"
 #include "os/clock.h"
 
 bool receipt_read(struct str text, struct str lite_topic, struct receipt *out)
@@ -9,7 +10,8 @@ bool receipt_read(struct str text, struct str lite_topic, struct receipt *out)
     while (n < 10 && str_split(&rest, ' ', &field[n]))
         n++;
     out->physical_offset = -1;
-    if (!pop_handle_parse(text, &out->pop) || out->pop.queue_id < 0)
+    if (!pop_handle_parse(text, &out->pop) || out->pop.queue_id < 0 || !time_is_in_range(out->pop.pop_time) ||
+        !time_is_in_range(out->pop.invisible_ms))
         return false;
     out->given_time = out->pop.pop_time;
     out->lite_topic = n == 10 ? field[9] : lite_topic.len ? lite_topic : STR_NULL;

@@ -55,7 +55,7 @@ static bool handle_query(struct rem_request *rq, const void *header, struct jw *
     struct assignment as;
     if (args.topic.len == 0 || args.group.len == 0)
         return refuse(no, REFUSED_SYSTEM_ERROR, "the body has no topic or no consumerGroup");
-    if (!assign(face_of(rq)->broker, CALLER(rq), &args, rq->arena, &as, no))
+    if (!face_body_is_utf8(rq, no) || !assign(face_of(rq)->broker, CALLER(rq), &args, rq->arena, &as, no))
         return false;
     write_assignment(w, &as, args.topic);
     return true;
@@ -64,7 +64,8 @@ static bool handle_query(struct rem_request *rq, const void *header, struct jw *
 static bool handle_set(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
 {
     const struct json *j = json_parse(rq->arena, rq->cmd->body, NULL);
-    return request_mode_set(face_of(rq)->broker, CALLER(rq), json_str(j, "topic"), json_str(j, "consumerGroup"),
+    return face_body_is_utf8(rq, no) &&
+           request_mode_set(face_of(rq)->broker, CALLER(rq), json_str(j, "topic"), json_str(j, "consumerGroup"),
                             json_str(j, "mode"), json_i64(j, "popShareQueueNum", 0), no);
 }
 

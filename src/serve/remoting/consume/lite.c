@@ -45,6 +45,8 @@ static bool handle_subscribe(struct rem_request *rq, const void *header, struct 
     struct err err;
     if (rq->cmd->body.len == 0)
         return refuse(no, REFUSED_ILLEGAL_OPERATION, "Request body is null.");
+    if (!face_body_is_utf8(rq, no))
+        return false;
     const struct json *body = json_parse(rq->arena, rq->cmd->body, &err), *set = json_get(body, "subscriptionSet");
     if (body == NULL)
         return refuse(no, REFUSED_SYSTEM_ERROR, "cannot read the subscriptions: %s", err.text);

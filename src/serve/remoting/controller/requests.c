@@ -1,5 +1,6 @@
 /* Requests of brokers and tools to a controller. */
 #include "base/log.h"
+#include "model/times.h"
 #include "serve/remoting/controller/face_int.h"
 
 #include <stdlib.h>
@@ -247,6 +248,9 @@ static void heartbeat(struct rem_request *rq, const void *header)
                   [PACE_ANSWER] = some_ms(h->answer_ms)}},
     };
     struct buf slow = {0};
+    struct refusal no;
+    if (face_refused(rq, time_check("heartbeatTimeoutMills", b.timeout_ms, &no), &no))
+        return;
     if (h->broker_id < 0 || str_blank(h->broker_name)) {
         rem_reply(rq, RESP_CONTROLLER_INVALID_REQUEST, "Heart beat with empty brokerId");
         return;

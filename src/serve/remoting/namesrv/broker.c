@@ -1,5 +1,6 @@
 /* Requests to the name server that come from brokers (registrations, heartbeats) or ask about brokers. */
 #include "base/codec/crc.h"
+#include "model/times.h"
 #include "serve/remoting/namesrv/face_int.h"
 #include "wire/remoting/headers/headers_namesrv.h"
 #include "wire/remoting/register_body.h"
@@ -50,7 +51,10 @@ static void apply_registration(struct rem_request *rq, const struct register_bro
         .filter_server_count = body->filter_server_count,
         .conn = rq->ref,
     };
-    if (face_refused(rq, namesrv_register_broker(ns, rq->arena, &in, &result, &no), &no))
+    if (face_refused(rq,
+                     time_check("heartbeatTimeoutMillis", in.heartbeat_timeout_ms, &no) &&
+                         namesrv_register_broker(ns, rq->arena, &in, &result, &no),
+                     &no))
         return;
     if (result.new_connection)
         net_loop_tell(in.conn.loop, check_conn, ns, &in.conn, sizeof in.conn);

@@ -3,6 +3,8 @@
 
 #include "wire/remoting/headers/headers.def"
 
+enum { IS_TEXT_STR = 1, IS_TEXT_BYTES = 0, IS_TEXT_I32 = 0, IS_TEXT_I64 = 0, IS_TEXT_BOOL = 0 };
+
 #undef REM_FIELD
 #undef REM_HEADER
 #undef REM_HEADER_AS
@@ -21,7 +23,7 @@
 #undef REM_HEADER
 #undef REM_HEADER_AS
 #define REM_FIELD(type, member, wire, need, def)                                                                       \
-    {wire, sizeof(wire) - 1, REM_TYPE_##type, REM_##need, offsetof(rem_self_, member)},
+    {wire, sizeof(wire) - 1, REM_TYPE_##type, REM_##need, offsetof(rem_self_, member), IS_TEXT_##type},
 #define REM_HEADER(hdr, ...) REM_HEADER_AS(hdr, hdr, __VA_ARGS__)
 #define REM_HEADER_AS(hdr, as, ...)                                                                                    \
     static const struct rem_schema_field *hdr##_table(size_t *count)                                                   \

@@ -1,0 +1,36 @@
+#include "base/utf8.h"
+
+size_t utf8_decode(struct str s, uint32_t *cp)
+{
+    static const uint32_t least[] = {0, 0, 0x80, 0x800, 0x10000};
+    const unsigned char *p = (const unsigned char *)s.ptr;
+    size_t n = p[0] < 0x80 ? 1 : p[0] < 0xC2 ? 0 : p[0] < 0xE0 ? 2 : p[0] < 0xF0 ? 3 : p[0] < 0xF5 ? 4 : 0;
+    if (n == 0 || n > s.len)
+        return 0;
+    uint32_t v = n == 1 ? p[0] : p[0] & (0x7Fu >> n);
+    for (size_t i = 1; i < n; i++) {
+        if ((p[i] & 0xC0) != 0x80)
+            return 0;
+        v = v << 6 | (p[i] & 0x3Fu);
+    }
+    *cp = v;
+    return v >= least[n] && v <= 0x10FFFF && (v < 0xD800 || v > 0xDFFF) ? n : 0;
+}
+
+ptrdiff_t str_not_utf8(struct str s)
+{
+    uint32_t cp;
+    for (size_t i = 0, n; i < s.len; i += n)
+        if ((n = (unsigned char)s.ptr[i] < 0x80 ? 1 : utf8_decode(str_skip(s, i), &cp)) == 0)
+            return (ptrdiff_t)i;
+    return -1;
+}
+
+void utf8_add_valid(struct buf *out, struct str s)
+{
+    for (ptrdiff_t at; (at = str_not_utf8(s)) >= 0; s = str_skip(s, (size_t)at + 1)) {
+        buf_add(out, s.ptr, (size_t)at);
+        buf_add_lit(out, UTF8_REPLACEMENT);
+    }
+    buf_add_str(out, s);
+}
