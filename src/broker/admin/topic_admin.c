@@ -57,6 +57,24 @@ static bool check_update(struct broker *b, const struct topic_config *t, struct 
     return true;
 }
 
+/* The attributes of mirrors name servers that name servers, proxies and tools then connect to, and send clients to. So
+ * only an administrator of the cluster may change them. */
+static bool may_set_mirror(struct broker *b, const struct caller *c, const struct topic_config *t, struct refusal *no)
+{
+    struct arena a = {0};
+    struct topic_config now;
+    bool changes = false;
+    for (size_t i = 0; !changes && i < t->attribute_count; i++) {
+        const struct kv_pair *p = &t->attributes[i];
+        bool sets = str_starts(p->key, STR_LIT("+"));
+        struct str key = str_skip(p->key, sets || str_starts(p->key, STR_LIT("-")));
+        changes = str_starts(key, STR_LIT("mirror.")) && !(sets && topic_config_of(b->topics, t->name, &a, &now) &&
+                                                           str_eq(topic_attribute_get(&now, key), p->value));
+    }
+    arena_free(&a);
+    return !changes || caller_may(c, MAY_UPDATE, RESOURCE_CLUSTER, STR_NULL, no);
+}
+
 static int32_t more(int32_t a, int32_t b)
 {
     return a > b ? a : b;
@@ -93,7 +111,8 @@ static bool update(struct broker *b, const struct caller *c, const struct topic_
     struct err err;
     bool begun = false;
     for (size_t i = 0; i < n; i++)
-        if (!caller_may(c, MAY_CREATE, RESOURCE_TOPIC, configs[i].name, no) || !check_update(b, &configs[i], no))
+        if (!caller_may(c, MAY_CREATE, RESOURCE_TOPIC, configs[i].name, no) || !may_set_mirror(b, c, &configs[i], no) ||
+            !check_update(b, &configs[i], no))
             return false;
     for (size_t i = 0; i < n; i++)
         begun |= begin_new_queues(b, &configs[i]);

@@ -181,6 +181,7 @@ static void ask(struct away_question *q)
         give_up(q, "cannot connect");
         return;
     }
+    call.signer = NULL; /* anyone may read routes, and the address comes from an attribute of the topic */
     rem_schema_write(&get_route_req_schema, &(struct get_route_req){.topic = q->topic}, &call.frame);
     rem_frame_bool(&call.frame, NAMESRV_EXT_OWN_REGION, true);
     rem_call_send(&call, STR_NULL, ATTEMPT_MS, answered, q);
