@@ -294,11 +294,10 @@ void access_drop(struct access *a, struct str name)
     release(map_del(&a->users, name));
 }
 
-bool access_learn(struct access *a, const struct user_info *info)
+bool access_learn(struct access *a, const struct user_info *info, const struct acl_info *acl)
 {
-    static const struct acl_info nothing;
     static const struct white_list nowhere;
-    struct access_user *u = access_make_user(a, info, &nothing, &nowhere);
+    struct access_user *u = access_make_user(a, info, acl, &nowhere);
     pthread_rwlock_wrlock(&a->file.lock);
     bool put = u && access_put(a, u);
     pthread_rwlock_unlock(&a->file.lock);
@@ -332,6 +331,28 @@ static struct access_user *take_user(struct access *a, struct str name)
         atomic_fetch_add_explicit(&u->refs, 1, memory_order_relaxed);
     pthread_rwlock_unlock(&a->file.lock);
     return u;
+}
+
+const struct access_user *access_find(struct access *a, struct str name)
+{
+    return take_user(a, name);
+}
+
+static bool is_secret(struct str secret, struct str given)
+{
+    return secret.len == given.len && CRYPTO_memcmp(secret.ptr, given.ptr, secret.len) == 0;
+}
+
+const struct access_user *access_login_with_secret(struct access *a, struct str name, struct str secret)
+{
+    struct access_user *u = take_user(a, name);
+    bool right = u && is_secret(u->info.password, secret);
+    for (size_t i = 0; u && i < u->info.old_count; i++)
+        right |= clock_wall_ms() < u->info.old[i].until && is_secret(u->info.old[i].secret, secret);
+    if (right && u->enabled)
+        return u;
+    release(u);
+    return NULL;
 }
 
 /* Returns whether one of the signatures, which follow each other, is made with the key. */

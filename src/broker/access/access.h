@@ -78,9 +78,13 @@ const struct access_user *access_login(struct access *a, const struct access_pro
 const struct access_user *access_signer(struct access *a, const struct access_proof *p);
 const struct access_user *access_keep(const struct access_user *u); /* adds a reference; u may be NULL */
 void access_release(const struct access_user *u);
-/* Caches a user, or the fact that there is no such user, in a proxy that has asked a broker. Returns false if out of
- * memory. */
-bool access_learn(struct access *a, const struct user_info *info);
+/* Finds a user without any proof; NULL if there is none. Valid until access_release. */
+const struct access_user *access_find(struct access *a, struct str name);
+/* Returns the user who has this name and secret, or NULL. White lists do not count. Valid until access_release. */
+const struct access_user *access_login_with_secret(struct access *a, struct str name, struct str secret);
+/* Caches a user with the policies, or the fact that there is no such user, in a proxy that has asked a broker. Returns
+ * false if out of memory. */
+bool access_learn(struct access *a, const struct user_info *info, const struct acl_info *acl);
 void access_forget(struct access *a, struct str name);
 
 /* Records that the user was let in with a request that replicas send. only_replicas: no tool sends it. */

@@ -93,8 +93,19 @@ bool proxy_heartbeat(const struct grpc_cluster *g, const struct caller *c, const
                      struct refusal *no)
 {
     const struct consumer_client client = client_calling(c, h->client_id);
+    for (size_t i = 0; i < h->consumer_count; i++) {
+        if (!caller_may(c, MAY_SUB, RESOURCE_GROUP, h->consumers[i].group, no))
+            return false;
+        for (size_t j = 0; j < h->consumers[i].sub_count; j++)
+            if (!caller_may(c, MAY_SUB, RESOURCE_TOPIC, h->consumers[i].subs[j].topic, no))
+                return false;
+    }
+    /* A producer is not refused for one of its topics, as that would stop its sends to the others. */
     for (size_t i = 0; i < h->producer_count; i++)
-        producer_register(proxy_of(g)->producers, h->producers[i], &client);
+        if (caller_has(c, MAY_PUB, RESOURCE_TOPIC, h->producers[i]))
+            producer_register(proxy_of(g)->producers, h->producers[i], &client);
+        else
+            producer_unregister(proxy_of(g)->producers, h->producers[i], h->client_id, c->conn);
     return true;
 }
 
@@ -130,6 +141,30 @@ void proxy_asked(void *proxy, struct net_conn *c, struct rem_command *request, c
 
 /* ---- committing and rolling back ---- */
 
+/* Finds the broker of a transaction id that contains only an address. The client can write any address there, so it has
+ * to be in the topic's route. */
+static const struct place *broker_at(struct proxy *p, struct str topic, const struct msg_host *host, struct refusal *no)
+{
+    char text[64];
+    struct str address = str_make(text, msg_host_format(host, text));
+    struct arena a = {0};
+    struct topic_route r = {0};
+    struct err err;
+    const struct place *to = NULL;
+    size_t count = metadata_route(p->metadata, topic, &a, &r, &err) ? 0 : r.broker_count;
+    refuse(no, REFUSED_SYSTEM_ERROR, "the transaction is of the broker at %.*s, which does not have topic %.*s",
+           STR_ARG(address), STR_ARG(topic));
+    for (size_t i = 0; i < count; i++) {
+        bool has = count == 1; /* whose route may have a host name */
+        for (size_t j = 0; j < r.brokers[i].addr_count; j++)
+            has |= str_eq(r.brokers[i].addrs[j].addr, address);
+        if (has)
+            to = metadata_master(p->metadata, r.brokers[i].broker_name, no);
+    }
+    arena_free(&a);
+    return to;
+}
+
 bool proxy_end_transaction(const struct grpc_cluster *g, const struct caller *c, const struct half_message *half,
                            const struct transaction_end *e, struct refusal *no)
 {
@@ -143,14 +178,10 @@ bool proxy_end_transaction(const struct grpc_cluster *g, const struct caller *c,
         [TRANSACTION_ROLLBACK] = MSG_FLAG_TRANSACTION_ROLLBACK,
     };
     struct proxy *p = proxy_of(g);
-    char address[64], id[MSG_ID_MAX];
-    refuse(no, REFUSED_SYSTEM_BUSY, "out of memory for the end of a transaction");
-    /* The broker's address may have changed, so it is looked up by name. Older transaction ids contain only the
-     * address. */
-    const struct place *to = half->broker_name.len
-                                 ? metadata_master(p->metadata, half->broker_name, no)
-                                 : brokers_place(metadata_brokers(p->metadata),
-                                                 str_make(address, msg_host_format(&half->stored_at, address)));
+    char id[MSG_ID_MAX];
+    /* The broker's address may have changed, so it is looked up by name. */
+    const struct place *to = half->broker_name.len ? metadata_master(p->metadata, half->broker_name, no)
+                                                   : broker_at(p, e->producer_group, &half->stored_at, no);
     return to &&
            ask_and_wait(p,
                         PROXY_ASK(to, c->user, REQ_END_TRANSACTION, end_transaction_req, .topic = e->producer_group,

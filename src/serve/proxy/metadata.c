@@ -18,6 +18,7 @@
 #include "broker/group/subscription_group.h"
 #include "broker/topic/topic_manager.h"
 #include "client/admin/access.h"
+#include "client/admin/broker.h"
 #include "client/admin/group.h"
 #include "client/admin/topic.h"
 #include "client/peers.h"
@@ -245,8 +246,39 @@ static int fetch_group(struct cluster_metadata *m, struct rmq_client *c, struct 
 
 struct user_answer {
     struct user_info user;
+    struct acl_info acl;
     bool found;
 };
+
+static bool is_on(struct str config, const char *key)
+{
+    return str_ieq(rmq_config_value(config, key), STR_LIT("true"));
+}
+
+/* Reads a user and the policies. If the broker checks no permissions, the user gets a policy that allows everything. */
+static int read_user(struct rmq_client *c, const char *at, struct str name, struct user_answer *u, struct err *err)
+{
+    static const struct str all = STR_LIT("All");
+    static const struct policy_entry entry = {
+        .resource = STR_LIT("*"), .actions = &all, .action_count = 1, .decision = STR_LIT("Allow")};
+    static const struct policy everything = {STR_LIT("Custom"), &entry, 1};
+    struct str config, subject = str_from(arena_printf(&c->arena, "User:%.*s", STR_ARG(name)));
+    bool has_policies;
+    u->acl = (struct acl_info){subject, &everything, 1};
+    if (rmq_user(c, at, name, &u->user, &u->found, err))
+        return -1;
+    if (!u->found || str_ieq(u->user.type, STR_LIT("Super")))
+        return 0;
+    if (rmq_broker_config(c, at, &config, err))
+        return -1;
+    if (!is_on(config, "authorizationEnabled") && !is_on(config, "aclEnable"))
+        return 0;
+    if (rmq_acl(c, at, subject, &u->acl, &has_policies, err))
+        return -1;
+    if (!has_policies)
+        u->acl = (struct acl_info){.subject = subject};
+    return 0;
+}
 
 /* Asks one broker after the other until one answers, as users are the same on all brokers. */
 static int ask_user(struct cluster_metadata *m, struct rmq_client *c, struct str name, struct user_answer *u,
@@ -259,7 +291,7 @@ static int ask_user(struct cluster_metadata *m, struct rmq_client *c, struct str
     for (size_t i = 0; all && (remedy & REM_OTHER_BROKER) && i < n; i++) {
         if (place_is_avoided(all[i]) && i + 1 < n)
             continue;
-        rc = rmq_user(c, all[i]->address.ptr, name, &u->user, &u->found, err);
+        rc = read_user(c, all[i]->address.ptr, name, u, err);
         remedy = rc ? rmq_remedy(err) : REM_GIVE_UP;
         if (rc && rmq_is_lost(err))
             metadata_doubt(m, all[i]);
@@ -285,7 +317,7 @@ static int fetch_user(struct cluster_metadata *m, struct rmq_client *c, struct s
                     STR_ARG(name));
         return err_set(&f->err, EPERM, "the secret of %.*s is not known", STR_ARG(name));
     }
-    return access_learn(m->users, &u.user) ? 0 : err_set(&f->err, ENOMEM, "out of memory for a user");
+    return access_learn(m->users, &u.user, &u.acl) ? 0 : err_set(&f->err, ENOMEM, "out of memory for a user");
 }
 
 void metadata_fetch(struct cluster_metadata *m, enum metadata_kind kind, struct str name)

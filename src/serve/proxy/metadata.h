@@ -1,5 +1,5 @@
 /*
- * Cache of a proxy: the routes and message types of topics, the settings of groups, and the users. Each entry is
+ * Cache of a proxy: the routes and message types of topics, the settings of groups, and the users with their policies. Each entry is
  * fetched when a request first needs it. After 20 seconds it is stale: then one request fetches it again, while others
  * use the stale entry.
  *

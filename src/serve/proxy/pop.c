@@ -129,7 +129,8 @@ bool proxy_pop(const struct grpc_cluster *g, struct net_loop *loop, const struct
                const struct pop_args *a, struct pop_op *op, struct refusal *no)
 {
     const struct place *to = metadata_master(proxy_of(g)->metadata, broker_name, no);
-    if (to == NULL || !metadata_knows_group(proxy_of(g)->metadata, a->group, no))
+    /* The settings of a group are not fetched for a user who may not use it. */
+    if (!caller_may(c, MAY_SUB, RESOURCE_GROUP, a->group, no) || to == NULL || !metadata_knows_group(proxy_of(g)->metadata, a->group, no))
         return false;
     struct popping *p = malloc(sizeof *p);
     if (p == NULL)

@@ -1,7 +1,8 @@
 /*
  * A proxy runs the same gRPC handlers as a broker. They access the cluster through the functions of struct
  * grpc_cluster, which here send requests to the brokers. As handlers on a loop must not block, the topic, group and
- * user of a call are fetched before it (ready, prepare).
+ * user of a call are fetched before it (ready, prepare). The handlers check permissions with the user's policies, as
+ * at a broker; brokers check again, as they get each request with the user's signature and address.
  *
  * If the default port for Remoting clients is in use, the proxy starts without it and logs a warning.
  */
@@ -13,7 +14,7 @@
 #include "broker/client/consumer_manager.h"
 #include "broker/group/subscription_group.h"
 #include "broker/topic/topic_manager.h"
-#include "serve/grpc/grpc_face.h"
+#include "serve/grpc/face_int.h"
 #include "wire/grpc/server.h"
 #include "wire/remoting/headers/headers_client.h"
 #include "wire/remoting/signature.h"
@@ -30,31 +31,85 @@ static struct str sender(const struct grpc_call *c)
                                                                                                          : STR_NULL;
 }
 
-static bool is_ready(void *metadata, enum metadata_kind kind, struct str name)
+struct call_needs {
+    struct cluster_metadata *metadata;
+    const struct access_user *user; /* NULL: the cluster has no users */
+    const struct net_address *from;
+    unsigned of_topics; /* permissions, one of which the call needs for its topics */
+};
+
+static struct call_needs needs_of(const struct grpc_call *c, const void *request, const struct access_user *user)
 {
-    return metadata_ready(metadata, kind, name);
+    const struct pb_type *t = c->method->request;
+    const struct pb_settings *s =
+        t == &pb_telemetry_command_type ? ((const struct pb_telemetry_command *)request)->settings : NULL;
+    bool publishes = (s && s->publishing) || t == &pb_send_message_request_type ||
+                     t == &pb_end_transaction_request_type || t == &pb_recall_message_request_type;
+    return (struct call_needs){grpc_proxy_of(c)->metadata, user, c->peer,
+                               t == &pb_query_route_request_type ? MAY_PUB | MAY_SUB
+                               : publishes                       ? MAY_PUB
+                                                                 : MAY_SUB};
 }
 
+static bool is_allowed(void *needs, enum metadata_kind kind, struct str name)
+{
+    const struct call_needs *n = needs;
+    struct refusal no;
+    bool group = kind == METADATA_GROUP;
+    return n->user == NULL || access_lets(n->user, n->from, group ? MAY_SUB : n->of_topics,
+                                          group ? RESOURCE_GROUP : RESOURCE_TOPIC, name, &no);
+}
+
+static bool is_ready(void *needs, enum metadata_kind kind, struct str name)
+{
+    return metadata_ready(((const struct call_needs *)needs)->metadata, kind, name) && is_allowed(needs, kind, name);
+}
+
+/* A call that the cached policies would refuse is not ready, since the user may have just got the permission. */
 static bool ready(struct grpc_call *c, const void *request)
 {
-    struct str user = sender(c);
-    if (user.len && !metadata_ready(grpc_proxy_of(c)->metadata, METADATA_USER, user))
+    struct proxy *p = grpc_proxy_of(c);
+    struct str name = sender(c);
+    if (name.len && !metadata_ready(p->metadata, METADATA_USER, name))
         return false;
-    return each_resource(c->method->request, request, c->arena, is_ready, grpc_proxy_of(c)->metadata);
+    struct call_needs n = needs_of(c, request, name.len ? access_find(p->cluster.access, name) : NULL);
+    bool is = (p->cluster.access && n.user == NULL) || /* the login will refuse it */
+              each_resource(c->method->request, request, c->arena, is_ready, &n);
+    access_release(n.user);
+    return is;
 }
 
-static bool renew(void *metadata, enum metadata_kind kind, struct str name)
+/* The proxy asks with its own keys, and a broker may create a group that it is asked for. So a group is fetched only for a
+ * user who may use it. */
+static bool renew(void *needs, enum metadata_kind kind, struct str name)
 {
-    metadata_renew(metadata, kind, name);
+    if (kind != METADATA_GROUP || is_allowed(needs, kind, name))
+        metadata_renew(((const struct call_needs *)needs)->metadata, kind, name);
     return true;
+}
+
+/* Calls `fn` for each topic and group of a call that has a valid signature. Returns false if `fn` does. */
+static bool each_for_user(struct grpc_call *c, const void *request,
+                          bool (*fn)(void *needs, enum metadata_kind kind, struct str name))
+{
+    struct refusal no;
+    if (!grpc_authenticate(c, &no))
+        return true;
+    struct call_needs n = needs_of(c, request, c->sender);
+    bool all = each_resource(c->method->request, request, c->arena, fn, &n);
+    grpc_logout(c);
+    return all;
 }
 
 static void prepare(struct grpc_call *c, const void *request)
 {
+    struct cluster_metadata *m = grpc_proxy_of(c)->metadata;
     struct str user = sender(c);
     if (user.len)
-        metadata_renew(grpc_proxy_of(c)->metadata, METADATA_USER, user);
-    (void)each_resource(c->method->request, request, c->arena, renew, grpc_proxy_of(c)->metadata);
+        metadata_renew(m, METADATA_USER, user);
+    if (!each_for_user(c, request, is_allowed))
+        metadata_fetch(m, METADATA_USER, user);
+    (void)each_for_user(c, request, renew);
 }
 
 static struct topic *find_topic(const struct grpc_cluster *g, struct net_loop *loop, struct str name)
@@ -85,7 +140,7 @@ static enum topic_messages messages(const struct grpc_cluster *g, struct str top
  * too. */
 static int make_users(struct proxy *p, struct err *err)
 {
-    const struct access_conf conf = {.authentication = true};
+    const struct access_conf conf = {.authentication = true, .authorization = true};
     return rem_own_signer() == NULL || (p->cluster.access = access_new(&conf, err)) ? 0 : -1;
 }
 

@@ -1,8 +1,8 @@
 /*
  * Steps of a call:
  *   1. Authentication as on the gRPC port, but without a client id: tools have none.
- *   2. The permission of the row, for a cluster named proxy.admin.MODULE, as in RocketMQ. A proxy does not know the
- *      users' policies, so there only super users may call.
+ *   2. The permission of the row, for a cluster named proxy.admin.MODULE, as in RocketMQ. At a proxy only
+ *      super users may call.
  *   3. The row's function, with a client for requests to other servers, which are signed as this server.
  */
 #include "serve/grpc/admin/admin.h"

@@ -1,5 +1,6 @@
 /* Handles the gRPC calls AckMessage, ChangeInvisibleDuration and ForwardMessageToDeadLetterQueue. */
 #include "base/list.h"
+#include "broker/group/consume_check.h"
 #include "serve/grpc/clients/clients.h"
 #include "serve/grpc/consume/receipt.h"
 #include <stdlib.h>
@@ -9,6 +10,12 @@
 static bool read_receipt(const struct grpc_call *c, struct str handle, struct str lite_topic, bool done,
                          struct receipt *r, struct answer_status *s)
 {
+    struct refusal no;
+    /* Checked here, too: the renewal acts on the handle without the user. */
+    if (!consume_may(cluster_of(c)->broker, CALLER(c), MAY_SUB, r->topic, r->group, &no)) {
+        status_refused(s, &no);
+        return false;
+    }
     if (!receipt_read(handle, lite_topic, r))
         return status_set(s, PB_INTERNAL_SERVER_ERROR, "'%.*s' is not the handle of a received message",
                           STR_ARG(handle));
@@ -206,14 +213,11 @@ static void handle_forward(struct grpc_call *c, const void *request)
     const struct pb_forward_to_dead_letters_request *rq = request;
     struct receipt r = {.topic = resource_name(c->arena, rq->topic), .group = resource_name(c->arena, rq->group)};
     struct answer_status s;
-    struct refusal no;
     if (!check_topic(c, rq->topic, &s) || !check_group(rq->group, &s) ||
         !read_receipt(c, rq->receipt_handle, rq->lite_topic, true, &r, &s))
         reply(c, &s.pb);
     else if (r.physical_offset < 0)
         reply_status(c, PB_INVALID_RECEIPT_HANDLE, "commit log offset is empty");
-    else if (!caller_may(CALLER(c), MAY_SUB, RESOURCE_GROUP, r.group, &no))
-        reply_refused(c, &no);
     else
         forward_to_dead_letters(face_of(c), &r, c);
 }

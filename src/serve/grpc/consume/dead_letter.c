@@ -22,6 +22,8 @@ struct dead_letter {
     struct grpc_face *face;
     /* The loop that acknowledges the message, and the stream that waits for the result; generation 0: no stream. */
     struct net_ref to;
+    /* The client that has asked for it; no user if the server moves a message that it has popped itself. */
+    const struct access_user *user;
     struct net_address peer;
     struct arena arena;
     struct receipt receipt;
@@ -40,6 +42,7 @@ static struct dead_letter *new_letter(struct grpc_face *f, const struct receipt 
 
 static void free_letter(struct dead_letter *l)
 {
+    access_release(l->user);
     arena_free(&l->arena);
     free(l);
 }
@@ -52,7 +55,7 @@ static void acked(struct broker_loop *bl, struct pop_ack_op *op, const struct po
 static void acknowledge(struct net_loop *loop, struct net_task *task)
 {
     struct dead_letter *l = LIST_ENTRY(task, struct dead_letter, task);
-    const struct caller self = {.peer = &l->peer};
+    const struct caller by = {.peer = &l->peer, .user = l->user};
     struct refusal no;
     if (net_loop_current() == NULL) { /* the server is stopping: the message is delivered again after a restart */
         free_letter(l);
@@ -60,7 +63,7 @@ static void acknowledge(struct net_loop *loop, struct net_task *task)
     }
     const struct popped_message m = receipt_message(&l->arena, &l->receipt);
     l->ack.done = acked;
-    if (!l->face->cluster.ack(&l->face->cluster, loop, &self, &m, &l->ack, &no))
+    if (!l->face->cluster.ack(&l->face->cluster, loop, &by, &m, &l->ack, &no))
         free_letter(l); /* the message is delivered again when its invisible time ends */
 }
 
@@ -76,7 +79,7 @@ void acknowledge_silently(struct grpc_face *f, struct net_loop *loop, const stru
 static void bury(struct work *w)
 {
     struct dead_letter *l = LIST_ENTRY(w, struct dead_letter, work);
-    const struct caller self = {.peer = &l->peer};
+    const struct caller by = {.peer = &l->peer, .user = l->user};
     const struct send_back_args args = {
         .group = l->receipt.group,
         .stored_in = receipt_message(&l->arena, &l->receipt).key.topic,
@@ -84,7 +87,7 @@ static void bury(struct work *w)
         .delay_level = -1,
     };
     struct refusal no;
-    bool done = l->face->cluster.send_back(&l->face->cluster, &self, l->receipt.pop.broker_name, &args, &no);
+    bool done = l->face->cluster.send_back(&l->face->cluster, &by, l->receipt.pop.broker_name, &args, &no);
     if (done)
         status_set(&l->status, PB_OK, "0"); /* RocketMQ's proxy sends this text */
     else
@@ -106,6 +109,10 @@ void forward_to_dead_letters(struct grpc_face *f, const struct receipt *r, const
     struct dead_letter *l = new_letter(f, r);
     if (l) {
         l->work.run = bury;
+        if (to) {
+            l->user = access_keep(to->sender);
+            l->peer = *to->peer;
+        }
         l->to = to ? to->stream : (struct net_ref){.loop = f->cluster.pool->loops[0]};
         if (workers_add(f->workers, &l->work))
             return;
