@@ -163,8 +163,8 @@ static void try(struct login *l, const struct http_request *r, struct arena *a, 
         return;
     }
     int known = is_user(l, &u, a, &err);
-    if (known >= 0)
-        sessions_tried(l->sessions, &r->from, known);
+    if (known == 0)
+        sessions_failed(l->sessions, &r->from);
     LOG(LOG_INFO, "audit", "%.*s from %.*s: login at the console: %s", STR_ARG(u.name),
         STR_ARG(net_address_host(&r->from, host)),
         known > 0    ? "done"

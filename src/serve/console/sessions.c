@@ -158,18 +158,18 @@ bool sessions_may_try(struct sessions *s, const struct net_address *from)
 {
     pthread_mutex_lock(&s->lock);
     struct guesser *g = guesser_of(s, from);
-    if (g->wrong >= WRONG_MAX && clock_mono_ms() - g->last_ms >= SESSION_WAIT_S * 1000)
+    if (clock_mono_ms() - g->last_ms >= SESSION_WAIT_S * 1000)
         g->wrong = 0;
     bool may = g->wrong < WRONG_MAX;
     pthread_mutex_unlock(&s->lock);
     return may;
 }
 
-void sessions_tried(struct sessions *s, const struct net_address *from, bool good)
+void sessions_failed(struct sessions *s, const struct net_address *from)
 {
     pthread_mutex_lock(&s->lock);
     struct guesser *g = guesser_of(s, from);
-    g->wrong = good ? 0 : g->wrong + 1;
+    g->wrong++;
     g->last_ms = clock_mono_ms();
     pthread_mutex_unlock(&s->lock);
 }

@@ -33,7 +33,8 @@ void sessions_remove(struct sessions *s, struct str token);
 
 /* Returns whether the address may try to log in. After five failures it has to wait for SESSION_WAIT_S. */
 bool sessions_may_try(struct sessions *s, const struct net_address *from);
-void sessions_tried(struct sessions *s, const struct net_address *from, bool good);
+/* Counts a wrong secret. Only time resets the count: with a good login, a user could guess the secrets of others for ever. */
+void sessions_failed(struct sessions *s, const struct net_address *from);
 
 /*
  * Logins to the console with the name and secret of a broker's user. The user's requests are signed with this secret,
