@@ -12,9 +12,12 @@
 #include "net/stream.h"
 #include "os/clock.h"
 #include "wire/remoting/nonce.h"
+#include "wire/remoting/relay.h"
+#include "wire/remoting/requests.h"
 
 #include <errno.h>
 #include <poll.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 enum { READ_STEP = 64 * 1024 };
@@ -38,6 +41,7 @@ struct sync_client {
     int32_t code;
     struct sync_conn *conns;
     const struct rem_signer *signer;
+    char relay[REM_RELAY_ADDRESS];
 };
 
 struct sync_client *sync_client_new(int64_t timeout_ms)
@@ -58,11 +62,18 @@ void sync_client_wait_for(struct sync_client *c, int64_t timeout_ms)
 void sync_client_sign_as(struct sync_client *c, const struct rem_signer *signer)
 {
     c->signer = signer;
+    c->relay[0] = '\0';
+}
+
+void sync_client_relay_for(struct sync_client *c, const char *client)
+{
+    snprintf(c->relay, sizeof c->relay, "%s", client);
 }
 
 void sync_client_sign_like(struct sync_client *c, const struct sync_client *other)
 {
     c->signer = other->signer;
+    memcpy(c->relay, other->relay, sizeof c->relay);
 }
 
 static void disconnect(struct sync_conn *k)
@@ -302,10 +313,13 @@ int sync_post(struct sync_client *c, const char *address, struct rem_frame *f, s
         disconnect(k);
     if (k == NULL || (k->net.fd < 0 && connect_to(k, deadline, err)))
         return -1;
-    if (sign(c, k, f, body, deadline, err))
+    const struct rem_request_info *info = c->relay[0] ? rem_request_info(c->code) : NULL;
+    const char *relay = info && info->permission != REM_FOR_ANYONE ? c->relay : "";
+    if ((rem_relay_is_signed(relay) && await_nonce(c, k, deadline, err)) || sign(c, k, f, body, deadline, err))
         return -1;
     *opaque = ++c->opaque;
     rem_frame_header_end(f, 0, *opaque, STR_NULL);
+    rem_frame_relay(f, relay, k->nonce.text);
     buf_add_str(&c->out, body);
     rem_frame_finish(f, 0);
     if (!buf_ok(&c->out))

@@ -388,6 +388,12 @@ static bool has_signed(const struct access_user *u, const struct access_proof *p
     return has;
 }
 
+static bool is_on_list(const struct white_list *white, const struct access_proof *p)
+{
+    return !p->secret_only && address_ranges_have(white->list, white->count, p->from) &&
+           (p->relayed_for == NULL || address_ranges_have(white->list, white->count, p->relayed_for));
+}
+
 static struct access_user *known(struct access *a, const struct access_proof *p, struct refusal *no)
 {
     if (str_blank(p->name)) {
@@ -399,7 +405,7 @@ static struct access_user *known(struct access *a, const struct access_proof *p,
         refuse(no, REFUSED_NO_PERMISSION, "User:%.*s is not found.", STR_ARG(p->name));
     else if (!u->enabled)
         refuse(no, REFUSED_NO_PERMISSION, "User:%.*s is disabled.", STR_ARG(p->name));
-    else if (!address_ranges_have(u->white.list, u->white.count, p->from) && !has_signed(u, p))
+    else if (!is_on_list(&u->white, p) && !has_signed(u, p))
         refuse(no, REFUSED_NO_PERMISSION, "check signature failed.");
     else
         return u;
@@ -431,13 +437,22 @@ const struct access_user *access_nobody(const struct access *a)
     return &a->no_one[USER_NOBODY];
 }
 
-static bool is_white(struct access *a, const struct net_address *from)
+static bool is_white(struct access *a, const struct access_proof *p)
 {
     pthread_rwlock_rdlock(&a->file.lock);
-    bool white = address_ranges_have(a->white.list, a->white.count, from) ||
-                 address_ranges_have(a->kept_white.list, a->kept_white.count, from);
+    bool white = is_on_list(&a->white, p) || is_on_list(&a->kept_white, p);
     pthread_rwlock_unlock(&a->file.lock);
     return white;
+}
+
+bool access_believes_relay(struct access *a, const struct access_proof *of_server)
+{
+    if (!a->authentication)
+        return false;
+    const struct access_user *u = access_signer(a, of_server);
+    bool is_super = u && access_is_super(u);
+    access_release(u);
+    return is_super || is_white(a, of_server);
 }
 
 bool access_is_other_trusted(const struct access *a, const struct net_address *from)
@@ -514,16 +529,16 @@ void access_note_server(struct access *a, const struct access_user *u, const str
 
 const struct access_user *access_login(struct access *a, const struct access_proof *p, struct refusal *no)
 {
-    if (a->authentication && is_white(a, p->from))
+    if (a->authentication && is_white(a, p))
         return &a->no_one[USER_UNASKED];
     if (!a->authentication && str_is_null(p->name))
         return access_guest(a);
     struct access_user *u = known(a, p, no);
     if (!a->authentication)
         return u ? u : access_guest(a);
-    if (u == NULL && !has_code(&a->without_login, p->code))
+    if (u == NULL && (p->secret_only || !has_code(&a->without_login, p->code)))
         return NULL;
-    if (u)
+    if (u && p->relayed_for == NULL)
         access_note_signer(a, u, p->from);
     bool free = a->authorization && has_code(&a->without_permission, p->code);
     if (u && !free)

@@ -63,6 +63,10 @@ struct access_proof {
     size_t (*signed_text)(const void *request, bool others, struct str *parts, size_t most);
     const void *request;
     bool with_nonce; /* `others` has the signatures of a server, over a text with the nonce of the connection */
+    /* Another server has sent the request for a client at this address, which may differ from `from`. A white list counts
+     * only if it has both. NULL: the client has sent it itself. */
+    const struct net_address *relayed_for;
+    bool secret_only; /* no white list counts, of addresses or of request codes */
 };
 enum { ACCESS_PARTS = 320 };
 bool access_has_signed(const struct hmac_key *key, const struct access_proof *p);
@@ -76,6 +80,9 @@ const struct access_user *access_nobody(const struct access *a); /* returns a us
 const struct access_user *access_login(struct access *a, const struct access_proof *p, struct refusal *no);
 /* Returns the user who has signed the request, or NULL. White lists do not count. Valid until access_release. */
 const struct access_user *access_signer(struct access *a, const struct access_proof *p);
+/* Returns whether a server is believed when it names the address of its client: a super user has signed that, or the server's
+ * own address may do everything anyway. */
+bool access_believes_relay(struct access *a, const struct access_proof *of_server);
 const struct access_user *access_keep(const struct access_user *u); /* adds a reference; u may be NULL */
 void access_release(const struct access_user *u);
 /* Finds a user without any proof; NULL if there is none. Valid until access_release. */

@@ -19,6 +19,7 @@
 #include "serve/console/sessions.h"
 #include "serve/metrics/metrics_source.h"
 #include "wire/remoting/signature.h"
+#include "wire/remoting/relay.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -68,7 +69,7 @@ static void tell_error(struct http_answer *out, const struct err *err)
 }
 
 /* Runs an API call for a logged-in user. If the server has users, requests to brokers are signed with this user's
- * secret, never with the server's own keys. */
+ * secret, never with the server's own keys, and have the browser's address. */
 static void run_api(const struct console *c, struct api *a, const struct session_user *user, struct http_answer *out)
 {
     struct rem_signer *signer = str_is_null(user->name) ? NULL : rem_signer_new(user->name, user->secret);
@@ -77,8 +78,12 @@ static void run_api(const struct console *c, struct api *a, const struct session
         tell_error(out, &a->err);
     } else {
         a->client = &peer->client;
-        if (signer || c->conf.has_users)
+        if (signer || c->conf.has_users) {
+            char browser[REM_RELAY_ADDRESS];
+            net_address_format(&a->request->from, browser);
             sync_client_sign_as(a->client->connections, signer);
+            sync_client_relay_for(a->client->connections, browser);
+        }
         jw_init(&a->out, &out->body);
         jw_begin_object(&a->out);
         if (call(a))

@@ -1,8 +1,10 @@
 /*
  * A login:
  *
- *   1. The console sends a request to a broker, signed with the given name and secret.
- *   2. If the broker accepts the secret, the user's rights are read, so that pages can hide what is not allowed.
+ *   1. The console sends two requests to a broker with the given name: one signed with the given secret, and one with a
+ *      wrong secret.
+ *   2. If the broker refuses the signature of the second only, the user's rights are read, so that pages can hide what is
+ *      not allowed.
  *   3. The browser gets the token of a new session as a cookie.
  *
  * After too many wrong secrets an address has to wait. If no broker answers, the login fails, but that does not count
@@ -18,6 +20,7 @@
 #include "client/peers.h"
 #include "client/sync_client.h"
 #include "net/trusted.h"
+#include "wire/remoting/relay.h"
 #include "wire/remoting/signature.h"
 
 #include <errno.h>
@@ -91,42 +94,69 @@ static void read_rights(struct rmq_client *c, const char *broker, struct session
         (found && may_change(&acl));
 }
 
-/* Sends a broker a request signed with the user's secret. If the broker refuses it, is_user finds out why. */
-static int ask(const struct login *l, struct session_user *u, struct err *err)
+/* Sends a request that only its signature may let in. If it succeeds, reads the rights of the user. */
+static int ask(struct rmq_client *c, const char *broker, struct session_user *u, struct err *err)
 {
     struct rem_signer *signer = rem_signer_new(u->name, u->secret);
-    struct rmq_brokers masters;
     struct kv_table state;
-    struct peer *peer = signer ? peers_take(l->peers, *l->namesrv, err) : NULL;
-    if (peer == NULL) {
-        rem_signer_free(signer);
+    if (signer == NULL)
         return err_set(err, ENOMEM, "out of memory");
-    }
-    struct rmq_client *c = &peer->client;
     sync_client_sign_as(c->connections, signer);
-    int rc = rmq_masters(c, NULL, &masters, err) || rmq_runtime_info(c, masters.items[0].address, &state, err) ? -1 : 0;
+    sync_client_relay_for(c->connections, REM_RELAY_SECRET_ONLY);
+    int rc = rmq_runtime_info(c, broker, &state, err);
     if (rc == 0)
-        read_rights(c, masters.items[0].address, u);
-    peers_give(l->peers, peer, PEER_ANSWERED);
+        read_rights(c, broker, u);
+    sync_client_sign_as(c->connections, NULL);
     rem_signer_free(signer);
     return rc;
 }
 
-/*
- * Finds out whether the secret is right. Brokers use one code for a wrong secret and for a missing permission, so a
- * second request with a certainly wrong secret shows the difference. Returns 1 if the secret is right, 0 if it is
- * wrong, -1 with err.
- */
-static int is_user(const struct login *l, struct session_user *u, struct arena *a, struct err *err)
+enum proof { PROOF_FAILED = -1, PROOF_WRONG, PROOF_RIGHT, PROOF_NONE };
+
+/* Returns whether a broker has accepted the signature, and then missed a permission. The texts are those of RocketMQ 5 and
+ * 4. */
+static bool lacks_permission(const struct err *err)
 {
-    struct session_user other = {u->name, str_from(arena_printf(a, "%.*s?", STR_ARG(u->secret))), false, false};
-    struct err why;
+    return strstr(err->text, " has no permission to access ") || strstr(err->text, "Need admin permission");
+}
+
+/* A success alone proves nothing: the broker may have no users, or be one that lets in the console's address. And brokers
+ * use one code for a wrong secret and for a missing permission. So the answer is compared with that to a wrong secret. */
+static enum proof prove_at(struct rmq_client *c, const char *broker, struct session_user *u, struct err *err)
+{
+    struct session_user other = {u->name, str_from(arena_printf(&c->arena, "%.*s?", STR_ARG(u->secret)))};
+    struct err wrong;
+    u->administrator = false;
     u->changes = true; /* pages show all functions if the broker does not return the rights of this user */
-    if (ask(l, u, err) == 0)
-        return 1;
-    if (err->code != RESP_NO_PERMISSION)
-        return -1;
-    return ask(l, &other, &why) && strcmp(err->text, why.text) == 0 ? 0 : 1;
+    bool accepted = ask(c, broker, u, err) == 0;
+    if (!accepted && err->code != RESP_NO_PERMISSION)
+        return PROOF_FAILED;
+    if (!accepted && !lacks_permission(err))
+        return PROOF_WRONG;
+    if (ask(c, broker, &other, &wrong) == 0)
+        return PROOF_NONE;
+    if (wrong.code != RESP_NO_PERMISSION) {
+        *err = wrong;
+        return PROOF_FAILED;
+    }
+    bool differs = accepted || strcmp(err->text, wrong.text) != 0; /* the name itself may contain these texts */
+    return differs && strcasestr(wrong.text, "check signature failed") ? PROOF_RIGHT : PROOF_WRONG;
+}
+
+/* Asks one master after the other until one can tell whether the secret is right. */
+static enum proof prove(const struct login *l, struct session_user *u, struct err *err)
+{
+    struct rmq_brokers masters;
+    struct peer *peer = peers_take(l->peers, *l->namesrv, err);
+    enum proof proof = peer && rmq_masters(&peer->client, NULL, &masters, err) == 0 ? PROOF_NONE : PROOF_FAILED;
+    for (size_t i = 0; proof == PROOF_NONE && i < masters.count; i++)
+        proof = prove_at(&peer->client, masters.items[i].address, u, err);
+    peers_give(l->peers, peer, PEER_ANSWERED);
+    if (proof != PROOF_NONE)
+        return proof;
+    err_fill(err, EPERM,
+             "no broker checks the secret: they have no users, or this server's address is on their white list");
+    return PROOF_FAILED;
 }
 
 /* ---- HTTP handlers ---- */
@@ -162,17 +192,17 @@ static void try(struct login *l, const struct http_request *r, struct arena *a, 
         http_refuse(out, 429, "too many failed logins from this address: try again in a minute");
         return;
     }
-    int known = is_user(l, &u, a, &err);
-    if (known == 0)
+    enum proof known = prove(l, &u, &err);
+    if (known == PROOF_WRONG)
         sessions_failed(l->sessions, &r->from);
     LOG(LOG_INFO, "audit", "%.*s from %.*s: login at the console: %s", STR_ARG(u.name),
         STR_ARG(net_address_host(&r->from, host)),
-        known > 0    ? "done"
-        : known == 0 ? "wrong name or secret"
-                     : err.text);
-    if (known < 0)
+        known == PROOF_RIGHT   ? "done"
+        : known == PROOF_WRONG ? "wrong name or secret"
+                               : err.text);
+    if (known == PROOF_FAILED)
         http_refuse(out, 502, err.text);
-    else if (known == 0)
+    else if (known == PROOF_WRONG)
         http_refuse(out, 401, "there is no user with this name and secret");
     else if (!sessions_add(l->sessions, &u, token))
         http_refuse(out, 503, "out of memory");

@@ -66,9 +66,9 @@ bool proxy_ack(const struct grpc_cluster *g, struct net_loop *loop, const struct
 {
     struct buf handle = handle_of(m);
     bool ok = start(g, loop, m,
-                    PROXY_ASK(NULL, c->user, REQ_ACK_MESSAGE, ack_req, .consumer_group = m->key.group,
-                              .topic = m->key.topic, .queue_id = m->key.queue_id, .extra_info = buf_str(&handle),
-                              .offset = m->offset, .lite_topic = m->lite_topic),
+                    PROXY_ASK(NULL, c, REQ_ACK_MESSAGE, ack_req, .consumer_group = m->key.group, .topic = m->key.topic,
+                              .queue_id = m->key.queue_id, .extra_info = buf_str(&handle), .offset = m->offset,
+                              .lite_topic = m->lite_topic),
                     op, no);
     buf_free(&handle);
     return ok;
@@ -80,7 +80,7 @@ bool proxy_change_invisible(const struct grpc_cluster *g, struct net_loop *loop,
 {
     struct buf handle = handle_of(m);
     struct proxy_ask *ask =
-        PROXY_ASK(NULL, c->user, REQ_CHANGE_MESSAGE_INVISIBLETIME, change_invisible_req, .consumer_group = m->key.group,
+        PROXY_ASK(NULL, c, REQ_CHANGE_MESSAGE_INVISIBLETIME, change_invisible_req, .consumer_group = m->key.group,
                   .topic = m->key.topic, .queue_id = m->key.queue_id, .extra_info = buf_str(&handle),
                   .offset = m->offset, .lite_topic = m->lite_topic, .invisible_time = invisible_ms, .suspend = suspend);
     ask->wait_ms = CHANGE_MS;
@@ -95,9 +95,9 @@ bool proxy_send_back(const struct grpc_cluster *g, const struct caller *c, struc
     struct proxy *p = proxy_of(g);
     const struct place *to = metadata_master(p->metadata, broker_name, no);
     return to && ask_and_wait(p,
-                              PROXY_ASK(to, c->user, REQ_CONSUMER_SEND_MSG_BACK, send_back_req,
-                                        .offset = a->physical_offset, .group = a->group, .delay_level = a->delay_level,
-                                        .origin_topic = a->stored_in, .unit_mode = a->unit_mode,
+                              PROXY_ASK(to, c, REQ_CONSUMER_SEND_MSG_BACK, send_back_req, .offset = a->physical_offset,
+                                        .group = a->group, .delay_level = a->delay_level, .origin_topic = a->stored_in,
+                                        .unit_mode = a->unit_mode,
                                         .max_reconsume_times = a->max_reconsume_times ? a->max_reconsume_times : -1),
                               NULL, NULL, NULL, no);
 }

@@ -28,13 +28,15 @@ static struct rem_channel *channel_to(struct proxy *p, struct net_loop *loop, co
     return ch;
 }
 
-static void sign_as(struct rem_call *call, const struct access_user *u, struct rem_signer *room)
+static void send_as(struct rem_call *call, const struct caller *c, struct rem_signer *room)
 {
-    struct hmac_key *key = u ? access_user_key(u) : NULL;
-    if (key == NULL)
-        return;
-    *room = (struct rem_signer){access_user_name(u), key};
-    call->signer = room;
+    struct hmac_key *key = c && c->user ? access_user_key(c->user) : NULL;
+    if (c && c->peer->len)
+        net_address_format(c->peer, call->relay);
+    if (key)
+        *room = (struct rem_signer){access_user_name(c->user), key};
+    if (c && c->user)
+        call->signer = key ? room : NULL;
 }
 
 void ask_broker(struct proxy *p, struct net_loop *loop, const struct proxy_ask *a, rem_done_fn done, void *arg)
@@ -49,7 +51,7 @@ void ask_broker(struct proxy *p, struct net_loop *loop, const struct proxy_ask *
     }
     if (a->schema)
         rem_schema_write(a->schema, a->header, &call.frame);
-    sign_as(&call, a->user, &signer);
+    send_as(&call, a->caller, &signer);
     rem_call_send(&call, a->body, a->wait_ms + ANSWER_MS, done, arg);
 }
 
@@ -68,6 +70,8 @@ struct blocking_ask {
     struct net_task task;
     struct proxy *proxy;
     struct proxy_ask ask;
+    struct caller caller;
+    struct net_address peer;
     struct rem_copy request;
     const char *field;
     atomic_int users; /* number of threads that use this struct (worker and event loop); the last one frees it */
@@ -83,8 +87,7 @@ static void release(struct blocking_ask *w)
         return;
     buf_free(&w->request.text);
     buf_free(&w->value);
-    if (w->ask.user)
-        access_release(w->ask.user);
+    access_release(w->caller.user);
     sem_destroy(&w->answered);
     free(w);
 }
@@ -112,7 +115,7 @@ static void send_it(struct net_loop *loop, struct net_task *task)
         return;
     }
     rem_frame_fields(&call.frame, rem_copy_fields(&w->request));
-    sign_as(&call, w->ask.user, &signer);
+    send_as(&call, &w->caller, &signer);
     rem_call_send(&call, rem_copy_body(&w->request), ANSWER_MS, answered, w);
 }
 
@@ -125,7 +128,11 @@ static struct blocking_ask *new_waiting(struct proxy *p, const struct proxy_ask 
     w->task.fn = send_it;
     w->proxy = p;
     w->ask = *a;
-    w->ask.user = access_keep(a->user);
+    w->caller.peer = &w->peer;
+    if (a->caller) {
+        w->caller.user = access_keep(a->caller->user);
+        w->peer = *a->caller->peer;
+    }
     w->field = field;
     atomic_init(&w->users, 1);
     sem_init(&w->answered, 0, 0);

@@ -184,7 +184,7 @@ bool proxy_end_transaction(const struct grpc_cluster *g, const struct caller *c,
                                                    : broker_at(p, e->producer_group, &half->stored_at, no);
     return to &&
            ask_and_wait(p,
-                        PROXY_ASK(to, c->user, REQ_END_TRANSACTION, end_transaction_req, .topic = e->producer_group,
+                        PROXY_ASK(to, c, REQ_END_TRANSACTION, end_transaction_req, .topic = e->producer_group,
                                   .producer_group = e->producer_group, .tran_state_table_offset = e->queue_offset,
                                   .commit_log_offset = e->physical_offset, .commit_or_rollback = decisions[e->decision],
                                   .from_transaction_check = e->from_check,

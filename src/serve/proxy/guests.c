@@ -3,8 +3,8 @@
  *
  *   1. guests_pass finds the client's own connection to the broker, or opens one. A new connection first sends the
  *      client's last heartbeat, so that the broker knows the client.
- *   2. The request is forwarded with all its fields, including the client's signature, and its answer is returned
- *      unchanged.
+ *   2. The request is forwarded with all its fields, including the client's signature, and with the client's address.
+ *      Its answer is returned unchanged.
  *
  * Requests of a broker to the client take the same way in the other direction.
  *
@@ -32,6 +32,7 @@ struct link {
 struct guest {
     struct cluster_metadata *metadata;
     struct net_ref client;
+    char address[REM_RELAY_ADDRESS];
     struct link *links;
     struct rem_copy beat; /* last heartbeat of the client, sent first on each new connection to a broker */
 };
@@ -47,9 +48,17 @@ static struct str key_of(const struct net_ref *client, char out[32])
     return str_make(out, (size_t)n);
 }
 
-static void send_copy(struct rem_call *call, const struct rem_copy *r, int64_t timeout_ms, rem_done_fn done, void *arg)
+/* The request has the client's signature already. */
+static void as_guest(struct rem_call *call, const struct guest *g)
 {
     call->signer = NULL;
+    memcpy(call->relay, g->address, sizeof call->relay);
+}
+
+static void send_copy(const struct guest *g, struct rem_call *call, const struct rem_copy *r, int64_t timeout_ms,
+                      rem_done_fn done, void *arg)
+{
+    as_guest(call, g);
     rem_frame_fields(&call->frame, rem_copy_fields(r));
     rem_call_send(call, rem_copy_body(r), timeout_ms, done, arg);
 }
@@ -165,7 +174,7 @@ static struct link *link_to(struct guest *g, struct net_loop *loop, const struct
     g->links = l;
     rem_channel_on_request(l->channel, asked, l);
     if (g->beat.text.len && rem_channel_begin(l->channel, &call, REQ_HEART_BEAT, false))
-        send_copy(&call, &g->beat, ANSWER_MS, unheard, NULL);
+        send_copy(g, &call, &g->beat, ANSWER_MS, unheard, NULL);
     return l;
 }
 
@@ -191,6 +200,7 @@ static struct guest *guest_of(struct guests *g, struct rem_request *rq)
         return one;
     one->metadata = g->metadata;
     one->client = client;
+    net_address_format(rq->peer, one->address);
     if (map_put(all, key, one, NULL))
         return one;
     free(one);
@@ -208,7 +218,7 @@ static void pass(struct guest *g, const struct rem_command *c, struct net_loop *
             answered(p, NULL, REM_CLOSED, "no connection");
         return;
     }
-    call.signer = NULL;
+    as_guest(&call, g);
     rem_frame_fields_of(&call.frame, c);
     rem_call_send(&call, c->body, ANSWER_MS + wait_of(c), answered, p);
 }
@@ -229,7 +239,7 @@ static bool ask_next(struct guest_request *p)
             continue;
         p->only = to;
         p->left = 1;
-        send_copy(&call, &p->request, ANSWER_MS, answered, p);
+        send_copy(g, &call, &p->request, ANSWER_MS, answered, p);
         return true;
     }
     return false;

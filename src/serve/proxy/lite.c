@@ -21,7 +21,7 @@ bool proxy_lite_subscribe(const struct grpc_cluster *g, const struct caller *c, 
     bool ok = (to && buf_ok(&body)) || refuse(no, REFUSED_SYSTEM_BUSY, "out of memory for a subscription");
     for (size_t i = 0; ok && i < n; i++) {
         const struct proxy_ask ask = {
-            .to = to[i], .user = c->user, .code = REQ_LITE_SUBSCRIPTION_CTL, .body = buf_str(&body)};
+            .to = to[i], .caller = c, .code = REQ_LITE_SUBSCRIPTION_CTL, .body = buf_str(&body)};
         ok = ask_and_wait(p, &ask, NULL, NULL, NULL, no);
     }
     buf_free(&body);

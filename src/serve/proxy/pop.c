@@ -130,7 +130,8 @@ bool proxy_pop(const struct grpc_cluster *g, struct net_loop *loop, const struct
 {
     const struct place *to = metadata_master(proxy_of(g)->metadata, broker_name, no);
     /* The settings of a group are not fetched for a user who may not use it. */
-    if (!caller_may(c, MAY_SUB, RESOURCE_GROUP, a->group, no) || to == NULL || !metadata_knows_group(proxy_of(g)->metadata, a->group, no))
+    if (!caller_may(c, MAY_SUB, RESOURCE_GROUP, a->group, no) || to == NULL ||
+        !metadata_knows_group(proxy_of(g)->metadata, a->group, no))
         return false;
     struct popping *p = malloc(sizeof *p);
     if (p == NULL)
@@ -164,7 +165,7 @@ bool proxy_pop(const struct grpc_cluster *g, struct net_loop *loop, const struct
     ask_broker(p->proxy, loop,
                &(struct proxy_ask){
                    .to = to,
-                   .user = c->user,
+                   .caller = c,
                    .code = lite ? REQ_POP_LITE_MESSAGE : REQ_POP_MESSAGE,
                    .schema = lite ? &lite_pop_req_schema : &pop_req_schema,
                    .header = lite ? (const void *)&lite_header : &header,

@@ -121,8 +121,9 @@ void guests_pass_to_any(struct guests *g, struct rem_request *rq, const struct p
  */
 struct proxy_ask {
     const struct place *to;
-    const struct access_user
-        *user; /* user whose keys sign the request, so that brokers check the permissions; NULL: the proxy's own keys */
+    /* The client, whose signature and address the request gets, so that brokers check its permissions. NULL, or one
+     * without a user: the proxy's own keys. */
+    const struct caller *caller;
     int32_t code;
     const struct rem_schema *schema;
     const void *header;
@@ -130,11 +131,11 @@ struct proxy_ask {
     int64_t wait_ms; /* time that the broker may hold the request, in addition to the normal time-out */
 };
 
-/* Creates a request without a body, for example PROXY_ASK(to, user, REQ_ACK_MESSAGE, ack_req, .topic = topic). Header
+/* Creates a request without a body, for example PROXY_ASK(to, caller, REQ_ACK_MESSAGE, ack_req, .topic = topic). Header
  * members that are not named are 0 or null. */
-#define PROXY_ASK(to_, user_, code_, hdr, ...)                                                                         \
+#define PROXY_ASK(to_, caller_, code_, hdr, ...)                                                                       \
     (&(struct proxy_ask){                                                                                              \
-        .to = to_, .user = user_, .code = code_, .schema = &hdr##_schema, .header = &(struct hdr){__VA_ARGS__}})
+        .to = to_, .caller = caller_, .code = code_, .schema = &hdr##_schema, .header = &(struct hdr){__VA_ARGS__}})
 /* Sends a request to a broker. `done` is called exactly once, possibly before this function returns. */
 void ask_broker(struct proxy *p, struct net_loop *loop, const struct proxy_ask *a, rem_done_fn done, void *arg);
 /* Sends a request to a broker and waits for the answer. If the broker refuses it or does not answer, returns false with

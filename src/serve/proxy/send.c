@@ -51,7 +51,7 @@ bool proxy_send(const struct grpc_cluster *g, struct net_loop *loop, const struc
     ask_broker(p, loop,
                &(struct proxy_ask){
                    .to = to,
-                   .user = c->user,
+                   .caller = c,
                    .code = REQ_SEND_MESSAGE_V2,
                    .schema = &send_req_v2_schema,
                    .header = &header,
@@ -68,9 +68,9 @@ bool proxy_recall(const struct grpc_cluster *g, const struct caller *c, const st
     if (str_is_null(args->broker))
         return refuse(no, REFUSED_ILLEGAL_OPERATION, "recall failed, the handle is invalid");
     const struct place *to = metadata_master(p->metadata, args->broker, no);
-    return to && ask_and_wait(p,
-                              PROXY_ASK(to, c->user, REQ_RECALL_MESSAGE, recall_message_req,
-                                        .producer_group = args->producer_group, .topic = args->topic,
-                                        .recall_handle = args->handle),
-                              "msgId", a, id, no);
+    return to &&
+           ask_and_wait(p,
+                        PROXY_ASK(to, c, REQ_RECALL_MESSAGE, recall_message_req, .producer_group = args->producer_group,
+                                  .topic = args->topic, .recall_handle = args->handle),
+                        "msgId", a, id, no);
 }

@@ -12,6 +12,7 @@
 #include "net/trusted.h"
 #include "serve/remoting/answer.h"
 #include "wire/remoting/codes.h"
+#include "wire/remoting/relay.h"
 #include <stdio.h>
 
 enum { VALUE_MAX = 100, RECORD_MAX = 1000 };
@@ -53,6 +54,35 @@ struct access_proof face_proof(const struct rem_request *rq)
         .signed_text = signed_text,
         .request = rq,
     };
+}
+
+static size_t relay_text(const void *relay, bool others, struct str *parts, size_t most)
+{
+    parts[0] = ((const struct rem_relay *)relay)->signed_text;
+    return 1;
+}
+
+/* Handles a request that a server has sent for a client. If the server is believed, the client's address becomes that of the
+ * request. */
+static void take_relay(struct rem_request *rq, struct access *a, struct access_proof *proof)
+{
+    struct rem_relay *r = arena_alloc(rq->arena, sizeof *r);
+    proof->secret_only = r == NULL || !rem_relay_read(rq->cmd->relay, r);
+    proof->relayed_for = rq->peer;
+    if (proof->secret_only)
+        return;
+    /* A client at the loopback address of another machine is on that machine, not on this one. */
+    if (net_address_is_loopback(&r->client) && !net_address_is_loopback(rq->peer))
+        return;
+    const struct access_proof of_server = {.from = rq->peer,
+                                           .name = r->user,
+                                           .others = r->signatures,
+                                           .signed_text = relay_text,
+                                           .request = r,
+                                           .with_nonce = true};
+    proof->relayed_for = &r->client;
+    if (access_believes_relay(a, &of_server))
+        proof->from = rq->peer = &r->client;
 }
 
 static void is_sent_by(struct rem_request *rq, const struct access_user *u)
@@ -122,10 +152,12 @@ bool face_login(struct rem_request *rq, struct access *a)
         rq->sender = access_nobody(a);
         return true;
     }
-    const struct access_proof proof = face_proof(rq);
+    struct access_proof proof = face_proof(rq);
     struct refusal no;
+    if (__builtin_expect(!str_is_null(rq->cmd->relay), 0))
+        take_relay(rq, a, &proof);
     const struct access_user *u = access_login(a, &proof, &no);
-    if (__builtin_expect(is_asked_by_replicas(proof.code), 0)) {
+    if (__builtin_expect(is_asked_by_replicas(proof.code), 0) && proof.relayed_for == NULL) {
         if (u)
             access_note_server(a, u, &proof, is_only_of_replicas(proof.code));
         else

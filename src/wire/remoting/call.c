@@ -97,6 +97,7 @@ static void write_call(struct rem_call *call, struct rem_calls *calls, struct st
     else
         rem_frame_sign(&call->frame, call->signer, body);
     rem_frame_header_end_as(&call->frame, call->version, rest.flag, call->opaque, call->remark);
+    rem_frame_relay(&call->frame, call->relay, calls ? calls->nonce.text : "");
     buf_add_str(call->frame.out, body);
     rem_frame_finish(&call->frame, 0);
     net_conn_written(call->conn);
@@ -173,7 +174,7 @@ static bool hold_call(struct rem_call *call, struct rem_calls *calls, struct str
 static void write_or_hold(struct rem_call *call, struct str body)
 {
     call->signer = rem_signer_for(call->signer, call->code);
-    bool needs_nonce = call->signer && call->signer->with_nonce;
+    bool needs_nonce = (call->signer && call->signer->with_nonce) || rem_relay_is_signed(call->relay);
     struct rem_calls *calls = needs_nonce ? calls_of(call->conn) : *net_conn_state(call->conn);
     if (needs_nonce ? calls && calls->nonce_state == NONCE_SETTLED
                     : calls == NULL || calls->nonce_state != NONCE_AWAITED) {
@@ -205,6 +206,7 @@ static bool begin_call(struct rem_call *call, struct net_conn *c, int32_t code, 
     call->flags = 0;
     call->version = ROCKETMQ_VERSION;
     call->remark = STR_NULL;
+    call->relay[0] = '\0';
     rem_frame_begin(&call->frame, net_conn_out(c), code);
     return true;
 }

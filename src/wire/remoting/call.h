@@ -10,7 +10,7 @@
 
 #include "base/buf.h"
 #include "net/conn.h"
-#include "wire/remoting/command.h"
+#include "wire/remoting/relay.h"
 
 struct map;
 struct rem_nonce;
@@ -34,6 +34,7 @@ struct rem_call {
     int32_t flags;   /* flags of the frame, in addition to REM_FLAG_ONEWAY */
     int32_t version; /* library version of the client that the request comes from */
     struct str remark;
+    char relay[REM_RELAY_ADDRESS]; /* address of the client for which the request is sent; "": none */
 };
 /* Begins a request. Returns false if the connection is closed. */
 bool rem_call_begin(struct rem_call *c, struct net_ref to, int32_t code, bool oneway);

@@ -33,7 +33,7 @@ bool rem_decode(uint8_t *frame, size_t total, struct rem_command *out, const cha
     out->language = REM_LANG_UNKNOWN;
     out->has_ext = false;
     out->n_ext = 0;
-    out->remark = STR_NULL;
+    out->remark = out->relay = STR_NULL;
     out->body = total - 8 > header_len ? str_make(frame + 8 + header_len, total - 8 - header_len) : STR_NULL;
     switch (frame[4]) {
     case REM_JSON:

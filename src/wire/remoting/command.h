@@ -43,6 +43,7 @@ struct rem_command {
     bool has_ext;
     uint32_t n_ext;
     struct str remark;
+    struct str relay; /* for which client a server sends the request (relay.h); null: for itself */
     struct str body;
     struct rem_field ext[REM_MAX_EXT];
 };

@@ -346,6 +346,10 @@ static bool member(struct header_reader *r, struct rem_command *c)
         if (memcmp(name.ptr, "flag", 4) == 0)
             return number(r, text, &c->flag);
         return true;
+    case 5:
+        if (memcmp(name.ptr, "relay", 5) == 0)
+            c->relay = text;
+        return true;
     case 6:
         if (memcmp(name.ptr, "opaque", 6) == 0)
             return number(r, text, &c->opaque);

@@ -14,6 +14,7 @@
 #include "net/limits/limit_rates.h"
 #include "os/workers.h"
 #include "wire/remoting/call.h"
+#include "wire/remoting/relay.h"
 #include <assert.h>
 #include <errno.h>
 #include <stdarg.h>
@@ -297,11 +298,13 @@ static void run_handler(struct rem_request *rq)
         rem_reply(rq, RESP_INVALID_PARAMETER, "%s: the header field %s is not UTF-8", rq->op->name, missing);
         return;
     }
+    const struct net_address *peer = rq->peer; /* admit may put one from the arena in its place */
     if (rq->server->conf.admit(rq)) {
         rq->op->fn(rq, schema ? (const void *)header : NULL);
         if (rq->server->conf.handled)
             rq->server->conf.handled(rq);
     }
+    rq->peer = peer;
     assert(rq->answered || (rq->cmd->flag & REM_FLAG_ONEWAY));
 }
 
@@ -385,6 +388,7 @@ void rem_to_worker(struct rem_request *rq)
     j->answer = (struct buf){0};
     j->cmd = *rq->cmd;
     j->cmd.remark = view_in_copy(j->cmd.remark, frame, j->frame);
+    j->cmd.relay = view_in_copy(j->cmd.relay, frame, j->frame);
     j->cmd.body = view_in_copy(j->cmd.body, frame, j->frame);
     for (uint32_t i = 0; i < j->cmd.n_ext; i++) {
         j->cmd.ext[i].key = view_in_copy(j->cmd.ext[i].key, frame, j->frame);
@@ -424,6 +428,8 @@ static void take_nonce(struct rem_request *rq)
     struct rem_nonce *n = rem_nonce_given(rq->conn, false);
     if (__builtin_expect(n != NULL, 0) && rem_nonce_is_next(n, rq->cmd))
         memcpy(rq->nonce, n->text, sizeof rq->nonce);
+    if (__builtin_expect(!str_is_null(rq->cmd->relay), 0))
+        rem_relay_check_nonce(rq->cmd, n ? n->text : NULL);
 }
 
 static void serve_request(void *arg, struct net_conn *c, struct rem_command *cmd, const uint8_t *frame, size_t len)

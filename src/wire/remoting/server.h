@@ -97,7 +97,7 @@ void rem_refuse_held(struct rem_held *h, int32_t code, const char *remark);
 
 /* ---- in a handler, which has to answer once, take the token, or call rem_no_answer ---- */
 
-/* A request that is being handled. Handlers do not change it; `admit` and `handled` may set the sender. */
+/* A request that is being handled. Handlers do not change it; `admit` and `handled` may set the sender, and `admit` the peer. */
 struct rem_request {
     const struct rem_op *op;
     const struct rem_request_info *info; /* properties of the request's code */

@@ -20,8 +20,8 @@ enum {
 
 /* ---- which requests are forwarded ---- */
 
-/* Checks the permissions that depend on the client's address. The master cannot do this, because it sees this broker's
- * address instead. */
+/* The master decides, with the client's address (wire/remoting/relay.h). But one of an earlier release, or without users,
+ * sees only this broker's address. So what any such request needs is checked here first. */
 static bool sender_may(const struct rem_request *rq, enum rem_forwarded forwarded, struct refusal *no)
 {
     const struct rem_command *c = rq->cmd;
@@ -31,7 +31,7 @@ static bool sender_may(const struct rem_request *rq, enum rem_forwarded forwarde
         return rq->info->effect == REM_CONFIGURES
                    ? access_may(rq->sender, rq->peer, MAY_UPDATE, RESOURCE_SERVER, STR_NULL, no)
                    : access_may(rq->sender, rq->peer, MAY_DELETE, RESOURCE_TOPIC, topic, no);
-    if (forwarded == REM_FORWARDED_ALWAYS)
+    if (forward_is_send(c->code) || c->code == REQ_END_TRANSACTION || c->code == REQ_RECALL_MESSAGE)
         return str_is_null(topic) || access_may(rq->sender, rq->peer, MAY_PUB, RESOURCE_TOPIC, topic, no);
     return str_is_null(group) ||
            access_may(rq->sender, rq->peer, MAY_SUB | MAY_GET | MAY_UPDATE, RESOURCE_GROUP, group, no);

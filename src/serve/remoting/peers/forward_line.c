@@ -322,6 +322,8 @@ static bool send_on(struct rem_channel *ch, struct passing *p)
     rem_frame_fields(&call.frame, rem_copy_fields(&p->request));
     if (p->op == NULL && !p->needs_signature)
         call.signer = NULL; /* the request already has the client's signature */
+    if (p->op == NULL)
+        net_address_format(&p->client, call.relay);
     call.flags = PASSED_ON;
     call.version = p->version;
     call.remark = buf_str(&p->remark);
