@@ -104,6 +104,9 @@ set_tests_properties(program/health_call program/lost_client program/silent_mach
 
 # tests/fuzz/fuzz_X.c: with CROCKET_FUZZ a libFuzzer program, otherwise a test that replays the seeds of tests/fuzz/corpus/X.
 file(GLOB FUZZ_TARGETS CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/fuzz_*.c)
+if(NOT (RAFT_FITS AND CROCKET_CONTROLLER))
+  list(FILTER FUZZ_TARGETS EXCLUDE REGEX "fuzz_raft")
+endif()
 foreach(SOURCE ${FUZZ_TARGETS})
   get_filename_component(TARGET ${SOURCE} NAME_WE)
   string(REPLACE fuzz_ "" WHAT ${TARGET})
@@ -119,6 +122,18 @@ foreach(SOURCE ${FUZZ_TARGETS})
   target_include_directories(${TARGET} PRIVATE ${CMAKE_SOURCE_DIR}/tests)
   target_link_libraries(${TARGET} PRIVATE simdisk crocket_sdk crocket_admin crocket_serve crocket_filtersrv)
 endforeach()
+file(GLOB HANDLERS_SOURCES CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/handlers/*.c)
+target_sources(fuzz_handlers PRIVATE ${HANDLERS_SOURCES})
+target_link_options(fuzz_handlers PRIVATE -Wl,--wrap=connect -Wl,--wrap=getaddrinfo)
+target_link_options(fuzz_http_client PRIVATE -Wl,--wrap=net_stream_open)
+target_link_options(fuzz_saved_journal PRIVATE -Wl,--wrap=fs_real)
+target_link_options(fuzz_trace PRIVATE -Wl,--wrap=rmq_find_key)
+target_link_libraries(fuzz_mirror PRIVATE crocket_mirror)
+target_link_libraries(fuzz_bodies PRIVATE crocket_cli)
+if(TARGET fuzz_raft)
+  target_include_directories(fuzz_raft SYSTEM PRIVATE ${RAFT_INCLUDE})
+  target_link_libraries(fuzz_raft PRIVATE ${LIBRAFT})
+endif()
 target_compile_options(fuzz_answers PRIVATE -Wno-missing-prototypes) # __wrap_NAME
 target_link_options(fuzz_answers PRIVATE -Wl,--wrap=connect -Wl,--wrap=epoll_wait)
 
@@ -239,7 +254,10 @@ set_tests_properties(cluster/history cluster/results cluster/troubles-tried PROP
 
 # ./dev starts three tests for each processor, as most of them wait. These compute: there are never more of them at work than processors.
 set(BUSY_TESTS store/test_damage store/test_crash_sim store/test_compaction_sim store/test_consumequeue store/test_compaction store/test_index_summary
-               fuzz/compaction fuzz/answers model/0 model/1 model/2 model/3 deliveries/seeds)
+               model/0 model/1 model/2 model/3 deliveries/seeds)
+if(NOT CROCKET_FUZZ)
+  list(APPEND BUSY_TESTS fuzz/compaction fuzz/answers)
+endif()
 if(TARGET group)
   list(APPEND BUSY_TESTS group/days group/cases)
 endif()

@@ -22,7 +22,12 @@ bool mirror_peer_of(const struct topic_config *c, struct mirror_peer *out)
 
 void mirror_peer_write(struct buf *out, const struct mirror_peer *p)
 {
-    buf_printf(out, "%.*s/%.*s/%.*s/%d", STR_ARG(p->namesrv), STR_ARG(p->cluster), STR_ARG(p->broker), p->write_queues);
+    const struct str parts[] = {p->namesrv, p->cluster, p->broker}; /* printf would end one at a NUL */
+    for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
+        buf_add_str(out, parts[i]);
+        buf_add_byte(out, '/');
+    }
+    buf_add_i64(out, p->write_queues);
 }
 
 int64_t mirror_epoch_number(const struct topic_config *c)

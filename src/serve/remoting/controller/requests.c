@@ -289,6 +289,7 @@ static void take_message(struct rem_request *rq, const void *header)
 {
     struct controller *c = controller_of(rq);
     struct str group = rem_ext(rq->cmd, "group"), own = str_from(controller_conf(c)->controllerDLegerGroup);
+    rem_no_answer(rq); /* even if the sender has not marked it as one-way */
     if (str_eq(group, own))
         controller_receive(c, rq->cmd->body);
     else

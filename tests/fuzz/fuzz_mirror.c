@@ -1,0 +1,71 @@
+/* What mirrors read: the attributes mirror.role, mirror.peer and mirror.epoch, the properties of a copy, the option for
+ * brokers, and reports of lags. One line of the input for each. */
+#include "fuzz/must.h"
+#include "mirror/epoch.h"
+#include "mirror/origin.h"
+#include "model/mirrored.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static struct str next_line(struct str *rest)
+{
+    struct str line = STR_LIT("");
+    (void)str_split(rest, '\n', &line);
+    return line;
+}
+
+static void attributes(struct str *rest)
+{
+    struct kv_pair pairs[] = {{STR_LIT(MIRROR_ROLE)}, {STR_LIT(MIRROR_PEER)}, {STR_LIT(MIRROR_EPOCH)}};
+    const struct topic_config t = {.name = STR_LIT("T"), .attributes = pairs, .attribute_count = 3};
+    struct mirror_peer peer = {0}, again;
+    struct buf text = {0};
+    for (size_t i = 0; i < 3; i++)
+        pairs[i].value = next_line(rest);
+    must(mirror_role_of(&t) <= MIRROR_STANDBY);
+    must(!mirror_epoch_goes_back(&t, &t));
+    bool has_peer = mirror_peer_of(&t, &peer);
+    struct mirror_epoch e = mirror_epoch_of(&t, peer.cluster, peer.broker);
+    e = mirror_epoch_newer(mirror_epoch_of(NULL, peer.cluster, peer.broker), e);
+    mirror_epoch_write(&text, e);
+    for (int i = 0; i < 8; i++)
+        mirror_starts_add(&text, mirror_start_within(mirror_start_next(&e.starts), 100, i % 2));
+    buf_clear(&text);
+    if (has_peer) {
+        mirror_peer_write(&text, &peer);
+        pairs[1].value = buf_str(&text);
+        must(mirror_peer_of(&t, &again) && str_eq(again.namesrv, peer.namesrv) &&
+             again.write_queues == peer.write_queues);
+    }
+    buf_free(&text);
+}
+
+static void lags(struct str text)
+{
+    struct arena a = {0};
+    struct buf out = {0};
+    struct jw w = jw_to(&out);
+    struct mirror_lag *all;
+    size_t n;
+    if (mirror_lags_read(&a, json_parse(&a, text, NULL), &all, &n)) {
+        mirror_lags_join(all, &n);
+        mirror_lags_write(&w, all, n);
+        must(json_parse(&a, buf_str(&out), NULL) != NULL);
+    }
+    buf_free(&out);
+    arena_free(&a);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    struct str rest = str_make(data, size), target;
+    struct err err;
+    int32_t first;
+    attributes(&rest);
+    struct str properties = next_line(&rest), option = next_line(&rest);
+    int64_t origin = mirror_origin(properties, STR_LIT("c:b:0:"));
+    must(origin == -1 || origin == mirror_any_origin(properties, STR_LIT("c:b:0:")));
+    must(mirror_target(option, STR_LIT("b"), &target, &first, &err) < 0 || first >= 0);
+    lags(next_line(&rest));
+    return 0;
+}
