@@ -18,8 +18,8 @@
 #include "serve/console/pages.h"
 #include "serve/console/sessions.h"
 #include "serve/metrics/metrics_source.h"
-#include "wire/remoting/signature.h"
 #include "wire/remoting/relay.h"
+#include "wire/remoting/signature.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -119,15 +119,29 @@ static void visit(void *role, const struct http_request *r, struct http_answer *
     ((const struct login_handler *)r->arg)->fn(((const struct console *)role)->login, r, out);
 }
 
-/* Handles /metrics. Monitoring on the same machine needs no login. */
+/* Monitoring on the same machine needs no login. */
+static bool is_own_monitoring(const struct http_request *r)
+{
+    return str_eqz(r->path, "/metrics") && net_address_is_loopback(&r->from);
+}
+
+static bool admit(void *role, const struct http_request *r, struct http_answer *out)
+{
+    struct arena texts = {0};
+    struct session_user user;
+    bool admitted = is_own_monitoring(r) || login_admits(((const struct console *)role)->login, r, &texts, &user, out);
+    arena_free(&texts);
+    return admitted;
+}
+
 static void metrics(void *role, const struct http_request *r, struct http_answer *out)
 {
     struct console *c = role;
     struct arena texts = {0};
-    struct session_user user;
-    if (net_address_is_loopback(&r->from) || login_admits(c->login, r, &texts, &user, out)) {
+    struct session_user user = {0};
+    if (is_own_monitoring(r) || login_admits(c->login, r, &texts, &user, out)) {
         pthread_rwlock_rdlock(&c->lock);
-        metrics_answer(&c->metrics, r, out);
+        metrics_answer(&c->metrics, &(struct metrics_reader){user.name, user.secret, &r->from}, out);
         pthread_rwlock_unlock(&c->lock);
     }
     arena_free(&texts);
@@ -143,15 +157,16 @@ void console_show_metrics(struct console *c, const struct metrics_page *page)
 }
 
 #define ROW(path, fn, changes) {path, answer, &(const struct api_handler){fn}, changes},
-static const struct http_row rows[] = {{.path = "/", .fn = page_index},
-                                       {.path = "/console.js", .fn = page_script},
-                                       {.path = "/console.css", .fn = page_style},
-                                       {.path = "/manual", .fn = page_manual},
-                                       {.path = "/metrics", .fn = metrics},
-                                       {"/api/session", visit, &(const struct login_handler){login_show}, false},
-                                       {"/api/login", visit, &(const struct login_handler){login_begin}, true},
-                                       {"/api/logout", visit, &(const struct login_handler){login_end}, true},
-                                       API_CALLS(ROW)};
+static const struct http_row rows[] = {
+    {.path = "/", .fn = page_index, .open = true},
+    {.path = "/console.js", .fn = page_script, .open = true},
+    {.path = "/console.css", .fn = page_style, .open = true},
+    {.path = "/manual", .fn = page_manual, .open = true},
+    {.path = "/metrics", .fn = metrics},
+    {"/api/session", visit, &(const struct login_handler){login_show}, false, .open = true},
+    {"/api/login", visit, &(const struct login_handler){login_begin}, true, .open = true},
+    {"/api/logout", visit, &(const struct login_handler){login_end}, true, .open = true},
+    API_CALLS(ROW)};
 
 /* Listens on 127.0.0.1 too, so that browsers on this machine can use http://localhost whatever address the server has.
  * If the port is already in use there, the console is available only at the server's own address. */
@@ -178,7 +193,7 @@ int console_open(struct console **out, struct net_pool *pool, const struct conso
     c->login = login_new(c->peers, conf->namesrv, conf->has_users);
     c->health = health_new();
     c->server = http_server_new(&(struct http_server_conf){c, rows, sizeof rows / sizeof rows[0], BODY_MAX,
-                                                           .this_machine_only = !conf->has_users},
+                                                           .this_machine_only = !conf->has_users, .admit = admit},
                                 err);
     if (c->server && net_listen(&c->listener, pool, str_from(conf->listen_host), conf->port,
                                 http_server_protocol(c->server), c->server, err) == 0) {

@@ -233,6 +233,11 @@ void metrics_source_release(struct metrics_source *s)
     pthread_rwlock_unlock(&s->lock);
 }
 
+struct access *metrics_source_access(const struct metrics_source *s)
+{
+    return s->broker ? broker_access(s->broker) : NULL;
+}
+
 void metrics_read_part(const struct metrics_source *s, size_t part, const struct metrics_reading *r,
                        const struct metric_sink *to)
 {

@@ -10,6 +10,7 @@
 #include "base/err.h"
 #include "broker/metrics/metrics.h"
 
+struct access;
 struct broker_conf;
 struct broker_face;
 struct metrics_source;
@@ -28,6 +29,8 @@ void metrics_source_open_role(struct metrics_source *s, const struct broker_conf
 /* Keeps the broker open until metrics_source_release. Returns false if none is open: there is nothing to release then. */
 bool metrics_source_hold(struct metrics_source *s);
 void metrics_source_release(struct metrics_source *s);
+/* Returns the users of a source that is held; NULL in a process without a broker. */
+struct access *metrics_source_access(const struct metrics_source *s);
 /* Writes one part of the metrics of a source that is held, with the configured names and the common labels. r->once: the
  * sink gets those of other brokers, too, so every series has a label with the broker. */
 enum { METRICS_PARTS = BROKER_METRICS + 1 + EXPORTER_METRICS };
@@ -44,7 +47,7 @@ bool metrics_source_closing(const struct metrics_source *s);
 
 /* ---- metrics in the text format of Prometheus ---- */
 struct http_answer;
-struct http_request;
+struct net_address;
 
 enum { METRICS_PAGE_MAX = 8 };
 
@@ -54,11 +57,19 @@ struct metrics_page {
     size_t count;
 };
 
-/* Handles GET /metrics. page: struct metrics_page. */
-void metrics_answer(void *page, const struct http_request *r, struct http_answer *out);
+/* Who asks for a page. */
+struct metrics_reader {
+    struct str name, secret; /* name null: one who may see everything */
+    const struct net_address *from;
+};
+
+/* Handles GET /metrics. A user gets the series of the topics and groups that it has Get for, and the others with
+ * Cluster=Get; status 401 if no broker knows its name and secret. */
+void metrics_answer(const struct metrics_page *page, const struct metrics_reader *reader, struct http_answer *out);
 
 /*
- * Opens the port for Prometheus (metricsExporterType=PROM).
+ * Opens the port for Prometheus (metricsExporterType=PROM). With users, only the own machine,
+ * trustedAddresses and metricsAllowedAddresses are served without a user's name and secret.
  *
  * Ownership: call metrics_port_free after the loops have stopped, and before the source is freed. Threads: call the
  * functions on the main thread.

@@ -8,6 +8,7 @@
 
 #include "base/array.h"
 #include "base/utf8.h"
+#include "broker/access/access.h"
 #include "os/clock.h"
 #include "serve/metrics/metrics_source.h"
 #include "wire/http/server.h"
@@ -27,9 +28,11 @@ struct metrics_writer {
     struct http_answer *answer;
     struct buf *out;
     const char *name;
-    struct buf labels; /* labels of the current value; a histogram repeats them on each line */
-    bool collects;     /* there are several brokers; `out` belongs to an entry of `metrics` */
-    bool lost;         /* the client has gone */
+    struct buf labels;              /* labels of the current value; a histogram repeats them on each line */
+    bool collects;                  /* there are several brokers; `out` belongs to an entry of `metrics` */
+    bool lost;                      /* the client has gone */
+    const struct access_user *user; /* the reader at the broker that is being read; NULL: may see everything */
+    const struct net_address *from;
     struct collected_metric *metrics;
     size_t count, room;
 };
@@ -149,6 +152,21 @@ static void begin_text(void *arg, const char *name, enum metric_type type, const
     buf_printf(w->out, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, types[type]);
 }
 
+static bool may_see(const struct metrics_writer *w, const struct metric_label *labels, size_t n)
+{
+    struct refusal no;
+    bool has_owner = false;
+    for (size_t i = 0; w->user && i < n; i++) {
+        bool topic = strcmp(labels[i].name, "topic") == 0;
+        if (!topic && strcmp(labels[i].name, "consumer_group") != 0 && strcmp(labels[i].name, "group") != 0)
+            continue;
+        has_owner = true;
+        if (!access_lets(w->user, w->from, MAY_GET, topic ? RESOURCE_TOPIC : RESOURCE_GROUP, labels[i].value, &no))
+            return false;
+    }
+    return w->user == NULL || has_owner || access_lets(w->user, w->from, MAY_GET, RESOURCE_CLUSTER, STR_NULL, &no);
+}
+
 static void read_labels(struct metrics_writer *w, const struct metric_label *labels, size_t n)
 {
     buf_clear(&w->labels);
@@ -180,7 +198,7 @@ static void put_line(const struct metrics_writer *w, const char *part, double li
 static void put_value(void *arg, const struct metric_label *labels, size_t n, double value)
 {
     struct metrics_writer *w = arg;
-    if (w->lost)
+    if (w->lost || !may_see(w, labels, n))
         return;
     read_labels(w, labels, n);
     put_line(w, "", NAN, value);
@@ -193,7 +211,7 @@ static void put_histogram(void *arg, const struct metric_label *labels, size_t n
 {
     struct metrics_writer *w = arg;
     int64_t sum = 0;
-    if (w->lost)
+    if (w->lost || !may_see(w, labels, n))
         return;
     read_labels(w, labels, n);
     for (int i = 0; i <= b->limits_n; i++)
@@ -213,38 +231,54 @@ static bool any_closes(const void *shown)
     return false;
 }
 
-static void write_parts(struct metrics_writer *w, struct metrics_source *const *sources, size_t n)
+static void write_parts(struct metrics_writer *w, struct metrics_source *const *sources,
+                        const struct access_user *const *users, size_t n)
 {
     const struct metric_sink to = {begin_text, put_value, put_histogram, w};
     const struct metrics_reading r = {.once = w->collects, .since_ns = clock_mono_ns()};
     for (size_t part = 0; part < METRICS_PARTS && !w->lost; part++) {
-        for (size_t i = 0; i < n; i++)
+        for (size_t i = 0; i < n; i++) {
+            w->user = users[i];
             metrics_read_part(sources[i], part, &r, &to);
+        }
         join_metrics(w);
     }
     free(w->metrics);
 }
 
-void metrics_answer(void *shown, const struct http_request *r, struct http_answer *out)
+void metrics_answer(const struct metrics_page *page, const struct metrics_reader *reader, struct http_answer *out)
 {
-    const struct metrics_page *page = shown;
-    struct metrics_writer w = {.answer = out, .out = &out->body, .collects = page->count > 1};
+    struct metrics_writer w = {.answer = out, .out = &out->body, .collects = page->count > 1, .from = reader->from};
     struct metrics_source *open[METRICS_PAGE_MAX];
+    const struct access_user *users[METRICS_PAGE_MAX];
     size_t n = 0;
+    bool refused = false;
     out->hurries = any_closes;
     out->hurries_arg = page;
     out->type = "text/plain; version=0.0.4; charset=utf-8";
-    for (size_t i = 0; i < page->count; i++)
-        if (metrics_source_hold(page->sources[i]))
-            open[n++] = page->sources[i];
-    write_parts(&w, open, n);
-    for (size_t i = 0; i < n; i++)
+    for (size_t i = 0; i < page->count; i++) {
+        if (!metrics_source_hold(open[n] = page->sources[i]))
+            continue;
+        struct access *a = str_is_null(reader->name) ? NULL : metrics_source_access(open[n]);
+        users[n] = a ? access_login_with_secret(a, reader->name, reader->secret) : NULL;
+        if (users[n] || str_is_null(reader->name)) {
+            n++;
+        } else {
+            metrics_source_release(open[n]);
+            refused = true;
+        }
+    }
+    write_parts(&w, open, users, n);
+    for (size_t i = 0; i < n; i++) {
+        access_release(users[i]);
         metrics_source_release(open[i]);
+    }
     if (!buf_ok(&w.labels))
         out->body.failed = true;
     buf_free(&w.labels);
     if (n)
         return;
-    out->status = 503;
-    buf_add_lit(&out->body, "There are no metrics: this process has no broker, or it is being opened.\n");
+    out->status = refused ? 401 : 503;
+    add_text(&out->body, refused ? "There is no user with this name and secret.\n"
+                                 : "There are no metrics: this process has no broker, or it is being opened.\n");
 }

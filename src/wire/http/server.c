@@ -208,7 +208,9 @@ static void unpack(struct http_answer *a)
 static void run_job(struct work *w)
 {
     struct http_job *j = LIST_ENTRY(w, struct http_job, work);
-    j->row->fn(j->server->conf.role, &j->request, &j->answer);
+    const struct http_server_conf *conf = &j->server->conf;
+    if (j->row->open || conf->admit(conf->role, &j->request, &j->answer))
+        j->row->fn(conf->role, &j->request, &j->answer);
     if (j->parts) {
         http_end_parts(j);
         return;
@@ -342,6 +344,10 @@ static void on_closed(struct net_conn *c, const char *why)
 
 struct http_server *http_server_new(const struct http_server_conf *conf, struct err *err)
 {
+    if (conf->admit == NULL) {
+        err_fill(err, EINVAL, "an HTTP port has no admission function");
+        return NULL;
+    }
     struct http_server *s = need(calloc(1, sizeof *s));
     *s = (struct http_server){
         *conf, .protocol = {.data = on_data, .closed = on_closed, .idle_timeout_ms = IDLE_MS, .speaks = "http/1.1"}};

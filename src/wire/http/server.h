@@ -39,6 +39,7 @@ struct http_row {
     void (*fn)(void *role, const struct http_request *r, struct http_answer *out);
     const void *arg; /* passed to the handler in the request */
     bool changes;
+    bool open; /* served to anyone, without http_server_conf.admit */
 };
 
 /* Answers with an error: {"error":text}. */
@@ -52,6 +53,8 @@ struct http_server_conf {
     /* Answer only requests from this machine, for pages that not everyone may see. Pages of other servers whose host
      * name was pointed at this machine (DNS rebinding) are refused as well. */
     bool this_machine_only;
+    /* Called on the worker before each handler. Returns false if it has written a refusal. Required. */
+    bool (*admit)(void *role, const struct http_request *r, struct http_answer *out);
 };
 
 struct http_server *http_server_new(const struct http_server_conf *conf, struct err *err);

@@ -20,7 +20,7 @@ def give_inner(cluster: Cluster) -> None:
 
 
 USERS = Setup(
-    ("authenticationEnabled=true", "authorizationEnabled=true", f'initAuthenticationUser={{"username":"admin","password":"{SECRET}"}}'),
+    ("authenticationEnabled=true", "authorizationEnabled=true", f"metricsAllowedAddresses={HERE}", f'initAuthenticationUser={{"username":"admin","password":"{SECRET}"}}'),
     prepare=give_inner,
     user="admin",
     secret=SECRET,
