@@ -27,6 +27,18 @@ cmd_package() {
     # shellcheck disable=SC2086
     RELEASE_PYTHON=$root/build/python/bin/python packaging/release "$package_folder" $builds $foreign || die 'the packages were not made'
     ls -l "$package_folder"
+    warn_of_old_openssl # last, where it is seen
+}
+
+# warn_of_old_openssl: the tarball, the image and the wheel contain this machine's OpenSSL, and get no fixes of it later.
+warn_of_old_openssl() {
+    [ "$(distribution)" = debian ] || return 0
+    apt-get update >/dev/null 2>&1 || say 'warning: "apt-get update" has failed, so a newer OpenSSL of Debian may go unnoticed'
+    linked=$(dpkg-query -W -f '${Version}' libssl-dev 2>/dev/null) || return 0
+    newest=$(LC_ALL=C apt-cache policy libssl-dev | sed -n 's/^ *Candidate: //p')
+    if [ -n "$linked" ] && [ -n "$newest" ] && dpkg --compare-versions "$linked" lt "$newest"; then
+        say "warning: OpenSSL $linked is linked statically, but Debian has $newest: apt-get install libssl-dev, remove build/release and build/arm64, and package again"
+    fi
 }
 
 # packaged_build FOLDER CMAKE-OPTION...
