@@ -2,7 +2,7 @@
 
 import os
 
-from harness.cluster import MACHINES, Cluster, Setup, address, run, set_clock
+from harness.cluster import HERE, MACHINES, Cluster, Setup, address, run, set_clock
 
 from .trial import Kind
 

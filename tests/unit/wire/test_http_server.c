@@ -71,6 +71,11 @@ static void echo(void *role, const struct http_request *r, struct http_answer *o
     buf_add_str(&out->body, r->body);
 }
 
+static bool admit(void *role, const struct http_request *r, struct http_answer *out)
+{
+    return true;
+}
+
 static int start(void **state)
 {
     static const struct http_row rows[] = {{.path = "/", .fn = count},
@@ -78,7 +83,10 @@ static int start(void **state)
                                            {.path = "/hangs", .fn = hang},
                                            {.path = "/echo", .fn = echo, .changes = true}};
     struct err err;
-    server = http_server_new(&(struct http_server_conf){.rows = rows, .count = 4, .body_max = 100}, &err);
+    assert_null(
+        http_server_new(&(struct http_server_conf){.rows = rows, .count = 4}, &err)); /* no admission function */
+    server =
+        http_server_new(&(struct http_server_conf){.rows = rows, .count = 4, .body_max = 100, .admit = admit}, &err);
     return net_pool_init(&pool, 1, &err) ||
            net_listen(&listener, &pool, STR_LIT("127.0.0.1"), 0, http_server_protocol(server), server, &err) ||
            net_pool_start(&pool, &err);
