@@ -45,7 +45,7 @@ access_go() {
     fi
 }
 
-# Behind a proxy of ours the same users may do the same. One who is not known, or signs wrongly, does not even learn where a topic is.
+# Behind a proxy of ours the same users may do the same. One who is not known, signs wrongly or has no permission does not even learn where a topic is.
 access_proxy() {
     local dir=$E2E_WORK/access log=$E2E_WORK/access-proxy.log
     access_tool 'the topic for SDKs' 'create topic to' updateTopic -b "127.0.0.1:$BROKER_PORT" -t access_sdk
@@ -54,7 +54,7 @@ access_proxy() {
     sdk_install_python >"$log" 2>&1 || { fail 'access: the Python SDK is installed'; show_tail "$log"; return; }
     if ! ROCKETMQ_ACCESS_KEY=admin ROCKETMQ_SECRET_KEY=admin-secret proxy_start "$dir"; then fail 'access: the proxy starts'; return; fi
     if HOME=$E2E_BUILD/home CROCKET_E2E_GRPC=127.0.0.1:$GRPC_PORT "$E2E_BUILD/sdk-python/bin/python" "$E2E_DIR/sdk/python/users.py" \
-        'sdk sdk-secret sent' 'tool tool-secret no permission' 'sdk wrong route' 'nobody secret route' '- - route' >"$log" 2>&1; then
+        'sdk sdk-secret sent' 'tool tool-secret route' 'sdk wrong route' 'nobody secret route' '- - route' >"$log" 2>&1; then
         pass 'access: users of the Python SDK, through the proxy'
     else
         fail 'access: users of the Python SDK, through the proxy'
