@@ -223,6 +223,8 @@ static int next_answer(struct sync_client *c, struct sync_conn *k, struct rem_co
     for (;;) {
         const char *why = "a frame larger than 16 MiB";
         size_t total, have = k->in.len - k->used;
+        if (k->in.data == NULL) /* nothing has been read yet */
+            return 0;
         enum rem_frame_status status = rem_frame_peek(k->in.data + k->used, have, &total);
         if (status == REM_FRAME_INCOMPLETE || (status == REM_FRAME_OK && have < total)) {
             if (k->used) { /* move incomplete data to the start of the buffer */

@@ -102,7 +102,7 @@ static const struct history_file *surplus(const struct history *h)
     const struct history_file *farthest[FILE_KINDS] = {0};
     size_t count[FILE_KINDS] = {0};
     int64_t bytes = 2 * events_most_bytes(h);
-    for (const struct history_file *f = h->files; f < h->files + h->file_count; f++) {
+    for (const struct history_file *f = h->files; f && f < h->files + h->file_count; f++) {
         const struct history_file **far = &farthest[f->kind];
         bytes += f->bytes;
         count[f->kind]++;

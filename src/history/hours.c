@@ -222,7 +222,7 @@ bool hours_recover(struct history *h)
 {
     struct err err;
     const struct history_file *left = NULL;
-    for (const struct history_file *f = h->files; f < h->files + h->file_count; f++)
+    for (const struct history_file *f = h->files; f && f < h->files + h->file_count; f++)
         if (f->kind == FILE_JOURNAL && !hours_find(h, f->from_ms) && (left == NULL || f->from_ms > left->from_ms))
             left = f;
     if (left == NULL)

@@ -114,7 +114,7 @@ static bool is_named(const struct str *dismissed, const struct refilled *r)
  * while a replica still has the messages. */
 static int record_deletions(const struct queue_list *l, const struct str *dismissed, struct err *err)
 {
-    for (const struct refilled *r = l->items; r < l->items + l->n; r++)
+    for (const struct refilled *r = l->items; r && r < l->items + l->n; r++)
         if (is_named(dismissed, r) && record_deletion(l, r, err))
             return -1;
     return 0;
@@ -133,7 +133,7 @@ static void report(const struct queue_list *l)
 {
     struct buf text = {0};
     size_t n = 0;
-    for (const struct refilled *r = l->items; r < l->items + l->n; r++)
+    for (const struct refilled *r = l->items; r && r < l->items + l->n; r++)
         if (n++ < NAMED_MAX)
             buf_printf(&text, "%s%.*s/%d (offsets %" PRId64 " to %" PRId64 ")", n > 1 ? ", " : "",
                        STR_ARG(cq_topic(r->q)), cq_id(r->q), r->from, r->to - 1);
@@ -203,7 +203,7 @@ static void write_list(struct jw *w, const struct queue_list *l)
 {
     jw_begin_object(w);
     jw_karray(w, "queues");
-    for (const struct refilled *r = l->items; r < l->items + l->n; r++)
+    for (const struct refilled *r = l->items; r && r < l->items + l->n; r++)
         jw_object(w, JW("topic", cq_topic(r->q)), JW("queueId", cq_id(r->q)), JW("from", r->from), JW("to", r->to),
                   JW("firstTime", r->first_time), JW("lastTime", r->last_time));
     jw_end_array(w);

@@ -106,7 +106,7 @@ bool trash_show(struct broker *b, const struct caller *c, struct str id, struct 
     jw_begin_object(w);
     jw_ki64(w, "omitted", (int64_t)omitted);
     jw_karray(w, "items");
-    for (const struct trash_item *i = items + omitted; i < items + chosen; i++)
+    for (const struct trash_item *i = items ? items + omitted : NULL; i && i < items + chosen; i++)
         jw_object(w, JW("id", i->id), JW("kind", trash_kind_name(i->label.kind)), JW("topic", i->label.topic),
                   JW("logOffset", i->label.log_offset), JW("time", i->label.time_ms),
                   JW("until", i->label.time_ms + t.grace_ms), JW("bytes", trash_bytes(&t, i->id)),
@@ -131,7 +131,7 @@ bool trash_empty(struct broker *b, const struct caller *c, struct str id, struct
     int r = 0;
     if (!may_change(c, no) || !list_items(b, &items, &n, no))
         return false;
-    for (const struct trash_item *i = items; r == 0 && i < items + n; i++) {
+    for (const struct trash_item *i = items; i && r == 0 && i < items + n; i++) {
         if (!is_chosen(i, id, topic))
             continue;
         bytes += trash_bytes(&t, i->id);
@@ -264,7 +264,7 @@ static bool revoke_with_retries(struct broker *b, const struct trash_item *item,
     if (!list_items(b, &items, &n, no))
         return false;
     int r = 0;
-    for (const struct trash_item *i = items; r == 0 && i < items + n; i++)
+    for (const struct trash_item *i = items; i && r == 0 && i < items + n; i++)
         if (went_along(&i->label, &item->label) && obstacle_of(b, i) == NULL)
             r = store_revoke_deletion(b->store, str_from(i->label.topic), &err);
     free(items);

@@ -185,7 +185,7 @@ static const struct trash_item *item_of(struct broker *b, struct str topic, int6
                                         const struct trash_item *items, size_t n)
 {
     const struct trash_item *found = NULL;
-    for (const struct trash_item *i = items; i < items + n; i++)
+    for (const struct trash_item *i = items; i && i < items + n; i++)
         if (is_deletion(i) && str_eqz(topic, i->label.topic) && i->label.log_offset < before &&
             i->label.log_offset > (found ? found->label.log_offset : store_deleted_at(b->store, topic)))
             found = i;
@@ -320,7 +320,7 @@ static bool was_cut_off(struct store *s, const struct trash_item *i)
 static bool follows_another_cut_off(struct store *s, const struct trash_item *i, const struct trash_item *items,
                                     size_t n)
 {
-    for (const struct trash_item *k = items; k < items + n; k++)
+    for (const struct trash_item *k = items; k && k < items + n; k++)
         if (k->label.log_offset < i->label.log_offset && strcmp(k->label.topic, i->label.topic) == 0 &&
             was_cut_off(s, k))
             return true;
@@ -335,10 +335,10 @@ static bool follows_another_cut_off(struct store *s, const struct trash_item *i,
 static void move_before_cut(struct store *s, struct trash_item *items, size_t n)
 {
     struct trash t = store_trash(s);
-    for (struct trash_item *i = items; i < items + n; i++)
+    for (struct trash_item *i = items; i && i < items + n; i++)
         if (was_cut_off(s, i) && follows_another_cut_off(s, i, items, n) && trash_remove(&t, i->id) == 0)
             i->label.kind = TRASH_KINDS;
-    for (struct trash_item *i = items; i < items + n; i++) {
+    for (struct trash_item *i = items; i && i < items + n; i++) {
         if (!was_cut_off(s, i) || store_log_end(s) == store_log_begin(s))
             continue;
         i->label.log_offset = store_log_end(s) - 1;
@@ -373,7 +373,7 @@ void undeletes_load(struct undeletes *u)
     struct trash_item *items;
     size_t n = list_for_this_log(s, &items);
     /* A deletion in front of the log may just have been forgotten. */
-    for (const struct trash_item *i = items; i < items + n; i++)
+    for (const struct trash_item *i = items; i && i < items + n; i++)
         if (is_deletion(i) && i->label.log_offset >= store_log_begin(s) &&
             i->label.log_offset > store_deleted_at(s, str_from(i->label.topic)))
             add_pending(u, str_from(i->label.topic));

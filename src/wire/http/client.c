@@ -166,7 +166,7 @@ static int fill(struct incoming_answer *a)
 
 static struct str unused(const struct incoming_answer *a)
 {
-    return str_make(a->in.data + a->used, a->in.len - a->used);
+    return a->in.data ? str_make(a->in.data + a->used, a->in.len - a->used) : STR_LIT("");
 }
 
 /* Reads a line, without its line end. It is valid until the next call. */
