@@ -62,6 +62,7 @@ masters() { "$crocket" admin clusterList | awk -v at="198.51.100.$1:" '$3 == 0 &
 has_masters() { [ "$(masters "$1" | wc -l)" = "$2" ]; }
 # restart MACHINE EXECUTABLE: as rollingRestart does it.
 restart() {
+    ln -sfn "198.51.100.$(($1 % 3 + 1)):9876" "$dir/namesrv"
     for group in $(masters "$1"); do await 30 "$crocket" admin switchMaster -b "$group"; done
     sleep 2
     stop "$1" TERM
@@ -101,10 +102,11 @@ for user in shop operator; do await 30 on 1 "$crocket" admin createUser -c Defau
 await 30 on 1 "$crocket" admin createAcl -c DefaultCluster -s User:shop -r Topic:orders -a Pub,Get -d Allow
 await 30 on 1 "$crocket" admin createAcl -c DefaultCluster -s User:operator -r 'Cluster:*,Topic:*' -a Get,List,Update -d Allow
 
-# Each message asks for the route, so the restarts need not wait for a client to learn it.
+# Each message asks for the route, so the restarts need not wait for a client to learn it. It asks a name server that keeps running: one
+# that has just started knows no topics yet.
 keep_sending() {
     for ((n = 1; n <= 10000; n++)); do
-        as shop send orders -q -m "$1-$n" || return
+        as shop send orders -n "$(readlink "$dir/namesrv")" -q -m "$1-$n" || return
         echo "$n" >"$dir/count"
         [ -e "$dir/enough" ] && break
         sleep 0.1
@@ -113,6 +115,7 @@ keep_sending() {
 # begin_sending, end_sending: no send fails between them, and every message arrives.
 begin_sending() {
     rm -f "$dir/enough"
+    ln -sfn 198.51.100.3:9876 "$dir/namesrv"
     keep_sending "$1" >"$dir/sent" 2>&1 &
     producer=$!
 }
