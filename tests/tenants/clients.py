@@ -1,6 +1,7 @@
 """Clients that sign as a user, and note whatever they get."""
 
 import base64
+import contextlib
 import hashlib
 import hmac
 import http.client
@@ -83,8 +84,9 @@ class Grpc(http2.Channel):
             self.open.discard(stream)
 
     def take(self):
-        while is_readable(self.socket):
-            self.read()
+        with contextlib.suppress(ConnectionResetError):  # servers close idle connections
+            while is_readable(self.socket):
+                self.read()
         got = b"".join(self.received.values())
         self.received = dict.fromkeys(self.received, b"")
         return got

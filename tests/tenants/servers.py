@@ -32,6 +32,7 @@ BROKER = {
     "recallMessageEnable": "true",
     "messageDelayLevel": "1s",
     "transactionTimeOut": 200,
+    "transactionCheckMax": 100000,
     "transactionCheckInterval": 300,
 }
 
