@@ -76,6 +76,7 @@ static struct message {
     int asked;              /* about the half message */
     bool must_answer, given_up;
     struct transaction_end answer;
+    char id[16];
 } messages[MESSAGES];
 static int count;
 static bool was_deleted[KINDS]; /* its topic or group, perhaps */
@@ -156,8 +157,8 @@ static void asked(const struct msg *half)
     struct message *m = message_of(half);
     m->asked++;
     m->must_answer = m->kind->answer != TRANSACTION_UNDECIDED;
-    m->answer = (struct transaction_end){STR_LIT(PRODUCER_GROUP), half->physical_offset, half->queue_offset,
-                                         m->kind->answer, true};
+    m->answer = (struct transaction_end){
+        STR_LIT(PRODUCER_GROUP), half->physical_offset, half->queue_offset, m->kind->answer, true, str_from(m->id)};
 }
 
 /* Nothing is damaged, and what waits is stored anew before it expires. So the true reasons are an operator's order, the age
@@ -299,7 +300,8 @@ static bool send_one(const struct kind *k, int delay_ms)
     int n = number ? snprintf(properties, sizeof properties, "%.*s%d\2", (int)(number - k->properties), k->properties,
                               k->delayed ? delay_ms : (int)sim_random(PRIORITIES))
                    : snprintf(properties, sizeof properties, "%s", k->properties);
-    snprintf(properties + n, sizeof properties - (size_t)n, "KEYS\1key%d\2UNIQ_KEY\1id%d\2", m->key, count - 1);
+    snprintf(m->id, sizeof m->id, "id%d", count - 1);
+    snprintf(properties + n, sizeof properties - (size_t)n, "KEYS\1key%d\2UNIQ_KEY\1%s\2", m->key, m->id);
     for (int i = 0; k->batch && i < 2; i++)
         msg_batch_add(&batch, 0, str_from(body), str_from(properties));
     m->acknowledged =

@@ -24,7 +24,8 @@ struct transaction_end {
     struct str producer_group;
     int64_t physical_offset, queue_offset; /* offsets of the half message */
     enum { TRANSACTION_UNDECIDED, TRANSACTION_COMMIT, TRANSACTION_ROLLBACK } decision;
-    bool from_check; /* the producer has decided because the broker asked it */
+    bool from_check;       /* the producer has decided because the broker asked it */
+    struct str message_id; /* UNIQ_KEY of the half message; empty: unknown */
 };
 
 /* Commits or rolls back a transaction; TRANSACTION_UNDECIDED changes nothing. Blocks until a commit is stored. */

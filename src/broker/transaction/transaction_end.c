@@ -46,6 +46,12 @@ static bool may_end(const struct broker *b, const struct caller *c, const struct
     struct str group = msg_property(half->m.properties, STR_LIT(MSG_PROP_PGROUP));
     if (str_is_null(group) || !str_eq(group, e->producer_group))
         return refuse(no, REFUSED_SYSTEM_ERROR, "The producer group wrong");
+    /* A question names a copy that is not confirmed yet. After a failover another half message may have its offsets. */
+    struct str id = msg_property(half->m.properties, STR_LIT(MSG_PROP_UNIQ_KEY));
+    if (e->from_check && e->message_id.len && id.len && !str_eq(id, e->message_id))
+        return refuse(no, REFUSED_SYSTEM_ERROR,
+                      "the half message at this offset is not %.*s any more; its producer will be asked again",
+                      STR_ARG(e->message_id));
     return half->m.queue_offset == e->queue_offset ||
            refuse(no, REFUSED_SYSTEM_ERROR, "The transaction state table offset wrong");
 }

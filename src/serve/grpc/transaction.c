@@ -41,6 +41,7 @@ static void handle_end(struct grpc_call *c, const void *request)
                     : rq->resolution == PB_RESOLUTION_ROLLBACK ? TRANSACTION_ROLLBACK
                                                                : TRANSACTION_UNDECIDED,
         .from_check = rq->source == PB_SOURCE_SERVER_CHECK,
+        .message_id = rq->message_id,
     };
     struct half_message half;
     struct answer_status s;

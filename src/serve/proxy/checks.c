@@ -188,7 +188,10 @@ bool proxy_end_transaction(const struct grpc_cluster *g, const struct caller *c,
                                   .producer_group = e->producer_group, .tran_state_table_offset = e->queue_offset,
                                   .commit_log_offset = e->physical_offset, .commit_or_rollback = decisions[e->decision],
                                   .from_transaction_check = e->from_check,
-                                  .msg_id = str_make(id, msg_id_format(id, &half->stored_at, e->physical_offset))),
+                                  .msg_id = e->message_id.len
+                                                ? e->message_id
+                                                : str_make(id, msg_id_format(id, &half->stored_at, e->physical_offset)),
+                                  .transaction_id = e->message_id.len ? e->message_id : STR_NULL),
                         NULL, NULL, NULL, no);
 }
 

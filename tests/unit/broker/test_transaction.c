@@ -78,6 +78,7 @@ struct ending {
     const char *group;
     int how;
     bool check, oneway;
+    const char *id;
 };
 
 static void send_end(struct half h, struct ending e)
@@ -90,7 +91,9 @@ static void send_end(struct half h, struct ending e)
     rem_frame_i64(&frame, "commitLogOffset", h.log_offset);
     rem_frame_i64(&frame, "commitOrRollback", e.how);
     rem_frame_bool(&frame, "fromTransactionCheck", e.check);
-    rem_frame_str(&frame, "msgId", STR_LIT("an id"));
+    rem_frame_str(&frame, "msgId", str_from(e.id ? e.id : "an id"));
+    if (e.id)
+        rem_frame_str(&frame, "transactionId", str_from(e.id));
     rem_frame_header_end(&frame, e.oneway ? REM_FLAG_ONEWAY : 0, ++c->opaque, STR_NULL);
     rem_frame_finish(&frame, 0);
     client_write(c, &out);
@@ -272,6 +275,17 @@ static void test_ends(void **state)
     assert_int_equal(progress(TRANSACTION_OP_TOPIC), count(TRANSACTION_OP_TOPIC, 0));
     assert_int_equal(count(TRANSACTION_HALF_TOPIC, 0), 3);
     assert_int_equal(half_messages("T"), 0);
+}
+
+/* The copy about which the producer was asked has been cut off the log. */
+static void test_answer_about_another_message(void **state)
+{
+    struct half h = send_half("", "new");
+    send_end(h, (struct ending){.how = COMMIT, .check = true, .oneway = true, .id = "key-cut"});
+    assert_int_equal(end(h, (struct ending){.how = ROLLBACK, .check = true, .id = "key-cut"}), RESP_SYSTEM_ERROR);
+    expect_count("T", 2, 0);
+    assert_int_equal(end(h, (struct ending){.how = COMMIT, .check = true, .id = "key-new"}), RESP_SUCCESS);
+    expect_count("T", 2, 1);
 }
 
 static void test_delayed_commit(void **state)
@@ -573,6 +587,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_ends, setup, teardown),
         cmocka_unit_test_setup_teardown(test_delayed_commit, setup, teardown),
         cmocka_unit_test_setup_teardown(test_timed_commit, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_answer_about_another_message, setup, teardown),
         cmocka_unit_test_setup_teardown(test_refused, setup, teardown),
         cmocka_unit_test_setup_teardown(test_many_share_op_messages, setup_late, teardown),
         cmocka_unit_test_setup_teardown(test_asked, setup, teardown),

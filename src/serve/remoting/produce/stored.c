@@ -24,6 +24,8 @@ static void handle_end(struct rem_request *rq, const void *header)
                     : h->commit_or_rollback == MSG_FLAG_TRANSACTION_ROLLBACK ? TRANSACTION_ROLLBACK
                                                                              : TRANSACTION_UNDECIDED,
         .from_check = h->from_transaction_check,
+        /* Clients repeat the question's id in both fields. Proxies of older releases have another kind of id in one. */
+        .message_id = str_eq(h->msg_id, h->transaction_id) ? h->msg_id : STR_NULL,
     };
     struct refusal no;
     if (rq->conn) {
