@@ -115,6 +115,24 @@ static void answer_once(struct rem_request *rq)
     rq->answered = true;
 }
 
+/* Go's client takes any response to a message that it sends back for a success, and moves its offset past the message.
+ * Without a response it consumes the message again. */
+static bool takes_only_success(const struct rem_command *request)
+{
+    return request->code == REQ_CONSUMER_SEND_MSG_BACK && request->language == REM_LANG_GO;
+}
+
+static bool is_withheld(bool only_success, int32_t code, struct str remark)
+{
+    if (!only_success || code == RESP_SUCCESS)
+        return false;
+    LOG_LIMITED(
+        LOG_WARN, "remoting",
+        "a Go client could not send a message back, and gets no response, so that it consumes it again: %d %.*s", code,
+        STR_ARG(remark));
+    return true;
+}
+
 void rem_reply_begin(struct rem_request *rq, struct rem_frame *f, int32_t code)
 {
     rq->answer = code;
@@ -131,7 +149,7 @@ void rem_reply_end(struct rem_request *rq, struct rem_frame *f, struct str remar
         return;
     }
     answer_once(rq);
-    if (rq->cmd->flag & REM_FLAG_ONEWAY) {
+    if ((rq->cmd->flag & REM_FLAG_ONEWAY) || is_withheld(takes_only_success(rq->cmd), rq->answer, remark)) {
         f->out->len = f->at;
         return;
     }
@@ -182,7 +200,12 @@ void rem_no_answer(struct rem_request *rq)
 struct rem_token rem_later(struct rem_request *rq)
 {
     answer_once(rq);
-    return (struct rem_token){rq->ref, rq->cmd->opaque, (rq->cmd->flag & REM_FLAG_ONEWAY) != 0, rq->op, rq->since_ms};
+    return (struct rem_token){.conn = rq->ref,
+                              .opaque = rq->cmd->opaque,
+                              .oneway = (rq->cmd->flag & REM_FLAG_ONEWAY) != 0,
+                              .only_success = takes_only_success(rq->cmd),
+                              .op = rq->op,
+                              .since_ms = rq->since_ms};
 }
 
 void rem_token_drop(struct rem_request *rq)
@@ -197,6 +220,8 @@ bool rem_token_begin(const struct rem_token *t, struct rem_frame *f, int32_t cod
     if (c == NULL)
         return false;
     count_time(c, t->op, code, false, t->since_ms, true);
+    if (is_withheld(t->only_success, code, STR_LIT("")))
+        return false;
     rem_frame_begin(f, net_conn_out(c), code);
     return true;
 }

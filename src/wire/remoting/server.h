@@ -144,6 +144,7 @@ struct rem_token {
     struct net_ref conn;
     int32_t opaque;
     bool oneway;
+    bool only_success; /* the client must not get a refusal */
     const struct rem_op *op;
     int64_t since_ms; /* time when the request arrived */
 };

@@ -12,6 +12,7 @@
 
 #include <arpa/inet.h>
 #include <stdatomic.h>
+#include <stdio.h>
 #include <sys/socket.h>
 
 static atomic_bool begun, may_end;
@@ -72,6 +73,60 @@ static void answer_after_the_end(void **state)
     close(fd);
 }
 
+static void refuse_odd_ones(struct rem_request *rq, const void *header)
+{
+    int32_t code = rq->cmd->opaque % 2 ? RESP_SYSTEM_ERROR : RESP_SUCCESS;
+    struct rem_frame f;
+    if (rq->cmd->opaque != 3) {
+        rem_reply(rq, code, NULL);
+        return;
+    }
+    const struct rem_token token = rem_later(rq);
+    if (rem_token_begin(&token, &f, code))
+        rem_token_end(&token, &f, STR_NULL, STR_NULL);
+}
+
+/* Sends three messages back, of which only the last is taken. Returns the number of the first response. */
+static int32_t first_response(uint16_t port, const char *language)
+{
+    int fd = dial(port);
+    uint8_t frame[512] = {0};
+    for (const char *opaque = "134"; *opaque; opaque++) {
+        int n = snprintf((char *)frame + 8, 100, "{\"code\":36,\"language\":\"%s\",\"opaque\":%c}", language, *opaque);
+        frame[3] = (uint8_t)(n + 4);
+        frame[7] = (uint8_t)n;
+        assert_int_equal(write(fd, frame, (size_t)n + 8), n + 8);
+    }
+    struct rem_command response;
+    const char *why;
+    assert_int_equal(recv(fd, frame, 4, MSG_WAITALL), 4);
+    assert_int_equal(recv(fd, frame + 4, frame[3], MSG_WAITALL), frame[3]);
+    assert_true(rem_decode(frame, frame[3] + 4u, &response, &why));
+    close(fd);
+    return response.opaque;
+}
+
+static void a_go_client_gets_no_refusal_of_a_message_that_it_sends_back(void **state)
+{
+    static const struct rem_op ops[] = {{REM_CODE(CONSUMER_SEND_MSG_BACK), .fn = refuse_odd_ones, .raw = true}};
+    const struct rem_server_conf conf = {.what = "test", .admit = admit_anyone};
+    struct net_pool pool;
+    struct net_listener *listener;
+    struct err err;
+    assert_int_equal(net_pool_init(&pool, 1, &err), 0);
+    struct rem_server *s = rem_server_new(&conf, ops, 1, &err);
+    assert_non_null(s);
+    assert_int_equal(net_listen(&listener, &pool, STR_LIT("127.0.0.1"), 0, rem_server_protocol(s), s, &err), 0);
+    assert_int_equal(net_pool_start(&pool, &err), 0);
+    assert_int_equal(first_response(net_listener_port(listener), "JAVA"), 1);
+    assert_int_equal(first_response(net_listener_port(listener), "GO"), 4);
+    net_listener_stop(listener);
+    net_pool_stop(&pool);
+    net_listener_free(listener);
+    rem_server_free(s);
+    net_pool_free(&pool);
+}
+
 /* Somebody has given an SDK of RocketMQ 5 the wrong port: its user sees why it does not work. */
 static void grpc_clients_are_told_their_port(void **state)
 {
@@ -109,6 +164,7 @@ static void grpc_clients_are_told_their_port(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(answer_after_the_end),
+                                       cmocka_unit_test(a_go_client_gets_no_refusal_of_a_message_that_it_sends_back),
                                        cmocka_unit_test(grpc_clients_are_told_their_port)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
