@@ -131,7 +131,7 @@ static void pulls_are_filtered(void **state)
     expect_bodies(s.filter, "m6 m9 ");
     assert_int_equal(pull(&s, 10), RESP_PULL_NOT_FOUND);
     assert_int_equal(pull(&s, 99), RESP_PULL_OFFSET_MOVED);
-    expect_field(s.filter, "nextBeginOffset", "10");
+    expect_field(s.filter, "nextBeginOffset", "0"); /* the group has consumed nothing */
     /* Other code takes the place of the old one; the same again changes nothing. */
     assert_int_equal(upload(&s, "n = 0 return function(m) n = n + 1 return n == 1 end"), RESP_SUCCESS);
     assert_int_equal(pull(&s, 0), RESP_SUCCESS);

@@ -197,7 +197,11 @@ static void test_rebuild(void **state)
     struct told told;
     char path[600];
     snprintf(path, sizeof path, "%s/consumequeue/T/0/00000000000000000000", f->dir.path);
-    assert_int_equal(truncate(path, 37), 0);
+    assert_int_equal(truncate(path, 37), 0); /* a start fills that again by itself */
+    fixture_open(f, true);
+    fixture_expect(f, "T", 0, 0, MESSAGES);
+    fixture_close(f);
+    assert_int_equal(truncate(path, f->conf.mappedFileSizeConsumeQueue + 37), 0);
     struct err err;
     assert_int_equal(store_open(&f->s, &f->conf, f->fs, NULL, &err), -1);
     repair(f, REPAIR_REBUILD, false, &told);
