@@ -71,6 +71,16 @@ int rmq_progress_at(struct rmq_client *c, const char *address, struct str group,
     return ask_progress(c, address, group, topic, out, err);
 }
 
+int rmq_progress_in(struct rmq_client *c, const char *address, struct str group, struct str topics,
+                    struct rmq_progress *out, struct err *err)
+{
+    const struct json *json = rmq_ask_json(
+        c, address, REQUEST(REQ_GET_CONSUME_STATS, consume_stats_req, .consumer_group = group, .topic_list = topics),
+        err);
+    *out = (struct rmq_progress){.group = group};
+    return json == NULL ? -1 : add_progress(c, json, out, err);
+}
+
 static int add_spans(struct rmq_client *c, const struct json *set, struct rmq_time_span **out, size_t *count,
                      struct err *err)
 {

@@ -24,6 +24,10 @@ int rmq_group_progress(struct rmq_client *c, struct str group, struct str topic,
 /* Returns the progress of a group on one broker. */
 int rmq_progress_at(struct rmq_client *c, const char *address, struct str group, struct str topic,
                     struct rmq_progress *out, struct err *err);
+/* The same for the topics "A;B", also if the group's consumers do not subscribe to them. Java's older brokers report the
+ * subscribed topics instead. */
+int rmq_progress_in(struct rmq_client *c, const char *address, struct str group, struct str topics,
+                    struct rmq_progress *out, struct err *err);
 int64_t rmq_progress_lag(const struct rmq_progress *p); /* returns the number of messages not consumed */
 
 /* Numbers of messages in each state: consumed, waiting for a retry ... Java's brokers do not report them: all are 0. */

@@ -549,6 +549,20 @@ static void a_topic_stays_for_its_own_messages_that_wait(void **state)
     assert_int_equal(rmq_scale_broker(&s, STR_LIT("broker-a"))->waiting, 4);
 }
 
+static void a_topic_stays_for_the_retries_of_a_group_that_is_connected(void **state)
+{
+    size_t removed;
+    struct client *consumer = client_new(&a);
+    heartbeat(consumer, "pops", "running", "F");
+    put_topic(&a, "%RETRY%running_F", 1, "");
+    send_message(consumer, "%RETRY%running_F", "0", "", "failed once");
+    offset_commit(a.b->offsets, STR_LIT("running"), STR_LIT("%RETRY%running_F"), 0, 0);
+    const struct rmq_scale s = leave(&removed);
+    assert_int_equal(removed, 0);
+    assert_int_equal(rmq_scale_broker(&s, STR_LIT("broker-a"))->waiting, 1);
+    client_free(consumer);
+}
+
 /* ---- static topics ---- */
 
 #define HERE  "{\"bname\":\"broker-a\",\"gen\":0,\"queueId\":0,\"logicOffset\":0}"
@@ -627,6 +641,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(messages_that_no_group_reads_are_counted, setup, teardown),
         cmocka_unit_test_setup_teardown(a_broker_that_a_topic_has_left_is_not_in_its_route, setup, teardown),
         cmocka_unit_test_setup_teardown(a_topic_stays_for_its_own_messages_that_wait, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_topic_stays_for_the_retries_of_a_group_that_is_connected, setup, teardown),
         cmocka_unit_test_setup_teardown(two_brokers_do_not_lock_a_queue_for_two_consumers, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -53,21 +53,26 @@ static int find_delayed(struct rmq_client *c, const char *address, struct ranges
     return 0;
 }
 
-/* Finds what a group, possibly an internal one, has not consumed. done: number of records after its offset that count
- * as consumed. */
+/* Lists what is not consumed. done: number of records after an offset that count as consumed. */
+static void list_open(struct rmq_client *c, const struct rmq_progress *p, int64_t done, struct ranges *out)
+{
+    *out = (struct ranges){.items = need(arena_alloc(&c->arena, (p->count + 1) * sizeof *out->items))};
+    for (size_t i = 0; i < p->count; i++) {
+        const struct rmq_queue_progress *q = &p->queues[i];
+        if (q->broker_offset > q->consumer_offset)
+            out->items[out->count++] = (struct range){q->queue.topic, q->queue.id, q->consumer_offset,
+                                                      q->consumer_offset + done, q->broker_offset};
+    }
+}
+
+/* Finds what an internal group has not consumed. */
 static int find_open(struct rmq_client *c, const char *address, struct str group, struct str topic, int64_t done,
                      struct ranges *out, struct err *err)
 {
     struct rmq_progress p;
     if (rmq_progress_at(c, address, group, topic, &p, err))
         return -1;
-    *out = (struct ranges){.items = need(arena_alloc(&c->arena, (p.count + 1) * sizeof *out->items))};
-    for (size_t i = 0; i < p.count; i++) {
-        const struct rmq_queue_progress *q = &p.queues[i];
-        if (q->broker_offset > q->consumer_offset)
-            out->items[out->count++] = (struct range){q->queue.topic, q->queue.id, q->consumer_offset,
-                                                      q->consumer_offset + done, q->broker_offset};
-    }
+    list_open(c, &p, done, out);
     return 0;
 }
 
@@ -161,13 +166,17 @@ static int count_ranges(struct rmq_client *c, const char *address, struct str to
 }
 
 /* Counts the messages in a group's retry topics. A group has one for everything that it consumes, and another one for
- * each topic that it pops. */
+ * each topic that it pops. They are named, since a broker lists only those to which running consumers subscribe. */
 static int count_retries(struct rmq_client *c, const char *address, struct str topic, struct str group, int64_t *count,
                          struct err *err)
 {
     struct ranges all;
-    if (find_open(c, address, group, STR_NULL, 0, &all, err))
+    struct rmq_progress p;
+    const char *g = need(arena_printf(&c->arena, "%%RETRY%%%.*s", STR_ARG(group)));
+    const char *names = need(arena_printf(&c->arena, "%s;%s_%.*s;%s+%.*s", g, g, STR_ARG(topic), g, STR_ARG(topic)));
+    if (rmq_progress_in(c, address, group, str_from(names), &p, err))
         return -1;
+    list_open(c, &p, 0, &all);
     for (size_t i = 0; i < all.count; i++) {
         const struct range *r = &all.items[i];
         const struct str of = pop_normal_topic(r->topic, group);
@@ -194,5 +203,8 @@ int rmq_waiting_of(struct rmq_client *c, const char *address, struct str topic, 
     for (size_t i = 0; i < group_count; i++)
         if (count_retries(c, address, topic, groups[i], count, err))
             return -1;
-    return 0;
+    /* A retry that was popped meanwhile is in flight again, behind the checkpoints that were counted. */
+    return *count == 0 && (find_waiting(c, address, &f, err) || count_ranges(c, address, topic, &f.popped, count, err))
+               ? -1
+               : 0;
 }
