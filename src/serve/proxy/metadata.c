@@ -214,15 +214,21 @@ static const struct place **readers(struct cluster_metadata *m, struct rmq_clien
     return *n ? all : NULL;
 }
 
+/* Returns how much a broker's settings of a group count: a FIFO group's most, and the defaults least. */
+static int weight_of(const struct group_config *g)
+{
+    return g->consume_orderly ? 2 : !group_config_is_default(g);
+}
+
 /* A broker that was added later lacks the group, or has created it with the defaults. Those would make a FIFO group
- * consume out of order, so they count only if no broker has other settings. */
+ * consume out of order, so they count only if no broker has other settings, and a group is FIFO if one broker says so. */
 static int fetch_group(struct cluster_metadata *m, struct rmq_client *c, struct str group, struct fact *f)
 {
     size_t n;
     const struct place **all = readers(m, c, &n, &f->err);
     struct group_config config;
     bool found = false, all_answered = true;
-    for (size_t i = 0; all && i < n && !(found && !group_config_is_default(&config)); i++) {
+    for (size_t i = 0; all && i < n && !(found && config.consume_orderly); i++) {
         struct kv_table members;
         const struct json *typed;
         struct group_config one;
@@ -232,16 +238,16 @@ static int fetch_group(struct cluster_metadata *m, struct rmq_client *c, struct 
             all_answered &= !(rmq_remedy(&f->err) & REM_OTHER_BROKER) || is_absent(f);
             if (rmq_is_lost(&f->err))
                 metadata_doubt(m, all[i]);
-        } else if (group_config_read(&c->arena, typed, &one) && (!found || !group_config_is_default(&one))) {
+        } else if (group_config_read(&c->arena, typed, &one) && (!found || weight_of(&one) > weight_of(&config))) {
             config = one;
             found = true;
         }
     }
     if (!found)
         return all_answered ? -1 : err_set(&f->err, EIO, "no broker that answers has group %.*s", STR_ARG(group));
-    f->is_provisional = !all_answered && group_config_is_default(&config);
+    f->is_provisional = !all_answered && !config.consume_orderly;
     const struct group_config *known = f->is_provisional ? group_config_of(m->groups, group, &c->arena) : NULL;
-    return (known && !group_config_is_default(known)) || group_put(m->groups, &config, &f->err) ? 0 : -1;
+    return (known && weight_of(known) > weight_of(&config)) || group_put(m->groups, &config, &f->err) ? 0 : -1;
 }
 
 struct user_answer {

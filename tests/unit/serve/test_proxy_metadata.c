@@ -234,10 +234,10 @@ static bool is_ordered(void)
     return group_known(t.groups, STR_LIT("G"))->consume_orderly;
 }
 
-static void the_defaults_of_one_broker_do_not_end_the_order_of_a_group(void **state)
+static void the_settings_of_one_broker_do_not_end_the_order_of_a_group(void **state)
 {
     const struct canned_answer answers[] = {
-        {REQ_GET_SUBSCRIPTIONGROUP_CONFIG, .body = "{'groupName':'G'}"},
+        {REQ_GET_SUBSCRIPTIONGROUP_CONFIG, .body = "{'groupName':'G','retryMaxTimes':5}"},
         {REQ_GET_SUBSCRIPTIONGROUP_CONFIG, .body = "{'groupName':'G','consumeMessageOrderly':true}"},
     };
     const char *const names[] = {"a", "b"};
@@ -276,8 +276,8 @@ int main(void)
         TEST(a_consumer_gets_another_broker_than_one_that_is_gone),
         TEST(facts_of_busy_topics_need_two_connections),
         TEST(a_group_is_not_known_while_no_broker_answers),
-        TEST(the_defaults_of_one_broker_do_not_end_the_order_of_a_group),
-        cmocka_unit_test_prestate_setup_teardown(the_defaults_of_one_broker_do_not_end_the_order_of_a_group, setup,
+        TEST(the_settings_of_one_broker_do_not_end_the_order_of_a_group),
+        cmocka_unit_test_prestate_setup_teardown(the_settings_of_one_broker_do_not_end_the_order_of_a_group, setup,
                                                  teardown, &t),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
