@@ -1,10 +1,11 @@
 """pop in flight"""
 
 from ..ledger import Must
-from . import ALL, GRPC, REMOTING, Kind
+from . import GRPC, REMOTING, Kind
 
 INVISIBLE_S = 10  # the shortest that the SDKs allow
 HELD_S = 7200  # longer than a trial, and than the step of a clock
+HOLDING = ("remoting", "grpc-proxy")  # not all: a message in flight keeps its topic on the broker, which would hide a wrong removal
 
 
 class Case(Kind):
@@ -16,7 +17,7 @@ class Case(Kind):
     held = ()  # they must stay invisible
 
     def begin(self):
-        if self.protocol in ALL:  # a library's consumer has one invisible time
+        if self.protocol in HOLDING:
             self.held = self.take_all(lambda: self.client.receive(self.topic, self.group, HELD_S), "held")
         for body in self.held:
             self.ledger.promise(body, Must.STAY_AWAY, key="")
