@@ -7,7 +7,6 @@
 #include "base/log.h"
 #include "broker/broker_int.h"
 #include "broker/topic/topic_manager.h"
-#include "message/pop_handle.h"
 
 struct retry_queues {
     struct cq **at;
@@ -18,7 +17,8 @@ struct retry_queues {
 static void collect(void *arg, struct cq *q)
 {
     struct retry_queues *found = arg;
-    if (pop_kind_of(cq_topic(q)) == POP_NORMAL || cq_next(q) <= cq_min(q))
+    bool of_group = str_starts(cq_topic(q), STR_LIT("%RETRY%")) || str_starts(cq_topic(q), STR_LIT("%DLQ%"));
+    if (!of_group || cq_next(q) <= cq_min(q))
         return;
     if (ARRAY_ROOM(found->at, &found->cap, found->n + 1))
         found->at[found->n++] = q;
@@ -43,7 +43,7 @@ int retry_topics_restore(struct broker *b, struct err *err)
         struct str name = cq_topic(found.at[i]);
         if (topic_find(b->topics, name))
             continue;
-        LOG(LOG_INFO, "broker", "retry topic %.*s has messages but no configuration: creating it", STR_ARG(name));
+        LOG(LOG_INFO, "broker", "topic %.*s has messages but no configuration: creating it", STR_ARG(name));
         r = topic_ensure(b->topics, name, cq_id(found.at[i]) + 1, PERM_READ | PERM_WRITE, 0, err) ? 0 : -1;
     }
     free(found.at);

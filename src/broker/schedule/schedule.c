@@ -164,6 +164,17 @@ static const char *unpack(struct broker *b, struct msg *m)
     return NULL;
 }
 
+/* Returns the topic of a message that is due. A retry topic is created again: the master that took the retry may have
+ * failed before its table of topics was saved or copied. */
+static struct topic *target_of(struct broker *b, const struct msg *m)
+{
+    struct topic *t = topic_find(b->topics, m->topic);
+    struct err err;
+    if (t || b->store_conf->brokerRole == ROLE_SLAVE || !str_starts(m->topic, STR_LIT("%RETRY%")))
+        return t;
+    return topic_ensure(b->topics, m->topic, m->queue_id + 1, PERM_READ | PERM_WRITE, 0, &err);
+}
+
 /* Adds a due message to the batch, under the topic to which it was sent. As in Java its properties do not change, so
  * consumers can see the delay level. waits_until: it is not due, but has to leave its log file; 0: it is due. */
 static enum added add_message(struct level_turn *t, const struct store_entry *e, int64_t offset, size_t index,
@@ -197,7 +208,7 @@ static enum added add_message(struct level_turn *t, const struct store_entry *e,
         return pass_read(t, offset, &view, DISCARD_REFUSED,
                          "its topic or properties are too long, or it does not fit a log file");
     }
-    struct topic *topic = status == PUT_OK ? topic_find(b->topics, m.topic) : NULL;
+    struct topic *topic = status == PUT_OK ? target_of(b, &m) : NULL;
     if (topic)
         topic_count_put(b->stats, topic, 1, view.size);
     return status == PUT_OK ? ADDED : LATER;

@@ -108,17 +108,32 @@ static void an_incomplete_table_is_a_finding(void **state)
     assert_false(own_trouble_lasts(f.b, TROUBLE_TABLE_INCOMPLETE));
 }
 
-/* The retry reached the disk, and the change of the table that had created its topic did not. */
+static void put_without_topic(struct str name, struct str properties)
+{
+    struct store_msg put = {.m = {.topic = name, .body = STR_LIT("again"), .properties = properties},
+                            .queue = store_queue(f.b->store, name, 0, true)};
+    put.m.born_host.addr_len = put.m.store_host.addr_len = 4;
+    assert_int_equal(store_put(f.b->store, &put, NULL), PUT_OK);
+}
+
+/* The message reached the disk, and the change of the table that had created its topic did not. */
 static void a_retry_topic_returns_with_its_messages(void **state)
 {
-    const struct str name = STR_LIT("%RETRY%G_T");
-    struct store_msg retry = {.m = {.topic = name, .body = STR_LIT("again")},
-                              .queue = store_queue(f.b->store, name, 0, true)};
-    retry.m.born_host.addr_len = retry.m.store_host.addr_len = 4;
-    assert_int_equal(store_put(f.b->store, &retry, NULL), PUT_OK);
-    assert_null(topic_find(f.b->topics, name));
+    const struct str retry = STR_LIT("%RETRY%G_T"), dead = STR_LIT("%DLQ%G");
+    put_without_topic(retry, STR_NULL);
+    put_without_topic(dead, STR_NULL);
+    assert_null(topic_find(f.b->topics, retry));
     restart();
-    assert_non_null(topic_find(f.b->topics, name));
+    assert_non_null(topic_find(f.b->topics, retry));
+    assert_non_null(topic_find(f.b->topics, dead));
+}
+
+static void a_retry_topic_returns_when_its_message_is_due(void **state)
+{
+    put_without_topic(STR_LIT("SCHEDULE_TOPIC_XXXX"), STR_LIT("DELAY\0011\2REAL_TOPIC\1%RETRY%G\2REAL_QID\0010\2"));
+    restart();
+    AWAIT(topic_find(f.b->topics, STR_LIT("%RETRY%G")));
+    assert_non_null(topic_find(f.b->topics, STR_LIT("%RETRY%G")));
 }
 
 static void epochs_that_cannot_be_loaded_are_not_no_epochs(void **state)
@@ -145,6 +160,7 @@ int main(void)
         T(a_page_fails_while_it_is_sent),
         T(an_incomplete_table_is_a_finding),
         T(a_retry_topic_returns_with_its_messages),
+        T(a_retry_topic_returns_when_its_message_is_due),
         T(epochs_that_cannot_be_loaded_are_not_no_epochs),
     };
     bus_errors_init();
