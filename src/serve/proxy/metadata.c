@@ -286,23 +286,42 @@ static int read_user(struct rmq_client *c, const char *at, struct str name, stru
     return 0;
 }
 
-/* Asks one broker after the other until one answers, as users are the same on all brokers. */
+static void add_policies(struct arena *a, struct acl_info *to, const struct acl_info *more)
+{
+    struct policy *all = need(arena_alloc(a, (to->policy_count + more->policy_count + 1) * sizeof *all));
+    for (size_t i = 0; i < to->policy_count + more->policy_count; i++)
+        all[i] = i < to->policy_count ? to->policies[i] : more->policies[i - to->policy_count];
+    to->policies = all;
+    to->policy_count += more->policy_count;
+}
+
+/* Reads a user from the first broker that answers, as users are the same on all. Policies are collected from all: those
+ * for a topic may be only on its brokers, which check again. */
 static int ask_user(struct cluster_metadata *m, struct rmq_client *c, struct str name, struct user_answer *u,
                     struct err *err)
 {
     size_t n;
     const struct place **all = readers(m, c, &n, err);
-    int rc = -1;
-    unsigned remedy = REM_OTHER_BROKER;
-    for (size_t i = 0; all && (remedy & REM_OTHER_BROKER) && i < n; i++) {
-        if (place_is_avoided(all[i]) && i + 1 < n)
+    bool answered = false;
+    for (size_t i = 0; all && i < n; i++) {
+        struct user_answer one;
+        if (place_is_avoided(all[i]) && (answered || i + 1 < n))
             continue;
-        rc = read_user(c, all[i]->address.ptr, name, u, err);
-        remedy = rc ? rmq_remedy(err) : REM_GIVE_UP;
-        if (rc && rmq_is_lost(err))
-            metadata_doubt(m, all[i]);
+        if (read_user(c, all[i]->address.ptr, name, &one, err)) {
+            if (rmq_is_lost(err))
+                metadata_doubt(m, all[i]);
+            if (!answered && !(rmq_remedy(err) & REM_OTHER_BROKER))
+                return -1;
+        } else if (!answered) {
+            *u = one;
+            answered = true;
+            if (!u->found || str_ieq(u->user.type, STR_LIT("Super")))
+                return 0;
+        } else if (one.found && !str_ieq(one.user.type, STR_LIT("Super"))) {
+            add_policies(&c->arena, &u->acl, &one.acl);
+        }
     }
-    return rc;
+    return answered ? 0 : -1;
 }
 
 /* Reads a user with the secret, which brokers send only to a super user. */
