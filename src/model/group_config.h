@@ -36,11 +36,11 @@ struct group_config {
                            .consume_timeout_minute = 15,                                                               \
                            .which_broker_when_slow = 1})
 
-/* Returns whether a group's order, retries and attributes are those that a broker gives to one that it creates by itself,
- * and it is not paused. Another broker may then have the settings that an operator has chosen. */
+/* Returns whether a group's order, retries and attributes are those that a broker gives to one that it creates by itself.
+ * Another broker may then have the settings that an operator has chosen. */
 static inline bool group_config_is_default(const struct group_config *g)
 {
-    return g->consume_enable && !g->consume_orderly && g->attribute_count == 0 &&
+    return !g->consume_orderly && g->attribute_count == 0 &&
            g->retry_max_times == GROUP_CONFIG_DEFAULT(g->name).retry_max_times;
 }
 

@@ -244,6 +244,7 @@ static void the_new_broker_gets_the_settings_of_groups_that_it_has_created_itsel
     own.retry_max_times = 3;
     assert_int_equal(rmq_update_group(&tool, s.brokers[2].address, &own, &err), 0);
     fifo.consume_orderly = true;
+    fifo.consume_enable = false;
     own.retry_max_times = 5;
     assert_int_equal(rmq_update_many_groups(&tool, s.brokers[0].address, (struct group_config[]){fifo, own}, 2, &err),
                      0);
@@ -251,7 +252,7 @@ static void the_new_broker_gets_the_settings_of_groups_that_it_has_created_itsel
     struct kv_table members;
     const struct json *there;
     assert_int_equal(rmq_group_config(&tool, s.brokers[2].address, fifo.name, &members, &there, &err), 0);
-    assert_true(json_bool(there, "consumeMessageOrderly", false));
+    assert_true(json_bool(there, "consumeMessageOrderly", false) && json_bool(there, "consumeEnable", false));
     assert_int_equal(rmq_group_config(&tool, s.brokers[2].address, own.name, &members, &there, &err), 0);
     assert_int_equal(json_i64(there, "retryMaxTimes", 0), 3);
 }

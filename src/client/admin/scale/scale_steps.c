@@ -97,7 +97,11 @@ static int copy_groups(struct rmq_client *c, const struct rmq_carrier *from, con
         const struct group_config *g = &all.groups[i], *has = map_get(&known, g->name);
         if (rmq_is_system_group(g->name) || (has && (group_config_is_default(g) || !group_config_is_default(has))))
             continue;
-        wanted[n] = *g;
+        wanted[n] = has ? *has : *g; /* its other settings may be an operator's, for another topic */
+        wanted[n].consume_orderly = g->consume_orderly;
+        wanted[n].retry_max_times = g->retry_max_times;
+        wanted[n].attributes = g->attributes;
+        wanted[n].attribute_count = g->attribute_count;
         rmq_group_as_new(c, &wanted[n++]);
     }
     map_free(&known, NULL);
