@@ -23,6 +23,7 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "message/message.h"
 #include "store/deletion_int.h"
 #include "store/trash.h"
 
@@ -151,6 +152,14 @@ static int enter(struct replica_append *t, struct cq *q, const struct store_entr
     return 0;
 }
 
+/* Returns the topic for which a delayed, timed or half message waits; null for other records. */
+static struct str later_topic(const struct msg *m)
+{
+    bool waits = str_eqz(m->topic, "SCHEDULE_TOPIC_XXXX") || str_eqz(m->topic, "rmq_sys_wheel_timer") ||
+                 str_eqz(m->topic, "RMQ_SYS_TRANS_HALF_TOPIC");
+    return waits ? msg_property(m->properties, STR_LIT(MSG_PROP_REAL_TOPIC)) : STR_NULL;
+}
+
 /* Calls fn for each queue in which the record gets an entry. */
 static int each_queue(struct replica_append *t, const struct msg_view *v, struct err *err,
                       int (*fn)(struct replica_append *t, struct cq *q, const struct store_entry *e, struct err *err))
@@ -186,6 +195,10 @@ static int check_record(struct replica_append *t, const struct msg_view *v, int6
     if (v->m.physical_offset != offset || !store_topic_ok(v->m.topic) || v->m.queue_offset < 0 ||
         !store_record_ok(t->s, v))
         return err_set(err, EILSEQ, "the message at offset %" PRId64 " is damaged", offset);
+    /* The master may have created that topic for this message. As next master this replica would deliver it to nobody. */
+    const struct str later = t->s->events.known_topic ? later_topic(&v->m) : STR_NULL;
+    if (later.len && !t->s->events.known_topic(t->s->events.arg, later))
+        return err_set(err, ENOENT, "topic %.*s is not known", STR_ARG(later));
     return each_queue(t, v, err, check_queue);
 }
 

@@ -2,6 +2,8 @@
 #include "store/replica.h"
 #include "unit/store/store_fixture.h"
 
+#include <errno.h>
+
 enum { MESSAGES = 700 };
 
 static void put_all(struct fixture *f, int64_t from, int64_t to)
@@ -63,6 +65,36 @@ static void a_copy_has_every_message(void **state)
             fixture_close(&b);
             fixture_open(&b, true);
         }
+        pair_free(&a, &b);
+    }
+}
+
+static bool is_not_new(void *arg, struct str topic)
+{
+    return !str_eqz(topic, "New");
+}
+
+static void a_message_that_waits_needs_its_topic(void **state)
+{
+    static const char *const waiting[] = {"SCHEDULE_TOPIC_XXXX", "rmq_sys_wheel_timer", "RMQ_SYS_TRANS_HALF_TOPIC"};
+    for (size_t i = 0; i < sizeof waiting / sizeof waiting[0]; i++) {
+        struct fixture a, b;
+        struct store_range r;
+        struct err err = {0};
+        fixture_make(&a);
+        fixture_make(&b);
+        fixture_open(&a, true);
+        b.events.known_topic = is_not_new;
+        fixture_open(&b, true);
+        struct store_msg put = {
+            .m = {.topic = str_from(waiting[i]), .body = STR_LIT("later"), .properties = STR_LIT("REAL_TOPIC\1New\2")},
+            .queue = store_queue(a.s, str_from(waiting[i]), 0, true)};
+        put.m.born_host.addr_len = put.m.store_host.addr_len = 4;
+        assert_int_equal(store_put(a.s, &put, NULL), PUT_OK);
+        assert_int_equal(store_copy(a.s, 0, 4096, true, &r), COPY_FOUND);
+        assert_int_equal(store_take(b.s, 0, r.map, r.len, &err), -1);
+        assert_int_equal(err.code, ENOENT);
+        store_range_release(&r);
         pair_free(&a, &b);
     }
 }
@@ -237,6 +269,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_copy_has_every_message),
+        cmocka_unit_test(a_message_that_waits_needs_its_topic),
         cmocka_unit_test(a_damaged_or_foreign_piece_stays_out),
         cmocka_unit_test(a_copy_can_begin_later),
         cmocka_unit_test(a_copy_begins_again_behind_its_end),
