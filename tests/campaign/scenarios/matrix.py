@@ -38,6 +38,8 @@ def run(options):
         report(":".join(row), result.wrong())
         return result
 
+    if options.page and (options.rows or options.only):
+        sys.exit("matrix: --page replaces the whole table, so it cannot be combined with rows or --only")
     rows = chosen_rows(options)
     with ThreadPoolExecutor(options.at_once) as pool:
         results = list(pool.map(run_row, rows))
