@@ -71,6 +71,9 @@ BEFORE = {
 
 # What has to happen just before a command: (page, its beginning).
 END_THEM = "kill $(cat /run/terminals); : >/run/terminals; sleep 1"  # the reader ends the servers of other terminals
+# A group has its master before its other replicas are in sync. Only the controller that leads tells.
+IN_SYNC = """crocket health --wait; for i in $(seq 30); do for at in 1:9878 2:9978 3:10078; do \
+"$CROCKET" admin getSyncStateSet -a 127.0.0.$at -c DefaultCluster 2>&1; done | grep -c ^InSync | grep -qx 9 && break; sleep 1; done"""
 CONTROLLERS = """sed 's/11:9878/11:9888/; s/12:9878/12:9898/' properties >controller.conf; ip address add 192.0.2.12/32 dev lo; \
 for n in n1 n2; do sed s/SelfId=n0/SelfId=$n/ controller.conf >$n.conf; crocket controller -c $n.conf --data $n; done"""
 MEMBER = """crocket broker -n 127.0.0.1:9876 --data member --broker-port 11011 --grpc-port -1 --console-port -1 --set haListenPort=11012 \
@@ -82,7 +85,7 @@ WHEN = {
     ("docs/backup.md", "rm -rf"): "systemctl stop crocket",
     ("docs/backup.md", "crocket store export -t TOPIC"): "systemctl start crocket; cp -r /var/lib/crocket DIR",
     ("docs/cluster.md", "for i in 0 1 2"): END_THEM,
-    ("docs/cluster.md", "crocket admin switchMaster"): "crocket health --wait",
+    ("docs/cluster.md", "crocket admin switchMaster"): IN_SYNC,
     ("docs/replicas.md", "properties"): CONTROLLERS,
     ("docs/replicas.md", "crocket admin getControllerMetaData"): "until crocket admin getControllerMetaData -a HOST:9878 | grep 'LeaderId.n[0-9]'; do sleep 0.2; done",
     ("docs/replicas.md", "crocket admin getSyncStateSet"): MEMBER,
