@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "cli/cmd.h"
 #include "cli/server/conf/default_data.h"
+#include "cli/server/ephemeral.h"
 #include "os/private_files.h"
 
 #include <stdio.h>
@@ -121,6 +122,8 @@ static int check_options(const struct server_command *s, const struct args *a, s
     const char *data = args_get(a, "data");
     if (data && *data == '\0')
         return err_set(err, ARGS_WRONG, "--data is empty; give a directory (is a variable of your shell not set?)");
+    if (args_has(a, "ephemeral") && !s->all_in_one)
+        return err_set(err, ARGS_WRONG, "--ephemeral needs all roles: write crocket server --ephemeral");
     return check_container(s, a, err) || args_check(a, err) ? -1 : 0;
 }
 
@@ -168,8 +171,8 @@ static int run_command(const char *name, int argc, char **argv)
         return server_help(s, &args);
     private_files_begin();
     int rc;
-    if (check_options(s, &args, &err) || server_conf_load(&conf, &args, s->roles, s->all_in_one, &err) ||
-        check_conf(s, &args, &conf, &err)) {
+    if (check_options(s, &args, &err) || (args_has(&args, "ephemeral") && ephemeral_begin(&args, &err)) ||
+        server_conf_load(&conf, &args, s->roles, s->all_in_one, &err) || check_conf(s, &args, &conf, &err)) {
         rc = cmd_fail(&err);
     } else if (args_has(&args, "check-config")) {
         rc = conf.unknown_keys ? 1 : 0;
@@ -190,6 +193,7 @@ static int run_command(const char *name, int argc, char **argv)
         rc = start(s, &conf, &err) ? cmd_fail(&err) : 0;
     }
     server_conf_free(&conf);
+    ephemeral_end();
     return rc;
 }
 

@@ -41,6 +41,7 @@ static const struct {
     {"remoting-port", SERVER_BROKER | SERVER_PROXY},
     {"namesrv-port", SERVER_NAMESRV},
     {"roles", ALL_ROLES},
+    {"ephemeral", ALL_ROLES},
     {"console-port", SERVER_NAMESRV | SERVER_BROKER},
     {"take-over", SERVER_CONTROLLER},
 };

@@ -14,6 +14,7 @@
 #include "base/log.h"
 #include "broker/access/founders.h"
 #include "cli/server/conf/server_conf_int.h"
+#include "cli/server/ephemeral.h"
 #include "cli/server/server_run_int.h"
 #include "client/credentials.h"
 #include "net/legacy_servers.h"
@@ -111,11 +112,21 @@ static void stop(struct server_process *s)
     tls_end();
 }
 
+/* Waits until the server has to stop, and returns why. */
+static const char *wait_for_end(const struct server_conf *c, const sigset_t *ends)
+{
+    const struct timespec between_checks = {.tv_nsec = 200000000};
+    int number;
+    while ((number = c->ephemeral ? sigtimedwait(ends, NULL, &between_checks) : sigwaitinfo(ends, NULL)) < 0)
+        if (c->ephemeral && ephemeral_is_orphan())
+            return "the end of its parent process";
+    return number == SIGINT ? "SIGINT" : "SIGTERM";
+}
+
 int server_run(struct server_conf *c, struct err *err)
 {
     struct server_process s = {.conf = c};
     sigset_t ends;
-    int signal_number;
     sigemptyset(&ends);
     sigaddset(&ends, SIGTERM);
     sigaddset(&ends, SIGINT);
@@ -133,12 +144,15 @@ int server_run(struct server_conf *c, struct err *err)
     int rc = rmq_credentials_take(own_user(c), err);
     if (rc == 0)
         rc = start(&s, err);
-    if (rc == 0) {
+    if (rc == 0 && c->ephemeral)
+        rc = server_screen_json(&s, err);
+    else if (rc == 0)
         server_screen(&s);
+    if (rc == 0) {
         host_notify("READY=1");
-        sigwait(&ends, &signal_number);
+        const char *why = wait_for_end(c, &ends);
         host_notify("STOPPING=1");
-        LOG(LOG_INFO, "server", "stopping on %s", signal_number == SIGINT ? "SIGINT" : "SIGTERM");
+        LOG(LOG_INFO, "server", "stopping on %s", why);
         end_at_second_signal();
     }
     stop(&s);

@@ -50,6 +50,8 @@ unsigned server_loops(const struct server_conf *c);
 const char *server_who_connects(const char *listen, const char *advertised);
 /* Prints the roles with their addresses, and "ready". */
 void server_screen(const struct server_process *s);
+/* Prints the addresses of an ephemeral server instead, as one line of JSON. Returns -1 if nobody can read them. */
+int server_screen_json(const struct server_process *s, struct err *err);
 
 /* Fails if ports that the server needs are in use, with all of them in the message (taken_ports.c). */
 int taken_ports_check(const struct server_conf *c, struct err *err);

@@ -1,6 +1,8 @@
 /* Prints the start screen of a server. Start scripts parse some of its lines, which are listed in
  * tests/data/output-texts.tsv. */
+#include "base/json/json.h"
 #include "base/log.h"
+#include "base/need.h"
 #include "cli/cmd.h"
 #include "cli/server/container.h"
 #include "cli/server/server_run_int.h"
@@ -14,6 +16,7 @@
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <unistd.h>
 
 __attribute__((format(printf, 1, 2))) static void announce(const char *format, ...)
 {
@@ -187,4 +190,33 @@ void server_screen(const struct server_process *s)
     }
     printf("\nready\n");
     cmd_screen_done();
+}
+
+/* ---- ephemeral servers ---- */
+
+static void write_address(struct jw *w, const char *key, const char *scheme, const char *host, unsigned port)
+{
+    char address[96];
+    snprintf(address, sizeof address, "%s%s:%u", scheme, host, port);
+    if (port)
+        jw_members(w, JW(key, address));
+}
+
+int server_screen_json(const struct server_process *s, struct err *err)
+{
+    const struct server_conf *c = s->conf;
+    struct buf out = {0};
+    struct jw w = jw_to(&out);
+    jw_begin_object(&w);
+    write_address(&w, "namesrv", "", c->listen, namesrv_face_port(s->namesrv_face));
+    write_address(&w, "broker", "", c->listen, broker_server_port(s->broker));
+    write_address(&w, "grpc", "", c->listen, broker_server_grpc_port(s->broker));
+    write_address(&w, "console", "http://", c->listen, s->console ? console_port(s->console) : 0);
+    jw_members(&w, JW("data", c->data), JW("pid", (int64_t)getpid()));
+    jw_end_object(&w);
+    int rc = printf("%.*s\n", STR_ARG(need_text(&out))) < 0 || fflush(stdout)
+                 ? err_sys(err, errno, "cannot print the addresses of the server")
+                 : 0;
+    buf_free(&out);
+    return rc;
 }

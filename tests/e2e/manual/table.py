@@ -24,6 +24,7 @@ PAGES_LEFT_OUT = {
     "docs/performance.md": "measures for minutes",
     "docs/programs.md": "other programs; e2e:programs",
     "docs/python-client.md": "has no commands",
+    "docs/testing.md": "needs pytest; e2e:clib_python and program/ephemeral run its examples",
     "docs/tiered-storage.md": "needs a bucket; e2e:tier",
 }
 

@@ -25,6 +25,13 @@ clib_python_types() {
         "$clib_python_home/bin/ruff" check --no-cache -q . && "$clib_python_home/bin/ruff" format --no-cache -q --check .)
 }
 
+# The example of the manual and our own tests of the fixture, which pytest has to find by the wheel's entry point.
+clib_python_fixture() {
+    sed -n '/^```python$/,/^```$/{/^```/d;p;}' "$CHECKOUT/docs/testing.md" >"$E2E_WORK/test_manual.py"
+    CROCKET=$(realpath "$CROCKET") clib_python_run "$E2E_WORK/python" -B -m pytest -q -p no:cacheprovider --strict-markers \
+        "$E2E_WORK/test_manual.py" "$clib_python_files/fixture_suite.py"
+}
+
 # RocketMQ's package takes the library that lies in its folder.
 clib_older_install() {
     cp "$(clib_library)/librocketmq.so" "$("$clib_python_home/bin/python" -c 'import sysconfig; print(sysconfig.get_path("purelib"))')/rocketmq/"
@@ -96,6 +103,7 @@ part_clib_python() {
     clib_python_count=0
     clib_python_begin 'clib_python: the package crocket' clib_python_run "$E2E_WORK/python" "$clib_python_files/suite.py" Cases
     clib_python_begin 'clib_python: the same with asyncio' clib_python_run "$E2E_WORK/python" "$clib_python_files/suite.py" Asyncio
+    clib_python_begin 'clib_python: the fixture for pytest' clib_python_fixture
     clib_python_begin "clib_python: RocketMQ's package" clib_python_run "$E2E_WORK/python" "$clib_python_files/rocketmq_suite.py"
     clib_python_begin "clib_python: the samples of RocketMQ's package" clib_older_samples
     clib_python_begin 'clib_python: a program in C with librocketmq.so' clib_older_program

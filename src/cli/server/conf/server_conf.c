@@ -236,12 +236,19 @@ static int read_contained(struct server_conf *c, const struct args *args, struct
     return c->explain ? contained_check_all(c, err) : 0;
 }
 
+/* An ephemeral server does not read the file with this machine's TLS settings. */
+static int load_tls(struct server_conf *c, struct err *err)
+{
+    return c->ephemeral ? conf_defaults(&tls_conf_table, &c->tls, err) : tls_conf_load(&c->tls, err);
+}
+
 int server_conf_load(struct server_conf *c, const struct args *args, unsigned roles, bool all_in_one, struct err *err)
 {
     const char *text;
     memset(c, 0, sizeof *c);
     c->roles = roles;
     c->all_in_one = all_in_one;
+    c->ephemeral = args_has(args, "ephemeral");
     c->explain = args_has(args, "check-config");
     if (check_plain(args, err) || read_log_level(args, err) ||
         ((text = args_get(args, "roles")) && server_options_roles(c, text, err)))
@@ -249,7 +256,7 @@ int server_conf_load(struct server_conf *c, const struct args *args, unsigned ro
     if (server_conf_defaults(c, err) ||
         (roles == SERVER_CONTAINER && conf_defaults(&container_conf_table, &c->broker, err)))
         return -1;
-    if (tls_conf_load(&c->tls, err) || java_options_before(c, err) || server_options_read(c, args, err) ||
+    if (load_tls(c, err) || java_options_before(c, err) || server_options_read(c, args, err) ||
         java_options_after(c, err) || tls_try(&c->tls, err))
         return -1;
     if (server_conf_check_parts(c, err) || dledger_join(c, err) || server_conf_check_number(c, err))

@@ -17,6 +17,8 @@ const struct arg_option server_options[] = {
     {"n", "namesrvAddr", "ADDRS", false, "name servers to register with: host:port;host:port"},
     {NULL, "data", "DIR", false,
      "data directory (default ./crocket-data; for a broker alone $HOME/store, if it exists)"},
+    {NULL, "ephemeral", NULL, false,
+     "for tests: free ports, printed as JSON; short retry delays; a temporary data directory, removed at exit"},
     {NULL, "peers", "LIST", false, "HOST,HOST,HOST: run a replicated cluster of these 3 or 5 machines"},
     {NULL, "roles", "LIST", false,
      "run only these roles: namesrv, broker, controller or proxy; several as namesrv,controller"},
