@@ -226,7 +226,9 @@ CROCKET_API bool crocket_flush(crocket_producer *producer, int64_t timeout_ms, c
  *     if (crocket_send_half(producer, message, &err))             stored, but hidden
  *         crocket_end_transaction(producer, message, do_the_work() ? CROCKET_COMMIT : CROCKET_ROLLBACK, &err);
  *
- * If the broker does not learn how a transaction ended, it asks a producer of the group, which calls `check`.
+ * If the broker does not learn how a transaction ended, it asks a producer of the group, which calls `check`. From
+ * crocket_on_check on, the producer is connected to all brokers, so it is also asked about transactions of an earlier
+ * process. crocket_send_half succeeds only with CROCKET_SEND_OK; with another status it rolls the message back.
  */
 enum crocket_transaction { CROCKET_UNKNOWN, CROCKET_COMMIT, CROCKET_ROLLBACK };
 typedef enum crocket_transaction crocket_check_fn(void *arg, const crocket_message *message);

@@ -87,8 +87,11 @@ struct core_member {
     struct list node;
     struct str group;
     const struct consumer_data *consumer; /* subscriptions and settings of a consumer; NULL for a producer */
+    bool is_everywhere;                   /* core_join_everywhere was called */
 };
 void core_join(struct core *c, struct core_member *m);
+/* Until core_leave, keeps a member that has joined known to all brokers, not only to those of the topics in use. */
+void core_join_everywhere(struct core *c, struct core_member *m);
 void core_leave(struct core *c, struct core_member *m);
 /* Sends a heartbeat to all brokers now, for example before a request for which brokers must know a new member. */
 void core_tell(struct core *c);

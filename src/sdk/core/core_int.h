@@ -12,6 +12,13 @@
 
 enum { NAMES_MAX = 32 };
 
+/* Connections to all brokers (all_brokers.c). */
+struct all_brokers {
+    size_t members; /* number of members that need them */
+    struct net_timer timer;
+    struct route_wait wait;
+};
+
 struct core {
     struct core_conf conf;
     struct net_loop *loop;
@@ -34,6 +41,7 @@ struct core {
     struct net_timer soon; /* timer for one heartbeat of all members that have joined recently */
     char *reply_id;        /* client id that gets replies */
     bool wants_replies;
+    struct all_brokers all_brokers;
 };
 
 /* ---- name servers (names.c) ---- */
@@ -59,5 +67,9 @@ void members_stop(struct core *c);
 void members_changed(struct core *c);
 /* Sends a heartbeat, the first request on a new connection. done NULL: the answer is ignored. */
 void members_greet(struct server *s, rem_done_fn done);
+
+/* ---- connections to all brokers (all_brokers.c) ---- */
+
+void all_brokers_leave(struct core *c, const struct core_member *m); /* ends the effect of core_join_everywhere */
 
 #endif

@@ -1,6 +1,7 @@
 /*
  * Brokers know a client by its heartbeats, and need that for transaction checks, pushed replies, and lists of consumer
- * groups. Masters get heartbeats; slaves, too, if there are consumers, which may read from slaves.
+ * groups. Masters get heartbeats; slaves, too, if there are consumers, which may read from slaves, or producers that
+ * a slave has to ask as soon as it becomes the master.
  *
  * Many members may join at the same moment, so one heartbeat for all of them follows a little later. core_tell sends it
  * at once.
@@ -91,7 +92,7 @@ static void heard_alone(void *server, const struct rem_command *answer, enum rem
     if (answer == NULL || answer->code == RESP_SUCCESS)
         return;
     error_refused(&refused, s->address, answer);
-    LOG_LIMITED(LOG_WARN, "client", "a consumer gets nothing from this broker: %s", refused.text);
+    LOG_LIMITED(LOG_WARN, "client", "a consumer or producer gets nothing from this broker: %s", refused.text);
 }
 
 /* Sends a separate heartbeat for each member. A broker refuses a whole heartbeat if one member lacks a permission, so
@@ -137,7 +138,7 @@ static bool has_consumers(struct core *c)
 /* Calls fn for each broker that needs heartbeats. */
 static void each_broker(struct core *c, void (*fn)(struct server *s, void *arg), void *arg)
 {
-    bool slaves = has_consumers(c);
+    bool slaves = c->all_brokers.members || has_consumers(c);
     for (struct map_slot *slot = NULL; (slot = map_next(&c->brokers, slot));) {
         const struct core_broker *b = slot->value;
         for (size_t i = 0; i < b->count; i++)
@@ -221,12 +222,12 @@ void core_leave(struct core *c, struct core_member *m)
 {
     net_assert_on_loop(c->loop);
     list_del(&m->node);
-    if (core_find_member(c, m->group, m->consumer != NULL, NULL))
-        return;
-    each_broker(c, say_goodbye,
-                QUESTION(REQ_UNREGISTER_CLIENT, unregister_client_req, .client_id = core_client_id(c),
-                         .producer_group = m->consumer ? STR_NULL : m->group,
-                         .consumer_group = m->consumer ? m->group : STR_NULL));
+    if (core_find_member(c, m->group, m->consumer != NULL, NULL) == NULL)
+        each_broker(c, say_goodbye,
+                    QUESTION(REQ_UNREGISTER_CLIENT, unregister_client_req, .client_id = core_client_id(c),
+                             .producer_group = m->consumer ? STR_NULL : m->group,
+                             .consumer_group = m->consumer ? m->group : STR_NULL));
+    all_brokers_leave(c, m); /* only now, so that slaves hear of it, too */
 }
 
 struct core_member *core_find_member(struct core *c, struct str group, bool consumer, struct core_member *after)

@@ -64,7 +64,10 @@ int StartProducer(CProducer *p)
     if (rc)
         return rc;
     p->p = crocket_producer_new(p->member.client, p->member.group, &err);
-    return p->p && crocket_on_check(p->p, check_transaction, p, &err) ? OK : failed(PRODUCER_START_FAILED, err);
+    /* Only a producer that can answer checks connects to all brokers. */
+    return p->p && (p->check == NULL || crocket_on_check(p->p, check_transaction, p, &err))
+               ? OK
+               : failed(PRODUCER_START_FAILED, err);
 }
 
 int ShutdownProducer(CProducer *p)
@@ -322,7 +325,8 @@ int SendMessageTransaction(CProducer *p, CMessage *message, transaction_fn *exec
         return NULL_POINTER;
     if (!is_ready(p, message->m))
         return PRODUCER_SEND_TRANSACTION_FAILED;
-    if (!crocket_send_half(p->p, message->m, &err))
+    if ((p->check == NULL && !crocket_on_check(p->p, check_transaction, p, &err)) ||
+        !crocket_send_half(p->p, message->m, &err))
         return failed(PRODUCER_SEND_TRANSACTION_FAILED, err);
     *result = result_of(message->m);
     /* An error from here on is no problem, as the broker asks how the transaction ended. */

@@ -24,6 +24,8 @@ static void set_check(struct core *c, void *checking)
     const struct checking *k = checking;
     k->p->check_arg = k->arg;
     k->p->check = k->check;
+    if (k->check)
+        core_join_everywhere(c, &k->p->member);
 }
 
 bool crocket_on_check(crocket_producer *p, crocket_check_fn *check, void *arg, const crocket_error **err)
@@ -32,6 +34,18 @@ bool crocket_on_check(crocket_producer *p, crocket_check_fn *check, void *arg, c
         return false;
     core_visit(p->part.core, set_check, &(struct checking){p, check, arg});
     return error_give(err, NULL);
+}
+
+/* Rolls back a half message that a failover can still lose: the work would then be done without a message, and no broker
+ * would ask. If the rollback is lost, the broker asks as usual. */
+static bool refuse_to_begin(crocket_producer *p, crocket_message *m, const crocket_error **err)
+{
+    crocket_end_transaction(p, m, CROCKET_ROLLBACK, NULL);
+    m->offset_id[0] = '\0'; /* so that it cannot be committed */
+    return fail(err, CROCKET_REFUSED, TEMPORARY_UNSURE,
+                "the transaction has not begun: the broker could not store its message of topic %s %s in time; do not "
+                "do the work, and begin again",
+                m->topic, m->status == CROCKET_FLUSH_DISK_TIMEOUT ? "on its disk" : "on a replica");
 }
 
 bool crocket_send_half(crocket_producer *p, crocket_message *m, const crocket_error **err)
@@ -48,7 +62,7 @@ bool crocket_send_half(crocket_producer *p, crocket_message *m, const crocket_er
         s->sys_flag |= MSG_FLAG_TRANSACTION_PREPARED;
         s->once = true; /* if a second copy was stored, it would be committed, too, when the broker asks about it */
     }
-    return producer_send(p, s, err);
+    return producer_send(p, s, err) && (m->status == CROCKET_SEND_OK || refuse_to_begin(p, m, err));
 }
 
 /* ---- results of transactions ---- */

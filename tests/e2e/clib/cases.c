@@ -1,7 +1,7 @@
 /*
  * What producers can do, each kind of message against a real broker. What consumers have to see of it, Java's ConsumeAll checks.
  *
- * namesrv= case=NAME topic=
+ * namesrv= case=NAME topic= routes=MS
  */
 #include "clib.h"
 
@@ -11,6 +11,7 @@
 static crocket_client *client;
 static crocket_producer *producer;
 static const char *topic;
+static char **arguments;
 static const crocket_error *err;
 
 static bool send_number(long id, const char *property, const char *value)
@@ -86,6 +87,39 @@ static void transactions(void)
     for (int i = 0; i < 600 && checks == 0; i++)
         usleep(100000);
     report("the broker asks about the open one", checks > 0, NULL);
+}
+
+static enum crocket_transaction not_known(void *arg, const crocket_message *m)
+{
+    return CROCKET_UNKNOWN;
+}
+
+/* Leaves two transactions open, as a service that dies. */
+static void abandons(void)
+{
+    crocket_on_check(producer, not_known, NULL, &err);
+    for (int i = 0; i < 2; i++) {
+        crocket_message *m = numbered_message(topic, i);
+        report("a half message is sent", crocket_send_half(producer, m, &err), err);
+        crocket_message_free(m);
+    }
+}
+
+static enum crocket_transaction all_done(void *checks, const crocket_message *m)
+{
+    atomic_fetch_add((atomic_int *)checks, 1);
+    return CROCKET_COMMIT;
+}
+
+/* The service after its restart, which sends nothing. It ends after checks= questions. */
+static void answers(void)
+{
+    static atomic_int checks;
+    int expected = atoi(argument(arguments, "checks", "2"));
+    crocket_on_check(producer, all_done, &checks, &err);
+    for (int i = 0; i < 3000 && checks < expected; i++)
+        usleep(100000);
+    report("a producer that has sent nothing is asked", checks >= expected, NULL);
 }
 
 /* Consumers have to see 1 alone. */
@@ -200,18 +234,20 @@ static const struct {
 } cases[] = {
     {"ordered", ordered}, {"packed", packed},     {"transactions", transactions},
     {"recalls", recalls}, {"requests", requests}, {"topics", topics},
-    {"many", many},
+    {"many", many}, {"abandons", abandons}, {"answers", answers},
 };
 
 int main(int argc, char **argv)
 {
     const char *name = argument(argv, "case", "");
+    arguments = argv;
     topic = argument(argv, "topic", "clib");
     setenv("CLIB_NAMESRV", argument(argv, "namesrv", "-"), 1);
     client = crocket_client_new();
     crocket_set(client, "namesrvAddr", argument(argv, "namesrv", "-"), &err);
     crocket_set(client, "sendMsgTimeout", "20000", &err);
     crocket_set(client, "mqClientApiTimeout", "20000", &err);
+    crocket_set(client, "pollNameServerInterval", argument(argv, "routes", "30000"), &err);
     producer = crocket_producer_new(client, "clib_cases", &err);
     if (!report("a producer is made", producer != NULL, err))
         return 1;

@@ -395,6 +395,24 @@ static void half_messages_are_committed_where_they_are(void **state)
         count(&a, "commitLogOffset=5 commitOrRollback=8") + count(&b, "commitLogOffset=5 commitOrRollback=8"), 1);
 }
 
+static void a_half_message_that_may_be_lost_begins_no_transaction(void **state)
+{
+    crocket_message *m = crocket_message_new("T", "hello", 5);
+    at_a[0] = at_b[0] =
+        (struct canned_answer){REQ_SEND_MESSAGE_V2, .response = RESP_FLUSH_SLAVE_TIMEOUT, .fields = PLACE};
+    at_a[1] = at_b[1] = (struct canned_answer){REQ_END_TRANSACTION};
+    begin(b.address);
+    make_producer();
+    assert_true(crocket_on_check(producer, nobody_knows, NULL, &err));
+    assert_false(crocket_send_half(producer, m, &err));
+    assert_true(crocket_error_is_temporary(err));
+    assert_int_equal(crocket_message_status(m), CROCKET_FLUSH_SLAVE_TIMEOUT);
+    assert_false(crocket_end_transaction(producer, m, CROCKET_COMMIT, &err));
+    crocket_message_free(m);
+    assert_int_equal(
+        count(&a, "commitLogOffset=5 commitOrRollback=12") + count(&b, "commitLogOffset=5 commitOrRollback=12"), 1);
+}
+
 static void batches_are_one_request(void **state)
 {
     crocket_message *m[3], *batch;
@@ -498,6 +516,7 @@ int main(void)
         TEST(a_callback_may_end_its_producer),
         TEST(the_applications_loop_does_all_of_it),
         TEST(half_messages_are_committed_where_they_are),
+        TEST(a_half_message_that_may_be_lost_begins_no_transaction),
         TEST(batches_are_one_request),
         TEST(batches_go_where_their_messages_have_to_go),
         TEST(a_child_makes_clients_of_its_own),
