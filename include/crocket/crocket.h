@@ -90,6 +90,9 @@ typedef void crocket_log_fn(void *arg, enum crocket_level level, const char *tex
 /* Sets the function that receives log messages up to this level. fn NULL: they go to standard error, as errors and
  * warnings do by default. fn is called on any thread and must not call the library. */
 CROCKET_API void crocket_log(enum crocket_level level, crocket_log_fn *fn, void *arg);
+/* Writes log messages up to this level to a descriptor instead, such as a non-blocking pipe, for programs that cannot
+ * run their code on any thread. Each is one line: the number of its level, a space, and the text. */
+CROCKET_API void crocket_log_to_fd(enum crocket_level level, int fd);
 
 /*
  * To drive a client by the application's own event loop, call crocket_fd before creating producers or consumers from
@@ -126,6 +129,15 @@ CROCKET_API crocket_message *crocket_message_keep(crocket_message *message);
  * fails with the reason. */
 CROCKET_API bool crocket_message_set(crocket_message *message, const char *name, const char *value);
 CROCKET_API bool crocket_message_set_number(crocket_message *message, const char *name, int64_t value);
+enum crocket_property {
+    CROCKET_CONTENT,  /* the application's own, tag, keys or sharding key: a forwarded message should keep it */
+    CROCKET_DELIVERY, /* says how one message is delivered, such as its delay */
+    CROCKET_RESERVED  /* only RocketMQ itself sets it */
+};
+CROCKET_API enum crocket_property crocket_property_kind(const char *name);
+/* The flag is a number for the application, which brokers only store; 0 unless set. */
+CROCKET_API void crocket_message_set_flag(crocket_message *message, int flag);
+CROCKET_API int crocket_message_flag(const crocket_message *message);
 /* Sets the queue to which the message has to be sent. */
 CROCKET_API void crocket_message_set_queue(crocket_message *message, const crocket_queue *queue);
 
@@ -229,6 +241,8 @@ CROCKET_API bool crocket_flush(crocket_producer *producer, int64_t timeout_ms, c
  * If the broker does not learn how a transaction ended, it asks a producer of the group, which calls `check`. From
  * crocket_on_check on, the producer is connected to all brokers, so it is also asked about transactions of an earlier
  * process. crocket_send_half succeeds only with CROCKET_SEND_OK; with another status it rolls the message back.
+ * A check that cannot wait for its result keeps the message, returns CROCKET_UNKNOWN, and passes the message to
+ * crocket_end_transaction of the same producer later.
  */
 enum crocket_transaction { CROCKET_UNKNOWN, CROCKET_COMMIT, CROCKET_ROLLBACK };
 typedef enum crocket_transaction crocket_check_fn(void *arg, const crocket_message *message);
@@ -285,6 +299,8 @@ typedef enum crocket_result crocket_consume_fn(void *arg, crocket_message *messa
 /* Starts to consume: calls fn for each message. */
 CROCKET_API bool crocket_consume(crocket_consumer *consumer, crocket_consume_fn *fn, void *arg,
                                  const crocket_error **err);
+/* Reports the result for a pending message, or for one from crocket_take. CROCKET_RECONSUME_LATER also fails a message
+ * from crocket_poll that has not been confirmed or sent yet; pollRetryTopic says how it comes again. */
 CROCKET_API void crocket_consumed(crocket_consumer *consumer, crocket_message *message, enum crocket_result result);
 
 /* Waits for messages, in consumers without a handler. Returns their number: from 1 to `max`, or 0 after timeout_ms
@@ -292,6 +308,9 @@ CROCKET_API void crocket_consumed(crocket_consumer *consumer, crocket_message *m
  * messages of earlier calls have been consumed. */
 CROCKET_API size_t crocket_poll(crocket_consumer *consumer, crocket_message **messages, size_t max, int64_t timeout_ms,
                                 const crocket_error **err);
+/* Like crocket_poll for one message, but no later call confirms it: the group's offset stays before it until
+ * crocket_consumed. With orderly=true the rest of its queue waits, too. Returns NULL where crocket_poll returns 0. */
+CROCKET_API crocket_message *crocket_take(crocket_consumer *consumer, int64_t timeout_ms, const crocket_error **err);
 /* Returns a descriptor for event loops. It is readable when crocket_poll, with a timeout of 0, may return messages, and
  * until that has returned none. It belongs to the consumer: only wait for it. Returns -1 with err if it fails. */
 CROCKET_API int crocket_poll_fd(crocket_consumer *consumer, const crocket_error **err);

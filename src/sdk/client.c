@@ -5,7 +5,9 @@
 #include "base/log.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 struct crocket_client {
     pthread_mutex_t lock;
@@ -352,4 +354,17 @@ void crocket_log(enum crocket_level level, crocket_log_fn *fn, void *arg)
     pthread_mutex_unlock(&log_lock);
     log_set_sink(fn ? pass_on : NULL);
     log_set_level((enum log_level)level);
+}
+
+static void write_line(void *fd, enum crocket_level level, const char *text)
+{
+    char line[2100]; /* a pipe takes this much at once, or nothing */
+    int n = snprintf(line, sizeof line, "%d %.2048s\n", (int)level, text);
+    while (write((int)(intptr_t)fd, line, (size_t)n) < 0 && errno == EINTR)
+        ;
+}
+
+void crocket_log_to_fd(enum crocket_level level, int fd)
+{
+    crocket_log(level, write_line, (void *)(intptr_t)fd); /* NOLINT(performance-no-int-to-ptr) */
 }

@@ -1,5 +1,6 @@
 #include "sdk/message.h"
 
+#include "message/multi_dispatch.h"
 #include "message/unpack.h"
 #include <inttypes.h>
 #include <stdio.h>
@@ -172,6 +173,37 @@ bool crocket_message_set_number(crocket_message *m, const char *name, int64_t va
     char text[24];
     snprintf(text, sizeof text, "%" PRId64, value);
     return crocket_message_set(m, name, text);
+}
+
+static bool is_among(const char *name, const char *const *names)
+{
+    while (*names && strcmp(name, *names) != 0)
+        names++;
+    return *names != NULL;
+}
+
+enum crocket_property crocket_property_kind(const char *name)
+{
+    static const char *const content[] = {CROCKET_TAG, CROCKET_KEYS, CROCKET_SHARDING_KEY, NULL};
+    /* Brokers read or add these, although RocketMQ lets applications use the names. */
+    static const char *const delivery[] = {
+        MSG_PROP_TRANSACTION_ID, MSG_PROP_CHECK_TIMES, MSG_PROP_CHECK_IMMUNITY, MSG_PROP_START_DELIVER,
+        MSG_PROP_INNER_NUM,      MSG_PROP_INNER_BASE,  MSG_PROP_MULTI_DISPATCH, NULL};
+    if (msg_property_is_reserved(str_from(name)))
+        return CROCKET_RESERVED;
+    if (is_among(name, content))
+        return CROCKET_CONTENT;
+    return msg_property_has_meaning(str_from(name)) || is_among(name, delivery) ? CROCKET_DELIVERY : CROCKET_CONTENT;
+}
+
+void crocket_message_set_flag(crocket_message *m, int flag)
+{
+    m->flag = flag;
+}
+
+int crocket_message_flag(const crocket_message *m)
+{
+    return m->flag;
 }
 
 void message_write_properties(const crocket_message *m, struct buf *out)

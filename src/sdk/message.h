@@ -31,6 +31,7 @@ struct crocket_message {
     char *recall_handle;       /* handle for recalling the message; NULL if it has none */
     char *problem;             /* reason why the message cannot be sent, or NULL */
     struct held_message *held; /* entry of the message in a consumer's queue (consumer/handle.c) */
+    struct server *asked_by;   /* broker that asks how this half message's transaction ended; otherwise NULL */
     atomic_int said;           /* result that the application has reported, from any thread */
 };
 

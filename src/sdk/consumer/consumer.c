@@ -421,7 +421,7 @@ void crocket_unsubscribe(crocket_consumer *k, const char *topic)
 struct beginning {
     crocket_consumer *k;
     enum consumer_way way;
-    struct consumer_subscription *retry; /* subscription to the group's retry topic */
+    struct consumer_subscription *retry; /* subscription to the group's retry topic; NULL once the consumer has it */
     crocket_consume_fn *fn;
     void *arg;
     struct workers *workers;
@@ -437,7 +437,13 @@ static void begin_consumer(struct core *c, void *arg)
         return;
     }
     b->late = k->way != NOT_YET;
-    b->ok = !b->late && (b->retry == NULL || add_topic(k, b->retry)) && (k->data.subs || list_topics(k));
+    if (!b->late && b->retry && !k->assigned) {
+        if (!add_topic(k, b->retry))
+            return;
+        b->retry = NULL;
+        k->retries = true;
+    }
+    b->ok = !b->late && (k->data.subs || list_topics(k));
     if (!b->ok)
         return;
     k->way = b->way;
@@ -467,11 +473,6 @@ static bool begin_now(struct beginning *b, const crocket_error **err)
     return fail(err, CROCKET_NO_MEMORY, TEMPORARY, "out of memory for the consumer of group %s", b->k->part.group);
 }
 
-bool consumer_begin(crocket_consumer *k, enum consumer_way way, const crocket_error **err)
-{
-    return k->way == way || begin_now(&(struct beginning){.k = k, .way = way}, err);
-}
-
 static struct consumer_subscription *retry_topic(const crocket_consumer *k, const crocket_error **err)
 {
     struct buf name = {0};
@@ -482,6 +483,19 @@ static struct consumer_subscription *retry_topic(const crocket_consumer *k, cons
     if (s)
         s->is_retry = true;
     return s;
+}
+
+bool consumer_begin(crocket_consumer *k, enum consumer_way way, const crocket_error **err)
+{
+    struct beginning b = {.k = k, .way = way};
+    if (k->way == way)
+        return true;
+    if (k->part.conf.pollRetryTopic && !k->broadcast && !(b.retry = retry_topic(k, err)))
+        return false;
+    bool ok = begin_now(&b, err);
+    if (b.retry)
+        subscription_free(b.retry);
+    return ok;
 }
 
 bool crocket_consume(crocket_consumer *k, crocket_consume_fn *fn, void *arg, const crocket_error **err)

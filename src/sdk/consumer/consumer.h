@@ -47,6 +47,7 @@ struct crocket_consumer {
     bool by_broker; /* the broker assigns the consumer's queues */
     bool pops;      /* pops from all queues, without an assignment */
     bool assigned;  /* the application has chosen its queues with crocket_assign */
+    bool retries;   /* it reads the group's retry topic */
     bool joined, paused, ending;
     bool gone; /* has left the group, while a handler still runs */
     struct queue_limits limits, pop_limits;
@@ -165,6 +166,8 @@ void pull_refused(struct process_queue *q, const struct rem_command *answer);
 void handle(struct held_message *h);
 /* Marks a message as given to the application, which reports the result later. */
 void handle_elsewhere(struct held_message *h);
+/* Marks a message as returned by crocket_poll, which needs no result. */
+void handle_by_poll(struct held_message *h);
 /* Passes the next message of an ordered queue to the handler, unless an earlier one is still being handled. */
 void handle_next(struct process_queue *q);
 /* Passes the message to the handler again, after `ms`. */
@@ -194,6 +197,9 @@ void retry_overdue(struct process_queue *q, int64_t now_ms);
 void poll_serve(crocket_consumer *k);
 /* Marks all messages that crocket_poll has returned so far as consumed. */
 void poll_consumed(crocket_consumer *k);
+/* Makes a message that crocket_poll has returned pending again. Any thread. Does nothing if the message comes again
+ * anyway, as its queue has left this member or went back to an earlier offset. */
+void poll_take_back(crocket_consumer *k, crocket_message *m);
 
 /* ---- consuming by pop (pop.c) ---- */
 

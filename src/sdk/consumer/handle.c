@@ -70,6 +70,8 @@ static void run_callback(struct core_callback *cb)
 
 void crocket_consumed(crocket_consumer *k, crocket_message *m, enum crocket_result result)
 {
+    if (result == CROCKET_RECONSUME_LATER && atomic_load(&m->said) == SAID_NOTHING && k->way == BY_POLL)
+        poll_take_back(k, m);
     if (result != CROCKET_CONSUME_PENDING && atomic_exchange(&m->said, result + 1) == SAID_PENDING)
         finished(m->held);
 }
@@ -100,13 +102,22 @@ void handle_elsewhere(struct held_message *h)
     atomic_store(&h->m->said, SAID_PENDING);
 }
 
+void handle_by_poll(struct held_message *h)
+{
+    atomic_store(&h->m->said, SAID_NOTHING);
+}
+
 void handle_next(struct process_queue *q)
 {
-    const crocket_consumer *k = q->k;
+    crocket_consumer *k = q->k;
     if (!k->in_order || q->busy || q->leaving || list_empty(&q->held) || (!k->broadcast && !lock_holds(q)))
         return;
     struct held_message *h = LIST_ENTRY(q->held.next, struct held_message, node);
-    if (h->state == HELD_WAITING && h->again.heap_index == 0)
+    if (h->state != HELD_WAITING || h->again.heap_index)
+        return;
+    if (k->way == BY_POLL)
+        poll_serve(k);
+    else
         handle(h);
 }
 
@@ -119,7 +130,9 @@ bool handle_give_up(struct held_message *h)
 static void handle_again(struct net_loop *l, struct net_timer *t)
 {
     struct held_message *h = LIST_ENTRY(t, struct held_message, again);
-    if (h->q->k->in_order)
+    if (h->q->k->way == BY_POLL)
+        poll_serve(h->q->k);
+    else if (h->q->k->in_order)
         handle_next(h->q);
     else
         handle(h);
@@ -155,7 +168,7 @@ void handle_ended(struct held_message *h, bool consumed)
         pull_next(q);
 }
 
-/* Handles a failure in an ordered queue, which waits until this message is handled again. */
+/* Keeps a failed message, to handle it again after a pause. An ordered queue waits for that. */
 static void suspend(struct held_message *h, int32_t level)
 {
     const struct client_conf *conf = &h->q->k->part.conf;
@@ -173,13 +186,13 @@ static void failed(struct held_message *h)
     int32_t level = 0; /* the broker chooses the delay */
     str_to_i32(str_from(crocket_message_get(h->m, CROCKET_DELAY_LEVEL)), &level);
     count_one(&k->counts.failed);
-    if (k->broadcast && !k->in_order) {
+    if (k->in_order || (k->way == BY_POLL && !k->retries && !h->q->pop)) {
+        suspend(h, level);
+    } else if (k->broadcast) {
         LOG_LIMITED(LOG_WARN, "consumer",
                     "group %s has not consumed message %s, which is not delivered again: it is a broadcast",
                     k->part.group, crocket_message_id(h->m));
         handle_ended(h, true);
-    } else if (k->in_order) {
-        suspend(h, level);
     } else if (h->q->pop) {
         pop_failed(h, level);
     } else {

@@ -162,7 +162,8 @@ int64_t offset_now(const struct process_queue *q)
 {
     if (q->pop)
         return -1;
-    return q->k->way == BY_POLL ? q->polled : process_queue_offset(q);
+    int64_t first = process_queue_offset(q); /* before q->polled only if that message is open */
+    return q->k->way == BY_POLL && q->polled < first ? q->polled : first;
 }
 
 bool offset_save(struct process_queue *q)

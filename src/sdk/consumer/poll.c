@@ -1,7 +1,8 @@
 /*
  * Without a handler, the application polls for messages. They are fetched in advance as for handlers, up to the same
  * limits. A message counts as consumed when the application polls again (autoCommit=true), or calls
- * crocket_commit_offsets.
+ * crocket_commit_offsets. An open message, one that was taken or has failed, stays in its queue instead and goes the
+ * way of a handler's pending message (handle.c).
  */
 #include "sdk/consumer/consumer.h"
 
@@ -14,6 +15,7 @@ struct poll {
     crocket_consumer *k;
     crocket_message **messages;
     size_t max, count;
+    bool open; /* a call of crocket_take */
     int64_t timeout_ms;
     struct net_timer limit;
     sem_t done;
@@ -21,21 +23,35 @@ struct poll {
 
 /* ---- passing messages to the application, on the event loop ---- */
 
-static size_t take_from(struct process_queue *q, crocket_message **out, size_t max)
+/* Gives a message to the application. open: it reports the result with crocket_consumed. */
+static crocket_message *give(struct process_queue *q, struct held_message *h, bool open)
+{
+    crocket_message *m = crocket_message_keep(h->m);
+    h->open = open;
+    if (open || q->pop) {
+        handle_elsewhere(h);
+        if (!q->pop && q->polled == h->offset && q->k->part.conf.autoCommit)
+            q->polled++; /* its result counts even if no poll follows, as when the queue leaves */
+        return m;
+    }
+    if (h->offset < q->polled) /* it had failed, and needs a new confirmation */
+        q->polled = h->offset;
+    handle_by_poll(h);
+    process_queue_remove(q, h);
+    held_free(h);
+    return m;
+}
+
+static size_t take_from(struct process_queue *q, crocket_message **out, size_t max, bool open)
 {
     size_t n = 0;
     for (struct list *l = q->held.next, *next; n < max && l != &q->held; l = next) {
         struct held_message *h = LIST_ENTRY(l, struct held_message, node);
         next = l->next;
-        if (h->state != HELD_WAITING)
-            continue;
-        out[n++] = crocket_message_keep(h->m);
-        if (q->pop) {
-            handle_elsewhere(h);
-            continue;
-        }
-        process_queue_remove(q, h);
-        held_free(h);
+        if (h->state == HELD_WAITING && h->again.heap_index == 0)
+            out[n++] = give(q, h, open);
+        else if (q->k->in_order)
+            break;
     }
     if (n && q->full)
         pull_next(q);
@@ -43,28 +59,40 @@ static size_t take_from(struct process_queue *q, crocket_message **out, size_t m
 }
 
 /* Takes messages from each queue in turn. */
-static size_t take_messages(crocket_consumer *k, crocket_message **out, size_t max)
+static size_t take_messages(const struct poll *p)
 {
+    crocket_consumer *k = p->k;
     size_t n = 0, queues = 0;
     for (struct list *l = k->queues.next; l != &k->queues; l = l->next)
         queues++;
-    while (n < max && queues--) {
+    while (n < p->max && queues--) {
         struct process_queue *q = LIST_ENTRY(k->queues.next, struct process_queue, node);
         list_del(&q->node);
         list_add_tail(&k->queues, &q->node);
         if (!q->paused && !k->paused)
-            n += take_from(q, out + n, max - n);
+            n += take_from(q, p->messages + n, p->max - n, p->open);
     }
-    atomic_fetch_add(&k->counts.consumed, (int64_t)n);
+    if (!p->open)
+        atomic_fetch_add(&k->counts.consumed, (int64_t)n);
     return n;
 }
 
 static void acknowledge_polled(struct process_queue *q)
 {
     LIST_EACH_SAFE(h, &q->held, struct held_message, node) {
-        if (h->state == HELD_PENDING && handle_give_up(h))
+        if (h->state == HELD_PENDING && !h->open && handle_give_up(h))
             handle_ended(h, true);
     }
+}
+
+/* Returns the offset of the first message that the application has not had yet. */
+static int64_t first_new(const struct process_queue *q)
+{
+    LIST_EACH(h, &q->held, struct held_message, node) {
+        if (!h->open)
+            return h->offset;
+    }
+    return q->next_offset;
 }
 
 void poll_consumed(crocket_consumer *k)
@@ -73,8 +101,37 @@ void poll_consumed(crocket_consumer *k)
         if (q->pop)
             acknowledge_polled(q);
         else
-            q->polled = process_queue_offset(q);
+            q->polled = first_new(q);
     }
+}
+
+struct taking_back {
+    crocket_consumer *k;
+    crocket_message *m;
+};
+
+static void take_back(struct core *c, void *arg)
+{
+    const struct taking_back *t = arg;
+    struct process_queue *q = process_queue_find(t->k, t->m->queue);
+    if (q == NULL || q->pop || t->m->queue_offset >= first_new(q))
+        return;
+    struct held_message *h = calloc(1, sizeof *h);
+    if (h == NULL) {
+        queue_restart(q, t->m->queue_offset < offset_now(q) ? t->m->queue_offset : offset_now(q));
+        return;
+    }
+    h->m = crocket_message_keep(t->m);
+    h->offset = t->m->queue_offset;
+    h->open = true;
+    process_queue_put_back(q, h);
+    handle_elsewhere(h);
+}
+
+void poll_take_back(crocket_consumer *k, crocket_message *m)
+{
+    if (cores_usable(k->part.share, NULL))
+        core_visit(k->part.core, take_back, &(struct taking_back){k, m});
 }
 
 static void finish_poll(struct poll *p)
@@ -101,7 +158,7 @@ void poll_serve(crocket_consumer *k)
 {
     while (!list_empty(&k->polls)) {
         struct poll *p = LIST_ENTRY(k->polls.next, struct poll, node);
-        p->count = take_messages(k, p->messages, p->max);
+        p->count = take_messages(p);
         if (p->count == 0)
             return;
         finish_poll(p);
@@ -114,7 +171,7 @@ static void begin_poll(struct core *c, void *poll)
     struct poll *p = poll;
     if (p->k->part.conf.autoCommit)
         poll_consumed(p->k);
-    p->count = take_messages(p->k, p->messages, p->max);
+    p->count = take_messages(p);
     if (p->count == 0 && p->max)
         show_ready(p->k, false);
     if (p->count || p->timeout_ms <= 0) {
@@ -128,18 +185,31 @@ static void begin_poll(struct core *c, void *poll)
 
 /* ---- functions of the interface ---- */
 
+static size_t wait_for_messages(struct poll *p, const crocket_error **err)
+{
+    if (!cores_usable(p->k->part.share, err) || !consumer_begin(p->k, BY_POLL, err))
+        return 0;
+    sem_init(&p->done, 0, 0);
+    core_visit(p->k->part.core, begin_poll, p);
+    core_wait(p->k->part.core, &p->done);
+    sem_destroy(&p->done);
+    error_give(err, NULL);
+    return p->count;
+}
+
 size_t crocket_poll(crocket_consumer *k, crocket_message **messages, size_t max, int64_t timeout_ms,
                     const crocket_error **err)
 {
     struct poll p = {.k = k, .messages = messages, .max = max, .timeout_ms = max ? core_timeout(timeout_ms) : 0};
-    if (!cores_usable(k->part.share, err) || !consumer_begin(k, BY_POLL, err))
-        return 0;
-    sem_init(&p.done, 0, 0);
-    core_visit(k->part.core, begin_poll, &p);
-    core_wait(k->part.core, &p.done);
-    sem_destroy(&p.done);
-    error_give(err, NULL);
-    return p.count;
+    return wait_for_messages(&p, err);
+}
+
+crocket_message *crocket_take(crocket_consumer *k, int64_t timeout_ms, const crocket_error **err)
+{
+    crocket_message *m = NULL;
+    struct poll p = {.k = k, .messages = &m, .max = 1, .open = true, .timeout_ms = core_timeout(timeout_ms)};
+    wait_for_messages(&p, err);
+    return m;
 }
 
 static void open_ready_fd(struct core *c, void *consumer)

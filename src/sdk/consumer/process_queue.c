@@ -39,6 +39,14 @@ static int64_t offset_of(struct list *node)
     return LIST_ENTRY(node, struct held_message, node)->offset;
 }
 
+void process_queue_put_back(struct process_queue *q, struct held_message *h)
+{
+    struct list *next = q->held.next;
+    while (next != &q->held && offset_of(next) < h->offset)
+        next = next->next;
+    add_before(q, next, h);
+}
+
 bool process_queue_is_full(const struct process_queue *q, const struct queue_limits *limits)
 {
     if (q->count > limits->messages || q->bytes > limits->bytes)

@@ -30,6 +30,8 @@ struct held_message {
     } state;
     bool stale; /* removed from its queue */
     bool bury;  /* the message has to become a dead letter */
+    /* The application has polled it, but later polls do not confirm it: it was taken (crocket_take), or has failed. */
+    bool open;
     int64_t come_ms;
 
     /* Members for calling the handler: */
@@ -88,6 +90,8 @@ void process_queue_init(struct process_queue *q);
 void process_queue_add(struct process_queue *q, struct held_message *h);
 /* Puts a message in front of the others. The caller has set h->offset. */
 void process_queue_add_first(struct process_queue *q, struct held_message *h);
+/* Puts a message that was removed back in its place. The caller has set h->offset. */
+void process_queue_put_back(struct process_queue *q, struct held_message *h);
 void process_queue_remove(struct process_queue *q, struct held_message *h);
 /* Returns whether a limit is reached, so that no more messages are fetched. */
 bool process_queue_is_full(const struct process_queue *q, const struct queue_limits *limits);

@@ -59,6 +59,7 @@ bool crocket_send_half(crocket_producer *p, crocket_message *m, const crocket_er
     const char *const marks[][2] = {{MSG_PROP_TRAN_MSG, "true"}, {MSG_PROP_PGROUP, p->part.group}, {NULL}};
     struct send *s = send_mark(send_new(p, m, p->part.conf.sendMsgTimeout, err), marks, err);
     if (s) {
+        m->asked_by = NULL; /* a new transaction, even if a check has received the message */
         s->sys_flag |= MSG_FLAG_TRANSACTION_PREPARED;
         s->once = true; /* if a second copy was stored, it would be committed, too, when the broker asks about it */
     }
@@ -83,12 +84,37 @@ static bool end_request(const crocket_producer *p, const crocket_message *m, enu
     return m->queue && msg_id_parse(str_from(m->offset_id), &host, &out->commit_log_offset);
 }
 
+struct check_answer {
+    const crocket_producer *p;
+    const crocket_message *m;
+    enum crocket_transaction how;
+};
+
+static void answer_check(struct core *c, void *answer)
+{
+    const struct check_answer *a = answer;
+    struct end_transaction_req header;
+    end_request(a->p, a->m, a->how, &header);
+    header.topic = STR_NULL;
+    header.commit_log_offset = a->m->physical_offset;
+    header.from_transaction_check = true;
+    server_ask(a->m->asked_by,
+               &(struct question){REQ_END_TRANSACTION, &end_transaction_req_schema, &header, STR_NULL,
+                                  queue_broker(a->m->queue)},
+               0, NULL, NULL);
+}
+
 bool crocket_end_transaction(crocket_producer *p, crocket_message *m, enum crocket_transaction how,
                              const crocket_error **err)
 {
     struct end_transaction_req header;
     if (!cores_usable(p->part.share, err))
         return false;
+    if (m->asked_by) {
+        if (how != CROCKET_UNKNOWN)
+            core_visit(p->part.core, answer_check, &(struct check_answer){p, m, how});
+        return error_give(err, NULL);
+    }
     if (!end_request(p, m, how, &header))
         return fail(err, CROCKET_INVALID, FOR_GOOD, "the transaction has not begun: crocket_send_half did not succeed");
     if (how == CROCKET_UNKNOWN) /* nothing to send: the broker will ask for the result */
@@ -107,33 +133,15 @@ struct transaction_check {
     crocket_check_fn *check;
     void *arg;
     crocket_message *m;
-    struct server *server;
-    int64_t half_offset; /* offset of the half message, which the answer repeats */
-    enum crocket_transaction how;
 };
-
-static void tell_broker(struct core *c, void *check)
-{
-    const struct transaction_check *k = check;
-    struct end_transaction_req header;
-    end_request(k->p, k->m, k->how, &header);
-    header.topic = STR_NULL;
-    header.tran_state_table_offset = k->half_offset;
-    header.commit_log_offset = k->m->physical_offset;
-    header.from_transaction_check = true;
-    server_ask(k->server,
-               &(struct question){REQ_END_TRANSACTION, &end_transaction_req_schema, &header, STR_NULL,
-                                  queue_broker(k->m->queue)},
-               0, NULL, NULL);
-}
 
 static void run_check(struct core_callback *cb)
 {
     struct transaction_check *k = LIST_ENTRY(cb, struct transaction_check, callback);
     crocket_producer *p = k->p;
-    k->how = gate_is_shut(&p->gate) ? CROCKET_UNKNOWN : k->check(k->arg, k->m);
-    if (k->how != CROCKET_UNKNOWN)
-        core_visit(p->part.core, tell_broker, k);
+    enum crocket_transaction how = gate_is_shut(&p->gate) ? CROCKET_UNKNOWN : k->check(k->arg, k->m);
+    if (how != CROCKET_UNKNOWN)
+        core_visit(p->part.core, answer_check, &(struct check_answer){p, k->m, how});
     crocket_message_free(k->m);
     free(k);
     producer_let_go(p, 0);
@@ -168,13 +176,9 @@ void transaction_asked(const struct core_asked *a)
         free(k);
         return;
     }
-    *k = (struct transaction_check){.callback.fn = run_check,
-                                    .p = p,
-                                    .check = p->check,
-                                    .arg = p->check_arg,
-                                    .m = m,
-                                    .server = a->server,
-                                    .half_offset = header.tran_state_table_offset};
+    *k = (struct transaction_check){.callback.fn = run_check, .p = p, .check = p->check, .arg = p->check_arg, .m = m};
+    m->asked_by = a->server;
+    m->queue_offset = header.tran_state_table_offset; /* the answer repeats both offsets */
     m->physical_offset = header.commit_log_offset;
     core_call_back(a->core, &k->callback);
 }

@@ -317,6 +317,48 @@ static void end(crocket_consumer *k, crocket_client *client, struct canned_serve
     buf_free(records);
 }
 
+/* Returns the offset that is saved when the application has polled three messages, and the first one is still open. */
+static long saved_with_an_open_message(bool taken)
+{
+    struct canned_server s;
+    struct buf records = {0};
+    write_record(&records, "one", 1);
+    write_record(&records, "two", 2);
+    write_record(&records, "three", 3);
+    const struct canned_answer answers[] = {
+        {REQ_GET_ROUTEINFO_BY_TOPIC, .body = route},
+        {REQ_QUERY_CONSUMER_OFFSET, .fields = "offset=0"},
+        {REQ_UPDATE_CONSUMER_OFFSET},
+        {REQ_PULL_MESSAGE, "queueOffset=0 ", .fields = PLACE("4"), .raw = buf_str(&records)},
+        {REQ_PULL_MESSAGE, .silent = true},
+    };
+    const crocket_queue *q = crocket_queue_of("T", "b", 0);
+    crocket_message *first = NULL;
+    canned_start(&s, answers, sizeof answers / sizeof answers[0]);
+    crocket_client *client = crocket_client_new();
+    crocket_set(client, "suspendCurrentQueueTimeMillis", "30000", NULL);
+    crocket_consumer *k = new_consumer(client, &s);
+    assert_true(crocket_assign(k, &q, 1, NULL));
+    if (taken)
+        first = crocket_take(k, 5000, NULL);
+    else if (crocket_poll(k, &first, 1, 5000, NULL))
+        crocket_consumed(k, first, CROCKET_RECONSUME_LATER);
+    assert_non_null(first);
+    assert_true(poll_one(k, "two") && poll_one(k, "three"));
+    assert_true(crocket_commit_offsets(k, NULL));
+    const char *saved = strstr(strstr(canned_stop(&s), "\n15 "), "commitOffset=");
+    long offset = strtol(saved + strlen("commitOffset="), NULL, 10);
+    end(k, client, &s, &records);
+    crocket_message_free(first);
+    return offset;
+}
+
+static void polls_confirm_neither_taken_nor_failed_messages(void **state)
+{
+    assert_int_equal(saved_with_an_open_message(true), 1);
+    assert_int_equal(saved_with_an_open_message(false), 1);
+}
+
 static void what_its_broker_deletes_is_consumed_if_it_is_here(void **state)
 {
     struct canned_server s;
@@ -910,6 +952,7 @@ int main(void)
         cmocka_unit_test(a_consumer_follows_its_broker_and_outlives_it),
         cmocka_unit_test(a_descriptor_shows_that_there_are_messages),
         cmocka_unit_test(a_poll_may_wait_for_ever),
+        cmocka_unit_test(polls_confirm_neither_taken_nor_failed_messages),
         cmocka_unit_test(what_was_fetched_comes_although_the_queue_has_lost_its_end),
         cmocka_unit_test(what_its_broker_deletes_is_consumed_if_it_is_here),
         cmocka_unit_test(a_queue_may_leave_while_somebody_waits_for_its_offset),

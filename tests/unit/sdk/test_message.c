@@ -29,6 +29,16 @@ static void a_property_may_come_from_the_message_itself(void **state)
     crocket_message_free(m);
 }
 
+static void properties_have_kinds(void **state)
+{
+    assert_int_equal(crocket_property_kind("country"), CROCKET_CONTENT);
+    assert_int_equal(crocket_property_kind(CROCKET_TAG), CROCKET_CONTENT);
+    assert_int_equal(crocket_property_kind(CROCKET_SHARDING_KEY), CROCKET_CONTENT);
+    assert_int_equal(crocket_property_kind(CROCKET_DELAY_MS), CROCKET_DELIVERY);
+    assert_int_equal(crocket_property_kind("TRANSACTION_CHECK_TIMES"), CROCKET_DELIVERY);
+    assert_int_equal(crocket_property_kind("UNIQ_KEY"), CROCKET_RESERVED);
+}
+
 static void a_received_message_knows_its_record(void **state)
 {
     const struct msg r = {
@@ -83,6 +93,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_property_may_come_from_the_message_itself),
+        cmocka_unit_test(properties_have_kinds),
         cmocka_unit_test(a_received_message_knows_its_record),
         cmocka_unit_test(a_body_that_does_not_fit_into_memory_is_not_damaged),
     };
