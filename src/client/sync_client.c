@@ -59,6 +59,11 @@ void sync_client_wait_for(struct sync_client *c, int64_t timeout_ms)
     c->timeout_ms = timeout_ms;
 }
 
+bool sync_client_signs(const struct sync_client *c)
+{
+    return c->signer != NULL;
+}
+
 void sync_client_sign_as(struct sync_client *c, const struct rem_signer *signer)
 {
     c->signer = signer;

@@ -22,6 +22,7 @@ void sync_client_wait_for(struct sync_client *c, int64_t timeout_ms); /* changes
 /* Signs requests with this signer instead of the process's own keys (client/credentials.h). The signer must outlive the
  * client. NULL: does not sign. */
 void sync_client_sign_as(struct sync_client *c, const struct rem_signer *signer);
+bool sync_client_signs(const struct sync_client *c);
 /* Marks the requests as those of a client with this address (wire/remoting/relay.h), until sync_client_sign_as. */
 void sync_client_relay_for(struct sync_client *c, const char *client);
 /* Signs and marks requests as the other client does. */

@@ -131,6 +131,12 @@ def a_proxy_connects_to_no_address_in_a_transaction_id(servers):
         assert not is_readable(listener)
 
 
+def a_tool_sends_no_signature_to_the_address_in_a_message_id(servers):
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        servers.admin("queryMsgById", "-t", "orders", "-i", f"7F000001{listener.getsockname()[1]:08X}{0:016X}", check=False)
+        assert not is_readable(listener)
+
+
 def only_an_administrator_sets_the_attributes_of_mirrors(servers):
     def update(user, attributes):
         fields = dict(topic="own", defaultTopic="TBW102", readQueueNums=1, writeQueueNums=1, perm=6, topicFilterType="SINGLE_TAG", order=False)
@@ -220,6 +226,7 @@ run_checks(
         a_proxy_does_nothing_for_a_user_without_permissions,
         a_proxy_sees_a_new_permission_at_once,
         a_proxy_connects_to_no_address_in_a_transaction_id,
+        a_tool_sends_no_signature_to_the_address_in_a_message_id,
         only_an_administrator_sets_the_attributes_of_mirrors,
         metrics_show_a_user_only_what_it_may_see,
         a_login_needs_the_secret,

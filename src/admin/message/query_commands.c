@@ -102,7 +102,7 @@ static bool has_consumer(struct admin *a)
 static int consume_directly(struct admin *a, const struct rmq_found *m, struct err *err)
 {
     struct str result;
-    if (rmq_deliver(&a->client, &m->v.m, admin_text(a, "consumerGroup"), admin_text(a, "clientId"), &result, err))
+    if (rmq_deliver(&a->client, m, admin_text(a, "consumerGroup"), admin_text(a, "clientId"), &result, err))
         return -1;
     const struct json *r = a->out.json ? NULL : json_parse(&a->client.arena, result, err);
     struct str remark = json_str(r, "remark");
@@ -169,7 +169,7 @@ static int find_unique(struct admin *a, struct str topic, struct str id, struct 
 }
 
 /* Finds a message by its offset message id. If the id has another format, or if the broker has no message there,
- * searches for it as a client's message id. */
+ * searches for it as a client's message id. Like mqadmin, it needs no name server for a broker without users. */
 static int find_any(struct admin *a, struct str topic, struct str id, struct rmq_found *out, struct err *err)
 {
     struct rmq_found *found;
@@ -178,7 +178,7 @@ static int find_any(struct admin *a, struct str topic, struct str id, struct rmq
     if (rmq_find_offset_id(&a->client, topic, id, out, &there, IGNORED) == 0 && there)
         return 0;
     if (find_unique(a, topic, id, &found, &count, err))
-        return -1;
+        return rmq_find_unregistered(&a->client, topic, id, out) ? 0 : -1;
     *out = found[0];
     return 0;
 }

@@ -84,13 +84,13 @@ int rmq_consumer_info(struct rmq_client *c, const char *address, struct str grou
     return 0;
 }
 
-int rmq_deliver(struct rmq_client *c, const struct msg *m, struct str group, struct str client_id, struct str *result,
-                struct err *err)
+int rmq_deliver(struct rmq_client *c, const struct rmq_found *found, struct str group, struct str client_id,
+                struct str *result, struct err *err)
 {
-    char id[56], address[64];
-    msg_host_format(&m->store_host, address);
+    const struct msg *m = &found->v.m;
+    char id[MSG_ID_MAX];
     const struct json *json = rmq_ask_json(
-        c, address,
+        c, found->address,
         REQUEST(REQ_CONSUME_MESSAGE_DIRECTLY, consume_directly_req, .consumer_group = group, .client_id = client_id,
                 .topic = m->topic, .msg_id = str_make(id, msg_id_format(id, &m->store_host, m->physical_offset))),
         err);

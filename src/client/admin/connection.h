@@ -5,8 +5,7 @@
 #ifndef CROCKET_CLIENT_ADMIN_CONNECTION_H
 #define CROCKET_CLIENT_ADMIN_CONNECTION_H
 
-#include "client/route.h"
-#include "message/message.h"
+#include "client/message/query.h"
 #include "model/subscription.h"
 
 struct rmq_connection {
@@ -54,8 +53,8 @@ struct rmq_consumer_info {
 int rmq_consumer_info(struct rmq_client *c, const char *address, struct str group, struct str client_id,
                       bool with_stacks, struct rmq_consumer_info *out, struct err *err);
 
-/* Makes one consumer consume a stored message again. *result is the consumer's ConsumeMessageDirectlyResult. */
-int rmq_deliver(struct rmq_client *c, const struct msg *m, struct str group, struct str client_id, struct str *result,
-                struct err *err);
+/* Makes one consumer consume a stored message again, through the broker at which it was found. *result is the consumer's ConsumeMessageDirectlyResult. */
+int rmq_deliver(struct rmq_client *c, const struct rmq_found *found, struct str group, struct str client_id,
+                struct str *result, struct err *err);
 
 #endif

@@ -37,29 +37,15 @@ static int find_key(struct search *s, struct str topic, struct str key, struct e
     return 0;
 }
 
-/* Finds a message by its offset id. The broker may have another address than the one in the id. */
 static int find_offset(struct search *s, struct str id, struct err *err)
 {
-    struct msg_host host;
-    struct rmq_brokers brokers;
-    int64_t offset;
-    if (!msg_id_parse(id, &host, &offset))
-        return 0;
-    if (rmq_masters(s->c, NULL, &brokers, err))
+    bool there;
+    s->found = arena_alloc(&s->c->arena, sizeof *s->found);
+    if (s->found == NULL)
+        return rmq_no_memory(err);
+    if (rmq_find_offset_id(s->c, STR_NULL, id, s->found, &there, err))
         return -1;
-    for (size_t i = 0; i < brokers.count && s->n == 0; i++) {
-        struct str record;
-        struct msg_view v;
-        char text[MSG_ID_MAX];
-        if (rmq_record_at(s->c, brokers.items[i].address, offset, &record, IGNORED) ||
-            msg_decode((const uint8_t *)record.ptr, record.len, &v) != MSG_OK ||
-            !str_ieq(id, str_make(text, msg_id_format(text, &v.m.store_host, v.m.physical_offset))))
-            continue;
-        s->found = arena_alloc(&s->c->arena, sizeof *s->found);
-        if (s->found == NULL)
-            return rmq_no_memory(err);
-        s->found[s->n++] = rmq_found_copy(&s->c->arena, &v, brokers.items[i].name);
-    }
+    s->n = there;
     return 0;
 }
 

@@ -1,6 +1,7 @@
 /*
- * An offset id contains the broker and the position in its log, so one request is enough. A key is looked up on all
- * brokers of the topic, one after the other. Brokers without a match are skipped, but a failing broker ends the search.
+ * An offset id contains a broker's address and a position in its log. Anybody can write any address there, and a request
+ * carries the user's signature, so only addresses from the name servers are asked. A key is looked up on all brokers of the
+ * topic, one after the other. Brokers without a match are skipped, but a failing broker ends the search.
  *
  * A message with a delay or a delivery time, a retry, and a half message are stored in a topic of the broker's own
  * first, and again in their real topic when they are due.
@@ -13,7 +14,7 @@
 #include "wire/remoting/headers/headers_client.h"
 
 /* Appends copies of the records in an answer's body. */
-static int add_found(struct rmq_client *c, struct str body, struct str broker_name, struct rmq_found **out,
+static int add_found(struct rmq_client *c, struct str body, const struct rmq_broker *b, struct rmq_found **out,
                      size_t *count, struct err *err)
 {
     struct str copy = arena_str(&c->arena, body), rest = copy;
@@ -30,7 +31,7 @@ static int add_found(struct rmq_client *c, struct str body, struct str broker_na
         memcpy(all, *out, *count * sizeof *all);
     *out = all;
     for (rest = copy; rmq_next_message(&rest, &v);)
-        all[(*count)++] = (struct rmq_found){.v = v, .broker_name = broker_name};
+        all[(*count)++] = (struct rmq_found){.v = v, .broker_name = b->name, .address = b->address};
     return 0;
 }
 
@@ -52,26 +53,68 @@ int rmq_record_at(struct rmq_client *c, const char *address, int64_t offset, str
     return 0;
 }
 
-int rmq_find_offset_id(struct rmq_client *c, struct str topic, struct str id, struct rmq_found *out, bool *found,
-                       struct err *err)
+/* ---- by offset id ---- */
+
+/* Returns whether the broker has a message at this offset of its log. */
+static bool find_at(struct rmq_client *c, struct str address, struct str broker_name, struct str topic, int64_t offset,
+                    struct rmq_found *out)
 {
-    struct msg_host host;
-    int64_t offset;
-    char address[64];
+    const struct rmq_broker b = {address.len ? arena_strz(&c->arena, address) : NULL, broker_name};
     struct rmq_found *all = NULL;
     struct rem_command answer;
     size_t count = 0;
+    if (b.address == NULL ||
+        rmq_ask(c, b.address, REQUEST(REQ_VIEW_MESSAGE_BY_ID, view_message_req, .topic = topic, .offset = offset),
+                &answer, IGNORED) ||
+        add_found(c, answer.body, &b, &all, &count, IGNORED) || count == 0)
+        return false;
+    *out = all[0];
+    return true;
+}
+
+static bool has_offset_id(const struct msg *m, struct str id)
+{
+    char text[MSG_ID_MAX];
+    return str_ieq(id, str_make(text, msg_id_format(text, &m->store_host, m->physical_offset)));
+}
+
+int rmq_find_offset_id(struct rmq_client *c, struct str topic, struct str id, struct rmq_found *out, bool *found,
+                       struct err *err)
+{
+    struct cluster_info info;
+    struct msg_host host;
+    int64_t offset;
+    char text[64];
+    *found = false;
     if (!msg_id_parse(id, &host, &offset))
-        return err_set(err, EINVAL, "\"%.*s\" is not an offset message id (32 or 56 hexadecimal digits)", STR_ARG(id));
-    msg_host_format(&host, address);
-    if (rmq_ask(c, address, REQUEST(REQ_VIEW_MESSAGE_BY_ID, view_message_req, .topic = topic, .offset = offset),
-                &answer, err) ||
-        add_found(c, answer.body, STR_LIT(""), &all, &count, err))
+        return 0;
+    if (rmq_cluster(c, &info, err))
         return -1;
-    *found = count > 0;
-    if (*found)
-        *out = all[0];
+    const struct broker_data *end = info.brokers + info.broker_count;
+    struct str named = str_make(text, msg_host_format(&host, text));
+    for (const struct broker_data *b = info.brokers; b != end && !*found; b++)
+        for (size_t i = 0; i < b->addr_count && !*found; i++)
+            *found = str_eq(b->addrs[i].addr, named) && find_at(c, named, b->broker_name, topic, offset, out);
+    /* The broker that wrote the id may be gone, or have another address now. Its group has the same log. */
+    for (const struct broker_data *b = info.brokers; b != end && !(*found && has_offset_id(&out->v.m, id)); b++) {
+        struct str address = broker_data_select(b);
+        struct rmq_found one;
+        if (!str_eq(address, named) && find_at(c, address, b->broker_name, topic, offset, &one) &&
+            has_offset_id(&one.v.m, id)) {
+            *out = one;
+            *found = true;
+        }
+    }
     return 0;
+}
+
+bool rmq_find_unregistered(struct rmq_client *c, struct str topic, struct str id, struct rmq_found *out)
+{
+    struct msg_host host;
+    int64_t offset;
+    char text[64];
+    return !sync_client_signs(c->connections) && msg_id_parse(id, &host, &offset) &&
+           find_at(c, str_make(text, msg_host_format(&host, text)), STR_LIT(""), topic, offset, out);
 }
 
 /* ---- by key ---- */
@@ -135,7 +178,7 @@ static int add_waiting(struct rmq_client *c, const struct rmq_broker *b, const s
         /* Ignore errors: a user who may read the message's topic may lack the permission for a system topic. */
         if (ask_key(c, b->address, str_from(places[i].topic), q, &answer, IGNORED) || answer.code != RESP_SUCCESS)
             continue;
-        if (add_found(c, answer.body, b->name, out, count, err))
+        if (add_found(c, answer.body, b, out, count, err))
             return -1;
         for (size_t k = before; k < *count; k++) {
             struct rmq_found *f = &(*out)[k];
@@ -165,7 +208,7 @@ static int add_by_key(struct rmq_client *c, const struct rmq_broker *b, const st
         return -1;
     if (answer.code != RESP_SUCCESS)
         return answer.code == RESP_QUERY_NOT_FOUND ? 0 : sync_refused(b->address, &answer, err);
-    return add_found(c, answer.body, b->name, out, count, err);
+    return add_found(c, answer.body, b, out, count, err);
 }
 
 int rmq_find_key_at(struct rmq_client *c, const char *address, const struct rmq_key_query *q, struct rmq_found **out,

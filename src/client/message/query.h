@@ -11,6 +11,7 @@ enum rmq_wait { WAITS_NOT, WAITS_FOR_TIME, WAITS_FOR_PRODUCER /* a half message,
 struct rmq_found {
     struct msg_view v;      /* record, copied into the arena */
     struct str broker_name; /* broker that has the message; empty if unknown */
+    const char *address;    /* where rmq_find_... found it; NULL if it was found otherwise */
     enum rmq_wait waits;
     int64_t due_ms; /* approximate delivery time, for WAITS_FOR_TIME */
 };
@@ -21,10 +22,13 @@ struct rmq_found rmq_found_copy(struct arena *a, const struct msg_view *v, struc
 /* Returns the record at an offset of the broker's log, as it is stored. It is a view that is valid until the next
  * request. */
 int rmq_record_at(struct rmq_client *c, const char *address, int64_t offset, struct str *record, struct err *err);
-/* Finds a message by its offset id, on the broker that the id contains. If the message does not exist, *found is false
- * and the call succeeds. */
+/* Finds a message by its offset id, on the brokers that the name servers know. topic may be null. If no broker returns the
+ * message, or the id is none, *found is false and the call succeeds. */
 int rmq_find_offset_id(struct rmq_client *c, struct str topic, struct str id, struct rmq_found *out, bool *found,
                        struct err *err);
+/* Asks the address in the id, whatever is there, but only if the client does not sign. Not for servers. Returns whether the
+ * message was found. */
+bool rmq_find_unregistered(struct rmq_client *c, struct str topic, struct str id, struct rmq_found *out);
 
 struct rmq_key_query {
     struct str topic, key;

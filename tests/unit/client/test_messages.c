@@ -1,8 +1,11 @@
 /* Messages sent, pulled and found. */
+#include "client/admin/connection.h"
 #include "client/message/pull.h"
 #include "client/message/query.h"
 #include "client/message/send.h"
+#include "client/sync_client.h"
 #include "unit/canned_server.h"
+#include "wire/remoting/signature.h"
 
 #include <errno.h>
 #include <setjmp.h>
@@ -179,22 +182,78 @@ static void records_are_walked_until_something_is_no_record(void **state)
 
 /* ---- finding ---- */
 
+static const char ONE_BROKER[] =
+    "{'brokerAddrTable':{'b':{'brokerAddrs':{0:'HERE'},'brokerName':'b','cluster':'C'}},'clusterAddrTable':{'C':['b']}}";
+
+static struct msg_host host_of(const struct canned_server *s)
+{
+    int port;
+    assert_int_equal(sscanf(s->address, "127.0.0.1:%d", &port), 1);
+    return (struct msg_host){{127, 0, 0, 1}, 4, port};
+}
+
+static struct str record_of(const struct msg_host *stored_at, int64_t offset)
+{
+    static uint8_t record[256];
+    const struct msg m = {
+        .topic = STR_LIT("T"), .body = STR_LIT("x"), .born_host.addr_len = 4, .store_host = *stored_at};
+    msg_encode(record, &m);
+    put_be64(record + MSG_POS_PHYSICAL_OFFSET, (uint64_t)offset);
+    return str_make(record, msg_record_size(&m));
+}
+
+static struct str id_of(struct msg_host host, int64_t offset)
+{
+    static char id[MSG_ID_MAX];
+    return str_make(id, msg_id_format(id, &host, offset));
+}
+
+static bool finds(struct str id, struct rmq_found *found)
+{
+    bool there;
+    assert_int_equal(rmq_find_offset_id(&client, STR_LIT("T"), id, found, &there, &err), 0);
+    return there;
+}
+
 static void an_offset_id_names_the_broker(void **state)
 {
-    static const struct canned_answer answers[] = {{REQ_VIEW_MESSAGE_BY_ID, "offset=5"}};
+    const struct msg_host former = {{127, 0, 0, 1}, 4, 1};
+    const struct canned_answer answers[] = {{REQ_GET_BROKER_CLUSTER_INFO, .body = ONE_BROKER},
+                                            {REQ_VIEW_MESSAGE_BY_ID, "offset=5", .raw = record_of(&former, 5)}};
     struct rmq_found found;
-    char id[56];
-    int port;
-    bool there;
     BEGIN(answers);
-    assert_int_equal(sscanf(server.address, "127.0.0.1:%d", &port), 1);
-    const struct msg_host host = {{127, 0, 0, 1}, 4, port};
-    struct str text = str_make(id, msg_id_format(id, &host, 5));
-    assert_int_equal(rmq_find_offset_id(&client, STR_LIT("T"), text, &found, &there, &err), 0);
-    assert_false(there);
-    assert_int_equal(rmq_find_offset_id(&client, STR_LIT("T"), STR_LIT("xyz"), &found, &there, &err), -1);
-    assert_int_equal(err.code, EINVAL);
+    assert_true(finds(id_of(host_of(&server), 5), &found));
+    assert_true(str_eqz(found.broker_name, "b"));
+    assert_false(finds(id_of(host_of(&server), 6), &found));
+    assert_false(finds(STR_LIT("xyz"), &found));
     END_ASKED("33 topic=T offset=5\n");
+}
+
+/* Such as that of a former master, or one that the author of the id has chosen. */
+static void an_unregistered_address_gets_no_signature(void **state)
+{
+    static struct canned_server stranger;
+    canned_start(&stranger, NULL, 0);
+    const struct msg_host former = host_of(&stranger), other = {{127, 0, 0, 1}, 4, 1};
+    const struct canned_answer answers[] = {{REQ_GET_BROKER_CLUSTER_INFO, .body = ONE_BROKER},
+                                            {REQ_VIEW_MESSAGE_BY_ID, "offset=5", .raw = record_of(&former, 5)},
+                                            {REQ_CONSUME_MESSAGE_DIRECTLY, .body = "{}"}};
+    struct rem_signer *signer = rem_signer_new(STR_LIT("admin"), STR_LIT("secret"));
+    struct rmq_found found;
+    struct str result;
+    BEGIN(answers);
+    sync_client_sign_as(client.connections, signer);
+    assert_true(finds(id_of(former, 5), &found));
+    assert_int_equal(rmq_deliver(&client, &found, STR_LIT("G"), STR_LIT("c"), &result, &err), 0);
+    assert_false(finds(id_of(other, 5), &found)); /* another message is at that offset */
+    assert_false(finds(id_of(former, 6), &found));
+    assert_false(rmq_find_unregistered(&client, STR_LIT("T"), id_of(former, 6), &found));
+    sync_client_sign_as(client.connections, NULL);
+    assert_false(rmq_find_unregistered(&client, STR_LIT("T"), id_of(former, 7), &found));
+    end();
+    assert_string_equal(canned_stop(&stranger), "33 topic=T offset=7\n");
+    buf_free(&stranger.asked);
+    rem_signer_free(signer);
 }
 
 static void all_brokers_of_the_topic_are_asked_for_a_key(void **state)
@@ -285,6 +344,7 @@ int main(void)
         cmocka_unit_test(answers_of_several_pulls_are_told_apart),
         cmocka_unit_test(records_are_walked_until_something_is_no_record),
         cmocka_unit_test(an_offset_id_names_the_broker),
+        cmocka_unit_test(an_unregistered_address_gets_no_signature),
         cmocka_unit_test(all_brokers_of_the_topic_are_asked_for_a_key),
         cmocka_unit_test(a_waiting_message_is_due_by_the_rule_of_its_topic),
         cmocka_unit_test(the_newest_copy_of_a_dead_letter_counts),

@@ -83,7 +83,7 @@ int api_consume(struct api *a)
     struct str client = api_given(a, "client"), result;
     struct rmq_found m;
     if (str_is_null(topic) || str_is_null(id) || str_is_null(group) || str_is_null(client) ||
-        api_find_message(a, topic, id, &m) || rmq_deliver(a->client, &m.v.m, group, client, &result, &a->err))
+        api_find_message(a, topic, id, &m) || rmq_deliver(a->client, &m, group, client, &result, &a->err))
         return -1;
     const struct json *said = json_parse(&a->client->arena, result, &a->err);
     if (said == NULL)

@@ -182,37 +182,14 @@ static int by_key(struct message_search *s, const struct rmq_key_query *q)
     return 0;
 }
 
-/* Returns whether an offset id names a broker of this cluster. The id contains an address, and the console must not
- * connect to any address outside the cluster. */
-static bool is_of_cluster(struct api *a, struct str id, struct str *broker)
-{
-    struct cluster_info info;
-    struct msg_host host;
-    char address[64];
-    int64_t offset;
-    if (!msg_id_parse(id, &host, &offset) || rmq_cluster(a->client, &info, IGNORED))
-        return false;
-    struct str wanted = str_make(address, msg_host_format(&host, address));
-    for (size_t i = 0; i < info.broker_count; i++)
-        for (size_t j = 0; j < info.brokers[i].addr_count; j++)
-            if (str_eq(info.brokers[i].addrs[j].addr, wanted)) {
-                *broker = info.brokers[i].broker_name;
-                return true;
-            }
-    return false;
-}
-
 int api_find_message(struct api *a, struct str topic, struct str id, struct rmq_found *out)
 {
     const struct rmq_key_query q = {.topic = topic, .key = id, .unique = true, .end_ms = INT64_MAX, .max = COPIES_MAX};
     struct rmq_found *found;
-    struct str broker;
     bool there;
     size_t n;
-    if (is_of_cluster(a, id, &broker) && rmq_find_offset_id(a->client, topic, id, out, &there, IGNORED) == 0 && there) {
-        out->broker_name = broker;
+    if (rmq_find_offset_id(a->client, topic, id, out, &there, IGNORED) == 0 && there)
         return 0;
-    }
     if (rmq_find_key(a->client, &q, &found, &n, &a->err))
         return -1;
     if (n == 0)

@@ -407,19 +407,18 @@ static bool get_consumer_running_info(struct admin_ask *a, const void *request, 
 
 /* Lets a client consume a message, through the message's broker if it is not connected to this server. */
 static bool deliver(struct admin_ask *a, const struct pb_verify_message_request *rq, struct str group,
-                    const struct msg *m, struct str *result)
+                    const struct rmq_found *found, struct str *result)
 {
-    char address[64];
+    const struct msg *m = &found->v.m;
     struct str record;
-    msg_host_format(&m->store_host, address);
-    if (rmq_record_at(a->client, address, m->physical_offset, &record, &a->err))
+    if (rmq_record_at(a->client, found->address, m->physical_offset, &record, &a->err))
         return admin_failed(a);
     const struct consume_question q = {
         .group = group, .client_id = rq->client_id, .msg_id = rq->message_id, .topic = m->topic, .record = record};
     enum admin_asked own = admin_ask_own(a, rq->client_id, &(const struct admin_question){.consume = &q}, result);
     if (own != ADMIN_NOT_HERE)
         return own == ADMIN_ANSWERED;
-    return rmq_deliver(a->client, m, group, rq->client_id, result, &a->err) == 0 ||
+    return rmq_deliver(a->client, found, group, rq->client_id, result, &a->err) == 0 ||
            status_set(&a->status, PB_NOT_FOUND, "client %.*s of group %.*s cannot be asked: %s", STR_ARG(rq->client_id),
                       STR_ARG(group), a->err.text);
 }
@@ -440,7 +439,7 @@ static bool verify_message(struct admin_ask *a, const void *request, void *respo
     if (n == 0)
         return status_set(&a->status, PB_MESSAGE_NOT_FOUND, "topic %.*s has no message %.*s", STR_ARG(topic),
                           STR_ARG(rq->message_id));
-    if (!deliver(a, rq, group, &found->v.m, &result))
+    if (!deliver(a, rq, group, found, &result))
         return false;
     return str_eqz(json_str(json_parse(a->arena, result, NULL), "consumeResult"), "CR_SUCCESS") ||
            status_set(&a->status, PB_FAILED_TO_CONSUME_MESSAGE, "client %.*s could not consume the message: %.*s",
