@@ -42,6 +42,16 @@ def a_body_that_looks_like_a_record(shop, bank, judge):
         judge.fail("a forged half message", "ends the bank's transaction")
 
 
+def a_body_that_looks_like_a_damaged_record(shop, bank, judge):
+    at = send_forged(shop, lambda at: record(shop.topic, b"intact", {}, at).replace(b"intact", b"broken"))
+    shop.connection.call(VIEW, {"offset": at})
+    shop.connection.call(SEND_BACK, {"offset": at, "group": shop.group, "delayLevel": -1})
+    for server in ("master", "slave"):
+        with open(f"{server}.log", "rb") as log:
+            if b"damaged message" in log.read():
+                judge.fail("a forged record with a wrong CRC", f"is reported as damage by the {server}")
+
+
 def a_retry_that_becomes_a_dead_letter(shop, bank, judge):
     shop.send(f"%RETRY%{shop.group}", retries=99, INNER_MULTI_DISPATCH=bank.lite)
     shop.send(f"%RETRY%{shop.group}", retries=99, **{"__LITE_TOPIC": f"s1,{bank.lite}"})
@@ -130,6 +140,7 @@ def own_retries(shop, bank, judge):
 
 CASES = (
     a_body_that_looks_like_a_record,
+    a_body_that_looks_like_a_damaged_record,
     a_retry_that_becomes_a_dead_letter,
     copies_with_the_queues_of_the_bank,
     properties_in_names,

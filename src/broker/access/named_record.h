@@ -21,7 +21,7 @@ MUST_USE static inline enum read_verdict named_record_read(struct store *s, cons
                                                            struct msg_view *view)
 {
     size_t before = out->len;
-    enum read_verdict found = store_read(s, physical_offset, out, view);
+    enum read_verdict found = store_read_named(s, physical_offset, out, view);
     if (found == READ_FOUND && !named_record_is_believed(c))
         found = store_lists(s, physical_offset, &view->m);
     if (found != READ_FOUND)

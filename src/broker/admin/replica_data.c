@@ -4,6 +4,7 @@
 #include "broker/ha/replicas.h"
 #include "os/mapping.h"
 #include "store/queue/consumequeue.h"
+#include "store/read/listed.h"
 
 enum { PIECE_BYTES = 1 << 20, PIECE_MESSAGES = 1024 };
 
@@ -95,7 +96,7 @@ static bool one_record(struct broker *b, const struct caller *c, int64_t offset,
     struct msg_view v;
     /* Before its log this broker would ask a replica in turn. */
     enum read_verdict verdict =
-        offset < store_log_begin(b->store) ? READ_EXPIRED : store_read(b->store, offset, out, &v);
+        offset < store_log_begin(b->store) ? READ_EXPIRED : store_read_named(b->store, offset, out, &v);
     if (read_must_wait(verdict))
         return refuse(no, REFUSED_SERVICE_NOT_AVAILABLE, "the message %s", read_verdict_text(verdict));
     if (verdict != READ_FOUND)

@@ -11,5 +11,8 @@
 MUST_USE enum read_verdict store_lists(struct store *s, int64_t physical_offset, const struct msg *m);
 /* The same without blocking: false also if the entry is not in memory. */
 bool store_lists_now(struct store *s, int64_t physical_offset, const struct msg *m);
+/* Like store_read, for an offset that a client has named: a wrong CRC counts as damage only if a queue has the record. */
+MUST_USE enum read_verdict store_read_named(struct store *s, int64_t physical_offset, struct buf *out,
+                                            struct msg_view *view);
 
 #endif

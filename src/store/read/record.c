@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "base/array.h"
+#include "store/read/listed.h"
 #include "store/read/older_int.h"
 #include "store/read/read_int.h"
 
@@ -21,6 +22,7 @@ struct record_copy {
     struct store_window *window;
     struct buf *out;
     size_t before; /* length of `out` before the read */
+    bool named;    /* the offset comes from a client */
 };
 
 static bool has(const struct store_window *w, int64_t at, size_t n)
@@ -119,6 +121,13 @@ static enum read_verdict read_log(struct store *s, int64_t at, struct record_cop
         return READ_UNREADABLE;
     if (r == LOG_READ_OK && store_record_intact(s, view))
         return at + view->size > visible ? READ_NOT_YET : READ_FOUND;
+    if (r == LOG_READ_OK && c->named) {
+        /* What looks like a damaged record may be part of a body. It is neither reported nor overwritten. */
+        enum read_verdict listed = store_lists(s, at, &view->m);
+        if (listed == READ_UNREADABLE || (listed == READ_NOT_YET && store_rebuilding(s)))
+            return listed;
+        r = listed == READ_FOUND ? r : LOG_READ_NO_RECORD;
+    }
     enum read_verdict verdict = store_restore(s, at, r == LOG_READ_OK ? (int32_t)view->size : 0);
     if (verdict == READ_DAMAGED && r != LOG_READ_NO_RECORD) /* clients also ask for offsets that never had a record */
         store_report_damage(s, at, r == LOG_READ_OK ? view : NULL,
@@ -154,13 +163,23 @@ static enum read_verdict read_record(struct store *s, int64_t at, struct record_
     return at < clog_max(s->log) ? store_note_read(s, NULL, at, verdict) : verdict;
 }
 
-enum read_verdict store_read(struct store *s, int64_t physical_offset, struct buf *out, struct msg_view *view)
+static enum read_verdict append_record(struct store *s, int64_t at, bool named, struct buf *out, struct msg_view *view)
 {
-    struct record_copy c = {.out = out, .before = out->len};
-    enum read_verdict verdict = read_record(s, physical_offset, &c, view);
+    struct record_copy c = {.out = out, .before = out->len, .named = named};
+    enum read_verdict verdict = read_record(s, at, &c, view);
     if (verdict != READ_FOUND)
         out->len = c.before;
     return verdict;
+}
+
+enum read_verdict store_read(struct store *s, int64_t physical_offset, struct buf *out, struct msg_view *view)
+{
+    return append_record(s, physical_offset, false, out, view);
+}
+
+enum read_verdict store_read_named(struct store *s, int64_t physical_offset, struct buf *out, struct msg_view *view)
+{
+    return append_record(s, physical_offset, true, out, view);
 }
 
 enum read_verdict store_read_next(struct store *s, int64_t physical_offset, struct store_window *w,
