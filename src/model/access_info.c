@@ -1,5 +1,6 @@
 #include "model/access_info.h"
 
+#include "base/map.h"
 #include "model/json_fields.h"
 
 bool user_info_read(const struct json *json, struct user_info *out)
@@ -114,4 +115,54 @@ void acl_keep_resources(struct acl_info *acl, struct str filter)
             policies[kept++] = (struct policy){policies[i].type, entries, n};
     }
     acl->policy_count = kept;
+}
+
+static void add_texts(struct buf *key, const struct str *texts, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        buf_printf(key, "%zu:%.*s", texts[i].len, STR_ARG(texts[i]));
+    buf_add_byte(key, ';');
+}
+
+/* Adds the policy's entries to `seen`, and copies those that were not in it to `out`, unless that is NULL. */
+static bool note_entries(struct map *seen, const struct policy *p, struct policy_entry *out, size_t *count)
+{
+    struct buf key = {0};
+    bool ok = true;
+    for (size_t i = 0; ok && i < p->entry_count; i++) {
+        const struct policy_entry *e = &p->entries[i];
+        void *before = NULL;
+        buf_clear(&key);
+        add_texts(&key, (const struct str[]){p->type, e->resource, e->decision}, 3);
+        add_texts(&key, e->actions, e->action_count);
+        add_texts(&key, e->source_ips, e->source_ip_count);
+        ok = buf_ok(&key) && map_put(seen, buf_str(&key), seen, &before);
+        if (out && before == NULL)
+            out[(*count)++] = *e;
+    }
+    buf_free(&key);
+    return ok;
+}
+
+bool acl_add_missing(struct arena *a, struct acl_info *to, const struct acl_info *more)
+{
+    struct map seen = {0};
+    struct policy *all = arena_alloc(a, (to->policy_count + more->policy_count + 1) * sizeof *all);
+    size_t n = 0;
+    bool ok = all != NULL;
+    for (; ok && n < to->policy_count; n++) {
+        all[n] = to->policies[n];
+        ok = note_entries(&seen, &all[n], NULL, NULL);
+    }
+    for (size_t i = 0; ok && i < more->policy_count; i++) {
+        const struct policy *p = &more->policies[i];
+        struct policy_entry *missing = arena_alloc(a, (p->entry_count + 1) * sizeof *missing);
+        all[n] = (struct policy){p->type, missing, 0};
+        ok = missing && note_entries(&seen, p, missing, &all[n].entry_count);
+        n += all[n].entry_count > 0;
+    }
+    map_free(&seen, NULL);
+    if (ok)
+        *to = (struct acl_info){to->subject, all, n};
+    return ok;
 }

@@ -50,6 +50,8 @@ bool acl_info_read(struct arena *a, const struct json *json, struct acl_info *ou
 void acl_info_write(struct jw *w, const struct acl_info *acl);
 /* Removes entries whose resource does not contain the filter. The arrays of `acl` must be writable. */
 void acl_keep_resources(struct acl_info *acl, struct str filter);
+/* Adds the entries of `more` that `to` lacks, as views. Returns false if out of memory. */
+bool acl_add_missing(struct arena *a, struct acl_info *to, const struct acl_info *more);
 /* Writes the member "policies" into an object that the caller has begun. */
 void acl_policies_write(struct jw *w, const struct acl_info *acl);
 

@@ -17,7 +17,7 @@ from harness.protocols.http2 import field
 
 from .checks import add_user, allow, run_checks, send_fields, wait_until_ready
 from .clients import Console, Grpc, Remoting, secret_of
-from .servers import BROKER, CONSOLE, NAMES, PORTS, Servers
+from .servers import BROKER, CONSOLE, NAMES, PORTS, USERS, Servers
 
 NEAR, FAR, GUESSER, PROMETHEUS = (f"198.51.100.{n}" for n in (7, 8, 9, 10))
 NO_PERMISSION, OK, UNAUTHORIZED = 16, 20000, 40100
@@ -190,6 +190,21 @@ def a_good_login_does_not_reset_the_count_of_wrong_ones(servers):
         assert [login("admin", "wrong") for _ in range(2)] == [401, 429]
 
 
+def a_proxy_uses_the_policies_of_all_brokers(servers):
+    keys = USERS | {"brokerName": "broker-b", "mappedFileSizeCommitLog": BROKER["mappedFileSizeCommitLog"]}
+    servers.spawn("other", f"broker -n {NAMES} --data other --listen 127.0.0.1 --broker-port 10931 --grpc-port -1", keys)
+    wait_until_ready(servers, "other")
+    for topic, port in (("only-a", MASTER[0]), ("only-b", 10931)):
+        broker = ("-b", f"127.0.0.1:{port}")
+        servers.admin("updateTopic", *broker, "-t", topic)
+        servers.admin("createUser", *broker, "-u", "spread", "-p", secret_of("spread"))
+        servers.admin("createAcl", *broker, "-s", "User:spread", "-r", f"Topic:{topic}", "-a", "Pub", "-d", "Allow")
+    client = Grpc(PROXY[1], "spread")
+    for topic in ("only-a", "only-b"):
+        until(lambda topic=topic: status(client.call("QueryRoute", {1: {2: topic}})) == OK, 60, f"the proxy allows {topic}")
+    assert status(client.call("QueryRoute", {1: {2: "payments"}})) == UNAUTHORIZED
+
+
 def white_lists_count_for_clients_only(servers):
     servers.stop()
     servers.processes.clear()
@@ -231,6 +246,7 @@ run_checks(
         metrics_show_a_user_only_what_it_may_see,
         a_login_needs_the_secret,
         a_good_login_does_not_reset_the_count_of_wrong_ones,
+        a_proxy_uses_the_policies_of_all_brokers,
         white_lists_count_for_clients_only,
     ],
 )

@@ -286,15 +286,6 @@ static int read_user(struct rmq_client *c, const char *at, struct str name, stru
     return 0;
 }
 
-static void add_policies(struct arena *a, struct acl_info *to, const struct acl_info *more)
-{
-    struct policy *all = need(arena_alloc(a, (to->policy_count + more->policy_count + 1) * sizeof *all));
-    for (size_t i = 0; i < to->policy_count + more->policy_count; i++)
-        all[i] = i < to->policy_count ? to->policies[i] : more->policies[i - to->policy_count];
-    to->policies = all;
-    to->policy_count += more->policy_count;
-}
-
 /* Reads a user from the first broker that answers, as users are the same on all. Policies are collected from all: those
  * for a topic may be only on its brokers, which check again. */
 static int ask_user(struct cluster_metadata *m, struct rmq_client *c, struct str name, struct user_answer *u,
@@ -318,7 +309,7 @@ static int ask_user(struct cluster_metadata *m, struct rmq_client *c, struct str
             if (!u->found || str_ieq(u->user.type, STR_LIT("Super")))
                 return 0;
         } else if (one.found && !str_ieq(one.user.type, STR_LIT("Super"))) {
-            add_policies(&c->arena, &u->acl, &one.acl);
+            need_ok(acl_add_missing(&c->arena, &u->acl, &one.acl));
         }
     }
     return answered ? 0 : -1;
