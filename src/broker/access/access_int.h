@@ -99,6 +99,7 @@ struct access_user *access_make_user(struct access *a, const struct user_info *i
 /* Adds or replaces a user. Call with file.lock held. Returns false if out of memory. */
 bool access_put(struct access *a, struct access_user *u);
 void access_drop(struct access *a, struct str name);
+void access_free_users(struct access *a);
 
 /* Returns whether the address is in trustedAddresses, and not of this machine. */
 bool access_is_other_trusted(const struct access *a, const struct net_address *from);

@@ -1,0 +1,90 @@
+/*
+ * Decides what a user may do. Super users may do everything; for others the rules of their policies decide (policies.c). A
+ * guest may do everything, but may change the server itself from allowed addresses only.
+ */
+#include "broker/access/access_int.h"
+
+#include "base/log.h"
+#include "message/multi_dispatch.h"
+
+static bool guest_may(const struct access *a, const struct net_address *from, enum resource type, struct refusal *no)
+{
+    struct err err;
+    return type != RESOURCE_SERVER || administration_check(&a->administration, from, &err) == 0 ||
+           refuse(no, REFUSED_NO_PERMISSION, "%s, or use users: authenticationEnabled=true", err.text);
+}
+
+static bool rules_let(const struct access_user *u, const struct net_address *from, unsigned permissions,
+                      enum resource type, struct str name, struct refusal *no)
+{
+    enum verdict v = rules_judge(u->rules, type, name, permissions, from);
+    char host[64], needed[PERMISSION_NAMES];
+    /* The refusal has the text of Java's broker, followed by the permission needed. */
+    return v == VERDICT_ALLOW ||
+           refuse(no, REFUSED_NO_PERMISSION, "User:%.*s has no permission to access %s:%.*s from %.*s, %s Needed: %s",
+                  STR_ARG(u->info.username), resource_type_name(type), STR_ARG(str_is_null(name) ? STR_LIT("*") : name),
+                  STR_ARG(net_address_host(from, host)),
+                  v == VERDICT_DENY ? "the decision is deny." : "no matched policies.",
+                  permission_names(permissions, needed));
+}
+
+/* Topics whose names derive from others have the permissions of those. */
+static bool user_may(const struct access_user *u, const struct net_address *from, unsigned permissions,
+                     enum resource type, struct str name, struct refusal *no)
+{
+    static const struct str retry = STR_LIT("%RETRY%");
+    struct str owner, rest;
+    if (type == RESOURCE_SERVER || type == RESOURCE_CLUSTER)
+        return rules_let(u, from, permissions, RESOURCE_CLUSTER,
+                         str_is_null(name) ? str_from(u->access->cluster) : name, no);
+    if (type != RESOURCE_TOPIC || name.len == 0 || name.ptr[0] != '%')
+        return rules_let(u, from, permissions, type, name, no);
+    if (!str_starts(name, retry))
+        return rules_let(u, from, permissions, type, msg_lite_parse(name, &owner, &rest) ? owner : name, no);
+    /* A permission for a group includes the group's retry topic. That of pops, GROUP+TOPIC, needs both. */
+    rest = str_skip(name, retry.len);
+    permissions |= permissions & MAY_PUB ? MAY_SUB : 0;
+    const char *plus = rest.len ? memchr(rest.ptr, '+', rest.len) : NULL;
+    owner = plus ? str_make(rest.ptr, (size_t)(plus - rest.ptr)) : rest;
+    return rules_let(u, from, permissions, RESOURCE_GROUP, owner, no) &&
+           (plus == NULL || rules_let(u, from, permissions, RESOURCE_TOPIC, str_skip(rest, owner.len + 1), no));
+}
+
+bool access_lets(const struct access_user *u, const struct net_address *from, unsigned permissions, enum resource type,
+                 struct str name, struct refusal *no)
+{
+    if (u->kind == USER_GUEST)
+        return guest_may(u->access, from, type, no);
+    if (u->kind == USER_UNASKED || (u->kind == USER_KNOWN && (u->super || !u->access->authorization)))
+        return true;
+    if (u->kind == USER_NOBODY)
+        return refuse(no, REFUSED_NO_PERMISSION,
+                      "Authorization failed. Please verify your access rights and try again.");
+    return user_may(u, from, permissions, type, name, no);
+}
+
+bool access_may(const struct access_user *u, const struct net_address *from, unsigned permissions, enum resource type,
+                struct str name, struct refusal *no)
+{
+    if (access_lets(u, from, permissions, type, name, no))
+        return true;
+    LOG_LIMITED(LOG_WARN, "broker", "refused: %s", no->text);
+    return false;
+}
+
+struct str access_holder(const struct access_user *u)
+{
+    return u == NULL ? STR_NULL : u->kind == USER_NOBODY ? STR_LIT("") : access_user_name(u);
+}
+
+bool access_holder_may(struct access *a, struct str holder, const struct net_address *from, unsigned permissions,
+                       enum resource type, struct str name)
+{
+    struct refusal no;
+    if (str_is_null(holder) || !a->authorization)
+        return true;
+    const struct access_user *u = access_find(a, holder);
+    bool may = u && u->enabled && access_lets(u, from, permissions, type, name, &no);
+    access_release(u);
+    return may;
+}
