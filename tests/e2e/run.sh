@@ -56,6 +56,7 @@
 #   rebuild   lost folders are built again, while old messages are read
 #   controller  the controllers choose the master of two Java brokers, over deaths of both
 #   takeover  a controller of ours takes the place of Java's while Java brokers run
+#   legacy    with users, Java's brokers and controllers work with ours if legacyServers lists them
 #   kill      kill -9 during production, with asynchronous and synchronous flush
 #   clib      libcrocket, the C client library: producers
 #   clib_consume  its consumers, in groups with Java's

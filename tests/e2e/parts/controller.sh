@@ -17,15 +17,17 @@ controller_peers() {
 
 controller_addresses() { controller_peers | sed 's/n[0-9]-//g'; }
 
-# controller_start KIND NUMBER DIR: leaves its process id in DIR/nNUMBER.pid.
+# controller_start KIND NUMBER DIR [key=value ...]: leaves its process id in DIR/nNUMBER.pid.
 controller_start() {
-    local kind=$1 id=n$2 dir=$3
+    local kind=$1 id=n$2 dir=$3 setting
+    shift 3
     cat >"$dir/$id.conf" <<END
 controllerDLegerGroup=e2e
 controllerDLegerPeers=$(controller_peers)
 controllerDLegerSelfId=$id
 controllerStorePath=$dir/store
 END
+    for setting; do echo "$setting"; done >>"$dir/$id.conf"
     : >>"$dir/$id.log"
     if [ "$kind" = oracle ]; then
         echo mappedFileSize=10485760 >>"$dir/$id.conf"
