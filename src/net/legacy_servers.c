@@ -27,14 +27,19 @@ struct legacy_host {
     int64_t used_ms;   /* when it was last treated as a legacy server; 0: never */
 };
 
+struct paths {
+    char **at;
+    size_t count;
+};
+
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t saved = PTHREAD_COND_INITIALIZER;
 static struct legacy_state {
     struct trusted listed;
     bool only_listed, open;
-    struct map hosts; /* struct legacy_host by "HOST", and by "HOST:PORT" for servers that this one connects to */
-    char **files;     /* those of upgraded stores */
-    size_t file_count;
+    struct map hosts;      /* struct legacy_host by "HOST", and by "HOST:PORT" for servers that this one connects to */
+    struct paths upgraded; /* files of upgraded stores */
+    struct paths without_users; /* files of stores that run without users now */
     bool saving, unsaved;
 } state;
 
@@ -65,7 +70,7 @@ static bool is_recent(int64_t then_ms, int64_t within_ms)
 static bool is_not_upgraded(struct str name)
 {
     const struct legacy_host *h = map_get(&state.hosts, name);
-    return !state.only_listed && state.file_count && !(h && h->has_nonce);
+    return !state.only_listed && state.upgraded.count && !(h && h->has_nonce);
 }
 
 static bool has_signed(const struct net_address *a)
@@ -86,6 +91,19 @@ static void note_use(const struct net_address *a)
 
 /* ---- the files ---- */
 
+static void add_path(struct paths *p, const char *file)
+{
+    p->at = need(realloc(p->at, (p->count + 1) * sizeof *p->at));
+    p->at[p->count++] = need(strdup(file));
+}
+
+static void free_paths(struct paths *p)
+{
+    for (size_t i = 0; i < p->count; i++)
+        free(p->at[i]);
+    free(p->at);
+}
+
 static void save_files(void *unused)
 {
     pthread_mutex_lock(&lock);
@@ -96,10 +114,11 @@ static void save_files(void *unused)
         for (struct map_slot *s = NULL; (s = map_next(&state.hosts, s));)
             if (((const struct legacy_host *)s->value)->has_nonce)
                 buf_printf(&text, "%.*s\n", STR_ARG(s->key));
-        for (size_t i = 0; buf_ok(&text) && i < state.file_count; i++) {
-            const char *file = state.files[i];
+        for (size_t i = 0; buf_ok(&text) && i < state.upgraded.count; i++) {
+            const char *file = state.upgraded.at[i];
             pthread_mutex_unlock(&lock);
-            int r = fs_replace(fs_real(), file, text.data, text.len);
+            /* An operator who has turned users off removes the file. */
+            int r = fs_exists(fs_real(), file) ? fs_replace(fs_real(), file, text.data, text.len) : 0;
             if (r)
                 LOG(LOG_WARN, "server",
                     "cannot write %s: %s; after a restart, its hosts are let in until they sign again", file,
@@ -125,8 +144,7 @@ static void add_upgraded(const char *file, struct str hosts)
 {
     struct str one;
     pthread_mutex_lock(&lock);
-    state.files = need(realloc(state.files, (state.file_count + 1) * sizeof *state.files));
-    state.files[state.file_count++] = need(strdup(file));
+    add_path(&state.upgraded, file);
     while (str_item(&hosts, '\n', &one))
         add_host(one)->has_nonce = true;
     pthread_mutex_unlock(&lock);
@@ -160,21 +178,44 @@ int legacy_servers_add_store(const char *file, bool has_run, struct err *err)
     return 0;
 }
 
-void legacy_servers_add_open(const char *file)
+int legacy_servers_add_open_store(const char *file, struct err *err)
 {
-    const struct fs *fs = fs_real();
-    int r = file && fs_exists(fs, file) ? fs->unlink(fs, file) : 0;
-    if (r)
-        LOG(LOG_WARN, "server", "cannot remove %s: %s", file, strerror(-r));
+    if (!fs_exists(fs_real(), file)) {
+        legacy_servers_add_open();
+        return 0;
+    }
+    LOG(LOG_WARN, "audit",
+        "this store has run with users, but now anyone may use it: set authenticationEnabled=true, or remove %s if that is "
+        "intended",
+        file);
+    pthread_mutex_lock(&lock);
+    add_path(&state.without_users, file);
+    pthread_mutex_unlock(&lock);
+    return legacy_servers_add_store(file, true, err);
+}
+
+void legacy_servers_add_open(void)
+{
     pthread_mutex_lock(&lock);
     state.open = true;
     pthread_mutex_unlock(&lock);
 }
 
+const char *legacy_servers_users_off(void)
+{
+    for (size_t i = 0;; i++) {
+        pthread_mutex_lock(&lock);
+        const char *file = i < state.without_users.count ? state.without_users.at[i] : NULL;
+        pthread_mutex_unlock(&lock);
+        if (file == NULL || fs_exists(fs_real(), file))
+            return file;
+    }
+}
+
 bool legacy_servers_upgraded_store(void)
 {
     pthread_mutex_lock(&lock);
-    bool is = state.file_count && !state.only_listed;
+    bool is = state.upgraded.count && !state.only_listed;
     pthread_mutex_unlock(&lock);
     return is;
 }
@@ -193,9 +234,8 @@ void legacy_servers_end(void)
         pthread_cond_wait(&saved, &lock);
     trusted_free(&state.listed);
     map_free(&state.hosts, free);
-    for (size_t i = 0; i < state.file_count; i++)
-        free(state.files[i]);
-    free(state.files);
+    free_paths(&state.upgraded);
+    free_paths(&state.without_users);
     state = (struct legacy_state){0};
     pthread_mutex_unlock(&lock);
 }
@@ -210,7 +250,7 @@ static struct str with_port(const struct net_address *a, char text[64])
 static void note_upgraded(struct str name)
 {
     pthread_mutex_lock(&lock);
-    struct legacy_host *h = state.file_count ? add_host(name) : map_get(&state.hosts, name);
+    struct legacy_host *h = state.upgraded.count ? add_host(name) : map_get(&state.hosts, name);
     if (h && !h->has_nonce) {
         h->has_nonce = true;
         save_soon();

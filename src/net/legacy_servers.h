@@ -25,9 +25,13 @@ void legacy_servers_end(void); /* waits for the files, and forgets everything */
 
 /* Adds a store with users, before it is opened. has_run: it has data already. */
 int legacy_servers_add_store(const char *file, bool has_run, struct err *err);
-/* Adds a part without users or without a store, such as a proxy: it signs for every server that gives no nonce. file: the
- * one to remove, so that users can be turned on machine by machine; may be NULL. */
-void legacy_servers_add_open(const char *file);
+/* Adds a store without users. If it has a file, it has had users: the file stays in force, as this start may be a mistake.
+ * Otherwise like legacy_servers_add_open. */
+int legacy_servers_add_open_store(const char *file, struct err *err);
+/* Adds a part without a store, such as a proxy: it signs for every server that gives no nonce. */
+void legacy_servers_add_open(void);
+/* Returns the file of a store that has had users and runs without, until it is removed; NULL: none. May block. */
+const char *legacy_servers_users_off(void);
 /* Returns whether a store of this process ran before with an earlier release, or without users. */
 bool legacy_servers_upgraded_store(void);
 

@@ -68,7 +68,15 @@ gets_log && fail 'the replication port gives the log to its own machine'
 refused 'username cannot be null' nobody admin brokerStatus -b 127.0.0.1:20000
 "$crocket" admin brokerStatus -b 127.0.0.1:20000 >out 2>&1 || fail 'the filter server refuses a super user'
 stop
-rm server/config/legacy-servers # as after an upgrade
+server --set authenticationEnabled=false --set authorizationEnabled=false
+grep -q 'has run with users, but now anyone may use it' server.log || fail 'the log does not say that users are off'
+is_told() { "$crocket" doctor 2>&1 | grep 'runs without users.*legacy-servers'; }
+is_not_told() { ! is_told; }
+await is_told
+grep -qx strict server/config/legacy-servers || fail 'a start without users has changed the record of legacy servers'
+rm server/config/legacy-servers # and the next start is as after an upgrade
+await is_not_told
+stop
 server
 gets_log && fail 'the replication port of an upgraded store gives the log to its own machine'
 stop

@@ -54,7 +54,7 @@ static void look_at_clock(struct background *bg, int64_t now)
     bg->apart = apart;
 }
 
-/* Reports that the configuration still has an old secret, and legacy servers. All brokers of a machine have the same configuration, so only
+/* Reports that the configuration still has an old secret or no users any more, and legacy servers. All brokers of a machine have the same configuration, so only
  * the one whose home it is does that. */
 static void look_at_secret(const struct broker *b)
 {
@@ -66,6 +66,7 @@ static void look_at_secret(const struct broker *b)
         own_trouble_is_over(b, TROUBLE_SECRET_OLD);
     char hosts[LEGACY_SERVERS_TEXT];
     own_trouble(b, TROUBLE_LEGACY_SERVER, is_home && legacy_servers_unlisted(hosts) ? hosts : NULL);
+    own_trouble(b, TROUBLE_USERS_OFF, is_home ? legacy_servers_users_off() : NULL);
 }
 
 static void look_at_reads(const struct broker *b)

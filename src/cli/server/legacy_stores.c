@@ -10,10 +10,7 @@
 
 static int add_store(const char *file, bool has_users, bool has_run, struct err *err)
 {
-    if (has_users)
-        return legacy_servers_add_store(file, has_run, err);
-    legacy_servers_add_open(file);
-    return 0;
+    return has_users ? legacy_servers_add_store(file, has_run, err) : legacy_servers_add_open_store(file, err);
 }
 
 int legacy_broker_store(const struct broker_conf *b, const struct store_conf *s, struct err *err)

@@ -219,7 +219,7 @@ static int proxy_role_start(struct server_process *s, struct err *err)
             err, EINVAL,
             "authenticationEnabled=true: the proxy must be a super user of its cluster to check others. Set "
             "the keys of one with ROCKETMQ_ACCESS_KEY and ROCKETMQ_SECRET_KEY, or innerClientAuthenticationCredentials");
-    legacy_servers_add_open(NULL);
+    legacy_servers_add_open();
     return start_proxy(s, c->broker.grpcServerPort, err);
 }
 

@@ -43,6 +43,7 @@ NOT_TRIED = {
     "replica-old-master": "lasts only while a machine does not reach any controller",
     "replica-refused": "takes fixed roles: controllers refuse such a broker earlier (`tests/program/refused_replica.sh`)",
     "legacy-server": "takes a cluster in the middle of an upgrade (`tests/e2e/signing.sh`)",
+    "users-off": "takes a store that has had users (`tests/program/closed_ports.sh`)",
     "replica-stuck": "for causes that no other row has",
     "replica-lacks": "passes by itself",
     "replica-differs": "passes by itself when the repair is done",

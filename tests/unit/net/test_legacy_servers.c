@@ -85,7 +85,7 @@ static void the_list_replaces_all_other_reasons(void **state)
 {
     char hosts[LEGACY_SERVERS_TEXT];
     restart("192.0.2.7", true);
-    legacy_servers_add_open(NULL);
+    legacy_servers_add_open();
     legacy_servers_note_nonce(&member);
     legacy_servers_note_signature(&other);
     assert_true(counts(&member));
@@ -95,10 +95,34 @@ static void the_list_replaces_all_other_reasons(void **state)
     assert_false(counts(&member) || counts(&other));
 }
 
-static void a_start_without_users_lets_them_be_turned_on_again(void **state)
+static void restart_without_users(void)
+{
+    legacy_servers_end();
+    assert_int_equal(legacy_servers_begin(NULL, &err), 0);
+    assert_int_equal(legacy_servers_add_open_store(file, &err), 0);
+}
+
+static void a_start_without_users_keeps_a_store_strict(void **state)
 {
     restart(NULL, false);
-    legacy_servers_add_open(file);
+    assert_null(legacy_servers_users_off());
+    restart_without_users();
+    assert_string_equal(legacy_servers_users_off(), file);
+    assert_false(counts(&member));
+    restart(NULL, true);
+    assert_false(counts(&member));
+}
+
+static void without_the_file_users_can_be_turned_on_as_at_first(void **state)
+{
+    restart(NULL, true);
+    restart_without_users();
+    assert_int_equal(remove(file), 0);
+    assert_null(legacy_servers_users_off());
+    legacy_servers_note_nonce(&member);
+    restart_without_users();
+    assert_null(legacy_servers_users_off());
+    assert_true(legacy_servers_get_signature(&member));
     restart(NULL, true);
     assert_true(counts(&member));
 }
@@ -110,7 +134,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_member_counts_until_it_has_signed_with_a_nonce, setup, teardown),
         cmocka_unit_test_setup_teardown(a_member_that_went_back_counts_while_it_signs, setup, teardown),
         cmocka_unit_test_setup_teardown(the_list_replaces_all_other_reasons, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_start_without_users_lets_them_be_turned_on_again, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_start_without_users_keeps_a_store_strict, setup, teardown),
+        cmocka_unit_test_setup_teardown(without_the_file_users_can_be_turned_on_as_at_first, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
