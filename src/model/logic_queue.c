@@ -3,10 +3,17 @@
 
 #include <errno.h>
 
+#define BROKER_PREFIX "__syslo__"
+
+bool logic_queue_is_broker(struct str broker_name)
+{
+    return str_starts(broker_name, STR_LIT(BROKER_PREFIX));
+}
+
 struct str logic_queue_broker(struct arena *arena, struct str scope)
 {
     bool global = str_eqz(scope, MAPPING_SCOPE_GLOBAL);
-    const char *name = arena_printf(arena, "__syslo__%.*s", STR_ARG(global ? str_skip(scope, 2) : scope));
+    const char *name = arena_printf(arena, BROKER_PREFIX "%.*s", STR_ARG(global ? str_skip(scope, 2) : scope));
     return name ? str_from(name) : STR_NULL;
 }
 

@@ -14,6 +14,7 @@
 
 /* Returns the broker name that clients use for the queues of topics with this scope. Null when out of memory. */
 struct str logic_queue_broker(struct arena *arena, struct str scope);
+bool logic_queue_is_broker(struct str broker_name); /* returns whether it is a name from logic_queue_broker */
 
 /* ---- finding queues and segments ---- */
 

@@ -157,6 +157,9 @@ void offsets_save(crocket_consumer *k);
 void pull_next(struct process_queue *q);
 /* Adds a received message to the queue; pop_handle is null for pulls. Returns false when out of memory. */
 bool pull_take_message(struct process_queue *q, const struct msg *m, struct str pop_handle);
+/* Notes an answer to a pull or pop. Normally those wait at the broker until there are messages; if answers without
+ * progress come at once, the queue pauses. */
+void pull_answered(struct process_queue *q, bool progress);
 void pull_went_on(struct process_queue *q); /* passes new messages to the application, then pulls again */
 void pull_failed(struct process_queue *q, const char *why);
 void pull_refused(struct process_queue *q, const struct rem_command *answer);

@@ -28,9 +28,10 @@ static void begin_at(struct process_queue *q, int64_t offset)
     pull_next(q);
 }
 
+/* Returns false also for an offset below 0, with which Java's servers say that they have found none. */
 static bool read_offset(const struct rem_command *answer, int64_t *out)
 {
-    return answer && answer->code == RESP_SUCCESS && str_to_i64(rem_ext(answer, "offset"), out);
+    return answer && answer->code == RESP_SUCCESS && str_to_i64(rem_ext(answer, "offset"), out) && *out >= 0;
 }
 
 /* Returns whether the answer shows that the group has no offset in the queue. Only the master can tell, if there is
@@ -38,7 +39,9 @@ static bool read_offset(const struct rem_command *answer, int64_t *out)
 static bool is_new_group(const struct process_queue *q, const struct rem_command *answer)
 {
     const struct server *master = queue_server(q, false, ROUTE_MASTER_ID);
-    return answer && answer->code == RESP_QUERY_NOT_FOUND && (master == NULL || master == q->server);
+    bool none = answer && (answer->code == RESP_QUERY_NOT_FOUND ||
+                           (answer->code == RESP_SUCCESS && str_eqz(rem_ext(answer, "offset"), "-1")));
+    return none && (master == NULL || master == q->server);
 }
 
 /* ---- first offset of a new group ---- */

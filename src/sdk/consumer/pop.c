@@ -5,6 +5,7 @@
  */
 #include "sdk/consumer/consumer.h"
 
+#include "base/log.h"
 #include "message/delay_level.h"
 #include "message/pop_handle.h"
 #include "os/clock.h"
@@ -20,6 +21,23 @@ enum {
 
 /* ---- fetching ---- */
 
+/* Finds the offset at which the pop began in a message's queue. Without startOffsetInfo it is that of the first message
+ * from there. */
+static bool find_start(const struct rem_command *answer, const struct msg *m, struct pop_handle *h)
+{
+    struct str starts = rem_ext(answer, "startOffsetInfo");
+    struct msg_view v;
+    if (starts.len)
+        return pop_start_of(starts, h->kind, h->queue_id, &h->start_offset);
+    for (struct str rest = answer->body; rest.len && msg_decode((const uint8_t *)rest.ptr, rest.len, &v) == MSG_OK;
+         rest = str_skip(rest, v.size)) {
+        h->start_offset = v.m.queue_offset;
+        if (v.m.queue_id == m->queue_id && str_eq(v.m.topic, m->topic))
+            return true;
+    }
+    return false;
+}
+
 /* Fills in the receipt handle of a popped message from the header of the answer, and the message's queue and offset. */
 static bool make_handle(const struct rem_command *answer, struct str broker_name, const struct msg *m,
                         struct pop_handle *out)
@@ -28,8 +46,7 @@ static bool make_handle(const struct rem_command *answer, struct str broker_name
         .broker_name = broker_name, .kind = pop_kind_of(m->topic), .queue_id = m->queue_id, .offset = m->queue_offset};
     return str_to_i64(rem_ext(answer, "popTime"), &out->pop_time) &&
            str_to_i64(rem_ext(answer, "invisibleTime"), &out->invisible_ms) &&
-           str_to_i32(rem_ext(answer, "reviveQid"), &out->revive_queue) &&
-           pop_start_of(rem_ext(answer, "startOffsetInfo"), out->kind, out->queue_id, &out->start_offset);
+           str_to_i32(rem_ext(answer, "reviveQid"), &out->revive_queue) && find_start(answer, m, out);
 }
 
 /* Adds a popped message with its receipt handle: messages of retry topics contain it, for others it is built from the
@@ -45,6 +62,11 @@ static void take_message(struct process_queue *q, const struct rem_command *answ
         pop_handle_write(&text, &h);
     if (text.len && buf_ok(&text))
         pull_take_message(q, m, buf_str(&text));
+    else
+        LOG_LIMITED(
+            LOG_WARN, "consumer",
+            "message %lld of topic %s comes again later: the response of broker %s has no receipt handle for it",
+            (long long)m->queue_offset, q->queue->topic, q->queue->broker_name);
     buf_free(&text);
 }
 
@@ -61,7 +83,7 @@ static void popped(void *arg, const struct rem_command *answer, const char *why)
         pull_refused(q, answer);
         return;
     }
-    q->pause_ms = 0;
+    pull_answered(q, answer->code == RESP_SUCCESS);
     struct str body = answer->code == RESP_SUCCESS ? answer->body : STR_NULL;
     while (body.len && msg_decode((const uint8_t *)body.ptr, body.len, &v) == MSG_OK) {
         body = str_skip(body, v.size);

@@ -20,6 +20,8 @@ struct held_message {
     struct list node; /* entry in the queue's list of messages */
     struct process_queue *q;
     crocket_message *m;
+    /* A static topic's message as its handler got it, without the body, for retries (retry.c); otherwise NULL. */
+    crocket_message *original;
     /* Offset in the queue. That of the message (m) changes if the application sends it again. */
     int64_t offset;
     struct net_timer again; /* timer for the next call of the handler */
@@ -29,9 +31,9 @@ struct held_message {
         HELD_PENDING, /* the application will report the result with crocket_consumed */
     } state;
     bool stale; /* removed from its queue */
-    bool bury;  /* the message has to become a dead letter */
     /* The application has polled it, but later polls do not confirm it: it was taken (crocket_take), or has failed. */
     bool open;
+    int32_t level; /* delay level of the retry, as for retry_send_back */
     int64_t come_ms;
 
     /* Members for calling the handler: */

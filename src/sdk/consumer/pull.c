@@ -6,6 +6,7 @@
 #include "sdk/consumer/consumer.h"
 
 #include "base/log.h"
+#include "model/logic_queue.h"
 #include "os/clock.h"
 #include "wire/remoting/codes.h"
 #include "wire/remoting/headers/headers_client.h"
@@ -44,6 +45,19 @@ static struct str topic_of(const struct process_queue *q, const struct msg *m)
     return q->pop ? str_from(q->queue->topic) : topic.len ? topic : m->topic;
 }
 
+/* Keeps what a retry of a static topic's message needs, as the handler may change the message. Returns false when out
+ * of memory. */
+static bool keep_original(const struct process_queue *q, struct msg m, struct held_message *h)
+{
+    struct str broker_name = str_from(q->queue->broker_name);
+    if (q->k->way != BY_HANDLER || !logic_queue_is_broker(broker_name))
+        return true;
+    m.body = STR_LIT("");
+    m.sys_flag &= ~MSG_COMPRESSION_BITS;
+    h->original = message_received(&m, broker_name, NULL);
+    return h->original != NULL;
+}
+
 bool pull_take_message(struct process_queue *q, const struct msg *r, struct str pop_handle)
 {
     struct msg m = *r;
@@ -55,8 +69,10 @@ bool pull_take_message(struct process_queue *q, const struct msg *r, struct str 
     m.topic = topic_of(q, r);
     struct held_message *h = calloc(1, sizeof *h);
     bool damaged = false;
-    crocket_message *message = h ? message_received(&m, str_from(q->queue->broker_name), &damaged) : NULL;
+    crocket_message *message =
+        h && keep_original(q, m, h) ? message_received(&m, str_from(q->queue->broker_name), &damaged) : NULL;
     if (message == NULL) {
+        crocket_message_free(h ? h->original : NULL);
         free(h);
         if (!damaged)
             return false;
@@ -79,36 +95,51 @@ bool pull_take_message(struct process_queue *q, const struct msg *r, struct str 
     return true;
 }
 
-/* Unpacks a record with several messages, from a topic for batches. */
-static bool take_batch(struct process_queue *q, const struct msg *r)
+/* Takes the next message of the queue, so that after a later failure the pulls continue behind it. Returns NULL, or why
+ * that is not possible. */
+static const char *take_next(struct process_queue *q, const struct msg *m)
+{
+    if (!pull_take_message(q, m, STR_NULL))
+        return "out of memory";
+    q->next_offset = m->queue_offset + 1;
+    return NULL;
+}
+
+/* Unpacks a record with several messages, from a topic for batches. from: the offset that was pulled, which may be
+ * inside the record. Returns as take_next does. */
+static const char *take_batch(struct process_queue *q, const struct msg *r, int64_t from)
 {
     struct str rest = r->body;
     struct msg_batch_entry e;
     struct msg m = *r;
-    bool bad = false, ok = true;
+    const char *why = NULL;
+    bool bad = false;
     m.sys_flag &= ~(MSG_FLAG_INNER_BATCH | MSG_FLAG_NEED_UNWRAP);
-    for (; ok && msg_batch_next(&rest, &e, &bad); m.queue_offset++) {
+    for (; why == NULL && msg_batch_next(&rest, &e, &bad); m.queue_offset++) {
         m.flag = e.flag;
         m.body = e.body;
         m.properties = e.properties;
-        ok = m.queue_offset < q->next_offset || pull_take_message(q, &m, STR_NULL);
+        why = m.queue_offset < from ? NULL : take_next(q, &m);
     }
-    return ok;
+    return bad ? "a batch in the broker's response cannot be read" : why;
 }
 
-static void take_messages(struct process_queue *q, struct str body, int64_t next_offset)
+/* Returns NULL if all messages were taken. Otherwise the rest is not skipped, but pulled again. */
+static const char *take_messages(struct process_queue *q, const struct rem_command *answer)
 {
     enum { BATCH = MSG_FLAG_INNER_BATCH | MSG_FLAG_NEED_UNWRAP };
-    struct msg_view v;
-    while (body.len && msg_decode((const uint8_t *)body.ptr, body.len, &v) == MSG_OK) {
-        body = str_skip(body, v.size);
-        if (!((v.m.sys_flag & BATCH) == BATCH ? take_batch(q, &v.m) : pull_take_message(q, &v.m, STR_NULL))) {
-            q->next_offset = v.m.queue_offset;
-            pull_failed(q, "out of memory");
-            return;
-        }
+    struct str body = answer->body, given = rem_ext(answer, "offsetDelta");
+    struct msg_view v = {0};
+    int64_t from = q->next_offset;
+    int64_t delta = 0; /* records of a static topic have the offsets of their segment, not of the whole queue */
+    const char *why = given.len && !str_to_i64(given, &delta) ? "its offsetDelta is not a number" : NULL;
+    for (; why == NULL && body.len; body = str_skip(body, v.size)) {
+        if (msg_decode((const uint8_t *)body.ptr, body.len, &v) != MSG_OK ||
+            __builtin_add_overflow(v.m.queue_offset, delta, &v.m.queue_offset) || v.m.queue_offset > INT64_MAX / 2)
+            return "a message in the broker's response cannot be read";
+        why = (v.m.sys_flag & BATCH) == BATCH ? take_batch(q, &v.m, from) : take_next(q, &v.m);
     }
-    q->next_offset = next_offset;
+    return why;
 }
 
 /* ---- answers ---- */
@@ -132,13 +163,13 @@ static void moved(struct process_queue *q, int64_t offset)
     }
 }
 
-/* Returns whether empty answers come too fast. Normally a pull waits at the broker until there are messages; if it does
- * not, the client has to pause. */
-static bool came_too_soon(struct process_queue *q, int64_t next_offset)
+void pull_answered(struct process_queue *q, bool progress)
 {
-    bool soon = next_offset == q->next_offset && clock_mono_ms() - q->pulled_ms < WAIT_MS / 2;
+    bool soon = !progress && clock_mono_ms() - q->pulled_ms < WAIT_MS / 2;
+    q->pause_ms = 0;
     q->idle = soon ? q->idle + 1 : 0;
-    return q->idle > IDLE_MOST;
+    if (q->idle > IDLE_MOST)
+        queue_go_on_in(q, IDLE_MS);
 }
 
 void pull_refused(struct process_queue *q, const struct rem_command *answer)
@@ -176,19 +207,21 @@ static void pulled(void *arg, const struct rem_command *answer, const char *why)
         pull_refused(q, answer);
         return;
     }
-    q->pause_ms = 0;
     q->broker_id = place.suggest_which_broker_id;
     q->end_offset = place.max_offset;
     if (answer->code == RESP_PULL_OFFSET_MOVED) {
+        q->pause_ms = 0;
         moved(q, place.next_begin_offset);
         return;
     }
-    if (answer->code != RESP_SUCCESS && came_too_soon(q, place.next_begin_offset))
-        queue_go_on_in(q, IDLE_MS);
-    if (answer->code == RESP_SUCCESS)
-        take_messages(q, answer->body, place.next_begin_offset);
-    else
+    bool progress = place.next_begin_offset != q->next_offset;
+    const char *trouble = answer->code == RESP_SUCCESS ? take_messages(q, answer) : NULL;
+    if (trouble) {
+        pull_failed(q, trouble);
+    } else {
         q->next_offset = place.next_begin_offset;
+        pull_answered(q, progress);
+    }
     pull_went_on(q);
 }
 

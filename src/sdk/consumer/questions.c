@@ -29,22 +29,29 @@ static void answer_json(const struct core_asked *a, struct buf *body)
 
 /* ---- offsets ---- */
 
+static void reset_queue(crocket_consumer *k, struct message_queue m, int64_t offset)
+{
+    LIST_EACH(q, &k->queues, struct process_queue, node) {
+        if (q->pop || offset < 0 || message_queue_order(&m, &q->queue->name) != 0)
+            continue;
+        queue_restart(q, offset);
+        offset_save(q);
+    }
+}
+
+/* The offsets are a map from queues if the operator's tool is written in Java. If it says that it is written in C++, as
+ * crocket admin does, they are a list. */
 void reset_asked(const struct core_asked *a)
 {
     crocket_consumer *k = find_consumer(a, "group");
     struct arena arena = {0};
-    struct queue_offset *offsets;
-    size_t n = 0;
     const struct json *json = k ? json_parse(&arena, arena_str(&arena, a->request->body), NULL) : NULL;
-    if (json == NULL || !queue_offsets_read(&arena, json_get(json, "offsetTable"), &offsets, &n))
-        n = 0;
-    for (size_t i = 0; i < n; i++) {
-        const struct message_queue *m = &offsets[i].queue;
-        struct process_queue *q = process_queue_find(k, queue_of(m->topic, m->broker_name, m->id));
-        if (q == NULL || q->pop)
-            continue;
-        queue_restart(q, offsets[i].offset);
-        offset_save(q);
+    JSON_EACH(one, json_get(json, "offsetTable")) {
+        const struct json *key = json_key_object(&arena, one);
+        if (key)
+            reset_queue(k, message_queue_read(key), json_int(one, -1));
+        else
+            reset_queue(k, message_queue_read(one), json_i64(one, "offset", -1));
     }
     arena_free(&arena);
 }

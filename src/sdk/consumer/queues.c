@@ -25,6 +25,7 @@ void held_free(struct held_message *h)
 {
     net_timer_cancel(consumer_loop(h->q->k), &h->again);
     crocket_message_free(h->m);
+    crocket_message_free(h->original);
     free(h);
 }
 

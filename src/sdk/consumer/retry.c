@@ -2,10 +2,15 @@
  * A failed message is sent back to its broker. The broker delivers it to the group again after growing delays, and
  * finally makes it a dead letter. If that broker does not answer or refuses, the message is sent to the group's retry
  * topic on another one. If no broker takes it, this member handles it again.
+ *
+ * Sending back names a message by its offset in the commit log. That of a static topic's message may be one of a broker
+ * that the queue has left since, and mean another message at the present one. So those always go to the retry topic.
  */
 #include "sdk/consumer/consumer.h"
 
 #include "base/log.h"
+#include "message/multi_dispatch.h"
+#include "model/logic_queue.h"
 #include "wire/remoting/headers/headers_client.h"
 
 #include <stdlib.h>
@@ -31,10 +36,16 @@ static void sent(void *arg, const struct rem_command *answer, const char *why)
     end(arg, answer && rem_is_stored(answer->code));
 }
 
+/* Returns the message whose properties a retry gets. */
+static const crocket_message *source_of(const struct held_message *h)
+{
+    return h->original ? h->original : h->m;
+}
+
 /* Returns the id that the message had when it was received: a handler that sends it again gives it a new one. */
 static const char *id_of(const struct held_message *h)
 {
-    return crocket_message_get(h->m, MSG_PROP_UNIQ_KEY);
+    return crocket_message_get(source_of(h), MSG_PROP_UNIQ_KEY);
 }
 
 static void write_properties(const struct held_message *h, int32_t times, int32_t most, struct buf *out)
@@ -42,9 +53,10 @@ static void write_properties(const struct held_message *h, int32_t times, int32_
     static const char *const ours[] = {MSG_PROP_ORIGIN_MESSAGE_ID, MSG_PROP_RETRY_TOPIC,    "RECONSUME_TIME",
                                        "MAX_RECONSUME_TIMES",      MSG_PROP_TRAN_MSG,       MSG_PROP_DELAY,
                                        MSG_PROP_TIMER_DELIVER_MS,  MSG_PROP_TIMER_DELAY_MS, MSG_PROP_POP_CK,
-                                       MSG_PROP_FIRST_POP_TIME};
-    const char *name, *value, *origin = crocket_message_get(h->m, MSG_PROP_ORIGIN_MESSAGE_ID);
-    for (size_t at = 0; crocket_message_next(h->m, &at, &name, &value);) {
+                                       MSG_PROP_FIRST_POP_TIME,    MSG_PROP_MULTI_DISPATCH, MSG_PROP_MULTI_OFFSET};
+    const crocket_message *m = source_of(h);
+    const char *name, *value, *origin = crocket_message_get(m, MSG_PROP_ORIGIN_MESSAGE_ID);
+    for (size_t at = 0; crocket_message_next(m, &at, &name, &value);) {
         bool own = false;
         for (size_t i = 0; i < sizeof ours / sizeof ours[0]; i++)
             own |= strcmp(name, ours[i]) == 0;
@@ -52,11 +64,11 @@ static void write_properties(const struct held_message *h, int32_t times, int32_
             msg_property_add(out, str_from(name), str_from(value));
     }
     msg_property_add(out, STR_LIT(MSG_PROP_ORIGIN_MESSAGE_ID), str_from(origin ? origin : id_of(h)));
-    msg_property_add(out, STR_LIT(MSG_PROP_RETRY_TOPIC), str_from(h->m->topic));
+    msg_property_add(out, STR_LIT(MSG_PROP_RETRY_TOPIC), str_from(m->topic));
     msg_property_add_i64(out, STR_LIT("RECONSUME_TIME"), times);
     if (most >= 0)
         msg_property_add_i64(out, STR_LIT("MAX_RECONSUME_TIMES"), most);
-    msg_property_add_i64(out, STR_LIT(MSG_PROP_DELAY), FIRST_LEVEL + h->m->reconsume_times);
+    msg_property_add_i64(out, STR_LIT(MSG_PROP_DELAY), h->level > 0 ? h->level : FIRST_LEVEL + m->reconsume_times);
 }
 
 /* Chooses a broker other than the one that has the message, if possible. */
@@ -69,11 +81,11 @@ static const struct core_broker *choose(const struct process_queue *q, const str
     return own;
 }
 
-static void send_anywhere(struct held_message *h)
+static void send_anywhere(struct held_message *h, call_fn *fn)
 {
     const crocket_consumer *k = h->q->k;
-    const crocket_message *m = h->m;
-    int32_t times = m->reconsume_times + 1, most = h->bury ? 0 : k->part.conf.maxReconsumeTimes;
+    const crocket_message *m = source_of(h);
+    int32_t times = m->reconsume_times + 1, most = h->level < 0 ? 0 : k->part.conf.maxReconsumeTimes;
     struct buf topic = {0}, properties = {0};
     buf_add_lit(&topic, CONSUMER_RETRY);
     buf_add_str(&topic, k->data.group);
@@ -95,30 +107,38 @@ static void send_anywhere(struct held_message *h)
         .bname = to ? str_from(to->name) : STR_NULL,
     };
     call_server(NULL, to ? broker_server(to, ROUTE_MASTER_ID) : NULL,
-                &(struct question){REQ_SEND_MESSAGE_V2, &send_req_v2_schema, &header, str_make(m->body, m->size)},
-                ANSWER_MS, sent, h);
+                &(struct question){REQ_SEND_MESSAGE_V2, &send_req_v2_schema, &header, str_make(h->m->body, h->m->size)},
+                ANSWER_MS, fn, h);
     buf_free(&topic);
     buf_free(&properties);
 }
 
-void retry_bury(struct held_message *h)
+static void begin_retry(struct held_message *h, int32_t level)
 {
     h->state = HELD_BUSY;
-    h->bury = true;
+    h->level = level;
     h->q->busy++;
-    send_anywhere(h);
+}
+
+void retry_bury(struct held_message *h)
+{
+    begin_retry(h, -1);
+    send_anywhere(h, sent);
 }
 
 /* ---- sending back to the broker that has the message ---- */
 
-static void ask_back(struct held_message *h, int32_t level, const char *id, call_fn *fn)
+static bool is_of_static_topic(const struct held_message *h)
+{
+    return logic_queue_is_broker(str_from(h->q->queue->broker_name));
+}
+
+static void ask_back(struct held_message *h, const char *id, call_fn *fn)
 {
     const crocket_consumer *k = h->q->k;
-    h->state = HELD_BUSY;
-    h->q->busy++;
     call_server(NULL, queue_server(h->q, false, ROUTE_MASTER_ID),
                 QUESTION_OF(h->q->queue, REQ_CONSUMER_SEND_MSG_BACK, send_back_req, .offset = h->m->physical_offset,
-                            .group = k->data.group, .delay_level = level, .origin_msg_id = str_from(id),
+                            .group = k->data.group, .delay_level = h->level, .origin_msg_id = str_from(id),
                             .origin_topic = str_from(h->m->topic),
                             .max_reconsume_times = k->part.conf.maxReconsumeTimes),
                 ANSWER_MS, fn, h);
@@ -130,13 +150,16 @@ static void taken_back(void *arg, const struct rem_command *answer, const char *
     if (answer && answer->code == RESP_SUCCESS)
         end(h, true);
     else
-        send_anywhere(h);
+        send_anywhere(h, sent);
 }
 
 void retry_send_back(struct held_message *h, int32_t level)
 {
-    h->bury = level < 0;
-    ask_back(h, level, id_of(h), taken_back);
+    begin_retry(h, level);
+    if (is_of_static_topic(h))
+        send_anywhere(h, sent);
+    else
+        ask_back(h, id_of(h), taken_back);
 }
 
 /* ---- taking a message from a handler that runs for too long ---- */
@@ -165,7 +188,11 @@ static void taken_over(void *arg, const struct rem_command *answer, const char *
 /* Sends the message back without reading its properties, as the handler may be changing them. */
 static void take_over(struct held_message *h)
 {
-    ask_back(h, FIRST_LEVEL, h->m->offset_id, taken_over);
+    begin_retry(h, FIRST_LEVEL);
+    if (is_of_static_topic(h))
+        send_anywhere(h, taken_over);
+    else
+        ask_back(h, h->m->offset_id, taken_over);
 }
 
 void retry_overdue(struct process_queue *q, int64_t now_ms)
@@ -183,6 +210,7 @@ void retry_overdue(struct process_queue *q, int64_t now_ms)
         "a handler of group %s has not ended for %d minutes: message %lld of queue %d of topic %s is delivered again",
         q->k->part.group, (int)conf->consumeTimeout, (long long)h->offset, q->queue->id, q->queue->topic);
     other->m = crocket_message_keep(h->m);
+    other->original = h->original ? crocket_message_keep(h->original) : NULL;
     other->offset = h->offset;
     held_drop(h);
     process_queue_add_first(q, other);

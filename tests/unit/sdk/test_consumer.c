@@ -2,6 +2,7 @@
 #include "unit/canned_server.h"
 
 #include "message/message.h"
+#include "message/multi_dispatch.h"
 #include "model/assignment.h"
 #include "os/clock.h"
 #include "sdk/consumer/consumer.h"
@@ -729,6 +730,228 @@ static void a_message_that_its_broker_does_not_take_back_is_sent_as_a_retry(void
     end(NULL, client, &s, &records);
 }
 
+/* ---- the fields of responses ---- */
+
+static const char static_route[] =
+    "{'brokerDatas':[{'brokerAddrs':{'0':'HERE'},'brokerName':'b','cluster':'C'}],"
+    "'queueDatas':[{'brokerName':'b','perm':6,'readQueueNums':1,'writeQueueNums':1}],'topicQueueMappingByBroker':"
+    "{'b':{'bname':'b','currIdMap':{'0':0},'epoch':1,'scope':'__global__','topic':'T','totalQueues':1}}}";
+#define STATIC_QUEUE crocket_queue_of("T", "__syslo__global__", 0)
+
+static void offsets_of_a_static_topic_are_those_of_the_whole_queue(void **state)
+{
+    struct canned_server s;
+    struct buf records = {0};
+    write_record(&records, "first", 0);
+    write_record(&records, "second", 1);
+    const struct canned_answer answers[] = {
+        {REQ_GET_ROUTEINFO_BY_TOPIC, .body = static_route},
+        {REQ_QUERY_CONSUMER_OFFSET, .fields = "offset=10000"},
+        {REQ_UPDATE_CONSUMER_OFFSET},
+        {REQ_PULL_MESSAGE, "queueOffset=10000 ", .fields = PLACE("10002") " offsetDelta=10000",
+         .raw = buf_str(&records)},
+        {REQ_PULL_MESSAGE, .silent = true},
+    };
+    const crocket_queue *q = STATIC_QUEUE;
+    crocket_message *m;
+    canned_start(&s, answers, sizeof answers / sizeof answers[0]);
+    crocket_client *client = crocket_client_new();
+    crocket_consumer *k = new_consumer(client, &s);
+    assert_true(crocket_assign(k, &q, 1, NULL));
+    assert_int_equal(crocket_poll(k, &m, 1, 30000, NULL), 1);
+    assert_int_equal(crocket_message_offset(m), 10000);
+    crocket_message_free(m);
+    assert_true(crocket_commit_offsets(k, NULL));
+    assert_non_null(strstr(canned_stop(&s), "commitOffset=10001"));
+    end(k, client, &s, &records);
+}
+
+/* Gives one message of a static topic to a handler; NULL: polls and fails it. Checks that its retry is a copy with the delay level. */
+static void expect_retry_as_copy(crocket_consume_fn *handler, const char *level)
+{
+    struct canned_server s;
+    struct buf records = {0};
+    char members[200];
+    write_record_having(&records, "zero", 0, "mine\x01kept\x02" MSG_PROP_MULTI_DISPATCH "\x01%LMQ%a\x02");
+    const struct canned_answer answers[] = {
+        {REQ_GET_ROUTEINFO_BY_TOPIC, "topic=T", .body = static_route},
+        {REQ_GET_CONSUMER_LIST_BY_GROUP, .body = members},
+        {REQ_QUERY_CONSUMER_OFFSET, .fields = "offset=0"},
+        {REQ_UPDATE_CONSUMER_OFFSET},
+        {REQ_HEART_BEAT},
+        {REQ_CONSUMER_SEND_MSG_BACK}, /* as a broker that has another message at that offset of its log */
+        {REQ_SEND_MESSAGE_V2, .fields = "msgId=7F00000100002A9F0000000000000005 queueId=0 queueOffset=7"},
+        {REQ_PULL_MESSAGE, "queueOffset=0 ", .fields = PLACE("1"), .raw = buf_str(&records)},
+        {REQ_PULL_MESSAGE, .silent = true},
+    };
+    canned_start(&s, answers, sizeof answers / sizeof answers[0]);
+    crocket_client *client = crocket_client_new();
+    crocket_set(client, "pollRetryTopic", "true", NULL);
+    crocket_consumer *k = new_consumer(client, &s);
+    snprintf(members, sizeof members, "{'consumerIdList':['%.*s']}", STR_ARG(core_client_id(k->part.core)));
+    begun = 0;
+    go_on = false;
+    assert_true(crocket_subscribe(k, "T", "*", NULL) && (handler == NULL || crocket_consume(k, handler, NULL, NULL)));
+    if (handler == NULL) {
+        crocket_message *m = crocket_take(k, 30000, NULL);
+        assert_non_null(m);
+        crocket_consumed(k, m, CROCKET_RECONSUME_LATER);
+        crocket_message_free(m);
+        AWAIT(k->counts.sent_back == 1);
+    }
+    if (handler == hang) {
+        AWAIT(begun == 1);
+        core_visit(k->part.core, look_later, k);
+    }
+    AWAIT(consumer_position(k, STATIC_QUEUE) == 1);
+    go_on = true;
+    crocket_consumer_free(k);
+    const char *asked = canned_stop(&s);
+    assert_null(strstr(asked, "delayLevel="));
+    assert_non_null(strstr(asked, "{zero}"));
+    assert_non_null(strstr(asked, "mine\x01kept\x02"));
+    assert_non_null(strstr(asked, level));
+    assert_null(strstr(asked, "%LMQ%")); /* the light queue has got the message already */
+    end(NULL, client, &s, &records);
+}
+
+static enum crocket_result give_back_for_level_7(void *arg, crocket_message *m)
+{
+    crocket_message_set_number(m, CROCKET_DELAY_LEVEL, 7);
+    return CROCKET_RECONSUME_LATER;
+}
+
+static void a_message_of_a_static_topic_is_not_sent_back_by_its_offset(void **state)
+{
+    expect_retry_as_copy(give_back_for_level_7, "DELAY\0017\002");
+    expect_retry_as_copy(NULL, "DELAY\0013\002");
+    expect_retry_as_copy(hang, "DELAY\0013\002");
+}
+
+static void what_cannot_be_read_is_pulled_again(void **state)
+{
+    struct canned_server s;
+    struct buf records = {0};
+    write_record(&records, "zero", 0);
+    size_t second = records.len;
+    write_record(&records, "one", 1);
+    const struct canned_answer answers[] = {
+        {REQ_GET_ROUTEINFO_BY_TOPIC, .body = route},
+        {REQ_QUERY_CONSUMER_OFFSET, .fields = "offset=0"},
+        {REQ_UPDATE_CONSUMER_OFFSET},
+        {REQ_PULL_MESSAGE, "queueOffset=0 ", .fields = PLACE("2"),
+         .raw = str_make((char *)records.data, records.len - 1)},
+        {REQ_PULL_MESSAGE, "queueOffset=1 ", .fields = PLACE("2"), .raw = str_skip(buf_str(&records), second)},
+        {REQ_PULL_MESSAGE, .silent = true},
+    };
+    const crocket_queue *q = crocket_queue_of("T", "b", 0);
+    canned_start(&s, answers, sizeof answers / sizeof answers[0]);
+    crocket_client *client = crocket_client_new();
+    crocket_consumer *k = new_consumer(client, &s);
+    assert_true(crocket_assign(k, &q, 1, NULL));
+    assert_true(poll_one(k, "zero"));
+    assert_true(poll_one(k, "one"));
+    canned_stop(&s);
+    end(k, client, &s, &records);
+}
+
+/* Java's servers answer -1 for "none": the group is new, and the queue's end is not known yet. */
+static void an_offset_below_zero_does_not_stop_a_queue(void **state)
+{
+    struct canned_server s;
+    const struct canned_answer answers[] = {
+        {REQ_GET_ROUTEINFO_BY_TOPIC, .body = route},
+        {REQ_QUERY_CONSUMER_OFFSET, .fields = "offset=-1"},
+        {REQ_GET_MAX_OFFSET, .fields = "offset=-1", .times = 1},
+        {REQ_GET_MAX_OFFSET, .fields = "offset=4"},
+        {REQ_UPDATE_CONSUMER_OFFSET},
+        {REQ_PULL_MESSAGE, .silent = true},
+    };
+    const crocket_queue *q = crocket_queue_of("T", "b", 0);
+    canned_start(&s, answers, sizeof answers / sizeof answers[0]);
+    crocket_client *client = crocket_client_new();
+    crocket_set(client, "namesrvAddr", s.address, NULL);
+    crocket_consumer *k = crocket_consumer_new(client, "g", NULL);
+    assert_true(crocket_assign(k, &q, 1, NULL));
+    AWAIT(consumer_position(k, q) == 4);
+    assert_int_equal(consumer_position(k, q), 4);
+    crocket_consumer_free(k);
+    canned_stop(&s);
+    end(NULL, client, &s, &(struct buf){0});
+}
+
+static void tell_reset(struct core *c, void *body)
+{
+    struct rem_command request = {.body = str_from(body), .n_ext = 1};
+    request.ext[0].key = STR_LIT("group");
+    request.ext[0].value = STR_LIT("g");
+    reset_asked(&(struct core_asked){.core = c, .request = &request, .oneway = true});
+}
+
+static void offsets_are_reset_by_a_map_and_by_a_list(void **state)
+{
+    struct canned_server s;
+    char members[200];
+    char map[] = "{\"offsetTable\":{{\"brokerName\":\"b\",\"queueId\":0,\"topic\":\"T\"}:3}}";
+    char list[] = "{\"offsetTable\":[{\"brokerName\":\"b\",\"offset\":5,\"queueId\":0,\"topic\":\"T\"},"
+                  "{\"brokerName\":\"b\",\"offset\":6,\"queueId\":1,\"topic\":\"T\"}]}";
+    const struct canned_answer answers[] = {
+        {REQ_GET_ROUTEINFO_BY_TOPIC, "topic=T", .body = route},
+        {REQ_GET_CONSUMER_LIST_BY_GROUP, .body = members},
+        {REQ_QUERY_CONSUMER_OFFSET, .fields = "offset=9"},
+        {REQ_UPDATE_CONSUMER_OFFSET},
+        {REQ_HEART_BEAT},
+        {REQ_PULL_MESSAGE, .silent = true},
+    };
+    const crocket_queue *q = crocket_queue_of("T", "b", 0);
+    canned_start(&s, answers, sizeof answers / sizeof answers[0]);
+    crocket_client *client = crocket_client_new();
+    crocket_consumer *k = new_consumer(client, &s);
+    snprintf(members, sizeof members, "{'consumerIdList':['%.*s']}", STR_ARG(core_client_id(k->part.core)));
+    assert_true(crocket_subscribe(k, "T", "*", NULL) && crocket_consume(k, give_back, NULL, NULL));
+    AWAIT(consumer_position(k, q) == 9);
+    core_visit(k->part.core, tell_reset, map);
+    assert_int_equal(consumer_position(k, q), 3);
+    core_visit(k->part.core, tell_reset, list);
+    assert_int_equal(consumer_position(k, q), 5);
+    crocket_consumer_free(k);
+    canned_stop(&s);
+    end(NULL, client, &s, &(struct buf){0});
+}
+
+/* After the messages, the broker answers each pop at once, as Java's does if the client's clock is behind. */
+static void pops_need_no_start_offsets_and_do_not_spin(void **state)
+{
+    struct canned_server s;
+    struct buf records = {0};
+    write_record(&records, "four", 4);
+    write_record(&records, "five", 5);
+    const struct canned_answer answers[] = {
+        {REQ_GET_ROUTEINFO_BY_TOPIC, "topic=T", .body = route},
+        {REQ_HEART_BEAT},
+        {REQ_ACK_MESSAGE},
+        {REQ_POP_MESSAGE, .fields = "popTime=77 invisibleTime=60000 reviveQid=1", .raw = buf_str(&records), .times = 1},
+        {REQ_POP_MESSAGE, .response = RESP_POLLING_TIMEOUT},
+    };
+    int pops = 0;
+    crocket_message *none;
+    canned_start(&s, answers, sizeof answers / sizeof answers[0]);
+    crocket_client *client = crocket_client_new();
+    crocket_set(client, "popConsumer", "true", NULL);
+    crocket_consumer *k = new_consumer(client, &s);
+    int64_t began = clock_mono_ms();
+    assert_true(crocket_subscribe(k, "T", "*", NULL));
+    assert_true(poll_one(k, "four") && poll_one(k, "five"));
+    assert_int_equal(crocket_poll(k, &none, 1, 500, NULL), 0);
+    crocket_consumer_free(k);
+    const char *asked = canned_stop(&s);
+    assert_non_null(strstr(asked, "extraInfo=4 77 60000 1 0 b 0 5"));
+    for (const char *at = asked; (at = strstr(at, "pollTime=")); at++)
+        pops++;
+    assert_in_range(pops, 2, 10 + (clock_mono_ms() - began) / 50);
+    end(NULL, client, &s, &records);
+}
+
 /* Java's broker has no start for a new group in an empty queue. The first message comes before the client has asked for the queue's end. */
 static void the_first_message_of_a_queue_is_not_missed(void **state)
 {
@@ -965,6 +1188,12 @@ int main(void)
         cmocka_unit_test(a_handler_that_takes_too_long_does_not_hold_up_the_offset),
         cmocka_unit_test(a_message_that_its_broker_does_not_take_back_is_sent_as_a_retry),
         cmocka_unit_test(what_fails_while_its_consumer_ends_is_sent_back),
+        cmocka_unit_test(offsets_of_a_static_topic_are_those_of_the_whole_queue),
+        cmocka_unit_test(a_message_of_a_static_topic_is_not_sent_back_by_its_offset),
+        cmocka_unit_test(what_cannot_be_read_is_pulled_again),
+        cmocka_unit_test(an_offset_below_zero_does_not_stop_a_queue),
+        cmocka_unit_test(offsets_are_reset_by_a_map_and_by_a_list),
+        cmocka_unit_test(pops_need_no_start_offsets_and_do_not_spin),
         cmocka_unit_test(the_first_message_of_a_queue_is_not_missed),
         cmocka_unit_test(a_group_that_waits_at_an_empty_queue_saves_that),
         cmocka_unit_test(a_broker_that_refuses_is_reported_once),
