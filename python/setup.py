@@ -16,6 +16,7 @@ from setuptools.command.bdist_wheel import bdist_wheel
 from setuptools.command.build_py import build_py
 
 TOP = Path(__file__).resolve().parent.parent
+MOST_JOBS = 8  # a container sees all processors of its host, but has little of the memory
 
 
 def installed_library() -> "str | None":
@@ -34,7 +35,8 @@ def build_library(folder: Path) -> Path:
     """Build it without what only servers need. CMake says what is missing."""
     options = ["-DCROCKET_CONTROLLER=OFF", "-DCROCKET_CONSOLE=OFF", "-DCMAKE_SHARED_LINKER_FLAGS=-s"]
     subprocess.run(["cmake", "-S", TOP, "-B", folder, *options], check=True)
-    subprocess.run(["cmake", "--build", folder, "--parallel", "--target", "crocket_shared"], check=True)
+    jobs = os.environ.get("CMAKE_BUILD_PARALLEL_LEVEL") or str(min(len(os.sched_getaffinity(0)), MOST_JOBS))
+    subprocess.run(["cmake", "--build", folder, "--parallel", jobs, "--target", "crocket_shared"], check=True)
     return folder / "libcrocket.so"
 
 

@@ -3,32 +3,58 @@
     async with aio.Producer() as producer:
         await producer.send(Message("hello", "Hello, world"))
 
-What is not here is the same as in crocket, and does not wait for long: settings, subscriptions, statistics.
+The methods are those of crocket. Those that wait for a server are coroutines; the others are plain functions.
 """
 
 from __future__ import annotations
 
 import asyncio
+import contextvars
+import inspect
 import threading
-from typing import TYPE_CHECKING, Any, Callable
+import time
+from contextlib import suppress
+from functools import partial
+from typing import TYPE_CHECKING, Any, Callable, overload
 
 import crocket
-from crocket.client import CONSUMED, LATER, PENDING, Check, Setting, log
-from crocket.library import Cause, lib
+from crocket import callbacks
+from crocket.aio_sends import Sends
+from crocket.callbacks import LATER, PENDING, UNKNOWN
+from crocket.client import milliseconds
+from crocket.delivery import LEFT_S
+from crocket.library import Error, expect, lib
+from crocket.logs import log
+from crocket.message import needed
+from crocket.sending import Send
 
 if TYPE_CHECKING:
-    from collections.abc import AsyncIterator, Awaitable, Sequence
+    from collections.abc import AsyncIterator, Awaitable, Iterable, Sequence
     from types import TracebackType
 
-    from typing_extensions import Self
+    from typing_extensions import Self, Unpack
 
-    from crocket.message import Message
+    from crocket.delivery import Delivery, Loop
+    from crocket.message import Message, Queue
+    from crocket.settings import FromDictionary, Settings
+
+    Check = Callable[[Message], bool | Awaitable[bool | None] | None]
+
+__all__ = ["Client", "Consumer", "Producer", "Transaction"]
 
 
-class _Closing:
-    """An object of crocket, which is closed on another thread, since that may wait."""
+class Client:
+    """Settings, and questions about topics. Producers and consumers are clients too."""
 
-    _sync: crocket.Client
+    BEGIN = crocket.Client.BEGIN
+    END = crocket.Client.END
+
+    @overload
+    def __init__(self, **settings: Unpack[Settings]) -> None: ...
+    @overload
+    def __init__(self, **settings: Unpack[FromDictionary]) -> None: ...
+    def __init__(self, **settings: Any) -> None:
+        self._sync = crocket.Client(**settings)
 
     async def close(self) -> None:
         """End it, as in crocket."""
@@ -46,43 +72,145 @@ class _Closing:
         """Tell what it has done so far."""
         return self._sync.stats()
 
+    async def queues(self, topic: str, *, for_reading: bool = False) -> list[Queue]:
+        """List the queues of a topic, in the order of Java's clients."""
+        return await asyncio.to_thread(self._sync.queues, topic, for_reading=for_reading)
 
-class Producer(_Closing):
+    async def find_offset(self, queue: Queue, time_ms: int = END) -> int:
+        """Find the first message stored at that time (ms since 1970) or later; BEGIN and END work too."""
+        return await asyncio.to_thread(self._sync.find_offset, queue, time_ms)
+
+    async def create_topic(self, topic: str, queues: int = 8, attributes: str = "") -> None:
+        """Create or change it on all brokers. attributes: "+message.type=FIFO"."""
+        await asyncio.to_thread(self._sync.create_topic, topic, queues, attributes)
+
+    async def delete_topic(self, topic: str) -> None:
+        """Delete it, with its messages."""
+        await asyncio.to_thread(self._sync.delete_topic, topic)
+
+    async def create_group(self, group: str) -> None:
+        """Create a group of consumers on all brokers."""
+        await asyncio.to_thread(self._sync.create_group, group)
+
+    async def delete_group(self, group: str) -> None:
+        """Delete it, with its offsets."""
+        await asyncio.to_thread(self._sync.delete_group, group)
+
+
+class _Checks:
+    """Runs the checks of a producer. The library's thread does not wait for them: it also reports the ends of sends."""
+
+    def __init__(self, producer: crocket.Producer, check: Check) -> None:
+        self._producer, self._check = producer._producer, check
+        self._tasks: set[asyncio.Task[None]] = set()
+        self.loop: asyncio.AbstractEventLoop | None = None
+        with suppress(RuntimeError):  # made outside of a loop: its first use will tell
+            self.loop = asyncio.get_running_loop()
+
+    def ask(self, message: Message) -> int:
+        result = self._check(message)
+        if not inspect.isawaitable(result):
+            return callbacks.check_result(result)
+        with suppress(RuntimeError):  # the loop has ended
+            if self.loop:
+                self.loop.call_soon_threadsafe(self._begin, message, result)
+                return UNKNOWN
+        callbacks.discard(result)
+        log.warning("%s: the producer has no event loop for its check; use `async with`", callbacks.NOT_CHECKED)
+        return UNKNOWN
+
+    def _begin(self, message: Message, result: Awaitable[bool | None]) -> None:
+        task = asyncio.ensure_future(self._answer(message, result))
+        self._tasks.add(task)
+        task.add_done_callback(self._tasks.discard)
+
+    async def _answer(self, message: Message, result: Awaitable[bool | None]) -> None:
+        try:
+            how = callbacks.check_result(await result)
+            self._producer.call(lib.crocket_end_transaction, needed(message._native).handle, how)
+        except Exception:
+            log.exception(callbacks.NOT_CHECKED)
+
+    def cancel(self) -> None:
+        for task in self._tasks - {asyncio.current_task()}:
+            task.cancel()
+
+
+class Producer(Client):
     """Sends messages."""
 
     _sync: crocket.Producer
 
-    def __init__(self, group: str = "crocket_producer", *, check: Check | None = None, **settings: Setting) -> None:
-        """Make a producer, as in crocket. check is called on a thread of the library."""
-        self._sync = crocket.Producer(group, check=check, **{"blockWhenFull": False, **settings})
-        self._under_way: set[asyncio.Future[Message]] = set()
+    @overload
+    def __init__(self, group: str = ..., *, check: Check | None = None, **settings: Unpack[Settings]) -> None: ...
+    @overload
+    def __init__(self, group: Any = ..., *, check: Any = None, **settings: Unpack[FromDictionary]) -> None: ...
+    def __init__(self, group: str = "crocket_producer", *, check: Check | None = None, **settings: Any) -> None:
+        """Make a producer, as in crocket.
 
-    async def _submit(
-        self, function: Callable[..., Any], message: Message, result: Message | None, *more: int
-    ) -> Message:
-        while True:
-            try:
-                future = asyncio.wrap_future(self._sync._submit(function, message, result, *more))  # noqa: SLF001
-                break
-            except crocket.Error as why:
-                if why.cause != Cause.FULL or not self._under_way:
-                    raise
-            await asyncio.wait(self._under_way, return_when=asyncio.FIRST_COMPLETED)
-        self._under_way.add(future)
-        future.add_done_callback(self._under_way.discard)
-        return await future
+        check: a coroutine function runs on the producer's event loop, a plain one on a thread of the library.
+        """
+        if check is not None:
+            callbacks.expect_function("check", check, may_be_async=True)
+        if settings.get("blockWhenFull") is None:
+            settings["blockWhenFull"] = False
+        self._sync = crocket.Producer(group, **settings)
+        self._sends: dict[asyncio.AbstractEventLoop, Sends] = {}
+        self._checks = None if check is None else _Checks(self._sync, check)
+        if self._checks:
+            self._sync._on_check(self._checks.ask)
+
+    def _use_loop(self) -> Sends:
+        loop = asyncio.get_running_loop()
+        if loop not in self._sends:
+            running = {other: sends for other, sends in self._sends.items() if not other.is_closed()}
+            self._sends = {**running, loop: Sends(self._sync, loop)}
+            if self._checks:
+                self._checks.loop = loop
+        return self._sends[loop]
+
+    async def __aenter__(self) -> Self:
+        self._use_loop()
+        return self
+
+    async def close(self) -> None:
+        """Wait for the sends that have begun, then end. Checks that run are cancelled: the broker asks again."""
+        if self._checks:
+            self._checks.cancel()
+        try:
+            await self._use_loop().all_begun()
+        finally:
+            await super().close()
 
     async def send(self, message: Message) -> Message:
-        """Send it and wait until it is stored. It then knows its id, queue and offset."""
-        return await self._submit(lib.crocket_send_async, message, message)
+        """Send it and wait until it is stored. It then knows its id, queue and offset.
+
+        When too many messages are in flight, it waits for its turn. If this is cancelled, it may still be stored.
+        """
+        send = Send(message)
+        await self._use_loop().add(send)
+        return send.message()
+
+    async def send_oneway(self, message: Message) -> None:
+        """Send it without asking for an answer: it may be lost."""
+        await self._use_loop().add(Send(message), is_oneway=True)
 
     async def request(self, message: Message, timeout: float = 3) -> Message:
         """Send a request and wait for the reply of a consumer."""
-        return await self._submit(lib.crocket_request_async, message, None, round(timeout * 1000))
+        reply: Message = await self._use_loop().add(Send(message), milliseconds(timeout))
+        return reply
 
     async def send_batch(self, messages: Sequence[Message]) -> None:
         """Send many in one request, as in crocket."""
+        await self._use_loop().all_begun()
         await asyncio.to_thread(self._sync.send_batch, messages)
+
+    async def flush(self, timeout: float = 60) -> None:
+        """Wait until nothing is in flight."""
+        end = time.monotonic() + timeout
+        with suppress(asyncio.TimeoutError):  # the library is still full then, and says so below
+            await asyncio.wait_for(self._use_loop().all_begun(), timeout)
+        await asyncio.to_thread(self._sync.flush, end - time.monotonic())
 
     async def reply(self, request: Message, body: bytes | str) -> None:
         """Answer a request that a consumer got."""
@@ -94,6 +222,8 @@ class Producer(_Closing):
 
     def transaction(self, message: Message) -> Transaction:
         """Begin a transaction, as in crocket, but with `async with`."""
+        with suppress(RuntimeError):  # no loop runs yet
+            self._use_loop()
         return Transaction(self._sync.transaction(message))
 
 
@@ -112,101 +242,229 @@ class Transaction:
         await asyncio.to_thread(self._sync.__exit__, kind, error, trace)
 
 
-class Consumer(_Closing):
-    """A member of a group. Either a handler gets the messages, or `async for message in consumer` does."""
+class Consumer(Client):
+    """A member of a group. Either a handler gets the messages, or poll() or `async for message in consumer` does."""
 
     _sync: crocket.Consumer
 
-    def __init__(self, group: str, *topics: str, **settings: Setting) -> None:
+    @overload
+    def __init__(self, group: str, *topics: str, **settings: Unpack[Settings]) -> None: ...
+    @overload
+    def __init__(self, group: Any, *topics: str, **settings: Unpack[FromDictionary]) -> None: ...
+    def __init__(self, group: str, *topics: str, **settings: Any) -> None:
         """Make a consumer of these topics, as in crocket."""
         self._sync = crocket.Consumer(group, *topics, **settings)
-        self._tasks: set[asyncio.Task[None]] = set()
-        self._closing = False
-        self._turn: asyncio.Lock | None = None  # of the loop that waits for a message; others come after it
-        self._awake: asyncio.Event | None = None
+        self._tasks: set[asyncio.Task[Any]] = set()  # of handlers, except those that close the consumer
+        self._closing = self._closed = False
+        self._fetching: set[asyncio.Future[None]] = set()  # one for each task that waits for a message
+        self._waiting: set[asyncio.Future[None]] = set()  # one for each task in wait()
+        self._stop_reading: Callable[[], object] | None = None
 
     async def close(self) -> None:
         """Wait for handlers that run, save the offsets, then end. What waits for a handler comes again elsewhere."""
-        await self._settle()
-        await super().close()
+        await self._end(confirm=False)
 
     async def __aexit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
-        """Close it. What was iterated over counts as consumed, unless an exception ended the block."""
-        await self._settle()
-        await asyncio.to_thread(self._sync.__exit__, kind, error, trace)
+        """Close it. What was fetched counts as consumed, unless an exception ended the block."""
+        if kind is None:
+            self._sync._judge_loops(asyncio.current_task(), is_end=True)
+        await self._end(confirm=kind is None)
 
-    async def _settle(self) -> None:
+    async def _end(self, *, confirm: bool) -> None:
         self._closing = True
-        if self._awake:
-            self._awake.set()
-        others: set[asyncio.Task[Any]] = {*self._tasks} - {asyncio.current_task()}
-        if others:
-            await asyncio.wait(others)
+        self._wake()
+        self._tasks.discard(needed(asyncio.current_task()))
+        try:
+            while self._tasks:  # look again, as a handler may come here too
+                await asyncio.wait(self._tasks, timeout=1)
+        finally:
+            try:
+                await asyncio.to_thread(self._sync._end, confirm=confirm)
+            finally:
+                self._closed = True
+                _resolve(self._waiting)
+
+    async def wait(self, timeout: float | None = None) -> None:
+        """Wait until it is closed, or for so many seconds, while the handler gets messages."""
+        if not self._closed:
+            await _wait_among(self._waiting, timeout)
 
     def subscribe(self, topic: str, tags: str = "*", *, sql: str = "") -> None:
-        """Choose among the messages of a topic, as in crocket."""
+        """Choose among the messages of a topic, as in crocket. With sql, this blocks while a broker checks it."""
         self._sync.subscribe(topic, tags, sql=sql)
 
-    async def consume(self, handler: Callable[[Message], Awaitable[Any]], at_once: int = 100) -> None:
+    def unsubscribe(self, topic: str) -> None:
+        """Give up a topic."""
+        self._sync.unsubscribe(topic)
+
+    async def consume(self, handler: Callable[[Message], Any], at_once: int = 100) -> None:
         """Await the handler for each message from now on, for so many of them at a time.
 
-        If it returns False or raises an exception, the group gets the message again later.
+        If it returns False, raises an exception or is cancelled, the group gets the message again later. This returns
+        at once: wait() keeps a program running that has nothing else to do.
         """
-        loop, room = asyncio.get_running_loop(), threading.Semaphore(at_once)
+        callbacks.expect_function("the handler", handler, may_be_async=True)
+        expect("at_once", at_once, int)
+        if at_once < 1:
+            raise ValueError(f"at_once must be at least 1, not {at_once}")
+        loop, room, context = asyncio.get_running_loop(), threading.Semaphore(at_once), contextvars.copy_context()
 
-        async def handle(message: Message) -> None:
-            if self._closing:
-                return
-            try:
-                result = LATER if await handler(message) is False else CONSUMED
-            except Exception:
-                log.exception("a message could not be consumed, and comes again later")
-                result = LATER
-            except BaseException:  # cancelled: the loop may be ending
-                self._sync._consumed(message, LATER)  # noqa: SLF001
-                raise
-            self._sync._consumed(message, result)  # noqa: SLF001
+        def begin(delivery: Delivery, message: Message) -> None:
+            if not self._closing:
+                task = loop.create_task(_handle(handler, message))
+                self._tasks.add(task)
+                task.add_done_callback(partial(end, delivery, message))
 
-        def end(task: asyncio.Task[None]) -> None:
+        def end(delivery: Delivery, message: Message, task: asyncio.Task[int]) -> None:
             self._tasks.discard(task)
             room.release()
+            delivery.report(message, LATER if task.cancelled() or task.exception() else task.result())
 
-        def begin(message: Message) -> None:
-            task = loop.create_task(handle(message))
-            self._tasks.add(task)
-            task.add_done_callback(end)
-
-        def take(message: Message) -> int:
+        def take(delivery: Delivery, message: Message) -> int:
             # Those that wait stay with the library, which gives them to another member if their queue moves.
-            while not (room.acquire(timeout=1) or self._closing or loop.is_closed()):
+            while not (self._closing or loop.is_closed() or room.acquire(timeout=1)):
                 pass
             try:
-                loop.call_soon_threadsafe(begin, message)
+                loop.call_soon_threadsafe(begin, delivery, message, context=context)
             except RuntimeError:  # the loop has ended: other members of the group get the messages
                 self._sync.close()
             return PENDING
 
-        await asyncio.to_thread(self._sync._begin, take)  # noqa: SLF001
+        await asyncio.to_thread(self._sync._begin, take)
 
-    async def _wait(self) -> None:
+    def retry(self, message: Message, delay_level: int | None = None) -> None:
+        """Fail a message, so that it comes again later, as in crocket."""
+        self._sync.retry(message, delay_level)
+
+    def give_up(self, message: Message) -> None:
+        """Like retry(), but the message goes to the dead letters of the group now."""
+        self._sync.give_up(message)
+
+    # ---- fetching ----
+
+    async def poll(self, most: int = 32, timeout: float = 1) -> list[Message]:
+        """Fetch messages, as soon as there is one. With autoCommit, those of earlier calls now count as consumed."""
+        end = time.monotonic() + milliseconds(timeout) / 1000
+        await asyncio.sleep(0)
+        while True:
+            if self._closing:
+                raise Error("this Consumer is closed", crocket.Cause.ENDED)
+            self._sync._judge_loops(asyncio.current_task())
+            messages, left = self._sync._poll(most, 0), end - time.monotonic()
+            if messages or left <= 0:
+                return messages
+            await self._wait_for_message(left)
+            if self._closing:
+                return []
+
+    def __aiter__(self) -> AsyncIterator[Message]:
+        """Return all messages, one after the other, until it is closed. Asking for one confirms the one before."""
+        return _Iterator(self)
+
+    async def _wait_for_message(self, timeout: float) -> None:
         """Wait until there may be a message, or the consumer is being closed. This takes no thread."""
-        loop, ready = asyncio.get_running_loop(), self._sync._ready()  # noqa: SLF001
-        self._awake = asyncio.Event()
-        loop.add_reader(ready, self._awake.set)
+        if not self._stop_reading:
+            loop, ready = asyncio.get_running_loop(), self._sync._consumer.call(lib.crocket_poll_fd)
+            loop.add_reader(ready, self._wake)
+            self._stop_reading = partial(loop.remove_reader, ready)
         try:
-            await self._awake.wait()
+            await _wait_among(self._fetching, min(timeout, LEFT_S))  # the message of another loop may have failed
         finally:
-            loop.remove_reader(ready)
+            if not self._fetching:
+                self._wake()
 
-    async def __aiter__(self) -> AsyncIterator[Message]:
-        """Return all messages, one after the other. If a loop is cancelled, the next one goes on where it was."""
-        self._turn = self._turn or asyncio.Lock()
-        while not self._closing:
-            async with self._turn:
-                messages = [] if self._closing else self._sync.poll(1, 0)
-                if not messages and not self._closing:
-                    await self._wait()
-            for message in messages:
-                yield message
+    def _wake(self) -> None:
+        stop_reading, self._stop_reading = self._stop_reading, None
+        if stop_reading:
+            stop_reading()
+        _resolve(self._fetching)
+
+    async def commit(self) -> None:
+        """Save the offsets of what was fetched so far."""
+        self._sync._judge_loops(asyncio.current_task())
+        await asyncio.to_thread(self._sync._commit)
+
+    # ---- queues and offsets ----
+
+    def assign(self, queues: Iterable[Queue]) -> None:
+        """Poll exactly these queues, whatever other members of the group do."""
+        self._sync.assign(queues)
+
+    def assignment(self) -> list[Queue]:
+        """List the queues that this member has now."""
+        return self._sync.assignment()
+
+    async def seek(self, queue: Queue, offset: int) -> None:
+        """Choose the next message to come from the queue; BEGIN and END work too."""
+        await asyncio.to_thread(self._sync.seek, queue, offset)
+
+    async def committed(self, queue: Queue) -> int:
+        """Tell the offset that the group has saved; -1: none."""
+        return await asyncio.to_thread(self._sync.committed, queue)
+
+    def pause(self, queue: Queue | None = None) -> None:
+        """Fetch nothing more from a queue, or from all, until resume."""
+        self._sync.pause(queue)
+
+    def resume(self, queue: Queue | None = None) -> None:
+        """Fetch again."""
+        self._sync.resume(queue)
+
+
+class _Iterator:
+    """Not an asynchronous generator: that would learn only later that its loop was left, and not by whom."""
+
+    def __init__(self, consumer: Consumer) -> None:
+        self._consumer = consumer
+        self._loop: Loop | None = None
+
+    def __aiter__(self) -> Self:
+        return self
+
+    async def __anext__(self) -> Message:
+        consumer, task = self._consumer, asyncio.current_task()
+        consumer._sync._judge_loops(task, self._loop)
+        await asyncio.sleep(0)  # or a backlog would keep other tasks from running
+        while not consumer._closing:
+            message, self._loop = consumer._sync._next(task, 0)
+            if message is not None:
+                return message
+            await consumer._wait_for_message(LEFT_S)
+            consumer._sync._judge_loops(task)
+        raise StopAsyncIteration
+
+    async def aclose(self) -> None:
+        self._leave()
+
+    def _leave(self) -> None:
+        loop, self._loop = self._loop, None
+        if loop:
+            loop.leave()
+
+    def __del__(self) -> None:
+        self._leave()
+
+
+async def _handle(handler: Callable[[Message], Any], message: Message) -> int:
+    try:
+        result = handler(message)
+        return callbacks.handler_result(await result if inspect.isawaitable(result) else result)
+    except Exception:
+        log.exception(callbacks.NOT_CONSUMED)
+        return LATER
+
+
+async def _wait_among(waiters: set[asyncio.Future[None]], timeout: float | None) -> None:
+    future = asyncio.get_running_loop().create_future()
+    waiters.add(future)
+    try:
+        await asyncio.wait([future], timeout=timeout)
+    finally:
+        waiters.discard(future)
+
+
+def _resolve(waiters: set[asyncio.Future[None]]) -> None:
+    while waiters:
+        waiters.pop().set_result(None)

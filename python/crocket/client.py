@@ -1,128 +1,45 @@
 """Producers and consumers.
 
-Functions that the library calls are made once and never go. What they are for is found by a number, since the library
-may still call for something that has been closed.
+Each constructor has two signatures. The first checks the types of settings; only `**dictionary` fits the second, whose
+keys and values mypy cannot tell apart.
 """
 
 from __future__ import annotations
 
 import atexit
 import ctypes
-import itertools
 import json
-import logging
+import os
 import threading
 import time
 import weakref
-from concurrent.futures import Future
 from contextlib import suppress
 from functools import partial
-from typing import TYPE_CHECKING, Any, Callable, Union
+from typing import TYPE_CHECKING, Any, Callable, Union, overload
 
-from crocket.library import Cause, Error, c_text, error_of, lib
-from crocket.message import Message, Queue, queue_handle, queue_of
+from crocket import callbacks, logs
+from crocket.callbacks import COMMIT, CONSUMED, LATER, ROLLBACK
+from crocket.delivery import Delivery, Loop
+from crocket.library import Cause, Error, Handle, c_text, expect, lib, quick
+from crocket.logs import log
+from crocket.message import Message, Native, Queue, body_bytes, needed, queue_handle, queue_of
+from crocket.sending import Send, Submitted
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Sequence
+    from concurrent.futures import Future
     from types import TracebackType
 
-    from typing_extensions import Self
+    from typing_extensions import Self, Unpack
+
+    from crocket.settings import FromDictionary, Settings
 
 Setting = Union[str, int, bool]
 Handler = Callable[[Message], Any]
 Check = Callable[[Message], Union[bool, None]]
-FOREVER_MS = 2**31 - 1
 SOON_S = 1  # a consumer has its queues by then
-
-log = logging.getLogger("crocket")
-
-# ---- what the library calls ----
-
-_numbers = itertools.count(1)
-_targets: dict[int, Any] = {}
-
-
-def remember(target: Any) -> int:
-    """Give a target of callbacks its number."""
-    number = next(_numbers)
-    _targets[number] = target
-    return number
-
-
-def _done(number: int, message: int, error: int | None) -> None:
-    future, own = _targets.pop(number)
-    if error:
-        future.set_exception(error_of(error))
-    else:
-        future.set_result(own or Message._keep(message))  # noqa: SLF001
-
-
-CONSUMED, LATER, PENDING = range(3)
-
-
-def _consume(number: int, message: int) -> int:
-    take = _targets.get(number)
-    try:
-        return int(take(Message._keep(message))) if take else LATER  # noqa: SLF001
-    except BaseException:  # the library has to hear something
-        log.exception("a message could not be consumed, and comes again later")
-        return LATER
-
-
-UNKNOWN, COMMIT, ROLLBACK = range(3)
-
-
-def _check(number: int, message: int) -> int:
-    check = _targets.get(number)
-    try:
-        known = check(Message._keep(message)) if check else None  # noqa: SLF001
-    except BaseException:
-        log.exception("it is not known how a transaction ended: the broker will ask again")
-        return UNKNOWN
-    return UNKNOWN if known is None else COMMIT if known else ROLLBACK
-
-
-_DONE = ctypes.CFUNCTYPE(None, ctypes.c_void_p, ctypes.c_void_p, ctypes.c_void_p)(_done)
-_CONSUME = ctypes.CFUNCTYPE(ctypes.c_int, ctypes.c_void_p, ctypes.c_void_p)(_consume)
-_CHECK = ctypes.CFUNCTYPE(ctypes.c_int, ctypes.c_void_p, ctypes.c_void_p)(_check)
-
-# ---- clients ----
-
-
-class Handle:
-    """Something of the library. Once it was closed, the last one who still uses it frees it."""
-
-    def __init__(self, name: str, value: int, free: Callable[[int], None]) -> None:
-        self._name, self._value, self._free = name, value, free
-        self._lock = threading.Lock()
-        self._users = 1
-        self._is_open = True
-
-    def call(self, function: Callable[..., Any], *arguments: Any) -> Any:
-        """Call a function whose first parameter it is."""
-        with self._lock:
-            if not self._is_open:
-                raise Error(f"this {self._name} is closed", Cause.ENDED)
-            self._users += 1
-        try:
-            return function(self._value, *arguments)
-        finally:
-            self._give()
-
-    def _give(self) -> None:
-        with self._lock:
-            self._users -= 1
-            is_last = self._users == 0
-        if is_last:
-            self._free(self._value)
-
-    def close(self) -> None:
-        """Nobody can call functions with it any more."""
-        with self._lock:
-            was_open, self._is_open = self._is_open, False
-        if was_open:
-            self._give()
-
+SLICE_S = 1  # Python handles no signal while the library waits
+DEAD_LETTER, LAST_DELAY_LEVEL = -1, 18
 
 _open: weakref.WeakSet[Client] = weakref.WeakSet()
 
@@ -132,23 +49,43 @@ def _close_all() -> None:
     """No callback may come when Python has ended."""
     for client in list(_open):
         client.close()
+    logs.disconnect()
 
 
-def _text_of(value: Setting) -> str:
-    return str(value).lower() if isinstance(value, bool) else str(value)
+def _text_of(name: str, value: Any) -> str:
+    if isinstance(value, os.PathLike):
+        return os.fsdecode(value)
+    expect(f"setting {name}", value, str, int, bool)
+    return value if isinstance(value, str) else str(value).lower() if isinstance(value, bool) else str(int(value))
+
+
+def milliseconds(timeout: float) -> int:
+    """Convert a timeout for the library."""
+    expect("timeout", timeout, int, float)
+    return round(min(timeout * 1000, 2**62))
 
 
 class Client:
     """Settings, and questions about topics. Producers and consumers are clients too."""
 
-    def __init__(self, **settings: Setting) -> None:
-        """Make one with settings of docs/c-client-settings.md: namesrvAddr="10.0.0.1:9876", **{"tls.enable": True}."""
+    @overload
+    def __init__(self, **settings: Unpack[Settings]) -> None: ...
+    @overload
+    def __init__(self, **settings: Unpack[FromDictionary]) -> None: ...
+    def __init__(self, **settings: Any) -> None:
+        """Make one with settings of docs/c-client-settings.md. tls_enable stands for tls.enable, None for a default."""
         self._handles: list[Handle] = []
         self._numbers: list[int] = []
+        logs.connect()
         self._client = self._own(lib.crocket_client_new(), lib.crocket_client_free)
         for name, value in settings.items():
-            self._client.call(lib.crocket_set, c_text(name), c_text(_text_of(value)))
+            if value is not None:
+                key = name.replace("_", ".") if name.startswith("tls_") else name
+                self._client.call(lib.crocket_set, c_text(key), c_text(_text_of(name, value), f"setting {name}"))
         _open.add(self)
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        raise TypeError(f"a {type(self).__name__} cannot be copied or pickled: make another with the same settings")
 
     def _own(self, value: int | None, free: Callable[[int], None]) -> Handle:
         if not value:
@@ -157,16 +94,16 @@ class Client:
         return self._handles[-1]
 
     def _target(self, target: Any) -> int:
-        self._numbers.append(remember(target))
+        self._numbers.append(callbacks.remember(target))
         return self._numbers[-1]
 
     def close(self) -> None:
-        """End it. Producers wait for messages under way, consumers for handlers that run."""
+        """End it. Producers wait for messages in flight, consumers for handlers that run."""
         handles, self._handles = self._handles, []  # a handler may do the same now
         for handle in reversed(handles):
             handle.close()
         for number in self._numbers:
-            _targets.pop(number, None)
+            callbacks.forget(number)
         _open.discard(self)
 
     def __enter__(self) -> Self:
@@ -193,7 +130,7 @@ class Client:
         while found > room:
             room = found
             places = (ctypes.c_void_p * room)()
-            found = self._client.call(lib.crocket_queues, c_text(topic), int(for_reading), places, room)
+            found = self._client.call(lib.crocket_queues, c_text(topic, "topic"), int(for_reading), places, room)
         return [queue_of(place) for place in places[:found]]
 
     BEGIN = -2
@@ -205,73 +142,97 @@ class Client:
 
     def create_topic(self, topic: str, queues: int = 8, attributes: str = "") -> None:
         """Create or change it on all brokers. attributes: "+message.type=FIFO"."""
-        self._client.call(lib.crocket_create_topic, c_text(topic), queues, c_text(attributes) or None)
+        self._client.call(lib.crocket_create_topic, c_text(topic, "topic"), queues, c_text(attributes) or None)
 
     def delete_topic(self, topic: str) -> None:
         """Delete it, with its messages."""
-        self._client.call(lib.crocket_delete_topic, c_text(topic))
+        self._client.call(lib.crocket_delete_topic, c_text(topic, "topic"))
 
     def create_group(self, group: str) -> None:
         """Create a group of consumers on all brokers."""
-        self._client.call(lib.crocket_create_group, c_text(group))
+        self._client.call(lib.crocket_create_group, c_text(group, "group"))
 
     def delete_group(self, group: str) -> None:
         """Delete it, with its offsets."""
-        self._client.call(lib.crocket_delete_group, c_text(group))
+        self._client.call(lib.crocket_delete_group, c_text(group, "group"))
 
 
 class Producer(Client):
     """Sends messages."""
 
-    def __init__(self, group: str = "crocket_producer", *, check: Check | None = None, **settings: Setting) -> None:
+    @overload
+    def __init__(self, group: str = ..., *, check: Check | None = None, **settings: Unpack[Settings]) -> None: ...
+    @overload
+    def __init__(self, group: Any = ..., *, check: Any = None, **settings: Unpack[FromDictionary]) -> None: ...
+    def __init__(self, group: str = "crocket_producer", *, check: Check | None = None, **settings: Any) -> None:
         """Make a producer.
 
         group: only matters for transactions and to operators.
         check: for transactions. Called with a message when its broker has not heard how the transaction ended. Returns
         True if the work was done, False if not, and None if that is not known yet.
         """
+        if check is not None:
+            callbacks.expect_function("check", check, may_be_async=False)
         super().__init__(**settings)
         self._producer = self._own(
-            self._client.call(lib.crocket_producer_new, c_text(group)), lib.crocket_producer_free
+            self._client.call(lib.crocket_producer_new, c_text(group, "group")), lib.crocket_producer_free
         )
-        if check:
-            self._producer.call(lib.crocket_on_check, _CHECK, self._target(check))
-        self._checks = check is not None
+        self._checks = False
+        if check is not None:
+            self._on_check(lambda message: callbacks.check_result(check(message)))
+
+    def _on_check(self, check: Callable[[Message], int]) -> None:
+        number = self._target(lambda handle: check(kept(handle)))
+        self._producer.call(lib.crocket_on_check, callbacks.CHECK, number)
+        self._checks = True
 
     def send(self, message: Message) -> Message:
         """Send it and wait until it is stored. It then knows its id, queue and offset."""
-        self._producer.call(lib.crocket_send, message._handle)  # noqa: SLF001
-        return message
+        send = Send(message)
+        send.run(self._producer, lib.crocket_send)
+        return send.message()
 
     def submit(self, message: Message) -> Future[Message]:
-        """Send it without waiting. When too many messages are under way, this waits for room."""
-        return self._submit(lib.crocket_send_async, message, message)
+        """Send it without waiting. When too many messages are in flight, this waits for room.
 
-    def _submit(
-        self, function: Callable[..., Any], message: Message, result: Message | None, *more: int
-    ) -> Future[Message]:
-        future: Future[Message] = Future()
-        future.set_running_or_notify_cancel()  # it cannot be cancelled
-        number = remember((future, result))
+        The message may be changed and submitted again at once. Each future tells about its own send.
+        """
+        send = Send(message)
+        future = Submitted(send)
         try:
-            self._producer.call(function, message._handle, *more, _DONE, number)  # noqa: SLF001
-        except BaseException:
-            del _targets[number]
+            self._begin(send, future.end, lib.crocket_send_async)
+        except Error:
+            send.end(failed=True)
             raise
         return future
 
+    def _begin(self, send: Send, done: Callable[..., None], function: Callable[..., Any], *more: int) -> None:
+        number = callbacks.remember(done)
+        try:
+            send.begin(self._producer, function, *more, callbacks.DONE, number)
+        except Error:  # after a KeyboardInterrupt the message may be in flight
+            callbacks.forget(number)
+            raise
+
     def send_oneway(self, message: Message) -> None:
         """Send it without asking for an answer: it may be lost."""
-        self._producer.call(lib.crocket_send_oneway, message._handle)  # noqa: SLF001
+        Send(message).begin(self._producer, lib.crocket_send_oneway)
 
     def send_batch(self, messages: Sequence[Message]) -> None:
         """Send many in one request, to the same queue. They need the same topic, and may not be delayed."""
-        handles = (ctypes.c_void_p * len(messages))(*(message._handle for message in messages))  # noqa: SLF001
-        self.send(Message._own(lib.crocket_batch_new(handles, len(messages))))  # noqa: SLF001
+        sends = [Send(message) for message in messages]
+        handles = (ctypes.c_void_p * len(sends))(*(send.native.handle for send in sends))
+        batch = Native(lib.crocket_batch_new(handles, len(sends)))
+        try:
+            self._producer.call(lib.crocket_send, batch.handle)
+        finally:
+            for send in sends:
+                send.end(failed=False)  # the library gives a message of a batch a new id in any case
+                send._receipt.status = quick.crocket_message_status(batch.handle)
 
     def flush(self, timeout: float = 60) -> None:
-        """Wait until nothing is under way."""
-        self._producer.call(lib.crocket_flush, round(timeout * 1000))
+        """Wait until nothing is in flight."""
+        self._producer.call(lib.crocket_flush, milliseconds(timeout))
 
     def transaction(self, message: Message) -> Transaction:
         """Send a message that consumers get only if the work that belongs to it succeeds.
@@ -289,42 +250,52 @@ class Producer(Client):
 
     def request(self, message: Message, timeout: float = 3) -> Message:
         """Send a request and wait for the reply of a consumer."""
-        handle = self._producer.call(lib.crocket_request, message._handle, round(timeout * 1000))  # noqa: SLF001
-        return Message._own(handle)  # noqa: SLF001
+        reply = Send(message).run(self._producer, lib.crocket_request, milliseconds(timeout))
+        return Message._received(Native(reply))
 
     def reply(self, request: Message, body: bytes | str) -> None:
-        """Answer a request that a consumer got."""
-        data = body.encode() if isinstance(body, str) else bytes(body)
-        handle = lib.crocket_reply_new(request._handle, data, len(data))  # noqa: SLF001
+        """Answer a request that a consumer of this process got."""
+        expect("request", request, Message)
+        data = body_bytes(body)
+        handle = request._native and quick.crocket_reply_new(request._native.handle, data, len(data))
         if not handle:
-            raise ValueError("this message is not a request")
-        self.send(Message._own(handle))  # noqa: SLF001
+            raise ValueError("this message is not a request that a consumer of this process has received")
+        reply = Native(handle)
+        self._producer.call(lib.crocket_send, reply.handle)
 
     def recall(self, message: Message) -> None:
         """Take back a delayed message that was not delivered yet."""
-        handle = lib.crocket_message_recall_handle(message._handle)  # noqa: SLF001
-        if not handle:
+        expect("message", message, Message)
+        if not message.can_be_recalled:
             raise ValueError("this message is not delayed, or its broker does not recall messages")
-        self._producer.call(lib.crocket_recall, c_text(message.topic), handle)
+        self._producer.call(lib.crocket_recall, c_text(message.topic), message._receipt.recall_handle)
+
+
+def kept(handle: int) -> Message:
+    """Read a message that a callback was given."""
+    return Message._received(Native(quick.crocket_message_keep(handle)))
 
 
 class Transaction:
     """Made by Producer.transaction: commits at the end of the `with`, or rolls back if that ends with an exception."""
 
     def __init__(self, producer: Producer, message: Message) -> None:
-        self._producer = producer._producer  # noqa: SLF001
+        self._producer = producer._producer
         self._message = message
+        self._half: Native | None = None
 
     def __enter__(self) -> Message:
-        self._producer.call(lib.crocket_send_half, self._message._handle)  # noqa: SLF001
-        return self._message
+        send = Send(self._message)
+        self._half = send.native
+        send.run(self._producer, lib.crocket_send_half)
+        return send.message()
 
     def __exit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
         try:
             how = COMMIT if kind is None else ROLLBACK
-            self._producer.call(lib.crocket_end_transaction, self._message._handle, how)  # noqa: SLF001
+            self._producer.call(lib.crocket_end_transaction, needed(self._half).handle, how)
         except Error as why:  # the broker will ask
             log.warning("a broker has not heard how a transaction ended: %s", why)
 
@@ -335,27 +306,43 @@ class Consumer(Client):
     Either a handler gets the messages (consume), or the program fetches them (poll, or `for message in consumer`).
     """
 
-    def __init__(self, group: str, *topics: str, **settings: Setting) -> None:
+    @overload
+    def __init__(self, group: str, *topics: str, **settings: Unpack[Settings]) -> None: ...
+    @overload
+    def __init__(self, group: Any, *topics: str, **settings: Unpack[FromDictionary]) -> None: ...
+    def __init__(self, group: str, *topics: str, **settings: Any) -> None:
         """Make a consumer of these topics. subscribe() can choose among their messages."""
         self._began = 0.0  # when consume was called; 0: it was not
         self._ended = threading.Event()
+        if settings.get("pollRetryTopic") is None:
+            settings["pollRetryTopic"] = True
         super().__init__(**settings)
         self._consumer = self._own(
-            self._client.call(lib.crocket_consumer_new, c_text(group)), lib.crocket_consumer_free
+            self._client.call(lib.crocket_consumer_new, c_text(group, "group")), lib.crocket_consumer_free
         )
+        commits = settings.get("autoCommit")
+        self._commits = commits is None or _text_of("autoCommit", commits).strip().lower() == "true"
         self._polled = False
-        self._commits = settings.get("autoCommit", True) not in (False, "false")
+        self._confirmations = 0  # how often the library has confirmed all that was polled
+        self._loops: set[Loop] = set()  # those whose message has no result yet
         for topic in topics:
             self.subscribe(topic)
 
     def __exit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
-        """Close it. What was polled counts as consumed, unless an exception ended the block."""
-        if kind is None and self._polled and self._commits:
-            with suppress(Error):  # it may be closed
-                self.commit()
-        super().__exit__(kind, error, trace)
+        """Close it. What was fetched counts as consumed, unless an exception ended the block."""
+        if kind is None:
+            self._judge_loops(threading.current_thread(), is_end=True)
+        self._end(confirm=kind is None)
+
+    def _end(self, *, confirm: bool) -> None:
+        try:
+            if confirm and self._polled and self._commits:
+                with suppress(Error):  # it may be closed
+                    self._commit()
+        finally:
+            self.close()
 
     def close(self) -> None:
         """Wait for handlers that run, save the offsets, then end."""
@@ -369,11 +356,11 @@ class Consumer(Client):
     def subscribe(self, topic: str, tags: str = "*", *, sql: str = "") -> None:
         """Ask for messages that have one of these tags, "a || b", or for which a condition in SQL92 is true."""
         function = lib.crocket_subscribe_sql if sql else lib.crocket_subscribe
-        self._consumer.call(function, c_text(topic), c_text(sql or tags))
+        self._consumer.call(function, c_text(topic, "topic"), c_text(sql or tags, "tags or sql"))
 
     def unsubscribe(self, topic: str) -> None:
         """Give up a topic."""
-        self._consumer.call(lib.crocket_unsubscribe, c_text(topic))
+        self._consumer.call(lib.crocket_unsubscribe, c_text(topic, "topic"))
 
     def consume(self, handler: Handler) -> None:
         """Call the handler for each message from now on, on threads of the library.
@@ -381,47 +368,127 @@ class Consumer(Client):
         If it returns False or raises an exception, the group gets the message again later. This returns at once: wait()
         keeps a program running that has nothing else to do.
         """
-        self._begin(partial(self._judge, handler))  # which keeps the consumer, even if the program does not
+        callbacks.expect_function("the handler", handler, may_be_async=False)
+        self._begin(partial(_handle, handler))
         self._began = time.monotonic()
+
+    def _begin(self, take: Callable[[Delivery, Message], int]) -> None:
+        def deliver(handle: int) -> int:  # keeps the consumer, even if the program does not
+            delivery = Delivery(quick.crocket_message_keep(handle), self._consumer)
+            return take(delivery, Message._received(delivery))
+
+        self._consumer.call(lib.crocket_consume, callbacks.CONSUME, self._target(deliver))
 
     def wait(self, timeout: float | None = None) -> None:
         """Wait until it is closed, or for so many seconds, while the handler gets messages."""
         self._ended.wait(timeout)
 
-    def _judge(self, handler: Handler, message: Message) -> int:
-        return LATER if handler(message) is False else CONSUMED
+    # ---- failing a message ----
 
-    def _begin(self, take: Callable[[Message], int]) -> None:
-        self._consumer.call(lib.crocket_consume, _CONSUME, self._target(take))
+    def retry(self, message: Message, delay_level: int | None = None) -> None:
+        """Fail a message, so that it comes again later. Call it before the handler ends, or before the next fetch.
 
-    def _consumed(self, message: Message, result: int) -> None:
-        with suppress(Error):  # it was closed meanwhile: the message comes again
-            self._consumer.call(lib.crocket_consumed, message._handle, result)  # noqa: SLF001
+        delay_level: from 1 (1 s) to 18 (2 h). By default the delay grows with each attempt.
+        """
+        if delay_level is not None:
+            expect("delay_level", delay_level, int)
+            if not 1 <= delay_level <= LAST_DELAY_LEVEL:
+                raise ValueError(f"delay_level must be from 1 to {LAST_DELAY_LEVEL}, not {delay_level}")
+        self._fail(message, delay_level)
+
+    def give_up(self, message: Message) -> None:
+        """Like retry(), but the message goes to the dead letters of the group now."""
+        self._fail(message, DEAD_LETTER)
+
+    def _fail(self, message: Message, delay_level: int | None) -> None:
+        expect("message", message, Message)
+        delivery = message._native
+        if not isinstance(delivery, Delivery) or delivery.consumer is not self._consumer:
+            raise ValueError("this consumer has not received the message; a pickled copy does not count")
+        if delivery.is_reported or delivery.fetch not in (None, self._confirmations):
+            raise Error(
+                f"message {message.id} has been confirmed or failed already: "
+                "call retry() or give_up() once, before the handler ends and before the next fetch or commit",
+                Cause.INVALID,
+            )
+        delivery.is_failed, delivery.delay_level = True, delay_level
+        if self._polled:  # with a handler, its end reports the result
+            delivery.report(message, LATER)
+
+    # ---- fetching ----
 
     def poll(self, most: int = 32, timeout: float = 1) -> list[Message]:
         """Fetch messages, as soon as there is one. With autoCommit, those of earlier calls now count as consumed."""
-        places: Any = (ctypes.c_void_p * most)()
-        self._polled = True
-        end = time.monotonic() + timeout
-        while True:  # a second at a time: Python handles no signal while the library waits
+        end = time.monotonic() + milliseconds(timeout) / 1000
+        while True:
             left = end - time.monotonic()
-            found = self._consumer.call(lib.crocket_poll, places, most, round(max(min(left, 1), 0) * 1000))
-            if found or left <= 1:
-                break
-        return [Message._own(place) for place in places[:found]]  # noqa: SLF001
+            self._judge_loops(threading.current_thread())
+            messages = self._poll(most, max(min(left, SLICE_S), 0))
+            if messages or left <= SLICE_S:
+                return messages
 
-    def _ready(self) -> int:
-        """Return a descriptor that is readable until poll() finds nothing."""
-        return int(self._consumer.call(lib.crocket_poll_fd))
+    def _poll(self, most: int, timeout: float) -> list[Message]:
+        expect("most", most, int)
+        places: Any = (ctypes.c_void_p * most)()
+        self._confirmations += self._commits
+        found = self._consumer.call(lib.crocket_poll, places, most, milliseconds(timeout))
+        self._polled = True
+        return [Message._received(Delivery(place, self._consumer, self._confirmations)) for place in places[:found]]
 
     def __iter__(self) -> Iterator[Message]:
-        """Return all messages, one after the other, until it is closed."""
-        while self._handles:
-            yield from self.poll(1)
+        """Return all messages, one after the other, until it is closed. Asking for one confirms the one before."""
+        loop = None
+        try:
+            while True:
+                self._judge_loops(threading.current_thread(), loop)
+                try:
+                    message, loop = self._next(threading.current_thread(), SLICE_S)
+                except Error:
+                    if self._consumer.is_open:
+                        raise
+                    return
+                if message is not None:
+                    yield message
+        finally:
+            if loop:
+                loop.leave()
+
+    def _next(self, owner: Any, timeout: float) -> tuple[Message | None, Loop | None]:
+        """Fetch a message for a loop, in a way that the fetches of other loops do not confirm it."""
+        if not self._commits:
+            return next(iter(self._poll(1, timeout)), None), None
+        self._confirmations += 1
+        handle = self._consumer.call(lib.crocket_take, milliseconds(timeout))
+        self._polled = True
+        if not handle:
+            return None, None
+        delivery = Delivery(handle, self._consumer)
+        loop = Loop(delivery, Message._received(delivery), owner)
+        self._loops.add(loop)
+        return loop.message, loop
+
+    def _judge_loops(self, caller: Any, going_on: Loop | None = None, *, is_end: bool = False) -> None:
+        for loop in self._loops.copy():
+            result = loop.result(caller, goes_on=loop is going_on, is_end=is_end)
+            if result is None:
+                continue
+            try:
+                self._loops.remove(loop)
+            except KeyError:  # another thread was faster
+                continue
+            if result == CONSUMED or not is_end:  # in the end it keeps its place, for the next member
+                loop.delivery.report(loop.message, result)
 
     def commit(self) -> None:
-        """Save the offsets of what was polled so far."""
+        """Save the offsets of what was fetched so far."""
+        self._judge_loops(threading.current_thread())
+        self._commit()
+
+    def _commit(self) -> None:
+        self._confirmations += 1
         self._consumer.call(lib.crocket_commit_offsets)
+
+    # ---- queues and offsets ----
 
     def assign(self, queues: Iterable[Queue]) -> None:
         """Poll exactly these queues, whatever other members of the group do."""
@@ -445,8 +512,17 @@ class Consumer(Client):
 
     def pause(self, queue: Queue | None = None) -> None:
         """Fetch nothing more from a queue, or from all, until resume."""
-        self._consumer.call(lib.crocket_pause, queue_handle(queue) if queue else None)
+        self._consumer.call(lib.crocket_pause, queue_handle(queue) if queue is not None else None)
 
     def resume(self, queue: Queue | None = None) -> None:
         """Fetch again."""
-        self._consumer.call(lib.crocket_resume, queue_handle(queue) if queue else None)
+        self._consumer.call(lib.crocket_resume, queue_handle(queue) if queue is not None else None)
+
+
+def _handle(handler: Handler, delivery: Delivery, message: Message) -> int:
+    result = LATER
+    try:
+        result = callbacks.handler_result(handler(message))
+    finally:
+        result = delivery.decide(message, result)
+    return result

@@ -1,12 +1,14 @@
 """The functions of libcrocket, as its header declares them: `lib.crocket_send(producer, message)`.
 
-A function whose last parameter is `err` raises Error instead.
+A function whose last parameter is `err` raises Error instead. `quick` has the same functions, but keeps the GIL: it is
+for those of messages and queues, which never wait, and take less time than handing the GIL over.
 """
 
 from __future__ import annotations
 
 import ctypes
 import re
+import threading
 from enum import Enum, IntEnum
 from pathlib import Path
 from types import SimpleNamespace
@@ -79,11 +81,58 @@ def error_of(error: int) -> Error:
     )
 
 
-def c_text(text: str) -> bytes:
+def expect(what: str, value: object, *types: type) -> None:
+    """Raise TypeError unless the value has one of the types. True is no number here."""
+    if not isinstance(value, types) or (isinstance(value, bool) and bool not in types):
+        raise TypeError(f"{what} must be {' or '.join(one.__name__ for one in types)}, not {type(value).__name__}")
+
+
+def c_text(text: str, what: str = "a name") -> bytes:
     """Encode a text for the library, whose texts end with a NUL byte."""
+    expect(what, text, str)
     if "\0" in text:
-        raise ValueError(f"a text cannot contain a NUL character: {text!r}")
+        raise ValueError(f"{what} cannot contain a NUL character: {text!r}")
     return text.encode()
+
+
+class Handle:
+    """Something of the library. Once it was closed, the last one who still uses it frees it."""
+
+    def __init__(self, name: str, value: int, free: Callable[[int], None]) -> None:
+        self._name, self._value, self._free = name, value, free
+        self._lock = threading.RLock()  # a signal handler may close it
+        self._users = 1
+        self._is_open = True
+
+    def call(self, function: Callable[..., Any], *arguments: Any) -> Any:
+        """Call a function whose first parameter it is."""
+        with self._lock:
+            if not self._is_open:
+                raise Error(f"this {self._name} is closed", Cause.ENDED)
+            self._users += 1
+        try:
+            return function(self._value, *arguments)
+        finally:
+            self._give()
+
+    @property
+    def is_open(self) -> bool:
+        """It has not been closed."""
+        return self._is_open
+
+    def _give(self) -> None:
+        with self._lock:
+            self._users -= 1
+            is_last = self._users == 0
+        if is_last:
+            self._free(self._value)
+
+    def close(self) -> None:
+        """Nobody can call functions with it any more."""
+        with self._lock:
+            was_open, self._is_open = self._is_open, False
+        if was_open:
+            self._give()
 
 
 def _type(declaration: str) -> Any:
@@ -99,7 +148,10 @@ def _type(declaration: str) -> Any:
 def _raising(function: Callable[..., Any]) -> Callable[..., Any]:
     def call(*arguments: Any) -> Any:
         error = ctypes.c_void_p()
-        result = function(*arguments, ctypes.byref(error))
+        try:
+            result = function(*arguments, ctypes.byref(error))
+        except ctypes.ArgumentError as why:
+            raise TypeError(f"{function.__name__}: {why}") from None
         if error.value:
             raise error_of(error.value)
         return result
@@ -107,9 +159,9 @@ def _raising(function: Callable[..., Any]) -> Callable[..., Any]:
     return call
 
 
-def _load() -> Any:
+def _load(kind: type[ctypes.CDLL]) -> Any:
     own = FOLDER / "libcrocket.so"
-    library = ctypes.CDLL(str(own) if own.exists() else "libcrocket.so.1")
+    library = kind(str(own) if own.exists() else "libcrocket.so.1")
     header = re.sub(r"/\*.*?\*/", "", (FOLDER / "crocket.h").read_text(), flags=re.DOTALL)
     functions = SimpleNamespace()
     for result, name, text in re.findall(
@@ -126,7 +178,8 @@ def _load() -> Any:
     return functions
 
 
-lib: Any = _load()
+lib: Any = _load(ctypes.CDLL)
+quick: Any = _load(ctypes.PyDLL)
 
 
 def version() -> str:

@@ -1,15 +1,23 @@
-"""Messages and queues."""
+"""Messages and queues. A Message is a plain value: each send gets a message of the library of its own."""
 
 from __future__ import annotations
 
+import copy
 import ctypes
+import dataclasses
+import uuid
 from datetime import datetime, timedelta, timezone
-from typing import TYPE_CHECKING, NamedTuple
+from functools import lru_cache
+from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar, overload
 
-from crocket.library import Cause, Error, NamedNumber, c_text, lib
+from crocket.library import Cause, Error, NamedNumber, c_text, expect, quick
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
+
+    from typing_extensions import Self
+
+_T = TypeVar("_T")
 
 
 class Queue(NamedTuple):
@@ -20,18 +28,21 @@ class Queue(NamedTuple):
     id: int
 
 
+@lru_cache(maxsize=4096)  # the library never frees a queue
 def queue_of(handle: int) -> Queue:
     """Read a queue of the library."""
     return Queue(
-        lib.crocket_queue_topic(handle).decode(),
-        lib.crocket_queue_broker_name(handle).decode(),
-        lib.crocket_queue_id(handle),
+        quick.crocket_queue_topic(handle).decode(),
+        quick.crocket_queue_broker_name(handle).decode(),
+        quick.crocket_queue_id(handle),
     )
 
 
 def queue_handle(queue: Queue) -> int:
     """Find the library's queue."""
-    return _needed(lib.crocket_queue_of(c_text(queue.topic), c_text(queue.broker_name), queue.id))
+    expect("a queue", queue, Queue)
+    expect("the id of a queue", queue.id, int)
+    return int(needed(quick.crocket_queue_of(c_text(queue.topic), c_text(queue.broker_name), queue.id)))
 
 
 class Status(NamedNumber):
@@ -46,25 +57,103 @@ class Status(NamedNumber):
     """There is no replica now."""
 
 
-def _needed(handle: int | None) -> int:
-    if not handle:
+def needed(result: _T | None) -> _T:
+    """Raise an error if the library had no memory for its result."""
+    if not result:
         raise Error("out of memory", Cause.NO_MEMORY, is_temporary=True)
-    return handle
+    return result
+
+
+class Native:
+    """Owns a reference to a message of the library."""
+
+    __slots__ = ("handle",)
+    _free = staticmethod(quick.crocket_message_free)  # globals may be gone when the last messages are freed
+
+    def __init__(self, handle: int) -> None:
+        self.handle = handle
+
+    def __del__(self) -> None:
+        self._free(self.handle)
+
+    def properties(self) -> dict[bytes, bytes]:
+        """Read its properties."""
+        found = {}
+        at, name, value = ctypes.c_size_t(), ctypes.c_char_p(), ctypes.c_char_p()
+        places = (ctypes.byref(at), ctypes.byref(name), ctypes.byref(value))
+        while quick.crocket_message_next(self.handle, *places):
+            found[name.value or b""] = value.value or b""
+        return found
+
+
+@dataclasses.dataclass
+class Receipt:
+    """What one send or one delivery has told about a message."""
+
+    id: bytes | None = None
+    queue: Queue | None = None
+    offset: int = -1
+    offset_id: bytes | None = None
+    born_ms: int = 0
+    store_ms: int = 0
+    reconsume_times: int = 0
+    status: int = Status.SEND_OK
+    recall_handle: bytes | None = None
+    failed: list[Native] = dataclasses.field(default_factory=list)
+    """The library's message if the send has failed. The next send takes it, so that a duplicate has the same id."""
+
+    def read(self, handle: int) -> None:
+        """Read what both sent and received messages know."""
+        queue = quick.crocket_message_queue(handle)
+        self.id = quick.crocket_message_id(handle)
+        self.queue = queue_of(queue) if queue else None
+        self.offset = quick.crocket_message_offset(handle)
+        self.offset_id = quick.crocket_message_offset_id(handle)
+        self.born_ms = quick.crocket_message_born_ms(handle)
+
+
+CONTENT, DELIVERY, RESERVED = range(3)
+SHARDING_KEY = b"__SHARDINGKEY"
+kind_of = lru_cache(maxsize=1024)(quick.crocket_property_kind)
+
+
+def body_bytes(body: Any) -> bytes:
+    """Convert a body. bytes() alone would turn the number 5 into five NUL bytes."""
+    if isinstance(body, str):
+        return body.encode()
+    try:
+        return bytes(body if isinstance(body, bytes) or hasattr(body, "__bytes__") else memoryview(body))
+    except TypeError:
+        raise TypeError(f"body must be str or bytes-like, not {type(body).__name__}") from None
+
+
+def _text(value: bytes | None) -> str | None:
+    return None if value is None else value.decode(errors="replace")
 
 
 def _time(ms: int) -> datetime | None:
     return datetime.fromtimestamp(ms / 1000, timezone.utc) if ms else None
 
 
-class Message:
-    """A message to send, or one received. `message["name"]` is a property, of your own or of RocketMQ."""
+def _ms(what: str, time: datetime) -> int:
+    expect(what, time, datetime)
+    return round(time.timestamp() * 1000)
 
-    __slots__ = ("_handle",)
+
+class Message:
+    """A message to send, or one received. `message["name"]` is a property, of your own or of RocketMQ.
+
+    Messages can be copied and pickled. Two are equal if they have the same contents and the same id, or none yet.
+    """
+
+    # _properties is replaced and never changed, so copies and sends in flight can share it.
+    __slots__ = ("_body", "_chosen_queue", "_flag", "_native", "_properties", "_receipt", "_topic")
+    __iter__ = None  # or Python would try message[0]
 
     def __init__(
         self,
         topic: str,
-        body: bytes | str,
+        body: bytes | bytearray | memoryview | str,
         *,
         tag: str | None = None,
         keys: str | Iterable[str] = (),
@@ -84,51 +173,141 @@ class Message:
         delay: deliver it so many seconds later. deliver_at: or at that time.
         priority: in topics with priorities.
         """
-        data = body.encode() if isinstance(body, str) else bytes(body)
-        self._handle = 0
-        self._handle = _needed(lib.crocket_message_new(c_text(topic), data, len(data)))
-        if isinstance(delay, timedelta):
-            delay = delay.total_seconds()
-        values = {
-            "TAGS": tag,
-            "KEYS": keys if isinstance(keys, str) else " ".join(keys),
-            "__SHARDINGKEY": sharding_key,
-            "TIMER_DELAY_MS": None if delay is None else str(round(delay * 1000)),
-            "TIMER_DELIVER_MS": None if deliver_at is None else str(round(deliver_at.timestamp() * 1000)),
-            "_SYS_MSG_PRIORITY_": None if priority is None else str(priority),
-            **(properties or {}),
-        }
-        for name, value in values.items():
-            if value:
+        self._topic = c_text(topic, "topic")
+        self._body = body_bytes(body)
+        self._properties: dict[bytes, bytes] = {}
+        self._chosen_queue = queue
+        self._flag = 0
+        self._receipt = Receipt(queue=queue)
+        self._native: Native | None = None  # of a received message, for its reply and its result
+        if queue is not None:
+            queue_handle(queue)
+        if tag is not None:
+            self._set(b"TAGS", c_text(tag, "tag"))
+        if keys != ():
+            words = [keys] if isinstance(keys, (str, bytes)) else keys
+            self._set(b"KEYS", b" ".join(c_text(word, "a key") for word in words))
+        if sharding_key is not None:
+            self._set(SHARDING_KEY, c_text(sharding_key, "sharding_key"))
+        if delay is not None:
+            expect("delay", delay, int, float, timedelta)
+            seconds = delay.total_seconds() if isinstance(delay, timedelta) else delay
+            self._set(b"TIMER_DELAY_MS", b"%d" % round(seconds * 1000))
+        if deliver_at is not None:
+            self._set(b"TIMER_DELIVER_MS", b"%d" % _ms("deliver_at", deliver_at))
+        if priority is not None:
+            expect("priority", priority, int)
+            self._set(b"_SYS_MSG_PRIORITY_", b"%d" % priority)
+        for name, value in {**({} if properties is None else properties)}.items():
+            if value is not None:
                 self[name] = value
-        if queue:
-            lib.crocket_message_set_queue(self._handle, queue_handle(queue))
 
     @classmethod
-    def _keep(cls, handle: int) -> Message:
-        """Keep one that a callback was given."""
-        return cls._own(lib.crocket_message_keep(handle))
-
-    @classmethod
-    def _own(cls, handle: int) -> Message:
-        message = cls.__new__(cls)
-        message._handle = handle  # noqa: SLF001
+    def _received(cls, native: Native) -> Message:
+        handle, size, message = native.handle, ctypes.c_size_t(), cls.__new__(cls)
+        message._topic = quick.crocket_message_topic(handle)
+        message._body = ctypes.string_at(quick.crocket_message_body(handle, ctypes.byref(size)), size.value)
+        message._properties = native.properties()
+        message._chosen_queue = None
+        message._flag = quick.crocket_message_flag(handle)
+        message._native = native
+        message._receipt = Receipt(
+            store_ms=quick.crocket_message_store_ms(handle),
+            reconsume_times=quick.crocket_message_reconsume_times(handle),
+        )
+        message._receipt.read(handle)
         return message
 
-    def __del__(self) -> None:
-        if getattr(self, "_handle", 0):
-            lib.crocket_message_free(self._handle)
+    # ---- other messages from this one ----
+
+    def forward(self, topic: str, *, delay: float | timedelta | None = None) -> Message:
+        """Make a new message for a topic, with the body, tag, keys, sharding key and own properties of this one."""
+        message = Message(topic, self._body, delay=delay)
+        message._properties = {**self._content(), **message._properties}
+        message._flag = self._flag
+        return message
+
+    def as_received(
+        self,
+        *,
+        reconsume_times: int = 0,
+        id: str | None = None,  # noqa: A002
+        queue: Queue | None = None,
+        offset: int = 0,
+        born: datetime | None = None,
+        stored: datetime | None = None,
+    ) -> Self:
+        """Make a copy that looks as if a consumer had received it, to test a handler without a server."""
+        expect("reconsume_times", reconsume_times, int)
+        expect("offset", offset, int)
+        now, message = datetime.now(timezone.utc), copy.copy(self)
+        message._receipt = Receipt(
+            id=c_text(uuid.uuid4().hex.upper() if id is None else id, "id"),
+            queue=queue_of(queue_handle(queue or self.queue or Queue(self.topic, "broker-a", 0))),
+            offset=offset,
+            born_ms=_ms("born", now if born is None else born),
+            store_ms=_ms("stored", now if stored is None else stored),
+            reconsume_times=reconsume_times,
+        )
+        return message
+
+    def __getstate__(self) -> dict[str, Any]:
+        """Leave out pointers, which mean nothing in another process."""
+        state = {name: getattr(self, name) for name in Message.__slots__}
+        receipt = dataclasses.replace(self._receipt, failed=[])
+        return {**getattr(self, "__dict__", {}), **state, "_native": None, "_receipt": receipt}
+
+    def __setstate__(self, state: dict[str, Any]) -> None:
+        for name, value in state.items():
+            setattr(self, name, value)
+
+    def __copy__(self) -> Self:
+        return self._copy_with(self.__getstate__())
+
+    def __deepcopy__(self, memo: dict[int, Any]) -> Self:
+        return self._copy_with(copy.deepcopy(self.__getstate__(), memo))
+
+    def _copy_with(self, state: dict[str, Any]) -> Self:
+        message = type(self).__new__(type(self))
+        message.__setstate__({**state, "_native": self._native})
+        return message
+
+    def __eq__(self, other: object) -> bool:
+        return self._identity() == other._identity() if isinstance(other, Message) else NotImplemented
+
+    def __hash__(self) -> int:
+        return hash((self._topic, self._body))  # the rest can change
+
+    def _identity(self) -> tuple[object, ...]:
+        if self._receipt.id is None:
+            return self._topic, self._body, self._properties, self._chosen_queue
+        return self._topic, self._body, self._receipt.id, self._content()
 
     def __repr__(self) -> str:
         return f"<crocket.Message {self.id or 'to send'} topic={self.topic!r} body={self.body[:40]!r}>"
 
     # ---- properties ----
 
+    def _set(self, name: bytes, value: bytes) -> None:
+        both = name + value
+        if not name or 1 in both or 2 in both:  # noqa: PLR2004 - the separators of RocketMQ's format
+            raise ValueError(f"property {name.decode()!r} has no name, or contains the character \\x01 or \\x02")
+        properties = {**self._properties, name: value}
+        if not value:
+            del properties[name]
+        self._properties = properties
+
+    def _content(self) -> dict[bytes, bytes]:
+        return {name: value for name, value in self._properties.items() if kind_of(name) == CONTENT}
+
     def __setitem__(self, name: str, value: str) -> None:
-        if not lib.crocket_message_set(self._handle, c_text(name), c_text(value)):
+        key = c_text(name, "the name of a property")
+        if kind_of(key) == RESERVED:
             raise ValueError(
-                f"a message cannot have {name!r}={value!r}: RocketMQ itself sets it, or a character is not allowed"
+                f"a message cannot have {name!r}={value!r}: RocketMQ itself sets it. "
+                "To pass a message on, use its forward(topic) or its user_properties"
             )
+        self._set(key, c_text(value, f"property {name!r}"))
 
     def __getitem__(self, name: str) -> str:
         value = self.get(name)
@@ -136,31 +315,47 @@ class Message:
             raise KeyError(name)
         return value
 
-    def get(self, name: str) -> str | None:
-        """Return a property, or None."""
-        value = lib.crocket_message_get(self._handle, c_text(name))
-        return None if value is None else str(value.decode(errors="replace"))
+    def __delitem__(self, name: str) -> None:
+        if name not in self:
+            raise KeyError(name)
+        self[name] = ""
+
+    def __contains__(self, name: object) -> bool:
+        return isinstance(name, str) and name.encode() in self._properties
+
+    @overload
+    def get(self, name: str) -> str | None: ...
+    @overload
+    def get(self, name: str, default: _T) -> str | _T: ...
+    def get(self, name: str, default: object = None) -> object:
+        """Return a property, or the default."""
+        value = self._properties.get(c_text(name, "the name of a property"))
+        return default if value is None else _text(value)
 
     @property
     def properties(self) -> dict[str, str]:
-        """All properties."""
-        found = {}
-        at, name, value = ctypes.c_size_t(), ctypes.c_char_p(), ctypes.c_char_p()
-        places = (ctypes.byref(at), ctypes.byref(name), ctypes.byref(value))
-        while lib.crocket_message_next(self._handle, *places):
-            found[(name.value or b"").decode(errors="replace")] = (value.value or b"").decode(errors="replace")
-        return found
+        """A copy of all properties, those of RocketMQ too."""
+        pairs = self._properties.items()
+        return {name.decode(errors="replace"): value.decode(errors="replace") for name, value in pairs}
+
+    @property
+    def user_properties(self) -> dict[str, str]:
+        """A copy of the application's own properties."""
+        return {
+            name.decode(errors="replace"): value.decode(errors="replace")
+            for name, value in self._content().items()
+            if name not in (b"TAGS", b"KEYS", SHARDING_KEY)
+        }
 
     @property
     def topic(self) -> str:
         """The topic's name."""
-        return str(lib.crocket_message_topic(self._handle).decode())
+        return self._topic.decode()
 
     @property
     def body(self) -> bytes:
         """The contents."""
-        size = ctypes.c_size_t()
-        return ctypes.string_at(lib.crocket_message_body(self._handle, ctypes.byref(size)), size.value)
+        return self._body
 
     @property
     def tag(self) -> str | None:
@@ -170,56 +365,58 @@ class Message:
     @property
     def keys(self) -> list[str]:
         """The words to find it by."""
-        return (self.get("KEYS") or "").split()
+        return self.get("KEYS", "").split()
+
+    @property
+    def sharding_key(self) -> str | None:
+        """Messages with the same one keep their order."""
+        return _text(self._properties.get(SHARDING_KEY))
 
     # ---- known once it was sent or received ----
 
     @property
     def id(self) -> str | None:
         """Unique. None: not sent yet."""
-        value = lib.crocket_message_id(self._handle)
-        return None if value is None else str(value.decode())
+        return _text(self._receipt.id)
 
     @property
     def queue(self) -> Queue | None:
         """Where it is."""
-        handle = lib.crocket_message_queue(self._handle)
-        return queue_of(handle) if handle else None
+        return self._receipt.queue
 
     @property
     def offset(self) -> int:
         """The place in its queue; -1: not sent yet."""
-        return int(lib.crocket_message_offset(self._handle))
+        return self._receipt.offset
 
     @property
     def offset_id(self) -> str | None:
         """The id by which tools find it on its broker."""
-        value = lib.crocket_message_offset_id(self._handle)
-        return None if value is None else str(value.decode())
+        return _text(self._receipt.offset_id)
 
     @property
     def status(self) -> Status:
         """How safe it was when the broker answered."""
-        return Status(lib.crocket_message_status(self._handle))
+        return Status(self._receipt.status)
 
     @property
     def can_be_recalled(self) -> bool:
         """It is delayed, and its broker has recallMessageEnable=true. A Java broker does not say: then True."""
-        return lib.crocket_message_recall_handle(self._handle) is not None
+        return self._receipt.recall_handle is not None
 
     # ---- of messages received ----
 
     @property
     def reconsume_times(self) -> int:
         """How often its group has tried before."""
-        return int(lib.crocket_message_reconsume_times(self._handle))
+        return self._receipt.reconsume_times
 
     @property
     def born(self) -> datetime | None:
         """When it was sent."""
-        return _time(lib.crocket_message_born_ms(self._handle))
+        return _time(self._receipt.born_ms)
 
     @property
     def stored(self) -> datetime | None:
         """When its broker stored it."""
-        return _time(lib.crocket_message_store_ms(self._handle))
+        return _time(self._receipt.store_ms)

@@ -19,6 +19,12 @@ tr '\n' ' ' <"$top/include/crocket/crocket.h" | grep -o 'CROCKET_API[^;]*' | gre
 nm -D --defined-only "$dir/libcrocket.so" | sed -n 's/.* \(crocket_[a-z_]*\)@.*/\1/p' | sort >"$work/defined"
 diff "$work/declared" "$work/defined" || fail 'header and library differ'
 
+# Python cannot load a library that was built with a sanitizer.
+if ! nm -D "$dir/libcrocket.so" | grep -q ' U __[a-z]*san_'; then
+    "$top/tools/python-settings" "$dir/libcrocket.so" | diff "$top/python/crocket/settings.py" - ||
+        fail 'python/crocket/settings.py does not have the settings of the library: run ./dev docs'
+fi
+
 cat >"$work/a.c" <<'END'
 #include <crocket/crocket.h>
 int main(void)

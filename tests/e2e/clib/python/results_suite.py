@@ -1,0 +1,460 @@
+"""No message counts as consumed, and no transaction commits, unless the application's code has succeeded. For pytest."""
+
+import asyncio
+import functools
+import gc
+import os
+import queue
+import signal
+import sys
+import threading
+import time
+from contextlib import suppress
+
+import crocket
+import pytest
+from crocket import Consumer, Message, Producer, aio
+
+PATIENCE_S = 60
+
+
+@pytest.fixture
+def topic(crocket_server):
+    """The topic "t" with one queue, and the messages a, b and c in it. Returns the queue."""
+    with Producer() as producer:
+        producer.create_topic("t", 1)
+        return [producer.send(Message("t", body)) for body in "abc"][0].queue
+
+
+def saved(of):
+    with Consumer("g") as consumer:
+        return max(consumer.committed(of), 0)
+
+
+def first_of(name, group="others"):
+    with Consumer(group, name, consumeFromWhere="CONSUME_FROM_FIRST_OFFSET") as consumer:
+        return consumer.poll(1, PATIENCE_S)[0]
+
+
+def run(coroutine):
+    async def limited():
+        return await asyncio.wait_for(coroutine, PATIENCE_S * 2)
+
+    return asyncio.run(limited())
+
+
+async def coroutine_function(message, more=None):
+    return True
+
+
+def generator_function(message):
+    yield True
+
+
+async def async_generator_function(message):
+    yield True
+
+
+class AsyncCallable:
+    async def __call__(self, message):
+        return True
+
+
+class NoTruth:
+    def __bool__(self):
+        raise ValueError("as the arrays of numpy do")
+
+
+GENERATORS = [generator_function, async_generator_function, functools.partial(async_generator_function)]
+COROUTINES = [coroutine_function, functools.partial(coroutine_function, more=1), AsyncCallable(), AsyncCallable().__call__]
+
+# ---- handlers ----
+
+
+@pytest.mark.parametrize("function", GENERATORS + COROUTINES)
+def test_a_function_whose_code_would_not_run_is_refused(function, monkeypatch):
+    monkeypatch.setenv("NAMESRV_ADDR", "127.0.0.1:1")
+    with Consumer("g") as consumer, pytest.raises(TypeError, match="would never run"):
+        consumer.consume(function)
+    with pytest.raises(TypeError, match="would never run"):
+        Producer(check=function)
+    if function in GENERATORS:
+        with pytest.raises(TypeError, match="would never run"):
+            run(aio.Consumer("g").consume(function))
+        with pytest.raises(TypeError, match="would never run"):
+            aio.Producer(check=function)
+
+
+def results(consumer):
+    """For each body: what the handler does at the first attempt, and whether the message has to come again."""
+
+    def retry(message):
+        consumer.retry(message, 1)
+        return True
+
+    return {
+        b"none": (lambda _: None, False),
+        b"zero": (lambda _: 0, False),
+        b"list": (lambda _: [], False),
+        b"false": (lambda _: False, True),
+        b"raises": (lambda _: 1 / 0, True),
+        b"coroutine": (coroutine_function, True),
+        b"generator": (generator_function, True),
+        b"async generator": (async_generator_function, True),
+        b"retry": (retry, True),
+    }
+
+
+def send_cases(cases):
+    with Producer() as producer:
+        for body in cases:
+            producer.send(Message("t", body))
+    return {(body, 0) for body in cases} | {(body, 1) for body, (_, again) in cases.items() if again}
+
+
+def test_results_of_handlers(crocket_server):
+    got = queue.Queue()
+
+    def handle(message):
+        got.put((message.body, message.reconsume_times))
+        return None if message.reconsume_times else cases[message.body][0](message)
+
+    with Consumer("g", "t") as consumer:
+        cases = {**results(consumer), b"exit": (sys.exit, True)}
+        expected = send_cases(cases)
+        consumer.consume(handle)
+        assert {got.get(timeout=PATIENCE_S) for _ in expected} == expected
+    assert got.empty()
+
+
+def test_results_of_asynchronous_handlers(crocket_server):
+    async def main():
+        got = asyncio.Queue()
+
+        async def handle(message):
+            got.put_nowait((message.body, message.reconsume_times))
+            if message.reconsume_times:
+                return None
+            if message.body == b"cancelled":
+                asyncio.current_task().cancel()
+            await asyncio.sleep(0)
+            return cases[message.body][0](message)
+
+        async with aio.Consumer("g", "t") as consumer:
+            cases = {**results(consumer), b"cancelled": (lambda _: None, True)}
+            expected = send_cases(cases)
+            await consumer.consume(lambda message: handle(message))
+            assert {await got.get() for _ in expected} == expected
+        assert got.empty()
+
+    run(main())
+
+
+def test_a_handler_gives_up(topic):
+    def handle(message):
+        if message.body == b"a":
+            consumer.give_up(message)
+        elif message.body == b"b":
+            message["DELAY"] = "-1"
+            return False
+        return True
+
+    with Consumer("g", "t") as consumer, Consumer("others", "%DLQ%g", consumeFromWhere="CONSUME_FROM_FIRST_OFFSET") as letters:
+        consumer.consume(handle)
+        dead = iter(letters)
+        assert {(m.body, m.reconsume_times) for m in (next(dead), next(dead))} == {(b"a", 1), (b"b", 1)}
+
+
+def test_asynchronous_handlers_may_close_their_consumer(topic):
+    async def main():
+        consumer = aio.Consumer("g", "t")
+        await consumer.consume(lambda _: consumer.close())
+        await consumer.wait()
+
+    run(main())
+
+
+# ---- transactions ----
+
+
+def leave_open(*bodies):
+    with Producer("shop", check=lambda _: None) as producer:
+        for body in bodies:
+            producer.transaction(Message("t", body)).__enter__()
+
+
+def test_results_of_checks(crocket_server):
+    """What is not known is asked again, and then rolled back."""
+    first = {b"coroutine": coroutine_function, b"generator": generator_function, b"no truth": lambda _: NoTruth(), b"raises": lambda _: 1 / 0}
+    asked_again = queue.Queue()
+
+    def check(message):
+        if message.body in first:
+            return first.pop(message.body)(message)
+        asked_again.put(message.body)
+        return False
+
+    bodies = set(first)
+    leave_open(*bodies)
+    with Producer("shop", check=check) as producer:
+        assert {asked_again.get(timeout=PATIENCE_S) for _ in bodies} == bodies
+        assert [producer.find_offset(one) for one in producer.queues("t")] == [0] * 4
+
+
+def test_an_asynchronous_check_is_awaited(crocket_server):
+    """It may use its producer, which was made outside of the loop."""
+    asked = []
+
+    async def check(message):
+        await producer.send(Message("audit", message.body))
+        asked.append(message.body)
+        if message.body == b"second time":
+            return asked.count(message.body) > 1 or 1 / 0
+        return False if message.body == b"no" else coroutine_function(message)
+
+    async def main():
+        async with producer, aio.Consumer("g", "t") as consumer:
+            assert [m.body for m in await consumer.poll(timeout=PATIENCE_S)] == [b"second time"]
+            assert await consumer.poll(timeout=1.5) == []
+
+    leave_open("no", "forgot await", "second time")
+    producer = aio.Producer("shop", check=check)
+    run(main())
+    assert asked.count(b"no") == 1 and asked.count(b"forgot await") > 1
+
+
+def test_a_cancelled_transaction_is_rolled_back(crocket_server):
+    async def main():
+        async with aio.Producer("shop", check=lambda _: True) as producer, aio.Consumer("g", "t") as consumer:
+            with pytest.raises(asyncio.CancelledError):
+                async with producer.transaction(Message("t", "cancelled")):
+                    raise asyncio.CancelledError
+            assert await consumer.poll(timeout=3) == []
+
+    run(main())
+
+
+# ---- loops ----
+
+WAYS = {
+    "shared queues": {},
+    "without autoCommit": {"autoCommit": False},
+    "without the retry topic": {"pollRetryTopic": False},
+    "popped": {"popConsumer": True, "consumeFromWhere": "CONSUME_FROM_FIRST_OFFSET"},
+    "broadcast": {"messageModel": "BROADCASTING", "consumeFromWhere": "CONSUME_FROM_FIRST_OFFSET"},
+    "assigned": {},
+    "orderly": {"orderly": True},
+}
+
+
+@pytest.mark.parametrize("way", WAYS)
+def test_a_loop_fails_and_gives_up(topic, way):
+    got = []
+    with Consumer("g", "t", suspendCurrentQueueTimeMillis=200, **WAYS[way]) as consumer:
+        if way == "assigned":
+            consumer.assign([topic])
+        for message in consumer:
+            got.append((message.topic, message.body, message.reconsume_times))
+            if got[-1] == ("t", b"a", 0):
+                consumer.retry(message, 1)
+            elif message.body == b"b":
+                consumer.give_up(message)
+            if len(got) == 4:
+                break
+        assert first_of("%DLQ%g").body == b"b"
+    first, again, *rest = [("t", b"a", 0), ("t", b"a", 1), ("t", b"b", 0), ("t", b"c", 0)]
+    assert got == [first, again, *rest] if way == "orderly" else sorted(got) == [first, again, *rest]
+    if way in ("shared queues", "without the retry topic", "assigned", "orderly"):
+        assert saved(topic) == 3
+
+
+def test_a_polled_message_fails_and_comes_to_the_next_member(topic):
+    with Consumer("g", "t") as consumer:
+        a, b, c = consumer.poll(timeout=PATIENCE_S)
+        consumer.retry(b)
+        with pytest.raises(crocket.Error, match="already"):
+            consumer.give_up(b)
+        with pytest.raises(ValueError, match="not received"):
+            consumer.retry(Message("t", "a"))
+        consumer.poll(timeout=0)
+        with pytest.raises(crocket.Error, match="already"):
+            consumer.retry(a)
+    assert saved(topic) == 3
+    again = first_of("t", "g")
+    assert (again.body, again.reconsume_times) == (b"b", 1)
+
+
+def test_a_failed_message_that_is_still_here_is_not_confirmed(topic):
+    with Consumer("g", "t", suspendCurrentQueueTimeMillis=30000) as consumer:
+        consumer.assign([topic])
+        consumer.retry(consumer.poll(timeout=PATIENCE_S)[1])
+    assert saved(topic) == 1
+
+
+def test_break_confirms_and_an_exception_does_not(topic):
+    with Consumer("g", "t") as consumer:
+        for _ in consumer:
+            break
+    assert saved(topic) == 1
+    with suppress(ZeroDivisionError), Consumer("g", "t") as consumer:
+        for message in consumer:
+            if message.body == b"c":
+                raise ZeroDivisionError
+    assert saved(topic) == 2
+
+
+@pytest.mark.parametrize("value", [False, "False"])
+def test_without_autocommit_only_commit_confirms(topic, value):
+    with Consumer("g", "t", autoCommit=value) as consumer:
+        for message in consumer:
+            if message.body == b"a":
+                consumer.commit()
+            elif message.body == b"c":
+                break
+    assert saved(topic) == 1
+
+
+@pytest.mark.filterwarnings("ignore::pytest.PytestUnhandledThreadExceptionWarning")
+def test_the_message_of_a_thread_that_died_is_not_confirmed(topic):
+    with Consumer("g", "t") as consumer:
+        thread = threading.Thread(target=lambda: [1 / 0 for _ in consumer])
+        thread.start()
+        thread.join()
+    assert saved(topic) == 0
+
+
+def test_a_loop_does_not_confirm_the_message_of_another(topic):
+    """The other one dies in the end, and its message comes again."""
+    has_one, may_fail = threading.Event(), threading.Event()
+
+    def work():
+        with suppress(ZeroDivisionError):
+            for _ in consumer:
+                has_one.set()
+                may_fail.wait(PATIENCE_S)
+                raise ZeroDivisionError
+
+    with Consumer("g", "t") as consumer:
+        threading.Thread(target=work).start()
+        has_one.wait(PATIENCE_S)
+        messages = iter(consumer)
+        assert [next(messages).body, next(messages).body] == [b"b", b"c"]
+        consumer.commit()
+        assert saved(topic) == 0
+        may_fail.set()
+        assert next(messages).body == b"a"
+
+
+def test_closing_ends_a_loop_and_confirms_nothing(topic):
+    consumer = Consumer("g", "t")
+    assert [consumer.close() for _ in consumer] == [None]
+    assert saved(topic) == 0
+
+
+@pytest.mark.parametrize("end", ["cancelled", "raises", "still at work"])
+def test_the_message_of_a_task_that_has_not_finished_is_not_confirmed(topic, end):
+    async def main():
+        has_b = asyncio.Event()
+
+        async def work():
+            async for message in consumer:
+                if message.body == b"b":
+                    has_b.set()
+                    await asyncio.sleep(1 / 0 if end == "raises" else PATIENCE_S)
+
+        async with aio.Consumer("g", "t") as consumer:
+            task = asyncio.create_task(work())
+            await has_b.wait()
+            if end == "cancelled":
+                task.cancel()
+                await asyncio.wait([task])
+            assert [m.body for m in await consumer.poll(1, PATIENCE_S)] == [b"c"] if end == "still at work" else task.done()
+
+    run(main())
+    assert saved(topic) == 1
+
+
+@pytest.mark.skipif(sys.version_info < (3, 11), reason="asyncio.timeout")
+def test_a_message_whose_loop_has_timed_out_comes_again(topic):
+    async def main():
+        async with aio.Consumer("g", "t") as consumer:
+            with suppress(TimeoutError):
+                async with asyncio.timeout(None) as limit:
+                    async for _ in consumer:
+                        limit.reschedule(0)
+                        await asyncio.sleep(PATIENCE_S)
+            messages = consumer.__aiter__()
+            return [(await asyncio.wait_for(messages.__anext__(), PATIENCE_S)).body for _ in range(3)]
+
+    assert run(main()) == [b"b", b"c", b"a"]
+
+
+def test_offsets_with_asyncio(topic):
+    async def main():
+        async with aio.Consumer("g", autoCommit=False) as consumer:
+            consumer.assign(await consumer.queues("t", for_reading=True))
+            assert consumer.assignment() == [topic]
+            assert len(await consumer.poll(2, PATIENCE_S)) == 2
+            await consumer.commit()
+            assert await consumer.committed(topic) == 2
+            consumer.pause()
+            await consumer.seek(topic, consumer.BEGIN)
+            assert await consumer.poll(timeout=0.2) == []
+            consumer.resume()
+            async for message in consumer:
+                consumer.give_up(message)
+                break
+            assert (await asyncio.to_thread(first_of, "%DLQ%g")).body == b"a"
+
+    run(main())
+
+
+# ---- many sends with asyncio ----
+
+
+def test_gather_is_linear(crocket_server):
+    """The broker is stopped until all sends wait."""
+
+    async def cost(count):
+        async with aio.Producer(sendMsgTimeout=100000, backPressureForAsyncSendNum=5000) as producer:
+            message = await producer.send(Message("t", "x"))
+            os.kill(crocket_server._process.pid, signal.SIGSTOP)
+            try:
+                begun = time.process_time()
+                sends = asyncio.gather(*(producer.send(message) for _ in range(count)))
+                await asyncio.sleep(0)
+            finally:
+                os.kill(crocket_server._process.pid, signal.SIGCONT)
+            assert len({sent.id for sent in await sends}) == count
+            return time.process_time() - begun
+
+    gc.disable()
+    try:
+        few, many = run(cost(10000)), run(cost(100000))
+    finally:
+        gc.enable()
+    assert many < 30 * few
+
+
+def test_sends_that_wait_keep_their_order_and_outlast_close(topic):
+    async def main():
+        async with aio.Producer(backPressureForAsyncSendNum=1) as producer:
+            tasks = [asyncio.create_task(producer.send(Message("t", "x", sharding_key="k"))) for _ in range(200)]
+            await asyncio.sleep(0)
+            tasks.pop().cancel()
+        return [sent.offset for sent in await asyncio.gather(*tasks)]
+
+    assert run(main()) == list(range(3, 202))
+    with crocket.Client() as client:
+        assert client.find_offset(topic) == 202
+
+
+@pytest.mark.crocket(maxMessageSize=1000)
+def test_a_send_that_waits_does_not_pass_a_failed_one(topic):
+    async def main():
+        async with aio.Producer(backPressureForAsyncSendNum=1) as producer:
+            messages = [Message("t", "x" * 2000, sharding_key="k"), Message("t", "behind", sharding_key="k"), Message("t", "other")]
+            return await asyncio.gather(*map(producer.send, messages), return_exceptions=True)
+
+    too_large, behind, other = run(main())
+    assert isinstance(too_large, crocket.Error) and "to keep the order" in str(behind) and other.offset == 3
