@@ -1,5 +1,5 @@
 #!/bin/sh
-# Creates the topics and groups of the examples. Only those in C do it themselves.
+# Creates the topics and groups of the examples. Those in C and with the Python package crocket need none.
 crocket=$(command -v crocket) || crocket=$(dirname "$0")/../build/crocket
 
 topic() { "$crocket" admin updateTopic -c DefaultCluster -t "$1" -a "+message.type=$2" || exit; }

@@ -1,33 +1,13 @@
-"""Delay: a message that consumers get 3 seconds after it was sent."""
+"""Delay: a message arrives later."""
 
 import time
-from queue import Queue
 
-from rocketmq import ClientConfiguration, ConsumeResult, Credentials, FilterExpression, Message, MessageListener, Producer, PushConsumer
+from crocket import Consumer, Message, Producer
 
-server = ClientConfiguration("127.0.0.1:8081", Credentials())
-received = Queue()
+begun = time.monotonic()
+with Producer() as producer:
+    producer.send(Message("py-delay", "remind me", delay=3))
 
-
-class Reader(MessageListener):
-    def consume(self, message):
-        received.put(message)
-        return ConsumeResult.SUCCESS
-
-
-producer = Producer(server, ["python-delay"])
-producer.startup()
-message = Message()
-message.topic = "python-delay"
-message.body = b"remind me"
-message.delivery_timestamp = int(time.time()) + 3
-producer.send(message)
-sent = time.monotonic()
-print("sent with a delay of 3 s")
-producer.shutdown()
-
-consumer = PushConsumer(server, "python-delay-readers", Reader(), {"python-delay": FilterExpression()})
-consumer.startup()
-message = received.get(timeout=60)
-print(f"received after {time.monotonic() - sent:.1f} s: {message.body.decode()}")
-consumer.shutdown()
+with Consumer("py-delay-readers", "py-delay") as consumer:
+    for message in consumer.poll(timeout=60):
+        print(f"received after {time.monotonic() - begun:.1f} s: {message.body.decode()}")

@@ -1,33 +1,14 @@
-"""Order: messages of the same message group arrive in the order in which they were sent."""
+"""Order: messages with the same sharding key arrive in the order in which they were sent."""
 
-from queue import Queue
+from itertools import islice
 
-from rocketmq import ClientConfiguration, ConsumeResult, Credentials, FilterExpression, Message, MessageListener, Producer, PushConsumer
+from crocket import Consumer, Message, Producer
 
-server = ClientConfiguration("127.0.0.1:8081", Credentials())
-received = Queue()
+with Producer() as producer:
+    for step in ("created", "paid", "shipped"):
+        for order in ("order-1", "order-2"):
+            producer.send(Message("py-order", step, sharding_key=order))
 
-
-class Reader(MessageListener):
-    def consume(self, message):
-        received.put(message)
-        return ConsumeResult.SUCCESS
-
-
-producer = Producer(server, ["python-order"])
-producer.startup()
-for step in ("created", "paid", "shipped"):
-    for order in ("order-1", "order-2"):
-        message = Message()
-        message.topic = "python-order"
-        message.message_group = order
-        message.body = step.encode()
-        producer.send(message)
-producer.shutdown()
-
-consumer = PushConsumer(server, "python-order-readers", Reader(), {"python-order": FilterExpression()})
-consumer.startup()
-for _ in range(6):
-    message = received.get(timeout=60)
-    print(message.message_group, message.body.decode())
-consumer.shutdown()
+with Consumer("py-order-readers", "py-order", orderly=True) as consumer:
+    for message in islice(consumer, 6):
+        print(message.sharding_key, message.body.decode())

@@ -1,43 +1,30 @@
-"""Transaction: consumers get a message only if the work that belongs to it has succeeded."""
+"""Transaction: a message counts only if the work that belongs to it succeeds."""
 
-from queue import Queue
+from crocket import Consumer, Message, Producer
 
-from rocketmq import (ClientConfiguration, ConsumeResult, Credentials, FilterExpression, Message, MessageListener, Producer, PushConsumer,
-                      TransactionChecker, TransactionResolution)
-
-server = ClientConfiguration("127.0.0.1:8081", Credentials())
-received = Queue()
+database = set()
 
 
-class Checker(TransactionChecker):
-    """Called if the broker does not hear how a transaction ended, for example after a crash."""
-
-    def check(self, message):
-        return TransactionResolution.TRANSACTION_RESOLUTION_UNSPECIFIED  # a real program looks into its database
-
-
-class Reader(MessageListener):
-    def consume(self, message):
-        received.put(message)
-        return ConsumeResult.SUCCESS
+def save(order: str) -> None:
+    if order == "order-1":
+        raise ValueError("out of stock")
+    database.add(order)
 
 
-producer = Producer(server, ["python-transaction"], Checker())
-producer.startup()
-for order, saved in (("order-1", False), ("order-2", True)):
-    transaction = producer.begin_transaction()
-    message = Message()
-    message.topic = "python-transaction"
-    message.body = order.encode()
-    producer.send(message, transaction)  # stored, but hidden
-    if saved:
-        transaction.commit()
-    else:
-        transaction.rollback()
-    print("committed" if saved else "rolled back", order)
+def is_saved(message: Message) -> bool:
+    """The broker asks this if it has not heard how a transaction ended."""
+    return message.body.decode() in database
 
-consumer = PushConsumer(server, "python-transaction-readers", Reader(), {"python-transaction": FilterExpression()})
-consumer.startup()
-print("received", received.get(timeout=60).body.decode())
-consumer.shutdown()
-producer.shutdown()
+
+with Producer("py-shop", check=is_saved) as producer:
+    for order in ("order-1", "order-2"):
+        try:
+            with producer.transaction(Message("py-transaction", order)):
+                save(order)
+            print("committed", order)
+        except ValueError:
+            print("rolled back", order)
+
+with Consumer("py-transaction-readers", "py-transaction") as consumer:
+    for message in consumer.poll(timeout=60):
+        print("received", message.body.decode())

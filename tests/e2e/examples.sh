@@ -41,7 +41,14 @@ run_c() {
     cc -Wall -Wextra -Werror -I../include "$1" -o "$work/program-$2" -L"$EXAMPLES_LIBRARY" -lcrocket "-Wl,-rpath,$EXAMPLES_LIBRARY" &&
         timeout 90 "$work/program-$2"
 }
-run_python() { timeout 90 "$EXAMPLES_PYTHON" "$1"; }
+run_python() {
+    [ -d "$work/package" ] || {
+        mkdir "$work/package" && cp -r ../python/crocket "$work/package/" &&
+            cp ../include/crocket/crocket.h "$EXAMPLES_LIBRARY/libcrocket.so" "$work/package/crocket/"
+    } || return
+    PYTHONPATH=$work/package timeout 90 python3 "$1"
+}
+run_python_sdk() { timeout 90 "$EXAMPLES_PYTHON" "$1"; }
 # Compiled together, which takes as long as one. Threads of the SDK go on after an exception.
 run_java() {
     [ -d "$work/classes" ] || javac -nowarn -cp "$EXAMPLES_JAVA/*" -d "$work/classes" java/*.java || return
@@ -56,7 +63,7 @@ try_language() {
         name=$(basename "${file%/main.go}" | tr '[:upper:]' '[:lower:]')
         name=${name%.*}
         log=$work/$1-$name.log
-        "run_$1" "$file" "$name" >"$log" 2>&1
+        "run_$(echo "$1" | tr - _)" "$file" "$name" >"$log" 2>&1
         status=$?
         if [ $status -ne 0 ]; then
             echo "not ok $file: it ends with $status: $(tail -n 1 "$log")"

@@ -23,7 +23,7 @@ PAGES_LEFT_OUT = {
     "docs/mirror.md": "two clusters; e2e:mirror and e2e:regions",
     "docs/performance.md": "measures for minutes",
     "docs/programs.md": "other programs; e2e:programs",
-    "docs/python-client.md": "has no commands",
+    "docs/python-client.md": "needs packages of PyPI; e2e:clib_python runs its programs",
     "docs/testing.md": "needs pytest; e2e:clib_python and program/ephemeral run its examples",
     "docs/tiered-storage.md": "needs a bucket; e2e:tier",
 }
@@ -116,8 +116,6 @@ LEFT_OUT = {
     ("docs/aws.md", "ssh"): AWS,
     ("docs/client-library.md", "cc shop.c"): "e2e:clib_python, with an installed library",
     ("docs/client-library.md", "NAMESRV_ADDR=127.0.0.1:9876 ./shop"): "e2e:clib_python",
-    ("docs/client-library.md", "pip install"): "e2e:clib_python",
-    ("docs/client-library.md", "NAMESRV_ADDR=127.0.0.1:9876 python"): "is the example above",
     ("docs/cluster.md", "export NAMESRV_ADDR"): "the addresses of three machines",
     ("docs/cluster.md", "crocket admin rollingRestart"): ROLES,
     ("docs/cluster.md", "crocket admin addMachine"): ROLES,

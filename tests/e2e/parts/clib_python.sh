@@ -28,8 +28,10 @@ clib_python_types() {
 # The example of the manual and our own tests of the fixture, which pytest has to find by the wheel's entry point.
 clib_python_fixture() {
     sed -n '/^```python$/,/^```$/{/^```/d;p;}' "$CHECKOUT/docs/testing.md" >"$E2E_WORK/test_manual.py"
-    CROCKET=$(realpath "$CROCKET") clib_python_run "$E2E_WORK/python" -B -m pytest -q -p no:cacheprovider --strict-markers \
-        "$E2E_WORK/test_manual.py" "$clib_python_files/fixture_suite.py"
+    clib_python_pytest "$E2E_WORK/test_manual.py" "$clib_python_files/fixture_suite.py"
+}
+clib_python_pytest() {
+    CROCKET=$(realpath "$CROCKET") clib_python_run "$E2E_WORK/python" -B -m pytest -q -p no:cacheprovider --strict-markers "$@"
 }
 
 # RocketMQ's package takes the library that lies in its folder.
@@ -104,6 +106,9 @@ part_clib_python() {
     clib_python_begin 'clib_python: the package crocket' clib_python_run "$E2E_WORK/python" "$clib_python_files/suite.py" Cases
     clib_python_begin 'clib_python: the same with asyncio' clib_python_run "$E2E_WORK/python" "$clib_python_files/suite.py" Asyncio
     clib_python_begin 'clib_python: the fixture for pytest' clib_python_fixture
+    clib_python_begin 'clib_python: messages as values, types and the log' clib_python_pytest "$clib_python_files/values_suite.py"
+    clib_python_begin 'clib_python: only what has succeeded is consumed or committed' clib_python_pytest "$clib_python_files/results_suite.py"
+    clib_python_begin "clib_python: the manual's programs and recipes" clib_python_pytest "$clib_python_files/manual_suite.py"
     clib_python_begin "clib_python: RocketMQ's package" clib_python_run "$E2E_WORK/python" "$clib_python_files/rocketmq_suite.py"
     clib_python_begin "clib_python: the samples of RocketMQ's package" clib_older_samples
     clib_python_begin 'clib_python: a program in C with librocketmq.so' clib_older_program

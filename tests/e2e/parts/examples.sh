@@ -31,7 +31,7 @@ part_examples() {
     step 'examples: the SDK for Node is installed' sdk_install_node || return
     step 'examples: the SDKs for Java are installed' examples_java || return
     step 'examples: those in Go are built' examples_go || return
-    examples_run c python java go node
+    examples_run c python python-sdk java go node
 }
 
-quick_examples() { examples_run c; }
+quick_examples() { examples_run c python; }

@@ -1,0 +1,33 @@
+"""Order: messages of the same message group arrive in the order in which they were sent."""
+
+from queue import Queue
+
+from rocketmq import ClientConfiguration, ConsumeResult, Credentials, FilterExpression, Message, MessageListener, Producer, PushConsumer
+
+server = ClientConfiguration("127.0.0.1:8081", Credentials())
+received = Queue()
+
+
+class Reader(MessageListener):
+    def consume(self, message):
+        received.put(message)
+        return ConsumeResult.SUCCESS
+
+
+producer = Producer(server, ["python-order"])
+producer.startup()
+for step in ("created", "paid", "shipped"):
+    for order in ("order-1", "order-2"):
+        message = Message()
+        message.topic = "python-order"
+        message.message_group = order
+        message.body = step.encode()
+        producer.send(message)
+producer.shutdown()
+
+consumer = PushConsumer(server, "python-order-readers", Reader(), {"python-order": FilterExpression()})
+consumer.startup()
+for _ in range(6):
+    message = received.get(timeout=60)
+    print(message.message_group, message.body.decode())
+consumer.shutdown()

@@ -1,0 +1,43 @@
+"""Transaction: consumers get a message only if the work that belongs to it has succeeded."""
+
+from queue import Queue
+
+from rocketmq import (ClientConfiguration, ConsumeResult, Credentials, FilterExpression, Message, MessageListener, Producer, PushConsumer,
+                      TransactionChecker, TransactionResolution)
+
+server = ClientConfiguration("127.0.0.1:8081", Credentials())
+received = Queue()
+
+
+class Checker(TransactionChecker):
+    """Called if the broker does not hear how a transaction ended, for example after a crash."""
+
+    def check(self, message):
+        return TransactionResolution.TRANSACTION_RESOLUTION_UNSPECIFIED  # a real program looks into its database
+
+
+class Reader(MessageListener):
+    def consume(self, message):
+        received.put(message)
+        return ConsumeResult.SUCCESS
+
+
+producer = Producer(server, ["python-transaction"], Checker())
+producer.startup()
+for order, saved in (("order-1", False), ("order-2", True)):
+    transaction = producer.begin_transaction()
+    message = Message()
+    message.topic = "python-transaction"
+    message.body = order.encode()
+    producer.send(message, transaction)  # stored, but hidden
+    if saved:
+        transaction.commit()
+    else:
+        transaction.rollback()
+    print("committed" if saved else "rolled back", order)
+
+consumer = PushConsumer(server, "python-transaction-readers", Reader(), {"python-transaction": FilterExpression()})
+consumer.startup()
+print("received", received.get(timeout=60).body.decode())
+consumer.shutdown()
+producer.shutdown()

@@ -1,0 +1,90 @@
+"""The programs of docs/python-client.md, as they stand there. For pytest."""
+
+import re
+import runpy
+import socket
+import subprocess
+import sys
+import time
+import urllib.request
+from pathlib import Path
+
+import crocket
+import pytest
+from crocket import Consumer, Message, Producer
+from opentelemetry import trace
+from opentelemetry.sdk.trace import TracerProvider
+from opentelemetry.sdk.trace.export import SimpleSpanProcessor
+from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanExporter
+
+PATIENCE_S = 60
+BLOCKS = re.findall(r"^```python\n(.*?)^```$", (Path(__file__).parents[4] / "docs/python-client.md").read_text(), re.S | re.M)
+FILES = {block.split()[1]: block for block in BLOCKS if block.startswith("# ")}
+PROGRAMS = [block for block in BLOCKS if not block.startswith("# ")]
+# For each program: the last line that it prints, and the exit code after SIGTERM if it does not end by itself.
+ENDS = [
+    ("received Hello, world", None),
+    ("stored 100", None),
+    ("handling 17", 0),
+    ("shipping 17", -15),
+    ("committed", None),
+    (r"received \d+", None),
+    ("sent so far 0", None),
+]
+
+
+def test_every_block_is_run():
+    assert len(PROGRAMS) == len(ENDS) and set(FILES) == {"shop.py", "gunicorn.conf.py", "tracing.py"}
+
+
+@pytest.mark.parametrize("number", range(len(ENDS)))
+def test_a_program(crocket_server, number):
+    last, code = ENDS[number]
+    with Producer() as producer:
+        producer.send_batch([Message("orders", "no JSON"), Message("orders", "17", tag="books")])
+    command = ["timeout", "--preserve-status", str(PATIENCE_S), sys.executable, "-u", "-c", PROGRAMS[number]]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as program:
+        assert any(re.fullmatch(last, line.strip()) for line in program.stdout)
+        if code is not None:
+            program.terminate()
+    assert program.returncode in ((-15, 143) if code else (0,))
+
+
+@pytest.mark.parametrize("options", [[], ["--preload"]])
+def test_gunicorn(crocket_server, tmp_path, options):
+    for name, text in FILES.items():
+        (tmp_path / name).write_text(text)
+    with Producer("shop", check=lambda _: None) as earlier:
+        earlier.transaction(Message("orders", "left open")).__enter__()
+    with socket.create_server(("127.0.0.1", 0)) as listener, Consumer("g", "orders") as consumer:
+        command = [sys.executable, "-m", "gunicorn", "--bind", f"fd://{listener.fileno()}", "--no-control-socket", *options]
+        with subprocess.Popen(command, cwd=tmp_path, pass_fds=[listener.fileno()]) as server:
+            try:
+                assert [message.body for message in consumer.poll(timeout=PATIENCE_S)] == [b"left open"]  # before any request
+                direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+                address = f"http://127.0.0.1:{listener.getsockname()[1]}"
+                ids = {direct.open(f"{address}/{number}", timeout=PATIENCE_S).read().decode() for number in range(20)}
+            finally:
+                server.terminate()
+        assert server.returncode == 0 and len(ids) == 20
+        end = time.monotonic() + PATIENCE_S
+        while ids and time.monotonic() < end:
+            ids -= {message.id for message in consumer.poll()}
+        assert not ids
+
+
+def test_opentelemetry(crocket_server, tmp_path):
+    exporter, provider = InMemorySpanExporter(), TracerProvider()
+    provider.add_span_processor(SimpleSpanProcessor(exporter))
+    trace.set_tracer_provider(provider)
+    (tmp_path / "tracing.py").write_text(FILES["tracing.py"])
+    recipe = runpy.run_path(str(tmp_path / "tracing.py"))
+    with Producer() as producer, crocket.Consumer("g", "orders") as consumer:
+        recipe["send"](producer, Message("orders", "a book"))
+        consumer.retry(consumer.poll(timeout=PATIENCE_S)[0])
+        producer.send(consumer.poll(timeout=PATIENCE_S)[0].forward("audit"))
+    with Consumer("auditors", "audit") as consumer:
+        recipe["handle"](consumer.poll(timeout=PATIENCE_S)[0])
+    sent, processed = exporter.get_finished_spans()
+    assert (sent.name, processed.name) == ("send orders", "process audit")
+    assert (processed.context.trace_id, processed.parent.span_id) == (sent.context.trace_id, sent.context.span_id)
