@@ -32,6 +32,7 @@ struct sync_conn {
     struct rem_nonce nonce;
     int32_t nonce_opaque;   /* number of the request for the nonce; 0: there was none */
     int64_t nonce_until_ms; /* until then signed requests wait for its answer */
+    bool nonce_overdue;     /* REM_NONCE_MS have passed */
 };
 
 struct sync_client {
@@ -89,6 +90,7 @@ static void disconnect(struct sync_conn *k)
     k->used = 0;
     k->nonce = (struct rem_nonce){0};
     k->nonce_opaque = 0;
+    k->nonce_overdue = false;
 }
 
 void sync_client_free(struct sync_client *c)
@@ -256,6 +258,12 @@ static int next_answer(struct sync_client *c, struct sync_conn *k, struct rem_co
     }
 }
 
+static bool is_nonce_due(const struct sync_conn *k, int32_t code)
+{
+    struct net_address to = {.len = sizeof to.sa};
+    return getpeername(k->net.fd, (struct sockaddr *)&to.sa, &to.len) == 0 && rem_nonce_is_due(&to, code);
+}
+
 /* Asks for the connection's nonce once, and waits for it. After a timeout the next request waits for the same answer. */
 static int await_nonce(struct sync_client *c, struct sync_conn *k, int64_t deadline_ms, struct err *err)
 {
@@ -278,8 +286,9 @@ static int await_nonce(struct sync_client *c, struct sync_conn *k, int64_t deadl
         if (!net_stream_wait(&k->net, left > 0 ? left : 0)) {
             if (until < k->nonce_until_ms)
                 return err_sys(err, ETIMEDOUT, "no answer from %s", k->address);
-            k->nonce_until_ms = 0;
-            break;
+            k->nonce_overdue = !k->nonce_overdue && is_nonce_due(k, c->code);
+            k->nonce_until_ms = k->nonce_overdue ? k->nonce_until_ms + REM_NONCE_DUE_MS : 0;
+            continue;
         }
         int r = read_more(k, &waits, err) ? -1 : 1;
         while (r > 0) /* other answers are late ones, to requests that have timed out */

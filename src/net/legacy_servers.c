@@ -247,13 +247,14 @@ static struct str with_port(const struct net_address *a, char text[64])
     return str_make(text, net_address_format(a, text));
 }
 
-static void note_upgraded(struct str name)
+static void note_upgraded(struct str name, bool is_port)
 {
     pthread_mutex_lock(&lock);
-    struct legacy_host *h = state.upgraded.count ? add_host(name) : map_get(&state.hosts, name);
+    struct legacy_host *h = is_port || state.upgraded.count ? add_host(name) : map_get(&state.hosts, name);
     if (h && !h->has_nonce) {
         h->has_nonce = true;
-        save_soon();
+        if (state.upgraded.count)
+            save_soon();
     }
     pthread_mutex_unlock(&lock);
 }
@@ -261,13 +262,23 @@ static void note_upgraded(struct str name)
 void legacy_servers_note_nonce(const struct net_address *from)
 {
     char text[64];
-    note_upgraded(net_address_host(from, text));
+    note_upgraded(net_address_host(from, text), false);
 }
 
 void legacy_servers_note_port(const struct net_address *to)
 {
     char text[64];
-    note_upgraded(with_port(to, text));
+    note_upgraded(with_port(to, text), true);
+}
+
+bool legacy_servers_gave_nonce(const struct net_address *to)
+{
+    char text[64];
+    pthread_mutex_lock(&lock);
+    const struct legacy_host *h = map_get(&state.hosts, with_port(to, text));
+    bool gave = h && h->has_nonce;
+    pthread_mutex_unlock(&lock);
+    return gave;
 }
 
 void legacy_servers_note_signature(const struct net_address *from)

@@ -40,6 +40,7 @@ void legacy_servers_note_nonce(const struct net_address *from);
 void legacy_servers_note_signature(const struct net_address *from);
 /* Records that the server at this port has given a nonce. Another one on its host may not be upgraded yet. */
 void legacy_servers_note_port(const struct net_address *to);
+bool legacy_servers_gave_nonce(const struct net_address *to);
 
 /* Returns whether this address is let in without a signature. is_member: an earlier release let it in. */
 bool legacy_servers_let(const struct net_address *from, bool is_member);

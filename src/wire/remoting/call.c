@@ -51,6 +51,7 @@ struct rem_calls {
     struct rem_nonce nonce; /* the one that the peer has given to a channel, or that a server has given to its peer */
     enum { NONCE_UNASKED, NONCE_AWAITED, NONCE_SETTLED } nonce_state;
     int32_t nonce_opaque;
+    bool nonce_overdue; /* REM_NONCE_MS have passed */
     struct net_timer nonce_timer;
     struct list held;
 };
@@ -129,10 +130,15 @@ static void nonce_is_late(struct net_loop *loop, struct net_timer *t)
 {
     struct rem_calls *calls = LIST_ENTRY(t, struct rem_calls, nonce_timer);
     const struct rem_channel *ch = net_conn_user(calls->conn);
-    if (ch && !rem_channel_was_open(ch))
+    const struct held_call *first = LIST_ENTRY(calls->held.next, struct held_call, node);
+    if (ch && !rem_channel_was_open(ch)) {
         net_timer_set(loop, t, REM_NONCE_MS);
-    else
+    } else if (!calls->nonce_overdue && rem_nonce_is_due(net_conn_peer(calls->conn), first->call.code)) {
+        calls->nonce_overdue = true;
+        net_timer_set(loop, t, REM_NONCE_DUE_MS);
+    } else {
         release_held(calls, true);
+    }
 }
 
 static void ask_for_nonce(struct rem_calls *calls)

@@ -46,6 +46,13 @@ void rem_nonce_ask(struct buf *out, int32_t opaque)
     rem_frame_finish(&f, 0);
 }
 
+bool rem_nonce_is_due(const struct net_address *to, int32_t code)
+{
+    /* These codes came with RocketMQ 5, whose servers answer unknown requests. */
+    enum { FIRST_OF_VERSION_5 = 900 };
+    return legacy_servers_gave_nonce(to) || (code >= FIRST_OF_VERSION_5 && !legacy_servers_get_signature(to));
+}
+
 void rem_nonce_take(struct rem_nonce *n, const struct rem_command *answer)
 {
     struct str text = rem_ext(answer, "nonce");

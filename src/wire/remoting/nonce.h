@@ -21,7 +21,8 @@ struct net_address;
 
 enum {
     REM_NONCE_TEXT = 32,
-    REM_NONCE_MS = 3000, /* how long requests wait for the nonce; some of Java's servers ignore unknown requests */
+    REM_NONCE_MS = 3000,      /* how long requests wait for the nonce; some of Java's servers ignore unknown requests */
+    REM_NONCE_DUE_MS = 30000, /* how much longer they wait if rem_nonce_is_due */
 };
 
 struct rem_nonce {
@@ -34,6 +35,9 @@ struct rem_nonce {
 /* Returns the signer for a request. Servers do not sign what anyone may send: it may go to any address. */
 const struct rem_signer *rem_signer_for(const struct rem_signer *s, int32_t code);
 void rem_nonce_ask(struct buf *out, int32_t opaque); /* appends the frame of GET_NONCE */
+/* Returns whether a peer that has not answered within REM_NONCE_MS is only slow. It would refuse a request without the nonce,
+ * which callers do not repeat. code: of the first request that waits. */
+bool rem_nonce_is_due(const struct net_address *to, int32_t code);
 /* Takes the nonce from the answer to GET_NONCE, if it has one. */
 void rem_nonce_take(struct rem_nonce *n, const struct rem_command *answer);
 

@@ -6,6 +6,8 @@
 #include "client/sync_client.h"
 #include "net/legacy_servers.h"
 #include "unit/canned_server.h"
+#include "unit/patience.h"
+#include "wire/remoting/call.h"
 #include "wire/remoting/nonce.h"
 
 static struct fixture f;
@@ -164,6 +166,89 @@ static void only_legacy_servers_get_a_signature_without_a_nonce(void **state)
     assert_false(stranger_gets_signature(REQ_GET_ROUTEINFO_BY_TOPIC));
 }
 
+#define A_NONCE "nonce=0123456789abcdef0123456789abcdef"
+
+static void ask_and_wait(const char *address, int32_t code)
+{
+    struct rem_frame frame;
+    struct rem_command answer;
+    struct sync_client *client = sync_client_new(30000);
+    sync_begin(client, &frame, code);
+    assert_int_equal(sync_call_ok(client, address, &frame, STR_NULL, &answer, &err), 0);
+    sync_client_free(client);
+}
+
+static void a_slow_server_that_has_given_a_nonce_gets_a_signature(void **state)
+{
+    const struct canned_answer answers[] = {{REQ_GET_NONCE, .fields = A_NONCE, .times = 1},
+                                            {REQ_GET_NONCE, .fields = A_NONCE, .delay_ms = REM_NONCE_MS + 500},
+                                            {REQ_GET_BROKER_CONFIG, REM_SERVER_SIGNATURES}};
+    struct canned_server s;
+    canned_start(&s, answers, 3);
+    ask_and_wait(s.address, REQ_GET_BROKER_CONFIG);
+    ask_and_wait(s.address, REQ_GET_BROKER_CONFIG);
+    canned_stop(&s);
+    buf_free(&s.asked);
+}
+
+/* As RocketMQ 4 does. */
+static void a_server_that_ignores_the_question_gets_the_request(void **state)
+{
+    const struct canned_answer answers[] = {{REQ_GET_NONCE, .silent = true}, {REQ_REGISTER_BROKER}};
+    struct canned_server s;
+    canned_start(&s, answers, 2);
+    ask_and_wait(s.address, REQ_REGISTER_BROKER);
+    canned_stop(&s);
+    buf_free(&s.asked);
+}
+
+struct slow_call {
+    struct net_task begin, end;
+    const char *address;
+    struct rem_channel *channel;
+    atomic_int response; /* 1 + its code; 0: none yet */
+    atomic_bool is_freed;
+};
+
+static void note_response(void *arg, const struct rem_command *response, enum rem_lost lost, const char *why)
+{
+    atomic_store(&((struct slow_call *)arg)->response, response ? 1 + response->code : -1);
+}
+
+static void call_controller(struct net_loop *loop, struct net_task *t)
+{
+    struct slow_call *s = LIST_ENTRY(t, struct slow_call, begin);
+    struct rem_call call;
+    s->channel = rem_channel_new(loop, str_from(s->address), &rem_channel_protocol);
+    if (s->channel && rem_channel_begin(s->channel, &call, REQ_CROCKET_CONTROLLER_MESSAGE, false)) {
+        call.signer = rem_own_signer();
+        rem_call_send(&call, STR_NULL, 30000, note_response, s);
+    }
+}
+
+static void free_channel(struct net_loop *loop, struct net_task *t)
+{
+    struct slow_call *s = LIST_ENTRY(t, struct slow_call, end);
+    rem_channel_free(s->channel);
+    atomic_store(&s->is_freed, true);
+}
+
+static void a_slow_controller_gets_a_signature(void **state)
+{
+    const struct canned_answer answers[] = {{REQ_GET_NONCE, .fields = A_NONCE, .delay_ms = REM_NONCE_MS + 500},
+                                            {REQ_CROCKET_CONTROLLER_MESSAGE, REM_SERVER_SIGNATURES}};
+    struct canned_server s;
+    canned_start(&s, answers, 2);
+    struct slow_call call = {.begin.fn = call_controller, .end.fn = free_channel, .address = s.address};
+    net_loop_post(f.pool.loops[0], &call.begin);
+    AWAIT(atomic_load(&call.response));
+    net_loop_post(f.pool.loops[0], &call.end);
+    AWAIT(atomic_load(&call.is_freed));
+    canned_stop(&s);
+    buf_free(&s.asked);
+    assert_int_equal(atomic_load(&call.response), 1 + RESP_SUCCESS);
+}
+
 static void a_ticket_opens_the_replication_port_once(void **state)
 {
     struct access *a = broker_access(f.b);
@@ -216,6 +301,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(it_is_no_signature_of_a_client, setup, teardown),
         cmocka_unit_test_setup_teardown(one_of_the_secrets_is_enough, setup, teardown),
         cmocka_unit_test_setup_teardown(only_legacy_servers_get_a_signature_without_a_nonce, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_slow_server_that_has_given_a_nonce_gets_a_signature, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_server_that_ignores_the_question_gets_the_request, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_slow_controller_gets_a_signature, setup, teardown),
         cmocka_unit_test_setup_teardown(a_ticket_opens_the_replication_port_once, setup, teardown),
         cmocka_unit_test_setup_teardown(tools_get_no_ticket_and_open_no_port, setup, teardown),
         cmocka_unit_test_setup_teardown(a_replica_that_went_back_is_let_in, setup, teardown),
