@@ -43,6 +43,7 @@ enum {
 struct burst {
     int64_t before;                   /* number of refusals with this code at the previous check */
     int64_t since_ms, last_ms, count; /* since_ms 0: there is no burst of refusals */
+    int64_t in_role_ms;               /* first refusal of the burst in the broker's present role; 0: none */
     int64_t told, told_ms;
     char reason[SEND_REASON];
 };
@@ -105,6 +106,9 @@ static void look_at_role(struct broker_history *h, struct watch *w, int64_t now)
         w->begun_ms = now;
         w->copies = w->fewer_ms = w->told = 0;
     }
+    /* Each change of the master refuses some messages, and a rolling restart has several within a minute. */
+    for (int code = 0; slave != w->slave && code < REFUSED_COUNT; code++)
+        w->bursts[code].in_role_ms = 0;
     w->slave = slave;
 }
 
@@ -262,6 +266,7 @@ static void look_at_burst(struct broker_history *h, int code, struct burst *u, i
             u->count = u->told = 0;
             find_reason(h, code, u->reason);
         }
+        u->in_role_ms = u->in_role_ms ? u->in_role_ms : now;
         u->count += more;
         u->last_ms = now;
     }
@@ -295,11 +300,11 @@ static void look_at_refusals(struct broker_history *h, struct watch *w, int64_t 
             last_ms = u->last_ms > last_ms ? u->last_ms : last_ms;
             over |= ends;
             goes_on |= !ends;
-            lasting = !ends && u->last_ms - u->since_ms >= LASTS_MS ? u : lasting;
+            lasting = !ends && u->in_role_ms && u->last_ms - u->in_role_ms >= LASTS_MS ? u : lasting;
         }
         if (ends) {
             find_reason(h, code, u->reason);
-            u->since_ms = 0;
+            u->since_ms = u->in_role_ms = 0;
         }
     }
     if (lasting)

@@ -299,6 +299,17 @@ static void refusals_that_last_are_a_trouble(void **state)
     assert_string_equal(refused_for(), "");
 }
 
+static void refusals_at_several_changes_of_the_master_are_no_trouble(void **state)
+{
+    int few = 3;
+    for (int i = 0; i < 4; i++) {
+        on_loop(refuse_some, &few);
+        bare.store_conf.brokerRole = i % 2 ? ROLE_SYNC_MASTER : ROLE_SLAVE;
+        pass(20 * SECOND);
+        assert_string_equal(refused_for(), "");
+    }
+}
+
 static int count_events(const char *text)
 {
     int n = 0;
@@ -649,6 +660,7 @@ int main(void)
         TEST(asked_for_nonsense_it_says_so),
         TEST(a_burst_of_refusals_is_one_event),
         TEST(refusals_that_last_are_a_trouble),
+        TEST(refusals_at_several_changes_of_the_master_are_no_trouble),
         TEST(each_burst_has_its_own_reason),
         TEST(messages_that_expire_unread_are_one_event),
         TEST(a_mistake_of_a_client_does_not_end),
