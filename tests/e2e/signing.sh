@@ -2,7 +2,7 @@
 # A cluster becomes one whose servers sign with a nonce, machine by machine, while a producer sends. Prints what went wrong; exit code 77: not
 # possible here. Used by parts/machines.sh.
 #
-#   signing.sh CROCKET          users are turned on; in the end the secret changes
+#   signing.sh CROCKET          users are turned on, also for a proxy; in the end the secret and the name of the servers' user change
 #   signing.sh CROCKET OLDER    a cluster with users is upgraded from this executable, and goes back in the end
 HOSTS_NEED=python3
 . "$(dirname "$0")/hosts.sh"
@@ -127,6 +127,27 @@ end_sending() {
     echo "$1: $(cat "$dir/count") messages, no send failed"
 }
 
+# proxy ACCESS_KEY: (re)starts it on the machine 5; "": without keys.
+proxy() {
+    [ ! -e "$dir/5/pid" ] || stop 5 TERM
+    ROCKETMQ_ACCESS_KEY=$1 ROCKETMQ_SECRET_KEY=${1:+secret} ip netns exec m5 "$crocket" proxy -n "$NAMESRV_ADDR" >"$dir/5/log" 2>&1 &
+    echo $! >"$dir/5/pid"
+}
+sdk() { PYTHONPATH=$hosts_tests on 5 python3 -B -m tenants.sdk_sender "$@"; }
+if [ -z "$older" ]; then
+    host_add 5
+    mkdir "$dir/5"
+    await 30 on 1 "$crocket" admin createUser -c DefaultCluster -u sdk -p sdk-has-a-long-one
+    await 30 on 1 "$crocket" admin createAcl -c DefaultCluster -s User:sdk -r Topic:orders -a Pub -d Allow
+    proxy ''
+    await 30 sdk sdk
+    await 30 on 1 "$crocket" admin createUser -c DefaultCluster -u inner -p secret -t Super
+    proxy inner
+    await 30 sdk sdk
+    sdk sdk "$dir/enough" >"$dir/sdk" 2>&1 &
+    sender=$!
+fi
+
 begin_sending forward
 restart 1 "$crocket"
 await 30 take_master 1 operator
@@ -137,6 +158,13 @@ greeted 4 1 && fail 'a stranger may copy the log'
 restart 2 "$crocket"
 restart 3 "$crocket"
 end_sending forward
+if [ -z "$older" ]; then
+    wait "$sender" || fail "a send through the proxy failed: $(cat "$dir/sdk")"
+    cat "$dir/sdk"
+    sdk stranger >"$dir/seen" 2>&1 && fail 'the proxy serves a stranger'
+    stop 5 TERM
+    rm "$dir/5/pid"
+fi
 await 120 is_not_told 'do not sign with a nonce'
 
 await 30 take_master 1 operator
@@ -170,3 +198,13 @@ start 3 "$crocket" "$users"
 await 120 as shop send orders -m 'two secrets'
 start 1 "$crocket" "$users"
 await 120 is_whole
+
+# The servers' user gets another name.
+await 60 "$crocket" admin createUser -c DefaultCluster -u servers -p secret -t Super
+users=${users/\"inner\"/\"servers\"}
+begin_sending renamed
+for i in 1 2 3; do restart $i "$crocket"; done
+await 30 "$crocket" admin deleteUser -c DefaultCluster -u inner
+await 30 take_master 1 operator
+await 90 is_whole
+end_sending renamed
