@@ -30,8 +30,9 @@ enum {
     SETTLE_MS = 60000, /* time after a start during which clients and replicas reconnect */
     CONSUMERS_GONE_MS = 30000,
     COPIES_GONE_MS = 15000,
-    QUIET_MS = 60000, /* a burst of refusals ends after this time without another one */
-    LASTS_MS = 10000, /* a burst that lasts as long is a trouble: shorter ones come with a change of the master */
+    QUIET_MS = 60000,  /* a burst of refusals ends after this time without another one */
+    LASTS_MS = 10000,  /* a burst that lasts as long is a trouble: shorter ones come with a change of the master */
+    ROUTES_MS = 40000, /* clients that are not forwarded send to a former master until they ask for routes again */
     TOLD_AGAIN_MS = 60000,
     DISK_BACK = 2, /* percent below a limit at which the disk counts as normal again */
     COPIES_FROM_MS = 3600000,
@@ -43,7 +44,7 @@ enum {
 struct burst {
     int64_t before;                   /* number of refusals with this code at the previous check */
     int64_t since_ms, last_ms, count; /* since_ms 0: there is no burst of refusals */
-    int64_t in_role_ms;               /* first refusal of the burst in the broker's present role; 0: none */
+    int64_t in_role_ms;               /* first refusal of the burst that no change of the role explains; 0: none */
     int64_t told, told_ms;
     char reason[SEND_REASON];
 };
@@ -58,7 +59,8 @@ struct consumers {
 struct watch {
     int64_t begun_ms;
     bool slave;
-    int disk; /* number of disk usage limits that are exceeded */
+    int64_t demoted_ms; /* when the master became a slave; 0: it did not */
+    int disk;           /* number of disk usage limits that are exceeded */
     /* copies: largest number of in-sync replicas so far; fewer_ms: time since which there are fewer; told: number in
      * the last event, 0: none. */
     int64_t copies, fewer_ms, told;
@@ -109,6 +111,8 @@ static void look_at_role(struct broker_history *h, struct watch *w, int64_t now)
     /* Each change of the master refuses some messages, and a rolling restart has several within a minute. */
     for (int code = 0; slave != w->slave && code < REFUSED_COUNT; code++)
         w->bursts[code].in_role_ms = 0;
+    if (slave != w->slave)
+        w->demoted_ms = slave ? now : 0;
     w->slave = slave;
 }
 
@@ -266,7 +270,8 @@ static void look_at_burst(struct broker_history *h, int code, struct burst *u, i
             u->count = u->told = 0;
             find_reason(h, code, u->reason);
         }
-        u->in_role_ms = u->in_role_ms ? u->in_role_ms : now;
+        if (u->in_role_ms == 0 && has_lasted(h->watch->demoted_ms, now, ROUTES_MS))
+            u->in_role_ms = now;
         u->count += more;
         u->last_ms = now;
     }

@@ -310,6 +310,19 @@ static void refusals_at_several_changes_of_the_master_are_no_trouble(void **stat
     }
 }
 
+static void a_former_master_may_refuse_until_clients_have_new_routes(void **state)
+{
+    int few = 3;
+    bare.store_conf.brokerRole = ROLE_SLAVE;
+    for (int seconds = 0; seconds < 70; seconds += 5) {
+        if (seconds <= 40)
+            assert_string_equal(refused_for(), "");
+        on_loop(refuse_some, &few);
+        pass(5 * SECOND);
+    }
+    assert_string_not_equal(refused_for(), "");
+}
+
 static int count_events(const char *text)
 {
     int n = 0;
@@ -660,6 +673,7 @@ int main(void)
         TEST(asked_for_nonsense_it_says_so),
         TEST(a_burst_of_refusals_is_one_event),
         TEST(refusals_that_last_are_a_trouble),
+        TEST(a_former_master_may_refuse_until_clients_have_new_routes),
         TEST(refusals_at_several_changes_of_the_master_are_no_trouble),
         TEST(each_burst_has_its_own_reason),
         TEST(messages_that_expire_unread_are_one_event),
