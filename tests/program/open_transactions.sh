@@ -45,7 +45,7 @@ broker() {
 }
 as_shop() { ROCKETMQ_ACCESS_KEY=shop ROCKETMQ_SECRET_KEY=password exec ./cases "$@"; }
 answer() {
-    as_shop case=answers checks=1000 "$@" >answers.log 2>&1 &
+    as_shop case=answers stays=true "$@" >answers.log 2>&1 &
     servers="$servers $!"
     echo $! >answers.pid
 }

@@ -1,7 +1,7 @@
 /*
  * What producers can do, each kind of message against a real broker. What consumers have to see of it, Java's ConsumeAll checks.
  *
- * namesrv= case=NAME topic= routes=MS
+ * namesrv= case=NAME topic= group= routes=MS
  */
 #include "clib.h"
 
@@ -105,21 +105,23 @@ static void abandons(void)
     }
 }
 
-static enum crocket_transaction all_done(void *checks, const crocket_message *m)
+/* Notes each message as a bit, as Java's broker may ask twice about one. */
+static enum crocket_transaction all_done(void *asked, const crocket_message *m)
 {
-    atomic_fetch_add((atomic_int *)checks, 1);
+    atomic_fetch_or((atomic_int *)asked, strcmp(crocket_message_get(m, CROCKET_KEYS), "key0") == 0 ? 1 : 2);
     return CROCKET_COMMIT;
 }
 
-/* The service after its restart, which sends nothing. It ends after checks= questions. */
+/* The service after its restart, which sends nothing. It ends when it was asked about both, unless stays=true. */
 static void answers(void)
 {
-    static atomic_int checks;
-    int expected = atoi(argument(arguments, "checks", "2"));
-    crocket_on_check(producer, all_done, &checks, &err);
-    for (int i = 0; i < 3000 && checks < expected; i++)
+    enum { BOTH = 3 };
+    static atomic_int asked;
+    bool stays = strcmp(argument(arguments, "stays", "false"), "true") == 0;
+    crocket_on_check(producer, all_done, &asked, &err);
+    for (int i = 0; i < 3000 && (stays || asked != BOTH); i++)
         usleep(100000);
-    report("a producer that has sent nothing is asked", checks >= expected, NULL);
+    report("a producer that has sent nothing is asked", asked == BOTH, NULL);
 }
 
 /* Consumers have to see 1 alone. */
@@ -248,7 +250,7 @@ int main(int argc, char **argv)
     crocket_set(client, "sendMsgTimeout", "20000", &err);
     crocket_set(client, "mqClientApiTimeout", "20000", &err);
     crocket_set(client, "pollNameServerInterval", argument(argv, "routes", "30000"), &err);
-    producer = crocket_producer_new(client, "clib_cases", &err);
+    producer = crocket_producer_new(client, argument(argv, "group", "clib_cases"), &err);
     if (!report("a producer is made", producer != NULL, err))
         return 1;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)

@@ -97,8 +97,8 @@ part_clib() {
         step 'clib: they are in the queues that Java chooses' java_run SameQueues topic=clib_ordered chosen="$E2E_WORK/clib.chosen"
     step 'clib: transactions' clib_case case=transactions topic=clib_transactions &&
         step 'clib: those that were committed come' java_run ConsumeAll topic=clib_transactions group=clib_transactions_group expected=2
-    step 'clib: a producer leaves transactions open' clib_case case=abandons topic=clib_abandoned &&
-        step 'clib: the next one is asked before it sends' clib_case case=answers &&
+    step 'clib: a producer leaves transactions open' clib_case case=abandons group=clib_restarted topic=clib_abandoned &&
+        step 'clib: the next one is asked before it sends' clib_case case=answers group=clib_restarted &&
         step 'clib: and commits them' java_run ConsumeAll topic=clib_abandoned group=clib_abandoned_group expected=2
     step 'clib: delayed messages are recalled' clib_case case=recalls topic=clib_recalls &&
         step 'clib: the other one comes' java_run ConsumeAll topic=clib_recalls group=clib_recalls_group expected=1
