@@ -16,6 +16,7 @@ if TYPE_CHECKING:
     from crocket.sending import Send
 
 AGAIN_S = 0.002  # pause if the library is full, but not with sends whose end would wake us
+_UNCONFIRMED = Error("it is stored, but disk or replicas have not confirmed it", Cause.TIMED_OUT, is_temporary=True)
 
 
 class _Entry(NamedTuple):
@@ -34,6 +35,7 @@ class Sends:
         self._count = self._in_flight = 0
         self._waiting: deque[_Entry] = deque()
         self._failed: dict[object, tuple[int, Error]] = {}  # by order: sends up to this number waited behind a failure
+        self._unreported: dict[object, Error] = {}  # by order: failures that the event loop has not seen yet
         self._ended: deque[tuple[_Entry, Message | None, Error | None]] = deque()  # filled by the library's thread
         self._is_woken = False
         self._timer: asyncio.TimerHandle | None = None
@@ -76,28 +78,36 @@ class Sends:
         self._begin_waiting()
 
     def _begin(self, entry: _Entry) -> None:
-        failure = self._failed.get(entry.send.order) if self._failed else None
-        if failure and entry.number <= failure[0]:
-            why = failure[1]
-            raise Error(
-                f"the message was not sent, to keep the order: an earlier one has failed: {why}",
-                why.cause,
-                code=why.code,
-                is_temporary=why.is_temporary,
-            )
         if entry.is_oneway:
             entry.send.begin(self._producer._producer, lib.crocket_send_oneway)
             entry.future.set_result(None)
             return
+        if self._failed or self._unreported:
+            self._expect_turn(entry)
         if entry.timeout_ms is None:
             self._producer._begin(entry.send, partial(self._end, entry), lib.crocket_send_async)
         else:
             self._producer._begin(entry.send, partial(self._end, entry), lib.crocket_request_async, entry.timeout_ms)
         self._in_flight += 1
 
+    def _expect_turn(self, entry: _Entry) -> None:
+        """Fail a send behind a failed one. The library does that only for the sends it has, and until it calls _end."""
+        last, why = self._failed.get(entry.send.order, (0, None))
+        why = self._unreported.get(entry.send.order) or (why if entry.number <= last else None)
+        if why:
+            is_own_fault = why.cause == Cause.INVALID  # nothing is wrong with this one
+            raise Error(
+                f"the message was not sent, to keep the order: an earlier one has failed: {why}",
+                Cause.REFUSED if is_own_fault else why.cause,
+                is_temporary=is_own_fault or why.is_temporary,
+            )
+
     def _end(self, entry: _Entry, handle: int | None, error: Error | None) -> None:
         """Take a result, on the library's thread."""
         entry.send.end(failed=error is not None)
+        stop = error or (_UNCONFIRMED if entry.send.is_unconfirmed else None)
+        if stop and entry.timeout_ms is None and entry.send.order:
+            self._unreported.setdefault(entry.send.order, stop)
         self._ended.append((entry, kept(handle) if handle and entry.timeout_ms is not None else None, error))
         if not self._is_woken:
             self._is_woken = True
@@ -109,8 +119,8 @@ class Sends:
         while self._ended:
             entry, reply, error = self._ended.popleft()
             self._in_flight -= 1
-            if error and self._waiting and entry.timeout_ms is None and entry.send.order:
-                self._failed[entry.send.order] = self._count, error
+            if (error or entry.send.is_unconfirmed) and (stop := self._unreported.pop(entry.send.order, None)):
+                self._failed[entry.send.order] = self._count, stop
             if entry.future.cancelled():
                 continue
             if error:

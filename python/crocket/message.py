@@ -146,8 +146,7 @@ class Message:
     Messages can be copied and pickled. Two are equal if they have the same contents and the same id, or none yet.
     """
 
-    # _properties is replaced and never changed, so copies and sends in flight can share it.
-    __slots__ = ("_body", "_chosen_queue", "_flag", "_native", "_properties", "_receipt", "_topic")
+    __slots__ = ("_body", "_chosen_queue", "_flag", "_native", "_read_properties", "_receipt", "_topic")
     __iter__ = None  # or Python would try message[0]
 
     def __init__(
@@ -175,7 +174,7 @@ class Message:
         """
         self._topic = c_text(topic, "topic")
         self._body = body_bytes(body)
-        self._properties: dict[bytes, bytes] = {}
+        self._read_properties: dict[bytes, bytes] | None = {}
         self._chosen_queue = queue
         self._flag = 0
         self._receipt = Receipt(queue=queue)
@@ -207,7 +206,7 @@ class Message:
         handle, size, message = native.handle, ctypes.c_size_t(), cls.__new__(cls)
         message._topic = quick.crocket_message_topic(handle)
         message._body = ctypes.string_at(quick.crocket_message_body(handle, ctypes.byref(size)), size.value)
-        message._properties = native.properties()
+        message._read_properties = None
         message._chosen_queue = None
         message._flag = quick.crocket_message_flag(handle)
         message._native = native
@@ -253,7 +252,7 @@ class Message:
 
     def __getstate__(self) -> dict[str, Any]:
         """Leave out pointers, which mean nothing in another process."""
-        state = {name: getattr(self, name) for name in Message.__slots__}
+        state = {name: getattr(self, name) for name in Message.__slots__} | {"_read_properties": self._properties}
         receipt = dataclasses.replace(self._receipt, failed=[])
         return {**getattr(self, "__dict__", {}), **state, "_native": None, "_receipt": receipt}
 
@@ -287,6 +286,17 @@ class Message:
         return f"<crocket.Message {self.id or 'to send'} topic={self.topic!r} body={self.body[:40]!r}>"
 
     # ---- properties ----
+
+    @property
+    def _properties(self) -> dict[bytes, bytes]:
+        """Replaced and never changed, so copies and sends can share it. Many consumers never need to read it."""
+        if self._read_properties is None:
+            self._read_properties = needed(self._native).properties()
+        return self._read_properties
+
+    @_properties.setter
+    def _properties(self, properties: dict[bytes, bytes]) -> None:
+        self._read_properties = properties
 
     def _set(self, name: bytes, value: bytes) -> None:
         both = name + value

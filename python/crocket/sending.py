@@ -7,7 +7,7 @@ from concurrent.futures import Future
 from typing import TYPE_CHECKING, Any, Callable
 
 from crocket.library import Error, expect, quick
-from crocket.message import RESERVED, SHARDING_KEY, Message, Native, Receipt, kind_of, needed, queue_handle
+from crocket.message import RESERVED, SHARDING_KEY, Message, Native, Receipt, Status, kind_of, needed, queue_handle
 
 if TYPE_CHECKING:
     from crocket.library import Handle
@@ -51,6 +51,11 @@ class Send:
         """What the sends have in common that must keep their order with this one; None if there are none."""
         key = self._properties.get(SHARDING_KEY) or self._properties.get(b"__LITE_TOPIC")
         return self._message._chosen_queue or (key and (self._message._topic, key))
+
+    @property
+    def is_unconfirmed(self) -> bool:
+        """It is stored, but a failover can lose it."""
+        return self._receipt.status in (Status.FLUSH_DISK_TIMEOUT, Status.FLUSH_SLAVE_TIMEOUT)
 
     def begin(self, producer: Handle, function: Callable[..., Any], *arguments: Any) -> Any:
         """Pass it to the library. An error does not end it, so it can begin again."""

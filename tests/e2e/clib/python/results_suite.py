@@ -458,3 +458,19 @@ def test_a_send_that_waits_does_not_pass_a_failed_one(topic):
 
     too_large, behind, other = run(main())
     assert isinstance(too_large, crocket.Error) and "to keep the order" in str(behind) and other.offset == 3
+
+
+@pytest.mark.crocket(maxMessageSize=1000)
+def test_a_send_does_not_pass_a_failure_that_the_loop_has_not_seen(topic):
+    async def main():
+        async with aio.Producer() as producer:
+            too_large = asyncio.create_task(producer.send(Message("t", "x" * 2000, sharding_key="k")))
+            await asyncio.sleep(0)
+            producer._sync.flush()  # the loop does not run meanwhile
+            behind = Message("t", "behind", sharding_key="k")
+            with pytest.raises(crocket.Error, match="to keep the order"):
+                await producer.send(behind)
+            await asyncio.wait([too_large])
+            assert too_large.exception() and (await producer.send(behind)).offset == 3
+
+    run(main())
