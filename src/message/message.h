@@ -127,6 +127,10 @@ void msg_property_add_i64(struct buf *out, struct str name, int64_t value);
 bool msg_property_is_reserved(struct str name); /* returns whether only RocketMQ itself may set the property */
 /* Returns whether the property is reserved, or a setting of the sender such as KEYS. */
 bool msg_property_has_meaning(struct str name);
+/* Returns whether a message with this property may leave in a batch that its sender has not asked for: brokers act on
+ * most system properties only in single messages. Allowed are tags, keys, the sharding key, and names that cannot be a
+ * system property of any version, as those begin with '_' or have no small letter. */
+bool msg_property_may_be_packed(struct str name);
 /* Adds the final 0x02 that clients leave out, so that another property can follow. */
 void msg_properties_end(struct buf *properties);
 /* Appends all pairs except the n names in drop. */
@@ -160,8 +164,11 @@ struct msg_batch_entry {
     struct str body;
     struct str properties;
 };
+enum { MSG_BATCH_ENTRY_FIXED = 22 }; /* size of an entry without body and properties */
 bool msg_batch_next(struct str *rest, struct msg_batch_entry *out, bool *bad);
 void msg_batch_add(struct buf *out, int32_t flag, struct str body, struct str properties);
+/* stamp: more properties, those that a broker adds to a single message. */
+void msg_batch_add_stamped(struct buf *out, int32_t flag, struct str body, struct str properties, struct str stamp);
 
 #define MSG_PROP_KEYS              "KEYS"
 #define MSG_PROP_TAGS              "TAGS"

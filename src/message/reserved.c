@@ -78,6 +78,17 @@ bool msg_property_is_reserved(struct str name)
     return has(of_rocketmq, sizeof of_rocketmq / sizeof of_rocketmq[0], name);
 }
 
+bool msg_property_may_be_packed(struct str name)
+{
+    static const char *const harmless[] = {MSG_PROP_KEYS, MSG_PROP_TAGS, MSG_PROP_SHARDING_KEY};
+    if (has(harmless, sizeof harmless / sizeof harmless[0], name))
+        return true;
+    for (size_t i = 0; i < name.len && name.ptr[0] != '_'; i++)
+        if ((name.ptr[i] >= 'a' && name.ptr[i] <= 'z') || (uint8_t)name.ptr[i] >= 0x80)
+            return true;
+    return false;
+}
+
 bool msg_property_has_meaning(struct str name)
 {
     return msg_property_is_reserved(name) || has(settings, sizeof settings / sizeof settings[0], name);

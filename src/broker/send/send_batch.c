@@ -83,6 +83,20 @@ static struct str with_common(struct broker_loop *bl, const struct common_proper
     return buf_ok(&bl->scratch) ? arena_str(&bl->arena, buf_str(&bl->scratch)) : STR_NULL;
 }
 
+/* Returns the properties with the broker's stamp, as a single message gets it, and fills *s. libcrocket has added the
+ * stamp already, which saves a copy. The null string: out of memory. */
+static struct str with_stamp(struct broker_loop *bl, struct str given, struct send_seen *s)
+{
+    struct str stamp = buf_str(&bl->stamp[bl->broker->conf->traceOn]);
+    size_t own = given.len > stamp.len ? given.len - stamp.len : 0;
+    bool stamped = own && given.ptr[own - 1] == 2 && str_eq(str_skip(given, own), stamp);
+    send_look(stamped ? str_make(given.ptr, own) : given, s);
+    if (stamped && !s->drop)
+        return given;
+    send_complete(&bl->scratch, stamp, given, s);
+    return buf_ok(&bl->scratch) ? arena_str(&bl->arena, buf_str(&bl->scratch)) : STR_NULL;
+}
+
 static size_t count_entries(struct str body)
 {
     struct msg_batch_entry e;
@@ -106,12 +120,14 @@ static bool put_entries(struct broker_loop *bl, const struct caller *c, const st
     while (memory && puts && n < entries && msg_batch_next(&rest, &e, &bad)) {
         struct send_seen s;
         struct str properties = with_common(bl, &of_all, e.properties);
-        memory = properties.ptr || e.properties.len == 0;
+        memory = (properties.ptr || (e.properties.len == 0 && of_all.count == 0)) &&
+                 (properties = with_stamp(bl, properties, &s)).ptr;
+        if (!memory)
+            break;
         if (properties.len > MSG_PROPERTIES_MAX)
             return refuse(no, REFUSED_MESSAGE_ILLEGAL,
                           "the properties of a message and its batch for topic %.*s have %zu bytes, more than %d",
                           STR_ARG(a->topic), properties.len, MSG_PROPERTIES_MAX);
-        send_look(properties, &s);
         /* Java's broker accepts a message without a key for a compaction topic, but never delivers it. */
         if (!send_check_key(t, &s, no) || (s.dispatch && !send_may_dispatch(bl->broker, c, t->name, properties, no)))
             return false;
@@ -160,5 +176,6 @@ bool send_batch(struct broker_loop *bl, const struct caller *c, const struct sen
         return put_inner_batch(bl, c, a, t, queue, queue_id, &seen, properties, op, no);
     }
     struct store_msg common = {.m = send_message(b, c, a, t, queue_id), .queue = queue};
+    common.m.sys_flag |= send_multi_tags(t);
     return put_entries(bl, c, &common, t, a, &seen, op, no);
 }

@@ -131,9 +131,31 @@ static void messages_of_a_batch_have_their_own_properties(void **state)
     bare_expect_sent(&s);
     assert_int_equal(s.ids, MANY);
     struct msg m = bare_stored("T", 0, 1, &record);
-    assert_true(str_eqz(m.properties, "UNIQ_KEY\1ID1"));
+    assert_true(str_eqz(msg_property(m.properties, STR_LIT("UNIQ_KEY")), "ID1"));
     m = bare_stored("T", 0, MANY - 1, &record);
-    assert_true(str_eqz(m.properties, "UNIQ_KEY\1ID29999"));
+    assert_true(str_eqz(msg_property(m.properties, STR_LIT("UNIQ_KEY")), "ID29999"));
+    buf_free(&record);
+    buf_free(&body);
+}
+
+/* Java's consumers write no trace of a message without MSG_REGION. A client may have added it, rightly or not. */
+static void messages_of_a_batch_are_stamped_as_single_ones(void **state)
+{
+    struct buf body = {0}, single = {0}, record = {0};
+    struct sender one = sender("x", "UNIQ_KEY\1ID"), batch = sender("", "");
+    bare_expect_sent(&one);
+    struct str stamped = bare_stored("T", 0, 0, &single).properties;
+    assert_true(msg_property(stamped, STR_LIT("MSG_REGION")).len > 0);
+    msg_batch_add(&body, 0, STR_LIT("x"), STR_LIT("UNIQ_KEY\1ID"));
+    msg_batch_add(&body, 0, STR_LIT("x"), stamped);
+    msg_batch_add(&body, 0, STR_LIT("x"), STR_LIT("UNIQ_KEY\1ID\2MSG_REGION\1other\2"));
+    msg_batch_add_stamped(&body, 0, STR_LIT("x"), STR_LIT("CLUSTER\1other\2"), stamped);
+    batch.args.batch = true;
+    batch.args.body = buf_str(&body);
+    bare_expect_sent(&batch);
+    for (int offset = 1; offset <= 4; offset++)
+        assert_true(str_eq(bare_stored("T", 0, offset, &record).properties, stamped));
+    buf_free(&single);
     buf_free(&record);
     buf_free(&body);
 }
@@ -405,6 +427,7 @@ int main(void)
         TEST(copies_are_stored_once),
         TEST(a_batch_becomes_messages),
         TEST(messages_of_a_batch_have_their_own_properties),
+        TEST(messages_of_a_batch_are_stamped_as_single_ones),
         TEST(properties_of_a_batch_belong_to_each_message),
         TEST(a_new_topic_is_made_like_its_pattern),
         TEST(a_message_can_wait_for_its_time),
