@@ -160,13 +160,14 @@ const char *rmq_broker_address(struct rmq_client *c, struct str broker_name, str
 
 /* ---- queues ---- */
 
-int rmq_queues(struct rmq_client *c, struct str topic, int32_t perm, struct rmq_queue **out, size_t *count,
-               struct err *err)
+static int list_queues(struct rmq_client *c, struct str topic, int32_t perm, bool by_key, struct rmq_queue **out,
+                       size_t *count, struct err *err)
 {
     struct topic_route route;
     struct route_queue *found;
     size_t n;
-    if (rmq_route(c, topic, &route, err) || topic_route_queues(&c->arena, &route, perm, &found, &n, err))
+    if (rmq_route(c, topic, &route, err) || (by_key ? topic_route_key_queues(&c->arena, &route, &found, &n, err)
+                                                    : topic_route_queues(&c->arena, &route, perm, &found, &n, err)))
         return -1;
     struct rmq_queue *queues = arena_calloc(&c->arena, (n + 1) * sizeof *queues);
     topic = arena_str(&c->arena, topic);
@@ -175,11 +176,19 @@ int rmq_queues(struct rmq_client *c, struct str topic, int32_t perm, struct rmq_
     *count = 0;
     for (size_t i = 0; i < n; i++) {
         const char *address = str_is_null(found[i].address) ? NULL : arena_strz(&c->arena, found[i].address);
-        if (address)
-            queues[(*count)++] = (struct rmq_queue){topic, found[i].broker_name, address, found[i].id};
+        const struct broker_data *b = broker_data_find(route.brokers, route.broker_count, found[i].broker_name);
+        if (address || by_key)
+            queues[(*count)++] =
+                (struct rmq_queue){topic, found[i].broker_name, address, found[i].id, b ? b->cluster : STR_NULL};
     }
     *out = queues;
     return 0;
+}
+
+int rmq_queues(struct rmq_client *c, struct str topic, int32_t perm, struct rmq_queue **out, size_t *count,
+               struct err *err)
+{
+    return list_queues(c, topic, perm, false, out, count, err);
 }
 
 static int new_topic_queues(struct rmq_client *c, struct str topic, struct rmq_queue **out, size_t *count,
@@ -207,6 +216,13 @@ static int new_topic_queues(struct rmq_client *c, struct str topic, struct rmq_q
 int rmq_queues_to_send(struct rmq_client *c, struct str topic, struct rmq_queue **out, size_t *count, struct err *err)
 {
     if (rmq_queues(c, topic, TOPIC_PERM_WRITE, out, count, err) == 0)
+        return 0;
+    return err->code == RESP_TOPIC_NOT_EXIST ? new_topic_queues(c, topic, out, count, err) : -1;
+}
+
+int rmq_queues_by_key(struct rmq_client *c, struct str topic, struct rmq_queue **out, size_t *count, struct err *err)
+{
+    if (list_queues(c, topic, TOPIC_PERM_WRITE, true, out, count, err) == 0)
         return 0;
     return err->code == RESP_TOPIC_NOT_EXIST ? new_topic_queues(c, topic, out, count, err) : -1;
 }

@@ -38,6 +38,7 @@ struct rmq_queue {
     struct str topic, broker_name;
     const char *address;
     int32_t id;
+    struct str cluster; /* null if it is not known */
 };
 
 /* Returns all queues of the topic with the permission (TOPIC_PERM_READ or _WRITE), in the order of Java's
@@ -47,5 +48,7 @@ int rmq_queues(struct rmq_client *c, struct str topic, int32_t perm, struct rmq_
 /* Returns the queues to which messages of the topic can be sent. If the topic does not exist, these are the queues that
  * it will get with its first message, as in other clients. */
 int rmq_queues_to_send(struct rmq_client *c, struct str topic, struct rmq_queue **out, size_t *count, struct err *err);
+/* Returns the queues among which a sharding key chooses. Those of a broker without a master have no address. */
+int rmq_queues_by_key(struct rmq_client *c, struct str topic, struct rmq_queue **out, size_t *count, struct err *err);
 
 #endif

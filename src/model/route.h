@@ -89,6 +89,10 @@ struct route_queue {
  * selects the same queue. Returns -1 with err if there are too many, or when out of memory. */
 int topic_route_queues(struct arena *arena, const struct topic_route *r, int32_t perm, struct route_queue **out,
                        size_t *count, struct err *err);
+/* Lists the queues among which a sharding key chooses: the writable ones, also those of a broker that has no master at
+ * the moment. Otherwise every key would change its queue during a failover. */
+int topic_route_key_queues(struct arena *arena, const struct topic_route *r, struct route_queue **out, size_t *count,
+                           struct err *err);
 
 struct cluster_brokers {
     struct str cluster;

@@ -14,6 +14,7 @@ enum { QUEUES_MAX = 1 << 20 /* most queues of a topic on all brokers; a route wi
 struct route_queue_list {
     struct route_queue *items;
     size_t count;
+    bool without_address; /* queues of brokers that are not available are listed, too */
 };
 
 static struct str address_of(const struct topic_route *r, struct str broker_name, int32_t perm)
@@ -51,7 +52,7 @@ static void add_broker(struct route_queue_list *l, const struct topic_route *r, 
                        int32_t perm)
 {
     struct str address = address_of(r, q->broker_name, perm);
-    for (int32_t id = 0; !str_is_null(address) && id < queues_of(q, perm); id++) {
+    for (int32_t id = 0; (l->without_address || !str_is_null(address)) && id < queues_of(q, perm); id++) {
         int32_t order = id;
         if (perm == TOPIC_PERM_READ || r->mapping_count == 0 || is_open(r, q->broker_name, id, &order))
             l->items[l->count++] = (struct route_queue){q->broker_name, address, id, order};
@@ -104,14 +105,15 @@ static int by_global_id(const void *x, const void *y)
     return (a->order > b->order) - (a->order < b->order);
 }
 
-int topic_route_queues(struct arena *arena, const struct topic_route *r, int32_t perm, struct route_queue **out,
-                       size_t *count, struct err *err)
+static int list_queues(struct arena *arena, const struct topic_route *r, int32_t perm, bool without_address,
+                       struct route_queue **out, size_t *count, struct err *err)
 {
     bool writes = perm == TOPIC_PERM_WRITE, configured = writes && !str_blank(r->order_topic_conf);
     int64_t all = count_queues(r, perm, configured);
     if (all > QUEUES_MAX)
         return err_set(err, EPROTO, "the route has more than %d queues", QUEUES_MAX);
-    struct route_queue_list l = {.items = arena_alloc(arena, ((size_t)all + 1) * sizeof *l.items)};
+    struct route_queue_list l = {.items = arena_alloc(arena, ((size_t)all + 1) * sizeof *l.items),
+                                 .without_address = without_address};
     if (l.items == NULL)
         return err_set(err, ENOMEM, "out of memory for a route");
     if (configured)
@@ -123,4 +125,16 @@ int topic_route_queues(struct arena *arena, const struct topic_route *r, int32_t
     *out = l.items;
     *count = l.count;
     return 0;
+}
+
+int topic_route_queues(struct arena *arena, const struct topic_route *r, int32_t perm, struct route_queue **out,
+                       size_t *count, struct err *err)
+{
+    return list_queues(arena, r, perm, false, out, count, err);
+}
+
+int topic_route_key_queues(struct arena *arena, const struct topic_route *r, struct route_queue **out, size_t *count,
+                           struct err *err)
+{
+    return list_queues(arena, r, TOPIC_PERM_WRITE, true, out, count, err);
 }

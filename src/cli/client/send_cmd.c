@@ -231,6 +231,7 @@ int cmd_send(int argc, char **argv)
         if (s.sent && s.address == NULL)
             wait_for_route(&s);
     }
+    map_free(&s.stamps, free);
     rmq_draft_free(&s.draft);
     rmq_free(&s.client);
     return rc;

@@ -15,6 +15,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 enum {
@@ -69,7 +70,7 @@ int sender_find_queues(struct sender *s, struct err *err)
     }
     /* A name server that has just started may list the slaves of a group before its master. */
     for (int64_t until = clock_mono_ms() + ROUTE_WAIT_MS;; usleep(ROUTE_PAUSE_US)) {
-        if (rmq_queues_to_send(&s->client, str_from(s->topic), &s->queues, &s->queue_count, err))
+        if (rmq_draft_queues(&s->client, &s->draft, str_from(s->topic), &s->queues, &s->queue_count, err))
             return -1;
         if (s->queue_count || clock_mono_ms() >= until)
             break;
@@ -113,16 +114,28 @@ static void print(struct sender *s, const struct rmq_queue *q, const struct rmq_
                sent->queue_offset);
 }
 
-static int send_one(struct sender *s, struct str text, struct err *err)
+static int send_to(struct sender *s, const struct rmq_queue *q, struct str text, struct err *err)
 {
     struct rmq_sent sent;
+    struct buf stamp = {0};
+    void *old = NULL;
+    int rc = rmq_draft_send(&s->client, &s->draft, q, text, &stamp, &sent, err);
+    if (rc == 0) {
+        print(s, q, &sent);
+        need_ok(buf_ok(&stamp) && map_put(&s->stamps, str_from(q->address), need(str_dupz(buf_str(&stamp))), &old));
+    }
+    free(old);
+    buf_free(&stamp);
+    return rc;
+}
+
+static int send_one(struct sender *s, struct str text, struct err *err)
+{
     bool elsewhere = false;
     for (int64_t until = clock_mono_ms() + AGAIN_MS;; usleep(AGAIN_PAUSE_US)) {
         const struct rmq_queue *q = rmq_draft_queue(&s->draft, s->queues, s->queue_count, s->next++);
-        if (rmq_draft_send(&s->client, &s->draft, q, text, &sent, err) == 0) {
-            print(s, q, &sent);
+        if (send_to(s, q, text, err) == 0)
             return 0;
-        }
         unsigned remedy = rmq_remedy(err);
         bool helps = (remedy & REM_AGAIN) || (remedy && !elsewhere);
         if (s->address || !helps || (remedy & REM_PERHAPS_STORED) || clock_mono_ms() >= until)
@@ -150,27 +163,38 @@ static size_t count_together(const struct sender *s, const struct str *texts, si
     return count;
 }
 
-int sender_send(struct sender *s, const struct str *texts, size_t n, struct err *err)
+/* Sends texts to one queue by one request. A broker's first message leaves alone: that shows whether the topic takes
+ * such messages, which Java's brokers do not check in a batch, and what the broker adds to them. Returns how many are
+ * stored; err says why not all. */
+static size_t send_together(struct sender *s, const struct str *texts, size_t n, struct err *err)
 {
     struct rmq_sent sent[TOGETHER_MAX];
+    const struct rmq_queue *q = rmq_draft_queue(&s->draft, s->queues, s->queue_count, s->next);
+    size_t alone = q->address == NULL || map_get(&s->stamps, str_from(q->address)) == NULL;
+    if (alone && send_to(s, q, texts[0], err))
+        return 0;
+    if (rmq_send_many(&s->client, q, s->draft.group, buf_str(&s->draft.properties),
+                      str_from(map_get(&s->stamps, str_from(q->address))), texts + alone, n - alone, sent, err))
+        return alone;
+    for (size_t i = 0; i < n - alone; i++)
+        print(s, q, &sent[i]);
+    s->next++;
+    return n;
+}
+
+int sender_send(struct sender *s, const struct str *texts, size_t n, struct err *err)
+{
     size_t share = rmq_draft_is_plain(&s->draft) ? n / s->queue_count : 1;
     if (share > TOGETHER_MAX)
         share = TOGETHER_MAX;
     for (size_t at = 0, count; at < n; at += count) {
         count = count_together(s, texts + at, n - at, share);
-        const struct rmq_queue *q = rmq_draft_queue(&s->draft, s->queues, s->queue_count, s->next);
-        if (count > 1 && rmq_send_many(&s->client, q, s->draft.group, buf_str(&s->draft.properties), texts + at, count,
-                                       sent, err) == 0) {
-            for (size_t i = 0; i < count; i++)
-                print(s, q, &sent[i]);
-            s->next++;
-            continue;
-        }
-        if (count > 1 && (rmq_remedy(err) & REM_PERHAPS_STORED))
+        size_t stored = count > 1 ? send_together(s, texts + at, count, err) : 0;
+        if (count > 1 && stored < count && (rmq_remedy(err) & REM_PERHAPS_STORED))
             return -1;
         /* One of several may be the reason for a refusal. */
         count = count ? count : 1;
-        for (size_t i = at; i < at + count; i++)
+        for (size_t i = at + stored; i < at + count; i++)
             if (texts[i].len > 0 && send_one(s, texts[i], err)) /* brokers refuse empty bodies */
                 return -1;
     }

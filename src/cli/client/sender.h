@@ -2,6 +2,7 @@
 #ifndef CROCKET_CLI_SENDER_H
 #define CROCKET_CLI_SENDER_H
 
+#include "base/map.h"
 #include "client/message/draft.h"
 
 #include <stdbool.h>
@@ -15,6 +16,7 @@ struct sender {
     bool quiet, json;
     struct rmq_queue *queues;
     size_t queue_count, next;
+    struct map stamps;     /* what each broker adds to a single message, by its address: NUL-terminated texts */
     uint64_t sent, unsafe; /* unsafe: stored with fewer guarantees than configured, for example not on a slave */
     char status[32];       /* status of the last message that was stored with fewer guarantees */
 };

@@ -5,7 +5,10 @@
 #include "client/client_int.h"
 #include "message/message.h"
 #include "os/clock.h"
+#include "os/host.h"
 #include "wire/remoting/headers/headers_client.h"
+
+#include <assert.h>
 
 /* ---- settings ---- */
 
@@ -138,9 +141,16 @@ void rmq_draft_free(struct rmq_draft *d)
 
 /* ---- sending ---- */
 
+int rmq_draft_queues(struct rmq_client *c, const struct rmq_draft *d, struct str topic, struct rmq_queue **queues,
+                     size_t *count, struct err *err)
+{
+    return (str_is_null(d->set[RMQ_ORDER]) ? rmq_queues_to_send : rmq_queues_by_key)(c, topic, queues, count, err);
+}
+
 const struct rmq_queue *rmq_draft_queue(const struct rmq_draft *d, const struct rmq_queue *queues, size_t count,
                                         size_t turn)
 {
+    assert(count > 0);
     if (str_is_null(d->set[RMQ_ORDER]))
         return &queues[turn % count];
     int32_t at = java_hash(d->set[RMQ_ORDER]) % (int32_t)count;
@@ -149,15 +159,10 @@ const struct rmq_queue *rmq_draft_queue(const struct rmq_draft *d, const struct 
 
 bool rmq_draft_is_plain(const struct rmq_draft *d)
 {
-    static const char *const plain[] = {MSG_PROP_KEYS, MSG_PROP_TAGS, MSG_PROP_SHARDING_KEY};
     struct str rest = buf_str(&d->properties), name, value;
-    while (msg_property_next(&rest, &name, &value)) {
-        bool known = !msg_property_has_meaning(name);
-        for (size_t i = 0; !known && i < sizeof plain / sizeof plain[0]; i++)
-            known = str_eqz(name, plain[i]);
-        if (!known)
+    while (msg_property_next(&rest, &name, &value))
+        if (!msg_property_may_be_packed(name))
             return false;
-    }
     return true;
 }
 
@@ -183,13 +188,27 @@ static int end_transaction(struct rmq_client *c, const struct rmq_draft *d, cons
 }
 
 int rmq_draft_send(struct rmq_client *c, const struct rmq_draft *d, const struct rmq_queue *to, struct str body,
-                   struct rmq_sent *out, struct err *err)
+                   struct buf *stamp, struct rmq_sent *out, struct err *err)
 {
     const struct rmq_message m = {d->group, body, buf_str(&d->properties),
-                                  str_is_null(d->set[RMQ_TRANSACTION]) ? 0 : MSG_FLAG_TRANSACTION_PREPARED};
+                                  str_is_null(d->set[RMQ_TRANSACTION]) ? 0 : MSG_FLAG_TRANSACTION_PREPARED, stamp};
     if (!buf_ok(&d->properties))
         return rmq_no_memory(err);
     if (rmq_send(c, to, &m, out, err))
         return -1;
     return d->result ? end_transaction(c, d, to, out, err) : 0;
+}
+
+int rmq_draft_send_to_topic(struct rmq_client *c, const struct rmq_draft *d, struct str topic, struct str body,
+                            const struct rmq_queue **to, struct rmq_sent *out, struct err *err)
+{
+    struct rmq_queue *queues;
+    size_t count, turn;
+    if (rmq_draft_queues(c, d, topic, &queues, &count, err))
+        return -1;
+    if (count == 0)
+        return err_set(err, ENOENT, "topic %.*s does not accept messages", STR_ARG(topic));
+    host_random(&turn, sizeof turn);
+    *to = rmq_draft_queue(d, queues, count, turn);
+    return rmq_draft_send(c, d, *to, body, NULL, out, err);
 }

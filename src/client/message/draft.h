@@ -35,14 +35,20 @@ int rmq_draft_property(struct rmq_draft *d, struct str name, struct str value, s
 int rmq_draft_finish(struct rmq_draft *d, struct err *err);
 void rmq_draft_free(struct rmq_draft *d);
 
+/* Lists the queues for rmq_draft_queue; there may be none. */
+int rmq_draft_queues(struct rmq_client *c, const struct rmq_draft *d, struct str topic, struct rmq_queue **queues,
+                     size_t *count, struct err *err);
 /* Returns the queue for a message: by its sharding key, as Java's SelectMessageQueueByHash, otherwise by turn. `queues`
  * are all queues of the topic; count is at least 1. */
 const struct rmq_queue *rmq_draft_queue(const struct rmq_draft *d, const struct rmq_queue *queues, size_t count,
                                         size_t turn);
-/* Returns whether the messages can share a request (rmq_send_many): they have no delivery time and no transaction. */
+/* Returns whether the messages can share a request (rmq_send_many): see msg_property_may_be_packed. */
 bool rmq_draft_is_plain(const struct rmq_draft *d);
-/* Sends a message, and ends its transaction if it has one. */
+/* Sends a message, and ends its transaction if it has one. stamp: see struct rmq_message. */
 int rmq_draft_send(struct rmq_client *c, const struct rmq_draft *d, const struct rmq_queue *to, struct str body,
-                   struct rmq_sent *out, struct err *err);
+                   struct buf *stamp, struct rmq_sent *out, struct err *err);
+/* The same, to a queue that it chooses. */
+int rmq_draft_send_to_topic(struct rmq_client *c, const struct rmq_draft *d, struct str topic, struct str body,
+                            const struct rmq_queue **to, struct rmq_sent *out, struct err *err);
 
 #endif

@@ -21,11 +21,21 @@ static void identify(struct str properties, char id[64], struct buf *out)
     }
 }
 
+static void add_if_known(struct buf *out, const char *name, struct str value)
+{
+    if (value.len)
+        msg_property_add(out, str_from(name), value);
+}
+
+/* stamp: see struct rmq_message. */
 static int exchange(struct rmq_client *c, const struct rmq_queue *to, int32_t code, struct send_req *header,
-                    struct str body, struct send_resp *place, const char **status, struct err *err)
+                    struct str body, struct send_resp *place, const char **status, struct buf *stamp, struct err *err)
 {
     static const char *const names[] = {"SEND_OK", "FLUSH_DISK_TIMEOUT", "FLUSH_SLAVE_TIMEOUT", "SLAVE_NOT_AVAILABLE"};
     struct rem_command answer;
+    if (to->address == NULL)
+        return err_set(err, ECONNREFUSED, "broker %.*s has the queue of this key, and has no master now",
+                       STR_ARG(to->broker_name));
     header->topic = to->topic;
     header->default_topic = STR_LIT(TOPIC_DEFAULT);
     header->default_topic_queue_nums = 4;
@@ -38,6 +48,11 @@ static int exchange(struct rmq_client *c, const struct rmq_queue *to, int32_t co
     if (!rem_is_stored(answer.code))
         return sync_refused(to->address, &answer, err);
     *status = names[rem_send_status(answer.code)];
+    if (stamp) {
+        add_if_known(stamp, MSG_PROP_MSG_REGION, rem_ext(&answer, MSG_PROP_MSG_REGION));
+        add_if_known(stamp, MSG_PROP_TRACE_ON, rem_ext(&answer, MSG_PROP_TRACE_ON));
+        add_if_known(stamp, MSG_PROP_CLUSTER, to->cluster);
+    }
     return rmq_read(to->address, &answer, &send_resp_schema, place, err);
 }
 
@@ -60,8 +75,9 @@ int rmq_send(struct rmq_client *c, const struct rmq_queue *to, const struct rmq_
     msg_property_add(&properties, STR_LIT(MSG_PROP_WAIT), STR_LIT("true"));
     struct send_req header = {
         .producer_group = str_from(m->group), .sys_flag = m->sys_flag, .properties = buf_str(&properties)};
-    int rc = buf_ok(&properties) ? exchange(c, to, REQ_SEND_MESSAGE_V2, &header, m->body, &place, &status, err)
-                                 : rmq_no_memory(err);
+    int rc = buf_ok(&properties)
+                 ? exchange(c, to, REQ_SEND_MESSAGE_V2, &header, m->body, &place, &status, m->stamp, err)
+                 : rmq_no_memory(err);
     buf_free(&properties);
     if (rc == 0)
         note_sent(out, status, &place);
@@ -69,7 +85,7 @@ int rmq_send(struct rmq_client *c, const struct rmq_queue *to, const struct rmq_
 }
 
 int rmq_send_many(struct rmq_client *c, const struct rmq_queue *to, const char *group, struct str properties,
-                  const struct str *bodies, size_t n, struct rmq_sent *out, struct err *err)
+                  struct str stamp, const struct str *bodies, size_t n, struct rmq_sent *out, struct err *err)
 {
     struct buf all = {0}, own = {0};
     struct send_resp place;
@@ -78,12 +94,18 @@ int rmq_send_many(struct rmq_client *c, const struct rmq_queue *to, const char *
     for (size_t i = 0; i < n; i++) {
         own.len = 0;
         identify(properties, out[i].msg_id, &own);
-        msg_batch_add(&all, 0, bodies[i], buf_str(&own));
+        msg_property_add(&own, STR_LIT(MSG_PROP_WAIT), STR_LIT("true"));
+        if (own.len + stamp.len > MSG_PROPERTIES_MAX) {
+            buf_free(&all);
+            buf_free(&own);
+            return err_set(err, RESP_MESSAGE_ILLEGAL, "the properties have more than %d bytes", MSG_PROPERTIES_MAX);
+        }
+        msg_batch_add_stamped(&all, 0, bodies[i], buf_str(&own), stamp);
     }
     struct send_req header = {
         .producer_group = str_from(group), .batch = true, .properties = STR_LIT(MSG_PROP_WAIT "\1true")};
     int rc = buf_ok(&all) && buf_ok(&own)
-                 ? exchange(c, to, REQ_SEND_BATCH_MESSAGE, &header, buf_str(&all), &place, &status, err)
+                 ? exchange(c, to, REQ_SEND_BATCH_MESSAGE, &header, buf_str(&all), &place, &status, NULL, err)
                  : rmq_no_memory(err);
     buf_free(&all);
     buf_free(&own);

@@ -132,7 +132,7 @@ static void a_transaction_ends_as_it_should(void **state)
         const struct rmq_queue queue = {STR_LIT("T"), STR_LIT("b"), server.address, 3};
         assert_int_equal(rmq_init(&client, server.address, 5000, &err), 0);
         assert_int_equal(rmq_draft_finish(&d, &err), 0);
-        if (rmq_draft_send(&client, &d, &queue, STR_LIT("x"), &sent, &err))
+        if (rmq_draft_send(&client, &d, &queue, STR_LIT("x"), NULL, &sent, &err))
             fail_msg("%s", err.text);
         rmq_free(&client);
         const char *asked = canned_stop(&server), *end = strstr(asked, "\n37 ");
@@ -144,6 +144,48 @@ static void a_transaction_ends_as_it_should(void **state)
     }
 }
 
+/* Sends a message with this sharding key to topic T, which has two queues on a and two on b. b has no master. */
+static int send_during_failover(int perm, const char *key)
+{
+    char route[500];
+    snprintf(route, sizeof route,
+             "{'brokerDatas':[{'brokerAddrs':{'0':'HERE'},'brokerName':'a','cluster':'C'},"
+             "{'brokerAddrs':{'1':'HERE'},'brokerName':'b','cluster':'C'}],'queueDatas':["
+             "{'brokerName':'a','perm':%d,'readQueueNums':2,'writeQueueNums':2},"
+             "{'brokerName':'b','perm':%d,'readQueueNums':2,'writeQueueNums':2}]}",
+             perm, perm);
+    const struct canned_answer answers[] = {{REQ_GET_ROUTEINFO_BY_TOPIC, .body = route},
+                                            {REQ_SEND_MESSAGE_V2, .fields = "msgId=01 queueId=1 queueOffset=41"}};
+    struct canned_server server;
+    struct rmq_client client;
+    struct rmq_sent sent;
+    const struct rmq_queue *to;
+    struct rmq_draft d = draft_with(RMQ_ORDER, key);
+    canned_start(&server, answers, 2);
+    assert_int_equal(rmq_init(&client, server.address, 5000, &err), 0);
+    assert_int_equal(rmq_draft_finish(&d, &err), 0);
+    int rc = rmq_draft_send_to_topic(&client, &d, STR_LIT("T"), STR_LIT("x"), &to, &sent, &err);
+    rmq_free(&client);
+    canned_stop(&server);
+    buf_free(&server.asked);
+    rmq_draft_free(&d);
+    return rc;
+}
+
+static void a_key_keeps_its_queue_during_a_failover(void **state)
+{
+    assert_int_equal(send_during_failover(6, "1"), 0); /* the hashes are 49 and 51 */
+    assert_int_equal(send_during_failover(6, "3"), -1);
+    assert_non_null(strstr(err.text, "broker b has the queue of this key"));
+    assert_int_equal(rmq_remedy(&err) & (REM_AGAIN | REM_PERHAPS_STORED), REM_AGAIN);
+}
+
+static void a_topic_without_writable_queues_refuses(void **state)
+{
+    assert_int_equal(send_during_failover(4, NULL), -1);
+    assert_string_equal(err.text, "topic T does not accept messages");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -153,6 +195,8 @@ int main(void)
         cmocka_unit_test(a_property_is_not_set_twice),
         cmocka_unit_test(a_key_has_the_queue_that_java_gives_it),
         cmocka_unit_test(a_transaction_ends_as_it_should),
+        cmocka_unit_test(a_key_keeps_its_queue_during_a_failover),
+        cmocka_unit_test(a_topic_without_writable_queues_refuses),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,7 +2,6 @@
 #include "client/admin/connection.h"
 #include "client/message/draft.h"
 #include "client/message/query.h"
-#include "os/clock.h"
 #include "serve/console/api/api.h"
 
 #include <errno.h>
@@ -48,15 +47,9 @@ static int read_draft(struct api *a, struct rmq_draft *d)
 
 static int send_draft(struct api *a, struct str topic, struct str body, const struct rmq_draft *d)
 {
-    struct rmq_queue *queues;
+    const struct rmq_queue *to;
     struct rmq_sent sent;
-    size_t n;
-    if (rmq_queues_to_send(a->client, topic, &queues, &n, &a->err))
-        return -1;
-    if (n == 0)
-        return err_set(&a->err, ENOENT, "topic %.*s does not accept messages", STR_ARG(topic));
-    const struct rmq_queue *to = rmq_draft_queue(d, queues, n, (size_t)clock_wall_ms());
-    if (rmq_draft_send(a->client, d, to, body, &sent, &a->err))
+    if (rmq_draft_send_to_topic(a->client, d, topic, body, &to, &sent, &a->err))
         return -1;
     jw_members(&a->out, JW("id", sent.msg_id), JW("status", sent.status), JW("broker", to->broker_name),
                JW("queue", sent.queue_id), JW("offset", sent.queue_offset));

@@ -6,7 +6,6 @@
 #include "client/message/draft.h"
 #include "client/message/query.h"
 #include "model/client_library.h"
-#include "os/host.h"
 #include "serve/grpc/admin/admin_int.h"
 #include <errno.h>
 
@@ -114,17 +113,12 @@ static bool admin_send_message(struct admin_ask *a, const void *request, void *r
     struct pb_admin_send_message_response *r = response;
     struct rmq_draft d = {.group = "ADMIN_SEND_PRODUCER_GROUP", .names = names};
     struct str topic = admin_name(a, rq->topic, "topic");
-    struct rmq_queue *queues;
+    const struct rmq_queue *to;
     struct rmq_sent sent;
-    size_t n;
-    uint32_t turn;
     if (str_is_null(topic))
         return false;
-    host_random(&turn, sizeof turn);
     bool valid = draft(a, rq, &d) == 0 || status_set(&a->status, PB_BAD_REQUEST, "%s", a->err.text);
-    bool done =
-        valid && (rmq_queues_to_send(a->client, topic, &queues, &n, &a->err) == 0 &&
-                  rmq_draft_send(a->client, &d, rmq_draft_queue(&d, queues, n, turn), rq->body, &sent, &a->err) == 0);
+    bool done = valid && rmq_draft_send_to_topic(a->client, &d, topic, rq->body, &to, &sent, &a->err) == 0;
     rmq_draft_free(&d);
     if (!done)
         return valid ? admin_failed(a) : false;
