@@ -223,7 +223,10 @@ CROCKET_API bool crocket_send(crocket_producer *producer, crocket_message *messa
 typedef void crocket_done_fn(void *arg, crocket_message *message, const crocket_error *err);
 /* Sends a message without waiting. Calls `done` exactly once if this returns true, otherwise never. Do not change the
  * message before that call. If backPressureForAsyncSendNum messages are being sent already, this function waits. It
- * fails with CROCKET_FULL instead in callbacks, in clients with a crocket_fd, and with blockWhenFull=false. */
+ * fails with CROCKET_FULL instead in callbacks, in clients with a crocket_fd, and with blockWhenFull=false.
+ *
+ * Messages with the same sharding key or queue are stored in the order of the calls. If one fails, so do all that
+ * were passed to this function after it and before its `done` is called. */
 CROCKET_API bool crocket_send_async(crocket_producer *producer, crocket_message *message, crocket_done_fn *done,
                                     void *arg, const crocket_error **err);
 /* Sends a message without waiting for an answer, so it may be lost. */

@@ -389,6 +389,12 @@ void net_loop_post_near(struct net_loop *l, struct net_task *t)
     }
 }
 
+void net_loop_post_behind_near(struct net_loop *l, struct net_task *t)
+{
+    push_task(&l->near, t);
+    wake_loop(l);
+}
+
 /* Takes the n events of epoll_wait, which began at done_ns and returns `most` events at most. */
 static void begin_turns(struct net_loop *l, int64_t done_ns, int n, int most)
 {

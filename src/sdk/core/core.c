@@ -39,6 +39,14 @@ void core_post(struct core *c, struct net_task *t)
     atomic_fetch_sub(&c->visitors, 1);
 }
 
+void core_post_one_of_many(struct core *c, struct net_task *t)
+{
+    if (c->conf.driven)
+        net_loop_post(c->loop, t);
+    else
+        net_loop_post_behind_near(c->loop, t);
+}
+
 struct core_visit {
     struct net_task task;
     struct core *core;

@@ -13,6 +13,7 @@
 
 #include "model/topic_config.h"
 #include "os/clock.h"
+#include "os/host.h"
 #include <errno.h>
 #include <stdlib.h>
 
@@ -28,6 +29,7 @@ struct core_topic {
     char *name;
     struct route *route; /* NULL if the route is unknown */
     uint64_t text;       /* hash of the name server's answer */
+    struct route_sending sending;
     struct list waiting;
     struct net_timer renew;
     bool asking, is_new;
@@ -66,6 +68,7 @@ void core_broker_free(void *broker)
 {
     struct core_broker *b = broker;
     free(b->name);
+    free(b->cluster);
     free(b->at);
     free(b);
 }
@@ -100,6 +103,10 @@ static struct core_broker *learn_broker(struct core *c, const struct broker_data
         at[n++] = (struct broker_place){d->addrs[i].id, s};
         changed |= broker_server(b, d->addrs[i].id) != s;
     }
+    if (b->cluster == NULL || !str_eqz(d->cluster, b->cluster)) {
+        free(b->cluster);
+        b->cluster = str_dupz(d->cluster);
+    }
     free(b->at);
     b->at = at;
     b->count = n;
@@ -116,6 +123,11 @@ struct route *route_keep(struct route *r)
     return r;
 }
 
+struct route_sending *route_sending(const struct route *r)
+{
+    return &r->topic->sending;
+}
+
 void route_drop(struct route *r)
 {
     if (r == NULL || --r->users > 0)
@@ -125,6 +137,7 @@ void route_drop(struct route *r)
     free(r->brokers);
     free(r->to);
     free(r->from);
+    free(r->by_key);
     free(r);
 }
 
@@ -142,6 +155,8 @@ static bool name_brokers(struct route *r, struct core *c, const struct topic_rou
     return r->brokers != NULL;
 }
 
+enum { BY_KEY = 0 }; /* in place of a permission */
+
 /* Lists the queues of a route. For a new topic, each broker has at most new_topic_queues. */
 static int take_queues(struct core_topic *t, struct arena *a, const struct topic_route *data, int32_t perm,
                        struct route_place **out, size_t *count, struct err *err)
@@ -151,7 +166,8 @@ static int take_queues(struct core_topic *t, struct arena *a, const struct topic
     size_t n;
     if (data->mapping_count)
         return static_topic_queues(t->core, a, str_from(t->name), data, out, count, err);
-    if (topic_route_queues(a, data, perm, &queues, &n, err))
+    if (perm == BY_KEY ? topic_route_key_queues(a, data, &queues, &n, err)
+                       : topic_route_queues(a, data, perm, &queues, &n, err))
         return -1;
     *out = calloc(n + 1, sizeof **out);
     for (size_t i = 0; *out && i < n; i++) {
@@ -175,6 +191,7 @@ static int read_into(struct route *r, struct core_topic *t, struct str body, str
     if (!name_brokers(r, t->core, &data))
         return err_set(err, ENOMEM, "out of memory for a route");
     return take_queues(t, a, &data, TOPIC_PERM_WRITE, &r->to, &r->to_count, err) ||
+                   take_queues(t, a, &data, BY_KEY, &r->by_key, &r->by_key_count, err) ||
                    take_queues(t, a, &data, TOPIC_PERM_READ, &r->from, &r->from_count, err)
                ? -1
                : 0;
@@ -266,6 +283,7 @@ static void take_answer(struct core_topic *t, struct str body, crocket_error *wh
         route_drop(t->route);
         t->route = r;
         t->text = text;
+        t->sending.stored_alone = 0;
     }
     t->doubt_ms = !same ? DOUBT_MIN_MS : t->doubt_ms * 2 > DOUBT_MAX_MS ? DOUBT_MAX_MS : t->doubt_ms * 2;
 }
@@ -351,6 +369,8 @@ static struct core_topic *topic_named(struct core *c, struct str name)
     t->name = str_dupz(name);
     t->renew.fn = renew;
     t->doubt_ms = DOUBT_MIN_MS;
+    /* Start at a random queue, or many processes with one message each would fill the same queue. */
+    host_random(&t->sending.turn, sizeof t->sending.turn);
     list_init(&t->waiting);
     if (t->name && map_put(&c->topics, name, t, NULL))
         return t;

@@ -20,7 +20,8 @@ struct core_topic;
 /* The broker group with one broker name: a master and its slaves. */
 struct core_broker {
     char *name;
-    int routes; /* number of routes that have this broker */
+    char *cluster; /* NULL until a route has named it */
+    int routes;    /* number of routes that have this broker */
     struct broker_place {
         int64_t id; /* broker id; 0 is the master */
         struct server *server;
@@ -45,7 +46,8 @@ struct route {
     int users;
     struct core_topic *topic;
     struct route_place *to, *from; /* queues for sending and for reading, in the order of Java's clients */
-    size_t to_count, from_count;
+    struct route_place *by_key;    /* `to`, and the queues of brokers that have no master at the moment */
+    size_t to_count, from_count, by_key_count;
     struct core_broker **brokers; /* all brokers in the route, also those without a queue */
     size_t broker_count;
     bool is_new; /* the topic does not exist: the first send creates it */
@@ -54,6 +56,14 @@ struct route {
 /* Returns the topic's route; NULL if it is not known yet. It is valid until the caller returns to the event loop, or
  * longer with route_keep. */
 struct route *route_now(struct core *c, struct str topic);
+
+/* What the producers of a core share about a topic. */
+struct route_sending {
+    uint32_t turn;         /* number of the next queue, round-robin */
+    unsigned stored_alone; /* the kinds of messages that were stored since the route has changed: see producer/pack.c */
+};
+/* The result is valid until the core ends. */
+struct route_sending *route_sending(const struct route *r);
 
 /* A caller that waits for a route. Has to be zeroed before the first use. */
 struct route_wait {

@@ -26,6 +26,11 @@ struct server {
     bool given_up;               /* no route has this broker and it does not answer, so it gets no more heartbeats */
     int in_vain;                 /* successive requests that this name server has not answered */
     struct server_pace pace;
+    /* What a broker adds to a single message, as its last response to a send has said: see producer/pack.c. */
+    struct server_stamp {
+        bool known;
+        char region[128], trace_on[8];
+    } stamp;
     /* One-way requests (struct told) that wait in the output buffer: first `leaving`, then `written`. */
     struct list written, leaving;
     struct net_ref told_on;

@@ -14,6 +14,7 @@
 
 #include "base/javahash.h"
 #include "os/clock.h"
+#include "sdk/producer/order.h"
 #include "wire/remoting/headers/headers_client.h"
 
 #include <stdlib.h>
@@ -32,16 +33,16 @@ static bool choose_fixed(struct send *s, const struct route *r, struct route_pla
         *place = (struct route_place){s->m->queue, broker_with(s->p->part.core, s->m->queue)};
         return place->broker != NULL;
     }
-    if (r->to_count == 0)
+    if (r->by_key_count == 0)
         return false;
     if (key) { /* as Java's SelectMessageQueueByHash does */
-        int32_t at = java_hash(str_from(key)) % (int32_t)r->to_count;
-        *place = r->to[at < 0 ? -at : at];
+        int32_t at = java_hash(str_from(key)) % (int32_t)r->by_key_count;
+        *place = r->by_key[at < 0 ? -at : at];
         return true;
     }
     /* The messages of a lite topic stay together, where RocketMQ's proxy would send them. */
     int32_t hash = java_hash(str_from(crocket_message_get(s->m, CROCKET_LITE_TOPIC)));
-    *place = r->to[java_consistent_hash(hash, (int32_t)r->to_count)];
+    *place = r->by_key[java_consistent_hash(hash, (int32_t)r->by_key_count)];
     return true;
 }
 
@@ -70,7 +71,7 @@ static struct choice look_at_broker(const void *arg, size_t queue)
 
 static bool choose_any(struct send *s, const struct route *r, bool sound, struct route_place *place)
 {
-    size_t at = choose_queue(&s->p->turn, r->to_count, sound, look_at_broker, &(struct looking){s, r});
+    size_t at = choose_queue(&s->topic->turn, r->to_count, sound, look_at_broker, &(struct looking){s, r});
     if (at == r->to_count)
         return false;
     *place = r->to[at];
@@ -79,6 +80,7 @@ static bool choose_any(struct send *s, const struct route *r, bool sound, struct
 
 bool attempt_choose(struct send *s, struct route *r, bool sound, struct route_place *place, struct server **server)
 {
+    s->topic = route_sending(r);
     if (s->fixed ? !choose_fixed(s, r, place) : !choose_any(s, r, sound, place))
         return false;
     *server = broker_server(place->broker, ROUTE_MASTER_ID);
@@ -138,46 +140,64 @@ static void begin_watch(struct attempt *a)
         net_timer_set(core_loop(a->p->part.core), &pace->watch, pace_patience_ms(pace, multiple));
 }
 
-static struct send_req header_of(const struct send *s, const crocket_queue *queue, const struct core_broker *broker)
+struct send_req attempt_header(const struct attempt *a)
 {
+    const struct send *s = a->send;
     const struct client_conf *conf = &s->p->part.conf;
     return (struct send_req){
         .producer_group = str_from(s->p->part.group),
         .topic = str_from(s->m->topic),
         .default_topic = str_from(conf->createTopicKey),
         .default_topic_queue_nums = conf->defaultTopicQueueNums,
-        .queue_id = queue->id,
+        .queue_id = a->queue->id,
         .sys_flag = s->sys_flag,
-        .born_timestamp = s->m->born_ms,
+        .born_timestamp = a->born_ms,
         .flag = s->m->flag,
         .properties = buf_str(&s->properties),
         .batch = s->m->is_batch,
         .max_reconsume_times = -1,
         .logical = true,
-        .bname = str_from(broker->name),
+        .bname = str_from(a->broker->name),
     };
 }
 
-struct send_req attempt_header(const struct attempt *a)
-{
-    return header_of(a->send, a->queue, a->broker);
-}
-
+/* A message is born when its request is written, as in Java's client: a request has one such time for all its
+ * messages. */
 void attempt_ask(struct attempt *a)
 {
+    a->born_ms = clock_wall_ms();
     struct send_req header = attempt_header(a);
     const struct question q = {a->send->code, &send_req_v2_schema, &header, a->send->body};
     int64_t left = a->send->until_ms - clock_mono_ms();
     server_ask(a->server, &q, left > 0 ? left : 0, answered, a);
 }
 
+/* Sends the first message of a sequence together with those behind it. Returns false if it has to leave alone. */
+static bool ask_with_followers(struct attempt *a)
+{
+    const struct send *sends[PACK_MESSAGES_MAX];
+    size_t n = order_next_pack(a, sends);
+    struct pack_request request;
+    if (n < 2 || !pack_request_make(&request, a, sends, n))
+        return false;
+    a->packed = true;
+    a->followers = n - 1;
+    order_carry(a->send, a->followers);
+    pack_request_send(&request, a->server, a->send->until_ms, answered, a);
+    return true;
+}
+
 void attempt_make(struct send *s, const struct route_place *place, struct server *server)
 {
+    const struct attempt first = {
+        .send = s, .p = s->p, .server = server, .broker = place->broker, .queue = place->queue, .sent_us = now_us()};
     struct attempt *a = s->oneway ? NULL : malloc(sizeof *a);
     s->retry.tries++;
     s->last = server;
     if (s->oneway) {
-        struct send_req header = header_of(s, place->queue, place->broker);
+        struct send_req header = attempt_header(&first);
+        header.born_timestamp = s->m->born_ms;
+        pack_flush(&s->p->packs, place->queue);
         send_one_way(s, server, &(struct question){s->code, &send_req_v2_schema, &header, s->body});
         return;
     }
@@ -185,12 +205,15 @@ void attempt_make(struct send *s, const struct route_place *place, struct server
         send_lost(s, &(struct attempt){.server = server}, false, "out of memory");
         return;
     }
-    *a = (struct attempt){
-        .send = s, .p = s->p, .server = server, .broker = place->broker, .queue = place->queue, .sent_us = now_us()};
+    *a = first;
     list_add_tail(&s->attempts, &a->node);
     list_init(&a->watched);
     begin_watch(a);
-    if (!s->packs || s->retry.tries > 1 || !pack_take(a))
+    if (!s->fixed && s->retry.tries == 1 && pack_take(a))
+        return;
+    if (s->retry.tries == 1)
+        pack_flush(&s->p->packs, a->queue);
+    if (s->sequence == NULL || !ask_with_followers(a))
         attempt_ask(a);
 }
 

@@ -1,7 +1,7 @@
 /* The interface of producers: each function prepares a send (send.c), and waits for it or passes it a callback. */
 #include "sdk/producer/producer.h"
 
-#include "os/host.h"
+#include "sdk/producer/order.h"
 
 #include <stdlib.h>
 
@@ -21,7 +21,7 @@ static void write_stats(struct client_part *part, struct jw *w)
     jw_members(w, JW("group", part->group), JW("sent", p->counts.sent), JW("failed", p->counts.failed),
                JW("unsure", p->counts.unsure), JW("retried", p->counts.retried),
                JW("sentElsewhere", p->counts.elsewhere), JW("duplicates", p->counts.duplicates),
-               JW("latencyUsSum", p->counts.latency.sum));
+               JW("packed", p->counts.packed), JW("latencyUsSum", p->counts.latency.sum));
     jw_kobject(w, "latencyUs");
     for (int i = 0; i <= latencies.n; i++) {
         size_t n = i < latencies.n ? fmt_i64(limit, latencies.at[i]) : 0;
@@ -53,13 +53,10 @@ crocket_producer *crocket_producer_new(crocket_client *client, const char *group
     const struct client_conf *conf = &p->part.conf;
     gate_init(&p->gate, conf->backPressureForAsyncSendNum, conf->backPressureForAsyncSendSize);
     list_init(&p->late);
-    list_init(&p->packs);
-    list_init(&p->unanswered);
+    packs_init(&p->packs);
     p->counts.latency.limits = &latencies;
     p->member.group = str_from(p->part.group);
     p->budget = BUDGET_FIRST;
-    /* Start at a random queue, or many producers with one message each would fill the same queue. */
-    host_random(&p->turn, sizeof p->turn);
     p->trace = conf->enableTrace ? trace_new(p) : NULL;
     core_visit(p->part.core, join, p);
     return p;
@@ -69,8 +66,8 @@ static void leave(struct core *c, void *producer)
 {
     crocket_producer *p = producer;
     core_leave(c, &p->member);
+    packs_forget(&p->packs);
     attempts_forget(p);
-    packs_forget(p);
 }
 
 /* Frees a producer that has nothing left to send. */
@@ -80,6 +77,8 @@ static void end(crocket_producer *p)
     trace_free(p->trace);
     gate_free(&p->gate);
     map_free(&p->requests, NULL);
+    map_free(&p->sequences, NULL);
+    buf_free(&p->sequence_key);
     client_detach(&p->part);
     free(p);
 }
@@ -123,12 +122,12 @@ void crocket_producer_free(crocket_producer *p)
 
 /* ---- sending ---- */
 
-/* Decides whether a message goes the way of many. n: how many are under way. Ordered messages are all posted in the same
- * way, which keeps their order. */
+/* Decides whether a message may share a request. n: how many are in flight. An ordered message waits for the one before
+ * it in any case, so it loses no time by that. */
 static void together(struct send *s, int64_t n)
 {
-    s->is_one_of_many = n > FEW && !s->fixed;
-    s->packs = s->is_one_of_many && s->p->part.conf.autoBatch && pack_suits(s);
+    s->is_one_of_many = n > FEW;
+    s->packs = (s->fixed ? s->keeps_order : s->is_one_of_many) && s->p->part.conf.autoBatch && pack_suits(s);
 }
 
 bool producer_send(crocket_producer *p, struct send *s, const crocket_error **err)
@@ -159,6 +158,7 @@ static void tell(struct send *s)
 {
     crocket_producer *p = s->p;
     int64_t size = (int64_t)s->m->size;
+    order_reported(s);
     if (s->tell)
         s->tell(s->arg, s->m, s->why);
     send_free(s);
@@ -173,6 +173,7 @@ static bool begin_send(crocket_producer *p, struct send *s, const crocket_error 
     int64_t wait =
         conf->blockWhenFull && !core_in_callback() && !core_is_driven(p->part.core) ? conf->sendMsgTimeout : 0;
     s->done = tell;
+    s->keeps_order = s->fixed && !s->oneway;
     int64_t n = gate_enter(&p->gate, p->part.core, (int64_t)s->m->size, wait);
     if (n == 0) {
         send_free(s);

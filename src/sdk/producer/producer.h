@@ -14,6 +14,7 @@
 #include "sdk/core/core.h"
 #include "sdk/message.h"
 #include "sdk/producer/choose.h"
+#include "sdk/producer/pack.h"
 #include "sdk/producer/send.h"
 
 struct send;
@@ -56,16 +57,17 @@ struct crocket_producer {
 
     /* Counters, written and read on any thread: */
     struct {
-        _Atomic int64_t sent, failed, retried, elsewhere, duplicates, unsure;
+        _Atomic int64_t sent, failed, retried, elsewhere, duplicates, unsure, packed;
         struct spread latency; /* latencies in µs */
     } counts;
 
     /* Members used only on the event loop: */
-    struct list late;              /* unanswered attempts of sends that have ended */
-    struct list packs, unanswered; /* requests with several messages: those that are being filled, and those sent */
-    struct map requests;           /* struct awaited_reply by correlation id */
-    uint32_t turn;                 /* number of the next queue, round-robin */
-    int64_t budget;                /* budget for sending messages to a second broker: see choose.h */
+    struct list late; /* unanswered attempts of sends that have ended */
+    struct packs packs;
+    struct map sequences; /* struct sequence (order.c) by what its messages have in common */
+    struct buf sequence_key;
+    struct map requests; /* struct awaited_reply by correlation id */
+    int64_t budget;      /* budget for sending messages to a second broker: see choose.h */
 };
 
 /* Ends a use of the producer, such as a message that was sent. The last use after crocket_producer_free frees the

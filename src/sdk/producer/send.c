@@ -8,6 +8,7 @@
 #include "base/codec/deflate.h"
 #include "base/log.h"
 #include "os/clock.h"
+#include "sdk/producer/order.h"
 #include "wire/remoting/headers/headers_client.h"
 
 #include <inttypes.h>
@@ -43,7 +44,7 @@ static bool check_message(const crocket_producer *p, const crocket_message *m, c
 }
 
 /* Compresses the body, if that makes it smaller. */
-static void pack(struct send *s)
+static void compress(struct send *s)
 {
     static const struct {
         enum deflate_format format;
@@ -56,9 +57,9 @@ static void pack(struct send *s)
     const struct client_conf *conf = &s->p->part.conf;
     int type = conf->compressType;
     if (s->m->is_batch || s->body.len < (size_t)conf->compressMsgBodyOverHowmuch ||
-        !deflate(how[type].format, conf->compressLevel, s->body, &s->packed) || s->packed.len >= s->body.len)
+        !deflate(how[type].format, conf->compressLevel, s->body, &s->compressed) || s->compressed.len >= s->body.len)
         return;
-    s->body = buf_str(&s->packed);
+    s->body = buf_str(&s->compressed);
     s->sys_flag |= MSG_FLAG_COMPRESSED | how[type].bits << 8;
 }
 
@@ -90,7 +91,8 @@ struct send *send_new(crocket_producer *p, crocket_message *m, int64_t timeout_m
         m->has_queue || crocket_message_get(m, CROCKET_SHARDING_KEY) || crocket_message_get(m, CROCKET_LITE_TOPIC);
     s->once = p->part.conf.retryTimesWhenSendFailed == 0;
     s->until_ms = clock_mono_ms() + timeout_ms;
-    pack(s);
+    compress(s);
+    s->kind = pack_kind(m);
     message_write_properties(m, &s->properties);
     if (!m->is_batch)
         msg_property_add(&s->properties, STR_LIT(MSG_PROP_UNIQ_KEY), str_from(m->id));
@@ -117,7 +119,7 @@ static void forget_error(struct send *s)
 
 void send_free(struct send *s)
 {
-    buf_free(&s->packed);
+    buf_free(&s->compressed);
     buf_free(&s->properties);
     crocket_message_free(s->m);
     forget_error(s);
@@ -161,6 +163,8 @@ static void finish_send(struct send *s)
     route_wait_no_more(&s->route);
     list_del(&s->told.node);
     attempts_leave(s);
+    struct sequence *sequence = order_leave(s);
+    s->unsure |= s->carried > 0;
     if (s->unsure && s->why && s->why != &no_memory)
         s->why->remedy |= REM_PERHAPS_STORED;
     if (!s->is_trace)
@@ -175,6 +179,7 @@ static void finish_send(struct send *s)
     } else {
         core_call_back(s->p->part.core, &s->callback);
     }
+    order_go_on(sequence);
 }
 
 static void keep_error(struct send *s, const crocket_error *why)
@@ -187,13 +192,17 @@ static void keep_error(struct send *s, const crocket_error *why)
         *s->why = *why;
 }
 
-/* ---- attempts ---- */
+void send_fail(struct send *s, const crocket_error *why)
+{
+    keep_error(s, why);
+    finish_send(s);
+}
 
-static void try_now(struct send *s);
+/* ---- attempts ---- */
 
 static void pause_over(struct net_loop *l, struct net_timer *t)
 {
-    try_now(LIST_ENTRY(t, struct send, timer));
+    send_try(LIST_ENTRY(t, struct send, timer));
 }
 
 /* Returns whether an attempt may still be answered soon, as its broker is not known to be slow. */
@@ -252,17 +261,15 @@ static void try_later(struct send *s, const crocket_error *why, unsigned remedy)
 static void route_came(struct route_wait *w, struct route *r, const crocket_error *why)
 {
     struct send *s = LIST_ENTRY(w, struct send, route);
-    if (r) {
-        try_now(s);
-        return;
-    }
-    keep_error(s, why);
-    finish_send(s);
+    if (r)
+        send_try(s);
+    else
+        send_fail(s, why);
 }
 
-/* Makes the next attempt. If all brokers have the message already, nothing is sent: the answer or the timeout of one of
+/* If all brokers have the message already, nothing is sent: the answer or the timeout of one of
  * them follows. */
-static void try_now(struct send *s)
+void send_try(struct send *s)
 {
     struct route *r = route_now(s->p->part.core, str_from(s->m->topic));
     struct route_place place;
@@ -275,9 +282,9 @@ static void try_now(struct send *s)
     } else if (attempt_choose(s, r, false, &place, &server)) {
         attempt_make(s, &place, server);
     } else if (list_empty(&s->attempts)) {
-        if (s->m->has_queue)
+        if (s->m->has_queue || (s->fixed && r->by_key_count))
             error_set(&why, CROCKET_UNREACHABLE, TEMPORARY, "the name servers know no master of broker %s now",
-                      s->m->queue->broker_name);
+                      place.queue->broker_name);
         else
             error_set(&why, CROCKET_UNREACHABLE, TEMPORARY, "topic %s has no broker now that accepts its messages",
                       s->m->topic);
@@ -290,7 +297,8 @@ static void start(struct net_loop *l, struct net_task *t)
 {
     struct send *s = LIST_ENTRY(t, struct send, task);
     s->begun_us = clock_mono_ns() / 1000;
-    try_now(s);
+    if (!s->fixed || order_enter(s))
+        send_try(s);
 }
 
 void send_begin(struct send *s)
@@ -299,8 +307,9 @@ void send_begin(struct send *s)
     s->callback.fn = call_done;
     list_init(&s->attempts);
     list_init(&s->told.node);
+    list_init(&s->in_sequence);
     if (s->is_one_of_many)
-        net_loop_post(core_loop(s->p->part.core), &s->task);
+        core_post_one_of_many(s->p->part.core, &s->task);
     else
         core_post(s->p->part.core, &s->task);
 }
@@ -318,8 +327,7 @@ static void does_not_leave(struct net_loop *l, struct net_timer *t)
     crocket_error why;
     s->unsure = true;
     error_set(&why, CROCKET_TIMED_OUT, TEMPORARY, "broker %s takes no messages now", s->last->address);
-    keep_error(s, &why);
-    finish_send(s);
+    send_fail(s, &why);
 }
 
 void send_one_way(struct send *s, struct server *server, const struct question *q)
@@ -336,26 +344,65 @@ void send_one_way(struct send *s, struct server *server, const struct question *
 
 /* ---- answers ---- */
 
-static void take_place(struct send *s, const struct attempt *a, const struct rem_command *answer)
+static void take_place(crocket_message *m, const struct attempt *a, const struct send_resp *place)
 {
-    crocket_message *m = s->m;
-    struct send_resp place;
-    const char *bad;
-    if (a->place)
-        place = *a->place;
-    else if (!rem_schema_decode(&send_resp_schema, answer, &place, &bad))
-        return;
-    m->queue = place.queue_id == a->queue->id
+    m->queue = place->queue_id == a->queue->id
                    ? a->queue
-                   : queue_of(str_from(m->topic), str_from(a->queue->broker_name), place.queue_id);
-    m->queue_offset = place.queue_offset;
+                   : queue_of(str_from(m->topic), str_from(a->queue->broker_name), place->queue_id);
+    m->queue_offset = place->queue_offset;
     /* Leave out the ids of a batch, which are a list. */
-    size_t n = place.msg_id.len < sizeof m->offset_id ? place.msg_id.len : 0;
+    size_t n = place->msg_id.len < sizeof m->offset_id ? place->msg_id.len : 0;
     if (n)
-        memcpy(m->offset_id, place.msg_id.ptr, n);
+        memcpy(m->offset_id, place->msg_id.ptr, n);
     m->offset_id[n] = '\0';
     free(m->recall_handle);
-    m->recall_handle = str_is_null(place.recall_handle) || !place.recalls ? NULL : str_dupz(place.recall_handle);
+    m->recall_handle = str_is_null(place->recall_handle) || !place->recalls ? NULL : str_dupz(place->recall_handle);
+}
+
+/* Ends a send whose message is stored. place NULL: the response does not say where. */
+static void succeed(struct send *s, const struct attempt *a, int status, const struct send_resp *place)
+{
+    if (place)
+        take_place(s->m, a, place);
+    if (a->packed)
+        atomic_fetch_add_explicit(&s->p->counts.packed, 1, memory_order_relaxed);
+    s->m->born_ms = a->born_ms;
+    s->m->status = (enum crocket_status)status;
+    s->m->stored = true;
+    forget_error(s);
+    finish_send(s);
+}
+
+static void succeed_with_followers(struct send *s, const struct attempt *a, int status,
+                                   const struct rem_command *answer)
+{
+    struct sequence *sequence = s->sequence;
+    struct pack_places places;
+    pack_places_read(&places, answer);
+    order_hold(sequence);
+    for (size_t i = 0; i <= a->followers; i++)
+        succeed(order_first(sequence), a, status, pack_places_next(&places));
+    order_resume(sequence);
+}
+
+static void stored(struct send *s, const struct attempt *a, int status, const struct rem_command *answer)
+{
+    struct send_resp place;
+    const char *bad;
+    if (status != CROCKET_SEND_OK)
+        LOG_LIMITED(LOG_WARN, "producer",
+                    "the broker %s has stored a message of topic %s, but not %s yet, so a failover can lose it: "
+                    "check the status of each message, and send it again unless that is SEND_OK",
+                    a->server->address, s->m->topic,
+                    status == CROCKET_FLUSH_DISK_TIMEOUT ? "on its disk" : "on a replica");
+    if (a->place == NULL)
+        pack_learn(s, a, answer);
+    if (a->followers)
+        succeed_with_followers(s, a, status, answer);
+    else if (a->packed)
+        succeed(s, a, status, a->place);
+    else
+        succeed(s, a, status, rem_schema_decode(&send_resp_schema, answer, &place, &bad) ? &place : NULL);
 }
 
 void send_answered(struct send *s, const struct attempt *a, const struct rem_command *answer)
@@ -363,22 +410,15 @@ void send_answered(struct send *s, const struct attempt *a, const struct rem_com
     int status = rem_send_status(answer->code);
     crocket_error why;
     if (status >= 0) {
-        if (status != CROCKET_SEND_OK)
-            LOG_LIMITED(LOG_WARN, "producer",
-                        "the broker %s has stored a message of topic %s, but not %s yet, so a failover can lose it: "
-                        "check the status of each message, and send it again unless that is SEND_OK",
-                        a->server->address, s->m->topic,
-                        status == CROCKET_FLUSH_DISK_TIMEOUT ? "on its disk" : "on a replica");
-        take_place(s, a, answer);
-        s->m->status = (enum crocket_status)status;
-        s->m->stored = true;
-        forget_error(s);
-        finish_send(s);
+        stored(s, a, status, answer);
         return;
     }
     error_refused(&why, a->server->address, answer);
-    if (a->packed && !(why.remedy & REM_AGAIN)) {
-        try_now(s); /* alone */
+    bool alone = a->packed && !(why.remedy & REM_AGAIN); /* a single message may be the reason */
+    order_not_carried(s, a->followers, alone);
+    if (alone) {
+        s->packs = false;
+        send_try(s);
         return;
     }
     try_later(s, &why, s->fixed ? why.remedy & REM_AGAIN : why.remedy);
@@ -387,11 +427,14 @@ void send_answered(struct send *s, const struct attempt *a, const struct rem_com
 void send_lost(struct send *s, const struct attempt *a, bool timed_out, const char *why)
 {
     crocket_error e;
-    bool known = server_may_know(a->server);
+    bool known = !a->held && server_may_know(a->server);
     s->unsure |= known;
+    if (!known)
+        order_not_carried(s, a->followers, false);
     error_set(&e, timed_out ? CROCKET_TIMED_OUT : CROCKET_UNREACHABLE, TEMPORARY,
-              known ? "broker %s did not answer, so the message for topic %s may be stored or not: %s"
-                    : "cannot connect to broker %s for a message to topic %s: %s",
+              known     ? "broker %s did not answer, so the message for topic %s may be stored or not: %s"
+              : a->held ? "broker %s has not answered earlier messages, so the one for topic %s was not sent: %s"
+                        : "cannot connect to broker %s for a message to topic %s: %s",
               a->server->address, s->m->topic, why);
     try_later(s, &e, s->once && s->unsure ? REM_GIVE_UP : REM_AGAIN);
 }

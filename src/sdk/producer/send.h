@@ -13,20 +13,24 @@
 #include "sdk/producer/choose.h"
 #include "sdk/producer/producer.h"
 
+struct sequence;
+
 struct send {
     struct net_task task;
     crocket_producer *p;
     crocket_message *m;
     int32_t code, sys_flag;
     struct str body;
-    struct buf packed, properties;
+    struct buf compressed, properties;
     bool oneway;
     bool fixed;    /* the message must go to one particular queue */
     bool once;     /* the message is not sent again if a broker may have stored it */
     bool is_trace; /* the message is a trace of other messages */
     /* Many other messages are being sent, so the event loop is awake, or soon will be, and sends several at once. */
     bool is_one_of_many;
-    bool packs; /* the first attempt may leave in one request with those of other messages */
+    bool packs;       /* the message may leave in one request with others */
+    bool keeps_order; /* later messages with the same key wait for this one: see order.h */
+    uint8_t kind;     /* see pack_kind */
     int64_t until_ms;
 
     /* One of the next three members tells who learns that the send has ended. */
@@ -39,8 +43,12 @@ struct send {
 
     /* Members used only on the event loop: */
     struct core_callback callback;
-    struct list attempts; /* unanswered requests: struct attempt */
-    struct told told;     /* reports when a one-way message was sent */
+    struct list attempts;        /* unanswered requests: struct attempt */
+    struct route_sending *topic; /* NULL before the first attempt */
+    struct sequence *sequence;   /* the one that the message is in, or has stopped; otherwise NULL */
+    struct list in_sequence;
+    int32_t carried;  /* requests of earlier messages that have included this one, and were not refused */
+    struct told told; /* reports when a one-way message was sent */
     struct route_wait route;
     struct net_timer timer;    /* timer for the next attempt, or for the time limit of a one-way message */
     const struct server *last; /* server of the last try */
@@ -58,6 +66,10 @@ struct send *send_mark(struct send *s, const char *const (*marks)[2], const croc
 void send_begin(struct send *s);
 void send_free(struct send *s);
 
+/* On the event loop: */
+void send_try(struct send *s);                            /* makes the next attempt */
+void send_fail(struct send *s, const crocket_error *why); /* ends a send that has no open attempt */
+
 /* ---- attempts (attempt.c); on the event loop ---- */
 
 /* One request that sends a message to a broker. */
@@ -70,8 +82,11 @@ struct attempt {
     const struct core_broker *broker;
     const crocket_queue *queue;
     int64_t sent_us;
-    bool judged; /* the broker was too slow, so the message was sent to another one as well */
-    bool packed; /* other messages are in the same request */
+    bool judged;      /* the broker was too slow, so the message was sent to another one as well */
+    bool packed;      /* other messages are in the same request */
+    bool held;        /* the message waits in a pack that has not left */
+    size_t followers; /* how many of the next messages of its sequence are in the request */
+    int64_t born_ms;  /* when the request was written */
     /* What the answer to a packed request says of this message. Valid while it is read. */
     const struct send_resp *place;
 };
@@ -89,15 +104,6 @@ void attempt_end(struct attempt *a);
 void attempts_leave(struct send *s);
 /* Ends the attempts of a producer that is freed. */
 void attempts_forget(crocket_producer *p);
-
-/* ---- several messages in one request (pack.c) ---- */
-
-/* Returns whether the message can be in a request with others. */
-bool pack_suits(const struct send *s);
-/* Has the attempt leave with others at the end of the event loop's round. Returns false when out of memory. */
-bool pack_take(struct attempt *a);
-/* Separates packs from a producer that is freed. */
-void packs_forget(crocket_producer *p);
 
 /* ---- results of attempts (send.c) ---- */
 

@@ -50,6 +50,21 @@ clib_unpacked() {
     [ "$(grep -c 'BODY: the same line again and again, the same line' "$E2E_WORK/clib.packed")" = 3 ] || { cut -c1-200 "$E2E_WORK/clib.packed"; return 1; }
 }
 
+# clib_packing TOPIC ATTRIBUTES [ARGUMENT...]
+clib_packing() {
+    local topic=$1 attributes=$2 side
+    shift 2
+    for side in alone packed; do
+        "$CROCKET" admin updateTopic -n "$NAMESRV" -c "$E2E_CLUSTER" -t "${topic}_$side" -r 1 -w 1 -a "$attributes" || return
+    done
+    "$E2E_WORK/clib-packing" namesrvAddr="$NAMESRV" sendMsgTimeout=30000 topic="$topic" "$@"
+}
+
+clib_packing_is_invisible() {
+    step 'clib: packed messages are stored as single ones' clib_packing clib_same +message.type=NORMAL
+    step 'clib: a compaction topic refuses the same ones' clib_packing clib_compacted +cleanup.policy=COMPACTION read=false
+}
+
 clib_requests() {
     local log=$E2E_WORK/clib-replier.log pid
     JAVA_RUN=exec java_run Replier topic=clib_requests group=clib_replier >"$log" 2>&1 &
@@ -81,7 +96,7 @@ clib_outlives() {
 part_clib() {
     local kind=$1 dir=$E2E_WORK/clib
     build_java
-    step 'clib: programs are built' clib_build produce cases || return
+    step 'clib: programs are built' clib_build produce cases packing || return
     step 'clib: the server starts' server_start "$kind" "$dir" transactionCheckInterval=2000 transactionTimeOut=2000 \
         recallMessageEnable=true || return
     step 'clib: topics' java_run Admin topic=clib_sync:4,clib_async:4,clib_oneway:4,clib_batch:4,clib_delayed:4,clib_ordered:7,clib_packed:1 || return
@@ -95,6 +110,7 @@ part_clib() {
         step 'clib: Java unpacks them' clib_unpacked
     step 'clib: messages with a sharding key' clib_ordered &&
         step 'clib: they are in the queues that Java chooses' java_run SameQueues topic=clib_ordered chosen="$E2E_WORK/clib.chosen"
+    clib_packing_is_invisible
     step 'clib: transactions' clib_case case=transactions topic=clib_transactions &&
         step 'clib: those that were committed come' java_run ConsumeAll topic=clib_transactions group=clib_transactions_group expected=2
     step 'clib: a producer leaves transactions open' clib_case case=abandons group=clib_restarted topic=clib_abandoned &&
@@ -128,7 +144,7 @@ clib_quick_python() {
 
 quick_clib() {
     local kind=$1 dir=$E2E_WORK/clib way
-    step 'clib: programs are built' clib_build produce cases consume || return
+    step 'clib: programs are built' clib_build produce cases consume packing || return
     # shellcheck disable=SC2086
     step 'clib: the server starts' server_start "$kind" "$dir" $SDK_SETTINGS || return
     step 'clib: topics' clib_quick_topics || return
@@ -137,6 +153,7 @@ quick_clib() {
         step "clib: 900 messages, $way" clib_produce topic=clib_$way count=900 kind=$way &&
             step "clib: 900 messages, $way, come once" clib_gets 900 topic=clib_$way group=clib_${way}_group
     done
+    clib_packing_is_invisible
     step 'clib: transactions' clib_case case=transactions topic=clib_transactions &&
         step 'clib: those that were committed come' clib_gets 2 topic=clib_transactions group=clib_transactions_group
     step 'clib: delayed messages are recalled' clib_case case=recalls topic=clib_recalls &&

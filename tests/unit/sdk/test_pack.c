@@ -41,6 +41,17 @@ static int send_all(const char *fortieth)
     return stored;
 }
 
+/* Nothing is packed before each broker has stored a single message. */
+static void make_warm_producer(void)
+{
+    make_producer();
+    for (int i = 0; i < 3; i++) {
+        crocket_message *m = crocket_message_new("T", "x", 1);
+        assert_true(crocket_send(producer, m, &err));
+        crocket_message_free(m);
+    }
+}
+
 static void each_message_has_its_own_place(void **state)
 {
     /* Alone they get offset 7, together 100, 101 ... */
@@ -51,7 +62,7 @@ static void each_message_has_its_own_place(void **state)
     begin(b.address);
     at_b[0] = at_a[0];
     at_b[1] = at_a[1];
-    make_producer();
+    make_warm_producer();
     assert_int_equal(send_all(NULL), MANY);
     int firsts = 0, seconds = 0;
     for (int i = 0; i < MANY; i++) {
@@ -73,8 +84,9 @@ static void one_bad_message_fails_alone(void **state)
     at_a[2] = at_b[2] =
         (struct canned_answer){REQ_SEND_BATCH_MESSAGE, .response = RESP_MESSAGE_ILLEGAL, .remark = "one is bad"};
     begin(b.address);
-    make_producer();
+    make_warm_producer();
     assert_int_equal(send_all("bad"), MANY - 1);
+    assert_true(count(&a, "320 a=shop") > 0);
     assert_int_equal(results[40].cause, CROCKET_INVALID);
 }
 
@@ -92,14 +104,14 @@ static void a_lost_pack_loses_nothing(void **state)
     close(fd);
 }
 
-/* Messages with a time, a key or a queue of their own go alone, and so do all when the setting says so. */
+/* Messages with a system property, known or not, go alone, and so do all when the setting says so. */
 static void some_messages_go_alone(void **state)
 {
     stores(at_a);
     at_a[0].delay_ms = 10;
     begin(b.address);
     at_b[0] = at_a[0];
-    make_producer();
+    make_warm_producer();
     atomic_bool *last = &results[MANY - 1].ended;
     memset(results, 0, sizeof results);
     for (int i = 0; i < MANY; i++) {
@@ -107,9 +119,9 @@ static void some_messages_go_alone(void **state)
         if (i % 3 == 0)
             crocket_message_set_number(m, CROCKET_DELAY_LEVEL, 3);
         else if (i % 3 == 1)
-            crocket_message_set(m, CROCKET_SHARDING_KEY, "key");
+            crocket_message_set(m, "__aNewOne", "1");
         else
-            crocket_message_set_queue(m, crocket_queue_of("T", "a", 0));
+            crocket_message_set(m, "INNER_MULTI_DISPATCH", "%LMQ%x");
         assert_true(crocket_send_async(producer, m, note, &results[i], &err));
         crocket_message_free(m);
     }

@@ -1,0 +1,233 @@
+#include "sdk/producer/order.h"
+
+#include "os/clock.h"
+
+#include <stdlib.h>
+
+struct sequence {
+    crocket_producer *p;
+    struct list sends; /* oldest first */
+    bool in_flight;    /* the first one is being sent */
+    bool held;         /* see order_hold */
+    bool stopped;
+    crocket_error *why;       /* for those behind the failed message; NULL if there was no memory for it */
+    struct net_task reported; /* ends the stop; posted in order with new sends */
+    size_t key_len;
+    char key[];
+};
+
+static struct send *send_at(struct list *n)
+{
+    return LIST_ENTRY(n, struct send, in_sequence);
+}
+
+struct send *order_first(struct sequence *q)
+{
+    assert(!list_empty(&q->sends));
+    return send_at(q->sends.next);
+}
+
+/* ---- finding a message's sequence ---- */
+
+/* Returns what the messages of a sequence have in common, valid until the next call; null when out of memory. */
+static struct str key_of(const struct send *s)
+{
+    struct buf *key = &s->p->sequence_key;
+    const char *sharding_key = crocket_message_get(s->m, CROCKET_SHARDING_KEY);
+    buf_clear(key);
+    buf_add(key, s->m->topic, strlen(s->m->topic) + 1);
+    buf_add_byte(key, s->m->has_queue ? 'q' : sharding_key ? 'k' : 'l');
+    if (s->m->has_queue)
+        buf_add(key, &s->m->queue, sizeof(crocket_queue *)); /* equal queues have the same address */
+    else
+        buf_add_str(key, str_from(sharding_key ? sharding_key : crocket_message_get(s->m, CROCKET_LITE_TOPIC)));
+    return buf_ok(key) ? buf_str(key) : STR_NULL;
+}
+
+static struct sequence *sequence_new(crocket_producer *p, struct str key)
+{
+    struct sequence *q = malloc(sizeof *q + key.len);
+    if (q == NULL)
+        return NULL;
+    *q = (struct sequence){.p = p, .key_len = key.len};
+    memcpy(q->key, key.ptr, key.len);
+    list_init(&q->sends);
+    if (map_put(&p->sequences, key, q, NULL))
+        return q;
+    free(q);
+    return NULL;
+}
+
+/* ---- waiting ---- */
+
+/* Returns whether a caller waits for the send, with a time limit that cannot be extended. */
+static bool is_awaited(const struct send *s)
+{
+    return s->waiter || s->ended;
+}
+
+static void waited_too_long(struct net_loop *l, struct net_timer *t)
+{
+    struct send *s = LIST_ENTRY(t, struct send, timer);
+    crocket_error why;
+    error_set(&why, CROCKET_TIMED_OUT, TEMPORARY,
+              "the message for topic %s was not sent: earlier ones with its key or queue are not stored yet",
+              s->m->topic);
+    send_fail(s, &why);
+}
+
+bool order_enter(struct send *s)
+{
+    static const crocket_error no_memory = {CROCKET_NO_MEMORY, .remedy = REM_AGAIN,
+                                            .text = "out of memory for an ordered message"};
+    if (!s->keeps_order && s->p->sequences.count == 0)
+        return true;
+    struct str key = key_of(s);
+    struct sequence *q = key.ptr ? map_get(&s->p->sequences, key) : NULL;
+    if (key.ptr && q == NULL && !s->keeps_order)
+        return true;
+    if (key.ptr == NULL || (q == NULL && (q = sequence_new(s->p, key)) == NULL)) {
+        send_fail(s, &no_memory);
+        return false;
+    }
+    s->sequence = q;
+    list_add_tail(&q->sends, &s->in_sequence);
+    if (is_awaited(s)) {
+        s->timer.fn = waited_too_long;
+        net_timer_set(core_loop(s->p->part.core), &s->timer, s->until_ms - clock_mono_ms());
+    }
+    order_go_on(q);
+    return false;
+}
+
+/* The time limit of an asynchronous send begins with its turn. Otherwise a long sequence would fail although the broker
+ * stores each message at once. */
+static void begin_turn(struct sequence *q, struct send *s)
+{
+    q->in_flight = true;
+    if (is_awaited(s))
+        net_timer_cancel(core_loop(q->p->part.core), &s->timer);
+    else
+        s->until_ms = clock_mono_ms() + q->p->part.conf.sendMsgTimeout;
+    send_try(s);
+}
+
+void order_go_on(struct sequence *q)
+{
+    static const crocket_error unknown = {CROCKET_NO_MEMORY, .remedy = REM_AGAIN,
+                                          .text = "an earlier message with the same key or queue has failed"};
+    if (q == NULL || q->held)
+        return;
+    q->held = true; /* a send can end at once: loop instead of recursing */
+    while (!q->in_flight && !list_empty(&q->sends))
+        if (q->stopped)
+            send_fail(order_first(q), q->why ? q->why : &unknown);
+        else
+            begin_turn(q, order_first(q));
+    q->held = false;
+    if (list_empty(&q->sends) && !q->stopped) {
+        map_del(&q->p->sequences, str_make(q->key, q->key_len));
+        free(q);
+    }
+}
+
+void order_hold(struct sequence *q)
+{
+    assert(!q->held); /* responses come in a later round than their requests */
+    q->held = true;
+}
+
+void order_resume(struct sequence *q)
+{
+    q->held = false;
+    order_go_on(q);
+}
+
+/* ---- failures ---- */
+
+/* Returns whether later messages must not pass this one. A failover can lose a message that disk or replicas have not
+ * confirmed in time. Without any replica there is no failover. */
+static bool has_failed(const struct send *s)
+{
+    return s->why || s->m->status == CROCKET_FLUSH_DISK_TIMEOUT || s->m->status == CROCKET_FLUSH_SLAVE_TIMEOUT;
+}
+
+static void stop(struct sequence *q, const struct send *s)
+{
+    static const crocket_error unconfirmed = {CROCKET_TIMED_OUT, .remedy = REM_AGAIN,
+                                              .text = "it is stored, but disk or replicas have not confirmed it"};
+    const crocket_error *first = s->why ? s->why : &unconfirmed;
+    bool own_fault = first->cause == CROCKET_INVALID; /* nothing is wrong with the others */
+    q->stopped = true;
+    q->why = malloc(sizeof *q->why);
+    if (q->why == NULL)
+        return;
+    error_set(q->why, own_fault ? CROCKET_REFUSED : first->cause,
+              own_fault || first->remedy & REM_AGAIN ? TEMPORARY : FOR_GOOD,
+              "the message for topic %s must not pass message %s, which has the same key or queue and has failed: send "
+              "them again in their order. That one's error: %s",
+              s->m->topic, s->m->id, first->text);
+    q->why->code = own_fault ? 0 : first->code;
+}
+
+struct sequence *order_leave(struct send *s)
+{
+    struct sequence *q = s->sequence;
+    if (q == NULL)
+        return NULL;
+    if (order_first(q) == s)
+        q->in_flight = false;
+    list_del(&s->in_sequence);
+    if (s->keeps_order && !q->stopped && has_failed(s))
+        stop(q, s);
+    else
+        s->sequence = NULL;
+    return q;
+}
+
+static void end_stop(struct net_loop *l, struct net_task *t)
+{
+    struct sequence *q = LIST_ENTRY(t, struct sequence, reported);
+    q->stopped = false;
+    free(q->why);
+    q->why = NULL;
+    order_go_on(q);
+}
+
+void order_reported(struct send *s)
+{
+    if (s->sequence == NULL)
+        return;
+    s->sequence->reported.fn = end_stop;
+    core_post(s->p->part.core, &s->sequence->reported);
+}
+
+/* ---- several messages in one request ---- */
+
+size_t order_next_pack(const struct attempt *a, const struct send *out[PACK_MESSAGES_MAX])
+{
+    const struct send *first = a->send;
+    size_t n = 0, bytes = 0;
+    for (struct list *at = first->sequence->sends.next; at != &first->sequence->sends; at = at->next) {
+        const struct send *s = send_at(at);
+        bytes += pack_bytes(s);
+        if (n == PACK_MESSAGES_MAX || bytes > PACK_BYTES_MAX || !pack_admits(a, s))
+            break;
+        out[n++] = s;
+    }
+    return n;
+}
+
+void order_carry(struct send *first, size_t n)
+{
+    for (struct list *at = first->in_sequence.next; n > 0; n--, at = at->next)
+        send_at(at)->carried++;
+}
+
+void order_not_carried(struct send *first, size_t n, bool alone)
+{
+    for (struct list *at = first->in_sequence.next; n > 0; n--, at = at->next) {
+        send_at(at)->carried--;
+        send_at(at)->packs &= !alone;
+    }
+}

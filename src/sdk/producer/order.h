@@ -1,0 +1,42 @@
+/*
+ * Keeps messages in the order of their submission: those for one chosen queue, else with one sharding key, else of one
+ * lite topic. They form a sequence. Brokers do not number a producer's messages, so only the first one of a sequence
+ * makes attempts, and takes along as many of the next ones as fit into its request. Thus every request begins with the
+ * oldest message that is not confirmed, and whatever is refused, lost or repeated, the first copies are in order.
+ *
+ * If the first one fails for good, the sequence stops: all behind it fail, too, and so do those that are submitted until
+ * the application is told of the failure.
+ *
+ * Only asynchronous sends begin or stop a sequence (send.keeps_order). Others wait in one that exists: nothing is
+ * submitted "after" a synchronous send before that has returned, and a one-way message has no result.
+ *
+ * Ownership: a sequence is the producer's, while it has messages or is stopped. Threads: the event loop, unless noted.
+ */
+#ifndef CROCKET_SDK_PRODUCER_ORDER_H
+#define CROCKET_SDK_PRODUCER_ORDER_H
+
+#include "sdk/producer/send.h"
+
+/* Adds a message to its sequence. Returns true if the caller has to send it now; otherwise it waits, or has failed. */
+bool order_enter(struct send *s);
+/* Removes a send that ends. Returns its sequence, or NULL, for order_go_on. */
+struct sequence *order_leave(struct send *s);
+/* Sends the next message, or fails all if the sequence has stopped. May free the sequence. Accepts NULL. */
+void order_go_on(struct sequence *q);
+/* To be called just before the application learns how a send has ended. Threads: that of the callback. */
+void order_reported(struct send *s);
+
+/* ---- several messages of a sequence in one request ---- */
+
+/* Lists the attempt's message and those behind it that fit into one request. Returns their number. */
+size_t order_next_pack(const struct attempt *a, const struct send *out[PACK_MESSAGES_MAX]);
+/* Notes that a request includes the n messages behind the first one, so they may be stored. */
+void order_carry(struct send *first, size_t n);
+/* Notes that such a request has stored nothing. alone: each has to leave in a request of its own. */
+void order_not_carried(struct send *first, size_t n, bool alone);
+/* Between order_hold and order_resume several sends can end, without the next one being sent. */
+void order_hold(struct sequence *q);
+struct send *order_first(struct sequence *q);
+void order_resume(struct sequence *q); /* may free the sequence */
+
+#endif

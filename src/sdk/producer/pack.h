@@ -1,0 +1,76 @@
+/*
+ * A pack is a batch that the application has not asked for: messages that are sent at about the same time share a
+ * request, since a request costs as much as several messages. Each has to be stored exactly as it would be alone, also
+ * by Java's brokers, which check and complete single messages only. So a message is packed only if
+ *
+ *   all its properties are known to be harmless                       msg_property_may_be_packed
+ *   one of its kind was stored alone in the topic                     a compaction topic refuses messages without keys,
+ *                                                                     and a proxy checks the type of a topic
+ *   the broker has said what it adds to a single message              the pack has that in each entry
+ *
+ * The broker stores a pack as single messages, or nothing of it. Threads: the event loop, unless noted.
+ */
+#ifndef CROCKET_SDK_PRODUCER_PACK_H
+#define CROCKET_SDK_PRODUCER_PACK_H
+
+#include "base/map.h"
+#include "sdk/core/server.h"
+#include "wire/remoting/headers/headers_client.h"
+
+struct attempt;
+struct send;
+
+enum { PACK_MESSAGES_MAX = 128, PACK_BYTES_MAX = 256 * 1024 };
+
+/* ---- rules, requests and responses (pack.c) ---- */
+
+/* Returns one bit, which is the same for messages that brokers and proxies accept in the same topics. Threads: any. */
+uint8_t pack_kind(const crocket_message *m);
+/* Returns whether the message itself allows packing. Threads: any. */
+bool pack_suits(const struct send *s);
+/* Returns whether s can be in the request of the attempt, which may be its own. */
+bool pack_admits(const struct attempt *a, const struct send *s);
+size_t pack_bytes(const struct send *s);
+/* Takes note of a response that says "stored". */
+void pack_learn(const struct send *s, const struct attempt *a, const struct rem_command *answer);
+
+struct pack_request {
+    struct send_req header;
+    struct buf properties, body;
+};
+/* Builds the request with n messages for the queue and broker of the first one's attempt, and sets a->born_ms. Returns
+ * false when out of memory. */
+bool pack_request_make(struct pack_request *r, struct attempt *a, const struct send *const *sends, size_t n);
+/* Sends and frees the request. done is called as by server_ask. */
+void pack_request_send(struct pack_request *r, struct server *server, int64_t until_ms, rem_done_fn done, void *arg);
+
+/* Where the messages of a pack are stored. Valid as long as the response. */
+struct pack_places {
+    bool known;
+    struct send_resp place;
+    struct str ids;
+};
+void pack_places_read(struct pack_places *p, const struct rem_command *answer); /* answer may be NULL */
+/* Returns the place of the next message, or NULL if the response has none. */
+const struct send_resp *pack_places_next(struct pack_places *p);
+
+/* ---- collecting messages that may go to any queue (collect.c) ---- */
+
+/* The packs of a producer. */
+struct packs {
+    struct map newest;    /* the last pack of each queue, by the address of the queue */
+    struct list due;      /* those that leave at the end of the round, unless an earlier one is unanswered */
+    struct list others;   /* those that wait, or are in flight */
+    struct net_task task; /* runs at the end of the round */
+    bool posted;
+};
+
+void packs_init(struct packs *all);
+/* Has the attempt leave with others. Returns false if it has to leave alone. */
+bool pack_take(struct attempt *a);
+/* Sends what is collected for the queue, so that a message that leaves alone does not overtake it. */
+void pack_flush(struct packs *all, const crocket_queue *queue);
+/* Separates packs from a producer that is freed. */
+void packs_forget(struct packs *all);
+
+#endif

@@ -1,0 +1,100 @@
+/* Messages that may go to any queue: packing changes neither the load of the queues nor a message's time limit. */
+#include "unit/sdk/simulated_brokers.h"
+
+enum { TOPICS = 5, EACH = 10000 };
+static const char *const topics[TOPICS] = {"T1", "T8", "U8", "T5", "T64"};
+static int got[TOPICS][QUEUES_MAX];
+
+static void count(void *queues, crocket_message *m, const crocket_error *why)
+{
+    const crocket_queue *q = crocket_message_queue(m);
+    assert_null(why);
+    int on_a = (queues_of(str_from(crocket_message_topic(m))) + 1) / 2;
+    ((int *)queues)[crocket_queue_id(q) + (*crocket_queue_broker_name(q) == 'b' ? on_a : 0)]++;
+}
+
+static void submit(int topic, size_t size)
+{
+    crocket_message *m = numbered(topics[topic], 1, size);
+    while (!crocket_send_async(producer, m, count, got[topic], NULL))
+        pass_us(100); /* too many are in flight */
+    crocket_message_free(m);
+}
+
+static void assert_even(int topic, int percent)
+{
+    int least = INT32_MAX, most = 0;
+    for (int q = 0; q < queues_of(str_from(topics[topic])); q++) {
+        least = got[topic][q] < least ? got[topic][q] : least;
+        most = got[topic][q] > most ? got[topic][q] : most;
+    }
+    if (least == 0 || (most - least) * 100 > least * percent)
+        fail_msg("the queues of %s have from %d to %d messages", topics[topic], least, most);
+}
+
+static void any_mix_of_topics_and_bursts_is_even(void **state)
+{
+    static const int longest[] = {1, 8, 100, 3000};
+    for (int seed = 0; seed < 5; seed++) {
+        int left[TOPICS] = {EACH / 10, EACH, EACH, EACH, EACH};
+        memset(got, 0, sizeof got);
+        begin((uint64_t)seed, seed == 4 ? (const char *const[]){"autoBatch", "false", NULL} : NULL);
+        for (int turn = 0, all = 4 * EACH + EACH / 10; all > 0; turn++) {
+            int topic = seed % 2 ? below(TOPICS) : turn % TOPICS;
+            for (int n = 1 + below(longest[seed % 4]); n > 0 && left[topic] > 0; n--, left[topic]--, all--)
+                submit(topic, below(200) ? 10 : 5000);
+            pass_us(below(3) && seed % 4 < 3 && turn % 50 ? 0 : below(2000));
+        }
+        flush();
+        assert_int_equal(sim.packs > 0, seed != 4);
+        for (int topic = 0; topic < TOPICS; topic++)
+            assert_even(topic, 20);
+        for (int burst = 0; burst < 20; burst++) {
+            memset(got, 0, sizeof got);
+            for (int i = 0; i < 100; i++)
+                submit(1, 10);
+            flush();
+            assert_even(1, 100);
+        }
+        end();
+    }
+}
+
+static int64_t submitted_ms[200];
+static int timed_out;
+
+static void in_its_time(void *submitted, crocket_message *m, const crocket_error *why)
+{
+    assert_non_null(why);
+    assert_int_equal(crocket_error_cause(why), CROCKET_TIMED_OUT);
+    assert_in_range(clock_mono_ms() - *(int64_t *)submitted, 999, 1010);
+    timed_out++;
+}
+
+/* They wait in packs behind unanswered ones, and are in flight together with later ones. */
+static void each_message_keeps_its_time_limit(void **state)
+{
+    begin(1, (const char *const[]){"sendMsgTimeout", "1000", NULL});
+    submit(0, 10);
+    flush();
+    sim.latency_us = 100000000;
+    for (int i = 0; i < 200; i++) {
+        crocket_message *m = numbered("T1", 1, 10);
+        submitted_ms[i] = clock_mono_ms();
+        assert_true(crocket_send_async(producer, m, in_its_time, &submitted_ms[i], NULL));
+        crocket_message_free(m);
+        pass_us(i % 10 == 9 ? 150000 : 0);
+    }
+    flush();
+    assert_int_equal(timed_out, 200);
+    end();
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(any_mix_of_topics_and_bursts_is_even),
+        cmocka_unit_test(each_message_keeps_its_time_limit),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,222 @@
+/* The guarantee of order in docs/client-library.md, under seeded random faults. Arguments: the first seed, and how many. */
+#include "unit/sdk/simulated_brokers.h"
+
+enum { MESSAGES = 400, SEQUENCES = 4, SEEDS = 200 };
+
+static struct sent {
+    int sequence;
+    bool ended, failed, unsure, safe;
+    int64_t offset;
+    char text[480];
+} sent[MESSAGES + 1]; /* by number, from 1 on */
+
+static struct {
+    int submitted, ended; /* numbers of the last such messages */
+    int doomed;           /* the last one that was submitted before a failure was reported */
+} sequences[SEQUENCES];
+
+static int seed, first_seed = 1, seeds = SEEDS;
+
+#define CHECK(holds, number)                                                                                           \
+    do {                                                                                                               \
+        if (!(holds))                                                                                                  \
+            fail_msg("seed %d, message %d: %s", seed, number, #holds);                                                 \
+    } while (0)
+
+static void note(void *arg, crocket_message *m, const crocket_error *why)
+{
+    struct sent *s = arg;
+    int number = (int)(s - sent);
+    s->ended = true;
+    s->failed = why != NULL;
+    s->unsure = why && crocket_error_is_unsure(why);
+    s->safe = why == NULL && crocket_message_status(m) == CROCKET_SEND_OK;
+    s->offset = crocket_message_offset(m);
+    snprintf(s->text, sizeof s->text, "%s", why ? crocket_error_text(why) : "");
+    CHECK(number > sequences[s->sequence].ended, number);
+    sequences[s->sequence].ended = number;
+    if (number <= sequences[s->sequence].doomed)
+        CHECK(!s->safe, number);
+    else if (!s->safe)
+        sequences[s->sequence].doomed = sequences[s->sequence].submitted;
+}
+
+/* Sequences 0 and 1 have sharding keys, 2 is a chosen queue, 3 a lite topic. */
+static crocket_message *of_sequence(int sequence, int number, size_t size)
+{
+    crocket_message *m = numbered("T8", number, size);
+    if (sequence < 2)
+        crocket_message_set(m, CROCKET_SHARDING_KEY, sequence ? "order-17" : "order-12");
+    else if (sequence == 2)
+        crocket_message_set_queue(m, crocket_queue_of("T8", "b", 1));
+    else
+        crocket_message_set(m, CROCKET_LITE_TOPIC, "chat");
+    return m;
+}
+
+static void submit(int number, int sequence, crocket_message *m)
+{
+    sent[number].sequence = sequence;
+    sequences[sequence].submitted = number;
+    assert_true(crocket_send_async(producer, m, note, &sent[number], NULL));
+    crocket_message_free(m);
+}
+
+static void begin_order(const char *const *settings)
+{
+    memset(sent, 0, sizeof sent);
+    memset(sequences, 0, sizeof sequences);
+    begin((uint64_t)seed, settings);
+}
+
+static void check_store(void)
+{
+    int queues[SEQUENCES] = {-1, -1, -1, -1}, newest[SEQUENCES] = {0};
+    bool seen[MESSAGES + 1] = {0}, at_its_offset[MESSAGES + 1] = {0};
+    for (size_t i = 0; i < sim.record_count; i++) {
+        const struct record *r = &sim.records[i];
+        const struct sent *s = &sent[r->number];
+        CHECK(queues[s->sequence] < 0 || queues[s->sequence] == r->queue, r->number);
+        queues[s->sequence] = r->queue;
+        CHECK(!s->failed || s->unsure, r->number);
+        at_its_offset[r->number] |= r->offset == s->offset;
+        if (seen[r->number] || s->failed)
+            continue;
+        seen[r->number] = true;
+        CHECK(r->number > newest[s->sequence], r->number);
+        newest[s->sequence] = r->number;
+    }
+    for (int number = 1; number <= MESSAGES; number++)
+        CHECK(!sent[number].ended || sent[number].failed || at_its_offset[number], number);
+}
+
+/* A master goes, and some time later the other server of its group takes over. */
+static void change_masters(void)
+{
+    static int next[2];
+    int group = below(2);
+    if (sim.masters[group] == NO_MASTER) {
+        sim.masters[group] = next[group];
+    } else if (below(10) == 0) {
+        next[group] = sim.masters[group] ^ 1;
+        sim.masters[group] = below(3) ? NO_MASTER : next[group];
+        sim.hangs = below(2);
+    }
+}
+
+static void random_faults_keep_the_order(void **state)
+{
+    static const char *const settings[][3] = {
+        {NULL}, {NULL}, {"sendMsgTimeout", "30000"}, {"autoBatch", "false"}, {"retryTimesWhenSendFailed", "0"}};
+    int safe = 0, failed = 0, packs = 0;
+    for (seed = first_seed; seed < first_seed + seeds; seed++) {
+        begin_order(settings[seed % 5]);
+        sim.fault_percent = 1 + below(15);
+        for (int number = 1; number <= MESSAGES; number++) {
+            int sequence = below(SEQUENCES);
+            crocket_message *m = of_sequence(sequence, below(300) ? number : -1, below(10) ? 10 : 5000);
+            if (below(20) == 0)
+                crocket_message_set(m, "TRACE_CONTEXT", "x"); /* leaves alone */
+            submit(number, sequence, m);
+            if (below(15))
+                continue;
+            change_masters();
+            pass_us(below(4) ? below(2000) : below(600) * 1000);
+        }
+        flush();
+        pass_us(1000);
+        check_store();
+        for (int number = 1; number <= MESSAGES; number++) {
+            CHECK(sent[number].ended, number);
+            safe += sent[number].safe;
+            failed += sent[number].failed;
+        }
+        packs += sim.packs;
+        end();
+    }
+    print_message("%d safe, %d failed, %d packs\n", safe, failed, packs);
+    assert_true(seeds < SEEDS || (safe > seeds * MESSAGES / 4 && failed > 0 && packs > seeds));
+}
+
+static void those_behind_a_refused_message_fail_and_name_it(void **state)
+{
+    begin_order(NULL);
+    for (int number = 1; number <= 20; number++)
+        submit(number, number <= 15 ? 0 : 1, of_sequence(number <= 15 ? 0 : 1, number == 10 ? -1 : number, 10));
+    flush();
+    for (int number = 1; number <= 20; number++)
+        assert_int_equal(sent[number].failed, number >= 10 && number <= 15);
+    assert_non_null(strstr(sent[15].text, "must not pass message"));
+    assert_false(sent[15].unsure);
+    /* The application knows, so it decides how to go on. */
+    submit(21, 0, of_sequence(0, 21, 10));
+    flush();
+    assert_true(sent[21].safe);
+    check_store();
+    end();
+}
+
+static void a_long_sequence_does_not_time_out(void **state)
+{
+    begin_order(NULL);
+    sim.latency_us = 40000;
+    for (int number = 1; number <= MESSAGES; number++)
+        submit(number, 3, of_sequence(3, number, 10));
+    flush();
+    for (int number = 1; number <= MESSAGES; number++)
+        assert_true(sent[number].safe);
+    check_store();
+    end();
+}
+
+static void a_sequence_needs_few_requests(void **state)
+{
+    for (size_t size = 10; size < 10000; size *= 500) { /* the large ones are compressed */
+        begin_order(NULL);
+        for (int number = 1; number <= MESSAGES; number++)
+            submit(number, 0, of_sequence(0, number, size));
+        flush();
+        assert_int_equal(sim.record_count, MESSAGES);
+        assert_int_equal(sim.requests, 1 + (MESSAGES + 127) / 128);
+        check_store();
+        end();
+    }
+}
+
+static void a_synchronous_send_waits_behind_others_within_its_time(void **state)
+{
+    const crocket_error *err;
+    begin_order(NULL);
+    sim.latency_us = 40000;
+    for (int number = 1; number <= 10; number++)
+        submit(number, 3, of_sequence(3, number, 10));
+    crocket_message *m = of_sequence(3, 11, 10);
+    assert_true(crocket_send(producer, m, &err));
+    assert_int_equal(crocket_message_offset(m), 10);
+    for (int number = 12; number <= MESSAGES; number++)
+        submit(number, 3, of_sequence(3, number, 10));
+    int64_t began = clock_mono_ms();
+    assert_false(crocket_send(producer, m, &err));
+    assert_in_range(clock_mono_ms() - began, 2999, 3050);
+    assert_false(crocket_error_is_unsure(err));
+    flush();
+    assert_int_equal(sim.record_count, MESSAGES);
+    crocket_message_free(m);
+    end();
+}
+
+int main(int argc, char **argv)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(random_faults_keep_the_order),
+        cmocka_unit_test(those_behind_a_refused_message_fail_and_name_it),
+        cmocka_unit_test(a_long_sequence_does_not_time_out),
+        cmocka_unit_test(a_sequence_needs_few_requests),
+        cmocka_unit_test(a_synchronous_send_waits_behind_others_within_its_time),
+    };
+    if (argc > 1) {
+        first_seed = atoi(argv[1]);
+        seeds = argc > 2 ? atoi(argv[2]) : 1;
+    }
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
