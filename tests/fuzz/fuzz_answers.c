@@ -35,6 +35,7 @@ enum say {
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int __wrap_connect(int fd, const struct sockaddr *to, socklen_t len);
 int __wrap_epoll_wait(int fd, struct epoll_event *events, int max, int timeout_ms);
+void __wrap_thread_sleep_ms(int64_t ms);
 
 /* ---- this machine ---- */
 
@@ -53,6 +54,11 @@ int64_t clock_mono_ms(void)
 int64_t clock_wall_ms(void)
 {
     return INT64_C(1700000000000) + now_ns / 1000000;
+}
+
+void __wrap_thread_sleep_ms(int64_t ms)
+{
+    now_ns += ms * 1000000;
 }
 
 void host_ipv4(uint8_t out[4])
@@ -116,6 +122,7 @@ static const struct {
     {REQ_GET_MIN_OFFSET, "\"offset\":\"0\"", ""},
     {REQ_SEARCH_OFFSET_BY_TIMESTAMP, "\"offset\":\"0\"", ""},
     {REQ_SEND_MESSAGE_V2, "\"msgId\":\"7F00000100002A9F0000000000000005\",\"queueId\":\"1\",\"queueOffset\":\"7\"", ""},
+    {REQ_SEND_BATCH_MESSAGE, "\"msgId\":\"05,06\",\"queueId\":\"1\",\"queueOffset\":\"8\",\"MSG_REGION\":\"R\"", ""},
     {REQ_PULL_MESSAGE, PLACE "\"1\"", "MESSAGE"},
     {REQ_POP_MESSAGE,
      "\"popTime\":\"1700000000000\",\"invisibleTime\":\"60000\",\"reviveQid\":\"0\",\"restNum\":\"0\",\"startOffsetInfo\":\"0 0 0\"",
@@ -313,12 +320,24 @@ static crocket_client *new_client(uint8_t settings)
     return c;
 }
 
+/* Sends so many that they are packed; every other one has a sharding key. */
+static void send_many(crocket_producer *producer, int *under_way)
+{
+    for (int i = 0; i < 24; i++) {
+        crocket_message *m = crocket_message_new("T", "hello", 5);
+        crocket_message_set(m, CROCKET_SHARDING_KEY, i % 2 ? "key" : NULL);
+        *under_way += crocket_send_async(producer, m, ended, under_way, NULL);
+        crocket_message_free(m);
+    }
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     int under_way = 0;
     input = str_make(data, size);
     waits = messages = 0;
-    crocket_client *client = new_client(next_byte());
+    uint8_t settings = next_byte();
+    crocket_client *client = new_client(settings);
     crocket_consumer *consumer = crocket_consumer_new(client, "G", NULL);
     crocket_producer *producer = crocket_producer_new(client, "P", NULL);
     crocket_message *m = crocket_message_new("T", "hello", 5);
@@ -328,6 +347,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     under_way += crocket_send_async(producer, m, ended, &under_way, NULL);
     crocket_message_free(m);
     for (int i = 0; i < 40; i++) {
+        if (i == 20 && settings & 4)
+            send_many(producer, &under_way);
         crocket_run(client);
         now_ns += (INT64_C(1) << i / 4) * 10000000;
     }
