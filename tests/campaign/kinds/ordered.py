@@ -5,11 +5,27 @@ from harness.protocols import Refused, patiently
 from ..ledger import Must
 from . import POPPING, REMOTING, Kind
 
+IN_FLIGHT = 20
+
 
 class Case(Kind):
     in_order = True
     attributes = "+message.type=FIFO"
     group_settings = dict(consumeMessageOrderly=True)
+
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        if self.protocol == "libcrocket":  # the only client that promises order without waiting for each send
+            self.send_meanwhile = self.submit_many
+
+    def submit_many(self, prefix):
+        """Keeps many messages in flight during the operation."""
+        bodies = [f"{prefix}.{number}" for number in range(IN_FLIGHT)]
+        key = "-".join(prefix.split())
+        for body in bodies:
+            self.ledger.promise(body, Must.NOTHING, key=key)
+        for body in self.client.submit_all(self.topic, bodies, key=key, order="customer"):
+            self.ledger.promise(body, Must.COME, ordered=True)
 
     def begin(self):
         if self.protocol in ("java", "go"):  # a listener that has got a message holds the queue's lock

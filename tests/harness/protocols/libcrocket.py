@@ -1,6 +1,7 @@
 """libcrocket, through the Python package, with its default settings."""
 
 import functools
+import time
 from datetime import datetime
 
 import crocket
@@ -27,6 +28,10 @@ def refusing(method):
     return call
 
 
+def new_message(topic, body, options):
+    return crocket.Message(topic, body, **{key: value for name, option in options.items() for key, value in OPTIONS[name](option).items()})
+
+
 def acknowledged(message):
     if message.status != crocket.Status.SEND_OK:
         raise Refused(str(message.status))
@@ -51,14 +56,22 @@ class Libcrocket:
 
     @refusing
     def send(self, topic, body, **options):
-        given = {key: value for name, option in options.items() for key, value in OPTIONS[name](option).items()}
-        message = crocket.Message(topic, body, **given)
+        message = new_message(topic, body, options)
         if "half" not in options:
             return Message(topic, body, handle=acknowledged(self.producer(topic).send(message)))
         transaction = self.producer(topic).transaction(message)
         transaction.__enter__()
         acknowledged(message)
         return Message(topic, body, handle=transaction)
+
+    @refusing
+    def submit_all(self, topic, bodies, **options):
+        """Sends a message every 25 ms without waiting for the one before. Returns the bodies of those that were acknowledged."""
+        futures = {}
+        for body in bodies:
+            futures[body] = self.producer(topic).submit(new_message(topic, body, options))
+            time.sleep(0.025)
+        return [body for body, future in futures.items() if not future.exception() and future.result().status == crocket.Status.SEND_OK]
 
     @refusing
     def send_batch(self, topic, bodies):
