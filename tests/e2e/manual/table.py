@@ -52,7 +52,7 @@ BEFORE = {
     "README.md": "",
     "docs/access.md": CONFIGURE + """echo 'innerClientAuthenticationCredentials={"accessKey":"inner","secretKey":"s3"}' >>/etc/crocket/broker.conf""",
     "docs/backup.md": MESSAGES,
-    "docs/client-library.md": DEFAULT,
+    "docs/client-library.md": MESSAGES + "crocket admin updateSubGroup -c DefaultCluster -g billing",
     "docs/cluster.md": SERVERS,
     "docs/configuration.md": "crocket namesrv; echo fileReservedTime=48 >broker.conf; export NAMESRV_ADDR=127.0.0.1:9876",
     "docs/durability.md": MESSAGES + "crocket store backup /var/lib/crocket DIR",
