@@ -33,7 +33,8 @@ struct held_message {
     bool stale; /* removed from its queue */
     /* The application has polled it, but later polls do not confirm it: it was taken (crocket_take), or has failed. */
     bool open;
-    int32_t level; /* delay level of the retry, as for retry_send_back */
+    int32_t level;       /* delay level of the retry, as for retry_send_back */
+    int32_t compression; /* bits of the system flag, if the body cannot be decompressed and is kept as it came */
     int64_t come_ms;
 
     /* Members for calling the handler: */

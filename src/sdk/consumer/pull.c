@@ -58,6 +58,31 @@ static bool keep_original(const struct process_queue *q, struct msg m, struct he
     return h->original != NULL;
 }
 
+/* Takes a message whose body cannot be decompressed. The application never sees it: it becomes a dead letter as it is,
+ * since another client may be able to read it. A broadcast has no dead letters. Returns false when out of memory. */
+static bool take_unreadable(struct process_queue *q, struct msg m, struct str pop_handle)
+{
+    LOG_LIMITED(LOG_ERROR, "consumer", "the body of message %lld of queue %d of topic %s cannot be decompressed: %s",
+                (long long)m.queue_offset, q->queue->id, q->queue->topic,
+                q->k->broadcast ? "it is skipped" : "it becomes a dead letter");
+    if (q->k->broadcast)
+        return true;
+    struct held_message *h = calloc(1, sizeof *h);
+    int32_t compression = m.sys_flag & MSG_COMPRESSION_BITS;
+    m.sys_flag &= ~MSG_COMPRESSION_BITS;
+    if (h == NULL || (h->m = message_received(&m, str_from(q->queue->broker_name), NULL)) == NULL) {
+        free(h);
+        return false;
+    }
+    if (q->pop)
+        message_put(h->m, MSG_PROP_POP_CK, pop_handle);
+    h->compression = compression;
+    h->come_ms = clock_mono_ms();
+    process_queue_add(q, h);
+    retry_bury(h);
+    return true;
+}
+
 bool pull_take_message(struct process_queue *q, const struct msg *r, struct str pop_handle)
 {
     struct msg m = *r;
@@ -74,11 +99,7 @@ bool pull_take_message(struct process_queue *q, const struct msg *r, struct str 
     if (message == NULL) {
         crocket_message_free(h ? h->original : NULL);
         free(h);
-        if (!damaged)
-            return false;
-        LOG_LIMITED(LOG_ERROR, "consumer", "skipping message %lld of queue %d of topic %s: its body cannot be unpacked",
-                    (long long)m.queue_offset, q->queue->id, q->queue->topic);
-        return true;
+        return damaged && take_unreadable(q, m, pop_handle);
     }
     if (q->pop)
         message_put(message, MSG_PROP_POP_CK, pop_handle);

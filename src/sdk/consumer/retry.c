@@ -31,9 +31,29 @@ static void end(struct held_message *h, bool taken)
 
 /* ---- sending to any broker ---- */
 
+/* Returns whether the group's offset may pass the message. A failover can lose a copy that disk or replicas have not
+ * confirmed in time. Without any replica there is no failover. */
+static bool is_taken(const struct rem_command *answer)
+{
+    return answer && (answer->code == RESP_SUCCESS || answer->code == RESP_SLAVE_NOT_AVAILABLE);
+}
+
+static void bury_again(struct net_loop *l, struct net_timer *t)
+{
+    retry_bury(LIST_ENTRY(t, struct held_message, again));
+}
+
 static void sent(void *arg, const struct rem_command *answer, const char *why)
 {
-    end(arg, answer && rem_is_stored(answer->code));
+    struct held_message *h = arg;
+    if (is_taken(answer) || h->compression == 0 || h->stale || h->q->leaving) {
+        end(h, is_taken(answer));
+        return;
+    }
+    h->q->busy--;
+    h->state = HELD_WAITING; /* the timer keeps it from the application */
+    h->again.fn = bury_again;
+    net_timer_set(consumer_loop(h->q->k), &h->again, HERE_MS);
 }
 
 /* Returns the message whose properties a retry gets. */
@@ -97,7 +117,7 @@ static void send_anywhere(struct held_message *h, call_fn *fn)
         .default_topic = str_from(k->part.conf.createTopicKey),
         .default_topic_queue_nums = 1,
         .queue_id = -1,
-        .sys_flag = m->sys_flag & MSG_FLAG_MULTI_TAGS,
+        .sys_flag = (m->sys_flag & MSG_FLAG_MULTI_TAGS) | h->compression,
         .born_timestamp = m->born_ms,
         .flag = m->flag,
         .properties = buf_str(&properties),
@@ -174,7 +194,7 @@ static void take_over_again(struct net_loop *l, struct net_timer *t)
 static void taken_over(void *arg, const struct rem_command *answer, const char *why)
 {
     struct held_message *h = arg;
-    bool taken = answer && answer->code == RESP_SUCCESS;
+    bool taken = is_taken(answer);
     if (taken || h->stale || h->q->leaving) {
         end(h, taken);
         return;

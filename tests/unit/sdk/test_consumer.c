@@ -730,6 +730,41 @@ static void a_message_that_its_broker_does_not_take_back_is_sent_as_a_retry(void
     end(NULL, client, &s, &records);
 }
 
+/* The first copy is not replicated in time, so the offset waits for the second one. */
+static void a_body_that_cannot_be_decompressed_becomes_a_dead_letter(void **state)
+{
+    struct canned_server s;
+    struct buf records = {0};
+    write_record(&records, "no zlib", 0);
+    records.data[39] |= MSG_FLAG_COMPRESSED; /* the last byte of the system flag */
+    write_record(&records, "one", 1);
+    const struct canned_answer answers[] = {
+        {REQ_GET_ROUTEINFO_BY_TOPIC, .body = route},
+        {REQ_QUERY_CONSUMER_OFFSET, .fields = "offset=0"},
+        {REQ_UPDATE_CONSUMER_OFFSET},
+        {REQ_SEND_MESSAGE_V2, .response = RESP_FLUSH_SLAVE_TIMEOUT, .times = 1},
+        {REQ_SEND_MESSAGE_V2},
+        {REQ_PULL_MESSAGE, "queueOffset=0 ", .fields = PLACE("2"), .raw = buf_str(&records)},
+        {REQ_PULL_MESSAGE, .silent = true},
+    };
+    const crocket_queue *q = crocket_queue_of("T", "b", 0);
+    crocket_message *m;
+    canned_start(&s, answers, sizeof answers / sizeof answers[0]);
+    crocket_client *client = crocket_client_new();
+    crocket_consumer *k = new_consumer(client, &s);
+    assert_true(crocket_assign(k, &q, 1, NULL));
+    assert_true(poll_one(k, "one"));
+    assert_int_equal(crocket_poll(k, &m, 1, 300, NULL), 0);
+    assert_int_equal(consumer_position(k, q), 0);
+    AWAIT(crocket_poll(k, &m, 1, 10, NULL) || consumer_position(k, q) == 2);
+    assert_int_equal(consumer_position(k, q), 2);
+    crocket_consumer_free(k);
+    const char *copy = strstr(canned_stop(&s), "b=%RETRY%");
+    assert_non_null(copy);
+    assert_true(strstr(copy, " f=1 ") && strstr(copy, " l=0 ") && strstr(copy, "{no zlib}"));
+    end(NULL, client, &s, &records);
+}
+
 /* ---- the fields of responses ---- */
 
 static const char static_route[] =
@@ -1187,6 +1222,7 @@ int main(void)
         cmocka_unit_test(who_cannot_choose_queues_leaves_that_to_the_members),
         cmocka_unit_test(a_handler_that_takes_too_long_does_not_hold_up_the_offset),
         cmocka_unit_test(a_message_that_its_broker_does_not_take_back_is_sent_as_a_retry),
+        cmocka_unit_test(a_body_that_cannot_be_decompressed_becomes_a_dead_letter),
         cmocka_unit_test(what_fails_while_its_consumer_ends_is_sent_back),
         cmocka_unit_test(offsets_of_a_static_topic_are_those_of_the_whole_queue),
         cmocka_unit_test(a_message_of_a_static_topic_is_not_sent_back_by_its_offset),
