@@ -42,6 +42,8 @@ struct code_list {
     size_t count;
 };
 
+bool access_has_code(const struct code_list *l, int32_t code);
+
 enum { FOUNDERS_MAX = 4, SIGNERS_MAX = 16, TICKETS_MAX = 32 };
 
 struct ticket {

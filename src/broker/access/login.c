@@ -12,7 +12,7 @@
 
 enum { SIGNATURE_TEXT = 28 /* length of the base64 form of HMAC_SIZE bytes */ };
 
-static bool has_code(const struct code_list *l, int32_t code)
+bool access_has_code(const struct code_list *l, int32_t code)
 {
     for (size_t i = 0; i < l->count; i++)
         if (l->codes[i] == code)
@@ -146,11 +146,11 @@ const struct access_user *access_login(struct access *a, const struct access_pro
     const struct access_user *u = known(a, p, no);
     if (!a->authentication)
         return u ? u : access_guest(a);
-    if (u == NULL && (p->secret_only || !has_code(&a->without_login, p->code)))
+    if (u == NULL && (p->secret_only || !access_has_code(&a->without_login, p->code)))
         return NULL;
     if (u && p->relayed_for == NULL)
         access_note_signer(a, u, p->from);
-    bool free = a->authorization && has_code(&a->without_permission, p->code);
+    bool free = a->authorization && access_has_code(&a->without_permission, p->code);
     if (u && !free)
         return u;
     access_release(u);

@@ -77,6 +77,17 @@ struct str access_holder(const struct access_user *u)
     return u == NULL ? STR_NULL : u->kind == USER_NOBODY ? STR_LIT("") : access_user_name(u);
 }
 
+/* Returns whether the whitelists of request codes let a sender send to any topic. */
+static bool sends_are_free(const struct access *a, bool is_user)
+{
+    static const int32_t sends[] = {10, 310, 320}; /* SEND_MESSAGE, SEND_MESSAGE_V2, SEND_BATCH_MESSAGE */
+    for (size_t i = 0; i < sizeof sends / sizeof sends[0]; i++)
+        if (access_has_code(&a->without_permission, sends[i]) &&
+            (is_user || access_has_code(&a->without_login, sends[i])))
+            return true;
+    return false;
+}
+
 bool access_holder_may(struct access *a, struct str holder, const struct net_address *from, unsigned permissions,
                        enum resource type, struct str name)
 {
@@ -84,7 +95,9 @@ bool access_holder_may(struct access *a, struct str holder, const struct net_add
     if (str_is_null(holder) || !a->authorization)
         return true;
     const struct access_user *u = access_find(a, holder);
-    bool may = u && u->enabled && access_lets(u, from, permissions, type, name, &no);
+    bool is_user = u && u->enabled;
+    bool may = (is_user && access_lets(u, from, permissions, type, name, &no)) ||
+               (permissions & MAY_PUB && sends_are_free(a, is_user));
     access_release(u);
     return may;
 }

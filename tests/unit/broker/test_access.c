@@ -47,6 +47,32 @@ static void test_users_are_there_after_a_restart(void **state)
     fixture_stop(&f);
 }
 
+/* holder "": a sender without a signature. */
+static bool gets_questions(const char *holder, const char *without_login, const char *without_permission)
+{
+    const struct access_conf conf = {.authentication = true,
+                                     .authorization = true,
+                                     .authentication_whitelist = without_login,
+                                     .authorization_whitelist = without_permission};
+    struct net_address from;
+    struct err err;
+    struct access *a = access_new(&conf, &err);
+    assert_int_equal(net_address_parse(&from, STR_LIT("192.0.2.7:1"), &err), 0);
+    assert_true(access_learn(a, &(struct user_info){STR_LIT("shop"), STR_LIT("a secret")}, &(struct acl_info){0}));
+    bool gets = access_holder_may(a, str_from(holder), &from, MAY_PUB, RESOURCE_TOPIC, STR_LIT("orders"));
+    access_free(a);
+    return gets;
+}
+
+static void test_whoever_may_send_by_a_whitelist_is_asked_about_transactions(void **state)
+{
+    assert_false(gets_questions("shop", NULL, "11,37"));
+    assert_true(gets_questions("shop", NULL, "310,37"));
+    assert_false(gets_questions("", "34", "310,37"));
+    assert_false(gets_questions("deleted", NULL, "310,37"));
+    assert_true(gets_questions("", "34,310,37", "310,37"));
+}
+
 static bool told;
 
 static void note(enum log_level level, const char *text)
@@ -286,6 +312,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_users_are_there_after_a_restart),
+        cmocka_unit_test(test_whoever_may_send_by_a_whitelist_is_asked_about_transactions),
         cmocka_unit_test(test_users_of_a_java_broker_are_missed),
         cmocka_unit_test(test_without_its_key_it_does_not_start),
         cmocka_unit_test(test_its_own_machine_changes_the_server),
