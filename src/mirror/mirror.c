@@ -205,6 +205,7 @@ static int compare_pair(struct mirror_pair *p, struct arena *a, struct mirror_st
     EACH_TOPIC(t, p) {
         struct mirror_lag *lag = &all[s->count++];
         lag->topic = need_str(arena_str(a, t->name));
+        lag->reason = str_from(t->unmarked);
         if (t->epoch && count_waiting(p, t->name, &lag->waiting, err))
             return -1;
     }

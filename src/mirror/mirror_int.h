@@ -44,13 +44,14 @@ struct mirror_topic {
     struct str name;
     struct mirror_queue **queues; /* by their number in the source */
     size_t count, cap;
-    int64_t epoch;       /* its number; above 0 the target is a former home */
-    bool standby;        /* the target serves no consumers */
-    bool looked_again;   /* the former home's queues were checked a second time for own messages */
-    int64_t due_end;     /* the former home's queue of due messages is passed on up to here */
-    int64_t complete_ms; /* monotonic time up to which the copy had all messages, as far as the mirror knows */
-    struct err trouble;  /* why a queue has last failed */
-    unsigned round;      /* last look at the topics in which it was there */
+    int64_t epoch;        /* its number; above 0 the target is a former home */
+    bool standby;         /* the target serves no consumers */
+    bool looked_again;    /* the former home's queues were checked a second time for own messages */
+    int64_t due_end;      /* the former home's queue of due messages is passed on up to here */
+    int64_t complete_ms;  /* monotonic time up to which the copy had all messages, as far as the mirror knows */
+    const char *unmarked; /* what a running mirror would change in the target; NULL: nothing */
+    struct err trouble;   /* why a queue has last failed */
+    unsigned round;       /* last look at the topics in which it was there */
 };
 
 /* A broker and its cluster. */

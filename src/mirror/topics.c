@@ -168,6 +168,17 @@ static const char *refuse_topic(const struct mirror_pair *p, const struct topic_
     return NULL;
 }
 
+#define IF_IT_LASTS "; if a mirror runs, its log says why, and its user needs Update for the cluster"
+
+static const char *why_unmarked(const struct topic_sides *s)
+{
+    if (s->to == NULL)
+        return "the target does not have the topic yet" IF_IT_LASTS;
+    return s->to_epoch.number == s->epoch.number
+               ? NULL
+               : "the former home is no standby yet, and may still take messages" IF_IT_LASTS;
+}
+
 static int take_topic(struct mirror_pair *p, struct topic_sides *s, bool create, struct err *err)
 {
     const struct topic_config *from = s->from;
@@ -177,8 +188,9 @@ static int take_topic(struct mirror_pair *p, struct topic_sides *s, bool create,
         return -1;
     if (create)
         mark_home(p, s);
-    mirror_pair_set_topic(p, from->name, queues, s->epoch)->standby =
-        p->conf->standby || s->epoch.number || (s->to && mirror_role_of(s->to) == MIRROR_STANDBY);
+    struct mirror_topic *t = mirror_pair_set_topic(p, from->name, queues, s->epoch);
+    t->standby = p->conf->standby || s->epoch.number || (s->to && mirror_role_of(s->to) == MIRROR_STANDBY);
+    t->unmarked = create || p->to_java ? NULL : why_unmarked(s);
     return 0;
 }
 
