@@ -8,7 +8,8 @@ set -u
 # server FOLDER ADDRESS BROKER: a cluster of one
 server() {
     "$crocket" server --data "$1" --listen "$2" --advertise "$2" --set "brokerName=$3" --set "brokerClusterName=$1" --grpc-port -1 --remoting-port -1 \
-        --console-port -1 --set mappedFileSizeCommitLog=16777216 >>"$1.log" 2>&1 &
+        --console-port -1 --set enableLmq=true --set enableMultiDispatch=true \
+        --set mappedFileSizeCommitLog=16777216 >>"$1.log" 2>&1 &
     pid=$!
     servers="$servers $pid"
 }
@@ -41,7 +42,9 @@ target=$pid
 await '^ready' cat source.log
 await '^ready' cat target.log
 
-seq 1000 | "$crocket" send -n 127.0.0.2:9876 orders >/dev/null
+seq 999 | "$crocket" send -n 127.0.0.2:9876 orders >/dev/null
+"$crocket" send -n 127.0.0.2:9876 orders -m 1000 --property INNER_MULTI_DISPATCH=%LMQ%device >/dev/null || exit 1
+await '^orders +forward +1000 .*the target does not have the topic' "$crocket" mirror --from 127.0.0.2:9876 --to 127.0.0.3:9876 --topics 'ord*' --brokers a=b --status
 "$crocket" consume -n 127.0.0.2:9876 orders -g readers --count 1000 >consumed || exit 1
 mirror first
 first=$pid
