@@ -11,6 +11,7 @@ struct sequence {
     bool held;         /* see order_hold */
     bool stopped;
     crocket_error *why;       /* for those behind the failed message; NULL if there was no memory for it */
+    struct list node;         /* in the producer's list `stopped`, with stopUntilFlush */
     struct net_task reported; /* ends the stop; posted in order with new sends */
     size_t key_len;
     char key[];
@@ -52,6 +53,7 @@ static struct sequence *sequence_new(crocket_producer *p, struct str key)
     *q = (struct sequence){.p = p, .key_len = key.len};
     memcpy(q->key, key.ptr, key.len);
     list_init(&q->sends);
+    list_init(&q->node);
     if (map_put(&p->sequences, key, q, NULL))
         return q;
     free(q);
@@ -178,27 +180,43 @@ struct sequence *order_leave(struct send *s)
     if (order_first(q) == s)
         q->in_flight = false;
     list_del(&s->in_sequence);
-    if (s->keeps_order && !q->stopped && has_failed(s))
-        stop(q, s);
+    s->sequence = NULL;
+    if (!s->keeps_order || q->stopped || !has_failed(s))
+        return q;
+    stop(q, s);
+    if (q->p->part.conf.stopUntilFlush)
+        list_add_tail(&q->p->stopped, &q->node);
     else
-        s->sequence = NULL;
+        s->sequence = q; /* for order_reported */
     return q;
 }
 
-static void end_stop(struct net_loop *l, struct net_task *t)
+static void end_stop(struct sequence *q)
 {
-    struct sequence *q = LIST_ENTRY(t, struct sequence, reported);
+    list_del(&q->node);
     q->stopped = false;
     free(q->why);
     q->why = NULL;
     order_go_on(q);
 }
 
+void order_end_stops(struct core *c, void *producer)
+{
+    crocket_producer *p = producer;
+    while (!list_empty(&p->stopped))
+        end_stop(LIST_ENTRY(p->stopped.next, struct sequence, node));
+}
+
+static void was_reported(struct net_loop *l, struct net_task *t)
+{
+    end_stop(LIST_ENTRY(t, struct sequence, reported));
+}
+
 void order_reported(struct send *s)
 {
     if (s->sequence == NULL)
         return;
-    s->sequence->reported.fn = end_stop;
+    s->sequence->reported.fn = was_reported;
     core_post(s->p->part.core, &s->sequence->reported);
 }
 

@@ -5,7 +5,7 @@
  * oldest message that is not confirmed, and whatever is refused, lost or repeated, the first copies are in order.
  *
  * If the first one fails for good, the sequence stops: all behind it fail, too, and so do those that are submitted until
- * the application is told of the failure.
+ * the application is told of the failure, or with stopUntilFlush until it flushes.
  *
  * Only asynchronous sends begin or stop a sequence (send.keeps_order). Others wait in one that exists: nothing is
  * submitted "after" a synchronous send before that has returned, and a one-way message has no result.
@@ -25,6 +25,8 @@ struct sequence *order_leave(struct send *s);
 void order_go_on(struct sequence *q);
 /* To be called just before the application learns how a send has ended. Threads: that of the callback. */
 void order_reported(struct send *s);
+/* Lets the sequences of a producer with stopUntilFlush take messages again. For core_visit. */
+void order_end_stops(struct core *c, void *producer);
 
 /* ---- several messages of a sequence in one request ---- */
 

@@ -53,6 +53,7 @@ crocket_producer *crocket_producer_new(crocket_client *client, const char *group
     const struct client_conf *conf = &p->part.conf;
     gate_init(&p->gate, conf->backPressureForAsyncSendNum, conf->backPressureForAsyncSendSize);
     list_init(&p->late);
+    list_init(&p->stopped);
     packs_init(&p->packs);
     p->counts.latency.limits = &latencies;
     p->member.group = str_from(p->part.group);
@@ -66,6 +67,7 @@ static void leave(struct core *c, void *producer)
 {
     crocket_producer *p = producer;
     core_leave(c, &p->member);
+    order_end_stops(c, p);
     packs_forget(&p->packs);
     attempts_forget(p);
 }
@@ -213,9 +215,11 @@ bool crocket_flush(crocket_producer *p, int64_t timeout_ms, const crocket_error 
         return false;
     if (core_in_callback())
         return fail(err, CROCKET_INVALID, FOR_GOOD, "crocket_flush in a callback would wait for that callback");
-    return gate_wait_empty(&p->gate, p->part.core, timeout_ms > 0 ? core_timeout(timeout_ms) : 0)
-               ? error_give(err, NULL)
-               : fail(err, CROCKET_TIMED_OUT, TEMPORARY, "messages of group %s are still under way", p->part.group);
+    if (!gate_wait_empty(&p->gate, p->part.core, timeout_ms > 0 ? core_timeout(timeout_ms) : 0))
+        return fail(err, CROCKET_TIMED_OUT, TEMPORARY, "messages of group %s are still under way", p->part.group);
+    if (p->part.conf.stopUntilFlush)
+        core_visit(p->part.core, order_end_stops, p);
+    return error_give(err, NULL);
 }
 
 /* ---- batches ---- */

@@ -65,6 +65,7 @@ struct crocket_producer {
     struct list late; /* unanswered attempts of sends that have ended */
     struct packs packs;
     struct map sequences; /* struct sequence (order.c) by what its messages have in common */
+    struct list stopped;  /* the sequences that wait for crocket_flush */
     struct buf sequence_key;
     struct map requests; /* struct awaited_reply by correlation id */
     int64_t budget;      /* budget for sending messages to a second broker: see choose.h */

@@ -156,6 +156,20 @@ static void those_behind_a_refused_message_fail_and_name_it(void **state)
     end();
 }
 
+static void with_the_setting_nothing_passes_until_a_flush(void **state)
+{
+    begin_order((const char *const[]){"stopUntilFlush", "true", NULL});
+    for (int number = 1; number <= 12; number++) {
+        if (number == 11)
+            flush();
+        submit(number, number == 7, of_sequence(number == 7, number == 3 || number == 12 ? -1 : number, 10));
+        pass_us(5000);
+        assert_true(sent[number].ended);
+        assert_int_equal(sent[number].safe, number < 3 || number == 7 || number == 11);
+    }
+    end(); /* with a key that is stopped */
+}
+
 static void a_long_sequence_does_not_time_out(void **state)
 {
     begin_order(NULL);
@@ -210,6 +224,7 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(random_faults_keep_the_order),
         cmocka_unit_test(those_behind_a_refused_message_fail_and_name_it),
+        cmocka_unit_test(with_the_setting_nothing_passes_until_a_flush),
         cmocka_unit_test(a_long_sequence_does_not_time_out),
         cmocka_unit_test(a_sequence_needs_few_requests),
         cmocka_unit_test(a_synchronous_send_waits_behind_others_within_its_time),
