@@ -63,6 +63,12 @@ for i in 1 2 3; do start $i $peers; done
 wait_for 90 crocket doctor $tls
 # shellcheck disable=SC2086
 wait_for 20 crocket admin updateTopic $tls -c DefaultCluster -t growing
+# shellcheck disable=SC2086
+{
+    crocket admin createUser $tls -c DefaultCluster -u shop -p its-secret &&
+        crocket admin createAcl $tls -c DefaultCluster -s User:shop -r Topic:later -a Pub -d Allow &&
+        crocket admin createUser $tls -b 198.51.100.1:10911 -u only-here -p its-secret
+} >"$dir/seen" 2>&1 || { cat "$dir/seen"; exit 1; }
 
 # shellcheck disable=SC2086
 seq 1 200 | crocket send growing $tls -q || exit 1
@@ -86,3 +92,12 @@ seq 201 300 | crocket send growing $tls -q || exit 1
 # shellcheck disable=SC2086
 n=$(crocket tail growing $tls --from-beginning --end --raw | sort -un | wc -l)
 [ "$n" -eq 300 ] || { echo "$n of 300 messages are there"; exit 1; }
+
+# The new group has the users of the others.
+# shellcheck disable=SC2086
+{
+    master=$(crocket admin clusterList $tls | awk '$2 == "broker-d" && $3 == 0 { print $4 }')
+    wait_for 20 crocket admin updateTopic $tls -b "$master" -t later
+    wait_for 20 env ROCKETMQ_ACCESS_KEY=shop ROCKETMQ_SECRET_KEY=its-secret crocket send later $tls -m hello
+    ! crocket admin listUser $tls -b "$master" | grep only-here
+}

@@ -19,7 +19,7 @@
 
 #include <errno.h>
 
-enum { MACHINES_MAX = 5, MACHINES_MIN = 3 };
+enum { MACHINES_MAX = 5, MACHINES_MIN = 3, OWN_MASTER_S = 30 };
 
 static const struct arg_option change_options[] = {
     {"m", "machine", "HOST:PORT", true, "address of its name server, as in --peers"},
@@ -326,6 +326,12 @@ static int has_joined(struct machines_restart *m, struct str host, struct err *e
     return -1;
 }
 
+static int has_own_master(struct machines_restart *m, struct str host, struct err *err)
+{
+    struct rmq_broker master;
+    return machine_group_master(&m->poll, host, &master, err);
+}
+
 static int add_new_machine(struct machine_change *c, struct err *err)
 {
     struct machines_restart *m = &c->m;
@@ -349,6 +355,8 @@ static int add_new_machine(struct machine_change *c, struct err *err)
     output_progress(o, "%.*s: has all messages", STR_ARG(host));
     if (machines_restart(m, err) || need_copies(c, c->old_count + 1, err) || machine_group_begin(m->a, host, err))
         return -1;
+    (void)machines_wait(m, OWN_MASTER_S, has_own_master, host, IGNORED); /* without one, the next step says so */
+    machine_group_give_users(m->a, host);
     return output_progress(
         o, "done. updateTopic -c CLUSTER -t TOPIC lets a topic use the new group; removeMachine leads back");
 }

@@ -9,9 +9,11 @@
 #include "admin/cluster/machine_group.h"
 
 #include "base/need.h"
+#include "client/admin/access.h"
 #include "client/admin/broker.h"
 #include "client/admin/namesrv.h"
 #include "os/thread.h"
+#include <errno.h>
 
 /* values of brokerPermission */
 #define READ_ONLY "4"
@@ -139,4 +141,85 @@ bool machine_group_is_unused(struct rmq_client *c, const struct replica_group *g
             (rmq_ha_status(c, need(arena_strz(&c->arena, g->set.items[i].address)), &st, IGNORED) || st.log_end > 0))
             return false;
     return true;
+}
+
+/* ---- users: each group has its own ---- */
+
+int machine_group_master(struct rmq_client *c, struct str host, struct rmq_broker *out, struct err *err)
+{
+    bool empty;
+    const struct broker_data *b = find_home(c, host, &empty);
+    struct str master = b ? broker_data_master(b) : STR_NULL;
+    if (str_is_null(master))
+        return err_set(err, EAGAIN, "the group of %.*s has no master", STR_ARG(host));
+    *out = (struct rmq_broker){need(arena_strz(&c->arena, master)), b->broker_name};
+    return 0;
+}
+
+static int is_everywhere(struct rmq_client *c, const struct rmq_brokers *masters, struct str but, struct str name,
+                         bool *is, struct err *err)
+{
+    struct user_info user;
+    *is = true;
+    for (size_t i = 0; *is && i < masters->count; i++)
+        if (!str_eq(masters->items[i].name, but) && rmq_user(c, masters->items[i].address, name, &user, is, err))
+            return -1;
+    return 0;
+}
+
+/* Can be repeated. *count: counts the users that were created. */
+static int give_user(struct rmq_client *c, const char *from, const char *to, const struct user_info *user,
+                     size_t *count, struct err *err)
+{
+    struct str subject = str_from(need(arena_printf(&c->arena, "User:%.*s", STR_ARG(user->username))));
+    struct user_info there;
+    struct acl_info acl;
+    bool found;
+    if (rmq_user(c, to, user->username, &there, &found, err))
+        return -1;
+    if (!found && str_is_null(user->password))
+        return err_set(err, EPERM, "only a super user may read their secrets");
+    if (!found && rmq_create_user(c, to, user, err))
+        return -1;
+    *count += !found;
+    if (rmq_acl(c, to, subject, &acl, &found, err))
+        return -1;
+    if (found)
+        return 0;
+    return rmq_acl(c, from, subject, &acl, &found, err) || (found && rmq_put_acl(c, to, &acl, true, err)) ? -1 : 0;
+}
+
+static int give_users(struct rmq_client *c, struct str host, size_t *count, struct err *err)
+{
+    struct rmq_broker to;
+    struct rmq_brokers masters;
+    struct user_info *users;
+    size_t n;
+    if (machine_group_master(c, host, &to, err) || rmq_masters(c, NULL, &masters, err))
+        return -1;
+    const char *from = masters.items[masters.count > 1 && str_eq(masters.items[0].name, to.name)].address;
+    if (rmq_users(c, from, STR_NULL, &users, &n, err))
+        return -1;
+    for (size_t i = 0; i < n; i++) {
+        bool is;
+        if (is_everywhere(c, &masters, to.name, users[i].username, &is, err) ||
+            (is && give_user(c, from, to.address, &users[i], count, err)))
+            return -1;
+    }
+    return 0;
+}
+
+void machine_group_give_users(struct admin *a, struct str host)
+{
+    struct err why;
+    size_t count = 0;
+    if (give_users(&a->client, host, &count, &why))
+        output_progress(
+            &a->out,
+            "WARNING: the group of %.*s may lack the users of the others: %s. Run copyUser and copyAcl before "
+            "a topic uses it",
+            STR_ARG(host), why.text);
+    else if (count)
+        output_progress(&a->out, "the group of %.*s has got %zu %s of the others, with the permissions", STR_ARG(host),
+                        count, count == 1 ? "user" : "users");
 }

@@ -16,5 +16,10 @@ int machine_group_end(struct admin *a, struct str host, int32_t clients_s, struc
 bool machine_group_is_unused(struct rmq_client *c, const struct replica_group *g);
 /* Makes the group of a machine that has joined accept messages, also if machine_group_end has closed it before. */
 int machine_group_begin(struct admin *a, struct str host, struct err *err);
+/* Finds the master of the group whose home is the machine. */
+int machine_group_master(struct rmq_client *c, struct str host, struct rmq_broker *out, struct err *err);
+/* Gives that group the users that all other groups have, with their policies. What it has already stays. If that fails,
+ * prints how to do it. */
+void machine_group_give_users(struct admin *a, struct str host);
 
 #endif
