@@ -83,7 +83,9 @@ static void describe(const crocket_message *m, char line[LINE])
     for (size_t i = 0; i < size; i++)
         hash = hash * 31 + body[i];
     int len = snprintf(line, LINE, "%zu bytes %llx", size, (unsigned long long)hash);
+    /* Java's brokers up to 5.3.3 add their properties to those of a batch's messages, which have them already. */
     for (size_t i = 0; i < n && len < LINE; i++)
+        if (i == 0 || strcmp(properties[i], properties[i - 1]) != 0)
         len += snprintf(line + len, (size_t)(LINE - len), " %s", properties[i]);
 }
 
