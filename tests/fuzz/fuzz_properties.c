@@ -31,6 +31,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         arena_free(&a);
         return 0;
     }
+    buf_add_lit(&out, "#\n"); /* or a first key with a NUL byte would look like UTF-16 */
     for (size_t i = 0; i < p.count; i++) {
         write_escaped(&out, p.items[i].key);
         buf_add_byte(&out, '=');

@@ -70,7 +70,9 @@ static const struct {
     {REQ_UPDATE_NAMESRV_CONFIG, "orderMessageEnable=<on>"},
 };
 
-static struct sync_client *clients[2];
+/* The last one only asks whether the servers live: a name server closes the connection of a broker that has expired. */
+enum { WATCHER = 2 };
+static struct sync_client *clients[WATCHER + 1];
 static bool is_prepared; /* no request has changed anything since */
 
 /* Only what JSON cannot do without is escaped, so that bytes arrive as they are. */
@@ -190,10 +192,10 @@ static int32_t ask(enum port p, int32_t code, const char *body, const char *cons
     struct err err;
     if (*server_address(p) == '\0')
         return RESP_SUCCESS;
-    sync_begin(clients[0], &f, code);
+    sync_begin(clients[WATCHER], &f, code);
     for (; fields[0]; fields += 2)
         rem_frame_str(&f, fields[0], str_from(fields[1]));
-    int rc = sync_call(clients[0], server_address(p), &f, str_from(body), &answer, &err);
+    int rc = sync_call(clients[WATCHER], server_address(p), &f, str_from(body), &answer, &err);
     if (rc)
         fprintf(stderr, "request %d: %s\n", code, err.text);
     must(rc == 0);
@@ -228,15 +230,13 @@ static void create_usual(void)
 void remoting_prepare(void)
 {
     for (size_t i = 0; i < COUNT(clients); i++)
-        must(clients[i] || (clients[i] = sync_client_new(ANSWER_MS)));
-    sync_client_wait_for(clients[0], ALIVE_MS);
+        must(clients[i] || (clients[i] = sync_client_new(i == WATCHER ? ALIVE_MS : ANSWER_MS)));
     if (!is_prepared)
         create_usual();
     is_prepared = true;
     ASK(PORT_BROKER, REQ_GET_BROKER_RUNTIME_INFO, NULL, NULL);
     ASK(PORT_NAMESRV, REQ_GET_BROKER_CLUSTER_INFO, NULL, NULL);
     ASK(PORT_CONTROLLER, REQ_CONTROLLER_GET_REPLICA_INFO, NULL, REPLICAS);
-    sync_client_wait_for(clients[0], ANSWER_MS);
 }
 
 void remoting_close(void)
