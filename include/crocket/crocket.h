@@ -233,6 +233,11 @@ CROCKET_API bool crocket_send_async(crocket_producer *producer, crocket_message 
 CROCKET_API bool crocket_send_oneway(crocket_producer *producer, crocket_message *message, const crocket_error **err);
 /* Waits until all messages of the producer are sent. Returns false if that takes longer than timeout_ms. */
 CROCKET_API bool crocket_flush(crocket_producer *producer, int64_t timeout_ms, const crocket_error **err);
+/* With stopUntilFlush, a failed send stops its sharding key or queue. crocket_message_stop returns the number of the
+ * stop that a send has caused or run into, or 0. crocket_end_stop ends that one, if it still lasts; crocket_flush ends
+ * all. */
+CROCKET_API int64_t crocket_message_stop(const crocket_message *message);
+CROCKET_API void crocket_end_stop(crocket_producer *producer, int64_t stop);
 
 /*
  * Transactions: consumers get the message only if the work that belongs to it succeeded.

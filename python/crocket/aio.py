@@ -18,7 +18,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, Callable, overload
 
 import crocket
-from crocket import callbacks
+from crocket import callbacks, loop_exit
 from crocket.aio_sends import Sends
 from crocket.callbacks import LATER, PENDING, UNKNOWN
 from crocket.client import milliseconds
@@ -26,7 +26,7 @@ from crocket.delivery import LEFT_S
 from crocket.library import Error, expect, lib
 from crocket.logs import log
 from crocket.message import needed
-from crocket.sending import Send
+from crocket.sending import Batch, Send
 
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator, Awaitable, Iterable, Sequence
@@ -188,22 +188,21 @@ class Producer(Client):
         When too many messages are in flight, it waits for its turn. If this is cancelled, it may still be stored.
         """
         send = Send(message)
-        await self._use_loop().add(send)
+        await self._use_loop().run(send)
         return send.message()
 
     async def send_oneway(self, message: Message) -> None:
         """Send it without asking for an answer: it may be lost."""
-        await self._use_loop().add(Send(message), is_oneway=True)
+        await self._use_loop().run(Send(message), is_oneway=True)
 
     async def request(self, message: Message, timeout: float = 3) -> Message:
         """Send a request and wait for the reply of a consumer."""
-        reply: Message = await self._use_loop().add(Send(message), milliseconds(timeout))
+        reply: Message = await self._use_loop().run(Send(message), milliseconds(timeout))
         return reply
 
     async def send_batch(self, messages: Sequence[Message]) -> None:
         """Send many in one request, as in crocket."""
-        await self._use_loop().all_begun()
-        await asyncio.to_thread(self._sync.send_batch, messages)
+        await self._use_loop().run(Batch(messages))
 
     async def flush(self, timeout: float = 60) -> None:
         """Wait until nothing is in flight."""
@@ -361,7 +360,7 @@ class Consumer(Client):
 
     def __aiter__(self) -> AsyncIterator[Message]:
         """Return all messages, one after the other, until it is closed. Asking for one confirms the one before."""
-        return _Iterator(self)
+        return _Iterator(self, loop_exit.statement())
 
     async def _wait_for_message(self, timeout: float) -> None:
         """Wait until there may be a message, or the consumer is being closed. This takes no thread."""
@@ -416,8 +415,8 @@ class Consumer(Client):
 class _Iterator:
     """Not an asynchronous generator: that would learn only later that its loop was left, and not by whom."""
 
-    def __init__(self, consumer: Consumer) -> None:
-        self._consumer = consumer
+    def __init__(self, consumer: Consumer, statement: int | None) -> None:
+        self._consumer, self._statement = consumer, statement
         self._loop: Loop | None = None
 
     def __aiter__(self) -> Self:
@@ -436,15 +435,15 @@ class _Iterator:
         raise StopAsyncIteration
 
     async def aclose(self) -> None:
-        self._leave()
+        self._leave(by_exception=False)
 
-    def _leave(self) -> None:
+    def _leave(self, *, by_exception: bool) -> None:
         loop, self._loop = self._loop, None
         if loop:
-            loop.leave()
+            loop.leave(by_exception=by_exception)
 
     def __del__(self) -> None:
-        self._leave()
+        self._leave(by_exception=loop_exit.is_exception(self._statement))
 
 
 async def _handle(handler: Callable[[Message], Any], message: Message) -> int:

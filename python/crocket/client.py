@@ -17,13 +17,13 @@ from contextlib import suppress
 from functools import partial
 from typing import TYPE_CHECKING, Any, Callable, Union, overload
 
-from crocket import callbacks, logs
+from crocket import callbacks, logs, loop_exit
 from crocket.callbacks import COMMIT, CONSUMED, LATER, ROLLBACK
 from crocket.delivery import Delivery, Loop
 from crocket.library import Cause, Error, Handle, c_text, expect, lib, quick
 from crocket.logs import log
 from crocket.message import Message, Native, Queue, body_bytes, needed, queue_handle, queue_of
-from crocket.sending import Send, Submitted
+from crocket.sending import Batch, Send, Submitted
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Sequence
@@ -57,6 +57,10 @@ def _text_of(name: str, value: Any) -> str:
         return os.fsdecode(value)
     expect(f"setting {name}", value, str, int, bool)
     return value if isinstance(value, str) else str(value).lower() if isinstance(value, bool) else str(int(value))
+
+
+def _is_true(name: str, value: Any, *, default: bool) -> bool:
+    return default if value is None else _text_of(name, value).strip().lower() == "true"
 
 
 def milliseconds(timeout: float) -> int:
@@ -173,7 +177,8 @@ class Producer(Client):
         """
         if check is not None:
             callbacks.expect_function("check", check, may_be_async=False)
-        super().__init__(**settings)
+        self._stops_until_flush = _is_true("stopUntilFlush", settings.get("stopUntilFlush"), default=False)
+        super().__init__(**{**settings, "stopUntilFlush": True})  # the library cannot know when a failure is seen
         self._producer = self._own(
             self._client.call(lib.crocket_producer_new, c_text(group, "group")), lib.crocket_producer_free
         )
@@ -189,8 +194,21 @@ class Producer(Client):
     def send(self, message: Message) -> Message:
         """Send it and wait until it is stored. It then knows its id, queue and offset."""
         send = Send(message)
-        send.run(self._producer, lib.crocket_send)
+        self._run(send, lib.crocket_send)
         return send.message()
+
+    def _run(self, send: Send, function: Callable[..., Any], *arguments: Any) -> Any:
+        try:
+            return send.run(self._producer, function, *arguments)
+        finally:
+            self._seen(send)
+
+    def _seen(self, send: Send) -> None:
+        """Let the key of a failed send go on: the application knows now, and what it sends next is its decision."""
+        if send.stop and not self._stops_until_flush:
+            stop, send.stop = send.stop, 0
+            with suppress(Error):  # it is closed
+                self._producer.call(lib.crocket_end_stop, stop)
 
     def submit(self, message: Message) -> Future[Message]:
         """Send it without waiting. When too many messages are in flight, this waits for room.
@@ -198,7 +216,7 @@ class Producer(Client):
         The message may be changed and submitted again at once. Each future tells about its own send.
         """
         send = Send(message)
-        future = Submitted(send)
+        future = Submitted(send, self._seen)
         try:
             self._begin(send, future.end, lib.crocket_send_async)
         except Error:
@@ -220,15 +238,7 @@ class Producer(Client):
 
     def send_batch(self, messages: Sequence[Message]) -> None:
         """Send many in one request, to the same queue. They need the same topic, and may not be delayed."""
-        sends = [Send(message) for message in messages]
-        handles = (ctypes.c_void_p * len(sends))(*(send.native.handle for send in sends))
-        batch = Native(lib.crocket_batch_new(handles, len(sends)))
-        try:
-            self._producer.call(lib.crocket_send, batch.handle)
-        finally:
-            for send in sends:
-                send.end(failed=False)  # the library gives a message of a batch a new id in any case
-                send._receipt.status = quick.crocket_message_status(batch.handle)
+        self._run(Batch(messages), lib.crocket_send)
 
     def flush(self, timeout: float = 60) -> None:
         """Wait until nothing is in flight."""
@@ -250,7 +260,7 @@ class Producer(Client):
 
     def request(self, message: Message, timeout: float = 3) -> Message:
         """Send a request and wait for the reply of a consumer."""
-        reply = Send(message).run(self._producer, lib.crocket_request, milliseconds(timeout))
+        reply = self._run(Send(message), lib.crocket_request, milliseconds(timeout))
         return Message._received(Native(reply))
 
     def reply(self, request: Message, body: bytes | str) -> None:
@@ -280,14 +290,14 @@ class Transaction:
     """Made by Producer.transaction: commits at the end of the `with`, or rolls back if that ends with an exception."""
 
     def __init__(self, producer: Producer, message: Message) -> None:
-        self._producer = producer._producer
+        self._producer, self._run = producer._producer, producer._run
         self._message = message
         self._half: Native | None = None
 
     def __enter__(self) -> Message:
         send = Send(self._message)
         self._half = send.native
-        send.run(self._producer, lib.crocket_send_half)
+        self._run(send, lib.crocket_send_half)
         return send.message()
 
     def __exit__(
@@ -320,8 +330,7 @@ class Consumer(Client):
         self._consumer = self._own(
             self._client.call(lib.crocket_consumer_new, c_text(group, "group")), lib.crocket_consumer_free
         )
-        commits = settings.get("autoCommit")
-        self._commits = commits is None or _text_of("autoCommit", commits).strip().lower() == "true"
+        self._commits = _is_true("autoCommit", settings.get("autoCommit"), default=True)
         self._polled = False
         self._confirmations = 0  # how often the library has confirmed all that was polled
         self._loops: set[Loop] = set()  # those whose message has no result yet
@@ -437,7 +446,7 @@ class Consumer(Client):
 
     def __iter__(self) -> Iterator[Message]:
         """Return all messages, one after the other, until it is closed. Asking for one confirms the one before."""
-        loop = None
+        loop, statement = None, loop_exit.statement()
         try:
             while True:
                 self._judge_loops(threading.current_thread(), loop)
@@ -451,7 +460,7 @@ class Consumer(Client):
                     yield message
         finally:
             if loop:
-                loop.leave()
+                loop.leave(by_exception=loop_exit.is_exception(statement))
 
     def _next(self, owner: Any, timeout: float) -> tuple[Message | None, Loop | None]:
         """Fetch a message for a loop, in a way that the fetches of other loops do not confirm it."""

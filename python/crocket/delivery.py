@@ -50,15 +50,15 @@ class Loop:
         self.delivery, self.message, self.owner = delivery, message, owner
         self._cancellations = self._count_cancellations()
         self._left_at: float | None = None
-        self._was_cancelled = False
+        self._has_failed = False
 
     def _count_cancellations(self) -> int:
         return int(self.owner.cancelling()) if hasattr(self.owner, "cancelling") else 0  # tasks, since Python 3.11
 
-    def leave(self) -> None:
-        """Note that the iterator is gone. Python does not tell it whether by `break` or by an exception."""
+    def leave(self, *, by_exception: bool) -> None:
+        """Note that the iterator is gone. Not every exception is known: see loop_exit."""
         self._left_at = time.monotonic()
-        self._was_cancelled = self._count_cancellations() > self._cancellations
+        self._has_failed = by_exception or self._count_cancellations() > self._cancellations
 
     def result(self, caller: Any, *, goes_on: bool, is_end: bool) -> int | None:
         """Judge the message when a thread or task uses the consumer; None: not yet.
@@ -66,7 +66,7 @@ class Loop:
         goes_on: it is this loop that asks for the next message. is_end: the consumer's `with` ends normally.
         """
         has_ended = hasattr(self.owner, "done") and self.owner.done()
-        if self._was_cancelled or (has_ended and self.owner.cancelled()):
+        if self._has_failed or (has_ended and self.owner.cancelled()):
             return LATER
         if has_ended and self.owner.exception():
             log.error(NOT_CONSUMED, exc_info=self.owner.exception())  # asyncio no longer reports it: we have asked

@@ -3,20 +3,23 @@
 from __future__ import annotations
 
 import copy
+import ctypes
 from concurrent.futures import Future
 from typing import TYPE_CHECKING, Any, Callable
 
-from crocket.library import Error, expect, quick
-from crocket.message import RESERVED, SHARDING_KEY, Message, Native, Receipt, Status, kind_of, needed, queue_handle
+from crocket.library import Error, expect, lib, quick
+from crocket.message import RESERVED, SHARDING_KEY, Message, Native, Receipt, kind_of, needed, queue_handle
 
 if TYPE_CHECKING:
+    from collections.abc import Sequence
+
     from crocket.library import Handle
 
 
 class Send:
     """A message of the library with the contents that a Message has now, and the receipt for it."""
 
-    __slots__ = ("_message", "_native", "_properties", "_receipt")
+    __slots__ = ("_message", "_native", "_properties", "_receipt", "stop")
 
     def __init__(self, message: Message) -> None:
         expect("message", message, Message)
@@ -37,6 +40,8 @@ class Send:
         if message._flag:
             quick.crocket_message_set_flag(native.handle, message._flag)
         self._native: Native | None = native
+        self.stop = 0
+        """The library's number for the stop of its key, if it has caused one or run into one."""
         self._receipt = message._receipt = Receipt(
             queue=message._chosen_queue, store_ms=earlier.store_ms, reconsume_times=earlier.reconsume_times
         )
@@ -52,11 +57,6 @@ class Send:
         key = self._properties.get(SHARDING_KEY) or self._properties.get(b"__LITE_TOPIC")
         return self._message._chosen_queue or (key and (self._message._topic, key))
 
-    @property
-    def is_unconfirmed(self) -> bool:
-        """It is stored, but a failover can lose it."""
-        return self._receipt.status in (Status.FLUSH_DISK_TIMEOUT, Status.FLUSH_SLAVE_TIMEOUT)
-
     def begin(self, producer: Handle, function: Callable[..., Any], *arguments: Any) -> Any:
         """Pass it to the library. An error does not end it, so it can begin again."""
         native = self.native
@@ -71,6 +71,7 @@ class Send:
         receipt.read(native.handle)
         receipt.status = quick.crocket_message_status(native.handle)
         receipt.recall_handle = quick.crocket_message_recall_handle(native.handle)
+        self.stop = quick.crocket_message_stop(native.handle)
         if failed:
             receipt.failed.append(native)
 
@@ -93,18 +94,53 @@ class Send:
         return message
 
 
-class Submitted(Future[Message]):
-    """The future of a send."""
+class Batch(Send):
+    """One send of several messages."""
 
-    def __init__(self, send: Send) -> None:
+    __slots__ = ("_sends",)
+
+    def __init__(self, messages: Sequence[Message]) -> None:
+        self._sends = [Send(message) for message in messages]
+        handles = (ctypes.c_void_p * len(self._sends))(*(send.native.handle for send in self._sends))
+        self._native = Native(lib.crocket_batch_new(handles, len(self._sends)))
+        self._receipt, self.stop = Receipt(), 0
+
+    @property
+    def order(self) -> object:
+        """What all its messages have in common, as for a Send."""
+        orders = {send.order for send in self._sends}
+        return orders.pop() if len(orders) == 1 else None
+
+    def end(self, *, failed: bool) -> None:
+        """Fill in the receipts of its messages."""
+        super().end(failed=failed)
+        for send in self._sends:
+            send.end(failed=False)  # the library gives a message of a batch a new id in any case
+            send._receipt.status = self._receipt.status
+
+
+class Submitted(Future[Message]):
+    """The future of a send. seen: called when the application has its result, or has dropped it."""
+
+    def __init__(self, send: Send, seen: Callable[[Send], None]) -> None:
         super().__init__()
-        self._send = send
+        self._send, self._seen = send, seen
         self.set_running_or_notify_cancel()  # it cannot be cancelled
 
     def result(self, timeout: float | None = None) -> Message:
         """Wait until the message is stored."""
-        super().result(timeout)
+        self.exception(timeout)
+        super().result()
         return self._send.message()
+
+    def exception(self, timeout: float | None = None) -> BaseException | None:
+        """Wait until the send has ended, and return its error."""
+        error = super().exception(timeout)
+        self._seen(self._send)
+        return error
+
+    def __del__(self) -> None:
+        self._seen(self._send)
 
     def end(self, _: int | None, error: Error | None) -> None:
         """Take the library's result."""

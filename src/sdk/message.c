@@ -268,6 +268,11 @@ const char *crocket_message_recall_handle(const crocket_message *m)
     return m->recall_handle;
 }
 
+int64_t crocket_message_stop(const crocket_message *m)
+{
+    return m->stop;
+}
+
 enum crocket_status crocket_message_status(const crocket_message *m)
 {
     return m->status;

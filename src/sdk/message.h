@@ -29,6 +29,7 @@ struct crocket_message {
     int64_t prepared_offset;
     int32_t stored_size;       /* size of the stored record */
     char *recall_handle;       /* handle for recalling the message; NULL if it has none */
+    int64_t stop;              /* see crocket_message_stop */
     char *problem;             /* reason why the message cannot be sent, or NULL */
     struct held_message *held; /* entry of the message in a consumer's queue (consumer/handle.c) */
     struct server *asked_by;   /* broker that asks how this half message's transaction ended; otherwise NULL */

@@ -12,6 +12,7 @@ struct sequence {
     bool stopped;
     crocket_error *why;       /* for those behind the failed message; NULL if there was no memory for it */
     struct list node;         /* in the producer's list `stopped`, with stopUntilFlush */
+    int64_t stop;             /* the number of the stop, with stopUntilFlush; otherwise 0 */
     struct net_task reported; /* ends the stop; posted in order with new sends */
     size_t key_len;
     char key[];
@@ -172,6 +173,19 @@ static void stop(struct sequence *q, const struct send *s)
     q->why->code = own_fault ? 0 : first->code;
 }
 
+static struct str key_of_stop(const int64_t *stop)
+{
+    return str_make((const char *)stop, sizeof *stop);
+}
+
+/* Without memory for the number, only a flush ends the stop. */
+static void number_stop(struct sequence *q)
+{
+    q->stop = ++q->p->last_stop;
+    list_add_tail(&q->p->stopped, &q->node);
+    (void)map_put(&q->p->stops, key_of_stop(&q->stop), q, NULL);
+}
+
 struct sequence *order_leave(struct send *s)
 {
     struct sequence *q = s->sequence;
@@ -181,19 +195,22 @@ struct sequence *order_leave(struct send *s)
         q->in_flight = false;
     list_del(&s->in_sequence);
     s->sequence = NULL;
-    if (!s->keeps_order || q->stopped || !has_failed(s))
-        return q;
-    stop(q, s);
-    if (q->p->part.conf.stopUntilFlush)
-        list_add_tail(&q->p->stopped, &q->node);
-    else
-        s->sequence = q; /* for order_reported */
+    if (s->keeps_order && !q->stopped && has_failed(s)) {
+        stop(q, s);
+        if (q->p->part.conf.stopUntilFlush)
+            number_stop(q);
+        else
+            s->sequence = q; /* for order_reported */
+    }
+    s->m->stop = q->stop;
     return q;
 }
 
 static void end_stop(struct sequence *q)
 {
     list_del(&q->node);
+    map_del(&q->p->stops, key_of_stop(&q->stop));
+    q->stop = 0;
     q->stopped = false;
     free(q->why);
     q->why = NULL;
@@ -205,6 +222,25 @@ void order_end_stops(struct core *c, void *producer)
     crocket_producer *p = producer;
     while (!list_empty(&p->stopped))
         end_stop(LIST_ENTRY(p->stopped.next, struct sequence, node));
+}
+
+struct ending {
+    crocket_producer *p;
+    int64_t stop;
+};
+
+static void end_numbered_stop(struct core *c, void *ending)
+{
+    const struct ending *e = ending;
+    struct sequence *q = map_get(&e->p->stops, key_of_stop(&e->stop));
+    if (q)
+        end_stop(q);
+}
+
+void crocket_end_stop(crocket_producer *p, int64_t stop)
+{
+    if (stop && cores_usable(p->part.share, NULL))
+        core_visit(p->part.core, end_numbered_stop, &(struct ending){p, stop});
 }
 
 static void was_reported(struct net_loop *l, struct net_task *t)

@@ -80,6 +80,7 @@ static void end(crocket_producer *p)
     gate_free(&p->gate);
     map_free(&p->requests, NULL);
     map_free(&p->sequences, NULL);
+    map_free(&p->stops, NULL);
     buf_free(&p->sequence_key);
     client_detach(&p->part);
     free(p);

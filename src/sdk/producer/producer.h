@@ -66,6 +66,8 @@ struct crocket_producer {
     struct packs packs;
     struct map sequences; /* struct sequence (order.c) by what its messages have in common */
     struct list stopped;  /* the sequences that wait for crocket_flush */
+    struct map stops;     /* the same, by the numbers of their stops */
+    int64_t last_stop;
     struct buf sequence_key;
     struct map requests; /* struct awaited_reply by correlation id */
     int64_t budget;      /* budget for sending messages to a second broker: see choose.h */

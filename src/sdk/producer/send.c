@@ -83,6 +83,7 @@ struct send *send_new(crocket_producer *p, crocket_message *m, int64_t timeout_m
     }
     message_name(m);
     m->born_ms = clock_wall_ms();
+    m->stop = 0;
     s->p = p;
     s->m = crocket_message_keep(m);
     s->code = is_reply(m) ? REQ_SEND_REPLY_MESSAGE_V2 : m->is_batch ? REQ_SEND_BATCH_MESSAGE : REQ_SEND_MESSAGE_V2;

@@ -1,8 +1,10 @@
 """No message counts as consumed, and no transaction commits, unless the application's code has succeeded. For pytest."""
 
 import asyncio
+import concurrent.futures
 import functools
 import gc
+import itertools
 import os
 import queue
 import signal
@@ -303,6 +305,79 @@ def test_break_confirms_and_an_exception_does_not(topic):
     assert saved(topic) == 2
 
 
+def by_break(consumer):
+    for _ in consumer:
+        with suppress(ZeroDivisionError):
+            break
+
+
+def by_return(consumer):
+    for message in consumer:
+        return message
+    return None
+
+
+def by_slice(consumer):
+    for _ in itertools.islice(consumer, 1):
+        pass
+
+
+def by_break_from_a_generator(consumer):
+    for _ in (message for message in consumer):
+        break
+
+
+def by_break_from_a_named_iterator(consumer):
+    messages = iter(consumer)
+    for _ in messages:
+        break
+    messages = None
+
+
+def by_raise(consumer):
+    for _ in consumer:
+        raise ValueError
+
+
+def by_failed_call(consumer):
+    with suppress(ValueError):
+        for _, message in enumerate(consumer):
+            int(message.body)
+
+
+def by_failure_in_a_with(consumer):
+    for message in consumer:
+        with threading.Lock():
+            {}[message.body]
+
+
+@pytest.mark.parametrize("leave", [by_break, by_return, by_slice, by_break_from_a_generator, by_break_from_a_named_iterator])
+def test_a_loop_that_is_left_in_order_confirms(topic, leave):
+    with Consumer("g", "t") as consumer:
+        leave(consumer)
+    assert saved(topic) == 1
+
+
+@pytest.mark.parametrize("leave", [by_raise, by_failed_call, by_failure_in_a_with])
+def test_an_exception_that_is_caught_outside_of_the_loop_does_not_confirm(topic, leave):
+    with Consumer("g", "t") as consumer, suppress(ValueError, KeyError):
+        leave(consumer)
+    assert saved(topic) == 0
+
+
+def test_the_same_with_asyncio(topic):
+    async def main():
+        async with aio.Consumer("g", "t") as consumer:
+            async for _ in consumer:
+                break
+            with suppress(ValueError):
+                async for message in consumer:
+                    int(message.body)
+
+    run(main())
+    assert saved(topic) == 1
+
+
 @pytest.mark.parametrize("value", [False, "False"])
 def test_without_autocommit_only_commit_confirms(topic, value):
     with Consumer("g", "t", autoCommit=value) as consumer:
@@ -457,7 +532,7 @@ def test_a_send_that_waits_does_not_pass_a_failed_one(topic):
             return await asyncio.gather(*map(producer.send, messages), return_exceptions=True)
 
     too_large, behind, other = run(main())
-    assert isinstance(too_large, crocket.Error) and "to keep the order" in str(behind) and other.offset == 3
+    assert isinstance(too_large, crocket.Error) and "must not pass" in str(behind) and other.offset == 3
 
 
 @pytest.mark.crocket(maxMessageSize=1000)
@@ -466,11 +541,71 @@ def test_a_send_does_not_pass_a_failure_that_the_loop_has_not_seen(topic):
         async with aio.Producer() as producer:
             too_large = asyncio.create_task(producer.send(Message("t", "x" * 2000, sharding_key="k")))
             await asyncio.sleep(0)
-            producer._sync.flush()  # the loop does not run meanwhile
+            while not producer.stats()["producers"][0]["failed"]:  # the loop does not run meanwhile
+                time.sleep(0.01)
+            time.sleep(0.1)
             behind = Message("t", "behind", sharding_key="k")
-            with pytest.raises(crocket.Error, match="to keep the order"):
+            with pytest.raises(crocket.Error, match="must not pass"):
                 await producer.send(behind)
             await asyncio.wait([too_large])
             assert too_large.exception() and (await producer.send(behind)).offset == 3
+
+    run(main())
+
+
+def keyed(body):
+    return Message("t", body, sharding_key="k")
+
+
+@pytest.mark.crocket(maxMessageSize=1000)
+def test_a_key_is_stopped_until_its_failure_is_seen(topic):
+    with Producer() as producer:
+        too_large = producer.submit(keyed("x" * 2000))
+        concurrent.futures.wait([too_large])
+        behind = [producer.submit(keyed("behind")) for _ in range(3)]
+        concurrent.futures.wait(behind)
+        assert "must not pass" in str(behind[0].exception())
+        assert producer.send(keyed("next")).offset == 3
+
+        again = producer.submit(keyed("x" * 2000))
+        concurrent.futures.wait([again])
+        assert too_large.exception() and behind[1].exception()  # they belong to the earlier stop
+        with pytest.raises(crocket.Error, match="must not pass"):
+            producer.send(keyed("behind"))
+        assert producer.send(keyed("next")).offset == 4
+
+        concurrent.futures.wait([producer.submit(keyed("x" * 2000))])  # dropped, so nobody will look
+        time.sleep(0.5)
+        assert producer.submit(keyed("next")).result().offset == 5
+
+
+@pytest.mark.crocket(maxMessageSize=1000)
+def test_with_the_setting_a_key_is_stopped_until_a_flush(topic):
+    with Producer(stopUntilFlush=True) as producer:
+        assert producer.submit(keyed("x" * 2000)).exception()
+        assert "must not pass" in str(producer.submit(keyed("behind")).exception())
+        producer.flush()
+        assert producer.send(keyed("next")).offset == 3
+
+
+@pytest.mark.crocket(maxMessageSize=1000)
+@pytest.mark.parametrize("first", ["x" * 2000, ""], ids=["refused by the broker", "refused by the library"])
+def test_nothing_of_a_gather_passes_a_failed_send(topic, first):
+    async def main():
+        async with aio.Producer(backPressureForAsyncSendNum=500) as producer:
+            for turn in range(5):
+                results = await asyncio.gather(*(producer.send(keyed(body)) for body in [first, *"x" * 1000]), return_exceptions=True)
+                assert all(isinstance(result, crocket.Error) for result in results)
+                assert (await producer.send(keyed("next"))).offset == 3 + turn
+
+    run(main())
+
+
+def test_a_send_does_not_pass_a_batch(topic):
+    async def main():
+        async with aio.Producer() as producer:
+            for turn in range(20):
+                _, message = await asyncio.gather(producer.send_batch([keyed("1"), keyed("2")]), producer.send(keyed("3")))
+                assert message.offset == 5 + 3 * turn
 
     run(main())
