@@ -49,6 +49,12 @@ static inline int msg_compression(int32_t sys_flag)
 
 enum { MSG_COMPRESSION_BITS = MSG_FLAG_COMPRESSED | 7 << 8 };
 
+/* Adds to the number of a message's retries, without an overflow: its producer can set any. */
+static inline int32_t msg_retries_plus(int32_t reconsume_times, int32_t more)
+{
+    return reconsume_times > INT32_MAX - more ? INT32_MAX : reconsume_times + more;
+}
+
 /* An address as stored: 4 or 16 address bytes and a port. */
 struct msg_host {
     uint8_t addr[16];

@@ -181,7 +181,7 @@ static enum put_status add_message(struct pop_revive *r, const struct pop_checkp
     put.m.topic = buf_str(&r->topic);
     put.m.queue_id = 0;
     put.m.properties = r->properties.len <= MSG_PROPERTIES_MAX ? buf_str(&r->properties) : m->properties;
-    put.m.reconsume_times += !c->suspended;
+    put.m.reconsume_times = msg_retries_plus(put.m.reconsume_times, !c->suspended);
     put.m.born_host = put.m.store_host = b->store_host;
     put.m.prepared_transaction_offset = 0;
     put.tags_code = msg_tags_code(m->properties);

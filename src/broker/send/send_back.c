@@ -117,7 +117,7 @@ static bool put_again(struct broker *b, const struct send_back_args *a, const st
     m.topic = t->name;
     m.queue_id = queue_id;
     m.store_host = b->store_host;
-    m.reconsume_times = old->reconsume_times + 1;
+    m.reconsume_times = msg_retries_plus(old->reconsume_times, 1);
     m.prepared_transaction_offset = 0;
     struct topic *schedule = schedule_redirect(b, &m, &delayed, &used_level);
     enum put_status status =
@@ -143,7 +143,7 @@ static bool retry_or_bury(struct broker *b, const struct caller *c, const struct
     }
     int32_t there = atomic_load(&retry->write_queues) < queues ? atomic_load(&retry->write_queues) : queues;
     int32_t queue_id = there > 0 ? (int32_t)(clock_mono_ns() / 1000 % there) : 0;
-    int level = a->delay_level ? a->delay_level : FIRST_LEVEL + m->reconsume_times;
+    int level = a->delay_level ? a->delay_level : msg_retries_plus(m->reconsume_times, FIRST_LEVEL);
     return put_again(b, a, m, retry, queue_id, level, false, no);
 }
 

@@ -94,7 +94,7 @@ static void print_line(const struct consuming *c, const struct msg_view *v, cons
                          : v->m.reconsume_times >= c->retries ? ", now a dead letter"
                                                               : ", given back";
     buf_printf(out, "%.*s  %s:%d:%" PRId64 "  attempt %d%s", STR_ARG(v->m.topic), broker_name, v->m.queue_id,
-               v->m.queue_offset, v->m.reconsume_times + 1, result);
+               v->m.queue_offset, msg_retries_plus(v->m.reconsume_times, 1), result);
     message_brief_text(out, v);
 }
 

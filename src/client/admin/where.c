@@ -157,7 +157,7 @@ static void look(struct rmq_client *c, const struct rmq_found *f, const struct r
         g->time_ms = dead->v.m.store_time;
         return;
     }
-    g->attempts = retry ? retry->v.m.reconsume_times + 1 : 1;
+    g->attempts = retry ? msg_retries_plus(retry->v.m.reconsume_times, 1) : 1;
     if (retry && retry->waits) {
         g->state = STATE_WAITS;
         g->time_ms = retry->due_ms;

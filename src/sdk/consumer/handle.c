@@ -176,7 +176,7 @@ static void suspend(struct held_message *h, int32_t level)
         retry_bury(h);
         return;
     }
-    h->m->reconsume_times++;
+    h->m->reconsume_times = msg_retries_plus(h->m->reconsume_times, 1);
     handle_in(h, conf->suspendCurrentQueueTimeMillis);
 }
 

@@ -88,7 +88,8 @@ static void write_properties(const struct held_message *h, int32_t times, int32_
     msg_property_add_i64(out, STR_LIT("RECONSUME_TIME"), times);
     if (most >= 0)
         msg_property_add_i64(out, STR_LIT("MAX_RECONSUME_TIMES"), most);
-    msg_property_add_i64(out, STR_LIT(MSG_PROP_DELAY), h->level > 0 ? h->level : FIRST_LEVEL + m->reconsume_times);
+    msg_property_add_i64(out, STR_LIT(MSG_PROP_DELAY),
+                         h->level > 0 ? h->level : msg_retries_plus(m->reconsume_times, FIRST_LEVEL));
 }
 
 /* Chooses a broker other than the one that has the message, if possible. */
@@ -105,7 +106,7 @@ static void send_anywhere(struct held_message *h, call_fn *fn)
 {
     const crocket_consumer *k = h->q->k;
     const crocket_message *m = source_of(h);
-    int32_t times = m->reconsume_times + 1, most = h->level < 0 ? 0 : k->part.conf.maxReconsumeTimes;
+    int32_t times = msg_retries_plus(m->reconsume_times, 1), most = h->level < 0 ? 0 : k->part.conf.maxReconsumeTimes;
     struct buf topic = {0}, properties = {0};
     buf_add_lit(&topic, CONSUMER_RETRY);
     buf_add_str(&topic, k->data.group);

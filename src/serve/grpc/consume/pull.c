@@ -55,7 +55,7 @@ static bool write_messages(const struct pull *p, const struct pull_result *r)
         while (rest.len && msg_decode((const uint8_t *)rest.ptr, rest.len, &m) == MSG_OK) {
             const struct message_delivery d = {.topic = str_make(p->topic, p->topic_len),
                                                .offset = m.m.queue_offset,
-                                               .attempt = m.m.reconsume_times + 1};
+                                               .attempt = msg_retries_plus(m.m.reconsume_times, 1)};
             const struct pb_message *out = message_out(&a, &m, &d);
             if (out)
                 grpc_write(p->to, &pb_pull_message_response_type, &(struct pb_pull_message_response){.message = out});
