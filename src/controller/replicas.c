@@ -79,14 +79,17 @@ void replica_sets_free(struct replica_sets *r)
 struct replica_set *replica_sets_add_set(struct replica_sets *r, struct str cluster, struct str name)
 {
     struct replica_set *s = calloc(1, sizeof *s);
+    void *same_name = NULL;
     if (s == NULL)
         return NULL;
     s->next_id = FIRST_BROKER_ID;
     s->master = NO_BROKER;
-    if (!set_text(&s->cluster, cluster) || !set_text(&s->name, name) || !map_put(&r->sets, name, s, NULL)) {
+    if (!set_text(&s->cluster, cluster) || !set_text(&s->name, name) || !map_put(&r->sets, name, s, &same_name)) {
         free_set(s);
         return NULL;
     }
+    if (same_name) /* in a snapshot, whose names have become equal as JSON */
+        free_set(same_name);
     return s;
 }
 

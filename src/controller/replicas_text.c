@@ -87,8 +87,7 @@ void replica_sets_save(const struct replica_sets *r, struct buf *out)
 
 static bool read_set(struct replica_sets *r, const struct json *json)
 {
-    struct str name = json_str(json, "name");
-    struct replica_set *s = replica_sets_get(r, name) ? NULL : replica_sets_add_set(r, json_str(json, "cluster"), name);
+    struct replica_set *s = replica_sets_add_set(r, json_str(json, "cluster"), json_str(json, "name"));
     if (s == NULL)
         return false;
     s->next_id = json_i64(json, "nextId", FIRST_BROKER_ID);

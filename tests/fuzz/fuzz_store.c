@@ -81,7 +81,8 @@ static void read_queue(void *arg, struct cq *q)
 {
     struct sum *sum = arg;
     struct get_result r;
-    sum->messages += cq_max(q);
+    /* An empty queue without files begins at 0 again, whatever a torn record has said before it was cut off. */
+    sum->messages += cq_max(q) > cq_min(q) ? cq_max(q) : 0;
     /* A damaged record can pretend a queue of any length, most of it without files: a few thousand steps tell enough.
      */
     int steps = 0;
