@@ -110,7 +110,7 @@ int rmq_send_many(struct rmq_client *c, const struct rmq_queue *to, const char *
     buf_free(&all);
     buf_free(&own);
     struct str ids = rc ? STR_NULL : place.msg_id;
-    for (size_t i = 0; i < n && rc == 0; i++, place.queue_offset++) {
+    for (size_t i = 0; i < n && rc == 0; i++, place.queue_offset += place.queue_offset >= 0) {
         if (!str_split(&ids, ',', &place.msg_id))
             place.msg_id = STR_NULL;
         note_sent(&out[i], status, &place);

@@ -14,6 +14,7 @@
 #include "model/topic_config.h"
 #include "os/clock.h"
 #include "os/host.h"
+#include "sdk/core/absence.h"
 #include <errno.h>
 #include <stdlib.h>
 
@@ -30,6 +31,7 @@ struct core_topic {
     struct route *route; /* NULL if the route is unknown */
     uint64_t text;       /* hash of the name server's answer */
     struct route_sending sending;
+    struct absence absence;
     struct list waiting;
     struct net_timer renew;
     bool asking, is_new;
@@ -121,6 +123,19 @@ struct route *route_keep(struct route *r)
 {
     r->users++;
     return r;
+}
+
+bool route_has_broker(const struct route *r, const struct core_broker *b)
+{
+    for (size_t i = 0; i < r->broker_count; i++)
+        if (r->brokers[i] == b)
+            return true;
+    return false;
+}
+
+const struct route *route_for_keys(const struct route *r)
+{
+    return r->topic->absence.whole ? r->topic->absence.whole : r;
 }
 
 struct route_sending *route_sending(const struct route *r)
@@ -279,6 +294,8 @@ static void take_answer(struct core_topic *t, struct str body, crocket_error *wh
     uint64_t text = str_hash(body);
     bool same = t->route && t->text == text && t->route->is_new == t->is_new;
     struct route *r = same ? NULL : read_route(t, body, why);
+    if (r || same)
+        absence_update(&t->absence, t->route, r ? r : t->route);
     if (r) {
         route_drop(t->route);
         t->route = r;
@@ -346,6 +363,7 @@ static void renew(struct net_loop *l, struct net_timer *timer)
         begin_topic(t);
         return;
     }
+    absence_end(&t->absence);
     route_drop(t->route);
     t->route = NULL;
 }
@@ -355,6 +373,7 @@ static void renew(struct net_loop *l, struct net_timer *timer)
 void topic_free(void *topic)
 {
     struct core_topic *t = topic;
+    absence_end(&t->absence);
     route_drop(t->route);
     free(t->name);
     free(t);

@@ -57,6 +57,10 @@ struct route {
  * longer with route_keep. */
 struct route *route_now(struct core *c, struct str topic);
 
+bool route_has_broker(const struct route *r, const struct core_broker *b);
+/* Returns the route by which sharding keys choose: r, or an earlier one with brokers that are absent (absence.h). */
+const struct route *route_for_keys(const struct route *r);
+
 /* What the producers of a core share about a topic. */
 struct route_sending {
     uint32_t turn;         /* number of the next queue, round-robin */

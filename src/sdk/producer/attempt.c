@@ -33,17 +33,15 @@ static bool choose_fixed(struct send *s, const struct route *r, struct route_pla
         *place = (struct route_place){s->m->queue, broker_with(s->p->part.core, s->m->queue)};
         return place->broker != NULL;
     }
-    if (r->by_key_count == 0)
+    const struct route *whole = route_for_keys(r);
+    int32_t count = (int32_t)whole->by_key_count;
+    if (count == 0)
         return false;
-    if (key) { /* as Java's SelectMessageQueueByHash does */
-        int32_t at = java_hash(str_from(key)) % (int32_t)r->by_key_count;
-        *place = r->by_key[at < 0 ? -at : at];
-        return true;
-    }
-    /* The messages of a lite topic stay together, where RocketMQ's proxy would send them. */
-    int32_t hash = java_hash(str_from(crocket_message_get(s->m, CROCKET_LITE_TOPIC)));
-    *place = r->by_key[java_consistent_hash(hash, (int32_t)r->by_key_count)];
-    return true;
+    /* A key goes where Java's SelectMessageQueueByHash sends it, and a lite topic where RocketMQ's proxy does. */
+    int32_t at = key ? java_hash(str_from(key)) % count
+                     : java_consistent_hash(java_hash(str_from(crocket_message_get(s->m, CROCKET_LITE_TOPIC))), count);
+    *place = whole->by_key[at < 0 ? -at : at];
+    return whole == r || route_has_broker(r, place->broker);
 }
 
 struct looking {

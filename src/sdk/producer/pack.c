@@ -121,12 +121,12 @@ void pack_request_send(struct pack_request *r, struct server *server, int64_t un
 void pack_places_read(struct pack_places *p, const struct rem_command *answer)
 {
     const char *bad;
-    p->known = answer && rem_is_stored(answer->code) && rem_schema_decode(&send_resp_schema, answer, &p->place, &bad) &&
-               p->place.queue_offset >= 0 && p->place.queue_offset < INT64_MAX - PACK_MESSAGES_MAX;
+    p->known = answer && rem_is_stored(answer->code) && rem_schema_decode(&send_resp_schema, answer, &p->place, &bad);
     if (!p->known)
         return;
     p->ids = p->place.msg_id;
-    p->place.queue_offset--;
+    p->first_offset = p->place.queue_offset < INT64_MAX - PACK_MESSAGES_MAX ? p->place.queue_offset : -1;
+    p->count = 0;
 }
 
 const struct send_resp *pack_places_next(struct pack_places *p)
@@ -135,6 +135,7 @@ const struct send_resp *pack_places_next(struct pack_places *p)
         return NULL;
     if (!str_split(&p->ids, ',', &p->place.msg_id))
         p->place.msg_id = STR_NULL;
-    p->place.queue_offset++;
+    /* Just after a static topic's queue has moved, its broker does not know the offsets. */
+    p->place.queue_offset = p->first_offset < 0 ? -1 : p->first_offset + p->count++;
     return &p->place;
 }

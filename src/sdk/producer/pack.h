@@ -49,6 +49,7 @@ struct pack_places {
     bool known;
     struct send_resp place;
     struct str ids;
+    int64_t first_offset, count;
 };
 void pack_places_read(struct pack_places *p, const struct rem_command *answer); /* answer may be NULL */
 /* Returns the place of the next message, or NULL if the response has none. */

@@ -273,7 +273,7 @@ static void route_came(struct route_wait *w, struct route *r, const crocket_erro
 void send_try(struct send *s)
 {
     struct route *r = route_now(s->p->part.core, str_from(s->m->topic));
-    struct route_place place;
+    struct route_place place = {0};
     struct server *server;
     crocket_error why;
     if (r == NULL) {
@@ -283,7 +283,7 @@ void send_try(struct send *s)
     } else if (attempt_choose(s, r, false, &place, &server)) {
         attempt_make(s, &place, server);
     } else if (list_empty(&s->attempts)) {
-        if (s->m->has_queue || (s->fixed && r->by_key_count))
+        if (s->fixed && place.queue)
             error_set(&why, CROCKET_UNREACHABLE, TEMPORARY, "the name servers know no master of broker %s now",
                       place.queue->broker_name);
         else

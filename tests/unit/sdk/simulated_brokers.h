@@ -48,6 +48,7 @@ static struct {
     uint64_t random;
     int fault_percent, latency_us;
     int masters[2]; /* ports of groups a and b: 10 or 11, 20 or 21; or NO_MASTER */
+    bool lacks_b;   /* routes lack group b */
     bool hangs;     /* a former master keeps its connections open, and does not answer */
     struct {
         int fd, port; /* fd 0: free */
@@ -171,11 +172,11 @@ static inline void tell_route(int fd, const struct rem_command *request)
     int n = queues_of(rem_ext(request, "topic")), each[2] = {(n + 1) / 2, n / 2};
     struct buf route = {0};
     buf_printf(&route, "{\"brokerDatas\":[");
-    for (int g = 0; g < 2; g++)
+    for (int g = 0; g < 2 - sim.lacks_b; g++)
         buf_printf(&route, "%s{\"brokerAddrs\":{\"%d\":\"127.0.0.1:%d\"},\"brokerName\":\"%c\",\"cluster\":\"C\"}",
                    g ? "," : "", sim.masters[g] == NO_MASTER, sim.masters[g] ? sim.masters[g] : 10 * g + 12, 'a' + g);
     buf_printf(&route, "],\"queueDatas\":[");
-    for (int g = 0; g < 2; g++)
+    for (int g = 0; g < 2 - sim.lacks_b; g++)
         buf_printf(&route, "%s{\"brokerName\":\"%c\",\"perm\":6,\"readQueueNums\":%d,\"writeQueueNums\":%d}",
                    g ? "," : "", 'a' + g, each[g], each[g]);
     buf_add(&route, "]}", 3);

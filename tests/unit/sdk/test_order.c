@@ -219,12 +219,59 @@ static void a_synchronous_send_waits_behind_others_within_its_time(void **state)
     end();
 }
 
+/* Returns the queue that the key gets, on both brokers together; -1: the send fails. */
+static int queue_of_key(const char *key)
+{
+    crocket_message *m = numbered("T8", 1, 10);
+    crocket_message_set(m, CROCKET_SHARDING_KEY, key);
+    bool stored = crocket_send(producer, m, NULL);
+    crocket_message_free(m);
+    return stored ? sim.records[sim.record_count - 1].queue : -1;
+}
+
+/* The hashes of "1" and "5" are 49 and 53. */
+static void keys_stay_while_a_broker_restarts(void **state)
+{
+    begin_order(NULL);
+    assert_int_equal(queue_of_key("5"), 5);
+    for (int restart = 0; restart < 2; restart++) {
+        sim.lacks_b = true;
+        sim.masters[1] = NO_MASTER;
+        for (int i = 0; i < 5; i++)
+            assert_int_equal(queue_of_key("5"), -1);
+        assert_int_equal(queue_of_key("1"), 1);
+        sim.masters[1] = 20;
+        sim.lacks_b = false;
+        assert_int_equal(queue_of_key("5"), 5);
+    }
+    /* It does not return. */
+    int64_t began = clock_mono_ms();
+    sim.lacks_b = true;
+    sim.masters[1] = NO_MASTER;
+    while (queue_of_key("5") < 0)
+        ;
+    assert_in_range(clock_mono_ms() - began, 120000, 125000);
+    end();
+}
+
+static void keys_move_when_a_running_broker_has_lost_the_topic(void **state)
+{
+    begin_order((const char *const[]){"pollNameServerInterval", "1000", NULL});
+    assert_int_equal(queue_of_key("5"), 5);
+    sim.lacks_b = true;
+    pass_us(1100000);
+    assert_int_equal(queue_of_key("5"), 1);
+    end();
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(random_faults_keep_the_order),
         cmocka_unit_test(those_behind_a_refused_message_fail_and_name_it),
         cmocka_unit_test(with_the_setting_nothing_passes_until_a_flush),
+        cmocka_unit_test(keys_stay_while_a_broker_restarts),
+        cmocka_unit_test(keys_move_when_a_running_broker_has_lost_the_topic),
         cmocka_unit_test(a_long_sequence_does_not_time_out),
         cmocka_unit_test(a_sequence_needs_few_requests),
         cmocka_unit_test(a_synchronous_send_waits_behind_others_within_its_time),
