@@ -37,8 +37,17 @@ static int64_t find_cut(struct cq *q, int64_t physical_end, int64_t *last_end)
             hi = mid;
         } else {
             lo = at + 1;
-            *last_end = cq_entry_blank(&e) ? *last_end : e.physical_offset + e.size;
+            *last_end = cq_entry_blank(&e) ? 0 : e.physical_offset + e.size;
         }
+    }
+    /* The queue ends with blank entries. Without the end of its last record, retention would take all for expired. */
+    for (int64_t at = lo - 1; *last_end == 0 && at >= cq_first(q); at--) {
+        struct store_entry e;
+        int r = peek_one(q, at, &e);
+        if (r != 1)
+            return r;
+        if (cq_entry_valid(&e) && !cq_entry_blank(&e))
+            *last_end = e.physical_offset + e.size;
     }
     return lo;
 }

@@ -342,8 +342,10 @@ static int find_bounds(struct entry_reader *in, int64_t first, int64_t end, int6
     /* An entry known to be durable can still be damaged. It is not checked here but when a consumer reads it. */
     if (cq_entry_valid(&e))
         in->q->min_physical = e.physical_offset;
-    if ((r = read_entries(in, end - 1, &e, 1)) < 0)
-        return r;
+    do { /* a queue that was cut behind a gap ends with blank entries */
+        if ((r = read_entries(in, --end, &e, 1)) < 0)
+            return r;
+    } while (cq_entry_blank(&e) && end > lo);
     if (cq_entry_valid(&e) && !cq_entry_blank(&e))
         atomic_store_explicit(&in->q->last_end, e.physical_offset + e.size, memory_order_relaxed);
     return 0;

@@ -274,6 +274,26 @@ static void test_gap_is_filled(void **state)
     assert_int_equal(cq_min(q), 6);
 }
 
+/* The record behind a gap is cut off, so the queue ends with blank entries. */
+static void test_trailing_blanks_expire_nothing(void **state)
+{
+    struct fixture *f = *state;
+    struct cq *q = cq_get(f->set, TOPIC, 0, true);
+    struct err err;
+    fill(q, 0, 3);
+    assert_true(append(q, 6));
+    assert_int_equal(cq_set_truncate(f->set, 6 * MSG, &err), 0);
+    assert_int_equal(cq_last_end(q), 3 * MSG);
+    cq_set_truncate_front(f->set, 1);
+    assert_int_equal(cq_min(q), 1);
+    persist(f->set, 6 * MSG);
+    reload(f, -1);
+    q = cq_get(f->set, TOPIC, 0, false);
+    cq_set_truncate_front(f->set, MSG + 1);
+    assert_int_equal(cq_min(q), 2);
+    check_entries(q, 2, 3);
+}
+
 static void test_far_gap_begins_anew(void **state)
 {
     struct fixture *f = *state;
@@ -1226,6 +1246,7 @@ int main(void)
         T(file_bytes),
         T(reload),
         T(preblank),
+        T(trailing_blanks_expire_nothing),
         T(gap_is_filled),
         T(far_gap_begins_anew),
         T(crash_loses_only_the_tail),
