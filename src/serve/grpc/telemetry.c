@@ -127,6 +127,7 @@ void telemetry_closed(void *face, struct net_ref stream, bool lost)
     struct client_break at;
     struct str id = clients_leave(f->clients, stream, &a, &at);
     f->cluster.gone(&f->cluster, stream);
+    client_cannot_answer(f, stream);
     at.silent = lost;
     if (!str_is_null(id))
         renewal_client_away(f->renewal, id, &at);

@@ -91,6 +91,8 @@ struct list *clients_find_question(struct clients *cs, bool (*fits)(struct list 
                                    const void *arg);
 /* Handles a client's answer to a command of the broker. */
 void client_has_answered(struct grpc_face *f, const struct pb_telemetry_command *command);
+/* Ends the commands that wait for an answer on a stream that has closed. On the stream's loop. */
+void client_cannot_answer(struct grpc_face *f, struct net_ref stream);
 
 void telemetry_closed(void *face, struct net_ref stream, bool lost); /* callback grpc_server_conf.closed */
 

@@ -203,6 +203,20 @@ void client_has_answered(struct grpc_face *f, const struct pb_telemetry_command 
     buf_free(&body);
 }
 
+static bool is_on_stream(struct list *node, const void *stream)
+{
+    return net_ref_eq(LIST_ENTRY(node, const struct telemetry_question, node)->to, *(const struct net_ref *)stream);
+}
+
+void client_cannot_answer(struct grpc_face *f, struct net_ref stream)
+{
+    for (struct list *node; (node = clients_find_question(f->clients, is_on_stream, &stream));) {
+        struct telemetry_question *q = LIST_ENTRY(node, struct telemetry_question, node);
+        net_timer_cancel(q->to.loop, &q->timer);
+        tell_lost(q, CLIENT_LOST, "the client is gone");
+    }
+}
+
 /* ---- commands that SDKs do not support ---- */
 
 static void push_reply(struct net_ref to, const struct reply_push *reply, client_done_fn done, void *arg)
