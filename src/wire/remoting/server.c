@@ -38,6 +38,7 @@ struct rem_server {
     size_t op_count;
     struct arena arenas[NET_MAX_LOOPS];
     struct workers *workers;
+    struct workers *for_replicas; /* NULL: no row has REM_LANE_REPLICAS */
     struct latencies *latencies;
 };
 
@@ -72,6 +73,9 @@ int rem_server_add(struct rem_server *s, const struct rem_op *ops, size_t count,
             return err_set(err, EINVAL, "request %d (%s) is missing in requests.def", ops[i].code, ops[i].name);
         if (s->conf.fast_port && ops[i].main_port)
             continue;
+        if (ops[i].lane == REM_LANE_REPLICAS && s->for_replicas == NULL &&
+            (s->for_replicas = workers_new("rem-replicas", s->conf.workers, WORKER_QUEUE_MAX, err)) == NULL)
+            return -1;
         struct served_op *slot = op_slot(s, ops[i].code);
         if (slot->op == NULL && ++s->op_count > OP_SLOTS / 2)
             return err_set(err, ENOSPC, "too many request codes for one server (%zu)", s->op_count);
@@ -384,7 +388,7 @@ void rem_refuse_held(struct rem_held *h, int32_t code, const char *remark)
 
 bool rem_server_work(struct rem_server *s)
 {
-    return workers_step(s->workers);
+    return workers_step(s->workers) || (s->for_replicas && workers_step(s->for_replicas));
 }
 
 /* Converts a view of the decoded frame to a view of its copy. */
@@ -426,7 +430,7 @@ void rem_to_worker(struct rem_request *rq)
     j->rq.cmd = &j->cmd;
     j->rq.out = &j->answer;
     j->rq.frame = j->frame;
-    if (!workers_add(s->workers, &j->work)) {
+    if (!workers_add(rq->op->lane == REM_LANE_REPLICAS ? s->for_replicas : s->workers, &j->work)) {
         leave_workers(s, len);
         free(j);
         rem_reply(rq, RESP_SYSTEM_BUSY, "[OVERLOAD]system busy, start flow control for a while");
@@ -489,7 +493,7 @@ static void serve_request(void *arg, struct net_conn *c, struct rem_command *cmd
         rem_reply(&rq, RESP_SYSTEM_BUSY, "%s", busy.text);
     else if (rq.op->brings && s->conf.busy && s->conf.busy(&rq))
         ; /* conf.busy has answered the request */
-    else if (rq.op->lane == REM_LANE_WORKER)
+    else if (rq.op->lane != REM_LANE_LOOP)
         rem_to_worker(&rq);
     else
         run_handler(&rq);
@@ -579,6 +583,7 @@ void rem_server_free(struct rem_server *s)
 {
     if (s == NULL)
         return;
+    workers_free(s->for_replicas);
     workers_free(s->workers);
     for (unsigned i = 0; i < NET_MAX_LOOPS; i++)
         arena_free(&s->arenas[i]);

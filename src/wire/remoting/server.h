@@ -26,6 +26,8 @@ struct rem_request;
 enum rem_lane {
     REM_LANE_LOOP,   /* on the connection's loop: it must not block */
     REM_LANE_WORKER, /* on a worker thread: it may read the disk or wait for a lock */
+    /* On a worker that may wait for replicas. These workers are apart, as replicas need the others to copy tables. */
+    REM_LANE_REPLICAS,
 };
 
 /* Handles a request. header: the decoded struct of the request's schema, or NULL if it has none. */
@@ -62,7 +64,7 @@ struct rem_server_conf {
     const char *what; /* kind of server, such as "broker", for log lines */
     void *role;       /* value that rem_role() returns for each request */
     int64_t idle_timeout_ms;
-    unsigned workers;      /* number of threads for REM_LANE_WORKER rows; 0: one */
+    unsigned workers;      /* number of threads for each lane of workers; 0: one */
     struct quotas *quotas; /* NULL: no quotas */
     bool fast_port;        /* rem_server_add leaves out rows with main_port */
     /* Called for rows with `brings`, before the header is decoded. Returns true if it has refused the request. May be

@@ -11,6 +11,7 @@
 #include "wire/remoting/server.h"
 
 #include <arpa/inet.h>
+#include <poll.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <sys/socket.h>
@@ -33,12 +34,12 @@ static int dial(uint16_t port)
     return fd;
 }
 
-static int ask(uint16_t port)
+static int ask(uint16_t port, int32_t code)
 {
     struct rem_frame f;
     struct buf out = {0};
     int fd = dial(port);
-    rem_frame_begin(&f, &out, REQ_GET_BROKER_CONFIG);
+    rem_frame_begin(&f, &out, code);
     rem_frame_header_end(&f, 0, 1, STR_NULL);
     rem_frame_finish(&f, 0);
     assert_int_equal(write(fd, out.data, out.len), out.len);
@@ -61,7 +62,7 @@ static void answer_after_the_end(void **state)
     assert_non_null(s);
     assert_int_equal(net_listen(&listener, &pool, STR_LIT("127.0.0.1"), 0, rem_server_protocol(s), s, &err), 0);
     assert_int_equal(net_pool_start(&pool, &err), 0);
-    int fd = ask(net_listener_port(listener));
+    int fd = ask(net_listener_port(listener), REQ_GET_BROKER_CONFIG);
     AWAIT(atomic_load(&begun));
     assert_true(atomic_load(&begun));
     net_listener_stop(listener);
@@ -71,6 +72,42 @@ static void answer_after_the_end(void **state)
     rem_server_free(s);
     net_pool_free(&pool);
     close(fd);
+}
+
+static void let_end(struct rem_request *rq, const void *header)
+{
+    atomic_store(&may_end, true);
+    rem_reply(rq, RESP_SUCCESS, NULL);
+}
+
+/* A replica copies the table of topics before it confirms the first message of a new dead-letter topic. */
+static void waiting_for_replicas_leaves_workers_for_them(void **state)
+{
+    static const struct rem_op ops[] = {
+        {REM_CODE(CONSUMER_SEND_MSG_BACK), .fn = handle_slowly, .raw = true, .lane = REM_LANE_REPLICAS},
+        {REM_CODE(GET_TOPIC_CHANGES), .fn = let_end, .raw = true, .lane = REM_LANE_WORKER}};
+    const struct rem_server_conf conf = {.what = "test", .admit = admit_anyone, .workers = 1};
+    struct net_pool pool;
+    struct net_listener *listener;
+    struct err err;
+    atomic_store(&begun, false);
+    atomic_store(&may_end, false);
+    assert_int_equal(net_pool_init(&pool, 1, &err), 0);
+    struct rem_server *s = rem_server_new(&conf, ops, 2, &err);
+    assert_non_null(s);
+    assert_int_equal(net_listen(&listener, &pool, STR_LIT("127.0.0.1"), 0, rem_server_protocol(s), s, &err), 0);
+    assert_int_equal(net_pool_start(&pool, &err), 0);
+    int consumer = ask(net_listener_port(listener), REQ_CONSUMER_SEND_MSG_BACK);
+    AWAIT(atomic_load(&begun));
+    struct pollfd replica = {ask(net_listener_port(listener), REQ_GET_TOPIC_CHANGES), POLLIN, 0};
+    assert_int_equal(poll(&replica, 1, PATIENCE_MS / 2), 1);
+    net_listener_stop(listener);
+    net_pool_stop(&pool);
+    net_listener_free(listener);
+    rem_server_free(s);
+    net_pool_free(&pool);
+    close(consumer);
+    close(replica.fd);
 }
 
 static void refuse_odd_ones(struct rem_request *rq, const void *header)
@@ -164,6 +201,7 @@ static void grpc_clients_are_told_their_port(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(answer_after_the_end),
+                                       cmocka_unit_test(waiting_for_replicas_leaves_workers_for_them),
                                        cmocka_unit_test(a_go_client_gets_no_refusal_of_a_message_that_it_sends_back),
                                        cmocka_unit_test(grpc_clients_are_told_their_port)};
     return cmocka_run_group_tests(tests, NULL, NULL);

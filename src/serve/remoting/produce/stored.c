@@ -97,7 +97,7 @@ static bool handle_send_back(struct rem_request *rq, const void *header, struct 
 
 static const struct rem_op rows[] = {
     {REM_CODE(RECALL_MESSAGE), .fn = handle_recall, .lane = REM_LANE_WORKER, .whole_queues = true},
-    {REM_CODE(CONSUMER_SEND_MSG_BACK), FACE_WRITE(handle_send_back), .lane = REM_LANE_WORKER, .whole_queues = true},
+    {REM_CODE(CONSUMER_SEND_MSG_BACK), FACE_WRITE(handle_send_back), .lane = REM_LANE_REPLICAS, .whole_queues = true},
     {REM_CODE(END_TRANSACTION), .fn = handle_end, .whole_queues = true},
     {REM_CODE(RESUME_CHECK_HALF_MESSAGE), FACE_WRITE(handle_resume_check), .lane = REM_LANE_WORKER,
      .whole_queues = true},
