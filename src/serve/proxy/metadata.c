@@ -48,7 +48,7 @@ struct fact {
     _Atomic int64_t fresh_until_ms, renewing_until_ms; /* monotonic times */
     struct err err;                                    /* why the data could not be fetched; code 0: it was fetched */
     struct str route;                                  /* route of a topic as JSON, malloc'd */
-    bool is_provisional;                               /* a broker that did not answer may know better */
+    bool is_provisional;                               /* a broker did not answer, or has no master yet */
     struct broker_queues *members;
     size_t member_count;
 };
@@ -155,6 +155,7 @@ static int take_brokers(struct cluster_metadata *m, struct topic_route *r, struc
         const struct queue_data *q = &r->queues[i];
         const struct broker_data *d = broker_data_find(r->brokers, r->broker_count, q->broker_name);
         const struct known_broker *b = d ? brokers_learn(metadata_brokers(m), d) : NULL;
+        f->is_provisional |= b && atomic_load(&b->master) == NULL;
         if (b)
             f->members[f->member_count++] = (struct broker_queues){
                 .broker = b,
