@@ -61,9 +61,9 @@ static void wake(struct gate *g)
 
 int64_t gate_enter(struct gate *g, struct core *c, int64_t bytes, int64_t wait_ms)
 {
-    int64_t until = clock_mono_ms() + wait_ms;
     pthread_mutex_lock(&g->lock);
     bool room = wait_ms < 0 || has_room(g, bytes);
+    int64_t until = room ? 0 : clock_mono_ms() + wait_ms;
     while (!room && wait_for_change(g, c, false, until))
         room = has_room(g, bytes);
     int64_t n = room ? ++g->messages : 0;

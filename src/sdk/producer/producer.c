@@ -52,6 +52,7 @@ crocket_producer *crocket_producer_new(crocket_client *client, const char *group
     }
     const struct client_conf *conf = &p->part.conf;
     gate_init(&p->gate, conf->backPressureForAsyncSendNum, conf->backPressureForAsyncSendSize);
+    pthread_mutex_init(&p->spare.lock, NULL);
     list_init(&p->late);
     list_init(&p->stopped);
     packs_init(&p->packs);
@@ -78,6 +79,8 @@ static void end(crocket_producer *p)
     core_visit(p->part.core, leave, p);
     trace_free(p->trace);
     gate_free(&p->gate);
+    sends_free_spare(p);
+    pthread_mutex_destroy(&p->spare.lock);
     map_free(&p->requests, NULL);
     map_free(&p->sequences, NULL);
     map_free(&p->stops, NULL);

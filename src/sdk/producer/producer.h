@@ -47,6 +47,8 @@ bool gate_leave(struct gate *g, int64_t bytes);
 /* Waits until all messages are sent, for `ms` at most; below 0: without a limit. Returns false if some are left. */
 bool gate_wait_empty(struct gate *g, struct core *c, int64_t ms);
 
+enum { SPARE_SENDS_MAX = 128 };
+
 struct crocket_producer {
     struct client_part part; /* has to be the first member: write_stats casts its address */
     struct core_member member;
@@ -54,6 +56,12 @@ struct crocket_producer {
     _Atomic(crocket_check_fn *) check; /* function that tells how a transaction ended, or NULL */
     void *check_arg;
     struct trace *trace; /* NULL if messages are not traced */
+
+    struct spare_sends { /* see send.c; any thread */
+        pthread_mutex_t lock;
+        size_t count;
+        struct send *sends[SPARE_SENDS_MAX];
+    } spare;
 
     /* Counters, written and read on any thread: */
     struct {

@@ -72,11 +72,52 @@ static struct send *if_complete(struct send *s, const crocket_error **err)
     return NULL;
 }
 
+/* Sends are made on the application's threads and freed on another one, for which malloc is slow. So a producer keeps
+ * some, with the memory of their properties. Nobody waits for the lock. */
+static struct send *take_spare(crocket_producer *p)
+{
+    struct send *s = NULL;
+    if (pthread_mutex_trylock(&p->spare.lock) == 0) {
+        s = p->spare.count ? p->spare.sends[--p->spare.count] : NULL;
+        pthread_mutex_unlock(&p->spare.lock);
+    }
+    if (s == NULL)
+        return calloc(1, sizeof *s);
+    *s = (struct send){.properties = s->properties};
+    buf_clear(&s->properties);
+    return s;
+}
+
+static bool keep_spare(struct send *s)
+{
+    enum { PROPERTIES_MOST = 1024 };
+    struct spare_sends *spare = &s->p->spare;
+    if (s->properties.cap > PROPERTIES_MOST || pthread_mutex_trylock(&spare->lock))
+        return false;
+    bool room = spare->count < SPARE_SENDS_MAX;
+    if (room)
+        spare->sends[spare->count++] = s;
+    pthread_mutex_unlock(&spare->lock);
+    return room;
+}
+
+static void free_memory(struct send *s)
+{
+    buf_free(&s->properties);
+    free(s);
+}
+
+void sends_free_spare(crocket_producer *p)
+{
+    while (p->spare.count)
+        free_memory(p->spare.sends[--p->spare.count]);
+}
+
 struct send *send_new(crocket_producer *p, crocket_message *m, int64_t timeout_ms, const crocket_error **err)
 {
     if (!cores_usable(p->part.share, err) || !check_message(p, m, err))
         return NULL;
-    struct send *s = calloc(1, sizeof *s);
+    struct send *s = take_spare(p);
     if (s == NULL) {
         fail(err, CROCKET_NO_MEMORY, TEMPORARY, "out of memory for a message");
         return NULL;
@@ -121,10 +162,10 @@ static void forget_error(struct send *s)
 void send_free(struct send *s)
 {
     buf_free(&s->compressed);
-    buf_free(&s->properties);
     crocket_message_free(s->m);
     forget_error(s);
-    free(s);
+    if (!keep_spare(s))
+        free_memory(s);
 }
 
 /* ---- end of a send, on the event loop ---- */

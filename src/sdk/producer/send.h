@@ -65,6 +65,7 @@ struct send *send_new(crocket_producer *p, crocket_message *m, int64_t timeout_m
 struct send *send_mark(struct send *s, const char *const (*marks)[2], const crocket_error **err);
 void send_begin(struct send *s);
 void send_free(struct send *s);
+void sends_free_spare(crocket_producer *p);
 
 /* On the event loop: */
 void send_try(struct send *s);                            /* makes the next attempt */
