@@ -3,7 +3,7 @@
 # Prints "ok NAME" or "not ok NAME: REASON" for each.
 # examples.sh CROCKET FOLDER LANGUAGE...
 # EXAMPLES_LIBRARY: the folder of libcrocket.so; EXAMPLES_PYTHON: the interpreter that has the SDK; EXAMPLES_JAVA: the folder of the SDK;
-# EXAMPLES_GO: the folder of the programs; NODE_PATH
+# EXAMPLES_GO: the folder of the programs; NODE_PATH; CLIB_CFLAGS and CLIB_ENV: see run.sh
 crocket=$1
 work=$2
 shift 2
@@ -38,7 +38,8 @@ purpose() {
 }
 
 run_c() {
-    cc -Wall -Wextra -Werror -I../include "$1" -o "$work/program-$2" -L"$EXAMPLES_LIBRARY" -lcrocket "-Wl,-rpath,$EXAMPLES_LIBRARY" &&
+    # shellcheck disable=SC2086
+    cc -Wall -Wextra -Werror ${CLIB_CFLAGS:-} -I../include "$1" -o "$work/program-$2" -L"$EXAMPLES_LIBRARY" -lcrocket "-Wl,-rpath,$EXAMPLES_LIBRARY" &&
         timeout 90 "$work/program-$2"
 }
 run_python() {
@@ -46,7 +47,8 @@ run_python() {
         mkdir "$work/package" && cp -r ../python/crocket "$work/package/" &&
             cp ../include/crocket/crocket.h "$EXAMPLES_LIBRARY/libcrocket.so" "$work/package/crocket/"
     } || return
-    PYTHONPATH=$work/package timeout 90 python3 "$1"
+    # shellcheck disable=SC2086
+    PYTHONPATH=$work/package timeout 90 env ${CLIB_ENV:-} python3 "$1"
 }
 run_python_sdk() { timeout 90 "$EXAMPLES_PYTHON" "$1"; }
 # Compiled together, which takes as long as one. Threads of the SDK go on after an exception.

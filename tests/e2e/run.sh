@@ -232,6 +232,14 @@ ASAN_OPTIONS="log_path=$E2E_WORK/sanitizer ${ASAN_OPTIONS:-}"
 UBSAN_OPTIONS="log_path=$E2E_WORK/sanitizer ${UBSAN_OPTIONS:-}"
 TSAN_OPTIONS="log_path=$E2E_WORK/sanitizer ${TSAN_OPTIONS:-}"
 export ASAN_OPTIONS UBSAN_OPTIONS TSAN_OPTIONS
+# A program that loads such a build's libcrocket needs the sanitizer first: C programs by CLIB_CFLAGS, Python by "env $CLIB_ENV".
+E2E_SANITIZER=$(ldd "$CROCKET" 2>/dev/null | awk '/lib[at]san/ { print $3 }')
+case $E2E_SANITIZER in
+*libasan*) CLIB_CFLAGS=-fsanitize=address,undefined ;;
+*libtsan*) CLIB_CFLAGS=-fsanitize=thread ;;
+esac
+CLIB_ENV=${E2E_SANITIZER:+LD_PRELOAD=$E2E_SANITIZER LSAN_OPTIONS=detect_leaks=0} # Python does not free everything at its end
+export CLIB_CFLAGS CLIB_ENV
 # Java's servers live for a minute here: what its second compiler does costs more than it saves. And each would make itself a certificate.
 ORACLE_JVM='-XX:TieredStopAtLevel=1 -Dtls.server.mode=disabled'
 begin=$(seconds)

@@ -137,9 +137,10 @@ clib_quick_topics() {
 # The package as it is in the checkout, with the library that belongs to the executable.
 clib_quick_python() {
     local folder=$E2E_WORK/python
+    # shellcheck disable=SC2086
     mkdir -p "$folder" && cp -r "$CHECKOUT/python/crocket" "$folder" && cp "$CHECKOUT/include/crocket/crocket.h" "$folder/crocket" &&
         cp -L "$(clib_library)/libcrocket.so" "$folder/crocket" &&
-        (cd / && PYTHONPATH=$folder NAMESRV_ADDR=$NAMESRV python3 "$clib_python_files/suite.py" "$@")
+        (cd / && PYTHONPATH=$folder NAMESRV_ADDR=$NAMESRV env $CLIB_ENV python3 "$clib_python_files/suite.py" "$@")
 }
 
 quick_clib() {

@@ -18,7 +18,8 @@ clib_python_git() {
 clib_python_run() {
     local folder=$1
     shift
-    (cd / && PYTHONPATH=$folder NAMESRV_ADDR=$NAMESRV exec "$clib_python_home/bin/python" "$@")
+    # shellcheck disable=SC2086
+    (cd / && PYTHONPATH=$folder NAMESRV_ADDR=$NAMESRV exec env $CLIB_ENV "$clib_python_home/bin/python" "$@")
 }
 clib_python_types() {
     (cd "$CHECKOUT/python" && "$clib_python_home/bin/mypy" --cache-dir "$E2E_WORK/mypy" crocket &&
@@ -46,7 +47,8 @@ clib_older_samples() {
 clib_older_program() {
     local lib
     lib=$(clib_library)
-    cc -std=gnu11 -Wall -Werror -I"$CHECKOUT/src" -I"$CHECKOUT/include" -o "$E2E_WORK/clib-older" "$E2E_DIR/clib/older.c" -L"$lib" -lrocketmq \
+    # shellcheck disable=SC2086
+    cc -std=gnu11 -Wall -Werror ${CLIB_CFLAGS:-} -I"$CHECKOUT/src" -I"$CHECKOUT/include" -o "$E2E_WORK/clib-older" "$E2E_DIR/clib/older.c" -L"$lib" -lrocketmq \
         "-Wl,-rpath,$lib" && "$E2E_WORK/clib-older" namesrv="$NAMESRV" topic=clib_older log="$E2E_WORK/clib-older.log"
 }
 
@@ -63,8 +65,8 @@ clib_installed_program() {
     PKG_CONFIG_PATH=$(dirname "$(find "$root" -name crocket.pc)")
     export PKG_CONFIG_PATH
     lib=$(dirname "$PKG_CONFIG_PATH")
-    # shellcheck disable=SC2046
-    (cd / && cc -o "$E2E_WORK/installed-program" "$E2E_WORK/installed.c" $(pkg-config --cflags --libs crocket) "-Wl,-rpath,$lib" &&
+    # shellcheck disable=SC2046,SC2086
+    (cd / && cc ${CLIB_CFLAGS:-} -o "$E2E_WORK/installed-program" "$E2E_WORK/installed.c" $(pkg-config --cflags --libs crocket) "-Wl,-rpath,$lib" &&
         NAMESRV_ADDR=$NAMESRV "$E2E_WORK/installed-program")
 }
 

@@ -66,7 +66,7 @@ image_route_is() { image_exec "./mqadmin topicRoute -n localhost:9876 -t TBW102"
 image_leads() { image_exec "./mqadmin getControllerMetaData -a localhost:19878" | grep -q 'ControllerLeaderId.*n[012]'; }
 
 part_image() {
-    local notice=$CHECKOUT/NOTICE size entry small='mappedFileSizeCommitLog=16777216' chart i
+    local notice=$CHECKOUT/NOTICE size most entry small='mappedFileSizeCommitLog=16777216' chart i
     [ "$1" = crocket ] || return 0
     if [ "$(id -u)" != 0 ]; then
         say 'part image: left out, it needs root for network namespaces'
@@ -83,7 +83,8 @@ part_image() {
     image_check 'the folder is made' "$CHECKOUT/packaging/image/tree" "$CROCKET" "$notice" "$image_dir/root"
     image_check 'and packed' "$CHECKOUT/packaging/image/oci" "$image_dir/root" "$image_dir/image.tar"
     size=$(du -sm "$image_dir/root" | cut -f1)
-    image_check "it has $size MB, less than 22" [ "$size" -lt 22 ]
+    most=${E2E_SANITIZER:+80} # a sanitizer brings its libraries, and triples the code
+    image_check "it has $size MB, less than ${most:-22}" [ "$size" -lt "${most:-22}" ]
     tar -C "$image_dir/layout" -xf "$image_dir/image.tar"
     image_check 'it unpacks' umoci unpack --image "$image_dir/layout:latest" "$image_dir/bundle" || return
     image_read_config

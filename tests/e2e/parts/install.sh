@@ -49,7 +49,8 @@ install_use() {
     for pid in $E2E_PIDS; do install_check "$name: it ends well" wait "$pid" && forget_pid "$pid"; done
 }
 
-needs_libc_only() { ! ldd "$1" | grep -v 'linux-vdso\|libc\.\|libm\.\|ld-linux\|ld-musl'; }
+# And, if it has a sanitizer, the libraries of that.
+needs_libc_only() { ! ldd "$1" | grep -v "linux-vdso\|libc\.\|libm\.\|ld-linux\|ld-musl${E2E_SANITIZER:+\|lib[a-z]*san\.\|libgcc_s\|libstdc++}"; }
 is_below_10_mib() { [ "$(stat -c %s "$1")" -lt 10485760 ]; }
 
 # On a machine without the controller's library and the console's pages no build leaves them out in silence.
@@ -84,7 +85,8 @@ install_wheel_licences() { [ "$(python3 -m zipfile -l "$install_dir"/package/*.w
 # The manual's first program, outside of the checkout.
 install_python_program() {
     sed -n '/^```python$/,/^```$/{/^```/d;p;}' "$CHECKOUT/docs/client-library.md" | sed '/^        break$/q' >"$install_dir/first.py"
-    (cd / && NAMESRV_ADDR=$NAMESRV "$install_dir/python/bin/python" "$install_dir/first.py") | grep '^received '
+    # shellcheck disable=SC2086
+    (cd / && NAMESRV_ADDR=$NAMESRV env $CLIB_ENV "$install_dir/python/bin/python" "$install_dir/first.py") | grep '^received '
 }
 
 part_install() {
