@@ -84,7 +84,7 @@ install_wheel() {
 install_wheel_licences() { [ "$(python3 -m zipfile -l "$install_dir"/package/*.whl | grep -c '/licenses/\(LICENSE\|NOTICE\) ')" = 2 ]; }
 # The manual's first program, outside of the checkout.
 install_python_program() {
-    sed -n '/^```python$/,/^```$/{/^```/d;p;}' "$CHECKOUT/docs/client-library.md" | sed '/^        break$/q' >"$install_dir/first.py"
+    sed -n '/^```python$/,/^```$/{/^```/d;p;}' "$CHECKOUT/docs/python-client.md" | sed '/^        break$/q' >"$install_dir/first.py"
     # shellcheck disable=SC2086
     (cd / && NAMESRV_ADDR=$NAMESRV env $CLIB_ENV "$install_dir/python/bin/python" "$install_dir/first.py") | grep '^received '
 }
