@@ -69,7 +69,7 @@ int rmq_send(struct rmq_client *c, const struct rmq_queue *to, const struct rmq_
 {
     struct buf properties = {0};
     struct send_resp place;
-    const char *status;
+    const char *status = NULL;
     memset(out, 0, sizeof *out);
     identify(m->properties, out->msg_id, &properties);
     msg_property_add(&properties, STR_LIT(MSG_PROP_WAIT), STR_LIT("true"));
@@ -89,7 +89,7 @@ int rmq_send_many(struct rmq_client *c, const struct rmq_queue *to, const char *
 {
     struct buf all = {0}, own = {0};
     struct send_resp place;
-    const char *status;
+    const char *status = NULL;
     memset(out, 0, n * sizeof *out);
     for (size_t i = 0; i < n; i++) {
         own.len = 0;

@@ -426,7 +426,7 @@ static bool deliver(struct admin_ask *a, const struct pb_verify_message_request 
 static bool verify_message(struct admin_ask *a, const void *request, void *response)
 {
     const struct pb_verify_message_request *rq = request;
-    struct str group = admin_name(a, rq->group, "group"), topic = admin_name(a, rq->topic, "topic"), result;
+    struct str group = admin_name(a, rq->group, "group"), topic = admin_name(a, rq->topic, "topic"), result = STR_NULL;
     struct rmq_key_query q = {.topic = topic, .key = rq->message_id, .unique = true, .end_ms = INT64_MAX, .max = 1};
     struct rmq_found *found;
     size_t n;
