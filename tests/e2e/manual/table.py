@@ -71,7 +71,9 @@ BEFORE = {
 }
 
 # What has to happen just before a command: (page, its beginning).
-END_THEM = "kill $(cat /run/terminals); : >/run/terminals; sleep 1"  # the reader ends the servers of other terminals
+# The reader ends the servers of other terminals, and waits until their ports are free.
+END_THEM = """kill $(cat /run/terminals); for pid in $(cat /run/terminals); do for i in $(seq 100); do \
+grep -qs '^State:.[^Z]' /proc/$pid/status || break; sleep 0.1; done; done; : >/run/terminals; sleep 1"""
 # A group has its master before its other replicas are in sync. Only the controller that leads tells.
 IN_SYNC = """crocket health --wait; for i in $(seq 30); do for at in 1:9878 2:9978 3:10078; do \
 "$CROCKET" admin getSyncStateSet -a 127.0.0.$at -c DefaultCluster 2>&1; done | grep -c ^InSync | grep -qx 9 && break; sleep 1; done"""
