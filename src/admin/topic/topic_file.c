@@ -1,17 +1,20 @@
 #include "admin/topic/topic_file.h"
 
 #include "base/need.h"
+#include "model/topic_retention.h"
 
 #include <errno.h>
 
 enum { QUEUES = 8 }; /* number of queues of a topic whose line does not have it; same default as in updateTopic */
 
 /* Converts attributes {"a":"b"} to the format of the request: "+a=b". */
-static struct str attributes_text(struct arena *arena, const struct topic_config *t)
+static struct str attributes_text(struct arena *arena, const struct topic_config *t, bool exported)
 {
     struct buf text = {0};
     for (size_t i = 0; i < t->attribute_count; i++)
         buf_printf(&text, "%s+%.*s=%.*s", i ? "," : "", STR_ARG(t->attributes[i].key), STR_ARG(t->attributes[i].value));
+    if (exported && topic_reserve_is_unapplied(t) && !topic_attribute_get(t, STR_LIT(RESERVE_APPLIED)).len)
+        buf_add_lit(&text, ",+" RESERVE_APPLIED "=" RESERVE_UNCHANGED);
     return t->attribute_count ? buf_keep(&text, arena) : STR_NULL;
 }
 
@@ -21,14 +24,15 @@ static int parse_json(struct arena *arena, struct str text, struct rmq_topic_cha
     const struct json *list = json_parse(arena, text, err);
     if (list == NULL)
         return -1;
+    bool exported = list->kind == JSON_OBJECT && json_get(list, "topicConfigTable");
     if (list->kind == JSON_OBJECT)
-        list = json_get(list, json_get(list, "topicConfigTable") ? "topicConfigTable" : "topicConfigList");
+        list = json_get(list, exported ? "topicConfigTable" : "topicConfigList");
     *out = need(arena_calloc(arena, ((list ? list->count : 0) + 1) * sizeof **out));
     JSON_EACH(item, list) {
         struct rmq_topic_change *t = &(*out)[(*count)++];
         if (!topic_config_read(arena, item, &t->config) || t->config.name.len == 0)
             return err_set(err, EINVAL, "entry %zu of the list has no topicName", *count);
-        t->attributes = attributes_text(arena, &t->config);
+        t->attributes = attributes_text(arena, &t->config, exported);
     }
     return 0;
 }

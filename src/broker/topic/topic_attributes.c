@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "base/need.h"
+#include "model/topic_retention.h"
 #include <errno.h>
 #include <stdlib.h>
 
@@ -19,7 +20,8 @@ static const struct attribute_rule known[] = {
     {.name = "queue.type", .values = queue_types, .fixed = true},
     {.name = "cleanup.policy", .values = policies, .fixed = true},
     {.name = "message.type", .values = message_types},
-    {.name = "reserve.time", .kind = ATTRIBUTE_NUMBER, .min = -1, .max = INT64_MAX},
+    {.name = RESERVE_TIME, .kind = ATTRIBUTE_NUMBER, .min = -1, .max = INT64_MAX},
+    {.name = RESERVE_APPLIED, .kind = ATTRIBUTE_TEXT},
     {.name = QUEUE_PLACES, .kind = ATTRIBUTE_TEXT},
     {.name = MOVE_STEP, .kind = ATTRIBUTE_TEXT},
     {.name = LEAVING_SINCE, .kind = ATTRIBUTE_NUMBER, .min = 0, .max = INT64_MAX},
@@ -68,7 +70,7 @@ int32_t topic_lite_minutes(const struct topic_config *c)
 int64_t topic_reserve_hours(const struct topic_config *c)
 {
     int64_t hours;
-    return str_to_i64(attribute_of(attributes_of(c), "reserve.time"), &hours) ? hours : TOPIC_RESERVE_DEFAULT;
+    return str_to_i64(attribute_of(attributes_of(c), RESERVE_TIME), &hours) ? hours : TOPIC_RESERVE_DEFAULT;
 }
 
 void topic_places_set(struct topic_entry *e, const struct topic_config *c)
@@ -159,6 +161,28 @@ static void keep_queues(const struct topic_config *current, struct topic_config 
     out->write_queue_nums = current->write_queue_nums;
 }
 
+/* Returns the changes with that of reserve.applied (topic_retention.h). A change that moves or mirrors the topic comes
+ * from a tool, of whichever release, which copies reserve.applied if the source has it. */
+static struct attributes with_reserve_mark(struct arena *a, struct attributes now, struct attributes changes)
+{
+    struct kv_pair *list = need(arena_alloc(a, (changes.count + 1) * sizeof *list));
+    struct str hours = attribute_of(changes, "+" RESERVE_TIME);
+    bool is_copy = attribute_of(changes, "+" MOVE_STEP).len || attribute_of(changes, "+" MIRROR_ROLE).len,
+         named = false;
+    size_t n = 0;
+    for (const struct kv_pair *p = changes.pairs; p < changes.pairs + changes.count; p++) {
+        bool is_mark = str_eqz(str_skip(p->key, 1), RESERVE_APPLIED);
+        named |= is_mark;
+        if (!is_mark || !str_eqz(p->value, RESERVE_UNCHANGED))
+            list[n++] = *p;
+    }
+    if (!named && hours.len && !is_copy)
+        list[n++] = (struct kv_pair){STR_LIT("+" RESERVE_APPLIED), hours};
+    else if (!named && !str_is_null(attribute_of(changes, "-" RESERVE_TIME)) && attribute_of(now, RESERVE_APPLIED).len)
+        list[n++] = (struct kv_pair){STR_LIT("-" RESERVE_APPLIED), STR_LIT("")};
+    return (struct attributes){list, n};
+}
+
 int topic_attributes_alter(struct arena *a, const struct topic_config *current, const struct topic_config *wanted,
                            struct topic_config *out, struct err *err)
 {
@@ -166,7 +190,7 @@ int topic_attributes_alter(struct arena *a, const struct topic_config *current, 
     *out = *wanted;
     if (!attributes_have_signs(changes))
         return check_together(current, out, err);
-    if (attributes_alter(&rules, a, current ? &now : NULL, changes, &changes, err) < 0)
+    if (attributes_alter(&rules, a, current ? &now : NULL, with_reserve_mark(a, now, changes), &changes, err) < 0)
         return -1;
     if (check_step(current, changes, err))
         return -1;

@@ -20,6 +20,7 @@ static struct topic_entry *new_lmq(struct topic_manager *m, struct str name)
     atomic_store(&e->t.perm, PERM_READ | PERM_WRITE);
     atomic_store(&e->t.read_queues, 1);
     atomic_store(&e->t.write_queues, 1);
+    atomic_store(&e->t.retention_ms, -1);
     return e;
 }
 

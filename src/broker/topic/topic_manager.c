@@ -15,6 +15,7 @@
 #include "base/log.h"
 #include "base/need.h"
 #include "broker/counts/stats.h"
+#include "model/topic_retention.h"
 #include "os/thread.h"
 #include "store/store.h"
 #include <errno.h>
@@ -257,6 +258,7 @@ struct topic_entry *topic_entry_set(struct topic_manager *m, const struct topic_
     atomic_store(&e->t.messages, topic_messages_of(c));
     atomic_store(&e->t.lite_minutes, topic_lite_minutes(c));
     atomic_store(&e->t.reserve_hours, topic_reserve_hours(c));
+    atomic_store(&e->t.retention_ms, topic_retention_ms(c));
     topic_places_set(e, c);
     atomic_store(&e->t.mirror_epoch, mirror_epoch_number(c));
     topic_mirror_set(m, &e->t, mirror_role_of(c));

@@ -56,6 +56,7 @@ struct topic {
     atomic_int lite_minutes;
     /* reserve.time: how long tiered storage keeps messages; TOPIC_RESERVE_DEFAULT: not set */
     _Atomic int64_t reserve_hours;
+    _Atomic int64_t retention_ms; /* topic_retention_ms, which counts before reserve_hours; -1: none */
     bool system;
     bool retry, dlq; /* the name begins with %RETRY% or %DLQ% */
     bool batch;      /* the topic has queue.type=BatchCQ: a batch is stored as one record */

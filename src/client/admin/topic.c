@@ -10,6 +10,7 @@
 #include "client/admin/pages.h"
 #include "client/client_int.h"
 #include "model/json_fields.h"
+#include "model/topic_retention.h"
 #include "wire/remoting/headers/headers_admin.h"
 #include "wire/remoting/headers/headers_namesrv.h"
 
@@ -30,10 +31,26 @@ static int post_update(struct rmq_client *c, const char *address, const void *it
                     opaque, err);
 }
 
+static struct str without_reserve_mark(struct arena *a, struct str attributes)
+{
+    struct buf text = {0};
+    for (struct str one; attributes.len && str_split(&attributes, ',', &one);)
+        if (!str_starts(one, STR_LIT("+" RESERVE_APPLIED "=")))
+            buf_printf(&text, "%s%.*s", text.len ? "," : "", STR_ARG(one));
+    return text.len ? buf_keep(&text, a) : STR_NULL;
+}
+
 int rmq_update_topics(struct rmq_client *c, const char *address, const struct rmq_topic_change *t, size_t count,
                       struct err *err)
 {
-    return rmq_ask_many(c, address, post_update, t, count, err);
+    int rc = rmq_ask_many(c, address, post_update, t, count, err);
+    if (rc == 0 || !strstr(err->text, "unsupported key") || !strstr(err->text, RESERVE_APPLIED))
+        return rc;
+    /* An older broker, where reserve.time has only one meaning. */
+    struct rmq_topic_change *plain = arena_alloc(&c->arena, count * sizeof *plain);
+    for (size_t i = 0; plain && i < count; i++)
+        plain[i] = (struct rmq_topic_change){t[i].config, without_reserve_mark(&c->arena, t[i].attributes)};
+    return plain ? rmq_ask_many(c, address, post_update, plain, count, err) : rmq_no_memory(err);
 }
 
 int rmq_topic_config(struct rmq_client *c, const char *address, struct str topic, struct topic_config *out,

@@ -297,6 +297,27 @@ static void test_attributes(void **state)
     assert_true(str_eqz(attribute("T", "queue.type"), "SimpleCQ"));
 }
 
+static void test_reserve_time_counts_when_an_administrator_sets_it(void **state)
+{
+    assert_int_equal(PUT("T", ATTRIBUTE("reserve.time", "5")), 0); /* as an older master has it */
+    assert_int_equal(find("T")->retention_ms, -1);
+    assert_int_equal(PUT("T", ATTRIBUTE("+message.type", "FIFO")), 0);
+    assert_int_equal(PUT("T", ATTRIBUTE("+reserve.time", "5"), ATTRIBUTE("+reserve.applied", "unchanged")), 0);
+    assert_int_equal(PUT("Scaled", ATTRIBUTE("+reserve.time", "5"), ATTRIBUTE("+move.step", "1<0")), 0);
+    assert_int_equal(PUT("Copy", ATTRIBUTE("+reserve.time", "5"), ATTRIBUTE("+mirror.role", "copy")), 0);
+    assert_int_equal(find("T")->retention_ms + find("Scaled")->retention_ms + find("Copy")->retention_ms, -3);
+    assert_int_equal(PUT("T", ATTRIBUTE("+reserve.time", "5")), 0);
+    assert_int_equal(PUT("T", ATTRIBUTE("+reserve.time", "5"), ATTRIBUTE("+reserve.applied", "unchanged")), 0);
+    again();
+    assert_int_equal(find("T")->retention_ms, 5 * 3600 * 1000);
+    assert_int_equal(PUT("T", ATTRIBUTE("reserve.time", "1"), ATTRIBUTE("reserve.applied", "5")), 0);
+    assert_int_equal(find("T")->retention_ms, -1); /* an older broker has changed it */
+    assert_int_equal(PUT("T", ATTRIBUTE("+reserve.time", "0")), 0);
+    assert_int_equal(find("T")->retention_ms, -1);
+    assert_int_equal(PUT("T", ATTRIBUTE("-reserve.time", "")), 0);
+    assert_true(str_is_null(attribute("T", "reserve.applied")));
+}
+
 static void write_file(const char *text)
 {
     char path[400];
@@ -515,6 +536,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_no_auto_create, start, finish),
         cmocka_unit_test_setup_teardown(test_auto_create_ends, start, finish),
         cmocka_unit_test_setup_teardown(test_attributes, start, finish),
+        cmocka_unit_test_setup_teardown(test_reserve_time_counts_when_an_administrator_sets_it, start, finish),
         cmocka_unit_test_setup_teardown(test_load_javas_file, start, finish),
         cmocka_unit_test_setup_teardown(test_load_what_people_write, start, finish),
         cmocka_unit_test_setup_teardown(test_file_format, start, finish),
