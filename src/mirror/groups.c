@@ -10,7 +10,7 @@
 #include "base/need.h"
 #include "client/admin/broker.h"
 #include "client/admin/connection.h"
-#include "client/admin/group.h"
+#include "client/admin/copy.h"
 #include "client/message/pull.h"
 #include "model/request_mode.h"
 #include "wire/remoting/codes.h"
@@ -25,14 +25,6 @@ struct group_tables {
     struct err *err;
 };
 
-static struct str attribute_of(const struct group_config *g, struct str key)
-{
-    for (size_t i = 0; i < g->attribute_count; i++)
-        if (str_eq(g->attributes[i].key, key))
-            return g->attributes[i].value;
-    return STR_NULL;
-}
-
 static void write_settings(struct jw *w, const void *item)
 {
     struct group_config g = *(const struct group_config *)item;
@@ -43,10 +35,7 @@ static void write_settings(struct jw *w, const void *item)
 
 static bool differs(const struct group_config *from, const struct group_config *to)
 {
-    for (size_t i = 0; i < from->attribute_count; i++)
-        if (!str_eq(attribute_of(to, from->attributes[i].key), from->attributes[i].value))
-            return true;
-    return from->attribute_count != to->attribute_count || !jw_same(write_settings, from, to);
+    return !str_is_null(group_attribute_differing(from, to)) || !jw_same(write_settings, from, to);
 }
 
 /* ---- whose group is it? ---- */
@@ -97,19 +86,9 @@ static int add_retry_topic(struct group_tables *s, const struct group_config *g)
 static int put_group(struct group_tables *s, struct group_config wanted, const struct group_config *now)
 {
     struct mirror_pair *p = s->pair;
-    struct arena *a = &p->target.arena;
-    const struct group_config plain = wanted;
-    size_t had = now ? now->attribute_count : 0;
-    rmq_group_as_new(&p->target, &wanted);
-    struct kv_pair *changes = need(arena_alloc(a, (wanted.attribute_count + had + 1) * sizeof *changes));
-    memcpy(changes, wanted.attributes, wanted.attribute_count * sizeof *changes);
-    for (size_t i = 0; i < had; i++)
-        if (str_is_null(attribute_of(&plain, now->attributes[i].key)))
-            changes[wanted.attribute_count++] = (struct kv_pair){
-                str_from(need(arena_printf(a, "-%.*s", STR_ARG(now->attributes[i].key)))), STR_LIT("")};
-    wanted.attributes = changes;
-    return rmq_update_group(&p->target, p->to, &wanted, s->err) || (now == NULL && add_retry_topic(s, &wanted)) ? -1
-                                                                                                                : 0;
+    rmq_group_as_copy(&p->target, &wanted, now);
+    return rmq_copy_groups(&p->target, p->to, &wanted, 1, s->err) || (now == NULL && add_retry_topic(s, &wanted)) ? -1
+                                                                                                                  : 0;
 }
 
 static int follow_group(struct group_tables *s, const struct mirror_group_row *r, const struct mirror_topic *t)

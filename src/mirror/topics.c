@@ -9,8 +9,10 @@
 
 #include "base/log.h"
 #include "base/need.h"
+#include "client/admin/copy.h"
 #include "client/admin/mirror_lag.h"
 #include "client/message/pull.h"
+#include "model/attribute_copy.h"
 #include "model/queue_places.h"
 #include "wire/remoting/codes.h"
 #include <errno.h>
@@ -62,8 +64,7 @@ void mirror_drop_places(struct arena *a, struct rmq_topic_change *change, const 
 static void add_attributes(struct arena *a, struct rmq_topic_change *change, const struct topic_config *from)
 {
     for (const struct kv_pair *one = from->attributes; one < from->attributes + from->attribute_count; one++)
-        if (!str_starts(one->key, STR_LIT("mirror.")) && !str_eqz(one->key, QUEUE_PLACES) &&
-            !str_eqz(one->key, MOVE_STEP) && !str_eqz(one->key, LEAVING_SINCE))
+        if (!str_starts(one->key, STR_LIT("mirror.")) && !attribute_is_local(one->key))
             change->attributes = str_from(need(arena_printf(a, "%.*s,+%.*s=%.*s", STR_ARG(change->attributes),
                                                             STR_ARG(one->key), STR_ARG(one->value))));
 }
@@ -85,7 +86,8 @@ bool mirror_can_move(const struct mirror_conf *conf)
 
 static const struct {
     const char *name, *fallback;
-} compared_attributes[] = {{"message.type", "NORMAL"}, {"cleanup.policy", "DELETE"}, {"reserve.time", "-1"}};
+} compared_attributes[] = {
+    {"message.type", "NORMAL"}, {"cleanup.policy", "DELETE"}, {"reserve.time", "-1"}, {"expire.after", "not set"}};
 
 static struct str compared_attribute(const struct topic_config *c, size_t i)
 {
@@ -171,7 +173,7 @@ static int make_topic(struct mirror_pair *p, struct topic_sides *s, int32_t queu
         change.config.read_queue_nums = queues;
     if (p->conf->both_ways == 0)
         change.config.write_queue_nums = 0;
-    if (rmq_update_topics(&p->target, p->to, &change, 1, err))
+    if (rmq_copy_topic(&p->target, p->to, &change, err))
         return -1;
     LOG(LOG_INFO, "mirror", "topic %.*s is a %s with %d queues on broker %.*s", STR_ARG(s->from->name),
         mirror_role_names[marks.role], change.config.read_queue_nums, STR_ARG(p->to_side.broker));

@@ -7,6 +7,44 @@
 #include "model/json_fields.h"
 #include <stdlib.h>
 
+/* ---- comparing ---- */
+
+struct str group_attribute(const struct group_config *g, struct str name)
+{
+    for (size_t i = 0; i < g->attribute_count; i++)
+        if (str_eq(g->attributes[i].key, name))
+            return g->attributes[i].value;
+    return STR_NULL;
+}
+
+static struct str lacking_in(const struct group_config *g, const struct group_config *of)
+{
+    for (size_t i = 0; i < of->attribute_count; i++) {
+        const struct str name = of->attributes[i].key, value = group_attribute(g, name);
+        if (str_is_null(value) || !str_eq(value, of->attributes[i].value))
+            return name;
+    }
+    return STR_NULL;
+}
+
+struct str group_attribute_differing(const struct group_config *a, const struct group_config *b)
+{
+    struct str name = lacking_in(b, a);
+    return str_is_null(name) ? lacking_in(a, b) : name;
+}
+
+bool group_has_retry_policy(const struct group_config *g)
+{
+    return g->retry_policy.len && !str_eqz(g->retry_policy, "{\"type\":\"CUSTOMIZED\"}");
+}
+
+bool group_config_is_default(const struct group_config *g)
+{
+    const struct group_config fresh = GROUP_CONFIG_DEFAULT(g->name);
+    return !g->consume_orderly && g->retry_max_times == fresh.retry_max_times && !group_has_retry_policy(g) &&
+           g->attribute_count == 0;
+}
+
 /* ---- copying ---- */
 
 struct group_config *group_config_copy(struct arena *arena, const struct group_config *c)

@@ -38,11 +38,12 @@ struct group_config {
 
 /* Returns whether a group's order, retries and attributes are those that a broker gives to one that it creates by itself.
  * Another broker may then have the settings that an operator has chosen. */
-static inline bool group_config_is_default(const struct group_config *g)
-{
-    return !g->consume_orderly && g->attribute_count == 0 &&
-           g->retry_max_times == GROUP_CONFIG_DEFAULT(g->name).retry_max_times;
-}
+bool group_config_is_default(const struct group_config *g);
+bool group_has_retry_policy(const struct group_config *g); /* other than the default */
+/* Returns a null string if the attribute is absent. */
+struct str group_attribute(const struct group_config *g, struct str name);
+/* Returns the name of an attribute that is not the same in both groups; null if there is none. */
+struct str group_attribute_differing(const struct group_config *a, const struct group_config *b);
 
 /* Makes a deep copy in one block, in the arena or, if arena is NULL, with malloc. Returns NULL when out of memory. */
 struct group_config *group_config_copy(struct arena *arena, const struct group_config *c);

@@ -1,7 +1,7 @@
 /* Commands for subscription groups. */
 #include "admin/admin_int.h"
 #include "base/need.h"
-#include "client/admin/group.h"
+#include "client/admin/copy.h"
 #include "client/admin/topic.h"
 
 #include <errno.h>
@@ -165,29 +165,27 @@ static const struct arg_option list_options[] = {
     {"f", "filename", "FILE", true, "JSON list of subscription group configurations, or a file of exportMetadata"},
 };
 
-/* Converts a subscriptionGroupTable, as in files of exportMetadata and of brokers, to the body of the request. */
-static int list_of_table(struct admin *a, const struct json *table, struct str *out, struct err *err)
+/* The groups of a file: the body of a request, or copies of another broker's groups. */
+struct group_list {
+    struct str body;
+    struct group_config *copies;
+    size_t count;
+};
+
+/* Reads a subscriptionGroupTable, as in files of exportMetadata and of brokers. */
+static int list_of_table(struct admin *a, const struct json *table, struct group_list *out, struct err *err)
 {
-    struct buf text = {0};
-    struct jw w = jw_to(&text);
-    int rc = 0;
-    jw_begin_object(&w);
-    jw_karray(&w, "groupConfigList");
+    out->copies = need(arena_alloc(&a->client.arena, table->count * sizeof *out->copies));
     JSON_EACH(item, table) {
-        struct group_config g;
-        if (!group_config_read(&a->client.arena, item, &g) || g.name.len == 0)
-            rc = err_set(err, EINVAL, "its subscriptionGroupTable has an entry without groupName");
-        rmq_group_as_new(&a->client, &g);
-        group_config_write(&w, &g);
+        struct group_config *g = &out->copies[out->count++];
+        if (!group_config_read(&a->client.arena, item, g) || g->name.len == 0)
+            return err_set(err, EINVAL, "its subscriptionGroupTable has an entry without groupName");
+        rmq_group_as_copy(&a->client, g, NULL);
     }
-    jw_end_array(&w);
-    jw_end_object(&w);
-    *out = need_str(buf_keep(&text, &a->client.arena));
-    return rc;
+    return 0;
 }
 
-/* Reads a file with groups and converts it to the body of the request. */
-static int read_list(struct admin *a, const char *path, struct str *out, struct err *err)
+static int read_list(struct admin *a, const char *path, struct group_list *out, struct err *err)
 {
     struct err why;
     struct str text;
@@ -202,15 +200,17 @@ static int read_list(struct admin *a, const char *path, struct str *out, struct 
         return err_set(err, EINVAL, "%s contains no groups", path);
     if (table)
         return list_of_table(a, table, out, err);
-    *out = groups != list
-               ? list->text
-               : str_from(need(arena_printf(&a->client.arena, "{\"groupConfigList\":%.*s}", STR_ARG(list->text))));
+    out->body = groups != list
+                    ? list->text
+                    : str_from(need(arena_printf(&a->client.arena, "{\"groupConfigList\":%.*s}", STR_ARG(list->text))));
     return 0;
 }
 
-static int update_groups_on(struct admin *a, const struct rmq_broker *b, void *configs, struct err *err)
+static int update_groups_on(struct admin *a, const struct rmq_broker *b, void *arg, struct err *err)
 {
-    if (rmq_update_groups(&a->client, b->address, *(const struct str *)configs, err))
+    const struct group_list *l = arg;
+    if (l->copies ? rmq_copy_groups(&a->client, b->address, l->copies, l->count, err)
+                  : rmq_update_groups(&a->client, b->address, l->body, err))
         return -1;
     return output_done(&a->out, b->address, "submit batch of group config to %s success.", b->address);
 }
@@ -218,7 +218,7 @@ static int update_groups_on(struct admin *a, const struct rmq_broker *b, void *c
 static int update_group_list(struct admin *a, struct err *err)
 {
     struct rmq_brokers brokers;
-    struct str configs;
+    struct group_list configs = {0};
     if (admin_brokers(a, false, &brokers, err) || read_list(a, args_get(&a->args, "filename"), &configs, err))
         return -1;
     return admin_change_each(a, &brokers, update_groups_on, &configs, err);

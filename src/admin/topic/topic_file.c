@@ -1,6 +1,7 @@
 #include "admin/topic/topic_file.h"
 
 #include "base/need.h"
+#include "model/attribute_copy.h"
 #include "model/topic_retention.h"
 
 #include <errno.h>
@@ -11,11 +12,10 @@ enum { QUEUES = 8 }; /* number of queues of a topic whose line does not have it;
 static struct str attributes_text(struct arena *arena, const struct topic_config *t, bool exported)
 {
     struct buf text = {0};
-    for (size_t i = 0; i < t->attribute_count; i++)
-        buf_printf(&text, "%s+%.*s=%.*s", i ? "," : "", STR_ARG(t->attributes[i].key), STR_ARG(t->attributes[i].value));
+    attributes_write_copy(&text, t->attributes, t->attribute_count);
     if (exported && topic_reserve_is_unapplied(t) && !topic_attribute_get(t, STR_LIT(RESERVE_APPLIED)).len)
         buf_add_lit(&text, ",+" RESERVE_APPLIED "=" RESERVE_UNCHANGED);
-    return t->attribute_count ? buf_keep(&text, arena) : STR_NULL;
+    return text.len ? buf_keep(&text, arena) : STR_NULL;
 }
 
 static int parse_json(struct arena *arena, struct str text, struct rmq_topic_change **out, size_t *count,

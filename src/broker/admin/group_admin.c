@@ -5,6 +5,7 @@
  */
 #include "broker/admin/group_admin.h"
 
+#include "base/need.h"
 #include "broker/admin/topic_deletion.h"
 #include "broker/broker_int.h"
 #include "broker/counts/counts.h"
@@ -15,6 +16,7 @@
 #include "broker/lite/lite.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/pop/pop_revive.h"
+#include "broker/topic/attributes.h"
 #include "broker/topic/topic_manager.h"
 #include "os/clock.h"
 #include "store/deletion.h"
@@ -24,7 +26,7 @@ static bool may_bind(const struct caller *c, const struct group_config *config, 
 {
     for (size_t i = 0; i < config->attribute_count; i++) {
         struct str key = config->attributes[i].key, topic = config->attributes[i].value;
-        if ((str_eqz(key, "+lite.bind.topic") || str_eqz(key, "lite.bind.topic")) &&
+        if (str_eqz(key, "+lite.bind.topic") &&
             !caller_may(c, MAY_SUB | MAY_CREATE | MAY_UPDATE, RESOURCE_TOPIC, topic, no))
             return false;
     }
@@ -56,11 +58,30 @@ static bool update(struct broker *b, const struct caller *c, const struct group_
     return change_is_kept(b, no);
 }
 
+static const struct group_config *as_changes(struct broker *b, struct arena *a, const struct group_config *configs,
+                                             size_t n)
+{
+    struct group_config *out = need(arena_alloc(a, (n + 1) * sizeof *out));
+    for (size_t i = 0; i < n; i++) {
+        const struct group_config *now =
+            configs[i].attribute_count ? group_config_of(b->groups, configs[i].name, a) : NULL;
+        struct attributes changes = attributes_requested(
+            a, now ? (struct attributes){now->attributes, now->attribute_count} : (struct attributes){0},
+            (struct attributes){configs[i].attributes, configs[i].attribute_count});
+        out[i] = configs[i];
+        out[i].attributes = changes.pairs;
+        out[i].attribute_count = changes.count;
+    }
+    return out;
+}
+
 bool groups_update(struct broker *b, const struct caller *c, const struct group_config *configs, size_t n,
                    struct refusal *no)
 {
     int64_t began = clock_mono_ms();
-    bool done = update(b, c, configs, n, no);
+    struct arena a = {0};
+    bool done = update(b, c, as_changes(b, &a, configs, n), n, no);
+    arena_free(&a);
     count_value(b->counts, COUNT_GROUP_MADE, clock_mono_ms() - began, 1, str_from(done ? "success" : "failure"));
     return done;
 }

@@ -11,6 +11,7 @@
 #include "broker/admin/topic_admin.h"
 
 #include "base/log.h"
+#include "base/need.h"
 #include "broker/admin/topic_deletion.h"
 #include "broker/broker_int.h"
 #include "broker/client/consumer_manager.h"
@@ -22,6 +23,7 @@
 #include "broker/loop/wait_list.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/offset/queue_offset.h"
+#include "broker/topic/attributes.h"
 #include "broker/topic/topic_manager.h"
 #include "message/multi_dispatch.h"
 #include "model/mirrored.h"
@@ -140,11 +142,30 @@ static bool update(struct broker *b, const struct caller *c, const struct topic_
     return begun ? positions_are_kept(b, no) : change_is_kept(b, no);
 }
 
+static const struct topic_config *as_changes(struct broker *b, struct arena *a, const struct topic_config *configs,
+                                             size_t n)
+{
+    struct topic_config *out = need(arena_alloc(a, (n + 1) * sizeof *out));
+    for (size_t i = 0; i < n; i++) {
+        struct topic_config now;
+        bool exists = configs[i].attribute_count && topic_config_of(b->topics, configs[i].name, a, &now);
+        struct attributes changes = attributes_requested(
+            a, exists ? (struct attributes){now.attributes, now.attribute_count} : (struct attributes){0},
+            (struct attributes){configs[i].attributes, configs[i].attribute_count});
+        out[i] = configs[i];
+        out[i].attributes = changes.pairs;
+        out[i].attribute_count = changes.count;
+    }
+    return out;
+}
+
 bool topics_update(struct broker *b, const struct caller *c, const struct topic_config *configs, size_t n,
                    struct refusal *no)
 {
     int64_t began = clock_mono_ms();
-    bool done = update(b, c, configs, n, no);
+    struct arena a = {0};
+    bool done = update(b, c, as_changes(b, &a, configs, n), n, no);
+    arena_free(&a);
     bool is_system = n && topic_is_system(b->topics, configs[0].name);
     count_value(b->counts, COUNT_TOPIC_MADE, clock_mono_ms() - began, 1, str_from(done ? "success" : "failure"),
                 str_from(is_system ? "true" : "false"));

@@ -4,6 +4,8 @@
  */
 #include "broker/topic/attributes.h"
 
+#include "base/need.h"
+#include "model/attribute_copy.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -107,6 +109,36 @@ bool attributes_have_signs(struct attributes a)
         if (a.pairs[i].key.len == 0 || (a.pairs[i].key.ptr[0] != '+' && a.pairs[i].key.ptr[0] != '-'))
             return false;
     return true;
+}
+
+static struct str value_of(struct attributes a, struct str name)
+{
+    const struct kv_pair *p = slot((struct kv_pair *)(uintptr_t)a.pairs, a.count, name);
+    return p ? p->value : STR_NULL;
+}
+
+static struct str with_sign(struct arena *a, char sign, struct str name)
+{
+    return str_from(need(arena_printf(a, "%c%.*s", sign, STR_ARG(name))));
+}
+
+struct attributes attributes_requested(struct arena *a, struct attributes now, struct attributes request)
+{
+    struct kv_pair *list = need(arena_alloc(a, (now.count + request.count + 1) * sizeof *list));
+    size_t n = 0;
+    bool is_state = !attributes_have_signs(request);
+    for (size_t i = 0; is_state && i < now.count; i++)
+        if (!attribute_is_local(now.pairs[i].key) && str_is_null(value_of(request, now.pairs[i].key)))
+            list[n++] = (struct kv_pair){with_sign(a, '-', now.pairs[i].key), STR_LIT("")};
+    for (size_t i = 0; i < request.count; i++) {
+        const struct kv_pair *p = &request.pairs[i];
+        struct str present = value_of(now, p->key);
+        if (attributes_have_signs((struct attributes){p, 1}))
+            list[n++] = *p;
+        else if (!attribute_is_local(p->key) && (str_is_null(present) || !str_eq(present, p->value)))
+            list[n++] = (struct kv_pair){with_sign(a, '+', p->key), p->value};
+    }
+    return (struct attributes){list, n};
 }
 
 int attributes_alter(const struct attribute_rules *rules, struct arena *a, const struct attributes *current,

@@ -56,16 +56,6 @@ int rmq_update_group(struct rmq_client *c, const char *address, const struct gro
     return rc;
 }
 
-void rmq_group_as_new(struct rmq_client *c, struct group_config *g)
-{
-    struct kv_pair *changes = need(arena_alloc(&c->arena, (g->attribute_count + 1) * sizeof *changes));
-    for (size_t i = 0; i < g->attribute_count; i++) {
-        const struct kv_pair *p = &g->attributes[i];
-        changes[i] = (struct kv_pair){str_from(need(arena_printf(&c->arena, "+%.*s", STR_ARG(p->key)))), p->value};
-    }
-    g->attributes = changes;
-}
-
 int rmq_update_groups(struct rmq_client *c, const char *address, struct str configs, struct err *err)
 {
     return rmq_ask(c, address, REQUEST_BODY(REQ_UPDATE_AND_CREATE_SUBSCRIPTIONGROUP_LIST, configs), NULL, err);

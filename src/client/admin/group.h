@@ -7,8 +7,6 @@
 
 /* Creates or changes the group on one broker. g->attributes is a list of changes: "+a" sets a, "-b" removes b. */
 int rmq_update_group(struct rmq_client *c, const char *address, const struct group_config *g, struct err *err);
-/* Turns the attributes of an existing group into a list of changes, to create the same group on another broker. */
-void rmq_group_as_new(struct rmq_client *c, struct group_config *g);
 /* Creates or changes several groups. configs: {"groupConfigList":[SubscriptionGroupConfig, ...]} */
 int rmq_update_groups(struct rmq_client *c, const char *address, struct str configs, struct err *err);
 /* Creates or changes the groups with few requests: the broker saves and replicates its whole table for each. */

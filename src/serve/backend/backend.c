@@ -155,6 +155,7 @@ struct backend *backend_of_broker(struct broker *b)
     broker_on_escape(b, escape_send, be);
     pop_revive_read_with(b, neighbour_read, be);
     queue_turns_on_wait(b, queue_threads_turns, be->queues);
+    be->new_broker = new_broker_start(be);
     return be;
 }
 
@@ -187,6 +188,8 @@ void backend_close(struct backend *be)
     if (be->broker) {
         queue_turns_on_wait(be->broker, NULL, NULL);
         queue_threads_stop(be->queues);
+        new_broker_stop(be->new_broker);
+        be->new_broker = NULL;
     }
     metadata_stop(be->metadata);
 }
@@ -195,6 +198,7 @@ void backend_free(struct backend *be)
 {
     if (be == NULL)
         return;
+    new_broker_stop(be->new_broker);
     forwarder_free(be->forwarder);
     free(be->held);
     free(be->moved_pops);

@@ -58,6 +58,7 @@ struct backend {
     struct list *moved_pops;           /* one for each event loop */
     struct held_sends *held;           /* one for each event loop */
     struct lite_sends *lite_sends;     /* one for each event loop */
+    struct new_broker *new_broker;     /* NULL in a proxy */
     struct queue_threads *queues;      /* NULL in a proxy */
     struct proxy_producers *producers; /* NULL at a broker */
     struct proxy_consumers *consumers; /* NULL at a broker */

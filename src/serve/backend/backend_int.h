@@ -124,6 +124,11 @@ void proxy_consumers_free(struct proxy_consumers *k);
 /* Answers a request of an Admin service that a broker has passed on. */
 void proxy_consumers_asked(const struct backend *be, struct net_conn *broker, const struct rem_command *request);
 
+/* ---- new_broker.c ---- */
+
+struct new_broker *new_broker_start(struct backend *be);
+void new_broker_stop(struct new_broker *nb); /* accepts NULL */
+
 /* ---- queue_threads.c, neighbour.c ---- */
 
 struct queue_threads *queue_threads_new(struct backend *be);

@@ -4,13 +4,13 @@
  */
 #include "client/admin/scale/scale_int.h"
 
-#include "base/map.h"
 #include "base/need.h"
-#include "client/admin/group.h"
+#include "client/admin/copy.h"
 #include "client/admin/namesrv.h"
 #include "client/admin/scale/waiting.h"
 #include "client/client_int.h"
 #include "client/message/pull.h"
+#include "model/attribute_copy.h"
 #include "os/clock.h"
 #include "wire/remoting/headers/headers_admin.h"
 
@@ -40,21 +40,13 @@ static void add_step(struct rmq_client *c, struct rmq_scale *s, struct rmq_carri
     buf_printf(attributes, "%s+" MOVE_STEP "=%.*s", attributes->len ? "," : "", STR_ARG(b->step));
 }
 
-/* Returns whether an attribute belongs to one broker and is not copied to others. */
-static bool is_own(struct str key)
-{
-    return str_eqz(key, QUEUE_PLACES) || str_eqz(key, LEAVING_SINCE) || str_eqz(key, MOVE_STEP);
-}
-
 int scale_update(struct rmq_client *c, struct rmq_scale *s, struct rmq_carrier *b, const struct queue_places *places,
                  struct err *err)
 {
     struct buf attributes = {0};
     struct rmq_topic_change change = {.config = b->config};
-    for (size_t i = 0; !b->has_topic && i < b->config.attribute_count; i++)
-        if (!is_own(b->config.attributes[i].key))
-            buf_printf(&attributes, "%s+%.*s=%.*s", attributes.len ? "," : "", STR_ARG(b->config.attributes[i].key),
-                       STR_ARG(b->config.attributes[i].value));
+    if (!b->has_topic)
+        attributes_write_copy(&attributes, b->config.attributes, b->config.attribute_count);
     if (places) {
         struct queue_places own = *places;
         own.first = b->places.first;
@@ -65,12 +57,12 @@ int scale_update(struct rmq_client *c, struct rmq_scale *s, struct rmq_carrier *
     note_leaving(&attributes, b);
     add_step(c, s, b, &attributes);
     change.attributes = need_text(&attributes);
-    int rc = rmq_update_topics(c, b->address, &change, 1, err);
+    int rc = rmq_copy_topic(c, b->address, &change, err);
     if (rc && strstr(err->text, "unsupported key")) { /* Java's brokers refuse attributes that they do not know */
         b->leaving_ms = 0;
         b->step = STR_NULL;
         change.attributes = before ? str_make(change.attributes.ptr, before) : STR_NULL;
-        rc = rmq_update_topics(c, b->address, &change, 1, err);
+        rc = rmq_copy_topic(c, b->address, &change, err);
     }
     if (rc && places && strstr(err->text, "unsupported key"))
         err_set(err, ENOTSUP, "broker %.*s cannot pass on messages of ordered topic %.*s: upgrade it, then repeat this",
@@ -86,26 +78,11 @@ static int copy_groups(struct rmq_client *c, const struct rmq_carrier *from, con
                        struct err *err)
 {
     struct group_config_wrapper all, there;
+    size_t n;
     if (rmq_group_configs(c, from->address, &all, err) || rmq_group_configs(c, to->address, &there, err))
         return -1;
-    struct group_config *wanted = need(arena_alloc(&c->arena, (all.group_count + 1) * sizeof *wanted));
-    struct map known = {0};
-    size_t n = 0;
-    for (size_t i = 0; i < there.group_count; i++)
-        need_ok(map_put(&known, there.groups[i].name, (void *)(uintptr_t)&there.groups[i], NULL));
-    for (size_t i = 0; i < all.group_count; i++) {
-        const struct group_config *g = &all.groups[i], *has = map_get(&known, g->name);
-        if (rmq_is_system_group(g->name) || (has && (group_config_is_default(g) || !group_config_is_default(has))))
-            continue;
-        wanted[n] = has ? *has : *g; /* its other settings may be an operator's, for another topic */
-        wanted[n].consume_orderly = g->consume_orderly;
-        wanted[n].retry_max_times = g->retry_max_times;
-        wanted[n].attributes = g->attributes;
-        wanted[n].attribute_count = g->attribute_count;
-        rmq_group_as_new(c, &wanted[n++]);
-    }
-    map_free(&known, NULL);
-    return rmq_update_many_groups(c, to->address, wanted, n, err);
+    const struct group_config *wanted = rmq_groups_lacking(c, &all, &there, &n);
+    return rmq_copy_groups(c, to->address, wanted, n, err);
 }
 
 /* Creates the topic on a broker, empty and configured as on the others. */

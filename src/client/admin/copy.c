@@ -1,0 +1,107 @@
+#include "client/admin/copy.h"
+
+#include "base/log.h"
+#include "base/map.h"
+#include "base/need.h"
+#include "model/attribute_copy.h"
+#include "model/topic_retention.h"
+
+#include <string.h>
+
+static bool is_unsupported(const struct err *err)
+{
+    return strstr(err->text, "unsupported key") != NULL;
+}
+
+/* Returns whether a change, such as "+a" or "+a=1", is not for a broker that has refused an attribute. */
+static bool leaves_out(const char *address, struct str of, struct str change)
+{
+    struct str name = str_skip(change, 1);
+    if (!attribute_is_extension(name))
+        return false;
+    if (!str_starts(name, STR_LIT(RESERVE_APPLIED)))
+        LOG_LIMITED(LOG_WARN, "client",
+                    "the broker %s gets %.*s without %.*s, which it does not know: upgrade it, then set that again",
+                    address, STR_ARG(of), STR_ARG(name));
+    return true;
+}
+
+int rmq_copy_topic(struct rmq_client *c, const char *address, const struct rmq_topic_change *t, struct err *err)
+{
+    struct buf text = {0};
+    int rc = rmq_update_topics(c, address, t, 1, err);
+    if (rc == 0 || !is_unsupported(err))
+        return rc;
+    for (struct str rest = t->attributes, one; rest.len && str_split(&rest, ',', &one);)
+        if (!leaves_out(address, t->config.name, one))
+            buf_printf(&text, "%s%.*s", text.len ? "," : "", STR_ARG(one));
+    const struct rmq_topic_change plain = {t->config, text.len ? need_text(&text) : STR_NULL};
+    if (plain.attributes.len < t->attributes.len)
+        rc = rmq_update_topics(c, address, &plain, 1, err);
+    buf_free(&text);
+    return rc;
+}
+
+/* ---- groups ---- */
+
+static struct kv_pair change_of(struct rmq_client *c, char sign, struct str name, struct str value)
+{
+    return (struct kv_pair){str_from(need(arena_printf(&c->arena, "%c%.*s", sign, STR_ARG(name)))), value};
+}
+
+void rmq_group_as_copy(struct rmq_client *c, struct group_config *g, const struct group_config *there)
+{
+    size_t had = there ? there->attribute_count : 0, n = 0;
+    struct kv_pair *changes = need(arena_alloc(&c->arena, (g->attribute_count + had + 1) * sizeof *changes));
+    for (size_t i = 0; i < g->attribute_count; i++)
+        changes[n++] = change_of(c, '+', g->attributes[i].key, g->attributes[i].value);
+    for (size_t i = 0; i < had; i++)
+        if (str_is_null(group_attribute(g, there->attributes[i].key)))
+            changes[n++] = change_of(c, '-', there->attributes[i].key, STR_LIT(""));
+    g->attributes = changes;
+    g->attribute_count = n;
+}
+
+struct group_config *rmq_groups_lacking(struct rmq_client *c, const struct group_config_wrapper *from,
+                                        const struct group_config_wrapper *there, size_t *n)
+{
+    struct group_config *wanted = need(arena_alloc(&c->arena, (from->group_count + 1) * sizeof *wanted));
+    struct map known = {0};
+    *n = 0;
+    for (size_t i = 0; i < there->group_count; i++)
+        need_ok(map_put(&known, there->groups[i].name, (void *)(uintptr_t)&there->groups[i], NULL));
+    for (size_t i = 0; i < from->group_count; i++) {
+        const struct group_config *g = &from->groups[i], *has = map_get(&known, g->name);
+        if (rmq_is_system_group(g->name) || (has && (group_config_is_default(g) || !group_config_is_default(has))))
+            continue;
+        struct group_config *w = &wanted[(*n)++];
+        *w = has ? *has : *g; /* its other settings may be an operator's, for another topic */
+        w->consume_orderly = g->consume_orderly;
+        w->retry_max_times = g->retry_max_times;
+        w->retry_policy = g->retry_policy;
+        w->attributes = g->attributes;
+        w->attribute_count = g->attribute_count;
+        rmq_group_as_copy(c, w, NULL);
+    }
+    map_free(&known, NULL);
+    return wanted;
+}
+
+int rmq_copy_groups(struct rmq_client *c, const char *address, const struct group_config *groups, size_t n,
+                    struct err *err)
+{
+    int rc = rmq_update_many_groups(c, address, groups, n, err);
+    if (rc == 0 || !is_unsupported(err))
+        return rc;
+    struct group_config *plain = need(arena_alloc(&c->arena, n * sizeof *plain));
+    for (size_t i = 0; i < n; i++) {
+        struct kv_pair *known = need(arena_alloc(&c->arena, (groups[i].attribute_count + 1) * sizeof *known));
+        plain[i] = groups[i];
+        plain[i].attributes = known;
+        plain[i].attribute_count = 0;
+        for (size_t k = 0; k < groups[i].attribute_count; k++)
+            if (!leaves_out(address, groups[i].name, groups[i].attributes[k].key))
+                known[plain[i].attribute_count++] = groups[i].attributes[k];
+    }
+    return rmq_update_many_groups(c, address, plain, n, err);
+}

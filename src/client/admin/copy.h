@@ -1,0 +1,25 @@
+/*
+ * Copies topics and groups to another broker (model/attribute_copy.h). Settings that the broker does not know, as it is
+ * older or Java's, are left out with a warning: a topic or group must not be missing there because of them.
+ * Memory, errors and threads as in client.h.
+ */
+#ifndef CROCKET_CLIENT_ADMIN_COPY_H
+#define CROCKET_CLIENT_ADMIN_COPY_H
+
+#include "client/admin/group.h"
+#include "client/admin/topic.h"
+
+int rmq_copy_topic(struct rmq_client *c, const char *address, const struct rmq_topic_change *t, struct err *err);
+
+/* Turns a group as one broker has it into the request that gives another broker the same. there: what that one has, if
+ * its other attributes are to be removed; else NULL. */
+void rmq_group_as_copy(struct rmq_client *c, struct group_config *g, const struct group_config *there);
+/* Returns the requests that give a broker the groups of `from` that it lacks, and their settings where it has only
+ * the defaults. */
+struct group_config *rmq_groups_lacking(struct rmq_client *c, const struct group_config_wrapper *from,
+                                        const struct group_config_wrapper *there, size_t *n);
+/* Sends the results of these two functions. */
+int rmq_copy_groups(struct rmq_client *c, const char *address, const struct group_config *groups, size_t n,
+                    struct err *err);
+
+#endif

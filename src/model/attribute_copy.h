@@ -1,0 +1,20 @@
+/*
+ * Which attributes of a topic or group go to another broker when a tool or server copies it there.
+ *
+ * Thread-safe.
+ */
+#ifndef CROCKET_MODEL_ATTRIBUTE_COPY_H
+#define CROCKET_MODEL_ATTRIBUTE_COPY_H
+
+#include "base/buf.h"
+#include "model/topic_list.h"
+
+/* Returns whether an attribute of a topic describes one broker, and so is never copied. Groups have none such. */
+bool attribute_is_local(struct str name);
+/* Returns whether an attribute is a setting that Java's brokers and older releases refuse. */
+bool attribute_is_extension(struct str name);
+
+/* Appends the changes that give a new topic these attributes, but for local ones: "+a=1,+b=2". */
+void attributes_write_copy(struct buf *out, const struct kv_pair *pairs, size_t n);
+
+#endif
