@@ -12,7 +12,7 @@ static bool begins_with_one_of(struct str name, const char *const *prefixes)
 
 bool attribute_is_local(struct str name)
 {
-    static const char *const names[] = {QUEUE_PLACES, MOVE_STEP, LEAVING_SINCE, NULL};
+    static const char *const names[] = {ATTRIBUTE_LOCAL, QUEUE_PLACES, MOVE_STEP, LEAVING_SINCE, NULL};
     return begins_with_one_of(name, names);
 }
 

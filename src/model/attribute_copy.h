@@ -9,6 +9,10 @@
 #include "base/buf.h"
 #include "model/topic_list.h"
 
+/* Begins the names of attributes that a broker sets for its own log. Only its replicas get them; requests cannot change
+ * them. */
+#define ATTRIBUTE_LOCAL "local."
+
 /* Returns whether an attribute of a topic describes one broker, and so is never copied. Groups have none such. */
 bool attribute_is_local(struct str name);
 /* Returns whether an attribute is a setting that Java's brokers and older releases refuse. */

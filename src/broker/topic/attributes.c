@@ -133,6 +133,8 @@ struct attributes attributes_requested(struct arena *a, struct attributes now, s
     for (size_t i = 0; i < request.count; i++) {
         const struct kv_pair *p = &request.pairs[i];
         struct str present = value_of(now, p->key);
+        if (str_starts(str_skip(p->key, 1), STR_LIT(ATTRIBUTE_LOCAL))) /* an older tool copies those, too */
+            continue;
         if (attributes_have_signs((struct attributes){p, 1}))
             list[n++] = *p;
         else if (!attribute_is_local(p->key) && (str_is_null(present) || !str_eq(present, p->value)))

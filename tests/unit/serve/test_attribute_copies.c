@@ -76,12 +76,15 @@ static void a_topic_that_is_saved_again_keeps_its_place_and_the_meaning_of_its_t
     const struct caller own = {.peer = &nobody};
     struct topic_config t = TOPIC_CONFIG_DEFAULT(STR_LIT("T")), now;
     struct refusal no;
-    WITH(t, PAIR("reserve.time", "5"), PAIR(LEAVING_SINCE, "9"));
+    WITH(t, PAIR("reserve.time", "5"), PAIR(LEAVING_SINCE, "9"), PAIR("local.some", "7"));
     assert_non_null(topic_put(broker_topics(a.b), &t, &err));
     t.attribute_count = 1;
     assert_true(topics_update(a.b, &own, &t, 1, &no));
+    WITH(t, PAIR("+local.some", "8"), PAIR("-local.some", ""));
+    assert_true(topics_update(a.b, &own, &t, 1, &no));
     assert_true(topic_config_of(broker_topics(a.b), t.name, &tool.arena, &now));
-    assert_true(now.attribute_count == 2 && str_eqz(topic_attribute_get(&now, STR_LIT(LEAVING_SINCE)), "9"));
+    assert_true(now.attribute_count == 3 && str_eqz(topic_attribute_get(&now, STR_LIT("local.some")), "7") &&
+                str_eqz(topic_attribute_get(&now, STR_LIT(LEAVING_SINCE)), "9"));
     WITH(t, PAIR("reserve.time", "5"), PAIR("queue.type", "BatchCQ"));
     assert_false(topics_update(a.b, &own, &t, 1, &no));
     assert_non_null(strstr(no.text, "unchangeable"));
@@ -103,7 +106,7 @@ static void a_copy_has_the_settings_and_nothing_local(void **state)
     assert_true(str_eqz(group_attribute_differing(&there[0], &from[0]), "lane.of"));
     assert_true(str_is_null(group_attribute_differing(&there[0], &there[1])));
     attributes_write_copy(
-        &text, (struct kv_pair[]){PAIR(QUEUE_PLACES, "x"), PAIR("expire.after", "9"), PAIR(MOVE_STEP, "2<1")}, 3);
+        &text, (struct kv_pair[]){PAIR("local.some", "x"), PAIR("expire.after", "9"), PAIR(MOVE_STEP, "2<1")}, 3);
     assert_true(str_eqz(buf_str(&text), "+expire.after=9"));
     buf_free(&text);
 }
