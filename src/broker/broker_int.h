@@ -45,6 +45,7 @@ struct schedule;
 struct stats;
 struct stranded;
 struct table_origins;
+struct retained;
 struct tier;
 struct timer;
 struct transactions;
@@ -111,9 +112,11 @@ struct broker {
     enum get_status (*read_elsewhere)(void *arg, const struct message_place *at, struct buf *record);
     void *read_elsewhere_arg;
     struct workers *cold;
-    struct tier *tier;   /* NULL: tieredStoreEnable is off */
-    struct workers *far; /* threads that read from tiered storage */
-    bool restores;       /* copy of broker_options.restores; unused once the store is open */
+    struct tier *tier;                           /* NULL: tieredStoreEnable is off */
+    struct retained *retained;                   /* messages that outlive the log; NULL with tieredStoreEnable */
+    atomic_int dead_letters, dead_letters_saved; /* see ha/long_lived.h */
+    struct workers *far;                         /* threads that read from tiered storage */
+    bool restores;                               /* copy of broker_options.restores; unused once the store is open */
     /* Bytes of messages that only tiered storage has although it is switched off; computed when the broker starts. */
     int64_t left_in_tier;
     struct background *background;

@@ -60,6 +60,9 @@ static int remove_first(struct store *s, enum retention_cause cause)
         s->checkpointer.kept_end = end;
         return 0;
     }
+    const struct store_keeper *k = s->cleaner.keeper;
+    if (k && clog_segments(s->log) > 1 && (s->cleaner.keep_error = k->keep(k->arg, clog_min(s->log), end)) != 0)
+        return 0;
     int r = clog_remove_first(s->log);
     if (r == -ENOENT)
         LOG(LOG_WARN, "store", "the commit log file %s was deleted by another program: its messages are lost", path);
@@ -100,6 +103,7 @@ static int remove_unneeded(void *arg)
 static bool pause_removing(void *arg, int ms)
 {
     struct store *s = ((struct cleaning_round *)arg)->s;
+    checkpointer_step(s, false); /* the keeper may have taken seconds */
     for (; ms > 0 && !store_stopping(s); ms -= SLICE_MS) {
         struct timespec t = {.tv_nsec = (ms < SLICE_MS ? ms : SLICE_MS) * 1000000L};
         nanosleep(&t, NULL);
@@ -173,7 +177,7 @@ static double log_ratio(struct store *s, int forcibly_percent)
 }
 
 /* Measures the log by the broker's share of its disks, if other brokers use them, too. */
-static void take_share(struct store *s, struct clean_state *state)
+static void take_share(struct store *s, struct clean_state *state, int64_t retained)
 {
     const struct clog_dirs *dirs = clog_dirs(s->log);
     int64_t total, usable;
@@ -183,13 +187,16 @@ static void take_share(struct store *s, struct clean_state *state)
             share += (double)total / s->conf.replicasPerDiskPartition;
     if (share <= 0)
         return;
-    state->share_ratio = (double)(clog_max(s->log) - clog_min(s->log)) / share;
+    state->share_ratio = (double)(clog_max(s->log) - clog_min(s->log) + retained) / share;
     state->file_ratio = (double)clog_segment_size(s->log) / share;
 }
 
 static struct clean_state state_now(struct store *s, const struct clean_rules *rules, bool answered)
 {
     struct clean_state state = {0};
+    const struct store_keeper *k = s->cleaner.keeper;
+    int left = atomic_load_explicit(&s->checkpointer.clean_now, memory_order_relaxed);
+    int64_t retained = k ? k->tend(k->arg, left == MANUAL_ROUNDS) : 0; /* first: it may make room */
     state.age_paused = !store_age_now(s, &state.now_ms);
     time_t seconds = (time_t)(s->fs->now_ms(s->fs) / 1000);
     struct tm tm;
@@ -197,10 +204,9 @@ static struct clean_state state_now(struct store *s, const struct clean_rules *r
     state.hour = tm.tm_hour;
     state.log_ratio = log_ratio(s, rules->forcibly_percent);
     state.queue_ratio = clean_disk_ratio(s->fs, s->conf.storePathRootDir);
-    take_share(s, &state);
+    take_share(s, &state, retained);
     state.no_room = is_short_of_room(s);
     state.was_full = atomic_load(&s->flags) & STORE_DISK_FULL;
-    int left = atomic_load_explicit(&s->checkpointer.clean_now, memory_order_relaxed);
     state.manual = left > 0;
     if (left == MANUAL_ROUNDS || (left > 0 && !answered))
         atomic_store_explicit(&s->checkpointer.clean_now, left - 1, memory_order_relaxed);
@@ -296,6 +302,17 @@ static bool empty_trash(struct store *s)
     return was_full && i > 0;
 }
 
+/* Messages that outlive the log go last: when the disk on which they are is so full that sends are refused, and the log
+ * has nothing more to give. */
+static bool force_keeper(struct store *s, const struct cleaning_round *r, const struct clean_outcome *out)
+{
+    const struct store_keeper *k = s->cleaner.keeper;
+    return k && out->full && out->at_once && out->removed == 0 &&
+           r->state.queue_ratio > disk_limit_oldest(r->rules.forcibly_percent) &&
+           (clog_segments(s->log) <= 1 || s->cleaner.keep_error == -ENOSPC) &&
+           k->make_room(k->arg, clog_segment_size(s->log));
+}
+
 /* Returns whether it has made room. */
 static bool remove_files(struct store *s)
 {
@@ -308,7 +325,9 @@ static bool remove_files(struct store *s)
     /* If files were dropped, nothing else is deleted now: the next round measures how much space that has freed. */
     int removed = drop_deleted(s, r.state.no_room || r.state.was_full || clean_is_forced(&r.rules, &r.state));
     if (removed == 0) {
+        s->cleaner.keep_error = 0;
         struct clean_outcome out = clean_round(&r.rules, &r.state, &hands);
+        out.removed += force_keeper(s, &r, &out);
         take_outcome(s, &r.state, &out);
         removed = out.removed;
     }
@@ -341,6 +360,16 @@ void store_clean_now(struct store *s)
 {
     atomic_store_explicit(&s->checkpointer.clean_now, MANUAL_ROUNDS, memory_order_relaxed);
     repeater_wake(&s->threads[STORE_CHECKPOINTER]);
+}
+
+void store_set_keeper(struct store *s, const struct store_keeper *keeper)
+{
+    s->cleaner.keeper = keeper;
+}
+
+void store_trim_queues(struct store *s)
+{
+    (void)queues_truncate_front(s, clog_min(s->log));
 }
 
 void store_retention_attach(struct store *s, retention_deleted_fn *deleted, void *arg)

@@ -20,6 +20,21 @@ enum retention_cause {
 /* Called on the checkpointer's thread when the log file [from, to) is given up. Must not block. */
 typedef void retention_deleted_fn(void *arg, int64_t from, int64_t to, enum retention_cause cause);
 
+/* Keeps messages that outlive their log file on the same disk (tier/retained.h). Called on the checkpointer's thread. */
+struct store_keeper {
+    void *arg;
+    /* Makes what it keeps of the log file [from, to) durable. Returns 0, or a negative errno value: the file stays. */
+    int (*keep)(void *arg, int64_t from, int64_t to);
+    /* Called in each round of cleaning; now: an administrator has asked for that. Returns how many bytes it has. */
+    int64_t (*tend)(void *arg, bool now);
+    /* Deletes about so many bytes of its oldest messages. False: it has none. */
+    bool (*make_room)(void *arg, int64_t bytes);
+};
+
+/* Call before store_start. The keeper must exist until store_close has returned. */
+void store_set_keeper(struct store *s, const struct store_keeper *keeper);
+/* For the keeper: lets the queues begin with the oldest log file now, and not only at the end of the round. */
+void store_trim_queues(struct store *s);
 /* From now on an expired file is deleted only after store_retention_answer. Call before store_start. */
 void store_retention_attach(struct store *s, retention_deleted_fn *deleted, void *arg);
 /* Takes the question: returns the end of the expired file that is kept until there is an answer; 0: there is none. */

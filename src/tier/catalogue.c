@@ -12,7 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { FOOTER_FILE_MAX = PART_FOOTER_MAX + PART_TAIL, KEY_MAX = 255 + 4, DELETED_MAX = 64 << 20 };
+enum { FOOTER_FILE_MAX = PART_FOOTER_MAX + PART_TAIL, KEY_MAX = 255 + 4 };
 
 #define DELETED CATALOGUE_DELETED
 
@@ -237,7 +237,7 @@ static void remove_part(struct catalogue *c, size_t i)
 static bool is_replaced(const struct catalogue *c, int64_t from, int64_t to, int32_t generation)
 {
     const struct part new = {.from = from, .to = to, .generation = generation};
-    for (size_t i = c->n; i > 0; i--)
+    for (size_t i = c->n; i > 0 && c->parts[i - 1]->to >= to; i--)
         if (replaces(c->parts[i - 1], &new))
             return true;
     return false;
@@ -245,7 +245,7 @@ static bool is_replaced(const struct catalogue *c, int64_t from, int64_t to, int
 
 static void drop_replaced(struct catalogue *c, const struct part *by)
 {
-    for (size_t i = c->n; i > 0; i--) {
+    for (size_t i = c->n; i > 0 && c->parts[i - 1]->to >= by->from; i--) {
         struct part *old = c->parts[i - 1];
         if (old == by || !replaces(by, old))
             continue;
@@ -412,7 +412,7 @@ static int load_deleted(struct catalogue *c)
     char path[FS_PATH_SIZE], *text;
     size_t n;
     int r = fs_path(path, "%s/" DELETED, c->dir);
-    if (r || (r = fs_load(c->fs, path, DELETED_MAX, &text, &n)))
+    if (r || (r = fs_load(c->fs, path, CATALOGUE_DELETED_MAX, &text, &n)))
         return r == -ENOENT ? 0 : r;
     deleted_topics_read(&c->deleted, str_make(text, n));
     free(text);

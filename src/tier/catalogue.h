@@ -23,7 +23,7 @@
 
 #include <stdatomic.h>
 
-enum { PART_NAME = 64 };
+enum { PART_NAME = 64, CATALOGUE_DELETED_MAX = 64 << 20 };
 
 struct part {
     atomic_int refs;

@@ -4,7 +4,8 @@
  * local disk, and a new part is built from that file. Both happen after the grace period (grace.c).
  *
  * The newest part is never deleted, because its name tells how far the log is saved. While it has no valid messages,
- * the other parts also stay: either no messages were sent for a long time, or the clock is wrong.
+ * the other parts also stay: either no messages were sent for a long time, or the clock is wrong. Neither applies to
+ * retained messages, whose parts do not cover the log.
  */
 #include "tier/tier_int.h"
 
@@ -114,17 +115,18 @@ static int expire_part(struct tier *t, struct part *p, struct err *err)
     catalogue_drop(t->catalogue, str_from(p->name));
     if (tier_remove_part(t, str_from(p->name), err))
         return -1;
-    LOG(LOG_INFO, "tier", "deleted the expired part %s from tiered storage", p->name);
+    LOG(LOG_INFO, "tier", "deleted the expired part %s from %s", p->name, t->retained ? t->dir : "tiered storage");
     return 1;
 }
 
 int tier_expire(struct tier *t, struct err *err)
 {
     struct part *p;
-    int r = tier_look(t, err);
-    if (r || !newest_counts(t))
+    size_t stay = t->retained ? 0 : 1;
+    int r = stay ? tier_look(t, err) : 0;
+    if (r || (stay && !newest_counts(t)))
         return r;
-    for (size_t i = catalogue_count(t->catalogue); r == 0 && i > 1 && !atomic_load(&t->given_up); i--) {
+    for (size_t i = catalogue_count(t->catalogue); r == 0 && i > stay && !atomic_load(&t->given_up); i--) {
         if ((p = catalogue_newest(t->catalogue, i - 1)) == NULL)
             continue;
         if (p->from >= t->expire_from) {

@@ -40,8 +40,7 @@ static void add_name(void *arg, struct str name, int64_t size)
         n->no_memory = true;
 }
 
-/* Reads the end of the object until the whole footer is in *out. */
-static int fetch_footer(struct tier *t, const char *part, int64_t size, struct buf *out, struct err *err)
+int tier_fetch_footer(struct tier *t, const char *part, int64_t size, struct buf *out, struct err *err)
 {
     char name[FS_PATH_SIZE];
     int64_t want = size < END_GUESS ? size : END_GUESS;
@@ -91,7 +90,7 @@ static int has_last_record(struct tier *t, const struct map_slot *name, int64_t 
         part_release(known);
     } else {
         snprintf(part, sizeof part, "%.*s", STR_ARG(name->key));
-        int r = fetch_footer(t, part, (int64_t)(uintptr_t)name->value, &bytes, err);
+        int r = tier_fetch_footer(t, part, (int64_t)(uintptr_t)name->value, &bytes, err);
         if (r == 0)
             r = part_footer_read(&f, buf_str(&bytes), err);
         buf_free(&bytes);
@@ -165,7 +164,7 @@ static int take_in(struct tier *t, struct str name, int64_t size, struct lacks *
     struct buf footer = {0};
     char part[PART_NAME];
     snprintf(part, sizeof part, "%.*s", STR_ARG(name));
-    int r = fetch_footer(t, part, size, &footer, err);
+    int r = tier_fetch_footer(t, part, size, &footer, err);
     if (r == 0)
         r = catalogue_add(t->catalogue, name, buf_str(&footer), err) < 0 ? -1 : 0;
     buf_free(&footer);
@@ -221,6 +220,8 @@ int tier_remove_part(struct tier *t, struct str name, struct err *err)
     char part[PART_NAME], path[FS_PATH_SIZE];
     snprintf(part, sizeof part, "%.*s", STR_ARG(name));
     tier_name(t, TIER_PARTS, part, path);
+    if (t->retained) /* a footer that came back without its part would make consumers wait */
+        (void)t->fs->sync_dir(t->fs, t->dir);
     return bucket_remove(t->bucket, path, err);
 }
 
@@ -234,7 +235,7 @@ static int remove_replaced(struct tier *t, const struct map *there, struct str n
     struct part *by = catalogue_find_log(t->catalogue, end_of(name) - 1);
     int64_t size = by ? (int64_t)(uintptr_t)map_get(there, str_from(by->name)) : 0;
     int r = 0;
-    if (size && strcmp(by->name, checked) != 0 && (r = fetch_footer(t, by->name, size, &footer, err)) == 0) {
+    if (size && strcmp(by->name, checked) != 0 && (r = tier_fetch_footer(t, by->name, size, &footer, err)) == 0) {
         part_name_write(read_back, by->from, by->to, by->generation, buf_str(&footer));
         if (strcmp(read_back, by->name) == 0)
             memcpy(checked, read_back, PART_NAME);
@@ -312,14 +313,15 @@ int tier_look(struct tier *t, struct err *err)
     if (r == 0 && (n.no_memory || (sorted == NULL && n.there.count)))
         r = err_set(err, ENOMEM, "out of memory for the names of %zu parts", n.there.count);
     /* A folder without parts may just lack its file system, which is not mounted. */
-    if (r == 0 && n.there.count == 0 && catalogue_count(t->catalogue))
+    if (r == 0 && n.there.count == 0 && catalogue_count(t->catalogue) && t->retained == NULL)
         r = err_set(err, ENOENT,
                     "%s is empty, but had messages; mount it, or remove the folder %s to start from scratch", t->prefix,
                     t->dir);
-    if (r == 0 && t->store && (r = compare(t, &n.there, is_master, &end, err)) && err->code == EEXIST)
+    if (r == 0 && t->store && t->retained == NULL && (r = compare(t, &n.there, is_master, &end, err)) &&
+        err->code == EEXIST)
         note_safe_end(t, promotions, -1);
     if (r == 0)
-        r = take_over(t, &n.there, sorted, t->store && is_master, &l, err);
+        r = take_over(t, &n.there, sorted, t->retained || (t->store && is_master), &l, err);
     if (r == 0) {
         note_safe_end(t, promotions, l.save_again >= 0 && l.save_again < end ? l.save_again : end);
         note_lacks(t, &l);

@@ -370,7 +370,7 @@ enum older_found pieces_find(struct pieces *p, const struct row *r, uint32_t num
         x->used_ms = clock_mono_ms();
         list_del(&x->node);
         list_add_tail(&p->used, &x->node);
-        *out = (struct store_piece){x->segment, x->entries, x->n, x};
+        *out = (struct store_piece){x->segment, x->entries, x->n, x, p->t->retained ? r->queue->first : 0};
     }
     pthread_mutex_unlock(&p->lock);
     if (first)

@@ -5,8 +5,10 @@
 #include "os/clock.h"
 #include "store/age_clock.h"
 #include "store/deletion.h"
+#include "store/queue/consumequeue.h"
 #include "store/replica.h"
 #include "tier/pieces.h"
+#include "tier/retained_int.h"
 #include "tier/snapshots.h"
 
 #include <errno.h>
@@ -48,9 +50,11 @@ bool tier_refresh(struct tier *t)
 
 void tier_set_knows_all(struct tier *t, bool knows)
 {
+    pthread_mutex_lock(&t->lock);
     atomic_store(&t->knows_all, knows);
     if (t->store)
-        store_set_older_unknown(t->store, !knows);
+        store_set_older_unknown(t->store, !knows || t->replica_unlisted);
+    pthread_mutex_unlock(&t->lock);
 }
 
 bool tier_save_deleted(struct tier *t)
@@ -235,14 +239,17 @@ static int64_t needed_from(void *arg, struct str topic, int32_t id)
 
 static int64_t oldest_other(void *arg)
 {
-    return snapshots_oldest(((const struct tier *)arg)->snapshots);
+    const struct tier *t = arg;
+    /* Another replica may still send parts of any age. */
+    return t->retained ? 0 : snapshots_oldest(t->snapshots);
 }
 
 static void begins(void *arg, struct str topic, int32_t id, int64_t offset)
 {
     const struct tier *t = arg;
     struct cq *q = t->store ? store_queue(t->store, topic, id, false) : NULL;
-    if (q)
+    /* While older messages are read from a replica, it tells when they have expired. */
+    if (q && !(t->retained && atomic_load(&t->retained->replica) && offset > cq_older_min(q)))
         store_set_older_min(q, offset);
 }
 
@@ -281,25 +288,37 @@ static int load(struct tier *t, struct err *err)
     return lacks < 0 ? -1 : tier_load_ends(t, err);
 }
 
-struct tier *tier_new(const struct tier_conf *conf, const struct tier_host *host, const struct fs *fs, struct err *err)
+struct tier *tier_make(const struct tier_conf *conf, const struct tier_host *host, const struct fs *fs,
+                       struct retained *retained, struct err *err)
 {
     struct tier *t = calloc(1, sizeof *t);
     const char *root = conf->store->storePathRootDir;
     if (t == NULL)
         return err_set(err, ENOMEM, "out of memory") ? NULL : t;
-    *t = (struct tier){.conf = *conf, .host = *host, .fs = fs, .safe_end = -1, .save_again = -1};
+    *t = (struct tier){.conf = *conf, .host = *host, .fs = fs, .retained = retained, .safe_end = -1, .save_again = -1};
     t->older = tier_hook(t);
     pthread_mutex_init(&t->lock, NULL);
     repeater_init(&t->thread);
     const struct catalogue_rules rules = {t, keep_ms, needed_from, oldest_other, begins};
-    bool ok = asprintf(&t->prefix, "%s/%s", conf->cluster, conf->broker) > 0 &&
-              asprintf(&t->dir, "%s/tier", root) > 0 && asprintf(&t->config, "%s/config", root) > 0;
+    bool ok = (retained ? asprintf(&t->prefix, RETAINED_FOLDER)
+                        : asprintf(&t->prefix, "%s/%s", conf->cluster, conf->broker)) > 0 &&
+              asprintf(&t->dir, "%s/%s", root, retained ? RETAINED_FOLDER : "tier") > 0 &&
+              asprintf(&t->config, "%s/config", root) > 0;
     t->catalogue = ok ? catalogue_new(fs, t->dir, &rules) : NULL;
     t->pieces = pieces_new(t, conf->memory);
     t->snapshots = snapshots_new();
     if (t->catalogue == NULL || t->pieces == NULL || t->snapshots == NULL)
         err_set(err, ENOMEM, "out of memory for tiered storage");
-    else if ((t->bucket = open_bucket(t, err)) != NULL && load(t, err) == 0)
+    else if ((t->bucket = open_bucket(t, err)) != NULL)
+        return t;
+    tier_free(t);
+    return NULL;
+}
+
+struct tier *tier_new(const struct tier_conf *conf, const struct tier_host *host, const struct fs *fs, struct err *err)
+{
+    struct tier *t = tier_make(conf, host, fs, NULL, err);
+    if (t == NULL || load(t, err) == 0)
         return t;
     tier_free(t);
     return NULL;
@@ -367,14 +386,19 @@ static void repeat_revocation(void *arg, const struct store_deletion *d)
     catalogue_forget(((struct tier *)arg)->catalogue, d->name, -d->time);
 }
 
+void tier_repeat_deletions(struct tier *t)
+{
+    store_each_revoked(t->store, repeat_revocation, t);
+    store_each_deletion(t->store, t->older.forget, t);
+}
+
 void tier_attach(struct tier *t, struct store *s)
 {
     t->store = s;
     /* The log is deleted only as far as it is saved, so parts that end before it are not all there are. */
     int64_t log_min = store_log_begin(s);
     tier_set_knows_all(t, atomic_load(&t->knows_all) && (log_min == 0 || catalogue_end(t->catalogue) >= log_min));
-    store_each_revoked(s, repeat_revocation, t);
-    store_each_deletion(s, t->older.forget, t);
+    tier_repeat_deletions(t);
     if (!store_rebuilding(s)) /* while queues are rebuilt, they only seem to be empty */
         tier_rebuilt(t);
     (void)tier_refresh(t);

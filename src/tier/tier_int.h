@@ -12,6 +12,7 @@
 #include "tier/tier.h"
 
 struct pieces;
+struct retained;
 struct snapshots;
 
 struct tier {
@@ -19,6 +20,7 @@ struct tier {
     struct tier_host host;
     const struct fs *fs;
     struct store *store;
+    struct retained *retained; /* set if the parts are those of retained.h, in the folder of the store */
     struct store_tier_hook older;
     struct bucket *bucket;
     struct catalogue *catalogue;
@@ -36,11 +38,12 @@ struct tier {
     atomic_bool snapshots_are_old; /* they have to be listed again: the master has changed, or a topic has come back */
     pthread_mutex_t lock;          /* protects the members up to `promotions` */
     struct tier_stats stats;
-    bool put_fails;      /* the last put failed; a successful get does not clear this */
-    int64_t safe_end;    /* the log may be deleted below this offset; -1: it may not be deleted */
-    struct err lacks;    /* a part that is missing or damaged; code 0: none */
-    int64_t lacks_since; /* wall clock ms */
-    int promotions;      /* number of times that the broker became master */
+    bool put_fails;        /* the last put failed; a successful get does not clear this */
+    int64_t safe_end;      /* the log may be deleted below this offset; -1: it may not be deleted */
+    struct err lacks;      /* a part that is missing or damaged; code 0: none */
+    int64_t lacks_since;   /* wall clock ms */
+    bool replica_unlisted; /* see retained_set_replica */
+    int promotions;        /* number of times that the broker became master */
 
     /* The members below are used only by the thread that saves the log (save.c, tables.c, expire.c). */
     bool was_master;
@@ -59,6 +62,10 @@ struct tier {
     int64_t pause_ms; /* pause after failures */
 };
 
+/* Creates a tier without reading anything. retained: NULL for tiered storage. */
+struct tier *tier_make(const struct tier_conf *conf, const struct tier_host *host, const struct fs *fs,
+                       struct retained *retained, struct err *err);
+void tier_repeat_deletions(struct tier *t); /* tells the catalogue of all deletions that the store knows */
 struct store_tier_hook tier_hook(struct tier *t);
 
 /* Builds the name of an object: PREFIX/FOLDER/NAME. */
@@ -85,6 +92,8 @@ void tier_count(struct tier *t, bool put, int64_t bytes, const struct err *faile
 /* Updates the catalogue from the names in the bucket. Returns -1 with err, also if the messages in the bucket belong to
  * another log: a master must then neither write nor delete anything. */
 int tier_look(struct tier *t, struct err *err);
+/* Reads the footer and the tail of a part with this size. */
+int tier_fetch_footer(struct tier *t, const char *part, int64_t size, struct buf *out, struct err *err);
 /* Saves the next part of the log. Returns 1 if there may be more to save, 0 if there is nothing to save yet, or -1 with
  * err. */
 int tier_save_log(struct tier *t, struct err *err);

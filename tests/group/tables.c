@@ -113,6 +113,8 @@ static bool serve_data(struct broker *b, struct question *q, struct refusal *no)
         return replica_compacted(b, &replica, &q->piece, &q->text, no);
     case REQ_GET_LOG_RECORDS:
         return replica_records(b, &replica, &q->piece, &q->text, no);
+    case REQ_GET_RETAINED:
+        return replica_retained(b, &replica, q->topic, q->offset, &q->text, no);
     case REQ_GET_MAX_OFFSET:
         return offset_answer(b, &replica, &end, &q->offset, no);
     case REQ_GET_OLDEST_WAITING:
@@ -350,6 +352,17 @@ int rmq_replica_records(struct rmq_client *c, const char *address, int32_t code,
     q->piece = (struct replica_piece){copy_of(h->topic), h->queue_id, h->offset, h->time, h->max_bytes};
     int r = ask(c, address, q, err);
     *out = (struct rmq_records){{q->piece.next, s->from, s->end, s->compacted, s->doubtful}, buf_str(&q->text)};
+    return r;
+}
+
+int rmq_retained(struct rmq_client *c, const char *address, const struct retained_req *h, struct str *out,
+                 struct err *err)
+{
+    struct question *q = question(REQ_GET_RETAINED);
+    q->topic = str_is_null(h->part) ? STR_NULL : copy_of(h->part);
+    q->offset = h->offset;
+    int r = ask(c, address, q, err);
+    *out = buf_str(&q->text);
     return r;
 }
 

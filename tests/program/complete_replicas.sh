@@ -1,5 +1,5 @@
 #!/bin/sh
-# What outlives the commit log reaches a replaced machine: the keys of a compaction topic, and where queues without messages continue.
+# What outlives the commit log reaches a replaced machine: the keys of a compaction topic, a long-lived topic, dead letters, and where queues without messages continue.
 # A replica gets back a queue that it has lost. Then it deletes log files that the master still promises. That is a finding; as master it reads them from the former master,
 # and its consumers wait while that one is away.
 # usage: complete_replicas.sh CROCKET
@@ -41,6 +41,13 @@ log_begins_later() { [ ! -e "data$1/commitlog/$2" ]; }
 first_file() { find "data$1/commitlog" -type f -printf '%f\n' | sort | head -n 1; }
 fill() { for _ in $(seq 50); do printf '%050000d\n' 0; done | "$crocket" send "$1" -q || exit; }
 
+has_all() { [ "$("$crocket" tail "$1" --from-beginning --end --format '%s\n' | xargs)" = "$(seq 25 | xargs)" ]; }
+
+long_lived() {
+    "$crocket" admin updateTopic -c DefaultCluster -t "$1" -r 1 -w 1 -a +reserve.time=8760 >/dev/null || exit
+    seq 25 | "$crocket" send "$1" -q || exit
+}
+
 # expire NUMBER
 expire() {
     first=$(first_file "$1")
@@ -57,6 +64,9 @@ for topic in quiet filler; do "$crocket" admin updateTopic -c DefaultCluster -t 
 "$crocket" admin updateTopic -c DefaultCluster -t table -r 1 -w 1 -a +cleanup.policy=COMPACTION >/dev/null || exit
 for key in $(seq 12); do "$crocket" send table -q --key "$key" -m "$key" || exit; done
 seq 30 | "$crocket" send quiet -q || exit
+long_lived audit
+"$crocket" admin updateTopic -c DefaultCluster -t %DLQ%shop -r 1 -w 1 >/dev/null || exit
+seq 25 | "$crocket" send %DLQ%shop -q || exit
 fill filler
 expire 1
 
@@ -70,6 +80,7 @@ await is_master 2
 keys=$("$crocket" consume table -g reads --count 12 --timeout 20s | wc -l)
 [ "$keys" -eq 12 ] || fail "the new replica has $keys of 12 keys"
 "$crocket" admin topicStatus -t quiet | grep -qE '^b +0 +30 +30' || fail 'the queue does not continue at 30'
+for topic in audit %DLQ%shop; do has_all $topic || fail "the new replica lacks messages of $topic"; done
 
 # A group of two new brokers, of which the second loses a queue, and then keeps nothing.
 kill $second_broker
@@ -93,6 +104,7 @@ start 4 fileReservedTime=0
 await test -d data4/consumequeue/lost
 await in_sync 2
 "$crocket" admin updateTopic -c DefaultCluster -t orders -r 1 -w 1 >/dev/null || exit
+long_lived bills
 fill orders
 expire 4
 await finds replica-log-shorter
@@ -101,6 +113,7 @@ wait $third_broker
 await is_master 4
 "$crocket" consume orders -g slow --count 1 --timeout 2s >early 2>&1
 [ $? -eq 1 ] || fail "the consumer did not wait for the replica that has its messages: $(cut -c -200 early)"
+has_all bills || fail 'a long-lived topic waits for the other replica'
 start 3
 got=$("$crocket" consume orders -g slow --count 50 --timeout 40s | wc -l)
 [ "$got" -eq 50 ] || fail "the group got $got of 50 messages"

@@ -5,6 +5,7 @@
 #include "os/mapping.h"
 #include "store/queue/consumequeue.h"
 #include "store/read/listed.h"
+#include "tier/retained.h"
 
 enum { PIECE_BYTES = 1 << 20, PIECE_MESSAGES = 1024 };
 
@@ -139,4 +140,14 @@ bool replica_records(struct broker *b, const struct caller *c, struct replica_pi
     while (out->len < bytes_of(p) && add_records(b, q, p, out))
         continue;
     return buf_ok(out) || not_now(no, "out of memory for messages");
+}
+
+bool replica_retained(struct broker *b, const struct caller *c, struct str part, int64_t offset, struct buf *out,
+                      struct refusal *no)
+{
+    struct err err;
+    if (!may_read(c, STR_NULL, no) || !caller_may(c, MAY_GET, RESOURCE_TOPIC, STR_NULL, no))
+        return false;
+    return b->retained == NULL || retained_export(b->retained, part, offset, PIECE_BYTES, out, &err) == 0 ||
+           not_now(no, err.text);
 }

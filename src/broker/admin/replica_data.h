@@ -38,5 +38,8 @@ bool replica_compacted(struct broker *b, const struct caller *c, struct replica_
  * its first offset there. */
 bool replica_records(struct broker *b, const struct caller *c, struct replica_piece *p, struct buf *out,
                      struct refusal *no);
+/* Appends a piece of a part with retained messages, or with a null name the list of the parts (tier/retained.h). */
+bool replica_retained(struct broker *b, const struct caller *c, struct str part, int64_t offset, struct buf *out,
+                      struct refusal *no);
 
 #endif

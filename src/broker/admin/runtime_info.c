@@ -8,11 +8,13 @@
 #include "broker/broker_int.h"
 #include "broker/counts/own_troubles.h"
 #include "broker/counts/stats.h"
+#include "broker/ha/long_lived.h"
 #include "broker/schedule/schedule.h"
 #include "broker/timer/timer.h"
 #include "message/delay_level.h"
 #include "model/client_library.h"
 #include "os/clock.h"
+#include "tier/retained.h"
 #include "tier/tier.h"
 #include <inttypes.h>
 #include <stdarg.h>
@@ -131,6 +133,10 @@ static void put_tier(struct jw *w, const struct broker *b)
     struct tier_stats st;
     if (b->left_in_tier)
         put_info(w, "tieredStoreLeftBytes", "%" PRId64, b->left_in_tier);
+    if (b->retained && retained_bytes(b->retained))
+        put_info(w, "retainedBytes", "%" PRId64, retained_bytes(b->retained));
+    if (long_lived_dead_letter_hours(b))
+        put_info(w, "deadLetterReservedTime", "%" PRId64, long_lived_dead_letter_hours(b));
     if (b->tier == NULL)
         return;
     tier_stats(b->tier, &st);

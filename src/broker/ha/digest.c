@@ -6,9 +6,11 @@
 
 #include "base/need.h"
 #include "broker/broker_int.h"
+#include "broker/ha/long_lived.h"
 #include "broker/ha/replicas_int.h"
 #include "broker/timer/timer.h"
 #include "broker/topic/topic_manager.h"
+#include "tier/retained.h"
 
 enum {
     VERSION = 1, /* raise it with any change of what is summed, such as a new field of topics */
@@ -51,6 +53,8 @@ int digest_make(struct broker *b, bool all, struct digest *d, struct err *err)
     d->master = broker_is_master(b);
     d->follows = digest_master(b, master);
     d->promise = promise_of(b);
+    d->retained = b->retained ? retained_digest(b->retained) : 0;
+    d->dead_letters = long_lived_dead_letter_hours(b) > 0;
     if (store_digest(b->store, all, &d->store, err))
         return -1;
     d->has_timers = b->timer && timer_digest(b, d->store.range.end, d->due_after_ms, &d->timers);
@@ -99,7 +103,8 @@ void digest_write(struct jw *w, const struct digest *d)
     jw_members(w, JW("version", VERSION), JW("logBegin", d->store.range.begin), JW("logEnd", d->store.range.end),
                JW("dueAfter", d->due_after_ms), JW("promisedOffset", d->promise.begin),
                JW("promisedSince", d->promise.since_ms), JW_BOOL("master", d->master), JW_BOOL("follows", d->follows),
-               JW("examined", (int64_t)d->store.examined));
+               JW("examined", (int64_t)d->store.examined), JW("retained", d->retained),
+               JW("deadLetters", d->dead_letters));
     write_sums(w, "queues", d->store.sums, DIGEST_BUCKETS);
     write_sums(w, "tables", d->tables, DIGEST_TABLES);
     if (d->has_timers)
@@ -113,6 +118,8 @@ bool digest_read(const struct json *doc, struct digest *out)
         .store.range = {json_i64(doc, "logBegin", -1), json_i64(doc, "logEnd", -1)},
         .due_after_ms = json_i64(doc, "dueAfter", -1),
         .promise = {json_i64(doc, "promisedOffset", -1), json_i64(doc, "promisedSince", -1)},
+        .retained = json_i64(doc, "retained", 0),
+        .dead_letters = (int)json_i64(doc, "deadLetters", -1),
         .master = json_bool(doc, "master", false),
         .follows = json_bool(doc, "follows", false),
     };

@@ -26,8 +26,10 @@ struct digest {
     uint64_t timers;
     uint64_t tables[DIGEST_TABLES];
     struct log_promise promise;
-    bool master;  /* the broker is the master */
-    bool follows; /* the broker is a replica that copies its master's log */
+    int64_t retained; /* retained_digest */
+    int dead_letters; /* 1: it keeps dead letters longer than the log; 0: it does not; -1: an older release */
+    bool master;      /* the broker is the master */
+    bool follows;     /* the broker is a replica that copies its master's log */
 };
 
 /* Fills in the digest for d->store.range and d->due_after_ms. all: as in store_digest. */
@@ -49,7 +51,7 @@ void digest_state_free(struct digest_state *d);
 enum completeness {
     UNVERIFIED, /* not compared since the store was opened */
     COMPLETE,
-    FETCHES, /* lacks what outlives the commit log: ends of queues, compaction logs */
+    FETCHES, /* lacks what outlives the commit log: ends of queues, compaction logs, retained messages */
     DIFFERS, /* lacks something else */
 };
 void digest_set_completeness(struct broker *b, enum completeness c);

@@ -16,6 +16,7 @@
 #include "broker/filter/consumer_filter.h"
 #include "broker/filter/filter_servers.h"
 #include "broker/ha/deletions.h"
+#include "broker/ha/long_lived.h"
 #include "broker/ha/table_origins.h"
 #include "broker/life/retention.h"
 #include "broker/lite/lite.h"
@@ -113,6 +114,7 @@ void background_step(struct background *bg)
             LOG_LIMITED(LOG_ERROR, "broker", "%s", err.text);
     }
     retention_step(b);
+    long_lived_save(b);
     table_origins_save(b, false);
     lite_step(b->lite);
 }

@@ -24,6 +24,7 @@
 #include "broker/group/subscription_group.h"
 #include "broker/ha/deletions.h"
 #include "broker/ha/epochs.h"
+#include "broker/ha/long_lived.h"
 #include "broker/ha/oldest_waiting.h"
 #include "broker/ha/replicas.h"
 #include "broker/ha/table_origins.h"
@@ -56,6 +57,7 @@
 #include "os/fs.h"
 #include "os/thread.h"
 #include "store/replica.h"
+#include "tier/retained.h"
 #include "tier/tier.h"
 #include <errno.h>
 #include <stdio.h>
@@ -161,6 +163,8 @@ static void on_rebuilt(void *arg)
     struct err err;
     if (b->tier)
         tier_rebuilt(b->tier);
+    if (b->retained)
+        retained_rebuilt(b->retained);
     undeletes_rebuilt(b->undeletes);
     if (services_load(b, services_of(b), &err) < 0 || services_start(b, services_of(b), &err) < 0) {
         broker_die(b, err.text);
@@ -289,6 +293,8 @@ static int open_files(struct broker *b, struct err *err)
     b->history = broker_history_new(b);
     b->lite = lmq && b->store_conf->enableMultiDispatch ? lite_new(b) : NULL;
     retention_attach(b);
+    if (long_lived_open(b, err))
+        return -1;
     consumer_filters_set_store(b->filters, b->store);
     offset_set_store(b->offsets, b->store);
     consumer_on_change(b->consumers, tell_consumer_ids_changed, b);
@@ -458,11 +464,13 @@ void broker_free(struct broker *b)
     cold_readers_free(b->far);
     if (b->tier)
         tier_close(b->tier);
+    retained_close(b->retained);
     /* The store is closed before the loops are freed, since it notifies the loops of its last flush. */
     if (b->store)
         store_close(b->store);
     b->store = NULL;
     tier_free(b->tier);
+    retained_free(b->retained);
     net_pool_run_posted(b->pool);
     for (unsigned i = 0; i < NET_MAX_LOOPS; i++)
         broker_loop_free(b->loops[i]);

@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "broker/broker_int.h"
+#include "broker/ha/long_lived.h"
 #include "broker/loop/queue_read.h"
 #include "broker/topic/topic_manager.h"
 #include "os/fs.h"
@@ -21,9 +22,14 @@ static int64_t keep_ms(void *arg, struct str topic)
     const struct topic *t = topic_find(b->topics, topic);
     if (t == NULL) /* the table may be lost, or not copied yet; the messages of a deleted topic go anyway */
         return -1;
-    int64_t hours = atomic_load(&t->reserve_hours);
-    if (hours < 0)
+    int64_t own = atomic_load(&t->retention_ms), hours = atomic_load(&t->reserve_hours);
+    if (own >= 0)
+        return own;
+    if (hours < 0) {
         hours = b->conf->tieredStoreFileReservedTime;
+        if (t->dlq && hours < long_lived_dead_letter_hours(b))
+            hours = long_lived_dead_letter_hours(b);
+    }
     return hours > INT64_MAX / HOUR_MS ? -1 : hours * HOUR_MS;
 }
 

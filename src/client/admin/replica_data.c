@@ -31,3 +31,13 @@ int rmq_replica_records(struct rmq_client *c, const char *address, int32_t code,
     out->records = response.body.len ? arena_str(&c->arena, response.body) : STR_LIT("");
     return str_is_null(out->records) ? rmq_no_memory(err) : 0;
 }
+
+int rmq_retained(struct rmq_client *c, const char *address, const struct retained_req *h, struct str *out,
+                 struct err *err)
+{
+    struct rem_command response;
+    if (rmq_ask(c, address, &(struct request){REQ_GET_RETAINED, &retained_req_schema, h, STR_NULL}, &response, err))
+        return -1;
+    *out = response.body.len ? arena_str(&c->arena, response.body) : STR_LIT("");
+    return str_is_null(*out) ? rmq_no_memory(err) : 0;
+}

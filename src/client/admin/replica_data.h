@@ -21,5 +21,7 @@ struct rmq_records {
 /* code: REQ_GET_COMPACTED_RECORDS or REQ_GET_LOG_RECORDS. */
 int rmq_replica_records(struct rmq_client *c, const char *address, int32_t code, const struct replica_records_req *h,
                         struct rmq_records *out, struct err *err);
+int rmq_retained(struct rmq_client *c, const char *address, const struct retained_req *h, struct str *out,
+                 struct err *err);
 
 #endif

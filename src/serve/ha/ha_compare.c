@@ -18,6 +18,7 @@
 #include "base/array.h"
 #include "base/log.h"
 #include "broker/broker.h"
+#include "broker/ha/long_lived.h"
 #include "client/admin/replica_data.h"
 #include "os/clock.h"
 #include "store/compacted.h"
@@ -272,6 +273,7 @@ enum compared ha_compare(struct comparison *c, struct err *err)
     }
     c->promise = theirs.promise;
     c->has_promise = true;
+    long_lived_heard(c->broker, theirs.master, theirs.dead_letters);
     if (digest_make(c->broker, c->member->unexplained, &own, err))
         return COMPARED_LATER;
     for (int t = 0; t < DIGEST_TABLES && !master; t++)
@@ -279,5 +281,7 @@ enum compared ha_compare(struct comparison *c, struct err *err)
     compare_timers(c, &own, &theirs);
     int r = compare_queues(c, &own.store, &theirs.store, err);
     c->differs |= c->queues_differ;
+    if (r == 0 && theirs.retained && theirs.retained != own.retained)
+        r = ha_fetch_retained(c, err);
     return r ? COMPARED_LATER : COMPARED;
 }

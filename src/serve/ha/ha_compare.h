@@ -54,5 +54,7 @@ enum compared {
 enum compared ha_compare(struct comparison *c, struct err *err);
 /* Gets the other member's compaction log of a queue, and merges it with the own one. */
 int ha_fetch_compacted(struct comparison *c, struct cq *q, struct err *err);
+/* Gets the parts with retained messages that the other member has and this one lacks. */
+int ha_fetch_retained(struct comparison *c, struct err *err);
 
 #endif

@@ -6,6 +6,7 @@
 
 #include "base/log.h"
 #include "base/need.h"
+#include "broker/ha/long_lived.h"
 #include "client/admin/replica_data.h"
 #include "os/clock.h"
 #include "os/fs.h"
@@ -96,7 +97,7 @@ static bool has_more(struct peer_log *l, const struct promise *p, int64_t begin)
 
 static void forget_older(void *arg, struct cq *q)
 {
-    store_set_older_min(q, INT64_MAX);
+    retained_set_replica_min(arg, q, INT64_MAX);
 }
 
 static void read_from(struct peer_log *l, const struct promise *p, int64_t begin)
@@ -111,12 +112,11 @@ static void read_from(struct peer_log *l, const struct promise *p, int64_t begin
     pthread_mutex_unlock(&l->lock);
     l->source_for = begin;
     l->unlisted = p != NULL;
-    store_set_tier_hook(l->store, &l->hook);
+    retained_set_replica(l->retained, p ? &l->hook : NULL, p != NULL);
     if (p == NULL) {
-        store_each_queue(l->store, forget_older, NULL);
+        store_each_queue(l->store, forget_older, l->retained);
         peer_log_drop_pieces(l);
     }
-    store_set_older_unknown(l->store, p != NULL);
     save(l, p);
 }
 
@@ -125,7 +125,7 @@ const char *peer_log_check(struct peer_log *l)
     const struct promise *best = NULL;
     int64_t begin = store_log_begin(l->store);
     /* With tiered storage, a log file is deleted only when its messages can be read from there. */
-    if (l->tiered)
+    if (l->retained == NULL)
         return NULL;
     for (size_t i = 0; i < PROMISES; i++) {
         const struct promise *p = &l->promises[i];
@@ -150,7 +150,7 @@ static void note_queue(struct peer_log *l, const struct queue_digest *theirs)
 {
     struct cq *q = store_queue(l->store, theirs->topic, theirs->id, false);
     if (q && theirs->log_end > store_deleted_at(l->store, theirs->topic))
-        store_set_older_min(q, theirs->bounds.begin);
+        retained_set_replica_min(l->retained, q, theirs->bounds.begin);
 }
 
 int peer_log_list(struct peer_log *l, struct rmq_client *c, struct err *err)
@@ -171,7 +171,7 @@ int peer_log_list(struct peer_log *l, struct rmq_client *c, struct err *err)
         rmq_forget(c);
     }
     l->unlisted = false;
-    store_set_older_unknown(l->store, false);
+    retained_set_replica(l->retained, &l->hook, false);
     return 0;
 }
 
@@ -183,7 +183,7 @@ struct peer_log *peer_log_new(struct broker *b, struct peers *peers)
     l->broker = b;
     l->store = broker_store(b);
     l->peers = peers;
-    l->tiered = broker_configuration(b)->tieredStoreEnable;
+    l->retained = long_lived_parts(b);
     l->hook = peer_log_hook(l);
     pthread_mutex_init(&l->lock, NULL);
     load(l);

@@ -8,6 +8,7 @@
 #include "serve/ha/peer_log.h"
 #include "store/deletion.h"
 #include "store/read/tier_hook.h"
+#include "tier/retained.h"
 
 enum { PROMISES = 8, PIECES = 32 };
 
@@ -24,7 +25,7 @@ struct peer_log {
     struct store *store;
     struct peers *peers;
     struct store_tier_hook hook;
-    bool tiered;
+    struct retained *retained; /* passes the reads on; NULL: the broker has tiered storage */
     struct promise promises[PROMISES];
     int64_t timed_begin, begin_time; /* a start of this log, and the store time of the record there */
     int64_t source_for;              /* start of this log when `source` was chosen */

@@ -158,7 +158,7 @@ static enum older_found find(void *arg, struct cq *q, int64_t offset, bool may_w
         return found;
     /* The message has expired there meanwhile, which the next read is told. */
     if (offset < response.from)
-        store_set_older_min(q, response.from);
+        retained_set_replica_min(l->retained, q, response.from);
     /* A replica that is behind may still have an earlier incarnation of the topic. */
     if (f == NULL || offset < response.from ||
         (int64_t)get_be64(f->segment->map + MSG_POS_PHYSICAL_OFFSET) < deleted_at) {

@@ -241,7 +241,7 @@ static void append_all(struct store_batch *b)
     if (b->deleting && b->puts[0].status == PUT_OK) {
         b->deleting->then(b->deleting->arg);
         /* Tiered storage tells the incarnations of a topic apart by store time, so the next record gets a later one. */
-        if (s->older && s->append.last_time - s->fs->now_ms(s->fs) < AHEAD_MS)
+        if ((s->older || s->cleaner.keeper) && s->append.last_time - s->fs->now_ms(s->fs) < AHEAD_MS)
             s->append.last_time++;
     }
     atomic_store_explicit(&s->append.since, 0, memory_order_relaxed);

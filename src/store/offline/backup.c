@@ -7,6 +7,7 @@
  *   2. The files under config/, so that no consumer offset is ahead of the messages.
  *   3. The timer wheel, the index and the queues.
  *   4. The timer log, then the commit log. So the other files only refer to messages that the copy has.
+ *   5. The parts of retained messages that are new since then: they have what the log has lost meanwhile.
  *
  * Changes during the copy:
  * - Files that are removed are left out: their messages have expired. If that happens in the middle of the commit log,
@@ -38,6 +39,7 @@ struct backup {
     struct backup_report *report;
     struct err *err;
     uint8_t *buf, *again; /* buffers of BUFFER bytes; `again` is for reading a range a second time */
+    bool new_parts;       /* the last pass of copy_new_parts has found some */
 };
 
 static int fail(struct backup *b, int error, const char *path)
@@ -268,6 +270,37 @@ static int copy_log(struct backup *b, const char *from, const char *to, const ch
     return r;
 }
 
+/* ---- retained messages ---- */
+
+static int copy_if_new(struct backup *b, const char *from, const char *to, const char *name, bool is_dir)
+{
+    char path[FS_PATH_SIZE];
+    if (str_ends(str_from(name), STR_LIT(".unfinished")) ||
+        (fs_path(path, "%s/%s", to, name) == 0 && fs_exists(b->fs, path)))
+        return 0;
+    b->new_parts = true;
+    return copy_name(b, from, to, name, is_dir);
+}
+
+/* Copies parts (tier/retained.h) until no new one is found: one that vanishes may have been replaced by another. */
+static int copy_new_parts(struct backup *b, const char *from, const char *to)
+{
+    char in[FS_PATH_SIZE], out[FS_PATH_SIZE];
+    int e = fs_path(in, "%s/retained/log", from);
+    if (e == 0 && !fs_exists(b->fs, in))
+        return 0;
+    if (e || (e = fs_path(out, "%s/retained/log", to)) || (e = fs_mkdirs(b->fs, out)))
+        return fail(b, e, from);
+    for (int i = 0; i < TRIES; i++) {
+        b->new_parts = false;
+        if (each_name(b, in, out, copy_if_new))
+            return -1;
+        if (!b->new_parts)
+            return 0;
+    }
+    return err_set(b->err, EBUSY, "%s changes faster than it can be copied: try again when less is going on", in);
+}
+
 /* ---- copying one store ---- */
 
 enum how {
@@ -293,6 +326,7 @@ static const struct backup_part {
     {"compaction", COPIED_ALL},
     {"timerlog", COPIED},
     {"stranded", COPIED},
+    {"retained", COPIED},
     {"commitlog", LEFT_OUT},
     {"checkpoint", LEFT_OUT},
     {"abort", LEFT_OUT},
@@ -405,7 +439,10 @@ static int copy_store(struct backup *b, const char *from, const char *to, const 
     for (size_t i = 0; i < PARTS && r == 0; i++)
         r = copy_part(b, from, to, &parts[i]);
     if (r == 0)
-        r = copy_log(b, from, to, name) || end_store(b, from, to, running, str_make(text, n)) ? -1 : 0;
+        r = copy_log(b, from, to, name) || copy_new_parts(b, from, to) ||
+                    end_store(b, from, to, running, str_make(text, n))
+                ? -1
+                : 0;
     b->report->stores++;
     free(text);
     return r;

@@ -72,9 +72,9 @@ void store_free_memory(struct store *s)
 /* ---- pulls ---- */
 
 /* Returns why tiered storage lacks a message, although it has later ones. */
-static enum read_verdict why_missing(const struct cq *q, int64_t offset)
+static enum read_verdict why_missing(const struct cq *q, const struct store_piece *later, int64_t offset)
 {
-    return offset < cq_older_min(q) ? READ_EXPIRED : READ_DAMAGED;
+    return offset < cq_older_min(q) || offset < later->expired_below ? READ_EXPIRED : READ_DAMAGED;
 }
 
 struct older_reader {
@@ -126,7 +126,7 @@ static bool walk(struct older_reader *r, const struct store_piece *p)
     for (uint32_t i = first_entry(p, out->next_offset); i < p->n; i++) {
         const struct store_entry *e = &p->entries[i];
         if (e->queue_offset > out->next_offset) {
-            store_name_gap(out, r->offset, why_missing(r->q, out->next_offset), e->queue_offset, -1);
+            store_name_gap(out, r->offset, why_missing(r->q, p, out->next_offset), e->queue_offset, -1);
             return false;
         }
         /* The fetched messages are in memory, so Java's higher limit for messages in memory applies. */
@@ -250,7 +250,7 @@ enum read_verdict older_entries(const struct store *s, struct cq *q, int64_t off
     uint32_t i = first_entry(&p, offset);
     /* Callers count offsets from the one they asked for, so a later message must not stand in for a missing one. */
     if (i == p.n || p.entries[i].queue_offset > offset)
-        verdict = why_missing(q, offset);
+        verdict = why_missing(q, &p, offset);
     for (; verdict == READ_FOUND && i < p.n && *count < n && p.entries[i].queue_offset <= offset; i++) {
         const uint8_t *record = p.segment->map + p.entries[i].physical_offset;
         offset = p.entries[i].queue_offset + p.entries[i].messages;

@@ -17,6 +17,8 @@ struct store_piece {
     const struct store_entry *entries; /* with store times; physical_offset is the position in `segment` */
     uint32_t n;                        /* number of entries, at least 1 */
     void *owner;
+    int64_t expired_below; /* messages that are missing in front of this queue offset have expired: none was damaged */
+    const struct store_tier_hook *lender; /* for a hook that passes reads on to another one */
 };
 
 enum older_found {

@@ -28,6 +28,7 @@ class Kind:
     group_settings = {}
     queues = 1
     waits = False  # its messages are not in their topic yet, so they outlive the retention time of the log
+    outlives_log = False  # its topic has a longer retention than the log
     ends_as = "consumed"  # what the tools have to say of a delivered message: or "deadLetter", or "open" if it is not acknowledged
     has_messages = True  # otherwise the tools have nothing to say of it
     send_meanwhile = None  # a method that sends one message, called again and again during the operation

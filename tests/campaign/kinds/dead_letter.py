@@ -6,6 +6,7 @@ from . import retry
 class Case(retry.Case):
     group_settings = dict(retryMaxTimes=0)  # the SDK cannot name a dead letter
     waits = False
+    outlives_log = True  # 14 days in a new store
     ends_as = "deadLetter"
 
     def begin(self):

@@ -57,6 +57,7 @@ NOT_TRIED = {
     "clock-jumped": "takes a clock that jumps by more than a day (`tests/unit/service/test_trash.c`)",
     "queues-emptied": "takes queues that lack what the commit log has (`tests/unit/service/test_trash.c`)",
     "messages-stranded": "takes an acting slave with due messages that no master accepts (`tests/unit/service/test_acting.c`)",
+    "retained-fails": "takes a folder of parts that cannot be written or read (`tests/unit/tier/test_retained.c`)",
     "reads-fail": "takes reads that keep failing on a broker that works otherwise (`tests/unit/broker/test_unreadable.c`)",
     "reads-wait": "takes due messages that stay unflushed or unconfirmed (`tests/unit/broker/test_unreadable.c`)",
     "table-incomplete": "takes a table that is damaged in a part (`tests/unit/broker/test_failing_files.c`)",

@@ -42,11 +42,22 @@ static void handle_records(struct rem_request *rq, const void *header)
     buf_free(&body);
 }
 
+static void handle_retained(struct rem_request *rq, const void *header)
+{
+    const struct retained_req *h = header;
+    struct refusal no;
+    struct buf body = {0};
+    if (!face_refused(rq, replica_retained(face_of(rq)->broker, CALLER(rq), h->part, h->offset, &body, &no), &no))
+        rem_reply_body(rq, RESP_SUCCESS, buf_str(&body));
+    buf_free(&body);
+}
+
 static const struct rem_op rows[] = {
     {REM_CODE(GET_DIGEST), FACE_WRITE(write_digest), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
     {REM_CODE(GET_DIGEST_QUEUES), FACE_WRITE(write_queues), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
     {REM_CODE(REPORT_DIGEST_RESULT), .fn = handle_report, .lane = REM_LANE_WORKER},
     {REM_CODE(GET_COMPACTED_RECORDS), .fn = handle_records, .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
     {REM_CODE(GET_LOG_RECORDS), .fn = handle_records, .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
+    {REM_CODE(GET_RETAINED), .fn = handle_retained, .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
 };
 const struct face_rows admin_replica_rows = {rows, sizeof rows / sizeof rows[0]};

@@ -1,0 +1,249 @@
+/* Retained messages: opening, and what the store's cleaning calls. */
+#include "tier/retained_int.h"
+
+#include "base/log.h"
+#include "os/clock.h"
+#include "store/trash.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+enum { EXPIRE_EVERY_MS = 600000, EXPIRE_FOR_MS = 1000 /* of one round of cleaning, which holds up checkpoints */ };
+
+int retained_activate(struct retained *r, struct err *err)
+{
+    struct tier *t = r->t;
+    char parts[FS_PATH_SIZE];
+    if (atomic_load(&r->is_active))
+        return 0;
+    int e = fs_path(parts, "%s/" TIER_PARTS, t->dir);
+    if (e || (e = fs_mkdirs(t->fs, parts)) || (e = fs_sync_name(t->fs, t->dir)) || (e = fs_sync_name(t->fs, parts)))
+        return err_sys(err, -e, "cannot create the folder %s", t->dir);
+    store_set_tier_hook(t->store, &r->hook); /* first, so that no deletion is missed */
+    atomic_store(&r->is_active, true);
+    tier_repeat_deletions(t);
+    return 0;
+}
+
+int64_t retained_size_of(const struct retained *r, const struct part *p)
+{
+    char path[FS_PATH_SIZE];
+    struct fs_stat st;
+    const struct tier *t = r->t;
+    return fs_path(path, "%s/" TIER_PARTS "/%s", t->dir, p->name) || t->fs->stat(t->fs, path, &st) ? -1 : st.size;
+}
+
+int32_t retained_generation(const struct retained *r, int64_t from, uint64_t bytes)
+{
+    struct part *p = catalogue_find_log(r->t->catalogue, from);
+    if (p == NULL)
+        return 0;
+    int32_t generation = p->footer.bytes >= bytes && retained_size_of(r, p) >= 0 ? -1 : p->generation + 1;
+    part_release(p);
+    return generation;
+}
+
+int64_t retained_bytes(const struct retained *r)
+{
+    return atomic_load(&r->bytes);
+}
+
+/* ---- cleaning; `changing` is held ---- */
+
+static void look(struct retained *r)
+{
+    if (tier_look(r->t, &r->not_listed) == 0)
+        r->not_listed.code = 0;
+    else
+        LOG_LIMITED(LOG_ERROR, "tier", "cannot read retained messages: %s", r->not_listed.text);
+}
+
+static void expire(struct retained *r, bool now)
+{
+    struct tier *t = r->t;
+    struct err err;
+    int64_t began = clock_mono_ms();
+    int more = 1;
+    if (t->expire_from == 0 && !now && t->expired_ms && began - t->expired_ms < EXPIRE_EVERY_MS)
+        return;
+    if (t->expire_from == 0)
+        t->expire_from = -1;
+    (void)tier_refresh(t);
+    while (more && clock_mono_ms() - began < EXPIRE_FOR_MS)
+        if ((more = tier_expire(t, &err)) < 0)
+            LOG_LIMITED(LOG_ERROR, "tier", "cannot delete expired messages: %s; trying again later", err.text);
+    if (more)
+        return;
+    tier_grace_end_round(t);
+    t->expired_ms = began;
+    t->expire_from = 0;
+    look(r); /* removes the parts that were written again */
+}
+
+static void report(struct retained *r)
+{
+    struct part *p;
+    int64_t bytes = 0;
+    for (size_t i = 0; (p = catalogue_newest(r->t->catalogue, i)) != NULL; i++) {
+        bytes += p->footer.bytes;
+        part_release(p);
+    }
+    atomic_store(&r->bytes, bytes);
+    const struct err *why = r->not_saved.code ? &r->not_saved : r->not_listed.code ? &r->not_listed : &r->t->lacks;
+    r->host.fails(r->host.arg, why->code ? why->text : NULL);
+}
+
+static int keep(void *arg, int64_t from, int64_t to)
+{
+    struct retained *r = arg;
+    if (r->host.may_come_back(r->host.arg, from))
+        return -EBUSY;
+    pthread_mutex_lock(&r->changing);
+    int result = retained_save(r, from, to, &r->not_saved) ? -r->not_saved.code : 0;
+    if (result)
+        LOG_LIMITED(LOG_ERROR, "tier", "keeping the oldest commit log file: %s", r->not_saved.text);
+    if (result == 0 || result == -EAGAIN)
+        r->not_saved.code = 0;
+    report(r);
+    pthread_mutex_unlock(&r->changing);
+    return result;
+}
+
+static int64_t tend(void *arg, bool now)
+{
+    struct retained *r = arg;
+    struct tier *t = r->t;
+    if (!atomic_load(&r->is_active))
+        return 0;
+    const struct trash trash = trash_of(t->conf.store, t->fs);
+    pthread_mutex_lock(&r->changing);
+    (void)tier_save_deleted(t);
+    catalogue_write(t->catalogue);
+    if (r->not_listed.code || t->lacks.code || !atomic_load(&t->knows_all))
+        look(r);
+    bool was_purging = t->purging;
+    t->purging = trash_lacks_room(&trash, 0); /* like the trash, what is in its grace period goes first */
+    expire(r, now || t->purging > was_purging);
+    report(r);
+    pthread_mutex_unlock(&r->changing);
+    return retained_bytes(r);
+}
+
+static bool make_room(void *arg, int64_t bytes)
+{
+    struct retained *r = arg;
+    struct catalogue *c = r->t->catalogue;
+    struct part *p;
+    struct err err;
+    int64_t freed = 0;
+    pthread_mutex_lock(&r->changing);
+    while (freed < bytes && (p = catalogue_newest(c, catalogue_count(c) - 1)) != NULL) {
+        if (catalogue_live_bytes(c, p))
+            r->host.forced_out(r->host.arg, p->from, p->to);
+        LOG(LOG_WARN, "tier", "deleting the retained messages in %s before their time: the disk is full", p->name);
+        catalogue_drop(c, str_from(p->name));
+        if (tier_remove_part(r->t, str_from(p->name), &err))
+            LOG(LOG_ERROR, "tier", "%s", err.text);
+        freed += p->footer.bytes;
+        part_release(p);
+    }
+    report(r);
+    pthread_mutex_unlock(&r->changing);
+    return freed > 0;
+}
+
+/* ---- opening and closing ---- */
+
+/* A part that ends behind the log is not of this log: that was cut, or a backup has caught a file that was still open. */
+static int set_aside(struct tier *t, struct err *err)
+{
+    char path[FS_PATH_SIZE], aside[FS_PATH_SIZE];
+    int e = 0;
+    while (e == 0 && catalogue_end(t->catalogue) > store_log_end(t->store)) {
+        struct part *p = catalogue_newest(t->catalogue, 0);
+        catalogue_drop(t->catalogue, str_from(p->name));
+        if (!(e = fs_path(path, "%s/" TIER_PARTS "/%s", t->dir, p->name)) && !(e = fs_path(aside, "%s.aside", path)))
+            e = t->fs->rename(t->fs, path, aside);
+        if (e == 0)
+            LOG(LOG_WARN, "tier", "%s is not served: the commit log ends before its messages", aside);
+        e = e == -ENOENT ? 0 : e;
+        part_release(p);
+    }
+    return e ? err_sys(err, -e, "cannot rename %s", path) : 0;
+}
+
+void retained_rebuilt(struct retained *r)
+{
+    if (atomic_load(&r->is_active))
+        tier_begin_queues(r->t, STR_NULL);
+}
+
+static int load(struct retained *r, struct err *err)
+{
+    struct tier *t = r->t;
+    struct fs_stat st;
+    if (t->fs->stat(t->fs, t->dir, &st) == -ENOENT)
+        return 0;
+    if (catalogue_load(t->catalogue, err) < 0 || retained_activate(r, err) || bucket_tidy(t->bucket, t->prefix, err))
+        return -1;
+    tier_grace_load(t);
+    tier_set_knows_all(t, false);
+    look(r);
+    if (set_aside(t, err))
+        return -1;
+    if (!store_rebuilding(t->store)) /* while queues are rebuilt, they only seem to be empty */
+        retained_rebuilt(r);
+    return 0;
+}
+
+static bool is_master(void *arg)
+{
+    return false; /* nobody else writes to the folder, so there are no duties of a master */
+}
+
+static int64_t keep_ms(void *arg, struct str topic)
+{
+    const struct retained *r = arg;
+    return r->host.keep_ms(r->host.arg, topic);
+}
+
+struct retained *retained_open(struct store *s, const struct store_conf *conf, const struct fs *fs,
+                               const struct retained_host *host, int64_t memory, struct err *err)
+{
+    struct retained *r = calloc(1, sizeof *r);
+    const struct tier_conf place = {.folder = conf->storePathRootDir, .store = conf, .memory = memory};
+    if (r == NULL)
+        return err_set(err, ENOMEM, "out of memory") ? NULL : r;
+    *r = (struct retained){.host = *host, .keeper = {r, keep, tend, make_room}};
+    pthread_mutex_init(&r->changing, NULL);
+    r->t = tier_make(&place, &(struct tier_host){r, is_master, keep_ms}, fs, r, err);
+    if (r->t) {
+        r->t->store = s;
+        r->t->knows_all = true;
+        r->hook = retained_hook(r);
+    }
+    if (r->t == NULL || load(r, err)) {
+        store_set_tier_hook(s, NULL);
+        retained_free(r);
+        return NULL;
+    }
+    store_set_keeper(s, &r->keeper);
+    return r;
+}
+
+void retained_close(struct retained *r)
+{
+    if (r == NULL || !atomic_load(&r->is_active))
+        return;
+    tier_stop(r->t);
+    tier_close(r->t);
+}
+
+void retained_free(struct retained *r)
+{
+    if (r == NULL)
+        return;
+    tier_free(r->t);
+    pthread_mutex_destroy(&r->changing);
+    free(r);
+}

@@ -1,0 +1,62 @@
+/*
+ * Retained messages: those that outlive their commit log file on a broker without tiered storage (docs/adr/0010). Just
+ * before a file is deleted, each replica writes the records of such topics as parts (part.h) to STORE/retained/log.
+ * They are read like those in a bucket.
+ *
+ * There is no thread: the store's cleaning does the work (struct store_keeper). Until the first part there is no folder
+ * either, and the store's readers know nothing of this.
+ *
+ * Ownership: retained_open before store_start, retained_close when nobody reads any more, retained_free after
+ * store_close. The other functions are thread-safe, and may block.
+ */
+#ifndef CROCKET_TIER_RETAINED_H
+#define CROCKET_TIER_RETAINED_H
+
+#include "base/buf.h"
+#include "store/read/tier_hook.h"
+
+#define RETAINED_FOLDER "retained"
+
+struct retained;
+
+/* Callbacks to the broker. Thread-safe. */
+struct retained_host {
+    void *arg;
+    int64_t (*keep_ms)(void *arg, struct str topic); /* how long messages in parts stay; -1: unknown, so they do */
+    bool (*outlives_log)(void *arg, struct str topic);
+    /* Returns whether a deleted topic that outlives the log may still come back, with messages behind this log offset. */
+    bool (*may_come_back)(void *arg, int64_t log_offset);
+    void (*forced_out)(void *arg, int64_t from, int64_t to); /* the part of this log range was deleted for room */
+    void (*fails)(void *arg, const char *why);               /* NULL: all is well */
+};
+
+/* memory: bytes for messages that are being read. Returns NULL with err. */
+struct retained *retained_open(struct store *s, const struct store_conf *conf, const struct fs *fs,
+                               const struct retained_host *host, int64_t memory, struct err *err);
+void retained_rebuilt(struct retained *r); /* as tier_rebuilt */
+void retained_close(struct retained *r);   /* these two accept NULL */
+void retained_free(struct retained *r);
+int64_t retained_bytes(const struct retained *r); /* does not block */
+
+/* ---- messages that only another replica's log has (serve/ha/peer_log.h) ---- */
+
+/* Passes reads in front of a queue's parts on to this hook; NULL: no longer. unlisted: it is not known yet what it has. */
+void retained_set_replica(struct retained *r, const struct store_tier_hook *hook, bool unlisted);
+/* Sets the offset from which on that replica has messages of the queue; INT64_MAX: none. */
+void retained_set_replica_min(struct retained *r, struct cq *q, int64_t offset);
+
+/* ---- copying parts between replicas ---- */
+
+/* Returns a number that is the same on replicas that retain the same messages; 0: there has never been a part. */
+int64_t retained_digest(struct retained *r);
+/* Appends up to max bytes of a part from `at` on. With a null name, appends the list for retained_fetch: a line
+ * "LIVE-BYTES SIZE NAME" for each part, an empty line, and the file CATALOGUE_DELETED. */
+int retained_export(struct retained *r, struct str name, int64_t at, size_t max, struct buf *out, struct err *err);
+
+/* Reads exactly n bytes of another replica's part. */
+typedef int retained_read_fn(void *arg, struct str name, int64_t at, void *to, size_t n, struct err *err);
+/* Copies the listed parts that this store lacks and can no longer write itself. Returns their number, or -1 with err;
+ * ENOSPC: the disk is too full for them. */
+int retained_fetch(struct retained *r, struct str list, retained_read_fn *read, void *arg, struct err *err);
+
+#endif

@@ -1,0 +1,146 @@
+/* Copies parts with retained messages to a replica that never had their log files, or has not written them. */
+#include "tier/retained_int.h"
+
+#include "store/trash.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+int64_t retained_digest(struct retained *r)
+{
+    struct tier *t = r->t;
+    struct part *p;
+    int64_t sum = atomic_load(&r->is_active);
+    for (size_t i = 0; (p = catalogue_newest(t->catalogue, i)) != NULL; i++) {
+        sum += (int64_t)catalogue_live_bytes(t->catalogue, p);
+        part_release(p);
+    }
+    pthread_mutex_lock(&t->lock);
+    sum = t->lacks.code ? -sum : sum; /* a part is missing */
+    pthread_mutex_unlock(&t->lock);
+    return sum;
+}
+
+/* ---- sending ---- */
+
+static int list_parts(struct retained *r, struct buf *out, struct err *err)
+{
+    struct tier *t = r->t;
+    char path[FS_PATH_SIZE], *deleted = NULL;
+    struct part *p;
+    size_t n = 0;
+    pthread_mutex_lock(&r->changing);
+    for (size_t i = 0; (p = catalogue_newest(t->catalogue, i)) != NULL; i++) {
+        uint64_t live = catalogue_live_bytes(t->catalogue, p);
+        int64_t size = live ? retained_size_of(r, p) : -1;
+        if (size >= 0)
+            buf_printf(out, "%" PRIu64 " %" PRId64 " %s\n", live, size, p->name);
+        part_release(p);
+    }
+    pthread_mutex_unlock(&r->changing);
+    (void)tier_save_deleted(t); /* what is not confirmed yet reaches the other replica with the log */
+    int e = fs_path(path, "%s/" CATALOGUE_DELETED, t->dir);
+    if (e == 0)
+        e = fs_load(t->fs, path, CATALOGUE_DELETED_MAX, &deleted, &n);
+    buf_add_byte(out, '\n');
+    buf_add_str(out, str_make(deleted, n));
+    free(deleted);
+    e = e == -ENOENT || e == 0 ? buf_ok(out) ? 0 : -ENOMEM : e;
+    return e ? err_sys(err, -e, "cannot list the parts in %s", t->dir) : 0;
+}
+
+int retained_export(struct retained *r, struct str name, int64_t at, size_t max, struct buf *out, struct err *err)
+{
+    char path[FS_PATH_SIZE];
+    if (str_is_null(name))
+        return list_parts(r, out, err);
+    struct part *p = catalogue_get(r->t->catalogue, name);
+    int64_t size = p ? retained_size_of(r, p) : -1;
+    if (p) {
+        tier_name(r->t, TIER_PARTS, p->name, path);
+        part_release(p);
+    }
+    if (at < 0 || at >= size)
+        return err_set(err, ENOENT, "there is no such part of retained messages any more");
+    size_t n = (uint64_t)(size - at) < max ? (size_t)(size - at) : max;
+    uint8_t *to = buf_extend(out, n);
+    return to ? bucket_get(r->t->bucket, path, at, to, n, err) : err_set(err, ENOMEM, "out of memory for a part");
+}
+
+/* ---- fetching ---- */
+
+struct fetching {
+    retained_read_fn *read;
+    void *arg;
+    struct str name;
+    struct err why; /* code 0: no read has failed */
+};
+
+static bool read_piece(void *arg, uint64_t at, void *to, size_t n)
+{
+    struct fetching *f = arg;
+    return f->read(f->arg, f->name, (int64_t)at, to, n, &f->why) == 0;
+}
+
+/* Returns 1 if it has fetched the part, 0 if that is not needed, or -1 with err. */
+static int fetch_part(struct retained *r, struct fetching *f, int64_t live, int64_t size, struct err *err)
+{
+    struct tier *t = r->t;
+    const struct trash trash = trash_of(t->conf.store, t->fs);
+    char part[PART_NAME], path[FS_PATH_SIZE];
+    struct buf footer = {0};
+    int64_t from, to;
+    int32_t generation;
+    if (!part_name_read(f->name, &from, &to, &generation) || size <= PART_TAIL)
+        return err_set(err, EPROTO, "its list of parts cannot be read");
+    if (to > store_log_begin(t->store) || (generation = retained_generation(r, from, (uint64_t)live)) < 0)
+        return 0;
+    if (trash_lacks_room(&trash, size))
+        return err_set(err, ENOSPC, "this disk is too full");
+    part_name_write(part, from, to, generation, STR_LIT(""));
+    memcpy(part + strlen(part) - 8, f->name.ptr + f->name.len - 8, 8); /* the CRC of the footer */
+    if (strchr(part, '/'))
+        return err_set(err, EPROTO, "its list of parts cannot be read");
+    tier_name(t, TIER_PARTS, part, path);
+    if (bucket_put(t->bucket, path, &(struct bucket_source){f, (uint64_t)size, read_piece, true}, err))
+        return f->why.code ? err_set(err, f->why.code, "%s", f->why.text) : -1;
+    pthread_mutex_lock(&r->changing);
+    bool ok = tier_fetch_footer(t, part, size, &footer, err) == 0 &&
+              catalogue_add(t->catalogue, str_from(part), buf_str(&footer), err) >= 0;
+    t->expired_ms = 0; /* the next round of cleaning tells queues that are created meanwhile */
+    if (!ok)
+        (void)tier_remove_part(t, str_from(part), &f->why);
+    pthread_mutex_unlock(&r->changing);
+    buf_free(&footer);
+    return ok ? 1 : -1;
+}
+
+int retained_fetch(struct retained *r, struct str list, retained_read_fn *read, void *arg, struct err *err)
+{
+    struct str deleted = list, line, live, size;
+    int fetched = 0, result = 0;
+    while (str_split(&deleted, '\n', &line) && line.len)
+        continue;
+    bool has_parts = list.len && list.ptr[0] != '\n';
+    pthread_mutex_lock(&r->changing);
+    if (has_parts)
+        result = retained_activate(r, err);
+    pthread_mutex_unlock(&r->changing);
+    if (result || !atomic_load(&r->is_active))
+        return result;
+    /* Topics were deleted before this log begins. That must be known before their messages are here. */
+    catalogue_forget_all(r->t->catalogue, deleted);
+    if (!tier_save_deleted(r->t))
+        return err_set(err, EAGAIN, "the deletion of a topic is not confirmed yet");
+    while (result >= 0 && str_split(&list, '\n', &line) && line.len) {
+        int64_t live_bytes, bytes;
+        result = str_split(&line, ' ', &live) && str_to_i64(live, &live_bytes) && str_split(&line, ' ', &size) &&
+                         str_to_i64(size, &bytes)
+                     ? fetch_part(r, &(struct fetching){read, arg, line}, live_bytes, bytes, err)
+                     : err_set(err, EPROTO, "its list of parts cannot be read");
+        fetched += result > 0;
+    }
+    return result < 0 ? -1 : fetched;
+}

@@ -1,0 +1,463 @@
+/* Messages that outlive their log file without a bucket, on the simulated disk. Topic L is long-lived, T is not. */
+#include <errno.h>
+
+#include "simdisk/fs_sim.h"
+#include "store/deletion.h"
+#include "store/offline/backup.h"
+#include "store/replica.h"
+#include "store/undelete.h"
+#include "tier/retained_int.h"
+#include "unit/store/store_fixture.h"
+
+enum { HOUR = 3600 * 1000 };
+static const int64_t START = 1700000000000;
+
+struct kept {
+    struct fixture f;
+    struct fs_sim *disk;
+    struct retained *r;
+    int64_t keep_ms; /* of L; 0: it goes with the log */
+    bool in_trash;
+    int forced;
+    char problem[512];
+};
+
+static int64_t keep_ms(void *arg, struct str topic)
+{
+    return ((struct kept *)arg)->keep_ms;
+}
+
+static bool outlives_log(void *arg, struct str topic)
+{
+    return topic.ptr[0] == 'L' && ((struct kept *)arg)->keep_ms > 0;
+}
+
+static bool may_come_back(void *arg, int64_t log_offset)
+{
+    return ((struct kept *)arg)->in_trash;
+}
+
+static void forced_out(void *arg, int64_t from, int64_t to)
+{
+    ((struct kept *)arg)->forced++;
+}
+
+static void fails(void *arg, const char *why)
+{
+    struct kept *k = arg;
+    snprintf(k->problem, sizeof k->problem, "%s", why ? why : "");
+}
+
+static void on_fatal(void *arg, const char *text)
+{
+}
+
+static void open_kept(struct kept *k)
+{
+    const struct retained_host host = {k, keep_ms, outlives_log, may_come_back, forced_out, fails};
+    struct err err = {0};
+    fixture_open(&k->f, false);
+    k->r = retained_open(k->f.s, &k->f.conf, k->f.fs, &host, 1 << 20, &err);
+    if (k->r == NULL || store_mark_running(k->f.s, &err))
+        fail_msg("%s", err.text);
+}
+
+static void close_kept(struct kept *k)
+{
+    retained_close(k->r);
+    fixture_close(&k->f);
+    retained_free(k->r);
+}
+
+static void make(struct kept *k, uint64_t seed)
+{
+    *k = (struct kept){.disk = fs_sim_new(seed), .keep_ms = 100L * HOUR, .f.events.fatal = on_fatal};
+    k->f.fs = fs_sim_fs(k->disk);
+    log_set_fd(-1); /* the failures are meant */
+    fs_sim_clock(k->disk, START);
+    fs_sim_space(k->disk, 1 << 30);
+    fs_mkdirs(k->f.fs, "/store");
+    k->f.fs->sync_dir(k->f.fs, "/");
+    fixture_conf(&k->f.conf, "/store");
+    k->f.conf.fileReservedTime = 0;
+    k->f.conf.deleteCommitLogFilesInterval = 0;
+    k->f.conf.deleteGraceHours = 0;
+    open_kept(k);
+}
+
+static void make_on_real_disk(struct kept *k)
+{
+    *k = (struct kept){.keep_ms = 100L * HOUR};
+    fixture_make(&k->f);
+    k->f.conf.fileReservedTime = 0;
+    k->f.conf.deleteCommitLogFilesInterval = 0;
+    k->f.conf.cleanFileForciblyEnable = false; /* however full this machine is */
+    open_kept(k);
+}
+
+static void end(struct kept *k)
+{
+    close_kept(k);
+    fs_sim_free(k->disk);
+    conf_free(&store_conf_table, &k->f.conf);
+}
+
+static void put(struct kept *k, const char *topic, int64_t from, int64_t to)
+{
+    for (int64_t i = from; i < to; i++) {
+        assert_int_equal(fixture_put(&k->f, topic, 0, i, NULL), PUT_OK);
+        preparer_step(k->f.s);
+    }
+    flusher_step(k->f.s);
+    checkpointer_step(k->f.s, true);
+}
+
+/* Fills the last file of the log with other messages. */
+static void fill(struct kept *k)
+{
+    struct cq *q = store_queue(k->f.s, STR_LIT("T"), 0, true);
+    put(k, "T", cq_next(q), cq_next(q) + 300);
+}
+
+static void clean(struct kept *k)
+{
+    store_clean_now(k->f.s);
+    clean_step(k->f.s);
+    preparer_step(k->f.s);
+}
+
+static void retain(struct kept *k, int64_t from, int64_t to)
+{
+    put(k, "L", from, to);
+    fill(k);
+    clean(k);
+    assert_int_equal(clog_segments(k->f.s->log), 1);
+}
+
+static struct cq *queue(struct kept *k, const char *topic)
+{
+    return store_queue(k->f.s, str_from(topic), 0, true);
+}
+
+static struct get_result get(struct kept *k, int64_t offset)
+{
+    struct get_result r;
+    store_get(k->f.s, queue(k, "L"), offset, 32, 1 << 20, NULL, NULL, true, &r);
+    store_release(k->f.s, &r);
+    return r;
+}
+
+static void path_of_oldest(struct kept *k, char path[FS_PATH_SIZE])
+{
+    struct part *p = catalogue_newest(k->r->t->catalogue, catalogue_count(k->r->t->catalogue) - 1);
+    assert_int_equal(fs_path(path, "/store/retained/log/%s", p->name), 0);
+    part_release(p);
+}
+
+static void only_long_lived_topics_stay(void **state)
+{
+    struct kept k;
+    int64_t offset;
+    make(&k, 1);
+    retain(&k, 0, 500);
+    for (int life = 0; life < 3; life++) {
+        assert_int_equal(cq_log_min(queue(&k, "L")), 500);
+        assert_int_equal(cq_min(queue(&k, "L")), 0);
+        assert_int_equal(cq_max(queue(&k, "L")), 500);
+        assert_true(cq_min(queue(&k, "T")) > 0);
+        fixture_expect(&k.f, "L", 0, 0, 500);
+        assert_int_equal(store_offset_by_time(k.f.s, queue(&k, "L"), START, false, &offset), READ_FOUND);
+        assert_int_equal(offset, 0);
+        close_kept(&k);
+        if (life == 1) /* the queues are rebuilt, from a log without messages of L */
+            assert_int_equal(fs_remove_tree(k.f.fs, "/store/consumequeue"), 0);
+        open_kept(&k);
+    }
+    retain(&k, 500, 600);
+    fixture_expect(&k.f, "L", 0, 0, 600);
+    end(&k);
+}
+
+static void nothing_exists_until_it_is_needed(void **state)
+{
+    struct kept k;
+    make(&k, 1);
+    retain(&k, 0, 0);
+    assert_true(clog_min(k.f.s->log) > 0);
+    assert_false(fs_exists(k.f.fs, "/store/retained"));
+    assert_null(k.f.s->older);
+    end(&k);
+}
+
+static void the_power_fails_at_any_moment(void **state)
+{
+    bool was_off = true;
+    for (uint64_t call = 1; was_off; call++)
+        for (uint64_t seed = 0; seed < 2; seed++) {
+            struct kept k;
+            make(&k, call * 2 + seed);
+            put(&k, "L", 0, 250);
+            fill(&k);
+            fs_sim_power_off_after(k.disk, call);
+            clean(&k);
+            was_off = fs_sim_is_off(k.disk);
+            fs_sim_power_off(k.disk);
+            close_kept(&k);
+            (seed ? fs_sim_crash : fs_sim_die)(k.disk);
+            open_kept(&k);
+            fixture_expect(&k.f, "L", 0, 0, 250);
+            clean(&k);
+            assert_int_equal(cq_log_min(queue(&k, "L")), 250);
+            fixture_expect(&k.f, "L", 0, 0, 250);
+            assert_string_equal(k.problem, "");
+            end(&k);
+        }
+}
+
+static void the_log_file_stays_until_its_part_is_written(void **state)
+{
+    struct kept k;
+    make(&k, 1);
+    put(&k, "L", 0, 100);
+    fill(&k);
+    k.in_trash = true;
+    clean(&k);
+    assert_int_equal(clog_min(k.f.s->log), 0);
+    k.in_trash = false;
+    fs_sim_bad_folder(k.disk, "/store/retained", EIO);
+    clean(&k);
+    assert_int_equal(clog_min(k.f.s->log), 0);
+    assert_non_null(strstr(k.problem, "/store/retained"));
+    fs_sim_bad_folder(k.disk, NULL, 0);
+    clean(&k);
+    assert_int_equal(cq_log_min(queue(&k, "L")), 100);
+    assert_string_equal(k.problem, "");
+    fixture_expect(&k.f, "L", 0, 0, 100);
+    end(&k);
+}
+
+static void readers_wait_for_a_missing_part(void **state)
+{
+    struct kept k;
+    char path[FS_PATH_SIZE];
+    make(&k, 1);
+    retain(&k, 0, 100);
+    path_of_oldest(&k, path);
+    close_kept(&k);
+    assert_int_equal(k.f.fs->rename(k.f.fs, path, "/store/away"), 0);
+    open_kept(&k);
+    clean(&k);
+    assert_non_null(strstr(k.problem, "is missing"));
+    assert_int_equal(get(&k, 0).status, GET_COLD);
+    assert_int_equal(k.f.fs->rename(k.f.fs, "/store/away", path), 0);
+    clean(&k);
+    assert_string_equal(k.problem, "");
+    fixture_expect(&k.f, "L", 0, 0, 100);
+    end(&k);
+}
+
+static void parts_expire_and_holes_are_no_damage(void **state)
+{
+    struct kept k;
+    char path[FS_PATH_SIZE];
+    make(&k, 1);
+    k.f.conf.deleteGraceHours = 1;
+    retain(&k, 0, 100);
+    path_of_oldest(&k, path);
+    k.keep_ms = 0;
+    fs_sim_clock(k.disk, START + 1000);
+    retain(&k, 100, 200);
+    assert_int_equal(cq_min(queue(&k, "L")), 200);
+    k.keep_ms = HOUR; /* within the grace period */
+    retain(&k, 200, 300);
+    fixture_expect(&k.f, "L", 0, 0, 100);
+    assert_int_equal(get(&k, 100).gap.why, READ_EXPIRED);
+    assert_int_equal(get(&k, 100).gap.to, 200);
+    fixture_expect(&k.f, "L", 0, 200, 300);
+    k.keep_ms = 1;
+    k.f.conf.deleteGraceHours = 0;
+    fs_sim_clock(k.disk, START + 2000);
+    clean(&k);
+    assert_int_equal(cq_min(queue(&k, "L")), 300);
+    assert_int_equal(retained_bytes(k.r), 0);
+    assert_false(fs_exists(k.f.fs, path));
+    assert_int_equal(k.forced, 0);
+    end(&k);
+}
+
+static void deletions_apply_to_parts(void **state)
+{
+    struct kept k;
+    struct err err;
+    make(&k, 1);
+    k.f.conf.deleteGraceHours = 1;
+    retain(&k, 0, 100);
+    assert_true(store_delete_topic(k.f.s, STR_LIT("L")));
+    assert_false(store_topic_holds_messages(k.f.s, STR_LIT("L")));
+    clean(&k);
+    assert_int_equal(store_revoke_deletion(k.f.s, STR_LIT("L"), &err), 0);
+    assert_int_equal(store_bring_back(k.f.s, STR_LIT("L"), NULL, 0, &err), 0);
+    retain(&k, 100, 110);
+    fixture_expect(&k.f, "L", 0, 0, 110);
+    /* The new topic of that name has only its own messages, which have other bodies than those at these offsets. */
+    assert_true(store_delete_topic(k.f.s, STR_LIT("L")));
+    k.keep_ms = 0;
+    retain(&k, 1000, 1050);
+    k.keep_ms = HOUR;
+    close_kept(&k);
+    open_kept(&k);
+    clean(&k);
+    assert_int_equal(cq_min(queue(&k, "L")), 50);
+    assert_int_equal(cq_max(queue(&k, "L")), 50);
+    end(&k);
+}
+
+static void a_full_disk_takes_the_log_first(void **state)
+{
+    struct kept k;
+    make(&k, 1);
+    retain(&k, 0, 600);
+    k.f.s->conf.fileReservedTime = 72;
+    put(&k, "L", 600, 610);
+    fill(&k);
+    fill(&k);
+    fs_sim_space(k.disk, fs_sim_used(k.disk) * 100 / 92);
+    clean(&k);
+    assert_int_equal(clog_segments(k.f.s->log), 1);
+    assert_int_equal(k.forced, 0);
+    fixture_expect(&k.f, "L", 0, 0, 610);
+    fs_sim_space(k.disk, fs_sim_used(k.disk) * 100 / 95);
+    k.f.s->conf.cleanFileForciblyEnable = false;
+    clean(&k);
+    assert_int_equal(k.forced, 0);
+    k.f.s->conf.cleanFileForciblyEnable = true;
+    clean(&k);
+    assert_true(k.forced > 0 && cq_min(queue(&k, "L")) > 0 && cq_min(queue(&k, "L")) < 600);
+    fixture_expect(&k.f, "L", 0, cq_min(queue(&k, "L")), 610);
+    end(&k);
+}
+
+/* ---- replicas and backups ---- */
+
+static int read_other(void *arg, struct str name, int64_t at, void *to, size_t n, struct err *err)
+{
+    struct buf piece = {0};
+    int r = retained_export(((struct kept *)arg)->r, name, at, n, &piece, err);
+    if (r == 0)
+        memcpy(to, piece.data, n);
+    buf_free(&piece);
+    return r;
+}
+
+static int fetch(struct kept *k, struct kept *from)
+{
+    struct buf list = {0};
+    struct err err;
+    assert_int_equal(retained_export(from->r, STR_NULL, 0, 0, &list, &err), 0);
+    int n = retained_fetch(k->r, buf_str(&list), read_other, from, &err);
+    buf_free(&list);
+    return n;
+}
+
+static void an_empty_replica_copies_the_parts(void **state)
+{
+    struct kept k, replica;
+    struct err err;
+    char path[FS_PATH_SIZE];
+    make(&k, 1);
+    k.f.conf.deleteGraceHours = 1;
+    put(&k, "Lost", 0, 10);
+    retain(&k, 0, 400);
+    assert_true(store_delete_topic(k.f.s, STR_LIT("Lost")));
+    retain(&k, 0, 0);
+    make(&replica, 2);
+    assert_int_equal(fetch(&replica, &k), 0); /* it is going to get these files of the log */
+    close_kept(&replica);
+    assert_int_equal(store_begin_at(&replica.f.conf, replica.f.fs, clog_min(k.f.s->log), &err), 0);
+    open_kept(&replica);
+    store_queue_begins(replica.f.s, queue(&replica, "L"), 400);
+    store_queue_begins(replica.f.s, queue(&replica, "Lost"), 20);
+    assert_true(retained_digest(replica.r) != retained_digest(k.r));
+    assert_int_equal(fetch(&replica, &k), 2);
+    assert_int_equal(fetch(&replica, &k), 0);
+    assert_int_equal(retained_digest(replica.r), retained_digest(k.r));
+    fixture_expect(&replica.f, "L", 0, 0, 400);
+    assert_int_equal(cq_min(queue(&replica, "Lost")), 20);
+    /* A part that is lost comes back from the other replica. */
+    path_of_oldest(&k, path);
+    assert_int_equal(k.f.fs->unlink(k.f.fs, path), 0);
+    clean(&k);
+    assert_true(retained_digest(replica.r) != retained_digest(k.r));
+    assert_int_equal(fetch(&k, &replica), 1);
+    clean(&k);
+    assert_string_equal(k.problem, "");
+    fixture_expect(&k.f, "L", 0, 0, 400);
+    end(&replica);
+    end(&k);
+}
+
+static void clean_meanwhile(void *arg, int64_t done, int64_t total)
+{
+    clean(arg);
+}
+
+static void a_backup_has_files_that_expire_meanwhile(void **state)
+{
+    struct kept k;
+    struct backup_report report;
+    struct err err = {0};
+    char copy[FS_PATH_SIZE];
+    struct tmpdir place;
+    make_on_real_disk(&k);
+    tmpdir_make(&place);
+    assert_int_equal(fs_path(copy, "%s/copy", place.path), 0);
+    retain(&k, 0, 100);
+    put(&k, "L", 100, 800);
+    fill(&k);
+    if (store_backup(k.f.fs, &(struct backup_options){k.f.dir.path, copy, NULL, &k, clean_meanwhile}, &report, &err))
+        fail_msg("%s", err.text);
+    close_kept(&k);
+    free(k.f.conf.storePathRootDir);
+    k.f.conf.storePathRootDir = strdup(copy);
+    open_kept(&k);
+    assert_int_equal(cq_log_min(queue(&k, "L")), 800);
+    fixture_expect(&k.f, "L", 0, 0, 800);
+    close_kept(&k);
+    fixture_free(&k.f);
+    tmpdir_remove(&place);
+}
+
+static void parts_of_another_log_are_not_served(void **state)
+{
+    struct kept k;
+    make(&k, 1);
+    retain(&k, 0, 100);
+    close_kept(&k);
+    assert_int_equal(k.f.fs->rename(k.f.fs, "/store/retained", "/retained"), 0);
+    assert_int_equal(fs_clear_tree(k.f.fs, "/store"), 0);
+    assert_int_equal(fs_mkdirs(k.f.fs, "/store"), 0);
+    assert_int_equal(k.f.fs->rename(k.f.fs, "/retained", "/store/retained"), 0);
+    open_kept(&k);
+    k.keep_ms = 0;
+    retain(&k, 1000, 1050);
+    assert_int_equal(cq_min(queue(&k, "L")), 50);
+    end(&k);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_long_lived_topics_stay),
+        cmocka_unit_test(nothing_exists_until_it_is_needed),
+        cmocka_unit_test(the_power_fails_at_any_moment),
+        cmocka_unit_test(the_log_file_stays_until_its_part_is_written),
+        cmocka_unit_test(readers_wait_for_a_missing_part),
+        cmocka_unit_test(parts_expire_and_holes_are_no_damage),
+        cmocka_unit_test(deletions_apply_to_parts),
+        cmocka_unit_test(a_full_disk_takes_the_log_first),
+        cmocka_unit_test(an_empty_replica_copies_the_parts),
+        cmocka_unit_test(a_backup_has_files_that_expire_meanwhile),
+        cmocka_unit_test(parts_of_another_log_are_not_served),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
