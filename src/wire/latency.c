@@ -23,7 +23,8 @@ struct latencies {
 
 static bool same_key(const struct latency_key *a, const struct latency_key *b)
 {
-    return a->request == b->request && a->answer == b->answer && a->oneway == b->oneway && a->held == b->held;
+    return a->request == b->request && a->answer == b->answer && a->oneway == b->oneway && a->held == b->held &&
+           a->is_http == b->is_http;
 }
 
 static void add_latency(_Atomic int64_t *to, int64_t n)

@@ -19,6 +19,7 @@ struct latency_key {
     const char *request; /* name of the request, such as "SEND_MESSAGE_V2"; a static string */
     int32_t answer;      /* response code; 0 for one-way requests */
     bool is_grpc;        /* `answer` is then a status of RocketMQ, or one of gRPC if the response has none */
+    bool is_http;        /* `answer` is then the response code that Remoting has for the outcome */
     bool oneway;
     bool held; /* the request of a consumer that waited for messages */
 };

@@ -25,6 +25,8 @@ struct caller {
     /* The sender may ask all brokers of the group for the same change, as tools of RocketMQ do: a change that was made
      * already is no error. */
     bool asks_each_broker;
+    /* The client sends all its requests to one address, so the backend passes them to the replica group that they are for. */
+    bool knows_no_routes;
     int32_t version; /* version of the client library, in RocketMQ's numbers */
     uint8_t language;
 };

@@ -18,8 +18,8 @@
 /* ---- what may be changed ---- */
 
 /* Both lists name what is allowed, so that a new option or key cannot lead to another folder or machine unnoticed. */
-static const char allowed_options[] = "ephemeral namesrv-port broker-port grpc-port console-port set log-level "
-                                      "check-config printConfigItem printImportantConfig";
+static const char allowed_options[] = "ephemeral namesrv-port broker-port grpc-port http-port console-port set "
+                                      "log-level check-config printConfigItem printImportantConfig";
 /* Of the keys whose value is a text; all folders and addresses are such keys. */
 static const char allowed_texts[] = "brokerName brokerClusterName regionId msgTraceTopicName messageDelayLevel "
                                     "initAuthenticationUser innerClientAuthenticationCredentials "

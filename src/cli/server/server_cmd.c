@@ -108,7 +108,7 @@ static int check_container(const struct server_command *s, const struct args *a,
     static const char *const of_brokers[][2] = {
         {"data", "storePathRootDir"},       {"broker-port", "listenPort"}, {"port-offset", "listenPort"},
         {"grpc-port", "grpcServerPort"},    {"advertise", "brokerIP1"},    {"peers", "brokerConfigPaths"},
-        {"enable-proxy", "grpcServerPort"},
+        {"enable-proxy", "grpcServerPort"}, {"http-port", "httpPort"},
     };
     for (size_t i = 0; s->roles == SERVER_CONTAINER && i < sizeof of_brokers / sizeof of_brokers[0]; i++)
         if (args_has(a, of_brokers[i][0]))

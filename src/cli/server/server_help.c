@@ -40,6 +40,7 @@ static const struct {
     {"advertise", SERVER_BROKER | SERVER_PROXY},
     {"broker-port", SERVER_BROKER},
     {"grpc-port", SERVER_BROKER | SERVER_PROXY},
+    {"http-port", SERVER_BROKER | SERVER_PROXY},
     {"remoting-port", SERVER_BROKER | SERVER_PROXY},
     {"namesrv-port", SERVER_NAMESRV},
     {"roles", ALL_ROLES},

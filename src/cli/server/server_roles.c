@@ -200,6 +200,7 @@ static int start_proxy(struct server_process *s, int32_t grpc_port, struct err *
         .port = grpc_port,
         .remoting_port = c->remoting_port,
         .needs_remoting = c->remoting_port_set,
+        .serves_http = !(c->roles & SERVER_BROKER),
         .host = c->broker.brokerIP1,
         .loops = server_loops(c),
         .limits = &c->store,

@@ -113,6 +113,21 @@ const char *server_who_connects(const char *listen, const char *advertised)
     return "clients are told to connect there, but the broker listens on this machine only: add --listen 0.0.0.0";
 }
 
+static void print_http_port(const struct server_conf *c, unsigned port)
+{
+    if (port)
+        printf("  HTTP          %s:%u   send and receive at /topics/TOPIC/messages\n", c->listen, port);
+}
+
+static void print_other_protocols(const struct broker_server *b, const struct server_conf *c)
+{
+    if (broker_server_grpc_port(b)) {
+        printf("  gRPC          %s:%u   for the SDKs of RocketMQ 5\n", c->listen, broker_server_grpc_port(b));
+        print_admin_port(c);
+    }
+    print_http_port(c, broker_server_http_port(b));
+}
+
 static void print_proxy(const struct server_process *s, const struct server_conf *c)
 {
     if (proxy_port(s->proxy)) {
@@ -122,6 +137,7 @@ static void print_proxy(const struct server_process *s, const struct server_conf
     if (proxy_remoting_port(s->proxy))
         printf("  proxy         %s:%u   for clients of the older protocol, in place of a name server\n", c->listen,
                proxy_remoting_port(s->proxy));
+    print_http_port(c, proxy_http_port(s->proxy));
     if (s->broker == NULL)
         printf("  name servers  %s\n", c->broker.namesrvAddr);
 }
@@ -147,11 +163,7 @@ void server_screen(const struct server_process *s)
     if (s->broker) {
         printf("  broker        %s:%u, fast port %u   (%s in %s)\n", c->listen, broker_server_port(s->broker),
                broker_server_port(s->broker) - 2, c->broker.brokerName, c->broker.brokerClusterName);
-        if (broker_server_grpc_port(s->broker)) {
-            printf("  gRPC          %s:%u   for the SDKs of RocketMQ 5\n", c->listen,
-                   broker_server_grpc_port(s->broker));
-            print_admin_port(c);
-        }
+        print_other_protocols(s->broker, c);
         print_role(c);
         printf("  advertised    %s   %s\n", broker_server_address(s->broker),
                server_who_connects(c->listen, c->broker.brokerIP1));
@@ -216,6 +228,7 @@ int server_screen_json(const struct server_process *s, struct err *err)
     write_address(&w, "namesrv", "", c->listen, namesrv_face_port(s->namesrv_face));
     write_address(&w, "broker", "", c->listen, broker_server_port(s->broker));
     write_address(&w, "grpc", "", c->listen, broker_server_grpc_port(s->broker));
+    write_address(&w, "http", "http://", c->listen, broker_server_http_port(s->broker));
     write_address(&w, "console", "http://", c->listen, s->console ? console_port(s->console) : 0);
     jw_members(&w, JW("data", c->data), JW("pid", (int64_t)getpid()));
     jw_end_object(&w);

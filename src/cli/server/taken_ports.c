@@ -28,6 +28,8 @@ static size_t list_needed(const struct server_conf *c, struct needed_port out[PO
     }
     if ((broker && c->grpc_port_set) || (c->roles & SERVER_PROXY))
         out[n++] = (struct needed_port){c->broker.grpcServerPort, "--grpc-port"};
+    if (c->roles & (SERVER_BROKER | SERVER_PROXY))
+        out[n++] = (struct needed_port){c->broker.httpPort, "--http-port"};
     if (c->roles == SERVER_CONTAINER)
         out[n++] = (struct needed_port){c->broker.listenPort, NULL};
     if (c->console_port_set)

@@ -52,7 +52,7 @@ static bool start(struct backend *be, struct net_loop *loop, const struct popped
 bool backend_ack(struct backend *be, struct net_loop *loop, const struct caller *c, const struct popped_message *m,
                  struct pop_ack_op *op, struct refusal *no)
 {
-    if (!is_remote(be, REQ_ACK_MESSAGE))
+    if (!is_remote(be, REQ_ACK_MESSAGE) && !is_for_others(be, c, m->key.broker_name))
         return pop_ack(local_loop(be, loop), c, m, op, no);
     struct buf handle = handle_of(m);
     bool ok = start(be, loop, m,
@@ -68,7 +68,7 @@ bool backend_change_invisible(struct backend *be, struct net_loop *loop, const s
                               const struct popped_message *m, int64_t invisible_ms, bool suspend, struct pop_ack_op *op,
                               struct refusal *no)
 {
-    if (!is_remote(be, REQ_CHANGE_MESSAGE_INVISIBLETIME))
+    if (!is_remote(be, REQ_CHANGE_MESSAGE_INVISIBLETIME) && !is_for_others(be, c, m->key.broker_name))
         return pop_change_invisible(local_loop(be, loop), c, m, invisible_ms, suspend, op, no);
     struct buf handle = handle_of(m);
     struct remote_call *call = REMOTE_CALL(
@@ -88,7 +88,7 @@ bool backend_send_back(struct backend *be, const struct caller *c, struct str br
         broker_name, c, REQ_CONSUMER_SEND_MSG_BACK, send_back_req, .offset = a->physical_offset, .group = a->group,
         .delay_level = a->delay_level, .origin_topic = a->stored_in, .unit_mode = a->unit_mode,
         .max_reconsume_times = a->max_reconsume_times ? a->max_reconsume_times : -1);
-    if (is_remote(be, call->code))
+    if (is_remote(be, call->code) || is_for_others(be, c, broker_name))
         return remote_wait(be, call, NULL, NULL, NULL, no);
     return send_back(be->broker, c, a, no) ||
            (became_remote(be, call->code) && remote_wait(be, call, NULL, NULL, NULL, no));

@@ -133,6 +133,7 @@ static struct backend *new_backend(const struct backend *parts)
     be->halves = halves_new();
     be->moved_pops = moved_pops_new();
     be->held = held_sends_new();
+    be->receives = receives_new();
     be->lite_sends = lite_sends_new(be->pool->count);
     return be;
 }
@@ -182,6 +183,7 @@ void backend_close(struct backend *be)
         return;
     atomic_store(&be->closed, true);
     lite_sends_close(be);
+    receives_close(be->receives);
     forwarder_close(be->forwarder);
     moved_pops_close(be->moved_pops);
     held_sends_close(be->held);
@@ -204,6 +206,7 @@ void backend_free(struct backend *be)
     free(be->moved_pops);
     halves_free(be->halves);
     free(be->lite_sends);
+    receives_free(be->receives);
     queue_threads_free(be->queues);
     proxy_producers_free(be->producers);
     proxy_consumers_free(be->consumers);

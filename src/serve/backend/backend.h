@@ -59,6 +59,7 @@ struct backend {
     struct held_sends *held;           /* one for each event loop */
     struct lite_sends *lite_sends;     /* one for each event loop */
     struct new_broker *new_broker;     /* NULL in a proxy */
+    struct receives *receives;         /* one for each event loop */
     struct queue_threads *queues;      /* NULL in a proxy */
     struct proxy_producers *producers; /* NULL at a broker */
     struct proxy_consumers *consumers; /* NULL at a broker */
@@ -105,6 +106,10 @@ bool backend_send(struct backend *be, struct net_loop *loop, const struct caller
 /* The same for a client that leaves it to the server to keep the messages of a lite topic on one broker. */
 bool backend_send_lite(struct backend *be, struct net_loop *loop, const struct caller *c, const struct send_args *a,
                        struct str lite_topic, struct send_op *op, struct refusal *no);
+/* The same for a client that knows no routes. Messages with the same key go to the same queue, the one that a proxy chooses
+ * for that message group; those without are spread over the topic's brokers. Ignores a->queue and the default topic. */
+bool backend_send_anywhere(struct backend *be, struct net_loop *loop, const struct caller *c, const struct send_args *a,
+                           struct str key, struct send_op *op, struct refusal *no);
 /* Returns whether another broker has the timed messages whose recall handles have this broker name. */
 bool backend_recalls_elsewhere(const struct backend *be, struct str broker);
 /* Recalls a message of this broker, whichever name the handle has. A former primary region forwards that. May block. */

@@ -12,10 +12,20 @@ static inline struct broker_loop *local_loop(const struct backend *be, struct ne
     return be->broker ? broker_loop_of(be->broker, loop) : NULL;
 }
 
+static inline bool has_name_servers(const struct backend *be)
+{
+    return !str_blank(metadata_namesrv(be->metadata));
+}
+
+static inline bool is_own_group(const struct backend *be, struct str broker)
+{
+    return be->broker && str_eqz(broker, be->conf->brokerName);
+}
+
 /* ---- remote.c: requests of a service at another broker ---- */
 
 struct remote_call {
-    /* Name of the broker in a proxy. A broker sends to the master of its own replica group, unless `to` is set. */
+    /* Name of the broker. A broker sends to the master of its own replica group, unless `to` is set or is_for_others. */
     struct str broker;
     const struct place *to;
     const struct caller *caller; /* the request gets its signature and address. NULL: the server's own keys */
@@ -36,6 +46,15 @@ struct remote_call {
 
 /* Returns whether another broker has to serve the request with this code. */
 bool is_remote(struct backend *be, int32_t code);
+/* Returns whether a client without routes has sent a request that is for another replica group. */
+static inline bool is_for_others(const struct backend *be, const struct caller *c, struct str broker)
+{
+    return c && c->knows_no_routes && !is_own_group(be, broker);
+}
+/* Returns the master of a replica group; during a change of master the former one or a slave, which hold a request until they
+ * can forward it. NULL with *no if the group is unknown. */
+const struct place *group_address(const struct backend *be, struct str broker, struct refusal *no);
+bool group_is_avoided(const struct backend *be, struct str broker); /* it has not answered lately */
 /* For a request that a worker could not serve: returns whether this broker has stopped being the master meanwhile, so that
  * the new one has to be asked. */
 bool became_remote(struct backend *be, int32_t code);
@@ -92,6 +111,15 @@ const struct place *region_recaller(struct backend *be, const struct recall_args
 
 struct lite_sends *lite_sends_new(unsigned loops); /* to be freed with free() */
 void lite_sends_close(struct backend *be);
+
+/* ---- pop.c, receive.c ---- */
+
+/* Like backend_pop, but only waits until a pop would find messages. */
+bool backend_notify(struct backend *be, struct net_loop *loop, const struct caller *c, struct str broker_name,
+                    const struct pop_args *a, struct pop_op *op, struct refusal *no);
+struct receives *receives_new(void);
+void receives_close(struct receives *all);
+void receives_free(struct receives *all); /* after the broker, which may have its notifications */
 
 /* ---- pop_moved.c ---- */
 

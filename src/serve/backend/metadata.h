@@ -64,6 +64,18 @@ struct str metadata_reading(struct cluster_metadata *m, struct str topic, struct
  * open transactions and unread messages. */
 const struct place **metadata_masters(struct cluster_metadata *m, struct str topic, struct arena *a, size_t *n);
 
+/* ---- for clients without routes; a route that is in use is fetched again in the background ---- */
+
+/* Returns whether the route need not be fetched first. That a topic does not exist is not taken from the cache: a broker would
+ * create it, though others may just have got it. */
+bool metadata_has_route(struct cluster_metadata *m, struct str topic);
+/* Chooses the broker for a message, and with a key its queue there. The name is valid until metadata_free; null with *no. */
+struct str metadata_writer(struct cluster_metadata *m, struct str topic, struct str key, int32_t *queue_id,
+                           struct refusal *no);
+/* Returns the names of the brokers that serve consumers, in the arena, with room for one more. If *n is 0, *no says why. */
+struct str *metadata_readers(struct cluster_metadata *m, struct str topic, struct arena *a, size_t *n,
+                             struct refusal *no);
+
 /* ---- for the event loops of a broker, which repeat a call while its result is pending ---- */
 
 enum lookup { LOOKUP_PENDING, LOOKUP_UNKNOWN, LOOKUP_FOUND };

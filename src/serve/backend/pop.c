@@ -153,7 +153,8 @@ static bool pop_remote(struct backend *be, struct net_loop *loop, const struct c
         .max_msg_nums = a->max_count,
         .invisible_time = a->invisible_ms,
         .poll_time = a->poll_ms,
-        .born_time = clock_wall_ms(),
+        /* A broker refuses a pop that seems late. One that does not wait would seem so whenever clocks differ a little. */
+        .born_time = clock_wall_ms() + (a->poll_ms ? 0 : FORWARD_WAIT_MS),
         .init_mode = a->init_mode,
         .exp_type = a->expression_type,
         .exp = a->expression.len ? a->expression : STR_LIT("*"),
@@ -185,8 +186,38 @@ static bool pop_remote(struct backend *be, struct net_loop *loop, const struct c
 bool backend_pop(struct backend *be, struct net_loop *loop, const struct caller *c, struct str broker_name,
                  const struct pop_args *a, struct pop_op *op, struct refusal *no)
 {
-    if (is_remote(be, REQ_POP_MESSAGE))
+    if (is_remote(be, REQ_POP_MESSAGE) || is_for_others(be, c, broker_name))
         return pop_remote(be, loop, c, broker_name, a, op, no);
     return (a->client_id.len ? lite_pop_start : pop_start)(local_loop(be, loop), c, a, op, no) ||
            pop_after_move(be, loop, a->topic, a->poll_ms, op, no);
+}
+
+/* ---- notifications ---- */
+
+static void notified(struct forwarded *f, const struct forward_result *r)
+{
+    struct pop_op *op = LIST_ENTRY(f, struct popping, forwarded)->op;
+    struct refusal nothing = {.code = REFUSED_POLLING_TIMEOUT};
+    bool is_empty = r->refusal == NULL && !str_eqz(rem_ext(r->response, "hasMsg"), "true");
+    op->face->done(local_loop(f->backend, f->loop), op,
+                   &(struct pop_result){.refusal = is_empty ? &nothing : r->refusal});
+}
+
+bool backend_notify(struct backend *be, struct net_loop *loop, const struct caller *c, struct str broker_name,
+                    const struct pop_args *a, struct pop_op *op, struct refusal *no)
+{
+    if (!is_remote(be, REQ_NOTIFICATION) && !is_for_others(be, c, broker_name))
+        return pop_notify(local_loop(be, loop), c, a, op, no);
+    struct remote_call *call =
+        REMOTE_CALL(broker_name, c, REQ_NOTIFICATION, notification_req, .consumer_group = a->group, .topic = a->topic,
+                    .queue_id = a->queue_id, .poll_time = a->poll_ms, .born_time = clock_wall_ms(), .order = a->order,
+                    .exp_type = a->expression_type, .exp = a->expression.len ? a->expression : STR_LIT("*"));
+    call->wait_ms = a->poll_ms;
+    struct popping *p = remote_new(be, sizeof *p, call, no);
+    if (p == NULL)
+        return false;
+    p->forwarded.done = notified;
+    p->op = op;
+    forward_start(&p->forwarded, loop);
+    return true;
 }

@@ -30,10 +30,30 @@ const struct place *remote_master(struct backend *be, struct str broker, struct 
     return to;
 }
 
+const struct place *group_address(const struct backend *be, struct str broker, struct refusal *no)
+{
+    const struct place *at = NULL;
+    if (broker.len && memchr(broker.ptr, '/', broker.len) == NULL) /* a client must not name another region */
+        (void)metadata_broker(be->metadata, broker, 0, &at);
+    if (at == NULL)
+        refuse(no, REFUSED_BROKER_NOT_EXIST, "no broker named '%.*s' is known", STR_ARG(broker));
+    return at;
+}
+
+bool group_is_avoided(const struct backend *be, struct str broker)
+{
+    struct refusal no;
+    const struct place *at = is_own_group(be, broker) ? NULL : group_address(be, broker, &no);
+    return at && place_is_avoided(at);
+}
+
 void *remote_new(struct backend *be, size_t size, const struct remote_call *call, struct refusal *no)
 {
     const struct place *to = call->to;
     struct rem_frame frame;
+    if (to == NULL && is_for_others(be, call->caller, call->broker) &&
+        (to = group_address(be, call->broker, no)) == NULL)
+        return NULL;
     if (to == NULL && be->broker == NULL && (to = metadata_master(be->metadata, call->broker, no)) == NULL)
         return NULL;
     struct forwarded *f = forward_new(be, size, call->caller);

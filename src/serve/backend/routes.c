@@ -353,3 +353,75 @@ enum lookup metadata_lite_owner(struct cluster_metadata *m, struct str topic, st
         pending = false;
     return pending ? LOOKUP_PENDING : b ? LOOKUP_FOUND : LOOKUP_UNKNOWN;
 }
+
+/* ---- clients without routes ---- */
+
+bool metadata_has_route(struct cluster_metadata *m, struct str topic)
+{
+    pthread_rwlock_rdlock(&m->lock);
+    const struct metadata_entry *f = map_get(&m->entries[METADATA_TOPIC], topic);
+    bool has = f && !is_absent(f) && clock_mono_ms() - atomic_load(&f->wanted_ms) < 2 * REFRESH_MS;
+    pthread_rwlock_unlock(&m->lock);
+    return has;
+}
+
+/* Takes the lock, and returns the route, or NULL with *no. */
+static const struct metadata_entry *lock_route(struct cluster_metadata *m, struct str topic, struct refusal *no)
+{
+    int64_t now = clock_mono_ms();
+    pthread_rwlock_rdlock(&m->lock);
+    struct metadata_entry *f = map_get(&m->entries[METADATA_TOPIC], topic);
+    if (f && now - atomic_load(&f->wanted_ms) >= REFRESH_MS) {
+        atomic_store(&f->wanted_ms, now);
+        (void)want_topic(m, topic);
+    }
+    if (f && f->err.code == 0)
+        return f;
+    if (f ? is_absent(f) : str_blank(metadata_namesrv(m)))
+        refuse(no, REFUSED_TOPIC_NOT_EXIST, "there is no topic %.*s", STR_ARG(topic));
+    else
+        refuse(no, REFUSED_SYSTEM_ERROR, "the route of topic %.*s is not known: %s", STR_ARG(topic),
+               f ? f->err.text : "try again");
+    return NULL;
+}
+
+struct str metadata_writer(struct cluster_metadata *m, struct str topic, struct str key, int32_t *queue_id,
+                           struct refusal *no)
+{
+    const struct metadata_entry *f = lock_route(m, topic, no);
+    const struct known_broker *b = NULL;
+    int32_t queues = 0;
+    for (size_t i = 0; f && i < f->member_count; i++)
+        queues += f->members[i].writable;
+    *queue_id = key.len && queues > 0 ? java_consistent_hash(java_hash(key), queues) : -1;
+    if (queues > 0 && key.len) {
+        b = with_queue(f, queue_id);
+    } else if (queues > 0) {
+        /* Not in turn: a client that alternates between topics would send each to the same broker. */
+        unsigned turn = atomic_fetch_add(&m->next, 1);
+        b = round_robin(f, (unsigned)str_hash(str_make(&turn, sizeof turn)));
+        b = b ? b : with_queue(f, &(int32_t){0}); /* it may be about to have a master */
+    } else if (f) {
+        refuse(no, REFUSED_NO_PERMISSION, "no broker takes messages of topic %.*s", STR_ARG(topic));
+    }
+    pthread_rwlock_unlock(&m->lock);
+    return b ? b->name : STR_NULL;
+}
+
+struct str *metadata_readers(struct cluster_metadata *m, struct str topic, struct arena *a, size_t *n,
+                             struct refusal *no)
+{
+    const struct metadata_entry *f = lock_route(m, topic, no);
+    size_t members = f ? f->member_count : 0;
+    struct str *all = arena_alloc(a, (members + 1) * sizeof *all);
+    *n = 0;
+    for (size_t i = 0; all && i < members; i++)
+        if (f->members[i].readable > 0)
+            all[(*n)++] = f->members[i].broker->name;
+    pthread_rwlock_unlock(&m->lock);
+    if (all == NULL)
+        refuse(no, REFUSED_SYSTEM_BUSY, "out of memory for a route");
+    else if (f && *n == 0)
+        refuse(no, REFUSED_NO_PERMISSION, "no broker serves consumers of topic %.*s", STR_ARG(topic));
+    return all;
+}

@@ -4,6 +4,7 @@
  */
 #include "serve/backend/backend_int.h"
 
+#include "base/javahash.h"
 #include "broker/send/send_busy.h"
 
 /* A message on its way to another broker. */
@@ -167,6 +168,58 @@ bool backend_send(struct backend *be, struct net_loop *loop, const struct caller
     if (no->owner != OWNER_BROKER)
         send_refused(local_loop(be, loop), no->code, str_from(no->text));
     return false;
+}
+
+/* ---- clients without routes ---- */
+
+enum {
+    NEW_TOPIC_QUEUES = 4,
+    ANYWHERE_MS = 8000, /* the other broker may wait for a new master, and then for its replicas */
+};
+
+/* For a topic without a route, which this broker may create. */
+static bool send_unrouted(struct backend *be, struct net_loop *loop, const struct caller *c, struct send_args *a,
+                          struct str key, struct send_op *op, struct refusal *no)
+{
+    const struct topic *t = backend_topic(be, loop, a->topic);
+    const struct topic *like = t ? t : backend_topic(be, loop, STR_LIT(TOPIC_DEFAULT));
+    int32_t queues = like ? backend_write_queues(be, like) : 0;
+    queues = t || queues < NEW_TOPIC_QUEUES ? queues : NEW_TOPIC_QUEUES;
+    a->default_topic = STR_LIT(TOPIC_DEFAULT);
+    a->queue.id = key.len && queues > 0 ? java_consistent_hash(java_hash(key), queues) : -1;
+    return backend_send(be, loop, c, a, op, no);
+}
+
+bool backend_send_anywhere(struct backend *be, struct net_loop *loop, const struct caller *c, const struct send_args *a,
+                           struct str key, struct send_op *op, struct refusal *no)
+{
+    struct send_args there = *a;
+    /* An outdated route must not bring back a topic that has left a broker. */
+    there.default_topic = a->topic;
+    there.default_topic_queue_nums = NEW_TOPIC_QUEUES;
+    there.queue.kind = QUEUE_OF_BROKER;
+    if (!caller_may(c, MAY_PUB, RESOURCE_TOPIC, a->topic, no))
+        return false;
+    struct str broker = metadata_writer(be->metadata, a->topic, key, &there.queue.id, no);
+    if (str_is_null(broker)) {
+        /* While the name servers do not answer, the queue of a key is unknown, and so is whether the topic exists. */
+        bool is_here =
+            be->broker && (no->code == REFUSED_TOPIC_NOT_EXIST ||
+                           (no->code == REFUSED_SYSTEM_ERROR && key.len == 0 && backend_topic(be, loop, a->topic)));
+        return is_here && send_unrouted(be, loop, c, &there, key, op, no);
+    }
+    /* A slave with a fixed role forwards no sends. */
+    if (is_own_group(be, broker) && (!broker_is_slave(be->broker) || is_remote(be, REQ_SEND_MESSAGE_V2)))
+        return backend_send(be, loop, c, &there, op, no);
+    const struct place *to = group_address(be, broker, no);
+    struct sending *s = to ? new_sending(be, broker, c, &there, op, no) : NULL;
+    if (s == NULL)
+        return false;
+    s->stored_by = broker;
+    s->forwarded.to = to;
+    s->forwarded.timeout_ms = ANYWHERE_MS;
+    forward_start(&s->forwarded, loop);
+    return true;
 }
 
 /* ---- recalling ---- */

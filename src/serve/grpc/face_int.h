@@ -7,6 +7,7 @@
 #include "message/message.h"
 #include "net/trusted.h"
 #include "serve/backend/admission.h"
+#include "serve/backend/client_checks.h"
 #include "serve/grpc/grpc_face.h"
 #include "wire/grpc/messages.h"
 #include "wire/grpc/server.h"
@@ -76,6 +77,7 @@ struct answer_status {
  * status_set(...)". */
 bool status_set(struct answer_status *s, enum pb_code code, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 void status_refused(struct answer_status *s, const struct refusal *no);
+bool status_fault(struct answer_status *s, const struct refusal *no); /* for serve/backend/client_checks.h; false */
 extern const struct pb_status status_ok;
 /* Adds the result for one message of a request to the status of the whole request. before: number of results added
  * before. */
@@ -96,7 +98,6 @@ bool check_topic(const struct grpc_call *c, const struct pb_resource *topic, str
 bool check_group(const struct pb_resource *group, struct answer_status *s);
 bool check_lite_topic(struct str name, struct answer_status *s);
 bool check_invisible_time(const struct grpc_call *c, int64_t ms, int64_t min_ms, struct answer_status *s);
-bool has_control_character(struct str text);
 
 /* ---- tables of the methods that each source file handles ---- */
 
@@ -136,7 +137,7 @@ bool transaction_id_read(struct str id, struct half_message *out); /* the string
 
 /* Appends the properties of a producer's message in their stored form. If the message is not valid, returns false with
  * the reason in *s. */
-bool message_properties(const struct grpc_call *c, const struct pb_message *m, int64_t max_delay_ms, struct buf *out,
+bool message_properties(const struct grpc_call *c, const struct pb_message *m, struct buf *out,
                         struct answer_status *s);
 struct queue_places;
 /* Returns which of all queues of a moved topic an SDK has chosen. queue_id: as in the message. */

@@ -8,7 +8,7 @@
 #include "os/workers.h"
 #include "serve/grpc/admin/admin.h"
 #include "serve/grpc/clients/clients.h"
-#include "serve/grpc/consume/receipt.h"
+#include "serve/grpc/consume/renewal.h"
 #include "serve/grpc/face_int.h"
 #include "serve/grpc/prefetch.h"
 #include <stdlib.h>

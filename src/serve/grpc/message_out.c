@@ -6,11 +6,7 @@
  */
 #include "serve/grpc/face_int.h"
 
-#include "message/unpack.h"
-#include <openssl/evp.h>
-#include <pthread.h>
-
-enum { UNPACKED_MAX = 64 << 20, MD5_SIZE = 16 };
+#include "serve/backend/delivery.h"
 
 static void take_user_properties(struct arena *a, struct str properties, struct pb_message *out)
 {
@@ -43,46 +39,21 @@ static void take_keys(struct arena *a, struct str keys, struct pb_system_propert
     out->keys.at = all;
 }
 
-/* Returns the uncompressed body, because Remoting clients use compression formats that few SDKs know. */
 static struct str body_of(struct arena *a, const struct msg *m, int32_t *encoding)
 {
-    struct buf plain = {0};
-    *encoding = PB_IDENTITY;
-    if (!(m->sys_flag & MSG_FLAG_COMPRESSED))
-        return m->body;
-    struct str body = msg_unpack(m, UNPACKED_MAX, &plain) == INFLATE_OK ? arena_str(a, buf_str(&plain)) : STR_NULL;
-    buf_free(&plain);
-    if (!str_is_null(body))
-        return body;
-    *encoding = PB_GZIP;
-    return m->body;
-}
-
-static EVP_MD *md5;
-
-/* With EVP_md5(), OpenSSL would search its providers for each message. */
-static void find_md5(void)
-{
-    md5 = EVP_MD_fetch(NULL, "MD5", NULL);
+    struct str body = delivery_body(a, m);
+    *encoding = str_is_null(body) ? PB_GZIP : PB_IDENTITY;
+    return str_is_null(body) ? m->body : body;
 }
 
 /* MD5, as from RocketMQ's proxy. CRC32 would be cheaper, but the protocol does not say how its digits are written. */
 static const struct pb_digest *digest_of(struct arena *a, struct str body)
 {
-    static const char hex[] = "0123456789ABCDEF";
-    static pthread_once_t once = PTHREAD_ONCE_INIT;
-    unsigned char sum[EVP_MAX_MD_SIZE];
-    unsigned len = 0;
     struct pb_digest *d = arena_alloc(a, sizeof *d);
-    char *text = arena_alloc(a, 2 * MD5_SIZE);
-    pthread_once(&once, find_md5);
-    if (d == NULL || text == NULL || md5 == NULL || !EVP_Digest(body.ptr, body.len, sum, &len, md5, NULL))
+    char *text = arena_alloc(a, MD5_TEXT);
+    if (d == NULL || text == NULL || !body_md5(body, text))
         return NULL;
-    for (size_t i = 0; i < MD5_SIZE; i++) {
-        text[2 * i] = hex[sum[i] >> 4];
-        text[2 * i + 1] = hex[sum[i] & 15];
-    }
-    *d = (struct pb_digest){PB_DIGEST_MD5, str_make(text, 2 * MD5_SIZE)};
+    *d = (struct pb_digest){PB_DIGEST_MD5, str_make(text, MD5_TEXT)};
     return d;
 }
 

@@ -5,6 +5,7 @@
  */
 #include "serve/grpc/prefetch.h"
 
+#include "serve/backend/needs.h"
 #include "serve/grpc/face_int.h"
 
 struct resource_visit {
@@ -63,61 +64,30 @@ static struct str sender(const struct grpc_call *c)
     return backend_of(c)->access && grpc_authorization_read(c->metadata.authorization, &from) ? from.name : STR_NULL;
 }
 
-struct call_needs {
-    struct cluster_metadata *metadata;
-    const struct access_user *user; /* NULL: the cluster has no users */
-    const struct net_address *from;
-    unsigned of_topics; /* permissions, one of which the call needs for its topics */
-};
-
-static struct call_needs needs_of(const struct grpc_call *c, const void *request, const struct access_user *user)
+static struct needs needs_of(const struct grpc_call *c, const void *request, const struct access_user *user)
 {
     const struct pb_type *t = c->method->request;
     const struct pb_settings *s =
         t == &pb_telemetry_command_type ? ((const struct pb_telemetry_command *)request)->settings : NULL;
     bool publishes = (s && s->publishing) || t == &pb_send_message_request_type ||
                      t == &pb_end_transaction_request_type || t == &pb_recall_message_request_type;
-    return (struct call_needs){backend_of(c)->metadata, user, c->peer,
-                               t == &pb_query_route_request_type ? MAY_PUB | MAY_SUB
-                               : publishes                       ? MAY_PUB
-                                                                 : MAY_SUB};
+    return (struct needs){backend_of(c), user, c->peer,
+                          t == &pb_query_route_request_type ? MAY_PUB | MAY_SUB
+                          : publishes                       ? MAY_PUB
+                                                            : MAY_SUB};
 }
 
-static bool is_allowed(void *needs, enum metadata_kind kind, struct str name)
-{
-    const struct call_needs *n = needs;
-    struct refusal no;
-    bool group = kind == METADATA_GROUP;
-    return n->user == NULL || access_lets(n->user, n->from, group ? MAY_SUB : n->of_topics,
-                                          group ? RESOURCE_GROUP : RESOURCE_TOPIC, name, &no);
-}
-
-static bool is_ready(void *needs, enum metadata_kind kind, struct str name)
-{
-    return metadata_ready(((const struct call_needs *)needs)->metadata, kind, name) && is_allowed(needs, kind, name);
-}
-
-/* A call that the cached policies would refuse is not ready, since the user may have just got the permission. */
 bool prefetch_ready(struct grpc_call *c, const void *request)
 {
     const struct backend *p = backend_of(c);
     struct str name = sender(c);
     if (name.len && !metadata_ready(p->metadata, METADATA_USER, name))
         return false;
-    struct call_needs n = needs_of(c, request, name.len ? access_find(p->access, name) : NULL);
+    struct needs n = needs_of(c, request, name.len ? access_find(p->access, name) : NULL);
     bool is = (p->access && n.user == NULL) || /* the login will refuse it */
-              each_resource(c->method->request, request, c->arena, is_ready, &n);
+              each_resource(c->method->request, request, c->arena, needs_ready, &n);
     access_release(n.user);
     return is;
-}
-
-/* The proxy asks with its own keys, and a broker may create a group that it is asked for. So a group is fetched only for a
- * user who may use it. */
-static bool renew(void *needs, enum metadata_kind kind, struct str name)
-{
-    if (kind != METADATA_GROUP || is_allowed(needs, kind, name))
-        metadata_renew(((const struct call_needs *)needs)->metadata, kind, name);
-    return true;
 }
 
 /* Calls `fn` for each topic and group of a call that has a valid signature. Returns false if `fn` does. */
@@ -127,7 +97,7 @@ static bool each_for_user(struct grpc_call *c, const void *request,
     struct refusal no;
     if (!grpc_authenticate(c, &no))
         return true;
-    struct call_needs n = needs_of(c, request, c->sender);
+    struct needs n = needs_of(c, request, c->sender);
     bool all = each_resource(c->method->request, request, c->arena, fn, &n);
     grpc_logout(c);
     return all;
@@ -139,7 +109,7 @@ void prefetch(struct grpc_call *c, const void *request)
     struct str user = sender(c);
     if (user.len)
         metadata_renew(m, METADATA_USER, user);
-    if (!each_for_user(c, request, is_allowed))
+    if (!each_for_user(c, request, needs_allowed))
         metadata_fetch(m, METADATA_USER, user);
-    (void)each_for_user(c, request, renew);
+    (void)each_for_user(c, request, needs_renew);
 }

@@ -117,16 +117,13 @@ static struct buf *properties_of(const struct grpc_call *c)
 /* Checks a message and writes its properties to a buffer of the event loop. */
 static bool prepare(const struct grpc_call *c, const struct pb_message *m, struct str topic, struct answer_status *s)
 {
-    const struct store_conf *conf = backend_of(c)->limits;
+    struct refusal no;
     if (!str_eq(resource_name(c->arena, m->topic), topic))
         return status_set(s, PB_MESSAGE_CORRUPTED, "topic in message is not same");
-    if (m->body.len == 0 && limits_of(c)->enableMessageBodyEmptyCheck)
-        return status_set(s, PB_MESSAGE_BODY_EMPTY, "message body cannot be empty");
-    if (m->body.len > (size_t)conf->maxMessageSize)
-        return status_set(s, PB_MESSAGE_BODY_TOO_LARGE, "message body cannot exceed the max %d", conf->maxMessageSize);
+    if (!check_body(backend_of(c), m->body, &no))
+        return status_fault(s, &no);
     buf_clear(properties_of(c));
-    int64_t delay_ms = (int64_t)conf->timerMaxDelaySec * 1000, own_ms = limits_of(c)->maxDelayTimeMills;
-    return message_properties(c, m, own_ms && own_ms < delay_ms ? own_ms : delay_ms, properties_of(c), s);
+    return message_properties(c, m, properties_of(c), s);
 }
 
 static bool check_request(const struct grpc_call *c, const struct pb_send_message_request *rq, struct answer_status *s)

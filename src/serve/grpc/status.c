@@ -49,6 +49,24 @@ void status_refused(struct answer_status *s, const struct refusal *no)
     status_set(s, code, "%s", no->text[0] ? no->text : pb_code_name(code).ptr);
 }
 
+bool status_fault(struct answer_status *s, const struct refusal *no)
+{
+    static const enum pb_code codes[] = {
+        [FAULT_TOPIC] = PB_ILLEGAL_TOPIC,
+        [FAULT_GROUP] = PB_ILLEGAL_CONSUMER_GROUP,
+        [FAULT_INVISIBLE_TIME] = PB_ILLEGAL_INVISIBLE_TIME,
+        [FAULT_BODY_EMPTY] = PB_MESSAGE_BODY_EMPTY,
+        [FAULT_BODY_SIZE] = PB_MESSAGE_BODY_TOO_LARGE,
+        [FAULT_PROPERTY] = PB_ILLEGAL_MESSAGE_PROPERTY_KEY,
+        [FAULT_PROPERTIES_SIZE] = PB_MESSAGE_PROPERTIES_TOO_LARGE,
+        [FAULT_TAG] = PB_ILLEGAL_MESSAGE_TAG,
+        [FAULT_KEY] = PB_ILLEGAL_MESSAGE_KEY,
+        [FAULT_DELIVERY_TIME] = PB_ILLEGAL_DELIVERY_TIME,
+        [FAULT_MESSAGE_GROUP] = PB_ILLEGAL_MESSAGE_GROUP,
+    };
+    return status_set(s, codes[no->detail], "%s", no->text);
+}
+
 void status_join(struct pb_status *all, size_t before, const struct pb_status *one)
 {
     int32_t code = before == 0 || all->code == one->code ? one->code : PB_MULTIPLE_RESULTS;

@@ -2,7 +2,7 @@
  * leaves. */
 #include "os/clock.h"
 #include "serve/grpc/clients/clients.h"
-#include "serve/grpc/consume/receipt.h"
+#include "serve/grpc/consume/renewal.h"
 #include <stdio.h>
 
 /* ---- registering clients ---- */

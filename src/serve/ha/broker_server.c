@@ -13,6 +13,7 @@
 #include "serve/ha/closed_broker.h"
 #include "serve/ha/ha_control.h"
 #include "serve/ha/same_name.h"
+#include "serve/http/http_face.h"
 #include "serve/metrics/metrics_source.h"
 #include "store/replica.h"
 #include <stdio.h>
@@ -149,6 +150,13 @@ const char *broker_server_address(const struct broker_server *s)
 uint16_t broker_server_grpc_port(const struct broker_server *s)
 {
     return s->grpc ? grpc_face_port(s->grpc) : 0;
+}
+
+uint16_t broker_server_http_port(const struct broker_server *s)
+{
+    /* Under a controller the broker opens later. */
+    int32_t port = s->options.conf->httpPort;
+    return port > 0 ? (uint16_t)port : s->control ? 0 : http_face_port(s->http);
 }
 
 uint16_t broker_server_port(const struct broker_server *s)

@@ -22,6 +22,7 @@ void broker_server_close(struct broker_server *s);
 
 const char *broker_server_address(const struct broker_server *s); /* address for clients, host:port */
 uint16_t broker_server_port(const struct broker_server *s);
+uint16_t broker_server_http_port(const struct broker_server *s); /* returns 0 if it is off */
 uint16_t broker_server_grpc_port(const struct broker_server *s); /* returns 0 if the gRPC port is not open */
 struct metrics_source *
 /* Returns the data for /metrics, which is valid until the server is closed. */

@@ -37,6 +37,7 @@ struct broker_server {
     struct backend *backend;
     struct broker_face *face;
     struct grpc_face *grpc;       /* NULL if the port is not configured, or is in use */
+    struct http_face *http;       /* NULL: off */
     struct metrics_port *metrics; /* NULL if metrics are not configured */
     struct ha_port *ha_port;
     struct ha_answers *answers;

@@ -26,6 +26,7 @@
 #include "serve/ha/ha_control.h"
 #include "serve/ha/ha_replica.h"
 #include "serve/ha/ha_verify.h"
+#include "serve/http/http_face.h"
 #include "serve/metrics/metrics_source.h"
 #include "serve/remoting/broker_face.h"
 #include "store/replica.h"
@@ -181,7 +182,7 @@ static int open_ports(struct broker_server *s, struct err *err)
     s->backend = backend_of_broker(s->broker);
     if (broker_face_open(&s->face, s->backend, s->listen_host, err) || open_ha_port(s, err) ||
         ha_answers_start(&s->answers, s->broker, err) || ha_verify_start(&s->verify, s->broker, err) ||
-        open_grpc_port(s, err) || open_metrics(s, err))
+        open_grpc_port(s, err) || http_face_open(&s->http, s->backend, s->listen_host, err) || open_metrics(s, err))
         return -1;
     broker_face_on_change(s->face, ha_answers_hold, s->answers);
     broker_on_role_changed(s->broker, look_for_master, s);
@@ -277,6 +278,7 @@ void life_end(struct broker_server *s)
     ha_verify_end(s->verify);
     metrics_port_stop(s->metrics);
     grpc_face_drain(s->grpc);
+    http_face_drain(s->http);
     broker_face_drain(s->face);
     ha_answers_stop(s->answers);
     ha_replica_stop(s->ha_replica);
@@ -297,6 +299,7 @@ void life_end(struct broker_server *s)
     metrics_source_close(s->metrics_source);
     ha_port_free(s->ha_port);
     grpc_face_close(s->grpc);
+    http_face_close(s->http);
     broker_face_close(s->face);
     ha_answers_free(s->answers);
     ha_replica_free(s->ha_replica);
@@ -306,8 +309,10 @@ void life_end(struct broker_server *s)
     ha_verify_free(s->verify);
     s->verify = NULL;
     grpc_face_free(s->grpc);
+    http_face_free(s->http);
     broker_face_free(s->face);
     s->grpc = NULL;
+    s->http = NULL;
     net_pool_free(&s->pool);
     backend_free(s->backend);
     s->backend = NULL;

@@ -159,7 +159,9 @@ static void put_latency(const struct metric_sink *to, const struct latency *l)
     lower(answer, sizeof answer, l->key.is_grpc ? status_name(l->key.answer) : answer_name(l->key.answer));
     const struct metric_label labels[] = {
         {"is_long_polling", l->key.held ? STR_LIT("true") : STR_LIT("false")},
-        {"protocol_type", l->key.is_grpc ? STR_LIT("grpc") : STR_LIT("remoting")},
+        {"protocol_type", str_from(l->key.is_grpc   ? "grpc"
+                                   : l->key.is_http ? "http"
+                                                    : "remoting")},
         {"request_code", str_from(request)},
         {"response_code", str_from(answer)},
         {"result", l->key.oneway ? STR_LIT("oneway") : STR_LIT("success")},

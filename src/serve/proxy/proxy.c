@@ -1,6 +1,6 @@
 /*
- * A proxy is a backend without a broker, behind the gRPC port and a port for Remoting clients. If the default port for
- * those is in use, the proxy starts without it and logs a warning.
+ * A proxy is a backend without a broker, behind the gRPC port, that for HTTP and one for Remoting clients. If the default
+ * port for those is in use, the proxy starts without it and logs a warning.
  */
 #include "serve/proxy/proxy.h"
 
@@ -8,6 +8,7 @@
 #include "base/need.h"
 #include "serve/backend/backend.h"
 #include "serve/grpc/grpc_face.h"
+#include "serve/http/http_face.h"
 #include "serve/remoting/proxy/remoting_port.h"
 
 #include <stdlib.h>
@@ -16,6 +17,7 @@ struct proxy {
     struct net_pool pool;
     struct backend *backend;
     struct grpc_face *face;
+    struct http_face *http;              /* NULL: off */
     struct remoting_port *remoting_port; /* NULL: disabled, or the port is in use */
 };
 
@@ -41,6 +43,7 @@ int proxy_open(struct proxy **out, const struct proxy_options *o, struct err *er
     if ((p->backend = backend_of_proxy(&p->pool, o->namesrv, o->limits, o->conf, err)) &&
         (o->port < 0 ||
          grpc_face_open(&p->face, p->backend, o->balancers, o->listen_host, (uint16_t)o->port, err) == 0) &&
+        (!o->serves_http || http_face_open(&p->http, p->backend, o->listen_host, err) == 0) &&
         open_remoting(p, o, err) == 0 && net_pool_start(&p->pool, err) == 0) {
         *out = p;
         return 0;
@@ -59,18 +62,26 @@ uint16_t proxy_remoting_port(const struct proxy *p)
     return p->remoting_port ? remoting_port_number(p->remoting_port) : 0;
 }
 
+uint16_t proxy_http_port(const struct proxy *p)
+{
+    return http_face_port(p->http);
+}
+
 void proxy_close(struct proxy *p)
 {
     if (p == NULL)
         return;
     grpc_face_drain(p->face);
+    http_face_drain(p->http);
     remoting_port_drain(p->remoting_port);
     net_pool_stop(&p->pool);
     backend_close(p->backend);
     grpc_face_close(p->face);
+    http_face_close(p->http);
     net_pool_run_posted(&p->pool);
     remoting_port_close(p->remoting_port);
     grpc_face_free(p->face);
+    http_face_free(p->http);
     net_pool_free(&p->pool);
     backend_free(p->backend);
     free(p);

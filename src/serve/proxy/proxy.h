@@ -22,6 +22,7 @@ struct proxy_options {
     int32_t port;          /* port for the SDKs of RocketMQ 5; -1: none */
     int32_t remoting_port; /* port for Remoting clients; -1: none */
     bool needs_remoting;   /* false: if the port for Remoting clients is in use, the proxy starts without it */
+    bool serves_http;      /* at httpPort, unless that is off */
     const char *host;      /* the proxy's address for clients */
     unsigned loops;
     const struct store_conf *limits; /* limits for the size and the delay of messages */
@@ -32,6 +33,7 @@ struct proxy_options {
 int proxy_open(struct proxy **out, const struct proxy_options *o, struct err *err);
 uint16_t proxy_port(const struct proxy *p); /* returns 0 if the port is not open, as proxy_remoting_port does */
 uint16_t proxy_remoting_port(const struct proxy *p);
+uint16_t proxy_http_port(const struct proxy *p);
 void proxy_close(struct proxy *p); /* stops the proxy and frees it; accepts NULL */
 
 #endif

@@ -56,15 +56,47 @@ static bool split_header(struct str line, struct str *name, struct str *value)
     return is_token(*name);
 }
 
+/* The lines were checked when the request was read. */
+bool http_header_next(struct str *rest, struct str *name, struct str *value)
+{
+    if (rest->len == 0)
+        return false;
+    *value = next_line(rest);
+    (void)str_split(value, ':', name);
+    *value = str_is_null(*value) ? STR_LIT("") : str_trim(*value);
+    return true;
+}
+
 struct str http_header(const struct http_request *r, const char *wanted)
 {
     struct str rest = r->headers, name, value;
-    while (rest.len) {
-        struct str line = next_line(&rest);
-        if (split_header(line, &name, &value) && str_ieq(name, str_from(wanted)))
+    while (http_header_next(&rest, &name, &value))
+        if (str_ieq(name, str_from(wanted)))
             return value;
-    }
     return STR_NULL;
+}
+
+bool http_path_matches(struct str path, const char *pattern, struct str *variable)
+{
+    const char *star = strchr(pattern, '*');
+    struct str before = str_make(pattern, (size_t)(star - pattern)), after = str_from(star + 1);
+    if (path.len <= before.len + after.len || !str_starts(path, before) || !str_ends(path, after))
+        return false;
+    *variable = str_make(path.ptr + before.len, path.len - before.len - after.len);
+    return memchr(variable->ptr, '/', variable->len) == NULL;
+}
+
+struct str http_unescape(struct arena *a, struct str text)
+{
+    char *out = arena_alloc(a, text.len + 1);
+    size_t n = 0;
+    for (size_t i = 0; out && i < text.len; i++) {
+        uint8_t byte;
+        bool coded = text.ptr[i] == '%' && i + 2 < text.len && str_unhex(str_make(text.ptr + i + 1, 2), &byte);
+        out[n++] = coded ? (char)byte : text.ptr[i] == '+' ? ' ' : text.ptr[i];
+        i += coded ? 2 : 0;
+    }
+    return str_make(out, out ? n : 0);
 }
 
 static bool read_target(struct str line, struct http_request *out, struct str *version)
@@ -129,6 +161,7 @@ ptrdiff_t http_request_read(struct str bytes, size_t body_max, struct http_reque
         lengths = true;
     }
     size_t begin = (size_t)end + 4;
+    out->size = begin + length;
     if (bytes.len - begin < length) {
         out->expects = bytes.len == begin && str_ieq(http_header(out, "expect"), STR_LIT("100-continue"));
         return 0;

@@ -5,6 +5,7 @@
 #ifndef CROCKET_WIRE_HTTP_REQUEST_H
 #define CROCKET_WIRE_HTTP_REQUEST_H
 
+#include "base/arena.h"
 #include "net/conn.h"
 
 enum { HTTP_REQUEST_MAX = 16 * 1024 }; /* largest size of the first line and the headers, in bytes */
@@ -13,6 +14,7 @@ struct http_request {
     struct str method, path, query; /* as sent, with escapes; query is null if there is none */
     struct str headers;             /* text of all header lines */
     struct str body;                /* body; empty if there is none */
+    size_t size;                    /* of the whole request, as soon as its headers are there */
     bool keep_alive;
     bool reads_to_end;       /* the client reads the answer until the connection is closed */
     bool old;                /* HTTP/1.0, which has no chunks */
@@ -27,6 +29,12 @@ struct http_request {
 ptrdiff_t http_request_read(struct str bytes, size_t body_max, struct http_request *out, int *status, const char **why);
 /* Returns the first header of that name, ignoring case; null if there is none. */
 struct str http_header(const struct http_request *r, const char *name);
+/* Takes the next header from *rest, which begins as the request's `headers`. */
+bool http_header_next(struct str *rest, struct str *name, struct str *value);
+/* Matches a path with a pattern in which one * stands for a segment, which becomes *variable. */
+bool http_path_matches(struct str path, const char *pattern, struct str *variable);
+/* Decodes %XX and + in a part of a target; a % without two hex digits stays. Returns null if out of memory. */
+struct str http_unescape(struct arena *a, struct str text);
 /* Returns the value of a cookie; null if it was not sent. */
 struct str http_cookie(const struct http_request *r, const char *name);
 

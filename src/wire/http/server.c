@@ -35,18 +35,21 @@ struct http_server {
 
 /* ---- answers ---- */
 
-static const char *reason(int status)
+const char *http_reason(int status)
 {
     static const struct {
         int status;
         const char *text;
     } reasons[] = {{200, "OK"},
+                   {201, "Created"},
+                   {204, "No Content"},
                    {400, "Bad Request"},
                    {401, "Unauthorized"},
                    {403, "Forbidden"},
                    {404, "Not Found"},
                    {405, "Method Not Allowed"},
                    {409, "Conflict"},
+                   {410, "Gone"},
                    {411, "Length Required"},
                    {413, "Content Too Large"},
                    {415, "Unsupported Media Type"},
@@ -74,7 +77,7 @@ void http_write_head(struct buf *out, const struct http_answer *a, ptrdiff_t len
     else if (length == HTTP_CHUNKS)
         snprintf(size, sizeof size, "Transfer-Encoding: chunked\r\n");
     buf_printf(out, "HTTP/1.1 %d %s\r\nContent-Type: %s\r\n%s" SAFETY "Cache-Control: %s\r\n%s%s%s%s%s%s", a->status,
-               reason(a->status), a->type, size, a->lasting ? "max-age=31536000, immutable" : "no-store",
+               http_reason(a->status), a->type, size, a->lasting ? "max-age=31536000, immutable" : "no-store",
                a->gzip ? "Content-Encoding: gzip\r\n" : "",
                a->status != 405 ? ""
                : a->wants_post  ? "Allow: POST\r\n"

@@ -28,6 +28,7 @@ struct http_job {
 /* Lengths of answers that leave in parts: as chunks, or until the connection is closed. */
 enum { HTTP_CHUNKS = -1, HTTP_TO_END = -2 };
 
+const char *http_reason(int status);
 /* Writes the status line and the headers. length: that of the body. */
 void http_write_head(struct buf *out, const struct http_answer *a, ptrdiff_t length, bool keep_alive);
 void http_close_sent(void *conn);

@@ -3,7 +3,7 @@
 #include "unit/serve/grpc_client.h"
 
 #include "broker/send/send_busy.h"
-#include "serve/grpc/consume/receipt.h"
+#include "serve/grpc/consume/renewal.h"
 
 static atomic_bool overloaded;
 
@@ -59,7 +59,7 @@ static void acknowledges_nothing_after_the_end(void **state)
     assert_int_equal(send_message(c, "T", "0", "", "body"), 0);
     client_free(c);
     stop(&f, grpc);
-    acknowledge_silently(grpc, f.pool.loops[0], &receipt);
+    acknowledge_silently(f.backend, f.pool.loops[0], NULL, &receipt);
     clean(&f, grpc);
 }
 

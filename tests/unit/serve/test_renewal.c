@@ -9,7 +9,7 @@
 #include "broker/group/subscription_group.h"
 #include "os/clock.h"
 #include "serve/grpc/clients/clients.h"
-#include "serve/grpc/consume/receipt.h"
+#include "serve/grpc/consume/renewal.h"
 
 #define CLIENT STR_LIT("client")
 

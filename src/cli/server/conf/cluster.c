@@ -196,6 +196,8 @@ static void separate(const struct server_conf *c, struct cluster_broker *g, int 
     server_conf_text(&b->brokerName, prefixed);
     own_port(&b->listenPort, number);
     own_port(&b->grpcServerPort, number);
+    if (!g->is_home) /* one broker serves the whole cluster, at the same port on each machine */
+        b->httpPort = -1;
     own_port(&b->grpcAdminServerPort, number);
     own_port(&b->adminGrpcPort, number);
     own_port(&b->metricsPromExporterPort, number);

@@ -203,7 +203,7 @@ static int check_folders(const struct server_conf *c, const struct server_conf *
                    : 0;
 }
 
-enum { PORTS = 6 };
+enum { PORTS = 7 };
 
 struct own_port {
     int32_t number;  /* 0 or less: none */
@@ -220,6 +220,7 @@ static void list_ports(const struct server_conf *c, struct own_port out[PORTS])
     out[3] = (struct own_port){b->grpcServerPort, "grpcServerPort"};
     out[4] = (struct own_port){metrics ? b->metricsPromExporterPort : 0, "metricsPromExporterPort"};
     out[5] = (struct own_port){b->grpcServerPort >= 0 ? broker_admin_port(b).number : 0, broker_admin_port(b).key};
+    out[6] = (struct own_port){b->httpPort, "httpPort"};
 }
 
 static int check_ports(const struct server_conf *c, const struct server_conf *other, struct err *err)

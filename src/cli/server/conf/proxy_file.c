@@ -22,6 +22,7 @@ static const struct {
 } keys[] = {
     {"namesrvAddr", "namesrvAddr"},
     {"grpcServerPort", "grpcServerPort"},
+    {"httpPort", "httpPort"},
     {"maxMessageSize", "maxMessageSize"},
     {"tlsCertPath", "tls.server.certPath"},
     {"tlsKeyPath", "tls.server.keyPath"},

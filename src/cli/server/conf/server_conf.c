@@ -311,8 +311,8 @@ void server_conf_print(const struct server_conf *c, struct buf *out)
     if (c->roles == SERVER_CONTAINER)
         conf_print(&container_conf_table, &c->broker, out);
     if (c->roles == SERVER_PROXY)
-        buf_printf(out, "namesrvAddr=%s\ngrpcServerPort=%d\nmaxMessageSize=%d\n",
-                   c->broker.namesrvAddr ? c->broker.namesrvAddr : "", c->broker.grpcServerPort,
+        buf_printf(out, "namesrvAddr=%s\ngrpcServerPort=%d\nhttpPort=%d\nmaxMessageSize=%d\n",
+                   c->broker.namesrvAddr ? c->broker.namesrvAddr : "", c->broker.grpcServerPort, c->broker.httpPort,
                    c->store.maxMessageSize);
     if (c->roles & SERVER_CONTROLLER)
         conf_print(&controller_conf_table, &c->controller, out);

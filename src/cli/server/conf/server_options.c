@@ -29,6 +29,7 @@ const struct arg_option server_options[] = {
     {NULL, "namesrv-port", "PORT", false, "port of the name server (default 9876)"},
     {NULL, "broker-port", "PORT", false, "port of the broker (default 10911)"},
     {NULL, "grpc-port", "PORT", false, "for the SDKs of RocketMQ 5 (default 8081; -1: none)"},
+    {NULL, "http-port", "PORT", false, "send and receive over HTTP, as with curl (default -1: none)"},
     {NULL, "remoting-port", "PORT", false, "for clients of the older protocol (default 8080; -1: none)"},
     {NULL, "console-port", "PORT", false,
      "console for browsers on this machine (default 8080; -1: none; off if only one role runs)"},
@@ -80,6 +81,7 @@ static int move_ports(struct server_conf *c, const struct args *args, struct err
     conf_i32 *const ports[] = {&c->namesrv.listenPort,
                                &c->broker.listenPort,
                                &c->broker.grpcServerPort,
+                               &c->broker.httpPort,
                                &c->console_port,
                                &c->remoting_port,
                                &c->broker.metricsPromExporterPort,
@@ -119,6 +121,7 @@ static int read_ports(struct server_conf *c, const struct args *args, struct err
         {"broker-port", 0, &c->broker.listenPort, &c->broker_port_set},
         {"remoting-port", -1, &c->remoting_port, &c->remoting_port_set},
         {"grpc-port", -1, &c->broker.grpcServerPort, &c->grpc_port_set},
+        {"http-port", -1, &c->broker.httpPort, &(bool){false}},
         {"console-port", -1, &c->console_port, &c->console_port_set},
     };
     for (size_t i = 0; i < sizeof ports / sizeof ports[0]; i++) {

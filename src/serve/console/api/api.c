@@ -10,25 +10,12 @@ enum { PAGE = 25, PAGE_MAX = 200 };
 
 /* ---- parameters of a request ---- */
 
-static struct str decode(struct arena *a, struct str text)
-{
-    char *out = arena_alloc(a, text.len + 1);
-    size_t n = 0;
-    for (size_t i = 0; out && i < text.len; i++) {
-        uint8_t byte;
-        bool coded = text.ptr[i] == '%' && i + 2 < text.len && str_unhex(str_make(text.ptr + i + 1, 2), &byte);
-        out[n++] = coded ? (char)byte : text.ptr[i] == '+' ? ' ' : text.ptr[i];
-        i += coded ? 2 : 0;
-    }
-    return str_make(out, out ? n : 0);
-}
-
 struct str api_param(struct api *a, const char *name)
 {
     struct str rest = a->request->query, one, key;
     while (str_split(&rest, '&', &one))
         if (str_split(&one, '=', &key) && str_eqz(key, name))
-            return decode(&a->client->arena, str_is_null(one) ? STR_LIT("") : one);
+            return http_unescape(&a->client->arena, str_is_null(one) ? STR_LIT("") : one);
     return STR_NULL;
 }
 

@@ -107,9 +107,6 @@ extern const struct client_face grpc_client_face, grpc_namespace_face;
  * allocated in the arena; NULL when out of memory. */
 const struct pb_settings *settings_for(const struct grpc_face *f, const struct pb_settings *asked, struct arena *a);
 
-/* Returns how often a message is delivered to a group before it becomes a dead letter. A negative retry_max_times means
- * no limit. */
-int32_t group_attempts(int32_t retry_max_times);
 /* Returns the pause before a message is delivered again to a group, after delivery number `attempt` (counted from 1)
  * was not acknowledged. */
 int64_t group_retry_delay_ms(const struct grpc_face *f, struct str group, int32_t attempt);

@@ -5,6 +5,7 @@
  * The delays before a message is delivered again come from the group's groupRetryPolicy: either a list, or delays that
  * grow by a factor. Without a policy they are RocketMQ's default delays, from one second to two hours.
  */
+#include "serve/backend/delivery.h"
 #include "serve/grpc/clients/clients.h"
 
 #include "base/json/json.h"
@@ -43,11 +44,6 @@ static const struct pb_customized_backoff *customized(struct arena *a, const str
     for (size_t i = 0; n == 0 && i < DELAY_LEVELS; i++)
         times[c->next.n++] = pb_time_of_ms(delay_level_default_ms((int64_t)i + 1));
     return c;
-}
-
-int32_t group_attempts(int32_t retry_max_times)
-{
-    return retry_max_times < 0 || retry_max_times == INT32_MAX ? INT32_MAX : retry_max_times + 1;
 }
 
 static const struct json *retry_policy(struct arena *a, const struct group_config *g)

@@ -2,7 +2,7 @@
 #include "base/list.h"
 #include "broker/group/consume_check.h"
 #include "serve/grpc/clients/clients.h"
-#include "serve/grpc/consume/receipt.h"
+#include "serve/grpc/consume/renewal.h"
 #include <stdlib.h>
 
 /* Decodes a receipt handle into *r, which already has topic and group. If the message was renewed, *r becomes its
@@ -208,6 +208,19 @@ static void handle_change(struct grpc_call *c, const void *request)
         refuse_change(ch, &no);
 }
 
+static void forwarded(const struct letter_report *report, const struct receipt *r, const struct refusal *no)
+{
+    const struct grpc_face *f = report->arg;
+    struct answer_status s;
+    if (no) {
+        status_refused(&s, no);
+    } else {
+        status_set(&s, PB_OK, "0"); /* RocketMQ's proxy sends this text */
+        renewal_done(f->renewal, r);
+    }
+    grpc_reply(report->to, &pb_status_response_type, &(struct pb_status_response){&s.pb});
+}
+
 static void handle_forward(struct grpc_call *c, const void *request)
 {
     const struct pb_forward_to_dead_letters_request *rq = request;
@@ -218,8 +231,9 @@ static void handle_forward(struct grpc_call *c, const void *request)
         reply(c, &s.pb);
     else if (r.physical_offset < 0)
         reply_status(c, PB_INVALID_RECEIPT_HANDLE, "commit log offset is empty");
-    else
-        forward_to_dead_letters(face_of(c), &r, c);
+    else if (!delivery_to_dead_letters(backend_of(c), face_of(c)->workers, CALLER(c), &r,
+                                       &(struct letter_report){forwarded, face_of(c), c->stream}))
+        reply_status(c, PB_TOO_MANY_REQUESTS, "too many messages wait for the dead letter queue: try again later");
 }
 
 static const struct grpc_method rows[] = {

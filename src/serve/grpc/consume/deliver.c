@@ -1,26 +1,21 @@
 /* Sends popped messages to a consumer. */
 #include "serve/grpc/consume/receive.h"
 
-#include "broker/group/subscription_group.h"
 #include "os/clock.h"
 #include "serve/grpc/clients/clients.h"
-#include "serve/grpc/consume/receipt.h"
+#include "serve/grpc/consume/renewal.h"
 #include "serve/grpc/face_int.h"
 #include <stdlib.h>
-
-enum { GIVEN_BACK_MS = 1000 };
 
 /* ---- data about the consumer ---- */
 
 struct receiver receiver_new(const struct grpc_call *c, const struct receive_args *a)
 {
-    const struct group *g = group_find(backend_of(c)->groups, a->group);
     const struct pb_resource *topic = a->request->message_queue->topic;
     struct str id = c->metadata.client_id;
     struct receiver r = {
         .face = face_of(c),
         .to = c->stream,
-        .max_attempts = g ? group_attempts(atomic_load(&g->retry_max_times)) : INT32_MAX,
         .renew = a->request->auto_renew,
     };
     char *at = r.text = malloc(a->topic.len + a->group.len + id.len + a->broker_name.len + topic->name.len + 1);
@@ -68,18 +63,28 @@ void receive_nothing(struct net_ref to, const struct refusal *no)
     receive_end(to);
 }
 
-void deliver(struct delivery *d, const struct receipt *receipt, int32_t before, const struct msg_view *m)
+/* State of an answer to which messages are being written. */
+struct delivery {
+    struct recipient recipient;
+    struct receiver *to;
+    struct arena arena;
+    uint32_t written;
+};
+
+static bool waits(struct recipient *to)
 {
+    return grpc_alive(LIST_ENTRY(to, struct delivery, recipient)->to->to);
+}
+
+static void deliver(struct recipient *to, const struct receipt *receipt, int32_t attempt, const struct msg_view *m)
+{
+    struct delivery *d = LIST_ENTRY(to, struct delivery, recipient);
     struct receiver *r = d->to;
-    if (before >= r->max_attempts) {
-        forward_to_dead_letters(r->face, receipt, NULL);
-        return;
-    }
     const struct message_delivery delivery = {
         .topic = r->topic_name,
         .handle = receipt_write(&d->arena, receipt),
         .offset = receipt->pop.offset,
-        .attempt = before + 1,
+        .attempt = attempt,
     };
     const struct pb_message *out = message_out(&d->arena, m, &delivery);
     if (out == NULL)
@@ -92,39 +97,16 @@ void deliver(struct delivery *d, const struct receipt *receipt, int32_t before, 
     arena_reset(&d->arena);
 }
 
-void delivery_end(struct delivery *d)
+void deliver_all(struct receiver *r, const struct pop_result *result, struct str tags, bool lite)
 {
-    arena_free(&d->arena);
-    if (d->written == 0)
-        receive_status(d->to->to, PB_MESSAGE_NOT_FOUND, STR_LIT("no match message"));
-    receive_end(d->to->to);
-}
-
-/* ---- messages for a consumer that has left ---- */
-
-struct returning {
-    struct pop_ack_op op;
-    struct arena arena;
-};
-
-static void returned(struct broker_loop *bl, struct pop_ack_op *op, const struct pop_ack_result *result)
-{
-    struct returning *g = LIST_ENTRY(op, struct returning, op);
-    arena_free(&g->arena);
-    free(g);
-}
-
-void give_back(const struct receiver *r, const struct receipt *receipt)
-{
-    static const struct net_address nobody;
-    const struct caller self = {.peer = &nobody};
-    struct backend *g = r->face->backend;
-    struct returning *one = calloc(1, sizeof *one);
-    struct refusal no;
-    if (one == NULL)
-        return;
-    one->op.done = returned;
-    const struct popped_message m = receipt_message(&one->arena, receipt);
-    if (!backend_change_invisible(g, r->to.loop, &self, &m, GIVEN_BACK_MS, true, &one->op, &no))
-        returned(NULL, &one->op, NULL);
+    struct delivery d = {
+        {r->face->backend, r->to.loop, r->face->workers, NULL, r->topic, r->group, r->broker_name, tags, lite, waits,
+         deliver},
+        .to = r,
+    };
+    (void)delivery_each(&d.recipient, result);
+    arena_free(&d.arena);
+    if (d.written == 0)
+        receive_status(r->to, PB_MESSAGE_NOT_FOUND, STR_LIT("no match message"));
+    receive_end(r->to);
 }

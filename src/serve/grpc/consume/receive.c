@@ -25,42 +25,6 @@ static void refuse_receive(struct net_ref to, const struct answer_status *s)
 
 /* ---- answering a ReceiveMessage call ---- */
 
-static void deliver_one(struct delivery *d, const struct pop_result *result, const struct pop_found *q, uint32_t i,
-                        const struct msg_view *m)
-{
-    const struct receive *r = LIST_ENTRY(d->to, const struct receive, by);
-    const struct receipt receipt = {
-        .topic = r->by.topic,
-        .group = r->by.group,
-        .pop = {r->lite ? q->offset[i] : q->start_offset, result->pop_time, result->invisible_ms, result->revive_queue,
-                r->by.broker_name, q->kind, q->queue_id, q->offset[i]},
-        .physical_offset = m->m.physical_offset,
-        .given_time = result->pop_time,
-        .lite_topic = r->lite ? msg_property(m->m.properties, STR_LIT(MSG_PROP_LITE_TOPIC)) : STR_NULL,
-    };
-    if (!msg_tag_wanted(r->tags, m->m.properties))
-        acknowledge_silently(r->by.face, r->by.to.loop, &receipt);
-    else if (!grpc_alive(r->by.to))
-        give_back(&r->by, &receipt);
-    else
-        deliver(d, &receipt, q->consumed ? q->consumed[i] : m->m.reconsume_times, m);
-}
-
-static void deliver_all(struct receive *r, const struct pop_result *result)
-{
-    struct delivery d = {.to = &r->by};
-    for (uint32_t i = 0; i < result->found_count; i++) {
-        const struct pop_found *q = &result->found[i];
-        struct str rest = q->records;
-        struct msg_view m;
-        for (uint32_t j = 0; j < q->count && msg_decode((const uint8_t *)rest.ptr, rest.len, &m) == MSG_OK; j++) {
-            deliver_one(&d, result, q, j, &m);
-            rest = str_skip(rest, m.size);
-        }
-    }
-    delivery_end(&d);
-}
-
 static void free_receive(struct receive *r)
 {
     receiver_free(&r->by);
@@ -71,7 +35,7 @@ static void pop_done(struct broker_loop *bl, struct pop_op *op, const struct pop
 {
     struct receive *r = LIST_ENTRY(op, struct receive, op);
     if (result && result->refusal == NULL)
-        deliver_all(r, result);
+        deliver_all(&r->by, result, r->tags, r->lite);
     else
         receive_nothing(r->by.to, result ? result->refusal : NULL);
     free_receive(r);

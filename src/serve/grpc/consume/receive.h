@@ -6,7 +6,7 @@
 #define CROCKET_SERVE_GRPC_RECEIVE_H
 
 #include "message/message.h"
-#include "serve/grpc/consume/receipt.h"
+#include "serve/grpc/consume/renewal.h"
 
 /* Checked fields of a ReceiveMessage request. */
 struct receive_args {
@@ -19,7 +19,6 @@ struct receive_args {
 struct receiver {
     struct grpc_face *face;
     struct net_ref to;
-    int32_t max_attempts;
     bool renew;
     struct str topic, group, client_id, broker_name;
     struct str topic_name; /* name that the client uses, without the namespace */
@@ -29,20 +28,8 @@ struct receiver {
 struct receiver receiver_new(const struct grpc_call *c, const struct receive_args *args);
 void receiver_free(struct receiver *r);
 
-/* State of an answer to which messages are being written. */
-struct delivery {
-    struct receiver *to;
-    struct arena arena;
-    uint32_t written;
-};
-
-/* Sends a popped message to the consumer. If the group's limit of deliveries is reached, moves it to the dead letter
- * queue instead. before: number of earlier deliveries. */
-void deliver(struct delivery *d, const struct receipt *receipt, int32_t before, const struct msg_view *m);
-void delivery_end(struct delivery *d);
-/* Makes a popped message visible again, because its consumer disconnected before it was sent. This delivery does not
- * count as an attempt. */
-void give_back(const struct receiver *r, const struct receipt *receipt);
+/* Answers a ReceiveMessage call with the messages of a pop. tags: those that the consumer wants; null: all. */
+void deliver_all(struct receiver *r, const struct pop_result *result, struct str tags, bool lite);
 
 /* Answers a ReceiveMessage call with a status and no messages. */
 void receive_status(struct net_ref to, int32_t code, struct str text);

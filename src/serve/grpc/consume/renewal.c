@@ -16,12 +16,12 @@
  *   the message was sent              to all consumers for hours
  */
 
+#include "serve/grpc/consume/renewal.h"
 #include "base/list.h"
 #include "base/map.h"
 #include "base/need.h"
 #include "os/clock.h"
 #include "serve/grpc/clients/clients.h"
-#include "serve/grpc/consume/receipt.h"
 #include <assert.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -249,7 +249,7 @@ void renewal_done(struct renewal *r, const struct receipt *m)
 static void end_renewed(const struct renewal *r, const struct renewed_message *e)
 {
     if (e->state == ACKNOWLEDGED || e->receipt.pop.revive_queue != POP_ORDER_QUEUE)
-        acknowledge_silently(r->face, r->face->backend->pool->loops[0], &e->receipt);
+        acknowledge_silently(r->face->backend, r->face->backend->pool->loops[0], NULL, &e->receipt);
 }
 
 static void renewed(struct renewal *r, struct renewed_message *e)

@@ -1,4 +1,4 @@
-#include "serve/grpc/consume/receipt.h"
+#include "serve/backend/receipt.h"
 
 #include "model/times.h"
 #include "os/clock.h"

@@ -8,7 +8,7 @@
  * If the broker refuses to store it, the message is not acknowledged, and is delivered again when its invisible time
  * ends. If only the acknowledgement fails, the message is delivered again too, although it is in the dead letter queue.
  */
-#include "serve/grpc/consume/receipt.h"
+#include "serve/backend/delivery.h"
 
 #include "base/list.h"
 #include "os/workers.h"
@@ -19,30 +19,31 @@ struct dead_letter {
     struct work work;
     struct net_task task;
     struct pop_ack_op ack;
-    struct grpc_face *face;
-    /* The loop that acknowledges the message, and the stream that waits for the result; generation 0: no stream. */
-    struct net_ref to;
-    /* The client that has asked for it; no user if the server moves a message that it has popped itself. */
-    const struct access_user *user;
+    struct backend *backend;
+    struct letter_report report;
+    struct caller by; /* no user if the server moves a message that it has popped itself */
     struct net_address peer;
     struct arena arena;
     struct receipt receipt;
-    struct answer_status status;
 };
 
-static struct dead_letter *new_letter(struct grpc_face *f, const struct receipt *r)
+static struct dead_letter *new_letter(struct backend *be, const struct caller *c, const struct receipt *r)
 {
     struct dead_letter *l = calloc(1, sizeof *l);
     if (l == NULL)
         return NULL;
-    l->face = f;
+    l->backend = be;
+    l->by = (struct caller){
+        .peer = &l->peer, .user = c ? access_keep(c->user) : NULL, .knows_no_routes = c && c->knows_no_routes};
+    if (c)
+        l->peer = *c->peer;
     l->receipt = receipt_copy(&l->arena, r);
     return l;
 }
 
 static void free_letter(struct dead_letter *l)
 {
-    access_release(l->user);
+    access_release(l->by.user);
     arena_free(&l->arena);
     free(l);
 }
@@ -55,7 +56,6 @@ static void acked(struct broker_loop *bl, struct pop_ack_op *op, const struct po
 static void acknowledge(struct net_loop *loop, struct net_task *task)
 {
     struct dead_letter *l = LIST_ENTRY(task, struct dead_letter, task);
-    const struct caller by = {.peer = &l->peer, .user = l->user};
     struct refusal no;
     if (net_loop_current() == NULL) { /* the server is stopping: the message is delivered again after a restart */
         free_letter(l);
@@ -63,13 +63,13 @@ static void acknowledge(struct net_loop *loop, struct net_task *task)
     }
     const struct popped_message m = receipt_message(&l->arena, &l->receipt);
     l->ack.done = acked;
-    if (!backend_ack(l->face->backend, loop, &by, &m, &l->ack, &no))
+    if (!backend_ack(l->backend, loop, &l->by, &m, &l->ack, &no))
         free_letter(l); /* the message is delivered again when its invisible time ends */
 }
 
-void acknowledge_silently(struct grpc_face *f, struct net_loop *loop, const struct receipt *r)
+void acknowledge_silently(struct backend *be, struct net_loop *loop, const struct caller *c, const struct receipt *r)
 {
-    struct dead_letter *l = new_letter(f, r);
+    struct dead_letter *l = new_letter(be, c, r);
     if (l == NULL)
         return;
     l->task.fn = acknowledge;
@@ -79,7 +79,6 @@ void acknowledge_silently(struct grpc_face *f, struct net_loop *loop, const stru
 static void store_dead_letter(struct work *w)
 {
     struct dead_letter *l = LIST_ENTRY(w, struct dead_letter, work);
-    const struct caller by = {.peer = &l->peer, .user = l->user};
     const struct send_back_args args = {
         .group = l->receipt.group,
         .stored_in = receipt_message(&l->arena, &l->receipt).key.topic,
@@ -87,37 +86,27 @@ static void store_dead_letter(struct work *w)
         .delay_level = -1,
     };
     struct refusal no;
-    bool done = backend_send_back(l->face->backend, &by, l->receipt.pop.broker_name, &args, &no);
-    if (done)
-        status_set(&l->status, PB_OK, "0"); /* RocketMQ's proxy sends this text */
-    else
-        status_refused(&l->status, &no);
-    if (done)
-        renewal_done(l->face->renewal, &l->receipt);
-    if (l->to.generation)
-        grpc_reply(l->to, &pb_status_response_type, &(struct pb_status_response){&l->status.pb});
+    bool done = backend_send_back(l->backend, &l->by, l->receipt.pop.broker_name, &args, &no);
+    if (l->report.fn)
+        l->report.fn(&l->report, &l->receipt, done ? NULL : &no);
     if (!done) {
         free_letter(l);
         return;
     }
     l->task.fn = acknowledge;
-    net_loop_post(l->to.loop, &l->task);
+    net_loop_post(l->report.to.loop, &l->task);
 }
 
-void forward_to_dead_letters(struct grpc_face *f, const struct receipt *r, const struct grpc_call *to)
+bool delivery_to_dead_letters(struct backend *be, struct workers *workers, const struct caller *c,
+                              const struct receipt *r, const struct letter_report *report)
 {
-    struct dead_letter *l = new_letter(f, r);
-    if (l) {
-        l->work.run = store_dead_letter;
-        if (to) {
-            l->user = access_keep(to->sender);
-            l->peer = *to->peer;
-        }
-        l->to = to ? to->stream : (struct net_ref){.loop = f->backend->pool->loops[0]};
-        if (workers_add(f->workers, &l->work))
-            return;
-        free_letter(l);
-    }
-    if (to)
-        reply_status(to, PB_TOO_MANY_REQUESTS, "too many messages wait for the dead letter queue: try again later");
+    struct dead_letter *l = new_letter(be, c, r);
+    if (l == NULL)
+        return false;
+    l->work.run = store_dead_letter;
+    l->report = *report;
+    if (workers_add(workers, &l->work))
+        return true;
+    free_letter(l);
+    return false;
 }
