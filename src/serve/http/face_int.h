@@ -186,7 +186,7 @@ struct str call_login_name(struct port_call *c); /* null: the request has no cre
 bool call_admit(struct port_call *c, struct net_conn *conn);
 bool call_check_digest(struct port_call *c);
 
-http_step send_read, send_begin, receive_begin, handles_read, handles_begin;
+http_step http_send_read, http_send_begin, http_receive_begin, http_handles_read, http_handles_begin;
 struct str handle_write(struct arena *a, const struct receipt *r);
 
 #endif

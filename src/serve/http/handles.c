@@ -44,7 +44,7 @@ static void read_handle(struct port_call *c, struct http_item *i)
         c->needs.broker = r->pop.broker_name;
 }
 
-void handles_read(struct port_call *c)
+void http_handles_read(struct port_call *c)
 {
     c->dialect->read_handles(c);
     for (size_t i = 0; i < c->count && !c->failure.kind; i++)
@@ -83,7 +83,7 @@ static void begin_one(struct port_call *c, struct http_item *i)
         changed(NULL, &i->ack.op, &(struct pop_ack_result){.refusal = &no});
 }
 
-void handles_begin(struct port_call *c)
+void http_handles_begin(struct port_call *c)
 {
     c->left = 1;
     for (size_t i = 0; i < c->count; i++)

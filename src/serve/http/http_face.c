@@ -28,10 +28,10 @@ static const struct {
     const char *name;
     http_step *read, *begin;
 } actions[] = {
-    [HTTP_SEND] = {"SendMessage", send_read, send_begin},
-    [HTTP_RECEIVE] = {"ReceiveMessage", NULL, receive_begin},
-    [HTTP_ACKNOWLEDGE] = {"AckMessage", handles_read, handles_begin},
-    [HTTP_CHANGE] = {"ChangeInvisibleDuration", handles_read, handles_begin},
+    [HTTP_SEND] = {"SendMessage", http_send_read, http_send_begin},
+    [HTTP_RECEIVE] = {"ReceiveMessage", NULL, http_receive_begin},
+    [HTTP_ACKNOWLEDGE] = {"AckMessage", http_handles_read, http_handles_begin},
+    [HTTP_CHANGE] = {"ChangeInvisibleDuration", http_handles_read, http_handles_begin},
 };
 
 const char *action_name(enum http_action action)

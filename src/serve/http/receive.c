@@ -165,7 +165,7 @@ static void received(struct receive_op *op, const struct refusal *no)
     }
 }
 
-void receive_begin(struct port_call *c)
+void http_receive_begin(struct port_call *c)
 {
     struct receiving *r = c->receiving = arena_calloc(&c->arena, sizeof *r);
     if (r == NULL) {

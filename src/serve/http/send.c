@@ -26,7 +26,7 @@ static bool write_properties(struct port_call *c, struct http_item *i, struct bu
     return (buf_ok(out) && i->send.properties.len) || call_lacks_memory(c);
 }
 
-void send_read(struct port_call *c)
+void http_send_read(struct port_call *c)
 {
     c->dialect->read_messages(c);
     for (size_t i = 0; i < c->count && !c->failure.kind; i++) {
@@ -45,7 +45,7 @@ static void sent(struct broker_loop *bl, struct send_op *op, const struct send_r
 }
 
 /* After a refusal the rest is not sent: it would overtake that message. */
-void send_begin(struct port_call *c)
+void http_send_begin(struct port_call *c)
 {
     struct http_failure failure = {0};
     struct refusal no;
