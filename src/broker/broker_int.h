@@ -120,6 +120,7 @@ struct broker {
     /* Bytes of messages that only tiered storage has although it is switched off; computed when the broker starts. */
     int64_t left_in_tier;
     struct background *background;
+    struct floors *floors;
     struct broker_history *history; /* NULL: historyEnable is off */
     /* again: this process had the broker open before; comes_again: this process will open the broker again. Such a
      * restart is not recorded as an event. */

@@ -48,6 +48,7 @@ struct rmq_client {
     struct probe *probe; /* which servers have answered (probe.c); NULL if not impatient */
     /* Monotonic time until which an impatient client does not ask the homes of mirrored topics, as one has failed. */
     int64_t homes_avoided_ms;
+    struct str with_hidden; /* "true": look-ups also find messages that are purged or have expired */
     struct rmq_gate gate;
     /* Number of posted requests that were held back (rmq_set_gate), and whose empty answers have not been taken yet. */
     size_t held;

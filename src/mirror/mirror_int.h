@@ -167,6 +167,12 @@ bool mirror_can_move(const struct mirror_conf *conf);
 /* Returns the number of write queues that the topic has while this region is its home. */
 int32_t mirror_write_queues(const struct topic_config *c);
 
+/* ---- purges.c ---- */
+
+bool mirror_lacks_purge(const struct topic_config *from, const struct topic_config *to);
+void mirror_follow_purge(struct mirror_pair *p,
+                         struct mirror_topic *t); /* a failure is logged, and shows in the audit */
+
 /* ---- place.c ---- */
 
 enum {

@@ -108,7 +108,7 @@ const char *mirror_settings_differ(struct arena *a, const struct topic_config *f
             return need(arena_printf(a, "%s is %.*s in the primary region and %.*s in the copy",
                                      compared_attributes[i].name, STR_ARG(x), STR_ARG(y)));
     }
-    return NULL;
+    return mirror_lacks_purge(from, to) ? "it was purged in the primary region, but not in the copy" : NULL;
 }
 
 /* Gives a standby the settings of the home; returns whether they differ. reserve.time is left to the operator, since a
@@ -255,6 +255,8 @@ static int take_topic(struct mirror_pair *p, struct topic_sides *s, bool create,
     t->standby = p->conf->standby || s->epoch.number || (s->to && mirror_role_of(s->to) == MIRROR_STANDBY);
     keep_config(&t->from, from);
     keep_config(&t->to, s->to);
+    if (create && !p->to_java)
+        mirror_follow_purge(p, t);
     return 0;
 }
 

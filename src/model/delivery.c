@@ -8,7 +8,8 @@ static const char *const pops[DELIVERY_POPS] = {
 void delivery_write(struct jw *w, const struct delivery_facts *d)
 {
     jw_members(w, JW("committed", d->committed), JW("pulled", d->pulled), JW("began", d->began), JW("first", d->first),
-               JW("pop", pops[d->pop]), JW("visible", d->visible_ms), JW("repeated", d->repeated));
+               JW("pop", pops[d->pop]), JW("visible", d->visible_ms), JW("repeated", d->repeated),
+               JW("hidden", d->hidden));
     jw_members(w, JW_BOOL("read", d->was_read), JW_BOOL("excluded", d->is_excluded), JW_BOOL("gone", d->is_gone),
                JW_BOOL("unreadableQueue", d->is_unreadable_queue), JW_BOOL("replica", d->is_replica),
                JW_BOOL("noIndex", d->has_no_index));
@@ -24,6 +25,7 @@ struct delivery_facts delivery_read(const struct json *json)
         .pulled = json_i64(json, "pulled", -1),
         .began = json_i64(json, "began", -1),
         .first = json_i64(json, "first", 0),
+        .hidden = json_str(json, "hidden"),
         .pop = pop,
         .visible_ms = json_i64(json, "visible", 0),
         .repeated = (int32_t)json_i64(json, "repeated", 0),

@@ -19,6 +19,7 @@ struct delivery_facts {
     int64_t pulled;    /* offset of its next pull */
     int64_t began;     /* where it began as a new group; -1: unknown */
     int64_t first;     /* offset of the queue's first message */
+    struct str hidden; /* why it is below the floor of its queue (model/discard.h); null: it is not */
     enum delivery_pop pop;
     int64_t visible_ms;       /* end of the invisible time, for DELIVERY_POP_IN_FLIGHT */
     int32_t repeated;         /* earlier deliveries in an ordered pop */

@@ -16,6 +16,10 @@ enum discard_reason {
     DISCARD_REASONS
 };
 
+/* Details of DISCARD_EXPIRED for messages below the floor of their queue. Older replicas know no other reasons. */
+#define DISCARD_PURGED  "purged by an operator"
+#define DISCARD_TOO_OLD "older than the topic's retention"
+
 /* What the messages were waiting for. */
 enum discard_kind { DISCARD_PLAIN, DISCARD_DELAYED, DISCARD_TIMED, DISCARD_HALF, DISCARD_POPPED, DISCARD_KINDS };
 
@@ -77,6 +81,11 @@ void discard_record_describe(const struct discard_record *r, struct buf *out);
 static inline bool discard_is_finding(enum discard_reason reason)
 {
     return reason >= DISCARD_DAMAGED;
+}
+
+static inline bool discard_is_hidden(const struct discard *d)
+{
+    return str_eqz(d->detail, DISCARD_PURGED) || str_eqz(d->detail, DISCARD_TOO_OLD);
 }
 
 /* Returns false for a total that only keeps the incarnation of its topic. */

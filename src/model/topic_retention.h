@@ -17,7 +17,30 @@
 #define RESERVE_APPLIED "reserve.applied"
 /* A value of reserve.applied that is never stored. A tool sends it with a reserve.time that it only copies. */
 #define RESERVE_UNCHANGED "unchanged"
+/* "LOG_END/TIME" of the last purge. Brokers drop it from requests, since it holds only for their own log. */
+#define LOCAL_PURGED "local.purged"
 
+/* A message is purged if it is before log_end and was first stored no later than time_ms. Either is enough for a log that
+ * only grows; both protect later messages if the log is cut or replaced, or the clock goes back. */
+struct topic_purge {
+    int64_t log_end, time_ms; /* 0: no purge */
+};
+struct topic_purge topic_purge_of(const struct topic_config *c);
+
+struct purge_order {
+    struct str topic;
+    int64_t before_ms; /* only messages that were stored before this time; 0: all */
+    int64_t most;      /* refused if there are more of them; -1: no limit */
+};
+
+struct purge_counts {
+    int64_t purged, left;
+    int64_t retries; /* that wait in the topic's groups; for groups that pull, also those of their other topics */
+    int64_t delayed;
+};
+
+/* Returns why single messages of such a topic can neither expire nor be purged; NULL: they can. */
+const char *topic_floor_obstacle(const struct topic_config *c);
 /* Returns for how many ms the topic's messages are delivered, wherever they are stored: the shorter one of expire.after
  * and an applied reserve.time. -1: the topic has no time of its own. reserve.time=0 only keeps it out of tiered storage. */
 int64_t topic_retention_ms(const struct topic_config *c);

@@ -103,7 +103,7 @@ static bool has_newer(struct store *s, struct str topic, int64_t offset)
 
 static void note_held(void *any, struct cq *q)
 {
-    *(bool *)any |= cq_next(q) > cq_min(q);
+    *(bool *)any |= cq_next(q) > cq_stored_min(q);
 }
 
 bool store_topic_holds_messages(struct store *s, struct str topic)

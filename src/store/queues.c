@@ -10,6 +10,12 @@
 
 int64_t cq_min(const struct cq *q)
 {
+    int64_t stored = cq_stored_min(q), floor = cq_floor(q);
+    return floor > stored ? floor : stored;
+}
+
+int64_t cq_stored_min(const struct cq *q)
+{
     struct compaction_queue *kept = cq_compacted(q);
     int64_t min = cq_log_min(q), older = cq_older_min(q);
     return kept ? compaction_min(kept, min) : older < min ? older : min;

@@ -2,8 +2,10 @@
 #include "admin/admin_int.h"
 #include "base/need.h"
 #include "client/admin/group.h"
+#include "client/admin/purge.h"
 #include "client/message/pull.h"
 #include "client/message/query.h"
+#include "message/first_time.h"
 #include "os/clock.h"
 
 #include <errno.h>
@@ -12,6 +14,7 @@ static const struct arg_option options[] = {
     {"g", "consumerGroup", "GROUP", true, "consumer group"},
     {"i", "msgId", "ID", false, "only the message with this id"},
     {"s", OPT_BEGIN},
+    {NULL, "purge", NULL, false, "then purge those that were sent back, so that they are not sent again"},
 };
 
 struct dead_letter_resend {
@@ -19,6 +22,8 @@ struct dead_letter_resend {
     struct str group;
     struct rmq_found *all; /* up to PART dead letters, which are sent back together */
     size_t n, sent;
+    bool purges;
+    struct purge_order order; /* for those that were sent back from the present broker */
 };
 
 enum { PART = 64 };
@@ -35,6 +40,9 @@ static int resend(struct dead_letter_resend *r, const struct rmq_found *f, struc
     if (rmq_resend(&r->a->client, r->group, f, err))
         return -1;
     r->sent++;
+    r->order.most++;
+    if (msg_first_time(&f->v.m) >= r->order.before_ms)
+        r->order.before_ms = msg_first_time(&f->v.m) + 1;
     output_cells(&r->a->out, CELL(f->broker_name), CELL(f->v.m.queue_offset),
                  CELL(msg_property(f->v.m.properties, STR_LIT(MSG_PROP_UNIQ_KEY))));
     return 0;
@@ -74,9 +82,16 @@ static int resend_all(struct dead_letter_resend *r, int64_t since, struct err *e
             "topic %.*s has no queue that can be read; allow it with: crocket admin updateTopicPerm -t '%.*s' "
             "-p 6 -c CLUSTER",
             STR_ARG(topic), STR_ARG(topic));
-    for (size_t i = 0; i < n; i++)
-        if (resend_queue(r, &queues[i], since, err))
+    for (size_t i = 0; i < n; i++) {
+        struct purge_counts counts;
+        if (i == 0 || !str_eq(queues[i].broker_name, queues[i - 1].broker_name))
+            r->order = (struct purge_order){topic};
+        bool is_last = i + 1 == n || !str_eq(queues[i].broker_name, queues[i + 1].broker_name);
+        if (resend_queue(r, &queues[i], since, err) ||
+            (r->purges && is_last && r->order.most &&
+             rmq_purge_at(&r->a->client, queues[i].address, &r->order, false, &counts, err)))
             return -1;
+    }
     return 0;
 }
 
@@ -104,12 +119,17 @@ static int run_resend(struct admin *a, struct err *err)
     int64_t since = 0, now_ms = clock_wall_ms();
     if (admin_time(a, "beginTimestamp", &since, err))
         return -1;
+    r.purges = args_has(&a->args, "purge");
+    if (r.purges && (since || !str_is_null(id)))
+        return err_set(err, EINVAL, "--purge cannot be used with -i or -s: it would also purge older dead letters");
     output_table(&a->out, "resent", columns, 3);
     int rc = str_is_null(id) ? resend_all(&r, since, err) : resend_one(&r, id, err);
     if (rc && err->code == RESP_TOPIC_NOT_EXIST) /* the dead-letter topic is created with the first dead letter */
         err_set(err, RESP_TOPIC_NOT_EXIST, "consumer group %.*s has no dead letters", STR_ARG(r.group));
     output_table_end(&a->out);
-    if (str_is_null(id))
+    if (r.purges && rc == 0)
+        output_text(&a->out, "\n%zu sent back and purged\n", r.sent);
+    else if (str_is_null(id))
         tell_rest(&r, now_ms);
     return rc;
 }

@@ -7,6 +7,7 @@
 #include "admin/preview/changes_int.h"
 #include "client/admin/broker.h"
 #include "client/admin/controller.h"
+#include "client/admin/purge.h"
 #include "client/route.h"
 #include "wire/remoting/headers/headers_namesrv.h"
 
@@ -125,6 +126,20 @@ static int tell_cold_limit(struct held *h, struct err *err)
     return 0;
 }
 
+static int tell_purge(struct held *h, struct err *err)
+{
+    struct purge_order order = {rem_ext(h->request, "topic"), 0, -1};
+    struct purge_counts n;
+    str_to_i64(rem_ext(h->request, "before"), &order.before_ms);
+    if (rmq_purge_at(h->client, h->address, &order, true, &n, err))
+        return -1;
+    struct change *c = change_add(h, "purge", "topic", order.topic);
+    change_number(h, c, "messages", n.purged + n.left, n.left);
+    change_number(h, c, "retries that stay", -1, n.retries);
+    change_number(h, c, "delayed messages that stay", -1, n.delayed);
+    return 0;
+}
+
 /* Describes the effect of each request code, by the text "VERB KIND NAME" ("send message to topic T") or by a
  * function. */
 static const struct change_row {
@@ -137,6 +152,7 @@ static const struct change_row {
     {REQ_UPDATE_AND_CREATE_TOPIC, .tell = tell_topic},
     {REQ_UPDATE_AND_CREATE_STATIC_TOPIC, .tell = tell_static_topic},
     {REQ_DELETE_TOPIC_IN_BROKER, .tell = tell_delete_topic},
+    {REQ_PURGE_TOPIC, .tell = tell_purge},
     {REQ_DELETE_TOPIC_IN_NAMESRV, .tell = tell_delete_route},
     {REQ_UPDATE_AND_CREATE_SUBSCRIPTIONGROUP, .tell = tell_group},
     {REQ_UPDATE_AND_CREATE_SUBSCRIPTIONGROUP_LIST, .tell = tell_groups},

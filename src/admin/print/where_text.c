@@ -32,6 +32,8 @@ const char *where_place_text(const struct rmq_where *w, char out[WHERE_TEXT])
     case PLACE_RECALLED:
         return say(out, "was recalled, so it is not delivered; its time was %s", time);
     case PLACE_DISCARDED:
+        if (w->discard && discard_is_hidden(&w->discard->what))
+            return say(out, "is not delivered any more: %.*s", STR_ARG(w->discard->what.detail));
         return say(out, "was not delivered: %s, at %s", w->discard ? discard_reason_text(w->discard->what.reason) : "",
                    time);
     }
@@ -54,8 +56,9 @@ static const char *discarded_text(const struct rmq_where_group *g, const char *w
 {
     const struct discard *d = &g->discard->what;
     /* A group without retries skips messages, too: only the detail tells that from an operator's order. */
-    struct str reason =
-        d->reason == DISCARD_SKIPPED && d->detail.len ? d->detail : str_from(discard_reason_text(d->reason));
+    struct str reason = (d->reason == DISCARD_SKIPPED && d->detail.len) || discard_is_hidden(d)
+                            ? d->detail
+                            : str_from(discard_reason_text(d->reason));
     return say(out, "%s: %.*s%s", g->was_fetched ? "fetched, but not acknowledged" : "not delivered", STR_ARG(reason),
                when);
 }

@@ -2,6 +2,7 @@
 #include "admin/admin_int.h"
 #include "admin/topic/topic_file.h"
 #include "base/need.h"
+#include "client/admin/purge.h"
 
 #include <errno.h>
 
@@ -228,6 +229,37 @@ static int delete_topic(struct admin *a, struct err *err)
     return output_line(&a->out, "delete topic [%.*s] from NameServer success.", STR_ARG(topic));
 }
 
+/* ---- purgeTopic ---- */
+
+static const struct arg_option purge_options[] = {
+    {OPT_TOPIC},
+    {NULL, "before", "TIME", false, "only those stored before: 2h (ago), yyyy-MM-dd, yyyy-MM-dd#HH:mm:ss:SSS or ms"},
+};
+
+static int purge_topic(struct admin *a, struct err *err)
+{
+    struct purge_order order = {admin_text(a, "topic"), -1, -1};
+    struct rmq_brokers done;
+    struct purge_counts n;
+    if (admin_time(a, "before", &order.before_ms, err))
+        return -1;
+    bool is_limited = admin_option(a, "before") != NULL;
+    if (is_limited && order.before_ms <= 0)
+        return err_set(err, EINVAL, "--before needs a time after 1970; leave it out to purge all messages");
+    order.before_ms = is_limited ? order.before_ms : 0;
+    int rc = rmq_purge_topic(&a->client, &order, &done, &n, err);
+    for (size_t i = 0; i < done.count; i++)
+        output_done(&a->out, done.items[i].address, "purged topic %.*s on broker %.*s", STR_ARG(order.topic),
+                    STR_ARG(done.items[i].name));
+    if (done.count == 0)
+        return rc;
+    output_i64(&a->out, "purged messages", "purged", n.purged);
+    output_i64(&a->out, "later messages that stay", "left", n.left);
+    output_i64(&a->out, "retries of its groups that stay", "retries", n.retries);
+    output_i64(&a->out, "delayed messages that stay", "delayed", n.delayed);
+    return rc;
+}
+
 /* ---- updateTopicPerm ---- */
 
 static const struct arg_option perm_options[] = {
@@ -298,6 +330,7 @@ static const struct admin_command commands[] = {
     {"updateTopic", "create or change a topic", OPTIONS(update_options), update_topic},
     {"updateTopicList", "create or change all topics in a file", OPTIONS(list_options), update_topic_list},
     {"deleteTopic", "delete a topic from a cluster and the name servers", OPTIONS(delete_options), delete_topic},
+    {"purgeTopic", "discard the messages of a topic, and keep the topic", OPTIONS(purge_options), purge_topic},
     {"updateTopicPerm", "change the permission of a topic", OPTIONS(perm_options), update_perm},
     {"updateOrderConf", "put, get or delete the order configuration of a topic", OPTIONS(order_options),
      update_order_conf},

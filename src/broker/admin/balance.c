@@ -13,6 +13,7 @@
 #include "broker/topic/topic_manager.h"
 #include "message/multi_dispatch.h"
 #include "message/pop_handle.h"
+#include <stdio.h>
 
 static int64_t least(int64_t a, int64_t b)
 {
@@ -140,6 +141,16 @@ bool group_balance(struct broker *b, const struct caller *c, struct str group, s
     arena_free(&a);
     out->consumed = most(out->consumed, 0); /* negative if an operator has reset the group to an earlier offset */
     return ok;
+}
+
+int64_t group_retries(struct broker *b, struct str group, struct str topic)
+{
+    struct balance sum = {0};
+    char name[512];
+    add_with_retries(b, group, topic, &sum);
+    snprintf(name, sizeof name, "%%RETRY%%%.*s", STR_ARG(group));
+    add_retries(b, group, str_from(name), &sum);
+    return sum.retries;
 }
 
 int64_t timed_messages(const struct broker *b, struct str topic)

@@ -125,7 +125,7 @@ static int record_deletions(const struct queue_list *l, const struct str *dismis
 /* Returns false once the queue is rebuilt, or cannot be any more. */
 static bool still_lacks(struct broker *b, const struct refilled *r)
 {
-    return (cq_next(r->q) == 0 || cq_min(r->q) > r->from) && r->log_end > store_log_begin(b->store) &&
+    return (cq_next(r->q) == 0 || cq_stored_min(r->q) > r->from) && r->log_end > store_log_begin(b->store) &&
            topic_find(b->topics, cq_topic(r->q)) && store_deleted_at(b->store, cq_topic(r->q)) < r->log_end;
 }
 

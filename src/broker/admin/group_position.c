@@ -6,6 +6,7 @@
 #include "broker/offset/consumer_offset.h"
 #include "broker/pop/pop.h"
 #include "broker/pop_records/pop_order.h"
+#include "broker/topic/topic_manager.h"
 #include "message/multi_dispatch.h"
 #include "message/pop_handle.h"
 
@@ -44,8 +45,13 @@ struct group_position group_position(struct broker *b, struct str group, struct 
     struct group_position p = {.queue = store_queue(b->store, topic, offsets->queue_id, false)};
     int64_t min = p.queue ? most(cq_min(p.queue), 0) : 0;
     p.at = position_in(b, group, topic, offsets, p.queue ? most(cq_max(p.queue), 0) : 0);
+    /* What is purged or has expired as the topic says is no lag, also when it has left the disk. */
+    const struct topic *t = min > p.at.consumed ? topic_find(b->topics, topic) : NULL;
+    int64_t floor = t == NULL ? 0 : atomic_load(&t->retention_ms) >= 0 ? min : cq_floor(p.queue);
+    p.at.consumed = most(p.at.consumed, floor);
+    p.at.delivered = most(p.at.delivered, floor);
     p.lag = lag_of(&p.at);
-    p.expired = offsets->committed < 0 ? 0 : most(min - offsets->committed, 0);
+    p.expired = offsets->committed < 0 ? 0 : most(min - most(offsets->committed, floor), 0);
     p.oldest = most(p.at.consumed, min);
     return p;
 }

@@ -3,6 +3,7 @@
 #include "broker/access/rebuilding.h"
 #include "broker/broker_int.h"
 #include "broker/client/consumer_manager.h"
+#include "broker/discard/discard_consumers.h"
 #include "broker/filter/message_filter.h"
 #include "broker/lite/lite_info.h"
 #include "broker/offset/consumer_offset.h"
@@ -107,12 +108,14 @@ bool message_delivery(struct broker *b, const struct caller *c, const struct del
         return false;
     const struct topic *t = topic_find(b->topics, args->topic);
     struct cq *q = args->offset < 0 ? NULL : store_queue(b->store, args->topic, args->queue_id, false);
+    const char *hidden = discard_why_hidden(q, args->offset);
     /* Consumers go on meanwhile. A read and a checkpoint precede the offset that relies on them, so it is taken first. */
     *out = (struct delivery_facts){
         .committed = offset_query(b->offsets, args->group, args->topic, args->queue_id),
         .pulled = offset_query_pull(b->offsets, args->group, args->topic, args->queue_id),
         .began = -1,
         .first = q ? cq_min(q) : 0,
+        .hidden = hidden ? str_from(hidden) : STR_NULL,
         .is_gone = true,
         .is_unreadable_queue = t && args->queue_id >= atomic_load(&t->read_queues),
         .is_replica = broker_is_slave(b),

@@ -4,6 +4,7 @@
 #include "broker/access/rebuilding.h"
 #include "broker/admin/connections.h"
 #include "broker/broker_int.h"
+#include "broker/discard/discard_consumers.h"
 #include "broker/filter/consumer_filter.h"
 #include "broker/topic/topic_mirrored.h"
 #include "message/first_time.h"
@@ -58,6 +59,13 @@ static size_t find_offsets(struct broker *b, const struct message_query *q, stru
     return has_copies || has_due ? keep_wanted(b, t, q, *offsets, n, max) : n;
 }
 
+static const char *why_hidden(struct broker *b, const struct msg *m)
+{
+    return store_deleted_at(b->store, m->topic) > m->physical_offset
+               ? NULL
+               : discard_why_hidden(store_queue(b->store, m->topic, m->queue_id, false), m->queue_offset);
+}
+
 bool messages_query(struct broker *b, const struct caller *c, const struct message_query *q, struct buf *records,
                     struct index_reach *end, struct refusal *no)
 {
@@ -72,7 +80,12 @@ bool messages_query(struct broker *b, const struct caller *c, const struct messa
     int64_t deleted_at = store_deleted_at(b->store, q->topic); /* the index still has the messages of before */
     while (n-- > 0) {
         struct msg_view view;
-        unreadable |= offsets[n] > deleted_at && store_read(b->store, offsets[n], records, &view) == READ_UNREADABLE;
+        size_t before = records->len;
+        enum read_verdict verdict =
+            offsets[n] > deleted_at ? store_read(b->store, offsets[n], records, &view) : READ_EXPIRED;
+        unreadable |= verdict == READ_UNREADABLE;
+        if (verdict == READ_FOUND && !q->with_hidden && why_hidden(b, &view.m))
+            records->len = before;
     }
     arena_free(&a);
     if (unreadable) {
@@ -83,8 +96,8 @@ bool messages_query(struct broker *b, const struct caller *c, const struct messa
            refuse(no, REFUSED_QUERY_NOT_FOUND, "can not find message, maybe time range not correct");
 }
 
-bool message_view(struct broker *b, const struct caller *c, int64_t physical_offset, struct buf *record,
-                  struct refusal *no)
+bool message_view(struct broker *b, const struct caller *c, int64_t physical_offset, bool with_hidden,
+                  struct buf *record, struct refusal *no)
 {
     struct msg_view view;
     size_t before = record->len;
@@ -94,7 +107,10 @@ bool message_view(struct broker *b, const struct caller *c, int64_t physical_off
                       (long long)physical_offset);
     if (verdict != READ_FOUND)
         return refuse(no, REFUSED_SYSTEM_ERROR, "can not find message by the offset, %lld", (long long)physical_offset);
-    if (caller_may(c, MAY_GET, RESOURCE_TOPIC, view.m.topic, no))
+    const char *hidden = with_hidden ? NULL : why_hidden(b, &view.m);
+    if (caller_may(c, MAY_GET, RESOURCE_TOPIC, view.m.topic, no) &&
+        (hidden == NULL || refuse(no, REFUSED_SYSTEM_ERROR, "can not find message by the offset, %lld: it is %s",
+                                  (long long)physical_offset, hidden)))
         return true;
     record->len = before;
     return false;
@@ -127,7 +143,7 @@ bool queue_entries(struct broker *b, const struct caller *c, const struct queue_
     struct cq *q = store_queue(b->store, args->topic, args->queue_id, false);
     if (q == NULL)
         return refuse(no, REFUSED_SYSTEM_ERROR, "%d@%.*s is not exist!", args->queue_id, STR_ARG(args->topic));
-    *out = (struct queue_entries){.min_index = cq_min(q), .max_index = cq_max(q)};
+    *out = (struct queue_entries){.min_index = cq_stored_min(q), .max_index = cq_max(q)};
     if (args->index < out->min_index || args->index >= out->max_index)
         return refuse(no, REFUSED_NOT, "Index %lld of %d@%.*s is not exist!", (long long)args->index, args->queue_id,
                       STR_ARG(args->topic));

@@ -17,6 +17,7 @@ struct message_query {
     bool is_tags; /* key is compared with the tags of the messages */
     int64_t begin_ms, end_ms;
     int32_t max;
+    bool with_hidden; /* also finds messages below the floor of their queue, to explain them */
 };
 
 /* End of the key index at the time of the query. */
@@ -29,8 +30,8 @@ bool messages_query(struct broker *b, const struct caller *c, const struct messa
                     struct index_reach *end, struct refusal *no);
 
 /* Appends the record that begins at this log offset. */
-bool message_view(struct broker *b, const struct caller *c, int64_t physical_offset, struct buf *record,
-                  struct refusal *no);
+bool message_view(struct broker *b, const struct caller *c, int64_t physical_offset, bool with_hidden,
+                  struct buf *record, struct refusal *no);
 
 /* Arguments of queue_entries, which shows the entries of a consume queue and whether a group's filter selects them, to
  * find out why a message did not arrive. */

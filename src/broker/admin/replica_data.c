@@ -3,6 +3,7 @@
 #include "broker/broker_int.h"
 #include "broker/ha/replicas.h"
 #include "os/mapping.h"
+#include "store/floor.h"
 #include "store/queue/consumequeue.h"
 #include "store/read/listed.h"
 #include "tier/retained.h"
@@ -110,7 +111,7 @@ static bool add_records(struct broker *b, struct cq *q, struct replica_piece *p,
 {
     struct get_result r;
     size_t before = out->len;
-    store_get(b->store, q, p->next, PIECE_MESSAGES, (uint32_t)bytes_of(p), NULL, NULL, true, &r);
+    store_get_stored(b->store, q, p->next, PIECE_MESSAGES, (uint32_t)bytes_of(p), NULL, NULL, true, &r);
     bool more = r.status == GET_FOUND || r.status == GET_NO_MATCHED_MESSAGE || r.gap.why == READ_DAMAGED;
     for (uint32_t i = 0; i < r.n_ranges && more; i++)
         more = mapping_copy(out, r.ranges[i].map, r.ranges[i].len);

@@ -27,6 +27,7 @@
 #include "broker/topic/topic_manager.h"
 #include "message/multi_dispatch.h"
 #include "model/mirrored.h"
+#include "model/topic_retention.h"
 #include "os/clock.h"
 #include "store/deletion.h"
 #include "store/queue/consumequeue.h"
@@ -55,6 +56,11 @@ static bool check_update(struct broker *b, const struct topic_config *t, struct 
     for (size_t i = 0; i < t->attribute_count && !b->conf->enableMixedMessageType; i++)
         if (str_eqz(t->attributes[i].key, "+message.type") && str_eqz(t->attributes[i].value, "MIXED"))
             return refuse(no, REFUSED_INVALID_PARAMETER, "MIXED message type is not supported.");
+    if (topic_is_system(b->topics, t->name) && (topic_attribute_get(t, STR_LIT("+" EXPIRE_AFTER)).len ||
+                                                (topic_attribute_get(t, STR_LIT("+" RESERVE_TIME)).len && !b->tier)))
+        return refuse(no, REFUSED_INVALID_PARAMETER,
+                      "the system topic %.*s cannot have a retention of its own: it goes by fileReservedTime",
+                      STR_ARG(t->name));
     for (size_t i = 0; i < t->attribute_count; i++)
         if (str_eqz(t->attributes[i].key, "+message.type") && str_eqz(t->attributes[i].value, "LITE") && !b->lite)
             return lite_is_on(b, no);
@@ -142,6 +148,15 @@ static bool update(struct broker *b, const struct caller *c, const struct topic_
     return begun ? positions_are_kept(b, no) : change_is_kept(b, no);
 }
 
+/* A list without signs is a copy, so it does not set reserve.time again. */
+static struct attributes with_reserve_unchanged(struct arena *a, struct attributes changes)
+{
+    struct kv_pair *list = need(arena_alloc(a, (changes.count + 1) * sizeof *list));
+    memcpy(list, changes.pairs, changes.count * sizeof *list);
+    list[changes.count] = (struct kv_pair){STR_LIT("+" RESERVE_APPLIED), STR_LIT(RESERVE_UNCHANGED)};
+    return (struct attributes){list, changes.count + 1};
+}
+
 static const struct topic_config *as_changes(struct broker *b, struct arena *a, const struct topic_config *configs,
                                              size_t n)
 {
@@ -152,6 +167,8 @@ static const struct topic_config *as_changes(struct broker *b, struct arena *a, 
         struct attributes changes = attributes_requested(
             a, exists ? (struct attributes){now.attributes, now.attribute_count} : (struct attributes){0},
             (struct attributes){configs[i].attributes, configs[i].attribute_count});
+        if (topic_attribute_get(&configs[i], STR_LIT(RESERVE_TIME)).len)
+            changes = with_reserve_unchanged(a, changes);
         out[i] = configs[i];
         out[i].attributes = changes.pairs;
         out[i].attribute_count = changes.count;

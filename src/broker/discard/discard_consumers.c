@@ -53,9 +53,19 @@ static struct last_deleted last_deleted(struct broker *b)
     return last;
 }
 
-/* A queue does not know in which files its deleted messages were, so this is all that can be said of them. */
-static struct str why_expired(struct broker *b)
+const char *discard_why_hidden(const struct cq *q, int64_t offset)
 {
+    return q == NULL || offset >= cq_floor(q) || offset < 0 ? NULL
+           : offset < cq_purged(q)                          ? DISCARD_PURGED
+                                                            : DISCARD_TOO_OLD;
+}
+
+/* A queue does not know in which files its deleted messages were, so this is all that can be said of them. */
+static struct str why_expired(struct broker *b, const struct cq *q, int64_t offset)
+{
+    const char *hidden = discard_why_hidden(q, offset);
+    if (hidden)
+        return str_from(hidden);
     return last_deleted(b).forced ? STR_LIT("maybe early: the last log file was deleted because the disk was full")
                                   : STR_NULL;
 }
@@ -83,7 +93,7 @@ bool discard_pass_gap(struct broker *b, struct str group, const struct cq *q, co
         if (group.len == 0 || (committed < 0 && d.from == 0) || is_compacted(b, d.topic))
             return true;
         d.from = most(d.from, committed);
-        d.detail = why_expired(b);
+        d.detail = why_expired(b, q, d.from);
     }
     return d.from >= d.to || discard_pass(b, &d);
 }
@@ -121,7 +131,7 @@ void discard_before_commit(struct broker *b, struct str group, struct str topic,
                               .from = most(before, offset_query_pull(b->offsets, group, topic, queue_id)),
                               .to = least(offset, min),
                               .group = group,
-                              .detail = why_expired(b)};
+                              .detail = why_expired(b, q, before)};
     /* The log of a slave may begin later than that of the master, which has delivered these messages. */
     if (d.from < d.to && broker_leads(b))
         discard_note(b, &d);
@@ -137,7 +147,7 @@ static void note_unread(struct broker *b, struct discard d, int64_t until)
         return;
     struct discard gone = d;
     gone.reason = DISCARD_EXPIRED;
-    gone.detail = d.from < cq_min(q) ? why_expired(b) : STR_NULL;
+    gone.detail = d.from < cq_min(q) ? why_expired(b, q, d.from) : STR_NULL;
     gone.to = least(until, cq_min(q));
     if (gone.from < gone.to && !is_compacted(b, d.topic))
         discard_note(b, &gone);

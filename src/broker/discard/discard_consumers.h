@@ -17,6 +17,8 @@ struct broker;
 
 /* discard_pass for the gap at which a group's read has stopped. */
 MUST_USE bool discard_pass_gap(struct broker *b, struct str group, const struct cq *q, const struct read_gap *gap);
+/* Returns DISCARD_PURGED or DISCARD_TOO_OLD if the message is below the floor of its queue, else NULL. q may be NULL. */
+const char *discard_why_hidden(const struct cq *q, int64_t offset);
 /* Returns whether the log file that was deleted last went for its age, and before this time. */
 bool discard_log_expired_before(struct broker *b, int64_t time_ms);
 /* Records expired messages past which a consumer has moved its offset by itself. That does not wait, as clients do not

@@ -31,6 +31,7 @@
 #include "broker/ha/undeletes.h"
 #include "broker/history/broker_history.h"
 #include "broker/life/background.h"
+#include "broker/life/floors.h"
 #include "broker/life/leases.h"
 #include "broker/life/retention.h"
 #include "broker/life/services.h"
@@ -230,6 +231,7 @@ void broker_conn_closed(struct broker *b, struct net_ref conn)
     TABLE(discards, discards_new(b), discards_free)                                                                    \
     TABLE(undeletes, undeletes_new(b), undeletes_free)                                                                 \
     TABLE(emptied, emptied_queues_new(b), emptied_queues_free)                                                         \
+    TABLE(floors, floors_new(b), floors_free)                                                                          \
     TABLE(oldest_waiting, oldest_waiting_new(), oldest_waiting_free)                                                   \
     TABLE(request_modes, request_modes_new(b->config_dir), request_modes_free)                                         \
     TABLE(replicas, replicas_new(b), replicas_end)
@@ -399,7 +401,7 @@ int broker_start(struct broker *b, struct err *err)
     if (discards_start(b->discards, replication, err) < 0 || store_start(b->store, err) < 0 ||
         tiered_start(b, err) < 0 || (!later && services_start(b, services_of(b), err) < 0))
         return -1;
-    if (stranded_start(b->stranded, err) < 0)
+    if (stranded_start(b->stranded, err) < 0 || floors_start(b->floors, err) < 0)
         return -1;
     undeletes_start(b->undeletes);
     if (emptied_queues_start(b->emptied, err) < 0)
@@ -416,6 +418,7 @@ void broker_drain(struct broker *b)
     stop_rebuilds(b);
     services_stop(b);
     stranded_stop(b->stranded);
+    floors_stop(b->floors);
     background_stop(b->background);
     b->background = NULL;
     broker_history_stop(b->history, b->comes_again);
@@ -445,6 +448,7 @@ void broker_free(struct broker *b)
         return;
     if (b->store)
         stop_rebuilds(b);
+    floors_stop(b->floors);
     background_stop(b->background);
     broker_history_free(b->history);
     b->history = NULL;

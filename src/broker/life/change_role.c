@@ -4,6 +4,7 @@
 #include "broker/client/lock_manager.h"
 #include "broker/ha/epochs.h"
 #include "broker/ha/replicas.h"
+#include "broker/life/floors.h"
 #include "broker/life/leases.h"
 #include "broker/life/services.h"
 #include "broker/offset/consumer_offset.h"
@@ -36,7 +37,7 @@ static int lead(struct broker *b, struct err *err)
 int broker_promote(struct broker *b, int32_t epoch, struct err *err)
 {
     struct refusal no;
-    if (broker_begin_epoch(b, epoch, err))
+    if (broker_begin_epoch(b, epoch, err) || floors_fit_to_log(b, err))
         return -1;
     locks_lost(b->locks);
     leases_drop_consumed(b);

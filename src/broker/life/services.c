@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "broker/ha/deletions.h"
+#include "broker/life/floors.h"
 #include "broker/life/retry_topics.h"
 #include "broker/mirror/due_queues.h"
 #include "broker/offset/consumer_offset.h"
@@ -55,7 +56,7 @@ static int load_pops(struct broker *b, struct err *err)
     /* An acting slave may lack the last messages, but its master may have them. */
     if (broker_is_slave(b))
         return pop_revive_load(b->revive, err);
-    if (retry_topics_restore(b, err) < 0)
+    if (retry_topics_restore(b, err) < 0 || floors_fit_to_log(b, err) < 0)
         return -1;
     bool lost = store_lost_power(b->store) || store_is_copy(b->store);
     if (!lost && offset_are_masters(b->offsets))

@@ -210,7 +210,8 @@ static void skip_to(struct broker *b, struct pop_op *p, struct pop_queue *pq, in
 
 static bool is_off(enum get_status s)
 {
-    return s == GET_OFFSET_TOO_SMALL || s == GET_OFFSET_OVERFLOW_BADLY || s == GET_OFFSET_FOUND_NULL;
+    return s == GET_OFFSET_TOO_SMALL || s == GET_OFFSET_OVERFLOW_BADLY || s == GET_OFFSET_FOUND_NULL ||
+           s == GET_MESSAGE_WAS_REMOVING;
 }
 
 static void read_queue(struct pop_op *p, const struct pop_queue *pq, struct cq *q, int64_t start, struct get_result *r)

@@ -153,7 +153,7 @@ bool pop_message_exists(struct broker_loop *bl, struct str topic, int32_t queue_
     if (!consume_check_topic(t, topic, no) || !consume_check_queue(t, queue_id, REFUSED_MESSAGE_ILLEGAL, no))
         return false;
     struct cq *q = topic_queue(bl->broker->topics, t, queue_id);
-    int64_t min = q ? cq_min(q) : 0, max = q ? cq_max(q) : 0;
+    int64_t min = q ? cq_stored_min(q) : 0, max = q ? cq_max(q) : 0;
     return (offset >= min && (offset < max || (end && offset == max))) ||
            refuse(no, REFUSED_NO_MESSAGE, "offset is illegal, key:%s@%d, commit:%lld, store:%lld~%lld", t->name.ptr,
                   queue_id, (long long)offset, (long long)min, (long long)max);
@@ -228,7 +228,7 @@ static bool ack_messages(struct broker_loop *bl, struct pop_ack_op *op, const st
         return true;
     for (size_t i = 0; i < m->count && i < POP_MAX_MESSAGES; i++) {
         int64_t offset = m->offset[i];
-        if (offset < cq_min(q) || offset > cq_max(q))
+        if (offset < cq_stored_min(q) || offset > cq_max(q))
             continue;
         if (ordered)
             ok &= ack_ordered(b, &m->key, offset);

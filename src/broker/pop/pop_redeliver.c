@@ -239,6 +239,10 @@ static enum revived revive_message(struct pop_revive *r, const struct open_check
     if (revive_is_deleted(r, k, o->log_offset))
         return pass(r, discard_of(k, offset, DISCARD_DELETED, NULL));
     enum read_verdict found = revive_read(r, o, i, &v);
+    const char *hidden =
+        k->elsewhere ? NULL : discard_why_hidden(store_queue(r->b->store, k->topic, k->queue_id, false), offset);
+    if (hidden)
+        return pass(r, discard_of(k, offset, DISCARD_EXPIRED, hidden));
     if (found != READ_FOUND)
         return pass_unread(r, &o->c, offset, found);
     enum put_status status = add_message(r, &o->c, &v.m);

@@ -31,8 +31,8 @@ static void go_on(const struct pull_segment *s, const struct logic_queue_item **
 {
     const struct logic_queue_item *next = segment_after(s->queue, s->at);
     if (s->offset < r->min_offset) {
-        bool is_first = s->at == segment_at(s->queue, 0);
-        r->status = is_first ? PULL_OFFSET_MOVED : PULL_RETRY_IMMEDIATELY;
+        bool moves = s->at == segment_at(s->queue, 0) && r->status != PULL_RETRY_IMMEDIATELY; /* not for a floor */
+        r->status = moves ? PULL_OFFSET_MOVED : PULL_RETRY_IMMEDIATELY;
         r->next_offset = r->min_offset;
     } else if (s->offset >= r->max_offset && next) {
         r->status = PULL_RETRY_IMMEDIATELY;

@@ -22,6 +22,8 @@ static const struct attribute_rule known[] = {
     {.name = "message.type", .values = message_types},
     {.name = RESERVE_TIME, .kind = ATTRIBUTE_NUMBER, .min = -1, .max = INT64_MAX},
     {.name = RESERVE_APPLIED, .kind = ATTRIBUTE_TEXT},
+    {.name = EXPIRE_AFTER, .kind = ATTRIBUTE_NUMBER, .min = 1, .max = INT32_MAX},
+    {.name = LOCAL_PURGED, .kind = ATTRIBUTE_TEXT},
     {.name = QUEUE_PLACES, .kind = ATTRIBUTE_TEXT},
     {.name = MOVE_STEP, .kind = ATTRIBUTE_TEXT},
     {.name = LEAVING_SINCE, .kind = ATTRIBUTE_NUMBER, .min = 0, .max = INT64_MAX},
@@ -183,8 +185,26 @@ static struct attributes with_reserve_mark(struct arena *a, struct attributes no
     return (struct attributes){list, n};
 }
 
+/* Refuses a change that gives a topic a retention or purge which cannot take effect. */
+static int check_retention(struct attributes before, const struct topic_config *c, bool tiered, struct err *err)
+{
+    const struct topic_config old = {.attributes = before.pairs, .attribute_count = before.count};
+    const char *why = topic_floor_obstacle(c), *names[] = {EXPIRE_AFTER, LOCAL_PURGED, tiered ? NULL : RESERVE_APPLIED};
+    for (size_t i = 0; why && i < sizeof names / sizeof names[0] && names[i]; i++) {
+        struct str value = attribute_of(attributes_of(c), names[i]);
+        bool is_old = topic_floor_obstacle(&old) && str_eq(value, attribute_of(before, names[i]));
+        if (value.len && !str_eqz(value, "-1") && !is_old)
+            return err_set(err, EINVAL, "topic %.*s cannot have %s: %s", STR_ARG(c->name),
+                           i == 0   ? EXPIRE_AFTER
+                           : i == 1 ? "this type after a purge"
+                                    : RESERVE_TIME,
+                           why);
+    }
+    return 0;
+}
+
 int topic_attributes_alter(struct arena *a, const struct topic_config *current, const struct topic_config *wanted,
-                           struct topic_config *out, struct err *err)
+                           bool tiered, struct topic_config *out, struct err *err)
 {
     struct attributes changes = attributes_of(wanted), now = current ? attributes_of(current) : (struct attributes){0};
     *out = *wanted;
@@ -201,5 +221,5 @@ int topic_attributes_alter(struct arena *a, const struct topic_config *current, 
     if (current && mirror_epoch_goes_back(current, out))
         return err_set(err, EAGAIN, "topic %.*s has changed its primary region meanwhile; repeat the command",
                        STR_ARG(out->name));
-    return check_together(current, out, err);
+    return check_retention(now, out, tiered, err) ? -1 : check_together(current, out, err);
 }

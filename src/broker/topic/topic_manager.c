@@ -10,12 +10,12 @@
  * If topic_put_many refuses one of several topics, those before it in the list are created nevertheless.
  */
 #include "base/map_value.h"
+#include "broker/broker_conf.h"
 #include "broker/topic/topic_manager_int.h"
 
 #include "base/log.h"
 #include "base/need.h"
 #include "broker/counts/stats.h"
-#include "model/topic_retention.h"
 #include "os/thread.h"
 #include "store/store.h"
 #include <errno.h>
@@ -118,6 +118,8 @@ bool topic_set_store(struct topic_manager *m, struct store *store)
     m->store = store;
     for (struct map_slot *s = NULL; (s = map_next(&m->entries, s));)
         ok &= keep_compacted(m, &((struct topic_entry *)s->value)->t);
+    for (const struct topic *t = NULL; (t = topic_next_limited(m, t));)
+        topic_floors_doubt(m, t);
     return ok;
 }
 
@@ -258,7 +260,7 @@ struct topic_entry *topic_entry_set(struct topic_manager *m, const struct topic_
     atomic_store(&e->t.messages, topic_messages_of(c));
     atomic_store(&e->t.lite_minutes, topic_lite_minutes(c));
     atomic_store(&e->t.reserve_hours, topic_reserve_hours(c));
-    atomic_store(&e->t.retention_ms, topic_retention_ms(c));
+    topic_limits_set(m, e, c);
     topic_places_set(e, c);
     atomic_store(&e->t.mirror_epoch, mirror_epoch_number(c));
     topic_mirror_set(m, &e->t, mirror_role_of(c));
@@ -284,6 +286,7 @@ void topic_changed(struct topic_manager *m, const struct topic_config *config, s
 void topic_entry_delete(struct topic_manager *m, struct topic_entry *e)
 {
     topic_mirror_set(m, &e->t, MIRROR_NONE);
+    topic_limits_set(m, e, NULL);
     atomic_store(&e->t.deleted, true);
     change_order_delete(&m->file.order, &e->mark, e->t.name);
     m->live--;
@@ -300,8 +303,10 @@ static void begin_compaction(struct topic_manager *m, const struct topic *t)
 
 void topic_announce(struct topic_manager *m, struct topic *const *changed, size_t n)
 {
-    for (size_t i = 0; i < n; i++)
+    for (size_t i = 0; i < n; i++) {
+        topic_floors_doubt(m, changed[i]);
         begin_compaction(m, changed[i]);
+    }
     saved_table_save_soon(&m->file);
     if (m->on_change)
         m->on_change(m->on_change_arg, changed, n);
@@ -341,7 +346,7 @@ static struct topic_entry *put_one(struct topic_manager *m, struct arena *a, con
     struct topic_entry *e = topic_entry_find(m, c->name);
     if (check_config(c, e && is_pop_retry_v2(c->name), err) < 0)
         return NULL;
-    if (topic_attributes_alter(a, e ? e->config : NULL, c, &wanted, err) < 0)
+    if (topic_attributes_alter(a, e ? e->config : NULL, c, m->conf && m->conf->tieredStoreEnable, &wanted, err) < 0)
         return NULL;
     *changed = e == NULL || !topic_config_eq(e->config, &wanted);
     if (!*changed)

@@ -5,6 +5,7 @@
 #include "base/list.h"
 #include "base/map.h"
 #include "broker/saved/saved_table.h"
+#include "broker/topic/topic_floor.h"
 #include "broker/topic/topic_manager.h"
 #include "model/mirrored.h"
 #include "model/queue_places.h"
@@ -16,9 +17,11 @@
  * topic with that name. */
 struct topic_entry {
     struct topic t;
-    struct change_mark mark;     /* place in file.order; none for a deleted topic */
-    struct kept_places *places;  /* all values of topic.places since the start, the latest first */
-    struct topic_config *config; /* configuration of the topic; protected by the manager's lock */
+    struct change_mark mark;          /* place in file.order; none for a deleted topic */
+    struct kept_places *places;       /* all values of topic.places since the start, the latest first */
+    struct topic_config *config;      /* configuration of the topic; protected by the manager's lock */
+    struct topic_limits limits;       /* protected by the manager's lock; version 0: it has never had any */
+    struct topic_entry *next_limited; /* never changed once it is in the list */
     struct topic_entry *next_outdated;
     struct list doubted; /* place in the manager's list; next is NULL if it has none */
     uint32_t listed;     /* number of the last list that has the topic; protected by `listing` */
@@ -33,11 +36,12 @@ struct topic_manager {
     struct map mappings; /* topic -> struct kept_mapping */
     atomic_bool mapped;  /* there is or was a static topic; may be read without the lock */
     struct kept_mapping *former_mappings;
-    pthread_mutex_t queue_lock;   /* held while the list of a topic's consume queues is changed */
-    struct topic_entry *outdated; /* list of the outdated topics; protected by queue_lock */
-    struct list doubted;          /* topics of topic_doubt; protected by file.lock */
-    struct map entries;           /* name -> struct topic_entry */
-    struct map system;            /* names of the system topics that contain the name of the broker or its cluster */
+    pthread_mutex_t queue_lock;            /* held while the list of a topic's consume queues is changed */
+    struct topic_entry *outdated;          /* list of the outdated topics; protected by queue_lock */
+    _Atomic(struct topic_entry *) limited; /* list of topic_next_limited */
+    struct list doubted;                   /* topics of topic_doubt; protected by file.lock */
+    struct map entries;                    /* name -> struct topic_entry */
+    struct map system; /* names of the system topics that contain the name of the broker or its cluster */
     bool lmq;
     /* name -> struct topic_entry of a light message queue, without a configuration; protected by lmq_lock */
     struct map lmqs;
@@ -104,6 +108,11 @@ void topic_mirror_set(struct topic_manager *m, struct topic *t, enum mirror_role
 void topic_note_due(struct topic_manager *m, const struct topic *t);
 void topics_mirrored_free(struct topic_manager *m);
 
+/* topic_floor.c. Call topic_limits_set with the write lock held (c NULL: the topic is deleted), and then topic_floors_doubt
+ * without it. */
+void topic_limits_set(struct topic_manager *m, struct topic_entry *e, const struct topic_config *c);
+void topic_floors_doubt(struct topic_manager *m, const struct topic *t);
+
 /* A value of topic.places, which is freed only with the manager (topic_attributes.c). */
 struct kept_places {
     struct queue_places p;
@@ -119,8 +128,9 @@ bool topic_is_compacted(const struct topic_config *c);
 int32_t topic_lite_minutes(const struct topic_config *c);
 int64_t topic_reserve_hours(const struct topic_config *c);
 /* Computes the attributes of a topic after an admin command. "+key" adds or changes an attribute, "-key" removes it;
- * attributes without signs replace all present ones. current: NULL if the topic is new. The result is in the arena. */
+ * attributes without signs replace all present ones. current: NULL if the topic is new. The result is in the arena.
+ * tiered: the broker has tiered storage. */
 int topic_attributes_alter(struct arena *a, const struct topic_config *current, const struct topic_config *wanted,
-                           struct topic_config *out, struct err *err);
+                           bool tiered, struct topic_config *out, struct err *err);
 
 #endif

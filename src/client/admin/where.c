@@ -63,6 +63,8 @@ static int look_at_groups(struct rmq_client *c, struct rmq_where *w, struct err 
     if (add_groups(c, w, &w->found, err))
         return -1;
     add_traces(c, w);
+    if (w->group_count == 0 && (w->discard = rmq_state_in_queue(c, &w->found, STR_LIT("TOOLS_CONSUMER")).discard))
+        w->place = PLACE_DISCARDED;
     return 0;
 }
 
@@ -107,7 +109,8 @@ static int refuse_incomplete(const struct rmq_hits *hits, struct str what, struc
     return -1;
 }
 
-int rmq_where(struct rmq_client *c, struct str topic, struct str id_or_key, struct rmq_wheres *out, struct err *err)
+static int find_all(struct rmq_client *c, struct str topic, struct str id_or_key, struct rmq_wheres *out,
+                    struct err *err)
 {
     struct rmq_hits hits;
     *out = (struct rmq_wheres){0};
@@ -129,6 +132,14 @@ int rmq_where(struct rmq_client *c, struct str topic, struct str id_or_key, stru
             return -1;
     }
     return 0;
+}
+
+int rmq_where(struct rmq_client *c, struct str topic, struct str id_or_key, struct rmq_wheres *out, struct err *err)
+{
+    c->with_hidden = STR_LIT("true");
+    int rc = find_all(c, topic, id_or_key, out, err);
+    c->with_hidden = STR_NULL;
+    return rc;
 }
 
 /* ---- as JSON ---- */
@@ -159,6 +170,8 @@ static void write_group(struct jw *out, const struct rmq_where_group *g)
         jw_ki64(out, "before", g->before);
     if (g->state == STATE_DISCARDED)
         jw_kstr(out, "reason", str_from(discard_reason_name(g->discard->what.reason)));
+    if (g->state == STATE_DISCARDED && discard_is_hidden(&g->discard->what))
+        jw_kstr(out, "detail", g->discard->what.detail);
     jw_end_object(out);
 }
 

@@ -17,7 +17,7 @@ enum rmq_place {
     PLACE_OVERDUE, /* its time has passed, and it was not found in its topic */
     PLACE_HALF,    /* not committed */
     PLACE_RECALLED,
-    PLACE_DISCARDED, /* it has waited, and will not be delivered */
+    PLACE_DISCARDED, /* it has waited, or is hidden and has no groups; it will not be delivered */
 };
 
 struct rmq_where {

@@ -157,6 +157,13 @@ static void judge(struct rmq_client *c, const struct rmq_found *f, const struct 
         g->before = is_passed || d->committed < 0 ? 0 : m->queue_offset - d->committed;
     } else if ((is_passed || m->queue_offset < d->pulled) && judge_discard(c, f, d, g)) {
         return;
+    } else if (d->hidden.len && !is_passed && !(d->was_read && m->queue_offset < d->pulled)) {
+        static const struct discard_record purged = {{DISCARD_EXPIRED,
+                                                      .detail = {DISCARD_PURGED, sizeof DISCARD_PURGED - 1}}},
+                                           too_old = {{DISCARD_EXPIRED,
+                                                       .detail = {DISCARD_TOO_OLD, sizeof DISCARD_TOO_OLD - 1}}};
+        g->state = STATE_DISCARDED; /* the journal has it only when the group has passed it */
+        g->discard = str_eqz(d->hidden, DISCARD_PURGED) ? &purged : &too_old;
     } else if (is_passed) {
         judge_passed(m, d, only_offsets, g);
     } else {

@@ -95,7 +95,9 @@ static bool find_at(struct rmq_client *c, struct str address, struct str broker_
     struct err why;
     if (b.address == NULL)
         return false;
-    if (rmq_ask(c, b.address, REQUEST(REQ_VIEW_MESSAGE_BY_ID, view_message_req, .topic = topic, .offset = offset),
+    if (rmq_ask(c, b.address,
+                REQUEST(REQ_VIEW_MESSAGE_BY_ID, view_message_req, .topic = topic, .offset = offset,
+                        .with_hidden = c->with_hidden),
                 &answer, &why) ||
         add_found(c, answer.body, &b, &all, &count, &why)) {
         if (rmq_is_lost(&why))
@@ -166,7 +168,8 @@ static int ask_key(struct rmq_client *c, const char *address, const struct rmq_k
     return rmq_exchange(c, address,
                         REQUEST(REQ_QUERY_MESSAGE, query_message_req, .topic = q->topic, .key = q->key,
                                 .max_num = q->max, .begin_timestamp = q->begin_ms, .end_timestamp = q->end_ms,
-                                .unique_key = q->unique, .index_type = q->type, .last_key = q->last_key),
+                                .unique_key = q->unique, .index_type = q->type, .last_key = q->last_key,
+                                .with_hidden = c->with_hidden),
                         answer, err);
 }
 

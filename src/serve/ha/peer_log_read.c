@@ -194,7 +194,7 @@ static int64_t by_time(void *arg, struct cq *q, int64_t time, bool above)
     struct fetched *f;
     /* Without a response the oldest message stands in, so that none is skipped. */
     if (fetch(arg, q, &h, &response, &f) == OLDER_FAR)
-        return cq_min(q);
+        return cq_stored_min(q);
     bool older = f && f->entries[0].store_time >= at_least && f->entries[0].queue_offset < cq_log_min(q);
     int64_t offset = older ? f->entries[0].queue_offset : -1;
     put_back(f);

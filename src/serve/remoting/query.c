@@ -17,6 +17,7 @@ static void handle_query(struct rem_request *rq, const void *header)
         .begin_ms = h->begin_timestamp,
         .end_ms = h->end_timestamp,
         .max = h->max_num,
+        .with_hidden = str_eqz(h->with_hidden, "true"),
     };
     struct buf found = {0};
     struct index_reach end;
@@ -33,7 +34,7 @@ static void handle_query(struct rem_request *rq, const void *header)
 static bool handle_view(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
 {
     const struct view_message_req *h = header;
-    return message_view(face_of(rq)->broker, CALLER(rq), h->offset, w->out, no);
+    return message_view(face_of(rq)->broker, CALLER(rq), h->offset, str_eqz(h->with_hidden, "true"), w->out, no);
 }
 
 static void handle_compacted(struct rem_request *rq, const void *header)

@@ -2,6 +2,7 @@
 #include "store/queue/consumequeue.h"
 
 #include "store/queue/consumequeue_int.h"
+#include "store/queue/floor.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -66,6 +67,7 @@ static void free_queue(void *arg, struct cq *q)
 {
     cq_tail_free(q);
     cq_checked_free(q);
+    cq_floor_free(q);
 }
 
 void cq_set_free(struct cq_set *set)
@@ -279,6 +281,7 @@ void cq_delete_held(struct cq *q)
 {
     atomic_store(&q->max, 0);
     atomic_store(&q->min, 0);
+    cq_floor_reset(q);
     cq_set_older_min(q, INT64_MAX);
     cq_tail_drop(q, TAIL_DROP_ALL);
     atomic_store_explicit(&q->next, 0, memory_order_release);

@@ -83,6 +83,7 @@ struct cq {
     _Atomic int64_t from_disk;
     struct cq_checked *checked; /* ranges of entries below from_disk that are already checked; under set->check_lock */
 
+    _Atomic(struct cq_floor *) floor;
     struct cq_batch *batch; /* NULL: an ordinary queue */
     int64_t unsynced;  /* byte offset of the file written since the last sync, as noted in set->unsynced; -1: none */
     const char *topic; /* NUL-terminated; shared by the queues of a topic */

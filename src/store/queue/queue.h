@@ -11,6 +11,10 @@ int32_t cq_id(const struct cq *q);
 /* Returns the queue offset of the oldest message, where the queue begins. For compaction topics this can be a message
  * that is no longer in the commit log. (queues.c) */
 int64_t cq_min(const struct cq *q);
+int64_t cq_stored_min(const struct cq *q); /* likewise, but messages below the floor count (queues.c) */
+/* Return the offset below which messages are hidden (store/floor.h), and below which because of a purge; 0: none are. */
+int64_t cq_floor(const struct cq *q);
+int64_t cq_purged(const struct cq *q);
 int64_t cq_max(const struct cq *q); /* returns the queue offset behind the last message that consumers may read */
 /* Returns the queue offset of the next message; unlike cq_max it counts messages that are not durable or replicated
  * yet. */

@@ -55,7 +55,7 @@ enum read_verdict store_read_message(struct store *s, struct cq *q, int64_t offs
 int64_t store_place_of(struct store *s, struct cq *q, int64_t offset)
 {
     struct store_entry e;
-    int64_t first = offset == cq_min(q) ? cq_begin_physical(q) : -1; /* most often the queue knows it */
+    int64_t first = offset == cq_stored_min(q) ? cq_begin_physical(q) : -1; /* most often the queue knows it */
     if (first >= 0)
         return first;
     bool known = offset >= cq_log_min(q) && offset < cq_max(q) &&

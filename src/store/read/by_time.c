@@ -38,13 +38,11 @@ static enum read_verdict time_in_log(struct store *s, struct cq *q, int64_t offs
     return e->physical_offset < 0 ? READ_DAMAGED : time_at(s, e->physical_offset, e->size, &e->store_time);
 }
 
-/* Sets store_time, queue_offset and messages of *e for the message at the queue offset. In a compaction topic that
- * message may have been removed: then it is the next one. */
-static enum read_verdict time_from(struct store *s, struct cq *q, int64_t offset, struct store_entry *e)
+enum read_verdict store_time_entry(struct store *s, struct cq *q, int64_t offset, struct store_entry *e)
 {
     struct compaction_queue *kept = cq_compacted(q);
     size_t n;
-    if (offset < cq_min(q))
+    if (offset < cq_stored_min(q))
         return READ_EXPIRED;
     if (offset >= cq_max(q))
         return READ_NOT_YET;
@@ -59,7 +57,7 @@ static enum read_verdict time_from(struct store *s, struct cq *q, int64_t offset
 enum read_verdict store_time_of(struct store *s, struct cq *q, int64_t offset, int64_t *time)
 {
     struct store_entry e;
-    enum read_verdict verdict = time_from(s, q, offset, &e);
+    enum read_verdict verdict = store_time_entry(s, q, offset, &e);
     if (verdict == READ_FOUND)
         *time = e.store_time;
     return verdict;
@@ -89,9 +87,9 @@ static bool search(struct store *s, struct cq *q, int64_t time, bool upper, int6
     while (*low < high) {
         struct store_entry e;
         int64_t middle = *low + (high - *low) / 2, at = middle;
-        enum read_verdict verdict = time_from(s, q, at, &e);
+        enum read_verdict verdict = store_time_entry(s, q, at, &e);
         while (verdict == READ_DAMAGED && ++at < high)
-            verdict = time_from(s, q, at, &e);
+            verdict = store_time_entry(s, q, at, &e);
         if (verdict == READ_UNREADABLE)
             return false;
         if (verdict == READ_EXPIRED ||
@@ -109,15 +107,17 @@ enum read_verdict store_offset_by_time(struct store *s, struct cq *q, int64_t ti
     int64_t min = cq_min(q), max = cq_max(q), low = min;
     if (older_has(s, q, min)) {
         /* Tiered storage gives an estimate if it cannot read the messages there. */
-        if (older_by_time(s, q, time, upper, offset))
-            return time_from(s, q, *offset, &e) == READ_UNREADABLE ? READ_UNREADABLE : READ_FOUND;
+        if (older_by_time(s, q, time, upper, offset)) {
+            *offset = *offset > min ? *offset : min;
+            return store_time_entry(s, q, *offset, &e) == READ_UNREADABLE ? READ_UNREADABLE : READ_FOUND;
+        }
         low = cq_log_min(q);
     }
     if (!search(s, q, time, upper, &low, max))
         return READ_UNREADABLE;
     /* Tiered storage finds nothing, too, while it does not know what it has. */
     if (low > min && low == cq_log_min(q) && older_has(s, q, low - 1) &&
-        time_from(s, q, low - 1, &e) == READ_UNREADABLE)
+        store_time_entry(s, q, low - 1, &e) == READ_UNREADABLE)
         return READ_UNREADABLE;
     /* As in Java, a batch queue whose messages are all older gives its last batch. */
     if (low > min && (upper || (low == max && cq_is_batch(q))))
@@ -126,7 +126,7 @@ enum read_verdict store_offset_by_time(struct store *s, struct cq *q, int64_t ti
     /* The result is the start of a batch, and a message that compaction has kept. */
     if (low >= max || !(cq_is_batch(q) || (cq_compacted(q) && !upper)))
         return READ_FOUND;
-    enum read_verdict verdict = time_from(s, q, low, &e);
+    enum read_verdict verdict = store_time_entry(s, q, low, &e);
     if (verdict == READ_FOUND)
         *offset = e.queue_offset;
     return verdict == READ_UNREADABLE ? verdict : READ_FOUND;

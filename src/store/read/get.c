@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "os/mapping.h"
+#include "store/floor.h"
 #include "store/read/older_int.h"
 #include "store/read/read_int.h"
 
@@ -473,8 +474,8 @@ static void note_result(struct store *s, struct cq *q, int64_t offset, bool may_
     out->unreadable = out->status == GET_COLD && store_has_just_failed(s, q, out->next_offset);
 }
 
-void store_get(struct store *s, struct cq *q, int64_t offset, uint32_t max_count, uint32_t max_bytes,
-               store_filter_fn filter, void *filter_arg, bool may_block, struct get_result *out)
+void store_get_stored(struct store *s, struct cq *q, int64_t offset, uint32_t max_count, uint32_t max_bytes,
+                      store_filter_fn filter, void *filter_arg, bool may_block, struct get_result *out)
 {
     struct compaction_queue *compacted = q ? cq_compacted(q) : NULL;
     bool is_older = older_has(s, q, offset);
@@ -495,7 +496,7 @@ void store_get(struct store *s, struct cq *q, int64_t offset, uint32_t max_count
         q)
         note_result(s, q, offset, may_block, out);
     if (compacted || (s->older && q)) {
-        out->min_offset = cq_min(q);
+        out->min_offset = cq_stored_min(q);
         out->max_offset = cq_max(q);
     }
     stat_add(out->status == GET_FOUND ? &s->stats.gets_found : &s->stats.gets_missed, 1);

@@ -31,6 +31,9 @@ MUST_USE enum log_read store_fetch(struct store *s, int64_t at, int64_t max, str
 /* Ends a read that began at `offset` before undeliverable messages, which end at `to`. If the read has got further than
  * `offset`, it returns what it has, and the next one names the gap. */
 void store_name_gap(struct get_result *out, int64_t offset, enum read_verdict why, int64_t to, int64_t log_offset);
+/* Reads the entry of the message at the queue offset, with its store time; also below the floor. In a compaction topic
+ * that message may have been removed: then it is the next one. */
+MUST_USE enum read_verdict store_time_entry(struct store *s, struct cq *q, int64_t offset, struct store_entry *e);
 /* Brings [from, to) of the log into memory. False: it cannot be read. */
 MUST_USE bool store_load(struct store *s, int64_t from, int64_t to);
 

@@ -59,6 +59,21 @@ static int64_t delivered_to(void)
     return check.read_ms;
 }
 
+/* ---- retention of a topic ---- */
+
+static void test_minutes_ahead_expire_nothing(void **state)
+{
+    assert_int_equal(ASK(c, REQ_UPDATE_AND_CREATE_TOPIC, "topic", "T", "defaultTopic", "TBW102", "readQueueNums", "1",
+                         "writeQueueNums", "1", "perm", "6", "topicFilterType", "SINGLE_TAG", "attributes",
+                         "+expire.after=60"),
+                     RESP_SUCCESS);
+    send_message(c, "T", "0", "", "young");
+    usleep(100000); /* the first round of the floors has seen the right clock */
+    ahead_ms = 5 * 60000;
+    usleep(1100000);
+    assert_int_equal(cq_min(queue("T", 0)), 0);
+}
+
 /* ---- messages with a delivery time ---- */
 
 static void expect_delay(int64_t wanted)
@@ -168,6 +183,7 @@ static void test_pops_come_back(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_minutes_ahead_expire_nothing, setup, teardown),
         cmocka_unit_test_setup_teardown(test_delay_after_hours_ahead, setup, teardown),
         cmocka_unit_test_setup_teardown(test_delay_after_restart, setup, teardown),
         cmocka_unit_test_setup_teardown(test_slave_of_a_master_that_was_ahead, setup, teardown),

@@ -55,7 +55,7 @@ static void test_rules(void **state)
 {
     struct buf p = {0};
     struct msg m;
-    int64_t now = clock_wall_ms(), max = 3 * 86400;
+    int64_t now = clock_wall_ms(), max = 40 * 86400;
     assert_int_equal(verdict("X\1", 0, "\2TAGS\1a\2", 0, &m, &p), TIMER_NONE);
     assert_int_equal(verdict("TAGS\1a\2TIMER_DELIVER_MS\1", now + 60050 - now % 100, "\2", 0, &m, &p), TIMER_MOVED);
     assert_true(str_eqz(m.topic, WHEEL));
@@ -115,8 +115,8 @@ static void a_cloud_client_names_its_own_time(void **state)
 static void test_refusals(void **state)
 {
     make_topic(c, "T", "1");
-    assert_int_equal(send_code("TIMER_DELAY_SEC\001259201\2"), RESP_MESSAGE_ILLEGAL);
-    expect_remark(c, "timer message illegal, the delay time should not be bigger than the max delay 259200000ms");
+    assert_int_equal(send_code("TIMER_DELAY_SEC\0013456001\2"), RESP_MESSAGE_ILLEGAL);
+    expect_remark(c, "timer message illegal, the delay time should not be bigger than the max delay 3456000000ms");
     f.store_conf.timerStopEnqueue = true;
     f.store_conf.timerCongestNumEachSlot = 0;
     char properties[100];

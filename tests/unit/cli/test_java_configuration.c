@@ -79,11 +79,13 @@ static void compare(const char *name, const struct properties *java, const char 
 
 static const char *const broker_differs[][2] = {
     {"rocketmqHome", "nothing is installed there"},
+    {"timerMaxDelaySec", "40 days, as the clouds allow"},
     {"maxLiteSubscriptionCount", "very many sessions have more; here the limit follows the memory"},
     {NULL, NULL},
 };
 static const char *const controlled_differs[][2] = {
     {"rocketmqHome", "nothing is installed there"},
+    {"timerMaxDelaySec", "40 days, as the clouds allow"},
     {"maxLiteSubscriptionCount", "very many sessions have more; here the limit follows the memory"},
     {"brokerRole", "Java's broker had been made master when it was asked"},
     {NULL, NULL},
@@ -91,6 +93,7 @@ static const char *const controlled_differs[][2] = {
 
 static const char *const dledger_differs[][2] = {
     {"rocketmqHome", "nothing is installed there"},
+    {"timerMaxDelaySec", "40 days, as the clouds allow"},
     {"maxLiteSubscriptionCount", "very many sessions have more; here the limit follows the memory"},
     {"brokerId", "Java shows -1; either gives clients 0 for the master"},
     {"enableControllerMode", "the members have controllers of their own"},

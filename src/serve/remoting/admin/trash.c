@@ -1,5 +1,6 @@
 /* Requests for the trash, for retention, and for queues that lack messages. */
 #include "broker/admin/emptied_queues.h"
+#include "broker/admin/purge.h"
 #include "broker/admin/trash_admin.h"
 #include "broker/ha/oldest_waiting.h"
 #include "serve/remoting/broker_face_int.h"
@@ -62,7 +63,20 @@ static bool handle_emptied(struct rem_request *rq, const void *header, struct jw
     return emptied_queues_act(face_of(rq)->broker, CALLER(rq), action, h->topic, w, no);
 }
 
+static bool handle_purge(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
+{
+    const struct purge_req *h = header;
+    const struct purge_order order = {h->topic, h->before, h->most};
+    struct purge_counts n;
+    if (!topic_purge(face_of(rq)->broker, CALLER(rq), &order, rq->cmd->code == REQ_COUNT_PURGE, &n, no))
+        return false;
+    jw_object(w, JW("purged", n.purged), JW("left", n.left), JW("retries", n.retries), JW("delayed", n.delayed));
+    return true;
+}
+
 static const struct rem_op rows[] = {
+    {REM_CODE(COUNT_PURGE), FACE_WRITE(handle_purge), .lane = REM_LANE_REPLICAS, .operation = OP_QUEUES},
+    {REM_CODE(PURGE_TOPIC), FACE_WRITE(handle_purge), .lane = REM_LANE_REPLICAS, .operation = OP_QUEUES},
     {REM_CODE(GET_OLDEST_WAITING), FACE_WRITE(handle_oldest_waiting)},
     {REM_CODE(GET_TRASH), FACE_WRITE(handle_show), .lane = REM_LANE_WORKER},
     {REM_CODE(EMPTY_TRASH), FACE_WRITE(handle_empty), .lane = REM_LANE_REPLICAS},

@@ -321,8 +321,8 @@ class StatusTest {
         }
         row("SendMessage", "too many properties", send(many.build()), "MESSAGE_PROPERTIES_TOO_LARGE", "too many user properties, max is 128");
         // The limit itself differs: a day in Java's proxy, that of the broker here.
-        row("SendMessage", "delivery in four days",
-            send(message("raw_delay", MessageType.DELAY, properties -> properties.setDeliveryTimestamp(in(345_600)))),
+        row("SendMessage", "delivery in 41 days",
+            send(message("raw_delay", MessageType.DELAY, properties -> properties.setDeliveryTimestamp(in(3_542_400)))),
             "ILLEGAL_DELIVERY_TIME", null);
         row("SendMessage", "delivery in the past",
             send(message("raw_delay", MessageType.DELAY, properties -> properties.setDeliveryTimestamp(in(-10)))), "OK", "OK");

@@ -136,14 +136,14 @@ class TimerTest extends ClientTest {
     @Test
     void whatIsTooFarAheadIsRefused() throws Exception {
         String topic = newTopic(1);
-        Message message = message(topic, "in four days");
-        message.setDelayTimeSec(4 * 24 * 3600);
+        Message message = message(topic, "in 41 days");
+        message.setDelayTimeSec(41 * 24 * 3600);
         MQBrokerException e = refused(message);
         assertEquals(ResponseCode.MESSAGE_ILLEGAL, e.getResponseCode());
-        assertTrue(e.getErrorMessage().contains("timer message illegal, the delay time should not be bigger than the max delay 259200000ms"),
+        assertTrue(e.getErrorMessage().contains("timer message illegal, the delay time should not be bigger than the max delay "),
             e.getErrorMessage());
         message = message(topic, "then");
-        message.setDeliverTimeMs(System.currentTimeMillis() + 4 * DAY_MS);
+        message.setDeliverTimeMs(System.currentTimeMillis() + 41 * DAY_MS);
         assertEquals(ResponseCode.MESSAGE_ILLEGAL, refused(message).getResponseCode());
         message = message(topic, "sometime");
         MessageAccessor.putProperty(message, MessageConst.PROPERTY_TIMER_DELIVER_MS, "soon");

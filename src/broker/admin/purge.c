@@ -1,0 +1,135 @@
+#include "broker/admin/purge.h"
+
+#include "base/log.h"
+#include "broker/admin/balance.h"
+#include "broker/admin/topic_admin.h"
+#include "broker/broker_int.h"
+#include "broker/client/consumer_manager.h"
+#include "broker/discard/discard_consumers.h"
+#include "broker/ha/kept.h"
+#include "broker/ha/replicas.h"
+#include "broker/offset/consumer_offset.h"
+#include "broker/topic/topic_floor.h"
+#include "os/thread.h"
+#include "store/read/query.h"
+
+enum { AHEAD_MS = 600000 /* by how much the clock of a tool or another region may be ahead */ };
+
+static pthread_mutex_t purging = PTHREAD_MUTEX_INITIALIZER; /* a purge begins with the last one */
+
+struct purging {
+    struct broker *b;
+    struct floor_rule rule;
+    struct str *groups;
+    size_t group_count;
+    struct purge_counts *out;
+    bool unread;
+};
+
+static bool check(struct broker *b, const struct topic *t, const struct purge_order *order, struct arena *a,
+                  struct refusal *no)
+{
+    struct topic_config config;
+    const char *why = t->system || !topic_config_of(b->topics, t->name, a, &config)
+                          ? "it is a system topic or a light message queue"
+                          : topic_floor_obstacle(&config);
+    if (why)
+        return refuse(no, REFUSED_INVALID_PARAMETER, "topic %s cannot be purged: %s", t->name.ptr, why);
+    if (order->before_ms < 0 || order->before_ms > clock_wall_ms() + AHEAD_MS)
+        return refuse(no, REFUSED_INVALID_PARAMETER,
+                      "topic %s is not purged: the time is in the future. Leave it out to purge all that is stored",
+                      t->name.ptr);
+    return broker_is_master(b) ||
+           refuse(no, REFUSED_SYSTEM_ERROR, "topic %s is not purged: broker %s has no master at the moment",
+                  t->name.ptr, b->conf->brokerName);
+}
+
+/* Returns a purge that includes the last one. Later messages have a later time: a mirror goes by that. */
+static struct topic_purge next_purge(struct broker *b, struct topic_purge last, int64_t before_ms)
+{
+    int64_t now = clock_wall_ms(), newest = store_last_time(b->store);
+    int64_t time = before_ms ? before_ms - 1 : now > newest ? now : newest;
+    if (before_ms && time <= last.time_ms)
+        return last;
+    thread_sleep_ms(2);
+    return (struct topic_purge){store_queued_end(b->store), time > last.time_ms ? time : last.time_ms};
+}
+
+static void count(void *arg, struct cq *q)
+{
+    struct purging *p = arg;
+    int64_t floor, min = cq_min(q);
+    p->unread |= !store_floor_of_purge(p->b->store, q, p->rule.purge, &floor);
+    floor = floor > min ? floor : min;
+    p->out->purged += floor - min;
+    p->out->left += cq_max(q) - floor;
+}
+
+/* Running consumers pass the floor themselves. The others would seem to lag once the log has expired. */
+static void hide(void *arg, struct cq *q)
+{
+    struct purging *p = arg;
+    struct broker *b = p->b;
+    p->unread |= !store_floor_update(b->store, q, &p->rule, true);
+    int64_t floor = cq_purged(q);
+    for (const struct str *g = p->groups; g < p->groups + p->group_count; g++) {
+        int64_t committed = offset_query(b->offsets, *g, cq_topic(q), cq_id(q));
+        if (committed < 0 || committed >= floor || consumer_group_live(b->consumers, *g, NULL))
+            continue;
+        discard_reset(b, *g, cq_topic(q), cq_id(q), floor);
+        offset_commit(b->offsets, *g, cq_topic(q), cq_id(q), floor);
+    }
+}
+
+static bool purge(struct purging *p, const struct topic *t, const struct purge_order *order, bool only_counts,
+                  struct refusal *no)
+{
+    struct broker *b = p->b;
+    struct err err;
+    const struct topic_purge next = next_purge(b, topic_limits_of(b->topics, t).purge, order->before_ms);
+    /* So the log keeps its length, and all that is purged is visible to the count. */
+    if (!store_wait_flushed(b->store, next.log_end) || !replicas_await(b->replicas, next.log_end))
+        return refuse(no, REFUSED_SYSTEM_BUSY,
+                      "topic %s is not purged: the disk or the replicas lack the newest messages. Try again later",
+                      t->name.ptr);
+    p->rule.purge = next;
+    topic_each_floor(b->topics, t, count, p);
+    if (p->unread)
+        return refuse(no, REFUSED_SYSTEM_ERROR,
+                      "topic %s is not purged: its messages cannot be read now. Try again later", t->name.ptr);
+    if (order->most >= 0 && p->out->purged > order->most)
+        return refuse(no, REFUSED_SYSTEM_ERROR, "topic %s is not purged: it has %lld such messages, not %lld",
+                      t->name.ptr, (long long)p->out->purged, (long long)order->most);
+    if (only_counts)
+        return true;
+    if (topic_set_purge(b->topics, t->name, next, &err) || topic_sync(b->topics, &err))
+        return refuse(no, REFUSED_SYSTEM_ERROR, "%s", err.text);
+    const struct topic_limits limits = topic_limits_of(b->topics, t);
+    p->rule = (struct floor_rule){limits.version, limits.purge, -1};
+    topic_each_floor(b->topics, t, hide, p);
+    LOG(LOG_INFO, "broker", "purged %lld messages of topic %s", (long long)p->out->purged, t->name.ptr);
+    return discard_order_is_kept(b, no) && positions_are_kept(b, no);
+}
+
+bool topic_purge(struct broker *b, const struct caller *c, const struct purge_order *order, bool only_counts,
+                 struct purge_counts *out, struct refusal *no)
+{
+    struct arena a = {0};
+    struct purging p = {b, .out = out};
+    *out = (struct purge_counts){0};
+    if (!caller_may(c, only_counts ? MAY_GET : MAY_DELETE, RESOURCE_TOPIC, order->topic, no))
+        return false;
+    const struct topic *t = topic_require(b, order->topic, no);
+    bool done = t && check(b, t, order, &a, no);
+    if (done) {
+        offset_groups_of(b->offsets, t->name, &a, &p.groups, &p.group_count);
+        for (size_t i = 0; i < p.group_count; i++)
+            out->retries += group_retries(b, p.groups[i], t->name);
+        out->delayed = timed_messages(b, t->name);
+        pthread_mutex_lock(&purging);
+        done = purge(&p, t, order, only_counts, no);
+        pthread_mutex_unlock(&purging);
+    }
+    arena_free(&a);
+    return done;
+}

@@ -1,0 +1,128 @@
+#include "broker/life/floors.h"
+
+#include "base/map.h"
+#include "base/need.h"
+#include "broker/broker_int.h"
+#include "broker/topic/topic_floor.h"
+#include "os/repeater.h"
+#include "store/age_clock.h"
+#include <stdlib.h>
+
+enum {
+    TICK_MS = 500,
+    /* Floors rise in steps: each one costs a slow consumer a record in the discard journal, or reads of tiered storage. */
+    STEP_MS = 5000,
+    LONG_STEP_MS = 300000,
+    LONG_MS = 4 * 24 * 3600 * 1000,
+    JUMP_MS = 1000,
+};
+
+/* Steps of the clock by which the messages of a topic would seem older than they are. */
+struct clock_jumps {
+    int64_t ms;
+    int64_t last; /* monotonic time of the last one */
+};
+
+struct floors {
+    struct broker *b;
+    struct repeater thread;
+    int64_t apart;    /* between the age clock and the monotonic one; 0: not known yet */
+    struct map jumps; /* topic -> struct clock_jumps */
+};
+
+struct floor_round {
+    struct floors *f;
+    struct floor_rule rule;
+    int64_t far_until; /* monotonic time until which tiered storage may be asked */
+    bool unread;
+};
+
+static void update(void *arg, struct cq *q)
+{
+    struct floor_round *r = arg;
+    bool far = clock_mono_ms() < r->far_until && !repeater_stopping(&r->f->thread);
+    r->unread |= !store_floor_update(r->f->b->store, q, &r->rule, far);
+}
+
+/* The age clock believes a step of some minutes, which is more than many a retention. So a step does not count until the
+ * messages that were stored before it have had their time. */
+static void note_jump(struct floors *f, int64_t now, int64_t mono)
+{
+    int64_t ms = f->apart ? now - mono - f->apart : 0;
+    f->apart = now - mono;
+    for (const struct topic *t = NULL; ms > JUMP_MS && (t = topic_next_limited(f->b->topics, t));) {
+        struct clock_jumps *j = map_get(&f->jumps, t->name);
+        if (j == NULL)
+            need_ok(map_put(&f->jumps, t->name, j = need(calloc(1, sizeof *j)), NULL));
+        *j = (struct clock_jumps){ms + (mono - j->last < atomic_load(&t->retention_ms) ? j->ms : 0), mono};
+    }
+}
+
+static int64_t expired_before(struct floors *f, const struct topic *t, int64_t retention_ms, int64_t now, int64_t mono)
+{
+    const struct clock_jumps *j = map_get(&f->jumps, t->name);
+    int64_t time = now - retention_ms - (j && mono - j->last < retention_ms ? j->ms : 0);
+    return retention_ms < 0 || time < 0 ? 0 : time - time % (retention_ms < LONG_MS ? STEP_MS : LONG_STEP_MS);
+}
+
+/* The first pass needs only the log, so that tiered storage does not hold up the other topics. */
+static int64_t step(void *arg)
+{
+    struct floors *f = arg;
+    struct topic_manager *topics = f->b->topics;
+    struct floor_round r = {f, .unread = true};
+    int64_t now, mono = clock_mono_ms();
+    bool ages = store_age_now(f->b->store, &now);
+    note_jump(f, now, mono);
+    for (int pass = 0; pass < 2 && r.unread; pass++) {
+        r = (struct floor_round){f, .far_until = pass ? clock_mono_ms() + TICK_MS : 0};
+        for (const struct topic *t = NULL; (t = topic_next_limited(topics, t));) {
+            const struct topic_limits l = topic_limits_of(topics, t);
+            r.rule =
+                (struct floor_rule){l.version, l.purge, ages ? expired_before(f, t, l.retention_ms, now, mono) : 0};
+            topic_each_floor(topics, t, update, &r);
+        }
+    }
+    return TICK_MS;
+}
+
+struct floors *floors_new(struct broker *b)
+{
+    struct floors *f = need(calloc(1, sizeof *f));
+    f->b = b;
+    repeater_init(&f->thread);
+    return f;
+}
+
+int floors_start(struct floors *f, struct err *err)
+{
+    return repeater_start(&f->thread, "floors", step, f, err);
+}
+
+void floors_stop(struct floors *f)
+{
+    if (f)
+        repeater_stop(&f->thread);
+}
+
+void floors_free(struct floors *f)
+{
+    if (f == NULL)
+        return;
+    repeater_free(&f->thread);
+    map_free(&f->jumps, free);
+    free(f);
+}
+
+int floors_fit_to_log(struct broker *b, struct err *err)
+{
+    int64_t end = store_log_end(b->store);
+    for (const struct topic *t = NULL; (t = topic_next_limited(b->topics, t));) {
+        const struct topic_purge purge = topic_limits_of(b->topics, t).purge;
+        if (purge.log_end > end &&
+            (topic_set_purge(b->topics, t->name, (struct topic_purge){end, purge.time_ms}, err) ||
+             topic_sync(b->topics, err)))
+            return -1;
+    }
+    return 0;
+}

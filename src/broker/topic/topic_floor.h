@@ -1,0 +1,23 @@
+/* The rules by which topics hide messages (store/floor.h), from their attributes. Threads: any. */
+#ifndef CROCKET_BROKER_TOPIC_TOPIC_FLOOR_H
+#define CROCKET_BROKER_TOPIC_TOPIC_FLOOR_H
+
+#include "broker/topic/topic_manager.h"
+#include "store/floor.h"
+
+struct topic_limits {
+    uint32_t version; /* of struct floor_rule */
+    struct topic_purge purge;
+    int64_t retention_ms;
+    bool unapplied; /* topic_reserve_is_unapplied */
+};
+
+/* Walks the topics that have, or once had, a purge or a retention; begin with t = NULL. Returns NULL at the end. */
+struct topic *topic_next_limited(struct topic_manager *m, const struct topic *t);
+struct topic_limits topic_limits_of(struct topic_manager *m, const struct topic *t); /* a deleted topic has none */
+/* Calls fn for the queues that get a floor. */
+void topic_each_floor(struct topic_manager *m, const struct topic *t, void (*fn)(void *arg, struct cq *q), void *arg);
+/* Sets the topic's purge, and leaves the rest of its configuration. */
+int topic_set_purge(struct topic_manager *m, struct str name, struct topic_purge purge, struct err *err);
+
+#endif

@@ -1,0 +1,58 @@
+#include "client/admin/purge.h"
+
+#include "client/admin/namesrv.h"
+#include "client/client_int.h"
+#include "wire/remoting/headers/headers_admin.h"
+
+int rmq_purge_at(struct rmq_client *c, const char *address, const struct purge_order *order, bool only_counts,
+                 struct purge_counts *out, struct err *err)
+{
+    int32_t code = only_counts ? REQ_COUNT_PURGE : REQ_PURGE_TOPIC;
+    const struct json *json =
+        rmq_ask_json(c, address, REQUEST(code, purge_req, order->topic, order->before_ms, order->most), err);
+    *out = (struct purge_counts){json_i64(json, "purged", 0), json_i64(json, "left", 0), json_i64(json, "retries", 0),
+                                 json_i64(json, "delayed", 0)};
+    if (json == NULL && err->code == RESP_REQUEST_CODE_NOT_SUPPORTED)
+        err_set(err, err->code,
+                "the broker at %s cannot purge: it runs Apache RocketMQ, or an older release of Crocket", address);
+    return json ? 0 : -1;
+}
+
+/* A broker without any running replica is in no route, and would bring its messages back. */
+static int check_absent(struct rmq_client *c, struct str topic, struct err *err)
+{
+    struct cluster_info info;
+    struct gone_brokers gone;
+    if (rmq_gone_brokers(c, NULL, &gone, IGNORED) || rmq_cluster(c, &info, IGNORED))
+        return 0;
+    for (size_t i = 0; i < gone.count + gone.restarting_count; i++) {
+        struct str name = (i < gone.count ? gone.items[i] : gone.restarting[i - gone.count]).broker_name;
+        if (cluster_info_broker(&info, name) == NULL)
+            return err_set(
+                err, EAGAIN,
+                "broker %.*s does not run, and may have messages of topic %.*s: repeat the purge when it is back",
+                STR_ARG(name), STR_ARG(topic));
+    }
+    return 0;
+}
+
+int rmq_purge_topic(struct rmq_client *c, const struct purge_order *order, struct rmq_brokers *brokers,
+                    struct purge_counts *out, struct err *err)
+{
+    struct rmq_brokers all;
+    struct purge_counts one;
+    *out = (struct purge_counts){0};
+    *brokers = (struct rmq_brokers){0};
+    if (rmq_topic_brokers(c, order->topic, &all, err))
+        return -1;
+    for (size_t i = 0; i < all.count; i++)
+        if (rmq_purge_at(c, all.items[i].address, order, true, &one, err))
+            return -1;
+    for (brokers->items = all.items; brokers->count < all.count; brokers->count++) {
+        if (rmq_purge_at(c, all.items[brokers->count].address, order, false, &one, err))
+            return -1;
+        *out = (struct purge_counts){out->purged + one.purged, out->left + one.left, out->retries + one.retries,
+                                     out->delayed + one.delayed};
+    }
+    return check_absent(c, order->topic, err);
+}

@@ -1,0 +1,31 @@
+/*
+ * Floors hide the messages of a queue that were purged, or are older than their topic's retention (decision 24). store_get
+ * reports them as a gap, and cq_min is behind them. A floor is not saved: each replica derives it from a rule.
+ *
+ * Threads: any.
+ */
+#ifndef CROCKET_STORE_FLOOR_H
+#define CROCKET_STORE_FLOOR_H
+
+#include "model/topic_retention.h"
+#include "store/store.h"
+
+struct floor_rule {
+    uint32_t version; /* grows when the purge or the retention changes */
+    struct topic_purge purge;
+    int64_t expired_ms; /* messages that were stored before this time have expired; 0: none; -1: as they have so far */
+};
+
+/* Says that the rule has a new version: until store_floor_update, readers wait at records before this log offset. */
+void store_floor_doubt(struct cq *q, uint32_t version, int64_t log_offset);
+/* Brings the floor up to date. far: tiered storage may be asked. False: call again, as messages that cannot be read now
+ * may belong below it. May block. */
+bool store_floor_update(struct store *s, struct cq *q, const struct floor_rule *rule, bool far);
+/* Finds the floor that a purge gives the queue. False: its messages cannot be read now. May block. */
+MUST_USE bool store_floor_of_purge(struct store *s, struct cq *q, struct topic_purge purge, int64_t *floor);
+
+/* store_get, without regard to the floor. */
+void store_get_stored(struct store *s, struct cq *q, int64_t offset, uint32_t max_count, uint32_t max_bytes,
+                      store_filter_fn filter, void *filter_arg, bool may_block, struct get_result *out);
+
+#endif
