@@ -165,7 +165,7 @@ static void expect_message(const struct json *old)
 
     buf_clear(&record);
     assert_true(msg_id_parse(json_str(old, "msgId"), &host, &at));
-    assert_true(message_view(bare.b, &bare_caller, at, &record, &no));
+    assert_true(message_view(bare.b, &bare_caller, at, false, &record, &no));
     assert_int_equal(msg_decode(record.data, record.len, &v), MSG_OK);
     expect_same(old, &v.m);
 
