@@ -1,22 +1,18 @@
 /*
  * Builds the settings that clients get. A producer gets limits and the pauses between its retries. A consumer gets the
  * settings of its group, or the defaults if the group does not exist.
- *
- * The delays before a message is delivered again come from the group's groupRetryPolicy: either a list, or delays that
- * grow by a factor. Without a policy they are RocketMQ's default delays, from one second to two hours.
  */
 #include "serve/backend/delivery.h"
 #include "serve/grpc/clients/clients.h"
 
 #include "base/json/json.h"
+#include "broker/group/retry_policy.h"
 #include "broker/group/subscription_group.h"
 #include "message/delay_level.h"
 
 enum {
     LITE_SUBSCRIPTIONS = 2000,
 };
-
-enum { EXPONENTIAL_FIRST_MS = 5000, EXPONENTIAL_LAST_MS = 7200000 };
 
 static const struct pb_exponential_backoff *exponential(struct arena *a, int64_t first_ms, int64_t last_ms,
                                                         int64_t times)
@@ -46,48 +42,19 @@ static const struct pb_customized_backoff *customized(struct arena *a, const str
     return c;
 }
 
-static const struct json *retry_policy(struct arena *a, const struct group_config *g)
-{
-    return str_is_null(g->retry_policy) ? NULL : json_parse(a, g->retry_policy, NULL);
-}
-
-static int64_t exponential_delay_ms(const struct json *e, int32_t attempt)
-{
-    int64_t ms = json_i64(e, "initial", EXPONENTIAL_FIRST_MS), most = json_i64(e, "max", EXPONENTIAL_LAST_MS);
-    int64_t times = json_i64(e, "multiplier", 2);
-    for (int32_t i = 1; i < attempt && ms < most && times > 1; i++)
-        ms = ms > most / times ? most : ms * times;
-    return ms < most ? ms : most;
-}
-
-static int64_t customized_delay_ms(const struct json *next, int32_t attempt)
-{
-    int64_t ms = -1;
-    int32_t i = 0;
-    JSON_EACH(one, next) {
-        if (i++ < attempt)
-            ms = json_int(one, 0);
-    }
-    return ms >= 0 ? ms : delay_level_default_ms(attempt);
-}
-
 int64_t group_retry_delay_ms(const struct grpc_face *f, struct str group, int32_t attempt)
 {
     struct arena a = {0};
     const struct group_config *g =
         group_find(f->backend->groups, group) ? group_config_of(f->backend->groups, group, &a) : NULL;
-    const struct json *policy = g ? retry_policy(&a, g) : NULL;
-    attempt = attempt > 0 ? attempt : 1;
-    int64_t ms = str_eqz(json_str(policy, "type"), "EXPONENTIAL")
-                     ? exponential_delay_ms(json_get(policy, "exponentialRetryPolicy"), attempt)
-                     : customized_delay_ms(json_get(json_get(policy, "customizedRetryPolicy"), "next"), attempt);
+    int64_t ms = retry_policy_delay_ms(retry_policy_of(&a, g), attempt);
     arena_free(&a);
-    return ms > 0 ? ms : 1;
+    return ms;
 }
 
 static void take_retry_policy(struct arena *a, const struct group_config *g, struct pb_retry_policy *out)
 {
-    const struct json *policy = retry_policy(a, g);
+    const struct json *policy = retry_policy_of(a, g);
     const struct json *e = json_get(policy, "exponentialRetryPolicy");
     out->max_attempts = group_attempts(g->retry_max_times);
     out->exponential_backoff = NULL;
