@@ -482,6 +482,8 @@ paths:
                       expired: {type: integer, description: Deleted before the group consumed them}
                       discarded: {type: integer, description: "Passed without delivery for another reason of the discard journal, such as damage or a reset"}
                       notRead: {type: integer, description: In queues that consumers do not read}
+                      held: {type: integer, description: "Those of `unread` that a limit of the group holds back, if any"}
+                      heldBy: {type: string, description: "The attribute of that limit, such as consume.rate"}
   /api/group/holders:
     get:
       summary: The queues of each client of a group, as reported by the clients; not all clients support this

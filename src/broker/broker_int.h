@@ -80,6 +80,9 @@ struct broker {
     struct lock_manager *locks;
     struct leases *leases;
     struct queue_turns *turns;
+    struct consume_rates *rates;
+    struct consume_windows *windows;
+    struct wait_lists *held; /* reads that a rule of their group holds back (loop/read_hold.h) */
     struct stats *stats;
     struct counts *counts;
     struct lags *lags;

@@ -2,9 +2,13 @@
 
 void balance_write(struct jw *w, const struct balance *b)
 {
-    jw_object(w, JW("stored", b->stored), JW("ahead", b->ahead), JW("consumed", b->consumed), JW("inWork", b->in_work),
-              JW("retries", b->retries), JW("deadLetters", b->dead), JW("unread", b->unread), JW("expired", b->expired),
-              JW("discarded", b->discarded), JW("notRead", b->not_read));
+    jw_begin_object(w);
+    jw_members(w, JW("stored", b->stored), JW("ahead", b->ahead), JW("consumed", b->consumed), JW("inWork", b->in_work),
+               JW("retries", b->retries), JW("deadLetters", b->dead), JW("unread", b->unread),
+               JW("expired", b->expired), JW("discarded", b->discarded), JW("notRead", b->not_read));
+    if (b->held)
+        jw_members(w, JW("held", b->held), JW("heldBy", hold_name(b->held_by)));
+    jw_end_object(w);
 }
 
 void balance_add(struct balance *b, const struct json *j)
@@ -19,4 +23,6 @@ void balance_add(struct balance *b, const struct json *j)
     b->expired += json_i64(j, "expired", 0);
     b->discarded += json_i64(j, "discarded", 0);
     b->not_read += json_i64(j, "notRead", 0);
+    b->held += json_i64(j, "held", 0);
+    b->held_by = hold_of_both(b->held_by, hold_named(json_str(j, "heldBy")));
 }

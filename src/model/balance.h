@@ -3,6 +3,7 @@
 #define CROCKET_MODEL_BALANCE_H
 
 #include "base/json/json.h"
+#include "model/hold.h"
 
 /* Numbers of messages. `consumed` and all members below it add up to stored + ahead. */
 struct balance {
@@ -16,6 +17,9 @@ struct balance {
     int64_t expired;   /* messages deleted before they were delivered */
     int64_t discarded; /* messages that the group has passed for another reason of the discard journal */
     int64_t not_read;  /* messages in queues that consumers do not read */
+    /* Not in the sum: those of `unread` that a rule of the group holds back. */
+    int64_t held;
+    enum hold_reason held_by;
 };
 
 void balance_write(struct jw *w, const struct balance *b); /* writes a JSON object with all numbers */

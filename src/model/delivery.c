@@ -12,7 +12,7 @@ void delivery_write(struct jw *w, const struct delivery_facts *d)
                JW("hidden", d->hidden));
     jw_members(w, JW_BOOL("read", d->was_read), JW_BOOL("excluded", d->is_excluded), JW_BOOL("gone", d->is_gone),
                JW_BOOL("unreadableQueue", d->is_unreadable_queue), JW_BOOL("replica", d->is_replica),
-               JW_BOOL("noIndex", d->has_no_index));
+               JW_BOOL("noIndex", d->has_no_index), JW("heldBy", hold_name(d->held_by)));
 }
 
 struct delivery_facts delivery_read(const struct json *json)
@@ -35,5 +35,6 @@ struct delivery_facts delivery_read(const struct json *json)
         .is_unreadable_queue = json_bool(json, "unreadableQueue", false),
         .is_replica = json_bool(json, "replica", false),
         .has_no_index = json_bool(json, "noIndex", false),
+        .held_by = hold_named(json_str(json, "heldBy")),
     };
 }

@@ -4,6 +4,7 @@
 #define CROCKET_MODEL_DELIVERY_H
 
 #include "base/json/json.h"
+#include "model/hold.h"
 
 enum delivery_pop {
     DELIVERY_POP_NONE, /* no pop of the message is open */
@@ -29,6 +30,7 @@ struct delivery_facts {
     bool is_unreadable_queue; /* the topic has fewer read queues */
     bool is_replica;          /* the master may know more */
     bool has_no_index;        /* retries and dead letters cannot be found */
+    enum hold_reason held_by; /* the rule that has just held the group back */
 };
 
 void delivery_write(struct jw *w, const struct delivery_facts *d); /* writes the members of a JSON object */

@@ -87,6 +87,7 @@ static bool is_known(struct str key)
         "groupSysFlag",
         "notifyConsumerIdsChangedEnable",
         "retryMaxTimes",
+        "retryPolicyForPulls",
         "retryQueueNums",
         "subscriptionDataSet",
         "whichBrokerWhenConsumeSlowly",
@@ -150,6 +151,7 @@ bool group_config_read(struct arena *arena, const struct json *json, struct grou
         .consume_timeout_minute = body_i32(json, "consumeTimeoutMinute", 15),
         .broker_id = json_i64(json, "brokerId", 0),
         .which_broker_when_slow = json_i64(json, "whichBrokerWhenConsumeSlowly", 1),
+        .policy_for_pulls = json_bool(json, "retryPolicyForPulls", false),
     };
     return body_is_object(json) &&
            body_read_pairs(arena, json_get(json, "attributes"), &out->attributes, &out->attribute_count) &&
@@ -193,6 +195,8 @@ void group_config_write(struct jw *w, const struct group_config *c)
                JW("retryMaxTimes", c->retry_max_times), JW("retryQueueNums", c->retry_queue_nums));
     write_text(w, &a, "subscriptionDataSet", c->subscriptions);
     jw_ki64(w, "whichBrokerWhenConsumeSlowly", c->which_broker_when_slow);
+    if (c->policy_for_pulls) /* here, where older releases write it as an unknown member */
+        jw_kbool(w, "retryPolicyForPulls", true);
     JSON_EACH(member, str_is_null(c->others) ? NULL : json_parse(&a, c->others, NULL)) {
         jw_key(w, json_text(member->key));
         jw_node(w, member);

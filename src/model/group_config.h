@@ -22,6 +22,9 @@ struct group_config {
     struct str retry_policy;  /* groupRetryPolicy */
     struct str subscriptions; /* subscriptionDataSet */
     struct str others;        /* an object with the members that this version does not know */
+    /* retry_policy was set since it counts for consumers that pull, too. Not an attribute: older brokers and Java's would
+     * refuse a copy of the group. */
+    bool policy_for_pulls;
 };
 
 /* RocketMQ's own defaults. */

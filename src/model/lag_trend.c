@@ -10,13 +10,14 @@ enum { WAITS_LEAST_MS = 30000, PART_OF_TRAFFIC = 20 };
 void lag_trend_add(struct lag_trend *sum, const struct lag_trend *more)
 {
     sum->ack_tps += more->ack_tps;
+    sum->held_by = hold_of_both(sum->held_by, more->held_by);
     for (int i = 0; i < LAG_TREND_MINUTES; i++)
         sum->growth[i] += more->growth[i];
 }
 
 bool lag_trend_is_idle(const struct lag_trend *t)
 {
-    bool idle = t->ack_tps <= 0;
+    bool idle = t->ack_tps <= 0 && t->held_by == HOLD_NONE;
     for (int i = 0; i < LAG_TREND_MINUTES; i++)
         idle &= t->growth[i] == 0;
     return idle;
@@ -36,13 +37,13 @@ bool lag_keeps_growing(const struct lag_trend *t, int64_t waits_ms)
         if (t->growth[i] <= 0)
             return false;
     double growth = (double)lag_trend_growth(t), traffic = growth + t->ack_tps * 60 * LAG_TREND_MINUTES;
-    return waits_ms >= WAITS_LEAST_MS && growth * PART_OF_TRAFFIC >= traffic;
+    return t->held_by != HOLD_RATE && waits_ms >= WAITS_LEAST_MS && growth * PART_OF_TRAFFIC >= traffic;
 }
 
 void lag_trend_write(struct jw *w, const struct lag_trend *t)
 {
     jw_kobject(w, "lagTrend");
-    jw_kdouble(w, "ackTps", t->ack_tps);
+    jw_members(w, JW_DOUBLE("ackTps", t->ack_tps), JW("heldBy", hold_name(t->held_by)));
     jw_karray(w, "growth");
     for (int i = 0; i < LAG_TREND_MINUTES; i++)
         jw_i64(w, t->growth[i]);
@@ -54,7 +55,8 @@ bool lag_trend_read(const struct json *object, struct lag_trend *out)
 {
     const struct json *trend = json_get(object, "lagTrend");
     size_t n = 0;
-    *out = (struct lag_trend){.ack_tps = json_double(trend, "ackTps", 0)};
+    *out = (struct lag_trend){.ack_tps = json_double(trend, "ackTps", 0),
+                              .held_by = hold_named(json_str(trend, "heldBy"))};
     JSON_EACH(minute, json_get(trend, "growth")) {
         int64_t growth = json_int(minute, 0);
         if (n < LAG_TREND_MINUTES)

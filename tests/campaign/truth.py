@@ -20,8 +20,8 @@ def accounting(case, is_final):
     for address in case.admin.masters().values():  # retries and dead letters stay on a broker that the topic has left
         fields = dict(consumerGroup=case.group, topic=case.accounted_topic(), balance=True)
         stats = case.admin.ask(address, CONSUME_STATS, fields)[2]  # not JSON as a whole: it has objects as keys
-        numbers.update(json.loads(re.search(rb'"balance":({.*?})', stats)[1]))
-        group.update(json.loads(re.search(rb'"groupBalance":({.*?})', stats)[1]))
+        for name, sums in {b"balance": numbers, b"groupBalance": group}.items():
+            sums.update({key: value for key, value in json.loads(re.search(rb'"%s":({.*?})' % name, stats)[1]).items() if key != "heldBy"})
     numbers.update(retries=max(0, group["retries"] - numbers["retries"]), deadLetters=group["deadLetters"])  # of consumers that pull
     promises, still_open = case.ledger.promises, sum(numbers[name] for name in OPEN)
     owed = [body for body in case.ledger.missing() if promises[body].not_before_ms < now_ms() - DUE_MS and not promises[body].undecided]

@@ -60,8 +60,10 @@ static int apply_options(struct admin *a, struct group_config *g, struct err *er
     g->notify_ids_changed = admin_flag(a, "notifyConsumerIdsChanged", g->notify_ids_changed);
     if (!str_is_null(policy) && json_parse(&a->client.arena, policy, &why) == NULL)
         return err_set(err, ARGS_WRONG, "--groupRetryPolicy is not JSON: %s", why.text);
-    if (!str_is_null(policy))
+    if (!str_is_null(policy)) {
         g->retry_policy = policy;
+        g->policy_for_pulls = true;
+    }
     return admin_i32(a, "retryQueueNums", 0, QUEUES_MAX, &g->retry_queue_nums, err) ||
            admin_i32(a, "retryMaxTimes", -1, INT32_MAX, &g->retry_max_times, err) ||
            args_i64(&a->args, "brokerId", 0, INT64_MAX, &g->broker_id, err) ||
@@ -77,7 +79,9 @@ static void print_config(struct admin *a, const struct group_config *g)
     struct buf whole = {0}, json = {0}, text = {0};
     struct jw w;
     jw_init(&w, &whole);
-    group_config_write(&w, g);
+    struct group_config shown = *g;
+    shown.policy_for_pulls = false; /* Java's tool has no such member */
+    group_config_write(&w, &shown);
     jw_init(&w, &json);
     jw_begin_object(&w);
     JSON_EACH(member, json_parse(&a->client.arena, buf_str(&whole), NULL)) {

@@ -42,9 +42,12 @@ const char *where_place_text(const struct rmq_where *w, char out[WHERE_TEXT])
 
 static const char *unread_text(const struct rmq_where_group *g, char out[WHERE_TEXT])
 {
-    char soon[48] = "";
+    char soon[96] = "";
     if (g->tps >= 0.1)
         snprintf(soon, sizeof soon, ", about %.0f s", (double)g->before / g->tps);
+    if (g->held_by)
+        snprintf(soon + strlen(soon), sizeof soon - strlen(soon), "; held back by the group's %s",
+                 hold_name(g->held_by).ptr);
     const char *are = g->before == 1 ? "message is" : "messages are";
     if (g->attempts > 1)
         return say(out, "failed; attempt %d is ready: %lld %s in front of it%s", g->attempts, (long long)g->before, are,

@@ -5,6 +5,7 @@
 #include "broker/client/consumer_manager.h"
 #include "broker/discard/discard_consumers.h"
 #include "broker/lite/lite_info.h"
+#include "broker/loop/read_hold.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/pop/pop.h"
 #include "broker/pop_records/pop_order.h"
@@ -139,11 +140,13 @@ bool group_balance(struct broker *b, const struct caller *c, struct str group, s
     else
         add_with_retries(b, group, topic, out);
     arena_free(&a);
+    out->held_by = group_held_by(b, group);
+    out->held = out->held_by ? out->unread : 0;
     out->consumed = most(out->consumed, 0); /* negative if an operator has reset the group to an earlier offset */
     return ok;
 }
 
-int64_t group_retries(struct broker *b, struct str group, struct str topic)
+int64_t group_open_retries(struct broker *b, struct str group, struct str topic)
 {
     struct balance sum = {0};
     char name[512];

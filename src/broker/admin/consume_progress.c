@@ -10,6 +10,7 @@
 #include "broker/counts/stats.h"
 #include "broker/counts/trends.h"
 #include "broker/group/subscription_group.h"
+#include "broker/loop/read_hold.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/offset/queue_offset.h"
 #include "broker/topic/topic_manager.h"
@@ -132,6 +133,7 @@ static struct topic_progress *new_topic(struct measuring *m, struct str topic)
     *t = (struct topic_progress){.topic = topic,
                                  .tps = group_tps(m->b, m->a, m->out->group, topic),
                                  .trend = trends_get(stats_trends(m->b->stats), m->out->group, topic)};
+    t->trend.held_by = group_held_by(m->b, m->out->group);
     return t;
 }
 

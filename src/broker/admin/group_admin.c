@@ -6,6 +6,7 @@
 #include "broker/admin/group_admin.h"
 
 #include "base/need.h"
+#include "broker/admin/group_limits.h"
 #include "broker/admin/topic_deletion.h"
 #include "broker/broker_int.h"
 #include "broker/counts/counts.h"
@@ -46,7 +47,8 @@ static bool update(struct broker *b, const struct caller *c, const struct group_
             return refuse(no, REFUSED_INVALID_PARAMETER,
                           "The specified group: %.*s, is longer than group max length: %d", STR_ARG(configs[i].name),
                           GROUP_NAME_NEW_MAX);
-        if (!caller_may(c, MAY_CREATE, RESOURCE_GROUP, configs[i].name, no) || !may_bind(c, &configs[i], no))
+        if (!caller_may(c, MAY_CREATE, RESOURCE_GROUP, configs[i].name, no) || !may_bind(c, &configs[i], no) ||
+            !group_limits_check(b, &configs[i], no))
             return false;
         for (size_t j = 0; j < configs[i].attribute_count && !b->lite; j++)
             if (str_eqz(configs[i].attributes[j].key, "+lite.bind.topic"))

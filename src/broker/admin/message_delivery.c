@@ -6,6 +6,7 @@
 #include "broker/discard/discard_consumers.h"
 #include "broker/filter/message_filter.h"
 #include "broker/lite/lite_info.h"
+#include "broker/loop/read_hold.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/offset/offset_reads.h"
 #include "broker/pop/pop.h"
@@ -120,6 +121,7 @@ bool message_delivery(struct broker *b, const struct caller *c, const struct del
         .is_unreadable_queue = t && args->queue_id >= atomic_load(&t->read_queues),
         .is_replica = broker_is_slave(b),
         .has_no_index = !b->store_conf->messageIndexEnable,
+        .held_by = group_held_by(b, args->group),
     };
     /* After a reset, consumers drop what they have fetched. */
     if (offset_see_reset(b->offsets, args->group, args->topic, args->queue_id, INT64_MAX).offset >= 0)

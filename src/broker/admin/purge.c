@@ -124,7 +124,7 @@ bool topic_purge(struct broker *b, const struct caller *c, const struct purge_or
     if (done) {
         offset_groups_of(b->offsets, t->name, &a, &p.groups, &p.group_count);
         for (size_t i = 0; i < p.group_count; i++)
-            out->retries += group_retries(b, p.groups[i], t->name);
+            out->retries += group_open_retries(b, p.groups[i], t->name);
         out->delayed = timed_messages(b, t->name);
         pthread_mutex_lock(&purging);
         done = purge(&p, t, order, only_counts, no);

@@ -8,6 +8,7 @@
 #include "broker/broker_int.h"
 #include "broker/counts/own_troubles.h"
 #include "broker/counts/stats.h"
+#include "broker/group/subscription_group.h"
 #include "broker/ha/long_lived.h"
 #include "broker/schedule/schedule.h"
 #include "broker/timer/timer.h"
@@ -145,6 +146,15 @@ static void put_tier(struct jw *w, const struct broker *b)
         put_info(w, "tieredStoreProblem", "%s", st.problem);
 }
 
+static void put_old_policies(struct jw *w, struct broker *b)
+{
+    struct buf names = {0};
+    groups_with_old_policy(b->groups, &names);
+    if (names.len)
+        jw_kstr(w, "groupsWithOldRetryPolicy", buf_str(&names));
+    buf_free(&names);
+}
+
 /* Writes one of this broker's own troubles, for "crocket doctor". */
 static void put_trouble(void *arg, enum trouble_id trouble, const char *about)
 {
@@ -210,6 +220,7 @@ bool broker_runtime_info(struct broker *b, const struct caller *c, struct buf *j
     put_store(&w, b, &st);
     put_tier(&w, b);
     own_troubles_each(b, put_trouble, &w);
+    put_old_policies(&w, b);
     put_queues(&w);
     put_timer(&w, b);
     put_schedule(&w, b);

@@ -1,8 +1,9 @@
 /* Attributes of subscription groups, and their values as members of struct group. */
+#include "broker/group/retry_policy.h"
 #include "broker/group/subscription_group_int.h"
 #include "broker/topic/attributes.h"
 
-enum { PRIORITY_ALWAYS = 100, LITE_EVENTS_MIN = 10, LITE_QUOTA = 2000 };
+enum { PRIORITY_ALWAYS = 100, LITE_EVENTS_MIN = 10, LITE_QUOTA = 2000, WINDOW_MAX = 1000000 };
 
 static const char *const lite_models[] = {"Shared", "Exclusive", NULL};
 
@@ -15,6 +16,9 @@ static const struct attribute_rule known[] = {
     {.name = "lite.sub.client.quota", .kind = ATTRIBUTE_NUMBER, .min = -1, .max = INT64_MAX},
     {.name = "lite.sub.client.max.event.cnt", .kind = ATTRIBUTE_NUMBER, .min = LITE_EVENTS_MIN, .max = INT64_MAX},
     {.name = "lite.sub.wildcard", .kind = ATTRIBUTE_TEXT},
+    {.name = "consume.rate", .kind = ATTRIBUTE_TEXT}, /* checked in admin/group_limits.c */
+    {.name = "consume.window", .kind = ATTRIBUTE_NUMBER, .min = 1, .max = WINDOW_MAX},
+    {.name = "retry.policy.applied", .kind = ATTRIBUTE_BOOLEAN},
 };
 static const struct attribute_rules rules = {"subscription group", known, sizeof known / sizeof known[0]};
 
@@ -50,9 +54,42 @@ static bool is_true(struct attributes a, const char *name)
     return str_ieq(attribute_of(a, name), STR_LIT("true"));
 }
 
+double group_rate_of(struct str text)
+{
+    static const struct {
+        const char *unit;
+        int seconds;
+    } units[] = {{"", 1}, {"/s", 1}, {"/min", 60}, {"/h", 3600}};
+    for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
+        struct str unit = str_from(units[i].unit);
+        int64_t n;
+        if (text.len > unit.len && str_ends(text, unit) && str_to_i64(str_make(text.ptr, text.len - unit.len), &n))
+            return n > 0 && n <= INT32_MAX ? (double)n / units[i].seconds : 0;
+    }
+    return 0;
+}
+
+static void take_limits(struct group *g, const struct group_config *c)
+{
+    struct arena arena = {0};
+    struct attributes a = attributes_of(c);
+    int32_t window = number(a, "consume.window", 0);
+    atomic_store(&g->rate, group_rate_of(attribute_of(a, "consume.rate")));
+    atomic_store(&g->window, window > 0 ? window : 0);
+    group_set_hold(g, HOLD_RATE, atomic_load(&g->rate) > 0 && !group_is_system(c->name));
+    group_set_hold(g, HOLD_WINDOW, window > 0 && !group_is_system(c->name));
+    bool has_policy = retry_policy_is_explicit(retry_policy_of(&arena, c)),
+         is_said = !str_is_null(attribute_of(a, "retry.policy.applied"));
+    atomic_store(&g->policy_for_pulls,
+                 has_policy && (is_said ? is_true(a, "retry.policy.applied") : c->policy_for_pulls));
+    atomic_store(&g->policy_is_old, has_policy && !is_said && !c->policy_for_pulls);
+    arena_free(&arena);
+}
+
 void group_take_attributes(struct group *g, const struct group_config *c)
 {
     struct attributes a = attributes_of(c);
+    take_limits(g, c);
     atomic_store(&g->priority_factor, number(a, "priority.factor", PRIORITY_ALWAYS));
     atomic_store(&g->lite_exclusive, str_eqz(attribute_of(a, "lite.sub.model"), "Exclusive"));
     atomic_store(&g->lite_reset_exclusive, is_true(a, "lite.sub.reset.offset.exclusive"));

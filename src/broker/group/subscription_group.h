@@ -7,6 +7,7 @@
 
 #include "base/err.h"
 #include "model/group_config.h"
+#include "model/hold.h"
 #include <stdatomic.h>
 
 /* GROUP_NAME_NEW_MAX: limit for groups created by administrators, since Java's brokers refuse longer names. */
@@ -25,9 +26,25 @@ struct group {
     /* lite_reset_exclusive: a client that takes over a lite topic begins with its first message;
      * lite_reset_unsubscribe: so does the next subscriber after a client has unsubscribed. */
     atomic_bool lite_reset_exclusive, lite_reset_unsubscribe;
-    atomic_bool lite_wildcard;    /* clients of the group receive all lite topics */
-    atomic_int lite_client_quota; /* limit of lite topics per client, enforced by proxies */
+    atomic_bool lite_wildcard;             /* clients of the group receive all lite topics */
+    atomic_int lite_client_quota;          /* limit of lite topics per client, enforced by proxies */
+    _Atomic double rate;                   /* consume.rate in messages per second; 0: no limit */
+    atomic_int window;                     /* consume.window; 0: no limit */
+    atomic_uint holds;                     /* a bit for each enum hold_reason whose rule is on (loop/read_hold.h) */
+    _Atomic int64_t held_ms[HOLD_REASONS]; /* when each rule last held a read back */
+    /* Its retry policy counts for consumers that pull; or does not, because it was set before that was so. */
+    atomic_bool policy_for_pulls, policy_is_old;
 };
+
+static inline void group_set_hold(struct group *g, enum hold_reason reason, bool on)
+{
+    if (on)
+        atomic_fetch_or(&g->holds, 1u << reason);
+    else
+        atomic_fetch_and(&g->holds, ~(1u << reason));
+}
+
+double group_rate_of(struct str text); /* returns the messages per second of a value of consume.rate; 0: invalid */
 
 /* Returns the maximum number of retries of a message; -1 in the configuration means no limit. */
 static inline int group_retries(const struct group *g)
@@ -70,6 +87,10 @@ struct group *group_alter(struct group_manager *m, const struct group_config *c,
 /* Returns the parent topic of the lite topics that the group reads; null if it reads none. */
 struct str group_lite_topic(struct group_manager *m, struct str name, struct arena *a);
 bool group_is_bound(struct group_manager *m, struct str name, struct str topic);
+/* Returns policy_for_pulls for a request that does not tell: as before if the policy is the same, else `changed`. */
+bool group_policy_is_set(struct group_manager *m, const struct group_config *request, bool changed);
+/* Appends the names of up to 50 groups with policy_is_old, separated by commas. */
+void groups_with_old_policy(struct group_manager *m, struct buf *out);
 bool group_delete(struct group_manager *m, struct str name);
 /* Returns a copy of the configuration in the arena; NULL: there is no such group. */
 struct group_config *group_config_of(struct group_manager *m, struct str name, struct arena *a);

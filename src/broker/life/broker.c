@@ -38,6 +38,8 @@
 #include "broker/life/tiered.h"
 #include "broker/lite/lite.h"
 #include "broker/loop/broker_loop.h"
+#include "broker/loop/consume_rate.h"
+#include "broker/loop/consume_window.h"
 #include "broker/loop/put.h"
 #include "broker/loop/queue_read.h"
 #include "broker/loop/queue_turns.h"
@@ -223,6 +225,8 @@ void broker_conn_closed(struct broker *b, struct net_ref conn)
     TABLE(locks, lock_manager_new(LOCK_LIVE_MS), lock_manager_free)                                                    \
     TABLE(leases, leases_new(), leases_free)                                                                           \
     TABLE(turns, queue_turns_new(), queue_turns_free)                                                                  \
+    TABLE(rates, consume_rates_new(), consume_rates_free)                                                              \
+    TABLE(windows, consume_windows_new(), consume_windows_free)                                                        \
     TABLE(stats, stats_new(b->conf->brokerClusterName), stats_free)                                                    \
     TABLE(counts, counts_new(), counts_free)                                                                           \
     TABLE(lags, lags_new(), lags_free)                                                                                 \
@@ -378,6 +382,7 @@ int broker_create(struct broker **out, const struct broker_options *o, struct ne
         goto fail;
     for (unsigned i = 0; i < pool->count; i++)
         b->loops[i] = broker_loop_new(b, pool->loops[i]);
+    b->held = need(wait_lists_new(b));
     undeletes_load(b->undeletes);
     broker_finish_undeletes(b);
     b->cold = cold_readers_new(COLD_READERS, err);

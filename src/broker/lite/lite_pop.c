@@ -13,6 +13,7 @@
 #include "broker/counts/stats.h"
 #include "broker/group/consume_check.h"
 #include "broker/group/subscription_group.h"
+#include "broker/loop/read_hold.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/pop_records/pop_log.h"
 #include "message/multi_dispatch.h"
@@ -148,7 +149,9 @@ static void look_at_client(struct lite *l, struct pop_op *p, struct lite_client 
     while (p->count < p->max_count && !p->read.is_cold && !p->is_full && !list_empty(&c->ready)) {
         struct lite_link *k = LIST_ENTRY(list_pop(&c->ready), struct lite_link, ready);
         pop_topic(l, p, k->topic);
-        if (p->read.is_cold || p->is_full)
+        if (read_is_held(&p->read)) /* it keeps its turn */
+            list_add_tail(c->ready.next, &k->ready);
+        else if (p->read.is_cold || p->is_full)
             list_add_tail(&c->ready, &k->ready);
     }
 }
@@ -230,6 +233,7 @@ static bool check_pop(struct broker *b, const struct pop_args *a, int64_t now, i
         return false;
     op->topic = t;
     op->group_name = g->name;
+    op->read.group = g;
     return group_is_bound(b->groups, a->group, a->topic) ||
            refuse(no, REFUSED_INVALID_PARAMETER, "subscription bind topic not match, %.*s", STR_ARG(a->group));
 }

@@ -6,6 +6,7 @@
 
 #include "broker/discard/discard_consumers.h"
 #include "broker/loop/broker_loop.h"
+#include "broker/loop/read_hold.h"
 #include "broker/offset/offset_reads.h"
 #include <limits.h>
 
@@ -32,6 +33,7 @@ static void run_again(struct broker_loop *bl, struct loop_waiter *w)
 {
     struct queue_read *q = LIST_ENTRY(w, struct queue_read, waiter);
     net_timer_cancel(bl->loop, &q->timer);
+    q->hold = (struct read_hold){0};
     (bl->broker->store && q->ops->alive(q) ? q->ops->run : q->ops->drop)(q);
 }
 
@@ -47,8 +49,8 @@ static void end_wait(struct queue_read *q, bool timed_out)
         list_del(&q->waiter.node);
     else if (!q->leave(q))
         return;
-    q->timed_out = timed_out;
-    q->woken = !timed_out;
+    q->timed_out = timed_out && !read_is_held(q);
+    q->woken = !q->timed_out;
     run_again(q->bl, &q->waiter);
 }
 
@@ -116,7 +118,8 @@ static void pause_at(struct queue_read *q, struct cq *from, int64_t offset)
     q->is_cold = q->is_paused = true;
 }
 
-void queue_read(struct queue_read *q, struct cq *from, int64_t offset, uint32_t max_count, struct get_result *out)
+static void read_store(struct queue_read *q, struct cq *from, int64_t offset, uint32_t max_count,
+                       struct get_result *out)
 {
     store_get(q->bl->broker->store, from, offset, max_count, q->max_bytes, message_filter_of(&q->filter), &q->filter,
               q->tries >= COLD_TRIES, out);
@@ -136,6 +139,16 @@ void queue_read(struct queue_read *q, struct cq *from, int64_t offset, uint32_t 
     q->is_cold = true;
     q->is_far = out->far;
     q->is_paused = false;
+}
+
+void queue_read(struct queue_read *q, struct cq *from, int64_t offset, uint32_t max_count, struct get_result *out)
+{
+    if (__builtin_expect(atomic_load_explicit(&q->group->holds, memory_order_relaxed) == 0, 1)) {
+        read_store(q, from, offset, max_count, out);
+    } else if (read_hold_check(q, from, offset, &max_count, out)) {
+        read_store(q, from, offset, max_count, out);
+        read_hold_done(q, from, offset, out);
+    }
 }
 
 void queue_read_pass(struct queue_read *q, struct str group, struct cq *from, struct get_result *r)

@@ -19,6 +19,7 @@
 #include "os/workers.h"
 #include "store/store.h"
 
+struct group;
 struct queue_read;
 
 struct read_ops {
@@ -30,8 +31,21 @@ struct read_ops {
 /* Takes a read out of the list in which it waits. Returns false if another thread has done that, and posted it. */
 typedef bool read_leave_fn(struct queue_read *q);
 
+/* What the rules of a group (read_hold.h) have done since a read last began to run. */
+struct read_hold {
+    unsigned rules, reasons; /* bits of enum hold_reason: the rules that are on; those that hold it back */
+    int64_t again_ms;
+    bool wants_commit;
+    bool has_read; /* it has found messages */
+    uint32_t paid; /* messages that it has paid for in advance */
+};
+
 struct queue_read {
     struct broker_loop *bl;
+    struct group *group;
+    bool is_pull, peeks;              /* peeks: a tool reads, so no rule of the group applies */
+    const _Atomic int64_t *in_flight; /* popped messages of the queue that is being read; may be NULL */
+    struct read_hold hold;
     const struct read_ops *ops;
     struct loop_waiter waiter;
     struct net_timer timer;

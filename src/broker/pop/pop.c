@@ -216,6 +216,7 @@ static bool is_off(enum get_status s)
 
 static void read_queue(struct pop_op *p, const struct pop_queue *pq, struct cq *q, int64_t start, struct get_result *r)
 {
+    p->read.in_flight = &pq->inflight;
     queue_read(&p->read, q, start, p->max_count - p->count, r);
     queue_read_note(&p->read, pq->group->group, q, start, r);
     queue_read_pass(&p->read, pq->group->group, q, r);

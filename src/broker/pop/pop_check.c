@@ -48,6 +48,7 @@ static bool begin_pop(struct broker_loop *bl, const struct pop_args *a, int64_t 
         return false;
     op->topic = t;
     op->group = g;
+    op->read.group = atomic_load(&g->config);
     op->queue_id = a->queue_id < 0 ? -1 : a->queue_id;
     op->init_mode = a->init_mode;
     op->order = a->order;

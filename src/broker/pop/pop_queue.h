@@ -50,7 +50,7 @@ struct pop_group {
     struct str topic, group; /* NUL-terminated */
     enum pop_kind kind;
     /* the group's settings; only for a normal topic, set by the first pop */
-    _Atomic(const struct group *) config;
+    _Atomic(struct group *) config;
     /* for a normal topic: entries of the group's retry topics, by kind; [POP_NORMAL] is unused */
     struct pop_group *retry[POP_RETRY_V2 + 1];
     atomic_int waiting;                                  /* number of pops that wait for messages of any queue */

@@ -4,6 +4,7 @@
 #include "broker/access/rebuilding.h"
 #include "broker/group/consume_check.h"
 #include "broker/loop/broker_loop.h"
+#include "broker/loop/read_hold.h"
 #include "broker/topic/queue_owner.h"
 #include "model/times.h"
 
@@ -72,7 +73,10 @@ bool pop_op_begin(struct pop_op *p, struct broker_loop *bl, const struct pop_arg
 
 void pop_read_later(struct pop_op *p)
 {
-    if (!queue_read_later(&p->read, p->expires - p->pop_time))
+    if (read_is_held(&p->read) && p->held_until == 0)
+        p->held_until = p->expires ? p->expires - POP_EARLY_MS : p->pop_time + HOLD_BRIEFLY_MS;
+    if (read_is_held(&p->read) ? !read_hold_wait(&p->read, p->held_until - p->pop_time)
+                               : !queue_read_later(&p->read, p->expires - p->pop_time))
         pop_end_empty(p, REFUSED_POLLING_TIMEOUT);
 }
 

@@ -89,7 +89,8 @@ struct pop_op {
     struct topic *topic;
     char *attempt; /* attemptId of an ordered pop; NULL: none */
     int64_t invisible_ms;
-    int64_t expires; /* wall clock time when the pop stops waiting */
+    int64_t expires;    /* wall clock time when the pop stops waiting */
+    int64_t held_until; /* the same if a rule of its group holds it back; 0: none has */
     uint32_t max_count;
     bool order, notice; /* notice: it is a notification */
     /* The members below are for pops from queues. */
@@ -132,7 +133,7 @@ static inline struct str pop_client(const struct pop_op *p)
 {
     return p->client_id ? str_from(p->client_id) : STR_NULL;
 }
-/* Brings the messages into memory that `run` has not found there, then calls `run` again. */
+/* Brings the messages into memory that `run` has not found there, or waits for a rule of the group, then calls `run` again. */
 void pop_read_later(struct pop_op *p);
 static inline int64_t pop_time_left(const struct pop_op *p)
 {

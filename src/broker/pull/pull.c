@@ -5,6 +5,7 @@
  *
  *   state     waits for
  *   barrier   its group to consume earlier messages on another broker (loop/queue_turns.c)
+ *   held      a rule of its group, such as consume.rate (loop/read_hold.c). When its time is up, it has found nothing
  *   behind    time of the event loop, if the pull is far from the queue's end (loop/catch_up.c)
  *   cold      messages from the disk (loop/queue_read.c)
  *   far       messages from tiered storage. When the pull's time is up, the client has to ask again
@@ -19,6 +20,7 @@
 #include "broker/group/subscription_group.h"
 #include "broker/ha/replicas.h"
 #include "broker/loop/queue_turns.h"
+#include "broker/loop/read_hold.h"
 #include "broker/loop/wait_list.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/offset/offset_reads.h"
@@ -95,6 +97,19 @@ static bool hold(struct pull_op *op, const struct get_result *r, int64_t offset)
     return true;
 }
 
+static void wait_held(struct pull_op *op, struct get_result *r)
+{
+    const struct read_hold *h = &op->read.hold;
+    int64_t now = net_loop_now_ms(op->read.bl->loop);
+    if (op->deadline_ms == 0)
+        op->deadline_ms = now + (op->hold_ms ? op->hold_ms : HOLD_BRIEFLY_MS);
+    if (h->wants_commit && now + h->again_ms < op->deadline_ms)
+        op->deadline_ms = now + h->again_ms;
+    r->status = GET_OFFSET_OVERFLOW_ONE;
+    if (!read_hold_wait(&op->read, op->deadline_ms - now))
+        pull_not_found(op, r);
+}
+
 /* If a filter has selected nothing yet, continues in the next round of the loop, so that other requests are served in
  * between. Telling the client to ask again would cost more. */
 static bool filter_on(struct pull_op *op, const struct get_result *r)
@@ -138,6 +153,7 @@ static int64_t read_now(struct pull_op *op)
     struct store *store = op->read.bl->broker->store;
     struct get_result r;
     int64_t awaits = op->offset;
+    op->read.is_cold = false;
     queue_read(&op->read, op->queue, op->offset, op->read.max_count, &r);
     if (!op->peeks)
         queue_read_note(&op->read, op->group->name, op->queue, op->offset, &r);
@@ -162,7 +178,9 @@ static int64_t read_now(struct pull_op *op)
     store_release(store, &r);
     if (r.status == GET_FOUND)
         return r.bytes;
-    if (__builtin_expect(r.status == GET_COLD, 0)) {
+    if (__builtin_expect(r.status == GET_COLD, 0) && read_is_held(&op->read)) {
+        wait_held(op, &r);
+    } else if (__builtin_expect(r.status == GET_COLD, 0)) {
         op->offset = op->read.offset;
         if (queue_read_later(&op->read, op->hold_ms))
             return 0;

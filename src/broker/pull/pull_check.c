@@ -224,6 +224,9 @@ bool pull_check(struct broker_loop *bl, const struct pull_args *a, struct pull_o
         .read =
             {
                 .bl = bl,
+                .group = g,
+                .is_pull = true,
+                .peeks = a->peeks,
                 .filter = filter,
                 .max_count = least(a->max_count, b->store_conf->maxTransferCountOnMessageInMemory),
                 .max_bytes = least(a->max_bytes, b->store_conf->maxTransferBytesOnMessageInMemory),

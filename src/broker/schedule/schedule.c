@@ -45,6 +45,15 @@ static const struct str level_properties[] = {
 
 /* ---- storing delayed messages ---- */
 
+int schedule_level_for(const struct schedule *s, int64_t ms, int64_t *level_ms)
+{
+    int level = 1;
+    while (level < s->levels.count && s->levels.ms[level] < ms)
+        level++;
+    *level_ms = s->levels.ms[level];
+    return level;
+}
+
 struct topic *schedule_redirect(struct broker *b, struct msg *m, struct buf *props, int *level)
 {
     int transaction = m->sys_flag & MSG_FLAG_TRANSACTION_MASK;

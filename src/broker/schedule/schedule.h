@@ -46,6 +46,8 @@ int64_t schedule_due_ms(const struct schedule *s, int level, const struct store_
 int64_t schedule_waiting(const struct schedule *s, struct str topic);
 /* Calls fn with the number of waiting messages of each topic, under a lock. */
 void schedule_each_waiting(const struct schedule *s, void (*fn)(void *arg, struct str topic, int64_t count), void *arg);
+/* Returns the first level whose delay is at least ms, or the last one, and sets *level_ms to its delay. */
+int schedule_level_for(const struct schedule *s, int64_t ms, int64_t *level_ms);
 /* Moves m to SCHEDULE_TOPIC_XXXX if it has a delay level. Returns that topic and sets *level; m's topic, queue id and
  * properties are changed. The new properties are stored in props, which must live as long as m. Returns NULL if the
  * message has no delay level. The store saves the delivery time in the queue entry, in place of the tags code. */

@@ -4,7 +4,8 @@
  *   1. Read the message from the log, and compare its topic and id with those in the request. The caller has to be
  *      allowed to consume it.
  *   2. If the maximum number of retries is not reached, store it for %RETRY%GROUP, with its number of retries
- *      increased. The delay level grows with that number, so the message waits in the schedule topic first.
+ *      increased. The delay level grows with that number, so the message waits in the schedule topic first. The
+ *      group's retry policy can have other delays: those without a level go to the timer.
  *   3. Otherwise store it in %DLQ%GROUP.
  *
  * If the message is no longer in the log, or cannot be stored, the request is refused. A group with retryQueueNums=0
@@ -17,10 +18,12 @@
 #include "broker/counts/stats.h"
 #include "broker/discard/discard.h"
 #include "broker/group/consume_check.h"
+#include "broker/group/retry_policy.h"
 #include "broker/group/subscription_group.h"
 #include "broker/ha/replicas.h"
 #include "broker/loop/put.h"
 #include "broker/schedule/schedule.h"
+#include "broker/timer/timer.h"
 #include "broker/topic/topic_manager.h"
 #include "message/multi_dispatch.h"
 #include "os/clock.h"
@@ -104,22 +107,40 @@ static void count(struct broker *b, struct str group, const struct msg *old, boo
         stats_add(stats_item_of(b->stats, STATS_DLQ_PUT_NUMS, topic, group), 1);
 }
 
-/* Stores the message again in t or, if it has a delay level, in the schedule topic first. */
+struct retry_delay {
+    int level;
+    int64_t ms; /* for the timer, if there is no level */
+};
+
+static struct retry_delay delay_of_policy(struct broker *b, const struct group *g, int32_t attempt)
+{
+    struct arena a = {0};
+    int64_t ms = retry_policy_delay_ms(retry_policy_of(&a, group_config_of(b->groups, g->name, &a)), attempt), level_ms;
+    int64_t most = b->store_conf->timerMaxDelaySec * INT64_C(1000);
+    int level = schedule_level_for(b->schedule, ms, &level_ms);
+    arena_free(&a);
+    return level_ms == ms || b->timer == NULL ? (struct retry_delay){level}
+                                              : (struct retry_delay){.ms = ms < most ? ms : most};
+}
+
+/* Stores the message again in t or, if it has a delay, in the schedule topic or the timer's first. */
 static bool put_again(struct broker *b, const struct send_back_args *a, const struct msg *old, struct topic *t,
-                      int32_t queue_id, int level, bool dead, struct refusal *no)
+                      int32_t queue_id, struct retry_delay delay, bool dead, struct refusal *no)
 {
     struct buf props = {0}, delayed = {0};
     struct put_result r;
     struct msg m = *old;
     int used_level;
-    next_properties(&props, old, level);
+    next_properties(&props, old, delay.level);
     m.properties = buf_str(&props);
     m.topic = t->name;
     m.queue_id = queue_id;
     m.store_host = b->store_host;
     m.reconsume_times = msg_retries_plus(old->reconsume_times, 1);
     m.prepared_transaction_offset = 0;
-    struct topic *schedule = schedule_redirect(b, &m, &delayed, &used_level);
+    struct topic *schedule = delay.ms
+                                 ? timer_redirect_at(b, &m, &delayed, timer_slot(b->timer, clock_wall_ms() + delay.ms))
+                                 : schedule_redirect(b, &m, &delayed, &used_level);
     enum put_status status =
         buf_ok(&props) && buf_ok(&delayed) ? broker_put_again(b, schedule ? schedule : t, &m, &r) : PUT_UNKNOWN_ERROR;
     buf_free(&props);
@@ -139,12 +160,14 @@ static bool retry_or_bury(struct broker *b, const struct caller *c, const struct
 {
     if (m->reconsume_times >= max_attempts(c, a, g) || a->delay_level < 0) {
         struct topic *dead = group_topic(b, "%DLQ%", a->group, 1, 0, no);
-        return dead && put_again(b, a, m, dead, 0, 0, true, no);
+        return dead && put_again(b, a, m, dead, 0, (struct retry_delay){0}, true, no);
     }
     int32_t there = atomic_load(&retry->write_queues) < queues ? atomic_load(&retry->write_queues) : queues;
     int32_t queue_id = there > 0 ? (int32_t)(clock_mono_ns() / 1000 % there) : 0;
-    int level = a->delay_level ? a->delay_level : msg_retries_plus(m->reconsume_times, FIRST_LEVEL);
-    return put_again(b, a, m, retry, queue_id, level, false, no);
+    struct retry_delay delay = {a->delay_level ? a->delay_level : msg_retries_plus(m->reconsume_times, FIRST_LEVEL)};
+    if (a->delay_level == 0 && atomic_load(&g->policy_for_pulls))
+        delay = delay_of_policy(b, g, msg_retries_plus(m->reconsume_times, 1));
+    return put_again(b, a, m, retry, queue_id, delay, false, no);
 }
 
 /* Returns whether the record at the offset in the request is the message that the consumer has sent back. With a

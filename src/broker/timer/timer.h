@@ -80,6 +80,7 @@ enum timer_verdict timer_redirect(struct broker *b, struct msg *m, struct buf *p
 /* Like timer_redirect, for a message that another broker has accepted, and has put into the slot of out_ms. That may have
  * passed. Returns the timer topic, or NULL. */
 struct topic *timer_redirect_at(struct broker *b, struct msg *m, struct buf *props, int64_t out_ms);
+int64_t timer_slot(const struct timer *t, int64_t deliver_ms); /* returns out_ms for a delivery time */
 /* Fills in the refusal for a message that timer_redirect has not accepted. Always returns false. */
 bool timer_refuse(const struct broker *b, enum timer_verdict v, struct refusal *no);
 /* Appends the handle with which a producer can recall the message. out_ms: its delivery time. */

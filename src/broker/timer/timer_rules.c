@@ -70,6 +70,14 @@ static void new_properties(struct buf *props, const struct msg *m, int64_t out_m
     msg_property_add_i64(props, STR_LIT(MSG_PROP_REAL_QID), m->queue_id);
 }
 
+/* The messages of a slot are delivered when the next slot begins. A delivery time at the beginning of a slot therefore
+ * belongs to the slot before. */
+int64_t timer_slot(const struct timer *t, int64_t deliver_ms)
+{
+    int32_t step = timer_precision(t);
+    return deliver_ms - (deliver_ms % step ? deliver_ms % step : step);
+}
+
 enum timer_verdict timer_redirect(struct broker *b, struct msg *m, struct buf *props, struct topic **to,
                                   int64_t *out_ms)
 {
@@ -91,10 +99,7 @@ enum timer_verdict timer_redirect(struct broker *b, struct msg *m, struct buf *p
                                                                                              : TIMER_ILLEGAL;
     if (deliver_ms - now > b->store_conf->timerMaxDelaySec * INT64_C(1000))
         return TIMER_ILLEGAL;
-    /* The messages of a slot are delivered when the next slot begins. A delivery time at the beginning of a slot
-     * therefore belongs to the slot before. */
-    int32_t step = timer_precision(b->timer);
-    deliver_ms -= deliver_ms % step ? deliver_ms % step : step;
+    deliver_ms = timer_slot(b->timer, deliver_ms);
     if (is_congested(b, deliver_ms))
         return TIMER_FLOW_CONTROL;
     struct topic *t = topic_find(b->topics, STR_LIT(TIMER_TOPIC));

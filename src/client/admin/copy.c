@@ -79,6 +79,7 @@ struct group_config *rmq_groups_lacking(struct rmq_client *c, const struct group
         w->consume_orderly = g->consume_orderly;
         w->retry_max_times = g->retry_max_times;
         w->retry_policy = g->retry_policy;
+        w->policy_for_pulls = g->policy_for_pulls;
         w->attributes = g->attributes;
         w->attribute_count = g->attribute_count;
         rmq_group_as_copy(c, w, NULL);

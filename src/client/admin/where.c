@@ -167,7 +167,7 @@ static void write_group(struct jw *out, const struct rmq_where_group *g)
     if (g->client.len)
         jw_kstr(out, "client", g->client);
     if (g->state == STATE_UNREAD)
-        jw_ki64(out, "before", g->before);
+        jw_members(out, JW("before", g->before), JW("heldBy", hold_name(g->held_by)));
     if (g->state == STATE_DISCARDED)
         jw_kstr(out, "reason", str_from(discard_reason_name(g->discard->what.reason)));
     if (g->state == STATE_DISCARDED && discard_is_hidden(&g->discard->what))

@@ -5,6 +5,7 @@
 
 #include "client/message/query.h"
 #include "model/discard.h"
+#include "model/hold.h"
 
 enum rmq_state {
     STATE_UNREAD,       /* not consumed yet; `before` other messages come first */
@@ -30,6 +31,7 @@ struct rmq_where_group {
     int64_t time_ms;  /* when the message was consumed, became a dead letter, or is retried; 0: unknown */
     struct str client;
     int64_t before;
+    enum hold_reason held_by;             /* for STATE_UNREAD */
     double tps;                           /* messages a second that the group consumes */
     const struct discard_record *discard; /* for STATE_DISCARDED */
     bool was_fetched;                     /* for STATE_DISCARDED: a consumer had got it before */

@@ -4,6 +4,7 @@
 #include "base/need.h"
 #include "broker/client/clients.h"
 #include "broker/group/subscription_group.h"
+#include "broker/loop/consume_rate.h"
 #include "broker/loop/put_batch.h"
 #include "broker/loop/queue_turns.h"
 #include "broker/pop/assignment.h"
@@ -156,6 +157,7 @@ struct backend *backend_of_broker(struct broker *b)
     broker_on_escape(b, escape_send, be);
     pop_revive_read_with(b, neighbour_read, be);
     queue_turns_on_wait(b, queue_threads_turns, be->queues);
+    consume_rates_on_use(b, queue_threads_rates, be->queues);
     be->new_broker = new_broker_start(be);
     return be;
 }
@@ -189,6 +191,7 @@ void backend_close(struct backend *be)
     held_sends_close(be->held);
     if (be->broker) {
         queue_turns_on_wait(be->broker, NULL, NULL);
+        consume_rates_on_use(be->broker, NULL, NULL);
         queue_threads_stop(be->queues);
         new_broker_stop(be->new_broker);
         be->new_broker = NULL;

@@ -2,6 +2,7 @@
 #ifndef CROCKET_SERVE_BACKEND_BACKEND_INT_H
 #define CROCKET_SERVE_BACKEND_BACKEND_INT_H
 
+#include "base/map.h"
 #include "serve/backend/backend.h"
 #include "serve/backend/forward.h"
 #include "serve/backend/metadata.h"
@@ -157,10 +158,21 @@ void proxy_consumers_asked(const struct backend *be, struct net_conn *broker, co
 struct new_broker *new_broker_start(struct backend *be);
 void new_broker_stop(struct new_broker *nb); /* accepts NULL */
 
+/* ---- rate_shares.c ---- */
+
+struct rate_shares {
+    struct map brokers; /* by address; the values are freed with free() */
+    bool is_known;      /* a name server has listed them */
+    int64_t list_ms;    /* when to ask for the list again */
+};
+/* Renews this broker's shares of consume.rate. Returns false if no group needs one any more. Blocks. */
+bool rate_shares_renew(struct backend *be, struct rate_shares *s);
+
 /* ---- queue_threads.c, neighbour.c ---- */
 
 struct queue_threads *queue_threads_new(struct backend *be);
 void queue_threads_turns(void *q);                /* for queue_turns_on_wait */
+void queue_threads_rates(void *q);                /* for consume_rates_on_use */
 void queue_threads_stop(struct queue_threads *q); /* call it before the broker is freed */
 void queue_threads_free(struct queue_threads *q);
 struct message_place;

@@ -1,7 +1,7 @@
 /*
  * Threads for queues that are on several brokers, started when such queues exist: "old-segments" removes segments of
  * static topics whose messages were deleted, "queue-turns" finds out when groups may continue in queues that have moved
- * (broker/loop/queue_turns.h).
+ * (broker/loop/queue_turns.h), "rate-shares" divides consume.rate among the brokers.
  */
 #include "serve/backend/backend_int.h"
 
@@ -11,12 +11,13 @@
 #include "os/repeater.h"
 #include <stdlib.h>
 
-enum { SEGMENTS_EVERY_MS = 600000, TURNS_EVERY_MS = 50 };
+enum { SEGMENTS_EVERY_MS = 600000, TURNS_EVERY_MS = 50, RATES_EVERY_MS = 500 };
 
 struct queue_threads {
     struct backend *backend;
-    struct repeater segments, turns;
-    atomic_bool cleans, asks; /* whether the threads `segments` and `turns` run */
+    struct repeater segments, turns, rates;
+    atomic_bool cleans, asks, divides; /* whether these threads run */
+    struct rate_shares shares;
 };
 
 struct queue_threads *queue_threads_new(struct backend *be)
@@ -25,6 +26,7 @@ struct queue_threads *queue_threads_new(struct backend *be)
     q->backend = be;
     repeater_init(&q->segments);
     repeater_init(&q->turns);
+    repeater_init(&q->rates);
     return q;
 }
 
@@ -58,10 +60,26 @@ void queue_threads_turns(void *arg)
         atomic_store(&q->asks, false); /* the thread did not start; the next waiting group starts it again */
 }
 
+static int64_t divide_rates(void *arg)
+{
+    struct queue_threads *q = arg;
+    return rate_shares_renew(q->backend, &q->shares) ? RATES_EVERY_MS : SEGMENTS_EVERY_MS;
+}
+
+void queue_threads_rates(void *arg)
+{
+    struct queue_threads *q = arg;
+    if (atomic_exchange(&q->divides, true))
+        repeater_wake(&q->rates);
+    else if (repeater_start(&q->rates, "rate-shares", divide_rates, q, NULL))
+        atomic_store(&q->divides, false);
+}
+
 void queue_threads_stop(struct queue_threads *q)
 {
     repeater_stop(&q->segments);
     repeater_stop(&q->turns);
+    repeater_stop(&q->rates);
 }
 
 void queue_threads_free(struct queue_threads *q)
@@ -70,5 +88,7 @@ void queue_threads_free(struct queue_threads *q)
         return;
     repeater_free(&q->segments);
     repeater_free(&q->turns);
+    repeater_free(&q->rates);
+    map_free(&q->shares.brokers, free);
     free(q);
 }

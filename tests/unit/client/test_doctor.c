@@ -327,6 +327,21 @@ static void bursts_late_commits_and_pauses_are_no_growing_lag(void **state)
     assert_string_equal(DOCTOR(paused), "");
 }
 
+#define HELD(acks, by) TREND("900000", "{'ackTps':" acks ",'heldBy':'" by "','growth':[420,410,430]}")
+
+static void a_lag_that_comes_from_a_limit_is_a_note(void **state)
+{
+    static const struct canned_answer rate[] = {ALIVE, HELD("3.0", "consume.rate"), CONSUMERS},
+                                      window[] = {ALIVE, HELD("3.0", "consume.window"), CONSUMERS},
+                                      stuck[] = {ALIVE, HELD("0", "consume.window"), CONSUMERS};
+    assert_non_null(strstr(DOCTOR(rate), "2048 messages behind because its consume.rate holds them back"));
+    assert_true(!strstr(said, "growing") && !strstr(said, "has waited"));
+    assert_non_null(strstr(DOCTOR(window), "its consume.window holds them back"));
+    assert_null(strstr(said, "growing"));
+    assert_non_null(strstr(DOCTOR(stuck), "its consume.window holds them back"));
+    assert_non_null(strstr(said, "keeps growing"));
+}
+
 static void new_dead_letters_are_told(void **state)
 {
     static const struct canned_answer dead[] = {
@@ -535,6 +550,7 @@ int main(void)
         cmocka_unit_test(the_age_of_the_oldest_message_counts),
         cmocka_unit_test(a_lag_that_keeps_growing_is_a_problem),
         cmocka_unit_test(bursts_late_commits_and_pauses_are_no_growing_lag),
+        cmocka_unit_test(a_lag_that_comes_from_a_limit_is_a_note),
         cmocka_unit_test(new_dead_letters_are_told),
         cmocka_unit_test(a_broker_that_cannot_open_its_ports_says_why),
         cmocka_unit_test(controllers_that_have_lost_their_state_are_told),

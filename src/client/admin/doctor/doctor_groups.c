@@ -88,6 +88,13 @@ static void check_group(struct doctor *d, struct str group, const struct group_l
         doctor_finds(d, TROUBLE_DEAD_LETTERS, OF(group), OF(all->dead));
     if (all->expires_ms < INT64_MAX && all->expired == 0)
         doctor_finds(d, TROUBLE_MESSAGES_EXPIRE, OF(group), OF(doctor_age(age, all->expires_ms)));
+    /* A window that stays full while nothing is committed is no explanation: a consumer is stuck. */
+    if (all->trend.held_by == HOLD_RATE || all->trend.held_by == HOLD_WINDOW) {
+        doctor_finds(d, all->trend.held_by == HOLD_RATE ? TROUBLE_RATE_LIMITED : TROUBLE_WINDOW_FULL, OF(group),
+                     OF(lag));
+        if (all->trend.held_by == HOLD_RATE || all->trend.ack_tps > 0)
+            return;
+    }
     bool grows = lag_keeps_growing(&all->trend, all->waits_ms);
     bool paused = (grows || waits_long(all)) && is_paused(d, group);
     if (grows && !paused)
@@ -177,9 +184,21 @@ static int most_first(const void *x, const void *y)
     return more != many ? (more < many) - (more > many) : str_cmp(a->key, b->key);
 }
 
+static void check_retry_policies(struct doctor *d)
+{
+    struct map told = {0};
+    for (const struct look *l = d->brokers.items; l && l < d->brokers.items + d->brokers.count; l++)
+        for (struct str all = kv_table_get(&l->state, STR_LIT("groupsWithOldRetryPolicy")), group;
+             all.len && str_split(&all, ',', &group);)
+            if (map_get(&told, group) == NULL && map_put(&told, group, d, NULL))
+                doctor_finds(d, TROUBLE_RETRY_POLICY_OLD, OF(group));
+    map_free(&told, NULL);
+}
+
 void doctor_checks_groups(struct doctor *d)
 {
     struct map lags = {0};
+    check_retry_policies(d);
     add_up(d, &lags);
     struct map_slot *all = map_sorted(&lags);
     d->no_memory |= lags.count && all == NULL;

@@ -1,5 +1,7 @@
 /* Administration of subscription groups. */
 #include "broker/admin/group_admin.h"
+#include "broker/group/subscription_group.h"
+#include "broker/loop/consume_rate.h"
 #include "model/json_fields.h"
 #include "serve/remoting/broker_face_int.h"
 #include "wire/remoting/headers/headers_admin.h"
@@ -12,11 +14,21 @@ static bool read_group(struct rem_request *rq, const struct json *json, struct g
            refuse(no, REFUSED_SYSTEM_ERROR, "out of memory for the subscription group %.*s", STR_ARG(out->name));
 }
 
+/* Crocket's tools say whether they set a retry policy. Java's send it with every change, and lists of groups are copies. */
+static void note_policy(struct rem_request *rq, struct group_config *g, bool may_set)
+{
+    if (CALLER(rq)->language == REM_LANG_JAVA)
+        g->policy_for_pulls |= group_policy_is_set(broker_groups(face_of(rq)->broker), g, may_set);
+}
+
 static bool create_group(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
 {
     const struct json *body = face_json(rq, no);
     struct group_config group;
-    return body && read_group(rq, body, &group, no) && groups_update(face_of(rq)->broker, CALLER(rq), &group, 1, no);
+    if (body == NULL || !read_group(rq, body, &group, no))
+        return false;
+    note_policy(rq, &group, true);
+    return groups_update(face_of(rq)->broker, CALLER(rq), &group, 1, no);
 }
 
 static bool create_groups(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
@@ -29,8 +41,9 @@ static bool create_groups(struct rem_request *rq, const void *header, struct jw 
     if (!body_array(rq->arena, list, sizeof *groups, &groups))
         return refuse(no, REFUSED_SYSTEM_ERROR, "out of memory for the group list");
     JSON_EACH(item, list) {
-        if (!read_group(rq, item, &groups[n++], no))
+        if (!read_group(rq, item, &groups[n], no))
             return false;
+        note_policy(rq, &groups[n++], false);
     }
     return groups_update(face_of(rq)->broker, CALLER(rq), groups, n, no);
 }
@@ -103,7 +116,13 @@ static bool handle_reading(struct rem_request *rq, const void *header, struct jw
     return true;
 }
 
+static bool rate_claims(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
+{
+    return consume_rates_claims(face_of(rq)->broker, CALLER(rq), w, no);
+}
+
 static const struct rem_op rows[] = {
+    {REM_CODE(GET_RATE_CLAIMS), FACE_MEMBERS(rate_claims)},
     {REM_CODE(UPDATE_AND_CREATE_SUBSCRIPTIONGROUP), FACE_WRITE(create_group), .lane = REM_LANE_WORKER},
     {REM_CODE(GET_ALL_SUBSCRIPTIONGROUP_CONFIG), .fn = all_group_config, .lane = REM_LANE_WORKER},
     {REM_CODE(DELETE_SUBSCRIPTIONGROUP), FACE_WRITE(delete_group), .lane = REM_LANE_WORKER},

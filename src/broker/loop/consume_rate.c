@@ -1,0 +1,292 @@
+/*
+ * A group's credit grows with its share of the rate, and a read pays for the messages that it finds. Reads that are too
+ * early form a line. One may go ahead when the credit covers all turns before its own, so a client that has left delays
+ * nobody for long.
+ */
+#include "broker/loop/consume_rate.h"
+
+#include "base/map_value.h"
+#include "base/need.h"
+#include "broker/loop/broker_loop.h"
+#include "broker/loop/wait_list.h"
+#include "os/host.h"
+#include <stdlib.h>
+
+enum {
+    LATE_MS = 250,     /* a turn counts for so long after its read should have run again */
+    FORGET_MS = 30000, /* and is kept for so long */
+    IDLE_MS = 10000,   /* a broker gives up its share when the group has not read for so long */
+    AGAIN_MAX_MS = 1000,
+};
+#define READ_S        0.05       /* a read takes at most the messages of this time */
+#define SAVED_S       0.25       /* and so much credit can be saved */
+#define SHARE_UNKNOWN (1.0 / 16) /* until the other brokers are known */
+#define SHARE_LEAST   (1.0 / 256)
+
+struct turn {
+    const struct queue_read *read; /* only compared; NULL: it has ended */
+    const struct cq *queue;
+    int64_t until_ms;
+    uint32_t count;
+};
+
+struct group_rate {
+    const struct group *group;
+    bool is_active;
+    double share, wants; /* parts of the whole rate */
+    double credit;       /* messages; negative: the last read has not been paid for yet */
+    double given;        /* messages since divided_ms */
+    int64_t credit_ns, asked_ms, divided_ms;
+    struct buf line; /* struct turn */
+};
+
+struct consume_rates {
+    pthread_mutex_t lock;
+    struct map rates; /* name of the group -> struct group_rate */
+    uint32_t id;      /* by which this broker knows its own claims */
+    void (*on_use)(void *arg);
+    void *on_use_arg;
+};
+
+struct consume_rates *consume_rates_new(void)
+{
+    struct consume_rates *all = need(calloc(1, sizeof *all));
+    pthread_mutex_init(&all->lock, NULL);
+    host_random(&all->id, sizeof all->id);
+    return all;
+}
+
+static void free_rate(void *rate)
+{
+    buf_free(&((struct group_rate *)rate)->line);
+    free(rate);
+}
+
+void consume_rates_free(struct consume_rates *all)
+{
+    if (all == NULL)
+        return;
+    map_free(&all->rates, free_rate);
+    pthread_mutex_destroy(&all->lock);
+    free(all);
+}
+
+static double least(double a, double b)
+{
+    return a < b ? a : b;
+}
+
+/* Returns the messages per second of this broker. */
+static double add_credit(struct group_rate *r)
+{
+    int64_t now = clock_mono_ns();
+    double per_s = atomic_load(&r->group->rate) * r->share;
+    r->credit = least(r->credit + per_s * (double)(now - r->credit_ns) / 1e9, per_s * SAVED_S);
+    r->credit_ns = now;
+    return per_s;
+}
+
+/* ---- reads ---- */
+
+/* Takes the lock, and returns the state of the read's group. */
+static struct group_rate *lock_rate(const struct queue_read *q)
+{
+    struct consume_rates *all = q->bl->broker->rates;
+    pthread_mutex_lock(&all->lock);
+    struct group_rate *r = need(map_value(&all->rates, q->group->name, sizeof *r));
+    r->group = q->group;
+    r->asked_ms = clock_mono_ms();
+    if (!r->is_active) {
+        r->is_active = true;
+        r->share = all->on_use ? SHARE_UNKNOWN : 1;
+        r->wants = 1;
+        r->given = 0;
+        r->divided_ms = r->asked_ms;
+        if (all->on_use)
+            all->on_use(all->on_use_arg);
+    }
+    return r;
+}
+
+static struct turn *line_end(const struct group_rate *r)
+{
+    return (struct turn *)(void *)r->line.data + r->line.len / sizeof(struct turn);
+}
+
+/* Returns the read's turn, else one that an earlier read of the queue has left, else NULL. *ahead: the messages for the
+ * turns before it. */
+static struct turn *find_turn(struct group_rate *r, const struct queue_read *q, const struct cq *from, double *ahead)
+{
+    struct turn *found = NULL;
+    double sum = 0;
+    for (struct turn *t = (void *)r->line.data; t && t < line_end(r) && !(found && found->read == q); t++) {
+        bool is_late = t->until_ms < r->asked_ms;
+        if (t->read == q || (found == NULL && t->queue == from && (t->read == NULL || is_late))) {
+            found = t;
+            *ahead = sum;
+        }
+        sum += is_late ? 0 : t->count;
+    }
+    *ahead = found ? *ahead : sum;
+    return found;
+}
+
+static void remove_turn(struct group_rate *r, struct turn *t)
+{
+    memmove(t, t + 1, (size_t)(line_end(r) - t - 1) * sizeof *t);
+    r->line.len -= sizeof *t;
+}
+
+void consume_rate_check(struct queue_read *q, struct cq *from, int64_t offset, struct hold_verdict *v)
+{
+    int64_t there = cq_max(from) - offset;
+    double ahead = 0;
+    q->hold.paid = 0;
+    if (there <= 0) { /* a message may arrive in the next moment: it is paid for afterwards */
+        v->count = 1;
+        return;
+    }
+    if (q->hold.reasons >> HOLD_RATE & 1) { /* a pop asks once for all its queues */
+        *v = (struct hold_verdict){0, q->hold.again_ms};
+        return;
+    }
+    struct group_rate *r = lock_rate(q);
+    double per_s = add_credit(r);
+    uint32_t count = (uint32_t)least(least(v->count, (double)there), per_s * READ_S < 1 ? 1 : per_s * READ_S);
+    struct turn *t = find_turn(r, q, from, &ahead);
+    if (r->credit >= ahead || per_s <= 0) {
+        r->credit -= v->count = q->hold.paid = count;
+        if (t)
+            remove_turn(r, t);
+    } else {
+        /* The reads before it may take less than they could, so it looks again early. */
+        double ms = (ahead - r->credit) / per_s * 1000;
+        *v = (struct hold_verdict){0, 1 + (int64_t)least(least(ms, 100 + ms / 4), AGAIN_MAX_MS)};
+        if (t == NULL && !q->hold.has_read)
+            t = (void *)buf_extend(&r->line, sizeof *t);
+        if (t)
+            *t = (struct turn){q, from, r->asked_ms + v->again_ms + LATE_MS, count};
+    }
+    pthread_mutex_unlock(&q->bl->broker->rates->lock);
+}
+
+void consume_rate_done(struct queue_read *q, struct cq *from, int64_t offset, const struct get_result *result)
+{
+    double found = result->status == GET_FOUND ? result->count : 0;
+    if (found == 0 && q->hold.paid == 0)
+        return;
+    struct group_rate *r = lock_rate(q);
+    r->credit += q->hold.paid - found;
+    r->given += found;
+    pthread_mutex_unlock(&q->bl->broker->rates->lock);
+}
+
+void consume_rate_leave(struct queue_read *q)
+{
+    double ahead;
+    struct group_rate *r = lock_rate(q);
+    struct turn *t = find_turn(r, q, NULL, &ahead);
+    if (t)
+        *t = (struct turn){NULL, t->queue, r->asked_ms + LATE_MS, t->count};
+    pthread_mutex_unlock(&q->bl->broker->rates->lock);
+}
+
+/* ---- shares ---- */
+
+void consume_rates_on_use(struct broker *b, void (*fn)(void *arg), void *arg)
+{
+    pthread_mutex_lock(&b->rates->lock);
+    b->rates->on_use = fn;
+    b->rates->on_use_arg = arg;
+    pthread_mutex_unlock(&b->rates->lock);
+}
+
+bool consume_rates_claims(struct broker *b, const struct caller *c, struct jw *w, struct refusal *no)
+{
+    if (!caller_may(c, MAY_GET, RESOURCE_CLUSTER, STR_NULL, no))
+        return false;
+    jw_ki64(w, "id", b->rates->id);
+    jw_kobject(w, "groups");
+    pthread_mutex_lock(&b->rates->lock);
+    for (struct map_slot *s = NULL; (s = map_next(&b->rates->rates, s));) {
+        const struct group_rate *r = s->value;
+        if (r->is_active) {
+            jw_key(w, s->key);
+            jw_object(w, JW_DOUBLE("wants", r->wants), JW_DOUBLE("has", r->share));
+        }
+    }
+    pthread_mutex_unlock(&b->rates->lock);
+    jw_end_object(w);
+    return true;
+}
+
+/* A broker whose reads wait wants everything, another one a little more than it has used. */
+static void measure(struct group_rate *r, int64_t now)
+{
+    double all = atomic_load(&r->group->rate) * (double)(now - r->divided_ms) / 1000;
+    struct turn *kept = (void *)r->line.data;
+    add_credit(r);
+    bool waits = r->credit < 0;
+    for (const struct turn *t = kept, *end = t ? line_end(r) : NULL; t != end; t++) {
+        waits |= t->until_ms >= now;
+        if (now - t->until_ms < FORGET_MS)
+            *kept++ = *t;
+        else
+            r->line.len -= sizeof *t;
+    }
+    r->is_active = atomic_load(&r->group->rate) > 0 && (waits || now - r->asked_ms < IDLE_MS);
+    r->wants = waits || all <= 0 ? 1 : least(r->given / all * 1.25 + 0.01, 1);
+    r->given = 0;
+    r->divided_ms = now;
+}
+
+static double part_in(const struct json *claim, const char *name)
+{
+    double part = json_double(claim, name, 0);
+    return part > 0 ? least(part, 1) : 0;
+}
+
+/* Nobody gets more than a common level, which is as high as possible. What is left then is divided evenly. */
+static double share_of(const struct group_rate *r, uint32_t id, const struct json *const *claims, size_t n,
+                       double *wants)
+{
+    double unclaimed = 1, level = 0, left = 1;
+    size_t count = 0;
+    wants[count++] = r->wants;
+    for (size_t i = 0; i < n; i++) {
+        const struct json *claim = json_get(json_get(claims[i], "groups"), r->group->name.ptr);
+        if (claims[i] && (claim == NULL || json_i64(claims[i], "id", -1) == id))
+            continue;
+        wants[count++] = claim ? part_in(claim, "wants") : 1;
+        unclaimed -= part_in(claim, "has");
+    }
+    for (int bit = 0; bit < 16; bit++) {
+        double higher = level + 1.0 / (1 << bit), sum = 0;
+        for (size_t i = 0; i < count; i++)
+            sum += least(wants[i], higher);
+        level = sum <= 1 ? higher : level;
+        left = sum <= 1 ? 1 - sum : left;
+    }
+    double share = least(least(r->wants, level) + left / (double)count, unclaimed);
+    return share > SHARE_LEAST ? share : SHARE_LEAST;
+}
+
+bool consume_rates_divide(struct broker *b, const struct json *const *claims, size_t n)
+{
+    struct consume_rates *all = b->rates;
+    double *wants = need(calloc(n + 1, sizeof *wants));
+    bool any = false;
+    pthread_mutex_lock(&all->lock);
+    for (struct map_slot *s = NULL; (s = map_next(&all->rates, s));) {
+        struct group_rate *r = s->value;
+        if (!r->is_active)
+            continue;
+        measure(r, clock_mono_ms());
+        r->share = share_of(r, all->id, claims, n, wants);
+        any |= r->is_active;
+    }
+    pthread_mutex_unlock(&all->lock);
+    free(wants);
+    wait_lists_wake(b->held, ALL_LOOPS);
+    return any;
+}

@@ -1,0 +1,79 @@
+#include "broker/loop/read_hold.h"
+
+#include "broker/loop/broker_loop.h"
+#include "broker/loop/consume_rate.h"
+#include "broker/loop/consume_window.h"
+#include "broker/loop/wait_list.h"
+
+enum { LATELY_MS = 3000 };
+
+static const struct {
+    hold_rule *check;
+    hold_result *done;
+} rules[HOLD_REASONS] = {
+    [HOLD_WINDOW] = {consume_window_check, consume_window_done},
+    [HOLD_RATE] = {consume_rate_check, consume_rate_done},
+};
+
+/* A pop may meet several rules in its queues. If it waits for the disk, it runs again anyway. */
+static void note_hold(struct queue_read *q, enum hold_reason reason, const struct hold_verdict *v)
+{
+    if (q->is_cold && !read_is_held(q))
+        return;
+    if (!read_is_held(q) || v->again_ms < q->hold.again_ms)
+        q->hold.again_ms = v->again_ms;
+    q->hold.reasons |= 1u << reason;
+    q->hold.wants_commit = v->wants_commit;
+    q->is_cold = true;
+    atomic_store_explicit(&q->group->held_ms[reason], clock_mono_ms(), memory_order_relaxed);
+}
+
+bool read_hold_check(struct queue_read *q, struct cq *from, int64_t offset, uint32_t *count, struct get_result *out)
+{
+    struct hold_verdict v = {*count};
+    q->hold.rules = q->peeks ? 0 : atomic_load(&q->group->holds);
+    for (enum hold_reason reason = HOLD_NONE + 1; reason < HOLD_REASONS && v.count; reason++) {
+        if (q->hold.rules >> reason & 1)
+            rules[reason].check(q, from, offset, &v);
+        if (v.count == 0)
+            note_hold(q, reason, &v);
+    }
+    if (v.count == 0)
+        *out = (struct get_result){GET_COLD, offset, cq_min(from), cq_max(from), .gap.why = READ_FOUND};
+    *count = v.count;
+    return v.count > 0;
+}
+
+void read_hold_done(struct queue_read *q, struct cq *from, int64_t offset, const struct get_result *r)
+{
+    for (enum hold_reason reason = HOLD_NONE + 1; reason < HOLD_REASONS; reason++)
+        if ((q->hold.rules >> reason & 1) && rules[reason].done)
+            rules[reason].done(q, from, offset, r);
+    q->hold.has_read |= r->status == GET_FOUND || r->status == GET_COLD;
+    if (r->status == GET_COLD)
+        q->hold.reasons = 0;
+}
+
+bool read_hold_wait(struct queue_read *q, int64_t left_ms)
+{
+    struct wait_lists *held = q->bl->broker->held;
+    if (left_ms <= 0) {
+        if (q->hold.reasons >> HOLD_RATE & 1)
+            consume_rate_leave(q);
+        return false;
+    }
+    q->takes_any = false;
+    wait_lists_arm(held, q->bl);
+    queue_read_wait(q, wait_lists_here(held, q->bl), q->hold.again_ms < left_ms ? q->hold.again_ms : left_ms, NULL);
+    return true;
+}
+
+enum hold_reason group_held_by(struct broker *b, struct str group)
+{
+    const struct group *g = group_known(b->groups, group);
+    enum hold_reason reason = g ? HOLD_REASONS - 1 : HOLD_NONE;
+    while (reason > HOLD_NONE &&
+           !((atomic_load(&g->holds) >> reason & 1) && clock_mono_ms() - atomic_load(&g->held_ms[reason]) < LATELY_MS))
+        reason--;
+    return reason;
+}
