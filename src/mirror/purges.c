@@ -7,7 +7,7 @@
 
 static int purge_copy(struct mirror_pair *p, struct mirror_topic *t, struct err *err)
 {
-    struct purge_order order = {t->name, topic_purge_of(t->from).time_ms + 1, -1};
+    struct purge_order order = {t->name, topic_purge_of(t->from).time_ms + 1};
     struct purge_counts counts;
     for (size_t i = 0; i < t->count; i++) {
         int64_t first_ms;

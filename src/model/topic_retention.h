@@ -30,7 +30,7 @@ struct topic_purge topic_purge_of(const struct topic_config *c);
 struct purge_order {
     struct str topic;
     int64_t before_ms; /* only messages that were stored before this time; 0: all */
-    int64_t most;      /* refused if there are more of them; -1: no limit */
+    struct str ends;   /* "QUEUE:OFFSET,...": refused if it would purge from these offsets on, or in other queues */
 };
 
 struct purge_counts {

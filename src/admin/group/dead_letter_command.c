@@ -23,7 +23,9 @@ struct dead_letter_resend {
     struct rmq_found *all; /* up to PART dead letters, which are sent back together */
     size_t n, sent;
     bool purges;
+    int64_t purged;
     struct purge_order order; /* for those that were sent back from the present broker */
+    int64_t end;              /* of those of the present queue, before the first one that the walk has passed over */
 };
 
 enum { PART = 64 };
@@ -40,7 +42,7 @@ static int resend(struct dead_letter_resend *r, const struct rmq_found *f, struc
     if (rmq_resend(&r->a->client, r->group, f, err))
         return -1;
     r->sent++;
-    r->order.most++;
+    r->end += f->v.m.queue_offset == r->end;
     if (msg_first_time(&f->v.m) >= r->order.before_ms)
         r->order.before_ms = msg_first_time(&f->v.m) + 1;
     output_cells(&r->a->out, CELL(f->broker_name), CELL(f->v.m.queue_offset),
@@ -53,8 +55,11 @@ static int resend(struct dead_letter_resend *r, const struct rmq_found *f, struc
 static int resend_queue(struct dead_letter_resend *r, const struct rmq_queue *q, int64_t since, struct err *err)
 {
     struct rmq_walk w = {.queue = q, .fn = keep, .arg = r};
-    if (rmq_max_offset(&r->a->client, q, &w.to, err) || rmq_offset_at(&r->a->client, q, since, &w.from, err))
+    if (rmq_max_offset(&r->a->client, q, &w.to, err) ||
+        (r->purges ? rmq_min_offset(&r->a->client, q, &w.from, err)
+                   : rmq_offset_at(&r->a->client, q, since, &w.from, err)))
         return -1;
+    r->end = w.from;
     do {
         r->n = 0;
         if (w.from < w.to && rmq_walk(&r->a->client, &w, err))
@@ -65,6 +70,44 @@ static int resend_queue(struct dead_letter_resend *r, const struct rmq_queue *q,
         if (r->n)
             w.from = r->all[r->n - 1].v.m.queue_offset + 1;
     } while (r->n == PART);
+    return 0;
+}
+
+/* The broker of such a group answers "done" to a retry, and drops it. */
+static int check_retries(struct dead_letter_resend *r, const char *address, struct err *err)
+{
+    struct kv_table config;
+    const struct json *typed;
+    if (rmq_group_config(&r->a->client, address, r->group, &config, &typed, err))
+        return -1;
+    if (json_i64(typed, "retryQueueNums", 1) > 0)
+        return 0;
+    return err_set(err, EINVAL,
+                   "group %.*s has retryQueueNums=0, so its dead letters would be lost; change it with: crocket admin "
+                   "updateSubGroup -g %.*s -q 1 -c CLUSTER",
+                   STR_ARG(r->group), STR_ARG(r->group));
+}
+
+/* A purge goes by time, so the broker is told how far each queue was sent back, and refuses to go further. */
+static int resend_broker(struct dead_letter_resend *r, const struct rmq_queue *queues, size_t n, int64_t since,
+                         struct err *err)
+{
+    struct rmq_client *c = &r->a->client;
+    struct purge_counts counts;
+    const char *ends = "";
+    if (r->purges && check_retries(r, queues->address, err))
+        return -1;
+    for (const struct rmq_queue *q = queues; q < queues + n; q++) {
+        if (resend_queue(r, q, since, err))
+            return -1;
+        ends = need(arena_printf(&c->arena, "%s%s%d:%lld", ends, *ends ? "," : "", q->id, (long long)r->end));
+    }
+    if (!r->purges || r->order.before_ms == 0)
+        return 0;
+    r->order.ends = str_from(ends);
+    if (rmq_purge_at(c, queues->address, &r->order, false, &counts, err))
+        return -1;
+    r->purged += counts.purged;
     return 0;
 }
 
@@ -82,16 +125,13 @@ static int resend_all(struct dead_letter_resend *r, int64_t since, struct err *e
             "topic %.*s has no queue that can be read; allow it with: crocket admin updateTopicPerm -t '%.*s' "
             "-p 6 -c CLUSTER",
             STR_ARG(topic), STR_ARG(topic));
-    for (size_t i = 0; i < n; i++) {
-        struct purge_counts counts;
-        if (i == 0 || !str_eq(queues[i].broker_name, queues[i - 1].broker_name))
+    for (size_t first = 0, i = 1; first < n; i++)
+        if (i == n || !str_eq(queues[i].broker_name, queues[first].broker_name)) {
             r->order = (struct purge_order){topic};
-        bool is_last = i + 1 == n || !str_eq(queues[i].broker_name, queues[i + 1].broker_name);
-        if (resend_queue(r, &queues[i], since, err) ||
-            (r->purges && is_last && r->order.most &&
-             rmq_purge_at(&r->a->client, queues[i].address, &r->order, false, &counts, err)))
-            return -1;
-    }
+            if (resend_broker(r, &queues[first], i - first, since, err))
+                return -1;
+            first = i;
+        }
     return 0;
 }
 
@@ -127,9 +167,11 @@ static int run_resend(struct admin *a, struct err *err)
     if (rc && err->code == RESP_TOPIC_NOT_EXIST) /* the dead-letter topic is created with the first dead letter */
         err_set(err, RESP_TOPIC_NOT_EXIST, "consumer group %.*s has no dead letters", STR_ARG(r.group));
     output_table_end(&a->out);
-    if (r.purges && rc == 0)
+    if (r.purges && rc == 0 && r.purged < (int64_t)r.sent)
+        output_text(&a->out, "\n%zu sent back, %lld purged\n", r.sent, (long long)r.purged);
+    else if (r.purges && rc == 0)
         output_text(&a->out, "\n%zu sent back and purged\n", r.sent);
-    else if (str_is_null(id))
+    else if (str_is_null(id) && r.purged == 0)
         tell_rest(&r, now_ms);
     return rc;
 }

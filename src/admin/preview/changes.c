@@ -128,7 +128,7 @@ static int tell_cold_limit(struct held *h, struct err *err)
 
 static int tell_purge(struct held *h, struct err *err)
 {
-    struct purge_order order = {rem_ext(h->request, "topic"), 0, -1};
+    struct purge_order order = {rem_ext(h->request, "topic")};
     struct purge_counts n;
     str_to_i64(rem_ext(h->request, "before"), &order.before_ms);
     if (rmq_purge_at(h->client, h->address, &order, true, &n, err))

@@ -3,6 +3,7 @@
 #include "admin/topic/topic_file.h"
 #include "base/need.h"
 #include "client/admin/purge.h"
+#include "os/clock.h"
 
 #include <errno.h>
 
@@ -238,14 +239,14 @@ static const struct arg_option purge_options[] = {
 
 static int purge_topic(struct admin *a, struct err *err)
 {
-    struct purge_order order = {admin_text(a, "topic"), -1, -1};
+    struct purge_order order = {admin_text(a, "topic"), -1};
     struct rmq_brokers done;
     struct purge_counts n;
     if (admin_time(a, "before", &order.before_ms, err))
         return -1;
     bool is_limited = admin_option(a, "before") != NULL;
-    if (is_limited && order.before_ms <= 0)
-        return err_set(err, EINVAL, "--before needs a time after 1970; leave it out to purge all messages");
+    if (is_limited && (order.before_ms <= 0 || order.before_ms > clock_wall_ms() + 1000))
+        return err_set(err, EINVAL, "--before needs a past time after 1970; leave it out to purge all messages");
     order.before_ms = is_limited ? order.before_ms : 0;
     int rc = rmq_purge_topic(&a->client, &order, &done, &n, err);
     for (size_t i = 0; i < done.count; i++)

@@ -23,7 +23,8 @@ struct purging {
     struct str *groups;
     size_t group_count;
     struct purge_counts *out;
-    bool unread;
+    struct str ends; /* of the order */
+    bool unread, too_far;
 };
 
 static bool check(struct broker *b, const struct topic *t, const struct purge_order *order, struct arena *a,
@@ -55,12 +56,23 @@ static struct topic_purge next_purge(struct broker *b, struct topic_purge last, 
     return (struct topic_purge){store_queued_end(b->store), time > last.time_ms ? time : last.time_ms};
 }
 
+static int64_t end_of(struct str ends, int32_t queue_id)
+{
+    int32_t id;
+    int64_t end;
+    for (struct str one, text; str_split(&ends, ',', &one);)
+        if (str_split(&one, ':', &text) && str_to_i32(text, &id) && id == queue_id && str_to_i64(one, &end))
+            return end;
+    return 0;
+}
+
 static void count(void *arg, struct cq *q)
 {
     struct purging *p = arg;
     int64_t floor, min = cq_min(q);
     p->unread |= !store_floor_of_purge(p->b->store, q, p->rule.purge, &floor);
     floor = floor > min ? floor : min;
+    p->too_far |= p->ends.len && floor > min && floor > end_of(p->ends, cq_id(q));
     p->out->purged += floor - min;
     p->out->left += cq_max(q) - floor;
 }
@@ -97,9 +109,11 @@ static bool purge(struct purging *p, const struct topic *t, const struct purge_o
     if (p->unread)
         return refuse(no, REFUSED_SYSTEM_ERROR,
                       "topic %s is not purged: its messages cannot be read now. Try again later", t->name.ptr);
-    if (order->most >= 0 && p->out->purged > order->most)
-        return refuse(no, REFUSED_SYSTEM_ERROR, "topic %s is not purged: it has %lld such messages, not %lld",
-                      t->name.ptr, (long long)p->out->purged, (long long)order->most);
+    if (p->too_far)
+        return refuse(no, REFUSED_SYSTEM_ERROR,
+                      "topic %s is not purged: other messages of that time would go too. They are new or damaged, or "
+                      "in a queue that cannot be read",
+                      t->name.ptr);
     if (only_counts)
         return true;
     if (topic_set_purge(b->topics, t->name, next, &err) || topic_sync(b->topics, &err))
@@ -115,7 +129,7 @@ bool topic_purge(struct broker *b, const struct caller *c, const struct purge_or
                  struct purge_counts *out, struct refusal *no)
 {
     struct arena a = {0};
-    struct purging p = {b, .out = out};
+    struct purging p = {b, .out = out, .ends = order->ends};
     *out = (struct purge_counts){0};
     if (!caller_may(c, only_counts ? MAY_GET : MAY_DELETE, RESOURCE_TOPIC, order->topic, no))
         return false;

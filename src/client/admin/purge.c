@@ -9,7 +9,7 @@ int rmq_purge_at(struct rmq_client *c, const char *address, const struct purge_o
 {
     int32_t code = only_counts ? REQ_COUNT_PURGE : REQ_PURGE_TOPIC;
     const struct json *json =
-        rmq_ask_json(c, address, REQUEST(code, purge_req, order->topic, order->before_ms, order->most), err);
+        rmq_ask_json(c, address, REQUEST(code, purge_req, order->topic, order->before_ms, order->ends), err);
     *out = (struct purge_counts){json_i64(json, "purged", 0), json_i64(json, "left", 0), json_i64(json, "retries", 0),
                                  json_i64(json, "delayed", 0)};
     if (json == NULL && err->code == RESP_REQUEST_CODE_NOT_SUPPORTED)

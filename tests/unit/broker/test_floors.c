@@ -142,7 +142,9 @@ static void test_a_purge_lasts_and_hides_from_look_ups(void **state)
     offset_commit(f.b->offsets, STR_LIT("G"), STR_LIT("T"), 0, 1);
     assert_int_equal(ASK(c, REQ_COUNT_PURGE, "topic", "T"), RESP_SUCCESS);
     assert_int_equal(json_i64(c->json, "purged", -1), 5);
-    assert_int_equal(ASK(c, REQ_PURGE_TOPIC, "topic", "T", "maxMessages", "4"), RESP_SYSTEM_ERROR);
+    assert_int_equal(ASK(c, REQ_PURGE_TOPIC, "topic", "T", "queueEnds", "1:9,0:4"), RESP_SYSTEM_ERROR);
+    assert_int_equal(ASK(c, REQ_PURGE_TOPIC, "topic", "T", "queueEnds", "1:9"), RESP_SYSTEM_ERROR);
+    assert_int_equal(ASK(c, REQ_COUNT_PURGE, "topic", "T", "queueEnds", "1:9,0:5"), RESP_SUCCESS);
     assert_int_equal(query("false"), RESP_SUCCESS);
     assert_int_equal(purge(), 5);
     assert_int_equal(discarded(f.b, DISCARD_EXPIRED, DISCARD_PLAIN), 4);

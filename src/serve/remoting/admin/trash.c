@@ -66,7 +66,7 @@ static bool handle_emptied(struct rem_request *rq, const void *header, struct jw
 static bool handle_purge(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
 {
     const struct purge_req *h = header;
-    const struct purge_order order = {h->topic, h->before, h->most};
+    const struct purge_order order = {h->topic, h->before, h->ends};
     struct purge_counts n;
     if (!topic_purge(face_of(rq)->broker, CALLER(rq), &order, rq->cmd->code == REQ_COUNT_PURGE, &n, no))
         return false;
