@@ -14,6 +14,7 @@ struct floor_rule {
     uint32_t version; /* grows when the purge or the retention changes */
     struct topic_purge purge;
     int64_t expired_ms; /* messages that were stored before this time have expired; 0: none; -1: as they have so far */
+    int64_t log_end; /* when the clock was read for expired_ms; later records may have been stored by another clock */
 };
 
 /* Says that the rule has a new version: until store_floor_update, readers wait at records before this log offset. */

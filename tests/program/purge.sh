@@ -18,13 +18,16 @@ echo 99 | "$crocket" send -n $east -q orders --delay 30d >out 2>&1 || failed 'a 
 mirror --topics 'ord*'
 await '^11 different' stored $west
 kill $mirror
+wait $mirror
+send $east 50 53 # these are purged before they are mirrored
 
 await 'delayed messages that stay.* 1' "$crocket" admin purgeTopic -n $east -t orders --dry-run
-says 'messages.* 11 -> 0' "$crocket" admin purgeTopic -n $east -t orders --dry-run
+says 'messages.* 15 -> 0' "$crocket" admin purgeTopic -n $east -t orders --dry-run
 says 'after 1970' "$crocket" admin purgeTopic -n $east -t orders --before 0
+says 'past time' "$crocket" admin purgeTopic -n $east -t orders --before $(($(date +%s) + 60))000
 says 'purged messages.* 0' "$crocket" admin purgeTopic -n $east -t orders --before 1h
-says '^11 different' stored $east
-says '"purged": *11' "$crocket" admin purgeTopic -n $east -t orders --json
+says '^15 different' stored $east
+says '"purged": *15' "$crocket" admin purgeTopic -n $east -t orders --json
 says '^0 different' stored $east
 says 'readers +not delivered: purged by an operator' "$crocket" where -n $east eleven
 says 'purged by an operator' "$crocket" admin listDiscards -n $east
@@ -37,8 +40,9 @@ await '^4 different, 4 in all' stored $west
 gets $east 12 15
 await 'older than the topic.s retention' "$crocket" where -n $east old
 status >out 2>&1 || failed 'the audit finds something'
-"$crocket" doctor -n $east >out 2>&1
-if grep -i 'expire' out; then failed 'the doctor raises an alarm'; fi
+await 'topic orders.*group readers.*purged by an operator' "$crocket" doctor -n $east
+"$crocket" doctor -n $east --json >out 2>&1
+if grep -E 'messages-expire|discarded-' out; then failed 'the doctor raises an alarm'; fi
 
 topic $east '%DLQ%readers'
 send $east 1 3 '%DLQ%readers'
@@ -46,5 +50,17 @@ says 'cannot be used with' "$crocket" admin resendDeadLetters -n $east -g reader
 says 'no consumer' "$crocket" admin resendDeadLetters -n $east -g readers --purge
 "$crocket" consume -n $east orders -g readers >consumer.log 2>&1 &
 servers="$servers $!"
-await '^3 sent back and purged' "$crocket" admin resendDeadLetters -n $east -g readers --purge
+await '^readers +1 ' "$crocket" groups -n $east
+admin $east updateSubGroup -c DefaultCluster -g readers -q 0
+says 'would be lost' "$crocket" admin resendDeadLetters -n $east -g readers --purge
+admin $east updateSubGroup -c DefaultCluster -g readers -q 1
+says '^3 sent back and purged' "$crocket" admin resendDeadLetters -n $east -g readers --purge
 says '^0 sent back and purged' "$crocket" admin resendDeadLetters -n $east -g readers --purge
+
+# Dead letters in a queue that cannot be read are not sent back, so they have to stay.
+send $east 4 11 '%DLQ%readers'
+admin $east updateTopic -c DefaultCluster -t '%DLQ%readers' -r 2 -w 4
+await 'readQueueNums": *2' "$crocket" admin topicRoute -n $east -t '%DLQ%readers'
+says 'other messages of that time' "$crocket" admin resendDeadLetters -n $east -g readers --purge
+topic $east '%DLQ%readers'
+await '^8 different' stored $east '%DLQ%readers'

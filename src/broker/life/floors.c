@@ -3,9 +3,11 @@
 #include "base/map.h"
 #include "base/need.h"
 #include "broker/broker_int.h"
+#include "broker/life/retention_notes.h"
 #include "broker/topic/topic_floor.h"
 #include "os/repeater.h"
 #include "store/age_clock.h"
+#include "store/read/query.h"
 #include <stdlib.h>
 
 enum {
@@ -15,6 +17,7 @@ enum {
     LONG_STEP_MS = 300000,
     LONG_MS = 4 * 24 * 3600 * 1000,
     JUMP_MS = 1000,
+    NOTES_MS = 2000,
 };
 
 /* Steps of the clock by which the messages of a topic would seem older than they are. */
@@ -26,8 +29,10 @@ struct clock_jumps {
 struct floors {
     struct broker *b;
     struct repeater thread;
-    int64_t apart;    /* between the age clock and the monotonic one; 0: not known yet */
-    struct map jumps; /* topic -> struct clock_jumps */
+    int64_t apart;               /* between the age clock and the monotonic one; 0: not known yet */
+    int64_t seen_end, newest_ms; /* the end of the log in the last round, and the latest store time of all rounds */
+    int64_t noted;               /* monotonic time for clock_due */
+    struct map jumps;            /* topic -> struct clock_jumps */
 };
 
 struct floor_round {
@@ -44,17 +49,23 @@ static void update(void *arg, struct cq *q)
     r->unread |= !store_floor_update(r->f->b->store, q, &r->rule, far);
 }
 
-/* The age clock believes a step of some minutes, which is more than many a retention. So a step does not count until the
- * messages that were stored before it have had their time. */
-static void note_jump(struct floors *f, int64_t now, int64_t mono)
+/* The age clock believes a step of some minutes, which is more than many a retention. And a master whose clock has gone
+ * back stores messages that look old to its replicas. Neither counts until those messages have had their time. */
+static void note_jumps(struct floors *f, int64_t log_end, int64_t last_ms, int64_t now, int64_t mono)
 {
-    int64_t ms = f->apart ? now - mono - f->apart : 0;
+    int64_t ahead = f->apart ? now - mono - f->apart : 0;
+    int64_t behind = log_end != f->seen_end && last_ms < f->newest_ms - JUMP_MS ? now - last_ms : 0;
     f->apart = now - mono;
-    for (const struct topic *t = NULL; ms > JUMP_MS && (t = topic_next_limited(f->b->topics, t));) {
+    f->seen_end = log_end;
+    f->newest_ms = last_ms > f->newest_ms ? last_ms : f->newest_ms;
+    if (ahead <= JUMP_MS && behind <= JUMP_MS)
+        return;
+    for (const struct topic *t = NULL; (t = topic_next_limited(f->b->topics, t));) {
         struct clock_jumps *j = map_get(&f->jumps, t->name);
         if (j == NULL)
             need_ok(map_put(&f->jumps, t->name, j = need(calloc(1, sizeof *j)), NULL));
-        *j = (struct clock_jumps){ms + (mono - j->last < atomic_load(&t->retention_ms) ? j->ms : 0), mono};
+        int64_t ms = (ahead > JUMP_MS ? ahead : 0) + (mono - j->last < atomic_load(&t->retention_ms) ? j->ms : 0);
+        *j = (struct clock_jumps){ms > behind ? ms : behind, mono};
     }
 }
 
@@ -71,18 +82,21 @@ static int64_t step(void *arg)
     struct floors *f = arg;
     struct topic_manager *topics = f->b->topics;
     struct floor_round r = {f, .unread = true};
+    int64_t log_end = store_queued_end(f->b->store), last_ms = store_last_time(f->b->store);
     int64_t now, mono = clock_mono_ms();
     bool ages = store_age_now(f->b->store, &now);
-    note_jump(f, now, mono);
+    note_jumps(f, log_end, last_ms, now, mono);
     for (int pass = 0; pass < 2 && r.unread; pass++) {
         r = (struct floor_round){f, .far_until = pass ? clock_mono_ms() + TICK_MS : 0};
         for (const struct topic *t = NULL; (t = topic_next_limited(topics, t));) {
             const struct topic_limits l = topic_limits_of(topics, t);
-            r.rule =
-                (struct floor_rule){l.version, l.purge, ages ? expired_before(f, t, l.retention_ms, now, mono) : 0};
+            r.rule = (struct floor_rule){l.version, l.purge, ages ? expired_before(f, t, l.retention_ms, now, mono) : 0,
+                                         log_end};
             topic_each_floor(topics, t, update, &r);
         }
     }
+    if (clock_due(mono, &f->noted, NOTES_MS))
+        retention_notes_update(f->b);
     return TICK_MS;
 }
 

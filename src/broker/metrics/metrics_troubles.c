@@ -7,6 +7,8 @@
 
 static void put_trouble(void *arg, enum trouble_id trouble, const char *about)
 {
+    if (trouble_info[trouble].alert == NULL && trouble_info[trouble].kind == FINDING_NOTE)
+        return; /* each value of this metric fires an alert */
     struct metrics *m = arg;
     const struct str values[] = {str_from(m->b->conf->brokerName), str_from(atomic_load(&m->b->address)),
                                  str_from(about)};

@@ -41,7 +41,7 @@ struct floor_search {
     struct store *s;
     struct cq *q;
     const struct topic_purge *purge; /* NULL: it looks for expired messages */
-    int64_t expired_ms;
+    int64_t expired_ms, log_end;
     int64_t low, high; /* the floor is in [low, high] */
     int64_t floor;     /* offset behind the last message that was seen to be hidden; 0: none was */
     int64_t kept_ms;   /* store time of the first message that was seen to stay; 0: none was */
@@ -52,8 +52,8 @@ static enum read_verdict judge(const struct floor_search *c, int64_t offset, str
     struct buf record = {0};
     struct msg_view v;
     enum read_verdict verdict = store_time_entry(c->s, c->q, offset, e);
-    *hidden =
-        verdict == READ_FOUND && (c->purge ? e->physical_offset < c->purge->log_end : e->store_time < c->expired_ms);
+    *hidden = verdict == READ_FOUND && e->physical_offset < (c->purge ? c->purge->log_end : c->log_end) &&
+              (c->purge || e->store_time < c->expired_ms);
     if (!*hidden || c->purge == NULL)
         return verdict;
     verdict = store_read(c->s, e->physical_offset, &record, &v);
@@ -144,7 +144,7 @@ static bool find_purged(struct store *s, struct cq *q, const struct floor_rule *
 static bool find_expired(struct store *s, struct cq *q, const struct floor_rule *rule, bool far, struct floor_state *st,
                          int64_t *expired)
 {
-    struct floor_search c = {s, q, .expired_ms = rule->expired_ms};
+    struct floor_search c = {s, q, .expired_ms = rule->expired_ms, .log_end = rule->log_end};
     int64_t known = st->expiry_known ? *expired : 0;
     if (rule->expired_ms > st->oldest_ms && !search(&c, known, far))
         return false;

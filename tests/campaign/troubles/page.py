@@ -48,6 +48,8 @@ NOT_TRIED = {
     "replica-old-master": "lasts only while a machine does not reach any controller",
     "replica-refused": "takes fixed roles: controllers refuse such a broker earlier (`tests/program/refused_replica.sh`)",
     "legacy-server": "takes a cluster in the middle of an upgrade (`tests/e2e/signing.sh`)",
+    "reserve-time-old": "takes a topic of the previous release (`tests/unit/broker/test_floors.c`)",
+    "messages-hidden": "follows a purge (`tests/program/purge.sh`)",
     "users-off": "takes a store that has had users (`tests/program/closed_ports.sh`)",
     "replica-stuck": "for causes that no other row has",
     "replica-lacks": "passes by itself",

@@ -74,6 +74,23 @@ static void test_minutes_ahead_expire_nothing(void **state)
     assert_int_equal(cq_min(queue("T", 0)), 0);
 }
 
+/* So it is for a replica: its own clock is right whenever it looks, and that of the master has gone back. */
+static void test_a_master_that_is_behind_expires_nothing(void **state)
+{
+    assert_int_equal(ASK(c, REQ_UPDATE_AND_CREATE_TOPIC, "topic", "U", "defaultTopic", "TBW102", "readQueueNums", "1",
+                         "writeQueueNums", "1", "perm", "6", "topicFilterType", "SINGLE_TAG", "attributes",
+                         "+expire.after=60"),
+                     RESP_SUCCESS);
+    send_message(c, "T", "0", "", "by the right clock");
+    usleep(600000);
+    ahead_ms = -HOUR_MS;
+    send_message(c, "U", "0", "", "young");
+    ahead_ms = 0;
+    usleep(1100000);
+    assert_true(message("U", 0, 0).store_time < clock_wall_ms() - HOUR_MS);
+    assert_int_equal(cq_min(queue("U", 0)), 0);
+}
+
 /* ---- messages with a delivery time ---- */
 
 static void expect_delay(int64_t wanted)
@@ -184,6 +201,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_minutes_ahead_expire_nothing, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_master_that_is_behind_expires_nothing, setup, teardown),
         cmocka_unit_test_setup_teardown(test_delay_after_hours_ahead, setup, teardown),
         cmocka_unit_test_setup_teardown(test_delay_after_restart, setup, teardown),
         cmocka_unit_test_setup_teardown(test_slave_of_a_master_that_was_ahead, setup, teardown),

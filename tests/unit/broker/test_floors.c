@@ -1,5 +1,7 @@
 /* Messages that have expired by their topic's retention, or were purged. */
 #include "broker/admin/group_position.h"
+#include "broker/counts/own_troubles.h"
+#include "broker/life/retention_notes.h"
 #include "broker/topic/topic_floor.h"
 #include "unit/broker/discards.h"
 
@@ -89,6 +91,22 @@ static void test_reserve_time_hides_until_it_is_removed(void **state)
     c = client_new(&f);
     assert_int_equal(set("T", "-reserve.time"), RESP_SUCCESS);
     expect_floor(0);
+}
+
+static void test_a_reserve_time_of_before_the_upgrade_is_only_noted(void **state)
+{
+    assert_int_equal(set("T", "+reserve.time=1,+reserve.applied=unchanged"), RESP_SUCCESS);
+    send_some(4, "old");
+    clock_forward(3610 * 1000);
+    AWAIT(own_trouble_lasts(f.b, TROUBLE_RESERVE_TIME_OLD));
+    assert_true(own_trouble_lasts(f.b, TROUBLE_RESERVE_TIME_OLD));
+    assert_int_equal(cq_min(queue("T", 0)), 0);
+    client_free(c);
+    c = client_new(&f);
+    assert_int_equal(set("T", "+reserve.time=1"), RESP_SUCCESS);
+    expect_floor(4);
+    retention_notes_update(f.b);
+    assert_false(own_trouble_lasts(f.b, TROUBLE_RESERVE_TIME_OLD));
 }
 
 static void expect_pop_from_floor(const char *order)
@@ -237,6 +255,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_a_pull_passes_the_floor_without_being_moved, setup, teardown),
         cmocka_unit_test_setup_teardown(test_reserve_time_hides_until_it_is_removed, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_reserve_time_of_before_the_upgrade_is_only_noted, setup, teardown),
         cmocka_unit_test_setup_teardown(test_pop, setup, teardown),
         cmocka_unit_test_setup_teardown(test_ordered_pop, setup, teardown),
         cmocka_unit_test_setup_teardown(test_pops_in_flight_are_not_revived, setup, teardown),
