@@ -10,6 +10,7 @@
 #include "broker/counts/stats.h"
 #include "broker/counts/trends.h"
 #include "broker/group/subscription_group.h"
+#include "broker/ha/long_lived.h"
 #include "broker/loop/read_hold.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/offset/queue_offset.h"
@@ -41,6 +42,7 @@ static struct queue_progress queue_progress(struct broker *b, struct str group, 
         .at = p.at,
         .expired = p.expired,
         .consumed_ms = ms > 0 ? ms : 0,
+        .reserved_ms = long_lived_ms(b, queue.topic),
         .waits_ms = waits_ms(b, queue.topic, queue.id, p.oldest),
         .of_static =
             topic_mapping_of(b->topics, queue.topic) && offset_query(b->offsets, group, queue.topic, queue.id) < 0,

@@ -74,14 +74,18 @@ static int64_t keep_ms(void *arg, struct str topic)
     return own >= 0 ? own : least > log_ms(b) ? least : log_ms(b);
 }
 
-static bool outlives_log(void *arg, struct str topic)
+int64_t long_lived_ms(const struct broker *b, struct str topic)
 {
-    const struct broker *b = arg;
     const struct topic *t = topic_find(b->topics, topic);
     int64_t own = t ? atomic_load(&t->retention_ms) : -1;
     if (own < 0 && str_starts(topic, STR_LIT("%DLQ%")))
         own = long_lived_dead_letter_hours(b) * HOUR_MS;
-    return own > log_ms(b);
+    return own > log_ms(b) ? own : 0;
+}
+
+static bool outlives_log(void *arg, struct str topic)
+{
+    return long_lived_ms(arg, topic) > 0;
 }
 
 /* The queues of a deleted topic are empty, so its records cannot be saved. Their log files wait for the end of the grace

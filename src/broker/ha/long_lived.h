@@ -11,6 +11,7 @@
 #define CROCKET_BROKER_HA_LONG_LIVED_H
 
 #include "base/err.h"
+#include "base/str.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -20,6 +21,8 @@ struct retained;
 
 int long_lived_open(struct broker *b, struct err *err);    /* call before the store is started */
 struct retained *long_lived_parts(const struct broker *b); /* NULL: the broker has tiered storage */
+/* Returns for how long the messages of a topic are kept if that is longer than fileReservedTime; otherwise 0. */
+int64_t long_lived_ms(const struct broker *b, struct str topic);
 /* Returns for how long dead letters are kept at least, unless their topic has a retention of its own; 0 in old stores. */
 int64_t long_lived_dead_letter_hours(const struct broker *b);
 /* Takes what another member of the group has said in its digest (struct digest.dead_letters). */

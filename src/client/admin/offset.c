@@ -44,6 +44,7 @@ static int add_progress(struct rmq_client *c, const struct json *stats, struct r
             .lag = lag_of(&at),
             .consumed_ms = json_i64(v, "lastTimestamp", 0),
             .expired = json_i64(v, "expired", 0),
+            .reserved_ms = json_i64(v, "reservedMs", 0),
             .waits_ms = json_i64(v, "waitsMs", 0),
         };
     }

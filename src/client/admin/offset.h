@@ -13,6 +13,7 @@ struct rmq_queue_progress {
     struct lag_counts lag;
     int64_t consumed_ms; /* when the last consumed message was stored; 0: unknown */
     int64_t expired;     /* unconsumed messages that were deleted; 0 also from Java's brokers */
+    int64_t reserved_ms; /* retention of the topic, if messages wait and it is longer than that of the log; else 0 */
     int64_t waits_ms;    /* age of the oldest message not consumed; 0: there is none, or the broker is Java's */
 };
 struct rmq_progress {

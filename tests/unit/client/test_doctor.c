@@ -288,6 +288,12 @@ static void the_age_of_the_oldest_message_counts(void **state)
     assert_non_null(strstr(said, "consumerStatus -g shop"));
     DOCTOR(expiring);
     assert_non_null(strstr(said, "1 messages that the consumer group shop has not consumed expire in 0 s"));
+    static const struct canned_answer long_lived[] = {ALIVE,
+                                                      ONE_GROUP(",'waitsMs':7200000,'reservedMs':360000000", ""),
+                                                      CONSUMERS,
+                                                      {REQ_GET_BROKER_CONFIG, .body = "fileReservedTime=2\n"}};
+    DOCTOR(long_lived);
+    assert_null(strstr(said, "expire in"));
 }
 
 #define TREND(waits_ms, trend)                                                                                         \

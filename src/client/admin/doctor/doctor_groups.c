@@ -110,9 +110,10 @@ static void check_group(struct doctor *d, struct str group, const struct group_l
         doctor_finds(d, TROUBLE_CONSUMERS_BEHIND, OF(group), OF(lag), OF(doctor_age(age, all->waits_ms)));
 }
 
-/* Adds a queue of a broker that keeps messages for reserved_ms. */
-static void add_queue(struct group_lag *all, const struct rmq_queue_progress *q, int64_t reserved_ms)
+/* Adds a queue of a broker that keeps its log for log_ms. */
+static void add_queue(struct group_lag *all, const struct rmq_queue_progress *q, int64_t log_ms)
 {
+    int64_t reserved_ms = q->reserved_ms > 0 ? q->reserved_ms : log_ms;
     int64_t left_ms = reserved_ms - q->waits_ms;
     all->waits_ms = q->waits_ms > all->waits_ms ? q->waits_ms : all->waits_ms;
     left_ms = left_ms > 0 ? left_ms : 0;

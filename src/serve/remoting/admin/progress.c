@@ -29,6 +29,8 @@ static void write_queues(struct jw *w, const struct topic_progress *t)
             jw_ki64(w, "expired", q->expired);
         if (q->waits_ms > 0)
             jw_ki64(w, "waitsMs", q->waits_ms);
+        if (q->waits_ms > 0 && q->reserved_ms)
+            jw_ki64(w, "reservedMs", q->reserved_ms);
         jw_end_object(w);
     }
 }
