@@ -74,9 +74,8 @@ static int64_t end_of(struct str name)
     return part_name_read(name, &from, &to, &generation) ? to : -1;
 }
 
-/* Returns 1 if the log has the last record of the part, which ends at `to`, and 0 if not. Returns -1 with err if the
- * part cannot be read. */
-static int has_last_record(struct tier *t, const struct map_slot *name, int64_t to, struct err *err)
+/* Returns 1 if the log has the last record of the part, and 0 if not; -1 with err if the part cannot be read. */
+static int has_last_record(struct tier *t, const struct map_slot *name, struct err *err)
 {
     struct buf bytes = {0};
     struct part_footer f;
@@ -99,7 +98,8 @@ static int has_last_record(struct tier *t, const struct map_slot *name, int64_t 
         last = f.last;
         part_footer_free(&f);
     }
-    if (store_copy(t->store, last.at, (uint32_t)(to - last.at), true, &range) != COPY_FOUND)
+    /* The last record of retained messages may reach beyond the range of their part. */
+    if (store_copy(t->store, last.at, UINT32_MAX, true, &range) != COPY_FOUND)
         return 0;
     uint32_t mark = mapping_mark();
     bool same = msg_decode(range.map, range.len, &v) == MSG_OK && v.m.store_time == last.time && v.body_crc == last.crc;
@@ -141,7 +141,7 @@ static int compare(struct tier *t, const struct map *there, bool is_master, int6
                 return refuse(t, s->key, err);
             continue;
         }
-        int has = has_last_record(t, s, to, err);
+        int has = has_last_record(t, s, err);
         if (has == 0)
             return refuse(t, s->key, err);
         if (has < 0 && (err->code != EILSEQ || to == *end)) /* older damaged parts are skipped */

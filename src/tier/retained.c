@@ -48,9 +48,14 @@ int64_t retained_bytes(const struct retained *r)
     return atomic_load(&r->bytes);
 }
 
+void retained_purge(struct retained *r)
+{
+    atomic_store(&r->t->purges, true);
+}
+
 /* ---- cleaning; `changing` is held ---- */
 
-static void look(struct retained *r)
+void retained_look(struct retained *r)
 {
     if (tier_look(r->t, &r->not_listed) == 0)
         r->not_listed.code = 0;
@@ -77,7 +82,7 @@ static void expire(struct retained *r, bool now)
     tier_grace_end_round(t);
     t->expired_ms = began;
     t->expire_from = 0;
-    look(r); /* removes the parts that were written again */
+    retained_look(r); /* removes the parts that were written again */
 }
 
 static void report(struct retained *r)
@@ -120,9 +125,10 @@ static int64_t tend(void *arg, bool now)
     (void)tier_save_deleted(t);
     catalogue_write(t->catalogue);
     if (r->not_listed.code || t->lacks.code || !atomic_load(&t->knows_all))
-        look(r);
+        retained_look(r);
     bool was_purging = t->purging;
-    t->purging = trash_lacks_room(&trash, 0); /* like the trash, what is in its grace period goes first */
+    /* Like the trash, what is in its grace period goes first when the disk fills. */
+    t->purging = atomic_exchange(&t->purges, false) || trash_lacks_room(&trash, 0) || (was_purging && t->expire_from);
     expire(r, now || t->purging > was_purging);
     report(r);
     pthread_mutex_unlock(&r->changing);
@@ -181,14 +187,16 @@ void retained_rebuilt(struct retained *r)
 static int load(struct retained *r, struct err *err)
 {
     struct tier *t = r->t;
+    char path[FS_PATH_SIZE];
     struct fs_stat st;
     if (t->fs->stat(t->fs, t->dir, &st) == -ENOENT)
         return 0;
     if (catalogue_load(t->catalogue, err) < 0 || retained_activate(r, err) || bucket_tidy(t->bucket, t->prefix, err))
         return -1;
     tier_grace_load(t);
+    tier_set_incomplete(t, fs_path(path, "%s/" RETAINED_AWAITED, t->dir) == 0 && fs_exists(t->fs, path));
     tier_set_knows_all(t, false);
-    look(r);
+    retained_look(r);
     if (set_aside(t, err))
         return -1;
     if (!store_rebuilding(t->store)) /* while queues are rebuilt, they only seem to be empty */

@@ -37,6 +37,7 @@ void retained_rebuilt(struct retained *r); /* as tier_rebuilt */
 void retained_close(struct retained *r);   /* these two accept NULL */
 void retained_free(struct retained *r);
 int64_t retained_bytes(const struct retained *r); /* does not block */
+void retained_purge(struct retained *r);          /* as tier_purge, in the next round of cleaning */
 
 /* ---- messages that only another replica's log has (serve/ha/peer_log.h) ---- */
 
@@ -58,5 +59,8 @@ typedef int retained_read_fn(void *arg, struct str name, int64_t at, void *to, s
 /* Copies the listed parts that this store lacks and can no longer write itself. Returns their number, or -1 with err;
  * ENOSPC: the disk is too full for them. */
 int retained_fetch(struct retained *r, struct str list, retained_read_fn *read, void *arg, struct err *err);
+/* From the start of a copy to its end, also over restarts, readers in front of the log wait instead of skipping. */
+bool retained_is_awaited(const struct retained *r);
+void retained_end_wait(struct retained *r); /* no replica that has more is left */
 
 #endif

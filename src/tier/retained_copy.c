@@ -1,6 +1,7 @@
 /* Copies parts with retained messages to a replica that never had their log files, or has not written them. */
 #include "tier/retained_int.h"
 
+#include "base/log.h"
 #include "store/trash.h"
 
 #include <errno.h>
@@ -71,6 +72,32 @@ int retained_export(struct retained *r, struct str name, int64_t at, size_t max,
 
 /* ---- fetching ---- */
 
+bool retained_is_awaited(const struct retained *r)
+{
+    return atomic_load(&r->t->incomplete);
+}
+
+static void set_awaited(struct retained *r, bool awaited)
+{
+    struct tier *t = r->t;
+    char path[FS_PATH_SIZE];
+    if (awaited == retained_is_awaited(r))
+        return;
+    pthread_mutex_lock(&r->changing);
+    tier_set_incomplete(t, awaited);
+    int e = fs_path(path, "%s/" RETAINED_AWAITED, t->dir);
+    if (e || (e = awaited ? fs_replace(t->fs, path, "", 0) : fs_remove_tree(t->fs, path)))
+        LOG(LOG_WARN, "tier", "cannot write %s: %s", path, strerror(-e));
+    if (!awaited)
+        retained_look(r);
+    pthread_mutex_unlock(&r->changing);
+}
+
+void retained_end_wait(struct retained *r)
+{
+    set_awaited(r, false);
+}
+
 struct fetching {
     retained_read_fn *read;
     void *arg;
@@ -104,6 +131,7 @@ static int fetch_part(struct retained *r, struct fetching *f, int64_t live, int6
     if (strchr(part, '/'))
         return err_set(err, EPROTO, "its list of parts cannot be read");
     tier_name(t, TIER_PARTS, part, path);
+    set_awaited(r, true);
     if (bucket_put(t->bucket, path, &(struct bucket_source){f, (uint64_t)size, read_piece, true}, err))
         return f->why.code ? err_set(err, f->why.code, "%s", f->why.text) : -1;
     pthread_mutex_lock(&r->changing);
@@ -142,5 +170,7 @@ int retained_fetch(struct retained *r, struct str list, retained_read_fn *read, 
                      : err_set(err, EPROTO, "its list of parts cannot be read");
         fetched += result > 0;
     }
+    if (result < 0 ? err->code == ENOSPC : fetched > 0) /* without room the wait would not end */
+        set_awaited(r, false);
     return result < 0 ? -1 : fetched;
 }

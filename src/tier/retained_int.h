@@ -6,6 +6,8 @@
 #include "tier/retained.h"
 #include "tier/tier_int.h"
 
+#define RETAINED_AWAITED "awaited" /* a file in the folder, while retained_is_awaited */
+
 struct retained {
     struct tier *t; /* its bucket is the folder of the store */
     struct retained_host host;
@@ -22,6 +24,7 @@ struct retained {
 struct store_tier_hook retained_hook(struct retained *r);
 /* Creates the folder unless it exists. Call with `changing` held. */
 int retained_activate(struct retained *r, struct err *err);
+void retained_look(struct retained *r); /* compares the folder with the catalogue; call with `changing` held */
 /* Writes the parts of the log file [from, to). Call with `changing` held. */
 int retained_save(struct retained *r, int64_t from, int64_t to, struct err *err);
 /* Returns the size of a part's file; -1: it cannot be found. */

@@ -51,10 +51,18 @@ bool tier_refresh(struct tier *t)
 void tier_set_knows_all(struct tier *t, bool knows)
 {
     pthread_mutex_lock(&t->lock);
+    knows = knows && !atomic_load(&t->incomplete);
     atomic_store(&t->knows_all, knows);
     if (t->store)
         store_set_older_unknown(t->store, !knows || t->replica_unlisted);
     pthread_mutex_unlock(&t->lock);
+}
+
+void tier_set_incomplete(struct tier *t, bool incomplete)
+{
+    atomic_store(&t->incomplete, incomplete);
+    if (incomplete)
+        tier_set_knows_all(t, false);
 }
 
 bool tier_save_deleted(struct tier *t)
@@ -202,6 +210,8 @@ static int step(struct tier *t, struct err *err)
     if (is_master && !t->tidied)
         tidy(t);
     int r = is_master ? save_tier(t, err) : 0;
+    if (r == 0 && atomic_load(&t->adopts))
+        r = tier_adopt_retained(t, is_master, err);
     return expire(t, now, is_master) && r == 0 ? 1 : r;
 }
 
@@ -240,8 +250,8 @@ static int64_t needed_from(void *arg, struct str topic, int32_t id)
 static int64_t oldest_other(void *arg)
 {
     const struct tier *t = arg;
-    /* Another replica may still send parts of any age. */
-    return t->retained ? 0 : snapshots_oldest(t->snapshots);
+    /* Parts of any age may still come, from another replica or from the folder of retained messages. */
+    return t->retained || atomic_load(&t->adopts) ? 0 : snapshots_oldest(t->snapshots);
 }
 
 static void begins(void *arg, struct str topic, int32_t id, int64_t offset)
@@ -372,6 +382,7 @@ void tier_promote(struct tier *t)
     t->promotions++;
     t->safe_end = -1; /* the parts may have more messages than this broker's log */
     pthread_mutex_unlock(&t->lock);
+    tier_find_retained(t);
     tier_begin_queues(t, STR_NULL);
 }
 

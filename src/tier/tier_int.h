@@ -33,7 +33,9 @@ struct tier {
     atomic_bool given_up;
     /* The catalogue has all parts in front of the log. Until then a message that it lacks is unknown, not expired. */
     atomic_bool knows_all;
-    atomic_bool purges; /* an operator has ended the grace period of everything that is unused now */
+    atomic_bool incomplete; /* parts are still to come from elsewhere: knows_all stays false */
+    atomic_bool adopts;     /* the store has a folder of retained messages, though this is tiered storage */
+    atomic_bool purges;     /* an operator has ended the grace period of everything that is unused now */
     struct snapshots *snapshots;
     atomic_bool snapshots_are_old; /* they have to be listed again: the master has changed, or a topic has come back */
     pthread_mutex_t lock;          /* protects the members up to `promotions` */
@@ -57,6 +59,7 @@ struct tier {
     bool purging;         /* the present round of retention ignores the grace period */
     bool tables_compared; /* the object PREFIX/tables was compared with the local tables (keep_larger) */
     int64_t expire_from; /* log offset before which the current round of retention has checked all parts; 0: no round */
+    int64_t adopted_end; /* log offset before which the retained messages have been put into the bucket */
     uint32_t tables_crc; /* CRC of the object PREFIX/tables when it was last saved */
     int64_t tables_ms;
     int64_t pause_ms; /* pause after failures */
@@ -76,6 +79,11 @@ void tier_name(const struct tier *t, const char *folder, const char *name, char 
  * null for all. */
 void tier_begin_queues(struct tier *t, struct str topic);
 void tier_set_knows_all(struct tier *t, bool knows);
+void tier_set_incomplete(struct tier *t, bool incomplete); /* after false, the next tier_look decides */
+/* Looks for retained messages from the time before tiered storage was switched on. Their readers wait from then on. */
+void tier_find_retained(struct tier *t);
+/* Puts some of them into the bucket and returns 1, or removes their folder when all are there. -1 with err. */
+int tier_adopt_retained(struct tier *t, bool is_master, struct err *err);
 /* Writes the list of deleted topics if it has changed. False: not now, since a failover may still undo a deletion. */
 bool tier_save_deleted(struct tier *t);
 /* Hides messages whose retention time is over. False: nothing expires now, because the clock may be wrong. */

@@ -17,6 +17,7 @@
 #include "model/mirrored.h"
 #include "store/age_clock.h"
 #include "store/undelete.h"
+#include "tier/retained.h"
 #include "tier/tier.h"
 
 enum { PAGE_BYTES = 1 << 20, SHOWN_MAX = 10000, SAME_ORDER_MS = 60000 };
@@ -144,6 +145,8 @@ bool trash_empty(struct broker *b, const struct caller *c, struct str id, struct
         return refuse(no, REFUSED_SYSTEM_ERROR, "cannot empty the trash in %s: %s", t.root, strerror(-r));
     if (id.len + topic.len == 0 && b->tier)
         tier_purge(b->tier);
+    if (id.len + topic.len == 0 && b->retained)
+        retained_purge(b->retained);
     jw_object(w, JW("items", removed), JW("bytes", bytes));
     return true;
 }

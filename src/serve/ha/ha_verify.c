@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "base/need.h"
 #include "broker/counts/own_troubles.h"
+#include "broker/ha/long_lived.h"
 #include "broker/ha/replicas.h"
 #include "client/admin/replica_data.h"
 #include "client/route.h"
@@ -20,6 +21,7 @@
 #include "serve/ha/ha_compare.h"
 #include "serve/ha/peer_log.h"
 #include "store/compacted.h"
+#include "tier/retained.h"
 
 enum {
     EVERY_MS = 60000,
@@ -232,11 +234,16 @@ static bool has_heard_all(struct ha_verify *v, const struct verification *r)
 static void conclude(struct ha_verify *v, struct verification *r, int64_t began)
 {
     char awaited[LACK_TEXT] = "";
+    struct retained *retained = long_lived_parts(v->broker);
     if (has_heard_all(v, r)) {
         peer_log_forget(v->log, began);
         if (v->master && r->completeness != FETCHES)
             store_each_compacted(v->store, end_wait, NULL);
+        if (retained && r->completeness != FETCHES)
+            retained_end_wait(retained);
     }
+    if (retained && retained_is_awaited(retained))
+        snprintf(awaited, LACK_TEXT, "it waits for a replica that has more messages that outlive the log");
     store_each_compacted(v->store, note_awaited, awaited);
     if (awaited[0] && r->lack[0] == '\0')
         memcpy(r->lack, awaited, LACK_TEXT);

@@ -40,6 +40,7 @@ struct store_report {
     int64_t queues, queue_entries;                /* queue_entries: entries compared with their messages */
     int64_t not_queued_yet;                       /* number of new messages whose queue entries are not in files yet */
     int64_t compacted_queues, compacted_messages; /* queues and messages checked in compaction logs */
+    int64_t retained_messages;                    /* for retained_check (tier/retained_files.h) */
     int64_t index_files, index_entries;
     int64_t not_indexed; /* number of messages with keys that are not in the index files */
     int64_t problems, notes;

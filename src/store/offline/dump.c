@@ -11,7 +11,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-static bool matches(const struct store_dump_filter *f, const struct msg_view *v)
+bool store_dump_matches(const struct store_dump_filter *f, const struct msg_view *v)
 {
     return (f->topic == NULL || str_eqz(v->m.topic, f->topic)) && (f->queue_id < 0 || v->m.queue_id == f->queue_id) &&
            v->m.store_time >= f->since && (v->m.store_time < f->until || f->until == INT64_MAX) &&
@@ -52,7 +52,7 @@ static int64_t dump(struct clog_files *log, const struct store_dump_filter *filt
                 n = err_sys(err, -error, "cannot read the commit log at offset %" PRId64, scan.pos);
             break;
         }
-        if (v.m.queue_offset < below && matches(filter, &v)) {
+        if (v.m.queue_offset < below && store_dump_matches(filter, &v)) {
             sink->message(sink->arg, &v, offset);
             n++;
         }
@@ -171,9 +171,14 @@ int64_t store_dump_messages(const struct fs *fs, const char *dir, const char *co
     struct clog_files *log;
     if (open_log(&log, fs, dir, commitlog, err))
         return -1;
+    struct store_dump_filter rest = *filter;
     int64_t n = dump_kept(fs, dir, clog_files_min(log), filter, sink, err);
+    if (n >= 0 && sink->older) {
+        rest.count = filter->count < 0 ? -1 : filter->count - n;
+        int64_t more = sink->older(fs, dir, clog_files_min(log), &rest, sink, err);
+        n = more < 0 ? -1 : n + more;
+    }
     if (n >= 0) {
-        struct store_dump_filter rest = *filter;
         rest.count = filter->count < 0 ? -1 : filter->count - n;
         int64_t more = dump(log, &rest, INT64_MAX, sink, err);
         n = more < 0 ? -1 : n + more;

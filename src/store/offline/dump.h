@@ -25,7 +25,14 @@ struct store_dump_sink {
     void (*damage)(void *arg, const char *file, int64_t offset, int64_t bytes);
     /* Called with the bytes of the log read so far; may be NULL. */
     void (*progress)(void *arg, int64_t done, int64_t total);
+    /* Passes on the messages in front of the log that the store does not keep itself (tier/retained_files.h); may be
+     * NULL. Returns their number, or -1 with err. */
+    int64_t (*older)(const struct fs *fs, const char *dir, int64_t log_min, const struct store_dump_filter *filter,
+                     const struct store_dump_sink *sink, struct err *err);
 };
+
+/* Applies all of the filter but the log offsets and the count. */
+bool store_dump_matches(const struct store_dump_filter *f, const struct msg_view *v);
 
 /* Passes the messages that match the filter to the sink. commitlog: folders of the commit log, separated by ','; NULL:
  * the folder commitlog in dir. Returns the number of messages, -1 with err. */

@@ -17,7 +17,7 @@ struct kept {
     struct fs_sim *disk;
     struct retained *r;
     int64_t keep_ms; /* of L; 0: it goes with the log */
-    bool in_trash;
+    bool in_trash, is_silent;
     int forced;
     char problem[512];
 };
@@ -342,6 +342,8 @@ static void a_full_disk_takes_the_log_first(void **state)
 static int read_other(void *arg, struct str name, int64_t at, void *to, size_t n, struct err *err)
 {
     struct buf piece = {0};
+    if (((struct kept *)arg)->is_silent)
+        return err_set(err, ETIMEDOUT, "no response");
     int r = retained_export(((struct kept *)arg)->r, name, at, n, &piece, err);
     if (r == 0)
         memcpy(to, piece.data, n);
@@ -378,6 +380,15 @@ static void an_empty_replica_copies_the_parts(void **state)
     store_queue_begins(replica.f.s, queue(&replica, "L"), 400);
     store_queue_begins(replica.f.s, queue(&replica, "Lost"), 20);
     assert_true(retained_digest(replica.r) != retained_digest(k.r));
+    /* Readers do not skip what an interrupted copy has not brought yet, even after a restart. */
+    k.is_silent = true;
+    assert_int_equal(fetch(&replica, &k), -1);
+    close_kept(&replica);
+    open_kept(&replica);
+    store_queue_begins(replica.f.s, queue(&replica, "L"), 400);
+    store_queue_begins(replica.f.s, queue(&replica, "Lost"), 20);
+    assert_int_equal(get(&replica, 0).status, GET_COLD);
+    k.is_silent = false;
     assert_int_equal(fetch(&replica, &k), 2);
     assert_int_equal(fetch(&replica, &k), 0);
     assert_int_equal(retained_digest(replica.r), retained_digest(k.r));

@@ -1,0 +1,239 @@
+/* Which topics of a broker outlive its log, and what becomes of them when tiered storage is switched on. */
+#include "broker/ha/long_lived.h"
+
+#include "broker/admin/topic_deletion.h"
+#include "broker/broker_int.h"
+#include "store/queue/consumequeue.h"
+#include "store/replica.h"
+#include "store/undelete.h"
+#include "tier/tier.h"
+
+#include "unit/service/bare_broker.h"
+
+enum { HOUR_MS = 3600 * 1000, MESSAGES = 5 };
+
+static int setup(void **state)
+{
+    bare_start((const char *const[]){"fileReservedTime", "0", "deleteCommitLogFilesInterval", "0",
+                                     "cleanFileForciblyEnable", "false", NULL});
+    return 0;
+}
+
+static void restart(void)
+{
+    long_lived_save(bare.b);
+    bare_close();
+    bare_open();
+}
+
+/* applied NULL: an older release has set the attribute. */
+static void make_topic(const char *name, const char *hours, const char *applied)
+{
+    struct kv_pair attributes[] = {{STR_LIT("reserve.time"), str_from(hours)},
+                                   {STR_LIT("reserve.applied"), str_from(applied)}};
+    struct topic_config c = {.name = str_from(name), .read_queue_nums = 1, .write_queue_nums = 1, .perm = 6};
+    struct err err;
+    c.attributes = attributes;
+    c.attribute_count = applied ? 2 : 1;
+    assert_true(topic_put_many(bare.b->topics, &c, 1, &err) >= 0);
+}
+
+static void put(const char *topic)
+{
+    for (int i = 0; i < MESSAGES; i++)
+        bare_put(bare_topic(topic), topic, "");
+}
+
+/* Returns the log offset in front of which the messages so far are. */
+static int64_t fill(void)
+{
+    static char body[300000];
+    int64_t end = store_log_end(bare.b->store);
+    memset(body, 'x', sizeof body - 1);
+    for (int i = 0; i < 4; i++)
+        bare_put(bare_topic("Filler"), body, "");
+    return end;
+}
+
+static bool has_expired(int64_t end)
+{
+    store_clean_now(bare.b->store);
+    usleep(20000);
+    return store_log_begin(bare.b->store) >= end &&
+           cq_log_min(store_queue(bare.b->store, STR_LIT("Filler"), 0, true)) > 0;
+}
+
+static void expire_log(void)
+{
+    int64_t end = fill();
+    TURN_UNTIL(has_expired(end));
+    assert_true(has_expired(end));
+}
+
+static struct get_result first_of(const char *topic)
+{
+    struct get_result r;
+    store_get(bare.b->store, store_queue(bare.b->store, str_from(topic), 0, true), 0, 32, 1 << 20, NULL, NULL, true,
+              &r);
+    store_release(bare.b->store, &r);
+    return r;
+}
+
+static void only_an_applied_time_counts(void **state)
+{
+    make_topic("Audit", "100", "100");
+    make_topic("Before", "100", NULL);
+    put("Audit");
+    put("Before");
+    put("%DLQ%shop");
+    restart();
+    expire_log();
+    assert_int_equal(first_of("Audit").count, MESSAGES);
+    assert_int_equal(first_of("%DLQ%shop").count, MESSAGES);
+    assert_int_equal(first_of("Before").gap.why, READ_EXPIRED);
+    assert_int_equal(long_lived_ms(bare.b, STR_LIT("Audit")), 100L * HOUR_MS);
+    assert_int_equal(long_lived_ms(bare.b, STR_LIT("%DLQ%shop")), 14L * 24 * HOUR_MS);
+}
+
+static void dead_letters_of_an_old_store_go_with_the_log(void **state)
+{
+    char path[FS_PATH_SIZE];
+    put("%DLQ%shop");
+    long_lived_save(bare.b);
+    bare_close();
+    assert_int_equal(fs_path(path, "%s/config/keepDeadLetters", bare.dir.path), 0);
+    assert_int_equal(unlink(path), 0);
+    bare_open();
+    expire_log();
+    assert_int_equal(first_of("%DLQ%shop").gap.why, READ_EXPIRED);
+}
+
+static void a_replica_is_as_old_as_its_group(void **state)
+{
+    enum { OLDER_RELEASE = -1, OLD, NEW };
+    static const struct {
+        bool is_master;
+        int says;
+        bool keeps;
+    } steps[] = {
+        {false, OLD, true}, {true, OLDER_RELEASE, false}, {false, NEW, false},
+        {true, NEW, true},  {true, OLDER_RELEASE, true},  {true, OLD, false},
+    };
+    put("T");
+    for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
+        long_lived_heard(bare.b, steps[i].is_master, steps[i].says);
+        restart();
+        assert_int_equal(long_lived_dead_letter_hours(bare.b) > 0, steps[i].keeps);
+    }
+}
+
+static void the_log_waits_for_a_topic_in_the_trash(void **state)
+{
+    struct refusal no;
+    const struct str name = STR_LIT("Audit");
+    struct trash_item *items;
+    size_t n;
+    make_topic("Audit", "100", "100");
+    put("Audit");
+    assert_true(topics_delete(bare.b, &name, 1, &no));
+    int64_t end = fill();
+    for (int64_t until = clock_mono_ms() + 2500; clock_mono_ms() < until;)
+        assert_false(has_expired(end));
+    const struct trash trash = store_trash(bare.b->store);
+    assert_int_equal(trash_list(&trash, &items, &n), 0);
+    assert_int_equal(trash_remove(&trash, items[0].id), 0);
+    free(items);
+    TURN_UNTIL(has_expired(end));
+    assert_true(has_expired(end));
+}
+
+static void tiered_storage_takes_the_parts_over(void **state)
+{
+    char folder[FS_PATH_SIZE];
+    struct tmpdir bucket;
+    make_topic("Audit", "100", "100");
+    put("Audit");
+    expire_log();
+    bare_close();
+    tmpdir_make(&bucket);
+    bare.conf.tieredStoreEnable = true;
+    bare.conf.tieredStoreFilePath = strdup(bucket.path);
+    bare.conf.tieredStoreGroupCommitTimeout = 10;
+    bare_open();
+    assert_int_not_equal(first_of("Audit").gap.why, READ_EXPIRED);
+    assert_int_equal(fs_path(folder, "%s/retained", bare.dir.path), 0);
+    TURN_UNTIL(!fs_exists(fs_real(), folder));
+    assert_false(fs_exists(fs_real(), folder));
+    assert_int_equal(first_of("Audit").count, MESSAGES);
+    restart();
+    assert_int_equal(first_of("Audit").count, MESSAGES);
+    bare_stop();
+    tmpdir_remove(&bucket);
+}
+
+static void restart_with_bucket(bool enabled)
+{
+    bare_close();
+    bare.conf.tieredStoreEnable = enabled;
+    bare_open();
+}
+
+static bool is_saved(void)
+{
+    struct tier_stats st;
+    tier_stats(bare.b->tier, &st);
+    return st.saved_end == store_log_end(bare.b->store);
+}
+
+/* Returns how many messages a consumer gets until there is a hole or the end. */
+static int64_t readable(const char *topic)
+{
+    struct get_result r = {0};
+    int64_t n = 0;
+    do {
+        store_get(bare.b->store, store_queue(bare.b->store, str_from(topic), 0, true), n, 32, 1 << 20, NULL, NULL, true,
+                  &r);
+        store_release(bare.b->store, &r);
+        n += r.count;
+    } while (r.count);
+    return n;
+}
+
+/* The bucket has the beginning of a log file, with all topics, and the folder has the long-lived ones of all of it. */
+static void a_bucket_that_was_off_gets_what_it_lacks(void **state)
+{
+    char folder[FS_PATH_SIZE];
+    struct tmpdir bucket;
+    tmpdir_make(&bucket);
+    bare.conf.tieredStoreFilePath = strdup(bucket.path);
+    bare.conf.tieredStoreGroupCommitTimeout = 10;
+    restart_with_bucket(true);
+    make_topic("Audit", "100", "100");
+    put("Audit");
+    put("Plain");
+    TURN_UNTIL(is_saved());
+    restart_with_bucket(false);
+    put("Audit");
+    expire_log();
+    restart_with_bucket(true);
+    assert_int_equal(fs_path(folder, "%s/retained", bare.dir.path), 0);
+    TURN_UNTIL(!fs_exists(fs_real(), folder));
+    assert_false(fs_exists(fs_real(), folder));
+    assert_int_equal(readable("Audit"), 2 * MESSAGES);
+    assert_int_equal(readable("Plain"), MESSAGES);
+    bare_stop();
+    tmpdir_remove(&bucket);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(only_an_applied_time_counts, setup, bare_teardown),
+        cmocka_unit_test_setup_teardown(dead_letters_of_an_old_store_go_with_the_log, setup, bare_teardown),
+        cmocka_unit_test_setup_teardown(a_replica_is_as_old_as_its_group, setup, bare_teardown),
+        cmocka_unit_test_setup_teardown(the_log_waits_for_a_topic_in_the_trash, setup, bare_teardown),
+        cmocka_unit_test_setup(tiered_storage_takes_the_parts_over, setup),
+        cmocka_unit_test_setup(a_bucket_that_was_off_gets_what_it_lacks, setup),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
