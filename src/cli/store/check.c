@@ -2,6 +2,7 @@
 #include "store/offline/check.h"
 #include "cli/cmd.h"
 #include "cli/store/store_tool.h"
+#include "tier/retained_files.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -67,6 +68,8 @@ static void print_summary(const struct store_report *r)
     if (r->compacted_queues)
         printf("compaction logs %" PRId64 " queues, %" PRId64 " messages\n", r->compacted_queues,
                r->compacted_messages);
+    if (r->retained_messages)
+        printf("retained        %" PRId64 " messages\n", r->retained_messages);
     printf("index           %" PRId64 " files, %" PRId64 " entries compared\n", r->index_files, r->index_entries);
     printf("%" PRId64 " problems, %" PRId64 " notes\n", r->problems, r->notes);
 }
@@ -80,6 +83,8 @@ static void json_summary(struct jw *w, const struct store_report *r, const char 
                JW("notQueuedYet", r->not_queued_yet), JW("compactedQueues", r->compacted_queues),
                JW("compactedMessages", r->compacted_messages), JW("indexFiles", r->index_files),
                JW("indexEntries", r->index_entries), JW("notIndexed", r->not_indexed));
+    if (r->retained_messages)
+        jw_ki64(w, "retainedMessages", r->retained_messages);
 }
 
 int store_tool_check(const struct args *a, const char *dir)
@@ -105,6 +110,8 @@ int store_tool_check(const struct args *a, const char *dir)
     jw_karray(&w, "findings");
     struct store_report report;
     int r = store_check(fs_real(), &o, &report, &err);
+    if (r == 0 && (report.retained_messages = retained_check(fs_real(), &o, &report, &err)) < 0)
+        r = -1;
     store_tool_progress_end();
     if (r == 0 && report.log_files == 0 && report.problems == 0)
         r = err_set(&err, ENOENT, "there are no commit log files in %s: give the directory that has commitlog in it",

@@ -8,6 +8,7 @@
 #include "cli/store/store_tool.h"
 #include "store/checkpoint.h"
 #include "store/offline/files.h"
+#include "tier/retained_files.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -160,7 +161,7 @@ int store_tool_filter(const struct args *a, struct store_dump_filter *f, struct 
 static int dump_messages(const struct args *a, const char *dir, struct dump_printer p, struct err *err)
 {
     struct store_dump_filter f;
-    struct store_dump_sink sink = {&p, message, damage, NULL};
+    struct store_dump_sink sink = {&p, message, damage, NULL, retained_dump};
     /* On a terminal, the progress would appear between the messages. */
     if (!isatty(1))
         sink.progress = store_tool_progress;
