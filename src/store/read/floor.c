@@ -62,15 +62,36 @@ static enum read_verdict judge(const struct floor_search *c, int64_t offset, str
     return verdict;
 }
 
-/* Looks at one message. A damaged one is hidden only if the next intact one is. False: it cannot be read now. */
+/* Retained messages have holes, where a purge or a shorter retention kept some from being saved. */
+static bool is_in_hole(const struct floor_search *c, int64_t offset, enum read_verdict verdict)
+{
+    return verdict == READ_EXPIRED && offset >= cq_stored_min(c->q);
+}
+
+static int64_t end_of_hole(const struct floor_search *c, int64_t offset)
+{
+    struct get_result r;
+    store_get_stored(c->s, c->q, offset, 1, 1, NULL, NULL, true, &r);
+    store_release(c->s, &r);
+    return r.count == 0 && r.gap.to > offset ? r.gap.to : offset + 1;
+}
+
+/* Looks at one message. A damaged or missing one is hidden only if the next intact one is. False: it cannot be read
+ * now. */
 static bool narrow(struct floor_search *c, int64_t offset)
 {
     struct store_entry e;
     bool hidden;
     int64_t at = offset;
     enum read_verdict verdict = judge(c, at, &e, &hidden);
-    while (verdict == READ_DAMAGED && ++at < c->high)
+    while (verdict == READ_DAMAGED || is_in_hole(c, at, verdict)) {
+        at = verdict == READ_DAMAGED ? at + 1 : end_of_hole(c, at);
+        if (at >= c->high) {
+            c->high = offset;
+            return true;
+        }
         verdict = judge(c, at, &e, &hidden);
+    }
     if (read_must_wait(verdict))
         return false;
     if (hidden || verdict == READ_EXPIRED) {

@@ -3,6 +3,7 @@
 
 #include "simdisk/fs_sim.h"
 #include "store/deletion.h"
+#include "store/floor.h"
 #include "store/offline/backup.h"
 #include "store/replica.h"
 #include "store/undelete.h"
@@ -312,6 +313,63 @@ static void deletions_apply_to_parts(void **state)
     end(&k);
 }
 
+static void raise_floor(struct kept *k, struct floor_rule rule)
+{
+    assert_true(store_floor_update(k->f.s, queue(k, "L"), &rule, true));
+}
+
+static void floors_apply_to_parts(void **state)
+{
+    struct kept k;
+    make(&k, 1);
+    retain(&k, 0, 100);
+    fs_sim_clock(k.disk, START + 1000);
+    retain(&k, 100, 200);
+    raise_floor(&k, (struct floor_rule){1, .expired_ms = START + 1, .log_end = INT64_MAX});
+    assert_int_equal(get(&k, 0).gap.to, 100);
+    fixture_expect(&k.f, "L", 0, 100, 200);
+    /* A purge takes what is in parts, and what it has taken of the log is not saved. After a restart the search for
+     * the floor meets that hole. */
+    put(&k, "L", 200, 300);
+    const struct floor_rule purge = {2, {store_log_end(k.f.s), START + 1000}};
+    raise_floor(&k, purge);
+    retain(&k, 300, 310);
+    for (int life = 0; life < 2; life++) {
+        struct row r;
+        for (int64_t offset = 0; offset < 300; offset++)
+            assert_int_equal(get(&k, offset).gap.why, READ_EXPIRED);
+        fixture_expect(&k.f, "L", 0, 300, 310);
+        assert_true(catalogue_find(k.r->t->catalogue, STR_LIT("L"), 0, 200, &r));
+        assert_int_equal(r.queue->first, 300);
+        part_release(r.part);
+        close_kept(&k);
+        open_kept(&k);
+        raise_floor(&k, purge);
+    }
+    end(&k);
+}
+
+/* Brokers that share a disk have a share of it each. */
+static void parts_count_towards_the_share_of_a_disk(void **state)
+{
+    for (int has_parts = 0; has_parts < 2; has_parts++) {
+        struct kept k;
+        make(&k, 1);
+        k.keep_ms *= has_parts;
+        retain(&k, 0, 1500);
+        k.f.s->conf.fileReservedTime = 72;
+        k.f.s->conf.replicasPerDiskPartition = 8;
+        fill(&k);
+        fill(&k);
+        int64_t log_min = clog_min(k.f.s->log);
+        fs_sim_space(k.disk, 8 * 2 * (clog_max(k.f.s->log) - log_min));
+        clean(&k);
+        assert_int_equal(clog_min(k.f.s->log) > log_min, has_parts);
+        fixture_expect(&k.f, "L", 0, has_parts ? 0 : 1500, 1500);
+        end(&k);
+    }
+}
+
 static void a_full_disk_takes_the_log_first(void **state)
 {
     struct kept k;
@@ -465,6 +523,8 @@ int main(void)
         cmocka_unit_test(readers_wait_for_a_missing_part),
         cmocka_unit_test(parts_expire_and_holes_are_no_damage),
         cmocka_unit_test(deletions_apply_to_parts),
+        cmocka_unit_test(floors_apply_to_parts),
+        cmocka_unit_test(parts_count_towards_the_share_of_a_disk),
         cmocka_unit_test(a_full_disk_takes_the_log_first),
         cmocka_unit_test(an_empty_replica_copies_the_parts),
         cmocka_unit_test(a_backup_has_files_that_expire_meanwhile),
