@@ -70,13 +70,25 @@ static void expire_log(void)
     assert_true(has_expired(end));
 }
 
-static struct get_result first_of(const char *topic)
+static bool is_answered(const char *topic, int64_t offset, struct get_result *r)
+{
+    struct store *s = bare.b->store;
+    store_get(s, store_queue(s, str_from(topic), 0, true), offset, 32, 1 << 20, NULL, NULL, true, r);
+    store_release(s, r);
+    return r->status != GET_COLD;
+}
+
+/* Waits as a consumer does: after a start the floor has to be found first. */
+static struct get_result read_at(const char *topic, int64_t offset)
 {
     struct get_result r;
-    store_get(bare.b->store, store_queue(bare.b->store, str_from(topic), 0, true), 0, 32, 1 << 20, NULL, NULL, true,
-              &r);
-    store_release(bare.b->store, &r);
+    TURN_UNTIL(is_answered(topic, offset, &r));
     return r;
+}
+
+static struct get_result first_of(const char *topic)
+{
+    return read_at(topic, 0);
 }
 
 static void only_an_applied_time_counts(void **state)
@@ -149,23 +161,36 @@ static void the_log_waits_for_a_topic_in_the_trash(void **state)
 
 static void tiered_storage_takes_the_parts_over(void **state)
 {
-    char folder[FS_PATH_SIZE];
+    char folder[FS_PATH_SIZE], log_file[FS_PATH_SIZE], copy[FS_PATH_SIZE];
     struct tmpdir bucket;
+    tmpdir_make(&bucket);
     make_topic("Audit", "100", "100");
     put("Audit");
+    assert_int_equal(fs_path(log_file, "%s/commitlog/%020d", bare.dir.path, 0), 0);
+    assert_int_equal(fs_path(copy, "%s/copy", bucket.path), 0);
+    assert_int_equal(link(log_file, copy), 0);
     expire_log();
     bare_close();
-    tmpdir_make(&bucket);
     bare.conf.tieredStoreEnable = true;
     bare.conf.tieredStoreFilePath = strdup(bucket.path);
     bare.conf.tieredStoreGroupCommitTimeout = 10;
     bare_open();
-    assert_int_not_equal(first_of("Audit").gap.why, READ_EXPIRED);
+    assert_int_equal(first_of("Audit").count, MESSAGES);
     assert_int_equal(fs_path(folder, "%s/retained", bare.dir.path), 0);
     TURN_UNTIL(!fs_exists(fs_real(), folder));
     assert_false(fs_exists(fs_real(), folder));
     assert_int_equal(first_of("Audit").count, MESSAGES);
     restart();
+    assert_int_equal(first_of("Audit").count, MESSAGES);
+    /* A replica that still has the log file takes the parts for those of its own log, and so may delete the file. */
+    bare_close();
+    assert_int_equal(rename(copy, log_file), 0);
+    assert_int_equal(fs_path(folder, "%s/tier", bare.dir.path), 0);
+    assert_int_equal(fs_remove_tree(fs_real(), folder), 0);
+    bare_open();
+    assert_int_equal(store_log_begin(bare.b->store), 0);
+    TURN_UNTIL(has_expired(1));
+    assert_true(has_expired(1));
     assert_int_equal(first_of("Audit").count, MESSAGES);
     bare_stop();
     tmpdir_remove(&bucket);
@@ -188,14 +213,9 @@ static bool is_saved(void)
 /* Returns how many messages a consumer gets until there is a hole or the end. */
 static int64_t readable(const char *topic)
 {
-    struct get_result r = {0};
     int64_t n = 0;
-    do {
-        store_get(bare.b->store, store_queue(bare.b->store, str_from(topic), 0, true), n, 32, 1 << 20, NULL, NULL, true,
-                  &r);
-        store_release(bare.b->store, &r);
-        n += r.count;
-    } while (r.count);
+    for (uint32_t more; (more = read_at(topic, n).count) > 0;)
+        n += more;
     return n;
 }
 
