@@ -59,6 +59,12 @@ struct str backend_reading(const struct backend *be, struct str topic, struct st
     return be->broker ? str_from(be->conf->brokerName) : metadata_reading(be->metadata, topic, asked);
 }
 
+const struct group *backend_group_of(const struct backend *be, struct str topic, struct str group)
+{
+    const struct group *fetched = fetches_groups(be, topic) ? metadata_group(be->metadata, group) : NULL;
+    return fetched ? fetched : group_find(be->groups, group);
+}
+
 /* Builds a route with only this broker's queues, for a broker without a name server. */
 static int own_route(const struct backend *be, struct str topic, struct arena *a, struct topic_route *out,
                      struct err *err)

@@ -23,6 +23,14 @@ static inline bool is_own_group(const struct backend *be, struct str broker)
     return be->broker && str_eqz(broker, be->conf->brokerName);
 }
 
+/* Returns whether the settings of the groups that read a topic have to come from other brokers. */
+static inline bool fetches_groups(const struct backend *be, struct str topic)
+{
+    return be->broker == NULL || (topic_find(be->topics, topic) == NULL && has_name_servers(be));
+}
+/* Returns the settings of a group that reads the topic; NULL if there are none. In backend.c. */
+const struct group *backend_group_of(const struct backend *be, struct str topic, struct str group);
+
 /* ---- remote.c: requests of a service at another broker ---- */
 
 struct remote_call {

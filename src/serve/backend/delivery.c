@@ -2,6 +2,7 @@
 
 #include "broker/group/subscription_group.h"
 #include "message/unpack.h"
+#include "serve/backend/backend_int.h"
 
 #include <openssl/evp.h>
 #include <pthread.h>
@@ -75,7 +76,7 @@ static bool deliver_one(struct recipient *r, int32_t attempts, const struct pop_
 
 uint32_t delivery_each(struct recipient *r, const struct pop_result *result)
 {
-    const struct group *g = group_find(r->backend->groups, r->group);
+    const struct group *g = backend_group_of(r->backend, r->topic, r->group);
     int32_t attempts = g ? group_attempts(atomic_load(&g->retry_max_times)) : INT32_MAX;
     uint32_t taken = 0;
     for (const struct pop_found *q = result->found; q < result->found + result->found_count; q++) {

@@ -12,6 +12,7 @@
 #include "serve/backend/metadata_int.h"
 
 #include "base/need.h"
+#include "broker/group/subscription_group.h"
 #include "os/clock.h"
 #include "os/thread.h"
 
@@ -172,6 +173,11 @@ void metadata_renew(struct cluster_metadata *m, enum metadata_kind kind, struct 
         metadata_fetch(m, kind, name);
 }
 
+const struct group *metadata_group(const struct cluster_metadata *m, struct str group)
+{
+    return group_known(m->groups, group);
+}
+
 bool metadata_knows_group(struct cluster_metadata *m, struct str group, struct refusal *no)
 {
     pthread_rwlock_rdlock(&m->lock);
@@ -226,6 +232,7 @@ struct cluster_metadata *metadata_of_broker(const struct broker_conf *conf)
 {
     struct cluster_metadata *m = new_cache(conf->forwardTimeout);
     m->conf = conf;
+    m->groups = group_manager_new(NULL, NULL);
     return m;
 }
 
@@ -244,6 +251,8 @@ void metadata_free(struct cluster_metadata *m)
     pthread_mutex_destroy(&m->wanted_lock);
     for (int i = 0; i < METADATA_KINDS; i++)
         map_free(&m->entries[i], free_entry);
+    if (m->conf)
+        group_manager_free(m->groups);
     peers_free(m->peers);
     pthread_rwlock_destroy(&m->lock);
     free(m);

@@ -16,6 +16,7 @@ struct broker_conf;
 struct peers;
 struct cluster_metadata;
 struct topic_manager;
+struct group;
 struct group_manager;
 
 enum metadata_kind { METADATA_TOPIC, METADATA_GROUP, METADATA_USER, METADATA_KINDS };
@@ -35,6 +36,8 @@ bool metadata_ready(struct cluster_metadata *m, enum metadata_kind kind, struct 
 void metadata_renew(struct cluster_metadata *m, enum metadata_kind kind, struct str name);
 /* Fetches a topic, group or user, even if its cache entry is fresh. */
 void metadata_fetch(struct cluster_metadata *m, enum metadata_kind kind, struct str name);
+/* Returns the settings of a group as they were fetched; NULL if they were not. */
+const struct group *metadata_group(const struct cluster_metadata *m, struct str group);
 /* Returns false and sets *no if no broker has said yet which settings the group has, or that there is no such group. */
 bool metadata_knows_group(struct cluster_metadata *m, struct str group, struct refusal *no);
 /* Records that a broker did not answer: messages are sent to other brokers for a while, and all routes are fetched

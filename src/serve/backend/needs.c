@@ -57,10 +57,17 @@ static bool lacks_permission(struct request_needs *n)
                                               (n->group.len && !needs_allowed(&n->who, METADATA_GROUP, n->group)));
 }
 
+/* An acknowledgement does not depend on the settings. */
+static bool lacks_group(const struct request_needs *n)
+{
+    const struct backend *be = n->who.backend;
+    return n->group.len && n->broker.len == 0 && fetches_groups(be, n->topic) &&
+           !metadata_ready(be->metadata, METADATA_GROUP, n->group);
+}
+
 bool request_is_ready(struct request_needs *n)
 {
-    return !lacks_user(n) && !lacks_route(n) && !lacks_broker(n) && !lacks_permission(n) &&
-           (n->who.backend->broker || n->group.len == 0 || needs_ready(&n->who, METADATA_GROUP, n->group));
+    return !lacks_user(n) && !lacks_route(n) && !lacks_broker(n) && !lacks_permission(n) && !lacks_group(n);
 }
 
 void request_prepare(struct request_needs *n)
@@ -79,6 +86,6 @@ void request_prepare(struct request_needs *n)
         metadata_fetch(be->metadata, METADATA_TOPIC, n->topic);
     if (lacks_broker(n))
         (void)metadata_find_brokers(be->metadata, &err);
-    if (be->broker == NULL && n->group.len)
+    if (lacks_group(n))
         (void)needs_renew(&n->who, METADATA_GROUP, n->group);
 }

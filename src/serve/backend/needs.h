@@ -1,7 +1,7 @@
 /*
  * What a request needs from other servers before its handler runs, as that must not block on a loop. A frontend asks
  * needs_ready for each name, and if one is not, calls needs_renew on a worker. A proxy needs topics, groups and users; a broker
- * needs the routes of topics, for clients that know none.
+ * needs routes for clients that know none, and the groups that read a topic which it lacks.
  */
 #ifndef CROCKET_SERVE_BACKEND_NEEDS_H
 #define CROCKET_SERVE_BACKEND_NEEDS_H

@@ -132,9 +132,10 @@ static bool pop_remote(struct backend *be, struct net_loop *loop, const struct c
                        const struct pop_args *a, struct pop_op *op, struct refusal *no)
 {
     bool lite = a->client_id.len;
+    bool is_fetched = (be->broker == NULL || (c && c->knows_no_routes)) && fetches_groups(be, a->topic);
     /* A proxy does not fetch the settings of a group for a user who may not use it. */
     if (!consume_may(be->broker, c, MAY_SUB, a->topic, a->group, no) ||
-        !metadata_knows_group(be->metadata, a->group, no))
+        (is_fetched && !metadata_knows_group(be->metadata, a->group, no)))
         return false;
     const struct lite_pop_req lite_header = {
         .client_id = a->client_id,

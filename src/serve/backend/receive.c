@@ -325,7 +325,7 @@ void backend_receive(struct receive_op *r)
         end(r, &no);
         return;
     }
-    const struct group *g = group_find(be->groups, r->to.group);
+    const struct group *g = backend_group_of(be, r->to.topic, r->to.group);
     r->order |= g && atomic_load(&g->consume_orderly);
     r->until_ms = net_loop_now_ms(r->to.loop) + r->wait_ms;
     /* Not in turn: clients that alternate between topics would always begin at the same broker. */

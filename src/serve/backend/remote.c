@@ -35,6 +35,8 @@ const struct place *group_address(const struct backend *be, struct str broker, s
     const struct place *at = NULL;
     if (broker.len && memchr(broker.ptr, '/', broker.len) == NULL) /* a client must not name another region */
         (void)metadata_broker(be->metadata, broker, 0, &at);
+    if (at && place_is_avoided(at)) /* the group may have another master by now */
+        metadata_suspect_broker(be->metadata, broker);
     if (at == NULL)
         refuse(no, REFUSED_BROKER_NOT_EXIST, "no broker named '%.*s' is known", STR_ARG(broker));
     return at;

@@ -252,14 +252,10 @@ static void each_waiting_receive_gets_one_message(void **state)
 static void the_last_attempt_leads_to_a_dead_letter(void **state)
 {
     create("Dead", B, "1");
-    for (int i = A; i <= B; i++) {
-        struct client *c = remoting(i);
-        assert_int_equal(
-            client_ask(c, REQ_UPDATE_AND_CREATE_SUBSCRIPTIONGROUP,
-                       STR_LIT("{\"groupName\":\"cafe\",\"retryMaxTimes\":1,\"consumeMessageOrderly\":true}"), NULL),
-            RESP_SUCCESS);
-        client_free(c);
-    }
+    struct client *c = remoting(B); /* the others have to ask it for the settings */
+    struct str group = STR_LIT("{\"groupName\":\"cafe\",\"retryMaxTimes\":1,\"consumeMessageOrderly\":true}");
+    assert_int_equal(client_ask(c, REQ_UPDATE_AND_CREATE_SUBSCRIPTIONGROUP, group, NULL), RESP_SUCCESS);
+    client_free(c);
     create("%DLQ%cafe", B, "1");
     send_json(A, "Dead", "[{\"body\":\"first\"},{\"body\":\"second\"}]");
     static const struct {
