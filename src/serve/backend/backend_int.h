@@ -55,10 +55,10 @@ struct remote_call {
 
 /* Returns whether another broker has to serve the request with this code. */
 bool is_remote(struct backend *be, int32_t code);
-/* Returns whether a client without routes has sent a request that is for another replica group. */
+/* Returns whether a client without routes has sent a request that is for another replica group. A null name is of none. */
 static inline bool is_for_others(const struct backend *be, const struct caller *c, struct str broker)
 {
-    return c && c->knows_no_routes && !is_own_group(be, broker);
+    return c && c->knows_no_routes && !str_is_null(broker) && !is_own_group(be, broker);
 }
 /* Returns the master of a replica group; during a change of master the former one or a slave, which hold a request until they
  * can forward it. NULL with *no if the group is unknown. */

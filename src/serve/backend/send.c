@@ -6,6 +6,7 @@
 
 #include "base/javahash.h"
 #include "broker/send/send_busy.h"
+#include "broker/topic/queue_owner.h"
 
 /* A message on its way to another broker. */
 struct sending {
@@ -190,6 +191,16 @@ static bool send_unrouted(struct backend *be, struct net_loop *loop, const struc
     return backend_send(be, loop, c, a, op, no);
 }
 
+/* Such a broker passes messages on itself, and stores them if no other one can. */
+static bool drains(struct backend *be, struct net_loop *loop, struct str topic)
+{
+    struct topic *t = be->broker ? broker_loop_topic(local_loop(be, loop), topic) : NULL;
+    const struct owner_query query = {.use = USE_SEND, .queue = {.kind = QUEUE_OF_BROKER, .id = -1}};
+    struct queue_at at;
+    struct refusal no;
+    return t && !queue_owner(be->broker, t, &query, &at, &no) && no.owner == OWNER_ANY_OTHER;
+}
+
 bool backend_send_anywhere(struct backend *be, struct net_loop *loop, const struct caller *c, const struct send_args *a,
                            struct str key, struct send_op *op, struct refusal *no)
 {
@@ -209,7 +220,8 @@ bool backend_send_anywhere(struct backend *be, struct net_loop *loop, const stru
         return is_here && send_unrouted(be, loop, c, &there, key, op, no);
     }
     /* A slave with a fixed role forwards no sends. */
-    if (is_own_group(be, broker) && (!broker_is_slave(be->broker) || is_remote(be, REQ_SEND_MESSAGE_V2)))
+    if ((is_own_group(be, broker) || (key.len == 0 && drains(be, loop, a->topic))) &&
+        (!broker_is_slave(be->broker) || is_remote(be, REQ_SEND_MESSAGE_V2)))
         return backend_send(be, loop, c, &there, op, no);
     const struct place *to = group_address(be, broker, no);
     struct sending *s = to ? new_sending(be, broker, c, &there, op, no) : NULL;
