@@ -36,6 +36,10 @@ void quota_set_user(struct net_conn *c, struct str name);
 /* Returns whether to refuse the request that has just arrived. err says which quota was exceeded, by whom, and what to
  * do. */
 bool quota_refuses(const struct net_conn *c, struct err *err);
+/* The same for a client that may never read from this connection again, so that a pause would not slow it down: it is
+ * refused if its address or user is further above the limit than a pause makes up for. Call it after quota_set_user; the
+ * user then also pays for the first parts of a long request. */
+bool quota_refuses_at_once(struct net_conn *c, struct err *err);
 
 /* ---- the rate limit itself (generic cell rate algorithm), for other purposes ---- */
 

@@ -36,9 +36,9 @@ static struct quota_account *account_of(struct net_conn *c, int whose)
     return *shared ? &(*shared)->account : NULL;
 }
 
-/* Adds the connection's usage to its accounts. Returns the ms until all are back under their limits, and stores which
- * limit takes longest. */
-static int64_t charge_accounts(struct net_conn *c)
+/* Adds usage to the connection's accounts. Returns the ms until all are back under their limits, and stores which limit
+ * takes longest. */
+static int64_t add_usage(struct net_conn *c, const int64_t *usage)
 {
     int64_t longest = 0;
     for (int i = 0; i < QUOTA_KINDS * QUOTA_UNITS; i++) {
@@ -47,7 +47,7 @@ static int64_t charge_accounts(struct net_conn *c)
         struct quota_account *a = limit > 0 ? account_of(c, w) : NULL;
         if (a == NULL)
             continue;
-        int64_t used = c->quota.used[u] > 0 ? c->quota.used[u] : 0;
+        int64_t used = usage[u] > 0 ? usage[u] : 0;
         int64_t wait = quota_use(a, (enum quota_unit)u, used, limit, now_ns(c));
         if (wait <= longest)
             continue;
@@ -55,9 +55,17 @@ static int64_t charge_accounts(struct net_conn *c)
         c->quota.whose = (uint8_t)w;
         c->quota.unit = (uint8_t)u;
     }
+    return (longest + MS_NS - 1) / MS_NS;
+}
+
+static int64_t charge_accounts(struct net_conn *c)
+{
+    int64_t ms = add_usage(c, c->quota.used);
+    if (c->quota.shared[QUOTA_USER] == NULL && c->quota.used[QUOTA_BYTES] > 0)
+        c->quota.unclaimed += c->quota.used[QUOTA_BYTES];
     for (int u = 0; u < QUOTA_UNITS; u++)
         c->quota.used[u] = c->quota.used[u] < 0 ? c->quota.used[u] : 0;
-    return (longest + MS_NS - 1) / MS_NS;
+    return ms;
 }
 
 static void pause_reading(struct net_conn *c, int64_t ms)
@@ -147,6 +155,21 @@ void quota_set_user(struct net_conn *c, struct str name)
         return;
     quota_give(c->protocol->quotas, *user);
     *user = name.len ? quota_take(c->protocol->quotas, QUOTA_USER, name, now_ns(c)) : NULL;
+}
+
+bool quota_refuses_at_once(struct net_conn *c, struct err *err)
+{
+    static const int64_t nothing[QUOTA_UNITS];
+    net_assert_on_loop(c->loop);
+    if (!has_quotas(c))
+        return false;
+    c->quota.refused |= add_usage(c, nothing) > WAIT_MS;
+    c->quota.unsent = (int64_t)net_conn_unsent(c);
+    int64_t limit = quotas_a_second(c->protocol->quotas, QUOTA_USER, QUOTA_BYTES);
+    if (!c->quota.refused && limit > 0 && c->quota.shared[QUOTA_USER])
+        (void)quota_use(account_of(c, QUOTA_USER), QUOTA_BYTES, c->quota.unclaimed, limit, now_ns(c));
+    c->quota.unclaimed = 0;
+    return quota_refuses(c, err);
 }
 
 bool quota_refuses(const struct net_conn *c, struct err *err)

@@ -21,6 +21,7 @@ struct quota_shared {
 /* Quota state of a connection. */
 struct quota_conn {
     int64_t used[QUOTA_UNITS]; /* usage since the accounts were last charged */
+    int64_t unclaimed;         /* bytes that were charged before it had a user */
     struct quota_account own;
     struct quota_shared *shared[QUOTA_KINDS]; /* accounts of its address and its user; NULL: none yet */
     struct net_timer wait;                    /* end of the pause in reading */

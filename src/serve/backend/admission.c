@@ -74,6 +74,13 @@ static enum admitted log_in(struct backend *be, struct admission *a, struct refu
                                                                                                : ADMIT_REFUSED;
 }
 
+static bool is_over_quota_at_once(const struct backend *be, const struct admission *a, struct refusal *no)
+{
+    struct err err;
+    return a->conn && be->broker && rows[a->operation].quota && quota_refuses_at_once(a->conn, &err) &&
+           !refuse(no, REFUSED_SYSTEM_BUSY, "%s", err.text);
+}
+
 enum admitted admit(struct backend *be, struct admission *a, struct refusal *no)
 {
     enum admitted result = a->load_is_admitted ? ADMITTED : admit_load(be, a, no);
@@ -83,6 +90,8 @@ enum admitted admit(struct backend *be, struct admission *a, struct refusal *no)
         a->user = access_guest(be->access);
     else if ((result = log_in(be, a, no)) != ADMITTED)
         return result;
+    if (a->reconnects && is_over_quota_at_once(be, a, no))
+        return ADMIT_OVER_QUOTA;
     /* After the login, because an unknown sender must not even learn that queues are being rebuilt. */
     bool may = !rows[a->operation].whole_queues || be->broker == NULL || broker_whole_queues(be->broker, no) ||
                backend_goes_to_master(be, a->row ? a->row->forwarded : rows[a->operation].forwarded);

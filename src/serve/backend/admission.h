@@ -31,6 +31,7 @@ struct admission {
     struct net_conn *conn; /* NULL on a worker */
     const struct net_address *peer;
     bool load_is_admitted;          /* admit_load was called before */
+    bool reconnects;                /* the client may open a connection for each request */
     const struct access_user *user; /* result, also of a refusal after the login; the caller releases it */
 };
 

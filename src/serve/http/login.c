@@ -91,7 +91,8 @@ static const struct access_user *login(struct admission *a, struct access *users
         refuse(no, REFUSED_NO_PERMISSION, "a signed request needs a Date within 15 minutes of the server's time");
     } else if (str_is_null(given.secret)) {
         if ((user = access_login(users, &proof, no)) == NULL && str_is_null(given.name))
-            refuse(no, REFUSED_NO_PERMISSION, "this server has users: send credentials, as with curl -u USER:SECRET");
+            refuse(no, REFUSED_NO_PERMISSION,
+                   "username cannot be null: this server has users, so send credentials, as with curl -u USER:SECRET");
     } else if (!c->request.encrypted && !trusted_has(&c->face->balancers, a->peer)) {
         refuse(no, REFUSED_NO_PERMISSION, "Basic authentication shows the secret to the network: use https");
         call_refused(c, no);
@@ -114,7 +115,8 @@ bool call_admit(struct port_call *c, struct net_conn *conn)
     static const struct admission_ops ops = {login, find_sender};
     enum http_action action = c->route->action;
     enum operation operation = action == HTTP_SEND ? OP_SEND : action == HTTP_RECEIVE ? OP_POP : OP_CONSUMER_STATE;
-    struct admission a = {&ops, c, action_name(action), operation, NULL, c->exchange.conn, conn, &c->request.from};
+    struct admission a = {
+        &ops, c, action_name(action), operation, NULL, c->exchange.conn, conn, &c->request.from, .reconnects = true};
     struct refusal no;
     enum admitted result = admit(c->face->backend, &a, &no);
     c->needs.who.user = a.user;
