@@ -32,6 +32,7 @@ struct pop_args {
     int32_t max_count;
     int64_t invisible_ms; /* time in which the consumer has to acknowledge the messages */
     int32_t init_mode;    /* where a new group begins: POP_FROM_MIN or POP_FROM_MAX */
+    bool unless_pulled;   /* refuse if the group has consumers that pull */
     struct str client_id; /* for lite topics: id of the client, whose subscriptions say which lite topics to pop */
 };
 

@@ -161,6 +161,7 @@ static bool pop_remote(struct backend *be, struct net_loop *loop, const struct c
         .exp = a->expression.len ? a->expression : STR_LIT("*"),
         .order = a->order,
         .attempt_id = a->attempt,
+        .unless_pulled = a->unless_pulled ? STR_LIT("true") : STR_NULL,
     };
     const struct remote_call call = {
         .broker = broker_name,

@@ -91,6 +91,7 @@ static struct pop_args args_of(const struct receive_op *r, int64_t poll_ms)
         .max_count = r->max_count,
         .invisible_ms = r->invisible_ms,
         .init_mode = POP_FROM_MAX,
+        .unless_pulled = true,
     };
 }
 
@@ -307,6 +308,8 @@ static void popped(struct broker_loop *bl, struct pop_op *op, const struct pop_r
         note_failure(r, result->refusal);
     if (is_stopping() || (found && delivery_each(&r->to, result)) || !r->to.waits(&r->to))
         end(r, NULL);
+    else if (failed && result->refusal->code == REFUSED_ILLEGAL_OPERATION) /* other brokers may not know it yet */
+        end(r, result->refusal);
     else if (b == NULL && failed && ++r->failed == r->broker_count)
         end(r, r->refusal ? r->refusal : result->refusal);
     else if (r->asked < r->broker_count)

@@ -275,6 +275,42 @@ static void the_last_attempt_leads_to_a_dead_letter(void **state)
     assert_true(str_eqz(json_str(receive(A, "%25DLQ%25cafe", "h"), "body"), "first"));
 }
 
+static void expect_conflict(const char *group)
+{
+    for (int i = A; i <= PROXY; i++) {
+        ask(i, 409, TEXT("POST /topics/Pulled/messages/receive?consumer=%s&wait=30", group), "", "");
+        expect_text("setConsumeMode");
+    }
+}
+
+/* Its consumers begin at the offset that a receive moves, and do not read the retries of pops. */
+static void a_group_that_pulls_keeps_its_messages(void **state)
+{
+    struct client *c = remoting(B);
+    create("Pulled", B, "1");
+    send_json(B, "Pulled", "{\"body\":\"unread\"}");
+    assert_int_equal(ASK(c, REQ_PULL_MESSAGE, "consumerGroup", "now", "topic", "Pulled", "queueId", "0", "queueOffset",
+                         "0", "maxMsgNums", "1", "sysFlag", "5", "commitOffset", "0", "subscription", "*"),
+                     RESP_SUCCESS);
+    expect_conflict("now");
+    assert_int_equal(ASK(c, REQ_QUERY_CONSUMER_OFFSET, "consumerGroup", "now", "topic", "Pulled", "queueId", "0"),
+                     RESP_SUCCESS);
+    assert_true(str_eqz(rem_ext(&c->answer, "offset"), "0"));
+
+    /* What is left of a push consumer after the broker's restart. */
+    create("%RETRY%before", B, "1");
+    assert_non_null(receive(B, "Pulled", "before"));
+    assert_int_equal(ASK(c, REQ_UPDATE_CONSUMER_OFFSET, "consumerGroup", "before", "topic", "%RETRY%before", "queueId",
+                         "0", "commitOffset", "0"),
+                     RESP_SUCCESS);
+    expect_conflict("before");
+
+    struct str mode = STR_LIT("{\"topic\":\"Pulled\",\"consumerGroup\":\"now\",\"mode\":\"POP\"}");
+    assert_int_equal(client_ask(c, REQ_SET_MESSAGE_REQUEST_MODE, mode, NULL), RESP_SUCCESS);
+    assert_true(str_eqz(json_str(receive(A, "Pulled", "now"), "body"), "unread"));
+    client_free(c);
+}
+
 static void xml_says_what_it_has_encoded(void **state)
 {
     static const char packed[] = "\x78\x9c\x2b\x48\x4c\xce\x4e\x4d\x01\x00\x08\x86\x02\x69"; /* "packed" by zlib */
@@ -439,6 +475,7 @@ int main(void)
         cmocka_unit_test(a_receive_takes_no_more_than_it_returns),
         cmocka_unit_test(each_waiting_receive_gets_one_message),
         cmocka_unit_test(the_last_attempt_leads_to_a_dead_letter),
+        cmocka_unit_test(a_group_that_pulls_keeps_its_messages),
         cmocka_unit_test(xml_says_what_it_has_encoded),
         cmocka_unit_test(large_bodies_pass_the_workers),
         cmocka_unit_test(bad_requests_and_web_pages_change_nothing),

@@ -170,6 +170,7 @@ static void handle_pop(struct rem_request *rq, const void *header)
         .max_count = h->max_msg_nums,
         .invisible_ms = h->invisible_time,
         .init_mode = h->init_mode,
+        .unless_pulled = str_eqz(h->unless_pulled, "true"),
     };
     start_pop(rq, &face, pop_start, &args);
 }
