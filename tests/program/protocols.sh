@@ -1,5 +1,5 @@
 #!/bin/sh
-# In each condition of a cluster, a request has the same outcome, audit line and metric in Remoting and gRPC, at a broker and through a proxy.
+# In each condition of a cluster, a request has the same outcome, audit line and metric in Remoting, gRPC and HTTP, at a broker and through a proxy.
 # usage: protocols.sh CROCKET      ONLY=TEXT: just the conditions with this in their names
 set -u
 command -v python3 >/dev/null || { echo 'left out: no python3'; exit 0; }

@@ -5,7 +5,7 @@ import time
 from collections import Counter
 
 from . import codes
-from .clients import BALLAST, CLIENT_HOST, PROXIED_GRPC, Refused
+from .clients import BALLAST, CLIENT_HOST, SERVED_BY_PROXY, Refused
 from .servers import Cluster
 
 
@@ -17,7 +17,7 @@ class Cell:
     def __init__(self, condition, operation, outcome):
         self.condition, self.operation, self.outcome = condition, operation, outcome
         self.cluster, self.client, self.faults = operation.cluster, operation.client, []
-        self.refused_by_proxy = condition.refused_by_proxy and operation.protocol == PROXIED_GRPC
+        self.refused_by_proxy = condition.refused_by_proxy and operation.protocol in SERVED_BY_PROXY
 
     def __str__(self):
         return f"{label(type(self.operation).__name__).replace('_', ' ')}, {self.operation.protocol}"

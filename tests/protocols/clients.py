@@ -11,11 +11,11 @@ import time
 import uuid
 from typing import NamedTuple
 
-from harness.protocols import frames, grpc, http2, now_ms
+from harness.protocols import frames, grpc, http2, http_api, now_ms
 from harness.protocols.grpc import duration
 from harness.protocols.http2 import field
 from harness.protocols.remoting import COMMITS, HALF, PROPERTIES
-from tenants.clients import PATIENCE_S, digest
+from tenants.clients import PATIENCE_S, digest, secret_of
 
 from . import codes
 
@@ -29,7 +29,7 @@ class Keys(NamedTuple):
     secret_of: str
 
 
-SHOP, BANK, GUEST, ADMIN = (Keys(name, name) for name in ("shop", "bank", "guest", "admin"))
+SHOP, GUEST, ADMIN = (Keys(name, name) for name in ("shop", "guest", "admin"))
 
 
 class Response(NamedTuple):
@@ -83,7 +83,8 @@ class Client:
 
     def close(self):
         while self.connections:
-            self.connections.popitem()[1].socket.close()
+            connection = self.connections.popitem()[1]
+            getattr(connection, "socket", connection).close()
 
     def server(self, broker):
         return self.cluster.servers["proxy" if self.proxied else broker]
@@ -299,6 +300,55 @@ class Grpc(Client):
         return field(self.call(codes.PULL, {1: {2: self.topic}, 2: self.queue(), 3: 0, 4: 1})[1], 2, 4).decode()
 
 
+class Http(Client, http_api.Calls):
+    name = "http"
+
+    @staticmethod
+    def code_of(cause):
+        return cause.http
+
+    def connection(self, number):
+        key = self.server(self.broker), number
+        if key not in self.connections:
+            self.connections[key] = http_api.Connection(key[0].http, PATIENCE_S, CLIENT_HOST)
+            self.connections[key].call("POST", "/")  # the server has accepted it
+        self.connections[key].keys = (self.keys.user, secret_of(self.keys.secret_of)) if self.keys.user else None
+        return self.connections[key]
+
+    def call(self, method, path, body=None):
+        """A connection has one request at a time. So a burst has many, and the broker is suspended until they all wait."""
+        request = {"DELETE": codes.ACK, "PATCH": codes.CHANGE_INVISIBLE}.get(method, codes.SEND if body else codes.POP)
+        calls = [(codes.SEND, "POST", http_api.target(BALLAST), {"body": "x"})] * self.burst + [(request, method, path, body)]
+        connections = [self.connection(number) for number in reversed(range(len(calls)))]
+        with self.cluster.servers["first"].suspended() if self.burst else contextlib.nullcontext():
+            for connection, (_, *call) in zip(connections, calls):
+                connection.begin(*call)
+        answers = [connection.response() for connection in connections]
+        results = [(200, "") if answer.status < 300 else (answer.status, answer.error()[1]) for answer in answers]
+        self.note([Response(call[0], self.broker, *result) for call, result in zip(calls, results)])
+        return answers[-1]
+
+    def find_route(self):
+        """Lets the server fetch it."""
+        self.take(self.topic, BALLAST)
+
+    def send(self, body, topic=None, order=None):
+        self.post(topic or self.topic, {"body": body, "shardingKey": order})
+
+    def pop(self, ordered=False):
+        """The group's settings say whether it is ordered."""
+        while messages := self.take(self.topic, self.topic, invisible=INVISIBLE_MS // 1000):
+            if messages[0]["body"] != "x":  # it also gets those that a condition has sent to other brokers
+                return messages[0]["body"], messages[0]["handle"]
+        raise AssertionError("no message comes")
+
+    def acknowledge(self, popped):
+        super().acknowledge(self.topic, self.topic, popped)
+
+    def change_invisible(self, popped, ms):
+        self.hide(self.topic, self.topic, popped, ms // 1000)
+
+
 class Protocol(NamedTuple):
     client: type
     proxied: bool
@@ -307,4 +357,8 @@ class Protocol(NamedTuple):
         return f"{self.client.name} {'through the proxy' if self.proxied else 'at the broker'}"
 
 
-PROTOCOLS = REMOTING, GRPC, PROXIED_REMOTING, PROXIED_GRPC = [Protocol(c, proxied) for proxied in (False, True) for c in (Remoting, Grpc)]
+PROTOCOLS = [Protocol(client, proxied) for proxied in (False, True) for client in (Remoting, Grpc, Http)]
+REMOTING, GRPC, HTTP, PROXIED_REMOTING, PROXIED_GRPC, PROXIED_HTTP = PROTOCOLS
+ALL_BUT_HTTP = [protocol for protocol in PROTOCOLS if protocol.client is not Http]
+SERVED_BY_PROXY = PROXIED_GRPC, PROXIED_HTTP  # it passes on the requests of Remoting as they are
+BANKS = {protocol: Keys(f"bank-{number}", f"bank-{number}") for number, protocol in enumerate(PROTOCOLS)}  # each has its own quota

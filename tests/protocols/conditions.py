@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from harness.protocols import frames
 from tenants.servers import USERS
 
-from .clients import BALLAST, GUEST, PROXIED_GRPC, SHOP, Keys, Refused
+from .clients import BALLAST, GUEST, SERVED_BY_PROXY, SHOP, Keys, Refused
 from .operations import ReadOffset, SendBurst
 from .servers import ALL_GROUPS, ALL_OFFSETS, ALL_TOPICS, until
 
@@ -20,7 +20,7 @@ class Condition:
     """One healthy broker."""
 
     home = "first"  # the broker on which topics are created
-    refused_by_proxy = False  # a proxy checks the logins of gRPC calls itself, and some permissions
+    refused_by_proxy = False  # a proxy checks the logins of gRPC and HTTP itself, and some permissions
 
     def __init__(self, cluster):
         self.cluster, self.servers = cluster, cluster.servers
@@ -189,8 +189,8 @@ class OverQuota(Condition):
         self.set_quota(1)
         # A connection is paused after its first request, and refused from then on. SDKs share those of the proxy.
         of_shop = [one for one in operations if one.client.keys == SHOP]
-        clients = [one.client for one in of_shop if one.protocol != PROXIED_GRPC]
-        clients += [one.client for one in of_shop if one.protocol == PROXIED_GRPC][:1]
+        clients = [one.client for one in of_shop if one.protocol not in SERVED_BY_PROXY]
+        clients += [one.client for one in of_shop if one.protocol in SERVED_BY_PROXY][:1]
         with ThreadPoolExecutor(len(clients)) as threads:
             list(threads.map(lambda client: is_served(lambda: client.send("x" * 10000, BALLAST)), clients))
 

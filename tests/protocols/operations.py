@@ -5,7 +5,7 @@ import contextlib
 from harness.protocols import now_ms
 from harness.protocols.remoting import COMMIT, POP, POP_LITE
 
-from .clients import BALLAST, BANK, LITE_TOPIC, PROTOCOLS, PROXIED_GRPC, PROXIED_REMOTING, Refused
+from .clients import ALL_BUT_HTTP, BALLAST, BANKS, LITE_TOPIC, PROTOCOLS, PROXIED_GRPC, PROXIED_REMOTING, Refused
 
 HOUR_MS, CHANGED_MS = 3600000, 777000
 DUE_QUEUE = 65535
@@ -51,7 +51,7 @@ class Send(Operation):
 
 class SendOfAnotherUser(Send):
     def prepare(self):
-        self.client.keys = BANK
+        self.client.keys = BANKS[self.protocol]
 
 
 class SendBurst(Operation):
@@ -92,6 +92,7 @@ class SendInOrder(Operation):
 
 
 class Commit(Operation):
+    protocols = ALL_BUT_HTTP
     message_type = "TRANSACTION"
     is_seen_at = Operation.has_message
 
@@ -118,6 +119,7 @@ class HalfAndCommit(Commit):
 
 
 class Recall(Operation):
+    protocols = ALL_BUT_HTTP
     message_type = "DELAY"
 
     def prepare(self):
@@ -192,6 +194,8 @@ class ChangeInvisible(Ack):
 
 
 class DeadLetter(Ack):
+    protocols = ALL_BUT_HTTP  # its clients cannot ask for one
+
     def act(self):
         self.client.dead_letter(self.popped)
 
@@ -200,7 +204,7 @@ class DeadLetter(Ack):
 
 
 class LiteSubscribe(Operation):
-    protocols = [protocol for protocol in PROTOCOLS if protocol != PROXIED_REMOTING]  # lite topics belong to the SDKs
+    protocols = [protocol for protocol in ALL_BUT_HTTP if protocol != PROXIED_REMOTING]  # lite topics belong to the SDKs
     message_type = "LITE"
 
     def prepare(self):
@@ -227,7 +231,7 @@ class LitePop(LiteSubscribe):
 
 
 class Pull(Operation):
-    protocols = [protocol for protocol in PROTOCOLS if protocol != PROXIED_GRPC]  # docs/grpc.md: not through a proxy
+    protocols = [protocol for protocol in ALL_BUT_HTTP if protocol != PROXIED_GRPC]  # docs/grpc.md: not through a proxy
 
     def prepare(self):
         self.home.send(self.topic, self.body)

@@ -18,7 +18,7 @@ from tenants.clients import secret_of
 from tenants.servers import USERS
 from tenants.tenant import CREATE_ACL, CREATE_GROUP, CREATE_TOPIC, CREATE_USER, encoded
 
-from .clients import ADMIN, BALLAST, CLIENT_HOST, Connection, Remoting
+from .clients import ADMIN, BALLAST, BANKS, CLIENT_HOST, Connection, Remoting
 
 PATIENCE_S, OPERATOR_HOST = 120, "127.0.0.9"
 ALL_TOPICS, SET_KEY, MAX_OFFSET, ALL_OFFSETS, ALL_GROUPS, TOPIC_CONFIG = 21, 25, 30, 43, 201, 351
@@ -51,6 +51,8 @@ class Server:
         self.command, self.keys = [*command, "--listen", "127.0.0.1", "--port-offset", str(offset)], keys
         self.broker_name = keys.get("brokerName")
         self.remoting, self.grpc = (f"127.0.0.1:{port + offset}" for port in (10911 if self.broker_name else 8080, 8081))
+        self.http = f"127.0.0.1:{8085 + offset}"
+        self.keys |= dict(httpPort=8085) if self.broker_name or "proxy" in command else {}
         self.start()
 
     def start(self, **keys):
@@ -100,7 +102,7 @@ class Server:
     def put_users(self):
         """Permissions hold only for the clients' address, so a broker that sees that of a server refuses the request."""
         everything = "Topic:*", "Group:*"
-        for user, resources in ("shop", everything), ("bank", everything), ("guest", ["Topic:guests"]):
+        for user, resources in ("shop", everything), *((bank.user, everything) for bank in BANKS.values()), ("guest", ["Topic:guests"]):
             entries = [dict(resource=resource, actions=["All"], decision="Allow", sourceIps=[CLIENT_HOST]) for resource in resources]
             self.ask(CREATE_USER, dict(username=user), encoded(dict(username=user, password=secret_of(user))))
             self.ask(CREATE_ACL, dict(subject=f"User:{user}"), encoded(dict(subject=f"User:{user}", policies=[dict(entries=entries)])))

@@ -9,7 +9,7 @@ from typing import NamedTuple
 from . import codes
 from . import conditions as c
 from . import operations as o
-from .clients import GRPC, PROTOCOLS, PROXIED_REMOTING, REMOTING
+from .clients import GRPC, HTTP, PROTOCOLS, PROXIED_REMOTING, REMOTING
 
 
 class Outcome(NamedTuple):
@@ -48,7 +48,7 @@ ACKS = o.Ack, o.OrderedAck, o.ChangeInvisible, o.DeadLetter
 OFFSETS = o.CommitOffset, o.ReadOffset
 ALL_BUT_PULL = *SENDS, *ENDS, *POPS, *ACKS, o.LiteSubscribe, *OFFSETS
 ALL = *ALL_BUT_PULL, o.Pull
-AT_BROKER = [REMOTING, GRPC]  # a proxy chooses the master itself
+AT_BROKER = [REMOTING, GRPC, HTTP]  # a proxy chooses the master itself
 
 TABLE = {
     # docs/limits.md

@@ -4,6 +4,7 @@ import sys
 
 from . import cases, tables
 from .clients import Remoting
+from .http_port import sweep_http
 from .judge import Judge
 from .servers import CONSOLE, PORTS, Servers
 from .sweep import Sweep
@@ -22,6 +23,7 @@ def test(servers):
         judge.after(case.__name__.replace("_", " "), shop.connection)
     shop.connection.close()  # nobody would answer the broker's requests to it
     sweep = Sweep(shop, bank, judge)
+    sweep_http(sweep)
     for place, (remoting, grpc, admin_service) in PORTS.items():
         sweep.remoting(place, remoting)
         sweep.grpc(place, grpc, "grpc")

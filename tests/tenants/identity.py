@@ -14,10 +14,11 @@ from unittest import mock
 from harness.machines import until
 from harness.protocols import frames, is_readable
 from harness.protocols.http2 import field
+from harness.protocols.http_api import Connection, target
 
 from .checks import add_user, allow, run_checks, send_fields, wait_until_ready
 from .clients import Console, Grpc, Remoting, secret_of
-from .servers import BROKER, CONSOLE, NAMES, PORTS, USERS, Servers
+from .servers import BROKER, CONSOLE, HTTP_PORTS, NAMES, PORTS, USERS, Servers
 
 NEAR, FAR, GUESSER, PROMETHEUS = (f"198.51.100.{n}" for n in (7, 8, 9, 10))
 NO_PERMISSION, OK, UNAUTHORIZED = 16, 20000, 40100
@@ -84,6 +85,11 @@ def the_address_of_the_client_counts_everywhere(servers):
             assert status(Grpc(PROXY[1], "near").call("SendMessage", message)) == (OK if allowed else UNAUTHORIZED), address
             answer = Console(CONSOLE, "near").call("/api/message/send", True, {"topic": "orders", "body": "x"})
             assert answer[0] == (200 if allowed else 403), (address, answer)
+        for port in HTTP_PORTS.values():
+            client = Connection(f"127.0.0.1:{port}", 60, address, ("near", secret_of("near")))
+            for path, body in (target("orders"), {"body": "x"}), (target("orders", "/receive", consumer="shop"), None):
+                answer = client.call("POST", path, body, {"X-Forwarded-For": NEAR})
+                assert answer.status in ((200, 201) if allowed else (403,)), (address, port, answer)
 
 
 def a_client_cannot_name_another_address(servers):

@@ -11,6 +11,7 @@ from .clients import secret_of
 NAMES, CONTROLLER, CONSOLE = "127.0.0.1:9876", "127.0.0.1:9878", 8080
 # The ports of each server, for Remoting, gRPC and the Admin service.
 PORTS = {"slave": (10911, 8081, 8082), "master": (10921, 8091, 8092), "proxy": (8180, 8181, 8182)}
+HTTP_PORTS = {"slave": 8083, "master": 8093, "proxy": 8183}
 START_S = 120
 
 USERS = {
@@ -54,7 +55,7 @@ class Servers:
 
     def broker(self, name, command):
         remoting, grpc, admin = PORTS[name]
-        ports = f"--advertise 127.0.0.1 --broker-port {remoting} --grpc-port {grpc}"
+        ports = f"--advertise 127.0.0.1 --broker-port {remoting} --grpc-port {grpc} --http-port {HTTP_PORTS[name]}"
         self.spawn(name, f"{command} --data {name} {ports}", USERS | GRPC | BROKER | {"adminGrpcPort": admin})
 
     def wait_for(self, master, replicas):
@@ -76,7 +77,7 @@ class Servers:
 
     def start_proxy(self):
         remoting, grpc, admin = PORTS["proxy"]
-        command = f"proxy -n {NAMES} --listen 127.0.0.1 --remoting-port {remoting} --grpc-port {grpc}"
+        command = f"proxy -n {NAMES} --listen 127.0.0.1 --remoting-port {remoting} --grpc-port {grpc} --http-port {HTTP_PORTS['proxy']}"
         self.spawn("proxy", command, GRPC | {"adminGrpcPort": admin}, self.environment("inner"))
         until(lambda: self.check() or "\nready" in "\n" + self.log("proxy"), START_S, "the proxy starts")
 
