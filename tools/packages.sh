@@ -27,6 +27,7 @@ jdk|cmd:javac|openjdk-17-jdk-headless|java-17-openjdk-devel|openjdk17-jdk|jdk17-
 maven|cmd:mvn|maven|maven|maven|maven
 go|cmd:go|golang-go|golang|go|go
 python|cmd:python3 py:ensurepip|python3-venv|python3|python3|python
+pyyaml|py:yaml|python3-yaml|python3-pyyaml|py3-yaml|python-yaml
 curl|cmd:curl|curl|curl|curl|curl
 git|cmd:git|git|git|git|git
 node|cmd:node cmd:npm|nodejs npm|nodejs npm|nodejs npm|nodejs npm

@@ -5,7 +5,7 @@
 test_unit() {
     preset=$1
     shift
-    need python ip
+    need python pyyaml ip
     if [ $# -gt 0 ]; then
         unit_named "$@"
         return
