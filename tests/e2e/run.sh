@@ -14,6 +14,7 @@
 #   dashboard the Admin service, as dashboards ask it; no release of RocketMQ has it yet
 #   proxy     the SDKs through Crocket's proxy, to brokers of Crocket and of Java
 #   gateway   the SDKs through nginx with TLS, by the configuration in the manual
+#   http      the HTTP port: curl, the HTTP SDKs of the clouds for Python, Node and Java, and a browser
 #   metrics   what monitoring gets, compared with RocketMQ's exporter and with what clients counted
 #   console   what the pages of the console ask and show
 #   history   a night of a cluster, as its consoles tell it in the morning
