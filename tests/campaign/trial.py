@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 
 from harness.cluster import HERE, Cluster, until
 from harness.isolation import Aborted, isolated
-from harness.protocols import FAILURES, libraries, patiently
+from harness.protocols import FAILURES, http_api, libraries, patiently
 from harness.protocols.grpc import Grpc
 from harness.protocols.remoting import Remoting
 
@@ -27,7 +27,8 @@ AGREE_S = 30
 MEANWHILE_S, MEANWHILE_MOST = 0.5, 60  # crocket where shows 64 messages of a key
 AT_THE_END = "at the end"
 AT_ONCE = 12
-PROXY_GRPC, PROXY_REMOTING = f"{HERE}:8081", f"{HERE}:8080"
+PROXY_GRPC, PROXY_REMOTING, PROXY_HTTP = f"{HERE}:8081", f"{HERE}:8080", f"{HERE}:{http_api.PORT}"
+WITH_HTTP = f"httpPort={http_api.PORT}"
 KINDS, OPERATIONS = modules_of(kinds), modules_of(operations)
 
 
@@ -53,7 +54,8 @@ class Trial:
         operations, self.pauses = [OPERATIONS[name].Row() for name, _ in steps], [seconds for _, seconds in steps]
         self.options, self.folder, self.topology, self.operations = options, folder, topology, operations
         extra = tuple(setting.format(folder) for operation in operations for setting in operation.settings)
-        self.cluster = Cluster(options.crocket, options.clock, folder, topology.setup._replace(settings=SETTINGS + extra))
+        setup = topology.setup._replace(settings=SETTINGS + extra, new_settings=(WITH_HTTP,))
+        self.cluster = Cluster(options.crocket, options.clock, folder, setup)
         self.cluster.environment["TMPDIR"] = folder
         os.dup2(os.open(f"{folder}/clients.log", os.O_WRONLY | os.O_CREAT | os.O_APPEND), sys.stderr.fileno())  # libcrocket logs there
         sys.path.insert(0, self.cluster.python_package())
@@ -88,7 +90,13 @@ class Trial:
 
     # ---- the run ----
 
+    def http_servers(self):
+        """The previous release lacks the port: while all machines run it, clients use the proxy."""
+        return [f"{machine.address}:{http_api.PORT}" for machine in self.servers() if machine.is_new()] or [PROXY_HTTP]
+
     def client(self, protocol, kind):
+        if protocol in kinds.HTTP:
+            return http_api.Http(self.http_servers if protocol == "http" else lambda: [PROXY_HTTP])
         if protocol in libraries.LIBRARIES:
             if protocol not in self.applications:
                 endpoints = ";".join(f"{machine.address}:8081" for machine in self.servers() + self.standbys)
@@ -112,6 +120,7 @@ class Trial:
                 machine.start()
         self.wait_until_whole()
         command = ["proxy", "-n", self.cluster.name_servers, "--listen", HERE, "--set", "grpcClientConsumerMinLongPollingTimeoutMillis=10"]
+        command += ["--set", WITH_HTTP]
         with open(os.path.join(self.folder, "proxy.log"), "wb") as log:
             subprocess.Popen([self.options.crocket, *command], stdout=log, stderr=log, cwd=self.folder)
 

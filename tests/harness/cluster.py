@@ -59,6 +59,7 @@ class Setup(NamedTuple):
     ] = {}  # number of each machine: its command, such as "broker --set brokerRole=SLAVE"; none: three machines with --peers
     spare: tuple[int, ...] = ()  # machines whose server only the kind starts
     viewer: int = 3  # the machine whose console is asked: one without a fault
+    new_settings: tuple[str, ...] = ()  # of brokers, with keys that the previous release does not know
 
 
 class Machine(Host):
@@ -85,10 +86,15 @@ class Machine(Host):
         """Runs a command that servers accept only from their own machine or cluster."""
         return self.run(self.cluster.crocket, "admin", *command, *self.cluster.options, env=self.cluster.environment).stdout
 
+    def is_new(self) -> bool:
+        """Whether it has the release under test."""
+        return self.crocket == self.cluster.crocket
+
     def start(self, *options: str) -> None:
         role = self.cluster.setup.roles.get(self.number)
         command = [self.crocket, *(role.split() if role else ("server", "--peers", self.peers)), "--data", self.data, *options]
-        for setting in (*SETTINGS, *self.cluster.setup.settings, *self.settings):
+        new_settings = self.cluster.setup.new_settings if self.is_new() else ()
+        for setting in (*SETTINGS, *self.cluster.setup.settings, *new_settings, *self.settings):
             command += ["--set", setting]
         environment = {**os.environ, "LD_PRELOAD": self.cluster.clock_library, "CLUSTER_CLOCK": self.clock}
         with open(self.log, "ab") as log:

@@ -13,8 +13,10 @@ PRECISION_MS = 1000  # timerPrecisionMs: a timed message can come so much early
 COUNT = 4  # messages of each sort
 REMOTING = ("remoting", "remoting-proxy")
 GRPC = ("grpc", "grpc-proxy")
-POPPING = (*GRPC, "java-sdk")  # their consumers always pop
-ALL = (*REMOTING, *GRPC, "libcrocket")
+HTTP = ("http", "http-proxy")
+POPPING = (*GRPC, *HTTP, "java-sdk")  # their consumers always pop
+ALL = (*REMOTING, *GRPC, *HTTP, "libcrocket")
+ALL_BUT_HTTP = tuple(protocol for protocol in ALL if protocol not in HTTP)
 
 
 class Kind:

@@ -8,7 +8,7 @@ from . import REMOTING, Kind
 
 class Case(Kind):
     protocols = (*REMOTING, "libcrocket")
-    others = "the SDKs send single messages"
+    others = "the SDKs and HTTP store single messages"
     without = {"java-sdk": "it sends single messages"}
     in_order = True
 

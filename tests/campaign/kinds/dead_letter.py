@@ -1,6 +1,10 @@
 """dead letter"""
 
-from . import retry
+from harness.protocols import Refused, patiently
+
+from . import COUNT, HTTP, retry
+
+MAX_OFFSET = 30
 
 
 class Case(retry.Case):
@@ -11,7 +15,16 @@ class Case(retry.Case):
 
     def begin(self):
         self.take_all(lambda: self.client.fail(self.topic, self.group, dead=True))
+        if self.protocol in HTTP:
+            patiently(self.receive_once_more)
         self.begun = True
+
+    def receive_once_more(self):
+        """The receive after the last attempt makes the dead letter."""
+        assert not list(self.client.receive(self.topic, self.group, 10)), "a message comes after its last attempt"
+        ends = [self.admin.ask(home, MAX_OFFSET, dict(topic=f"%DLQ%{self.group}", queueId=0))[1]["offset"] for home in self.homes()]
+        if sum(map(int, ends)) < COUNT:
+            raise Refused("not all messages are dead letters")
 
     def delivered(self):
         return self.admin.consume(f"%DLQ%{self.group}", "TOOLS_CONSUMER") if self.begun else super().delivered()

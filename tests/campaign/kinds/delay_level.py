@@ -10,7 +10,7 @@ LEVELS = {2: 5000, 3: 10000}
 
 class Case(Kind):
     protocols = REMOTING
-    others = "the SDKs and the Python package name times, not levels"
+    others = "the SDKs, HTTP and the Python package name times, not levels"
     without = {"java-sdk": "it names times, not levels"}
     attributes = "+message.type=DELAY"
     waits = True

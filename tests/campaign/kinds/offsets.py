@@ -1,11 +1,11 @@
 """committed offsets"""
 
 from ..ledger import Must
-from . import GRPC, REMOTING, Kind
+from . import GRPC, HTTP, REMOTING, Kind
 
 
 class Case(Kind):
-    protocols = (*REMOTING, *GRPC)
+    protocols = (*REMOTING, *GRPC, *HTTP)
     others = "libcrocket makes the requests of the column remoting"
 
     def begin(self):

@@ -5,7 +5,7 @@ import time
 from harness.protocols import Refused, patiently
 
 from ..ledger import Must
-from . import GRPC, POPPING, REMOTING, Kind
+from . import GRPC, HTTP, POPPING, REMOTING, Kind
 
 IN_FLIGHT = 20
 HELD_S = 3600  # longer than the operation
@@ -40,7 +40,7 @@ class Case(Kind):
             patiently(self.await_delivery)
         for body in self.bodies("sent"):
             self.send(body, order="customer")
-        if self.trial.operation.keeps_leases and self.protocol in (*GRPC, *REMOTING):
+        if self.trial.operation.keeps_leases and self.protocol in (*GRPC, *HTTP, *REMOTING):
             self.ledger.promise(HELD_TWICE, Must.STAY_AWAY)
             self.send_meanwhile = self.compete
         if self.protocol in POPPING:  # the first one is in flight, so the others have to wait for its next attempt

@@ -1,7 +1,7 @@
 """pop in flight"""
 
 from ..ledger import Must
-from . import GRPC, REMOTING, Kind
+from . import GRPC, HTTP, REMOTING, Kind
 
 INVISIBLE_S = 10  # the shortest that the SDKs allow
 HELD_S = 7200  # longer than a trial, and than the step of a clock
@@ -9,7 +9,7 @@ HOLDING = ("remoting", "grpc-proxy")  # not all: a message in flight keeps its t
 
 
 class Case(Kind):
-    protocols = (*REMOTING, *GRPC)
+    protocols = (*REMOTING, *GRPC, *HTTP)
     others = "libcrocket pulls"
     without = {"go": "it only pulls"}
     waits = True

@@ -1,9 +1,11 @@
 """priority"""
 
-from . import POPPING, Kind
+from . import ALL_BUT_HTTP, POPPING, Kind
 
 
 class Case(Kind):
+    protocols = ALL_BUT_HTTP
+    others = "HTTP cannot send a priority"
     without = {"go": "it has no priorities"}
     attributes = "+message.type=PRIORITY"
     queues = 4

@@ -5,10 +5,12 @@ import itertools
 from harness.protocols import patiently
 
 from ..ledger import Must
-from . import COUNT, Kind
+from . import ALL_BUT_HTTP, COUNT, Kind
 
 
 class Case(Kind):
+    protocols = ALL_BUT_HTTP
+    others = "HTTP cannot recall"
     without = {"go": "it cannot recall"}
     attributes = "+message.type=DELAY"
     waits = True

@@ -1,10 +1,10 @@
 """retry"""
 
-from . import GRPC, REMOTING, Kind
+from . import GRPC, HTTP, REMOTING, Kind
 
 
 class Case(Kind):
-    protocols = (*REMOTING, *GRPC)
+    protocols = (*REMOTING, *GRPC, *HTTP)
     others = "libcrocket makes the requests of the column remoting"
     waits = True
     begun = False

@@ -1,12 +1,14 @@
 """transactional"""
 
 from ..ledger import Must
-from . import Kind
+from . import ALL_BUT_HTTP, Kind
 
 OUTCOMES = {"committed": Must.COME, "rolled back": Must.STAY_AWAY}
 
 
 class Case(Kind):
+    protocols = ALL_BUT_HTTP
+    others = "HTTP has no transactions"
     attributes = "+message.type=TRANSACTION"
     begun = False
 
