@@ -24,6 +24,7 @@ struct consumer_manager;
 struct counts;
 struct discards;
 struct filter_servers;
+struct handovers;
 struct lags;
 struct leases;
 struct lite;
@@ -78,6 +79,7 @@ struct broker {
     struct producer_manager *producers;
     struct producer_manager *proxies; /* client/proxies.h */
     struct lock_manager *locks;
+    struct handovers *handovers;
     struct leases *leases;
     struct queue_turns *turns;
     struct consume_rates *rates;

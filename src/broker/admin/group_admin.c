@@ -15,6 +15,7 @@
 #include "broker/group/subscription_group.h"
 #include "broker/ha/kept.h"
 #include "broker/lite/lite.h"
+#include "broker/loop/handover.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/pop/pop_revive.h"
 #include "broker/topic/attributes.h"
@@ -54,9 +55,11 @@ static bool update(struct broker *b, const struct caller *c, const struct group_
             if (str_eqz(configs[i].attributes[j].key, "+lite.bind.topic"))
                 return lite_is_on(b, no);
     }
-    for (size_t i = 0; i < n; i++)
+    for (size_t i = 0; i < n; i++) {
         if (group_alter(b->groups, &configs[i], &err) == NULL)
             return refuse(no, REFUSED_SYSTEM_ERROR, "%s", err.text);
+        handover_changed(b, configs[i].name);
+    }
     return change_is_kept(b, no);
 }
 

@@ -3,7 +3,38 @@
 #include "broker/broker_int.h"
 #include "broker/client/consumer_manager.h"
 #include "broker/group/subscription_group.h"
+#include "broker/loop/handover.h"
 #include "broker/topic/attributes.h"
+#include <stdio.h>
+
+static bool will_have(const struct group_config *now, const struct group_config *request, const char *plus_name)
+{
+    char minus_name[40];
+    snprintf(minus_name, sizeof minus_name, "-%s", plus_name + 1);
+    return !str_is_null(group_attribute(request, str_from(plus_name))) ||
+           (now && !str_is_null(group_attribute(now, str_from(plus_name + 1))) &&
+            str_is_null(group_attribute(request, str_from(minus_name))));
+}
+
+/* Consumers and the broker's settings count only when the attribute is set, so that they prevent no other change. */
+static bool check_handover(struct broker *b, const struct group_config *request, struct refusal *no)
+{
+    struct arena a = {0};
+    const struct group_config *now = group_config_of(b->groups, request->name, &a);
+    const char *why = NULL;
+    if (!will_have(now, request, "+handover"))
+        why = will_have(now, request, "+handover.limit") ? "handover.limit needs handover=calm. Set or remove both"
+                                                         : NULL;
+    else if (group_is_system(request->name))
+        why = "tools, the mirror or the broker itself read with it";
+    else if (will_have(now, request, "+lite.bind.topic"))
+        why = "its consumers pop lite topics, so they hand no queues over";
+    else if (!request->notify_ids_changed || now == NULL || str_is_null(group_attribute(now, STR_LIT("handover"))))
+        why = handover_obstacle(b, request->name, request->notify_ids_changed);
+    arena_free(&a);
+    return why == NULL || refuse(no, REFUSED_INVALID_PARAMETER, "a calm hand-over cannot take effect in group %.*s: %s",
+                                 STR_ARG(request->name), why);
+}
 
 bool group_limits_check(struct broker *b, const struct group_config *request, struct refusal *no)
 {
@@ -27,5 +58,5 @@ bool group_limits_check(struct broker *b, const struct group_config *request, st
                       "consume.window cannot take effect in group %.*s: its members broadcast, so they commit no "
                       "offsets to the broker. Use consume.rate",
                       STR_ARG(request->name));
-    return true;
+    return check_handover(b, request, no);
 }

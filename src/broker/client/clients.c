@@ -191,18 +191,8 @@ bool client_check_filter(struct broker *b, const struct caller *c, struct str gr
     return true;
 }
 
-bool consumer_list(struct broker *b, const struct caller *c, struct str group, struct arena *a,
-                   consumer_ids_writer write, struct str *ids, struct refusal *no)
+void tell_consumer_ids_changed(struct broker *b, struct str group, const struct consumer_client *member)
 {
-    if (!caller_may(c, MAY_SUB | MAY_GET, RESOURCE_GROUP, group, no))
-        return false;
-    *ids = consumer_ids_text(b->consumers, group, a, write);
-    return !str_is_null(*ids) || refuse(no, REFUSED_SYSTEM_ERROR, "no consumer for this group, %.*s", STR_ARG(group));
-}
-
-void tell_consumer_ids_changed(void *broker, struct str group, const struct consumer_client *member)
-{
-    struct broker *b = broker;
     if (member->face == NULL || member->face->consumer_ids_changed == NULL || !b->conf->notifyConsumerIdsChangedEnable)
         return;
     const struct group *g = group_known(b->groups, group);

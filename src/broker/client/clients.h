@@ -1,5 +1,5 @@
 /*
- * Heartbeats of clients, and queries about the members of consumer groups. Any thread; no function blocks.
+ * Heartbeats of clients, and notices to the members of consumer groups. Any thread; no function blocks.
  */
 #ifndef CROCKET_BROKER_CLIENT_CLIENTS_H
 #define CROCKET_BROKER_CLIENT_CLIENTS_H
@@ -30,14 +30,7 @@ bool client_unregister(struct broker *b, const struct caller *c, struct str clie
 bool client_check_filter(struct broker *b, const struct caller *c, struct str group, const struct subscription_data *s,
                          struct refusal *no);
 
-/* Returns the client ids of a group's consumers in the format of `write` (consumer_ids_text), in the arena. Refused if
- * there are none. */
-bool consumer_list(struct broker *b, const struct caller *c, struct str group, struct arena *a,
-                   void (*write)(struct buf *out, const struct consumer_client *clients, size_t n), struct str *ids,
-                   struct refusal *no);
-
-/* Notifies a member of a consumer group that others have joined or left. Used as callback:
- * consumer_on_change(b->consumers, ..., b). */
-void tell_consumer_ids_changed(void *broker, struct str group, const struct consumer_client *member);
+/* Notifies a member of a consumer group that others have joined or left. */
+void tell_consumer_ids_changed(struct broker *b, struct str group, const struct consumer_client *member);
 
 #endif

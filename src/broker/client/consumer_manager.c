@@ -409,17 +409,6 @@ void consumer_clients(struct consumer_manager *m, struct str group, struct arena
     pthread_mutex_unlock(&m->lock);
 }
 
-void consumer_client_ids(struct consumer_manager *m, struct str group, struct arena *a, struct str **ids, size_t *n)
-{
-    struct consumer_client *clients;
-    consumer_clients(m, group, a, &clients, n);
-    *ids = *n ? arena_alloc(a, *n * sizeof **ids) : NULL;
-    if (*ids == NULL)
-        *n = 0;
-    for (size_t i = 0; i < *n; i++)
-        (*ids)[i] = clients[i].client_id;
-}
-
 struct str consumer_ids_text(struct consumer_manager *m, struct str group, struct arena *a, consumer_ids_writer write)
 {
     struct str text = STR_NULL;

@@ -65,7 +65,6 @@ bool consumer_group_live(struct consumer_manager *m, struct str group, struct co
  * its subscription is unknown; *group_known tells which. */
 struct subscription *consumer_subscription(struct consumer_manager *m, struct str group, struct str topic,
                                            bool *group_known);
-void consumer_client_ids(struct consumer_manager *m, struct str group, struct arena *a, struct str **ids, size_t *n);
 void consumer_clients(struct consumer_manager *m, struct str group, struct arena *a, struct consumer_client **clients,
                       size_t *n);
 typedef void (*consumer_ids_writer)(struct buf *out, const struct consumer_client *clients, size_t n);

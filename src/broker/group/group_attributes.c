@@ -4,8 +4,10 @@
 #include "broker/topic/attributes.h"
 
 enum { PRIORITY_ALWAYS = 100, LITE_EVENTS_MIN = 10, LITE_QUOTA = 2000, WINDOW_MAX = 1000000 };
+enum { HANDOVER_S = 20, HANDOVER_MAX_S = 60 };
 
 static const char *const lite_models[] = {"Shared", "Exclusive", NULL};
+static const char *const handovers[] = {"calm", NULL};
 
 static const struct attribute_rule known[] = {
     {.name = "priority.factor", .kind = ATTRIBUTE_NUMBER, .max = PRIORITY_ALWAYS},
@@ -16,6 +18,8 @@ static const struct attribute_rule known[] = {
     {.name = "lite.sub.client.quota", .kind = ATTRIBUTE_NUMBER, .min = -1, .max = INT64_MAX},
     {.name = "lite.sub.client.max.event.cnt", .kind = ATTRIBUTE_NUMBER, .min = LITE_EVENTS_MIN, .max = INT64_MAX},
     {.name = "lite.sub.wildcard", .kind = ATTRIBUTE_TEXT},
+    {.name = "handover", .values = handovers},
+    {.name = "handover.limit", .kind = ATTRIBUTE_NUMBER, .min = 1, .max = HANDOVER_MAX_S},
     {.name = "consume.rate", .kind = ATTRIBUTE_TEXT}, /* checked in admin/group_limits.c */
     {.name = "consume.window", .kind = ATTRIBUTE_NUMBER, .min = 1, .max = WINDOW_MAX},
     {.name = "retry.policy.applied", .kind = ATTRIBUTE_BOOLEAN},
@@ -76,6 +80,10 @@ static void take_limits(struct group *g, const struct group_config *c)
     int32_t window = number(a, "consume.window", 0);
     atomic_store(&g->rate, group_rate_of(attribute_of(a, "consume.rate")));
     atomic_store(&g->window, window > 0 ? window : 0);
+    int32_t limit = number(a, "handover.limit", HANDOVER_S);
+    bool calm = str_eqz(attribute_of(a, "handover"), "calm");
+    atomic_store(&g->handover_limit_ms, !calm ? 0 : 1000 * (limit > 0 && limit <= HANDOVER_MAX_S ? limit : HANDOVER_S));
+    group_set_hold(g, HOLD_HANDOVER, calm);
     group_set_hold(g, HOLD_RATE, atomic_load(&g->rate) > 0 && !group_is_system(c->name));
     group_set_hold(g, HOLD_WINDOW, window > 0 && !group_is_system(c->name));
     bool has_policy = retry_policy_is_explicit(retry_policy_of(&arena, c)),

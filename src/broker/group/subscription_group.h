@@ -34,6 +34,8 @@ struct group {
     _Atomic int64_t held_ms[HOLD_REASONS]; /* when each rule last held a read back */
     /* Its retry policy counts for consumers that pull; or does not, because it was set before that was so. */
     atomic_bool policy_for_pulls, policy_is_old;
+    atomic_int handover_limit_ms;        /* 0: handover=calm is not set */
+    _Atomic(struct handover *) handover; /* belongs to loop/handover.c; may be NULL */
 };
 
 static inline void group_set_hold(struct group *g, enum hold_reason reason, bool on)

@@ -40,6 +40,7 @@
 #include "broker/loop/broker_loop.h"
 #include "broker/loop/consume_rate.h"
 #include "broker/loop/consume_window.h"
+#include "broker/loop/handover.h"
 #include "broker/loop/put.h"
 #include "broker/loop/queue_read.h"
 #include "broker/loop/queue_turns.h"
@@ -194,6 +195,12 @@ static void stop_rebuilds(struct broker *b)
 
 /* ---- consumers ---- */
 
+static void members_changed(void *broker, struct str group, const struct consumer_client *member)
+{
+    handover_changed(broker, group);
+    tell_consumer_ids_changed(broker, group, member);
+}
+
 static void group_gone(void *arg, struct str group)
 {
     struct broker *b = arg;
@@ -227,6 +234,7 @@ void broker_conn_closed(struct broker *b, struct net_ref conn)
     TABLE(turns, queue_turns_new(), queue_turns_free)                                                                  \
     TABLE(rates, consume_rates_new(), consume_rates_free)                                                              \
     TABLE(windows, consume_windows_new(), consume_windows_free)                                                        \
+    TABLE(handovers, handovers_new(), handovers_free)                                                                  \
     TABLE(stats, stats_new(b->conf->brokerClusterName), stats_free)                                                    \
     TABLE(counts, counts_new(), counts_free)                                                                           \
     TABLE(lags, lags_new(), lags_free)                                                                                 \
@@ -303,7 +311,7 @@ static int open_files(struct broker *b, struct err *err)
         return -1;
     consumer_filters_set_store(b->filters, b->store);
     offset_set_store(b->offsets, b->store);
-    consumer_on_change(b->consumers, tell_consumer_ids_changed, b);
+    consumer_on_change(b->consumers, members_changed, b);
     consumer_tell_on(b->consumers, b->pool->loops[0]);
     consumer_on_gone(b->consumers, group_gone, b);
     group_set_lmq(b->groups, lmq);

@@ -85,25 +85,12 @@ void consume_window_check(struct queue_read *q, struct cq *from, int64_t offset,
         *v = (struct hold_verdict){room > 0 ? (uint32_t)room : 0, COMMIT_MS, true};
 }
 
-static int64_t end_of_messages(int64_t offset, const struct get_result *r)
-{
-    const struct store_range *last = &r->ranges[r->n_ranges - 1];
-    int64_t end = offset + r->count;
-    struct msg_view v;
-    for (uint32_t at = 0; end < r->next_offset && at < last->len; at += v.size) {
-        if (last->map == NULL || msg_decode(last->map + at, last->len - at, &v) != MSG_OK)
-            return r->next_offset;
-        end = v.m.queue_offset < end ? end : v.m.queue_offset + 1;
-    }
-    return end;
-}
-
 void consume_window_done(struct queue_read *q, struct cq *from, int64_t offset, const struct get_result *r)
 {
     struct consume_windows *all = q->bl->broker->windows;
     if (!q->is_pull)
         return;
-    int64_t end = r->status == GET_FOUND ? end_of_messages(offset, r) : offset;
+    int64_t end = r->status == GET_FOUND ? read_end_of_messages(offset, r) : offset;
     pthread_mutex_lock(&all->lock);
     struct queue_window *w = window_of(q, from, true);
     if (w && (r->status == GET_FOUND || !w->was_pulled || w->given_end > offset))

@@ -15,6 +15,7 @@
 
 #include "broker/filter/message_filter.h"
 #include "broker/loop/loop_waiter.h"
+#include "net/conn.h"
 #include "net/loop.h"
 #include "os/workers.h"
 #include "store/store.h"
@@ -45,6 +46,7 @@ struct queue_read {
     struct group *group;
     bool is_pull, peeks;              /* peeks: a tool reads, so no rule of the group applies */
     const _Atomic int64_t *in_flight; /* popped messages of the queue that is being read; may be NULL */
+    struct net_ref conn;              /* of a pull */
     struct read_hold hold;
     const struct read_ops *ops;
     struct loop_waiter waiter;

@@ -3,6 +3,7 @@
 #include "broker/loop/broker_loop.h"
 #include "broker/loop/consume_rate.h"
 #include "broker/loop/consume_window.h"
+#include "broker/loop/handover.h"
 #include "broker/loop/wait_list.h"
 
 enum { LATELY_MS = 3000 };
@@ -11,6 +12,7 @@ static const struct {
     hold_rule *check;
     hold_result *done;
 } rules[HOLD_REASONS] = {
+    [HOLD_HANDOVER] = {handover_check, handover_done},
     [HOLD_WINDOW] = {consume_window_check, consume_window_done},
     [HOLD_RATE] = {consume_rate_check, consume_rate_done},
 };
@@ -52,6 +54,19 @@ void read_hold_done(struct queue_read *q, struct cq *from, int64_t offset, const
     q->hold.has_read |= r->status == GET_FOUND || r->status == GET_COLD;
     if (r->status == GET_COLD)
         q->hold.reasons = 0;
+}
+
+int64_t read_end_of_messages(int64_t offset, const struct get_result *r)
+{
+    const struct store_range *last = &r->ranges[r->n_ranges - 1];
+    int64_t end = offset + r->count;
+    struct msg_view v;
+    for (uint32_t at = 0; end < r->next_offset && at < last->len; at += v.size) {
+        if (last->map == NULL || msg_decode(last->map + at, last->len - at, &v) != MSG_OK)
+            return r->next_offset;
+        end = v.m.queue_offset < end ? end : v.m.queue_offset + 1;
+    }
+    return end;
 }
 
 bool read_hold_wait(struct queue_read *q, int64_t left_ms)

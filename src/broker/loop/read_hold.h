@@ -28,6 +28,9 @@ typedef void hold_result(struct queue_read *q, struct cq *from, int64_t offset, 
 bool read_hold_check(struct queue_read *q, struct cq *from, int64_t offset, uint32_t *count, struct get_result *out);
 void read_hold_done(struct queue_read *q, struct cq *from, int64_t offset, const struct get_result *r);
 
+/* Returns the offset after the last message that a read has found. A filter may have passed later ones. */
+int64_t read_end_of_messages(int64_t offset, const struct get_result *r);
+
 static inline bool read_is_held(const struct queue_read *q)
 {
     return q->hold.reasons != 0;

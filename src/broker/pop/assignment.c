@@ -18,6 +18,7 @@
 #include "broker/group/request_mode.h"
 #include "broker/group/subscription_group.h"
 #include "broker/ha/kept.h"
+#include "broker/loop/handover.h"
 
 /* ---- queues of a topic ---- */
 
@@ -69,15 +70,17 @@ static struct assigned_queue *queues_of(struct broker *b, struct arena *a, struc
 /* ---- the client's part of the queues ---- */
 
 /* Returns the index of the client in its group, sorted by client id, and sets *count to the number of clients. */
-static size_t position(struct broker *b, struct arena *a, const struct assign_args *args, size_t *count)
+static size_t position(struct broker *b, const struct caller *c, struct arena *a, const struct assign_args *args,
+                       size_t *count)
 {
-    struct str *ids;
+    struct consumer_client *members;
     size_t me = 0;
     bool found = false;
-    consumer_client_ids(b->consumers, args->group, a, &ids, count);
+    if (!handover_members(b, args->group, c->conn, a, &members, count))
+        consumer_clients(b->consumers, args->group, a, &members, count);
     for (size_t i = 0; i < *count; i++) {
-        me += str_cmp(ids[i], args->client_id) < 0;
-        found |= str_eq(ids[i], args->client_id);
+        me += str_cmp(members[i].client_id, args->client_id) < 0;
+        found |= str_eq(members[i].client_id, args->client_id);
     }
     return found ? me : *count;
 }
@@ -105,7 +108,7 @@ bool assign(struct broker *b, const struct caller *c, const struct assign_args *
     if (all == NULL || args->broadcast || !b->conf->serverLoadBalancerEnable)
         return true;
     enum assignment_strategy strategy = assignment_strategy_of(args->strategy);
-    size_t me = position(b, a, args, &clients);
+    size_t me = position(b, c, a, args, &clients);
     struct assigned_queue *share =
         clients && strategy != ASSIGN_UNKNOWN ? arena_alloc(a, (total + 1) * sizeof *share) : NULL;
     out->queues = share;

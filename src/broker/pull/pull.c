@@ -293,6 +293,7 @@ bool pull_start(struct broker_loop *bl, const struct caller *c, const struct pul
     }
     queue_read_init(&op->read, &pull_read_ops);
     op->read.rights = rights;
+    op->read.conn = c->conn;
     run_pull(op);
     return true;
 }

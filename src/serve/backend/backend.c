@@ -163,6 +163,7 @@ struct backend *backend_of_broker(struct broker *b)
     broker_on_escape(b, escape_send, be);
     pop_revive_read_with(b, neighbour_read, be);
     queue_turns_on_wait(b, queue_threads_turns, be->queues);
+    handovers_on_work(b, queue_threads_handovers, be->queues);
     consume_rates_on_use(b, queue_threads_rates, be->queues);
     be->new_broker = new_broker_start(be);
     return be;
@@ -197,6 +198,7 @@ void backend_close(struct backend *be)
     held_sends_close(be->held);
     if (be->broker) {
         queue_turns_on_wait(be->broker, NULL, NULL);
+        handovers_on_work(be->broker, NULL, NULL);
         consume_rates_on_use(be->broker, NULL, NULL);
         queue_threads_stop(be->queues);
         new_broker_stop(be->new_broker);

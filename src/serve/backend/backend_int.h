@@ -3,6 +3,7 @@
 #define CROCKET_SERVE_BACKEND_BACKEND_INT_H
 
 #include "base/map.h"
+#include "broker/loop/handover.h"
 #include "serve/backend/backend.h"
 #include "serve/backend/forward.h"
 #include "serve/backend/metadata.h"
@@ -180,9 +181,11 @@ bool rate_shares_renew(struct backend *be, struct rate_shares *s);
 
 struct queue_threads *queue_threads_new(struct backend *be);
 void queue_threads_turns(void *q);                /* for queue_turns_on_wait */
+void queue_threads_handovers(void *q);            /* for handovers_on_work */
 void queue_threads_rates(void *q);                /* for consume_rates_on_use */
 void queue_threads_stop(struct queue_threads *q); /* call it before the broker is freed */
 void queue_threads_free(struct queue_threads *q);
+handover_ask_fn neighbour_handover;
 struct message_place;
 enum get_status neighbour_read(void *backend, const struct message_place *at, struct buf *record);
 

@@ -6,6 +6,7 @@
 #include "serve/backend/backend_int.h"
 
 #include "broker/pop/pop_revive.h"
+#include "client/admin/handover.h"
 #include "client/message/pull.h"
 #include "client/peers.h"
 #include "wire/remoting/codes.h"
@@ -78,6 +79,19 @@ bool backend_ask_offset(void *arg, struct str broker, const struct offset_questi
                       STR_ARG(q->topic), STR_ARG(broker), err.text);
     return q->what != OFFSET_CONSUMED || *answer >= 0 ||
            refuse(no, REFUSED_QUERY_NOT_FOUND, "Not found, maybe this group consumer boot first");
+}
+
+int neighbour_handover(void *arg, struct str broker, struct str group, struct arena *a, struct handover_state *out,
+                       struct err *err)
+{
+    const struct backend *be = arg;
+    struct peer *peer = peers_take_broker(be->peers, be->conf->namesrvAddr, broker, err);
+    int r = peer ? rmq_handover(&peer->client, peer->address, group, a, out, err) : -1;
+    /* Older brokers with users refuse a request that they do not know as forbidden. */
+    if (r && peer && err->code == RESP_NO_PERMISSION)
+        err->code = ENOTSUP;
+    peers_give(be->peers, peer, r == 0 ? PEER_ANSWERED : rmq_is_lost(err) ? PEER_SILENT : PEER_WRONG);
+    return r;
 }
 
 enum get_status neighbour_read(void *arg, const struct message_place *at, struct buf *record)

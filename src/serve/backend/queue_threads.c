@@ -1,7 +1,8 @@
 /*
  * Threads for queues that are on several brokers, started when such queues exist: "old-segments" removes segments of
  * static topics whose messages were deleted, "queue-turns" finds out when groups may continue in queues that have moved
- * (broker/loop/queue_turns.h), "rate-shares" divides consume.rate among the brokers.
+ * (broker/loop/queue_turns.h), "rate-shares" divides consume.rate among the brokers, "handovers" advances the hand-overs
+ * of groups (broker/loop/handover.h).
  */
 #include "serve/backend/backend_int.h"
 
@@ -15,8 +16,8 @@ enum { SEGMENTS_EVERY_MS = 600000, TURNS_EVERY_MS = 50, RATES_EVERY_MS = 500 };
 
 struct queue_threads {
     struct backend *backend;
-    struct repeater segments, turns, rates;
-    atomic_bool cleans, asks, divides; /* whether these threads run */
+    struct repeater segments, turns, rates, handovers;
+    atomic_bool cleans, asks, divides, hands_over; /* whether these threads run */
     struct rate_shares shares;
 };
 
@@ -27,6 +28,7 @@ struct queue_threads *queue_threads_new(struct backend *be)
     repeater_init(&q->segments);
     repeater_init(&q->turns);
     repeater_init(&q->rates);
+    repeater_init(&q->handovers);
     return q;
 }
 
@@ -75,11 +77,27 @@ void queue_threads_rates(void *arg)
         atomic_store(&q->divides, false);
 }
 
+static int64_t hand_over(void *arg)
+{
+    const struct queue_threads *q = arg;
+    return handovers_step(q->backend->broker, neighbour_handover, q->backend);
+}
+
+void queue_threads_handovers(void *arg)
+{
+    struct queue_threads *q = arg;
+    if (atomic_exchange(&q->hands_over, true))
+        repeater_wake(&q->handovers);
+    else if (repeater_start(&q->handovers, "handovers", hand_over, q, NULL))
+        atomic_store(&q->hands_over, false);
+}
+
 void queue_threads_stop(struct queue_threads *q)
 {
     repeater_stop(&q->segments);
     repeater_stop(&q->turns);
     repeater_stop(&q->rates);
+    repeater_stop(&q->handovers);
 }
 
 void queue_threads_free(struct queue_threads *q)
@@ -89,6 +107,7 @@ void queue_threads_free(struct queue_threads *q)
     repeater_free(&q->segments);
     repeater_free(&q->turns);
     repeater_free(&q->rates);
+    repeater_free(&q->handovers);
     map_free(&q->shares.brokers, free);
     free(q);
 }

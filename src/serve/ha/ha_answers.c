@@ -84,10 +84,11 @@ static bool is_lost(const struct ha_answers *a, const struct rem_request *rq)
            (rq->info->effect == REM_CHANGES || rq->info->forwarded == REM_FORWARDED_FOR_GROUP);
 }
 
-/* Returns whether a request changes only files of which each replica has its own. */
+/* Returns whether a request changes only memory, or files of which each replica has its own. */
 static bool is_local(int32_t code)
 {
-    return code == REQ_EMPTY_TRASH || code == REQ_RESUME_RETENTION || code == REQ_REBUILD_QUEUES;
+    return code == REQ_EMPTY_TRASH || code == REQ_RESUME_RETENTION || code == REQ_REBUILD_QUEUES ||
+           code == REQ_RETIRE_CONSUMER;
 }
 
 bool ha_answers_hold(void *answers, struct rem_request *rq, struct rem_held *h)

@@ -93,9 +93,9 @@ static bool join(const char *group, const char *id, uint32_t slot, const char *t
 
 static size_t members(const char *group)
 {
-    struct str *ids;
+    struct consumer_client *clients;
     size_t n;
-    consumer_client_ids(m, str_from(group), &arena, &ids, &n);
+    consumer_clients(m, str_from(group), &arena, &clients, &n);
     return n;
 }
 

@@ -2,6 +2,7 @@
 #include "broker/admin/connections.h"
 #include "broker/admin/group_admin.h"
 #include "broker/admin/message_query.h"
+#include "broker/loop/handover.h"
 #include "model/client_library.h"
 #include "model/topic_list.h"
 #include "serve/remoting/broker_face_int.h"
@@ -94,6 +95,24 @@ static bool handle_all_producers(struct rem_request *rq, const void *header, str
     return true;
 }
 
+/* ---- hand-overs ---- */
+
+static bool handle_handover(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
+{
+    const struct consumer_group_req *h = header;
+    struct handover_state state;
+    if (!handover_get(face_of(rq)->broker, CALLER(rq), h->consumer_group, rq->arena, &state, no))
+        return false;
+    handover_write(w, &state);
+    return true;
+}
+
+static bool handle_retire(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
+{
+    const struct retire_req *h = header;
+    return handover_retire(face_of(rq)->broker, CALLER(rq), h->consumer_group, h->client_id, h->undo, no);
+}
+
 /* ---- topics and subscriptions of a consumer group ---- */
 
 static bool handle_topics(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
@@ -169,6 +188,8 @@ static bool handle_queue_entries(struct rem_request *rq, const void *header, str
 static const struct rem_op rows[] = {
     {REM_CODE(GET_CONSUMER_CONNECTION_LIST), FACE_MEMBERS(handle_consumers), .lane = REM_LANE_WORKER},
     {REM_CODE(GET_PRODUCER_CONNECTION_LIST), FACE_MEMBERS(handle_producers), .lane = REM_LANE_WORKER},
+    {REM_CODE(GET_HANDOVER), FACE_MEMBERS(handle_handover), .lane = REM_LANE_WORKER},
+    {REM_CODE(RETIRE_CONSUMER), FACE_WRITE(handle_retire), .lane = REM_LANE_WORKER},
     {REM_CODE(QUERY_CONSUME_QUEUE), FACE_MEMBERS(handle_queue_entries), .lane = REM_LANE_WORKER},
     {REM_CODE(GET_ALL_PRODUCER_INFO), FACE_MEMBERS(handle_all_producers), .lane = REM_LANE_WORKER},
     {REM_CODE(QUERY_TOPICS_BY_CONSUMER), FACE_WRITE(handle_topics), .lane = REM_LANE_WORKER},

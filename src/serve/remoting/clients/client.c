@@ -2,6 +2,7 @@
 #include "broker/client/clients.h"
 #include "broker/client/consumer_manager.h"
 #include "broker/filter/filter_servers.h"
+#include "broker/loop/handover.h"
 #include "serve/remoting/broker_face_int.h"
 #include "wire/remoting/headers/headers_client.h"
 

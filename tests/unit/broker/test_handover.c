@@ -1,0 +1,527 @@
+/* handover=calm and retired consumers. The tests take the steps, and play the other broker. */
+#include "broker/counts/own_troubles.h"
+#include "broker/loop/handover.h"
+#include "model/route.h"
+
+#include "unit/broker/one_broker.h"
+#include <errno.h>
+
+static struct client *d, *e; /* members "d" and "e"; c is member "c" and the operator */
+
+static struct {
+    bool exists;
+    int error;
+    struct handover_member members[3];
+    struct handover_state state;
+} other;
+
+static bool find_other(void *arg, struct arena *a, struct str topic, struct queue_data **queues, size_t *n)
+{
+    static struct queue_data there;
+    there.broker_name = STR_LIT("broker-b");
+    *queues = &there;
+    *n = other.exists && str_eqz(topic, "%RETRY%g");
+    return true;
+}
+
+static int ask(void *arg, struct str broker, struct str group, struct arena *a, struct handover_state *out,
+               struct err *err)
+{
+    *out = other.state;
+    return other.error ? err_set(err, other.error, "no") : 0;
+}
+
+/* Each of the texts has one letter for each member. */
+static void other_has(enum handover_phase phase, bool drained, const char *connected, const char *listed,
+                      const char *retired)
+{
+    other.exists = true;
+    other.state = (struct handover_state){phase, drained, .members = other.members};
+    for (const char *id = connected; *id; id++)
+        other.members[other.state.count++] =
+            (struct handover_member){str_make(id, 1), .connected = true, .listed = strchr(listed, *id) != NULL,
+                                     .retired = strchr(retired, *id) != NULL, .has_asked = true};
+}
+
+static void step(int64_t ms)
+{
+    clock_forward(ms);
+    handover_changed(f.b, STR_LIT("g"));
+    handovers_step(f.b, ask, NULL);
+}
+
+static int32_t set(const char *attributes, const char *more)
+{
+    char body[300];
+    snprintf(body, sizeof body, "{\"groupName\":\"g\",%s\"attributes\":{%s}}", more, attributes);
+    return client_ask(c, REQ_UPDATE_AND_CREATE_SUBSCRIPTIONGROUP, str_from(body), NULL);
+}
+
+static void join_as(struct client *who, const char *id, const char *type, const char *model)
+{
+    char body[600];
+    snprintf(
+        body, sizeof body,
+        "{\"clientID\":\"%s\",\"consumerDataSet\":[{\"groupName\":\"g\",\"consumeType\":\"%s\",\"messageModel\":\"%s\","
+        "\"subscriptionDataSet\":[{\"topic\":\"T\",\"subString\":\"*\",\"subVersion\":1},"
+        "{\"topic\":\"%%RETRY%%g\",\"subString\":\"*\",\"subVersion\":1}]}]}",
+        id, type, model);
+    assert_int_equal(client_ask(who, REQ_HEART_BEAT, str_from(body), NULL), RESP_SUCCESS);
+}
+
+static void join(struct client *who, const char *id)
+{
+    join_as(who, id, "CONSUME_PASSIVELY", "CLUSTERING");
+}
+
+static void leave(struct client *who, const char *id)
+{
+    assert_int_equal(ASK(who, REQ_UNREGISTER_CLIENT, "clientID", id, "consumerGroup", "g"), RESP_SUCCESS);
+}
+
+static const char *list_of(struct client *who)
+{
+    static char ids[4];
+    size_t n = 0;
+    assert_int_equal(ASK(who, REQ_GET_CONSUMER_LIST_BY_GROUP, "consumerGroup", "g"), RESP_SUCCESS);
+    for (char id[2] = "c"; *id <= 'e'; ++*id)
+        if (has_text(json_get(who->json, "consumerIdList"), id))
+            ids[n++] = *id;
+    ids[n] = 0;
+    return ids;
+}
+#define EXPECT_LIST(ids) assert_string_equal(list_of(c), ids)
+
+/* Returns whether messages came. Any other result than "nothing new" at the same offset is a failure. */
+static bool pull(struct client *who, const char *topic, const char *queue_id, const char *offset, const char *commit)
+{
+    int32_t code = ASK(who, REQ_PULL_MESSAGE, "consumerGroup", "g", "topic", topic, "queueId", queue_id, "queueOffset",
+                       offset, "maxMsgNums", "32", "sysFlag", "7", "commitOffset", commit, "suspendTimeoutMillis", "1",
+                       "subscription", "*", "expressionType", "TAG");
+    if (code != RESP_SUCCESS) {
+        assert_int_equal(code, RESP_PULL_NOT_FOUND);
+        expect_field(who, "nextBeginOffset", offset);
+    }
+    return code == RESP_SUCCESS;
+}
+
+static int32_t retire(const char *id, const char *undo)
+{
+    return ASK(c, REQ_RETIRE_CONSUMER, "consumerGroup", "g", "clientId", id, "undo", undo);
+}
+
+static struct handover_state state_now(void)
+{
+    struct handover_state s;
+    assert_int_equal(ASK(c, REQ_GET_HANDOVER, "consumerGroup", "g"), RESP_SUCCESS);
+    assert_true(handover_read(&c->arena, c->json, &s));
+    return s;
+}
+
+static struct handover_member member(const char *id)
+{
+    const struct handover_state s = state_now();
+    for (size_t i = 0; i < s.count; i++)
+        if (str_eqz(s.members[i].id, id))
+            return s.members[i];
+    return (struct handover_member){0};
+}
+
+static void let_settle(void)
+{
+    step(100);
+    step(6000);
+    assert_int_equal(state_now().phase, HANDOVER_STEADY);
+}
+
+/* c has the message of queue 0 in work, and d that of queue 1. */
+static int setup(void **state)
+{
+    start_broker(NULL);
+    handovers_on_work(f.b, NULL, NULL);
+    f.b->find_queues = find_other;
+    memset(&other, 0, sizeof other);
+    d = client_new(&f);
+    e = client_new(&f);
+    make_topic(c, "T", "2");
+    assert_int_equal(set("\"+handover\":\"calm\"", ""), RESP_SUCCESS);
+    join(c, "c");
+    join(d, "d");
+    step(0);
+    send_message(c, "T", "0", "", "zero");
+    send_message(c, "T", "1", "", "one");
+    assert_true(pull(c, "T", "0", "0", "0") && pull(d, "T", "1", "0", "0"));
+    return 0;
+}
+
+static int end_all(void **state)
+{
+    client_free(d);
+    client_free(e);
+    return teardown(state);
+}
+
+static void commit_both(void)
+{
+    assert_false(pull(c, "T", "0", "1", "1") || pull(d, "T", "1", "1", "1"));
+}
+
+static void test_the_list_changes_when_all_is_committed(void **state)
+{
+    join(e, "e");
+    step(0);
+    send_message(c, "T", "0", "", "later");
+    assert_false(pull(c, "T", "0", "1", "1"));
+    assert_int_equal(group_held_by(f.b, STR_LIT("g")), HOLD_HANDOVER);
+    step(5000);
+    EXPECT_LIST("cd");
+    assert_false(pull(d, "T", "1", "1", "1"));
+    step(100);
+    EXPECT_LIST("cde");
+    step(100);
+    client_await_request(d, REQ_NOTIFY_CONSUMER_IDS_CHANGED);
+    list_of(c);
+    list_of(e);
+    step(2000);
+    assert_false(pull(c, "T", "0", "1", "1")); /* d has not asked for the list, and may still have the wrong queues */
+    list_of(d);
+    step(600);
+    assert_true(pull(c, "T", "0", "1", "1"));
+}
+
+static void test_a_waiting_pull_comes_back_to_commit(void **state)
+{
+    client_send(d, REQ_PULL_MESSAGE, STR_NULL,
+                (const char *const[]){"consumerGroup", "g", "topic", "T", "queueId", "1", "queueOffset", "1",
+                                      "maxMsgNums", "32", "sysFlag", "3", "commitOffset", "0", "subVersion", "1",
+                                      "suspendTimeoutMillis", "60000", NULL});
+    thread_sleep_ms(50);
+    join(e, "e");
+    step(0);
+    step(100);
+    assert_int_equal(client_answer(d), RESP_PULL_NOT_FOUND);
+}
+
+static void test_the_retry_topic_counts(void **state)
+{
+    commit_both();
+    send_message(c, "%RETRY%g", "0", "", "again");
+    assert_true(pull(d, "%RETRY%g", "0", "0", "0"));
+    join(e, "e");
+    step(0);
+    step(5000);
+    EXPECT_LIST("cd");
+    assert_false(pull(d, "%RETRY%g", "0", "1", "1"));
+    step(100);
+    EXPECT_LIST("cde");
+}
+
+static void test_a_member_that_is_gone_is_not_waited_for(void **state)
+{
+    leave(d, "d");
+    step(0);
+    step(1000);
+    EXPECT_LIST("cd");
+    assert_false(pull(c, "T", "0", "1", "1"));
+    step(100);
+    EXPECT_LIST("c");
+    let_settle();
+    assert_true(pull(c, "T", "1", "0", "0"));
+}
+
+static void test_a_retired_member_gets_nothing_until_that_is_undone(void **state)
+{
+    assert_int_equal(retire("nobody", "false"), RESP_CONSUMER_NOT_ONLINE);
+    assert_int_equal(retire("d", "false"), RESP_SUCCESS);
+    step(0);
+    commit_both();
+    step(100);
+    EXPECT_LIST("c");
+    assert_int_equal(member("d").unfinished, 0);
+    let_settle();
+    assert_true(own_trouble_lasts(f.b, TROUBLE_CONSUMER_RETIRED));
+    send_message(c, "T", "1", "", "later");
+    assert_false(pull(d, "T", "1", "1", "1"));
+    assert_true(pull(c, "T", "1", "1", "1"));
+    assert_false(pull(c, "T", "1", "2", "2"));
+    assert_int_equal(retire("d", "true"), RESP_SUCCESS);
+    step(0);
+    step(100);
+    EXPECT_LIST("cd");
+    assert_false(own_trouble_lasts(f.b, TROUBLE_CONSUMER_RETIRED));
+}
+
+static void test_the_limit_ends_a_hand_over_and_tells_what_was_left(void **state)
+{
+    assert_int_equal(set("\"+handover.limit\":\"5\"", ""), RESP_SUCCESS);
+    retire("d", "false");
+    step(0);
+    step(4000);
+    EXPECT_LIST("cd");
+    step(1000);
+    EXPECT_LIST("c");
+    let_settle();
+    assert_true(pull(c, "T", "1", "0", "0"));
+    assert_int_equal(member("d").unfinished, 1);
+}
+
+static void test_pulls_go_on_even_if_no_step_is_taken(void **state)
+{
+    join(e, "e");
+    step(0);
+    assert_false(pull(c, "T", "0", "0", "0"));
+    clock_forward(27000);
+    assert_true(pull(c, "T", "0", "0", "0"));
+}
+
+static void test_the_last_member_gets_its_queues_back(void **state)
+{
+    retire("c", "false");
+    retire("d", "false");
+    step(0);
+    commit_both();
+    let_settle();
+    send_message(c, "T", "0", "", "later");
+    EXPECT_LIST("cd");
+    assert_false(member("c").listed || pull(c, "T", "0", "1", "1"));
+    step(HANDOVER_ALL_RETIRED_MS);
+    assert_true(member("c").listed && pull(c, "T", "0", "1", "1"));
+}
+
+static void test_a_new_connection_ends_the_retirement(void **state)
+{
+    retire("d", "false");
+    step(0);
+    commit_both();
+    let_settle();
+    join(e, "d");
+    step(0);
+    step(100);
+    EXPECT_LIST("cd");
+}
+
+static void test_a_member_that_keeps_crashing_leaves_two_thirds_of_the_time(void **state)
+{
+    int held = 0;
+    for (int second = 0; second < 600; second++) {
+        join(c, "c"); /* or they would expire */
+        join(d, "d");
+        if (second % 10 == 0)
+            join(e, "e");
+        if (second % 10 == 9)
+            leave(e, "e");
+        step(1000);
+        held += state_now().phase != HANDOVER_STEADY;
+    }
+    assert_in_range(held, 150, 235);
+}
+
+static void test_no_broker_shows_the_list_before_all_are_drained(void **state)
+{
+    other_has(HANDOVER_STEADY, false, "cd", "cd", "");
+    join(e, "e");
+    step(1000);
+    assert_int_equal(state_now().phase, HANDOVER_STEADY);
+    other_has(HANDOVER_DRAINING, false, "cde", "cd", "");
+    step(100);
+    commit_both();
+    step(5000);
+    assert_true(state_now().drained);
+    EXPECT_LIST("cd");
+    other.state.drained = true;
+    step(100);
+    EXPECT_LIST("cde");
+}
+
+/* Also a new master, which shows those that are connected. */
+static void test_a_broker_follows_one_that_is_ahead(void **state)
+{
+    other_has(HANDOVER_STEADY, false, "cde", "cde", "");
+    join(e, "e");
+    step(1000);
+    EXPECT_LIST("cde");
+    assert_true(pull(c, "T", "0", "0", "0"));
+}
+
+static void test_a_retirement_ends_if_another_broker_lacks_it(void **state)
+{
+    other_has(HANDOVER_DRAINING, true, "cd", "cd", "d");
+    retire("d", "false");
+    step(1000);
+    commit_both();
+    step(100);
+    other_has(HANDOVER_STEADY, false, "cd", "c", "d");
+    let_settle();
+    EXPECT_LIST("c");
+    other_has(HANDOVER_STEADY, false, "cd", "cd", "");
+    step(1000);
+    step(100);
+    EXPECT_LIST("cd");
+}
+
+static void test_brokers_that_never_agree_show_their_own_lists(void **state)
+{
+    other_has(HANDOVER_STEADY, false, "cd", "cd", "");
+    leave(d, "d");
+    step(1000);
+    EXPECT_LIST("cd");
+    step(20000);
+    EXPECT_LIST("c");
+}
+
+static void expect_no_effect(const char *why)
+{
+    join(e, "e");
+    EXPECT_LIST("cde");
+    step(100);
+    assert_true(pull(c, "T", "0", "0", "0"));
+    assert_true(own_trouble_lasts(f.b, TROUBLE_HANDOVER_OFF));
+    assert_int_equal(retire("d", "false"), RESP_SYSTEM_ERROR);
+    expect_remark(c, why);
+}
+
+static void test_nothing_is_done_beside_an_older_broker(void **state)
+{
+    other.exists = true;
+    other.error = ENOTSUP;
+    step(1000);
+    expect_no_effect("broker-b is Java's or an older release");
+    other.exists = false;
+    step(1000);
+    assert_false(own_trouble_lasts(f.b, TROUBLE_HANDOVER_OFF));
+}
+
+static void test_nothing_is_done_beside_a_broker_without_the_attribute(void **state)
+{
+    other.exists = true;
+    other.state.obstacle = STR_LIT("broker broker-b: handover=calm is not set");
+    step(1000);
+    expect_no_effect("is not set");
+    assert_int_equal(state_now().obstacle.len, 0);
+}
+
+/* Its heartbeat is that of a push consumer. */
+static void test_a_member_that_pops_is_not_held_back_or_retired(void **state)
+{
+    retire("d", "false");
+    step(0);
+    assert_int_equal(ASK(d, REQ_POP_MESSAGE, "consumerGroup", "g", "topic", "T", "queueId", "-1", "maxMsgNums", "32",
+                         "invisibleTime", "600000", "pollTime", "0", "bornTime", "9999999999999", "initMode", "0"),
+                     RESP_SUCCESS);
+    step(100);
+    assert_int_equal(retire("d", "false"), RESP_SYSTEM_ERROR);
+    expect_remark(c, "pop");
+    EXPECT_LIST("cd");
+    step(60000);
+    assert_int_equal(retire("d", "false"), RESP_SUCCESS);
+}
+
+static void test_a_silent_broker_does_not_stop_the_group(void **state)
+{
+    other_has(HANDOVER_DRAINING, false, "cd", "cd", "d");
+    retire("d", "false");
+    step(1000);
+    other.error = ETIMEDOUT;
+    step(100);
+    assert_int_equal(state_now().phase, HANDOVER_DRAINING);
+    step(5000);
+    expect_no_effect("does not respond");
+}
+
+/* Its consumers may have messages from the former master. */
+static void test_a_new_master_waits_for_queues_that_it_has_not_seen_pulled(void **state)
+{
+    commit_both();
+    send_message(c, "%RETRY%g", "0", "", "again");
+    join(e, "e");
+    step(0);
+    step(5000);
+    EXPECT_LIST("cd");
+    assert_false(pull(d, "%RETRY%g", "0", "0", "0"));
+    step(100);
+    EXPECT_LIST("cde");
+}
+
+static void test_removing_the_attribute_ends_everything(void **state)
+{
+    retire("d", "false");
+    join(e, "e");
+    step(0);
+    assert_int_equal(set("\"-handover\":\"\"", ""), RESP_SUCCESS);
+    EXPECT_LIST("cde");
+    assert_true(pull(d, "T", "1", "0", "0"));
+    step(0);
+    assert_false(own_trouble_lasts(f.b, TROUBLE_HANDOVER_OFF) || own_trouble_lasts(f.b, TROUBLE_CONSUMER_RETIRED));
+}
+
+static void test_queues_that_the_broker_assigns_follow_the_list(void **state)
+{
+    join(e, "a");
+    step(0);
+    assert_int_equal(client_ask(c, REQ_QUERY_ASSIGNMENT,
+                                STR_LIT("{\"clientId\":\"d\",\"consumerGroup\":\"g\",\"messageModel\":\"CLUSTERING\","
+                                        "\"strategyName\":\"AVG\",\"topic\":\"T\"}"),
+                                NULL),
+                     RESP_SUCCESS);
+    size_t queues = 0;
+    JSON_EACH(one, json_get(c->json, "messageQueueAssignments"))
+        queues++;
+    assert_int_equal(queues, 1);
+}
+
+static void expect_refusal(const char *attributes, const char *more, const char *why)
+{
+    assert_int_not_equal(set(attributes, more), RESP_SUCCESS);
+    expect_remark(c, why);
+}
+
+static void test_it_is_refused_where_it_has_no_effect(void **state)
+{
+    const char *calm = "\"+handover\":\"calm\"";
+    expect_refusal("\"+handover\":\"quick\"", "", "calm");
+    expect_refusal("\"+handover.limit\":\"0\"", "", "handover.limit");
+    expect_refusal("", "\"notifyConsumerIdsChangedEnable\":false,", "notifyConsumerIdsChangedEnable");
+    assert_int_equal(set("\"+handover.limit\":\"5\"", ""), RESP_SUCCESS);
+    expect_refusal("\"-handover\":\"\"", "", "handover.limit");
+    assert_int_equal(set("\"-handover\":\"\",\"-handover.limit\":\"\"", ""), RESP_SUCCESS);
+    expect_refusal("\"+handover.limit\":\"5\"", "", "handover=calm");
+    assert_int_equal(retire("d", "false"), RESP_SYSTEM_ERROR);
+    expect_remark(c, "handover=calm is not set");
+    join_as(d, "d", "CONSUME_PASSIVELY", "BROADCASTING");
+    expect_refusal(calm, "", "broadcast");
+    join_as(d, "d", "CONSUME_POP", "CLUSTERING");
+    expect_refusal(calm, "", "pop");
+    join(d, "d");
+    f.conf.slaveReadEnable = true;
+    expect_refusal(calm, "", "slaveReadEnable");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_the_list_changes_when_all_is_committed, setup, end_all),
+        cmocka_unit_test_setup_teardown(test_a_waiting_pull_comes_back_to_commit, setup, end_all),
+        cmocka_unit_test_setup_teardown(test_the_retry_topic_counts, setup, end_all),
+        cmocka_unit_test_setup_teardown(test_a_member_that_is_gone_is_not_waited_for, setup, end_all),
+        cmocka_unit_test_setup_teardown(test_a_retired_member_gets_nothing_until_that_is_undone, setup, end_all),
+        cmocka_unit_test_setup_teardown(test_the_limit_ends_a_hand_over_and_tells_what_was_left, setup, end_all),
+        cmocka_unit_test_setup_teardown(test_pulls_go_on_even_if_no_step_is_taken, setup, end_all),
+        cmocka_unit_test_setup_teardown(test_the_last_member_gets_its_queues_back, setup, end_all),
+        cmocka_unit_test_setup_teardown(test_a_new_connection_ends_the_retirement, setup, end_all),
+        cmocka_unit_test_setup_teardown(test_a_member_that_keeps_crashing_leaves_two_thirds_of_the_time, setup,
+                                        end_all),
+        cmocka_unit_test_setup_teardown(test_no_broker_shows_the_list_before_all_are_drained, setup, end_all),
+        cmocka_unit_test_setup_teardown(test_a_broker_follows_one_that_is_ahead, setup, end_all),
+        cmocka_unit_test_setup_teardown(test_a_retirement_ends_if_another_broker_lacks_it, setup, end_all),
+        cmocka_unit_test_setup_teardown(test_brokers_that_never_agree_show_their_own_lists, setup, end_all),
+        cmocka_unit_test_setup_teardown(test_nothing_is_done_beside_an_older_broker, setup, end_all),
+        cmocka_unit_test_setup_teardown(test_nothing_is_done_beside_a_broker_without_the_attribute, setup, end_all),
+        cmocka_unit_test_setup_teardown(test_a_member_that_pops_is_not_held_back_or_retired, setup, end_all),
+        cmocka_unit_test_setup_teardown(test_a_silent_broker_does_not_stop_the_group, setup, end_all),
+        cmocka_unit_test_setup_teardown(test_a_new_master_waits_for_queues_that_it_has_not_seen_pulled, setup, end_all),
+        cmocka_unit_test_setup_teardown(test_removing_the_attribute_ends_everything, setup, end_all),
+        cmocka_unit_test_setup_teardown(test_queues_that_the_broker_assigns_follow_the_list, setup, end_all),
+        cmocka_unit_test_setup_teardown(test_it_is_refused_where_it_has_no_effect, setup, end_all),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
