@@ -67,6 +67,7 @@ BEFORE = {
     "docs/install.md": DEFAULT + "cp /etc/crocket/broker.conf .",
     "docs/monitoring.md": MESSAGES + "crocket send NAME --key KEY -m hello; export NAMESRV_ADDR=127.0.0.1:9876",
     "docs/replicas.md": MESSAGES + "cp -r /var/lib/crocket DIR",
+    "docs/retention.md": MESSAGES + "crocket consume orders -g shop --fail --max-attempts 1 --count 1",
     "docs/security.md": "",
     "docs/testing.md": "",
     "docs/tools.md": MESSAGES
@@ -85,6 +86,7 @@ CONTROLLERS = """sed 's/11:9878/11:9888/; s/12:9878/12:9898/' properties >contro
 for n in n1 n2; do sed s/SelfId=n0/SelfId=$n/ controller.conf >$n.conf; crocket controller -c $n.conf --data $n; done"""
 MEMBER = """crocket broker -n 127.0.0.1:9876 --data member --broker-port 11011 --grpc-port -1 --console-port -1 --set haListenPort=11012 \
 --set brokerName=BROKERNAME --set enableControllerMode=true --set controllerAddr=HOST:9878"""
+SHOP_RUNS = "\"$CROCKET\" consume orders -g shop >/dev/null & until crocket groups | grep '^shop  *1 '; do sleep 0.2; done"
 WHEN = {
     ("docs/access.md", "crocket admin updateUser"): "export ROCKETMQ_ACCESS_KEY=admin ROCKETMQ_SECRET_KEY='a long secret'",
     ("docs/access.md", "properties"): "cat properties >>/etc/crocket/broker.conf; systemctl start crocket",
@@ -95,10 +97,11 @@ WHEN = {
     ("docs/replicas.md", "properties"): CONTROLLERS,
     ("docs/replicas.md", "crocket admin getControllerMetaData"): "until crocket admin getControllerMetaData -a HOST:9878 | grep 'LeaderId.n[0-9]'; do sleep 0.2; done",
     ("docs/replicas.md", "crocket admin getSyncStateSet"): MEMBER,
+    ("docs/retention.md", "crocket admin resendDeadLetters"): SHOP_RUNS,
     ("docs/security.md", "sudo systemctl"): END_THEM,
     ("docs/tools.md", "crocket consume orders -g shop --count 10"): "seq 10 | crocket send orders -q",
     ("docs/tools.md", "crocket consume orders -g shop --fail"): "crocket send orders -m hello",
-    ("docs/tools.md", "crocket admin resendDeadLetters"): "\"$CROCKET\" consume orders -g shop >/dev/null & until crocket groups | grep '^shop  *1 '; do sleep 0.2; done",
+    ("docs/tools.md", "crocket admin resendDeadLetters"): SHOP_RUNS,
     ("docs/tools.md", 'crocket send orders -m "paid" --key'): "crocket context use --none",
 }
 
