@@ -26,7 +26,7 @@ def accounting(case, is_final):
     promises, still_open = case.ledger.promises, sum(numbers[name] for name in OPEN)
     owed = [body for body in case.ledger.missing() if promises[body].not_before_ms < now_ms() - DUE_MS and not promises[body].undecided]
     wrong = {
-        "messages are lost": not case.is_excused and numbers["expired"] + numbers["discarded"] + numbers["ahead"],
+        "messages are lost": not case.is_excused and max(numbers["expired"] - case.hidden, 0) + numbers["discarded"] + numbers["ahead"],
         f"fewer than the {len(owed)} messages that have to come": case.protocol in ALL and still_open + numbers["deadLetters"] < len(owed),
         "messages are left, but all were consumed": is_final and case.ends_as == "consumed" and still_open,
         "too few dead letters": is_final and case.ends_as == "deadLetter" and numbers["deadLetters"] < len(case.ledger.deliveries),
@@ -46,8 +46,7 @@ def states_of(case, key):
 
 def where(case, is_final):
     ledger, keys = case.ledger, {}
-    is_older = any(machine.crocket == case.trial.options.older for machine in case.trial.servers())
-    coming = COMING | {"unknown"} if is_older else COMING  # the previous release does not tell which popped messages are in flight
+    coming = COMING | {"unknown"} if case.has_older() else COMING  # the previous release does not tell which popped messages are in flight
     for body, promise in ledger.promises.items():
         keys.setdefault(promise.key, []).append((body, promise))
     keys.pop("", None)

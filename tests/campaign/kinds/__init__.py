@@ -31,6 +31,7 @@ class Kind:
     queues = 1
     waits = False  # its messages are not in their topic yet, so they outlive the retention time of the log
     outlives_log = False  # its topic has a longer retention than the log
+    hidden = 0  # so many of its messages are purged, or expire as their topic says
     ends_as = "consumed"  # what the tools have to say of a delivered message: or "deadLetter", or "open" if it is not acknowledged
     has_messages = True  # otherwise the tools have nothing to say of it
     send_meanwhile = None  # a method that sends one message, called again and again during the operation
@@ -48,6 +49,9 @@ class Kind:
     @classmethod
     def libraries(cls):
         return tuple(library for library in LIBRARIES if library not in cls.without)
+
+    def has_older(self):
+        return any(machine.crocket == self.trial.options.older for machine in self.trial.servers())
 
     def homes(self):
         masters = self.admin.masters()

@@ -86,6 +86,7 @@ class Operation:
     is_planned = True  # no server crashes, so committed offsets hold
     keeps_leases = False  # queue locks and ordered messages in flight stay with their consumers
     restarts = False  # each server stops, and soon has its address again
+    moves_clock = False  # so messages expire late, also those of later operations
     is_random = True  # the random form may use it: it leaves three machines of this release, and most promises
     has_traffic = True  # messages are sent meanwhile, and those that are acknowledged have to come
     needs_disks = False  # a file system for each machine

@@ -7,7 +7,8 @@ from . import PEERS, SINGLE, Operation
 
 class Row(Operation):
     topologies = (PEERS, SINGLE)
-    limit = "messages come when the broker's clock says so"
+    limit = "messages come when the broker's clock says so; expiry by a topic's retention is delayed"
+    moves_clock = True
 
     def run(self, trial):
         master = trial.master()

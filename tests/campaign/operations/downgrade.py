@@ -8,7 +8,7 @@ class Row(Operation):
     seconds = 16
     is_random = False
     needs_older = True
-    limit = "after its start, the previous release lets lower priorities pass those that it is still loading from disk"
+    limit = "after its start, the previous release lets lower priorities pass those that it is still loading from disk; it delivers purged and expired messages again"
 
     def run(self, trial):
         for machine in trial.servers():
