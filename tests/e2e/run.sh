@@ -49,6 +49,7 @@
 #   failover  every feature with the death of its master in the middle
 #   dledger   a group from DLedger's configuration files loses its master; the store of Java's own group is converted
 #   tls       Java's clients and tools with TLS, certificates on both sides, and new ones under load
+#   retention slow consumers behind messages that expire; a purge over the death of the master
 #   timer     messages with a delivery time over stops and kill -9
 #   stream    batch topics and light message queues, and one store directory with both opened in turn by Java and the server under test
 #   compaction  topics that keep the newest message of each key, over stops and deaths, and by both servers in turn

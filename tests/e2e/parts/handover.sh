@@ -7,13 +7,14 @@ costs handover 90 48 35 12
 
 HANDOVER_NAME=handover
 
-# handover_broker NUMBER: 0 to 2.
+# handover_broker NUMBER [OPTION...]: 0 to 2.
 handover_broker() {
     local dir=$E2E_WORK/brokers/$1 port=$((BROKER_PORT + $1 * 10))
+    shift
     "$CROCKET" broker --data "$dir" --listen 127.0.0.1 --advertise 127.0.0.1 -n "$NAMESRV" --broker-port "$port" --grpc-port $((port + 3)) \
         --remoting-port -1 --set "haListenPort=$((port + 1))" --set brokerName=$HANDOVER_NAME --set enableControllerMode=true \
         --set "controllerAddr=127.0.0.1:$((NAMESRV_PORT + 2))" --set masterReturnsAfter=600000 --set slowMasterStepsAside=false \
-        --set mappedFileSizeCommitLog=67108864 >"$dir.log" 2>&1 &
+        --set mappedFileSizeCommitLog=67108864 "$@" >"$dir.log" 2>&1 &
     remember_pid $!
 }
 
