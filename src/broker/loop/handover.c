@@ -227,7 +227,7 @@ bool consumer_list(struct broker *b, const struct caller *c, struct str group, s
 bool handover_get(struct broker *b, const struct caller *c, struct str group, struct arena *a,
                   struct handover_state *out, struct refusal *no)
 {
-    if (!caller_may(c, MAY_GET | MAY_UPDATE, RESOURCE_GROUP, group, no))
+    if (!caller_may(c, MAY_GET, RESOURCE_GROUP, group, no))
         return false;
     struct group *g = group_known(b->groups, group);
     const char *own = handover_own_obstacle(b, g);
