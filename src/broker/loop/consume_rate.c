@@ -18,8 +18,8 @@ enum {
     IDLE_MS = 10000,   /* a broker gives up its share when the group has not read for so long */
     AGAIN_MAX_MS = 1000,
 };
-#define READ_S        0.05       /* a read takes at most the messages of this time */
-#define SAVED_S       0.25       /* and so much credit can be saved */
+#define READ_S        0.05 /* a read takes the messages of this time, or the credit that no other read waits for */
+#define SAVED_S       0.5  /* so much credit can be saved: it covers a client's round trip */
 #define SHARE_UNKNOWN (1.0 / 16) /* until the other brokers are known */
 #define SHARE_LEAST   (1.0 / 256)
 
@@ -33,6 +33,7 @@ struct turn {
 struct group_rate {
     const struct group *group;
     bool is_active;
+    double limit;        /* the group's rate when credit was last added */
     double share, wants; /* parts of the whole rate */
     double credit;       /* messages; negative: the last read has not been paid for yet */
     double given;        /* messages since divided_ms */
@@ -76,11 +77,19 @@ static double least(double a, double b)
     return a < b ? a : b;
 }
 
+static double most(double a, double b)
+{
+    return a > b ? a : b;
+}
+
 /* Returns the messages per second of this broker. */
 static double add_credit(struct group_rate *r)
 {
     int64_t now = clock_mono_ns();
-    double per_s = atomic_load(&r->group->rate) * r->share;
+    double limit = atomic_load(&r->group->rate), per_s = limit * r->share;
+    if (limit < r->limit) /* at 1/min, the last read of a fast group would have to be paid for with half an hour */
+        r->credit *= limit / r->limit;
+    r->limit = limit;
     r->credit = least(r->credit + per_s * (double)(now - r->credit_ns) / 1e9, per_s * SAVED_S);
     r->credit_ns = now;
     return per_s;
@@ -100,7 +109,8 @@ static struct group_rate *lock_rate(const struct queue_read *q)
         r->is_active = true;
         r->share = all->on_use ? SHARE_UNKNOWN : 1;
         r->wants = 1;
-        r->given = 0;
+        r->given = r->credit = 0;
+        r->credit_ns = clock_mono_ns();
         r->divided_ms = r->asked_ms;
         if (all->on_use)
             all->on_use(all->on_use_arg);
@@ -152,8 +162,9 @@ void consume_rate_check(struct queue_read *q, struct cq *from, int64_t offset, s
     }
     struct group_rate *r = lock_rate(q);
     double per_s = add_credit(r);
-    uint32_t count = (uint32_t)least(least(v->count, (double)there), per_s * READ_S < 1 ? 1 : per_s * READ_S);
     struct turn *t = find_turn(r, q, from, &ahead);
+    double allowed = most(most(per_s * READ_S, 1), r->credit - ahead);
+    uint32_t count = (uint32_t)least(least(v->count, (double)there), allowed);
     if (r->credit >= ahead || per_s <= 0) {
         r->credit -= v->count = q->hold.paid = count;
         if (t)
@@ -242,8 +253,7 @@ static void measure(struct group_rate *r, int64_t now)
 
 static double part_in(const struct json *claim, const char *name)
 {
-    double part = json_double(claim, name, 0);
-    return part > 0 ? least(part, 1) : 0;
+    return least(most(json_double(claim, name, 0), 0), 1);
 }
 
 /* Nobody gets more than a common level, which is as high as possible. What is left then is divided evenly. */
@@ -267,8 +277,7 @@ static double share_of(const struct group_rate *r, uint32_t id, const struct jso
         level = sum <= 1 ? higher : level;
         left = sum <= 1 ? 1 - sum : left;
     }
-    double share = least(least(r->wants, level) + left / (double)count, unclaimed);
-    return share > SHARE_LEAST ? share : SHARE_LEAST;
+    return most(least(least(r->wants, level) + left / (double)count, unclaimed), SHARE_LEAST);
 }
 
 bool consume_rates_divide(struct broker *b, const struct json *const *claims, size_t n)

@@ -210,6 +210,27 @@ static void all_topics_and_ways_share_the_rate(void **state)
     assert_int_equal(got_by_all(), 1200);
 }
 
+static void a_lower_rate_begins_without_debt(void **state)
+{
+    set("+consume.rate", "1000");
+    fill("T", 100, "");
+    readers[0] = (struct reader){PULL, "T", .wait_ms = 15000};
+    on_loop(ask_all, NULL);
+    assert_int_equal(readers[0].got, 32);
+    set("+consume.rate", "1");
+    assert_in_range(run(3000), 2, 4);
+}
+
+static void a_distant_client_gets_the_whole_rate(void **state)
+{
+    set("+consume.rate", "50");
+    fill("T", 300, "");
+    readers[0] = (struct reader){PULL, "T", .wait_ms = 15000};
+    for (int64_t until = clock_mono_ms() + 4000; clock_mono_ms() < until; clock_forward(200))
+        on_loop(ask_all, NULL);
+    assert_in_range(readers[0].got, 160, 210);
+}
+
 static void lite_topics_have_the_rate(void **state)
 {
     const struct kv_pair type = {STR_LIT("message.type"), STR_LIT("LITE")};
@@ -263,7 +284,7 @@ static void a_client_that_has_left_delays_nobody(void **state)
     assert_in_range(run(3000), 270, 330);
 }
 
-static void nothing_is_saved_and_filtered_messages_are_free(void **state)
+static void half_a_second_is_saved_and_filtered_messages_are_free(void **state)
 {
     set("+consume.rate", "100");
     readers[0] = (struct reader){PULL, "T", "red", .wait_ms = 15000};
@@ -274,7 +295,7 @@ static void nothing_is_saved_and_filtered_messages_are_free(void **state)
         fill("T", 9, "TAGS\x01green");
         fill("T", 1, "TAGS\x01red");
     }
-    assert_in_range(run(1000), 100, 135);
+    assert_in_range(run(1000), 125, 160);
 }
 
 static void tools_are_exempt(void **state)
@@ -531,10 +552,12 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(all_topics_and_ways_share_the_rate),
+        TEST(a_lower_rate_begins_without_debt),
+        TEST(a_distant_client_gets_the_whole_rate),
         TEST(lite_topics_have_the_rate),
         TEST(a_queue_keeps_its_turn_from_pull_to_pull),
         TEST(a_client_that_has_left_delays_nobody),
-        TEST(nothing_is_saved_and_filtered_messages_are_free),
+        TEST(half_a_second_is_saved_and_filtered_messages_are_free),
         TEST(tools_are_exempt),
         TEST(wrong_values_are_refused),
         TEST(what_is_held_back_is_explained),
