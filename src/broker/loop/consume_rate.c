@@ -16,6 +16,8 @@ enum {
     LATE_MS = 250,     /* a turn counts for so long after its read should have run again */
     FORGET_MS = 30000, /* and is kept for so long */
     IDLE_MS = 10000,   /* a broker gives up its share when the group has not read for so long */
+    WAITED_MS =
+        2000, /* and wants all of the rate for so long after a read has waited: a client may ask brokers in turn */
     AGAIN_MAX_MS = 1000,
 };
 #define READ_S        0.05 /* a read takes the messages of this time, or the credit that no other read waits for */
@@ -237,7 +239,7 @@ static void measure(struct group_rate *r, int64_t now)
     double all = atomic_load(&r->group->rate) * (double)(now - r->divided_ms) / 1000;
     struct turn *kept = (void *)r->line.data;
     add_credit(r);
-    bool waits = r->credit < 0;
+    bool waits = r->credit < 0 || now - atomic_load(&r->group->held_ms[HOLD_RATE]) < WAITED_MS;
     for (const struct turn *t = kept, *end = t ? line_end(r) : NULL; t != end; t++) {
         waits |= t->until_ms >= now;
         if (now - t->until_ms < FORGET_MS)
