@@ -1,0 +1,55 @@
+"""rate and window"""
+
+import json
+import time
+
+from harness.protocols import patiently
+
+from . import COUNT, CREATE_GROUP, GRPC, REMOTING, Kind
+
+GET_GROUP = 352
+LIMITS = {"consume.rate": "1", "consume.window": "2"}
+POLICY = dict(groupRetryPolicy=dict(type="EXPONENTIAL"), retryPolicyForPulls=True)
+
+
+class Case(Kind):
+    is_limited = False  # the previous release refuses the attributes, so after an upgrade they are set
+    first_s = None  # when the first message came
+
+    def has_older(self):
+        return any(machine.crocket == self.trial.options.older for machine in self.trial.servers())
+
+    def set_group(self, addresses):
+        self.is_limited = not self.has_older()
+        attributes = {f"+{name}": value for name, value in LIMITS.items() if self.is_limited}
+        for address in addresses:
+            self.admin.ask(address, CREATE_GROUP, {}, json.dumps(dict(POLICY, groupName=self.group, attributes=attributes)).encode())
+
+    def create_group(self):
+        self.set_group(self.homes())
+
+    def fail(self, how, details):
+        self.trial.result.fail(f"delivery:{self.kind}:{self.protocol}", how, details)
+
+    def check_group(self):
+        for broker in self.admin.brokers(self.topic):
+            group = json.loads(self.admin.ask(broker.address, GET_GROUP, dict(group=self.group))[2])
+            if group["attributes"] != LIMITS or not group.get("retryPolicyForPulls"):
+                self.fail("lost", f"the group's settings on {broker.name}: {group}")
+
+    def end(self):
+        if not self.is_limited:
+            patiently(lambda: self.set_group(broker.address for broker in self.admin.brokers(self.topic)))
+        if self.is_limited:
+            patiently(self.check_group)
+
+    def collect(self):
+        """Only the harness's own consumers get their messages in this call, so that it has their times."""
+        before, began_s = len(self.ledger.deliveries), time.monotonic()
+        super().collect()
+        count = len(self.ledger.deliveries)
+        if before == 0 and count:
+            self.first_s = began_s
+        is_measured = self.is_limited and not self.has_older() and self.protocol in (*REMOTING, *GRPC)
+        if is_measured and before < count == COUNT and time.monotonic() - self.first_s < COUNT - 2:
+            self.fail("early", f"{count} messages in {time.monotonic() - self.first_s:.1f} s, at a limit of 1 a second")
