@@ -21,7 +21,7 @@ enum {
     AGAIN_MAX_MS = 1000,
 };
 #define READ_S        0.05 /* a read takes the messages of this time, or the credit that no other read waits for */
-#define SAVED_S       0.5  /* so much credit can be saved: it covers a client's round trip */
+#define SAVED_S       0.3  /* so much credit can be saved: it covers a client's round trip */
 #define SHARE_UNKNOWN (1.0 / 16) /* until the other brokers are known */
 #define SHARE_LEAST   (1.0 / 256)
 

@@ -284,7 +284,7 @@ static void a_client_that_has_left_delays_nobody(void **state)
     assert_in_range(run(3000), 270, 330);
 }
 
-static void half_a_second_is_saved_and_filtered_messages_are_free(void **state)
+static void little_is_saved_and_filtered_messages_are_free(void **state)
 {
     set("+consume.rate", "100");
     readers[0] = (struct reader){PULL, "T", "red", .wait_ms = 15000};
@@ -295,7 +295,7 @@ static void half_a_second_is_saved_and_filtered_messages_are_free(void **state)
         fill("T", 9, "TAGS\x01green");
         fill("T", 1, "TAGS\x01red");
     }
-    assert_in_range(run(1000), 125, 160);
+    assert_in_range(run(1000), 110, 140);
 }
 
 static void tools_are_exempt(void **state)
@@ -557,7 +557,7 @@ int main(void)
         TEST(lite_topics_have_the_rate),
         TEST(a_queue_keeps_its_turn_from_pull_to_pull),
         TEST(a_client_that_has_left_delays_nobody),
-        TEST(half_a_second_is_saved_and_filtered_messages_are_free),
+        TEST(little_is_saved_and_filtered_messages_are_free),
         TEST(tools_are_exempt),
         TEST(wrong_values_are_refused),
         TEST(what_is_held_back_is_explained),
