@@ -5,9 +5,9 @@ import time
 
 from harness.protocols import patiently
 
-from . import COUNT, CREATE_GROUP, GRPC, REMOTING, Kind
+from . import COUNT, CREATE_GROUP, GRPC, HTTP, REMOTING, Kind
 
-GET_GROUP = 352
+COMMIT, GET_GROUP = 15, 352
 LIMITS = {"consume.rate": "1", "consume.window": "2"}
 POLICY = dict(groupRetryPolicy=dict(type="EXPONENTIAL"), retryPolicyForPulls=True)
 
@@ -27,6 +27,8 @@ class Case(Kind):
 
     def create_group(self):
         self.set_group(self.homes())
+        for address in self.homes():  # the mirror finds the groups of a topic by their offsets, and libcrocket has not committed yet
+            self.admin.ask(address, COMMIT, dict(consumerGroup=self.group, topic=self.topic, queueId=0, commitOffset=0))
 
     def fail(self, how, details):
         self.trial.result.fail(f"delivery:{self.kind}:{self.protocol}", how, details)
@@ -50,6 +52,6 @@ class Case(Kind):
         count = len(self.ledger.deliveries)
         if before == 0 and count:
             self.first_s = began_s
-        is_measured = self.is_limited and not self.has_older() and self.protocol in (*REMOTING, *GRPC)
+        is_measured = self.is_limited and not self.has_older() and self.protocol in (*REMOTING, *GRPC, *HTTP)
         if is_measured and before < count == COUNT and time.monotonic() - self.first_s < COUNT - 2:
             self.fail("early", f"{count} messages in {time.monotonic() - self.first_s:.1f} s, at a limit of 1 a second")
