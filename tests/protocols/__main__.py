@@ -1,6 +1,7 @@
 """usage: python3 -m protocols CROCKET, in an empty directory on a machine without other servers (tests/program/protocols.sh)"""
 
 import os
+import resource
 import sys
 import time
 import traceback
@@ -26,6 +27,7 @@ def run(number, name):
 
 
 def main():
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)  # for a burst over HTTP
     names = [name for name in TABLE if os.environ.get("ONLY", "") in name]
     with ProcessPoolExecutor(AT_ONCE) as processes:
         results = list(processes.map(run, range(len(names)), names))
