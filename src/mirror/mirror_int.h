@@ -97,6 +97,7 @@ struct mirror_pair {
     char group[128];                         /* group of the mirror's pulls: its offsets tell the lag to other tools */
     struct rmq_client pulls, source, target; /* `pulls` waits for messages, so the others are asked meanwhile */
     char from[256], to[256];                 /* present addresses of both brokers; "": to be looked up */
+    struct str to_config;                    /* of the target, during one look at the topics; null: not asked for */
     struct map topics;                       /* name -> struct mirror_topic * */
     struct mirror_queue **queues;            /* of all topics */
     size_t count, cap;
@@ -167,8 +168,12 @@ bool mirror_can_move(const struct mirror_conf *conf);
 /* Returns the number of write queues that the topic has while this region is its home. */
 int32_t mirror_write_queues(const struct topic_config *c);
 
-/* ---- purges.c ---- */
+/* ---- retention.c ---- */
 
+/* Appends the changes of attributes that give a standby the retention of its home, and returns whether there are any. A
+ * shorter one is left to the operator, since it deletes messages. */
+bool mirror_follow_retention(struct mirror_pair *p, const struct topic_config *from, const struct topic_config *to,
+                             struct str *changes);
 bool mirror_lacks_purge(const struct topic_config *from, const struct topic_config *to);
 void mirror_follow_purge(struct mirror_pair *p,
                          struct mirror_topic *t); /* a failure is logged, and shows in the audit */

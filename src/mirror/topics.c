@@ -111,8 +111,7 @@ const char *mirror_settings_differ(struct arena *a, const struct topic_config *f
     return mirror_lacks_purge(from, to) ? "it was purged in the primary region, but not in the copy" : NULL;
 }
 
-/* Gives a standby the settings of the home; returns whether they differ. reserve.time is left to the operator, since a
- * shorter one deletes messages. */
+/* Gives a standby the settings of the home; returns whether they differ. */
 static bool follow_settings(struct arena *a, struct rmq_topic_change *change, const struct topic_sides *s)
 {
     const struct topic_config *from = s->from, *to = s->to;
@@ -162,6 +161,7 @@ static int make_topic(struct mirror_pair *p, struct topic_sides *s, int32_t queu
                                        s->epoch};
     struct rmq_topic_change change = mirror_marked(&p->target.arena, s->to ? s->to : s->from, &marks);
     bool differs = s->to && standby && follow_settings(&p->target.arena, &change, s);
+    differs |= s->to && standby && mirror_follow_retention(p, s->from, s->to, &change.attributes);
     if (s->to && !differs && s->to->read_queue_nums >= queues && knows_epoch && role == marks.role &&
         (marks.peer == NULL || knows_peer(s->to, marks.peer, marks.write_queues, p->round == 0 && p->only == NULL)))
         return 0;
@@ -325,6 +325,7 @@ int mirror_look_up(struct mirror_pair *p, bool create, struct err *err)
     struct map in_target = {0};
     rmq_forget(&p->source);
     rmq_forget(&p->target);
+    p->to_config = STR_NULL;
     if (mirror_find_address(&p->target, p->to_side.broker, p->to, err) ||
         mirror_find_address(&p->source, p->from_side.broker, p->from, err) || find_kind_of_target(p, err) ||
         rmq_user_topic_configs(&p->source, p->from, false, &from, err) ||

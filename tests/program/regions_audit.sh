@@ -27,7 +27,8 @@ topic $east ord_again
 send $east 101 200 ord_again
 kill -CONT "$mirror"
 admin $east deleteTopic -c DefaultCluster -t ord_gone
-topic $east ord_set -a +message.type=FIFO,+reserve.time=100
+topic $east ord_set -a +message.type=FIFO,+reserve.time=10
+topic $east orders -a +reserve.time=100 # a standby follows a longer time, or the switch would leave this topic behind
 "$crocket" send -n $east ord_stuck -q -m 21 --property "large=$(printf '%032640d' 0)" || exit 1 # no room for those of a copy
 topic $west ord_new
 send $west 1 10 ord_new
@@ -43,7 +44,7 @@ says 'use the console there' curl -s --noproxy '*' -H 'Content-Type: application
 says '"writeQueueNums":4' "$crocket" admin topicRoute -n $east -t orders
 
 await '^ord_new +back +0 +0.0 +0 *$' status
-await '^settings:ord_set: reserve.time is 100 in the primary region' status # message.type has followed
+await '^settings:ord_set: reserve.time is 10 in the primary region' status # message.type has followed
 await '^stuck:ord_stuck: the mirror cannot copy' status
 says '^diverged:ord_again' status
 for region in $east $west; do
