@@ -52,7 +52,8 @@ says 'no consumer' "$crocket" admin resendDeadLetters -n $east -g readers --purg
 servers="$servers $!"
 await '^readers +1 ' "$crocket" groups -n $east
 admin $east updateSubGroup -c DefaultCluster -g readers -q 0
-says 'would be lost' "$crocket" admin resendDeadLetters -n $east -g readers --purge
+says 'retryQueueNums=0' "$crocket" admin resendDeadLetters -n $east -g readers --purge
+says 'retryQueueNums=0' "$crocket" admin resendDeadLetters -n $east -g readers
 admin $east updateSubGroup -c DefaultCluster -g readers -q 1
 says '^3 sent back and purged' "$crocket" admin resendDeadLetters -n $east -g readers --purge
 says '^0 sent back and purged' "$crocket" admin resendDeadLetters -n $east -g readers --purge

@@ -73,21 +73,6 @@ static int resend_queue(struct dead_letter_resend *r, const struct rmq_queue *q,
     return 0;
 }
 
-/* The broker of such a group answers "done" to a retry, and drops it. */
-static int check_retries(struct dead_letter_resend *r, const char *address, struct err *err)
-{
-    struct kv_table config;
-    const struct json *typed;
-    if (rmq_group_config(&r->a->client, address, r->group, &config, &typed, err))
-        return -1;
-    if (json_i64(typed, "retryQueueNums", 1) > 0)
-        return 0;
-    return err_set(err, EINVAL,
-                   "group %.*s has retryQueueNums=0, so its dead letters would be lost; change it with: crocket admin "
-                   "updateSubGroup -g %.*s -q 1 -c CLUSTER",
-                   STR_ARG(r->group), STR_ARG(r->group));
-}
-
 /* A purge goes by time, so the broker is told how far each queue was sent back, and refuses to go further. */
 static int resend_broker(struct dead_letter_resend *r, const struct rmq_queue *queues, size_t n, int64_t since,
                          struct err *err)
@@ -95,7 +80,7 @@ static int resend_broker(struct dead_letter_resend *r, const struct rmq_queue *q
     struct rmq_client *c = &r->a->client;
     struct purge_counts counts;
     const char *ends = "";
-    if (r->purges && check_retries(r, queues->address, err))
+    if (r->purges && rmq_check_retries(c, queues->address, r->group, err))
         return -1;
     for (const struct rmq_queue *q = queues; q < queues + n; q++) {
         if (resend_queue(r, q, since, err))

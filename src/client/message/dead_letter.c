@@ -15,6 +15,7 @@
 #include "client/message/send.h"
 #include "message/pop_handle.h"
 #include "wire/remoting/headers/headers_client.h"
+#include <errno.h>
 
 enum { COPIES_MAX = 64, SOON = 1 /* delay level */ };
 
@@ -95,6 +96,20 @@ static int send_to(struct rmq_client *c, const char *address, struct str topic, 
     return rc;
 }
 
+int rmq_check_retries(struct rmq_client *c, const char *address, struct str group, struct err *err)
+{
+    struct kv_table config;
+    const struct json *typed;
+    if (rmq_group_config(c, address, group, &config, &typed, err))
+        return -1;
+    if (json_i64(typed, "retryQueueNums", 1) > 0)
+        return 0;
+    return err_set(err, EDOM,
+                   "group %.*s has retryQueueNums=0, so it cannot get dead letters again; change it with: crocket "
+                   "admin updateSubGroup -g %.*s -q 1 -c CLUSTER",
+                   STR_ARG(group), STR_ARG(group));
+}
+
 static int resend(struct rmq_client *c, struct str group, const struct rmq_found *dead, bool changed, struct err *err)
 {
     const char *address = rmq_broker_address(c, dead->broker_name, err);
@@ -102,8 +117,10 @@ static int resend(struct rmq_client *c, struct str group, const struct rmq_found
     bool pops;
     if (address == NULL || group_pops(c, group, &dead->v.m, &pops, err))
         return -1;
-    if (!pops && !changed)
-        return send_back(c, address, group, &dead->v.m, err);
+    if (!pops && !changed) /* the user need not be allowed to read the group's settings */
+        return rmq_check_retries(c, address, group, err) && err->code == EDOM
+                   ? -1
+                   : send_back(c, address, group, &dead->v.m, err);
     if (pops)
         pop_topic(c, group, &dead->v.m, &topic);
     else

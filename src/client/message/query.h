@@ -71,6 +71,8 @@ int rmq_find_key_at(struct rmq_client *c, const char *address, const struct rmq_
 
 /* Finds the newest dead letter of the group with that message id. */
 int rmq_find_dead_letter(struct rmq_client *c, struct str group, struct str id, struct rmq_found *out, struct err *err);
+/* Fails with EDOM if the group has no retry queues: its broker answers "done" to a retry, and drops it. */
+int rmq_check_retries(struct rmq_client *c, const char *address, struct str group, struct err *err);
 /*
  * Delivers a dead letter to the group again; one of its consumers must be connected. Other groups do not get the
  * message, and the dead letter stays in its queue. Consumers that pull get one more attempt, those that pop get all
