@@ -26,6 +26,7 @@ struct discards;
 struct filter_servers;
 struct handovers;
 struct lags;
+struct lanes;
 struct leases;
 struct lite;
 struct lock_manager;
@@ -95,6 +96,7 @@ struct broker {
     struct emptied_queues *emptied;
     struct oldest_waiting *oldest_waiting;
     struct due_queues *due_queues;
+    struct lanes *lanes;
     struct schedule *schedule;
     struct timer *timer; /* NULL: timerWheelEnable is off */
     struct transactions *transactions;

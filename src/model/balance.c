@@ -8,6 +8,8 @@ void balance_write(struct jw *w, const struct balance *b)
                JW("expired", b->expired), JW("discarded", b->discarded), JW("notRead", b->not_read));
     if (b->held)
         jw_members(w, JW("held", b->held), JW("heldBy", hold_name(b->held_by)));
+    if (b->in_lanes)
+        jw_ki64(w, "inLanes", b->in_lanes);
     jw_end_object(w);
 }
 
@@ -23,6 +25,7 @@ void balance_add(struct balance *b, const struct json *j)
     b->expired += json_i64(j, "expired", 0);
     b->discarded += json_i64(j, "discarded", 0);
     b->not_read += json_i64(j, "notRead", 0);
+    b->in_lanes += json_i64(j, "inLanes", 0);
     b->held += json_i64(j, "held", 0);
     b->held_by = hold_of_both(b->held_by, hold_named(json_str(j, "heldBy")));
 }

@@ -17,6 +17,7 @@ struct balance {
     int64_t expired;   /* messages deleted before they were delivered */
     int64_t discarded; /* messages that the group has passed for another reason of the discard journal */
     int64_t not_read;  /* messages in queues that consumers do not read */
+    int64_t in_lanes;  /* the part of in_work that the group has passed and its lanes have not finished */
     /* Not in the sum: those of `unread` that a rule of the group holds back. */
     int64_t held;
     enum hold_reason held_by;

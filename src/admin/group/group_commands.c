@@ -2,6 +2,7 @@
 #include "admin/admin_int.h"
 #include "base/need.h"
 #include "client/admin/copy.h"
+#include "client/admin/lanes.h"
 #include "client/admin/topic.h"
 
 #include <errno.h>
@@ -354,11 +355,43 @@ static int get_consumer_config(struct admin *a, struct err *err)
     return 0;
 }
 
+/* ---- laneStatus ---- */
+
+static const struct arg_option lane_options[] = {
+    {"g", "groupName", "GROUP", false, "only this lane, or the lanes of this base group"},
+};
+
+static int lane_status(struct admin *a, struct err *err)
+{
+    static const struct column columns[] = {{"#Lane", "lane", -32},   {"#Base Group", "base", -32},
+                                            {"#Topic", "topic", -32}, {"#Broker Name", "brokerName", -16},
+                                            {"#State", "state", -7},  {"#Unfinished", "unfinished", 11},
+                                            {"#Why", "why", -1}};
+    struct str group = admin_text(a, "groupName");
+    struct rmq_brokers brokers;
+    if (rmq_masters(&a->client, NULL, &brokers, err))
+        return -1;
+    output_table(&a->out, "lanes", columns, sizeof columns / sizeof columns[0]);
+    for (size_t i = 0; i < brokers.count; i++) {
+        struct lane_row *rows;
+        size_t n;
+        if (rmq_lanes(&a->client, brokers.items[i].address, &rows, &n, err))
+            return -1;
+        for (const struct lane_row *r = rows; r < rows + n; r++)
+            if (group.len == 0 || str_eq(r->lane, group) || str_eq(r->base, group))
+                output_cells(&a->out, CELL(r->lane), CELL(r->base), CELL(r->topic), CELL(brokers.items[i].name),
+                             CELL(r->state), CELL(r->unfinished), CELL(r->why));
+    }
+    return output_table_end(&a->out);
+}
+
 static const struct admin_command commands[] = {
     {"updateSubGroup", "create or change a subscription group", OPTIONS(update_options), update_group},
     {"updateSubGroupList", "create or change all subscription groups in a file", OPTIONS(list_options),
      update_group_list},
     {"deleteSubGroup", "delete a subscription group", OPTIONS(delete_options), delete_group},
+    {"laneStatus", "show which lanes are open, and how many messages they have not finished", OPTIONS(lane_options),
+     lane_status},
     {"setConsumeMode", "set how a group consumes a topic: PULL or POP", OPTIONS(mode_options), set_consume_mode},
     {"getConsumerConfig", "show the configuration of a subscription group on each broker", OPTIONS(config_options),
      get_consumer_config},

@@ -19,11 +19,10 @@ enum { UNIQUE_MAX = 32, KEY_MAX = 10000 };
 /* As with mqadmin, a track does not follow retries. */
 static const char *clustering_track(struct admin *a, struct str group, const struct rmq_found *m)
 {
-    static const char *const tracks[STATE_UNKNOWN + 1] = {[STATE_UNREAD] = "NOT_CONSUME_YET",
-                                                          [STATE_NOT_READ] = "NOT_CONSUME_YET",
-                                                          [STATE_IN_WORK] = "NOT_CONSUME_YET",
-                                                          [STATE_CONSUMED] = "CONSUMED",
-                                                          [STATE_SKIPPED] = "CONSUMED_BUT_FILTERED"};
+    static const char *const tracks[STATE_UNKNOWN + 1] = {
+        [STATE_UNREAD] = "NOT_CONSUME_YET",        [STATE_NOT_READ] = "NOT_CONSUME_YET",
+        [STATE_IN_WORK] = "NOT_CONSUME_YET",       [STATE_CONSUMED] = "CONSUMED",
+        [STATE_SKIPPED] = "CONSUMED_BUT_FILTERED", [STATE_OTHER_LANE] = "CONSUMED_BUT_FILTERED"};
     const char *track = tracks[rmq_state_in_queue(&a->client, m, group).state];
     return track ? track : "UNKNOWN";
 }

@@ -97,6 +97,8 @@ const char *where_state_text(const struct rmq_where_group *g, char out[WHERE_TEX
         return say(out, "failed; attempt %d is due%s", g->attempts, when);
     case STATE_DEAD:
         return say(out, "a dead letter%s; attempts: %d", when, g->attempts);
+    case STATE_OTHER_LANE:
+        return say(out, "in another lane: it goes to the group %.*s", STR_ARG(g->lane));
     case STATE_BROADCAST:
         return "unknown: each consumer gets all messages, and keeps its own offset";
     case STATE_UNKNOWN:

@@ -4,6 +4,7 @@
 #include "broker/broker_int.h"
 #include "broker/client/consumer_manager.h"
 #include "broker/discard/discard_consumers.h"
+#include "broker/lane/lanes.h"
 #include "broker/lite/lite_info.h"
 #include "broker/loop/read_hold.h"
 #include "broker/offset/consumer_offset.h"
@@ -87,10 +88,19 @@ static void add_retries(struct broker *b, struct str group, struct str topic, st
     out->consumed -= r.in_work + r.retries + r.expired + r.discarded;
 }
 
+static void add_lanes(struct broker *b, struct str group, struct str topic, struct balance *out)
+{
+    int64_t held = lanes_hold(b, group, topic);
+    out->in_lanes += topic.len ? held : 0;
+    *(topic.len ? &out->in_work : &out->retries) += held;
+    out->consumed -= held;
+}
+
 static void add_with_retries(struct broker *b, struct str group, struct str topic, struct balance *out)
 {
     struct buf name = {0};
     add_topic(b, group, topic, out);
+    add_lanes(b, group, topic, out);
     for (enum pop_kind kind = POP_RETRY_V1; kind <= POP_RETRY_V2; kind++) {
         buf_clear(&name);
         pop_retry_topic(&name, topic, group, kind);
@@ -121,6 +131,7 @@ static bool add_all(struct broker *b, struct str group, struct arena *a, struct 
         if (!str_starts(topics[i], STR_LIT("%RETRY%")))
             add_with_retries(b, group, topics[i], out);
     add_retries(b, group, str_from(retry), out);
+    add_lanes(b, group, STR_NULL, out);
     add_dead_letters(b, str_from(dead), out);
     return true;
 }

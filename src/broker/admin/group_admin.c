@@ -14,6 +14,7 @@
 #include "broker/discard/discard_consumers.h"
 #include "broker/group/subscription_group.h"
 #include "broker/ha/kept.h"
+#include "broker/lane/lanes.h"
 #include "broker/lite/lite.h"
 #include "broker/loop/handover.h"
 #include "broker/offset/consumer_offset.h"
@@ -54,10 +55,14 @@ static bool update(struct broker *b, const struct caller *c, const struct group_
         for (size_t j = 0; j < configs[i].attribute_count && !b->lite; j++)
             if (str_eqz(configs[i].attributes[j].key, "+lite.bind.topic"))
                 return lite_is_on(b, no);
+        if (!lane_may_change(b, c, configs, n, i, no))
+            return false;
     }
     for (size_t i = 0; i < n; i++) {
+        bool was_lane = group_is_lane(b->groups, configs[i].name);
         if (group_alter(b->groups, &configs[i], &err) == NULL)
             return refuse(no, REFUSED_SYSTEM_ERROR, "%s", err.text);
+        lane_changed(b, configs[i].name, was_lane);
         handover_changed(b, configs[i].name);
     }
     return change_is_kept(b, no);
@@ -110,11 +115,13 @@ bool groups_remove(struct broker *b, const struct caller *c, const struct str *n
     for (size_t i = 0; i < n; i++)
         if (!caller_may(c, MAY_DELETE, RESOURCE_GROUP, names[i], no))
             return false;
+    if (!lane_may_delete_groups(b, names, n, no))
+        return false;
     for (size_t i = 0; i < n; i++) {
         struct arena a = {0};
         bool lite = !str_is_null(group_lite_topic(b->groups, names[i], &a));
         arena_free(&a);
-        bool drops = with_offsets || lite;
+        bool drops = (!group_is_lane(b->groups, names[i]) || lane_delete(b, names[i])) && (with_offsets || lite);
         if (drops && broker_is_master(b) && !record_deletion(b, names[i], no))
             return false;
         group_delete(b->groups, names[i]);

@@ -5,6 +5,7 @@
 #include "broker/client/consumer_manager.h"
 #include "broker/discard/discard_consumers.h"
 #include "broker/filter/message_filter.h"
+#include "broker/lane/lanes.h"
 #include "broker/lite/lite_info.h"
 #include "broker/loop/read_hold.h"
 #include "broker/offset/consumer_offset.h"
@@ -95,6 +96,8 @@ static bool look_at_reads(struct broker *b, const struct delivery_args *args, st
     enum read_verdict verdict = store_read_message(b->store, q, args->offset, &record, &v);
     out->is_gone = verdict != READ_FOUND;
     out->is_excluded = verdict == READ_FOUND && is_excluded(b, args, &reads, &v);
+    if (verdict == READ_FOUND)
+        lane_explain(b, args->group, &v, args->offset, a, out);
     buf_free(&record);
     return !read_must_wait(verdict) ||
            refuse(no, REFUSED_SYSTEM_ERROR, "the message at offset %lld of topic %.*s, queue %d %s",

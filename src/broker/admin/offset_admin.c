@@ -14,6 +14,7 @@
 #include "broker/discard/discard_consumers.h"
 #include "broker/group/subscription_group.h"
 #include "broker/ha/kept.h"
+#include "broker/lane/lanes.h"
 #include "broker/lite/lite.h"
 #include "broker/loop/wait_list.h"
 #include "broker/offset/consumer_offset.h"
@@ -166,7 +167,7 @@ bool offsets_reset(struct broker *b, const struct caller *c, const struct reset_
                    struct queue_offset **queues, size_t *n, struct refusal *no)
 {
     if (!caller_may(c, MAY_UPDATE, RESOURCE_TOPIC, args->topic, no) ||
-        !caller_may(c, MAY_UPDATE, RESOURCE_GROUP, args->group, no))
+        !caller_may(c, MAY_UPDATE, RESOURCE_GROUP, args->group, no) || !lane_may_set_offsets(b, args->group, no))
         return false;
     const struct topic *t = topic_find(b->topics, args->topic);
     if (t == NULL)
@@ -193,7 +194,8 @@ bool offsets_clone(struct broker *b, const struct caller *c, struct str from_gro
     size_t n = 1;
     if ((!str_blank(topic) && !caller_may(c, MAY_UPDATE, RESOURCE_TOPIC, topic, no)) ||
         !caller_may(c, MAY_UPDATE, RESOURCE_GROUP, to_group, no) ||
-        !caller_may(c, MAY_GET | MAY_UPDATE, RESOURCE_GROUP, from_group, no) || !check_role(b, "clone", no))
+        !caller_may(c, MAY_GET | MAY_UPDATE, RESOURCE_GROUP, from_group, no) || !check_role(b, "clone", no) ||
+        !lane_may_set_offsets(b, to_group, no))
         return false;
     if (group_known(b->groups, to_group) == NULL)
         return refuse(no, REFUSED_SUBSCRIPTION_GROUP_NOT_EXIST, "Group %.*s does not exist", STR_ARG(to_group));

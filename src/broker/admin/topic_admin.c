@@ -18,6 +18,7 @@
 #include "broker/counts/counts.h"
 #include "broker/counts/stats.h"
 #include "broker/ha/kept.h"
+#include "broker/lane/lanes.h"
 #include "broker/lite/lite.h"
 #include "broker/loop/broker_loop.h"
 #include "broker/loop/wait_list.h"
@@ -206,7 +207,7 @@ bool topics_remove(struct broker *b, const struct caller *c, const struct str *n
             return false;
         if (str_blank(names[i]))
             return refuse(no, REFUSED_INVALID_PARAMETER, "The specified topic is blank.");
-        if (!check_system(b, names[i], no))
+        if (!check_system(b, names[i], no) || !lane_may_delete_topic(b, names[i], no))
             return false;
     }
     if (!topics_delete(b, names, n, no))

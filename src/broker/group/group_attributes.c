@@ -2,6 +2,7 @@
 #include "broker/group/retry_policy.h"
 #include "broker/group/subscription_group_int.h"
 #include "broker/topic/attributes.h"
+#include "model/lane.h"
 
 enum { PRIORITY_ALWAYS = 100, LITE_EVENTS_MIN = 10, LITE_QUOTA = 2000, WINDOW_MAX = 1000000 };
 enum { HANDOVER_S = 20, HANDOVER_MAX_S = 60 };
@@ -10,6 +11,11 @@ static const char *const lite_models[] = {"Shared", "Exclusive", NULL};
 static const char *const handovers[] = {"calm", NULL};
 
 static const struct attribute_rule known[] = {
+    {.name = LANE_OF, .kind = ATTRIBUTE_TEXT}, /* checked in lane/lane_check.c */
+    {.name = LANE_PROPERTY, .kind = ATTRIBUTE_TEXT},
+    {.name = LANE_VALUE, .kind = ATTRIBUTE_TEXT},
+    {.name = LANE_PERCENT, .kind = ATTRIBUTE_NUMBER, .max = 100},
+    {.name = LANE_IDLE, .kind = ATTRIBUTE_NUMBER, .min = 1, .max = LANE_IDLE_MAX},
     {.name = "priority.factor", .kind = ATTRIBUTE_NUMBER, .max = PRIORITY_ALWAYS},
     {.name = "lite.bind.topic", .kind = ATTRIBUTE_TEXT},
     {.name = "lite.sub.model", .values = lite_models},
@@ -104,6 +110,9 @@ void group_take_attributes(struct group *g, const struct group_config *c)
     atomic_store(&g->lite_reset_unsubscribe, is_true(a, "lite.sub.reset.offset.unsubscribe"));
     atomic_store(&g->lite_wildcard, is_true(a, "lite.sub.wildcard"));
     atomic_store(&g->lite_client_quota, number(a, "lite.sub.client.quota", LITE_QUOTA));
+    atomic_store(&g->is_lane, attribute_of(a, LANE_OF).len > 0);
+    if (atomic_load(&g->is_lane))
+        atomic_store(&g->in_lanes, true);
 }
 
 struct str group_lite_topic(struct group_manager *m, struct str name, struct arena *a)

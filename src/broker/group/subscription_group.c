@@ -169,7 +169,8 @@ struct group *group_find(struct group_manager *m, struct str name)
         return g;
     const struct broker_conf *conf = m->conf;
     bool system = str_starts(name, STR_LIT("CID_RMQ_SYS_")) && (conf == NULL || conf->enableCreateSysGroup);
-    if ((conf && !conf->autoCreateSubscriptionGroup && !system) || name_illegal(name, GROUP_NAME_MAX))
+    if ((conf && !conf->autoCreateSubscriptionGroup && !system) || name_illegal(name, GROUP_NAME_MAX) ||
+        group_is_lane(m, name))
         return NULL;
     pthread_rwlock_wrlock(&m->file.lock);
     struct group_entry *e = group_entry_find(m, name);
@@ -238,6 +239,35 @@ bool group_delete(struct group_manager *m, struct str name)
     if (e)
         saved_table_save_soon(&m->file);
     return e != NULL;
+}
+
+/* ---- lanes ---- */
+
+bool group_is_lane(struct group_manager *m, struct str name)
+{
+    pthread_rwlock_rdlock(&m->file.lock);
+    const struct group_entry *e = map_get(&m->entries, name);
+    pthread_rwlock_unlock(&m->file.lock);
+    return e && atomic_load(&e->g.is_lane);
+}
+
+void group_mark_lane(struct group_manager *m, struct str name)
+{
+    pthread_rwlock_wrlock(&m->file.lock);
+    struct group_entry *e = entry_of(m, name);
+    if (e && e->config == NULL)
+        atomic_store(&e->g.is_lane, true);
+    pthread_rwlock_unlock(&m->file.lock);
+}
+
+struct group *group_mark_base(struct group_manager *m, struct str name)
+{
+    pthread_rwlock_wrlock(&m->file.lock);
+    struct group_entry *e = entry_of(m, name);
+    if (e)
+        atomic_store(&e->g.in_lanes, true);
+    pthread_rwlock_unlock(&m->file.lock);
+    return e ? &e->g : NULL;
 }
 
 /* ---- forbidden ---- */

@@ -36,6 +36,9 @@ struct group {
     atomic_bool policy_for_pulls, policy_is_old;
     atomic_int handover_limit_ms;        /* 0: handover=calm is not set */
     _Atomic(struct handover *) handover; /* belongs to loop/handover.c; may be NULL */
+    /* is_lane stays when the lane is deleted, until an administrator creates the group again. in_lanes: it is or was a lane or
+     * a base group. */
+    atomic_bool is_lane, in_lanes;
 };
 
 static inline void group_set_hold(struct group *g, enum hold_reason reason, bool on)
@@ -80,6 +83,11 @@ void group_set_lmq(struct group_manager *m, bool on);
 struct group *group_find(struct group_manager *m, struct str name);
 bool group_is_system(struct str name); /* returns whether the name belongs to the broker itself or to a tool */
 struct group *group_known(struct group_manager *m, struct str name); /* finds a group, never creates one */
+/* These also count for a group that does not exist. A deleted lane is not created again by its running clients, which would
+ * get all messages. group_mark_base returns NULL if out of memory. */
+bool group_is_lane(struct group_manager *m, struct str name);
+void group_mark_lane(struct group_manager *m, struct str name);
+struct group *group_mark_base(struct group_manager *m, struct str name);
 /* Creates or updates a group and saves it. The whole configuration is replaced by a copy of c. Returns NULL with err if
  * refused. */
 struct group *group_put(struct group_manager *m, const struct group_config *c, struct err *err);

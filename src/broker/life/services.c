@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "broker/ha/deletions.h"
+#include "broker/lane/lanes.h"
 #include "broker/life/floors.h"
 #include "broker/life/retry_topics.h"
 #include "broker/mirror/due_queues.h"
@@ -36,7 +37,10 @@
             pop_revive_stop(b->revive), (void)0) \
     SERVICE(due_queues, SERVICES_OF_LEADER, due_queues_start, due_queues_stop, due_queues_free, \
             due_queues_new(b), 0, \
-            due_queues_stop(b->due_queues), (void)0)
+            due_queues_stop(b->due_queues), (void)0) \
+    SERVICE(lanes, SERVICES_OF_REPLICA, lanes_start, lanes_stop, lanes_free, \
+            lanes_new(b), lanes_load(b->lanes), \
+            lanes_stop(b->lanes), (void)0)
 /* clang-format on */
 #define RUNS(member, runs_on) (b->member && (which & (runs_on)))
 

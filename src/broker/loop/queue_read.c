@@ -5,6 +5,7 @@
 #include "broker/loop/queue_read.h"
 
 #include "broker/discard/discard_consumers.h"
+#include "broker/lane_records/lane_read.h"
 #include "broker/loop/broker_loop.h"
 #include "broker/loop/read_hold.h"
 #include "broker/offset/offset_reads.h"
@@ -62,6 +63,7 @@ static void time_is_up(struct net_loop *loop, struct net_timer *t)
 void queue_read_init(struct queue_read *q, const struct read_ops *ops)
 {
     q->ops = ops;
+    q->lane = NULL;
     q->waiter = (struct loop_waiter){.wake = run_again, .drop = dropped};
     q->timer.fn = time_is_up;
     q->task.fn = posted;
@@ -96,9 +98,9 @@ static void warm(struct work *w)
 {
     struct queue_read *q = LIST_ENTRY(w, struct queue_read, work);
     /* the filter needs the messages, not only the entries of the consume queue */
-    bool records = q->filter.data != NULL;
+    bool records = q->filter.data != NULL || q->lane;
     store_warm(q->bl->broker->store, q->queue, q->offset, records ? FILTER_COUNT : q->max_count,
-               records ? FILTER_BYTES : q->max_bytes, message_filter_of(&q->filter), &q->filter);
+               records ? FILTER_BYTES : q->max_bytes, q->lane ? NULL : message_filter_of(&q->filter), &q->filter);
     queue_read_post(q);
 }
 
@@ -118,13 +120,8 @@ static void pause_at(struct queue_read *q, struct cq *from, int64_t offset)
     q->is_cold = q->is_paused = true;
 }
 
-static void read_store(struct queue_read *q, struct cq *from, int64_t offset, uint32_t max_count,
-                       struct get_result *out)
+static void note_cold(struct queue_read *q, struct cq *from, int64_t offset, const struct get_result *out)
 {
-    store_get(q->bl->broker->store, from, offset, max_count, q->max_bytes, message_filter_of(&q->filter), &q->filter,
-              q->tries >= COLD_TRIES, out);
-    if (__builtin_expect(out->status != GET_COLD, 1))
-        return;
     /* The filter has refused all messages before the first one that is not in memory, so they need not be read
      * again. */
     int64_t cold = out->next_offset > offset ? out->next_offset : offset;
@@ -141,12 +138,32 @@ static void read_store(struct queue_read *q, struct cq *from, int64_t offset, ui
     q->is_paused = false;
 }
 
+static void read_store(struct queue_read *q, struct cq *from, int64_t offset, uint32_t max_count,
+                       struct get_result *out)
+{
+    store_get(q->bl->broker->store, from, offset, max_count, q->max_bytes, message_filter_of(&q->filter), &q->filter,
+              q->tries >= COLD_TRIES, out);
+    if (__builtin_expect(out->status == GET_COLD, 0))
+        note_cold(q, from, offset, out);
+}
+
+static void read_lane(struct queue_read *q, struct cq *from, int64_t offset, uint32_t max_count, struct get_result *out)
+{
+    if (!lane_get(q->bl->broker, q->lane, &q->filter, from, offset, max_count, q->max_bytes, q->tries >= COLD_TRIES,
+                  out)) {
+        out->status = GET_COLD;
+        out->unreadable = true;
+    }
+    if (out->status == GET_COLD)
+        note_cold(q, from, offset, out);
+}
+
 void queue_read(struct queue_read *q, struct cq *from, int64_t offset, uint32_t max_count, struct get_result *out)
 {
-    if (__builtin_expect(atomic_load_explicit(&q->group->holds, memory_order_relaxed) == 0, 1)) {
+    if (__builtin_expect((atomic_load_explicit(&q->group->holds, memory_order_relaxed) | (uintptr_t)q->lane) == 0, 1)) {
         read_store(q, from, offset, max_count, out);
     } else if (read_hold_check(q, from, offset, &max_count, out)) {
-        read_store(q, from, offset, max_count, out);
+        (q->lane ? read_lane : read_store)(q, from, offset, max_count, out);
         read_hold_done(q, from, offset, out);
     }
 }

@@ -21,6 +21,7 @@
 #include "store/store.h"
 
 struct group;
+struct lane_reader;
 struct queue_read;
 
 struct read_ops {
@@ -57,6 +58,7 @@ struct queue_read {
      * rest need not run. */
     bool takes_any;
     struct message_filter filter;
+    struct lane_reader *lane; /* result of lane_note; NULL: the group has nothing to do with lanes */
     uint32_t max_count, max_bytes;
     /* result of consume_rights() before the request was checked, to notice later that a right was removed */
     uint32_t rights;

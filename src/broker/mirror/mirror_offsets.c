@@ -10,6 +10,8 @@
 #include "broker/filter/consumer_filter.h"
 #include "broker/group/consume_check.h"
 #include "broker/group/subscription_group.h"
+#include "broker/lane/lanes.h"
+#include "broker/lane_records/lane_read.h"
 #include "broker/mirror/pending_int.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/offset/offsets.h"
@@ -94,6 +96,12 @@ static bool add_row(void *arg, const struct offset_row *row)
     for (size_t i = 0; i < row->count; i++)
         if (row->queues[i].committed >= 0)
             r.offsets[r.count++] = (struct mirror_offset){row->queues[i].queue_id, row->queues[i].committed};
+    /* The offsets of a closed lane follow the queues only once a second, and would hold its base group back. */
+    for (size_t i = 0; i < r.count && group_is_lane(b->groups, r.group); i++) {
+        int64_t end =
+            lane_first_offset(b, r.group, r.topic, store_queue(b->store, r.topic, r.offsets[i].queue_id, false));
+        r.offsets[i].offset = end > r.offsets[i].offset ? end : r.offsets[i].offset;
+    }
     l->out.rows[l->out.row_count++] = r;
     return true;
 }
@@ -218,6 +226,15 @@ static void hold_for_queue(struct group_listing *l, const struct mirror_group_qu
     }
 }
 
+/* The other region knows no ranges of lanes: there the base group gets all messages from its offset on. */
+static void hold_for_lane(struct group_listing *l, const struct mirror_group_row *lane)
+{
+    struct str base = lane_base(l->b, lane->group);
+    struct mirror_group_row *r = base.len ? row_of(l, lane->topic, base) : NULL;
+    for (size_t i = 0; r && i < lane->count; i++)
+        hold_back(r, lane->offsets[i].queue_id, lane->offsets[i].offset);
+}
+
 /* A message goes from a queue to a checkpoint, from there to the end of a retry queue, and from there to a checkpoint again. They
  * are looked at in this order, so it is seen somewhere. */
 static bool list_all(struct group_listing *l)
@@ -234,6 +251,8 @@ static bool list_all(struct group_listing *l)
         hold_for_pop(l, &pops.items[i]);
     for (size_t i = 0; ok && safe && i < l->out.queue_count; i++)
         hold_for_queue(l, &l->out.queues[i]);
+    for (size_t i = 0; ok && i < l->out.row_count; i++)
+        hold_for_lane(l, &l->out.rows[i]);
     pops_in_flight_free(&pops);
     return ok && !l->failed;
 }
@@ -293,7 +312,9 @@ static bool set_one(struct broker *b, const struct caller *c, const struct mirro
                       STR_ARG(p->topic), (long long)p->offset);
     int64_t now = offset_query(b->offsets, p->group, p->topic, p->queue_id);
     *kept = role == MIRROR_COPY && reads_here(b, p);
-    if (*kept || (p->if_new && now >= 0))
+    /* A lane's offsets say what it still has of its ranges here, whatever it has passed in the other region. */
+    if (*kept || (group_is_lane(b->groups, p->group) && lane_has_messages(b->lanes, p->group, p->topic)) ||
+        (p->if_new && now >= 0))
         return true;
     if (role == MIRROR_COPY && !p->may_go_back) {
         offset_advance(b->offsets, p->group, p->topic, p->queue_id, p->offset);

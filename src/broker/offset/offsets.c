@@ -5,6 +5,7 @@
 #include "broker/discard/discard_consumers.h"
 #include "broker/group/consume_check.h"
 #include "broker/group/subscription_group.h"
+#include "broker/lane_records/lane_read.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/offset/queue_offset.h"
 
@@ -33,6 +34,9 @@ bool consumer_offset_get(struct broker *b, const struct caller *c, const struct 
      * being rebuilt. */
     if (!broker_whole_queues(b, no))
         return false;
+    *offset = lane_first_offset(b, p->group, p->topic, store_queue(b->store, p->topic, p->queue_id, false));
+    if (*offset >= 0)
+        return true;
     if (!zero_if_new)
         return refuse(no, REFUSED_QUERY_NOT_FOUND, "Not found, do not set to zero, maybe this group boot first");
     return has_begin(b, p, offset) ||

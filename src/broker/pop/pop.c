@@ -5,6 +5,7 @@
 #include "base/need.h"
 #include "broker/counts/stats.h"
 #include "broker/group/subscription_group.h"
+#include "broker/lane_records/lane_read.h"
 #include "broker/loop/put_batch.h"
 #include "broker/loop/queue_turns.h"
 #include "broker/offset/consumer_offset.h"
@@ -94,8 +95,10 @@ static int64_t start_offset(struct broker *b, struct pop_op *p, struct pop_group
         return -1;
     /* The group is new, or its topic or offsets were deleted. */
     if (offset < 0) {
-        offset =
-            p->init_mode == POP_FROM_MIN || g->kind != POP_NORMAL ? cq_min(q) : pop_first_offset(p->bl, g->group, q);
+        offset = lane_first_offset(b, g->group, g->topic, q);
+        if (offset < 0)
+            offset = p->init_mode == POP_FROM_MIN || g->kind != POP_NORMAL ? cq_min(q)
+                                                                           : pop_first_offset(p->bl, g->group, q);
         begin_at(b, pq, offset);
     }
     if (offset_any_reset(b->offsets)) {
@@ -497,6 +500,11 @@ void pop_run(struct pop_op *p)
         return;
     }
     begin_pop(p);
+    const struct group *g = p->read.group;
+    if (__builtin_expect(atomic_load_explicit(&g->in_lanes, memory_order_relaxed), 0))
+        p->read.lane = lane_note(p->bl->broker,
+                                 &(struct lane_request){g, p->topic, &p->read.filter, .pops = true, .ordered = p->order,
+                                                        .notifies = p->notice, .wait_ms = pop_time_left(p)});
     pop_wait_begin(p);
     visit_all(p);
     if (p->count && p->notice)

@@ -19,6 +19,7 @@
 #include "broker/group/consume_check.h"
 #include "broker/group/subscription_group.h"
 #include "broker/ha/replicas.h"
+#include "broker/lane_records/lane_read.h"
 #include "broker/loop/queue_turns.h"
 #include "broker/loop/read_hold.h"
 #include "broker/loop/wait_list.h"
@@ -224,6 +225,9 @@ static bool waits_for_barrier(struct pull_op *op)
 static void run_pull(struct pull_op *op)
 {
     struct broker_loop *bl = op->read.bl;
+    if (__builtin_expect(atomic_load_explicit(&op->group->in_lanes, memory_order_relaxed), 0))
+        op->read.lane = lane_note(bl->broker, &(struct lane_request){op->group, op->topic, &op->read.filter,
+                                                                     .peeks = op->peeks, .wait_ms = op->hold_ms});
     if (__builtin_expect(atomic_load_explicit(&op->topic->places, memory_order_relaxed) != NULL, 0) &&
         waits_for_barrier(op))
         return;

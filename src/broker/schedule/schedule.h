@@ -44,6 +44,8 @@ int64_t schedule_due_ms(const struct schedule *s, int level, const struct store_
 /* Returns how many messages of a topic wait for their delay. The number may be a second old. After a start the messages
  * are counted again, at least 20,000 per second. Any thread. */
 int64_t schedule_waiting(const struct schedule *s, struct str topic);
+/* Waits until that number includes the messages that are stored by now. Returns false if that takes too long. */
+bool schedule_await_count(struct schedule *s, int64_t patience_ms);
 /* Calls fn with the number of waiting messages of each topic, under a lock. */
 void schedule_each_waiting(const struct schedule *s, void (*fn)(void *arg, struct str topic, int64_t count), void *arg);
 /* Returns the first level whose delay is at least ms, or the last one, and sets *level_ms to its delay. */

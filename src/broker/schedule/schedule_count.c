@@ -5,6 +5,7 @@
  */
 #include "broker/saved/topic_counts.h"
 #include "broker/schedule/schedule_int.h"
+#include "os/clock.h"
 
 enum { COUNT_MAX = 2048, COUNT_AT_ONCE = 256 /* COUNT_MAX: limit per schedule_count; COUNT_AT_ONCE: limit per read */ };
 
@@ -46,7 +47,19 @@ bool schedule_count(struct schedule *s)
     for (int level = 1; level <= s->last; level++)
         for (size_t n = COUNT_AT_ONCE; n == COUNT_AT_ONCE && all < COUNT_MAX; all += n)
             n = count_some(s, level);
+    atomic_fetch_add(&s->counts, all < COUNT_MAX);
     return all >= COUNT_MAX;
+}
+
+bool schedule_await_count(struct schedule *s, int64_t patience_ms)
+{
+    uint64_t enough = atomic_load(&s->counts) + 2; /* the next one may have begun already */
+    for (int64_t until = clock_mono_ms() + patience_ms; atomic_load(&s->counts) < enough; thread_sleep_ms(2)) {
+        if (clock_mono_ms() > until)
+            return false;
+        repeater_wake(&s->repeater);
+    }
+    return true;
 }
 
 void schedule_count_delivered(struct schedule *s, int level, int64_t offset, struct cq *const *to, size_t n)

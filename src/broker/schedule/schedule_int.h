@@ -24,7 +24,8 @@ static inline void level_offsets_clear(struct level_offsets *o)
 
 struct schedule {
     struct broker *b;
-    char *path; /* delayOffset.json */
+    _Atomic uint64_t counts; /* how often schedule_count has reached the ends of all levels */
+    char *path;              /* delayOffset.json */
     struct delay_levels levels;
     int last; /* highest level whose queue may have messages, even if messageDelayLevel has fewer levels than before */
 

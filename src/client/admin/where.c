@@ -156,7 +156,7 @@ static void write_group(struct jw *out, const struct rmq_where_group *g)
         [STATE_UNREAD] = "unread",       [STATE_NOT_READ] = "inQueueNotRead",  [STATE_IN_WORK] = "inWork",
         [STATE_CONSUMED] = "consumed",   [STATE_SKIPPED] = "skipped",          [STATE_WAITS] = "waitsForRetry",
         [STATE_DEAD] = "deadLetter",     [STATE_BROADCAST] = "broadcast",      [STATE_UNKNOWN] = "unknown",
-        [STATE_DISCARDED] = "discarded", [STATE_BEFORE_START] = "beforeStart",
+        [STATE_DISCARDED] = "discarded", [STATE_BEFORE_START] = "beforeStart", [STATE_OTHER_LANE] = "otherLane",
     };
     jw_begin_object(out);
     jw_members(out, JW("group", g->group), JW("state", names[g->state]), JW("attempts", g->attempts));
@@ -168,6 +168,8 @@ static void write_group(struct jw *out, const struct rmq_where_group *g)
         jw_kstr(out, "client", g->client);
     if (g->state == STATE_UNREAD)
         jw_members(out, JW("before", g->before), JW("heldBy", hold_name(g->held_by)));
+    if (g->state == STATE_OTHER_LANE)
+        jw_kstr(out, "lane", g->lane);
     if (g->state == STATE_DISCARDED)
         jw_kstr(out, "reason", str_from(discard_reason_name(g->discard->what.reason)));
     if (g->state == STATE_DISCARDED && discard_is_hidden(&g->discard->what))

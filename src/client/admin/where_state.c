@@ -145,8 +145,13 @@ static void judge(struct rmq_client *c, const struct rmq_found *f, const struct 
                                             [DELIVERY_POP_AGAIN] = STATE_UNREAD};
     const struct msg *m = &f->v.m;
     bool is_passed = m->queue_offset < d->committed;
+    g->lane = d->other_lane;
+    g->lane_base = d->lane_base;
+    g->lanes = d->lanes;
     if (d->is_replica) {
         set_unknown(g, "only a replica was reached, which may lack the group's progress");
+    } else if (d->other_lane.len && d->pop == DELIVERY_POP_NONE) {
+        g->state = STATE_OTHER_LANE;
     } else if (d->pop == DELIVERY_POP_UNKNOWN) {
         set_unknown(g, "the broker cannot tell which popped messages are in flight");
     } else if (d->pop != DELIVERY_POP_NONE) {
@@ -285,6 +290,7 @@ struct rmq_where_group rmq_state_in_group(struct rmq_client *c, const struct rmq
         return (struct rmq_where_group){group, STATE_BROADCAST};
     /* A copy is stored before the attempt that has failed is closed. So copies are searched after each look at a queue. */
     struct rmq_where_group g = rmq_state_in_queue(c, read, group);
+    const struct rmq_where_group first = g;
     for (int look = 0; look < LOOKS_MAX && (look == 0 || g.state == STATE_CONSUMED); look++) {
         const struct rmq_found *before = s.retry;
         find_copies(&s);
@@ -293,6 +299,15 @@ struct rmq_where_group rmq_state_in_group(struct rmq_client *c, const struct rmq
         if (s.retry == before)
             break;
         g = s.retry->waits ? state_of_waiting(c, s.retry, group) : rmq_state_in_queue(c, s.retry, group);
+    }
+    /* A lane's offset also passes what it has left to its base group. A region switch brings the retries of lanes, but not
+     * their ranges. */
+    struct str others = first.lane_base.len ? first.lane_base : s.retry ? STR_NULL : first.lanes;
+    for (struct later_attempts other = {c, f}; g.state == STATE_CONSUMED && others.len;) {
+        str_split(&others, ',', &other.group);
+        find_copies(&other);
+        if (other.retry)
+            return (struct rmq_where_group){group, STATE_OTHER_LANE, .lane = other.group};
     }
     if (g.state == STATE_CONSUMED && g.doubt == NULL)
         g.doubt = s.doubt;

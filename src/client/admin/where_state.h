@@ -18,6 +18,7 @@ enum rmq_state {
     STATE_WAITS,        /* waits for the next attempt, at time_ms */
     STATE_DEAD,         /* a dead letter since time_ms */
     STATE_BROADCAST,    /* the group consumes by broadcast: each consumer has its own offset */
+    STATE_OTHER_LANE,   /* the group `lane` gets it instead: a lane, or the base group of this one */
     STATE_UNKNOWN,
 };
 
@@ -30,6 +31,8 @@ struct rmq_where_group {
     int32_t attempts; /* number of attempts so far; for STATE_WAITS and STATE_UNREAD the number of the next one */
     int64_t time_ms;  /* when the message was consumed, became a dead letter, or is retried; 0: unknown */
     struct str client;
+    struct str lane;             /* for STATE_OTHER_LANE */
+    struct str lane_base, lanes; /* as in struct delivery_facts */
     int64_t before;
     enum hold_reason held_by;             /* for STATE_UNREAD */
     double tps;                           /* messages a second that the group consumes */

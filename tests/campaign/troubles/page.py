@@ -38,6 +38,8 @@ NOT_TRIED = {
     "mirror-behind": "takes a line between two regions that is too slow for the load",
     "mirror-audit": "takes a change of topics or brokers in one of two regions (`tests/program/regions_audit.sh`)",
     "mirror-closed": "takes a switch between two regions that is killed (`tests/program/regions_killed_switch.sh`)",
+    "lane-closed": "takes a lane whose base group cannot have one (`tests/unit/service/test_lanes.c`)",
+    "lane-waits": "takes a closed lane whose base group has no consumer (`tests/unit/service/test_lanes.c`)",
     "tier-off": "takes a log that only tiered storage has",
     "discarded-damaged": "takes a message that is damaged on all replicas (`tests/program/discards.sh`)",
     "discarded-forced": "takes a full disk with several files of the log",

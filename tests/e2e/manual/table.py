@@ -65,6 +65,7 @@ BEFORE = {
     "docs/http.md": "",
     "docs/gateway.md": CONFIGURE + "echo grpcServerPort=8082 >>/etc/crocket/broker.conf; systemctl start crocket",
     "docs/install.md": DEFAULT + "cp /etc/crocket/broker.conf .",
+    "docs/lanes.md": DEFAULT + "crocket admin updateTopic -c DefaultCluster -t orders",
     "docs/monitoring.md": MESSAGES + "crocket send NAME --key KEY -m hello; export NAMESRV_ADDR=127.0.0.1:9876",
     "docs/replicas.md": MESSAGES + "cp -r /var/lib/crocket DIR",
     "docs/retention.md": MESSAGES + "crocket consume orders -g shop --fail --max-attempts 1 --count 1",

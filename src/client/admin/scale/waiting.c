@@ -4,6 +4,7 @@
 
 #include "base/need.h"
 #include "client/admin/broker.h"
+#include "client/admin/lanes.h"
 #include "client/admin/offset.h"
 #include "client/client_int.h"
 #include "message/pop_handle.h"
@@ -126,9 +127,15 @@ int rmq_rest(struct rmq_client *c, const char *address, int64_t *rest, struct er
 {
     struct rmq_waiting w;
     struct rmq_broker_progress groups;
-    if (rmq_waiting(c, address, &w, err) || rmq_broker_progress(c, address, false, &groups, err))
+    struct lane_row *lanes;
+    size_t n;
+    /* Lanes come first: their messages move to other groups. Those of a deleted one are in no group's lag. */
+    if ((rmq_lanes(c, address, &lanes, &n, err) && err->code != RESP_NO_PERMISSION) ||
+        rmq_waiting(c, address, &w, err) || rmq_broker_progress(c, address, false, &groups, err))
         return -1;
     *rest = groups.lag + w.delayed + w.transactions + w.popped;
+    for (size_t i = 0; *rest == 0 && i < n; i++)
+        *rest += lanes[i].unfinished;
     for (size_t i = 0; i < groups.unread_count; i++)
         *rest += groups.unread[i].messages;
     for (size_t i = 0; i < w.timed_count; i++)
@@ -202,9 +209,11 @@ int rmq_waiting_of(struct rmq_client *c, const char *address, struct str topic, 
         return -1;
     for (size_t i = 0; i < f.w.timed_count; i++)
         *count += str_eq(f.w.timed[i].topic, topic) ? f.w.timed[i].count : 0;
-    for (size_t i = 0; i < group_count; i++)
-        if (count_retries(c, address, topic, groups[i], count, err))
-            return -1;
+    /* A closed lane's retries move to its base group, which may have been counted before it. */
+    for (int round = 0; round == 0 || (round == 1 && *count == 0); round++)
+        for (size_t i = 0; i < group_count; i++)
+            if (count_retries(c, address, topic, groups[i], count, err))
+                return -1;
     /* A retry that was popped meanwhile is in flight again, behind the checkpoints that were counted. */
     return *count == 0 && (find_waiting(c, address, &f, err) || count_ranges(c, address, topic, &f.popped, count, err))
                ? -1

@@ -5,6 +5,7 @@
 #include "broker/admin/unread_queues.h"
 #include "broker/admin/waiting_messages.h"
 #include "broker/counts/stats.h"
+#include "broker/lane/lanes.h"
 #include "serve/remoting/broker_face_int.h"
 #include "wire/remoting/headers/headers_admin.h"
 #include <stdio.h>
@@ -217,7 +218,13 @@ static void handle_waiting(struct rem_request *rq, const void *header)
     rem_reply_header(rq, &waiting_messages_resp_schema, &answer, STR_NULL);
 }
 
+static bool handle_lanes(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
+{
+    return lanes_write(face_of(rq)->broker, CALLER(rq), rq->arena, w, no);
+}
+
 static const struct rem_op rows[] = {
+    {REM_CODE(GET_LANES), FACE_MEMBERS(handle_lanes), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
     {REM_CODE(GET_CONSUME_STATS), FACE_MEMBERS(handle_progress), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
     {REM_CODE(QUERY_CONSUME_TIME_SPAN), FACE_MEMBERS(handle_time_spans), .lane = REM_LANE_WORKER,
      .operation = OP_QUEUES},

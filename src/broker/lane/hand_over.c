@@ -1,0 +1,183 @@
+/*
+ * Stores what a closed lane has left in a retry topic of its base group, without counting an attempt. The lane's offset follows
+ * when the copies are confirmed, so it always says where to go on: after a crash, and on the next master.
+ */
+#include "broker/lane/lanes_int.h"
+
+#include "broker/client/consumer_manager.h"
+#include "broker/discard/discard_consumers.h"
+#include "broker/loop/put_batch.h"
+#include "broker/pop/pop_int.h"
+#include "broker/saved/confirmed.h"
+#include "message/multi_dispatch.h"
+#include "message/pop_handle.h"
+#include "store/deletion.h"
+
+enum { BATCH_MAX = 1024, BATCH_BYTES = 4 << 20 };
+
+struct lane_rest {
+    struct lanes *l;
+    struct lane_reader *lane;
+    struct str base;
+    int64_t until; /* log offset; LANE_OPEN: a retry topic, all of whose messages are the lane's */
+    bool may_copy;
+    struct put_batch *batch;
+    size_t bytes;
+    struct str popped; /* a topic of the batch that the base group pops */
+    struct arena arena;
+    struct buf record, properties;
+};
+
+static bool waits(struct lane_rest *h, const char *why)
+{
+    atomic_store(&h->lane->why, why);
+    return false;
+}
+
+/* Returns the topic to which a message was sent. */
+static struct str origin_of(const struct lane_rest *h, const struct msg *m)
+{
+    struct str popped = pop_normal_topic(m->topic, h->lane->group);
+    return lane_divides(popped) ? popped : msg_property(m->properties, STR_LIT(MSG_PROP_RETRY_TOPIC));
+}
+
+static bool add_copy(struct lane_rest *h, const struct msg *m, struct str topic, enum pop_kind kind)
+{
+    static const struct str dropped[] = {STR_LIT(MSG_PROP_RETRY_TOPIC), STR_LIT(MSG_PROP_DELAY),
+                                         STR_LIT(MSG_PROP_MULTI_DISPATCH), STR_LIT(MSG_PROP_MULTI_OFFSET)};
+    struct broker *b = h->l->b;
+    struct err err;
+    struct str name = lane_retry_topic(&h->arena, h->base, topic, kind);
+    struct topic *t = topic_ensure(b->topics, name, 1, PERM_READ | PERM_WRITE, 0, &err);
+    struct store_msg put = {*m, t ? topic_queue(b->topics, t, 0) : NULL, msg_tags_code(m->properties),
+                            .accepted = true};
+    if (put.queue == NULL)
+        return waits(h, "the retry topic of its base group cannot be created");
+    if (offset_query(b->offsets, h->base, name, 0) < 0)
+        offset_commit(b->offsets, h->base, name, 0, cq_min(put.queue));
+    buf_clear(&h->properties);
+    msg_properties_without(&h->properties, m->properties, dropped, sizeof dropped / sizeof dropped[0]);
+    size_t own = h->properties.len;
+    if (kind == POP_NORMAL && topic.len)
+        msg_property_add(&h->properties, STR_LIT(MSG_PROP_RETRY_TOPIC), topic);
+    put.m.topic = t->name;
+    put.m.queue_id = 0;
+    put.m.properties = buf_str(&h->properties);
+    put.m.store_host = b->store_host;
+    put.m.prepared_transaction_offset = 0;
+    enum put_status status = buf_ok(&h->properties) ? put_batch_add(h->batch, &put, NULL) : PUT_UNKNOWN_ERROR;
+    put.m.properties.len = own < m->properties.len ? own : m->properties.len;
+    if (status == PUT_PROPERTIES_SIZE_EXCEEDED) /* it then comes under the name of the retry topic */
+        status = put_batch_add(h->batch, &put, NULL);
+    return status == PUT_OK || waits(h, "the log does not take its messages");
+}
+
+/* Returns whether the offset may pass the message. */
+static bool give(struct lane_rest *h, const struct msg_view *v)
+{
+    struct lanes *l = h->l;
+    struct broker *b = l->b;
+    struct str topic = origin_of(h, &v->m);
+    if (!h->may_copy)
+        return false;
+    pthread_mutex_lock(&l->readers_lock);
+    const struct lane_reader *base = topic_find(b->topics, topic) ? lane_reader_of(l, h->base, topic) : NULL;
+    struct lane_habits habits = base ? base->habits : (struct lane_habits){0};
+    /* Pops apply their subscription to retries, pulls do not. */
+    bool wanted = base == NULL || habits.pops || lane_selects(&base->filter, v);
+    pthread_mutex_unlock(&l->readers_lock);
+    /* The retries of pulls are of any topic, even of one that this broker lacks, and must not hold up each other. */
+    if (!habits.has_read && !lane_divides(pop_normal_topic(v->m.topic, h->lane->group)))
+        habits.takes_retries =
+            consumer_subscribes(b->consumers, h->base, lane_retry_topic(&h->arena, h->base, topic, POP_NORMAL));
+    if (!habits.takes_retries)
+        return waits(h, "its base group has no push consumer or SDK that reads the topic");
+    atomic_store(&h->lane->handing_over, true);
+    h->bytes += v->size;
+    h->popped = habits.pops ? base->topic : h->popped;
+    enum pop_kind kind = !habits.pops ? POP_NORMAL : b->conf->enableRetryTopicV2 ? POP_RETRY_V2 : POP_RETRY_V1;
+    return !wanted || add_copy(h, &v->m, topic, kind);
+}
+
+enum rest_step { STEP_MORE, STEP_DONE, STEP_LATER };
+
+static enum rest_step take_message(struct lane_rest *h, struct cq *q, int64_t *at)
+{
+    struct broker *b = h->l->b;
+    struct msg_view v;
+    buf_clear(&h->record);
+    int64_t first = *at < cq_purged(q) ? cq_purged(q) : cq_min(q);
+    enum read_verdict found = *at < first ? READ_EXPIRED : store_read_message(b->store, q, *at, &h->record, &v);
+    if (read_must_wait(found))
+        return STEP_LATER;
+    if (found != READ_FOUND) {
+        const struct read_gap gap = {found, *at, first > *at ? first : *at + 1, -1};
+        if (!discard_pass_gap(b, h->lane->group, q, &gap))
+            return STEP_LATER;
+        *at = gap.to;
+        return STEP_MORE;
+    }
+    if (v.m.physical_offset >= h->until)
+        return STEP_DONE;
+    const struct lane_range *r = lane_of_message(&h->l->ranges, h->base, &v);
+    if ((h->until == LANE_OPEN || (r && !r->finished && str_eq(r->lane, h->lane->group))) && !give(h, &v))
+        return STEP_LATER;
+    ++*at;
+    return STEP_MORE;
+}
+
+static bool hand_over_queue(struct lane_rest *h, struct cq *q)
+{
+    struct broker *b = h->l->b;
+    struct str lane = h->lane->group, topic = cq_topic(q);
+    int64_t deleted = store_deleted_at(b->store, topic), end = cq_next(q);
+    int64_t at = offset_query(b->offsets, lane, topic, cq_id(q));
+    enum rest_step step = STEP_MORE;
+    for (at = at < 0 ? cq_min(q) : at; step == STEP_MORE && at < end;) {
+        h->bytes = 0;
+        for (int n = 0; step == STEP_MORE && at < end && n < BATCH_MAX && h->bytes < BATCH_BYTES; n++)
+            step = take_message(h, q, &at);
+        struct put_outcome put = broker_put_batch(h->batch);
+        arena_reset(&h->arena);
+        if (put.stored && h->popped.len)
+            pop_wake_group(b, h->popped, h->base);
+        if (put.failed_at != SIZE_MAX)
+            return waits(h, "the log does not take its messages");
+        h->l->copied_end = put.stored ? put.end : h->l->copied_end;
+        if (!progress_await(b, put.end, LANE_CONFIRM_MS) || store_deleted_at(b->store, topic) != deleted)
+            return false;
+        /* A master that knows no lanes may have made it an ordinary group, which still has to get these messages. */
+        if (group_is_lane(b->groups, lane) && at > offset_query(b->offsets, lane, topic, cq_id(q)))
+            offset_commit(b->offsets, lane, topic, cq_id(q), at);
+        if (repeater_stopping(&h->l->repeater))
+            return false;
+    }
+    return step != STEP_LATER;
+}
+
+static bool hand_over_topic(struct lane_rest h, struct str topic)
+{
+    struct arena a = {0};
+    struct cq **q = lane_queues(h.l->b, topic, &a);
+    bool done = q && (h.batch = put_batch_new(h.l->b));
+    for (; h.batch && *q; q++)
+        done &= hand_over_queue(&h, *q);
+    if (h.batch)
+        put_batch_free(h.batch);
+    buf_free(&h.record);
+    buf_free(&h.properties);
+    arena_free(&h.arena);
+    arena_free(&a);
+    return done;
+}
+
+bool lane_hand_over(struct lanes *l, struct lane_reader *lane, struct str base, int64_t until, bool may_copy)
+{
+    return hand_over_topic((struct lane_rest){l, lane, base, until, may_copy}, lane->topic);
+}
+
+bool lane_hand_over_retries(struct lanes *l, struct lane_reader *lane, struct str base, struct str retry_topic)
+{
+    return topic_find(l->b->topics, retry_topic) == NULL ||
+           hand_over_topic((struct lane_rest){l, lane, base, LANE_OPEN, true}, retry_topic);
+}

@@ -1,0 +1,206 @@
+/* What administrators must not do, because a message would then go neither to a lane nor to its base group. */
+#include "broker/lane/lanes_int.h"
+
+#include "broker/client/consumer_manager.h"
+#include "broker/client/lock_manager.h"
+#include "broker/discard/discard_consumers.h"
+#include "broker/topic/attributes.h"
+#include "message/pop_handle.h"
+#include "model/lane.h"
+
+enum { DELETE_MS = 2000 };
+
+/* A group as a request leaves it. */
+struct group_change {
+    const struct group_config *before, *request; /* either may be NULL */
+};
+
+static struct str value_before(const struct group_change *g, const char *name)
+{
+    return g->before ? attribute_of((struct attributes){g->before->attributes, g->before->attribute_count}, name)
+                     : STR_NULL;
+}
+
+static struct str value_after(const struct group_change *g, const char *name)
+{
+    struct str value = value_before(g, name);
+    for (size_t i = 0; g->request && i < g->request->attribute_count; i++) {
+        const struct kv_pair *p = &g->request->attributes[i];
+        if (p->key.len && str_eqz(str_skip(p->key, 1), name))
+            value = p->key.ptr[0] == '+' ? p->value : STR_NULL;
+    }
+    return value;
+}
+
+static struct group_change change_of(struct broker *b, struct str group, const struct group_config *configs, size_t n,
+                                     struct arena *a)
+{
+    struct group_change g = {group_config_of(b->groups, group, a)};
+    for (size_t i = 0; i < n; i++)
+        g.request = str_eq(configs[i].name, group) ? &configs[i] : g.request;
+    return g;
+}
+
+/* Returns why a group can be neither a lane nor a base group; NULL: it can. */
+static const char *unfit(struct broker *b, struct str name, const struct group_change *g, bool by_members)
+{
+    const struct group_config *c = g->request ? g->request : g->before;
+    struct consumer_group_info info;
+    if (group_is_system(name))
+        return "is a system group";
+    if ((c && c->consume_orderly) || (by_members && lock_any_held(b->locks, name)))
+        return "consumes in order, which handing messages over would break";
+    if (by_members && consumer_group_live(b->consumers, name, &info) && info.model == MODEL_BROADCASTING)
+        return "consumes by broadcast";
+    if (c && c->retry_queue_nums <= 0)
+        return "has no retry queue";
+    return value_after(g, "lite.bind.topic").len ? "reads lite topics" : NULL;
+}
+
+/* Returns a lane of the group that is not among `gone`; null if there is none. */
+static struct str lane_among(struct broker *b, struct str base, const struct str *gone, size_t n)
+{
+    struct arena a = {0};
+    struct str found = STR_NULL;
+    for (struct lane_reader **r = lane_readers(b->lanes, STR_NULL, &a); *r; r++) {
+        const struct group *g = group_known(b->groups, (*r)->group);
+        if (g && atomic_load(&g->is_lane) && str_eq(atomic_load(&(*r)->base)->name, base) &&
+            !str_among(gone, n, g->name))
+            found = g->name;
+    }
+    arena_free(&a);
+    return found;
+}
+
+static const char *wrong_rule(const struct group_change *g, struct str name, bool has_any)
+{
+    struct str base = value_after(g, LANE_OF), was = value_before(g, LANE_OF);
+    bool by_property = value_after(g, LANE_PROPERTY).len;
+    if (was.len && !str_eq(was, base))
+        return "lane.of cannot be changed or removed: delete the group, which gives its messages back";
+    if (base.len == 0)
+        return has_any ? "the attributes of a lane need lane.of, the name of its base group" : NULL;
+    if (str_eq(base, name) || name_illegal(base, GROUP_NAME_MAX))
+        return "lane.of must be the name of another group";
+    if (by_property != (value_after(g, LANE_VALUE).len > 0))
+        return "lane.property and lane.value need each other";
+    return by_property || value_after(g, LANE_PERCENT).len
+               ? NULL
+               : "a lane needs lane.property and lane.value, or lane.percent";
+}
+
+static bool may_change(struct broker *b, const struct caller *c, const struct group_config *configs, size_t n, size_t i,
+                       struct arena *a, struct refusal *no)
+{
+    static const char *const names[] = {LANE_OF, LANE_PROPERTY, LANE_VALUE, LANE_PERCENT, LANE_IDLE};
+    const struct group_change g = {group_config_of(b->groups, configs[i].name, a), &configs[i]};
+    struct str name = configs[i].name, base = value_after(&g, LANE_OF), lane = lane_among(b, name, NULL, 0);
+    bool has_any = false, changes = false;
+    for (size_t k = 0; k < sizeof names / sizeof names[0]; k++) {
+        has_any |= !str_is_null(value_after(&g, names[k]));
+        changes |= !str_eq(value_before(&g, names[k]), value_after(&g, names[k]));
+    }
+    const char *why = changes ? wrong_rule(&g, name, has_any) : NULL;
+    if (why)
+        return refuse(no, REFUSED_INVALID_PARAMETER, "group %.*s: %s", STR_ARG(name), why);
+    if (changes && base.len && !caller_may(c, MAY_CREATE, RESOURCE_GROUP, base, no))
+        return false;
+    if (g.before == NULL && group_is_lane(b->groups, name) && !str_eq(lane_base(b, name), base) &&
+        !lane_is_empty(b, name))
+        return refuse(no, REFUSED_INVALID_PARAMETER,
+                      "group %.*s was a lane, and still has messages for its base group: try again later",
+                      STR_ARG(name));
+    if ((base.len || lane.len) && (why = base.len && lane.len ? "has lanes itself" : unfit(b, name, &g, changes)))
+        return refuse(no, REFUSED_INVALID_PARAMETER, "group %.*s cannot %s: it %s", STR_ARG(name),
+                      base.len ? "be a lane" : "keep its lanes", why);
+    if (!changes || base.len == 0)
+        return true;
+    const struct group_change of = change_of(b, base, configs, n, a);
+    why = value_after(&of, LANE_OF).len ? "is a lane itself" : unfit(b, base, &of, value_before(&g, LANE_OF).len == 0);
+    return why == NULL ||
+           refuse(no, REFUSED_INVALID_PARAMETER, "group %.*s cannot have lanes: it %s", STR_ARG(base), why);
+}
+
+bool lane_may_change(struct broker *b, const struct caller *c, const struct group_config *configs, size_t n, size_t i,
+                     struct refusal *no)
+{
+    struct arena a = {0};
+    bool may = may_change(b, c, configs, n, i, &a, no);
+    arena_free(&a);
+    return may;
+}
+
+/* A group that becomes a lane continues at the end of its queues. */
+static void record_skipped(struct broker *b, struct str group)
+{
+    struct arena a = {0};
+    struct str *topics;
+    size_t n = 0;
+    offset_topics_of(b->offsets, group, &a, &topics, &n);
+    for (size_t i = 0; i < n; i++)
+        for (struct cq **q = lane_queues(b, topics[i], &a); *q && lane_divides(topics[i]); q++)
+            discard_reset(b, group, topics[i], cq_id(*q), cq_max(*q));
+    arena_free(&a);
+}
+
+void lane_changed(struct broker *b, struct str group, bool was_lane)
+{
+    if (!was_lane && group_is_lane(b->groups, group) && broker_is_master(b))
+        record_skipped(b, group);
+    if (lane_take_note(b->lanes, group))
+        repeater_wake(&b->lanes->repeater);
+}
+
+bool lane_may_delete_groups(struct broker *b, const struct str *names, size_t n, struct refusal *no)
+{
+    for (size_t i = 0; i < n; i++) {
+        struct str lane = lane_among(b, names[i], names, n);
+        if (lane.len)
+            return refuse(no, REFUSED_ILLEGAL_OPERATION, "group %.*s has the lane %.*s: delete that first",
+                          STR_ARG(names[i]), STR_ARG(lane));
+    }
+    return true;
+}
+
+bool lane_delete(struct broker *b, struct str lane)
+{
+    int64_t until = clock_mono_ms() + DELETE_MS;
+    group_delete(b->groups, lane);
+    /* A step that has begun before may still open it. */
+    for (uint64_t steps = atomic_load(&b->lanes->steps); broker_is_master(b) && clock_mono_ms() < until;) {
+        repeater_wake(&b->lanes->repeater);
+        thread_sleep_ms(20);
+        if (atomic_load(&b->lanes->steps) >= steps + 2 && lane_is_empty(b, lane))
+            return true;
+    }
+    return false;
+}
+
+bool lane_may_delete_topic(struct broker *b, struct str topic, struct refusal *no)
+{
+    struct arena a = {0};
+    struct str lane = STR_NULL;
+    for (struct lane_reader **r = lane_readers(b->lanes, STR_NULL, &a); *r && broker_is_master(b); r++) {
+        struct str name = (*r)->group;
+        bool is_its = str_eq(topic, lane_retry_topic(&a, name, STR_NULL, POP_NORMAL)) ||
+                      (!str_eq(pop_normal_topic(topic, name), topic) && offset_exists(b->offsets, name, topic));
+        if (is_its && topic_find(b->topics, topic) && group_is_lane(b->groups, name) && !lane_is_empty(b, name))
+            lane = name;
+    }
+    arena_free(&a);
+    return lane.len == 0 ||
+           refuse(no, REFUSED_ILLEGAL_OPERATION,
+                  "topic %.*s is not deleted: the lane %.*s still has messages that its base group may "
+                  "have to get. Repeat it when crocket admin laneStatus shows none",
+                  STR_ARG(topic), STR_ARG(lane));
+}
+
+bool lane_may_set_offsets(struct broker *b, struct str group, struct refusal *no)
+{
+    return !group_is_lane(b->groups, group) ||
+           refuse(
+               no, REFUSED_ILLEGAL_OPERATION,
+               "group %.*s is a lane, and no group would get what it skips. lane.percent=0 gives its messages to its base "
+               "group, and a reset of that group repeats those of closed lanes, too",
+               STR_ARG(group));
+}

@@ -1,0 +1,49 @@
+/*
+ * Lanes: groups that take some of the messages of another group, their base group (docs/lanes.md). The thread "lanes" opens
+ * and closes them on a master, and follows the log on a replica. Threads: any that may block.
+ */
+#ifndef CROCKET_BROKER_LANE_LANES_H
+#define CROCKET_BROKER_LANE_LANES_H
+
+#include "broker/access/caller.h"
+#include "model/delivery.h"
+#include "model/group_config.h"
+
+struct broker;
+struct lanes;
+struct msg_view;
+
+struct lanes *lanes_new(struct broker *b);
+int lanes_load(struct lanes *l);
+int lanes_start(struct lanes *l, struct err *err);
+int64_t lanes_step(void *lanes); /* returns the time in ms until the next call */
+void lanes_stop(struct lanes *l);
+void lanes_free(struct lanes *l);
+
+/* ---- what administrators may do: lane_check.c ---- */
+
+/* Checks the change of configs[i], which is one of n in a request. */
+bool lane_may_change(struct broker *b, const struct caller *c, const struct group_config *configs, size_t n, size_t i,
+                     struct refusal *no);
+void lane_changed(struct broker *b, struct str group, bool was_lane);
+bool lane_may_delete_groups(struct broker *b, const struct str *names, size_t n, struct refusal *no);
+/* Deletes a lane from the table, and waits a moment for its base group to get all that it has left. Returns whether its
+ * offsets and retry topics are no longer needed. */
+bool lane_delete(struct broker *b, struct str lane);
+bool lane_may_delete_topic(struct broker *b, struct str topic, struct refusal *no);
+bool lane_may_set_offsets(struct broker *b, struct str group, struct refusal *no);
+
+/* ---- explaining: lane_report.c ---- */
+
+/* Returns the base group of a lane, even of a deleted one; null if the group is none. */
+struct str lane_base(struct broker *b, struct str group);
+/* Sets the members of `out` about lanes. out->committed is set. */
+void lane_explain(struct broker *b, struct str group, const struct msg_view *v, int64_t offset, struct arena *a,
+                  struct delivery_facts *out);
+/* Counts the messages of a topic that a base group has passed, and that its lanes have not finished. topic null: the
+ * retries of their pulls. */
+int64_t lanes_hold(struct broker *b, struct str base, struct str topic);
+/* Writes the member "lanes" with the rows of model/lane.h that the caller may see. */
+bool lanes_write(struct broker *b, const struct caller *c, struct arena *a, struct jw *w, struct refusal *no);
+
+#endif

@@ -1,0 +1,24 @@
+#include "client/admin/lanes.h"
+
+#include "base/need.h"
+#include "client/client_int.h"
+#include <stdlib.h>
+
+static int by_name(const void *x, const void *y)
+{
+    const struct lane_row *a = x, *b = y;
+    return str_eq(a->lane, b->lane) ? str_cmp(a->topic, b->topic) : str_cmp(a->lane, b->lane);
+}
+
+int rmq_lanes(struct rmq_client *c, const char *address, struct lane_row **rows, size_t *n, struct err *err)
+{
+    const struct json *json = rmq_ask_json(c, address, REQUEST_BODY(REQ_GET_LANES, STR_NULL), err),
+                      *list = json_get(json, "lanes");
+    *n = 0;
+    *rows = need(arena_alloc(&c->arena, ((list ? list->count : 0) + 1) * sizeof **rows));
+    JSON_EACH(j, list)
+        (*rows)[(*n)++] = (struct lane_row){json_str(j, "lane"),  json_str(j, "base"), json_str(j, "topic"),
+                                            json_str(j, "state"), json_str(j, "why"),  json_i64(j, "unfinished", 0)};
+    qsort(*rows, *n, sizeof **rows, by_name);
+    return json || err->code == RESP_REQUEST_CODE_NOT_SUPPORTED ? 0 : -1;
+}

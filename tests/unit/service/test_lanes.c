@@ -1,0 +1,746 @@
+/* Lanes: each message goes to one group, and whatever a lane leaves reaches its base group. */
+#include "broker/admin/balance.h"
+#include "broker/admin/group_admin.h"
+#include "broker/admin/message_delivery.h"
+#include "broker/admin/offset_admin.h"
+#include "broker/admin/topic_admin.h"
+#include "broker/client/consumer_manager.h"
+#include "broker/counts/own_troubles.h"
+#include "broker/discard/discard_consumers.h"
+#include "broker/lane/lanes_int.h"
+#include "broker/mirror/mirror_offsets.h"
+#include "broker/offset/offsets.h"
+#include "broker/pop/pop.h"
+#include "broker/pull/pull.h"
+#include "broker/send/send_back.h"
+#include "model/mirrored.h"
+#include "store/deletion.h"
+
+#include "unit/service/bare_send.h"
+
+#define T       STR_LIT("T")
+#define BLUE    "env\1blue\2"
+#define BY_BLUE "+lane.of=base,+lane.property=env,+lane.value=blue"
+
+static struct refusal no;
+
+/* ---- administrators ---- */
+
+static bool update(struct group_config c, const char *attributes)
+{
+    struct kv_pair pairs[8];
+    struct str rest = str_from(attributes), pair;
+    for (c.attributes = pairs; rest.len && str_split(&rest, ',', &pair); c.attribute_count++) {
+        str_split(&pair, '=', &pairs[c.attribute_count].key);
+        pairs[c.attribute_count].value = pair;
+    }
+    return groups_update(bare.b, &bare_caller, &c, 1, &no);
+}
+
+static void set(const char *group, const char *attributes)
+{
+    if (!update(GROUP_CONFIG_DEFAULT(str_from(group)), attributes))
+        fail_msg("%s", no.text);
+}
+
+#define expect_refused(call, words)                                                                                    \
+    do {                                                                                                               \
+        assert_false(call);                                                                                            \
+        if (strstr(no.text, words) == NULL)                                                                            \
+            fail_msg("the reason is: %s", no.text);                                                                    \
+    } while (0)
+#define expect_not_set(group, attributes, words)                                                                       \
+    expect_refused(update(GROUP_CONFIG_DEFAULT(STR_LIT(group)), attributes), words)
+
+static bool remove_group(const char *name)
+{
+    return groups_remove(bare.b, &bare_caller, (struct str[]){str_from(name)}, 1, true, &no);
+}
+
+static bool remove_topic(const char *name)
+{
+    return topics_remove(bare.b, &bare_caller, (struct str[]){str_from(name)}, 1, &no);
+}
+
+/* Lets the thread "lanes" see all that has happened, and act on what it has done then. */
+static void settle(void)
+{
+    struct lanes *l = bare.b->lanes;
+    uint64_t enough = atomic_load(&l->steps) + 4;
+    AWAIT((repeater_wake(&l->repeater), atomic_load(&l->steps) >= enough));
+}
+
+static void pass_seconds(int64_t seconds)
+{
+    clock_forward(seconds * 1000);
+    settle();
+}
+
+static void send_one(const char *body, const char *properties)
+{
+    bare_put(bare_topic("T"), body, properties);
+}
+
+/* ---- consumers ---- */
+
+static struct {
+    struct pull_op pull;
+    struct pull_args pull_args;
+    struct pop_op pop;
+    struct pop_args pop_args;
+    bool done;
+    char bodies[4000]; /* each with a space behind it */
+    int64_t next, log_offset;
+    int32_t attempts;
+    char retry_topic[20];
+} got;
+
+static void add_bodies(struct str records)
+{
+    struct msg_view v;
+    for (; records.len; records = str_skip(records, v.size)) {
+        size_t n = strlen(got.bodies);
+        assert_int_equal(msg_decode((const uint8_t *)records.ptr, records.len, &v), MSG_OK);
+        snprintf(got.bodies + n, sizeof got.bodies - n, "%.*s ", STR_ARG(v.m.body));
+        struct str from = msg_property(v.m.properties, STR_LIT(MSG_PROP_RETRY_TOPIC));
+        snprintf(got.retry_topic, sizeof got.retry_topic, "%.*s", (int)from.len, from.len ? from.ptr : "");
+        got.log_offset = v.m.physical_offset;
+        got.attempts = v.m.reconsume_times;
+    }
+}
+
+static void pulled(struct broker_loop *bl, struct pull_op *op, const struct pull_result *r)
+{
+    for (uint32_t i = 0; i < r->range_count; i++)
+        add_bodies(str_make(r->ranges[i].map, r->ranges[i].len));
+    got.next = r->next_offset;
+    got.done = true;
+}
+
+static bool pull_is_alive(struct pull_op *op)
+{
+    return true;
+}
+
+static void start_pull(struct broker_loop *bl, void *arg)
+{
+    static const struct pull_face face = {pulled, pull_is_alive};
+    got.pull = (struct pull_op){.face = &face};
+    got.done = false;
+    if (!pull_start(bl, &bare_caller, &got.pull_args, &got.pull, &no))
+        fail_msg("%s", no.text);
+}
+
+static int64_t offset_of(const char *group, const char *topic)
+{
+    int64_t offset;
+    assert_true(consumer_offset_get(bare.b, &bare_caller,
+                                    &(struct offset_place){.group = str_from(group), .topic = str_from(topic)}, true,
+                                    &offset, &no));
+    return offset;
+}
+
+/* Pulls to the end without committing. */
+static const char *pull_from(const char *group, const char *topic, int64_t offset, const char *tags)
+{
+    got.bodies[0] = '\0';
+    got.next = offset;
+    do {
+        got.pull_args = (struct pull_args){.group = str_from(group),
+                                           .topic = str_from(topic),
+                                           .offset = got.next,
+                                           .has_expression = true,
+                                           .expression = str_from(tags)};
+        on_loop(start_pull, NULL);
+        if (!got.done)
+            clock_forward(2100); /* it pauses at a message that it may neither get nor pass */
+        TURN_UNTIL(got.done);
+        assert_true(got.done);
+    } while (got.next > got.pull_args.offset);
+    return got.bodies;
+}
+
+static const char *consume_tags(const char *group, const char *topic, const char *tags)
+{
+    bare_topic(topic);
+    pull_from(group, topic, offset_of(group, topic), tags);
+    offset_commit(bare.b->offsets, str_from(group), str_from(topic), 0, got.next);
+    return got.bodies;
+}
+
+static const char *consume(const char *group)
+{
+    return consume_tags(group, "T", "*");
+}
+
+static const char *handed_over(void)
+{
+    return consume_tags("base", "%RETRY%base", "*");
+}
+
+static void popped(struct broker_loop *bl, struct pop_op *op, const struct pop_result *r)
+{
+    for (uint32_t i = 0; i < r->found_count; i++)
+        add_bodies(r->found[i].records);
+    got.done = true;
+}
+
+static bool pop_is_alive(struct pop_op *op)
+{
+    return true;
+}
+
+static void start_pop(struct broker_loop *bl, void *arg)
+{
+    static const struct pop_face face = {popped, pop_is_alive};
+    got.pop = (struct pop_op){.face = &face};
+    if (!pop_start(bl, &bare_caller, &got.pop_args, &got.pop, &no))
+        fail_msg("%s", no.text);
+}
+
+static const char *pop_tags(const char *group, int64_t invisible_s, const char *tags)
+{
+    got.pop_args = (struct pop_args){.topic = T,
+                                     .group = str_from(group),
+                                     .queue_id = -1,
+                                     .max_count = 32,
+                                     .invisible_ms = invisible_s * 1000,
+                                     .expression = str_from(tags)};
+    got.bodies[0] = '\0';
+    got.done = false;
+    on_loop(start_pop, NULL);
+    TURN_UNTIL(got.done);
+    return got.bodies;
+}
+
+static const char *pop_for(const char *group, int64_t invisible_s)
+{
+    return pop_tags(group, invisible_s, "*");
+}
+
+static struct consumer_client member(void)
+{
+    return (struct consumer_client){.client_id = STR_LIT("c"), .last_update_ms = clock_wall_ms() + 86400000};
+}
+
+static void join(const char *group, enum message_model model, const char *retry_topic)
+{
+    const struct consumer_client one = member();
+    const struct consumer_group_info info = {CONSUME_PASSIVELY, model, STR_LIT("CONSUME_FROM_LAST_OFFSET")};
+    const struct subscription_data topics[] = {{.topic = T, .expression = STR_LIT("*")},
+                                               {.topic = str_from(retry_topic), .expression = STR_LIT("*")}};
+    consumer_register(bare.b->consumers, str_from(group), &one, &info, topics, 1 + (*retry_topic != '\0'), true);
+}
+
+static void leave(const char *group)
+{
+    consumer_unregister(bare.b->consumers, str_from(group), member().client_id, member().conn);
+}
+
+static void fail_last(const char *group, int32_t delay_level)
+{
+    const struct send_back_args a = {.group = str_from(group),
+                                     .physical_offset = got.log_offset,
+                                     .delay_level = delay_level,
+                                     .max_reconsume_times = -1};
+    assert_true(send_back(bare.b, &bare_caller, &a, &no));
+}
+
+/* ---- steps that most tests share ---- */
+
+static void start_base(void)
+{
+    join("base", MODEL_CLUSTERING, "%RETRY%base");
+    consume("base");
+}
+
+static void open_lane(const char *lane, const char *attributes)
+{
+    set(lane, attributes);
+    consume(lane);
+    settle();
+}
+
+static int setup(void **state)
+{
+    bare_start((const char *const[]){"mappedFileSizeCommitLog", "65536", NULL});
+    bare_topic("T");
+    set("base", "");
+    return 0;
+}
+
+/* The base group has passed "b", which the lane has not read. */
+static void leave_one_unread(void)
+{
+    open_lane("blue", BY_BLUE);
+    start_base();
+    send_one("a", "");
+    send_one("b", BLUE);
+    assert_string_equal(consume("base"), "a ");
+}
+
+static void restart(void)
+{
+    bare_close();
+    bare_open();
+}
+
+/* ---- tests ---- */
+
+static void each_message_goes_to_one_group(void **state)
+{
+    set("blue", BY_BLUE);
+    start_base();
+    send_one("early", BLUE);
+    open_lane("blue", "");
+    open_lane("any", "+lane.of=base,+lane.percent=100,+lane.property=team,+lane.value=x");
+    send_one("plain", "env\1green\2");
+    send_one("blue", BLUE);
+    send_one("both", BLUE "team\1x\2");
+    assert_string_equal(consume("blue"), "blue ");
+    assert_string_equal(consume("any"), "both ");
+    assert_string_equal(consume("base"), "early plain ");
+    assert_string_equal(pull_from("blue", "T", 0, "*"), "blue ");
+    assert_string_equal(consume("other"), "early plain blue both ");
+}
+
+static size_t words(const char *text)
+{
+    size_t n = 0;
+    for (; *text; text++)
+        n += *text == ' ';
+    return n;
+}
+
+static void a_percentage_goes_by_key(void **state)
+{
+    char text[40];
+    open_lane("one", "+lane.of=base,+lane.percent=20");
+    open_lane("two", "+lane.of=base,+lane.percent=20");
+    start_base();
+    for (int i = 0; i < 1000; i++) {
+        snprintf(text, sizeof text, "KEYS\1order%d other%d\2", i / 2, i);
+        send_one(i % 2 ? "2" : "1", text);
+    }
+    size_t one = words(consume("one"));
+    for (size_t i = 0; i < one; i++)
+        assert_int_equal(got.bodies[2 * i], i % 2 ? '2' : '1');
+    size_t two = words(consume("two"));
+    assert_in_range(one, 150, 250);
+    assert_in_range(two, 110, 210);
+    assert_int_equal(one + two + words(consume("base")), 1000);
+}
+
+static void an_idle_lane_leaves_its_messages_to_the_base_group(void **state)
+{
+    leave_one_unread();
+    pass_seconds(50);
+    assert_string_equal(handed_over(), "");
+    pass_seconds(11);
+    send_one("c", BLUE);
+    assert_string_equal(handed_over(), "b ");
+    assert_int_equal(got.attempts, 0);
+    assert_string_equal(got.retry_topic, "T");
+    assert_string_equal(consume("base"), "c ");
+    assert_string_equal(pull_from("blue", "T", 0, "*"), ""); /* a member with an old offset */
+    settle();
+    send_one("d", BLUE);
+    assert_string_equal(consume("blue"), "d ");
+    assert_string_equal(consume("base"), "");
+    assert_string_equal(handed_over(), "");
+    assert_string_equal(pull_from("base", "T", 0, "*"), "a b c "); /* as after a reset */
+}
+
+static void a_connected_member_keeps_it_open(void **state)
+{
+    join("blue", MODEL_CLUSTERING, "%RETRY%blue");
+    leave_one_unread();
+    pass_seconds(100);
+    assert_string_equal(handed_over(), "");
+    leave("blue");
+    pass_seconds(61);
+    assert_string_equal(handed_over(), "b ");
+}
+
+static void a_pop_that_waits_counts_as_a_member(void **state)
+{
+    set("blue", BY_BLUE ",+lane.idle=5");
+    start_base();
+    got.pop_args = (struct pop_args){
+        .topic = T, .group = STR_LIT("blue"), .queue_id = -1, .max_count = 1, .invisible_ms = 9000, .poll_ms = 30000};
+    on_loop(start_pop, NULL);
+    settle();
+    pass_seconds(25);
+    assert_true(lane_has_messages(bare.b->lanes, STR_LIT("blue"), T));
+    got.done = false;
+    clock_forward(5000);
+    TURN_UNTIL(got.done);
+    pass_seconds(6);
+    assert_false(lane_has_messages(bare.b->lanes, STR_LIT("blue"), T));
+}
+
+static void retries_follow_when_they_are_due(void **state)
+{
+    leave_one_unread();
+    assert_string_equal(consume("blue"), "b ");
+    fail_last("blue", 6); /* 2 min */
+    pass_seconds(61);
+    assert_string_equal(handed_over(), "");
+    pass_seconds(61);
+    AWAIT(bare_count("%RETRY%base", 0) == 1);
+    assert_string_equal(handed_over(), "b ");
+    assert_int_equal(got.attempts, 1);
+}
+
+static void popped_messages_reach_a_base_group_that_pulls(void **state)
+{
+    set("blue", BY_BLUE);
+    pop_for("blue", 100);
+    settle();
+    start_base();
+    send_one("b", BLUE);
+    assert_string_equal(pop_for("blue", 100), "b ");
+    assert_string_equal(consume("base"), "");
+    pass_seconds(110);
+    AWAIT(bare_count("%RETRY%base", 0) == 1);
+    assert_string_equal(handed_over(), "b ");
+    assert_string_equal(got.retry_topic, "T");
+}
+
+static void pulled_messages_reach_a_base_group_that_pops(void **state)
+{
+    open_lane("blue", BY_BLUE);
+    pop_for("base", 9000);
+    send_one("failed", BLUE);
+    consume("blue");
+    fail_last("blue", 1);
+    send_one("a", "");
+    send_one("unread", BLUE);
+    assert_string_equal(pop_for("base", 9000), "a ");
+    pass_seconds(61);
+    AWAIT(bare_count("%RETRY%base_T", 0) == 2);
+    assert_int_equal(strlen(pop_for("base", 9000)), strlen("failed unread "));
+}
+
+static void each_group_keeps_its_subscription(void **state)
+{
+    set("blue", BY_BLUE);
+    consume_tags("blue", "T", "A || C");
+    settle();
+    join("base", MODEL_CLUSTERING, "%RETRY%base");
+    send_one("a", BLUE "TAGS\1A\2");
+    send_one("b", BLUE "TAGS\1B\2");
+    send_one("c", BLUE "TAGS\1C\2");
+    bare_put(bare_topic("U"), "u", BLUE);
+    assert_string_equal(consume_tags("base", "T", "A || B"), "b ");
+    assert_string_equal(consume_tags("base", "U", "*"), "u ");
+    assert_string_equal(consume_tags("blue", "T", "D"), ""); /* the next version wants none of them */
+    settle();
+    pass_seconds(11);
+    assert_string_equal(handed_over(), "a ");
+}
+
+static void a_narrower_subscription_does_not_pass_retries(void **state)
+{
+    set("blue", BY_BLUE ",+lane.idle=1000");
+    pop_for("blue", 20);
+    settle();
+    start_base();
+    send_one("a", BLUE "TAGS\1A\2");
+    assert_string_equal(pop_for("blue", 20), "a ");
+    assert_string_equal(consume("base"), "");
+    pass_seconds(22);
+    AWAIT(bare_count("%RETRY%blue_T", 0) == 1);
+    assert_string_equal(pop_tags("blue", 20, "B"), "");
+    settle();
+    assert_string_equal(handed_over(), "a ");
+}
+
+static void a_group_that_becomes_a_lane_has_its_backlog_recorded(void **state)
+{
+    consume("blue");
+    send_one("a", "");
+    set("blue", BY_BLUE);
+    settle();
+    assert_int_equal(discard_missed(bare.b, STR_LIT("blue"), T, 0, 1).discarded, 1);
+}
+
+static void each_group_pays_its_own_rate(void **state)
+{
+    set("base", "+consume.rate=1/min");
+    open_lane("blue", BY_BLUE);
+    pop_for("base", 9000);
+    for (int i = 0; i < 3; i++)
+        send_one("b", BLUE);
+    send_one("a", "");
+    assert_string_equal(pop_for("base", 9000), "a "); /* what it passes costs nothing */
+    assert_string_equal(consume("blue"), "b b b ");
+    send_one("c", BLUE);
+    send_one("d", BLUE);
+    pass_seconds(61);
+    AWAIT(*pop_for("base", 9000));
+    assert_string_equal(got.bodies, "c ");
+    assert_string_equal(pop_for("base", 9000), "");
+    pass_seconds(61);
+    assert_string_equal(pop_for("base", 9000), "d ");
+}
+
+static void a_new_rule_lets_members_finish_first(void **state)
+{
+    leave_one_unread();
+    set("blue", BY_BLUE); /* the same */
+    set("blue", "+lane.value=green");
+    settle();
+    send_one("c", BLUE);
+    send_one("d", "env\1green\2");
+    assert_string_equal(consume("blue"), "b d ");
+    send_one("e", "env\1green\2");
+    set("blue", "+lane.percent=0");
+    settle();
+    assert_string_equal(handed_over(), "");
+    pass_seconds(11);
+    assert_string_equal(handed_over(), "e ");
+    assert_string_equal(consume("base"), "c ");
+}
+
+static void a_restart_keeps_it_open_until_members_can_be_back(void **state)
+{
+    leave_one_unread();
+    set("blue", "+lane.idle=1");
+    for (int i = 0; i < 3000; i++) /* its record is in the newest log file */
+        bare_put(bare_topic("U"), "0123456789", "");
+    restart();
+    start_base();
+    pass_seconds(20);
+    send_one("c", BLUE);
+    assert_string_equal(consume("base"), "");
+    assert_true(bare.b->lanes->ranges.log_end > store_log_end(bare.b->store) - 65536);
+    pass_seconds(11);
+    assert_string_equal(handed_over(), "b c ");
+}
+
+static void messages_wait_until_the_base_group_reads(void **state)
+{
+    leave_one_unread();
+    restart();
+    pass_seconds(61);
+    assert_true(own_trouble_lasts(bare.b, TROUBLE_LANE_WAITS));
+    restart(); /* in the middle of the close */
+    AWAIT(*pop_for("base", 9000));
+    assert_string_equal(got.bodies, "b ");
+    settle();
+    assert_false(own_trouble_lasts(bare.b, TROUBLE_LANE_WAITS));
+}
+
+static void without_the_record_the_base_group_gets_all_in_doubt(void **state)
+{
+    leave_one_unread();
+    const struct store_msg broken = {
+        .m = {.topic = STR_LIT(LANE_TOPIC), .body = T, .born_host.addr_len = 4, .store_host.addr_len = 4},
+        .queue = store_queue(bare.b->store, STR_LIT(LANE_TOPIC), 0, false)};
+    assert_int_equal(store_put(bare.b->store, &broken, NULL), PUT_OK);
+    settle();
+    pass_seconds(11);
+    assert_string_equal(handed_over(), "b ");
+}
+
+/* As on a replica whose log begins behind the last record. */
+static void without_any_record_the_base_group_gets_all_in_doubt(void **state)
+{
+    struct err err;
+    for (int i = 0; i < 3000; i++)
+        bare_put(bare_topic("U"), "0123456789", "");
+    clock_forward(INT64_C(2) * 3600 * 1000);
+    assert_int_equal(store_update_conf(bare.b->store, STR_LIT("fileReservedTime"), STR_LIT("1"), &err), 0);
+    store_clean_now(bare.b->store);
+    AWAIT((clock_forward(100), store_log_begin(bare.b->store) > 0));
+    leave_one_unread();
+    lanes_stop(bare.b->lanes);
+    assert_int_equal(store_delete(bare.b->store, DELETION_TOPIC, (struct str[]){STR_LIT(LANE_TOPIC)}, 1, &err), 0);
+    restart();
+    start_base();
+    pass_seconds(61);
+    assert_string_equal(handed_over(), "b ");
+}
+
+static void a_deleted_lane_gives_all_back(void **state)
+{
+    leave_one_unread();
+    consume("blue");
+    fail_last("blue", 6);
+    send_one("c", BLUE);
+    expect_refused(remove_group("base"), "has the lane blue");
+    assert_true(remove_group("blue"));
+    assert_string_equal(handed_over(), "c ");
+    expect_refused(remove_topic("%RETRY%blue"), "still has messages");
+    expect_not_set("blue", "", "was a lane");
+    restart();
+    assert_null(group_find(bare.b->groups, STR_LIT("blue"))); /* its clients would get all messages */
+    start_base();
+    pass_seconds(121);
+    AWAIT(bare_count("%RETRY%base", 0) == 2);
+    assert_string_equal(handed_over(), "b ");
+    settle();
+    assert_true(remove_topic("%RETRY%blue"));
+    set("blue", "");
+    send_one("d", BLUE);
+    assert_string_equal(consume("blue"), "d ");
+    assert_string_equal(consume("base"), "d ");
+}
+
+static void a_topic_may_be_created_again(void **state)
+{
+    leave_one_unread();
+    consume("blue");
+    assert_true(remove_topic("T"));
+    settle();
+    send_one("c", BLUE);
+    consume("blue");
+    settle();
+    send_one("d", BLUE);
+    assert_string_equal(pull_from("base", "T", 0, "*"), "c ");
+    pass_seconds(61);
+    assert_string_equal(handed_over(), "d ");
+}
+
+static void a_base_group_that_reads_no_retries_gets_all(void **state)
+{
+    open_lane("blue", BY_BLUE);
+    send_one("a", BLUE);
+    assert_string_equal(consume("base"), "a "); /* without a heartbeat */
+    assert_string_equal(consume("blue"), "a ");
+    for (int broadcasts = 0; broadcasts < 2; broadcasts++) {
+        join("base", broadcasts ? MODEL_BROADCASTING : MODEL_CLUSTERING, "");
+        consume("base");
+        settle();
+        send_one("b", BLUE);
+        assert_string_equal(consume("base"), "b ");
+        assert_string_equal(consume("blue"), "");
+        assert_true(own_trouble_lasts(bare.b, TROUBLE_LANE_CLOSED));
+        leave("base");
+    }
+}
+
+static void what_cannot_work_is_refused(void **state)
+{
+    struct group_config ordered = GROUP_CONFIG_DEFAULT(STR_LIT("ordered"));
+    ordered.consume_orderly = true;
+    expect_not_set("x", "+lane.percent=5", "need lane.of");
+    expect_not_set("x", "+lane.of=base", "needs lane.property");
+    expect_not_set("x", "+lane.of=base,+lane.property=env", "need each other");
+    expect_not_set("x", "+lane.of=x,+lane.percent=5", "another group");
+    expect_not_set("x", "+lane.of=base,+lane.percent=101", "not in range");
+    expect_not_set("x", "+lane.of=TOOLS_CONSUMER,+lane.percent=5", "system group");
+    expect_refused(update(ordered, BY_BLUE), "in order");
+    assert_true(update(ordered, ""));
+    expect_not_set("x", "+lane.of=ordered,+lane.percent=5", "in order");
+    join("all", MODEL_BROADCASTING, "");
+    expect_not_set("x", "+lane.of=all,+lane.percent=5", "broadcast");
+    set("blue", BY_BLUE);
+    expect_not_set("x", "+lane.of=blue,+lane.percent=5", "is a lane itself");
+    expect_not_set("base", "+lane.of=y,+lane.percent=5", "has lanes itself");
+    expect_not_set("blue", "+lane.of=y", "cannot be changed");
+    expect_not_set("blue", "-lane.of", "cannot be changed");
+    ordered.name = STR_LIT("base");
+    expect_refused(update(ordered, ""), "cannot keep its lanes");
+    struct arena a = {0};
+    struct queue_offset *queues;
+    size_t n;
+    const struct reset_args reset = {.group = STR_LIT("blue"), .topic = T, .timestamp = -1, .queue_id = -1};
+    expect_refused(offsets_reset(bare.b, &bare_caller, &reset, &a, &queues, &n, &no), "is a lane");
+    expect_refused(offsets_clone(bare.b, &bare_caller, STR_LIT("base"), reset.group, T, true, &no), "is a lane");
+    arena_free(&a);
+}
+
+static void expect_other_lane(const char *group, int64_t offset, const char *other)
+{
+    struct arena a = {0};
+    struct delivery_facts d;
+    assert_true(
+        message_delivery(bare.b, &bare_caller, &(struct delivery_args){str_from(group), T, 0, offset}, &a, &d, &no));
+    assert_true(str_eqz(d.other_lane, other));
+    arena_free(&a);
+}
+
+static struct balance balance(void)
+{
+    struct balance b;
+    assert_true(group_balance(bare.b, &bare_caller, STR_LIT("base"), STR_NULL, &b, &no));
+    assert_int_equal(b.stored, b.consumed + b.in_work + b.retries + b.unread);
+    return b;
+}
+
+static void the_tools_tell_who_has_a_message(void **state)
+{
+    leave_one_unread();
+    expect_other_lane("base", 0, "");
+    expect_other_lane("base", 1, "blue");
+    expect_other_lane("blue", 0, "base");
+    expect_other_lane("blue", 1, "");
+    assert_int_equal(balance().in_lanes, 1);
+    assert_int_equal(balance().consumed, 1);
+    pass_seconds(61);
+    assert_int_equal(balance().in_lanes, 0);
+    assert_int_equal(balance().retries, 1);
+    send_one("c", BLUE);
+    settle();
+    assert_int_equal(offset_of("blue", "T"), 3); /* a closed lane has no lag */
+}
+
+static int64_t mirrored_offset(void)
+{
+    struct arena a = {0};
+    struct mirror_groups all;
+    int64_t offset = -9;
+    if (!mirror_offsets_get(bare.b, &bare_caller, T, OFFSETS_SAFE, &a, &all, &no))
+        fail_msg("%s", no.text);
+    for (size_t i = 0; i < all.row_count; i++)
+        offset = str_eqz(all.rows[i].group, "base") ? all.rows[i].offsets[0].offset : offset;
+    arena_free(&a);
+    return offset;
+}
+
+static void the_other_region_gets_no_offset_beyond_a_lane(void **state)
+{
+    atomic_store(&bare_topic("T")->mirror_role, MIRROR_HOME);
+    leave_one_unread();
+    assert_int_equal(mirrored_offset(), 0);
+    consume("blue");
+    assert_int_equal(mirrored_offset(), 2);
+    pass_seconds(61);
+    send_one("c", BLUE);
+    consume("base");
+    assert_int_equal(mirrored_offset(), 3);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, bare_teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(each_message_goes_to_one_group),
+        TEST(a_percentage_goes_by_key),
+        TEST(an_idle_lane_leaves_its_messages_to_the_base_group),
+        TEST(a_connected_member_keeps_it_open),
+        TEST(a_pop_that_waits_counts_as_a_member),
+        TEST(retries_follow_when_they_are_due),
+        TEST(popped_messages_reach_a_base_group_that_pulls),
+        TEST(pulled_messages_reach_a_base_group_that_pops),
+        TEST(each_group_keeps_its_subscription),
+        TEST(a_narrower_subscription_does_not_pass_retries),
+        TEST(a_group_that_becomes_a_lane_has_its_backlog_recorded),
+        TEST(each_group_pays_its_own_rate),
+        TEST(a_new_rule_lets_members_finish_first),
+        TEST(a_restart_keeps_it_open_until_members_can_be_back),
+        TEST(messages_wait_until_the_base_group_reads),
+        TEST(without_the_record_the_base_group_gets_all_in_doubt),
+        TEST(without_any_record_the_base_group_gets_all_in_doubt),
+        TEST(a_deleted_lane_gives_all_back),
+        TEST(a_topic_may_be_created_again),
+        TEST(a_base_group_that_reads_no_retries_gets_all),
+        TEST(what_cannot_work_is_refused),
+        TEST(the_tools_tell_who_has_a_message),
+        TEST(the_other_region_gets_no_offset_beyond_a_lane),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
