@@ -68,6 +68,7 @@ static void any_op(struct clients *c)
     for (; at >= ops[i].weight; i++)
         at -= ops[i].weight;
     ops[i].fn(c);
+    op_lane(c);
 }
 
 static void on_request(void *arg, int peer, const struct rem_command *request)
@@ -148,6 +149,7 @@ static void everything_ends(struct clients *c)
         bool any = pull_all(c);
         any |= pop_all(c);
         any |= pop_ordered_all(c);
+        any |= lane_all(c);
         quiet = any || transact_open(c) ? 0 : quiet + 1;
     }
     pull_final(c);
@@ -155,6 +157,7 @@ static void everything_ends(struct clients *c)
     model_final(c->m);
     pop_final(c);
     pop_ordered_final(c);
+    lane_final(c);
     pull_commit_all(c);
     world_pass(c->w, 6000); /* counters are corrected every 5 s */
     balance_final(c);
@@ -173,6 +176,7 @@ static void run_seed(uint64_t seed, bool verbose)
     w.on_request_arg = c;
     CHECK(&w, world_start(&w), "the first start fails");
     clients_setup(c);
+    lane_setup(c);
     /* The power may fail from now on: what an operator sets up is durable once it is saved. */
     world_save(&w);
     clients_begin(c, true);

@@ -38,6 +38,12 @@ struct ordered_queue {
     int64_t pop_time, start;
 };
 
+/* What a lane and its base group have done with each message. */
+struct lane_facts {
+    int by_base[MESSAGES_MAX], by_lane[MESSAGES_MAX]; /* times that it was consumed */
+    int64_t away_until;                               /* monotonic: the lane has no member until then */
+};
+
 struct clients {
     struct model *m;
     struct world *w;
@@ -49,6 +55,7 @@ struct clients {
     struct ordered_queue ordered[QUEUES_MAX];
     int64_t next_heartbeat; /* monotonic */
     int heartbeats;
+    struct lane_facts lane;
     bool order_forgotten; /* the broker may have lost the last seconds of the ordered pops */
 };
 
@@ -99,6 +106,12 @@ void op_ack_ordered(struct clients *c);
 bool pop_ordered_all(struct clients *c);
 void pop_ordered_final(struct clients *c);
 void pop_ordered_died(struct clients *c);
+
+/* lane.c: only in some seeds */
+void lane_setup(struct clients *c);
+void op_lane(struct clients *c);
+bool lane_all(struct clients *c); /* only the base group reads, to the end; true: there was something */
+void lane_final(struct clients *c);
 
 /* balance.c */
 void balance_is_known(struct clients *c); /* while everything is under way */

@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "broker/discard/discards.h"
 #include "broker/group/subscription_group.h"
+#include "broker/lane/lanes.h"
 #include "broker/life/background.h"
 #include "broker/loop/broker_loop.h"
 #include "broker/loop/queue_read.h"
@@ -53,6 +54,7 @@ static void turn_revive(struct world *w)
 static void turn_background(struct world *w)
 {
     background_step(w->b->background);
+    lanes_step(w->b->lanes);
 }
 
 static void turn_flusher(struct world *w)
