@@ -12,7 +12,7 @@ from .ledger import Must
 CONSUME_STATS = 208
 DUE_MS = 3000  # a message is in its topic so long after its time
 OPEN = ("unread", "inWork", "retries")  # numbers of the accounting
-COMING = {"unread", "inWork", "waitsForRetry", "time", "commit", "no group"}  # states of crocket where
+COMING = {"unread", "inWork", "waitsForRetry", "otherLane", "time", "commit", "no group"}  # states of crocket where
 
 
 def accounting(case, is_final):

@@ -19,6 +19,6 @@ class Row(Operation):
 
     def excuse(self, kind, case):
         for body, promise in case.ledger.promises.items():
-            is_due = kind in ("delay-level", "retry", "popped") or "after 0.4" in body or "by a check" in body
+            is_due = kind in ("delay-level", "retry", "popped") or (kind == "lane" and " taken " in body) or "after 0.4" in body or "by a check" in body
             if promise.must is Must.COME and is_due:
                 promise.must = Must.NOTHING

@@ -131,6 +131,13 @@ class Remoting:
                     yield Message(topic, record["body"], record["stored"], (broker, record))
                 self.at(broker, COMMIT, dict(queue, commitOffset=fields["nextBeginOffset"]))
 
+    def join(self, topic, group):
+        """Sends the heartbeat of a push consumer, which also subscribes to its retry topic."""
+        subscriptions = [dict(topic=name, subString="*", expressionType="TAG", subVersion=1) for name in (topic, f"%RETRY%{group}")]
+        consumer = dict(groupName=group, consumeType="CONSUME_PASSIVELY", messageModel="CLUSTERING", subscriptionDataSet=subscriptions)
+        for broker in self.brokers(topic):
+            self.at(broker, HEARTBEAT, {}, json.dumps(dict(clientID=self.id, producerDataSet=[], consumerDataSet=[consumer])).encode())
+
     def lock(self, topic, group, client_id):
         """Returns whether the client has got the locks of all queues."""
         return all(self.lock_at(broker, topic, group, client_id) for broker in self.brokers(topic))

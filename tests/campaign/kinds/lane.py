@@ -1,0 +1,76 @@
+"""in a lane"""
+
+import json
+import time
+
+from harness.protocols import Refused, patiently
+
+from . import CREATE_GROUP, GRPC, REMOTING, Kind
+
+IDLE_S, INVISIBLE_S = 10, 10
+
+
+class Case(Kind):
+    """The group is a base group. Its lane takes messages, finishes none, and closes during or after the operation."""
+
+    protocols = (*REMOTING, *GRPC)
+    others = "libcrocket makes the requests of the column remoting"
+    has_lane = True
+
+    def create_group(self):
+        super().create_group()
+        self.lane, self.member = f"{self.group}-lane", self.trial.remoting()
+        rule = {"+lane.of": self.group, "+lane.property": "KEYS", "+lane.value": f"{self.topic}-lane", "+lane.idle": str(IDLE_S)}
+        try:
+            for address in self.homes():
+                self.admin.ask(address, CREATE_GROUP, {}, json.dumps(dict(groupName=self.lane, attributes=rule)).encode())
+        except Refused as refusal:  # the previous release
+            if "unsupported key" not in str(refusal):
+                raise
+            self.has_lane = False
+
+    def take(self):
+        """The lane pops if its base group pulls, and the reverse."""
+        if self.protocol in GRPC:
+            return self.member.fail(self.topic, self.lane, dead=False)
+        return self.member.receive(self.topic, self.lane, INVISIBLE_S)
+
+    def open(self):
+        list(self.take())
+        rows = self.trial.cluster.json("admin", "laneStatus", "-g", self.lane).get("lanes", ())
+        if not any(row["state"] == "open" for row in rows):
+            raise Refused(f"the lane is not open: {rows}")
+
+    def send_meanwhile(self, body):
+        self.send(body, seconds=0, key=f"{self.topic}-lane" if body.endswith("0") else f"{self.topic}-base")
+
+    def begin(self):
+        key, missing = f"{self.topic}-lane", set()
+        if self.has_lane:
+            patiently(self.open)
+            missing = {self.send(body, key=key).body for body in self.bodies("taken")}
+        end = time.monotonic() + 30
+        while missing:
+            assert time.monotonic() < end, f"before the operation the lane does not get {sorted(missing)}"
+            missing -= {message.body for message in patiently(lambda: list(self.take()))}
+        for body in self.bodies("unread"):
+            self.send(body, key=key)
+        if self.has_lane and self.protocol in self.protocols:  # its offset passes them
+            patiently(self.collect)
+            assert not self.ledger.deliveries, f"the base group gets {sorted(self.ledger.deliveries)} of an open lane"
+        super().begin()
+
+    def runs_older(self):
+        return any(machine.crocket == self.trial.options.older for machine in self.trial.servers())
+
+    def excuse(self, operation):
+        self.has_messages &= not self.runs_older()
+
+    def delivered(self):
+        if self.protocol in REMOTING:
+            self.client.join(self.topic, self.group)
+            yield from self.client.retries(self.topic, self.group)
+        yield from super().delivered()
+        if self.has_lane and self.runs_older():  # there it is an ordinary group, which keeps its messages
+            yield from self.member.retries(self.topic, self.lane)
+            yield from self.member.receive(self.topic, self.lane, INVISIBLE_S)
