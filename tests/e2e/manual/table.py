@@ -59,6 +59,8 @@ BEFORE = {
     "docs/configuration.md": "crocket namesrv; echo fileReservedTime=48 >broker.conf; export NAMESRV_ADDR=127.0.0.1:9876",
     "docs/durability.md": MESSAGES + "crocket store backup /var/lib/crocket DIR",
     "docs/deleted-data.md": MESSAGES,
+    "docs/deployments.md": MESSAGES
+    + "POD_IP=127.0.0.1; \"$CROCKET\" consume orders -g billing >/dev/null & until crocket groups | grep '^billing  *1 '; do sleep 0.2; done",
     "docs/discards.md": MESSAGES + "crocket send NAME --key KEY -m hello",
     "docs/grpc.md": CONFIGURE + "echo grpcServerPort=8084 >>/etc/crocket/broker.conf; systemctl start crocket",
     "docs/first-steps.md": "",
