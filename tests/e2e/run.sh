@@ -40,6 +40,7 @@
 #   cluster   three machines started with --peers, of which one dies under load
 #   handover  the SDKs send and receive FIFO messages during ten planned changes of master
 #   rate      consume.rate, consume.window and retry policies, with the clients of Java and Go, an SDK and HTTP on three brokers
+#   deployment  the members of a group are replaced under load, and with handover=calm no message is handled twice
 #   tables    a group with very many topics, positions and users changes its master, as planned and by a death
 #   mirror    crocket mirror: topics and groups of one cluster in another one, over deaths of the mirror and the target
 #   regions   topics move to a second region and back while clients use them, as planned and by force

@@ -2,9 +2,10 @@
  * A member of a group. Prints a line for each message before it counts as consumed: its own name, queue id, offset, message
  * number. One that differs from what was sent does not get such a line. Ends with SIGTERM, or after `seconds` without a message.
  *
- * topic= group= tags=* (or sql=) way=handler (or poll, pending) pause=0 (ms a message takes) fail=0 (every so many-th fails at the
- * first attempt) level=0 (its delay level) popped=0 (1: messages that were not popped do not count) name=- seconds=3600 expected=0 (it
- * waits two minutes for one more until so many different ones have come), and any setting of the library
+ * topic= group= tags=* (or sql=) way=handler (or poll, pending) pause=0 (ms a message takes) slow=0 (ms that every 199th takes
+ * in addition) fail=0 (every so many-th fails at the first attempt) level=0 (its delay level) popped=0 (1: messages that were not popped
+ * do not count) name=- seconds=3600 expected=0 (it waits two minutes for one more until so many different ones have come), and
+ * any setting of the library
  */
 #include "clib.h"
 
@@ -18,7 +19,7 @@ static crocket_consumer *consumer;
 static atomic_long last;
 static atomic_long come; /* different ones */
 static atomic_bool seen[100000], stopped;
-static long pause_ms, fail_each;
+static long pause_ms, slow_ms, fail_each;
 static const char *name, *level;
 static bool pending, popped;
 
@@ -53,6 +54,8 @@ static enum crocket_result note(crocket_message *m)
         come++;
     if (pause_ms)
         usleep((useconds_t)pause_ms * 1000);
+    if (slow_ms && id % 199 == 0)
+        usleep((useconds_t)slow_ms * 1000);
     return CROCKET_CONSUME_SUCCESS;
 }
 
@@ -102,13 +105,14 @@ int main(int argc, char **argv)
     const crocket_error *err;
     crocket_client *client = crocket_client_new();
     pause_ms = atol(argument(argv, "pause", "0"));
+    slow_ms = atol(argument(argv, "slow", "0"));
     fail_each = atol(argument(argv, "fail", "0"));
     level = argument(argv, "level", "0");
     popped = atol(argument(argv, "popped", "0"));
     name = argument(argv, "name", "-");
     pending = strcmp(way, "pending") == 0;
     if (!set_all(client, argv,
-                 (const char *const[]){"topic", "group", "tags", "sql", "way", "pause", "fail", "level", "popped",
+                 (const char *const[]){"topic", "group", "tags", "sql", "way", "pause", "slow", "fail", "level", "popped",
                                        "name", "seconds", "expected", NULL}))
         return 2;
     signal(SIGTERM, stop);

@@ -4,15 +4,17 @@
  * namesrv= topic= count= first=0 kind=async (or sync, oneway, batch, delayed), and any setting of the library
  *
  * With kind=keep it goes on for `seconds` while servers come and go, as Java's KeepSending, and writes the numbers of the messages that
- * were acknowledged to the file `acked`.
+ * were acknowledged to the file `acked`. It sends at most `rate` messages a second, if that is given, and also ends with SIGTERM.
  */
 #include "clib.h"
 
+#include <signal.h>
 #include <stdatomic.h>
 #include <time.h>
 #include <unistd.h>
 
 static atomic_long stored, failed;
+static atomic_bool stopped;
 
 static void done(void *arg, crocket_message *m, const crocket_error *err)
 {
@@ -56,12 +58,29 @@ static void send_batches(crocket_producer *p, const char *topic, long first, lon
     }
 }
 
-static int keep_sending(crocket_producer *p, const char *topic, long seconds, const char *acked)
+static void stop(int signal)
 {
+    stopped = true;
+}
+
+static void wait_for_turn(struct timespec *turn, long rate)
+{
+    long ns = turn->tv_nsec + 1000000000 / rate;
+    *turn = (struct timespec){turn->tv_sec + ns / 1000000000, ns % 1000000000};
+    clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, turn, NULL);
+}
+
+static int keep_sending(crocket_producer *p, const char *topic, long seconds, long rate, const char *acked)
+{
+    struct timespec turn;
     const crocket_error *err;
     FILE *f = fopen(acked, "w");
     time_t end = time(NULL) + seconds, last = 0;
-    for (long id = 0; f && time(NULL) < end; id++) {
+    clock_gettime(CLOCK_MONOTONIC, &turn);
+    signal(SIGTERM, stop);
+    for (long id = 0; f && !stopped && time(NULL) < end; id++) {
+        if (rate)
+            wait_for_turn(&turn, rate);
         crocket_message *m = numbered_message(topic, id);
         if (!crocket_send(p, m, &err)) {
             printf("message %ld: %s\n", id, crocket_error_text(err));
@@ -74,12 +93,12 @@ static int keep_sending(crocket_producer *p, const char *topic, long seconds, co
         crocket_message_free(m);
     }
     printf("acknowledged %ld\n", stored);
-    return f && fclose(f) == 0 && end - last < 5 ? 0 : 1;
+    return f && fclose(f) == 0 && (stopped || end - last < 5) ? 0 : 1;
 }
 
 int main(int argc, char **argv)
 {
-    static const char *const own[] = {"topic", "count", "first", "kind", "seconds", "acked", NULL};
+    static const char *const own[] = {"topic", "count", "first", "kind", "seconds", "rate", "acked", NULL};
     const char *topic = argument(argv, "topic", "clib"), *kind = argument(argv, "kind", "async");
     long count = atol(argument(argv, "count", "1000")), first = atol(argument(argv, "first", "0"));
     const crocket_error *err = NULL;
@@ -92,7 +111,7 @@ int main(int argc, char **argv)
         return 1;
     }
     if (strcmp(kind, "keep") == 0) {
-        int status = keep_sending(p, topic, atol(argument(argv, "seconds", "1")), argument(argv, "acked", "-"));
+        int status = keep_sending(p, topic, atol(argument(argv, "seconds", "1")), atol(argument(argv, "rate", "0")), argument(argv, "acked", "-"));
         crocket_producer_free(p);
         crocket_client_free(client);
         return status;
