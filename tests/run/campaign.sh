@@ -12,6 +12,7 @@ half-dead|||want_java_programs
 troubles|crocket_shared|curl|want_prometheus
 healthy||curl|want_prometheus want_java_programs
 regions|far_line||
+lanes||bash jdk maven go ca|
 END
 }
 

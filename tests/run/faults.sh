@@ -115,5 +115,6 @@ test_cluster() {
     [ "$CROCKET_TEST_ALL" = yes ] || return 0
     scenario_test 'cluster, more of the campaign' 1 matrix expiry-with-tier partition replace-machines
     for part in disk card processor; do scenario_test "cluster, slow $part" 2 half-dead "$part" --short; done
+    scenario_test 'cluster, lanes' 1 lanes
     scenario_test 'cluster, troubles' 2 troubles --short certificate-expires slave-killed subscriptions-differ
 }
