@@ -5,7 +5,7 @@ import time
 
 from harness.protocols import Refused, patiently
 
-from . import CREATE_GROUP, GRPC, REMOTING, Kind
+from . import CREATE_GROUP, GRPC, HTTP, POPPING, REMOTING, Kind
 
 IDLE_S, INVISIBLE_S = 10, 10
 
@@ -13,7 +13,7 @@ IDLE_S, INVISIBLE_S = 10, 10
 class Case(Kind):
     """The group is a base group. Its lane takes messages, finishes none, and closes during or after the operation."""
 
-    protocols = (*REMOTING, *GRPC)
+    protocols = (*REMOTING, *GRPC, *HTTP)
     others = "libcrocket makes the requests of the column remoting"
     has_lane = True
 
@@ -31,7 +31,7 @@ class Case(Kind):
 
     def take(self):
         """The lane pops if its base group pulls, and the reverse."""
-        if self.protocol in GRPC:
+        if self.protocol in POPPING:
             return self.member.fail(self.topic, self.lane, dead=False)
         return self.member.receive(self.topic, self.lane, INVISIBLE_S)
 

@@ -2,7 +2,7 @@
 
 import time
 
-from ..kinds import GRPC, POPPING
+from ..kinds import POPPING
 from ..ledger import Must
 from . import mirror_switch
 
@@ -24,6 +24,6 @@ class Row(mirror_switch.Row):
         super().excuse(kind, case)
         all_stay = kind == "dead-letter" or (kind == "retry" and case.protocol not in POPPING)
         for body, promise in case.ledger.promises.items():
-            is_pulled_retry = kind == "lane" and case.protocol in GRPC and " taken " in body
+            is_pulled_retry = kind == "lane" and case.protocol in POPPING and " taken " in body
             if promise.must is Must.COME and (all_stay or is_pulled_retry or promise.undecided):
                 case.ledger.promise(body, Must.NOTHING)
