@@ -2,7 +2,7 @@
 
 import time
 
-from . import PEERS, SINGLE, Operation
+from . import EXPIRES, PEERS, SINGLE, Operation
 
 
 class Row(Operation):
@@ -11,6 +11,8 @@ class Row(Operation):
     moves_clock = True
 
     def run(self, trial):
+        if any(EXPIRES[0] in operation.settings for operation in trial.operations):
+            self.findings = ("messages-expire",)  # what is stored an hour behind is as old as the retention of such a trial
         master = trial.master()
         for seconds in (3600, -3600, 0):
             master.shift(seconds)
