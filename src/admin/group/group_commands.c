@@ -375,12 +375,11 @@ static int lane_status(struct admin *a, struct err *err)
     for (size_t i = 0; i < brokers.count; i++) {
         struct lane_row *rows;
         size_t n;
-        if (rmq_lanes(&a->client, brokers.items[i].address, &rows, &n, err))
+        if (rmq_lanes(&a->client, brokers.items[i].address, group, &rows, &n, err))
             return -1;
         for (const struct lane_row *r = rows; r < rows + n; r++)
-            if (group.len == 0 || str_eq(r->lane, group) || str_eq(r->base, group))
-                output_cells(&a->out, CELL(r->lane), CELL(r->base), CELL(r->topic), CELL(brokers.items[i].name),
-                             CELL(r->state), CELL(r->unfinished), CELL(r->why));
+            output_cells(&a->out, CELL(r->lane), CELL(r->base), CELL(r->topic), CELL(brokers.items[i].name),
+                         CELL(r->state), CELL(r->unfinished), CELL(r->why));
     }
     return output_table_end(&a->out);
 }

@@ -175,13 +175,15 @@ static void write_lane(struct broker *b, const struct caller *c, struct str lane
             w, &(struct lane_row){lane, row.base, STR_LIT(""), STR_LIT("closed"), STR_LIT("no member has read yet")});
 }
 
-bool lanes_write(struct broker *b, const struct caller *c, struct arena *a, struct jw *w, struct refusal *no)
+bool lanes_write(struct broker *b, const struct caller *c, struct str group, struct arena *a, struct jw *w,
+                 struct refusal *no)
 {
-    if (!caller_may(c, MAY_LIST, RESOURCE_GROUP, STR_NULL, no))
+    if (!caller_may(c, group.len ? MAY_GET : MAY_LIST, RESOURCE_GROUP, group.len ? group : STR_NULL, no))
         return false;
     jw_karray(w, "lanes");
     for (struct lane_reader **r = lane_readers(b->lanes, STR_NULL, a); *r && broker_is_master(b); r++)
-        if (caller_has(c, MAY_GET, RESOURCE_GROUP, (*r)->group))
+        if ((group.len == 0 || str_eq((*r)->group, group) || str_eq(lane_base(b, (*r)->group), group)) &&
+            caller_has(c, MAY_GET, RESOURCE_GROUP, (*r)->group))
             write_lane(b, c, (*r)->group, a, w);
     jw_end_array(w);
     return true;

@@ -44,6 +44,7 @@ void lane_explain(struct broker *b, struct str group, const struct msg_view *v, 
  * retries of their pulls. */
 int64_t lanes_hold(struct broker *b, struct str base, struct str topic);
 /* Writes the member "lanes" with the rows of model/lane.h that the caller may see. */
-bool lanes_write(struct broker *b, const struct caller *c, struct arena *a, struct jw *w, struct refusal *no);
+bool lanes_write(struct broker *b, const struct caller *c, struct str group, struct arena *a, struct jw *w,
+                 struct refusal *no);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include "base/need.h"
 #include "client/client_int.h"
+#include "wire/remoting/headers/headers_admin.h"
 #include <stdlib.h>
 
 static int by_name(const void *x, const void *y)
@@ -10,9 +11,10 @@ static int by_name(const void *x, const void *y)
     return str_eq(a->lane, b->lane) ? str_cmp(a->topic, b->topic) : str_cmp(a->lane, b->lane);
 }
 
-int rmq_lanes(struct rmq_client *c, const char *address, struct lane_row **rows, size_t *n, struct err *err)
+int rmq_lanes(struct rmq_client *c, const char *address, struct str group, struct lane_row **rows, size_t *n,
+              struct err *err)
 {
-    const struct json *json = rmq_ask_json(c, address, REQUEST_BODY(REQ_GET_LANES, STR_NULL), err),
+    const struct json *json = rmq_ask_json(c, address, REQUEST(REQ_GET_LANES, lanes_req, group), err),
                       *list = json_get(json, "lanes");
     *n = 0;
     *rows = need(arena_alloc(&c->arena, ((list ? list->count : 0) + 1) * sizeof **rows));

@@ -5,8 +5,9 @@
 #include "client/client.h"
 #include "model/lane.h"
 
-/* Lists the lanes that the client may see, by name and topic. Older brokers and Java's have none; with users, they
+/* Lists the lanes that the client may see, by name and topic. group: only this lane, or those of this base group; null: all. Older brokers and Java's have none; with users, they
  * refuse the request as forbidden. */
-int rmq_lanes(struct rmq_client *c, const char *address, struct lane_row **rows, size_t *n, struct err *err);
+int rmq_lanes(struct rmq_client *c, const char *address, struct str group, struct lane_row **rows, size_t *n,
+              struct err *err);
 
 #endif

@@ -130,7 +130,7 @@ int rmq_rest(struct rmq_client *c, const char *address, int64_t *rest, struct er
     struct lane_row *lanes;
     size_t n;
     /* Lanes come first: their messages move to other groups. Those of a deleted one are in no group's lag. */
-    if ((rmq_lanes(c, address, &lanes, &n, err) && err->code != RESP_NO_PERMISSION) ||
+    if ((rmq_lanes(c, address, STR_NULL, &lanes, &n, err) && err->code != RESP_NO_PERMISSION) ||
         rmq_waiting(c, address, &w, err) || rmq_broker_progress(c, address, false, &groups, err))
         return -1;
     *rest = groups.lag + w.delayed + w.transactions + w.popped;

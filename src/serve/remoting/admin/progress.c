@@ -220,7 +220,8 @@ static void handle_waiting(struct rem_request *rq, const void *header)
 
 static bool handle_lanes(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
 {
-    return lanes_write(face_of(rq)->broker, CALLER(rq), rq->arena, w, no);
+    const struct lanes_req *h = header;
+    return lanes_write(face_of(rq)->broker, CALLER(rq), h->consumer_group, rq->arena, w, no);
 }
 
 static const struct rem_op rows[] = {
