@@ -29,6 +29,7 @@ static const struct noted_change changes[] = {
     {REQ_UPDATE_AND_CREATE_TOPIC_LIST, "topic", "topicName", "topicConfigList", NULL, "created or changed"},
     {REQ_DELETE_TOPIC_IN_BROKER, "topic", "topic", NULL, NULL, "deleted"},
     {REQ_DELETE_TOPIC_IN_BROKER_LIST, "topic", NULL, "topicList", NULL, "deleted"},
+    {REQ_PURGE_TOPIC, "topic", "topic", NULL, NULL, "purged"},
     {REQ_UPDATE_AND_CREATE_SUBSCRIPTIONGROUP, "group", "groupName", NULL, GROUP_VALUES, NULL},
     {REQ_UPDATE_AND_CREATE_SUBSCRIPTIONGROUP_LIST, "group", "groupName", "groupConfigList", NULL, "created or changed"},
     {REQ_DELETE_SUBSCRIPTIONGROUP, "group", "groupName", NULL, NULL, "deleted"},
@@ -74,6 +75,17 @@ static struct str value_of(const struct rem_request *rq, const struct json *body
     return STR_NULL;
 }
 
+/* Those of a group are members of an object. They are written as those of a topic are sent: +a=1,-b */
+static void add_attributes(const struct json *all, struct buf *out)
+{
+    const char *before = ", attributes=";
+    JSON_EACH(one, all && all->kind == JSON_OBJECT ? all : NULL) {
+        struct str value = json_text(one);
+        buf_printf(out, "%s%.*s%s%.*s", before, STR_ARG(json_text(one->key)), value.len ? "=" : "", STR_ARG(value));
+        before = ",";
+    }
+}
+
 static void add_names(const struct noted_change *c, const struct json *list, struct buf *out)
 {
     size_t n = 0;
@@ -98,6 +110,8 @@ static void describe(struct rem_request *rq, const struct noted_change *c, struc
         buf_printf(what, " %.*s", STR_ARG(value_of(rq, body, str_from(c->name))));
     while (c->values && str_split(&rest, ',', &name))
         add_item(how, name, value_of(rq, body, name));
+    if (c->code == REQ_UPDATE_AND_CREATE_SUBSCRIPTIONGROUP)
+        add_attributes(json_get(body, "attributes"), how);
     if (c->how)
         buf_printf(how, "%s", c->how);
 }
