@@ -5,6 +5,7 @@
 #include "serve/backend/backend_int.h"
 
 #include "base/log.h"
+#include "base/map.h"
 #include "base/need.h"
 #include "broker/admin/group_admin.h"
 #include "broker/group/subscription_group.h"
@@ -12,6 +13,7 @@
 #include "client/admin/copy.h"
 #include "client/peers.h"
 #include "model/attribute_copy.h"
+#include "model/lane.h"
 #include "os/repeater.h"
 #include <errno.h>
 #include <stdlib.h>
@@ -44,19 +46,32 @@ static bool has_settings(const struct group_config *change)
     return group_has_retry_policy(change);
 }
 
+/* A lane stays closed without its base group. */
+static void note_bases(const struct group_config_wrapper *all, struct map *bases)
+{
+    for (size_t i = 0; i < all->group_count; i++) {
+        struct str base = group_attribute(&all->groups[i], STR_LIT(LANE_OF));
+        if (base.len)
+            need_ok(map_put(bases, base, bases, NULL));
+    }
+}
+
 static int take_from(struct backend *be, struct rmq_client *c, const struct rmq_broker *other, struct err *err)
 {
     struct group_config_wrapper theirs, own;
     static const struct net_address nobody;
     struct refusal no;
+    struct map bases = {0};
     size_t lacking, n = 0;
     if (rmq_group_configs(c, other->address, &theirs, err))
         return -1;
     need_ok(group_snapshot(be->groups, &c->arena, &own));
     struct group_config *groups = rmq_groups_lacking(c, &theirs, &own, &lacking);
+    note_bases(&theirs, &bases);
     for (size_t i = 0; i < lacking; i++)
-        if (has_settings(&groups[i]))
+        if (has_settings(&groups[i]) || map_get(&bases, groups[i].name))
             groups[n++] = groups[i];
+    map_free(&bases, NULL);
     if (n && !groups_update(be->broker, &(struct caller){.peer = &nobody}, groups, n, &no))
         return err_set(err, EINVAL, "%s", no.text);
     if (n)

@@ -59,6 +59,16 @@ def add_consumer(cluster: Cluster) -> None:
     join(cluster, "billing")
 
 
+def set_rate(cluster: Cluster) -> None:
+    cluster.admin("updateSubGroup", "-c", "DefaultCluster", "-g", "billing", "--attributes", "+consume.rate=100000")
+
+
+def change_rate_on_one_broker(cluster: Cluster) -> None:
+    set_rate(cluster)
+    master = next(words[3] for words in map(str.split, cluster.admin("clusterList").splitlines()) if words[2:3] == ["0"])
+    cluster.admin("updateSubGroup", "-b", master, "-g", "billing", "--attributes", "+consume.rate=200000")
+
+
 def write_more_queues(cluster: Cluster) -> None:
     cluster.admin("updateTopic", "-c", "DefaultCluster", "-t", "orders", "-r", "4", "-w", "8")
 
@@ -141,6 +151,14 @@ KINDS = (
         lambda cluster: start_consumers(cluster, "paid 0", "cancelled 0"),
         "Use a separate consumer group for each subscription",
         end_consumers,
+    ),
+    Kind(
+        "group-settings-differ",
+        "a group's rate is set on all brokers, then changed on one",
+        ("group-settings-differ",),
+        change_rate_on_one_broker,
+        "updateSubGroup -c CLUSTER",
+        set_rate,
     ),
     Kind(
         "same-client-id",

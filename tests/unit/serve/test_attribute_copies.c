@@ -6,8 +6,10 @@
 #include "broker/group/subscription_group.h"
 #include "broker/topic/topic_manager.h"
 #include "client/admin/copy.h"
+#include "client/admin/doctor/doctor.h"
 #include "model/attribute_copy.h"
 #include "model/queue_places.h"
+#include "os/thread.h"
 
 #define PAIR(name, value)                                                                                              \
     {                                                                                                                  \
@@ -121,6 +123,52 @@ static void a_broker_gets_the_group_without_the_settings_that_it_does_not_know(v
                 has(group_at(&a, "newer"), "priority.factor", "5"));
 }
 
+static bool doctor_says(const char *text)
+{
+    struct findings found;
+    bool is = false;
+    assert_int_equal(rmq_doctor(&tool, &found, &err), 0);
+    for (size_t i = 0; i < found.count; i++)
+        is |= str_find(found.items[i].text, str_from(text)) >= 0;
+    return is;
+}
+
+static void a_broker_that_is_added_takes_the_groups_with_settings(void **state)
+{
+    static struct fixture b;
+    struct group_config g = GROUP_CONFIG_DEFAULT(STR_LIT("limited"));
+    WITH(g, PAIR("+consume.rate", "5"));
+    assert_int_equal(rmq_update_group(&tool, broker_address(a.b), &g, &err), 0);
+    assert_non_null(group_find(broker_groups(a.b), STR_LIT("plain")));
+    assert_non_null(group_find(broker_groups(a.b), STR_LIT("base")));
+    struct group_config lane = GROUP_CONFIG_DEFAULT(STR_LIT("canary"));
+    WITH(lane, PAIR("+lane.of", "base"), PAIR("+lane.percent", "5"));
+    assert_int_equal(rmq_update_group(&tool, broker_address(a.b), &lane, &err), 0);
+    start(&b, "broker-b");
+    assert_non_null(group_find(broker_groups(b.b), g.name)); /* a consumer comes first */
+    for (int i = 0; i < 3000 && !(has(group_at(&b, "limited"), "consume.rate", "5") && group_at(&b, "canary") &&
+                                  group_at(&b, "base"));
+         i++)
+        thread_sleep_ms(10);
+    assert_true(has(group_at(&b, "limited"), "consume.rate", "5"));
+    assert_null(group_at(&b, "plain"));
+    assert_true(has(group_at(&b, "canary"), "lane.of", "base"));
+    assert_non_null(group_at(&b, "base"));
+    assert_false(doctor_says("is not the same"));
+    WITH(g, PAIR("-consume.rate", ""));
+    assert_int_equal(rmq_update_group(&tool, broker_address(b.b), &g, &err), 0);
+    assert_true(doctor_says("the setting consume.rate of group limited is not the same"));
+    assert_int_equal(rmq_update_group(&tool, broker_address(a.b), &g, &err), 0);
+    g.retry_policy = STR_LIT("{\"type\":\"EXPONENTIAL\"}");
+    g.policy_for_pulls = true;
+    g.attribute_count = 0;
+    assert_int_equal(rmq_update_group(&tool, broker_address(a.b), &g, &err), 0);
+    assert_true(doctor_says("the setting groupRetryPolicy of group limited is not the same"));
+    assert_int_equal(rmq_update_group(&tool, broker_address(b.b), &g, &err), 0);
+    assert_false(doctor_says("is not the same"));
+    fixture_stop(&b);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -128,6 +176,7 @@ int main(void)
         cmocka_unit_test(a_topic_that_is_saved_again_keeps_its_place_and_the_meaning_of_its_time),
         cmocka_unit_test(a_copy_has_the_settings_and_nothing_local),
         cmocka_unit_test(a_broker_gets_the_group_without_the_settings_that_it_does_not_know),
+        cmocka_unit_test(a_broker_that_is_added_takes_the_groups_with_settings),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
 }

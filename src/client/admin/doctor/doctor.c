@@ -105,6 +105,7 @@ int rmq_doctor_once(struct rmq_client *c, struct findings *out, struct err *err)
         doctor_checks_controllers(&d);
         doctor_checks_gone(&d);
         doctor_checks_groups(&d);
+        doctor_checks_settings(&d);
     }
     doctor_checks_certificates(&d);
     doctor_checks_clocks(&d);

@@ -64,6 +64,7 @@ void doctor_checks_controllers(struct doctor *d);
 /* Reports brokers that are gone. Call it after doctor_checks_controllers, to avoid reporting a broker twice. */
 void doctor_checks_gone(struct doctor *d);
 void doctor_checks_groups(struct doctor *d);
+void doctor_checks_settings(struct doctor *d);
 void doctor_checks_certificates(struct doctor *d);
 void doctor_checks_clocks(struct doctor *d);
 
