@@ -291,6 +291,7 @@ paths:
                 properties:
                   name: {type: string}
                   in: {type: number}
+                  attributes: {$ref: "#/components/schemas/Attributes"}
                   groups: {type: array, items: {type: string}}
                   queues:
                     type: array
@@ -484,6 +485,43 @@ paths:
                       notRead: {type: integer, description: In queues that consumers do not read}
                       held: {type: integer, description: "Those of `unread` that a limit of the group holds back, if any"}
                       heldBy: {type: string, description: "The attribute of that limit, such as consume.rate"}
+  /api/group/settings:
+    get:
+      summary: The attributes, retry policy, retired members and lanes of a group
+      parameters:
+        - {name: name, in: query, required: true, schema: {type: string}, example: mail}
+      responses:
+        "200":
+          description: The settings of the first broker that has the group, and the state on all
+          content:
+            application/json:
+              schema:
+                required: [attributes, retired, lanes]
+                properties:
+                  attributes: {$ref: "#/components/schemas/Attributes"}
+                  retryPolicy: {$ref: "#/components/schemas/RetryPolicy"}
+                  retryPolicyForPulls: {type: boolean, description: It also counts for consumers that pull}
+                  retired:
+                    type: array
+                    items:
+                      required: [id, done, unfinished]
+                      properties:
+                        id: {type: string}
+                        done: {type: boolean, description: Its queues are handed over}
+                        unfinished: {type: integer, description: Messages that may be handled twice}
+                  lanes:
+                    type: array
+                    description: Its lanes, or itself if it is one, for each broker and topic
+                    items:
+                      required: [name, broker, state, unfinished, attributes]
+                      properties:
+                        name: {type: string}
+                        broker: {type: string}
+                        topic: {type: string}
+                        state: {type: string, enum: [open, closing, closed, ""], description: Empty for its retry topic}
+                        why: {type: string, description: Why it is closed or its messages wait}
+                        unfinished: {type: integer}
+                        attributes: {$ref: "#/components/schemas/Attributes"}
   /api/group/holders:
     get:
       summary: The queues of each client of a group, as reported by the clients; not all clients support this
@@ -673,7 +711,7 @@ paths:
         "200": {$ref: "#/components/responses/Made"}
   /api/topic/change:
     post:
-      summary: Changes the queues or the permission of a topic; absent members are not changed
+      summary: Changes the queues, permission or attributes of a topic; absent members are not changed
       requestBody:
         content:
           application/json:
@@ -684,8 +722,25 @@ paths:
                 writeQueues: {type: integer}
                 readQueues: {type: integer}
                 perm: {$ref: "#/components/schemas/Perm"}
+                attributes: {$ref: "#/components/schemas/Attributes"}
+                applyReserveTime: {type: boolean, description: "Sets reserve.time even if it has this value, so that one from before an upgrade counts for all messages"}
                 preview: {type: boolean}
-            example: {name: described, writeQueues: 4, readQueues: 4}
+            example: {name: described, writeQueues: 4, readQueues: 4, attributes: {reserve.time: "48"}}
+      responses:
+        "200": {$ref: "#/components/responses/Changed"}
+  /api/topic/purge:
+    post:
+      summary: Removes the stored messages of a topic for all groups
+      requestBody:
+        content:
+          application/json:
+            schema:
+              required: [name]
+              properties:
+                name: {type: string}
+                before: {type: integer, description: "Only those stored before this time. Absent: all"}
+                preview: {type: boolean}
+            example: {name: described}
       responses:
         "200": {$ref: "#/components/responses/Changed"}
   /api/scale:
@@ -833,6 +888,37 @@ paths:
             example: {name: described_group, retries: 3}
       responses:
         "200": {$ref: "#/components/responses/Made"}
+  /api/group/change:
+    post:
+      summary: Changes the attributes or the retry policy of a group on all brokers. With lane.of it creates a lane
+      requestBody:
+        content:
+          application/json:
+            schema:
+              required: [name]
+              properties:
+                name: {type: string}
+                attributes: {$ref: "#/components/schemas/Attributes"}
+                retryPolicy: {$ref: "#/components/schemas/RetryPolicy"}
+                preview: {type: boolean}
+            example: {name: described_group, attributes: {consume.rate: "100"}, retryPolicy: {type: EXPONENTIAL}}
+      responses:
+        "200": {$ref: "#/components/responses/Changed"}
+  /api/group/retire:
+    post:
+      summary: Hands the queues of a member of a group with handover=calm over. /api/group/settings tells when it can stop
+      requestBody:
+        content:
+          application/json:
+            schema:
+              required: [group, client]
+              properties:
+                group: {type: string}
+                client: {type: string, description: Its id}
+                undo: {type: boolean}
+                preview: {type: boolean}
+      responses:
+        "200": {$ref: "#/components/responses/Changed"}
   /api/group/reset:
     post:
       summary: Resets a group to a time
@@ -1102,7 +1188,10 @@ components:
                     error: {type: string, description: Error of this change}
               groups: {type: array, description: Affected consumer groups, items: {type: string}}
               clients: {type: integer, description: Their connected clients}
-              messages: {type: integer, description: Messages that are deleted}
+              messages: {type: integer, description: "Messages that are deleted, or that a new retention hides at once"}
+              becomesLane: {type: boolean, description: The new lane is a group that exists}
+              retries: {type: integer, description: Retries that a purge leaves}
+              delayed: {type: integer, description: Delayed messages that a purge leaves}
               again: {type: integer, description: Messages that are consumed again}
               skipped: {type: integer, description: Messages that are not consumed}
               queues: {type: integer, description: Queues that are reset}
@@ -1132,6 +1221,16 @@ components:
               total: {type: integer, description: "Topics that can move, when all are asked for"}
               rest: {type: integer, description: "When none of the last topics is on a drained broker: what it still has for consumers, such as retries and delayed messages"}
   schemas:
+    Attributes:
+      description: 'Such as expire.after or consume.rate. In a request "" removes one, and those that are absent stay'
+      type: object
+      additionalProperties: {type: string}
+    RetryPolicy:
+      description: RocketMQ's groupRetryPolicy, with times in ms; absent if it is the default
+      properties:
+        type: {type: string, enum: [CUSTOMIZED, EXPONENTIAL]}
+        customizedRetryPolicy: {properties: {next: {type: array, items: {type: integer}}}}
+        exponentialRetryPolicy: {properties: {initial: {type: integer}, max: {type: integer}, multiplier: {type: integer}}}
     Silent:
       type: array
       items: {type: string}

@@ -70,6 +70,35 @@ export interface Topic {
   queues: { broker: string; id: number; begin: number; end: number; updated: number }[];
   routes: Route[];
   groups: string[];
+  attributes?: Attributes;
+}
+
+export type Attributes = Record<string, string>;
+
+/** Times are in ms. */
+export interface RetryPolicy {
+  type: string;
+  customizedRetryPolicy?: { next?: number[] };
+  exponentialRetryPolicy?: { initial?: number; max?: number; multiplier?: number };
+}
+
+/** A lane in one topic on one broker. */
+export interface Lane {
+  name: string;
+  attributes: Attributes;
+  broker: string;
+  topic?: string;
+  state: "open" | "closing" | "closed" | "";
+  why?: string;
+  unfinished: number;
+}
+
+export interface GroupSettings {
+  attributes: Attributes;
+  retryPolicy?: RetryPolicy;
+  retryPolicyForPulls?: boolean;
+  retired: { id: string; done: boolean; unfinished: number }[];
+  lanes: Lane[];
 }
 
 /** How a group consumes. Rates are per second: `out` is what it fetches. */
@@ -124,6 +153,9 @@ export interface Balance {
   expired: number;
   discarded: number;
   notRead: number;
+  inLanes?: number;
+  held?: number;
+  heldBy?: string;
 }
 
 export interface Holders {
@@ -192,7 +224,10 @@ export interface Where {
     due?: number;
     groups: {
       group: string;
-      state: "unread" | "inQueueNotRead" | "inWork" | "consumed" | "skipped" | "beforeStart" | "discarded" | "waitsForRetry" | "deadLetter" | "broadcast" | "unknown";
+      state: "unread" | "inQueueNotRead" | "inWork" | "consumed" | "skipped" | "beforeStart" | "discarded" | "waitsForRetry" | "deadLetter" | "broadcast" | "otherLane" | "unknown";
+      heldBy?: string;
+      lane?: string;
+      detail?: string;
       unknown?: string;
       attempts: number;
       time?: number;
@@ -215,6 +250,9 @@ export interface Effect {
   messages?: number;
   again?: number;
   skipped?: number;
+  retries?: number;
+  delayed?: number;
+  becomesLane?: boolean;
   note?: string;
 }
 
@@ -281,7 +319,7 @@ export interface Happenings {
 
 export type Parameters = Record<string, string | number | boolean | undefined>;
 /** The body of a change. */
-export type Given = Record<string, Parameters[string] | Record<string, string>>;
+export type Given = Record<string, Parameters[string] | Record<string, string> | RetryPolicy>;
 
 export function query(parameters: Parameters): string {
   const given = Object.entries(parameters).filter(([, value]) => value !== undefined && value !== "");

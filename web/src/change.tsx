@@ -25,6 +25,7 @@ export interface Wish<T> {
   call: string;
   fields: Field[];
   fixed?: Parameters;
+  /** May throw an error to show. */
   prepare?: (given: Parameters) => Given;
   done: (answer: T) => ComponentChildren;
   /** Shows the effect before the change. */
@@ -50,7 +51,7 @@ function Input(props: { field: Field }): JSX.Element {
     return <select name={name}>{all.map(([v, title]) => <option value={v} selected={v === value}>{title}</option>)}</select>;
   }
   if (long) return <textarea name={name} required={needed} rows={6} defaultValue={value} placeholder={example} />;
-  if (number) return <input name={name} type="number" min={0} defaultValue={value} required={needed} />;
+  if (number) return <input name={name} type="number" min={0} defaultValue={value} required={needed} placeholder={example} />;
   if (time) return <Moment name={name} />;
   return <input name={name} type="text" defaultValue={value} required={needed} placeholder={example} autocomplete="off" />;
 }
@@ -118,7 +119,7 @@ function Open<T>(props: Wish<T>): JSX.Element {
       const answer = await post<T & Partial<Effect>>(props.call, given);
       const failed = (answer.changes ?? []).filter((c) => c.error !== undefined);
       setWould(undefined);
-      setSaid(failed.length > 0 ? { text: failed.map((c) => `${c.where}: ${c.error}`).join("\n"), bad: true } : { text: props.done(answer), bad: false });
+      setSaid(failed.length > 0 ? { text: [...new Set(failed.map((c) => `${c.where}: ${c.error}`))].join("\n"), bad: true } : { text: props.done(answer), bad: false });
       askAgain();
       if (failed.length === 0) props.then?.();
     });
@@ -128,8 +129,11 @@ function Open<T>(props: Wish<T>): JSX.Element {
     new FormData(event.currentTarget as HTMLFormElement).forEach((value, name) => {
       if (value !== "") filled[name] = String(value);
     });
-    const given = props.prepare ? props.prepare(filled) : filled;
-    void (props.preview ? ask(async () => setWould({ given, effect: await post<Effect>(props.call, { ...given, preview: true }) })) : change(given));
+    void ask(async () => {
+      const given = props.prepare ? props.prepare(filled) : filled;
+      if (props.preview) setWould({ given, effect: await post<Effect>(props.call, { ...given, preview: true }) });
+      else await change(given);
+    });
   };
   return (
     <div>

@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import type { Effect } from "./api";
 import { count, permission } from "./format";
 import { Table } from "./parts";
-import { t } from "./words";
+import { settings, t } from "./words";
 
 const SHOWN = 50;
 
@@ -15,6 +15,9 @@ const names: Record<string, string> = {
   offset: "Offset",
   messages: "Messages",
   group: "Consumer group",
+  retryPolicy: "Retry policy",
+  retired: "Retired member",
+  ...settings,
 };
 
 function value(what: string, text: string | undefined): string {
@@ -26,11 +29,13 @@ function value(what: string, text: string | undefined): string {
 
 export function Effects(props: { effect: Effect }): JSX.Element {
   const e = props.effect;
-  const changes = e.changes.filter((c) => c.from !== c.to || c.error !== undefined);
+  const changes = e.changes.filter((c) => c.from !== c.to || c.error !== undefined || c.what === "reserve.time" || c.what === "retryPolicy"); // setting these again has an effect
   const facts: [string, number | undefined][] = [
     ["Messages to delete", e.messages],
     ["Messages to consume again", e.again],
     ["Messages to skip", e.skipped],
+    ["Retries that stay", e.retries],
+    ["Delayed messages that stay", e.delayed],
     ["Connected clients", e.clients],
   ];
   return (
@@ -42,12 +47,13 @@ export function Effects(props: { effect: Effect }): JSX.Element {
           columns={[
             { title: t("Where"), cell: (c) => c.where },
             { title: t("What"), cell: (c) => t(names[c.what] ?? c.what) },
-            { title: t("Before"), cell: (c) => value(c.what, c.from) },
-            { title: t("After"), cell: (c) => c.error ?? value(c.what, c.to) },
+            { title: t("Before"), cell: (c) => <span class="wrap">{value(c.what, c.from)}</span> },
+            { title: t("After"), cell: (c) => <span class="wrap">{c.error ?? value(c.what, c.to)}</span> },
           ]}
         />
       )}
       {changes.length > SHOWN && <p class="soft">+ {count(changes.length - SHOWN)}</p>}
+      {e.becomesLane && <p class="note">{t("This group exists. As a lane it gets only the messages of its rule, until it is deleted")}</p>}
       <ul class="facts">
         {facts.filter(([, n]) => n !== undefined).map(([title, n]) => <li>{t(title)}: <strong>{count(n)}</strong></li>)}
         {(e.groups ?? []).length > 0 && <li>{t("Consumer groups")}: <strong>{e.groups.join(", ")}</strong></li>}

@@ -6,7 +6,7 @@ import { Body, preview } from "./body";
 import { Form } from "./change";
 import { bytes, count, time } from "./format";
 import { Loaded, Table, useAnswer } from "./parts";
-import { t } from "./words";
+import { heldBy, t } from "./words";
 
 /** The end time for the next, older page. Further messages may have been stored in the same millisecond as the last one. */
 export function older(items: Message[]): number {
@@ -52,8 +52,14 @@ const states = {
   waitsForRetry: "Waiting for a retry",
   deadLetter: "Dead letter",
   broadcast: "Each consumer has its own offset",
+  otherLane: "In another lane",
   unknown: "Unknown",
 };
+
+function stateOf(g: Where["messages"][number]["groups"][number]): string {
+  const more = g.heldBy ? heldBy(g.heldBy) : g.detail ? t(g.detail) : g.lane;
+  return t(states[g.state]) + (more ? `: ${more}` : "");
+}
 
 /** What each group has done with the message. */
 function Groups(props: { message: Message }): JSX.Element {
@@ -66,7 +72,7 @@ function Groups(props: { message: Message }): JSX.Element {
           items={messages[0]?.groups ?? []}
           columns={[
             { title: t("Consumer group"), cell: (g) => g.group },
-            { title: t("State"), cell: (g) => <span title={g.unknown}>{t(states[g.state])}{g.unknown !== undefined && g.state !== "unknown" && ` (${t("not certain")})`}</span> },
+            { title: t("State"), cell: (g) => <span class="wrap" title={g.unknown}>{stateOf(g)}{g.unknown !== undefined && g.state !== "unknown" && ` (${t("not certain")})`}</span> },
             { title: t("Attempts"), cell: (g) => count(g.attempts) },
             { title: t("Time"), cell: (g) => (g.time === undefined ? "" : time(g.time)) },
             { title: t("Client"), cell: (g) => g.client ?? "" },

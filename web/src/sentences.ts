@@ -26,6 +26,15 @@ const reasons: Record<string, string> = {
   "the key index cannot be written": "Key 索引无法写入",
   "this broker is a slave: messages go to its master": "该 Broker 为从节点，消息应发往主节点",
   "the store is stopping": "存储正在停止",
+  "no member has read yet": "尚无消费者读取",
+  "its base group does not exist": "其基线消费组不存在",
+  "its base group is a lane": "其基线消费组本身是泳道",
+  "lanes do not work with static, compaction and system topics": "泳道不支持静态主题、压缩主题和系统主题",
+  "the broker has too many lanes": "该 Broker 上的泳道过多",
+  "it or its base group consumes in order": "它或其基线消费组是顺序消费",
+  "it or its base group consumes by broadcast": "它或其基线消费组是广播消费",
+  "it or its base group uses a filter server": "它或其基线消费组使用过滤服务器",
+  "its base group reads no retry topic, as with lite pull consumers": "其基线消费组不读取重试主题（如 Lite Pull 消费者）",
 };
 
 /** Words may be sentences themselves, such as the reason of a refusal. */

@@ -1,6 +1,6 @@
 # The console: what its pages ask, and, where there is a browser, that they show it. Sourced by run.sh.
 
-costs console 230 57 5 1
+costs console 280 72 5 1
 
 # console_says NAME CALL TEXT...: the answer to the call has the texts. CONSOLE_SENDS is the body of a change.
 console_says() {
@@ -150,6 +150,32 @@ console_downloads() {
     console_says 'downloads no message that is not there' '/api/message/body?topic=files&id=0' '"error":"topic files has no message 0"'
 }
 
+# Retention, purge, rate, hand-over and lanes.
+console_controls() {
+    local name pid pids=
+    CONSOLE_SENDS='{"name":"kept","queues":2}' console_says 'makes a topic for its controls' /api/topic/create '"name":"kept"'
+    CONSOLE_SENDS='{"name":"kept","attributes":{"expire.after":"60"},"preview":true}' console_says 'tells what a retention would do' /api/topic/change \
+        '"what":"expire.after","to":"60"'
+    console_says 'and sets none' '/api/topic?name=kept' '"attributes":{}'
+    CONSOLE_SENDS='{"name":"kept","attributes":{"expire.after":"60,+reserve.time=1"}}' console_says 'takes no list for a value' /api/topic/change '"error":"attributes must'
+    CONSOLE_SENDS='{"name":"kept","before":"yesterday"}' console_says 'purges nothing for a time that it cannot read' /api/topic/purge 'must be a time'
+    CONSOLE_SENDS='{"name":"nobody","attributes":{"consume.rate":"5"}}' console_says 'limits no group that is not there' /api/group/change 'there is no group'
+    for name in one two; do
+        JAVA_RUN=exec java_run GroupMember topic=kept group=kept_group name=$name >"$E2E_WORK/$name.out" 2>&1 &
+        pids="$pids $!"
+        remember_pid $!
+    done
+    wait_until 60 console_groups_say '"name":"kept_group","clients":2'
+    console_browses 'its pages change retention, rate, hand-over and lanes, and purge' controls kept kept_group ${CROCKET_E2E_PICTURES:+"$CROCKET_E2E_PICTURES"}
+    CONSOLE_SENDS='{"name":"kept_group","attributes":{"consume.window":"7"}}' console_says 'changes a group' /api/group/change '"to":"7"'
+    CONSOLE_SENDS='{"name":"kept"}' console_says 'purges a topic' /api/topic/purge '"preview":false'
+    console_says 'its events have both' "/api/events?from=$(($(date +%s) - 60))000&to=$(($(date +%s) + 5))000" 'attributes=+consume.window=7' 'topic kept: purged'
+    for pid in $pids; do
+        kill "$pid"
+        forget_pid "$pid"
+    done
+}
+
 # A second broker takes a topic over.
 console_scales() {
     local new=$E2E_BROKER-new
@@ -230,7 +256,8 @@ part_console() {
     console_browses 'its pages have room for all names and texts, and keep what is typed' pages shown dead_group
     console_counts_what_waits
     console_scales
-    console_tells_of_the_lag
+    console_tells_of_the_lag # before the cache of the slow consumer is full
+    console_controls
     if server_stop "$kind" "$dir"; then pass 'console: the server ends well'; else fail 'console: the server ends well'; fi
 }
 

@@ -1,11 +1,12 @@
 import type { JSX } from "preact";
-import type { Balance, Effect, Group, GroupItem, GroupQueue, Holders, Progress } from "../api";
+import type { Balance, Effect, Group, GroupItem, GroupQueue, GroupSettings, Holders, Progress } from "../api";
 import { Change } from "../change";
 import { count, rate, since, time } from "../format";
 import { History, type Wanted } from "../history";
 import { link, List, Loaded, Name, Table, Tile, useAnswer, type Place } from "../parts";
 import { Trend } from "../trend";
-import { t } from "../words";
+import { heldBy, t } from "../words";
+import { ControlChanges, ControlFacts, Lanes, memberState } from "./controls";
 
 const TOPICS_SHOWN = 3;
 
@@ -69,8 +70,8 @@ function topicsOf(group: Group): string[] {
   return [...new Set(all)].filter((name) => !name.startsWith("%")).sort();
 }
 
-function Changes(props: { group: Group }): JSX.Element {
-  const topics = topicsOf(props.group);
+function Changes(props: { group: Group; settings?: GroupSettings }): JSX.Element {
+  const topics = props.settings?.attributes["lane.of"] ? [] : topicsOf(props.group); // a lane cannot be reset
   const moved = (effect: Effect): string => `${t("Queues reset")}: ${count(effect.changes.length)}`;
   return (
     <div class="changes">
@@ -95,6 +96,7 @@ function Changes(props: { group: Group }): JSX.Element {
           />
         </>
       )}
+      {props.settings !== undefined && <ControlChanges group={props.group} of={props.settings} />}
       <Change<Effect>
         title={t("Delete group")}
         call="group/delete"
@@ -166,8 +168,10 @@ function Summary(props: { group: Group }): JSX.Element {
 /** Where the messages are that the group has not consumed. */
 function Open(props: { balance: Balance }): JSX.Element | null {
   const b = props.balance;
+  const { held = 0, inLanes = 0 } = b;
   const parts: [string, number][] = [
-    [t("In flight"), b.inWork], [t("Waiting for a retry"), b.retries], [t("Not fetched yet"), b.unread], [t("Expired unread"), b.expired],
+    [t("In flight"), b.inWork - inLanes], [t("In its lanes"), inLanes], [t("Waiting for a retry"), b.retries],
+    [t("Not fetched yet"), b.unread - held], [heldBy(b.heldBy ?? ""), held], [t("Expired unread"), b.expired],
     [t("Discarded"), b.discarded], [t("In a queue that consumers do not read"), b.notRead], [t("New messages that it will miss"), b.ahead],
   ];
   const open = parts.filter(([, n]) => n > 0);
@@ -180,6 +184,7 @@ function described(properties: Record<string, string> = {}): string {
 
 export function GroupPage(props: { name: string }): JSX.Element {
   const answer = useAnswer<Group>("group", { name: props.name });
+  const settings = useAnswer<GroupSettings>("group/settings", { name: props.name }, 10_000).value;
   return (
     <>
       <p><a href={link("groups")}>{t("Back to list")}</a></p>
@@ -191,8 +196,10 @@ export function GroupPage(props: { name: string }): JSX.Element {
             {group.clients.length === 0 && <p class="note">{t("No client of this group is connected")}</p>}
             <Summary group={group} />
             {group.balance !== undefined && <Open balance={group.balance} />}
-            <Changes group={group} />
+            {settings !== undefined && <ControlFacts of={settings} />}
+            <Changes group={group} settings={settings} />
             <History wanted={wanted} subject={group.name} group={group.name} />
+            <Lanes lanes={settings?.lanes ?? []} />
             <h2>{t("Queues")}</h2>
             <Queues name={group.name} queues={group.queues} />
             <h2>{t("Clients")}</h2>
@@ -202,6 +209,7 @@ export function GroupPage(props: { name: string }): JSX.Element {
               items={[...group.clients].sort((a, b) => a.id.localeCompare(b.id, undefined, { numeric: true }))}
               columns={[
                 { title: t("Name"), cell: (c) => <Name text={c.id} /> },
+                ...(settings?.retired.length ? [{ title: t("State"), cell: (c: Group["clients"][number]) => memberState(settings, c.id) }] : []),
                 { title: t("Address"), cell: (c) => c.address },
                 { title: t("Language"), cell: (c) => c.language },
                 { title: t("Version"), cell: (c) => c.version },

@@ -1,11 +1,12 @@
 import type { JSX } from "preact";
 import type { Effect, Parameters, Topic, TopicItem } from "../api";
-import { Change } from "../change";
+import { Change, type Field } from "../change";
 import { concerns } from "../events";
 import { bytes, count, permission, permissions, rate, time } from "../format";
 import { FlowPicture } from "../flow";
 import { History, type Wanted } from "../history";
 import { link, List, Loaded, Name, Table, useAnswer, type Place } from "../parts";
+import { Facts, Settings } from "../settings";
 import { t } from "../words";
 
 export function Topics(props: { place: Place }): JSX.Element {
@@ -49,6 +50,26 @@ function readProperties(lines: Parameters[string]): Record<string, string> | und
   return Object.fromEntries(pairs.map(([name = "", ...value]) => [name.trim(), value.join("=").trim()]));
 }
 
+/** A reserve.time from before an upgrade counts only for tiered storage, until it is set again. */
+function isUnapplied({ attributes = {} }: Topic): boolean {
+  return Number(attributes["reserve.time"]) > 0 && attributes["reserve.applied"] !== attributes["reserve.time"];
+}
+
+function Retention(props: { topic: Topic }): JSX.Element | null {
+  const { name, attributes } = props.topic;
+  if (attributes === undefined) return null;
+  const apply: Field = { name: "applyReserveTime", title: t("This retention counts"), choices: [["false", t("only for tiered storage, until it is changed")], ["true", t("for all messages")]] };
+  return (
+    <Settings
+      title={t("Change retention")}
+      call="topic/change"
+      name={name}
+      now={attributes}
+      fields={[{ name: "reserve.time", example: t("Default") }, ...(isUnapplied(props.topic) ? [apply] : []), { name: "expire.after", number: true }]}
+    />
+  );
+}
+
 /** One form per change, filled with the current values. */
 function Changes(props: { topic: Topic }): JSX.Element {
   const { name, routes } = props.topic;
@@ -82,6 +103,19 @@ function Changes(props: { topic: Topic }): JSX.Element {
         preview
         done={() => t("Changed")}
       />
+      <Retention topic={props.topic} />
+      <Change<Effect>
+        title={t("Purge messages")}
+        call="topic/purge"
+        fields={[
+          { name: "all", title: t("Messages"), choices: [["false", t("Those stored before this time")], ["true", t("All")]] },
+          { name: "time", title: t("Time"), time: true },
+        ]}
+        prepare={(given) => ({ name, before: given["all"] === "true" ? undefined : new Date(String(given["time"])).getTime() })}
+        preview
+        typed={name}
+        done={(effect) => `${t("Messages deleted")}: ${count(effect.messages)}`}
+      />
       <Change<Effect>
         title={t("Delete topic")}
         call="topic/delete"
@@ -110,6 +144,11 @@ export function TopicPage(props: { name: string }): JSX.Element {
               <a href={link("messages", { topic: topic.name })}>{t("Latest messages")}</a>
               <a href={link("tail", { topic: topic.name })}>{t("Live messages")}</a>
             </p>
+            <Facts
+              names={["reserve.time", "expire.after"]}
+              now={topic.attributes ?? {}}
+              more={isUnapplied(topic) ? [[t("This retention counts"), t("only for tiered storage, until it is changed")]] : []}
+            />
             <Changes topic={topic} />
             <History wanted={wanted} subject={topic.name} concerns={(event) => concerns(event, [topic.name, ...topic.groups], topic.routes.map((r) => r.broker))} />
             <h2>{t("Producers and consumers")}</h2>

@@ -81,6 +81,7 @@ const char *api_broker(struct api *a, struct str name, int64_t id);
     X("/api/flow", api_flow, false)                                                                                    \
     X("/api/groups", api_groups, false)                                                                                \
     X("/api/group", api_group, false)                                                                                  \
+    X("/api/group/settings", api_group_settings, false)                                                                \
     X("/api/group/holders", api_holders, false)                                                                        \
     X("/api/messages", api_messages, false)                                                                            \
     X("/api/message/body", api_body, false)                                                                            \
@@ -90,11 +91,14 @@ const char *api_broker(struct api *a, struct str name, int64_t id);
     X("/api/broker/configure", api_configure, true)                                                                    \
     X("/api/topic/create", api_create_topic, true)                                                                     \
     X("/api/topic/change", api_change_topic, true)                                                                     \
+    X("/api/topic/purge", api_purge_topic, true)                                                                       \
     X("/api/topic/delete", api_delete_topic, true)                                                                     \
     X("/api/scale", api_scale, true)                                                                                   \
     X("/api/drain", api_drain, true)                                                                                   \
     X("/api/share", api_share, true)                                                                                   \
     X("/api/group/create", api_create_group, true)                                                                     \
+    X("/api/group/change", api_change_group, true)                                                                     \
+    X("/api/group/retire", api_retire, true)                                                                           \
     X("/api/group/delete", api_delete_group, true)                                                                     \
     X("/api/group/reset", api_reset_group, true)                                                                       \
     X("/api/message/send", api_send, true)                                                                             \
@@ -161,6 +165,22 @@ void api_changes_end(struct api *a);
 
 /* Writes the consumer groups that a change affects, and the number of their clients. */
 void api_concerned(struct api *a, const struct str *groups, size_t n);
+void api_concerned_by_topic(struct api *a, struct str topic); /* no groups if the brokers do not answer */
+
+void api_write_retired(struct api *a, struct str group, bool is_calm);
+
+/* ---- "attributes": {"NAME":"VALUE"}; in a request "" removes one, and those that are not named stay ---- */
+
+void api_write_attributes(struct api *a, const struct kv_pair *pairs, size_t n);
+int api_check_attributes(struct api *a);
+struct api_attributes {
+    struct kv_pair *pairs; /* "+name" and "-name" */
+    struct str *before;
+    size_t count;
+};
+/* Returns what the request changes of the attributes `now`. again: one that is set even to the same value, or NULL. */
+struct api_attributes api_attribute_changes(struct api *a, const struct kv_pair *now, size_t n, const char *again);
+void api_attributes_changed(struct api *a, struct str where, const struct api_attributes *c, const struct err *failed);
 
 struct str api_text(struct api *a, int64_t n); /* formats a number for api_change */
 

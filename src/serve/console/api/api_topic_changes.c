@@ -1,5 +1,9 @@
 /* Creates, changes and deletes topics, on all brokers. */
+#include "base/need.h"
+#include "client/admin/purge.h"
 #include "client/admin/topic.h"
+#include "model/topic_retention.h"
+#include "os/clock.h"
 #include "serve/console/api/api.h"
 
 #include <errno.h>
@@ -53,7 +57,37 @@ static int apply(struct api *a, struct topic_config *t)
            wanted(a, "writeQueues", 1, QUEUES_MAX, &t->write_queue_nums) || wanted(a, "perm", 0, PERM_MAX, &t->perm);
 }
 
-static int change_on(struct api *a, const struct rmq_broker *b, struct str name)
+static struct str text_of(struct api *a, const struct api_attributes *changes)
+{
+    struct buf text = {0};
+    for (const struct kv_pair *p = changes->pairs; p < changes->pairs + changes->count; p++)
+        buf_printf(&text, "%s%.*s%s%.*s", text.len ? "," : "", STR_ARG(p->key), p->value.len ? "=" : "",
+                   STR_ARG(p->value));
+    return text.len ? need_str(buf_keep(&text, &a->client->arena)) : STR_NULL;
+}
+
+/* Counts the messages that a new retention hides at once. -1: it is as before, or the broker cannot tell. */
+static int64_t count_expiring(struct api *a, const struct rmq_broker *b, struct str name,
+                              const struct api_attributes *changes)
+{
+    struct kv_pair set[3];
+    struct topic_config t = {.attributes = set};
+    struct purge_counts counts;
+    for (const struct kv_pair *p = changes->pairs; p < changes->pairs + changes->count && t.attribute_count < 2; p++) {
+        if (str_eqz(p->key, "+" RESERVE_TIME) || str_eqz(p->key, "+" EXPIRE_AFTER))
+            set[t.attribute_count++] = (struct kv_pair){str_skip(p->key, 1), p->value};
+    }
+    struct str hours = topic_attribute_get(&t, STR_LIT(RESERVE_TIME));
+    set[t.attribute_count++] = (struct kv_pair){STR_LIT(RESERVE_APPLIED), hours};
+    int64_t kept_ms = topic_retention_ms(&t), before_ms = clock_wall_ms() - kept_ms;
+    if (kept_ms < 0 || before_ms <= 0 ||
+        rmq_purge_at(a->client, b->address, &(struct purge_order){name, before_ms}, true, &counts, IGNORED))
+        return -1;
+    return counts.purged;
+}
+
+/* Adds to *expiring, which is -1 as long as no broker has counted. */
+static int change_on(struct api *a, const struct rmq_broker *b, struct str name, int64_t *expiring)
 {
     struct rmq_topic_change t;
     struct topic_config old;
@@ -63,9 +97,13 @@ static int change_on(struct api *a, const struct rmq_broker *b, struct str name)
         api_change(a, b->name, "topic", STR_NULL, STR_NULL, &err);
         return 0;
     }
-    t = (struct rmq_topic_change){.config = old};
+    const struct api_attributes changes = api_attribute_changes(
+        a, old.attributes, old.attribute_count, json_bool(a->given, "applyReserveTime", false) ? RESERVE_TIME : NULL);
+    t = (struct rmq_topic_change){old, text_of(a, &changes)};
     if (apply(a, &t.config))
         return -1;
+    int64_t more = api_is_preview(a) ? count_expiring(a, b, name, &changes) : -1;
+    *expiring = more < 0 ? *expiring : more + (*expiring < 0 ? 0 : *expiring);
     const struct {
         const char *what;
         int32_t from, to;
@@ -77,11 +115,11 @@ static int change_on(struct api *a, const struct rmq_broker *b, struct str name)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
         if (rows[i].from != rows[i].to)
             api_change(a, b->name, rows[i].what, api_text(a, rows[i].from), api_text(a, rows[i].to), failed);
+    api_attributes_changed(a, b->name, &changes, failed);
     return 0;
 }
 
-/* Writes the groups that consume a topic, or nothing if the brokers do not answer. */
-static void write_concerned(struct api *a, struct str topic)
+void api_concerned_by_topic(struct api *a, struct str topic)
 {
     struct str *groups;
     size_t n;
@@ -94,14 +132,17 @@ int api_change_topic(struct api *a)
 {
     struct str name = api_given(a, "name");
     struct rmq_brokers brokers;
-    if (str_is_null(name) || rmq_topic_brokers(a->client, name, &brokers, &a->err))
+    int64_t expiring = -1;
+    if (str_is_null(name) || api_check_attributes(a) || rmq_topic_brokers(a->client, name, &brokers, &a->err))
         return -1;
     api_changes_begin(a);
     for (size_t i = 0; i < brokers.count; i++)
-        if (change_on(a, &brokers.items[i], name))
+        if (change_on(a, &brokers.items[i], name, &expiring))
             return -1;
     api_changes_end(a);
-    write_concerned(a, name);
+    if (expiring >= 0)
+        jw_ki64(&a->out, "messages", expiring);
+    api_concerned_by_topic(a, name);
     return 0;
 }
 
@@ -126,6 +167,6 @@ int api_delete_topic(struct api *a)
     }
     api_changes_end(a);
     jw_ki64(&a->out, "messages", messages);
-    write_concerned(a, name);
+    api_concerned_by_topic(a, name);
     return rmq_delete_topic(a->client, NULL, name, &a->err);
 }

@@ -129,12 +129,15 @@ int api_topic(struct api *a)
 {
     struct str topic = api_needed(a, "name"), *groups;
     struct topic_route route;
+    struct topic_config config;
     size_t n;
     if (str_is_null(topic) || rmq_route(a->client, topic, &route, &a->err))
         return -1;
     jw_kstr(&a->out, "name", topic);
     if (write_brokers(a, topic, &route))
         return -1;
+    if (rmq_routed_topic_config(a->client, &route, topic, &config, IGNORED) == 0)
+        api_write_attributes(a, config.attributes, config.attribute_count);
     if (rmq_topic_groups(a->client, topic, &groups, &n, IGNORED))
         n = 0;
     body_write_texts(&a->out, "groups", groups, n);

@@ -1,0 +1,162 @@
+// @ts-check
+// Retention, purge, rate, retry policy, hand-over and lanes on the console's pages, as a user changes them.
+//
+//   node controls.js URL TOPIC GROUP [FOLDER]      the group has two consumers of the topic; pictures go to the folder
+"use strict";
+
+const assert = require("node:assert");
+const { source } = require("axe-core");
+const { launch } = require("puppeteer-core");
+
+const [url, topic, group, folder] = process.argv.slice(2);
+const lane = `${group}_${"canary_".repeat(8)}lane`;
+const markup = "<img/src/onerror>";
+
+/** @typedef {import("puppeteer-core").Page} Page */
+
+/** @param {string} call @param {object} [body] @returns {Promise<any>} */
+async function api(call, body) {
+  const answer = await fetch(`${url}/api/${call}`, body && { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(body) });
+  assert.ok(answer.ok, `${call}: ${await answer.clone().text()}`);
+  return answer.json();
+}
+
+/** @param {Page} page @param {string} where @param {...string} texts */
+async function says(page, where, ...texts) {
+  const fits = (/** @type {string} */ at, /** @type {string[]} */ all) => all.every((one) => (document.querySelector(at)?.textContent ?? "").includes(one));
+  await page.waitForFunction(fits, { timeout: 40_000 }, where, texts).catch(async () => {
+    assert.fail(`${where} does not say ${texts.join(", ")}: ${await page.evaluate(() => document.body.innerText)}`);
+  });
+}
+
+/** Opens only this form, fills it, and asks for the preview. @param {Page} page @param {string} title @param {Record<string, string>} values */
+async function fill(page, title, values) {
+  await page.$$eval("details.change", (all) => all.forEach((one) => one.removeAttribute("open")));
+  await (await page.waitForSelector(`::-p-xpath(//summary[.="${title}"])`, { timeout: 40_000 }))?.click();
+  for (const [name, value] of Object.entries(values)) {
+    await page.$eval(`.change[open] [name="${name}"]`, (field, text) => Object.assign(field, { value: text }), value);
+  }
+  await page.click(".change[open] > div > form button");
+}
+
+/** @param {Page} page @param {string} title @param {Record<string, string>} values @param {string} [outcome] */
+async function change(page, title, values, outcome = "Changed") {
+  await fill(page, title, values);
+  await (await page.waitForSelector(".change[open] .preview form button"))?.click();
+  await says(page, ".change[open] > div > p", outcome);
+}
+
+/** @param {Page} page */
+async function retention(page) {
+  await page.goto(`${url}/#/topic?name=${topic}`);
+  await change(page, "Change retention", { "reserve.time": "48", "expire.after": "86400" });
+  await says(page, "main > .facts", "Retention (hours): 48", "Expire after (seconds): 86400");
+  await change(page, "Change retention", { "expire.after": "0" }, "value is not in range");
+  await change(page, "Change retention", { "expire.after": "" });
+  assert.deepStrictEqual((await api(`topic?name=${topic}`)).attributes, { "reserve.time": "48", "reserve.applied": "48" });
+}
+
+/** @param {Page} page */
+async function purge(page) {
+  const stored = async () => (await api(`topics?q=${topic}`)).items[0].messages;
+  for (const body of ["a", "b", "c"]) await api("message/send", { topic, body });
+  await new Promise((done) => setTimeout(done, 1100));
+  await fill(page, "Change retention", { "expire.after": "1" });
+  await says(page, ".preview .facts", "Messages to delete: 3");
+  await page.click("::-p-xpath(//button[.='Back'])");
+  await fill(page, "Purge messages", { all: "false" });
+  await says(page, ".preview .facts", "Messages to delete: 0");
+  await page.click("::-p-xpath(//button[.='Back'])");
+  await fill(page, "Purge messages", { all: "true" });
+  await says(page, ".preview .facts", "Messages to delete: 3", group);
+  await page.waitForSelector(".preview button.danger[disabled]");
+  assert.strictEqual(await stored(), 3);
+  await page.type(".preview input", `${topic}\n`);
+  await says(page, ".change[open] .good", "Messages deleted: 3");
+  assert.strictEqual(await stored(), 0);
+}
+
+/** @param {Page} page */
+async function rate(page) {
+  await page.goto(`${url}/#/group?name=${group}`);
+  await change(page, "Change rate limit", { "consume.rate": markup }, markup);
+  await change(page, "Change rate limit", { "consume.rate": "1/h", "consume.window": "64" });
+  await fill(page, "Change retry policy", { next: "soon" });
+  await says(page, ".change[open] .alarm", "Not a number of seconds above 0: soon");
+  await change(page, "Change retry policy", { next: "1.5, 10" });
+  await says(page, "main > .facts", "Rate limit: 1/h", "(messages per queue): 64", "Retry delays (seconds): 1.5, 10");
+  assert.ok((await api(`group/settings?name=${group}`)).retryPolicyForPulls);
+  let id = "";
+  for (let i = 0; i < 20; i++) id = (await api("message/send", { topic, body: "held" })).id;
+  await says(page, "main", "Held back by the rate limit");
+  await page.goto(`${url}/#/messages?topic=${topic}&id=${id}`);
+  await (await page.waitForSelector("::-p-xpath(//summary[.='Consumer groups'])"))?.click();
+  await says(page, "main", "Held back by the rate limit");
+  await page.goto(`${url}/#/group?name=${group}`);
+  await change(page, "Change rate limit", { "consume.rate": "1000" });
+}
+
+/** @param {Page} page */
+async function handover(page) {
+  const retired = async () => (await api(`group/settings?name=${group}`)).retired.length;
+  await change(page, "Change hand-over", { "handover.limit": "5" }, "handover=calm");
+  await change(page, "Change hand-over", { "handover": "calm" });
+  await change(page, "Retire a member", {});
+  await says(page, "table[aria-label=Clients]", "Retired: can stop", "Active");
+  await change(page, "Undo a retirement", {}, "");
+  await page.waitForFunction(() => !document.body.innerText.includes("Retired: can stop"));
+  assert.strictEqual(await retired(), 0);
+  await change(page, "Retire a member", {});
+}
+
+/** @param {Page} page */
+async function lanes(page) {
+  await fill(page, "New lane", { "name": "shown_group", "lane.percent": "1" });
+  await says(page, ".preview", "This group exists");
+  await page.click("::-p-xpath(//button[.='Back'])");
+  await change(page, "New lane", { "name": lane, "lane.percent": "101" }, "lane.percent");
+  await change(page, "New lane", { "lane.percent": "", "lane.property": "env", "lane.value": markup });
+  await says(page, "table[aria-label=Lanes]", lane, `env = ${markup}`, "Lane is closed");
+  await page.click("table[aria-label=Lanes] a");
+  await says(page, "h1", lane);
+  await change(page, "Change lane", { "lane.percent": "5" });
+  await says(page, "main", `Lane of ${group}: env = ${markup}, 5 %`);
+  assert.strictEqual(await page.$("main img"), null);
+}
+
+/** With all forms open, nothing is wider than the window, and axe-core finds nothing. @param {Page} page */
+async function looksRight(page) {
+  for (const [language, width] of /** @type {const} */ ([["en", 1366], ["zh", 390]])) {
+    await page.setViewport({ width, height: 800 });
+    await page.evaluate((chosen) => localStorage.setItem("language", chosen), language);
+    for (const [i, place] of [`topic?name=${topic}`, `group?name=${group}`, `group?name=${lane}`].entries()) {
+      await page.goto(`${url}/#/${place}`);
+      await page.reload({ waitUntil: "networkidle0" });
+      if (folder) await page.screenshot({ path: `${folder}/${width}-${i}.png`, fullPage: true });
+      await page.$$eval("details.change", (all) => all.forEach((one) => one.setAttribute("open", "")));
+      if (folder) await page.screenshot({ path: `${folder}/${width}-${i}-open.png`, fullPage: true });
+      assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), `${place} is wider than the window`);
+      await page.evaluate(source);
+      const { violations } = await page.evaluate("axe.run()");
+      assert.deepStrictEqual(violations.map((/** @type {{ id: string }} */ one) => `${place}: ${one.id}`), []);
+    }
+  }
+}
+
+async function main() {
+  const browser = await launch({ executablePath: "/usr/bin/chromium", args: ["--no-sandbox"], protocolTimeout: 60_000 });
+  try {
+    const page = await browser.newPage();
+    page.on("pageerror", (error) => assert.fail(String(error)));
+    await page.setViewport({ width: 1366, height: 800 });
+    await page.setBypassCSP(true); // for axe-core
+    for (const part of [retention, purge, rate, handover, lanes, looksRight]) await part(page);
+  } finally {
+    await browser.close();
+  }
+}
+
+main().catch((error) => {
+  console.error(error);
+  process.exit(1);
+});
