@@ -2,7 +2,7 @@
 
 import sys
 
-from . import cases, tables
+from . import cases, controls, tables
 from .clients import Remoting
 from .http_port import sweep_http
 from .judge import Judge
@@ -22,6 +22,8 @@ def test(servers):
         case(shop, bank, judge)
         judge.after(case.__name__.replace("_", " "), shop.connection)
     shop.connection.close()  # nobody would answer the broker's requests to it
+    controls_end = controls.begin(admin, judge)
+    judge.after("retention, rate, hand-over and lanes of others")
     sweep = Sweep(shop, bank, judge)
     sweep_http(sweep)
     for place, (remoting, grpc, admin_service) in PORTS.items():
@@ -29,6 +31,7 @@ def test(servers):
         sweep.grpc(place, grpc, "grpc")
         sweep.grpc(f"Admin service of the {place}", admin_service, "admin")
     sweep.console(CONSOLE)
+    controls_end()
     cases.undecided_transactions(bank, judge, sdks)
     derived = [f"%RETRY%{shop.group}", f"%RETRY%{shop.group}_{shop.topic}", f"%DLQ%{shop.group}", shop.light, shop.lite]
     judge.search("in the end", [shop.topic, shop.chats, *derived])
