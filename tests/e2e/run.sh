@@ -19,6 +19,7 @@
 #   console   what the pages of the console ask and show
 #   history   a night of a cluster, as its consoles tell it in the morning
 #   admin     the Java admin tool: its commands print what is there
+#   attributes  retention, rate, hand-over and lanes by Java's admin tool; Java's broker opens the store afterwards
 #   access    users, policies and signed requests
 #   commands  every command of mqadmin, by Java's tool and by ours, compared with what Java's broker answers
 #   tools     Crocket's own tools, as scripts use them
