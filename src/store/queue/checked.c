@@ -5,6 +5,7 @@
  */
 #include "store/queue/consumequeue_int.h"
 
+#include "base/map_value.h"
 #include "os/clock.h"
 
 #include <errno.h>
@@ -25,10 +26,11 @@ struct cq_checked {
     struct span spans[SPANS + 2]; /* sorted; one change can add two spans */
 };
 
+#define KEY_OF(q) str_make(&(q), sizeof(struct cq *))
+
 void cq_checked_free(struct cq *q)
 {
-    free(q->checked);
-    q->checked = NULL;
+    free(map_del(&q->set->checked, KEY_OF(q)));
 }
 
 static void forget_bad(struct cq_checked *c)
@@ -50,7 +52,7 @@ enum cq_check cq_check(struct cq *q, int64_t offset, int64_t *to)
     enum cq_check what = CQ_UNCHECKED;
     *to = from_disk;
     pthread_mutex_lock(&q->set->check_lock);
-    struct cq_checked *c = q->checked;
+    struct cq_checked *c = map_get(&q->set->checked, KEY_OF(q));
     if (c && c->bad_ms && clock_mono_ms() - c->bad_ms > BAD_MS)
         forget_bad(c);
     for (size_t i = 0; c && i < c->n; i++) {
@@ -134,10 +136,9 @@ void cq_set_checked(struct cq *q, int64_t from, int64_t to, enum cq_check what)
     if (from >= to)
         return;
     pthread_mutex_lock(&q->set->check_lock);
-    if (q->checked == NULL)
-        q->checked = calloc(1, sizeof *q->checked); /* if this fails, the entries are just compared again later */
-    if (q->checked)
-        add_span(q->checked, (struct span){from, to, what});
+    struct cq_checked *c = map_value(&q->set->checked, KEY_OF(q), sizeof *c);
+    if (c) /* otherwise the entries are just compared again later */
+        add_span(c, (struct span){from, to, what});
     pthread_mutex_unlock(&q->set->check_lock);
 }
 
@@ -146,10 +147,11 @@ void cq_suspect(struct cq *q, int64_t from, int64_t to)
     pthread_mutex_lock(&q->set->check_lock);
     if (to > cq_behind(q))
         to = cq_behind(q);
-    if (from < to && q->checked) {
-        make_gap(q->checked, from, to);
-        if (q->checked->n > SPANS)
-            forget_shortest(q->checked, 0);
+    struct cq_checked *c = from < to ? map_get(&q->set->checked, KEY_OF(q)) : NULL;
+    if (c) {
+        make_gap(c, from, to);
+        if (c->n > SPANS)
+            forget_shortest(c, 0);
     }
     if (from < to && to > atomic_load_explicit(&q->from_disk, memory_order_relaxed))
         atomic_store_explicit(&q->from_disk, to, memory_order_relaxed);

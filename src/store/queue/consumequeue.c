@@ -66,7 +66,6 @@ struct cq_set *cq_set_new_batch(const struct fs *fs, const char *dir, int64_t fi
 static void free_queue(void *arg, struct cq *q)
 {
     cq_tail_free(q);
-    cq_checked_free(q);
     cq_floor_free(q);
 }
 
@@ -95,6 +94,7 @@ void cq_set_free(struct cq_set *set)
         free(s);
     }
     map_free(&set->wide, NULL);
+    map_free(&set->checked, free);
     pthread_mutex_destroy(&set->create);
     pthread_mutex_destroy(&set->work);
     pthread_mutex_destroy(&set->io);

@@ -81,13 +81,13 @@ struct cq {
     _Atomic int64_t older_min; /* queue offset of the oldest message in tiered storage; INT64_MAX: none */
     /* Entries below this position were found in files at the start and have to be checked once. */
     _Atomic int64_t from_disk;
-    struct cq_checked *checked; /* ranges of entries below from_disk that are already checked; under set->check_lock */
 
     _Atomic(struct cq_floor *) floor;
     struct cq_batch *batch; /* NULL: an ordinary queue */
     int64_t unsynced;  /* byte offset of the file written since the last sync, as noted in set->unsynced; -1: none */
     const char *topic; /* NUL-terminated; shared by the queues of a topic */
 };
+_Static_assert(sizeof(struct cq) <= 192, "a fourth cache line would cost each of a million queues 64 bytes");
 
 enum cq_flag {
     CQ_DIRTY = 1,   /* the queue is in set->dirty, for the next round of background work */
@@ -152,6 +152,8 @@ struct cq_set {
     /* Log offset from which recovery must dispatch records again, since a queue is damaged; INT64_MAX: none is. */
     _Atomic int64_t rebuild_from;
     pthread_mutex_t check_lock;
+    struct map
+        checked; /* address of a queue -> its ranges below from_disk that are already checked; under check_lock */
 
     _Atomic(struct cq_table *) table;
     _Atomic size_t count;   /* number of queues; changed with `create` held */
