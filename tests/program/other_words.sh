@@ -27,7 +27,7 @@ produce send
 pub send
 publish send
 tial tail
---port --namesrv-port, --broker-port, --grpc-port, --remoting-port, --console-port
+--port --namesrv-port, --broker-port, --grpc-port, --http-port, --remoting-port, --console-port
 --brker-port --broker-port
 END
 exit $failed

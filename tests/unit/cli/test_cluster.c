@@ -90,6 +90,7 @@ static bool is_place(const struct conf_key *k)
 {
     static const char *const shared[] = {
         "accessKeyFile",            /* the accounts of all brokers */
+        "httpPort",                 /* only one broker opens it */
         "tieredStoreFilePath",      /* has a folder for each broker */
         "storePathDLedgerCommitLog" /* not with --peers */
     };
@@ -130,6 +131,9 @@ static int check_places(const struct conf_table *t, bool of_store)
 static void every_path_and_port_is_one_brokers(void **state)
 {
     assert_true(check_places(&broker_conf_table, false) >= 6);
+    assert_int_equal(begin(PEERS, "9301", "httpPort=21000"), 0);
+    for (size_t i = 0; i < cluster->count; i++)
+        assert_int_equal(cluster->brokers[i].broker.httpPort, cluster->brokers[i].is_home ? 21000 : -1);
     assert_true(check_places(&store_conf_table, true) >= 4);
 }
 
