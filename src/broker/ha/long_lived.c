@@ -74,13 +74,18 @@ static int64_t keep_ms(void *arg, struct str topic)
     return own >= 0 ? own : least > log_ms(b) ? least : log_ms(b);
 }
 
-int64_t long_lived_ms(const struct broker *b, struct str topic)
+/* own: the topic's retention, or -1. */
+static int64_t time_beyond_log(const struct broker *b, struct str topic, int64_t own)
 {
-    const struct topic *t = topic_find(b->topics, topic);
-    int64_t own = t ? atomic_load(&t->retention_ms) : -1;
     if (own < 0 && str_starts(topic, STR_LIT("%DLQ%")))
         own = long_lived_dead_letter_hours(b) * HOUR_MS;
     return own > log_ms(b) ? own : 0;
+}
+
+int64_t long_lived_ms(const struct broker *b, struct str topic)
+{
+    const struct topic *t = topic_find(b->topics, topic);
+    return time_beyond_log(b, topic, t ? atomic_load(&t->retention_ms) : -1);
 }
 
 static bool outlives_log(void *arg, struct str topic)
@@ -103,7 +108,7 @@ static bool may_come_back(void *arg, int64_t log_offset)
         struct topic_config c;
         may = i->label.kind == TRASH_TOPIC && i->label.log_offset > log_offset &&
               topic_find(b->topics, str_from(i->label.topic)) == NULL && undeletes_config(b, i, &a, &c) &&
-              topic_retention_ms(&c) > log_ms(b);
+              time_beyond_log(b, str_from(i->label.topic), topic_retention_ms(&c)) > 0;
         if (may)
             LOG_LIMITED(LOG_INFO, "broker", "keeping the expired commit log while the deleted topic %s is in the trash",
                         i->label.topic);

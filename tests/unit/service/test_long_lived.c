@@ -139,14 +139,13 @@ static void a_replica_is_as_old_as_its_group(void **state)
     }
 }
 
-static void the_log_waits_for_a_topic_in_the_trash(void **state)
+static void expect_log_waits_for_trash(const char *topic)
 {
     struct refusal no;
-    const struct str name = STR_LIT("Audit");
+    const struct str name = str_from(topic);
     struct trash_item *items;
     size_t n;
-    make_topic("Audit", "100", "100");
-    put("Audit");
+    put(topic);
     assert_true(topics_delete(bare.b, &name, 1, &no));
     int64_t end = fill();
     for (int64_t until = clock_mono_ms() + 2500; clock_mono_ms() < until;)
@@ -157,6 +156,17 @@ static void the_log_waits_for_a_topic_in_the_trash(void **state)
     free(items);
     TURN_UNTIL(has_expired(end));
     assert_true(has_expired(end));
+}
+
+static void the_log_waits_for_a_topic_in_the_trash(void **state)
+{
+    make_topic("Audit", "100", "100");
+    expect_log_waits_for_trash("Audit");
+}
+
+static void the_log_waits_for_dead_letters_in_the_trash(void **state)
+{
+    expect_log_waits_for_trash("%DLQ%shop");
 }
 
 static void tiered_storage_takes_the_parts_over(void **state)
@@ -252,6 +262,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(dead_letters_of_an_old_store_go_with_the_log, setup, bare_teardown),
         cmocka_unit_test_setup_teardown(a_replica_is_as_old_as_its_group, setup, bare_teardown),
         cmocka_unit_test_setup_teardown(the_log_waits_for_a_topic_in_the_trash, setup, bare_teardown),
+        cmocka_unit_test_setup_teardown(the_log_waits_for_dead_letters_in_the_trash, setup, bare_teardown),
         cmocka_unit_test_setup(tiered_storage_takes_the_parts_over, setup),
         cmocka_unit_test_setup(a_bucket_that_was_off_gets_what_it_lacks, setup),
     };
