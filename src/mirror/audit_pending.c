@@ -29,12 +29,8 @@ int audit_delayed(struct audit_part *part, struct err *err)
 static int count_tails(struct audit_part *part, struct err *err)
 {
     for (size_t i = 0; part->placed && i < part->topic->count; i++) {
-        const struct mirror_queue *q = part->topic->queues[i];
-        int64_t passed = q->end;
-        if (q->tail < q->end && rmq_committed(&part->pair->target, STR_LIT(MIRROR_LATE_GROUP), &q->to, &passed, err))
+        if (mirror_tail_count(part->pair, part->topic->queues[i], &part->lag.waiting, err))
             return -1;
-        passed = passed > q->tail ? passed : q->tail;
-        part->lag.waiting += q->end > passed ? q->end - passed : 0;
     }
     return 0;
 }

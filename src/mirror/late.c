@@ -253,6 +253,16 @@ int mirror_pass_tail(struct mirror_pair *p, struct mirror_queue *q, struct err *
     return pass_on(&s, &p->to_side);
 }
 
+int mirror_tail_count(struct mirror_pair *p, const struct mirror_queue *q, int64_t *count, struct err *err)
+{
+    int64_t passed = q->end;
+    if (q->tail < q->end && rmq_committed(&p->target, STR_LIT(MIRROR_LATE_GROUP), &q->to, &passed, err))
+        return -1;
+    passed = passed > q->tail ? passed : q->tail;
+    *count += q->end > passed ? q->end - passed : 0;
+    return 0;
+}
+
 int mirror_pass_due(struct mirror_pair *p, struct mirror_topic *t, bool of_home, struct err *err)
 {
     const struct mirror_side *side = of_home ? &p->from_side : &p->to_side;

@@ -211,6 +211,8 @@ int mirror_positions(struct mirror_pair *p, bool last, struct err *err);
 /* ---- late.c: what a former home, the pair's target, still gets. The functions pass it on to the home ---- */
 
 int mirror_pass_tail(struct mirror_pair *p, struct mirror_queue *q, struct err *err);
+/* Adds to *count the messages of a placed queue's tail that are not passed on yet. */
+int mirror_tail_count(struct mirror_pair *p, const struct mirror_queue *q, int64_t *count, struct err *err);
 /* Passes on delayed messages and transactions that have come due. of_home: those that the home has from the time before. */
 int mirror_pass_due(struct mirror_pair *p, struct mirror_topic *t, bool of_home, struct err *err);
 int mirror_pass_retries(struct mirror_pair *p, struct err *err);

@@ -6,6 +6,7 @@
 #include "client/admin/broker.h"
 #include "client/admin/purge.h"
 #include "client/message/pull.h"
+#include <errno.h>
 
 enum { HOUR_MS = 3600 * 1000 };
 
@@ -56,6 +57,19 @@ bool mirror_follow_retention(struct mirror_pair *p, const struct topic_config *f
 
 /* ---- purges ---- */
 
+/* Fails until the home has what a former home took on its own: whoever purged the home has not seen these messages. */
+static int check_tails(struct mirror_pair *p, const struct mirror_topic *t, struct err *err)
+{
+    int64_t left = 0;
+    bool is_known = t->looked_again;
+    for (size_t i = 0; is_known && i < t->count; i++) {
+        is_known = t->queues[i]->placed;
+        if (is_known && mirror_tail_count(p, t->queues[i], &left, err))
+            return -1;
+    }
+    return is_known && left == 0 ? 0 : err_set(err, EAGAIN, "it may have messages that the primary region still lacks");
+}
+
 /* Log offsets differ in the copy, but copies know when their originals were stored. */
 static int purge_copy(struct mirror_pair *p, struct mirror_topic *t, struct err *err)
 {
@@ -71,6 +85,8 @@ static int purge_copy(struct mirror_pair *p, struct mirror_topic *t, struct err 
     }
     if (order.before_ms <= topic_purge_of(t->to).time_ms + 1)
         return 0;
+    if (t->epoch && check_tails(p, t, err))
+        return -1;
     for (size_t i = 0; i < t->count; i++) /* drops purged messages that are pulled, but not copied yet */
         t->queues[i]->placed = false;
     return rmq_purge_at(&p->target, p->to, &order, false, &counts, err);
@@ -85,5 +101,6 @@ void mirror_follow_purge(struct mirror_pair *p, struct mirror_topic *t)
 {
     struct err why;
     if (t->to && mirror_can_move(p->conf) && mirror_lacks_purge(t->from, t->to) && purge_copy(p, t, &why))
-        LOG_LIMITED(LOG_WARN, "mirror", "the copy of topic %.*s is not purged: %s", STR_ARG(t->name), why.text);
+        LOG_LIMITED(why.code == EAGAIN ? LOG_INFO : LOG_WARN, "mirror", "the copy of topic %.*s is not purged: %s",
+                    STR_ARG(t->name), why.text);
 }

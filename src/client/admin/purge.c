@@ -36,6 +36,30 @@ static int check_absent(struct rmq_client *c, struct str topic, struct err *err)
     return 0;
 }
 
+static bool has_address(const struct broker_data *b, const char *address)
+{
+    for (size_t i = 0; b && i < b->addr_count; i++)
+        if (str_eqz(b->addrs[i].addr, address))
+            return true;
+    return false;
+}
+
+/* A standby's name servers answer with the brokers of the primary region. Who names the standby does not mean these. */
+static int check_region(struct rmq_client *c, struct str topic, const struct rmq_brokers *all, struct err *err)
+{
+    struct cluster_info info;
+    if (rmq_cluster(c, &info, err))
+        return -1;
+    for (const struct rmq_broker *b = all->items; b < all->items + all->count; b++)
+        if (!has_address(cluster_info_broker(&info, b->name), b->address))
+            return err_set(
+                err, EINVAL,
+                "topic %.*s is not purged: its broker %s is not in this cluster. If this is a standby, purge "
+                "the topic in its primary region; the mirror repeats that here",
+                STR_ARG(topic), b->address);
+    return 0;
+}
+
 int rmq_purge_topic(struct rmq_client *c, const struct purge_order *order, struct rmq_brokers *brokers,
                     struct purge_counts *out, struct err *err)
 {
@@ -43,7 +67,7 @@ int rmq_purge_topic(struct rmq_client *c, const struct purge_order *order, struc
     struct purge_counts one;
     *out = (struct purge_counts){0};
     *brokers = (struct rmq_brokers){0};
-    if (rmq_topic_brokers(c, order->topic, &all, err))
+    if (rmq_topic_brokers(c, order->topic, &all, err) || check_region(c, order->topic, &all, err))
         return -1;
     for (size_t i = 0; i < all.count; i++)
         if (rmq_purge_at(c, all.items[i].address, order, true, &one, err))
