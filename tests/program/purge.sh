@@ -31,6 +31,9 @@ says '"purged": *15' "$crocket" admin purgeTopic -n $east -t orders --json
 says '^0 different' stored $east
 says 'readers +not delivered: purged by an operator' "$crocket" where -n $east eleven
 says 'purged by an operator' "$crocket" admin listDiscards -n $east
+admin $east updateSubGroup -c DefaultCluster -g later
+admin $east cloneGroupOffset -s readers -d later -t orders
+says 'later .*before it was purged' "$crocket" where -n $east eleven
 
 # The mirror was down, and more was sent meanwhile.
 send $east 12 15
@@ -59,9 +62,20 @@ says '^3 sent back and purged' "$crocket" admin resendDeadLetters -n $east -g re
 says '^0 sent back and purged' "$crocket" admin resendDeadLetters -n $east -g readers --purge
 
 # Dead letters in a queue that cannot be read are not sent back, so they have to stay.
-send $east 4 11 '%DLQ%readers'
+for queue in 3 2 1 0; do
+    seq $((4 + queue * 2)) $((5 + queue * 2)) | "$crocket" send -n $east -q '%DLQ%readers' --queue $queue >out 2>&1 || failed 'no dead letters were sent'
+done
 admin $east updateTopic -c DefaultCluster -t '%DLQ%readers' -r 2 -w 4
 await 'readQueueNums": *2' "$crocket" admin topicRoute -n $east -t '%DLQ%readers'
 says 'other messages of that time' "$crocket" admin resendDeadLetters -n $east -g readers --purge
 topic $east '%DLQ%readers'
 await '^8 different' stored $east '%DLQ%readers'
+
+# A deletion does not undo a purge.
+topic $east notes
+send $east 1 8 notes
+admin $east purgeTopic -t notes
+send $east 9 11 notes
+admin $east deleteTopic -c DefaultCluster -t notes
+says 'has 3 messages' "$crocket" admin restoreTrash -n $east -t notes --as notes-old
+says 'has 3 messages' "$crocket" admin restoreTrash -n $east -t notes

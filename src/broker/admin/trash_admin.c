@@ -11,11 +11,14 @@
 #include "broker/ha/replicas.h"
 #include "broker/ha/undeletes.h"
 #include "broker/loop/put.h"
+#include "broker/topic/topic_floor.h"
 #include "broker/topic/topic_manager.h"
 #include "broker/transaction/transaction.h"
+#include "message/first_time.h"
 #include "message/multi_dispatch.h"
 #include "model/mirrored.h"
 #include "store/age_clock.h"
+#include "store/floor.h"
 #include "store/undelete.h"
 #include "tier/retained.h"
 #include "tier/tier.h"
@@ -155,7 +158,8 @@ bool trash_empty(struct broker *b, const struct caller *c, struct str id, struct
 
 struct storing {
     struct broker *b;
-    struct topic *to; /* of a copy */
+    struct topic *to;         /* of a copy */
+    struct topic_purge purge; /* of its original */
     int64_t messages, skipped, log_end;
     bool unconfigured; /* the table lacks the topic that has come back */
     struct refusal *no;
@@ -200,12 +204,14 @@ static int copy_record(void *arg, const struct msg_view *v, const uint8_t *recor
 {
     struct storing *st = arg;
     st->skipped += v == NULL;
+    if (v && v->m.physical_offset < st->purge.log_end && msg_first_time(&v->m) <= st->purge.time_ms)
+        return 0;
     return v == NULL || store_anew(st, st->to, v) ? 0 : err_set(err, EIO, "%s", st->no->text);
 }
 
 /* The new topic has the queues and the kind of the old one, but no part in its moves and mirrors. */
 static bool create_copy(struct broker *b, const struct caller *c, const struct trash_item *item, struct str as,
-                        struct refusal *no)
+                        struct topic_purge *purge, struct refusal *no)
 {
     static const char *const names[] = {"+cleanup.policy", "+queue.type", "+message.type"};
     struct kv_pair attributes[sizeof names / sizeof names[0]];
@@ -213,6 +219,7 @@ static bool create_copy(struct broker *b, const struct caller *c, const struct t
     struct arena a = {0};
     if (!undeletes_config(b, item, &a, &old))
         old = TOPIC_CONFIG_DEFAULT(as);
+    *purge = topic_purge_of(&old);
     int32_t queues = old.read_queue_nums > old.write_queue_nums ? old.read_queue_nums : old.write_queue_nums;
     struct topic_config config = {as, queues, queues, PERM_READ | PERM_WRITE, .attributes = attributes};
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
@@ -234,7 +241,7 @@ static bool copy_topic(struct broker *b, const struct caller *c, const struct tr
     struct err err;
     if (topic_find(b->topics, as) || str_eqz(as, item->label.topic))
         return refuse(no, REFUSED_INVALID_PARAMETER, "the copy needs the name of a new topic, not %.*s", STR_ARG(as));
-    if (!create_copy(b, c, item, as, no) || (st.to = topic_require(b, as, no)) == NULL)
+    if (!create_copy(b, c, item, as, &st.purge, no) || (st.to = topic_require(b, as, no)) == NULL)
         return false;
     if (store_each_deleted(b->store, item, copy_record, &st, &err))
         return refuse(no, REFUSED_SYSTEM_ERROR,
@@ -243,9 +250,13 @@ static bool copy_topic(struct broker *b, const struct caller *c, const struct tr
     return confirm(&st, w);
 }
 
-static void count_messages(void *messages, struct cq *q)
+static void count_messages(void *arg, struct cq *q)
 {
-    *(int64_t *)messages += cq_max(q) - cq_min(q);
+    struct storing *st = arg;
+    int64_t floor, min = cq_min(q);
+    if (st->purge.log_end && store_floor_of_purge(st->b->store, q, st->purge, &floor) && floor > min)
+        min = floor;
+    st->messages += cq_max(q) - min;
 }
 
 /* Returns whether an item is a retry topic for pops of a topic, %RETRY%GROUP_TOPIC or %RETRY%GROUP+TOPIC, that was deleted
@@ -298,8 +309,11 @@ bool trash_restore_topic(struct broker *b, const struct caller *c, struct str id
         return refuse(no, REFUSED_SYSTEM_ERROR, "topic %.*s is not back yet: %s. The broker keeps trying",
                       STR_ARG(topic), err.text);
     topic_wait_known(b->topics);
-    st.unconfigured = topic_find(b->topics, topic) == NULL;
-    store_each_queue_of(b->store, topic, count_messages, &st.messages);
+    const struct topic *back = topic_find(b->topics, topic);
+    st.unconfigured = back == NULL;
+    if (back)
+        st.purge = topic_limits_of(b->topics, back).purge;
+    store_each_queue_of(b->store, topic, count_messages, &st);
     return confirm(&st, w);
 }
 

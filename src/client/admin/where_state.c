@@ -131,6 +131,9 @@ static void judge_passed(const struct msg *m, const struct delivery_facts *d, bo
         return;
     else if (only_offsets)
         g->doubt = "whether it was skipped or is in flight: this broker's version does not tell";
+    else if (!d->was_read && d->hidden.len)
+        g->doubt = str_eqz(d->hidden, DISCARD_PURGED) ? "whether the group got it before it was purged"
+                                                      : "whether the group got it before it was too old";
     else if (!d->was_read || d->is_gone)
         g->doubt = "whether it was skipped: the broker has no record of its delivery";
     else if (d->has_no_index)
