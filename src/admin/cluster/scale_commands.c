@@ -264,7 +264,7 @@ static void say_unread(struct admin *a, const struct moving *m)
     if (topic)
         output_progress(
             &a->out,
-            "%lld of them only expire, after fileReservedTime, as no group reads their topic, such as %.*s. "
+            "%lld of them only expire, after fileReservedTime or their topic's own time, as no group reads their topic, such as %.*s. "
             "If nobody needs them, delete the topic",
             (long long)count, STR_ARG(*topic));
 }
