@@ -104,7 +104,7 @@ bool pop_start(struct broker_loop *bl, const struct caller *c, const struct pop_
     if (a->max_count > POP_MAX_MESSAGES)
         return refuse(no, REFUSED_INVALID_PARAMETER, "the broker[%s] pop message's num is greater than %d",
                       b->conf->brokerIP1, POP_MAX_MESSAGES);
-    if (a->max_count <= 0)
+    if (a->max_count <= 0 && !pop_only_begins(a))
         return refuse(no, REFUSED_POLLING_TIMEOUT, "no message was asked for: maxMsgNums is %d", a->max_count);
     if ((a->unless_pulled && !check_not_pulled(b, a, no)) || !begin_pop(bl, a, born, op, no) || !filter(b, a, op, no))
         return false;

@@ -64,7 +64,7 @@ bool pop_op_begin(struct pop_op *p, struct broker_loop *bl, const struct pop_arg
     p->free_at = INT64_MAX;
     p->read.bl = bl;
     queue_read_init(&p->read, &pop_read_ops);
-    p->read.max_count = p->max_count = a->max_count > 0 ? (uint32_t)a->max_count : 1;
+    p->read.max_count = p->max_count = a->max_count > 0 || pop_only_begins(a) ? (uint32_t)a->max_count : 1;
     p->read.max_bytes = (uint32_t)bl->broker->store_conf->maxTransferBytesOnMessageInMemory;
     p->invisible_ms = a->invisible_ms;
     p->expires = a->poll_ms > 0 ? born + a->poll_ms : 0;

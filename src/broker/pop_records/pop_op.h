@@ -36,6 +36,12 @@ struct pop_args {
     struct str client_id; /* for lite topics: id of the client, whose subscriptions say which lite topics to pop */
 };
 
+/* Such a pop takes no message, but gives a new group its offsets. No client sends it. */
+static inline bool pop_only_begins(const struct pop_args *a)
+{
+    return a->max_count == 0 && a->unless_pulled;
+}
+
 /* Messages that a pop has taken from one queue. */
 struct pop_found {
     enum pop_kind kind;

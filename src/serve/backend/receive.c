@@ -12,6 +12,7 @@ enum {
     NOTIFICATION_MS = 10000, /* it cannot be taken back, so it outlives its receives by this time at most */
     REVIEW_MS = 1000,
     AFTER_FAILURE_MS = 200,
+    BEGUN_MS = 2000, /* offsets can be deleted, and brokers come back */
     /* A notification may announce messages that no pop gets: they are held back, or the filter has yet to skip them. After
      * such misses there is a pause, and every other pop has some time for the filter. */
     AFTER_MISS_MS = 10,
@@ -41,6 +42,8 @@ struct watched_broker {
 
 struct receives {
     struct map watches; /* by key */
+    struct map begun;   /* "TOPIC GROUP" that all brokers have heard of */
+    int64_t begun_until_ms;
     size_t next_first;
 };
 
@@ -318,6 +321,64 @@ static void popped(struct broker_loop *bl, struct pop_op *op, const struct pop_r
         wait_or_end(r);
 }
 
+/* ---- the first offsets of a group ---- */
+
+static struct str begun_key(const struct receive_op *r)
+{
+    return arena_join(r->arena, " ", (const struct str[]){r->to.topic, r->to.group}, 2);
+}
+
+static bool has_begun(const struct receive_op *r)
+{
+    struct receives *all = &r->to.backend->receives[net_loop_id(r->to.loop)];
+    int64_t now = net_loop_now_ms(r->to.loop);
+    if (now >= all->begun_until_ms) {
+        map_free(&all->begun, NULL);
+        all->begun = (struct map){0};
+        all->begun_until_ms = now + BEGUN_MS;
+    }
+    return map_get(&all->begun, begun_key(r)) != NULL;
+}
+
+static void begin_next(struct receive_op *r);
+
+/* The pops that follow report other failures. */
+static void begun(struct broker_loop *bl, struct pop_op *op, const struct pop_result *result)
+{
+    struct receive_op *r = LIST_ENTRY(op, struct receive_op, pop);
+    if (is_stopping() || !r->to.waits(&r->to))
+        end(r, NULL);
+    else if (result && result->refusal && result->refusal->code == REFUSED_ILLEGAL_OPERATION)
+        end(r, result->refusal);
+    else
+        begin_next(r);
+}
+
+/* The first broker is left out: it gets a real pop in any case. */
+static void begin_next(struct receive_op *r)
+{
+    static const struct pop_face face = {begun, pop_is_wanted};
+    while (r->to_begin) {
+        struct str broker = r->brokers[(r->first + r->to_begin--) % r->broker_count];
+        struct pop_args args = args_of(r, 0);
+        struct refusal no;
+        if (group_is_avoided(r->to.backend, broker))
+            continue;
+        args.max_count = 0;
+        r->pop = (struct pop_op){.face = &face};
+        if (!backend_pop(r->to.backend, r->to.loop, r->to.caller, broker, &args, &r->pop, &no))
+            begun(NULL, &r->pop, &(struct pop_result){.refusal = &no});
+        return;
+    }
+    struct receives *all = &r->to.backend->receives[net_loop_id(r->to.loop)];
+    struct str key = begun_key(r);
+    if (key.len)
+        (void)map_put(&all->begun, key, all, NULL);
+    pop_next(r);
+}
+
+/* ---- a receive ---- */
+
 void backend_receive(struct receive_op *r)
 {
     struct backend *be = r->to.backend;
@@ -335,7 +396,11 @@ void backend_receive(struct receive_op *r)
     size_t *turn = &be->receives[net_loop_id(r->to.loop)].next_first;
     r->first = (size_t)(str_hash(str_make(turn, sizeof *turn)) % r->broker_count);
     ++*turn;
-    pop_next(r);
+    r->to_begin = has_begun(r) ? 0 : r->broker_count - 1;
+    if (r->to_begin)
+        begin_next(r);
+    else
+        pop_next(r);
 }
 
 /* ---- creating and freeing ---- */
@@ -355,7 +420,9 @@ void receives_close(struct receives *all)
 
 void receives_free(struct receives *all)
 {
-    for (size_t i = 0; i < NET_MAX_LOOPS; i++)
+    for (size_t i = 0; i < NET_MAX_LOOPS; i++) {
         map_free(&all[i].watches, free_watch);
+        map_free(&all[i].begun, NULL);
+    }
     free(all);
 }

@@ -1,8 +1,10 @@
 /*
  * Receives messages from all brokers of a topic, for a client that knows no routes.
  *
- *   1. It pops from one broker after the other, without waiting, until one has messages.
- *   2. If none has, it joins the receives of its loop that wait for the same messages. These share one notification at each
+ *   1. A new group begins at a broker with its first pop there, and would miss what that broker stores until then. So unless
+ *      that was done a moment ago, the brokers get a pop that takes no message.
+ *   2. It pops from one broker after the other, without waiting, until one has messages.
+ *   3. If none has, it joins the receives of its loop that wait for the same messages. These share one notification at each
  *      broker, which takes no message. After it, the first of them pops there, then the next, until a pop finds nothing.
  *
  * So a receive has one pop in flight at most, and no message is taken for a receive that has already got others.
@@ -29,7 +31,7 @@ struct receive_op {
     struct net_timer timer;
     struct watched_broker *told_by; /* the broker whose notification has led to the pop in flight */
     const struct str *brokers;
-    size_t broker_count, first, asked, failed;
+    size_t broker_count, first, to_begin, asked, failed;
     int64_t until_ms;
     struct refusal *refusal; /* of a broker that will refuse again */
 };

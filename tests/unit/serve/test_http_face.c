@@ -275,6 +275,35 @@ static void the_last_attempt_leads_to_a_dead_letter(void **state)
     assert_true(str_eqz(json_str(receive(A, "%25DLQ%25cafe", "h"), "body"), "first"));
 }
 
+static void set_young_queues(bool value)
+{
+    t.settings[A].conf.initPopOffsetByCheckMsgInMem = t.settings[B].conf.initPopOffsetByCheckMsgInMem = value;
+}
+
+/* As in queues with a history, the group begins at the last message. So the first broker that is asked has one. */
+static void a_new_group_begins_at_all_brokers(void **state)
+{
+    set_young_queues(false);
+    create("Aged", A, "1");
+    for (int server = A; server <= PROXY; server++) {
+        const char *group = TEXT("new%d&order=%s", server, server == B ? "true" : "false");
+        for (int i = 0; i < 4; i++)
+            store(i % 2, "Aged", "0", "", STR_LIT("0"));
+        const struct json *m = receive(server, "Aged", group);
+        int64_t got = 0;
+        assert_int_equal(json_get(t.json, "messages")->count, 1);
+        for (int i = 0; i < 6; i++)
+            store(i % 2, "Aged", "0", "", STR_LIT("1"));
+        for (; m; m = receive(server, "Aged", group)) {
+            got += json_i64(m, "body", -1);
+            assert_int_equal(json_i64(m, "attempt", 0), 1);
+            ask(server, 204, TEXT("DELETE /topics/Aged/messages?consumer=new%d", server), JSON, handles(m));
+        }
+        assert_int_equal(got, 6);
+    }
+    set_young_queues(true);
+}
+
 static void expect_conflict(const char *group)
 {
     for (int i = A; i <= PROXY; i++) {
@@ -475,6 +504,7 @@ int main(void)
         cmocka_unit_test(a_receive_takes_no_more_than_it_returns),
         cmocka_unit_test(each_waiting_receive_gets_one_message),
         cmocka_unit_test(the_last_attempt_leads_to_a_dead_letter),
+        cmocka_unit_test(a_new_group_begins_at_all_brokers),
         cmocka_unit_test(a_group_that_pulls_keeps_its_messages),
         cmocka_unit_test(xml_says_what_it_has_encoded),
         cmocka_unit_test(large_bodies_pass_the_workers),
