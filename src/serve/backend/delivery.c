@@ -60,11 +60,13 @@ static bool deliver_one(struct recipient *r, int32_t attempts, const struct pop_
         .lite_topic = r->lite ? msg_property(m->m.properties, STR_LIT(MSG_PROP_LITE_TOPIC)) : STR_NULL,
     };
     int32_t before = q->consumed ? q->consumed[i] : m->m.reconsume_times;
+    /* A dead letter brings the attempts of its former group along, which would keep it from each reader. */
+    bool is_unread_letter = !q->consumed && q->kind == POP_NORMAL && str_starts(r->topic, STR_LIT("%DLQ%"));
     if (!msg_tag_wanted(r->tags, m->m.properties)) {
         acknowledge_silently(r->backend, r->loop, r->caller, &receipt);
     } else if (!r->waits(r)) {
         delivery_give_back(r, &receipt);
-    } else if (before >= attempts) {
+    } else if (before >= attempts && !is_unread_letter) {
         (void)delivery_to_dead_letters(r->backend, r->workers, r->caller, &receipt,
                                        &(struct letter_report){.to.loop = r->loop});
     } else {

@@ -304,6 +304,21 @@ static void a_new_group_begins_at_all_brokers(void **state)
     set_young_queues(true);
 }
 
+/* Also by its own group, which would store it again and again. */
+static void a_dead_letter_can_be_read(void **state)
+{
+    create("%DLQ%tired", B, "1");
+    struct client *c = remoting(B);
+    assert_int_equal(client_ask(c, REQ_SEND_MESSAGE_V2, STR_LIT("letter"),
+                                (const char *const[]){"a", "PG", "b", "%DLQ%tired", "c", "TBW102", "d", "4", "e", "0",
+                                                      "f", "0", "g", "1", "h", "0", "j", "18", NULL}),
+                     RESP_SUCCESS);
+    client_free(c);
+    assert_int_equal(json_i64(receive(A, "%25DLQ%25tired", "reader"), "attempt", 0), 19);
+    assert_non_null(receive(B, "%25DLQ%25tired", "tired"));
+    assert_int_equal(stored(B, "%DLQ%tired"), 1);
+}
+
 static void expect_conflict(const char *group)
 {
     for (int i = A; i <= PROXY; i++) {
@@ -505,6 +520,7 @@ int main(void)
         cmocka_unit_test(each_waiting_receive_gets_one_message),
         cmocka_unit_test(the_last_attempt_leads_to_a_dead_letter),
         cmocka_unit_test(a_new_group_begins_at_all_brokers),
+        cmocka_unit_test(a_dead_letter_can_be_read),
         cmocka_unit_test(a_group_that_pulls_keeps_its_messages),
         cmocka_unit_test(xml_says_what_it_has_encoded),
         cmocka_unit_test(large_bodies_pass_the_workers),
