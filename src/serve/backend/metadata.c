@@ -85,6 +85,7 @@ static void free_entry(void *value)
     struct metadata_entry *f = value;
     free((void *)(uintptr_t)f->route.ptr);
     free(f->members);
+    free(f->pinned);
     free(f);
 }
 

@@ -33,6 +33,23 @@ static int take_brokers(struct cluster_metadata *m, struct topic_route *r, struc
     return f->members ? 0 : err_set(err, ENOMEM, "out of memory for a route");
 }
 
+static int take_pinned(struct cluster_metadata *m, struct arena *a, const struct topic_route *r,
+                       struct metadata_entry *f)
+{
+    struct route_queue *all;
+    size_t n;
+    if (str_blank(r->order_topic_conf))
+        return 0;
+    if (topic_route_key_queues(a, r, &all, &n, &f->err))
+        return -1;
+    if ((f->pinned = calloc(n + 1, sizeof *f->pinned)) == NULL)
+        return err_set(&f->err, ENOMEM, "out of memory for a route");
+    for (size_t i = 0; i < n; i++)
+        f->pinned[i] = (struct pinned_queue){brokers_get(metadata_brokers(m), all[i].broker_name), all[i].id};
+    f->pinned_count = n;
+    return 0;
+}
+
 static int32_t queues_of(const struct metadata_entry *f)
 {
     int32_t n = 0;
@@ -60,7 +77,7 @@ static int fetch_topic(struct cluster_metadata *m, struct rmq_client *c, struct 
     struct topic_route route;
     struct buf text = {0};
     if (rmq_route(c, topic, &route, &f->err) || take_brokers(m, &route, f, &f->err) ||
-        (m->topics && take_config(m, c, topic, &route, f, &f->err)))
+        take_pinned(m, &c->arena, &route, f) || (m->topics && take_config(m, c, topic, &route, f, &f->err)))
         return -1;
     struct jw w = jw_to(&text);
     topic_route_write(&w, &route, true);

@@ -19,6 +19,11 @@ struct broker_queues {
     bool is_of_own_cluster; /* at a broker: other clusters may share the name servers */
 };
 
+struct pinned_queue {
+    const struct known_broker *broker; /* NULL: it has been away since this server started */
+    int32_t id;
+};
+
 struct metadata_entry {
     _Atomic int64_t fresh_until_ms, renewing_until_ms, wanted_ms; /* monotonic times */
     struct err err;      /* why the data could not be fetched; code 0: it was fetched */
@@ -26,6 +31,8 @@ struct metadata_entry {
     bool is_provisional; /* a broker did not answer, or has no master yet */
     struct broker_queues *members;
     size_t member_count;
+    struct pinned_queue *pinned; /* those of the order configuration, also of brokers that are down */
+    size_t pinned_count;
 };
 
 struct cluster_metadata {

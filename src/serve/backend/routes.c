@@ -394,7 +394,13 @@ struct str metadata_writer(struct cluster_metadata *m, struct str topic, struct 
     for (size_t i = 0; f && i < f->member_count; i++)
         queues += f->members[i].writable;
     *queue_id = key.len && queues > 0 ? java_consistent_hash(java_hash(key), queues) : -1;
-    if (queues > 0 && key.len) {
+    if (queues > 0 && key.len && f->pinned_count) {
+        const struct pinned_queue *q = &f->pinned[java_consistent_hash(java_hash(key), (int32_t)f->pinned_count)];
+        *queue_id = q->id;
+        if ((b = q->broker) == NULL)
+            refuse(no, REFUSED_SERVICE_NOT_AVAILABLE,
+                   "the order configuration of topic %.*s has this key at a broker that does not run", STR_ARG(topic));
+    } else if (queues > 0 && key.len) {
         b = with_queue(f, queue_id);
     } else if (queues > 0) {
         /* Not in turn: a client that alternates between topics would send each to the same broker. */

@@ -45,7 +45,7 @@ static void start_broker(int i, const char *const *settings)
 static int start(void **state)
 {
     log_set_level(LOG_ERROR);
-    ns_start(&t.ns, NULL);
+    ns_start(&t.ns, NS_FIELDS("orderMessageEnable=true"));
     const char *namesrv = TEXT("127.0.0.1:%u", namesrv_face_port(t.ns.face));
     for (int i = A; i <= PROXY; i++)
         start_broker(i, (const char *const[]){"brokerName", i == A ? "a" : "b", "namesrvAddr", namesrv, "brokerIP1",
@@ -319,6 +319,30 @@ static void a_dead_letter_can_be_read(void **state)
     assert_int_equal(stored(B, "%DLQ%tired"), 1);
 }
 
+static void keys_stay_with_a_pinned_broker_that_is_down(void **state)
+{
+    struct ns_reply reply = {0};
+    int fd = ns_connect(&t.ns);
+    int64_t accepted = 0;
+    create("Pinned", A, "1");
+    assert_int_equal(ns_ask(fd, &reply, REQ_PUT_KV_CONFIG,
+                            NS_FIELDS("namespace", "ORDER_TOPIC_CONFIG", "key", "Pinned", "value", "b:1;down:1")),
+                     RESP_SUCCESS);
+    ns_reply_free(&reply);
+    close(fd);
+    for (int i = 0; i < 30; i++) {
+        struct client *c = connect_to(i % 3);
+        put(c, "POST /topics/Pinned/messages", JSON, TEXT("{\"body\":\"x\",\"shardingKey\":\"%d\"}", i));
+        int status = get(c);
+        assert_true(status == 201 || status == 503);
+        accepted += status == 201;
+        client_free(c);
+    }
+    assert_true(accepted > 0 && accepted < 30);
+    assert_int_equal(stored(B, "Pinned"), accepted);
+    assert_int_equal(stored(A, "Pinned"), 0);
+}
+
 static void expect_conflict(const char *group)
 {
     for (int i = A; i <= PROXY; i++) {
@@ -521,6 +545,7 @@ int main(void)
         cmocka_unit_test(the_last_attempt_leads_to_a_dead_letter),
         cmocka_unit_test(a_new_group_begins_at_all_brokers),
         cmocka_unit_test(a_dead_letter_can_be_read),
+        cmocka_unit_test(keys_stay_with_a_pinned_broker_that_is_down),
         cmocka_unit_test(a_group_that_pulls_keeps_its_messages),
         cmocka_unit_test(xml_says_what_it_has_encoded),
         cmocka_unit_test(large_bodies_pass_the_workers),
