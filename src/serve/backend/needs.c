@@ -86,6 +86,8 @@ void request_prepare(struct request_needs *n)
         metadata_fetch(be->metadata, METADATA_TOPIC, n->topic);
     if (lacks_broker(n))
         (void)metadata_find_brokers(be->metadata, &err);
+    if (lacks_broker(n) && n->topic.len) /* only the route of a mirrored topic names those of the other region */
+        metadata_fetch(be->metadata, METADATA_TOPIC, n->topic);
     if (lacks_group(n))
         (void)needs_renew(&n->who, METADATA_GROUP, n->group);
 }

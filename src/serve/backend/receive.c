@@ -4,6 +4,7 @@
 #include "base/need.h"
 #include "broker/group/consume_check.h"
 #include "broker/group/subscription_group.h"
+#include "model/mirrored.h"
 #include "serve/backend/backend_int.h"
 
 #include <stdlib.h>
@@ -76,7 +77,8 @@ static const struct str *brokers_of(const struct backend *be, struct str topic, 
     struct str *all = metadata_readers(be->metadata, topic, a, n, no);
     struct str own = be->broker ? str_from(be->conf->brokerName) : STR_NULL;
     const struct topic *t = be->broker ? topic_find(be->topics, topic) : NULL;
-    if (all && t && (atomic_load(&t->perm) & PERM_READ) && !str_among(all, *n, own))
+    bool is_standby = t && all && *n && !mirror_serves_consumers(atomic_load(&t->mirror_role));
+    if (all && t && (atomic_load(&t->perm) & PERM_READ) && !is_standby && !str_among(all, *n, own))
         all[(*n)++] = own;
     return all;
 }

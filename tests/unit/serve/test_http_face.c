@@ -343,6 +343,27 @@ static void keys_stay_with_a_pinned_broker_that_is_down(void **state)
     assert_int_equal(stored(A, "Pinned"), 0);
 }
 
+static void make_standby(int broker, const char *topic)
+{
+    struct client *c = remoting(broker);
+    assert_int_equal(ASK(c, REQ_UPDATE_AND_CREATE_TOPIC, "topic", topic, "defaultTopic", "TBW102", "readQueueNums", "1",
+                         "writeQueueNums", "1", "perm", "6", "topicFilterType", "SINGLE_TAG", "order", "false",
+                         "attributes", "+mirror.role=closed"),
+                     RESP_SUCCESS);
+    client_free(c);
+}
+
+static void a_standby_is_no_lack_of_permission(void **state)
+{
+    create("Region", B, "1");
+    assert_null(receive(A, "Region", "g"));
+    make_standby(A, "Region"); /* its route still has only the other broker, as that of a standby has */
+    assert_null(receive(A, "Region", "g"));
+    make_standby(B, "Region");
+    for (int i = A; i <= B; i++)
+        ask(i, 503, "POST /topics/Region/messages/receive?consumer=g", "", "");
+}
+
 static void expect_conflict(const char *group)
 {
     for (int i = A; i <= PROXY; i++) {
@@ -546,6 +567,7 @@ int main(void)
         cmocka_unit_test(a_new_group_begins_at_all_brokers),
         cmocka_unit_test(a_dead_letter_can_be_read),
         cmocka_unit_test(keys_stay_with_a_pinned_broker_that_is_down),
+        cmocka_unit_test(a_standby_is_no_lack_of_permission),
         cmocka_unit_test(a_group_that_pulls_keeps_its_messages),
         cmocka_unit_test(xml_says_what_it_has_encoded),
         cmocka_unit_test(large_bodies_pass_the_workers),
