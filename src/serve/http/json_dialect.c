@@ -68,6 +68,8 @@ static bool read_keys(struct json_reading *r, const struct json *j, struct str *
 
 static bool read_properties(struct json_reading *r, const struct json *j, struct http_message *m)
 {
+    if (j->kind == JSON_ARRAY && j->count == 0) /* PHP writes an empty map so */
+        return true;
     if (j->kind != JSON_OBJECT)
         return call_fail(r->call, FAILED_ARGUMENT, "properties has to be an object of strings");
     if ((m->properties = arena_alloc(&r->call->arena, (j->count + 1) * sizeof *m->properties)) == NULL)
@@ -83,7 +85,9 @@ static bool read_properties(struct json_reading *r, const struct json *j, struct
 
 static bool read_time(struct port_call *c, const struct json *j, bool is_delay, int64_t *at)
 {
-    if (j->kind != JSON_INT || j->i < 0 || !time_is_in_range(j->i) || *at)
+    /* A time in seconds would be in 1970, and the message would come at once. */
+    bool is_seconds = !is_delay && j->kind == JSON_INT && j->i >= INT64_C(1000000000) && j->i < INT64_C(10000000000);
+    if (j->kind != JSON_INT || j->i < 0 || !time_is_in_range(j->i) || is_seconds || *at)
         return call_fail(c, FAILED_ARGUMENT,
                          "a message has either delay in whole seconds, or deliverAt in ms since 1970");
     *at = is_delay && j->i ? clock_wall_ms() + (j->i < INT32_MAX ? j->i : INT32_MAX) * 1000 : j->i;

@@ -111,6 +111,10 @@ bool call_read_target(struct port_call *c)
     enum http_action action = c->route->action;
     if (action != HTTP_SEND && str_is_null(c->group))
         return call_fail(c, FAILED_ARGUMENT, "name the consumer group: ?consumer=GROUP");
+    struct str body = str_trim(c->request.body); /* libraries write "nothing" in several ways */
+    if (action == HTTP_RECEIVE && c->dialect == &json_dialect && body.len &&
+        !str_has_item(STR_LIT("{} [] null \"\""), ' ', body))
+        return call_fail(c, FAILED_ARGUMENT, "a receive has no body: its parameters belong in the URL, as in &max=16");
     if (action == HTTP_CHANGE && c->invisible_s < 0)
         return call_fail(c, FAILED_ARGUMENT, "say when the messages are delivered again: &invisible=SECONDS");
     if (c->invisible_s < 0)

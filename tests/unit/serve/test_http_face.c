@@ -471,6 +471,9 @@ static void bad_requests_and_web_pages_change_nothing(void **state)
          "transactions"},
         {400, "DELETE /topics/Bad/messages?consumer=g&trans=commit", XML, "", "transactions"},
         {400, "POST /topics/Bad/messages/receive", "", "", "consumer="},
+        {400, SEND, JSON, "{\"body\":\"x\",\"deliverAt\":1798348000}", "in ms"},
+        {400, RECEIVE, JSON, "{\"invisible\":600}", "in the URL"},
+        {200, "POST /topics/Bad/messages/receive?consumer=h", JSON, "{}", "only"},
         {400, RECEIVE "&max=17", "", "", "1 to 16"},
         {400, RECEIVE "&invisible=50000", "", "", "too large"},
         {400, RECEIVE "&waitseconds=1", "", "", "unknown parameter"},
@@ -478,7 +481,7 @@ static void bad_requests_and_web_pages_change_nothing(void **state)
         {400, "PATCH /topics/Bad/messages?consumer=g", JSON, "{\"handles\":[\"x\"]}", "invisible="},
     };
     create("Bad", B, "1");
-    send_json(B, "Bad", "{\"body\":\"only\"}");
+    send_json(B, "Bad", "{\"body\":\"only\",\"properties\":[]}");
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         ask(B, rows[i].status, rows[i].line, rows[i].headers, rows[i].body);
         expect_text(rows[i].cause);
