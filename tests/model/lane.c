@@ -159,6 +159,10 @@ void op_lane(struct clients *c)
 bool lane_all(struct clients *c)
 {
     bool any = false;
+    if (has_lane(c)) { /* messages are handed over only while the base group reads */
+        any = base_reads(c);
+        lanes_step(c->w->b->lanes);
+    }
     while (has_lane(c) && base_reads(c))
         any = true;
     return any;

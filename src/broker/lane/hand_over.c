@@ -80,9 +80,10 @@ static bool give(struct lane_rest *h, const struct msg_view *v)
     struct str topic = origin_of(h, &v->m);
     if (!h->may_copy)
         return false;
+    const struct topic *t = topic_find(b->topics, topic);
+    struct lane_habits habits = t ? lane_base_habits(l, h->base, t) : (struct lane_habits){0};
+    const struct lane_reader *base = habits.has_read ? lane_reader(l, h->base, topic) : NULL;
     pthread_mutex_lock(&l->readers_lock);
-    const struct lane_reader *base = topic_find(b->topics, topic) ? lane_reader_of(l, h->base, topic) : NULL;
-    struct lane_habits habits = base ? base->habits : (struct lane_habits){0};
     /* Pops apply their subscription to retries, pulls do not. */
     bool wanted = base == NULL || habits.pops || lane_selects(&base->filter, v);
     pthread_mutex_unlock(&l->readers_lock);
@@ -94,7 +95,7 @@ static bool give(struct lane_rest *h, const struct msg_view *v)
         return waits(h, "its base group has no push consumer or SDK that reads the topic");
     atomic_store(&h->lane->handing_over, true);
     h->bytes += v->size;
-    h->popped = habits.pops ? base->topic : h->popped;
+    h->popped = base && habits.pops ? base->topic : h->popped;
     enum pop_kind kind = !habits.pops ? POP_NORMAL : b->conf->enableRetryTopicV2 ? POP_RETRY_V2 : POP_RETRY_V1;
     return !wanted || add_copy(h, &v->m, topic, kind);
 }

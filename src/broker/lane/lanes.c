@@ -26,6 +26,7 @@ enum {
     RETURN_MS = 30000, /* in which running clients find a new master */
     FINISH_MS = 10000, /* in which members finish and commit what they have got, when their rule is changed */
     STEADY_MS = 3000,  /* members with different subscriptions must not open and close their lane all the time */
+    SILENT_MS = 3000,  /* after which a base group that is known only by its requests has left */
     RANGES_KEPT = 128, /* beyond this number, ranges that only explain are dropped */
     RANGES_MAX = 1024,
     TEXT_MAX = 2048, /* of a rule and a subscription: all ranges have to fit into one record */
@@ -68,6 +69,18 @@ struct lane_habits lane_habits(struct lanes *l, struct str group, struct str top
     struct lane_habits h = r->habits;
     pthread_mutex_unlock(&l->readers_lock);
     return h;
+}
+
+struct lane_habits lane_base_habits(struct lanes *l, struct str base, const struct topic *t)
+{
+    struct lane_reader *r = lane_reader(l, base, t->name);
+    bool connected = consumer_subscribes(l->b->consumers, base, t->name);
+    pthread_mutex_lock(&l->readers_lock);
+    r->habits.has_left |= !connected && (r->habits.is_connected || clock_mono_ms() > r->habits.until_ms + SILENT_MS);
+    struct lane_habits h = r->habits;
+    pthread_mutex_unlock(&l->readers_lock);
+    /* It will not come back to a standby, whose retries the mirror takes to the primary region. */
+    return h.has_left && mirror_serves_consumers(atomic_load(&t->mirror_role)) ? (struct lane_habits){0} : h;
 }
 
 struct lane_reader **lane_readers(struct lanes *l, struct str group, struct arena *a)
@@ -282,6 +295,8 @@ static void look_at_topic(struct lane_step *s, const struct lane *lane, struct l
     bool may = why == NULL && lane->rule.percent > 0 && t && mirror_serves_consumers(atomic_load(&t->mirror_role));
     bool has_members = may_have_members(s, lane, h),
          reads = lane->runs && h->has_read && s->now < h->until_ms + lane->idle_ms;
+    if (t) /* notes when it leaves: it may be connected again before it reads */
+        lane_base_habits(s->l, lane->base, t);
     if (closed)
         finish_closed(s, r, closed, has_members);
     if (why && reads && atomic_load(&r->why) == NULL) {

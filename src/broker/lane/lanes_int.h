@@ -14,6 +14,8 @@ enum { LANE_CONFIRM_MS = 500 };
 /* These take lanes.readers_lock. */
 struct lane_reader *lane_reader(struct lanes *l, struct str group, struct str topic);
 struct lane_habits lane_habits(struct lanes *l, struct str group, struct str topic);
+/* Returns the habits of a base group; none if it has left, since they do not tell how it will read. */
+struct lane_habits lane_base_habits(struct lanes *l, struct str base, const struct topic *t);
 /* Lists the readers of a group in the arena, up to a NULL; group null: those that stand for whole lanes. */
 struct lane_reader **lane_readers(struct lanes *l, struct str group, struct arena *a);
 

@@ -42,6 +42,7 @@ static struct lane_habits habits_of(struct broker *b, const struct lane_request 
     /* A member with a connection is known to be gone when that ends. Of others only their waiting requests tell. */
     struct lane_habits h = {clock_mono_ms() + (live || rq->wait_ms < 0 ? 0 : rq->wait_ms), .has_read = true,
                             .pops = rq->pops};
+    h.is_connected = live && consumer_subscribes(b->consumers, group, rq->topic->name);
     snprintf(retry, sizeof retry, "%%RETRY%%%.*s", STR_ARG(group));
     h.takes_retries = rq->pops || (live ? consumer_subscribes(b->consumers, group, str_from(retry))
                                         : offset_was_pulled(b->offsets, group, str_from(retry)));
@@ -76,7 +77,7 @@ static bool update(struct lane_reader *r, struct lane_habits h, const struct mes
         r->filter.subscription = f->subscription ? subscription_retain(f->subscription) : NULL;
         r->filter.data = f->data ? consumer_filter_retain(f->data) : NULL;
     }
-    return changes || !old.has_read || atomic_exchange(&r->awaits_member, false);
+    return changes || !old.has_read || old.has_left || atomic_exchange(&r->awaits_member, false);
 }
 
 struct lane_reader *lane_note(struct broker *b, const struct lane_request *rq)

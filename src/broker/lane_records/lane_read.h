@@ -15,6 +15,8 @@ struct lane_habits {
     int64_t until_ms;   /* monotonic time until which it was known to have a member */
     int64_t changed_ms; /* when its subscription has changed; 0: never */
     bool has_read, pops;
+    bool is_connected;  /* its last read came from a group with a member that has subscribed to the topic */
+    bool has_left;      /* a base group has stopped since that read, and may read in another way when it is back */
     bool takes_retries; /* it reads a retry topic, which lite pull consumers do not */
     const char *unfit;  /* what it does that lanes do not work with; NULL: nothing */
 };

@@ -285,6 +285,16 @@ static void restart(void)
     bare_open();
 }
 
+static void expect_other_lane(const char *group, int64_t offset, const char *other)
+{
+    struct arena a = {0};
+    struct delivery_facts d;
+    assert_true(
+        message_delivery(bare.b, &bare_caller, &(struct delivery_args){str_from(group), T, 0, offset}, &a, &d, &no));
+    assert_true(str_eqz(d.other_lane, other));
+    arena_free(&a);
+}
+
 /* ---- tests ---- */
 
 static void each_message_goes_to_one_group(void **state)
@@ -418,8 +428,37 @@ static void pulled_messages_reach_a_base_group_that_pops(void **state)
     send_one("unread", BLUE);
     assert_string_equal(pop_for("base", 9000), "a ");
     pass_seconds(61);
-    AWAIT(bare_count("%RETRY%base_T", 0) == 2);
-    assert_int_equal(strlen(pop_for("base", 9000)), strlen("failed unread "));
+    AWAIT(bare_count("%RETRY%blue", 0) == 1);
+    size_t length = 0;
+    AWAIT((length += strlen(pop_for("base", 9000))) >= strlen("failed unread "));
+    assert_int_equal(bare_count("%RETRY%base_T", 0), 2);
+}
+
+static void a_base_group_that_pulled_may_come_back_with_pops(void **state)
+{
+    leave_one_unread();
+    leave("base");
+    pass_seconds(61);
+    assert_true(own_trouble_lasts(bare.b, TROUBLE_LANE_WAITS));
+    AWAIT(*pop_for("base", 9000));
+    assert_string_equal(got.bodies, "b ");
+}
+
+static void a_base_group_that_popped_may_come_back_with_pulls(void **state)
+{
+    open_lane("blue", BY_BLUE);
+    pop_for("base", 9000);
+    send_one("failed", BLUE);
+    consume("blue");
+    fail_last("blue", 1);
+    send_one("unread", BLUE);
+    assert_string_equal(pop_for("base", 9000), "");
+    pass_seconds(61);
+    AWAIT(bare_count("%RETRY%blue", 0) == 1);
+    settle();
+    start_base();
+    settle();
+    assert_int_equal(strlen(handed_over()), strlen("failed unread "));
 }
 
 static void each_group_keeps_its_subscription(void **state)
@@ -652,16 +691,6 @@ static void what_cannot_work_is_refused(void **state)
     arena_free(&a);
 }
 
-static void expect_other_lane(const char *group, int64_t offset, const char *other)
-{
-    struct arena a = {0};
-    struct delivery_facts d;
-    assert_true(
-        message_delivery(bare.b, &bare_caller, &(struct delivery_args){str_from(group), T, 0, offset}, &a, &d, &no));
-    assert_true(str_eqz(d.other_lane, other));
-    arena_free(&a);
-}
-
 static struct balance balance(void)
 {
     struct balance b;
@@ -713,6 +742,19 @@ static void the_other_region_gets_no_offset_beyond_a_lane(void **state)
     assert_int_equal(mirrored_offset(), 3);
 }
 
+/* A forced switch lacks the retries of pulls. */
+static void the_other_region_keeps_what_a_stopped_base_group_has_to_get(void **state)
+{
+    atomic_store(&bare_topic("T")->mirror_role, MIRROR_HOME);
+    leave_one_unread();
+    leave("base");
+    pass_seconds(61);
+    assert_int_equal(mirrored_offset(), 1);
+    atomic_store(&bare_topic("T")->mirror_role, MIRROR_STANDBY); /* no consumer will come, so nothing waits for one */
+    settle();
+    assert_false(lane_has_messages(bare.b->lanes, STR_LIT("blue"), T));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, bare_teardown)
 
 int main(void)
@@ -726,6 +768,8 @@ int main(void)
         TEST(retries_follow_when_they_are_due),
         TEST(popped_messages_reach_a_base_group_that_pulls),
         TEST(pulled_messages_reach_a_base_group_that_pops),
+        TEST(a_base_group_that_pulled_may_come_back_with_pops),
+        TEST(a_base_group_that_popped_may_come_back_with_pulls),
         TEST(each_group_keeps_its_subscription),
         TEST(a_narrower_subscription_does_not_pass_retries),
         TEST(a_group_that_becomes_a_lane_has_its_backlog_recorded),
@@ -741,6 +785,7 @@ int main(void)
         TEST(what_cannot_work_is_refused),
         TEST(the_tools_tell_who_has_a_message),
         TEST(the_other_region_gets_no_offset_beyond_a_lane),
+        TEST(the_other_region_keeps_what_a_stopped_base_group_has_to_get),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
