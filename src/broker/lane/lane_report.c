@@ -33,7 +33,7 @@ void lane_explain(struct broker *b, struct str group, const struct msg_view *v, 
         out->lane_base = base;
     else if (base.len)
         out->other_lane = r ? arena_str(a, r->lane) : base;
-    else if (r && (!r->passed || offset < out->committed))
+    else if (r && (lane_range_is_withheld(b->lanes, r) || offset < out->committed))
         out->other_lane = arena_str(a, r->lane);
     pthread_rwlock_unlock(&b->lanes->ranges_lock);
     bool is_copy = msg_property(v->m.properties, STR_LIT(MIRROR_PROPERTY)).len;

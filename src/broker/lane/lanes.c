@@ -416,7 +416,7 @@ static void drop_old(struct lane_step *s)
     size_t kept = 0;
     for (size_t i = 0; i < s->count; i++) {
         struct lane_range r = s->ranges[i];
-        if (r.finished && !r.passed && base_has_passed(s, &r))
+        if (r.finished && !r.passed && (!lane_range_is_withheld(s->l, &r) || base_has_passed(s, &r)))
             s->changed = r.passed = true;
         bool old = r.to < store_log_begin(s->b->store) || s->count - (i - kept) > RANGES_KEPT;
         if (r.finished && r.passed && old && !is_needed_for_retries(s, i))

@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "broker/broker_int.h"
+#include "store/deletion.h"
 
 /* ---- the record ---- */
 
@@ -162,6 +163,11 @@ const struct lane_range *lane_of_message(const struct lane_ranges *all, struct s
             first = r;
     }
     return first;
+}
+
+bool lane_range_is_withheld(const struct lanes *l, const struct lane_range *r)
+{
+    return !r->passed && store_group_deleted_at(l->b->store, r->base) <= r->to;
 }
 
 bool lane_has_messages(struct lanes *l, struct str lane, struct str topic)

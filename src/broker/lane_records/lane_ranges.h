@@ -72,6 +72,9 @@ static inline bool lane_range_is_of(const struct lane_range *r, struct str lane,
 {
     return str_eq(r->lane, lane) && str_eq(r->topic, topic);
 }
+/* Returns whether the base group leaves the range's messages to the lane. One that was created again has not got what the
+ * lane has left. */
+bool lane_range_is_withheld(const struct lanes *l, const struct lane_range *r);
 /* Returns whether the lane may have messages of the topic from its offsets on. Takes the lock itself. */
 bool lane_has_messages(struct lanes *l, struct str lane, struct str topic);
 

@@ -130,7 +130,7 @@ static enum filter_verdict judge(const struct lane_filter *f, enum filter_verdic
         return FILTER_NEED_RECORD;
     const struct lane_range *r = lane_of_message(all, own->base, v);
     if (!f->is_lane)
-        return r && !r->passed ? FILTER_NO : wanted;
+        return r && lane_range_is_withheld(f->l, r) ? FILTER_NO : wanted;
     if (r == NULL || !str_eq(r->lane, group))
         return FILTER_NO;
     if (handing_over && r->to != LANE_OPEN)

@@ -627,6 +627,19 @@ static void a_deleted_lane_gives_all_back(void **state)
     assert_string_equal(consume("base"), "d ");
 }
 
+static void a_base_group_that_is_created_again_gets_all(void **state)
+{
+    open_lane("blue", BY_BLUE);
+    send_one("b", BLUE);
+    assert_true(remove_group("blue"));
+    assert_true(remove_group("base"));
+    settle();
+    set("base", "");
+    join("base", MODEL_CLUSTERING, "%RETRY%base");
+    assert_string_equal(pull_from("base", "T", 0, "*"), "b ");
+    expect_other_lane("base", 0, "");
+}
+
 static void a_topic_may_be_created_again(void **state)
 {
     leave_one_unread();
@@ -780,6 +793,7 @@ int main(void)
         TEST(without_the_record_the_base_group_gets_all_in_doubt),
         TEST(without_any_record_the_base_group_gets_all_in_doubt),
         TEST(a_deleted_lane_gives_all_back),
+        TEST(a_base_group_that_is_created_again_gets_all),
         TEST(a_topic_may_be_created_again),
         TEST(a_base_group_that_reads_no_retries_gets_all),
         TEST(what_cannot_work_is_refused),
