@@ -132,9 +132,8 @@ static bool hand_over_queue(struct lane_rest *h, struct cq *q)
     struct broker *b = h->l->b;
     struct str lane = h->lane->group, topic = cq_topic(q);
     int64_t deleted = store_deleted_at(b->store, topic), end = cq_next(q);
-    int64_t at = offset_query(b->offsets, lane, topic, cq_id(q));
     enum rest_step step = STEP_MORE;
-    for (at = at < 0 ? cq_min(q) : at; step == STEP_MORE && at < end;) {
+    for (int64_t at = lane_offset(b, lane, q); step == STEP_MORE && at < end;) {
         h->bytes = 0;
         for (int n = 0; step == STEP_MORE && at < end && n < BATCH_MAX && h->bytes < BATCH_BYTES; n++)
             step = take_message(h, q, &at);

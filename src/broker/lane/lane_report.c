@@ -72,7 +72,7 @@ static int64_t count_queued(struct broker *b, struct str lane, struct str retry_
 {
     int64_t n = 0;
     for (struct cq **q = lane_queues(b, retry_topic, a); *q; q++) {
-        int64_t at = offset_query(b->offsets, lane, retry_topic, cq_id(*q)), min = cq_min(*q), end = cq_next(*q);
+        int64_t at = lane_offset(b, lane, *q), min = cq_min(*q), end = cq_next(*q);
         n += at > end ? 0 : end - (at > min ? at : min);
     }
     return n;

@@ -114,6 +114,24 @@ struct cq **lane_queues(struct broker *b, struct str topic, struct arena *a)
     return all;
 }
 
+/* The offsets of a lane are deleted only when it has nothing left (lane_delete), but its retry topics may stay. */
+int64_t lane_offset(struct broker *b, struct str lane, struct cq *q)
+{
+    int64_t at = offset_query(b->offsets, lane, cq_topic(q), cq_id(q));
+    if (at >= 0)
+        return at;
+    int64_t deleted = lane_divides(cq_topic(q)) ? -1 : store_group_deleted_at(b->store, lane);
+    at = cq_min(q);
+    for (int64_t end = cq_next(q); deleted >= 0 && at < end;) {
+        int64_t middle = at + (end - at) / 2, place = store_place_of(b->store, q, middle);
+        if (place >= 0 && place < deleted)
+            at = middle + 1;
+        else
+            end = middle;
+    }
+    return at;
+}
+
 struct str lane_retry_topic(struct arena *a, struct str group, struct str topic, int kind)
 {
     static const char *const joints[] = {[POP_NORMAL] = "", [POP_RETRY_V1] = "_", [POP_RETRY_V2] = "+"};

@@ -24,6 +24,8 @@ bool lane_take_note(struct lanes *l, struct str group);
 
 /* Lists the queues of a topic in the arena, up to a NULL. */
 struct cq **lane_queues(struct broker *b, struct str topic, struct arena *a);
+/* Returns where a lane continues in a queue: at its offset, else behind what it had finished when that was deleted. */
+int64_t lane_offset(struct broker *b, struct str lane, struct cq *q);
 /* Returns the name of a group's retry topic for pops of `topic`; with kind POP_NORMAL, for its pulls. */
 struct str lane_retry_topic(struct arena *a, struct str group, struct str topic, int kind);
 

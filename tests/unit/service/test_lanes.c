@@ -627,6 +627,25 @@ static void a_deleted_lane_gives_all_back(void **state)
     assert_string_equal(consume("base"), "d ");
 }
 
+static void deleting_a_lane_repeats_none_of_its_retries(void **state)
+{
+    leave_one_unread();
+    consume("blue");
+    fail_last("blue", 1);
+    pass_seconds(2);
+    AWAIT(bare_count("%RETRY%blue", 0) == 1);
+    assert_string_equal(consume_tags("blue", "%RETRY%blue", "*"), "b ");
+    assert_true(remove_group("blue"));
+    assert_int_equal(offset_query(bare.b->offsets, STR_LIT("blue"), STR_LIT("%RETRY%blue"), 0), -1);
+    assert_true(lane_is_empty(bare.b, STR_LIT("blue")));
+    settle();
+    assert_string_equal(handed_over(), "");
+    bare_put(bare_topic("%RETRY%blue"), "late", ""); /* a client whose request to send it back was refused */
+    settle();
+    assert_string_equal(handed_over(), "late ");
+    assert_true(remove_topic("%RETRY%blue"));
+}
+
 static void a_base_group_that_is_created_again_gets_all(void **state)
 {
     open_lane("blue", BY_BLUE);
@@ -793,6 +812,7 @@ int main(void)
         TEST(without_the_record_the_base_group_gets_all_in_doubt),
         TEST(without_any_record_the_base_group_gets_all_in_doubt),
         TEST(a_deleted_lane_gives_all_back),
+        TEST(deleting_a_lane_repeats_none_of_its_retries),
         TEST(a_base_group_that_is_created_again_gets_all),
         TEST(a_topic_may_be_created_again),
         TEST(a_base_group_that_reads_no_retries_gets_all),
