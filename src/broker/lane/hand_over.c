@@ -88,11 +88,14 @@ static bool give(struct lane_rest *h, const struct msg_view *v)
     bool wanted = base == NULL || habits.pops || lane_selects(&base->filter, v);
     pthread_mutex_unlock(&l->readers_lock);
     /* The retries of pulls are of any topic, even of one that this broker lacks, and must not hold up each other. */
-    if (!habits.has_read && !lane_divides(pop_normal_topic(v->m.topic, h->lane->group)))
+    bool of_pulls = !lane_divides(pop_normal_topic(v->m.topic, h->lane->group));
+    if (!habits.has_read && of_pulls)
         habits.takes_retries =
             consumer_subscribes(b->consumers, h->base, lane_retry_topic(&h->arena, h->base, topic, POP_NORMAL));
     if (!habits.takes_retries)
         return waits(h, "its base group has no push consumer or SDK that reads the topic");
+    if (str_eq(h->lane->group, h->base) && habits.pops != of_pulls) /* it is where it belongs */
+        return false;
     atomic_store(&h->lane->handing_over, true);
     h->bytes += v->size;
     h->popped = base && habits.pops ? base->topic : h->popped;
@@ -147,7 +150,8 @@ static bool hand_over_queue(struct lane_rest *h, struct cq *q)
         if (!progress_await(b, put.end, LANE_CONFIRM_MS) || store_deleted_at(b->store, topic) != deleted)
             return false;
         /* A master that knows no lanes may have made it an ordinary group, which still has to get these messages. */
-        if (group_is_lane(b->groups, lane) && at > offset_query(b->offsets, lane, topic, cq_id(q)))
+        if ((group_is_lane(b->groups, lane) || str_eq(lane, h->base)) &&
+            at > offset_query(b->offsets, lane, topic, cq_id(q)))
             offset_commit(b->offsets, lane, topic, cq_id(q), at);
         if (repeater_stopping(&h->l->repeater))
             return false;

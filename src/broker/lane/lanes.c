@@ -313,8 +313,6 @@ static void look_at_topic(struct lane_step *s, const struct lane *lane, struct l
     bool may = why == NULL && lane->rule.percent > 0 && t && mirror_serves_consumers(atomic_load(&t->mirror_role));
     bool has_members = may_have_members(s, lane, h),
          reads = lane->runs && h->has_read && s->now < h->until_ms + lane->idle_ms;
-    if (t) /* notes when it leaves: it may be connected again before it reads */
-        lane_base_habits(s->l, lane->base, t);
     if (closed)
         finish_closed(s, r, closed, has_members);
     if (why && reads && atomic_load(&r->why) == NULL) {
@@ -376,6 +374,22 @@ static void look_at_retries(struct lane_step *s, const struct lane *lane, struct
                                   atomic_load(&r->why));
 }
 
+/* A base group that changes between pulls and pops no longer reads the retry topic with what it was given last.
+ * This also notes when it leaves, since it may be connected again before it reads. */
+static void look_at_base(struct lane_step *s, struct str base, struct str topic)
+{
+    const struct topic *t = topic_find(s->b->topics, topic);
+    const struct lane_habits h = t ? lane_base_habits(s->l, base, t) : (struct lane_habits){0};
+    if (!h.takes_retries || h.has_left)
+        return;
+    for (int kind = POP_NORMAL; kind <= POP_RETRY_V2; kind++) {
+        struct str former = lane_retry_topic(&s->arena, base, topic, kind);
+        if (h.pops == (kind == POP_NORMAL) && offset_exists(s->b->offsets, base, former) &&
+            !consumer_subscribes(s->b->consumers, base, former))
+            lane_hand_over_retries(s->l, lane_reader(s->l, base, topic), base, former);
+    }
+}
+
 static void look_at_lane(struct lane_step *s, const struct lane_reader *whole)
 {
     struct lane lane = lane_of(s, whole);
@@ -395,6 +409,8 @@ static void look_at_lane(struct lane_step *s, const struct lane_reader *whole)
         bool reads_retries = !atomic_exchange(&(*r)->refuses_retries, false) && may_have_members(s, &lane, &h);
         atomic_store(&(*r)->handing_over, false);
         atomic_store(&(*r)->why, NULL);
+        if (divided)
+            look_at_base(s, lane.base, (*r)->topic);
         if (divided && was_open_without_record(s, *r))
             assume_range(s, &lane, *r);
         else if (divided)

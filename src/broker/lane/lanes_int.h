@@ -33,7 +33,7 @@ struct str lane_retry_topic(struct arena *a, struct str group, struct str topic,
 /* Gives the base group the messages of the lane's closed ranges, which end at log offset `until`. may_copy false: only finds
  * out whether there are any. */
 bool lane_hand_over(struct lanes *l, struct lane_reader *lane, struct str base, int64_t until, bool may_copy);
-/* Gives the base group what one of the lane's retry topics has. */
+/* Gives the base group what one of the lane's retry topics has. `lane` may be the base group itself. */
 bool lane_hand_over_retries(struct lanes *l, struct lane_reader *lane, struct str base, struct str retry_topic);
 
 /* lane_report.c: returns whether a lane has nothing that its base group may still have to get. */

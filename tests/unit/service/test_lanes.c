@@ -461,6 +461,24 @@ static void a_base_group_that_popped_may_come_back_with_pulls(void **state)
     assert_int_equal(strlen(handed_over()), strlen("failed unread "));
 }
 
+static void what_was_handed_over_follows_a_change_between_pulls_and_pops(void **state)
+{
+    leave_one_unread();
+    pass_seconds(61);
+    assert_int_equal(bare_count("%RETRY%base", 0), 1);
+    leave("base");
+    AWAIT(*pop_for("base", 20));
+    assert_string_equal(got.bodies, "b ");
+    pass_seconds(22);
+    AWAIT(bare_count("%RETRY%base_T", 0) == 2);
+    start_base();
+    settle();
+    assert_string_equal(handed_over(), "b ");
+    assert_string_equal(got.retry_topic, "T");
+    assert_int_equal(bare_count("%RETRY%base", 0), 2);
+    assert_string_equal(pop_for("base", 9000), "");
+}
+
 static void each_group_keeps_its_subscription(void **state)
 {
     set("blue", BY_BLUE);
@@ -802,6 +820,7 @@ int main(void)
         TEST(pulled_messages_reach_a_base_group_that_pops),
         TEST(a_base_group_that_pulled_may_come_back_with_pops),
         TEST(a_base_group_that_popped_may_come_back_with_pulls),
+        TEST(what_was_handed_over_follows_a_change_between_pulls_and_pops),
         TEST(each_group_keeps_its_subscription),
         TEST(a_narrower_subscription_does_not_pass_retries),
         TEST(a_group_that_becomes_a_lane_has_its_backlog_recorded),
