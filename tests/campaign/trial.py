@@ -105,7 +105,7 @@ class Trial:
         if protocol == "libcrocket":
             from harness.protocols.libcrocket import Libcrocket  # loads the library, which only this process needs
 
-            return Libcrocket(self.cluster.name_servers)
+            return Libcrocket(self.cluster.name_servers, kind.in_order)
         if protocol in kinds.GRPC:
             return Grpc(self.cluster.name_servers, PROXY_GRPC if protocol == "grpc-proxy" else None)
         return Remoting(PROXY_REMOTING if protocol == "remoting-proxy" else self.cluster.name_servers)

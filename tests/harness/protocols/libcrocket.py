@@ -39,7 +39,8 @@ def acknowledged(message):
 
 
 class Libcrocket:
-    def __init__(self, name_servers):
+    def __init__(self, name_servers, in_order=False):
+        self.in_order = in_order
         self.settings = dict(namesrvAddr=name_servers)
         self.producers, self.consumers = {}, {}
         self.commits = lambda body: None  # not known yet
@@ -90,6 +91,6 @@ class Libcrocket:
     @refusing
     def consume(self, topic, group, most=32):
         if group not in self.consumers:
-            self.consumers[group] = crocket.Consumer(group, topic, consumeFromWhere="CONSUME_FROM_FIRST_OFFSET", **self.settings)
+            self.consumers[group] = crocket.Consumer(group, topic, consumeFromWhere="CONSUME_FROM_FIRST_OFFSET", orderly=self.in_order, **self.settings)
         got = self.consumers[group].poll(most, timeout=0.05)
         return [Message(topic, message.body.decode(), int(message.stored.timestamp() * 1000)) for message in got]
