@@ -364,6 +364,20 @@ static void a_standby_is_no_lack_of_permission(void **state)
         ask(i, 503, "POST /topics/Region/messages/receive?consumer=g", "", "");
 }
 
+/* Their topic is created with the first of them, so no group can begin before it. */
+static void a_new_group_gets_all_dead_letters(void **state)
+{
+    set_young_queues(false);
+    create("%DLQ%gone", B, "1");
+    for (int i = 0; i < 3; i++)
+        store(B, "%DLQ%gone", "0", "", STR_LIT("letter"));
+    for (int server = A; server <= PROXY; server++) {
+        assert_non_null(receive(server, "%25DLQ%25gone", TEXT("late%d&max=16", server)));
+        assert_int_equal(json_get(t.json, "messages")->count, 3);
+    }
+    set_young_queues(true);
+}
+
 static void expect_conflict(const char *group)
 {
     for (int i = A; i <= PROXY; i++) {
@@ -569,6 +583,7 @@ int main(void)
         cmocka_unit_test(the_last_attempt_leads_to_a_dead_letter),
         cmocka_unit_test(a_new_group_begins_at_all_brokers),
         cmocka_unit_test(a_dead_letter_can_be_read),
+        cmocka_unit_test(a_new_group_gets_all_dead_letters),
         cmocka_unit_test(keys_stay_with_a_pinned_broker_that_is_down),
         cmocka_unit_test(a_standby_is_no_lack_of_permission),
         cmocka_unit_test(a_group_that_pulls_keeps_its_messages),
