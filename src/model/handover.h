@@ -8,6 +8,9 @@
 /* Time for which a group may have only retired members. Then they get messages again. */
 enum { HANDOVER_ALL_RETIRED_MS = 30000 };
 
+/* The end of the one obstacle that passes by itself, with a failover. */
+#define HANDOVER_NO_MASTER "does not respond as a master"
+
 enum handover_phase { HANDOVER_STEADY, HANDOVER_DRAINING, HANDOVER_SETTLING, HANDOVER_PHASES };
 
 struct handover_member {

@@ -38,8 +38,21 @@ static int ask_all(struct admin *a, struct states *s, struct err *err)
         if (rmq_handover(&a->client, s->brokers.items[i].address, group, &a->client.arena, &s->of[i], err))
             return -1;
         if (s->of[i].obstacle.len)
-            return err_set(err, ENOTSUP, "group %.*s has no calm hand-over: %.*s", STR_ARG(group),
-                           STR_ARG(s->of[i].obstacle));
+            return err_set(err, str_ends(s->of[i].obstacle, STR_LIT(HANDOVER_NO_MASTER)) ? EAGAIN : ENOTSUP,
+                           "group %.*s has no calm hand-over: %.*s", STR_ARG(group), STR_ARG(s->of[i].obstacle));
+    }
+    return 0;
+}
+
+/* Waits for a failover: a preStop hook has only one attempt. */
+static int ask_all_until(struct admin *a, struct states *s, int64_t until_ms, struct err *err)
+{
+    while (ask_all(a, s, err)) {
+        if (err->code == ENOTSUP || err->code == RESP_TOPIC_NOT_EXIST || err->code == RESP_NO_PERMISSION ||
+            clock_mono_ms() >= until_ms)
+            return -1;
+        thread_sleep_ms(LOOK_MS);
+        rmq_forget(&a->client);
     }
     return 0;
 }
@@ -124,14 +137,16 @@ static int wait_for(struct admin *a, const struct chosen *c, int64_t until_ms, s
 
 static int retire(struct admin *a, struct err *err)
 {
-    struct str group = admin_text(a, "consumerGroup"), name = admin_text(a, "clientId");
     bool undo = args_has(&a->args, "undo");
     int32_t seconds = TIMEOUT_S;
-    int64_t began = clock_mono_ms();
     struct arena kept = {0};
     struct states s;
-    if (admin_i32(a, "timeout", 1, 86400, &seconds, err) || ask_all(a, &s, err))
+    if (admin_i32(a, "timeout", 1, 86400, &seconds, err))
         return -1;
+    int64_t until_ms = clock_mono_ms() + seconds * INT64_C(1000);
+    if (ask_all_until(a, &s, until_ms, err))
+        return -1;
+    struct str group = admin_text(a, "consumerGroup"), name = admin_text(a, "clientId");
     const struct chosen *all = choose(&s, name, &kept);
     int rc = all ? 0
                  : err_set(err, ENOENT,
@@ -144,7 +159,7 @@ static int retire(struct admin *a, struct err *err)
                 rc = rmq_retire(&a->client, s.brokers.items[b].address, group, c->id, undo, err);
     for (const struct chosen *c = all; c && rc == 0 && !args_has(&a->args, "dry-run"); c = c->next)
         rc = undo ? output_line(&a->out, "consumer %.*s is not retired any more", STR_ARG(c->id))
-                  : wait_for(a, c, began + seconds * INT64_C(1000), err);
+                  : wait_for(a, c, until_ms, err);
     arena_free(&kept);
     return rc;
 }

@@ -156,7 +156,7 @@ static struct others judge(struct handover *h, const struct reply *replies, size
     if (older)
         snprintf(h->obstacle, sizeof h->obstacle, "broker %.*s is Java's or an older release", STR_ARG(older->broker));
     else if (silent && now - h->silent_ms >= SILENT_MS)
-        snprintf(h->obstacle, sizeof h->obstacle, "broker %.*s does not respond as a master", STR_ARG(silent->broker));
+        snprintf(h->obstacle, sizeof h->obstacle, "broker %.*s " HANDOVER_NO_MASTER, STR_ARG(silent->broker));
     else if ((h->is_hearsay = hindered != NULL))
         snprintf(h->obstacle, sizeof h->obstacle, "%.*s", STR_ARG(hindered->state.obstacle));
     return o;
