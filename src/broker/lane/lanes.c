@@ -376,17 +376,23 @@ static void look_at_retries(struct lane_step *s, const struct lane *lane, struct
 
 /* A base group that changes between pulls and pops no longer reads the retry topic with what it was given last.
  * This also notes when it leaves, since it may be connected again before it reads. */
-static void look_at_base(struct lane_step *s, struct str base, struct str topic)
+static void look_at_base(struct lane_step *s, const struct lane *lane, struct str topic)
 {
+    struct str base = lane->base;
     const struct topic *t = topic_find(s->b->topics, topic);
     const struct lane_habits h = t ? lane_base_habits(s->l, base, t) : (struct lane_habits){0};
     if (!h.takes_retries || h.has_left)
         return;
     for (int kind = POP_NORMAL; kind <= POP_RETRY_V2; kind++) {
         struct str former = lane_retry_topic(&s->arena, base, topic, kind);
-        if (h.pops == (kind == POP_NORMAL) && offset_exists(s->b->offsets, base, former) &&
-            !consumer_subscribes(s->b->consumers, base, former))
-            lane_hand_over_retries(s->l, lane_reader(s->l, base, topic), base, former);
+        if (h.pops != (kind == POP_NORMAL) || !offset_exists(s->b->offsets, base, former) ||
+            consumer_subscribes(s->b->consumers, base, former))
+            continue;
+        struct lane_reader *r = lane_reader(s->l, base, topic);
+        lane_hand_over_retries(s->l, r, base, former);
+        const char *why = atomic_exchange(&r->why, NULL);
+        if (why)
+            s->waiting = arena_printf(&s->arena, "%.*s, topic %.*s: %s", STR_ARG(lane->name), STR_ARG(former), why);
     }
 }
 
@@ -410,7 +416,7 @@ static void look_at_lane(struct lane_step *s, const struct lane_reader *whole)
         atomic_store(&(*r)->handing_over, false);
         atomic_store(&(*r)->why, NULL);
         if (divided)
-            look_at_base(s, lane.base, (*r)->topic);
+            look_at_base(s, &lane, (*r)->topic);
         if (divided && was_open_without_record(s, *r))
             assume_range(s, &lane, *r);
         else if (divided)

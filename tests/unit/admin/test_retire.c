@@ -1,8 +1,9 @@
 /* retireConsumer waits for a failover, but not for what only an operator can change. */
 #include "unit/admin/run_admin.h"
 
-#define MEMBER(flags) "{'obstacle':'','members':[{'clientId':'c','clientAddr':'192.0.2.1:1','connected':true," flags "}]}"
-#define NO_MASTER     REQ_GET_HANDOVER, .response = RESP_SERVICE_NOT_AVAILABLE, .remark = "it is not the master"
+#define MEMBER(flags)                                                                                                  \
+    "{'obstacle':'','members':[{'clientId':'c','clientAddr':'192.0.2.1:1','connected':true," flags "}]}"
+#define NO_MASTER REQ_GET_HANDOVER, .response = RESP_SERVICE_NOT_AVAILABLE, .remark = "it is not the master"
 
 static void it_waits_for_a_failover(void **state)
 {

@@ -479,6 +479,22 @@ static void what_was_handed_over_follows_a_change_between_pulls_and_pops(void **
     assert_string_equal(pop_for("base", 9000), "");
 }
 
+static void doctor_tells_when_a_retry_of_another_topic_holds_that_up(void **state)
+{
+    leave_one_unread();
+    bare_put(bare_topic("%RETRY%base"), "other", "RETRY_TOPIC\1U\2");
+    pass_seconds(61);
+    assert_int_equal(bare_count("%RETRY%base", 0), 2);
+    leave("base");
+    pop_for("base", 9000);
+    settle();
+    assert_true(own_trouble_lasts(bare.b, TROUBLE_LANE_WAITS));
+    start_base();
+    settle();
+    assert_false(own_trouble_lasts(bare.b, TROUBLE_LANE_WAITS));
+    assert_string_equal(handed_over(), "other b ");
+}
+
 static void each_group_keeps_its_subscription(void **state)
 {
     set("blue", BY_BLUE);
@@ -821,6 +837,7 @@ int main(void)
         TEST(a_base_group_that_pulled_may_come_back_with_pops),
         TEST(a_base_group_that_popped_may_come_back_with_pulls),
         TEST(what_was_handed_over_follows_a_change_between_pulls_and_pops),
+        TEST(doctor_tells_when_a_retry_of_another_topic_holds_that_up),
         TEST(each_group_keeps_its_subscription),
         TEST(a_narrower_subscription_does_not_pass_retries),
         TEST(a_group_that_becomes_a_lane_has_its_backlog_recorded),
