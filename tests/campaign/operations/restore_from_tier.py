@@ -14,6 +14,8 @@ class Row(expiry_with_tier.Row):
     has_traffic = False
 
     def run(self, trial):
+        for name in trial.remoting().masters():  # a broker that has never saved a message restores no groups
+            trial.cluster.tool("admin", "sendMsgStatus", "-b", name, "-c", "1")
         time.sleep(4)  # the last seconds are not saved
         stop_all(trial, crash=True)
         for machine in trial.servers():
