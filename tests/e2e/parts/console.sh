@@ -153,6 +153,8 @@ console_downloads() {
 # Retention, purge, rate, hand-over and lanes.
 console_controls() {
     local name pid pids=
+    # A purge is not complete while a broker is missing, such as the one that console_scales has stopped.
+    step 'console: stopped brokers are forgotten' "$CROCKET" admin cleanGoneBrokers -n "127.0.0.1:$NAMESRV_PORT"
     CONSOLE_SENDS='{"name":"kept","queues":2}' console_says 'makes a topic for its controls' /api/topic/create '"name":"kept"'
     CONSOLE_SENDS='{"name":"kept","attributes":{"expire.after":"60"},"preview":true}' console_says 'tells what a retention would do' /api/topic/change \
         '"what":"expire.after","to":"60"'
