@@ -52,7 +52,7 @@ static bool read_base64(struct json_reading *r, const struct json *j, struct str
 static bool read_keys(struct json_reading *r, const struct json *j, struct str *out)
 {
     struct buf all = {0};
-    struct str key;
+    struct str key = STR_NULL;
     if (j->kind != JSON_ARRAY)
         return call_fail(r->call, FAILED_ARGUMENT, "keys has to be an array of strings");
     JSON_EACH(one, j) {
