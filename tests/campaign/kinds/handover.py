@@ -22,12 +22,9 @@ class Case(Kind):
         super().__init__(*arguments)
         self.second, self.third = (Remoting(";".join(self.client.name_servers)) for _ in range(2))
 
-    def is_older(self):
-        return any(machine.crocket == self.trial.options.older for machine in self.trial.servers())
-
     def create_group(self):
         """On all masters: the proxy passes each heartbeat to all of them."""
-        self.is_set = not self.is_older()
+        self.is_set = not self.has_older()
         attributes = {"+handover": "calm", "+handover.limit": "8"} if self.is_set else {}
         for address in self.admin.masters().values():
             self.admin.ask(address, CREATE_GROUP, {}, json.dumps(dict(groupName=self.group, attributes=attributes)).encode())
@@ -86,7 +83,7 @@ class Case(Kind):
         return super().delivered() if all(self.client.id in found for found in self.lists()) else ()
 
     def is_settled(self):
-        if self.must_retire and not self.is_older() and super().is_settled():
+        if self.must_retire and not self.has_older() and super().is_settled():
             self.must_retire = False
             try:
                 if not self.is_set:

@@ -60,17 +60,14 @@ class Case(Kind):
             assert not self.ledger.deliveries, f"the base group gets {sorted(self.ledger.deliveries)} of an open lane"
         super().begin()
 
-    def runs_older(self):
-        return any(machine.crocket == self.trial.options.older for machine in self.trial.servers())
-
     def excuse(self, operation):
-        self.has_messages &= not self.runs_older()
+        self.has_messages &= not self.has_older()
 
     def delivered(self):
         if self.protocol in REMOTING:
             self.client.join(self.topic, self.group)
             yield from self.client.retries(self.topic, self.group)
         yield from super().delivered()
-        if self.has_lane and self.runs_older():  # there it is an ordinary group, which keeps its messages
+        if self.has_lane and self.has_older():  # there it is an ordinary group, which keeps its messages
             yield from self.member.retries(self.topic, self.lane)
             yield from self.member.receive(self.topic, self.lane, INVISIBLE_S)

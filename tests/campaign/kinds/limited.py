@@ -16,9 +16,6 @@ class Case(Kind):
     is_limited = False  # the previous release refuses the attributes, so after an upgrade they are set
     first_s = None  # when the first message came
 
-    def has_older(self):
-        return any(machine.crocket == self.trial.options.older for machine in self.trial.servers())
-
     def set_group(self, addresses):
         self.is_limited = not self.has_older()
         attributes = {f"+{name}": value for name, value in LIMITS.items() if self.is_limited}
