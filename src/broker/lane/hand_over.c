@@ -21,6 +21,7 @@ struct lane_rest {
     struct str base;
     int64_t until; /* log offset; LANE_OPEN: a retry topic, all of whose messages are the lane's */
     bool may_copy;
+    int64_t next_to_go; /* in a retry queue of pulls: offset of a message that can go, behind some that have to wait */
     struct put_batch *batch;
     size_t bytes;
     struct str popped; /* a topic of the batch that the base group pops */
@@ -41,27 +42,33 @@ static struct str origin_of(const struct lane_rest *h, const struct msg *m)
     return lane_divides(popped) ? popped : msg_property(m->properties, STR_LIT(MSG_PROP_RETRY_TOPIC));
 }
 
-static bool add_copy(struct lane_rest *h, const struct msg *m, struct str topic, enum pop_kind kind)
+/* Returns NULL if the retry topic cannot be created. */
+static struct cq *retry_queue_of_base(struct lane_rest *h, struct str topic, enum pop_kind kind)
 {
-    static const struct str dropped[] = {STR_LIT(MSG_PROP_RETRY_TOPIC), STR_LIT(MSG_PROP_DELAY),
-                                         STR_LIT(MSG_PROP_MULTI_DISPATCH), STR_LIT(MSG_PROP_MULTI_OFFSET)};
     struct broker *b = h->l->b;
     struct err err;
     struct str name = lane_retry_topic(&h->arena, h->base, topic, kind);
     struct topic *t = topic_ensure(b->topics, name, 1, PERM_READ | PERM_WRITE, 0, &err);
-    struct store_msg put = {*m, t ? topic_queue(b->topics, t, 0) : NULL, msg_tags_code(m->properties),
-                            .accepted = true};
-    if (put.queue == NULL)
-        return waits(h, "the retry topic of its base group cannot be created");
-    if (offset_query(b->offsets, h->base, name, 0) < 0)
-        offset_commit(b->offsets, h->base, name, 0, cq_min(put.queue));
+    struct cq *q = t ? topic_queue(b->topics, t, 0) : NULL;
+    if (q && offset_query(b->offsets, h->base, name, 0) < 0)
+        offset_commit(b->offsets, h->base, name, 0, cq_min(q));
+    return q;
+}
+
+/* origin: the topic that a retry of pulls names; may be empty. */
+static bool add_copy(struct lane_rest *h, const struct msg *m, struct str origin, struct cq *to)
+{
+    static const struct str dropped[] = {STR_LIT(MSG_PROP_RETRY_TOPIC), STR_LIT(MSG_PROP_DELAY),
+                                         STR_LIT(MSG_PROP_MULTI_DISPATCH), STR_LIT(MSG_PROP_MULTI_OFFSET)};
+    struct broker *b = h->l->b;
+    struct store_msg put = {*m, to, msg_tags_code(m->properties), .accepted = true};
     buf_clear(&h->properties);
     msg_properties_without(&h->properties, m->properties, dropped, sizeof dropped / sizeof dropped[0]);
     size_t own = h->properties.len;
-    if (kind == POP_NORMAL && topic.len)
-        msg_property_add(&h->properties, STR_LIT(MSG_PROP_RETRY_TOPIC), topic);
-    put.m.topic = t->name;
-    put.m.queue_id = 0;
+    if (origin.len)
+        msg_property_add(&h->properties, STR_LIT(MSG_PROP_RETRY_TOPIC), origin);
+    put.m.topic = cq_topic(to);
+    put.m.queue_id = cq_id(to);
     put.m.properties = buf_str(&h->properties);
     put.m.store_host = b->store_host;
     put.m.prepared_transaction_offset = 0;
@@ -72,35 +79,88 @@ static bool add_copy(struct lane_rest *h, const struct msg *m, struct str topic,
     return status == PUT_OK || waits(h, "the log does not take its messages");
 }
 
-/* Returns whether the offset may pass the message. */
-static bool give(struct lane_rest *h, const struct msg_view *v)
+static bool is_retry_of_pulls(const struct lane_rest *h, const struct msg *m)
+{
+    return !lane_divides(pop_normal_topic(m->topic, h->lane->group));
+}
+
+/* Returns how the base group reads the topic of a message. */
+static struct lane_habits habits_for(struct lane_rest *h, const struct msg *m)
+{
+    struct broker *b = h->l->b;
+    struct str topic = origin_of(h, m);
+    const struct topic *t = topic_find(b->topics, topic);
+    struct lane_habits habits = t ? lane_base_habits(h->l, h->base, t) : (struct lane_habits){0};
+    /* The retries of pulls are of any topic, even of one that this broker lacks, and must not hold up each other. */
+    if (!habits.has_read && is_retry_of_pulls(h, m))
+        habits.takes_retries =
+            consumer_subscribes(b->consumers, h->base, lane_retry_topic(&h->arena, h->base, topic, POP_NORMAL));
+    return habits;
+}
+
+static bool is_where_it_belongs(const struct lane_rest *h, const struct msg *m, const struct lane_habits *habits)
+{
+    return str_eq(h->lane->group, h->base) && habits->pops != is_retry_of_pulls(h, m);
+}
+
+/* Returns the offset of a message behind `at` that can go; -1 if none is found. Each step looks at another part of a long queue. */
+static int64_t find_next_to_go(struct lane_rest *h, struct cq *q, int64_t at)
+{
+    struct buf record = {0};
+    struct msg_view v;
+    int64_t end = cq_next(q), parts = (end - at - 1) / BATCH_MAX + 1, found = -1;
+    at += 1 + (int64_t)(atomic_load(&h->l->steps) % (uint64_t)parts) * BATCH_MAX;
+    for (int n = 0; found < 0 && at < end && n < BATCH_MAX; n++, at++) {
+        buf_clear(&record);
+        if (store_read_message(h->l->b->store, q, at, &record, &v) != READ_FOUND)
+            continue;
+        const struct lane_habits habits = habits_for(h, &v.m);
+        if (habits.takes_retries && !is_where_it_belongs(h, &v.m, &habits))
+            found = at;
+    }
+    buf_free(&record);
+    return found;
+}
+
+/* A retry of pulls that has to wait moves to the end of its queue, but only to let another one pass. Returns whether it does. */
+static bool make_way(struct lane_rest *h, struct cq *q, int64_t at, const struct msg_view *v)
+{
+    if (!is_retry_of_pulls(h, &v->m))
+        return false;
+    if (h->next_to_go <= at && (h->next_to_go = find_next_to_go(h, q, at)) < 0)
+        return false;
+    h->bytes += v->size;
+    return add_copy(h, &v->m, origin_of(h, &v->m), q);
+}
+
+/* Returns whether the offset may pass the message, which is at `at` of q. */
+static bool give(struct lane_rest *h, struct cq *q, int64_t at, const struct msg_view *v)
 {
     struct lanes *l = h->l;
-    struct broker *b = l->b;
     struct str topic = origin_of(h, &v->m);
     if (!h->may_copy)
         return false;
-    const struct topic *t = topic_find(b->topics, topic);
-    struct lane_habits habits = t ? lane_base_habits(l, h->base, t) : (struct lane_habits){0};
+    const struct lane_habits habits = habits_for(h, &v->m);
+    if (!habits.takes_retries) {
+        waits(h, "its base group has no push consumer or SDK that reads the topic");
+        return make_way(h, q, at, v);
+    }
+    if (is_where_it_belongs(h, &v->m, &habits))
+        return false;
     const struct lane_reader *base = habits.has_read ? lane_reader(l, h->base, topic) : NULL;
     pthread_mutex_lock(&l->readers_lock);
     /* Pops apply their subscription to retries, pulls do not. */
     bool wanted = base == NULL || habits.pops || lane_selects(&base->filter, v);
     pthread_mutex_unlock(&l->readers_lock);
-    /* The retries of pulls are of any topic, even of one that this broker lacks, and must not hold up each other. */
-    bool of_pulls = !lane_divides(pop_normal_topic(v->m.topic, h->lane->group));
-    if (!habits.has_read && of_pulls)
-        habits.takes_retries =
-            consumer_subscribes(b->consumers, h->base, lane_retry_topic(&h->arena, h->base, topic, POP_NORMAL));
-    if (!habits.takes_retries)
-        return waits(h, "its base group has no push consumer or SDK that reads the topic");
-    if (str_eq(h->lane->group, h->base) && habits.pops != of_pulls) /* it is where it belongs */
-        return false;
     atomic_store(&h->lane->handing_over, true);
     h->bytes += v->size;
     h->popped = base && habits.pops ? base->topic : h->popped;
-    enum pop_kind kind = !habits.pops ? POP_NORMAL : b->conf->enableRetryTopicV2 ? POP_RETRY_V2 : POP_RETRY_V1;
-    return !wanted || add_copy(h, &v->m, topic, kind);
+    if (!wanted)
+        return true;
+    enum pop_kind kind = !habits.pops ? POP_NORMAL : l->b->conf->enableRetryTopicV2 ? POP_RETRY_V2 : POP_RETRY_V1;
+    struct cq *to = retry_queue_of_base(h, topic, kind);
+    return to ? add_copy(h, &v->m, habits.pops ? STR_NULL : topic, to)
+              : waits(h, "the retry topic of its base group cannot be created");
 }
 
 enum rest_step { STEP_MORE, STEP_DONE, STEP_LATER };
@@ -124,7 +184,7 @@ static enum rest_step take_message(struct lane_rest *h, struct cq *q, int64_t *a
     if (v.m.physical_offset >= h->until)
         return STEP_DONE;
     const struct lane_range *r = lane_of_message(&h->l->ranges, h->base, &v);
-    if ((h->until == LANE_OPEN || (r && !r->finished && str_eq(r->lane, h->lane->group))) && !give(h, &v))
+    if ((h->until == LANE_OPEN || (r && !r->finished && str_eq(r->lane, h->lane->group))) && !give(h, q, *at, &v))
         return STEP_LATER;
     ++*at;
     return STEP_MORE;
@@ -136,6 +196,7 @@ static bool hand_over_queue(struct lane_rest *h, struct cq *q)
     struct str lane = h->lane->group, topic = cq_topic(q);
     int64_t deleted = store_deleted_at(b->store, topic), end = cq_next(q);
     enum rest_step step = STEP_MORE;
+    h->next_to_go = -1;
     for (int64_t at = lane_offset(b, lane, q); step == STEP_MORE && at < end;) {
         h->bytes = 0;
         for (int n = 0; step == STEP_MORE && at < end && n < BATCH_MAX && h->bytes < BATCH_BYTES; n++)

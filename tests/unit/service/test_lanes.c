@@ -479,20 +479,43 @@ static void what_was_handed_over_follows_a_change_between_pulls_and_pops(void **
     assert_string_equal(pop_for("base", 9000), "");
 }
 
-static void doctor_tells_when_a_retry_of_another_topic_holds_that_up(void **state)
+static void a_retry_of_another_topic_does_not_hold_that_up(void **state)
 {
     leave_one_unread();
     bare_put(bare_topic("%RETRY%base"), "other", "RETRY_TOPIC\1U\2");
     pass_seconds(61);
     assert_int_equal(bare_count("%RETRY%base", 0), 2);
     leave("base");
-    pop_for("base", 9000);
+    AWAIT(*pop_for("base", 9000));
+    assert_string_equal(got.bodies, "b ");
     settle();
+    assert_int_equal(bare_count("%RETRY%base", 0), 3); /* it has moved once */
     assert_true(own_trouble_lasts(bare.b, TROUBLE_LANE_WAITS));
     start_base();
     settle();
     assert_false(own_trouble_lasts(bare.b, TROUBLE_LANE_WAITS));
-    assert_string_equal(handed_over(), "other b ");
+    assert_string_equal(handed_over(), "other ");
+    assert_string_equal(got.retry_topic, "U");
+}
+
+static void a_lane_s_retries_of_another_topic_do_not_hold_up_the_rest(void **state)
+{
+    enum { OTHERS = 1500 }; /* more than one step looks at */
+    open_lane("blue", BY_BLUE);
+    for (int i = 0; i < OTHERS; i++)
+        bare_put(bare_topic("%RETRY%blue"), "u", "RETRY_TOPIC\1U\2");
+    bare_put(bare_topic("%RETRY%blue"), "b", "RETRY_TOPIC\1T\2");
+    pass_seconds(61);
+    assert_int_equal(bare_count("%RETRY%blue", 0), OTHERS + 1); /* none can go, so none moves */
+    AWAIT((repeater_wake(&bare.b->lanes->repeater), *pop_for("base", 9000)));
+    assert_string_equal(got.bodies, "b ");
+    settle();
+    assert_int_equal(bare_count("%RETRY%blue", 0), 2 * OTHERS + 1);
+    assert_true(own_trouble_lasts(bare.b, TROUBLE_LANE_WAITS));
+    start_base();
+    settle();
+    assert_int_equal(words(handed_over()), OTHERS);
+    assert_string_equal(got.retry_topic, "U");
 }
 
 static void each_group_keeps_its_subscription(void **state)
@@ -837,7 +860,8 @@ int main(void)
         TEST(a_base_group_that_pulled_may_come_back_with_pops),
         TEST(a_base_group_that_popped_may_come_back_with_pulls),
         TEST(what_was_handed_over_follows_a_change_between_pulls_and_pops),
-        TEST(doctor_tells_when_a_retry_of_another_topic_holds_that_up),
+        TEST(a_retry_of_another_topic_does_not_hold_that_up),
+        TEST(a_lane_s_retries_of_another_topic_do_not_hold_up_the_rest),
         TEST(each_group_keeps_its_subscription),
         TEST(a_narrower_subscription_does_not_pass_retries),
         TEST(a_group_that_becomes_a_lane_has_its_backlog_recorded),
