@@ -68,11 +68,11 @@ static int64_t count_unread(struct broker *b, struct str lane, struct str base, 
     return n;
 }
 
-static int64_t count_queued(struct broker *b, struct str lane, struct str retry_topic, struct arena *a)
+int64_t lane_count_queued(struct broker *b, struct str group, struct str retry_topic, struct arena *a)
 {
     int64_t n = 0;
     for (struct cq **q = lane_queues(b, retry_topic, a); *q; q++) {
-        int64_t at = lane_offset(b, lane, *q), min = cq_min(*q), end = cq_next(*q);
+        int64_t at = lane_offset(b, group, *q), min = cq_min(*q), end = cq_next(*q);
         n += at > end ? 0 : end - (at > min ? at : min);
     }
     return n;
@@ -91,14 +91,14 @@ static int64_t count_retries(struct broker *b, struct lane_reader *r, struct are
     struct pops_in_flight pops;
     if (str_eq(r->topic, lane_retry_topic(a, r->group, STR_NULL, POP_NORMAL))) {
         int64_t n = schedule_waiting(b->schedule, r->topic) + (b->timer ? timer_waiting(b->timer, r->topic) : 0);
-        return n + count_queued(b, r->group, r->topic, a);
+        return n + lane_count_queued(b, r->group, r->topic, a);
     }
     int64_t n = !pops_in_flight_list(b, is_of_reader, r, &pops);
     for (size_t i = 0; i < pops.count; i++)
         n += (int64_t)pops.items[i].c.count - __builtin_popcount(pops.items[i].c.acked);
     pops_in_flight_free(&pops);
     for (int kind = POP_RETRY_V1; kind <= POP_RETRY_V2; kind++)
-        n += count_queued(b, r->group, lane_retry_topic(a, r->group, r->topic, kind), a);
+        n += lane_count_queued(b, r->group, lane_retry_topic(a, r->group, r->topic, kind), a);
     return n;
 }
 

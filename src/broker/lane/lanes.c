@@ -451,6 +451,18 @@ static bool is_needed_for_retries(struct lane_step *s, size_t i)
     return !lane_is_empty(s->b, s->ranges[i].lane);
 }
 
+/* They are also all that says after a restart that the base group had lanes, which the mirror has to know while the group has
+ * not consumed what they have left (mirror/mirror_offsets.c). */
+static bool is_needed_for_mirror(struct lane_step *s, size_t i)
+{
+    struct str base = s->ranges[i].base;
+    for (size_t later = i + 1; later < s->count; later++)
+        if (str_eq(s->ranges[later].base, base))
+            return false;
+    return group_known(s->b->groups, base) &&
+           lane_count_queued(s->b, base, lane_retry_topic(&s->arena, base, STR_NULL, POP_NORMAL), &s->arena) > 0;
+}
+
 static void drop_old(struct lane_step *s)
 {
     size_t kept = 0;
@@ -459,7 +471,7 @@ static void drop_old(struct lane_step *s)
         if (r.finished && !r.passed && (!lane_range_is_withheld(s->l, &r) || base_has_passed(s, &r)))
             s->changed = r.passed = true;
         bool old = r.to < store_log_begin(s->b->store) || s->count - (i - kept) > RANGES_KEPT;
-        if (r.finished && r.passed && old && !is_needed_for_retries(s, i))
+        if (r.finished && r.passed && old && !is_needed_for_retries(s, i) && !is_needed_for_mirror(s, i))
             s->changed = true;
         else
             s->ranges[kept++] = r;

@@ -38,5 +38,7 @@ bool lane_hand_over_retries(struct lanes *l, struct lane_reader *lane, struct st
 
 /* lane_report.c: returns whether a lane has nothing that its base group may still have to get. */
 bool lane_is_empty(struct broker *b, struct str lane);
+/* Counts the messages in one of a group's retry topics that it has not consumed. */
+int64_t lane_count_queued(struct broker *b, struct str group, struct str retry_topic, struct arena *a);
 
 #endif

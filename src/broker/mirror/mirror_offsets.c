@@ -2,6 +2,8 @@
  * The committed offset of a group that pops is past its messages in flight and its retries, which a lost region takes with it.
  * So the other region gets the offset of the oldest message that is not acknowledged. A retry does not say where its message
  * lies; the key index does.
+ *
+ * The retries of pulls count only for groups with lanes: there they include what a closed lane has left, which no consumer has got.
  */
 #include "broker/mirror/mirror_offsets.h"
 
@@ -226,6 +228,40 @@ static void hold_for_queue(struct group_listing *l, const struct mirror_group_qu
     }
 }
 
+static bool has_pull_retries_of_lanes(struct group_listing *l, const struct mirror_group_queue *q)
+{
+    static const struct str retry = STR_LIT("%RETRY%");
+    const struct group *g = group_known(l->b->groups, q->group);
+    return g && atomic_load(&g->in_lanes) && str_starts(q->topic, retry) &&
+           str_eq(str_skip(q->topic, retry.len), q->group);
+}
+
+static void make_unknown(struct group_listing *l, struct str group)
+{
+    for (size_t i = 0; i < l->out.row_count; i++)
+        if (str_eq(l->out.rows[i].group, group))
+            hold_back(&l->out.rows[i], -1, OFFSET_UNKNOWN);
+}
+
+/* These retries are of all topics of the group, so one whose topic cannot be told may be of any. */
+static void hold_for_pull_queue(struct group_listing *l, const struct mirror_group_queue *q)
+{
+    struct cq *cq = store_queue(l->b->store, q->topic, q->queue_id, false);
+    struct msg_view v;
+    bool known = q->to - q->from <= RETRIES_MAX;
+    for (int64_t at = q->from; known && cq && at < q->to; at++) {
+        buf_clear(&l->record);
+        enum read_verdict found = store_read_message(l->b->store, cq, at, &l->record, &v);
+        struct str topic = found == READ_FOUND ? pending_topic_of(&v.m, q->group) : STR_NULL;
+        struct mirror_group_row *r = topic.len ? row_of(l, topic, q->group) : NULL;
+        known = found == READ_FOUND ? topic.len > 0 : !read_must_wait(found);
+        if (r && !is_unknown(r))
+            hold_for_retry(l, r, found, &v);
+    }
+    if (!known)
+        make_unknown(l, q->group);
+}
+
 /* The other region knows no ranges of lanes: there the base group gets all messages from its offset on. */
 static void hold_for_lane(struct group_listing *l, const struct mirror_group_row *lane)
 {
@@ -236,7 +272,7 @@ static void hold_for_lane(struct group_listing *l, const struct mirror_group_row
 }
 
 /* A message goes from a queue to a checkpoint, from there to the end of a retry queue, and from there to a checkpoint again. They
- * are looked at in this order, so it is seen somewhere. */
+ * are looked at in this order, so it is seen somewhere. The same holds for one that a lane hands over. */
 static bool list_all(struct group_listing *l)
 {
     struct pops_in_flight pops = {0};
@@ -250,7 +286,10 @@ static bool list_all(struct group_listing *l)
     for (size_t i = 0; ok && i < pops.count; i++)
         hold_for_pop(l, &pops.items[i]);
     for (size_t i = 0; ok && safe && i < l->out.queue_count; i++)
-        hold_for_queue(l, &l->out.queues[i]);
+        if (has_pull_retries_of_lanes(l, &l->out.queues[i]))
+            hold_for_pull_queue(l, &l->out.queues[i]);
+        else
+            hold_for_queue(l, &l->out.queues[i]);
     for (size_t i = 0; ok && i < l->out.row_count; i++)
         hold_for_lane(l, &l->out.rows[i]);
     pops_in_flight_free(&pops);

@@ -12,22 +12,18 @@ OFFSETS_S = 4  # the mirror hands them over every 3 s
 class Row(mirror_switch.Row):
     is_planned = False
     has_traffic = False  # what is sent in the last moments is not promised
-    limit = f"{mirror_switch.Row.limit}; open transactions, dead letters and the retries of groups that pull, also those that a lane has just handed over, are [missing](../../docs/mirror.md) until the region returns"
+    limit = f"{mirror_switch.Row.limit}; open transactions, dead letters and the retries of groups that pull are [missing](../../docs/mirror.md) until the region returns"
 
     def run(self, trial):
         self.wait_for_copies(trial, complete=True)
         time.sleep(OFFSETS_S)
-        lanes = trial.cluster.json("admin", "laneStatus").get("lanes", ())
-        self.open_lanes = {row["lane"] for row in lanes if row["state"] == "open"}
         self.leave_old_region(trial, crash=True)
         self.switch(trial, "--force", "--yes")
 
     def excuse(self, kind, case):
         super().excuse(kind, case)
         all_stay = kind == "dead-letter" or (kind == "retry" and case.protocol not in POPPING)
-        is_handed_over = kind == "lane" and case.protocol not in POPPING and case.lane not in self.open_lanes
         for body, promise in case.ledger.promises.items():
             is_pulled_retry = kind == "lane" and case.protocol in POPPING and " taken " in body
-            is_pulled_retry |= is_handed_over and promise.key == f"{case.topic}-lane"
             if promise.must is Must.COME and (all_stay or is_pulled_retry or promise.undecided):
                 case.ledger.promise(body, Must.NOTHING)

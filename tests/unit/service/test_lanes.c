@@ -844,6 +844,58 @@ static void the_other_region_keeps_what_a_stopped_base_group_has_to_get(void **s
     assert_false(lane_has_messages(bare.b->lanes, STR_LIT("blue"), T));
 }
 
+/* Of T's three messages the lane had the second, which now waits in a retry topic of the base group. */
+static void hand_over_one_of_a_mirrored_topic(const char *properties)
+{
+    atomic_store(&bare_topic("T")->mirror_role, MIRROR_HOME);
+    open_lane("blue", BY_BLUE);
+    start_base();
+    send_one("a", "UNIQ_KEY\1A\2");
+    send_one("b", properties);
+    send_one("c", "UNIQ_KEY\1C\2");
+    assert_string_equal(consume("base"), "a c ");
+    pass_seconds(61);
+    assert_int_equal(bare_count("%RETRY%base", 0), 1);
+}
+
+static void the_other_region_keeps_what_was_handed_over_until_it_is_consumed(void **state)
+{
+    hand_over_one_of_a_mirrored_topic(BLUE "UNIQ_KEY\1B\2");
+    assert_int_equal(mirrored_offset(), 1);
+    assert_string_equal(pull_from("base", "%RETRY%base", 0, "*"), "b "); /* not committed */
+    assert_int_equal(mirrored_offset(), 1);
+    assert_string_equal(handed_over(), "b ");
+    bare_put(bare_topic("%RETRY%base"), "other", "RETRY_TOPIC\1U\2");
+    assert_int_equal(mirrored_offset(), 3);
+}
+
+static void the_other_region_gets_no_offset_while_such_a_message_cannot_be_found(void **state)
+{
+    hand_over_one_of_a_mirrored_topic(BLUE);
+    assert_int_equal(mirrored_offset(), OFFSET_UNKNOWN);
+    assert_string_equal(handed_over(), "b ");
+    assert_int_equal(mirrored_offset(), 3);
+    bare_put(bare_topic("%RETRY%base"), "of any topic", "");
+    assert_int_equal(mirrored_offset(), OFFSET_UNKNOWN);
+}
+
+static void the_other_region_keeps_it_when_the_lane_is_long_gone(void **state)
+{
+    char name[20];
+    hand_over_one_of_a_mirrored_topic(BLUE "UNIQ_KEY\1B\2");
+    assert_true(remove_group("blue"));
+    set("other", "");
+    for (int i = 0; i < 130; i++) { /* more ranges than are kept to explain */
+        snprintf(name, sizeof name, "lane%d", i);
+        set(name, "+lane.of=other,+lane.percent=1");
+        consume(name);
+    }
+    settle();
+    restart();
+    atomic_store(&bare_topic("T")->mirror_role, MIRROR_HOME);
+    assert_int_equal(mirrored_offset(), 1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, bare_teardown)
 
 int main(void)
@@ -880,6 +932,9 @@ int main(void)
         TEST(the_tools_tell_who_has_a_message),
         TEST(the_other_region_gets_no_offset_beyond_a_lane),
         TEST(the_other_region_keeps_what_a_stopped_base_group_has_to_get),
+        TEST(the_other_region_keeps_what_was_handed_over_until_it_is_consumed),
+        TEST(the_other_region_gets_no_offset_while_such_a_message_cannot_be_found),
+        TEST(the_other_region_keeps_it_when_the_lane_is_long_gone),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
