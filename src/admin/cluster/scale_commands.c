@@ -208,25 +208,43 @@ static int change(struct admin *a, struct moving *m, int32_t wait_s, struct err 
     return 0;
 }
 
-/* Deletes each topic from brokers that it has left and that have no more messages of it. *left: number of messages
- * still to be consumed or expired; *brokers: number of brokers that have them. */
-static int clean(struct moving *m, int64_t *left, size_t *brokers, struct err *err)
+/* What keeps topics on the brokers that they leave. */
+struct remains {
+    size_t brokers;
+    int64_t unread;   /* in their queues */
+    int64_t waiting;  /* to be delivered later; counted where none are unread */
+    bool may_be_more; /* a broker has not told them */
+};
+
+static void add_remains(struct moving *m, struct rmq_scale *s, struct remains *r)
+{
+    for (struct rmq_carrier *b = s->brokers; b < s->brokers + s->count; b++) {
+        if (!rmq_scale_goes(s, b))
+            continue;
+        r->brokers++;
+        /* rmq_scale_clean counts them only when nothing else keeps the topic. */
+        if (b->left == 0 && b->waiting == 0 &&
+            rmq_waiting_of(&m->client, b->address, s->topic, s->groups, s->group_count, &b->waiting, IGNORED))
+            r->may_be_more = true;
+        r->unread += b->left;
+        r->waiting += b->waiting;
+    }
+}
+
+/* Deletes each topic from brokers that it has left and that have no more messages of it. */
+static int clean(struct moving *m, struct remains *r, struct err *err)
 {
     /* Java's brokers do not record when they stopped taking messages, so wait until all clients know the new route. */
     bool early = m->changed_ms && clock_mono_ms() - m->changed_ms < CLIENTS_S * 1000;
     int64_t began = clock_mono_ms();
-    *left = 0;
-    *brokers = 0;
+    *r = (struct remains){0};
     for (size_t i = 0; i < m->count; i++) {
         struct rmq_scale *s = &m->all[i];
         size_t removed;
         if (!early && !m->stuck[i] && rmq_scale_clean(&m->client, s, &removed, err) && set_aside(m, i, err))
             return -1;
-        for (size_t k = 0; !m->stuck[i] && k < s->count; k++)
-            if (rmq_scale_goes(s, &s->brokers[k])) {
-                *left += s->brokers[k].left + s->brokers[k].waiting;
-                ++*brokers;
-            }
+        if (!m->stuck[i])
+            add_remains(m, s, r);
     }
     m->pause_ms = FINISH_S * 1000 + 10 * (clock_mono_ms() - began);
     return 0;
@@ -269,13 +287,29 @@ static void say_unread(struct admin *a, const struct moving *m)
             (long long)count, STR_ARG(*topic));
 }
 
+static void say_remains(struct admin *a, const struct moving *m, const struct remains *r)
+{
+    if (r->unread) {
+        output_progress(&a->out, "%lld messages still wait to be consumed where it leaves", (long long)r->unread);
+        say_unread(a, m);
+    }
+    if (r->waiting)
+        output_progress(&a->out,
+                        "%lld messages are still to come where it leaves: retries of groups or their lanes, or popped, "
+                        "delayed or transactional ones",
+                        (long long)r->waiting);
+    if (r->may_be_more)
+        output_progress(&a->out, "a broker that it leaves has not told its retries and delayed messages");
+    else if (r->unread == 0 && r->waiting == 0)
+        output_progress(&a->out, "no message is left where it leaves; it stays there until clients know the new route");
+}
+
 /* Moves the topics. With --finish, repeats that until they have left their former brokers, as producers of an ordered
  * topic may have to wait before they change to another broker. */
 static int run_scale(struct admin *a, struct moving *m, struct err *err)
 {
     int32_t wait_s = CLIENTS_S;
-    int64_t left, told = -1;
-    size_t brokers;
+    struct remains now, told = {0};
     if (admin_i32(a, "wait", 0, 3600, &wait_s, err))
         return -1;
     if (skip_refused(a, m, err))
@@ -284,22 +318,22 @@ static int run_scale(struct admin *a, struct moving *m, struct err *err)
     if (args_has(&a->args, "dry-run"))
         return say_stuck(m, err);
     for (int others = 0;;) {
-        if (change(a, m, wait_s, err) || clean(m, &left, &brokers, err)) {
+        if (change(a, m, wait_s, err) || clean(m, &now, err)) {
             if (err->code != RESP_SYSTEM_BUSY || others++ == OTHERS_MAX || look_at_cluster(a, m, err))
                 return interrupted(err);
             continue; /* another command moved a topic at the same time: start again with the new state */
         }
-        if (brokers == 0) {
+        if (now.brokers == 0) {
             if (m->stuck_count == 0)
                 output_progress(&a->out, "%s",
-                                told < 0 ? "done" : "done: everything is consumed or has expired where it left");
+                                told.brokers == 0 ? "done"
+                                                  : "done: everything is consumed or has expired where it left");
             return say_stuck(m, err) ? interrupted(err) : 0;
         }
-        if (left != told) {
-            output_progress(&a->out, "%lld messages still wait to be consumed where it leaves", (long long)left);
-            say_unread(a, m);
-        }
-        told = left;
+        if (told.brokers == 0 || now.unread != told.unread || now.waiting != told.waiting ||
+            now.may_be_more != told.may_be_more)
+            say_remains(a, m, &now);
+        told = now;
         if (!args_has(&a->args, "finish")) {
             output_progress(
                 &a->out,

@@ -1,0 +1,42 @@
+"""Drains topics with a lane's retry, with an unread message, and with nothing."""
+
+from harness.machines import until
+from harness.protocols.remoting import Remoting
+from local_servers import NAMES, Servers, crocket, printed
+
+
+def drain(topic):
+    done = crocket(f"admin drain broker-a -t {topic} -w 0")
+    return done.stdout + done.stderr
+
+
+def lane_is_open():
+    list(client.consume("orders", "blue"))
+    return any(row["state"] == "open" for row in printed("admin laneStatus -g blue").get("lanes", ()))
+
+
+def lane_fails():
+    messages = list(client.consume("orders", "blue"))
+    for message in messages:
+        client.send_back(message, "blue", 18)  # two hours
+    return bool(messages)
+
+
+with Servers() as servers:
+    servers.start("a", "server --data a --advertise 127.0.0.1 --remoting-port -1", brokerName="broker-a")
+    servers.start("b", f"broker -n {NAMES} --data b --advertise 127.0.0.1 --broker-port 10921 --grpc-port 8091", brokerName="broker-b")
+    client = Remoting(NAMES)
+    for topic in "orders", "unread", "empty":
+        crocket(f"admin updateTopic -b 127.0.0.1:10911 -t {topic} -r 1 -w 1")
+        until(lambda topic=topic: len(client.masters()) == 2 and bool(client.brokers(topic)), 30, f"{topic} has a route")
+    crocket("admin updateSubGroup -c DefaultCluster -g billing")
+    crocket("admin updateSubGroup -c DefaultCluster -g blue --attributes +lane.of=billing,+lane.percent=100")
+    until(lane_is_open, 30, "the lane opens")
+    client.send("orders", "fails")
+    until(lane_fails, 30, "the lane gets the message")
+    client.send("unread", "waits")
+
+    until(lambda: "1 messages are still to come where it leaves: retries of groups or their lanes" in drain("orders"), 20, "the retry is told")
+    assert "1 messages still wait to be consumed" in (said := drain("unread")), said
+    assert "until clients know the new route" in (said := drain("empty")), said
+    assert "0 messages" not in (said := drain("orders") + drain("empty")), said
