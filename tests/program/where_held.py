@@ -1,0 +1,39 @@
+"""A member has a message that it does not commit, so the hand-over to a second member lasts, and a later message waits."""
+
+import json
+
+from harness.machines import until
+from harness.protocols.remoting import COMMIT, NOT_FOUND, PULL, Remoting
+from local_servers import NAMES, Servers, crocket
+
+QUEUE = dict(consumerGroup="billing", topic="orders", queueId=0)
+HELD = "not consumed yet: 1 message is in front of it; held back by the group's handover"
+
+
+def pull(offset):
+    """Returns whether a message came."""
+    how = dict(queueOffset=offset, maxMsgNums=1, sysFlag=4, commitOffset=0, suspendTimeoutMillis=0, subVersion=0)
+    return first.at(broker, PULL, dict(QUEUE, **how, subscription="*", expressionType="TAG"), good=(0, NOT_FOUND))[0] == 0
+
+
+def where(options=""):
+    assert not pull(1), "the group gets a message during the hand-over"
+    return crocket(f"where later -t orders {options}").stdout
+
+
+with Servers() as servers:
+    servers.start("a", "server --data a --advertise 127.0.0.1 --remoting-port -1")
+    first, second = Remoting(NAMES), Remoting(NAMES)
+    crocket("admin updateTopic -b 127.0.0.1:10911 -t orders -r 1 -w 1")
+    crocket("admin updateSubGroup -c DefaultCluster -g billing --attributes +handover=calm,+handover.limit=60")
+    until(lambda: bool(first.brokers("orders")), 30, "the topic has a route")
+    broker = first.writer("orders")
+    first.join("orders", "billing")
+    first.at(broker, COMMIT, dict(QUEUE, commitOffset=0))
+    first.send("orders", "in work")
+    until(lambda: pull(0), 30, "the first member gets a message")
+    second.join("orders", "billing")
+    until(lambda: not pull(0), 30, "the hand-over begins")
+    first.send("orders", "held", key="later")
+    until(lambda: HELD in where(), 30, "where tells of the hand-over")
+    until(lambda: '"heldBy": "handover"' in json.dumps(json.loads(where("--json"))), 30, "its JSON does, too")
