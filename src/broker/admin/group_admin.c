@@ -96,6 +96,16 @@ bool groups_update(struct broker *b, const struct caller *c, const struct group_
     return done;
 }
 
+bool group_update(struct broker *b, const struct caller *c, const struct group_config *config, struct refusal *no)
+{
+    const char *why = group_policy_new_fault(b->groups, config);
+    if (why)
+        return caller_may(c, MAY_CREATE, RESOURCE_GROUP, config->name, no) &&
+               refuse(no, REFUSED_INVALID_PARAMETER, "the groupRetryPolicy cannot take effect in group %.*s: %s",
+                      STR_ARG(config->name), why);
+    return groups_update(b, c, config, 1, no);
+}
+
 /* Only the offsets tell whose retry topics of pops these are. Left behind, they would outlive their topic, too, and be
  * delivered as messages of a new one. */
 static bool record_deletion(struct broker *b, struct str group, struct refusal *no)

@@ -45,3 +45,52 @@ int64_t retry_policy_delay_ms(const struct json *policy, int32_t attempt)
                      : customized_delay_ms(list_of(policy), attempt);
     return ms > 0 ? ms : 1;
 }
+
+/* ---- checking ---- */
+
+static bool is_given(const struct json *value)
+{
+    return value && value->kind != JSON_NULL;
+}
+
+static const char *exponential_fault(const struct json *e)
+{
+    static const char *const names[] = {"initial", "max", "multiplier"};
+    if (is_given(e) && e->kind != JSON_OBJECT)
+        return "exponentialRetryPolicy must be an object with initial, max and multiplier";
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+        if (is_given(json_get(e, names[i])) && json_i64(e, names[i], 0) < 1)
+            return "initial, max and multiplier must be whole numbers from 1 on";
+    return json_i64(e, "initial", 0) > json_i64(e, "max", EXPONENTIAL_LAST_MS)
+               ? "initial must not be above max, which is two hours unless it is set"
+               : NULL;
+}
+
+static const char *customized_fault(const struct json *policy)
+{
+    const struct json *custom = json_get(policy, "customizedRetryPolicy"), *next = list_of(policy);
+    if (!is_given(custom))
+        return is_given(json_get(policy, "exponentialRetryPolicy"))
+                   ? "exponentialRetryPolicy needs the type EXPONENTIAL"
+                   : NULL;
+    if (custom->kind == JSON_OBJECT && custom->count == 0) /* the default delays */
+        return NULL;
+    if (next == NULL || next->kind != JSON_ARRAY || next->count == 0)
+        return "customizedRetryPolicy needs a list of at least one delay, such as {\"next\":[1000,20000]}";
+    JSON_EACH(one, next)
+        if (json_int(one, -1) < 0)
+            return "each delay must be a whole number of milliseconds, and not negative";
+    return NULL;
+}
+
+const char *retry_policy_fault(const struct json *policy)
+{
+    struct str type = json_str(policy, "type");
+    if (is_given(policy) && policy->kind != JSON_OBJECT)
+        return "it must be a JSON object";
+    if (str_eqz(type, "EXPONENTIAL"))
+        return exponential_fault(json_get(policy, "exponentialRetryPolicy"));
+    return is_given(json_get(policy, "type")) && !str_eqz(type, "CUSTOMIZED")
+               ? "its type must be CUSTOMIZED or EXPONENTIAL"
+               : customized_fault(policy);
+}

@@ -12,5 +12,7 @@ bool retry_policy_is_explicit(const struct json *policy);
 /* Returns the delay after a failed attempt, counted from 1. Without a policy these are RocketMQ's default delays, from
  * one second to two hours. */
 int64_t retry_policy_delay_ms(const struct json *policy, int32_t attempt);
+/* Returns why the policy cannot take effect as it is written; NULL: it can. */
+const char *retry_policy_fault(const struct json *policy);
 
 #endif

@@ -97,6 +97,8 @@ struct group *group_alter(struct group_manager *m, const struct group_config *c,
 /* Returns the parent topic of the lite topics that the group reads; null if it reads none. */
 struct str group_lite_topic(struct group_manager *m, struct str name, struct arena *a);
 bool group_is_bound(struct group_manager *m, struct str name, struct str topic);
+/* Returns why the request's retry policy cannot take effect; NULL: it can, or the group has it already. */
+const char *group_policy_new_fault(struct group_manager *m, const struct group_config *request);
 /* Returns policy_for_pulls for a request that does not tell: as before if the policy is the same, else `changed`. */
 bool group_policy_is_set(struct group_manager *m, const struct group_config *request, bool changed);
 /* Appends the names of up to 50 groups with policy_is_old, separated by commas. */

@@ -28,7 +28,7 @@ static bool create_group(struct rem_request *rq, const void *header, struct jw *
     if (body == NULL || !read_group(rq, body, &group, no))
         return false;
     note_policy(rq, &group, true);
-    return groups_update(face_of(rq)->broker, CALLER(rq), &group, 1, no);
+    return group_update(face_of(rq)->broker, CALLER(rq), &group, no);
 }
 
 static bool create_groups(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
