@@ -180,6 +180,31 @@ def nothing_by_an_application(admin, own, judge):
         judge.fail("an application", f"changes the state from {before} to {now}")
 
 
+def no_hiding_without_delete(admin, own, judge):
+    """Who may change a topic but not purge it cannot hide its messages by a retention either."""
+    add_user(admin, "maintainer", own.name, ["Create", "Update", "Get"])
+    topic, connection = own.new_topic(f"{own.name}%maintained"), Remoting(MASTER, "maintainer")
+
+    def expect(attributes, allowed, name=topic):
+        for request in topic_changes(name, attributes):
+            head, _ = connection.call(*request)
+            if not (head["code"] == 0 if allowed else "has no permission" in head.get("remark", "")):
+                judge.fail(f"{request} without Delete", f"gets {head}")
+
+    expect({"expire.after": "600"}, False)
+    expect({"reserve.time": "1", "reserve.applied": "1"}, False)
+    for hours, applied in (("1000", True), ("500", True), ("1", False)):
+        connection.ask(*next(topic_changes(topic, {"reserve.time": hours})))
+        attributes = json.loads(connection.ask(TOPIC_CONFIG, {"topic": topic})[2])["attributes"]
+        if attributes["reserve.time"] != hours or (attributes.get("reserve.applied") == hours) != applied:
+            judge.fail(f"reserve.time={hours} without Delete", f"gives {attributes}")
+    own.connection.ask(*next(topic_changes(topic, {"expire.after": "600"})))
+    for seconds, allowed in (("600", True), ("900", True), ("899", False)):
+        expect({"expire.after": seconds}, allowed)
+    expect({"expire.after": "600"}, True, f"{own.name}%copy")  # as the mirror creates it
+    connection.close()
+
+
 def all_of_its_own(own, by_console, judge):
     """Returns what has to be true soon."""
 
@@ -222,6 +247,7 @@ def begin(admin, judge):
     north, south = (Region(name, admin) for name in ("north", "south"))
     nothing_of_the_other(north, south, judge)
     nothing_by_an_application(admin, south, judge)
+    no_hiding_without_delete(admin, south, judge)
     expired = [all_of_its_own(north, False, judge), all_of_its_own(south, True, judge)]
     for region in (north, south):
         for member in region.members.values():

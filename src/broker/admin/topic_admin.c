@@ -12,6 +12,7 @@
 
 #include "base/log.h"
 #include "base/need.h"
+#include "broker/admin/retention_change.h"
 #include "broker/admin/topic_deletion.h"
 #include "broker/broker_int.h"
 #include "broker/client/consumer_manager.h"
@@ -149,17 +150,7 @@ static bool update(struct broker *b, const struct caller *c, const struct topic_
     return begun ? positions_are_kept(b, no) : change_is_kept(b, no);
 }
 
-/* A list without signs is a copy, so it does not set reserve.time again. */
-static struct attributes with_reserve_unchanged(struct arena *a, struct attributes changes)
-{
-    struct kv_pair *list = need(arena_alloc(a, (changes.count + 1) * sizeof *list));
-    memcpy(list, changes.pairs, changes.count * sizeof *list);
-    list[changes.count] = (struct kv_pair){STR_LIT("+" RESERVE_APPLIED), STR_LIT(RESERVE_UNCHANGED)};
-    return (struct attributes){list, changes.count + 1};
-}
-
-static const struct topic_config *as_changes(struct broker *b, struct arena *a, const struct topic_config *configs,
-                                             size_t n)
+static struct topic_config *as_changes(struct broker *b, struct arena *a, const struct topic_config *configs, size_t n)
 {
     struct topic_config *out = need(arena_alloc(a, (n + 1) * sizeof *out));
     for (size_t i = 0; i < n; i++) {
@@ -168,7 +159,7 @@ static const struct topic_config *as_changes(struct broker *b, struct arena *a, 
         struct attributes changes = attributes_requested(
             a, exists ? (struct attributes){now.attributes, now.attribute_count} : (struct attributes){0},
             (struct attributes){configs[i].attributes, configs[i].attribute_count});
-        if (topic_attribute_get(&configs[i], STR_LIT(RESERVE_TIME)).len)
+        if (topic_attribute_get(&configs[i], STR_LIT(RESERVE_TIME)).len) /* without a sign: a copy */
             changes = with_reserve_unchanged(a, changes);
         out[i] = configs[i];
         out[i].attributes = changes.pairs;
@@ -182,7 +173,11 @@ bool topics_update(struct broker *b, const struct caller *c, const struct topic_
 {
     int64_t began = clock_mono_ms();
     struct arena a = {0};
-    bool done = update(b, c, as_changes(b, &a, configs, n), n, no);
+    struct topic_config *changes = as_changes(b, &a, configs, n);
+    bool done = true;
+    for (size_t i = 0; done && i < n; i++)
+        done = retention_may_change(b, c, &a, &changes[i], no);
+    done = done && update(b, c, changes, n, no);
     arena_free(&a);
     bool is_system = n && topic_is_system(b->topics, configs[0].name);
     count_value(b->counts, COUNT_TOPIC_MADE, clock_mono_ms() - began, 1, str_from(done ? "success" : "failure"),

@@ -73,6 +73,13 @@ void topic_floors_doubt(struct topic_manager *m, const struct topic *t)
         topic_each_floor(m, t, doubt, &limits);
 }
 
+bool topic_config_after(struct arena *a, const struct topic_config *now, const struct topic_config *change,
+                        struct topic_config *out)
+{
+    struct err why;
+    return topic_attributes_alter(a, now, change, true, out, &why) == 0;
+}
+
 int topic_set_purge(struct topic_manager *m, struct str name, struct topic_purge purge, struct err *err)
 {
     struct arena a = {0};

@@ -126,7 +126,6 @@ void topic_places_free(struct topic_entry *e);
 bool topic_is_batch(const struct topic_config *c);
 bool topic_is_compacted(const struct topic_config *c);
 int32_t topic_lite_minutes(const struct topic_config *c);
-int64_t topic_reserve_hours(const struct topic_config *c);
 /* Computes the attributes of a topic after an admin command. "+key" adds or changes an attribute, "-key" removes it;
  * attributes without signs replace all present ones. current: NULL if the topic is new. The result is in the arena.
  * tiered: the broker has tiered storage. */
