@@ -26,6 +26,7 @@ struct topic_purge {
     int64_t log_end, time_ms; /* 0: no purge */
 };
 struct topic_purge topic_purge_of(const struct topic_config *c);
+bool topic_purge_covers(struct topic_purge purge, int64_t log_offset, int64_t first_ms);
 
 struct purge_order {
     struct str topic;

@@ -61,7 +61,8 @@ static int remove_first(struct store *s, enum retention_cause cause)
         return 0;
     }
     const struct store_keeper *k = s->cleaner.keeper;
-    if (k && clog_segments(s->log) > 1 && (s->cleaner.keep_error = k->keep(k->arg, clog_min(s->log), end)) != 0)
+    if (k && clog_segments(s->log) > 1 &&
+        (s->cleaner.keep_error = k->keep(k->arg, clog_min(s->log), end, cause != RETENTION_EXPIRED)) != 0)
         return 0;
     int r = clog_remove_first(s->log);
     if (r == -ENOENT)
@@ -76,6 +77,15 @@ static int remove_first(struct store *s, enum retention_cause cause)
     return r == -ENOENT ? 1 : r;
 }
 
+/* The trash is emptied only when its own disk fills. The log may be on another one, or have only a share of it. */
+static int remove_expired(const struct cleaning_round *r)
+{
+    int removed = remove_first(r->s, RETENTION_EXPIRED);
+    return removed == 0 && r->s->cleaner.keep_error == -EBUSY && clean_is_forced(&r->rules, &r->state)
+               ? remove_first(r->s, RETENTION_FORCED)
+               : removed;
+}
+
 /* Removes the oldest file, unless messages may wait in it and the disk has room. */
 static int remove_unneeded(void *arg)
 {
@@ -85,9 +95,9 @@ static int remove_unneeded(void *arg)
     int64_t end = clog_min(s->log) + clog_segment_size(s->log);
     bool expired = clean_is_expired(&r->rules, &r->state, r->mtime);
     if (expired && (c->deleted == NULL || (r->answered && end <= r->needed_from)))
-        return remove_first(s, RETENTION_EXPIRED);
+        return remove_expired(r);
     if (clean_is_forced(&r->rules, &r->state))
-        return remove_first(s, expired && end > c->held_end ? RETENTION_EXPIRED : RETENTION_FORCED);
+        return expired && end > c->held_end ? remove_expired(r) : remove_first(s, RETENTION_FORCED);
     if (r->answered && c->held_end != end) {
         LOG(LOG_INFO, "store",
             "keeping the expired commit log below offset %" PRId64

@@ -23,8 +23,9 @@ typedef void retention_deleted_fn(void *arg, int64_t from, int64_t to, enum rete
 /* Keeps messages that outlive their log file on the same disk (tier/retained.h). Called on the checkpointer's thread. */
 struct store_keeper {
     void *arg;
-    /* Makes what it keeps of the log file [from, to) durable. Returns 0, or a negative errno value: the file stays. */
-    int (*keep)(void *arg, int64_t from, int64_t to);
+    /* Makes what it keeps of the log file [from, to) durable. Returns 0, or a negative errno value: the file stays.
+     * -EBUSY: it waits for the trash, which it does not if `forced`. */
+    int (*keep)(void *arg, int64_t from, int64_t to, bool forced);
     /* Called in each round of cleaning; now: an administrator has asked for that. Returns how many bytes it has. */
     int64_t (*tend)(void *arg, bool now);
     /* Deletes about so many bytes of its oldest messages. False: it has none. */

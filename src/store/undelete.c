@@ -195,13 +195,27 @@ static int read_kept_log(void *arg, int32_t queue_id, const char *dir, struct er
     return trash_each_record(r->s->fs, dir, 0, pass_on, r, err);
 }
 
-static int read_log(struct deleted_reader *r, struct str topic, int64_t deleted_at, struct err *err)
+static bool is_unread(const struct deleted_reader *r, const struct msg *m)
 {
-    struct commitlog *log = r->s->log;
+    return m->queue_id >= 0 && m->queue_id < QUEUES_MAX && m->queue_offset >= r->ends[m->queue_id];
+}
+
+static int pass_older(void *arg, const struct msg_view *v, const uint8_t *record, struct err *err)
+{
+    const struct deleted_reader *r = arg;
+    if (atomic_load(&r->s->refill.stop))
+        return err_set(err, ECANCELED, "the broker is stopping");
+    return v == NULL || is_unread(r, &v->m) ? r->fn(r->arg, v, record, err) : 0;
+}
+
+static int read_log(struct deleted_reader *r, struct str topic, int64_t from, int64_t deleted_at, struct err *err)
+{
     struct clog_cursor c;
-    int64_t since = store_deleted_before(r->s, topic, deleted_at), offset;
+    int64_t offset;
     int result = 0;
-    clog_cursor_init(&c, log, since > clog_min(log) ? since : clog_min(log));
+    if (from < clog_min(r->s->log))
+        return err_set(err, EAGAIN, "a commit log file has expired meanwhile");
+    clog_cursor_init(&c, r->s->log, from);
     while (result == 0) {
         struct msg_view v;
         int error = 0;
@@ -212,8 +226,7 @@ static int read_log(struct deleted_reader *r, struct str topic, int64_t deleted_
             result = err_set(err, ECANCELED, "the broker is stopping");
         else if (step != CLOG_RECORD)
             result = err_sys(err, error ? -error : EILSEQ, "cannot read the commit log at offset %" PRId64, c.pos);
-        else if (str_eq(v.m.topic, topic) && store_is_queued(v.m.sys_flag) && v.m.queue_id >= 0 &&
-                 v.m.queue_id < QUEUES_MAX && v.m.queue_offset >= r->ends[v.m.queue_id])
+        else if (str_eq(v.m.topic, topic) && store_is_queued(v.m.sys_flag) && is_unread(r, &v.m))
             result = store_record_ok(r->s, &v) ? r->fn(r->arg, &v, c.buf + (offset - c.buf_at), err)
                                                : r->fn(r->arg, NULL, NULL, err);
     }
@@ -226,8 +239,13 @@ int store_each_deleted(struct store *s, const struct trash_item *item, trash_rec
     struct deleted_reader r = {s, fn, arg, calloc(QUEUES_MAX, sizeof *r.ends)};
     int result = r.ends ? each_kept(s, item, TRASH_COMPACTION_LOG, read_kept_log, &r, err)
                         : err_set(err, ENOMEM, "out of memory");
-    if (result == 0)
-        result = read_log(&r, str_from(item->label.topic), item->label.log_offset, err);
+    const struct str topic = str_from(item->label.topic);
+    const struct store_tier_hook *older = s->older;
+    int64_t end = item->label.log_offset, since = store_deleted_before(s, topic, end), in_log = clog_min(s->log);
+    if (result == 0 && since < in_log && in_log > 0 && older && older->each_record)
+        result = older->each_record(older->arg, topic, since, in_log < end ? in_log : end, pass_older, &r, err);
+    if (result == 0 && in_log < end)
+        result = read_log(&r, topic, since > in_log ? since : in_log, end, err);
     free(r.ends);
     return result;
 }

@@ -20,8 +20,8 @@ struct trash store_trash(struct store *s);
  * May be repeated, and leaves the item as it is. */
 int store_bring_back(struct store *s, struct str topic, const struct trash_item *item, int32_t batch_queues,
                      struct err *err);
-/* Calls fn for the messages that the topic of an item had when it was deleted, as far as the commit log and the trash have
- * them; those of one queue in their order. Returns 0, or -1 with err. */
+/* Calls fn for the messages that the topic of an item had when it was deleted, as far as the trash, tiered storage,
+ * retained messages and the commit log have them; those of one queue in their order. Returns 0, or -1 with err. */
 int store_each_deleted(struct store *s, const struct trash_item *item, trash_record_fn *fn, void *arg, struct err *err);
 /* For the store itself: moves the folder of a deleted queue to the trash, if its topic was deleted. */
 void store_keep_queue(void *store, const struct cq *q, const char *folder);

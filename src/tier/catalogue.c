@@ -630,14 +630,23 @@ bool catalogue_find_time(struct catalogue *c, struct str topic, int32_t id, int6
     return i < end;
 }
 
-struct part *catalogue_find_log(struct catalogue *c, int64_t offset)
+struct part *catalogue_next_log(struct catalogue *c, int64_t offset)
 {
     size_t at = 0;
     pthread_rwlock_rdlock(&c->lock);
     ARRAY_SEARCH(at, c->n, i, c->parts[i]->to <= offset);
-    struct part *found = pin_part(at < c->n && c->parts[at]->from <= offset ? c->parts[at] : NULL);
+    struct part *found = pin_part(at < c->n ? c->parts[at] : NULL);
     pthread_rwlock_unlock(&c->lock);
     return found;
+}
+
+struct part *catalogue_find_log(struct catalogue *c, int64_t offset)
+{
+    struct part *p = catalogue_next_log(c, offset);
+    if (p == NULL || p->from <= offset)
+        return p;
+    part_release(p);
+    return NULL;
 }
 
 void catalogue_ends(struct catalogue *c, int64_t log_offset,

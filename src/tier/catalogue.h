@@ -114,6 +114,8 @@ bool catalogue_find(struct catalogue *c, struct str topic, int32_t id, int64_t o
 bool catalogue_find_time(struct catalogue *c, struct str topic, int32_t id, int64_t time, bool above, struct row *out);
 /* Returns the part that covers this log offset, or NULL. The caller releases it with part_release. */
 struct part *catalogue_find_log(struct catalogue *c, int64_t offset);
+/* Likewise, but the next part if none covers the offset. */
+struct part *catalogue_next_log(struct catalogue *c, int64_t offset);
 
 /* Calls fn with the end of each queue whose last part ends at or before this log offset, even if its messages have
  * expired. Queues of deleted topics are skipped. */

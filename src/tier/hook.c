@@ -8,6 +8,7 @@
 #include "store/deletion.h"
 #include "tier/pieces.h"
 #include "tier/snapshots.h"
+#include "tier/topic_records.h"
 
 #include <stdlib.h>
 
@@ -288,6 +289,7 @@ static int64_t keys_from(void *arg, const struct cq *q)
 
 struct store_tier_hook tier_hook(struct tier *t)
 {
-    return (struct store_tier_hook){t,     find_piece, find_record, release,    by_time,  time_near, earliest_time,
-                                    query, safe_end,   forget,      comes_back, keys_from};
+    return (struct store_tier_hook){t,          find_piece,    find_record,     release,  by_time,
+                                    time_near,  earliest_time, query,           safe_end, forget,
+                                    comes_back, keys_from,     tier_each_record};
 }

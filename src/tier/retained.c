@@ -98,10 +98,10 @@ static void report(struct retained *r)
     r->host.fails(r->host.arg, why->code ? why->text : NULL);
 }
 
-static int keep(void *arg, int64_t from, int64_t to)
+static int keep(void *arg, int64_t from, int64_t to, bool forced)
 {
     struct retained *r = arg;
-    if (r->host.may_come_back(r->host.arg, from))
+    if (!forced && r->host.may_come_back(r->host.arg, from))
         return -EBUSY;
     pthread_mutex_lock(&r->changing);
     int result = retained_save(r, from, to, &r->not_saved) ? -r->not_saved.code : 0;

@@ -92,8 +92,9 @@ static void forget(void *arg, const struct store_deletion *d)
 
 struct store_tier_hook retained_hook(struct retained *r)
 {
-    return (struct store_tier_hook){
-        r->t, find, find_record, release, by_time, time_near, no_time, r->t->older.query, safe_end, forget, comes_back};
+    return (struct store_tier_hook){r->t,     find,      find_record, release,
+                                    by_time,  time_near, no_time,     r->t->older.query,
+                                    safe_end, forget,    comes_back,  .each_record = r->t->older.each_record};
 }
 
 void retained_set_replica(struct retained *r, const struct store_tier_hook *hook, bool unlisted)

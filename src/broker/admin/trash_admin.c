@@ -10,6 +10,7 @@
 #include "broker/counts/own_troubles.h"
 #include "broker/ha/replicas.h"
 #include "broker/ha/undeletes.h"
+#include "broker/life/floors.h"
 #include "broker/loop/put.h"
 #include "broker/topic/topic_floor.h"
 #include "broker/topic/topic_manager.h"
@@ -204,17 +205,18 @@ static int copy_record(void *arg, const struct msg_view *v, const uint8_t *recor
 {
     struct storing *st = arg;
     st->skipped += v == NULL;
-    if (v && v->m.physical_offset < st->purge.log_end && msg_first_time(&v->m) <= st->purge.time_ms)
+    if (v && topic_purge_covers(st->purge, v->m.physical_offset, msg_first_time(&v->m)))
         return 0;
     return v == NULL || store_anew(st, st->to, v) ? 0 : err_set(err, EIO, "%s", st->no->text);
 }
 
-/* The new topic has the queues and the kind of the old one, but no part in its moves and mirrors. */
+/* The new topic has the queues and the kind of the old one, and its reserve.time if that outlasts the log. It has no part
+ * in its moves and mirrors. */
 static bool create_copy(struct broker *b, const struct caller *c, const struct trash_item *item, struct str as,
                         struct topic_purge *purge, struct refusal *no)
 {
     static const char *const names[] = {"+cleanup.policy", "+queue.type", "+message.type"};
-    struct kv_pair attributes[sizeof names / sizeof names[0]];
+    struct kv_pair attributes[sizeof names / sizeof names[0] + 1];
     struct topic_config old = TOPIC_CONFIG_DEFAULT(as);
     struct arena a = {0};
     if (!undeletes_config(b, item, &a, &old))
@@ -227,6 +229,9 @@ static bool create_copy(struct broker *b, const struct caller *c, const struct t
         if (value.len)
             attributes[config.attribute_count++] = (struct kv_pair){str_from(names[i]), value};
     }
+    if (topic_reserve_hours(&old) > b->store_conf->fileReservedTime && !topic_floor_obstacle(&old))
+        attributes[config.attribute_count++] =
+            (struct kv_pair){STR_LIT("+" RESERVE_TIME), topic_attribute_get(&old, STR_LIT(RESERVE_TIME))};
     bool created = topic_messages_of(&old) == TOPIC_LITE
                        ? refuse(no, REFUSED_INVALID_PARAMETER, "lite topics cannot be copied to another parent")
                        : topics_update(b, c, &config, 1, no);
@@ -401,6 +406,7 @@ bool retention_resume(struct broker *b, const struct caller *c, struct jw *w, st
         return false;
     bool paused = store_age_pause(b->store).left_ms > 0;
     store_age_resume(b->store);
+    floors_resume(b->floors);
     own_trouble_is_over(b, TROUBLE_CLOCK_JUMPED);
     if (paused)
         LOG(LOG_INFO, "broker", "an operator has confirmed the clock: old data is deleted again");

@@ -1,14 +1,23 @@
 #include "broker/life/floors.h"
 
-#include "base/map.h"
+#include "base/log.h"
+#include "base/map_value.h"
 #include "base/need.h"
 #include "broker/broker_int.h"
 #include "broker/life/retention_notes.h"
 #include "broker/topic/topic_floor.h"
+#include "os/fs.h"
+#include "os/host.h"
 #include "os/repeater.h"
 #include "store/age_clock.h"
 #include "store/read/query.h"
+#include <errno.h>
+#include <inttypes.h>
 #include <stdlib.h>
+
+/* In the store's folder, once a topic has a retention. A line "AGE-CLOCK MONOTONIC-CLOCK BOOT-ID", then for each topic
+ * whose expiry is held "JUMP-MS MS-SINCE TOPIC". */
+#define CLOCK_FILE "expiryclock"
 
 enum {
     TICK_MS = 500,
@@ -18,6 +27,8 @@ enum {
     LONG_MS = 4 * 24 * 3600 * 1000,
     JUMP_MS = 1000,
     NOTES_MS = 2000,
+    SAVE_MS = 60000,
+    FILE_MAX = 64 << 20,
 };
 
 /* Steps of the clock by which the messages of a topic would seem older than they are. */
@@ -33,6 +44,8 @@ struct floors {
     int64_t seen_end, newest_ms; /* the end of the log in the last round, and the latest store time of all rounds */
     int64_t noted;               /* monotonic time for clock_due */
     struct map jumps;            /* topic -> struct clock_jumps */
+    int64_t saved;               /* monotonic time until which CLOCK_FILE is recent enough */
+    atomic_bool resumes;         /* an operator has confirmed the clock */
 };
 
 struct floor_round {
@@ -60,10 +73,9 @@ static void note_jumps(struct floors *f, int64_t log_end, int64_t last_ms, int64
     f->newest_ms = last_ms > f->newest_ms ? last_ms : f->newest_ms;
     if (ahead <= JUMP_MS && behind <= JUMP_MS)
         return;
+    f->saved = 0;
     for (const struct topic *t = NULL; (t = topic_next_limited(f->b->topics, t));) {
-        struct clock_jumps *j = map_get(&f->jumps, t->name);
-        if (j == NULL)
-            need_ok(map_put(&f->jumps, t->name, j = need(calloc(1, sizeof *j)), NULL));
+        struct clock_jumps *j = need(map_value(&f->jumps, t->name, sizeof *j));
         int64_t ms = (ahead > JUMP_MS ? ahead : 0) + (mono - j->last < atomic_load(&t->retention_ms) ? j->ms : 0);
         *j = (struct clock_jumps){ms > behind ? ms : behind, mono};
     }
@@ -76,6 +88,67 @@ static int64_t expired_before(struct floors *f, const struct topic *t, int64_t r
     return retention_ms < 0 || time < 0 ? 0 : time - time % (retention_ms < LONG_MS ? STEP_MS : LONG_STEP_MS);
 }
 
+static int clock_path(const struct floors *f, char out[FS_PATH_SIZE])
+{
+    return fs_path(out, "%s/" CLOCK_FILE, f->b->store_conf->storePathRootDir);
+}
+
+/* With the old file, the next start sees the jumps since as one. */
+static void save_clock(struct floors *f)
+{
+    char path[FS_PATH_SIZE], boot[40];
+    struct buf text = {0};
+    int64_t mono = clock_mono_ms();
+    bool is_needed = false;
+    host_boot_id(boot);
+    buf_printf(&text, "%" PRId64 " %" PRId64 " %s\n", f->apart + mono, mono, boot);
+    for (const struct topic *t = NULL; (t = topic_next_limited(f->b->topics, t));) {
+        const struct clock_jumps *j = map_get(&f->jumps, t->name);
+        int64_t retention_ms = atomic_load(&t->retention_ms);
+        is_needed |= retention_ms >= 0;
+        if (j && mono - j->last < retention_ms)
+            buf_printf(&text, "%" PRId64 " %" PRId64 " %s\n", j->ms, mono - j->last, t->name.ptr);
+    }
+    int r = !is_needed ? 0 : buf_ok(&text) ? clock_path(f, path) : -ENOMEM;
+    if (is_needed && r == 0 && (r = fs_replace(fs_real(), path, text.data, text.len)) == 0)
+        f->saved = mono + SAVE_MS;
+    if (r) {
+        f->saved = mono + NOTES_MS;
+        LOG_LIMITED(LOG_WARN, "broker", "cannot write the file " CLOCK_FILE ": %s; trying again", strerror(-r));
+    }
+    buf_free(&text);
+}
+
+static bool take_ms(struct str *line, int64_t *ms)
+{
+    struct str word;
+    return str_split(line, ' ', &word) && str_to_i64(word, ms) && *ms >= 0 && *ms < INT64_MAX / 8;
+}
+
+/* Lets the first round see how the clock has moved since the last run. Without a reboot the monotonic clock proves how
+ * long the broker was stopped. After one, all of that time counts as a jump, as for the age clock. */
+static void load_clock(struct floors *f)
+{
+    char path[FS_PATH_SIZE], boot[40], *text = NULL;
+    size_t n = 0;
+    int64_t mono = clock_mono_ms(), last_now, last_mono, ms, since;
+    int r = clock_path(f, path);
+    if (r == 0)
+        r = fs_load(fs_real(), path, FILE_MAX, &text, &n);
+    struct str rest = str_make(text, n), line;
+    host_boot_id(boot);
+    if (r == 0 && str_split(&rest, '\n', &line) && take_ms(&line, &last_now) && take_ms(&line, &last_mono)) {
+        f->apart = last_now - (boot[0] && str_eqz(line, boot) && last_mono <= mono ? last_mono : mono);
+        while (str_split(&rest, '\n', &line) && take_ms(&line, &ms) && take_ms(&line, &since) && line.len)
+            *(struct clock_jumps *)need(map_value(&f->jumps, line, sizeof(struct clock_jumps))) =
+                (struct clock_jumps){ms, mono - since};
+    } else if (r != -ENOENT) {
+        LOG(LOG_WARN, "broker", "cannot read %s: no message expires until it has had its topic's time again", path);
+        f->apart = -mono;
+    }
+    free(text);
+}
+
 /* The first pass needs only the log, so that tiered storage does not hold up the other topics. */
 static int64_t step(void *arg)
 {
@@ -84,6 +157,11 @@ static int64_t step(void *arg)
     struct floor_round r = {f, .unread = true};
     int64_t log_end = store_queued_end(f->b->store), last_ms = store_last_time(f->b->store);
     int64_t now, mono = clock_mono_ms();
+    if (atomic_exchange(&f->resumes, false)) {
+        map_free(&f->jumps, free);
+        f->jumps = (struct map){0};
+        f->apart = f->saved = 0;
+    }
     bool ages = store_age_now(f->b->store, &now);
     note_jumps(f, log_end, last_ms, now, mono);
     for (int pass = 0; pass < 2 && r.unread; pass++) {
@@ -95,6 +173,8 @@ static int64_t step(void *arg)
             topic_each_floor(topics, t, update, &r);
         }
     }
+    if (mono >= f->saved)
+        save_clock(f);
     if (clock_due(mono, &f->noted, NOTES_MS))
         retention_notes_update(f->b);
     return TICK_MS;
@@ -110,13 +190,24 @@ struct floors *floors_new(struct broker *b)
 
 int floors_start(struct floors *f, struct err *err)
 {
+    if (f->apart == 0)
+        load_clock(f);
     return repeater_start(&f->thread, "floors", step, f, err);
 }
 
 void floors_stop(struct floors *f)
 {
-    if (f)
-        repeater_stop(&f->thread);
+    if (f == NULL)
+        return;
+    repeater_stop(&f->thread);
+    if (f->seen_end && f->apart)
+        save_clock(f);
+}
+
+void floors_resume(struct floors *f)
+{
+    atomic_store(&f->resumes, true);
+    repeater_wake(&f->thread);
 }
 
 void floors_free(struct floors *f)

@@ -57,7 +57,7 @@ static enum read_verdict judge(const struct floor_search *c, int64_t offset, str
     if (!*hidden || c->purge == NULL)
         return verdict;
     verdict = store_read(c->s, e->physical_offset, &record, &v);
-    *hidden = verdict == READ_FOUND && msg_first_time(&v.m) <= c->purge->time_ms;
+    *hidden = verdict == READ_FOUND && topic_purge_covers(*c->purge, e->physical_offset, msg_first_time(&v.m));
     buf_free(&record);
     return verdict;
 }

@@ -10,6 +10,7 @@
 
 #include "store/index/index.h"
 #include "store/store.h"
+#include "store/trash.h"
 
 /* Consecutive messages of a queue, fetched from tiered storage into memory. */
 struct store_piece {
@@ -57,6 +58,10 @@ struct store_tier_hook {
     /* Returns the queue offset from which tiered storage has the keys of a compaction topic's queue; INT64_MAX: it has
      * none. Does not wait. May be NULL. */
     int64_t (*keys_from)(void *arg, const struct cq *q);
+    /* Calls fn for a topic's records in the log range [from, to), also for deleted and expired ones; those of one queue
+     * in their order. Returns 0, or -1 with err. May block. May be NULL. */
+    int (*each_record)(void *arg, struct str topic, int64_t from, int64_t to, trash_record_fn *fn, void *fn_arg,
+                       struct err *err);
 };
 
 /* Sets the functions with which the store reads tiered storage, or without that another replica. Any thread; they

@@ -81,6 +81,58 @@ static void test_a_pull_passes_the_floor_without_being_moved(void **state)
     expect_field(c, "nextBeginOffset", "10");
 }
 
+/* The time between two boots cannot be told from a jump of the clock. */
+static void reboot_with_clock_ahead(int64_t ms)
+{
+    char path[FS_PATH_SIZE], line[64];
+    assert_int_equal(fs_path(path, "%s/expiryclock", f.b->store_conf->storePathRootDir), 0);
+    AWAIT(fs_exists(fs_real(), path));
+    end_broker();
+    int n = snprintf(line, sizeof line, "%lld 1 another-boot\n", (long long)clock_wall_ms());
+    assert_int_equal(fs_replace(fs_real(), path, line, (size_t)n), 0);
+    clock_forward(ms);
+    run_broker();
+}
+
+static bool first_is_delivered(void)
+{
+    return pull("0") == RESP_SUCCESS;
+}
+
+static void test_a_jump_of_the_clock_is_held_over_restarts(void **state)
+{
+    assert_int_equal(set("T", "+expire.after=1000"), RESP_SUCCESS);
+    send_some(4, "young");
+    reboot_with_clock_ahead(7200 * 1000);
+    assert_true(first_is_delivered());
+    restart();
+    assert_true(first_is_delivered());
+    clock_forward(1010 * 1000);
+    expect_floor(4);
+}
+
+static void test_an_operator_confirms_the_clock(void **state)
+{
+    assert_int_equal(set("T", "+expire.after=1000"), RESP_SUCCESS);
+    send_some(4, "old");
+    reboot_with_clock_ahead(7200 * 1000);
+    assert_true(first_is_delivered());
+    assert_int_equal(ASK(c, REQ_RESUME_RETENTION, "unused", ""), RESP_SUCCESS);
+    expect_floor(4);
+}
+
+static void test_a_stop_without_a_reboot_is_no_jump(void **state)
+{
+    assert_int_equal(set("T", "+expire.after=1000"), RESP_SUCCESS);
+    send_some(4, "old");
+    restart();
+    assert_true(first_is_delivered());
+    end_broker();
+    clock_forward(7200 * 1000);
+    run_broker();
+    expect_floor(4);
+}
+
 static void test_reserve_time_hides_until_it_is_removed(void **state)
 {
     assert_int_equal(set("T", "+reserve.time=1"), RESP_SUCCESS);
@@ -254,6 +306,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_a_pull_passes_the_floor_without_being_moved, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_jump_of_the_clock_is_held_over_restarts, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_an_operator_confirms_the_clock, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_stop_without_a_reboot_is_no_jump, setup, teardown),
         cmocka_unit_test_setup_teardown(test_reserve_time_hides_until_it_is_removed, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_reserve_time_of_before_the_upgrade_is_only_noted, setup, teardown),
         cmocka_unit_test_setup_teardown(test_pop, setup, teardown),

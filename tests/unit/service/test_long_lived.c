@@ -2,6 +2,7 @@
 #include "broker/ha/long_lived.h"
 
 #include "broker/admin/topic_deletion.h"
+#include "broker/admin/trash_admin.h"
 #include "broker/broker_int.h"
 #include "store/queue/consumequeue.h"
 #include "store/replica.h"
@@ -169,6 +170,21 @@ static void the_log_waits_for_dead_letters_in_the_trash(void **state)
     expect_log_waits_for_trash("%DLQ%shop");
 }
 
+/* The disk of the trash has room, but the log is above its share. */
+static void a_full_log_does_not_wait_for_the_trash(void **state)
+{
+    struct refusal no;
+    put("%DLQ%shop");
+    assert_true(topics_delete(bare.b, &STR_LIT("%DLQ%shop"), 1, &no));
+    int64_t end = fill();
+    bare_close();
+    bare.store_conf.replicasPerDiskPartition = INT32_MAX;
+    bare.store_conf.cleanFileForciblyEnable = true;
+    bare_open();
+    TURN_UNTIL(has_expired(end));
+    assert_true(has_expired(end));
+}
+
 static void tiered_storage_takes_the_parts_over(void **state)
 {
     char folder[FS_PATH_SIZE], log_file[FS_PATH_SIZE], copy[FS_PATH_SIZE];
@@ -255,6 +271,50 @@ static void a_bucket_that_was_off_gets_what_it_lacks(void **state)
     tmpdir_remove(&bucket);
 }
 
+/* Neither an earlier nor a later topic of the same name belongs in the copy. */
+static void expect_copy_of_all_messages(void)
+{
+    struct refusal no;
+    struct buf response = {0};
+    struct jw w = jw_to(&response);
+    struct trash_item *items;
+    size_t n;
+    for (int i = 0; i < 2; i++) {
+        make_topic("Audit", "100", "100");
+        put("Audit");
+        expire_log();
+        put("Audit");
+        assert_true(topics_delete(bare.b, &STR_LIT("Audit"), 1, &no));
+    }
+    make_topic("Audit", "100", "100");
+    put("Audit");
+    const struct trash trash = store_trash(bare.b->store);
+    assert_int_equal(trash_list(&trash, &items, &n), 0);
+    assert_int_equal(n, 2);
+    assert_true(trash_restore_topic(bare.b, &bare_caller, str_from(items[1].id), STR_LIT("Copy"), &w, &no));
+    assert_int_equal(readable("Copy"), 2 * MESSAGES);
+    assert_int_equal(long_lived_ms(bare.b, STR_LIT("Copy")), 100L * HOUR_MS);
+    free(items);
+    buf_free(&response);
+}
+
+static void a_copy_from_the_trash_has_retained_messages(void **state)
+{
+    expect_copy_of_all_messages();
+}
+
+static void a_copy_from_the_trash_has_tiered_messages(void **state)
+{
+    struct tmpdir bucket;
+    tmpdir_make(&bucket);
+    bare.conf.tieredStoreFilePath = strdup(bucket.path);
+    bare.conf.tieredStoreGroupCommitTimeout = 10;
+    restart_with_bucket(true);
+    expect_copy_of_all_messages();
+    bare_stop();
+    tmpdir_remove(&bucket);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -263,6 +323,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_replica_is_as_old_as_its_group, setup, bare_teardown),
         cmocka_unit_test_setup_teardown(the_log_waits_for_a_topic_in_the_trash, setup, bare_teardown),
         cmocka_unit_test_setup_teardown(the_log_waits_for_dead_letters_in_the_trash, setup, bare_teardown),
+        cmocka_unit_test_setup_teardown(a_full_log_does_not_wait_for_the_trash, setup, bare_teardown),
+        cmocka_unit_test_setup_teardown(a_copy_from_the_trash_has_retained_messages, setup, bare_teardown),
+        cmocka_unit_test_setup(a_copy_from_the_trash_has_tiered_messages, setup),
         cmocka_unit_test_setup(tiered_storage_takes_the_parts_over, setup),
         cmocka_unit_test_setup(a_bucket_that_was_off_gets_what_it_lacks, setup),
     };
