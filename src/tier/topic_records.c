@@ -7,7 +7,7 @@
 struct record_walk {
     struct tier *t;
     int64_t from, to; /* range of the log that is still to be read */
-    trash_record_fn *fn;
+    older_record_fn *fn;
     void *arg;
     struct buf piece;
 };
@@ -41,7 +41,7 @@ static int read_queue(struct record_walk *w, const struct part *p, const struct 
     return r;
 }
 
-int tier_each_record(void *tier, struct str topic, int64_t from, int64_t to, trash_record_fn *fn, void *arg,
+int tier_each_record(void *tier, struct str topic, int64_t from, int64_t to, older_record_fn *fn, void *arg,
                      struct err *err)
 {
     struct record_walk w = {tier, from, to, fn, arg};

@@ -2,10 +2,10 @@
 #ifndef CROCKET_TIER_TOPIC_RECORDS_H
 #define CROCKET_TIER_TOPIC_RECORDS_H
 
-#include "store/trash.h"
+#include "store/read/tier_hook.h"
 
 /* For store_tier_hook.each_record. */
-int tier_each_record(void *tier, struct str topic, int64_t from, int64_t to, trash_record_fn *fn, void *arg,
+int tier_each_record(void *tier, struct str topic, int64_t from, int64_t to, older_record_fn *fn, void *arg,
                      struct err *err);
 
 #endif

@@ -43,7 +43,8 @@ static bool hides(const struct broker *b, struct arena *a, const struct topic_co
     if (!topic_config_after(a, now, change, &after))
         return false;
     int64_t ms = topic_retention_ms(&after), seconds;
-    bool by_expire_after = str_to_i64(topic_attribute_get(&after, STR_LIT(EXPIRE_AFTER)), &seconds) && seconds == ms / 1000;
+    bool by_expire_after =
+        str_to_i64(topic_attribute_get(&after, STR_LIT(EXPIRE_AFTER)), &seconds) && seconds == ms / 1000;
     return ms >= 0 && ms < kept_ms(b, now) && (by_expire_after || ms < log_ms(b));
 }
 
@@ -67,7 +68,8 @@ bool retention_may_change(struct broker *b, const struct caller *c, struct arena
     if (hides(b, a, &now, change))
         return caller_may(c, MAY_DELETE, RESOURCE_TOPIC, change->name, no);
     LOG_LIMITED(LOG_WARN, "broker",
-                "the " RESERVE_TIME " of topic %.*s counts only for tiered storage: to hide messages in the commit log, "
+                "the " RESERVE_TIME
+                " of topic %.*s counts only for tiered storage: to hide messages in the commit log, "
                 "set it as a user with the permission Delete for the topic",
                 STR_ARG(change->name));
     return true;

@@ -7,10 +7,8 @@
 #include "base/log.h"
 #include "broker/admin/topic_admin.h"
 #include "broker/broker_int.h"
-#include "broker/counts/own_troubles.h"
 #include "broker/ha/replicas.h"
 #include "broker/ha/undeletes.h"
-#include "broker/life/floors.h"
 #include "broker/loop/put.h"
 #include "broker/topic/topic_floor.h"
 #include "broker/topic/topic_manager.h"
@@ -18,7 +16,6 @@
 #include "message/first_time.h"
 #include "message/multi_dispatch.h"
 #include "model/mirrored.h"
-#include "store/age_clock.h"
 #include "store/floor.h"
 #include "store/undelete.h"
 #include "tier/retained.h"
@@ -396,20 +393,4 @@ bool trash_store_cut(struct broker *b, const struct caller *c, int64_t cut_at, s
             return false;
     }
     return confirm(&st, w);
-}
-
-/* ---- the clock ---- */
-
-bool retention_resume(struct broker *b, const struct caller *c, struct jw *w, struct refusal *no)
-{
-    if (!may_change(c, no))
-        return false;
-    bool paused = store_age_pause(b->store).left_ms > 0;
-    store_age_resume(b->store);
-    floors_resume(b->floors);
-    own_trouble_is_over(b, TROUBLE_CLOCK_JUMPED);
-    if (paused)
-        LOG(LOG_INFO, "broker", "an operator has confirmed the clock: old data is deleted again");
-    jw_object(w, JW_BOOL("paused", paused));
-    return true;
 }

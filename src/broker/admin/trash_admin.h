@@ -1,4 +1,4 @@
-/* The trash (store/trash.h) and the pause of retention, for operators. Threads: any; the functions block. */
+/* The trash (store/trash.h), for operators. Threads: any; the functions block. */
 #ifndef CROCKET_BROKER_ADMIN_TRASH_ADMIN_H
 #define CROCKET_BROKER_ADMIN_TRASH_ADMIN_H
 
@@ -29,8 +29,5 @@ bool trash_read_cut(struct broker *b, const struct caller *c, struct str id, int
                     struct refusal *no);
 bool trash_store_cut(struct broker *b, const struct caller *c, int64_t cut_at, struct str records, struct jw *w,
                      struct refusal *no);
-
-/* Ends the pause after a jump of the clock (store/age_clock.h). Writes {"paused":b}: whether there was one. */
-bool retention_resume(struct broker *b, const struct caller *c, struct jw *w, struct refusal *no);
 
 #endif

@@ -4,6 +4,7 @@
 #include "base/map_value.h"
 #include "base/need.h"
 #include "broker/broker_int.h"
+#include "broker/counts/own_troubles.h"
 #include "broker/life/retention_notes.h"
 #include "broker/topic/topic_floor.h"
 #include "os/fs.h"
@@ -204,10 +205,19 @@ void floors_stop(struct floors *f)
         save_clock(f);
 }
 
-void floors_resume(struct floors *f)
+bool retention_resume(struct broker *b, const struct caller *c, struct jw *w, struct refusal *no)
 {
-    atomic_store(&f->resumes, true);
-    repeater_wake(&f->thread);
+    if (!caller_may(c, MAY_UPDATE, RESOURCE_SERVER, STR_NULL, no))
+        return false;
+    bool paused = store_age_pause(b->store).left_ms > 0;
+    store_age_resume(b->store);
+    atomic_store(&b->floors->resumes, true);
+    repeater_wake(&b->floors->thread);
+    own_trouble_is_over(b, TROUBLE_CLOCK_JUMPED);
+    if (paused)
+        LOG(LOG_INFO, "broker", "an operator has confirmed the clock: old data is deleted again");
+    jw_object(w, JW_BOOL("paused", paused));
+    return true;
 }
 
 void floors_free(struct floors *f)

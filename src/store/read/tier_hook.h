@@ -10,7 +10,6 @@
 
 #include "store/index/index.h"
 #include "store/store.h"
-#include "store/trash.h"
 
 /* Consecutive messages of a queue, fetched from tiered storage into memory. */
 struct store_piece {
@@ -30,6 +29,9 @@ enum older_found {
     OLDER_NONE,
     OLDER_DAMAGED, /* only from find_record: the record was saved, but cannot be used */
 };
+
+/* Gets an intact record; both are NULL for something damaged. Returns 0; 1 to stop; or -1 with err. */
+typedef int older_record_fn(void *arg, const struct msg_view *v, const uint8_t *record, struct err *err);
 
 struct store_tier_hook {
     void *arg;
@@ -60,7 +62,7 @@ struct store_tier_hook {
     int64_t (*keys_from)(void *arg, const struct cq *q);
     /* Calls fn for a topic's records in the log range [from, to), also for deleted and expired ones; those of one queue
      * in their order. Returns 0, or -1 with err. May block. May be NULL. */
-    int (*each_record)(void *arg, struct str topic, int64_t from, int64_t to, trash_record_fn *fn, void *fn_arg,
+    int (*each_record)(void *arg, struct str topic, int64_t from, int64_t to, older_record_fn *fn, void *fn_arg,
                        struct err *err);
 };
 

@@ -4,6 +4,7 @@
 #include "broker/admin/trash_admin.h"
 #include "broker/counts/own_troubles.h"
 #include "broker/ha/undeletes.h"
+#include "broker/life/floors.h"
 #include "broker/offset/consumer_offset.h"
 #include "store/compaction/compaction.h"
 #include "store/deletion.h"

@@ -3,6 +3,7 @@
 #include "broker/admin/purge.h"
 #include "broker/admin/trash_admin.h"
 #include "broker/ha/oldest_waiting.h"
+#include "broker/life/floors.h"
 #include "serve/remoting/broker_face_int.h"
 #include "wire/remoting/headers/headers_admin.h"
 
