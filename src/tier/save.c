@@ -161,7 +161,8 @@ static bool find_next(const struct tier *t, struct next *n)
     n->full = n->end >= n->file + size;
     if (n->full)
         n->end = n->file + size;
-    return n->end > n->from && (n->full || clock_mono_ms() - t->saved_ms >= *t->conf.save_every_ms);
+    bool frees_tables = tier_tables_wait(t) && n->end >= t->tables_log_end;
+    return n->end > n->from && (n->full || frees_tables || clock_mono_ms() - t->saved_ms >= *t->conf.save_every_ms);
 }
 
 /* Returns the log offset where the new part begins, so that it covers the older parts that it replaces. */

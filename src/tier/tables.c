@@ -6,6 +6,11 @@
  *   u32 CRC of all that, 8 bytes "CrocketT"
  *
  * A table and its journal belong together, so all files are read again if a table was written meanwhile.
+ *
+ * The tables must not be ahead of the saved log. An offset passes a message because of a later record: the checkpoint of
+ * its pop, or the next copy of a half message or timed message. A restore with the offset but without that record would
+ * skip the message, however old it is. So the tables are read first, and wait in memory until the log is saved as far as
+ * it went then.
  */
 #include "tier/tier_int.h"
 
@@ -109,41 +114,60 @@ static bool read_buf(void *arg, uint64_t at, void *to, size_t n)
 
 static int keep_larger(struct tier *t, struct str local, struct err *err);
 
-int tier_save_tables(struct tier *t, struct err *err)
+int tier_read_tables(struct tier *t, struct err *err)
 {
-    struct buf all = {0}, ends = {0};
-    char name[FS_PATH_SIZE];
+    struct buf *all = &t->tables, ends = {0};
     int64_t now = clock_mono_ms();
-    if ((t->tables_ms && now - t->tables_ms < *t->conf.save_every_ms) || !tier_save_deleted(t))
+    if (all->len || (t->tables_ms && now - t->tables_ms < *t->conf.save_every_ms) || !tier_save_deleted(t))
         return 0;
-    int e = load_config(t, &all);
+    int e = load_config(t, all);
     if (e == 0)
-        e = load_file(t, &all, t->dir, "tier", CATALOGUE_DELETED);
+        e = load_file(t, all, t->dir, "tier", CATALOGUE_DELETED);
     store_each_queue(t->store, add_end, &ends);
-    add_file(&all, "tier", TIER_ENDS, buf_str(&ends));
+    add_file(all, "tier", TIER_ENDS, buf_str(&ends));
+    t->tables_log_end = store_log_end(t->store);
+    buf_add_be32(all, crc32_ieee(all->data, all->len));
+    buf_add(all, magic, sizeof magic);
     int r = e ? err_sys(err, -e, "cannot read the tables in %s", t->config) : 0;
-    if (r == 0 && (!buf_ok(&all) || !buf_ok(&ends)))
+    if (r == 0 && (!buf_ok(all) || !buf_ok(&ends)))
         r = err_set(err, ENOMEM, "out of memory for the tables in %s", t->config);
-    if (r == 0 && !t->tables_compared)
-        r = keep_larger(t, buf_str(&all), err);
-    t->tables_compared |= r == 0;
-    uint32_t crc = r ? 0 : crc32_ieee(all.data, all.len);
-    if (r == 0 && (crc != t->tables_crc || t->tables_ms == 0)) {
-        buf_add_be32(&all, crc);
-        buf_add(&all, magic, sizeof magic);
-        const struct bucket_source source = {&all, all.len, read_buf};
-        (void)fs_path(name, "%s/tables", t->prefix);
-        r = buf_ok(&all) ? bucket_put(t->bucket, name, &source, err) : err_set(err, ENOMEM, "out of memory");
-        if (r == 0)
-            tier_count(t, true, (int64_t)all.len, NULL);
-    }
-    if (r == 0) {
-        t->tables_crc = crc;
+    if (r)
+        buf_free(all);
+    else
         t->tables_ms = now;
-    }
-    buf_free(&all);
     buf_free(&ends);
     return r;
+}
+
+bool tier_tables_wait(const struct tier *t)
+{
+    return t->tables.len && t->tables_log_end > catalogue_end(t->catalogue) &&
+           t->tables_log_end > store_log_begin(t->store);
+}
+
+int tier_save_tables(struct tier *t, struct err *err)
+{
+    struct buf *all = &t->tables;
+    char name[FS_PATH_SIZE];
+    if (all->len == 0)
+        return 0;
+    if (!t->tables_compared && keep_larger(t, str_make(all->data, all->len - END), err))
+        return -1;
+    t->tables_compared = true;
+    /* The first copy of the log may take hours, and early tables are better than none. */
+    if (t->has_tables && tier_tables_wait(t))
+        return 0;
+    uint32_t crc = get_be32(all->data + all->len - END);
+    if (!t->has_tables || crc != t->tables_crc) {
+        (void)fs_path(name, "%s/tables", t->prefix);
+        if (bucket_put(t->bucket, name, &(struct bucket_source){all, all->len, read_buf}, err))
+            return -1;
+        tier_count(t, true, (int64_t)all->len, NULL);
+    }
+    t->has_tables = true;
+    t->tables_crc = crc;
+    buf_free(all);
+    return 0;
 }
 
 /* ---- restoring the tables ---- */
@@ -284,7 +308,7 @@ static size_t size_of(struct str files, struct str table)
 }
 
 /* Keeps the saved tables under another name if one of them is more than twice as large as the local one. The broker may
- * have started without its files, and would overwrite their only copy. */
+ * have started without its files, and would overwrite their only copy. Also notes what the bucket has. */
 static int keep_larger(struct tier *t, struct str local, struct err *err)
 {
     struct buf all = {0};
@@ -292,6 +316,8 @@ static int keep_larger(struct tier *t, struct str local, struct err *err)
     char kept[FS_PATH_SIZE];
     bool larger = false;
     int r = fetch(t, &all, &files, err);
+    t->has_tables = r == 0 && all.len;
+    t->tables_crc = t->has_tables ? get_be32(all.data + all.len - END) : 0;
     while (r == 0 && !larger && next_file(&files, &name, &data))
         larger = str_ends(name, STR_LIT(".json")) && data.len / 2 > size_of(local, name);
     if (larger) {

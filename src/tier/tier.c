@@ -118,16 +118,17 @@ static void note_failure(struct tier *t, const struct err *err)
     LOG_LIMITED(LOG_ERROR, "tier", "cannot save messages: %s; trying again, and keeping them on this disk", err->text);
 }
 
-/* Saves the log, and the tables (topics, groups, offsets, users). The tables are saved even while the log is behind,
- * since the first copy of the log may take hours. */
-static int save_tier(struct tier *t, struct err *err)
+int tier_save(struct tier *t, struct err *err)
 {
     struct err why;
-    int r = tier_save_log(t, err);
-    if (r <= 0)
-        return r ? r : tier_save_tables(t, err);
-    if (tier_save_tables(t, &why))
-        note_failure(t, &why);
+    int failed = tier_read_tables(t, &why), r = tier_save_log(t, err);
+    if (r < 0 || (failed == 0 && tier_save_tables(t, &why) == 0))
+        return r;
+    if (r == 0) {
+        *err = why;
+        return -1;
+    }
+    note_failure(t, &why); /* the log is behind, and must not wait for the tables */
     return r;
 }
 
@@ -189,6 +190,7 @@ static int step(struct tier *t, struct err *err)
     if (is_master && !t->was_master) { /* the previous master may have saved more than this broker knows */
         t->looked_ms = 0;
         t->knows_deleted = t->tidied = t->tables_compared = false;
+        buf_free(&t->tables);
     }
     t->was_master = is_master;
     (void)tier_save_deleted(t);
@@ -209,7 +211,7 @@ static int step(struct tier *t, struct err *err)
         note_failure(t, &why);
     if (is_master && !t->tidied)
         tidy(t);
-    int r = is_master ? save_tier(t, err) : 0;
+    int r = is_master ? tier_save(t, err) : 0;
     if (r == 0 && atomic_load(&t->adopts))
         r = tier_adopt_retained(t, is_master, err);
     return expire(t, now, is_master) && r == 0 ? 1 : r;
@@ -452,6 +454,7 @@ void tier_free(struct tier *t)
     snapshots_free(t->snapshots);
     map_free(&t->unused, free);
     buf_free(&t->ends);
+    buf_free(&t->tables);
     bucket_free(t->bucket);
     pthread_mutex_destroy(&t->lock);
     free(t->prefix);

@@ -60,8 +60,11 @@ struct tier {
     bool tables_compared; /* the object PREFIX/tables was compared with the local tables (keep_larger) */
     int64_t expire_from; /* log offset before which the current round of retention has checked all parts; 0: no round */
     int64_t adopted_end; /* log offset before which the retained messages have been put into the bucket */
-    uint32_t tables_crc; /* CRC of the object PREFIX/tables when it was last saved */
-    int64_t tables_ms;
+    bool has_tables;     /* the bucket has a valid object PREFIX/tables; known once tables_compared is set */
+    uint32_t tables_crc; /* its CRC */
+    struct buf tables;   /* its next contents; empty: none wait */
+    int64_t tables_log_end; /* end of the log when they were read */
+    int64_t tables_ms; /* monotonic time when they were read */
     int64_t pause_ms; /* pause after failures */
 };
 
@@ -105,12 +108,17 @@ int tier_fetch_footer(struct tier *t, const char *part, int64_t size, struct buf
 /* Saves the next part of the log. Returns 1 if there may be more to save, 0 if there is nothing to save yet, or -1 with
  * err. */
 int tier_save_log(struct tier *t, struct err *err);
+/* Saves the next part of the log like tier_save_log, and the tables that go with it. */
+int tier_save(struct tier *t, struct err *err);
 struct part_build;
 /* Puts the part into the bucket and adds it to the catalogue. The next tier_look removes the parts that it replaces. */
 int tier_put_part(struct tier *t, const struct part_build *b, int64_t from, int64_t to, int32_t generation,
                   struct err *err);
 int tier_remove_part(struct tier *t, struct str name, struct err *err);
-/* Saves topics, groups, offsets and users as one object, PREFIX/tables. */
+/* Reads topics, groups, offsets and users into memory if they are due, and none wait there. */
+int tier_read_tables(struct tier *t, struct err *err);
+bool tier_tables_wait(const struct tier *t); /* they rely on records that are not saved yet */
+/* Saves them as one object, PREFIX/tables, unless they have to wait. */
 int tier_save_tables(struct tier *t, struct err *err);
 /* Writes the saved tables into the store. Files that exist are kept, unless `replaces` is set. */
 int tier_load_tables(struct tier *t, bool replaces, struct err *err);

@@ -216,7 +216,7 @@ static void a_store_without_its_disk_goes_on(void **state)
     tiered_open(x);
 }
 
-/* The tables know of messages that were not in a part yet when the disk was lost. */
+/* The first tables in a bucket know of messages that were not in a part yet when the disk was lost. */
 static void new_messages_are_not_skipped_after_a_lost_disk(void **state)
 {
     struct tiered *x = *state;
@@ -225,6 +225,8 @@ static void new_messages_are_not_skipped_after_a_lost_disk(void **state)
     fill(x);
     tiered_put(x, MESSAGES, MESSAGES + 5);
     x->t->tables_ms = 0;
+    x->t->has_tables = false;
+    assert_int_equal(tier_read_tables(x->t, &err), 0);
     assert_int_equal(tier_save_tables(x->t, &err), 0);
     tiered_close(x);
     assert_int_equal(fs_remove_tree(x->f.fs, x->f.dir.path), 0);

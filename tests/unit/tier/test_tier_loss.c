@@ -228,9 +228,62 @@ static void a_deletion_is_not_saved_before_replicas_have_it(void **state)
     store_confirm(x->f.s, store_log_end(x->f.s));
     OK(store_delete(x->f.s, DELETION_TOPIC, &STR_LIT("T"), 1, &err));
     x->t->tables_ms = 0;
-    OK(tier_save_tables(x->t, &err));
+    OK(tier_save(x->t, &err));
     lose_disk(x);
     tiered_expect(x, 0, MESSAGES);
+}
+
+static void write_offsets(struct tiered *x, const char *text)
+{
+    char path[FS_PATH_SIZE];
+    assert_int_equal(fs_path(path, "%s/config/consumerOffset.json", x->f.dir.path), 0);
+    assert_int_equal(fs_make_parent(x->f.fs, path), 0);
+    assert_int_equal(fs_replace(x->f.fs, path, text, strlen(text)), 0);
+}
+
+/* Restores the bucket on another disk, and checks the offsets and the end of the messages that it has. */
+static void expect_restored(struct tiered *x, const char *offsets, int64_t end)
+{
+    char path[FS_PATH_SIZE], *text;
+    size_t n;
+    lose_disk(x);
+    assert_int_equal(fs_path(path, "%s/config/consumerOffset.json", x->f.dir.path), 0);
+    assert_int_equal(fs_load(x->f.fs, path, 100, &text, &n), 0);
+    assert_string_equal(text, offsets);
+    free(text);
+    assert_int_equal(cq_max(queue(x, "T")), end);
+    tiered_expect(x, 0, end);
+}
+
+/* Moves the offsets because of records that no replica has yet. The tables are due, the log is not. */
+static void advance_unconfirmed(struct tiered *x)
+{
+    write_offsets(x, "old");
+    fill(x);
+    x->every_ms = HOUR_MS;
+    store_confirm(x->f.s, store_log_end(x->f.s));
+    tiered_put(x, MESSAGES, MESSAGES + 1);
+    write_offsets(x, "new");
+    x->t->tables_ms = 0;
+    OK(tier_save(x->t, &err) < 0);
+}
+
+static void offsets_are_not_saved_before_the_records_that_they_rely_on(void **state)
+{
+    advance_unconfirmed(*state);
+    expect_restored(*state, "old", MESSAGES);
+}
+
+static void waiting_offsets_are_saved_with_their_records(void **state)
+{
+    struct tiered *x = *state;
+    advance_unconfirmed(x);
+    store_confirm(x->f.s, store_log_end(x->f.s));
+    tiered_put(x, MESSAGES + 1, MESSAGES + 2);
+    write_offsets(x, "too new");
+    for (int i = 0; i < 2; i++) /* the records may be in two files */
+        OK(tier_save(x->t, &err) < 0);
+    expect_restored(x, "new", MESSAGES + 1);
 }
 
 static void count_name(void *arg, struct str name, int64_t size)
@@ -364,6 +417,8 @@ int main(void)
         TEST(a_start_repeats_a_revocation),
         TEST(an_old_revocation_leaves_a_later_deletion),
         TEST(a_deletion_is_not_saved_before_replicas_have_it),
+        TEST(offsets_are_not_saved_before_the_records_that_they_rely_on),
+        TEST(waiting_offsets_are_saved_with_their_records),
         TEST(a_start_without_tables_keeps_the_saved_ones),
         TEST(a_compaction_topic_is_restored_after_its_parts_expired),
         TEST(the_keys_of_a_deleted_topic_are_not_restored),

@@ -119,10 +119,8 @@ static inline void tiered_save(struct tiered *x)
     struct err err = {0};
     int r = tier_look(x->t, &err);
     x->t->saved_ms = x->t->tables_ms = 0;
-    while (r == 0 && (r = tier_save_log(x->t, &err)) > 0)
+    while (r == 0 && (r = tier_save(x->t, &err)) > 0)
         r = 0;
-    if (r == 0)
-        r = tier_save_tables(x->t, &err);
     if (r == 0)
         r = tier_look(x->t, &err);
     if (r)
