@@ -213,6 +213,14 @@ int store_delete(struct store *s, enum deletion_kind kind, const struct str *nam
     return r;
 }
 
+int store_delete_nothing(struct store *s, struct err *err)
+{
+    pthread_mutex_lock(&s->deletions->changing);
+    int r = append_record(&(struct record){s, DELETION_GROUP}, err);
+    pthread_mutex_unlock(&s->deletions->changing);
+    return r;
+}
+
 bool store_delete_topic(struct store *s, struct str topic)
 {
     struct err err;

@@ -35,6 +35,8 @@ struct store_deletion {
 /* Appends the records, and applies them; store_events.deleted is called for each name. Files are removed in the
  * background. Works on a disk that is too full for messages. -1 with err: some of the names are not deleted. */
 int store_delete(struct store *s, enum deletion_kind kind, const struct str *names, size_t n, struct err *err);
+/* Appends a record without names, for a log that must not stay empty. */
+int store_delete_nothing(struct store *s, struct err *err);
 /* Appends the record of a deletion that happened at an earlier log offset, when none was written, and applies it. */
 int store_record_past_deletion(struct store *s, enum deletion_kind kind, struct str topic, int64_t offset,
                                struct err *err);

@@ -118,9 +118,20 @@ static void note_failure(struct tier *t, const struct err *err)
     LOG_LIMITED(LOG_ERROR, "tier", "cannot save messages: %s; trying again, and keeping them on this disk", err->text);
 }
 
+/* Gives an empty log a record. Only parts show whose tables the bucket has, and that a broker with an empty log has lost
+ * them. */
+static void begin_log(struct tier *t)
+{
+    struct err err;
+    if (store_log_end(t->store) == 0 && store_delete_nothing(t->store, &err))
+        LOG_LIMITED(LOG_WARN, "tier", "cannot write the first record, which a restore needs: %s; trying again",
+                    err.text);
+}
+
 int tier_save(struct tier *t, struct err *err)
 {
     struct err why;
+    begin_log(t);
     int failed = tier_read_tables(t, &why), r = tier_save_log(t, err);
     if (r < 0 || (failed == 0 && tier_save_tables(t, &why) == 0))
         return r;

@@ -64,8 +64,8 @@ struct tier {
     uint32_t tables_crc; /* its CRC */
     struct buf tables;   /* its next contents; empty: none wait */
     int64_t tables_log_end; /* end of the log when they were read */
-    int64_t tables_ms; /* monotonic time when they were read */
-    int64_t pause_ms; /* pause after failures */
+    int64_t tables_ms;      /* monotonic time when they were read */
+    int64_t pause_ms;       /* pause after failures */
 };
 
 /* Creates a tier without reading anything. retained: NULL for tiered storage. */

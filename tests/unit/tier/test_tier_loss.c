@@ -241,7 +241,7 @@ static void write_offsets(struct tiered *x, const char *text)
     assert_int_equal(fs_replace(x->f.fs, path, text, strlen(text)), 0);
 }
 
-/* Restores the bucket on another disk, and checks the offsets and the end of the messages that it has. */
+/* Loses the disk, and checks the offsets and the end of the messages that come back. */
 static void expect_restored(struct tiered *x, const char *offsets, int64_t end)
 {
     char path[FS_PATH_SIZE], *text;
@@ -252,7 +252,8 @@ static void expect_restored(struct tiered *x, const char *offsets, int64_t end)
     assert_string_equal(text, offsets);
     free(text);
     assert_int_equal(cq_max(queue(x, "T")), end);
-    tiered_expect(x, 0, end);
+    if (end)
+        tiered_expect(x, 0, end);
 }
 
 /* Moves the offsets because of records that no replica has yet. The tables are due, the log is not. */
@@ -284,6 +285,16 @@ static void waiting_offsets_are_saved_with_their_records(void **state)
     for (int i = 0; i < 2; i++) /* the records may be in two files */
         OK(tier_save(x->t, &err) < 0);
     expect_restored(x, "new", MESSAGES + 1);
+}
+
+static void a_broker_without_messages_gets_its_tables_back(void **state)
+{
+    struct tiered *x = *state;
+    write_offsets(x, "no messages");
+    tiered_save(x);
+    flusher_step(x->f.s);
+    tiered_save(x);
+    expect_restored(x, "no messages", 0);
 }
 
 static void count_name(void *arg, struct str name, int64_t size)
@@ -419,6 +430,7 @@ int main(void)
         TEST(a_deletion_is_not_saved_before_replicas_have_it),
         TEST(offsets_are_not_saved_before_the_records_that_they_rely_on),
         TEST(waiting_offsets_are_saved_with_their_records),
+        TEST(a_broker_without_messages_gets_its_tables_back),
         TEST(a_start_without_tables_keeps_the_saved_ones),
         TEST(a_compaction_topic_is_restored_after_its_parts_expired),
         TEST(the_keys_of_a_deleted_topic_are_not_restored),
