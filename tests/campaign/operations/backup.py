@@ -6,7 +6,7 @@ import time
 
 from harness.cluster import run
 
-from . import PEERS, SINGLE, Operation, start_all, stop_all
+from . import PEERS, SINGLE, TIER, Operation, start_all, stop_all
 
 
 class Row(Operation):
@@ -16,6 +16,8 @@ class Row(Operation):
     has_traffic = False
 
     def run(self, trial):
+        if any(TIER[0] in operation.settings for operation in trial.operations):
+            self.findings = ("tier-fails",)  # the bucket has what was stored after the backup, and the operator has to choose
         copy = os.path.join(trial.folder, "backup")
         time.sleep(1)
         run(trial.options.crocket, "store", "backup", trial.servers()[-1].data, copy, seconds=120)
