@@ -4,7 +4,10 @@
 #include "unit/cli/own_server.h"
 #include "unit/printed.h"
 
+#include <fcntl.h>
 #include <regex.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 static const struct {
     const char *name;
@@ -40,16 +43,15 @@ static bool matches(const char *where, const char *expression)
 /* This test is linked with the whole product, and has the texts only in a file. */
 static bool is_in_the_program(const char *what)
 {
-    static char program[64 << 20];
-    static size_t n;
-    if (n == 0) {
-        FILE *f = fopen("/proc/self/exe", "r");
-        assert_non_null(f);
-        n = fread(program, 1, sizeof program, f);
-        assert_true(n > 0 && n < sizeof program);
-        fclose(f);
-    }
-    return memmem(program, n, what, strlen(what)) != NULL;
+    int fd = open("/proc/self/exe", O_RDONLY | O_CLOEXEC);
+    assert_true(fd >= 0);
+    size_t size = (size_t)lseek(fd, 0, SEEK_END);
+    void *program = mmap(NULL, size, PROT_READ, MAP_PRIVATE, fd, 0);
+    assert_true(program != MAP_FAILED);
+    bool found = memmem(program, size, what, strlen(what)) != NULL;
+    munmap(program, size);
+    close(fd);
+    return found;
 }
 
 static void texts_that_scripts_look_for_are_printed(void **state)
