@@ -17,7 +17,12 @@ loops() {
     "$crocket" server --data "$dir/data" --listen 127.0.0.1 --grpc-port -1 --console-port -1 --set mappedFileSizeCommitLog=1048576 >"$dir/log" 2>&1 &
     server=$!
     until grep -q '^ready' "$dir/log" || ! kill -0 $server 2>/dev/null; do sleep 0.05; done
-    cat /proc/$server/task/*/comm | grep -c '^loop-'
+    # A thread has the name of the one that started it until it first runs.
+    for _ in $(seq 200); do
+        [ "$(grep -lxsF -f /proc/$server/comm /proc/$server/task/*/comm | wc -l)" -gt 1 ] || break
+        sleep 0.05
+    done
+    cat /proc/$server/task/*/comm | sort -u | grep -c '^loop-'
     kill $server
     wait $server
 }

@@ -1,4 +1,5 @@
 /* Delayed messages, and messages that consumers send back. */
+#include "broker/saved/saved_file.h"
 #include "broker/schedule/schedule_int.h"
 #include "broker/topic/topic_manager.h"
 #include "os/clock.h"
@@ -146,14 +147,17 @@ static void test_progress_is_saved(void **state)
     fail_msg("%s does not say that 5 messages were delivered", path);
 }
 
-static void write_progress(const char *text)
+/* Returns a second schedule with a file of its own, since the running one overwrites delayOffset.json at any time. */
+static struct schedule *with_progress(const char *text)
 {
-    char path[400];
-    snprintf(path, sizeof path, "%s/config/delayOffset.json", f.dir.path);
-    FILE *file = fopen(path, "wb");
+    struct schedule *s = schedule_new(f.b);
+    free(s->path);
+    s->path = saved_file_path(f.dir.path, "progress.json");
+    FILE *file = fopen(s->path, "wb");
     assert_non_null(file);
     fputs(text, file);
     fclose(file);
+    return s;
 }
 
 /* Progress beyond the queue's end (the store lost its end) goes on at the end; that of a queue that is gone at 0. */
@@ -165,9 +169,9 @@ static void test_progress_is_clamped(void **state)
     send_many(3);
     clock_forward(1000);
     wait_for("T", 0, 3);
-    write_progress("{\"dataVersion\":{\"counter\":9,\"stateVersion\":0,\"timestamp\":5},\"offsetTable\":{1:900,\"2\":0,"
-                   "77777:1,9:4}}");
-    struct schedule *s = schedule_new(f.b);
+    struct schedule *s = with_progress(
+        "{\"dataVersion\":{\"counter\":9,\"stateVersion\":0,\"timestamp\":5},\"offsetTable\":{1:900,\"2\":0,"
+        "77777:1,9:4}}");
     assert_int_equal(schedule_load(s, &err), 0);
     schedule_clamp(s);
     schedule_progress(s, 1, &offset, &end);
