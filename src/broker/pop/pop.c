@@ -86,6 +86,12 @@ static void begin_at(struct broker *b, struct pop_queue *pq, int64_t offset)
     offset_commit(b->offsets, pq->group->group, pq->group->topic, pq->id, offset);
 }
 
+/* A topic of retries or dead letters is created with its first message, so no group can have begun there before that. */
+static bool begins_with_oldest(const struct pop_op *p, const struct pop_group *g)
+{
+    return p->init_mode == POP_FROM_MIN || g->kind != POP_NORMAL || str_starts(g->topic, STR_LIT("%DLQ%"));
+}
+
 /* Returns the offset where the pop begins; -1: the queue cannot be popped on this broker. */
 static int64_t start_offset(struct broker *b, struct pop_op *p, struct pop_group *g, struct pop_queue *pq, struct cq *q)
 {
@@ -97,8 +103,7 @@ static int64_t start_offset(struct broker *b, struct pop_op *p, struct pop_group
     if (offset < 0) {
         offset = lane_first_offset(b, g->group, g->topic, q);
         if (offset < 0)
-            offset = p->init_mode == POP_FROM_MIN || g->kind != POP_NORMAL ? cq_min(q)
-                                                                           : pop_first_offset(p->bl, g->group, q);
+            offset = begins_with_oldest(p, g) ? cq_min(q) : pop_first_offset(p->bl, g->group, q);
         begin_at(b, pq, offset);
     }
     if (offset_any_reset(b->offsets)) {

@@ -95,8 +95,7 @@ static struct pop_args args_of(const struct receive_op *r, int64_t poll_ms)
         .expression_type = STR_LIT("TAG"),
         .max_count = r->max_count,
         .invisible_ms = r->invisible_ms,
-        /* A broker creates a topic of dead letters with the first one, so no group can begin there before it. */
-        .init_mode = str_starts(r->to.topic, STR_LIT("%DLQ%")) ? POP_FROM_MIN : POP_FROM_MAX,
+        .init_mode = POP_FROM_MAX,
         .unless_pulled = true,
     };
 }

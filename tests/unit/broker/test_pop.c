@@ -367,6 +367,13 @@ static void test_first_offset_comes_from_the_log(void **state)
     expect_field(c, "msgOffsetInfo", "0 0 0,1");
 }
 
+static void test_a_new_group_gets_all_dead_letters(void **state)
+{
+    prepare("%DLQ%other", 3);
+    assert_int_equal(pop_from_end("%DLQ%other", "false"), RESP_SUCCESS);
+    expect_field(c, "msgOffsetInfo", "0 0 0,1,2");
+}
+
 /* The queue may be old by the time the group pops again. */
 static void test_first_offset_of_a_recent_queue_is_logged_too(void **state)
 {
@@ -437,6 +444,7 @@ int main(void)
         TEST(test_old_pops_skip_nothing_for_a_new_group),
         TEST(test_a_late_ack_skips_nothing_of_a_new_topic),
         cmocka_unit_test_setup_teardown(test_first_offset_comes_from_the_log, setup_old_queues, teardown),
+        cmocka_unit_test_setup_teardown(test_a_new_group_gets_all_dead_letters, setup_old_queues, teardown),
         cmocka_unit_test_setup_teardown(test_first_offset_of_a_recent_queue_is_logged_too, setup, teardown),
         TEST(test_request_modes),
         TEST(test_bad_batch_acks),
