@@ -12,6 +12,7 @@
 
 #include "base/log.h"
 #include "base/need.h"
+#include "broker/admin/new_queues.h"
 #include "broker/admin/retention_change.h"
 #include "broker/admin/topic_deletion.h"
 #include "broker/broker_int.h"
@@ -87,47 +88,16 @@ static bool may_set_mirror(struct broker *b, const struct caller *c, const struc
     return !changes || caller_may(c, MAY_UPDATE, RESOURCE_CLUSTER, STR_NULL, no);
 }
 
-static int32_t more(int32_t a, int32_t b)
-{
-    return a > b ? a : b;
-}
-
-/* Sets the offsets of existing groups to the start of new queues. A group without running consumers would otherwise begin at
- * the end of these queues later, and miss the messages stored until then. Static topics are skipped: an offset in the
- * newest segment of a queue would hide the earlier segments. Returns whether an offset was set, which then has to be
- * saved. */
-static bool begin_new_queues(struct broker *b, const struct topic_config *c)
-{
-    const struct topic *t = topic_find(b->topics, c->name);
-    int32_t first = t ? more(t->read_queues, t->write_queues) : 0, end = more(c->read_queue_nums, c->write_queue_nums);
-    struct arena a = {0};
-    struct str *groups;
-    size_t n;
-    if (t == NULL || atomic_load(&t->mapping) || first >= end || end > TOPIC_MAX_QUEUES)
-        return false;
-    offset_groups_of(b->offsets, c->name, &a, &groups, &n);
-    for (int32_t id = first; n && id < end; id++) {
-        /* If the topic had this queue before, it may still have messages. A group without an offset has read none. */
-        const struct cq *q = store_queue(b->store, c->name, id, false);
-        for (size_t i = 0; i < n; i++)
-            if (offset_query(b->offsets, groups[i], c->name, id) < 0)
-                offset_commit(b->offsets, groups[i], c->name, id, q ? cq_min(q) : 0);
-    }
-    arena_free(&a);
-    return n > 0;
-}
-
-static bool update(struct broker *b, const struct caller *c, const struct topic_config *configs, size_t n,
+static bool update(struct broker *b, const struct caller *c, const struct topic_config *configs, size_t n, bool joins,
                    struct refusal *no)
 {
     struct err err;
-    bool begun = false;
     for (size_t i = 0; i < n; i++)
         if (!caller_may(c, MAY_CREATE, RESOURCE_TOPIC, configs[i].name, no) || !may_set_mirror(b, c, &configs[i], no) ||
             !check_update(b, &configs[i], no))
             return false;
-    for (size_t i = 0; i < n; i++)
-        begun |= begin_new_queues(b, &configs[i]);
+    bool begun = joins && new_topics_begin(b, configs, n);
+    begun |= new_queues_begin(b, configs, n);
     if (topic_put_many(b->topics, configs, n, &err) < 0)
         return refuse(no, err.code == EAGAIN ? REFUSED_SYSTEM_BUSY : REFUSED_SYSTEM_ERROR, "%s", err.text);
     bool placed = false, closed = false;
@@ -168,8 +138,8 @@ static struct topic_config *as_changes(struct broker *b, struct arena *a, const 
     return out;
 }
 
-bool topics_update(struct broker *b, const struct caller *c, const struct topic_config *configs, size_t n,
-                   struct refusal *no)
+static bool update_counted(struct broker *b, const struct caller *c, const struct topic_config *configs, size_t n,
+                           bool joins, struct refusal *no)
 {
     int64_t began = clock_mono_ms();
     struct arena a = {0};
@@ -177,12 +147,24 @@ bool topics_update(struct broker *b, const struct caller *c, const struct topic_
     bool done = true;
     for (size_t i = 0; done && i < n; i++)
         done = retention_may_change(b, c, &a, &changes[i], no);
-    done = done && update(b, c, changes, n, no);
+    done = done && update(b, c, changes, n, joins, no);
     arena_free(&a);
     bool is_system = n && topic_is_system(b->topics, configs[0].name);
     count_value(b->counts, COUNT_TOPIC_MADE, clock_mono_ms() - began, 1, str_from(done ? "success" : "failure"),
                 str_from(is_system ? "true" : "false"));
     return done;
+}
+
+bool topics_update(struct broker *b, const struct caller *c, const struct topic_config *configs, size_t n,
+                   struct refusal *no)
+{
+    return update_counted(b, c, configs, n, false, no);
+}
+
+bool topics_update_in_cluster(struct broker *b, const struct caller *c, const struct topic_config *configs, size_t n,
+                              struct refusal *no)
+{
+    return update_counted(b, c, configs, n, true, no);
 }
 
 static void wake(void *b, struct cq *q)

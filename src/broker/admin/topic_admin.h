@@ -16,6 +16,9 @@ struct topic;
  * "-key". */
 bool topics_update(struct broker *b, const struct caller *c, const struct topic_config *configs, size_t n,
                    struct refusal *no);
+/* Like topics_update. In a topic that is new here, the groups that read it on other brokers begin with the first message. */
+bool topics_update_in_cluster(struct broker *b, const struct caller *c, const struct topic_config *configs, size_t n,
+                              struct refusal *no);
 /* Wakes pulls that wait for messages of the topic. */
 void topic_wake_consumers(struct broker *b, struct str name);
 /* Deletes topics with their queues, offsets and retry topics; none of them if one may not be deleted. An unknown topic

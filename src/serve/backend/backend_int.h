@@ -3,6 +3,7 @@
 #define CROCKET_SERVE_BACKEND_BACKEND_INT_H
 
 #include "base/map.h"
+#include "broker/admin/new_queues.h"
 #include "broker/loop/handover.h"
 #include "serve/backend/backend.h"
 #include "serve/backend/forward.h"
@@ -177,7 +178,7 @@ struct rate_shares {
 /* Renews this broker's shares of consume.rate. Returns false if no group needs one any more. Blocks. */
 bool rate_shares_renew(struct backend *be, struct rate_shares *s);
 
-/* ---- queue_threads.c, neighbour.c ---- */
+/* ---- queue_threads.c, neighbour.c, topic_groups.c ---- */
 
 struct queue_threads *queue_threads_new(struct backend *be);
 void queue_threads_turns(void *q);                /* for queue_turns_on_wait */
@@ -186,6 +187,7 @@ void queue_threads_rates(void *q);                /* for consume_rates_on_use */
 void queue_threads_stop(struct queue_threads *q); /* call it before the broker is freed */
 void queue_threads_free(struct queue_threads *q);
 handover_ask_fn neighbour_handover;
+topic_groups_fn neighbour_topic_groups;
 struct message_place;
 enum get_status neighbour_read(void *backend, const struct message_place *at, struct buf *record);
 

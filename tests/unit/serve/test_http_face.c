@@ -304,6 +304,51 @@ static void a_new_group_begins_at_all_brokers(void **state)
     set_young_queues(true);
 }
 
+static int64_t committed(int broker, const char *topic, const char *group)
+{
+    struct client *c = remoting(broker);
+    int64_t at = -1;
+    if (ASK(c, REQ_QUERY_CONSUMER_OFFSET, "consumerGroup", group, "topic", topic, "queueId", "0", "setZeroIfNotFound",
+            "false") == RESP_SUCCESS)
+        assert_true(str_to_i64(rem_ext(&c->answer, "offset"), &at));
+    client_free(c);
+    return at;
+}
+
+static void an_idle_group_misses_nothing_at_an_added_broker(void **state)
+{
+    set_young_queues(false);
+    create("Grown", B, "1");
+    assert_null(receive(B, "Grown", "idle"));
+    struct client *c = remoting(B);
+    heartbeat(c, "c", "connected", "Grown");
+    create("Grown", A, "1");
+    for (int i = 0; i < 3; i++)
+        store(A, "Grown", "0", "", STR_LIT("x"));
+    assert_non_null(receive(A, "Grown", "idle&max=16"));
+    assert_int_equal(json_get(t.json, "messages")->count, 3);
+    assert_int_equal(committed(A, "Grown", "connected"), -1);
+    client_free(c);
+    set_young_queues(true);
+}
+
+static void a_list_of_topics_is_added_like_one(void **state)
+{
+    struct buf list = {0};
+    create("Listed7", B, "1");
+    assert_null(receive(B, "Listed7", "idle"));
+    for (int i = 0; i < 40; i++)
+        buf_printf(&list, "%s{\"topicName\":\"Listed%d\",\"readQueueNums\":1,\"writeQueueNums\":1,\"perm\":6}",
+                   i ? "," : "{\"topicConfigList\":[", i);
+    buf_add_lit(&list, "]}");
+    struct client *c = remoting(A);
+    assert_int_equal(client_ask(c, REQ_UPDATE_AND_CREATE_TOPIC_LIST, buf_str(&list), NULL), RESP_SUCCESS);
+    assert_int_equal(committed(A, "Listed7", "idle"), 0);
+    assert_int_equal(committed(A, "Listed8", "idle"), -1);
+    client_free(c);
+    buf_free(&list);
+}
+
 /* Also by its own group, which would store it again and again. */
 static void a_dead_letter_can_be_read(void **state)
 {
@@ -582,6 +627,8 @@ int main(void)
         cmocka_unit_test(each_waiting_receive_gets_one_message),
         cmocka_unit_test(the_last_attempt_leads_to_a_dead_letter),
         cmocka_unit_test(a_new_group_begins_at_all_brokers),
+        cmocka_unit_test(an_idle_group_misses_nothing_at_an_added_broker),
+        cmocka_unit_test(a_list_of_topics_is_added_like_one),
         cmocka_unit_test(a_dead_letter_can_be_read),
         cmocka_unit_test(a_new_group_gets_all_dead_letters),
         cmocka_unit_test(keys_stay_with_a_pinned_broker_that_is_down),

@@ -50,7 +50,8 @@ static bool create_topic(struct rem_request *rq, const void *header, struct jw *
 {
     const struct create_topic_req *h = header;
     struct topic_config t = config_of(h);
-    return parse_changes(rq->arena, h->attributes, &t, no) && topics_update(face_of(rq)->broker, CALLER(rq), &t, 1, no);
+    return parse_changes(rq->arena, h->attributes, &t, no) &&
+           topics_update_in_cluster(face_of(rq)->broker, CALLER(rq), &t, 1, no);
 }
 
 static bool create_static_topic(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
@@ -82,7 +83,7 @@ static bool create_topics(struct rem_request *rq, const void *header, struct jw 
             return refuse(no, REFUSED_SYSTEM_ERROR,
                           "topicConfigList holds something that is not a topic configuration");
     }
-    return topics_update(face_of(rq)->broker, CALLER(rq), topics, n, no);
+    return topics_update_in_cluster(face_of(rq)->broker, CALLER(rq), topics, n, no);
 }
 
 static bool delete_topic(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)

@@ -1,0 +1,75 @@
+#include "broker/admin/new_queues.h"
+
+#include "base/need.h"
+#include "broker/broker_int.h"
+#include "broker/offset/consumer_offset.h"
+#include "broker/offset/queue_offset.h"
+#include "broker/topic/topic_manager.h"
+#include "model/queue_places.h"
+
+void new_queues_ask_with(struct broker *b, topic_groups_fn *fn, void *arg)
+{
+    b->ask_topic_groups = fn;
+    b->ask_topic_groups_arg = arg;
+}
+
+static int32_t more(int32_t a, int32_t b)
+{
+    return a > b ? a : b;
+}
+
+/* Returns the number of queues after the change; 0 if the change will be refused. */
+static int32_t queues_of(const struct topic_config *c)
+{
+    int32_t n = more(c->read_queue_nums, c->write_queue_nums);
+    return n <= TOPIC_MAX_QUEUES ? n : 0;
+}
+
+/* If the topic had a queue before, that may still have messages. A group without an offset has read none. */
+static void begin(struct broker *b, const struct topic_config *c, int32_t first, const struct str *groups, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        for (int32_t id = first; id < queues_of(c); id++)
+            if (offset_query(b->offsets, groups[i], c->name, id) < 0)
+                offset_commit(b->offsets, groups[i], c->name, id, queue_min_offset(b, c->name, id));
+}
+
+bool new_queues_begin(struct broker *b, const struct topic_config *configs, size_t n)
+{
+    bool any = false;
+    for (const struct topic_config *c = configs; c < configs + n; c++) {
+        const struct topic *t = topic_find(b->topics, c->name);
+        int32_t first = t ? more(t->read_queues, t->write_queues) : 0;
+        /* In a static topic an offset in the newest segment of a queue would hide the earlier segments. */
+        if (t == NULL || atomic_load(&t->mapping) || first >= queues_of(c))
+            continue;
+        struct arena a = {0};
+        struct str *groups;
+        size_t count;
+        offset_groups_of(b->offsets, c->name, &a, &groups, &count);
+        begin(b, c, first, groups, count);
+        any |= count > 0;
+        arena_free(&a);
+    }
+    return any;
+}
+
+bool new_topics_begin(struct broker *b, const struct topic_config *configs, size_t n)
+{
+    struct arena a = {0};
+    struct new_topic *topics = need(arena_alloc(&a, (n + 1) * sizeof *topics));
+    size_t count = 0;
+    bool any = false;
+    /* `scale` sets the offsets itself: only it knows which queues of an ordered topic come here. */
+    for (const struct topic_config *c = configs; c < configs + n; c++)
+        if (topic_find(b->topics, c->name) == NULL && topic_attribute_get(c, STR_LIT("+" MOVE_STEP)).len == 0)
+            topics[count++] = (struct new_topic){.config = c};
+    if (count && b->ask_topic_groups)
+        b->ask_topic_groups(b->ask_topic_groups_arg, &a, topics, count);
+    for (const struct new_topic *t = topics; t < topics + count; t++) {
+        begin(b, t->config, 0, t->groups, t->group_count);
+        any |= t->group_count > 0;
+    }
+    arena_free(&a);
+    return any;
+}
