@@ -1,0 +1,207 @@
+/* The state of all pops of a broker. consumerOrderInfo.json has the messages in flight of ordered pops:
+ * {"table":{"TOPIC@GROUP":{QUEUE:{..}}}}. The inner object is described in pop_order.h. */
+#include "broker/pop/pop_int.h"
+
+#include "base/need.h"
+#include "broker/counts/stats.h"
+#include "broker/pop/open_checkpoints.h"
+#include "broker/saved/saved_file.h"
+#include "broker/topic/topic_manager.h"
+#include "message/multi_dispatch.h"
+#include "os/clock.h"
+#include <stdio.h>
+#include <stdlib.h>
+
+#define REVIVE_LOG "rmq_sys_REVIVE_LOG_"
+
+static void read_group(struct pop_state *s, const struct json *group, int64_t log_end)
+{
+    struct str topic, name;
+    struct pop_group *g = msg_split_topic_group(json_text(group->key), &topic, &name)
+                              ? pop_table_group(s->table, topic, name, true)
+                              : NULL;
+    if (g == NULL)
+        return;
+    JSON_EACH(queue, group) {
+        struct pop_queue *q = pop_group_queue(g, (int32_t)json_int(queue->key, -1), true);
+        int64_t saved;
+        if (q == NULL || !pop_order_read(&q->order, queue, &saved))
+            continue;
+        /* Java's brokers and older releases do not save the end of the log, and the log may have been cut since. */
+        q->taken_at = saved && saved < log_end ? saved : log_end;
+        if (q->taken_at != saved)
+            atomic_fetch_add(&s->order_changes, 1);
+    }
+}
+
+static int load(struct pop_state *s, int64_t log_end, struct err *err)
+{
+    struct arena arena = {0};
+    const struct json *j = NULL;
+    int r = saved_file_load(s->order_path, &arena, &j, err);
+    JSON_EACH(group, json_get(j, "table")) {
+        read_group(s, group, log_end);
+    }
+    arena_free(&arena);
+    return r;
+}
+
+static bool has_queue(const struct broker *b, struct str topic)
+{
+    for (int32_t id = 0; id < REVIVE_QUEUES_MAX; id++)
+        if (store_queue(b->store, topic, id, false))
+            return true;
+    return false;
+}
+
+/* Returns the topic of the revive log, whose name ends with that of the cluster. If brokerClusterName was changed, the
+ * old topic stays in use, since its pops are not all acknowledged. */
+static struct topic *find_revive_topic(struct broker *b)
+{
+    char own[300];
+    struct arena a = {0};
+    struct str *names = NULL;
+    size_t n = 0;
+    snprintf(own, sizeof own, REVIVE_LOG "%s", b->conf->brokerClusterName);
+    struct topic *found = need(topic_find(b->topics, str_from(own)));
+    if (!has_queue(b, found->name))
+        topic_names(b->topics, &a, &names, &n);
+    for (size_t i = 0; i < n; i++)
+        if (str_starts(names[i], STR_LIT(REVIVE_LOG)) && has_queue(b, names[i]))
+            found = topic_find(b->topics, names[i]);
+    arena_free(&a);
+    return found;
+}
+
+int pop_state_new(struct broker *b, struct err *err)
+{
+    struct pop_state *s = b->pop = need(calloc(1, sizeof *s));
+    s->revive_topic = find_revive_topic(b);
+    s->table = pop_table_new(b);
+    s->loops = need(calloc(b->pool->count, sizeof *s->loops));
+    s->checkpoints = need(stats_item(b->stats, STATS_BROKER_CK_NUMS, str_from(b->conf->brokerClusterName)));
+    s->acks = need(stats_item(b->stats, STATS_BROKER_ACK_NUMS, str_from(b->conf->brokerClusterName)));
+    s->order_path = saved_file_path(b->config_dir, "consumerOrderInfo.json");
+    return load(s, store_log_end(b->store), err);
+}
+
+void pop_state_free(struct broker *b)
+{
+    struct pop_state *s = b->pop;
+    if (s == NULL)
+        return;
+    for (unsigned i = 0; s->loops && i < b->pool->count; i++) {
+        buf_free(&s->loops[i].body);
+        buf_free(&s->loops[i].properties);
+    }
+    pop_table_free(s->table);
+    free(s->loops);
+    free(s->order_path);
+    free(s);
+    b->pop = NULL;
+}
+
+struct ends {
+    struct broker *b;
+    int64_t (*end)(void *arg, struct str topic, int32_t queue_id);
+};
+
+static void forget_if_cut(void *arg, struct pop_queue *q)
+{
+    const struct ends *e = arg;
+    struct pop_order *o = &q->order;
+    pthread_mutex_lock(&q->lock);
+    int64_t end = o->count ? e->end(e->b, q->group->topic, q->id) : -1;
+    if (end >= 0 && o->offset[o->count - 1] >= end) {
+        pop_order_clear(o);
+        /* The file has to be saved again: once the queue has grown, the old entry would seem valid after a restart. */
+        atomic_fetch_add(&e->b->pop->order_changes, 1);
+    }
+    pthread_mutex_unlock(&q->lock);
+}
+
+void pop_state_set_back(struct broker *b, int64_t (*end)(void *arg, struct str topic, int32_t queue_id))
+{
+    pop_table_each(b->pop->table, forget_if_cut, &(struct ends){b, end});
+}
+
+/* State while writing consumerOrderInfo.json, which has one object for each group and topic. */
+struct pop_state_writer {
+    struct jw w;
+    struct pop_group *group;
+};
+
+static void write_queue(void *arg, struct pop_queue *q)
+{
+    struct pop_state_writer *wr = arg;
+    pthread_mutex_lock(&q->lock);
+    if (q->order.known) {
+        if (wr->group != q->group) {
+            char key[1024];
+            if (wr->group)
+                jw_end_object(&wr->w);
+            int n = snprintf(key, sizeof key, "%s@%s", q->group->topic.ptr, q->group->group.ptr);
+            jw_key(&wr->w, str_make(key, (size_t)n));
+            jw_begin_object(&wr->w);
+            wr->group = q->group;
+        }
+        jw_key_i64(&wr->w, q->id, false);
+        pop_order_write(&q->order, q->taken_at, &wr->w);
+    }
+    pthread_mutex_unlock(&q->lock);
+}
+
+int pop_state_persist(struct broker *b, struct err *err)
+{
+    struct pop_state *s = b->pop;
+    uint64_t changes = atomic_load(&s->order_changes);
+    if (changes == s->order_saved)
+        return 0;
+    struct buf text = {0};
+    struct pop_state_writer wr = {0};
+    jw_init(&wr.w, &text);
+    wr.w.pretty = true;
+    jw_begin_object(&wr.w);
+    jw_kobject(&wr.w, "table");
+    pop_table_each(s->table, write_queue, &wr);
+    if (wr.group)
+        jw_end_object(&wr.w);
+    jw_end_object(&wr.w);
+    jw_end_object(&wr.w);
+    int r = saved_file_save(s->order_path, &text, err);
+    buf_free(&text);
+    if (r == 0)
+        s->order_saved = changes;
+    return r;
+}
+
+int64_t pop_inflight(const struct broker *b, struct str topic, struct str group, int32_t queue_id)
+{
+    struct pop_queue *q = pop_table_queue(b->pop->table, topic, group, queue_id);
+    int64_t n = q ? atomic_load_explicit(&q->inflight, memory_order_relaxed) : 0;
+    return n > 0 ? n : 0;
+}
+
+void pop_ordered_count(const struct broker *b, struct str topic, struct str group, int32_t queue_id, int64_t from,
+                       struct pop_order_counts *out)
+{
+    struct pop_queue *q = pop_table_queue(b->pop->table, topic, group, queue_id);
+    *out = (struct pop_order_counts){0};
+    if (q == NULL)
+        return;
+    pthread_mutex_lock(&q->lock);
+    pop_order_count(&q->order, from, clock_wall_ms(), out);
+    pthread_mutex_unlock(&q->lock);
+}
+
+void pop_ordered_state(const struct broker *b, struct str topic, struct str group, int32_t queue_id, int64_t offset,
+                       struct delivery_facts *out)
+{
+    struct pop_queue *q = pop_table_queue(b->pop->table, topic, group, queue_id);
+    if (q == NULL)
+        return;
+    pthread_mutex_lock(&q->lock);
+    if (!pop_is_outdated(b, q))
+        pop_order_state(&q->order, offset, clock_wall_ms(), out);
+    pthread_mutex_unlock(&q->lock);
+}
