@@ -47,6 +47,16 @@ void backend_clean_segments(struct backend *be)
         atomic_store(&q->cleans, false); /* the thread did not start; the next static topic starts it again */
 }
 
+/* If the thread does not start, the next call tries again. */
+static void wake_or_start(struct queue_threads *q, struct repeater *r, atomic_bool *runs, const char *name,
+                          int64_t (*step)(void *arg))
+{
+    if (atomic_exchange(runs, true))
+        repeater_wake(r);
+    else if (repeater_start(r, name, step, q, NULL))
+        atomic_store(runs, false);
+}
+
 static int64_t ask_turns(void *arg)
 {
     struct queue_threads *q = arg;
@@ -56,10 +66,7 @@ static int64_t ask_turns(void *arg)
 void queue_threads_turns(void *arg)
 {
     struct queue_threads *q = arg;
-    if (atomic_exchange(&q->asks, true))
-        repeater_wake(&q->turns);
-    else if (repeater_start(&q->turns, "queue-turns", ask_turns, q, NULL))
-        atomic_store(&q->asks, false); /* the thread did not start; the next waiting group starts it again */
+    wake_or_start(q, &q->turns, &q->asks, "queue-turns", ask_turns);
 }
 
 static int64_t divide_rates(void *arg)
@@ -71,10 +78,7 @@ static int64_t divide_rates(void *arg)
 void queue_threads_rates(void *arg)
 {
     struct queue_threads *q = arg;
-    if (atomic_exchange(&q->divides, true))
-        repeater_wake(&q->rates);
-    else if (repeater_start(&q->rates, "rate-shares", divide_rates, q, NULL))
-        atomic_store(&q->divides, false);
+    wake_or_start(q, &q->rates, &q->divides, "rate-shares", divide_rates);
 }
 
 static int64_t hand_over(void *arg)
@@ -86,10 +90,7 @@ static int64_t hand_over(void *arg)
 void queue_threads_handovers(void *arg)
 {
     struct queue_threads *q = arg;
-    if (atomic_exchange(&q->hands_over, true))
-        repeater_wake(&q->handovers);
-    else if (repeater_start(&q->handovers, "handovers", hand_over, q, NULL))
-        atomic_store(&q->hands_over, false);
+    wake_or_start(q, &q->handovers, &q->hands_over, "handovers", hand_over);
 }
 
 void queue_threads_stop(struct queue_threads *q)
