@@ -14,6 +14,9 @@
 #define MIRROR_PEER  "mirror.peer"
 #define MIRROR_EPOCH "mirror.epoch" /* see mirror/epoch.h; brokers read only its number */
 
+/* Part of the refusal for consumers. Remoting has no code for it, so a server that forwards knows it only by this text. */
+#define MIRROR_NO_CONSUMERS "serves no consumers in this region"
+
 /* A switch leads the old home through DRAINING and CLOSED to STANDBY, and the other region from COPY or STANDBY to HOME. */
 enum mirror_role {
     MIRROR_NONE,

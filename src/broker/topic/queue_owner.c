@@ -126,10 +126,9 @@ static bool owns_read(const struct topic *t, const struct owner_query *q, struct
     const struct topic_queue_mapping *m = atomic_load_explicit(&t->mapping, memory_order_acquire);
     /* Tools and mirrors may read a topic whose primary region is another one. */
     if (!mirror_serves_consumers(atomic_load(&t->mirror_role)) && !group_is_system(q->group))
-        return refuse(
-                   no, REFUSED_NO_PERMISSION,
-                   "topic %s serves no consumers in this region: its primary region is another one, or is being switched",
-                   t->name.ptr) ||
+        return refuse(no, REFUSED_NO_PERMISSION,
+                      "topic %s " MIRROR_NO_CONSUMERS ": its primary region is another one, or is being switched",
+                      t->name.ptr) ||
                owned_by(no, OWNER_OTHER_REGION);
     if (m == NULL || q->queue.kind == QUEUE_OF_BROKER)
         return true;

@@ -1,6 +1,7 @@
 /* The failures of a call, its way to a worker and back, and its response. */
 #include "serve/http/face_int.h"
 
+#include "model/mirrored.h"
 #include "serve/backend/forward.h"
 #include "wire/latency.h"
 
@@ -48,7 +49,7 @@ struct http_failure failure_of(struct port_call *c, const struct refusal *no)
     /* Java's clients need the code for "busy" to try again while a broker has no master. */
     bool is_away = str_starts(str_from(no->text), STR_LIT("[REJECTREQUEST]"));
     /* A switch of regions has the code for "no permission", after which a script would give up. */
-    is_away |= str_find(str_from(no->text), STR_LIT("serves no consumers in this region")) >= 0;
+    is_away |= str_find(str_from(no->text), STR_LIT(MIRROR_NO_CONSUMERS)) >= 0;
     return failure_with(c, causes[no->code] && !is_away ? causes[no->code] : FAILED_UNAVAILABLE,
                         no->text[0] ? no->text : refusal_name(no->code));
 }
