@@ -23,11 +23,6 @@ struct topic_purge topic_purge_of(const struct topic_config *c)
     return ok && p.log_end >= 0 && p.time_ms > 0 && p.time_ms < INT64_MAX / 2 ? p : (struct topic_purge){0};
 }
 
-bool topic_purge_covers(struct topic_purge purge, int64_t log_offset, int64_t first_ms)
-{
-    return log_offset < purge.log_end && first_ms <= purge.time_ms;
-}
-
 const char *topic_floor_obstacle(const struct topic_config *c)
 {
     if (str_eqz(topic_attribute_get(c, STR_LIT("cleanup.policy")), "COMPACTION"))

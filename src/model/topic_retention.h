@@ -26,7 +26,12 @@ struct topic_purge {
     int64_t log_end, time_ms; /* 0: no purge */
 };
 struct topic_purge topic_purge_of(const struct topic_config *c);
-bool topic_purge_covers(struct topic_purge purge, int64_t log_offset, int64_t first_ms);
+
+/* Inline, since the store does not link this module. */
+static inline bool topic_purge_covers(struct topic_purge purge, int64_t log_offset, int64_t first_ms)
+{
+    return log_offset < purge.log_end && first_ms <= purge.time_ms;
+}
 
 struct purge_order {
     struct str topic;
