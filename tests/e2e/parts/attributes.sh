@@ -139,7 +139,7 @@ attributes_travel() {
     replica_end "$E2E_WORK/scaled" TERM
 }
 
-attributes_is_empty() { attributes_admin topicStatus -t "$1" | awk '$1 ~ /^#/ { next } NF { n++; left += $4 - $3 } END { exit !n || left }'; }
+attributes_is_empty() { attributes_admin topicStatus -t "$1" | awk '$2 ~ /^[0-9]+$/ { n++; left += $4 - $3 } END { exit !n || left }'; }
 
 part_attributes() {
     local dir=$E2E_WORK/attributes topic
