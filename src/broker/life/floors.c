@@ -101,6 +101,8 @@ static void save_clock(struct floors *f)
     struct buf text = {0};
     int64_t mono = clock_mono_ms();
     bool is_needed = false;
+    if (topic_next_limited(f->b->topics, NULL) == NULL)
+        return;
     host_boot_id(boot);
     buf_printf(&text, "%" PRId64 " %" PRId64 " %s\n", f->apart + mono, mono, boot);
     for (const struct topic *t = NULL; (t = topic_next_limited(f->b->topics, t));) {
