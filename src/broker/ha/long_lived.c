@@ -94,7 +94,7 @@ static bool outlives_log(void *arg, struct str topic)
 }
 
 /* The queues of a deleted topic are empty, so its records cannot be saved. Their log files wait for the end of the grace
- * period instead; a full disk ends that. */
+ * period instead, also if the name is in use again, as restoreTrash --as reads them; a full disk ends that. */
 static bool may_come_back(void *arg, int64_t log_offset)
 {
     struct broker *b = arg;
@@ -106,8 +106,7 @@ static bool may_come_back(void *arg, int64_t log_offset)
     for (const struct trash_item *i = items; !may && n && i < items + n; i++) {
         struct arena a = {0};
         struct topic_config c;
-        may = i->label.kind == TRASH_TOPIC && i->label.log_offset > log_offset &&
-              topic_find(b->topics, str_from(i->label.topic)) == NULL && undeletes_config(b, i, &a, &c) &&
+        may = i->label.kind == TRASH_TOPIC && i->label.log_offset > log_offset && undeletes_config(b, i, &a, &c) &&
               time_beyond_log(b, str_from(i->label.topic), topic_retention_ms(&c)) > 0;
         if (may)
             LOG_LIMITED(LOG_INFO, "broker", "keeping the expired commit log while the deleted topic %s is in the trash",

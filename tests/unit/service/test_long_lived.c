@@ -140,7 +140,7 @@ static void a_replica_is_as_old_as_its_group(void **state)
     }
 }
 
-static void expect_log_waits_for_trash(const char *topic)
+static void expect_log_waits_for_trash(const char *topic, bool is_recreated)
 {
     struct refusal no;
     const struct str name = str_from(topic);
@@ -148,6 +148,8 @@ static void expect_log_waits_for_trash(const char *topic)
     size_t n;
     put(topic);
     assert_true(topics_delete(bare.b, &name, 1, &no));
+    if (is_recreated)
+        put(topic);
     int64_t end = fill();
     for (int64_t until = clock_mono_ms() + 2500; clock_mono_ms() < until;)
         assert_false(has_expired(end));
@@ -162,12 +164,17 @@ static void expect_log_waits_for_trash(const char *topic)
 static void the_log_waits_for_a_topic_in_the_trash(void **state)
 {
     make_topic("Audit", "100", "100");
-    expect_log_waits_for_trash("Audit");
+    expect_log_waits_for_trash("Audit", false);
 }
 
 static void the_log_waits_for_dead_letters_in_the_trash(void **state)
 {
-    expect_log_waits_for_trash("%DLQ%shop");
+    expect_log_waits_for_trash("%DLQ%shop", false);
+}
+
+static void the_log_waits_also_if_the_name_is_used_again(void **state)
+{
+    expect_log_waits_for_trash("%DLQ%shop", true);
 }
 
 /* The disk of the trash has room, but the log is above its share. */
@@ -284,6 +291,8 @@ static void expect_copy_of_all_messages(void)
         put("Audit");
         expire_log();
         put("Audit");
+        if (i == 0) /* or the log would wait for it in the next round */
+            make_topic("Audit", "-1", "-1");
         assert_true(topics_delete(bare.b, &STR_LIT("Audit"), 1, &no));
     }
     make_topic("Audit", "100", "100");
@@ -323,6 +332,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_replica_is_as_old_as_its_group, setup, bare_teardown),
         cmocka_unit_test_setup_teardown(the_log_waits_for_a_topic_in_the_trash, setup, bare_teardown),
         cmocka_unit_test_setup_teardown(the_log_waits_for_dead_letters_in_the_trash, setup, bare_teardown),
+        cmocka_unit_test_setup_teardown(the_log_waits_also_if_the_name_is_used_again, setup, bare_teardown),
         cmocka_unit_test_setup_teardown(a_full_log_does_not_wait_for_the_trash, setup, bare_teardown),
         cmocka_unit_test_setup_teardown(a_copy_from_the_trash_has_retained_messages, setup, bare_teardown),
         cmocka_unit_test_setup(a_copy_from_the_trash_has_tiered_messages, setup),
