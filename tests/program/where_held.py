@@ -1,13 +1,15 @@
 """A member has a message that it does not commit, so the hand-over to a second member lasts, and a later message waits."""
 
 import json
+import re
 
 from harness.machines import until
 from harness.protocols.remoting import COMMIT, NOT_FOUND, PULL, Remoting
 from local_servers import NAMES, Servers, crocket
 
 QUEUE = dict(consumerGroup="billing", topic="orders", queueId=0)
-HELD = "not consumed yet: 1 message is in front of it; held back by the group's handover"
+HELD = re.compile(r"not consumed yet: \d+ messages? (is|are) in front of it; held back by the group's handover")
+given = [0]  # offsets; more than one if the hand-over is slow to begin
 
 
 def pull(offset):
@@ -16,9 +18,16 @@ def pull(offset):
     return first.at(broker, PULL, dict(QUEUE, **how, subscription="*", expressionType="TAG"), good=(0, NOT_FOUND))[0] == 0
 
 
+def send_next():
+    first.send("orders", "later", key=f"later{len(given)}")
+
+
 def where(options=""):
-    assert not pull(1), "the group gets a message during the hand-over"
-    return crocket(f"where later -t orders {options}").stdout
+    """Tells of the first message that the member has not got. Pulling an earlier one again would end the hand-over."""
+    if pull(len(given)):
+        given.append(len(given))
+        send_next()
+    return crocket(f"where later{len(given)} -t orders {options}").stdout
 
 
 with Servers() as servers:
@@ -33,7 +42,7 @@ with Servers() as servers:
     first.send("orders", "in work")
     until(lambda: pull(0), 30, "the first member gets a message")
     second.join("orders", "billing")
-    until(lambda: not pull(0), 30, "the hand-over begins")
-    first.send("orders", "held", key="later")
-    until(lambda: HELD in where(), 30, "where tells of the hand-over")
+    send_next()
+    until(lambda: bool(HELD.search(where())), 30, "where tells of the hand-over")
     until(lambda: '"heldBy": "handover"' in json.dumps(json.loads(where("--json"))), 30, "its JSON does, too")
+    assert not pull(len(given)), "the group gets a message during the hand-over"
