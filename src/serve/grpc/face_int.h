@@ -16,6 +16,7 @@ enum {
     GRPC_BATCH = 32,         /* most messages in one ReceiveMessage answer */
     GRPC_RENEWED_MS = 60000, /* invisible time of messages whose receipt handles the server renews */
     GRPC_LITE_NAME_MAX = 64,
+    GRPC_OWN_ENDPOINTS = 256,
 };
 
 struct clients; /* clients.h */
@@ -35,6 +36,8 @@ struct grpc_face {
     struct renewal *renewal;
     struct grpc_admin *admin;             /* admin/admin.h; NULL: there is no such port */
     struct buf properties[NET_MAX_LOOPS]; /* for each event loop: properties of the message that it is about to store */
+    _Atomic uint64_t
+        own_endpoints[GRPC_OWN_ENDPOINTS]; /* hashes of those that clients have asked for routes (route.c) */
 };
 
 static inline struct grpc_face *face_of(const struct grpc_call *c)

@@ -1,6 +1,7 @@
 /* QueryRoute and QueryAssignment, which return the queues of a topic and their brokers. They run on workers, because
  * they send requests to a name server. */
 #include "broker/group/subscription_group.h"
+#include "model/mirrored.h"
 #include "os/clock.h"
 #include "serve/grpc/clients/clients.h"
 #include "serve/grpc/face_int.h"
@@ -67,6 +68,29 @@ struct route_question {
     const struct pb_resource *topic;
     const struct pb_endpoints *endpoints; /* address that the client has used to connect */
 };
+
+/* Returns 0 unless the client has named one address. */
+static uint64_t hash_of(const struct pb_endpoints *e)
+{
+    return e && e->addresses.n == 1 ? str_hash(e->addresses.at[0].host) + (uint32_t)e->addresses.at[0].port : 0;
+}
+
+/* SDKs ask their configured endpoint for routes, so that one leads here. */
+static void note_endpoint(struct grpc_face *f, const struct pb_endpoints *e)
+{
+    uint64_t hash = hash_of(e);
+    atomic_store(&f->own_endpoints[hash % GRPC_OWN_ENDPOINTS], hash);
+}
+
+/* For assignments they ask a broker of the route, but still name their configured endpoint. With a mirrored topic that may be
+ * in the other region, and the consumer must not be sent back there. */
+static bool may_be_other_region(struct grpc_face *f, struct str topic, const struct pb_endpoints *e)
+{
+    const struct topic *t = topic_find(f->backend->topics, topic);
+    uint64_t hash = hash_of(e);
+    return f->backend->broker && t && atomic_load(&t->mirror_role) != MIRROR_NONE &&
+           atomic_load(&f->own_endpoints[hash % GRPC_OWN_ENDPOINTS]) != hash;
+}
 
 /* Returns a broker with the address that clients should use. For a proxy or a single broker, this is the address that
  * the client has used to connect. */
@@ -179,6 +203,7 @@ static void handle_route(struct grpc_call *c, const void *request)
         reply_refused(c, &no);
         return;
     }
+    note_endpoint(face_of(c), rq->endpoints);
     if (!find_route(c, topic, &route, &s))
         reply(c, &s.pb);
     else if (!all_queues(c, &asked, &route, &q))
@@ -223,9 +248,10 @@ static size_t assign_queues(const struct grpc_call *c, const struct route_questi
 static void handle_assignment(struct grpc_call *c, const void *request)
 {
     const struct pb_query_assignment_request *rq = request;
-    const struct route_question asked = {rq->topic, rq->endpoints};
     const struct caller caller = caller_of(c);
     struct str topic = resource_name(c->arena, rq->topic), group = resource_name(c->arena, rq->group);
+    const struct route_question asked = {rq->topic,
+                                         may_be_other_region(face_of(c), topic, rq->endpoints) ? NULL : rq->endpoints};
     struct topic_route route;
     struct pb_assignment *all;
     struct answer_status s;

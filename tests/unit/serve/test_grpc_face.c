@@ -101,10 +101,50 @@ static void a_request_is_refused_as_a_whole(void **state)
     clean(&f, grpc);
 }
 
+/* ---- the endpoint in assignments ---- */
+
+/* Returns the port that a consumer is sent to, whose configured endpoint has port 1. */
+static int32_t assigned_port(const struct grpc_face *grpc, const char *topic, bool after_route)
+{
+    const struct pb_address address = {STR_LIT("configured.example"), 1};
+    const struct pb_endpoints configured = {PB_SCHEME_DOMAIN_NAME, {1, &address}};
+    const struct pb_resource name = {.name = str_from(topic)}, group = {.name = STR_LIT("G")};
+    const struct pb_query_route_request route = {&name, &configured};
+    const struct pb_query_assignment_request request = {&name, &group, &configured};
+    struct arena a = {0};
+    if (after_route)
+        (void)GRPC_ASK(grpc_face_port(grpc), "QueryRoute", query_route, &route, &a);
+    const struct pb_query_assignment_response *r =
+        GRPC_ASK(grpc_face_port(grpc), "QueryAssignment", query_assignment, &request, &a);
+    assert_int_equal(r->assignments.n, 1);
+    int32_t port = r->assignments.at[0].message_queue->broker->endpoints->addresses.at[0].port;
+    arena_free(&a);
+    return port;
+}
+
+static void a_consumer_is_not_sent_back_to_the_other_region(void **state)
+{
+    struct fixture f = {0};
+    struct grpc_face *grpc = start(&f);
+    struct client *c = client_new(&f);
+    make_topic(c, "Local", "1");
+    assert_int_equal(ASK(c, REQ_UPDATE_AND_CREATE_TOPIC, "topic", "Mirrored", "defaultTopic", "TBW102", "readQueueNums",
+                         "1", "writeQueueNums", "1", "perm", "6", "topicFilterType", "SINGLE_TAG", "order", "false",
+                         "attributes", "+mirror.role=home"),
+                     RESP_SUCCESS);
+    client_free(c);
+    assert_int_equal(assigned_port(grpc, "Local", false), 1);
+    assert_int_equal(assigned_port(grpc, "Mirrored", false), grpc_face_port(grpc));
+    assert_int_equal(assigned_port(grpc, "Mirrored", true), 1); /* as behind NAT */
+    stop(&f, grpc);
+    clean(&f, grpc);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_request_is_refused_as_a_whole),
+        cmocka_unit_test(a_consumer_is_not_sent_back_to_the_other_region),
         cmocka_unit_test(acknowledges_nothing_after_the_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
