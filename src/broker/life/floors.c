@@ -94,31 +94,35 @@ static int clock_path(const struct floors *f, char out[FS_PATH_SIZE])
     return fs_path(out, "%s/" CLOCK_FILE, f->b->store_conf->storePathRootDir);
 }
 
+static bool any_has_retention(struct topic_manager *topics)
+{
+    for (const struct topic *t = NULL; (t = topic_next_limited(topics, t));)
+        if (atomic_load(&t->retention_ms) >= 0)
+            return true;
+    return false;
+}
+
 /* With the old file, the next start sees the jumps since as one. */
 static void save_clock(struct floors *f)
 {
     char path[FS_PATH_SIZE], boot[40];
     struct buf text = {0};
     int64_t mono = clock_mono_ms();
-    bool is_needed = false;
-    if (topic_next_limited(f->b->topics, NULL) == NULL)
+    if (!any_has_retention(f->b->topics))
         return;
     host_boot_id(boot);
     buf_printf(&text, "%" PRId64 " %" PRId64 " %s\n", f->apart + mono, mono, boot);
     for (const struct topic *t = NULL; (t = topic_next_limited(f->b->topics, t));) {
         const struct clock_jumps *j = map_get(&f->jumps, t->name);
-        int64_t retention_ms = atomic_load(&t->retention_ms);
-        is_needed |= retention_ms >= 0;
-        if (j && mono - j->last < retention_ms)
+        if (j && mono - j->last < atomic_load(&t->retention_ms))
             buf_printf(&text, "%" PRId64 " %" PRId64 " %s\n", j->ms, mono - j->last, t->name.ptr);
     }
-    int r = !is_needed ? 0 : buf_ok(&text) ? clock_path(f, path) : -ENOMEM;
-    if (is_needed && r == 0 && (r = fs_replace(fs_real(), path, text.data, text.len)) == 0)
-        f->saved = mono + SAVE_MS;
-    if (r) {
-        f->saved = mono + NOTES_MS;
+    int r = buf_ok(&text) ? clock_path(f, path) : -ENOMEM;
+    if (r == 0)
+        r = fs_replace(fs_real(), path, text.data, text.len);
+    f->saved = mono + (r ? NOTES_MS : SAVE_MS);
+    if (r)
         LOG_LIMITED(LOG_WARN, "broker", "cannot write the file " CLOCK_FILE ": %s; trying again", strerror(-r));
-    }
     buf_free(&text);
 }
 
