@@ -274,6 +274,18 @@ int rmq_committed(struct rmq_client *c, struct str group, const struct rmq_queue
     return str_to_i64(rem_ext(&answer, "offset"), out) ? 0 : rmq_unreadable(err, q->address, "offset");
 }
 
+int rmq_has_committed(struct rmq_client *c, struct str group, const struct rmq_queue *q, int32_t queues, bool *has,
+                      struct err *err)
+{
+    struct rmq_queue one = *q;
+    int64_t at = -1;
+    for (one.id = 0; at < 0 && one.id < queues; one.id++)
+        if (rmq_committed(c, group, &one, &at, err))
+            return -1;
+    *has = at >= 0;
+    return 0;
+}
+
 static int commit(struct rmq_client *c, struct str group, const struct rmq_queue *q, int64_t offset,
                   struct str if_ahead, struct err *err)
 {

@@ -103,6 +103,9 @@ int rmq_walk(struct rmq_client *c, const struct rmq_walk *w, struct err *err);
 
 /* Returns the committed offset; *out is -1 if there is none. */
 int rmq_committed(struct rmq_client *c, struct str group, const struct rmq_queue *q, int64_t *out, struct err *err);
+/* Finds out whether the group has an offset in any of the first `queues` queues on the broker of q. */
+int rmq_has_committed(struct rmq_client *c, struct str group, const struct rmq_queue *q, int32_t queues, bool *has,
+                      struct err *err);
 int rmq_commit(struct rmq_client *c, struct str group, const struct rmq_queue *q, int64_t offset, struct err *err);
 /* Commits an offset on the master on behalf of its slave, only if the group's offset there is lower. Older releases and
  * Java's broker accept any offset. */

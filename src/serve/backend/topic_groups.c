@@ -27,18 +27,6 @@ struct inquiry {
     size_t silent_count;
 };
 
-/* A broker also lists groups that are only connected, such as those that broadcast. */
-static int has_offsets(struct rmq_client *c, struct str group, struct rmq_queue q, int32_t queues, bool *has,
-                       struct err *err)
-{
-    int64_t at = -1;
-    for (q.id = 0; at < 0 && q.id < queues; q.id++)
-        if (rmq_committed(c, group, &q, &at, err))
-            return -1;
-    *has = at >= 0;
-    return 0;
-}
-
 static int ask_broker(struct inquiry *in, struct new_topic *t, const struct queue_data *there, struct str address,
                       struct err *err)
 {
@@ -51,10 +39,11 @@ static int ask_broker(struct inquiry *in, struct new_topic *t, const struct queu
     for (size_t i = 0; i < t->group_count; i++)
         all[i] = t->groups[i];
     t->groups = all;
+    /* A broker also lists groups that are only connected, such as those that broadcast. */
     for (size_t i = 0; i < n; i++) {
         bool has = false;
         if (!str_among(all, t->group_count, listed[i]) &&
-            has_offsets(in->client, listed[i], q, there->read_queue_nums, &has, err))
+            rmq_has_committed(in->client, listed[i], &q, there->read_queue_nums, &has, err))
             return -1;
         if (has)
             all[t->group_count++] = str_from(need(arena_strz(in->arena, listed[i])));
@@ -70,14 +59,6 @@ static void warn(struct str topic, const struct err *err)
                 STR_ARG(topic), err->text);
 }
 
-static struct str address_in(const struct topic_route *r, struct str broker)
-{
-    for (size_t i = 0; i < r->broker_count; i++)
-        if (str_eq(r->brokers[i].broker_name, broker))
-            return broker_data_select(&r->brokers[i]);
-    return STR_NULL;
-}
-
 /* Returns false if asking for further topics would take too long. */
 static bool ask_route(struct inquiry *in, struct new_topic *t)
 {
@@ -90,7 +71,8 @@ static bool ask_route(struct inquiry *in, struct new_topic *t)
     }
     for (size_t i = 0; i < route.queue_count; i++) {
         const struct queue_data *q = &route.queues[i];
-        struct str address = address_in(&route, q->broker_name);
+        const struct broker_data *b = broker_data_find(route.brokers, route.broker_count, q->broker_name);
+        struct str address = b ? broker_data_select(b) : STR_NULL;
         if (str_is_null(address) || is_own_group(in->backend, q->broker_name) ||
             str_among(in->silent, in->silent_count, q->broker_name) || ask_broker(in, t, q, address, &err) == 0)
             continue;

@@ -104,14 +104,13 @@ static int make_topic(struct rmq_client *c, struct rmq_scale *s, struct rmq_carr
 
 static int has_consumed(struct rmq_client *c, const struct rmq_scale *s, struct str group, bool *has, struct err *err)
 {
-    int64_t at = -1;
-    for (size_t i = 0; at < 0 && i < s->count; i++) {
+    *has = false;
+    for (size_t i = 0; !*has && i < s->count; i++) {
         const struct rmq_carrier *b = &s->brokers[i];
-        for (int32_t id = 0; at < 0 && b->has_topic && id < b->config.read_queue_nums; id++)
-            if (rmq_committed(c, group, &(struct rmq_queue){s->topic, b->name, b->address, id}, &at, err))
-                return -1;
+        const struct rmq_queue q = {s->topic, b->name, b->address, 0};
+        if (b->has_topic && rmq_has_committed(c, group, &q, b->config.read_queue_nums, has, err))
+            return -1;
     }
-    *has = at >= 0;
     return 0;
 }
 
