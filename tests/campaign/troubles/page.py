@@ -55,6 +55,7 @@ NOT_TRIED = {
     "users-off": "takes a store that has had users (`tests/program/closed_ports.sh`)",
     "replica-stuck": "for causes that no other row has",
     "replica-lacks": "passes by itself",
+    "replicas-joining": "lasts for seconds after a start (`tests/unit/client/test_doctor.c`)",
     "replica-differs": "passes by itself when the repair is done",
     "replica-log-shorter": "takes a replica that deletes log files earlier than its master (`tests/program/complete_replicas.sh`)",
     "replica-unheard": "lasts for seconds, until the replica says itself that it does not reach the controllers",

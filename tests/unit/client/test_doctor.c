@@ -188,6 +188,42 @@ static void a_slow_broker_is_told_with_the_part_to_look_at(void **state)
     }
 }
 
+/* A new master accepts sends for a moment without its replicas, and a replica has 30 s to catch up. */
+static void a_group_that_cannot_fail_over_yet_is_not_healthy(void **state)
+{
+#define MASTER_IN_SYNC "{'brokerName':'alive','brokerId':1,'brokerAddress':'HERE','alive':true}"
+#define OTHER_REPLICA  "{'brokerName':'alive','brokerId':2,'brokerAddress':'HERE','alive':true,'lacksForMs':900}"
+    static const struct {
+        int needed;
+        const char *in_sync, *others;
+        bool is_told;
+    } cases[] = {{2, MASTER_IN_SYNC, "", true},
+                 {1, MASTER_IN_SYNC, OTHER_REPLICA, true},
+                 {1, MASTER_IN_SYNC, "", false},
+                 {2, MASTER_IN_SYNC "," OTHER_REPLICA, OTHER_REPLICA, false}};
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        char config[100], body[600];
+        snprintf(config, sizeof config, "enableControllerMode=true\ncontrollerAddr=HERE\nminInSyncReplicas=%d\n",
+                 cases[i].needed);
+        snprintf(body, sizeof body,
+                 "{'replicasInfoTable':{'alive':{'masterBrokerId':1,'masterAddress':'HERE','inSyncReplicas':[%s],"
+                 "'notInSyncReplicas':[%s]}}}",
+                 cases[i].in_sync, cases[i].others);
+        const struct canned_answer answers[] = {
+            {REQ_GET_BROKER_HA_STATUS, .body = "{'inSyncSlaveNums':0,'haConnectionInfo':[],'awaitsReplicas':true}"},
+            ALIVE,
+            {REQ_GET_BROKER_CONFIG, .body = config},
+            {REQ_CONTROLLER_GET_METADATA_INFO, .fields = "controllerLeaderAddress=HERE peers=HERE"},
+            {REQ_CONTROLLER_GET_SYNC_STATE_DATA, .body = body}};
+        assert_string_equal(
+            DOCTOR(answers),
+            !cases[i].is_told
+                ? ""
+                : "2 the replica group alive cannot fail over yet: too few of its replicas are in sync: "
+                  "After a start or a failover they need a few seconds. Stop none of its machines until then\n");
+    }
+}
+
 static void what_is_over_in_a_second_is_no_trouble(void **state)
 {
     static const struct canned_answer passes[] = {ALIVE,
@@ -548,6 +584,7 @@ int main(void)
         cmocka_unit_test(what_is_known_of_a_group_is_told_once),
         cmocka_unit_test(replicas_that_cannot_copy_say_why),
         cmocka_unit_test(a_slow_broker_is_told_with_the_part_to_look_at),
+        cmocka_unit_test(a_group_that_cannot_fail_over_yet_is_not_healthy),
         cmocka_unit_test(what_is_over_in_a_second_is_no_trouble),
         cmocka_unit_test(a_closed_fast_port_is_told),
         cmocka_unit_test(silence_has_causes),

@@ -124,7 +124,8 @@ static bool may_pass(const struct findings *found)
 {
     for (size_t i = 0; i < found->count; i++)
         if (trouble_info[found->items[i].trouble].kind != FINDING_NOTE ||
-            found->items[i].trouble == TROUBLE_REPLICAS_GONE || found->items[i].trouble == TROUBLE_FAST_PORT)
+            found->items[i].trouble == TROUBLE_REPLICAS_GONE || found->items[i].trouble == TROUBLE_FAST_PORT ||
+            found->items[i].trouble == TROUBLE_REPLICAS_JOINING)
             return true;
     return false;
 }

@@ -133,6 +133,23 @@ static void check_copy(struct doctor *d, const struct rmq_copies *group, const s
         doctor_finds(d, TROUBLE_REPLICA_LACKS, OF(group->broker_name), OF(r->address));
 }
 
+/* Returns whether a failover has to wait for replicas that have had too little time to count as missing. The
+ * controllers may not even know them yet. */
+static bool waits_for_replicas(const struct doctor *d, const struct rmq_copies *group)
+{
+    const struct look *master = look_among(&d->brokers, group->master_address);
+    int64_t needed, in_sync;
+    if (group->master_id < 0 || master == NULL || master->err.code || look_lacks_copies(master, &needed, &in_sync))
+        return false;
+    if (str_to_i64(rmq_config_value(master->config, "minInSyncReplicas"), &needed) &&
+        (int64_t)group->in_sync_count < needed)
+        return true;
+    for (const struct rmq_copy *r = group->items; group->in_sync_count < 2 && r < group->items + group->count; r++)
+        if (!r->in_sync && r->alive && r->lacks_ms < LASTS_MS && !has_said_why(d, r->address))
+            return true;
+    return false;
+}
+
 static void check_copies(struct doctor *d, struct str leader)
 {
     struct str *names = arena_calloc(&d->client.arena, (d->info->broker_count + 1) * sizeof *names);
@@ -152,9 +169,12 @@ static void check_copies(struct doctor *d, struct str leader)
     d->copies = groups;
     d->copies_count = count;
     check_known(d, groups, count);
-    for (size_t i = 0; i < count; i++)
+    for (size_t i = 0; i < count; i++) {
         for (size_t k = 0; k < groups[i].count; k++)
             check_copy(d, &groups[i], &groups[i].items[k], leader, &lost);
+        if (waits_for_replicas(d, &groups[i]))
+            doctor_finds(d, TROUBLE_REPLICAS_JOINING, OF(groups[i].broker_name));
+    }
     tell_machines(d, &lost.gone, TROUBLE_REPLICAS_GONE);
     tell_machines(d, &lost.replaced, TROUBLE_REPLICA_REPLACED);
 }
