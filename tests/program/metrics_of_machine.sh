@@ -4,7 +4,7 @@
 # usage: metrics_of_machine.sh CROCKET
 set -u
 . "$(dirname "$0")/own_network"
-export NAMESRV_ADDR='127.0.0.1:9871;127.0.0.2:9872;127.0.0.3:9873'
+. "$(dirname "$0")/three_machines"
 
 fail() {
     echo "$*"
@@ -12,13 +12,8 @@ fail() {
     exit 1
 }
 
-for i in 1 2 3; do
-    "$crocket" server --peers 127.0.0.1:9871,127.0.0.2:9872,127.0.0.3:9873 --namesrv-port 987$i --data "data$i" \
-        --set mappedFileSizeCommitLog=1048576 --set metricsExporterNames=BOTH >>"log$i" 2>&1 &
-    servers="$servers $!"
-done
-in_sync() { "$crocket" admin getSyncStateSet -a 127.0.0.1:9873 -c DefaultCluster 2>/dev/null | grep -c ^InSync; }
-for _ in $(seq 300); do [ "$(in_sync)" = 9 ] && break; sleep 0.1; done
+for i in 1 2 3; do start_machine $i --set metricsExporterNames=BOTH; done
+until_all_in_sync 'after the start'
 
 "$crocket" admin updateTopic -c DefaultCluster -t orders >out 2>&1 && seq 30 | "$crocket" send orders -q && "$crocket" admin updateSubGroup -c DefaultCluster -g shop >out 2>&1 &&
     "$crocket" admin resetOffsetByTime -g shop -t orders -s 0 >out 2>&1 || fail "no lag: $(cat out)"

@@ -3,24 +3,13 @@
 # usage: overdue_after_restart.sh CROCKET
 set -u
 . "$(dirname "$0")/own_network"
-# The ports tell which of the addresses a machine has.
-export NAMESRV_ADDR='127.0.0.1:9871;127.0.0.2:9872;127.0.0.3:9873'
+. "$(dirname "$0")/three_machines"
 delay=8
 
 start() {
     servers=
-    for i in 1 2 3; do
-        "$crocket" server --peers 127.0.0.1:9871,127.0.0.2:9872,127.0.0.3:9873 --namesrv-port 987$i --data "data$i" \
-            --set mappedFileSizeCommitLog=1048576 --set "messageDelayLevel=${delay}s" >>"log$i" 2>&1 &
-        servers="$servers $!"
-    done
-    for _ in $(seq 600); do
-        [ "$("$crocket" admin getSyncStateSet -a 127.0.0.1:9873 -c DefaultCluster 2>/dev/null | grep -c ^InSync)" = 9 ] && return
-        sleep 0.1
-    done
-    echo 'the cluster did not get in sync'
-    tail -n 5 log?
-    exit 1
+    for i in 1 2 3; do start_machine $i --set "messageDelayLevel=${delay}s"; done
+    until_all_in_sync 'after the start'
 }
 
 start

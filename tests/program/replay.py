@@ -305,7 +305,8 @@ def a_failover_in_the_middle_loses_nothing():
         settings = " ".join(f"--set '{key}={value}'" for key, value in KEYS.items())
         servers[i] = subprocess.Popen([CROCKET, *shlex.split(f"server {options} --data peer{i} {settings}")], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     crocket(f"health --wait {cluster}")
-    until(lambda: len(Remoting(names[0]).masters()) == 3 and run(CROCKET, "doctor", "-n", ";".join(names), check=False).returncode == 0, 90, "all replicas are in sync")
+    sync_state = f"admin getSyncStateSet -a 127.0.0.1:9978 -c DefaultCluster {cluster}"
+    until(lambda: len(Remoting(names[0]).masters()) == 3 and run(CROCKET, *shlex.split(sync_state), check=False).stdout.count("\nInSync") == 9, 90, "all replicas are in sync")
     for topic in "before", "after":
         crocket(f"admin updateTopic -c DefaultCluster -t {topic} -r 2 -w 2 {cluster}")
         until(lambda topic=topic: all(len(Remoting(name).brokers(topic)) == 3 for name in names), 30, f"{topic} has its route")

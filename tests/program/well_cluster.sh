@@ -3,29 +3,17 @@
 # usage: well_cluster.sh CROCKET
 set -u
 . "$(dirname "$0")/own_network"
-export NAMESRV_ADDR='127.0.0.1:9871;127.0.0.2:9872;127.0.0.3:9873'
+. "$(dirname "$0")/three_machines"
 
 # start NUMBER
 start() {
-    "$crocket" server --peers 127.0.0.1:9871,127.0.0.2:9872,127.0.0.3:9873 --namesrv-port "987$1" --data "data$1" \
-        --set mappedFileSizeCommitLog=4194304 >>"log$1" 2>&1 &
-    echo $! >"pid$1"
-    servers="$servers $!"
+    start_machine "$1" --set mappedFileSizeCommitLog=4194304
+    echo $pid >"pid$1"
 }
 fail() {
     echo "$*"
     tail -n 5 log?
     exit 1
-}
-# wait_until_whole WHEN: all nine replicas are in sync
-wait_until_whole() {
-    for _ in $(seq 300); do
-        for controller in 127.0.0.1:9873 127.0.0.2:9874 127.0.0.3:9875; do # a follower does not tell
-            [ "$("$crocket" admin getSyncStateSet -a $controller -c DefaultCluster 2>/dev/null | grep -c ^InSync)" = 9 ] && return
-        done
-        sleep 0.1
-    done
-    fail "$1: the cluster does not get whole"
 }
 # is_well WHEN
 is_well() {
@@ -34,7 +22,7 @@ is_well() {
 }
 
 for i in 1 2 3; do start $i; done
-wait_until_whole 'after the start'
+until_all_in_sync 'after the start'
 "$crocket" admin updateTopic -c DefaultCluster -t orders >out || fail "$(cat out)"
 while [ ! -e end ]; do
     seq 100 | "$crocket" send orders -q # it ends when its broker does
@@ -54,7 +42,7 @@ for i in 1 2 3; do
     kill "$pid"
     wait "$pid"
     start $i
-    wait_until_whole "machine $i is back"
+    until_all_in_sync "machine $i is back"
     is_well "machine $i was restarted"
 done
 touch end

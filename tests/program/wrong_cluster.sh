@@ -4,17 +4,8 @@
 # usage: wrong_cluster.sh CROCKET
 set -u
 . "$(dirname "$0")/own_network"
-export NAMESRV_ADDR='127.0.0.1:9871;127.0.0.2:9872;127.0.0.3:9873'
+. "$(dirname "$0")/three_machines"
 
-# start NUMBER OPTION...
-start() {
-    number=$1
-    shift
-    "$crocket" server --peers 127.0.0.1:9871,127.0.0.2:9872,127.0.0.3:9873 --namesrv-port "987$number" --data "data$number" \
-        --set mappedFileSizeCommitLog=1048576 "$@" >>"log$number" 2>&1 &
-    pid=$!
-    servers="$servers $pid"
-}
 fail() {
     echo "$*"
     cat out
@@ -31,16 +22,14 @@ until_doctor() {
     fail "crocket doctor does not say \"$1\":"
 }
 
-start 1
-start 2
-start 3
-until_doctor '^Nothing found'
+for i in 1 2 3; do start_machine $i; done
+until_all_in_sync 'after the start' # by then each broker has its identity file
 kill "$pid"
 wait "$pid"
-start 3 --set brokerClusterName=Other
+start_machine 3 --set brokerClusterName=Other
 until_doctor 'broker-a at 127.0.0.3:.* runs, but cannot open its ports: .*correct brokerName and brokerClusterName'
 if grep 'Start' out; then fail 'it runs already:'; fi
 kill "$pid"
 wait "$pid"
-start 3
+start_machine 3
 until_doctor '^Nothing found'
