@@ -1,7 +1,9 @@
 #include "broker/admin/new_queues.h"
 
+#include "base/log.h"
 #include "base/need.h"
 #include "broker/broker_int.h"
+#include "broker/ha/copying.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/offset/queue_offset.h"
 #include "broker/topic/topic_manager.h"
@@ -72,4 +74,37 @@ bool new_topics_begin(struct broker *b, const struct topic_config *configs, size
     }
     arena_free(&a);
     return any;
+}
+
+/* A topic may be deleted, made static or scaled while its other brokers are asked. */
+static bool is_plain(struct broker *b, struct str name)
+{
+    const struct topic *t = topic_find(b->topics, name);
+    return t && !atomic_load(&t->mapping) && !atomic_load(&t->places);
+}
+
+void added_topics_begin(struct broker *b, const struct str *names, size_t n)
+{
+    struct arena a = {0};
+    struct new_topic *topics = need(arena_alloc(&a, (n + 1) * sizeof *topics));
+    struct topic_config *configs = need(arena_alloc(&a, (n + 1) * sizeof *configs));
+    struct err err;
+    size_t count = 0;
+    bool any = false;
+    for (size_t i = 0; i < n; i++)
+        if (is_plain(b, names[i]) && topic_config_of(b->topics, names[i], &a, &configs[i]))
+            topics[count++] = (struct new_topic){.config = &configs[i]};
+    if (count)
+        b->ask_topic_groups(b->ask_topic_groups_arg, &a, topics, count);
+    for (const struct new_topic *t = topics; t < topics + count; t++) {
+        struct topic_config now;
+        if (t->group_count == 0 || !is_plain(b, t->config->name) ||
+            !topic_config_of(b->topics, t->config->name, &a, &now))
+            continue;
+        begin(b, &now, 0, t->groups, t->group_count);
+        any = true;
+    }
+    if (any && broker_keep_all(b, &err))
+        LOG_LIMITED(LOG_WARN, "broker", "the offsets of groups in new topics are not saved yet: %s", err.text);
+    arena_free(&a);
 }

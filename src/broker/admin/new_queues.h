@@ -11,13 +11,13 @@
 
 struct broker;
 
-/* A topic that this broker is about to create. */
+/* A topic that is new on this broker. */
 struct new_topic {
     const struct topic_config *config;
     struct str *groups; /* that have offsets for it on other brokers */
     size_t group_count;
 };
-/* Fills in the groups, in the arena, as far as the other brokers respond. */
+/* Fills in the groups, in the arena, as far as the other brokers respond. For the rest it calls added_topics_begin later. */
 typedef void topic_groups_fn(void *arg, struct arena *a, struct new_topic *topics, size_t n);
 void new_queues_ask_with(struct broker *b, topic_groups_fn *fn, void *arg);
 
@@ -27,5 +27,8 @@ void new_queues_ask_with(struct broker *b, topic_groups_fn *fn, void *arg);
 bool new_queues_begin(struct broker *b, const struct topic_config *configs, size_t n);
 /* For the topics that it does not have yet: the groups are those of the topic's other brokers. */
 bool new_topics_begin(struct broker *b, const struct topic_config *configs, size_t n);
+
+/* As new_topics_begin, for topics that were added before their other brokers could be asked. Saves the offsets. */
+void added_topics_begin(struct broker *b, const struct str *names, size_t n);
 
 #endif

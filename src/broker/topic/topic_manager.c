@@ -453,6 +453,25 @@ void topics_renew(struct topic_manager *m)
         begin_compaction(m, &e->t);
 }
 
+void topic_manager_on_auto_create(struct topic_manager *m, void (*fn)(void *arg, const struct topic *t), void *arg)
+{
+    pthread_rwlock_wrlock(&m->file.lock);
+    m->on_auto_create = fn;
+    m->on_auto_create_arg = arg;
+    pthread_rwlock_unlock(&m->file.lock);
+}
+
+struct topic_entry *topic_entry_auto_create(struct topic_manager *m, const struct topic_config *c)
+{
+    struct topic_entry *e = topic_entry_set(m, c);
+    if (e == NULL)
+        return NULL;
+    topic_changed(m, e->config, STR_NULL);
+    if (m->on_auto_create)
+        m->on_auto_create(m->on_auto_create_arg, &e->t);
+    return e;
+}
+
 struct topic *topic_ensure(struct topic_manager *m, struct str name, int32_t queues, int perm, int sys_flag,
                            struct err *err)
 {
@@ -468,8 +487,8 @@ struct topic *topic_ensure(struct topic_manager *m, struct str name, int32_t que
     pthread_rwlock_wrlock(&m->file.lock);
     struct topic_entry *e = topic_entry_find(m, name);
     bool made = e == NULL;
-    if (made && (e = topic_entry_set(m, &c)) != NULL)
-        topic_changed(m, e->config, STR_NULL);
+    if (made)
+        e = topic_entry_auto_create(m, &c);
     pthread_rwlock_unlock(&m->file.lock);
     if (e == NULL) {
         err_set(err, ENOMEM, "out of memory for topic %.*s", STR_ARG(name));

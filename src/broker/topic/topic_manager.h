@@ -91,6 +91,9 @@ void topic_manager_on_change(struct topic_manager *m, void (*fn)(void *arg, stru
                              void *arg);
 /* Sets the function that waits until the name servers know all changes, for topic_wait_known. */
 void topic_manager_on_wait(struct topic_manager *m, void (*fn)(void *arg), void *arg);
+/* Sets the function that is called for each topic that topic_ensure or topic_auto_create makes; NULL: none. It runs with
+ * the table locked, on any thread. */
+void topic_manager_on_auto_create(struct topic_manager *m, void (*fn)(void *arg, const struct topic *t), void *arg);
 /* Waits until the name servers know all changes made so far, but not for slow ones. Blocks, so not for event loops. */
 void topic_wait_known(struct topic_manager *m);
 

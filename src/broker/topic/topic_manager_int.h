@@ -58,11 +58,15 @@ struct topic_manager {
     void *on_change_arg;
     void (*on_wait)(void *arg);
     void *on_wait_arg;
+    void (*on_auto_create)(void *arg, const struct topic *t); /* protected by file.lock */
+    void *on_auto_create_arg;
 };
 
 /* Creates the topic's entry or changes it to a copy of c. Call with the write lock held. Returns NULL if out of
  * memory. */
 struct topic_entry *topic_entry_set(struct topic_manager *m, const struct topic_config *c);
+/* As topic_entry_set and topic_changed, for a new topic that no administrator has asked for. */
+struct topic_entry *topic_entry_auto_create(struct topic_manager *m, const struct topic_config *c);
 /* Finds the entry of a topic. Returns NULL if there is none or the topic is deleted. Call with the lock held. */
 struct topic_entry *topic_entry_find(const struct topic_manager *m, struct str name);
 /* Records a change in the journal of topics.json: the new configuration of a topic, or the name of a deleted one. With

@@ -174,10 +174,8 @@ struct topic *topic_auto_create(struct topic_manager *m, struct str name, struct
     bool made = false;
     if (e == NULL && !is_full(m) &&
         inherit(m, default_topic, queue_nums > 0 ? queue_nums : default_topic_queue_nums, unit_mode, &c)) {
-        e = topic_entry_set(m, &c);
+        e = topic_entry_auto_create(m, &c);
         made = e != NULL;
-        if (made)
-            topic_changed(m, e->config, STR_NULL);
     }
     pthread_rwlock_unlock(&m->file.lock);
     struct topic *t = e ? &e->t : NULL;

@@ -160,6 +160,7 @@ struct backend *backend_of_broker(struct broker *b)
     });
     be->queues = queue_threads_new(be);
     assign_with(b, find_queues, be);
+    be->unasked = unasked_topics_new(be);
     new_queues_ask_with(b, neighbour_topic_groups, be);
     broker_on_escape(b, escape_send, be);
     pop_revive_read_with(b, neighbour_read, be);
@@ -202,6 +203,7 @@ void backend_close(struct backend *be)
         handovers_on_work(be->broker, NULL, NULL);
         consume_rates_on_use(be->broker, NULL, NULL);
         queue_threads_stop(be->queues);
+        unasked_topics_stop(be->unasked);
         new_broker_stop(be->new_broker);
         be->new_broker = NULL;
     }
@@ -220,6 +222,7 @@ void backend_free(struct backend *be)
     free(be->lite_sends);
     receives_free(be->receives);
     queue_threads_free(be->queues);
+    unasked_topics_free(be->unasked);
     proxy_producers_free(be->producers);
     proxy_consumers_free(be->consumers);
     metadata_free(be->metadata);

@@ -59,6 +59,7 @@ struct backend {
     struct held_sends *held;           /* one for each event loop */
     struct lite_sends *lite_sends;     /* one for each event loop */
     struct new_broker *new_broker;     /* NULL in a proxy */
+    struct unasked_topics *unasked;    /* NULL in a proxy */
     struct receives *receives;         /* one for each event loop */
     struct queue_threads *queues;      /* NULL in a proxy */
     struct proxy_producers *producers; /* NULL at a broker */

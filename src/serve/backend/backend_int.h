@@ -168,6 +168,17 @@ void proxy_consumers_asked(const struct backend *be, struct net_conn *broker, co
 struct new_broker *new_broker_start(struct backend *be);
 void new_broker_stop(struct new_broker *nb); /* accepts NULL */
 
+/* ---- topic_groups.c, unasked_topics.c ---- */
+
+enum { FEW_TOPICS = 16 }; /* for more, the list of all topics is cheaper than the route of each */
+topic_groups_fn neighbour_topic_groups;
+/* Returns false if the name server misses a whole replica group, whose topics then have no route there. Blocks. */
+bool neighbours_all_run(struct backend *be);
+struct unasked_topics *unasked_topics_new(struct backend *be);
+void unasked_topic_failed(struct unasked_topics *u, struct str topic); /* its brokers are asked again later */
+void unasked_topics_stop(struct unasked_topics *u);                    /* call it before the broker is freed */
+void unasked_topics_free(struct unasked_topics *u);
+
 /* ---- rate_shares.c ---- */
 
 struct rate_shares {
@@ -178,7 +189,7 @@ struct rate_shares {
 /* Renews this broker's shares of consume.rate. Returns false if no group needs one any more. Blocks. */
 bool rate_shares_renew(struct backend *be, struct rate_shares *s);
 
-/* ---- queue_threads.c, neighbour.c, topic_groups.c ---- */
+/* ---- queue_threads.c, neighbour.c ---- */
 
 struct queue_threads *queue_threads_new(struct backend *be);
 void queue_threads_turns(void *q);                /* for queue_turns_on_wait */
@@ -187,7 +198,6 @@ void queue_threads_rates(void *q);                /* for consume_rates_on_use */
 void queue_threads_stop(struct queue_threads *q); /* call it before the broker is freed */
 void queue_threads_free(struct queue_threads *q);
 handover_ask_fn neighbour_handover;
-topic_groups_fn neighbour_topic_groups;
 struct message_place;
 enum get_status neighbour_read(void *backend, const struct message_place *at, struct buf *record);
 
