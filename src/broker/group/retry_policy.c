@@ -48,19 +48,38 @@ int64_t retry_policy_delay_ms(const struct json *policy, int32_t attempt)
 
 /* ---- checking ---- */
 
+enum { MEMBERS = 3 }; /* of a policy, and of its exponentialRetryPolicy */
+
 static bool is_given(const struct json *value)
 {
     return value && value->kind != JSON_NULL;
 }
 
+/* Returns whether the object has a member with none of the names. That counts as a misspelling only if the default is used
+ * for a missing one: other tools may write more members. */
+static bool has_unknown(const struct json *object, const char *const names[MEMBERS])
+{
+    JSON_EACH(member, object) {
+        bool is_known = !is_given(member);
+        for (size_t i = 0; i < MEMBERS; i++)
+            is_known |= str_eqz(json_text(member->key), names[i]);
+        if (!is_known)
+            return true;
+    }
+    return false;
+}
+
 static const char *exponential_fault(const struct json *e)
 {
-    static const char *const names[] = {"initial", "max", "multiplier"};
+    static const char *const names[MEMBERS] = {"initial", "max", "multiplier"};
     if (is_given(e) && e->kind != JSON_OBJECT)
         return "exponentialRetryPolicy must be an object with initial, max and multiplier";
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+    for (size_t i = 0; i < MEMBERS; i++) {
         if (is_given(json_get(e, names[i])) && json_i64(e, names[i], 0) < 1)
             return "initial, max and multiplier must be whole numbers from 1 on";
+        if (!is_given(json_get(e, names[i])) && has_unknown(e, names))
+            return "the members of exponentialRetryPolicy are called initial, max and multiplier";
+    }
     return json_i64(e, "initial", 0) > json_i64(e, "max", EXPONENTIAL_LAST_MS)
                ? "initial must not be above max, which is two hours unless it is set"
                : NULL;
@@ -85,9 +104,12 @@ static const char *customized_fault(const struct json *policy)
 
 const char *retry_policy_fault(const struct json *policy)
 {
+    static const char *const names[MEMBERS] = {"type", "customizedRetryPolicy", "exponentialRetryPolicy"};
     struct str type = json_str(policy, "type");
     if (is_given(policy) && policy->kind != JSON_OBJECT)
         return "it must be a JSON object";
+    if (!is_given(json_get(policy, names[1])) && !is_given(json_get(policy, names[2])) && has_unknown(policy, names))
+        return "its members are called type, customizedRetryPolicy and exponentialRetryPolicy";
     if (str_eqz(type, "EXPONENTIAL"))
         return exponential_fault(json_get(policy, "exponentialRetryPolicy"));
     return is_given(json_get(policy, "type")) && !str_eqz(type, "CUSTOMIZED")

@@ -144,9 +144,9 @@ void unasked_topics_free(struct unasked_topics *u)
         return;
     repeater_free(&u->thread);
     LIST_POP_EACH(one, &u->fresh, struct unasked, link)
-        free(one);
+    free(one);
     LIST_POP_EACH(one, &u->failed, struct unasked, link)
-        free(one);
+    free(one);
     pthread_mutex_destroy(&u->lock);
     free(u);
 }

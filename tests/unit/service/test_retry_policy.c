@@ -34,6 +34,9 @@ static void nonsense_is_refused_with_the_reason(void **state)
         {EXPONENTIAL("\"multiplier\":0"), "from 1 on"},
         {EXPONENTIAL("\"initial\":-5"), "from 1 on"},
         {EXPONENTIAL("\"initial\":2000,\"max\":1000"), "above max"},
+        {EXPONENTIAL("\"intial\":2000"), "are called initial"},
+        {"{\"type\":\"CUSTOMIZED\",\"next\":[1000]}", "are called type"},
+        {"{\"type\":\"EXPONENTIAL\",\"initial\":1000}", "are called type"},
     };
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         assert_false(set(rows[i][0]));
@@ -42,6 +45,7 @@ static void nonsense_is_refused_with_the_reason(void **state)
     assert_true(set("{\"type\":\"CUSTOMIZED\"}"));
     assert_true(set("{\"type\":\"EXPONENTIAL\"}"));
     assert_true(set(LIST("[0,1000]")));
+    assert_true(set(EXPONENTIAL("\"initial\":1,\"max\":9,\"multiplier\":2,\"ofAnotherTool\":1")));
     assert_true(set(EXPONENTIAL("\"initial\":1000,\"max\":1000,\"multiplier\":1")));
 }
 
