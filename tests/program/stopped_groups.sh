@@ -1,6 +1,6 @@
 #!/bin/sh
 # A group that does not run gets the first messages on a further broker: when a send creates the topic there, and when updateTopic adds it while the
-# topic's first broker is dead or hangs.
+# topic's first broker is dead or hangs, or scale does. Another broker that stays dead changes nothing.
 # usage: stopped_groups.sh CROCKET
 set -u
 . "$(dirname "$0")/own_network"
@@ -47,9 +47,11 @@ gets_all() {
 "$crocket" namesrv --data names --listen 127.0.0.1 >log-names 2>&1 &
 servers=$!
 start b 10921
+start c 10931
+other=$pid
 start a 10911
 "$crocket" admin updateSubGroup -c DefaultCluster -g shop >out 2>&1 || fail 'no group:'
-for topic in sent dead hanging; do begin $topic; done
+for topic in sent dead scaled hanging; do begin $topic; done
 
 send sent
 gets_all sent
@@ -59,9 +61,14 @@ wait "$pid" 2>/dev/null
 await 'broker a .* has been gone' "$crocket" doctor
 add dead
 send dead
-await 'could not ask for the groups of topic dead: broker a does not run' cat log-b
+await 'could not ask for the groups of topic dead: broker a, which may have it, does not run' cat log-b
+"$crocket" admin updateTopic -b 127.0.0.1:10931 -t scaled -r 1 -w 1 >out 2>&1 && "$crocket" admin scale scaled --brokers b,c -w 0 >out 2>&1 ||
+    fail 'the topic is not scaled:'
+send scaled
+kill -9 "$other"
 start a 10911
 gets_all dead
+gets_all scaled
 
 kill -STOP "$pid"
 add hanging

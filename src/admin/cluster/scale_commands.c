@@ -12,6 +12,7 @@
  */
 #include "admin/admin_int.h"
 #include "base/need.h"
+#include "client/admin/namesrv.h"
 #include "client/admin/scale/scale.h"
 #include "client/admin/scale/waiting.h"
 #include "os/clock.h"
@@ -279,7 +280,7 @@ static void say_unread(struct admin *a, const struct moving *m)
         topic = unread && topic == NULL ? &m->names[i] : topic;
         count += unread;
     }
-    if (topic)
+    if (topic && rmq_check_none_missing(&a->client, IGNORED) == 0) /* a dead broker may know a group */
         output_progress(
             &a->out,
             "%lld of them only expire, after fileReservedTime or their topic's own time, as no group reads their topic, such as %.*s. "

@@ -27,13 +27,15 @@ static int32_t queues_of(const struct topic_config *c)
     return n <= TOPIC_MAX_QUEUES ? n : 0;
 }
 
-/* If the topic had a queue before, that may still have messages. A group without an offset has read none. */
-static void begin(struct broker *b, const struct topic_config *c, int32_t first, const struct str *groups, size_t n)
+/* If the topic had a queue before, that may still have messages. A group without an offset has read none. is_late: messages
+ * may have expired since the group should have begun, and have to count as missed. */
+static void begin(struct broker *b, const struct topic_config *c, int32_t first, const struct str *groups, size_t n,
+                  bool is_late)
 {
     for (size_t i = 0; i < n; i++)
         for (int32_t id = first; id < queues_of(c); id++)
             if (offset_query(b->offsets, groups[i], c->name, id) < 0)
-                offset_commit(b->offsets, groups[i], c->name, id, queue_min_offset(b, c->name, id));
+                offset_commit(b->offsets, groups[i], c->name, id, is_late ? 0 : queue_min_offset(b, c->name, id));
 }
 
 bool new_queues_begin(struct broker *b, const struct topic_config *configs, size_t n)
@@ -49,7 +51,7 @@ bool new_queues_begin(struct broker *b, const struct topic_config *configs, size
         struct str *groups;
         size_t count;
         offset_groups_of(b->offsets, c->name, &a, &groups, &count);
-        begin(b, c, first, groups, count);
+        begin(b, c, first, groups, count, false);
         any |= count > 0;
         arena_free(&a);
     }
@@ -64,12 +66,13 @@ bool new_topics_begin(struct broker *b, const struct topic_config *configs, size
     bool any = false;
     /* `scale` sets the offsets itself: only it knows which queues of an ordered topic come here. */
     for (const struct topic_config *c = configs; c < configs + n; c++)
-        if (topic_find(b->topics, c->name) == NULL && topic_attribute_get(c, STR_LIT("+" MOVE_STEP)).len == 0)
-            topics[count++] = (struct new_topic){.config = c};
+        if (topic_find(b->topics, c->name) == NULL)
+            topics[count++] =
+                (struct new_topic){.config = c, .is_scaled = topic_attribute_get(c, STR_LIT("+" MOVE_STEP)).len > 0};
     if (count && b->ask_topic_groups)
         b->ask_topic_groups(b->ask_topic_groups_arg, &a, topics, count);
     for (const struct new_topic *t = topics; t < topics + count; t++) {
-        begin(b, t->config, 0, t->groups, t->group_count);
+        begin(b, t->config, 0, t->groups, t->group_count, false);
         any |= t->group_count > 0;
     }
     arena_free(&a);
@@ -101,7 +104,7 @@ void added_topics_begin(struct broker *b, const struct str *names, size_t n)
         if (t->group_count == 0 || !is_plain(b, t->config->name) ||
             !topic_config_of(b->topics, t->config->name, &a, &now))
             continue;
-        begin(b, &now, 0, t->groups, t->group_count);
+        begin(b, &now, 0, t->groups, t->group_count, true);
         any = true;
     }
     if (any && broker_keep_all(b, &err))

@@ -16,6 +16,8 @@ struct new_topic {
     const struct topic_config *config;
     struct str *groups; /* that have offsets for it on other brokers */
     size_t group_count;
+    bool
+        is_scaled; /* `scale` sets the offsets of the groups that it finds: only brokers that do not run are asked, later */
 };
 /* Fills in the groups, in the arena, as far as the other brokers respond. For the rest it calls added_topics_begin later. */
 typedef void topic_groups_fn(void *arg, struct arena *a, struct new_topic *topics, size_t n);

@@ -172,8 +172,8 @@ void new_broker_stop(struct new_broker *nb); /* accepts NULL */
 
 enum { FEW_TOPICS = 16 }; /* for more, the list of all topics is cheaper than the route of each */
 topic_groups_fn neighbour_topic_groups;
-/* Returns false if the name server misses a whole replica group, whose topics then have no route there. Blocks. */
-bool neighbours_all_run(struct backend *be);
+/* Returns a number that changes when the name server has other brokers or masters. Blocks. */
+uint32_t neighbours_hash(struct backend *be);
 struct unasked_topics *unasked_topics_new(struct backend *be);
 void unasked_topic_failed(struct unasked_topics *u, struct str topic); /* its brokers are asked again later */
 void unasked_topics_stop(struct unasked_topics *u);                    /* call it before the broker is freed */

@@ -5,6 +5,7 @@
  */
 #include "serve/backend/backend_int.h"
 
+#include "base/javahash.h"
 #include "base/log.h"
 #include "base/need.h"
 #include "client/admin/namesrv.h"
@@ -126,7 +127,7 @@ static int check_all_run(const struct backend *be, struct rmq_client *c, struct 
         return -1;
     const struct gone_broker *b = missing_among(be, &running, gone.items, gone.count);
     b = b ? b : missing_among(be, &running, gone.restarting, gone.restarting_count);
-    return b ? err_set(err, ECONNREFUSED, "broker %.*s does not run", STR_ARG(b->broker_name)) : 0;
+    return b ? err_set(err, ECONNREFUSED, "broker %.*s, which may have it, does not run", STR_ARG(b->broker_name)) : 0;
 }
 
 static struct peer *take_peer(struct backend *be, struct err *err)
@@ -137,13 +138,16 @@ static struct peer *take_peer(struct backend *be, struct err *err)
     return peer;
 }
 
-bool neighbours_all_run(struct backend *be)
+uint32_t neighbours_hash(struct backend *be)
 {
-    struct err err;
-    struct peer *peer = take_peer(be, &err);
-    bool run = peer && check_all_run(be, &peer->client, &err) == 0;
+    struct cluster_info all = {0};
+    struct peer *peer = take_peer(be, IGNORED);
+    uint32_t hash = 0;
+    if (peer && rmq_cluster(&peer->client, &all, IGNORED) == 0)
+        for (size_t i = 0; i < all.broker_count; i++)
+            hash += (uint32_t)java_hash(broker_data_select(&all.brokers[i]));
     peers_give(be->peers, peer, PEER_ANSWERED);
-    return run;
+    return hash;
 }
 
 void neighbour_topic_groups(void *backend, struct arena *a, struct new_topic *topics, size_t n)
@@ -161,7 +165,7 @@ void neighbour_topic_groups(void *backend, struct arena *a, struct new_topic *to
         peer && n > FEW_TOPICS && rmq_topics(in.client, &routed, &routed_count, IGNORED) == 0 && routed_count;
     for (struct new_topic *t = topics; t < topics + n; t++) {
         bool has_route = !is_listed || bsearch(&t->config->name, routed, routed_count, sizeof *routed, str_order);
-        if (in.is_over || (has_route && ask_route(&in, t, &err)) || !all_run)
+        if ((!t->is_scaled && has_route && (in.is_over || ask_route(&in, t, &err))) || !all_run)
             ask_later(be, t->config->name, &err);
     }
     peers_give(be->peers, peer, PEER_ANSWERED);

@@ -13,7 +13,10 @@
 #include "os/repeater.h"
 #include <stdlib.h>
 
-enum { AGAIN_MS = 3000, AGAIN_MAX_MS = 60000, IDLE_MS = 600000, TOPICS_MAX = 100000 };
+enum { LOOK_MS = 2000, PAUSE_MAX_MS = 60000, IDLE_MS = 600000, TOPICS_MAX = 100000 };
+
+#define MAY_BEGIN_BEHIND                                                                                               \
+    "Groups that do not run may begin behind the first messages on this broker: start them soon, or reset their offsets"
 
 struct unasked {
     struct list link;
@@ -24,38 +27,48 @@ struct unasked_topics {
     struct backend *backend;
     struct repeater thread;
     pthread_mutex_t lock;
-    struct list fresh, failed; /* of struct unasked, oldest first */
+    struct list due, failed; /* of struct unasked, oldest first */
     size_t count;
-    int64_t again_ms; /* time of the next try for those that have failed */
-    int64_t pause_ms; /* from a failure to the next try; it grows while tries fail */
     bool runs, stopped;
+    /* Only for the thread: */
+    int64_t again_ms, pause_ms; /* when those that have failed are due, and the pause before that. 0: none has failed */
+    int64_t look_ms;
+    uint32_t masters; /* result of neighbours_hash */
 };
 
-static size_t take(struct unasked_topics *u, struct list *from, struct arena *a, struct str names[FEW_TOPICS])
+static size_t take_due(struct unasked_topics *u, struct arena *a, struct str names[FEW_TOPICS], bool *any_failed)
 {
     size_t n = 0;
     pthread_mutex_lock(&u->lock);
-    for (; n < FEW_TOPICS && !list_empty(from); u->count--) {
-        struct unasked *one = LIST_ENTRY(list_pop(from), struct unasked, link);
+    for (; n < FEW_TOPICS && !list_empty(&u->due); u->count--) {
+        struct unasked *one = LIST_ENTRY(list_pop(&u->due), struct unasked, link);
         names[n++] = str_from(need(arena_strz(a, str_from(one->name))));
         free(one);
     }
-    if (from == &u->failed)
-        u->pause_ms = u->pause_ms * 2 < AGAIN_MAX_MS ? u->pause_ms * 2 : AGAIN_MAX_MS;
+    *any_failed = !list_empty(&u->failed);
     pthread_mutex_unlock(&u->lock);
     return n;
 }
 
-/* Returns the time until there are topics to ask for; 0: now. *from: their list. */
-static int64_t rest_ms(struct unasked_topics *u, struct list **from)
+/* Makes the topics that have failed due when a broker has come or gone, else after a growing pause. Returns the time
+ * until the next step. */
+static int64_t try_again(struct unasked_topics *u)
 {
+    int64_t now = clock_mono_ms();
+    if (now < u->look_ms)
+        return u->look_ms - now;
+    uint32_t masters = neighbours_hash(u->backend);
+    u->look_ms = clock_mono_ms() + LOOK_MS;
+    if (masters == u->masters && now < u->again_ms)
+        return LOOK_MS;
+    u->masters = masters;
+    u->pause_ms = u->pause_ms * 2 + LOOK_MS < PAUSE_MAX_MS ? u->pause_ms * 2 + LOOK_MS : PAUSE_MAX_MS;
+    u->again_ms = now + u->pause_ms;
     pthread_mutex_lock(&u->lock);
-    if (list_empty(&u->failed))
-        u->pause_ms = AGAIN_MS;
-    *from = list_empty(&u->fresh) ? &u->failed : &u->fresh;
-    int64_t rest = *from == &u->fresh ? 0 : list_empty(&u->failed) ? IDLE_MS : u->again_ms - clock_mono_ms();
+    LIST_POP_EACH(one, &u->failed, struct unasked, link)
+    list_add_tail(&u->due, &one->link);
     pthread_mutex_unlock(&u->lock);
-    return rest > 0 ? rest : 0;
+    return 0;
 }
 
 static int64_t step(void *arg)
@@ -63,17 +76,22 @@ static int64_t step(void *arg)
     struct unasked_topics *u = arg;
     struct arena a = {0};
     struct str names[FEW_TOPICS];
-    struct list *from;
-    int64_t rest = rest_ms(u, &from);
-    if (rest)
-        return rest;
+    bool any_failed;
     /* A slave's offsets are replaced by its master's, but it may become the master again. */
-    if (!broker_is_master(u->backend->broker) || (from == &u->failed && !neighbours_all_run(u->backend)))
-        return AGAIN_MS;
-    size_t n = take(u, from, &a, names);
+    if (!broker_is_master(u->backend->broker))
+        return LOOK_MS;
+    size_t n = take_due(u, &a, names, &any_failed);
     added_topics_begin(u->backend->broker, names, n);
     arena_free(&a);
-    return 0;
+    if (n)
+        return 0;
+    if (any_failed)
+        return try_again(u);
+    if (u->pause_ms)
+        LOG(LOG_INFO, "broker",
+            "all brokers that the name server knows have now been asked for the groups of new topics");
+    u->again_ms = u->pause_ms = 0;
+    return IDLE_MS;
 }
 
 static void add(struct unasked_topics *u, struct list *to, struct str topic)
@@ -86,8 +104,6 @@ static void add(struct unasked_topics *u, struct list *to, struct str topic)
         list_add_tail(to, &one->link);
         u->count++;
     }
-    if (to == &u->failed)
-        u->again_ms = clock_mono_ms() + u->pause_ms;
     if (u->runs)
         repeater_wake(&u->thread);
     else if (!u->stopped) /* if the thread does not start, the next topic tries again */
@@ -97,8 +113,7 @@ static void add(struct unasked_topics *u, struct list *to, struct str topic)
         return;
     free(one);
     LOG_LIMITED(LOG_WARN, "broker",
-                "will not ask for the groups of topic %.*s: %d other topics wait for that. Groups that do not run may "
-                "begin behind its first messages on this broker: start them soon, or reset their offsets",
+                "will not ask for the groups of topic %.*s: %d other topics wait for that. " MAY_BEGIN_BEHIND,
                 STR_ARG(topic), TOPICS_MAX);
 }
 
@@ -112,17 +127,16 @@ static void created(void *arg, const struct topic *t)
 {
     struct unasked_topics *u = arg;
     if (!t->system && !str_starts(t->name, STR_LIT("%RETRY%")))
-        add(u, &u->fresh, t->name);
+        add(u, &u->due, t->name);
 }
 
 struct unasked_topics *unasked_topics_new(struct backend *be)
 {
     struct unasked_topics *u = need(calloc(1, sizeof *u));
     u->backend = be;
-    u->pause_ms = AGAIN_MS;
     repeater_init(&u->thread);
     pthread_mutex_init(&u->lock, NULL);
-    list_init(&u->fresh);
+    list_init(&u->due);
     list_init(&u->failed);
     topic_manager_on_auto_create(be->topics, created, u);
     return u;
@@ -136,6 +150,10 @@ void unasked_topics_stop(struct unasked_topics *u)
     u->runs = false;
     pthread_mutex_unlock(&u->lock);
     repeater_stop(&u->thread);
+    if (!list_empty(&u->failed))
+        LOG(LOG_WARN, "broker",
+            "stops before all brokers were asked for the groups of %zu new topics, such as %s. " MAY_BEGIN_BEHIND,
+            u->count, LIST_ENTRY(u->failed.next, struct unasked, link)->name);
 }
 
 void unasked_topics_free(struct unasked_topics *u)
@@ -143,7 +161,7 @@ void unasked_topics_free(struct unasked_topics *u)
     if (u == NULL)
         return;
     repeater_free(&u->thread);
-    LIST_POP_EACH(one, &u->fresh, struct unasked, link)
+    LIST_POP_EACH(one, &u->due, struct unasked, link)
     free(one);
     LIST_POP_EACH(one, &u->failed, struct unasked, link)
     free(one);
