@@ -215,9 +215,10 @@ class Trial:
             cases = [case for case in self.cases if case.has_messages and case.protocol in (protocols or (case.protocol,))]
             open_questions = [(f"{tool}:{case.kind}:{case.protocol}", check, case) for case in cases]
             self.result.checked |= {name for name, _, _ in open_questions}
+            is_repeated = False  # on a busy machine the first round takes all the time, and a master may go back home during it
             while open_questions:
                 wrong = [(question, text) for question, text in zip(open_questions, self.each(ask, open_questions), strict=True) if text]
-                is_late, open_questions = time.monotonic() > end, []
+                is_late, is_repeated, open_questions = is_repeated and time.monotonic() > end, True, []
                 for question, text in wrong:
                     if is_late or known(question[0], self.result):
                         self.result.fail(question[0], f"wrong {when}", f"{question[2].topic}: {text}")
