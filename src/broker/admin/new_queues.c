@@ -9,9 +9,10 @@
 #include "broker/topic/topic_manager.h"
 #include "model/queue_places.h"
 
-void new_queues_ask_with(struct broker *b, topic_groups_fn *fn, void *arg)
+void new_queues_ask_with(struct broker *b, topic_groups_fn *fn, void (*later)(void *arg, struct str topic), void *arg)
 {
     b->ask_topic_groups = fn;
+    b->ask_topic_later = later;
     b->ask_topic_groups_arg = arg;
 }
 
@@ -58,25 +59,31 @@ bool new_queues_begin(struct broker *b, const struct topic_config *configs, size
     return any;
 }
 
-bool new_topics_begin(struct broker *b, const struct topic_config *configs, size_t n)
+bool new_topics_begin(struct broker *b, const struct topic_config *configs, size_t n, struct new_topics *out)
 {
-    struct arena a = {0};
-    struct new_topic *topics = need(arena_alloc(&a, (n + 1) * sizeof *topics));
-    size_t count = 0;
     bool any = false;
+    *out = (struct new_topics){0};
+    out->items = need(arena_alloc(&out->arena, (n + 1) * sizeof *out->items));
     /* `scale` sets the offsets itself: only it knows which queues of an ordered topic come here. */
     for (const struct topic_config *c = configs; c < configs + n; c++)
         if (topic_find(b->topics, c->name) == NULL)
-            topics[count++] =
+            out->items[out->count++] =
                 (struct new_topic){.config = c, .is_scaled = topic_attribute_get(c, STR_LIT("+" MOVE_STEP)).len > 0};
-    if (count && b->ask_topic_groups)
-        b->ask_topic_groups(b->ask_topic_groups_arg, &a, topics, count);
-    for (const struct new_topic *t = topics; t < topics + count; t++) {
+    if (out->count && b->ask_topic_groups)
+        b->ask_topic_groups(b->ask_topic_groups_arg, &out->arena, out->items, out->count);
+    for (const struct new_topic *t = out->items; t < out->items + out->count; t++) {
         begin(b, t->config, 0, t->groups, t->group_count, false);
         any |= t->group_count > 0;
     }
-    arena_free(&a);
     return any;
+}
+
+void new_topics_end(struct broker *b, struct new_topics *topics)
+{
+    for (size_t i = 0; i < topics->count; i++)
+        if (topics->items[i].is_unknown)
+            b->ask_topic_later(b->ask_topic_groups_arg, topics->items[i].config->name);
+    arena_free(&topics->arena);
 }
 
 /* A topic may be deleted, made static or scaled while its other brokers are asked. */
@@ -88,26 +95,25 @@ static bool is_plain(struct broker *b, struct str name)
 
 void added_topics_begin(struct broker *b, const struct str *names, size_t n)
 {
-    struct arena a = {0};
-    struct new_topic *topics = need(arena_alloc(&a, (n + 1) * sizeof *topics));
-    struct topic_config *configs = need(arena_alloc(&a, (n + 1) * sizeof *configs));
+    struct new_topics all = {0};
+    struct topic_config *configs = need(arena_alloc(&all.arena, (n + 1) * sizeof *configs));
     struct err err;
-    size_t count = 0;
     bool any = false;
+    all.items = need(arena_alloc(&all.arena, (n + 1) * sizeof *all.items));
     for (size_t i = 0; i < n; i++)
-        if (is_plain(b, names[i]) && topic_config_of(b->topics, names[i], &a, &configs[i]))
-            topics[count++] = (struct new_topic){.config = &configs[i]};
-    if (count)
-        b->ask_topic_groups(b->ask_topic_groups_arg, &a, topics, count);
-    for (const struct new_topic *t = topics; t < topics + count; t++) {
+        if (is_plain(b, names[i]) && topic_config_of(b->topics, names[i], &all.arena, &configs[i]))
+            all.items[all.count++] = (struct new_topic){.config = &configs[i]};
+    if (all.count)
+        b->ask_topic_groups(b->ask_topic_groups_arg, &all.arena, all.items, all.count);
+    for (const struct new_topic *t = all.items; t < all.items + all.count; t++) {
         struct topic_config now;
         if (t->group_count == 0 || !is_plain(b, t->config->name) ||
-            !topic_config_of(b->topics, t->config->name, &a, &now))
+            !topic_config_of(b->topics, t->config->name, &all.arena, &now))
             continue;
         begin(b, &now, 0, t->groups, t->group_count, true);
         any = true;
     }
     if (any && broker_keep_all(b, &err))
         LOG_LIMITED(LOG_WARN, "broker", "the offsets of groups in new topics are not saved yet: %s", err.text);
-    arena_free(&a);
+    new_topics_end(b, &all);
 }

@@ -96,9 +96,12 @@ static bool update(struct broker *b, const struct caller *c, const struct topic_
         if (!caller_may(c, MAY_CREATE, RESOURCE_TOPIC, configs[i].name, no) || !may_set_mirror(b, c, &configs[i], no) ||
             !check_update(b, &configs[i], no))
             return false;
-    bool begun = joins && new_topics_begin(b, configs, n);
+    struct new_topics added = {0};
+    bool begun = joins && new_topics_begin(b, configs, n, &added);
     begun |= new_queues_begin(b, configs, n);
-    if (topic_put_many(b->topics, configs, n, &err) < 0)
+    int rc = topic_put_many(b->topics, configs, n, &err);
+    new_topics_end(b, &added);
+    if (rc < 0)
         return refuse(no, err.code == EAGAIN ? REFUSED_SYSTEM_BUSY : REFUSED_SYSTEM_ERROR, "%s", err.text);
     bool placed = false, closed = false;
     for (size_t i = 0; i < n; i++) {

@@ -160,8 +160,8 @@ struct backend *backend_of_broker(struct broker *b)
     });
     be->queues = queue_threads_new(be);
     assign_with(b, find_queues, be);
-    be->unasked = unasked_topics_new(be);
-    new_queues_ask_with(b, neighbour_topic_groups, be);
+    new_queues_ask_with(b, neighbour_topic_groups, unasked_topic_failed, be);
+    unasked_topics_start(be);
     broker_on_escape(b, escape_send, be);
     pop_revive_read_with(b, neighbour_read, be);
     queue_turns_on_wait(b, queue_threads_turns, be->queues);

@@ -55,14 +55,14 @@ static int ask_broker(struct inquiry *in, struct new_topic *t, const struct queu
     return 0;
 }
 
-static void ask_later(struct backend *be, struct str topic, const struct err *why)
+static void set_unknown(struct new_topic *t, const struct err *why)
 {
     LOG_LIMITED(
         LOG_WARN, "broker",
         "could not ask for the groups of topic %.*s: %s. Trying again; a group that starts before then may begin "
         "behind its first messages on this broker",
-        STR_ARG(topic), why->text);
-    unasked_topic_failed(be->unasked, topic);
+        STR_ARG(t->config->name), why->text);
+    t->is_unknown = true;
 }
 
 static bool is_silent(const struct inquiry *in, struct str broker, struct err *err)
@@ -166,7 +166,7 @@ void neighbour_topic_groups(void *backend, struct arena *a, struct new_topic *to
     for (struct new_topic *t = topics; t < topics + n; t++) {
         bool has_route = !is_listed || bsearch(&t->config->name, routed, routed_count, sizeof *routed, str_order);
         if ((!t->is_scaled && has_route && (in.is_over || ask_route(&in, t, &err))) || !all_run)
-            ask_later(be, t->config->name, &err);
+            set_unknown(t, &err);
     }
     peers_give(be->peers, peer, PEER_ANSWERED);
 }

@@ -117,8 +117,9 @@ static void add(struct unasked_topics *u, struct list *to, struct str topic)
                 STR_ARG(topic), TOPICS_MAX);
 }
 
-void unasked_topic_failed(struct unasked_topics *u, struct str topic)
+void unasked_topic_failed(void *backend, struct str topic)
 {
+    struct unasked_topics *u = ((struct backend *)backend)->unasked;
     add(u, &u->failed, topic);
 }
 
@@ -130,7 +131,7 @@ static void created(void *arg, const struct topic *t)
         add(u, &u->due, t->name);
 }
 
-struct unasked_topics *unasked_topics_new(struct backend *be)
+void unasked_topics_start(struct backend *be)
 {
     struct unasked_topics *u = need(calloc(1, sizeof *u));
     u->backend = be;
@@ -138,8 +139,8 @@ struct unasked_topics *unasked_topics_new(struct backend *be)
     pthread_mutex_init(&u->lock, NULL);
     list_init(&u->due);
     list_init(&u->failed);
+    be->unasked = u;
     topic_manager_on_auto_create(be->topics, created, u);
-    return u;
 }
 
 void unasked_topics_stop(struct unasked_topics *u)
