@@ -24,7 +24,7 @@
 #include <cmocka.h>
 
 static char dir[] = "/tmp/crocket-tools-XXXXXX";
-static char namesrv[32], broker[32], namesrv_port[16], console_port[8], broker_port[16];
+static char namesrv[32], broker[32], namesrv_port[16], console_port[8], broker_port[16], grpc_port[16];
 static pid_t server;
 
 /* ---- ports and files ---- */
@@ -90,11 +90,11 @@ static inline void start_server(void)
     unlink(out);
     server = fork();
     if (server == 0) {
-        char words[][32] = {"server",        "--data",        "--namesrv-port", "--broker-port",
-                            "--set",         "brokerName=b1", "--set",          "mappedFileSizeCommitLog=1048576",
-                            "--console-port"};
-        char *argv[] = {words[0], words[1], data,     words[2], namesrv_port, words[3],    broker_port,
-                        words[4], words[5], words[6], words[7], words[8],     console_port};
+        char words[][32] = {"server",         "--data",        "--namesrv-port", "--broker-port",
+                            "--set",          "brokerName=b1", "--set",          "mappedFileSizeCommitLog=1048576",
+                            "--console-port", "--grpc-port"};
+        char *argv[] = {words[0], words[1], data,     words[2], namesrv_port, words[3], broker_port, words[4],
+                        words[5], words[6], words[7], words[8], console_port, words[9], grpc_port};
         if (freopen(out, "w", stdout) == NULL || freopen(log, "w", stderr) == NULL)
             _exit(99);
         exit(cmd_server(sizeof argv / sizeof argv[0], argv));
@@ -130,6 +130,7 @@ static inline int server_setup(void **state)
     snprintf(namesrv_port, sizeof namesrv_port, "%d", port);
     snprintf(broker_port, sizeof broker_port, "%d", block);
     snprintf(console_port, sizeof console_port, "%d", console);
+    snprintf(grpc_port, sizeof grpc_port, "%d", console + 1);
     snprintf(namesrv, sizeof namesrv, "127.0.0.1:%d", port);
     snprintf(broker, sizeof broker, "127.0.0.1:%d", block);
     setenv("NAMESRV_ADDR", namesrv, 1);

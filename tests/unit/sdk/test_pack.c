@@ -59,6 +59,7 @@ static void each_message_has_its_own_place(void **state)
     at_a[0].delay_ms = 30;
     at_a[1] =
         (struct canned_answer){REQ_SEND_BATCH_MESSAGE, .fields = "msgId=first,second,third queueId=1 queueOffset=100"};
+    at_a[1].delay_ms = 200; /* so that also a slow sender has several messages for the next pack */
     begin(b.address);
     at_b[0] = at_a[0];
     at_b[1] = at_a[1];
