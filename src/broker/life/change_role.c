@@ -41,6 +41,7 @@ int broker_promote(struct broker *b, int32_t epoch, struct err *err)
         return -1;
     locks_lost(b->locks);
     leases_drop_consumed(b);
+    pop_state_find_log(b);
     broker_role_set(b, BROKER_MASTER);
     if (b->tier)
         tier_promote(b->tier);
@@ -96,6 +97,8 @@ int broker_act(struct broker *b, bool acts, int64_t timeout_ms, struct err *err)
     if (broker_is_master(b) || broker_acts(b) == acts)
         return 0;
     services_hand_over(b, timeout_ms);
+    if (acts)
+        pop_state_find_log(b);
     broker_role_set(b, acts ? BROKER_ACTING : BROKER_SLAVE);
     if (acts) {
         atomic_store(&b->ahead, true);

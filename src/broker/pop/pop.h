@@ -53,6 +53,10 @@ struct broker;
  */
 int pop_state_new(struct broker *b, struct err *err); /* sets b->pop */
 void pop_state_free(struct broker *b);
+/* Continues the revive log whose pops are not all acknowledged, else the one written last. Its name ends with that of a
+ * cluster, which need not be this broker's: the cluster may have been renamed. A slave learns that only from what it
+ * copies, so it calls this before it serves pops. May block. */
+void pop_state_find_log(struct broker *b);
 /* Runs all waiting pops, lite pops and notifications again, so that they notice a change of role. Any thread. */
 void pops_wake_all(struct broker *b);
 /* Forgets the messages in flight of ordered pops that are beyond the end of their queue. Messages can get lost in a

@@ -62,6 +62,7 @@ void pop_before_cut(struct broker *b, int64_t log_offset)
     struct buf log = {0};
     struct err err;
     int64_t undone = 0, at = log_offset > store_log_begin(b->store) ? log_offset : store_log_begin(b->store);
+    pop_state_find_log(b);
     while (at >= 0 && at < store_log_end(b->store))
         at = undo_some(b, at, &log, &undone);
     buf_free(&log);

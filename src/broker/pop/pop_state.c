@@ -2,8 +2,10 @@
  * {"table":{"TOPIC@GROUP":{QUEUE:{..}}}}. The inner object is described in pop_order.h. */
 #include "broker/pop/pop_int.h"
 
+#include "base/log.h"
 #include "base/need.h"
 #include "broker/counts/stats.h"
+#include "broker/offset/consumer_offset.h"
 #include "broker/pop/open_checkpoints.h"
 #include "broker/saved/saved_file.h"
 #include "broker/topic/topic_manager.h"
@@ -46,37 +48,65 @@ static int load(struct pop_state *s, int64_t log_end, struct err *err)
     return r;
 }
 
-static bool has_queue(const struct broker *b, struct str topic)
+struct revive_log {
+    struct topic *topic;
+    bool is_unfinished;
+    int64_t last; /* log offset of its last record; -1: all have expired; less: it never had one */
+};
+
+static struct revive_log revive_log_of(const struct broker *b, struct topic *t)
 {
-    for (int32_t id = 0; id < REVIVE_QUEUES_MAX; id++)
-        if (store_queue(b->store, topic, id, false))
-            return true;
-    return false;
+    struct revive_log log = {t, .last = INT64_MIN};
+    for (int32_t id = 0; id < REVIVE_QUEUES_MAX; id++) {
+        struct cq *q = store_queue(b->store, t->name, id, false);
+        if (q == NULL || cq_next(q) == 0)
+            continue;
+        /* Records that consumers cannot see yet are at the end of the commit log. */
+        int64_t place = cq_next(q) > cq_max(q) ? INT64_MAX : store_place_of(b->store, q, cq_max(q) - 1);
+        log.last = place > log.last ? place : log.last;
+        log.is_unfinished |=
+            cq_min(q) < cq_next(q) && offset_query(b->offsets, STR_LIT(REVIVE_GROUP), t->name, id) < cq_next(q) - 1;
+    }
+    return log;
 }
 
-/* Returns the topic of the revive log, whose name ends with that of the cluster. If brokerClusterName was changed, the
- * old topic stays in use, since its pops are not all acknowledged. */
-static struct topic *find_revive_topic(struct broker *b)
+/* Two logs are unfinished only if Java's brokers or older releases with different cluster names have written them. */
+static struct revive_log more_urgent(struct revive_log a, struct revive_log b)
 {
-    char own[300];
+    if (a.is_unfinished != b.is_unfinished)
+        return a.is_unfinished ? a : b;
+    if (a.is_unfinished)
+        LOG(LOG_WARN, "broker",
+            "%s has unfinished pops from a time with another brokerClusterName. Their messages come again when this "
+            "broker next becomes master with no other pops in flight",
+            (b.last > a.last ? a : b).topic->name.ptr);
+    return b.last > a.last ? b : a;
+}
+
+void pop_state_find_log(struct broker *b)
+{
     struct arena a = {0};
     struct str *names = NULL;
     size_t n = 0;
-    snprintf(own, sizeof own, REVIVE_LOG "%s", b->conf->brokerClusterName);
-    struct topic *found = need(topic_find(b->topics, str_from(own)));
-    if (!has_queue(b, found->name))
-        topic_names(b->topics, &a, &names, &n);
-    for (size_t i = 0; i < n; i++)
-        if (str_starts(names[i], STR_LIT(REVIVE_LOG)) && has_queue(b, names[i]))
-            found = topic_find(b->topics, names[i]);
+    struct topic *present = b->pop->revive_topic;
+    struct revive_log found = revive_log_of(b, present);
+    topic_names(b->topics, &a, &names, &n);
+    for (size_t i = 0; i < n; i++) {
+        struct topic *t = str_starts(names[i], STR_LIT(REVIVE_LOG)) ? topic_find(b->topics, names[i]) : NULL;
+        if (t && t != present)
+            found = more_urgent(found, revive_log_of(b, t));
+    }
     arena_free(&a);
-    return found;
+    b->pop->revive_topic = found.topic;
 }
 
 int pop_state_new(struct broker *b, struct err *err)
 {
     struct pop_state *s = b->pop = need(calloc(1, sizeof *s));
-    s->revive_topic = find_revive_topic(b);
+    char own[300];
+    snprintf(own, sizeof own, REVIVE_LOG "%s", b->conf->brokerClusterName);
+    s->revive_topic = need(topic_find(b->topics, str_from(own)));
+    pop_state_find_log(b);
     s->table = pop_table_new(b);
     s->loops = need(calloc(b->pool->count, sizeof *s->loops));
     s->checkpoints = need(stats_item(b->stats, STATS_BROKER_CK_NUMS, str_from(b->conf->brokerClusterName)));

@@ -8,7 +8,7 @@
 /* State shared by all pops of a broker. */
 struct pop_state {
     struct pop_table *table;
-    struct topic *revive_topic;
+    struct topic *_Atomic revive_topic; /* changes only while the broker is a slave */
     atomic_uint next_revive_queue;
     atomic_int waiting; /* number of waiting pops and notifications */
     struct stats_item *checkpoints, *acks;
