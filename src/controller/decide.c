@@ -23,11 +23,29 @@ static void propose(struct decision *out, const struct replica_set *s, enum repl
 
 /* ---- ids ---- */
 
+/* Returns the cluster of a group if that is not the given one. Its living brokers know best: the state has the name of
+ * the day when the group was founded, and while a cluster is renamed, both names are right. */
+static struct str other_cluster(const struct controller_view *v, const struct replica_set *s, struct str cluster)
+{
+    struct str other = STR_NULL;
+    if (s == NULL || s->count == 0 || str_blank(cluster))
+        return STR_NULL;
+    for (size_t i = 0; i < s->count; i++) {
+        const struct live_broker *b = live_get(v->live, s->name, s->replicas[i].id);
+        if (state_of(v, s, s->replicas[i].id) != LIVE_HERE || b->cluster[0] == '\0')
+            continue;
+        if (str_eqz(cluster, b->cluster))
+            return STR_NULL;
+        other = str_from(b->cluster);
+    }
+    return other.len || str_eq(s->cluster, cluster) ? other : s->cluster;
+}
+
 static void apply_id(const struct controller_view *v, const struct replica_set *s, const struct controller_request *rq,
                      struct decision *out)
 {
     const struct set_replica *has = s ? replica_by_id(s, rq->id) : NULL;
-    struct str code = rq->check_code, address;
+    struct str code = rq->check_code, address, other = other_cluster(v, s, rq->cluster);
     if (str_blank(rq->name) || str_blank(code)) {
         REFUSE(out, INVALID_REQUEST, "brokerName and registerCheckCode are needed");
     } else if (rq->joins && replica_sets_join(v->replicas, rq->name) != s) {
@@ -37,6 +55,14 @@ static void apply_id(const struct controller_view *v, const struct replica_set *
                (long long)rq->id, STR_ARG(rq->name));
     } else if (has && !str_eq(has->check_code, code)) {
         REFUSE(out, BROKER_ID_INVALID, "another broker of %.*s has the id %lld", STR_ARG(rq->name), (long long)rq->id);
+    } else if (has == NULL && other.len) {
+        /* With this code brokers drop the id that they applied for, so nothing keeps the wrong name. */
+        REFUSE(
+            out, BROKER_ID_INVALID,
+            "%.*s belongs to cluster %.*s, not %.*s: correct brokerClusterName, or choose another brokerName. To rename "
+            "the cluster, let the broker join under the old name first; then change the name in brokerClusterName and "
+            "in its file brokerIdentity",
+            STR_ARG(rq->name), STR_ARG(other), STR_ARG(rq->cluster));
     } else if (has == NULL) {
         str_split(&code, ';', &address);
         out->changes = true;

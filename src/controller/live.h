@@ -33,6 +33,7 @@ struct live_broker {
     int64_t lacks_since_ms; /* since when it has not been in sync; 0: it is */
     int64_t heard_ms;
     bool gone;
+    char cluster[128]; /* its brokerClusterName; empty: unknown */
 };
 
 struct live {

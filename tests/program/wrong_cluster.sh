@@ -1,6 +1,6 @@
 #!/bin/sh
 # A machine of a cluster comes back with another brokerClusterName. Its brokers run, but wait for the controllers and have no open port: crocket doctor
-# says why, instead of "start them".
+# says why, instead of "start them". So it is with an empty disk.
 # usage: wrong_cluster.sh CROCKET
 set -u
 . "$(dirname "$0")/own_network"
@@ -33,3 +33,13 @@ kill "$pid"
 wait "$pid"
 start_machine 3
 until_doctor '^Nothing found'
+
+kill "$pid"
+wait "$pid"
+rm -r data3
+start_machine 3 --set brokerClusterName=Other
+until_doctor 'at 127.0.0.3:.* cannot open its ports: .*belongs to cluster DefaultCluster, not Other: correct brokerClusterName.*brokerIdentity'
+kill "$pid"
+wait "$pid"
+start_machine 3
+until_all_in_sync 'with the right name'

@@ -48,10 +48,11 @@ static int read_file(struct arena *a, const char *path, struct rmq_self *self, c
         r = err_set(err, EINVAL, "the identity file %s is damaged: remove it, and the controller gives a new number",
                     path);
     else if (!str_eq(parts[0], self->cluster) || (!self->joins && !str_eq(parts[1], self->name)))
-        r = err_set(err, EINVAL,
-                    "the identity file %s belongs to broker %.*s of cluster %.*s: correct brokerName and "
-                    "brokerClusterName, or use another data directory",
-                    path, STR_ARG(parts[1]), STR_ARG(parts[0]));
+        r = err_set(
+            err, EINVAL,
+            "the identity file %s belongs to broker %.*s of cluster %.*s: correct brokerName and "
+            "brokerClusterName, or use another data directory. To rename the cluster, change its name in that file too",
+            path, STR_ARG(parts[1]), STR_ARG(parts[0]));
     else
         self->id = id;
     if (r == 0 && self->joins)

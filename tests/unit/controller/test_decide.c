@@ -126,6 +126,37 @@ static void ids_begin_with_1_and_are_kept_by_their_code(void **state)
     free_group(&g);
 }
 
+static enum refusal_code apply_in(struct group *g, const char *cluster)
+{
+    return wish(g, (struct controller_request){.wish = WISH_APPLY_ID,
+                                               .cluster = str_from(cluster),
+                                               .id = set(g)->next_id,
+                                               .check_code = STR_LIT("z:1;1")});
+}
+
+static void a_new_broker_has_the_cluster_of_its_group(void **state)
+{
+    const struct live_broker old = {.timeout_ms = 1000, .cluster = "shop"},
+                             renamed = {.timeout_ms = 2000, .cluster = "store"};
+    struct group g = three();
+    assert_int_equal(apply_in(&g, "store"), REFUSED_CONTROLLER_BROKER_ID_INVALID);
+    assert_non_null(strstr(g.d.no.text, "broker-a belongs to cluster shop, not store"));
+    /* While the cluster is renamed. */
+    assert_true(live_heard(&g.live, NAME, 1, &old, g.now) && live_heard(&g.live, NAME, 2, &renamed, g.now));
+    assert_int_equal(apply_in(&g, "store"), REFUSED_NOT);
+    assert_int_equal(apply_in(&g, "shop"), REFUSED_NOT);
+    assert_int_equal(apply_in(&g, "bank"), REFUSED_CONTROLLER_BROKER_ID_INVALID);
+    /* Afterwards. */
+    g.now += 1500;
+    assert_int_equal(apply_in(&g, "store"), REFUSED_NOT);
+    assert_int_equal(apply_in(&g, "shop"), REFUSED_CONTROLLER_BROKER_ID_INVALID);
+    /* A broker that has an id keeps it, whatever its cluster. */
+    assert_int_equal(apply(&g, 3, "10.0.0.3:10911;3"), REFUSED_NOT);
+    assert_int_equal(wish(&g, (struct controller_request){.wish = WISH_REGISTER, .cluster = STR_LIT("bank"), .id = 3}),
+                     REFUSED_NOT);
+    free_group(&g);
+}
+
 static void a_registered_broker_may_move(void **state)
 {
     struct group g = new_group();
@@ -645,6 +676,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(ids_begin_with_1_and_are_kept_by_their_code),
+        cmocka_unit_test(a_new_broker_has_the_cluster_of_its_group),
         cmocka_unit_test(a_registered_broker_may_move),
         cmocka_unit_test(the_first_that_asks_becomes_master),
         cmocka_unit_test(a_replica_with_less_ranks_lower),

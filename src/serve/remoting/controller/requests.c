@@ -3,6 +3,7 @@
 #include "model/times.h"
 #include "serve/remoting/controller/face_int.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 /* ---- answers, which are sent when the other controllers have a change ---- */
@@ -232,7 +233,7 @@ static int32_t some_ms(int32_t ms)
 static void heartbeat(struct rem_request *rq, const void *header)
 {
     const struct broker_heartbeat_req *h = header;
-    const struct live_broker b = {
+    struct live_broker b = {
         .timeout_ms = h->heartbeat_timeout_mills > 0 ? h->heartbeat_timeout_mills : HEARTBEAT_TIMEOUT_MS,
         .epoch = h->epoch,
         .max_offset = h->max_offset,
@@ -255,6 +256,8 @@ static void heartbeat(struct rem_request *rq, const void *header)
         rem_reply(rq, RESP_CONTROLLER_INVALID_REQUEST, "Heart beat with empty brokerId");
         return;
     }
+    if (h->cluster_name.len < sizeof b.cluster)
+        snprintf(b.cluster, sizeof b.cluster, "%.*s", STR_ARG(h->cluster_name));
     controller_heartbeat(controller_of(rq), h->broker_name, h->broker_id, &b);
     bool leads = b.measures && controller_slow(controller_of(rq), h->broker_name, &slow);
     if (b.measures) /* the body is a load, with which the broker measures its network */
