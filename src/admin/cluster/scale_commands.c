@@ -13,6 +13,7 @@
 #include "admin/admin_int.h"
 #include "base/need.h"
 #include "client/admin/namesrv.h"
+#include "client/admin/scale/awaited.h"
 #include "client/admin/scale/scale.h"
 #include "client/admin/scale/waiting.h"
 #include "os/clock.h"
@@ -23,7 +24,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { CLIENTS_S = 35, FINISH_S = 5, ROUNDS = 3, OTHERS_MAX = 10, RESTART_S = 120, STUCK_MAX = 10 };
+enum { CLIENTS_S = 35, FINISH_S = 5, ROUNDS = 3, OTHERS_MAX = 10, RESTART_S = 120, STUCK_MAX = 10, NAMED_MAX = 5 };
 
 #define OPT_WAIT                                                                                                       \
     "w", "wait", "SECONDS", false, "seconds for clients to learn of new queues before these get messages (default 35)"
@@ -288,7 +289,31 @@ static void say_unread(struct admin *a, const struct moving *m)
             (long long)count, STR_ARG(*topic));
 }
 
-static void say_remains(struct admin *a, const struct moving *m, const struct remains *r)
+static void say_groups(struct admin *a, struct moving *m)
+{
+    struct rmq_awaited_groups all = {0};
+    for (size_t i = 0; i < m->count; i++)
+        if (!m->stuck[i])
+            rmq_awaited_add(&m->client, &m->all[i], &all);
+    rmq_awaited_end(&m->client, &all);
+    for (size_t i = 0; i < all.count && i < NAMED_MAX; i++) {
+        const struct rmq_awaited *g = &all.items[i];
+        if (g->is_deleted)
+            output_progress(
+                &a->out,
+                "group %.*s was deleted, but its offsets keep %lld messages, such as of %.*s. If it will not "
+                "come back: crocket admin deleteSubGroup -c %.*s -g %.*s -r true",
+                STR_ARG(g->group), (long long)g->messages, STR_ARG(g->topic), STR_ARG(g->cluster), STR_ARG(g->group));
+        else
+            output_progress(&a->out,
+                            "group %.*s has %lld messages to consume, such as of %.*s: its consumers have to run",
+                            STR_ARG(g->group), (long long)g->messages, STR_ARG(g->topic));
+    }
+    if (all.count > NAMED_MAX)
+        output_progress(&a->out, "%zu more groups have messages there", all.count - NAMED_MAX);
+}
+
+static void say_remains(struct admin *a, struct moving *m, const struct remains *r)
 {
     if (r->unread) {
         output_progress(&a->out, "%lld messages still wait to be consumed where it leaves", (long long)r->unread);
@@ -299,6 +324,7 @@ static void say_remains(struct admin *a, const struct moving *m, const struct re
                         "%lld messages are still to come where it leaves: retries of groups or their lanes, or popped, "
                         "delayed or transactional ones",
                         (long long)r->waiting);
+    say_groups(a, m);
     if (r->may_be_more)
         output_progress(&a->out, "a broker that it leaves has not told its retries and delayed messages");
     else if (r->unread == 0 && r->waiting == 0)

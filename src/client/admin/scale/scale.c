@@ -88,17 +88,18 @@ static int look_at(struct rmq_client *c, struct rmq_scale *s, struct rmq_carrier
 
 /* Raises b->left to the number of messages that a group has not consumed on the broker. Asks the broker itself, as a
  * name server that has just started may not know its topics yet. */
-static int look_at_group(struct rmq_client *c, const struct rmq_scale *s, struct rmq_carrier *b, struct str group,
+static int look_at_group(struct rmq_client *c, const struct rmq_scale *s, struct rmq_carrier *b, size_t group,
                          struct err *err)
 {
     struct rmq_progress p;
     int64_t left = 0;
-    if (rmq_progress_at(c, b->address, group, s->topic, &p, err))
+    if (rmq_progress_at(c, b->address, s->groups[group], s->topic, &p, err))
         return -1;
     for (size_t i = 0; i < p.count; i++)
         if (str_eq(p.queues[i].queue.broker_name, b->name))
             left += p.queues[i].lag.messages;
     left = left < b->stored ? left : b->stored; /* messages beyond that number have expired */
+    b->left_of[group] = left;
     b->left = left > b->left ? left : b->left;
     return 0;
 }
@@ -112,9 +113,10 @@ static int look_at_left(struct rmq_client *c, struct rmq_scale *s, struct rmq_ca
         return -1;
     size_t lite_groups = lite.unconsumed < 0 ? 0 : lite.group_count;
     s->has_lite_groups |= lite_groups > 0;
+    b->left_of = need(arena_calloc(&c->arena, (s->group_count + 1) * sizeof *b->left_of));
     b->left = lite_groups ? lite.unconsumed : s->group_count ? 0 : b->stored;
     for (size_t g = 0; g < s->group_count; g++)
-        if (!str_among(lite.groups, lite_groups, s->groups[g]) && look_at_group(c, s, b, s->groups[g], err))
+        if (!str_among(lite.groups, lite_groups, s->groups[g]) && look_at_group(c, s, b, g, err))
             return -1;
     return 0;
 }

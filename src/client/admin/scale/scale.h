@@ -29,7 +29,8 @@ struct rmq_carrier {
     struct topic_config config;
     int32_t queues, next; /* queues for new messages: at present, and according to the plan */
     int64_t stored;       /* number of stored messages */
-    int64_t left; /* stored messages that the slowest group has not consumed; all of them if there are no groups */
+    int64_t left;     /* stored messages that the slowest group has not consumed; all of them if there are no groups */
+    int64_t *left_of; /* the same for each of the topic's groups; 0 for those that read lite topics */
     int64_t updated_ms; /* time of the last message; 0: there was none */
     int64_t leaving_ms; /* time when the broker stopped taking new messages; 0: it did not, or is Java's */
     bool out;           /* the plan removes the topic from this broker */

@@ -174,10 +174,10 @@ static int count_ranges(struct rmq_client *c, const char *address, struct str to
     return 0;
 }
 
-/* Counts the messages in a group's retry topics. A group has one for everything that it consumes, and another one for
+/* A group has one retry topic for everything that it consumes, and another one for
  * each topic that it pops. They are named, since a broker lists only those to which running consumers subscribe. */
-static int count_retries(struct rmq_client *c, const char *address, struct str topic, struct str group, int64_t *count,
-                         struct err *err)
+int rmq_add_retries(struct rmq_client *c, const char *address, struct str topic, struct str group, int64_t *count,
+                    struct err *err)
 {
     struct ranges all;
     struct rmq_progress p;
@@ -212,7 +212,7 @@ int rmq_waiting_of(struct rmq_client *c, const char *address, struct str topic, 
     /* A closed lane's retries move to its base group, which may have been counted before it. */
     for (int round = 0; round == 0 || (round == 1 && *count == 0); round++)
         for (size_t i = 0; i < group_count; i++)
-            if (count_retries(c, address, topic, groups[i], count, err))
+            if (rmq_add_retries(c, address, topic, groups[i], count, err))
                 return -1;
     /* A retry that was popped meanwhile is in flight again, behind the checkpoints that were counted. */
     return *count == 0 && (find_waiting(c, address, &f, err) || count_ranges(c, address, topic, &f.popped, count, err))

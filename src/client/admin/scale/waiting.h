@@ -27,5 +27,8 @@ int rmq_rest(struct rmq_client *c, const char *address, int64_t *rest, struct er
  * topics, so all their waiting messages count, except timed ones of other topics. */
 int rmq_waiting_of(struct rmq_client *c, const char *address, struct str topic, const struct str *groups,
                    size_t group_count, int64_t *count, struct err *err);
+/* Adds to *count the messages of a topic that one group will retry. */
+int rmq_add_retries(struct rmq_client *c, const char *address, struct str topic, struct str group, int64_t *count,
+                    struct err *err);
 
 #endif

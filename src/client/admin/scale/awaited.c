@@ -1,0 +1,65 @@
+#include "client/admin/scale/awaited.h"
+
+#include "base/need.h"
+#include "client/admin/group.h"
+#include "client/admin/namesrv.h"
+#include "client/admin/scale/waiting.h"
+#include "client/client_int.h"
+
+#include <stdlib.h>
+
+static void add(struct rmq_client *c, struct rmq_awaited_groups *all, const struct rmq_awaited *one)
+{
+    for (size_t i = 0; i < all->count; i++)
+        if (str_eq(all->items[i].group, one->group)) {
+            all->items[i].messages += one->messages;
+            return;
+        }
+    if ((all->count & (all->count - 1)) == 0) /* full at each power of two */
+        all->items = need(rmq_grow(c, all->items, all->count, all->count + 1, sizeof *all->items, IGNORED));
+    all->items[all->count++] = *one;
+}
+
+void rmq_awaited_add(struct rmq_client *c, const struct rmq_scale *s, struct rmq_awaited_groups *all)
+{
+    for (const struct rmq_carrier *b = s->brokers; b < s->brokers + s->count; b++)
+        for (size_t g = 0; rmq_scale_goes(s, b) && g < s->group_count; g++) {
+            struct rmq_awaited one = {s->groups[g], s->topic, b->cluster, b->left_of[g]};
+            if (b->waiting) /* they are counted already; without a response only the name is missing */
+                (void)rmq_add_retries(c, b->address, s->topic, one.group, &one.messages, IGNORED);
+            if (one.messages)
+                add(c, all, &one);
+        }
+}
+
+/* A broker that does not tell its groups may have any of them. */
+static void find_deleted(struct rmq_client *c, struct rmq_awaited_groups *all)
+{
+    struct rmq_brokers brokers;
+    bool is_certain = rmq_check_none_missing(c, IGNORED) == 0 && rmq_readers(c, &brokers, IGNORED) == 0;
+    for (size_t i = 0; i < all->count; i++)
+        all->items[i].is_deleted = is_certain && brokers.count && !rmq_is_system_group(all->items[i].group);
+    for (size_t k = 0; is_certain && k < brokers.count; k++) {
+        struct str *names = NULL;
+        size_t n = 0;
+        is_certain = rmq_group_names(c, brokers.items[k].address, &names, &n, IGNORED) == 0;
+        for (size_t i = 0; i < all->count; i++)
+            all->items[i].is_deleted &= is_certain && !str_among(names, n, all->items[i].group);
+    }
+}
+
+static int by_urgency(const void *x, const void *y)
+{
+    const struct rmq_awaited *a = x, *b = y;
+    return a->is_deleted != b->is_deleted ? b->is_deleted - a->is_deleted
+           : a->messages != b->messages   ? (a->messages < b->messages) - (a->messages > b->messages)
+                                          : str_cmp(a->group, b->group);
+}
+
+void rmq_awaited_end(struct rmq_client *c, struct rmq_awaited_groups *all)
+{
+    if (all->count == 0)
+        return;
+    find_deleted(c, all);
+    qsort(all->items, all->count, sizeof *all->items, by_urgency);
+}
