@@ -148,6 +148,33 @@ int rmq_readers(struct rmq_client *c, struct rmq_brokers *out, struct err *err)
     return 0;
 }
 
+static bool is_neighbour(const struct cluster_info *info, const struct rmq_brokers *of, const struct broker_data *b)
+{
+    bool is = false;
+    for (size_t i = 0; i < of->count; i++) {
+        if (str_eq(of->items[i].name, b->broker_name))
+            return false;
+        is = is || in_cluster(info, b->cluster, of->items[i].name);
+    }
+    return is;
+}
+
+int rmq_add_neighbours(struct rmq_client *c, struct rmq_brokers *brokers, struct err *err)
+{
+    const struct rmq_brokers given = *brokers;
+    struct cluster_info info;
+    if (rmq_cluster(c, &info, err) ||
+        (brokers->items = rmq_grow(c, given.items, given.count, info.broker_count, sizeof *given.items, err)) == NULL)
+        return -1;
+    for (const struct broker_data *b = info.brokers; b < info.brokers + info.broker_count; b++) {
+        struct str address = broker_data_select(b);
+        if (!str_is_null(address) && is_neighbour(&info, &given, b) &&
+            add_broker(c, brokers, b->broker_name, address, err))
+            return -1;
+    }
+    return 0;
+}
+
 int rmq_topic_brokers(struct rmq_client *c, struct str topic, struct rmq_brokers *out, struct err *err)
 {
     struct topic_route route;

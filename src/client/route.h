@@ -30,6 +30,8 @@ struct rmq_brokers {
 int rmq_masters(struct rmq_client *c, const char *cluster, struct rmq_brokers *out, struct err *err);
 /* Returns one broker of each replica group: its master, or another replica where the master is down. */
 int rmq_readers(struct rmq_client *c, struct rmq_brokers *out, struct err *err);
+/* Adds to brokers of a route one broker of each other replica group in their clusters. */
+int rmq_add_neighbours(struct rmq_client *c, struct rmq_brokers *brokers, struct err *err);
 /* Returns the masters that have the topic, or another replica where the master is down. Finding none is an error. */
 int rmq_topic_brokers(struct rmq_client *c, struct str topic, struct rmq_brokers *out, struct err *err);
 /* Returns the address of the master with that broker name, or of another replica if the master is down; NULL with

@@ -189,9 +189,29 @@ def behind_proxy(servers):
     expect("proxied", "pop through a proxy", STORED, in_flight=4)
 
 
-def lost_broker(servers):
+def second_broker(servers):
     servers.start("b", f"broker -n {NAMES} --data b --broker-port 10921 --grpc-port 8091", brokerName="broker-b", **KEYS)
     until(lambda: len(remoting.masters()) == 2, 10, "the second broker is registered")
+
+
+def added_broker():
+    """The second broker gets offsets of the group with the topic, but neither its configuration nor its retry topic."""
+    crocket("admin updateTopic -b 127.0.0.1:10911 -t added -r 1 -w 1")
+    until(lambda: remoting.brokers("added"), 10, "added has a route")
+    for group in "added", "deleted":
+        crocket(f"admin updateSubGroup -b 127.0.0.1:10911 -g {group}")
+        commit(remoting.writer("added"), group, 0, "added")
+    join(remoting.writer("added"), "added")
+    crocket("admin deleteSubGroup -c DefaultCluster -g deleted --yes")
+    crocket("admin updateTopic -b 127.0.0.1:10921 -t added -r 1 -w 1")
+    until(lambda: len(remoting.brokers("added")) == 2, 10, "both brokers have the topic")
+    for broker in remoting.brokers("added"):
+        remoting.at(broker, 310, dict(a="p", b="added", c="TBW102", d=1, e=0, f=0, g=now_ms(), h=0, j=0), b"x")
+    agree(TOOLS | TOOLS_FOR_TOPIC, "added", 2, "a broker has only the offsets")
+    assert TOOLS["top"]("deleted") is None
+
+
+def lost_broker(servers):
     create("both")
     until(lambda: len(remoting.brokers("both")) == 2, 10, "both brokers have the topic")
     for broker in remoting.brokers("both"):
@@ -214,4 +234,6 @@ with Servers() as all_servers:
     for situation in pull, unusual_queues, pop_in_flight, ordered_pop, pop_retries, lite_topics:
         situation()
     behind_proxy(all_servers)
+    second_broker(all_servers)
+    added_broker()
     lost_broker(all_servers)

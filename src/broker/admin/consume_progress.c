@@ -4,6 +4,7 @@
  */
 #include "broker/admin/consume_progress.h"
 
+#include "base/map.h"
 #include "broker/admin/group_position.h"
 #include "broker/admin/topic_admin.h"
 #include "broker/broker_int.h"
@@ -248,6 +249,21 @@ static bool is_ordered(const struct topic *t)
     return atomic_load(&t->order);
 }
 
+static bool measure_each(struct broker *b, const struct str *groups, size_t n, bool (*wanted)(const struct topic *t),
+                         struct arena *a, struct group_progress **out, struct refusal *no)
+{
+    *out = arena_alloc(a, (n + 1) * sizeof **out);
+    if (*out == NULL)
+        return refuse(no, REFUSED_SYSTEM_ERROR, "out of memory for the progress of %zu groups", n);
+    for (size_t i = 0; i < n; i++) {
+        struct measuring m = {.b = b, .a = a, .out = &(*out)[i]};
+        *m.out = (struct group_progress){.group = groups[i]};
+        if (!add_known(&m, wanted))
+            return no_memory(groups[i], no);
+    }
+    return true;
+}
+
 bool consume_progress_all(struct broker *b, const struct caller *c, bool only_ordered_topics, struct arena *a,
                           struct group_progress **out, size_t *n, struct refusal *no)
 {
@@ -255,16 +271,38 @@ bool consume_progress_all(struct broker *b, const struct caller *c, bool only_or
     if (!caller_may(c, MAY_GET, RESOURCE_CLUSTER, STR_NULL, no))
         return false;
     group_names(b->groups, a, &groups, n);
-    *out = arena_alloc(a, (*n + 1) * sizeof **out);
-    if (*out == NULL)
-        return refuse(no, REFUSED_SYSTEM_ERROR, "out of memory for the progress of %zu groups", *n);
-    for (size_t i = 0; i < *n; i++) {
-        struct measuring m = {.b = b, .a = a, .out = &(*out)[i]};
-        *m.out = (struct group_progress){.group = groups[i]};
-        if (!add_known(&m, only_ordered_topics ? is_ordered : is_any))
-            return no_memory(groups[i], no);
-    }
-    return true;
+    return measure_each(b, groups, *n, only_ordered_topics ? is_ordered : is_any, a, out, no);
+}
+
+struct unconfigured_search {
+    struct broker *b;
+    struct map found;
+    bool failed;
+};
+
+static bool note_unconfigured(void *arg, const struct offset_row *row)
+{
+    struct unconfigured_search *s = arg;
+    if (!msg_is_lmq(row->group) && group_known(s->b->groups, row->group) == NULL && !group_is_system(row->group))
+        s->failed = !map_put(&s->found, row->group, s, NULL);
+    return !s->failed;
+}
+
+bool consume_progress_unconfigured(struct broker *b, const struct caller *c, struct arena *a,
+                                   struct group_progress **out, size_t *n, struct refusal *no)
+{
+    struct unconfigured_search s = {.b = b};
+    if (!caller_may(c, MAY_GET, RESOURCE_CLUSTER, STR_NULL, no))
+        return false;
+    offset_each_row(b->offsets, note_unconfigured, &s);
+    struct str *groups = arena_alloc(a, (s.found.count + 1) * sizeof *groups);
+    *n = 0;
+    for (struct map_slot *slot = NULL; groups && (slot = map_next(&s.found, slot));)
+        s.failed |= str_is_null(groups[(*n)++] = arena_str(a, slot->key));
+    map_free(&s.found, NULL);
+    if (groups == NULL || s.failed)
+        return refuse(no, REFUSED_SYSTEM_ERROR, "out of memory for the groups that have only offsets");
+    return measure_each(b, groups, *n, is_any, a, out, no);
 }
 
 bool new_dead_letters(struct broker *b, struct arena *a, struct stats_count **out, size_t *n)

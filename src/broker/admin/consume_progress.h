@@ -67,6 +67,10 @@ bool consume_progress(struct broker *b, const struct caller *c, const struct pro
 /* Returns the progress of all groups of the broker. */
 bool consume_progress_all(struct broker *b, const struct caller *c, bool only_ordered_topics, struct arena *a,
                           struct group_progress **out, size_t *n, struct refusal *no);
+/* The same for groups that have offsets here, but no configuration: they were deleted, or exist on other brokers of their
+ * topics (new_queues.h). */
+bool consume_progress_unconfigured(struct broker *b, const struct caller *c, struct arena *a,
+                                   struct group_progress **out, size_t *n, struct refusal *no);
 
 /* Returns how many messages of each TOPIC@GROUP became dead letters in the last hour. */
 bool new_dead_letters(struct broker *b, struct arena *a, struct stats_count **out, size_t *n);

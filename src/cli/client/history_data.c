@@ -37,13 +37,15 @@ static int ask_events(struct rmq_client *c, struct history_ask *q, struct err *e
 static int ask_groups(struct rmq_client *c, struct history_ask *q, struct err *err)
 {
     struct rmq_brokers masters;
+    struct rmq_group_list groups = {0};
     c->impatient = true;
     if (rmq_masters(c, NULL, &masters, err))
         return -1;
     for (size_t i = 0; i < masters.count; i++) {
         struct rmq_broker_progress p;
         struct err ignored; /* brokers that do not answer are listed in `silent` */
-        if (rmq_broker_progress(c, masters.items[i].address, false, &p, &ignored) == 0)
+        if (rmq_broker_progress(c, masters.items[i].address, false, &p, &ignored) == 0 &&
+            rmq_include_unconfigured(c, &p, &groups, &ignored) == 0)
             need_ok(rmq_overview_add(&c->arena, &q->groups, &q->group_count, &p));
     }
     if (q->group_count)

@@ -151,12 +151,14 @@ static bool speaks_for_group(const struct top_data *d, const struct top_broker *
 
 static void look_at_groups(struct top_data *d, struct rmq_client *c)
 {
+    struct rmq_group_list groups = {0};
     d->lag_known = rmq_check_none_missing(c, IGNORED) == 0;
     for (const struct top_broker *b = d->brokers; b < d->brokers + d->broker_count; b++) {
         struct rmq_broker_progress p;
         if (!speaks_for_group(d, b))
             continue;
-        if (b->answers && rmq_broker_progress(c, b->address.ptr, false, &p, IGNORED) == 0)
+        if (b->answers && rmq_broker_progress(c, b->address.ptr, false, &p, IGNORED) == 0 &&
+            rmq_include_unconfigured(c, &p, &groups, IGNORED) == 0)
             add_groups(d, &p);
         else
             d->lag_known = false;

@@ -14,6 +14,8 @@
 #include "os/clock.h"
 #include "wire/remoting/headers/headers_admin.h"
 
+#include <stdlib.h>
+
 enum { HOMES_AVOIDED_MS = 10000 };
 
 /* ---- progress of groups ---- */
@@ -71,12 +73,22 @@ static int ask_progress(struct rmq_client *c, const char *address, struct str gr
     return json == NULL ? -1 : add_progress(c, json, out, err);
 }
 
+/* Returns the brokers that may have offsets of a group. Those of its retry topic are not all: a broker that gets a topic
+ * gives offsets to groups whose consumers have never connected to it. */
+static int find_brokers(struct rmq_client *c, struct str group, struct str topic, struct rmq_brokers *out,
+                        struct err *err)
+{
+    if (!str_is_null(topic))
+        return rmq_topic_brokers(c, topic, out, err);
+    return rmq_group_brokers(c, group, out, err) || rmq_add_neighbours(c, out, err) ? -1 : 0;
+}
+
 int rmq_group_progress(struct rmq_client *c, struct str group, struct str topic, struct rmq_progress *out,
                        struct err *err)
 {
     struct rmq_brokers brokers;
     *out = (struct rmq_progress){.group = group};
-    if (str_is_null(topic) ? rmq_group_brokers(c, group, &brokers, err) : rmq_topic_brokers(c, topic, &brokers, err))
+    if (find_brokers(c, group, topic, &brokers, err))
         return -1;
     for (size_t i = 0; i < brokers.count; i++)
         if (ask_progress(c, brokers.items[i].address, group, topic, out, err))
@@ -148,8 +160,7 @@ int rmq_group_lag(struct rmq_client *c, struct str group, struct str topic, stru
 {
     struct rmq_brokers brokers;
     *out = (struct rmq_progress){.group = group};
-    if ((str_is_null(topic) ? rmq_group_brokers(c, group, &brokers, err)
-                            : rmq_topic_brokers(c, topic, &brokers, err)) == 0)
+    if (find_brokers(c, group, topic, &brokers, err) == 0)
         return ask_lag(c, &brokers, topic, out, err);
     if (!str_is_null(topic) || err->code != RESP_TOPIC_NOT_EXIST || rmq_readers(c, &brokers, IGNORED))
         return -1;
@@ -220,7 +231,7 @@ int rmq_group_balance(struct rmq_client *c, struct str group, struct str topic, 
 {
     struct rmq_brokers brokers;
     *out = (struct rmq_balance){0};
-    if (str_is_null(topic) ? rmq_group_brokers(c, group, &brokers, err) : rmq_topic_brokers(c, topic, &brokers, err))
+    if (find_brokers(c, group, topic, &brokers, err))
         return -1;
     for (size_t i = 0; i < brokers.count; i++) {
         const struct json *json = rmq_ask_json(
@@ -270,34 +281,65 @@ static int add_dead(struct rmq_client *c, const struct json *list, struct rmq_br
     return 0;
 }
 
-/* Parses consumeStatsList: [{group: [ConsumeStats, ...]}, ...] */
+static size_t count_stats(const struct json *list)
+{
+    size_t n = 0;
+    JSON_EACH(by_group, list)
+        JSON_EACH(group, by_group)
+            n += group->kind >= JSON_ARRAY ? group->count : 0;
+    return n;
+}
+
+/* Parses [{group: [ConsumeStats, ...]}, ...] */
+static int read_stats(struct rmq_client *c, const struct json *list, struct rmq_progress *out, struct err *err)
+{
+    JSON_EACH(by_group, list)
+        JSON_EACH(group, by_group)
+            JSON_EACH(stats, group) {
+                out->group = json_text(group->key);
+                if (add_progress(c, stats, out++, err))
+                    return -1;
+            }
+    return 0;
+}
+
 int rmq_broker_progress(struct rmq_client *c, const char *address, bool ordered, struct rmq_broker_progress *out,
                         struct err *err)
 {
     const struct json *json = rmq_ask_json(
         c, address, REQUEST(REQ_GET_BROKER_CONSUME_STATS, broker_consume_stats_req, .is_order = ordered), err);
-    size_t n = 0;
     if (json == NULL)
         return -1;
-    JSON_EACH(by_group, json_get(json, "consumeStatsList"))
-        JSON_EACH(group, by_group)
-            n += group->kind >= JSON_ARRAY ? group->count : 0;
-    *out = (struct rmq_broker_progress){.groups = arena_calloc(&c->arena, (n + 1) * sizeof *out->groups)};
+    const struct json *own = json_get(json, "consumeStatsList"), *others = json_get(json, "unconfiguredStatsList");
+    size_t n = count_stats(own), more = count_stats(others);
+    *out = (struct rmq_broker_progress){.groups = arena_calloc(&c->arena, (n + more + 1) * sizeof *out->groups)};
     if (out->groups == NULL)
         return rmq_no_memory(err);
-    JSON_EACH(by_group, json_get(json, "consumeStatsList"))
-        JSON_EACH(group, by_group)
-            JSON_EACH(stats, group) {
-                struct rmq_progress *p = &out->groups[out->count++];
-                p->group = json_text(group->key);
-                if (add_progress(c, stats, p, err))
-                    return -1;
-                out->lag += rmq_progress_lag(p).messages;
-            }
+    if (read_stats(c, own, out->groups, err) || read_stats(c, others, out->groups + n, err))
+        return -1;
+    out->count = n;
+    out->unconfigured_count = more;
+    for (size_t i = 0; i < n; i++)
+        out->lag += rmq_progress_lag(&out->groups[i]).messages;
     return add_unread(c, json_get(json, "unreadQueues"), out, err) ||
                    add_dead(c, json_get(json, "newDeadLetters"), out, err)
                ? -1
                : 0;
+}
+
+int rmq_include_unconfigured(struct rmq_client *c, struct rmq_broker_progress *p, struct rmq_group_list *all,
+                             struct err *err)
+{
+    const struct rmq_progress *first = p->groups + p->count, *end = first + p->unconfigured_count;
+    if (first < end && all->names == NULL && rmq_user_groups(c, &all->names, &all->count, err))
+        return -1;
+    for (const struct rmq_progress *g = first; g < end; g++)
+        if (bsearch(&g->group, all->names, all->count, sizeof *all->names, str_order)) {
+            p->lag += rmq_progress_lag(g).messages;
+            p->groups[p->count++] = *g;
+        }
+    p->unconfigured_count = 0;
+    return 0;
 }
 
 /* ---- resetting offsets ---- */

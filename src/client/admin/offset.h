@@ -73,10 +73,21 @@ struct rmq_broker_progress {
     size_t dead_count;
     struct rmq_progress *groups; /* a group occurs once for each of its topics */
     size_t count;
+    size_t
+        unconfigured_count; /* further items in `groups`: the broker has their offsets, but not their configuration */
     int64_t lag;
 };
 int rmq_broker_progress(struct rmq_client *c, const char *address, bool ordered, struct rmq_broker_progress *out,
                         struct err *err);
+/* The groups of all brokers, sorted. names NULL: not read yet. */
+struct rmq_group_list {
+    struct str *names;
+    size_t count;
+};
+/* Makes those unconfigured groups count that another broker has; the others were deleted. For sums over brokers, which
+ * share one list. */
+int rmq_include_unconfigured(struct rmq_client *c, struct rmq_broker_progress *p, struct rmq_group_list *all,
+                             struct err *err);
 
 /* Store times of the messages in a queue, and how far a group is in it. */
 struct rmq_time_span {

@@ -66,5 +66,11 @@ static inline int count(const char *where, const char *what)
                                              "'b2':{'brokerAddrs':{0:'HERE'},'brokerName':'b2','cluster':'C'}},"       \
                                              "'clusterAddrTable':{'C':['b1','b2']}}"                                   \
     }
+#define ONE_BROKER                                                                                                     \
+    {                                                                                                                  \
+        REQ_GET_BROKER_CLUSTER_INFO, .body = "{'brokerAddrTable':{"                                                    \
+                                             "'b1':{'brokerAddrs':{0:'HERE'},'brokerName':'b1','cluster':'C'}},"       \
+                                             "'clusterAddrTable':{'C':['b1']}}"                                        \
+    }
 
 #endif

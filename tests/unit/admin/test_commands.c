@@ -30,6 +30,7 @@ static const struct canned_answer consumers[] = {
      .body = "{'mqTable':{{'brokerName':'b1','queueId':1,'topic':'T'}:{'locked':false}},'properties':{}}"},
     {REQ_GET_CONSUMER_RUNNING_INFO, .response = RESP_CONSUME_MSG_TIMEOUT, .remark = "no answer"},
     {REQ_GET_ALL_TOPIC_LIST_FROM_NAMESERVER, .body = "{'topicList':['%RETRY%G','T','%RETRY%Off']}"},
+    ONE_BROKER,
 };
 
 static void progress_shows_who_has_each_queue(void **state)

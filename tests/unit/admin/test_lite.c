@@ -88,6 +88,7 @@ static void a_round_of_monitoring_adds_up_queues(void **state)
 {
     static const struct canned_answer answers[] = {
         ROUTE,
+        ONE_BROKER,
         {REQ_GET_ALL_TOPIC_LIST_FROM_NAMESERVER, .body = "{'topicList':['%RETRY%G','T']}"},
         {REQ_GET_CONSUMER_CONNECTION_LIST, .body = "{'connectionSet':[{'clientId':'c'}]}"},
         {REQ_GET_CONSUME_STATS,

@@ -29,7 +29,7 @@ static int64_t dead_letters(struct api *a, struct str group)
 /* Adds the lag that one broker reports for each group. Groups without offsets on this broker have no lag there. */
 static void add_lag(struct api_item *items, size_t n, const struct rmq_broker_progress *p)
 {
-    for (size_t i = 0; i < p->count; i++) {
+    for (size_t i = 0; i < p->count + p->unconfigured_count; i++) {
         struct api_item *item = bsearch(&p->groups[i].group, items, n, sizeof *items, str_order);
         if (item)
             item->by += rmq_progress_lag(&p->groups[i]).messages;

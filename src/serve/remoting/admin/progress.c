@@ -116,6 +116,22 @@ static void write_group(struct jw *w, const struct group_progress *g, struct lag
     jw_end_object(w);
 }
 
+/* They are not in the totals: only a tool that asks all brokers can tell them from deleted groups. */
+static bool write_unconfigured(struct rem_request *rq, struct jw *w, struct refusal *no)
+{
+    struct group_progress *groups;
+    size_t n;
+    if (!consume_progress_unconfigured(face_of(rq)->broker, CALLER(rq), rq->arena, &groups, &n, no))
+        return false;
+    if (n == 0)
+        return true;
+    jw_karray(w, "unconfiguredStatsList");
+    for (size_t i = 0; i < n; i++)
+        write_group(w, &groups[i], &(struct lag_counts){0});
+    jw_end_array(w);
+    return true;
+}
+
 static bool write_unread(struct broker *b, struct arena *a, struct jw *w, struct refusal *no)
 {
     struct unread_queues *all;
@@ -165,7 +181,8 @@ static bool handle_all_progress(struct rem_request *rq, const void *header, stru
         write_group(w, &groups[i], &total);
     jw_end_array(w);
     jw_members(w, JW("totalDiff", total.messages), JW("totalInflightDiff", total.in_flight));
-    return h->is_order || (write_unread(b, rq->arena, w, no) && write_dead_letters(b, rq->arena, w, no));
+    return h->is_order || (write_unconfigured(rq, w, no) && write_unread(b, rq->arena, w, no) &&
+                           write_dead_letters(b, rq->arena, w, no));
 }
 
 /* ---- times of consumed messages ---- */
