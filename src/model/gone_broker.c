@@ -14,14 +14,24 @@ static bool read_one(struct arena *arena, const struct json *json, void *broker)
     return true;
 }
 
+static bool read_absent(struct arena *arena, const struct json *json, void *broker)
+{
+    struct absent_broker *b = broker;
+    *b = (struct absent_broker){.broker_name = json_str(json, "brokerName")};
+    return body_read_texts(arena, json_get(json, "topicList"), &b->topics, &b->topic_count);
+}
+
 bool gone_brokers_read(struct arena *arena, const struct json *json, struct gone_brokers *out)
 {
     *out = (struct gone_brokers){0};
-    const struct json *restarting = json_get(json, "restarting"); /* missing in answers of older releases */
+    /* These are missing in answers of older releases. */
+    const struct json *restarting = json_get(json, "restarting"), *absent = json_get(json, "absent");
     return body_is_object(json) &&
            body_read_each(arena, json_get(json, "brokers"), sizeof *out->items, read_one, &out->items, &out->count) &&
            (restarting == NULL || body_read_each(arena, restarting, sizeof *out->restarting, read_one, &out->restarting,
-                                                 &out->restarting_count));
+                                                 &out->restarting_count)) &&
+           (absent == NULL ||
+            body_read_each(arena, absent, sizeof *out->absent, read_absent, &out->absent, &out->absent_count));
 }
 
 static void write_list(struct jw *w, const char *key, const struct gone_broker *items, size_t count)
@@ -33,11 +43,25 @@ static void write_list(struct jw *w, const char *key, const struct gone_broker *
     jw_end_array(w);
 }
 
+static void write_absent(struct jw *w, const struct gone_brokers *all)
+{
+    jw_karray(w, "absent");
+    for (const struct absent_broker *b = all->absent; b < all->absent + all->absent_count; b++) {
+        jw_begin_object(w);
+        jw_kstr(w, "brokerName", b->broker_name);
+        body_write_texts(w, "topicList", b->topics, b->topic_count);
+        jw_end_object(w);
+    }
+    jw_end_array(w);
+}
+
 void gone_brokers_write(struct jw *w, const struct gone_brokers *all)
 {
     jw_begin_object(w);
     write_list(w, "brokers", all->items, all->count);
     if (all->restarting_count)
         write_list(w, "restarting", all->restarting, all->restarting_count);
+    if (all->absent_count)
+        write_absent(w, all);
     jw_end_object(w);
 }

@@ -18,11 +18,20 @@ struct gone_broker {
 /* What controllers answer a broker that they do not know, though it has a number: they have lost their state. */
 #define UNKNOWN_BROKER_TEXT "it has to apply for one"
 
+/* A replica group that has left the routes, in whichever way. */
+struct absent_broker {
+    struct str broker_name;
+    struct str *topics; /* those that it had, among the ones that the request names */
+    size_t topic_count;
+};
+
 struct gone_brokers {
     struct gone_broker *items;
     size_t count;
     struct gone_broker *restarting; /* brokers that have unregistered a moment ago */
     size_t restarting_count;
+    struct absent_broker *absent; /* only if the request names topics; a name server that has restarted knows none */
+    size_t absent_count;
 };
 
 /* Reads the list. Returns false if json is not an object, or when out of memory. */

@@ -61,6 +61,9 @@ bool routes_member_group(struct routes *r, struct arena *arena, struct str clust
                          struct broker_data *out, struct refusal *no);
 /* Lists brokers that ended without unregistering and are not back. */
 bool routes_gone_brokers(struct routes *r, struct arena *arena, struct gone_brokers *out, struct refusal *no);
+/* Sets out->absent: the replica groups that have left the routes, each with those of the asked topics that it had. */
+bool routes_absent_brokers(struct routes *r, struct arena *arena, const struct topic_list *asked,
+                           struct gone_brokers *out, struct refusal *no);
 /* Adds a broker that was registered before this process started to the list of missing brokers. since_ms: monotonic; if
  * it is in the future, the broker has until then to register. */
 void routes_miss(struct routes *r, const struct gone_broker *b, int64_t since_ms);

@@ -86,13 +86,15 @@ void routes_forget_gone(struct routes *r, struct str broker_name, int64_t id, st
     routes_unlock(r);
 }
 
-static void clean_topic(struct route_topic *t)
+static void clean_topic(struct routes *r, struct route_topic *t)
 {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < t->queue_count; i++) {
         struct route_queues q = t->queues[i];
-        if (q.broker->removed)
+        if (q.broker->removed) {
+            route_absent_add(r, str_from(q.broker->name), t->name);
             continue;
+        }
         if (q.broker->masterless)
             q.perm &= ~TOPIC_PERM_WRITE;
         t->queues[kept++] = q;
@@ -105,7 +107,7 @@ static void clean_topics(struct routes *r)
     struct route_topic *gone = NULL;
     for (struct map_slot *s = NULL; (s = map_next(&r->topics, s));) {
         struct route_topic *t = s->value;
-        clean_topic(t);
+        clean_topic(r, t);
         route_topic_forget_answers(t);
         if (t->queue_count == 0) {
             t->next_gone = gone;
@@ -249,6 +251,7 @@ void routes_delete_topic(struct routes *r, struct str topic, struct str cluster)
     if (map_get(&r->topics, topic) == NULL) {
         route_mappings_forget(r, topic);
         route_away_forget(r, topic);
+        route_absent_drop_topic(r, topic);
     }
     routes_unlock(r);
 }

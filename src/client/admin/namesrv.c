@@ -22,12 +22,29 @@ static int ask_each(struct rmq_client *c, const struct request *rq, struct err *
     return 0;
 }
 
-int rmq_gone_brokers(struct rmq_client *c, const char *address, struct gone_brokers *out, struct err *err)
+static int ask_gone(struct rmq_client *c, const char *address, struct str body, struct gone_brokers *out,
+                    struct err *err)
 {
-    const struct json *json = rmq_ask_json(c, address, REQUEST_BODY(REQ_GET_GONE_BROKERS, STR_NULL), err);
+    const struct json *json = rmq_ask_json(c, address, REQUEST_BODY(REQ_GET_GONE_BROKERS, body), err);
     if (json == NULL)
         return -1;
     return gone_brokers_read(&c->arena, json, out) ? 0 : rmq_unreadable(err, address, "list of brokers that are gone");
+}
+
+int rmq_gone_brokers(struct rmq_client *c, const char *address, struct gone_brokers *out, struct err *err)
+{
+    return ask_gone(c, address, STR_NULL, out, err);
+}
+
+int rmq_absent_brokers(struct rmq_client *c, const struct topic_list *topics, struct gone_brokers *out, struct err *err)
+{
+    struct buf body = {0};
+    struct jw w = jw_to(&body);
+    topic_list_write(&w, topics);
+    int rc = buf_ok(&body) ? ask_gone(c, NULL, buf_str(&body), out, err)
+                           : err_set(err, ENOMEM, "out of memory for a list of topics");
+    buf_free(&body);
+    return rc;
 }
 
 int rmq_check_none_missing(struct rmq_client *c, struct err *err)

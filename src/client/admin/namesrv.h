@@ -5,6 +5,7 @@
 #include "client/client.h"
 #include "model/gone_broker.h"
 #include "model/route.h"
+#include "model/topic_list.h"
 
 /* Returns the client's name servers one by one, then NULL. *rest starts as c->namesrv. */
 const char *rmq_next_namesrv(struct rmq_client *c, struct str *rest);
@@ -12,6 +13,9 @@ const char *rmq_next_namesrv(struct rmq_client *c, struct str *rest);
 /* Returns the brokers that ended without unregistering, as far as this name server remembers them. Java's name servers
  * do not support the request. */
 int rmq_gone_brokers(struct rmq_client *c, const char *address, struct gone_brokers *out, struct err *err);
+/* The same, and out->absent for these topics. */
+int rmq_absent_brokers(struct rmq_client *c, const struct topic_list *topics, struct gone_brokers *out,
+                       struct err *err);
 /* Fails with ECONNREFUSED if a broker has died and has no replica that runs. Routes do not have it any more, so sums over
  * their brokers lack its part. */
 int rmq_check_none_missing(struct rmq_client *c, struct err *err);

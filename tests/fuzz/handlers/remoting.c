@@ -48,6 +48,7 @@ static const struct {
     {REQ_UPDATE_AND_CREATE_STATIC_TOPIC,
      "{'topic':<topic>,'bname':<bname>,'epoch':(epoch),'totalQueues':(nums),'scope':'__global__','hostedQueues':{(queue):[{'gen':(gen),'queueId':(queue),'bname':<bname>,'logicOffset':(offset),'startOffset':(offset),'endOffset':(offset)}]}}"},
     {REQ_DELETE_TOPIC_IN_BROKER_LIST, "{'topicList':[<topic>]}"},
+    {REQ_GET_GONE_BROKERS, "{'topicList':[<topic>]}"},
     {REQ_DELETE_SUBSCRIPTION_GROUP_LIST, "{'groupNameList':[<group>]}"},
     {REQ_QUERY_ASSIGNMENT,
      "{'topic':<topic>,'consumerGroup':<group>,'clientId':<client>,'strategyName':'AVG','messageModel':<model>}"},
