@@ -112,7 +112,6 @@ struct broker {
     void *find_queues_arg;
     /* Set by new_queues_ask_with; NULL: other brokers cannot be asked. */
     void (*ask_topic_groups)(void *arg, struct arena *a, struct new_topic *topics, size_t n);
-    void (*ask_topic_later)(void *arg, struct str topic);
     void *ask_topic_groups_arg;
     /* This slave has acted, and its master may not know yet how far it has come: it copies no positions from the master. */
     atomic_bool ahead;

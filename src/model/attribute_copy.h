@@ -12,6 +12,9 @@
 /* Begins the names of attributes that a broker sets for its own log. Only its replicas get them; requests cannot change
  * them. */
 #define ATTRIBUTE_LOCAL "local."
+/* Of a topic, "SINCE_MS/BROKER/BROKER": the brokers that have not been asked for its groups; none: it is not known which they
+ * are. A name that begins with "?" is that of a broker which may not have the topic. */
+#define LOCAL_UNASKED "local.unasked"
 
 /* Returns whether an attribute of a topic describes one broker, and so is never copied. Groups have none such. */
 bool attribute_is_local(struct str name);

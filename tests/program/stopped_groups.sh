@@ -1,6 +1,7 @@
 #!/bin/sh
-# A group that does not run gets the first messages on a further broker: when a send creates the topic there, and when updateTopic adds it while the
-# topic's first broker is dead or hangs, or scale does. Another broker that stays dead changes nothing.
+# A group that does not run gets the first messages on a further broker: when a send creates the topic there, and when updateTopic or scale adds it while
+# the topic's first broker is dead, hangs or is shut down. That holds if the group starts before that broker is back, and if the further one restarts.
+# Another broker that stays dead changes nothing.
 # usage: stopped_groups.sh CROCKET
 set -u
 . "$(dirname "$0")/own_network"
@@ -31,6 +32,11 @@ start() {
     servers="$servers $pid"
     await " $1 " "$crocket" admin clusterList
 }
+# end SIGNAL PID
+end() {
+    kill "-$1" "$2"
+    wait "$2" 2>/dev/null
+}
 # begin TOPIC: only broker a has the topic, and the offset of the group shop
 begin() {
     "$crocket" admin updateTopic -b $a -t "$1" -r 1 -w 1 >out 2>&1 && "$crocket" admin resetOffsetByTime -g shop -t "$1" -s now >out 2>&1 ||
@@ -38,40 +44,59 @@ begin() {
 }
 add() { "$crocket" admin updateTopic -b $b -t "$1" -r 1 -w 1 >out 2>&1 || fail "$1 is not added:"; }
 send() { seq 3 | "$crocket" send "$1" -q --address $b --queue 0 >out 2>&1 || fail "$1 takes no messages:"; }
+# gets GROUP TOPIC COUNT
+gets() {
+    await '"brokerName":"b"' "$crocket" admin topicRoute -t "$2"
+    curl -sS -X POST "127.0.0.1:10925/topics/$2/messages/receive?consumer=$1&max=16&wait=20" >out
+    [ "$(grep -o '"body"' out | wc -l)" = "$3" ] || fail "$2: the group $1 does not get $3 messages:"
+}
 gets_all() {
     await "$1@shop" grep -rah "@shop" b/config
-    curl -sS -X POST "127.0.0.1:10925/topics/$1/messages/receive?consumer=shop&max=16&wait=20" >out
-    [ "$(grep -o '"body"' out | wc -l)" = 3 ] || fail "$1: the group misses messages:"
+    gets shop "$1" 3
 }
 
 "$crocket" namesrv --data names --listen 127.0.0.1 >log-names 2>&1 &
 servers=$!
 start b 10921
+further=$pid
 start c 10931
 other=$pid
 start a 10911
-"$crocket" admin updateSubGroup -c DefaultCluster -g shop >out 2>&1 || fail 'no group:'
-for topic in sent dead scaled hanging; do begin $topic; done
+for group in shop new; do "$crocket" admin updateSubGroup -c DefaultCluster -g $group >out 2>&1 || fail 'no group:'; done
+for topic in sent dead early scaled hanging stopped; do begin $topic; done
 
 send sent
 gets_all sent
 
-kill -9 "$pid"
-wait "$pid" 2>/dev/null
+end KILL "$pid"
 await 'broker a .* has been gone' "$crocket" doctor
-add dead
-send dead
-await 'could not ask for the groups of topic dead: broker a, which may have it, does not run' cat log-b
+for topic in dead early unrelated; do
+    add $topic
+    send $topic
+done
+await 'could not ask for the groups of topic dead: broker a, which had it, does not run' cat log-b
 "$crocket" admin updateTopic -b 127.0.0.1:10931 -t scaled -r 1 -w 1 >out 2>&1 && "$crocket" admin scale scaled --brokers b,c -w 0 >out 2>&1 ||
     fail 'the topic is not scaled:'
 send scaled
-kill -9 "$other"
+end KILL "$other"
+end KILL "$further"
+start b 10921
+gets shop early 3
+gets new unrelated 1
 start a 10911
 gets_all dead
 gets_all scaled
+await 'no topic waits for the groups of other brokers' cat log-b
+gets new dead 1
 
 kill -STOP "$pid"
 add hanging
 send hanging
 kill -CONT "$pid"
 gets_all hanging
+
+end TERM "$pid"
+"$crocket" admin cleanGoneBrokers >out 2>&1
+add stopped
+send stopped
+gets shop stopped 3

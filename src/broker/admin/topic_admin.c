@@ -88,20 +88,17 @@ static bool may_set_mirror(struct broker *b, const struct caller *c, const struc
     return !changes || caller_may(c, MAY_UPDATE, RESOURCE_CLUSTER, STR_NULL, no);
 }
 
-static bool update(struct broker *b, const struct caller *c, const struct topic_config *configs, size_t n, bool joins,
-                   struct refusal *no)
+static bool update(struct broker *b, const struct caller *c, struct arena *a, struct topic_config *configs, size_t n,
+                   bool joins, struct refusal *no)
 {
     struct err err;
     for (size_t i = 0; i < n; i++)
         if (!caller_may(c, MAY_CREATE, RESOURCE_TOPIC, configs[i].name, no) || !may_set_mirror(b, c, &configs[i], no) ||
             !check_update(b, &configs[i], no))
             return false;
-    struct new_topics added = {0};
-    bool begun = joins && new_topics_begin(b, configs, n, &added);
+    bool begun = joins && new_topics_begin(b, a, configs, n);
     begun |= new_queues_begin(b, configs, n);
-    int rc = topic_put_many(b->topics, configs, n, &err);
-    new_topics_end(b, &added);
-    if (rc < 0)
+    if (topic_put_many(b->topics, configs, n, &err) < 0)
         return refuse(no, err.code == EAGAIN ? REFUSED_SYSTEM_BUSY : REFUSED_SYSTEM_ERROR, "%s", err.text);
     bool placed = false, closed = false;
     for (size_t i = 0; i < n; i++) {
@@ -150,7 +147,7 @@ static bool update_counted(struct broker *b, const struct caller *c, const struc
     bool done = true;
     for (size_t i = 0; done && i < n; i++)
         done = retention_may_change(b, c, &a, &changes[i], no);
-    done = done && update(b, c, changes, n, joins, no);
+    done = done && update(b, c, &a, changes, n, joins, no);
     arena_free(&a);
     bool is_system = n && topic_is_system(b->topics, configs[0].name);
     count_value(b->counts, COUNT_TOPIC_MADE, clock_mono_ms() - began, 1, str_from(done ? "success" : "failure"),

@@ -8,18 +8,19 @@
 #include "broker/lane_records/lane_read.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/offset/queue_offset.h"
+#include "broker/topic/topic_unasked.h"
 
-/* Finds the offset where a new group begins whatever its settings are: 0 if the queue's first message is recent, or the
- * end of an empty queue. Returns false if the consumer may choose. If it had to find the end of an empty queue itself,
- * it would miss the messages stored until then. */
+/* Finds the offset where a new group begins whatever its settings are: the oldest message if the queue's first one is
+ * recent or the group may not be new, or the end of an empty queue. Returns false if the consumer may choose. If it had to
+ * find the end of an empty queue itself, it would miss the messages stored until then. */
 static bool has_begin(struct broker *b, const struct offset_place *p, int64_t *offset)
 {
     const struct topic *t = topic_find(b->topics, p->topic);
     int64_t end = queue_max_offset(b, p->topic, p->queue_id);
-    bool empty = queue_min_offset(b, p->topic, p->queue_id) == end;
-    *offset = empty ? end : 0;
+    *offset = queue_min_offset(b, p->topic, p->queue_id);
     return t && p->queue_id < t->read_queues &&
-           (empty || queue_is_young(b, store_queue(b->store, p->topic, p->queue_id, false)));
+           (*offset == end || topic_is_unasked(t) ||
+            queue_is_young(b, store_queue(b->store, p->topic, p->queue_id, false)));
 }
 
 bool consumer_offset_get(struct broker *b, const struct caller *c, const struct offset_place *p, bool zero_if_new,

@@ -13,8 +13,8 @@ struct offset_place {
     int32_t queue_id; /* INT32_MIN: missing in the request */
 };
 
-/* Finds the offset that the group consumes next. For a new group that is 0 if zero_if_new is set and the queue still
- * has its first message, near the end of the log. Otherwise the request is refused, and the consumer decides where to
+/* Finds the offset that the group consumes next. For a new group that is the oldest message if zero_if_new is set and the queue still
+ * has its first message, near the end of the log, or the topic's groups are not all known. Otherwise the request is refused, and the consumer decides where to
  * begin. */
 bool consumer_offset_get(struct broker *b, const struct caller *c, const struct offset_place *p, bool zero_if_new,
                          int64_t *offset, struct refusal *no);

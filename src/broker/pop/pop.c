@@ -8,7 +8,7 @@
 #include "broker/loop/put_batch.h"
 #include "broker/loop/queue_turns.h"
 #include "broker/offset/consumer_offset.h"
-#include "broker/topic/topic_manager.h"
+#include "broker/topic/topic_unasked.h"
 #include "message/multi_dispatch.h"
 #include "os/clock.h"
 #include "os/mapping.h"
@@ -80,9 +80,10 @@ static void begin_at(struct broker *b, struct pop_queue *pq, int64_t offset)
 }
 
 /* A topic of retries or dead letters is created with its first message, so no group can have begun there before that. */
-static bool begins_with_oldest(const struct pop_op *p, const struct pop_group *g)
+static bool begins_with_oldest(struct broker *b, const struct pop_op *p, const struct pop_group *g)
 {
-    return p->init_mode == POP_FROM_MIN || g->kind != POP_NORMAL || str_starts(g->topic, STR_LIT("%DLQ%"));
+    return p->init_mode == POP_FROM_MIN || g->kind != POP_NORMAL || str_starts(g->topic, STR_LIT("%DLQ%")) ||
+           topic_is_unasked(topic_find(b->topics, g->topic));
 }
 
 /* Returns the offset where the pop begins; -1: the queue cannot be popped on this broker. */
@@ -96,7 +97,7 @@ static int64_t start_offset(struct broker *b, struct pop_op *p, struct pop_group
     if (offset < 0) {
         offset = lane_first_offset(b, g->group, g->topic, q);
         if (offset < 0)
-            offset = begins_with_oldest(p, g) ? cq_min(q) : pop_first_offset(p->bl, g->group, q);
+            offset = begins_with_oldest(b, p, g) ? cq_min(q) : pop_first_offset(p->bl, g->group, q);
         begin_at(b, pq, offset);
     }
     if (offset_any_reset(b->offsets)) {

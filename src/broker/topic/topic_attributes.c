@@ -24,6 +24,7 @@ static const struct attribute_rule known[] = {
     {.name = RESERVE_APPLIED, .kind = ATTRIBUTE_TEXT},
     {.name = EXPIRE_AFTER, .kind = ATTRIBUTE_NUMBER, .min = 1, .max = INT32_MAX},
     {.name = LOCAL_PURGED, .kind = ATTRIBUTE_TEXT},
+    {.name = LOCAL_UNASKED, .kind = ATTRIBUTE_TEXT},
     {.name = QUEUE_PLACES, .kind = ATTRIBUTE_TEXT},
     {.name = MOVE_STEP, .kind = ATTRIBUTE_TEXT},
     {.name = LEAVING_SINCE, .kind = ATTRIBUTE_NUMBER, .min = 0, .max = INT64_MAX},
@@ -222,4 +223,36 @@ int topic_attributes_alter(struct arena *a, const struct topic_config *current, 
         return err_set(err, EAGAIN, "topic %.*s has changed its primary region meanwhile; repeat the command",
                        STR_ARG(out->name));
     return check_retention(now, out, tiered, err) ? -1 : check_together(current, out, err);
+}
+
+static int change_local(struct topic_manager *m, struct arena *a, const struct topic_entry *e, const char *attribute,
+                        struct str value, struct err *err)
+{
+    struct topic_config change = *e->config, c;
+    const char *key = need(arena_printf(a, "%c%s", str_is_null(value) ? '-' : '+', attribute));
+    change.attributes = &(struct kv_pair){str_from(key), value};
+    change.attribute_count = 1;
+    if (topic_attributes_alter(a, e->config, &change, false, &c, err))
+        return -1;
+    if (topic_entry_set(m, &c) == NULL)
+        return err_set(err, ENOMEM, "out of memory for topic %s", e->t.name.ptr);
+    topic_changed(m, e->config, STR_NULL);
+    return 0;
+}
+
+int topic_set_local(struct topic_manager *m, struct str name, const char *attribute, const struct str *was,
+                    struct str value, struct err *err)
+{
+    struct arena a = {0};
+    pthread_rwlock_wrlock(&m->file.lock);
+    struct topic_entry *e = topic_entry_find(m, name);
+    int r = e == NULL ? err_set(err, ENOENT, "topic %.*s has been deleted", STR_ARG(name))
+            : was && !str_eq(*was, attribute_of(attributes_of(e->config), attribute))
+                ? err_set(err, EAGAIN, "topic %.*s has been changed meanwhile", STR_ARG(name))
+                : change_local(m, &a, e, attribute, value, err);
+    pthread_rwlock_unlock(&m->file.lock);
+    arena_free(&a);
+    if (r == 0)
+        topic_announce(m, &(struct topic *){&e->t}, 1);
+    return r;
 }

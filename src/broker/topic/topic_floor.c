@@ -1,7 +1,6 @@
 #include "broker/topic/topic_floor.h"
 
 #include "broker/topic/topic_manager_int.h"
-#include <errno.h>
 #include <stdio.h>
 
 static struct topic_entry *entry_of(const struct topic *t)
@@ -82,26 +81,7 @@ bool topic_config_after(struct arena *a, const struct topic_config *now, const s
 
 int topic_set_purge(struct topic_manager *m, struct str name, struct topic_purge purge, struct err *err)
 {
-    struct arena a = {0};
-    struct topic_config c;
     char text[48];
     snprintf(text, sizeof text, "%lld/%lld", (long long)purge.log_end, (long long)purge.time_ms);
-    pthread_rwlock_wrlock(&m->file.lock);
-    struct topic_entry *e = topic_entry_find(m, name);
-    int r = e ? 0 : err_set(err, ENOENT, "topic %.*s has been deleted", STR_ARG(name));
-    if (e) {
-        struct topic_config change = *e->config;
-        change.attributes = &(struct kv_pair){STR_LIT("+" LOCAL_PURGED), str_from(text)};
-        change.attribute_count = 1;
-        r = topic_attributes_alter(&a, e->config, &change, false, &c, err);
-    }
-    if (r == 0 && topic_entry_set(m, &c) == NULL)
-        r = err_set(err, ENOMEM, "out of memory for topic %.*s", STR_ARG(name));
-    if (r == 0)
-        topic_changed(m, e->config, STR_NULL);
-    pthread_rwlock_unlock(&m->file.lock);
-    arena_free(&a);
-    if (r == 0)
-        topic_announce(m, &(struct topic *){&e->t}, 1);
-    return r;
+    return topic_set_local(m, name, LOCAL_PURGED, NULL, str_from(text), err);
 }

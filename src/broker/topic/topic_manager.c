@@ -152,6 +152,7 @@ struct topic_manager *topic_manager_new(struct store *store, const char *config_
     pthread_mutex_init(&m->mirrored_lock, NULL);
     rwlock_init(&m->lmq_lock);
     list_init(&m->doubted);
+    list_init(&m->unasked);
     saved_table_init(&m->file, &topic_file, m, config_dir, "topics.json");
     topic_mappings_init(m, config_dir);
     return m;
@@ -262,6 +263,7 @@ struct topic_entry *topic_entry_set(struct topic_manager *m, const struct topic_
     atomic_store(&e->t.reserve_hours, topic_reserve_hours(c));
     topic_limits_set(m, e, c);
     topic_places_set(e, c);
+    topic_unasked_set(m, e, c);
     atomic_store(&e->t.mirror_epoch, mirror_epoch_number(c));
     topic_mirror_set(m, &e->t, mirror_role_of(c));
     if (atomic_load(&e->t.deleted)) {
@@ -287,6 +289,7 @@ void topic_entry_delete(struct topic_manager *m, struct topic_entry *e)
 {
     topic_mirror_set(m, &e->t, MIRROR_NONE);
     topic_limits_set(m, e, NULL);
+    topic_unasked_set(m, e, NULL);
     atomic_store(&e->t.deleted, true);
     change_order_delete(&m->file.order, &e->mark, e->t.name);
     m->live--;
@@ -453,22 +456,14 @@ void topics_renew(struct topic_manager *m)
         begin_compaction(m, &e->t);
 }
 
-void topic_manager_on_auto_create(struct topic_manager *m, void (*fn)(void *arg, const struct topic *t), void *arg)
-{
-    pthread_rwlock_wrlock(&m->file.lock);
-    m->on_auto_create = fn;
-    m->on_auto_create_arg = arg;
-    pthread_rwlock_unlock(&m->file.lock);
-}
-
 struct topic_entry *topic_entry_auto_create(struct topic_manager *m, const struct topic_config *c)
 {
     struct topic_entry *e = topic_entry_set(m, c);
     if (e == NULL)
         return NULL;
     topic_changed(m, e->config, STR_NULL);
-    if (m->on_auto_create)
-        m->on_auto_create(m->on_auto_create_arg, &e->t);
+    if (m->on_unasked)
+        m->on_unasked(m->on_unasked_arg, &e->t);
     return e;
 }
 

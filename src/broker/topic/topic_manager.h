@@ -48,6 +48,7 @@ struct topic {
     atomic_bool multi_tag, order, deleted;
     atomic_bool closed;           /* it is being deleted: sends are refused, and pops find nothing */
     atomic_bool outdated;         /* see topic_emptied */
+    atomic_bool is_unasked;       /* see topic_unasked.h */
     atomic_bool compacted;        /* cleanup.policy=COMPACTION: messages need a key */
     atomic_int messages;          /* type of its messages: a value of enum topic_messages */
     atomic_int mirror_role;       /* a value of enum mirror_role */
@@ -91,9 +92,6 @@ void topic_manager_on_change(struct topic_manager *m, void (*fn)(void *arg, stru
                              void *arg);
 /* Sets the function that waits until the name servers know all changes, for topic_wait_known. */
 void topic_manager_on_wait(struct topic_manager *m, void (*fn)(void *arg), void *arg);
-/* Sets the function that is called for each topic that topic_ensure or topic_auto_create makes; NULL: none. It runs with
- * the table locked, on any thread. */
-void topic_manager_on_auto_create(struct topic_manager *m, void (*fn)(void *arg, const struct topic *t), void *arg);
 /* Waits until the name servers know all changes made so far, but not for slow ones. Blocks, so not for event loops. */
 void topic_wait_known(struct topic_manager *m);
 
@@ -113,6 +111,10 @@ struct cq *topic_queue(struct topic_manager *m, struct topic *t, int32_t queue_i
 struct topic *topic_put(struct topic_manager *m, const struct topic_config *c, struct err *err);
 /* Creates or changes many topics, but saves them and tells the name servers only once. */
 int topic_put_many(struct topic_manager *m, const struct topic_config *c, size_t n, struct err *err);
+/* Changes a local attribute (model/attribute_copy.h), and leaves the rest of the topic. value null: removes it. Unless `was` is
+ * NULL, this fails with EAGAIN if the attribute has another value now; an empty one stands for none. */
+int topic_set_local(struct topic_manager *m, struct str name, const char *attribute, const struct str *was,
+                    struct str value, struct err *err);
 /* Removes the topic from the table. Its messages are deleted only by a record in the log (store/deletion.h). */
 bool topic_delete(struct topic_manager *m, struct str name);
 /* Notes that the master's table lacks a topic that has messages here, until topics_copied names it. */

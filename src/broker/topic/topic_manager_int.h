@@ -7,6 +7,7 @@
 #include "broker/saved/saved_table.h"
 #include "broker/topic/topic_floor.h"
 #include "broker/topic/topic_manager.h"
+#include "broker/topic/topic_unasked.h"
 #include "model/mirrored.h"
 #include "model/queue_places.h"
 #include <pthread.h>
@@ -24,6 +25,7 @@ struct topic_entry {
     struct topic_entry *next_limited; /* never changed once it is in the list */
     struct topic_entry *next_outdated;
     struct list doubted; /* place in the manager's list; next is NULL if it has none */
+    struct list unasked; /* place in the manager's list, while topic.is_unasked is set */
     uint32_t listed;     /* number of the last list that has the topic; protected by `listing` */
 };
 
@@ -40,6 +42,7 @@ struct topic_manager {
     struct topic_entry *outdated;          /* list of the outdated topics; protected by queue_lock */
     _Atomic(struct topic_entry *) limited; /* list of topic_next_limited */
     struct list doubted;                   /* topics of topic_doubt; protected by file.lock */
+    struct list unasked;                   /* topics with LOCAL_UNASKED; protected by file.lock */
     struct map entries;                    /* name -> struct topic_entry */
     struct map system; /* names of the system topics that contain the name of the broker or its cluster */
     bool lmq;
@@ -58,8 +61,8 @@ struct topic_manager {
     void *on_change_arg;
     void (*on_wait)(void *arg);
     void *on_wait_arg;
-    void (*on_auto_create)(void *arg, const struct topic *t); /* protected by file.lock */
-    void *on_auto_create_arg;
+    void (*on_unasked)(void *arg, const struct topic *t); /* protected by file.lock */
+    void *on_unasked_arg;
 };
 
 /* Creates the topic's entry or changes it to a copy of c. Call with the write lock held. Returns NULL if out of
@@ -116,6 +119,9 @@ void topics_mirrored_free(struct topic_manager *m);
  * without it. */
 void topic_limits_set(struct topic_manager *m, struct topic_entry *e, const struct topic_config *c);
 void topic_floors_doubt(struct topic_manager *m, const struct topic *t);
+
+/* topic_unasked.c. Call with the write lock held; c NULL: the topic is deleted. */
+void topic_unasked_set(struct topic_manager *m, struct topic_entry *e, const struct topic_config *c);
 
 /* A value of topic.places, which is freed only with the manager (topic_attributes.c). */
 struct kept_places {

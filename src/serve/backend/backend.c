@@ -160,7 +160,7 @@ struct backend *backend_of_broker(struct broker *b)
     });
     be->queues = queue_threads_new(be);
     assign_with(b, find_queues, be);
-    new_queues_ask_with(b, neighbour_topic_groups, unasked_topic_failed, be);
+    new_queues_ask_with(b, neighbour_topic_groups, be);
     unasked_topics_start(be);
     broker_on_escape(b, escape_send, be);
     pop_revive_read_with(b, neighbour_read, be);

@@ -174,9 +174,8 @@ enum { FEW_TOPICS = 16 }; /* for more, the list of all topics is cheaper than th
 topic_groups_fn neighbour_topic_groups;
 /* Returns a number that changes when the name server has other brokers or masters. Blocks. */
 uint32_t neighbours_hash(struct backend *be);
-void unasked_topics_start(struct backend *be);              /* sets be->unasked */
-void unasked_topic_failed(void *backend, struct str topic); /* for new_queues_ask_with */
-void unasked_topics_stop(struct unasked_topics *u);         /* call it before the broker is freed */
+void unasked_topics_start(struct backend *be);      /* sets be->unasked */
+void unasked_topics_stop(struct unasked_topics *u); /* call it before the broker is freed */
 void unasked_topics_free(struct unasked_topics *u);
 
 /* ---- rate_shares.c ---- */

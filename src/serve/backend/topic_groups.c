@@ -28,7 +28,11 @@ struct inquiry {
     struct arena *arena;
     struct str silent[SILENT_MAX]; /* brokers that are not asked again */
     size_t silent_count;
-    bool is_over; /* asking for further topics would take too long */
+    /* From the name server: */
+    struct gone_brokers gone;
+    struct cluster_info running; /* only if a broker may be missing */
+    struct str *routed;          /* all topics, sorted; none: the route of each is asked for */
+    size_t routed_count;
 };
 
 static int ask_broker(struct inquiry *in, struct new_topic *t, const struct queue_data *there, struct str address,
@@ -59,75 +63,154 @@ static void set_unknown(struct new_topic *t, const struct err *why)
 {
     LOG_LIMITED(
         LOG_WARN, "broker",
-        "could not ask for the groups of topic %.*s: %s. Trying again; a group that starts before then may begin "
-        "behind its first messages on this broker",
+        "could not ask for the groups of topic %.*s: %s. Trying again; until then new groups, too, begin with its "
+        "oldest message on this broker",
         STR_ARG(t->config->name), why->text);
     t->is_unknown = true;
 }
 
-static bool is_silent(const struct inquiry *in, struct str broker, struct err *err)
+/* Lists of brokers are those of struct new_topic. */
+static void append(struct inquiry *in, struct str *list, const char *prefix, struct str item)
 {
-    if (!str_among(in->silent, in->silent_count, broker))
-        return false;
-    err_fill(err, ETIMEDOUT, "broker %.*s does not respond", STR_ARG(broker));
-    return true;
+    *list = str_from(
+        need(arena_printf(in->arena, "%.*s%s%s%.*s", STR_ARG(*list), list->len ? "/" : "", prefix, STR_ARG(item))));
 }
 
-/* Adds the groups of all brokers that respond, also if it fails for another one. Changes err only when it fails. */
-static int ask_route(struct inquiry *in, struct new_topic *t, struct err *err)
+static struct str name_of(struct str item)
 {
-    struct topic_route route;
-    struct err why;
-    int rc = 0;
-    if (rmq_route(in->client, t->config->name, &route, &why)) {
-        if (why.code == RESP_TOPIC_NOT_EXIST)
-            return 0;
-        in->is_over = true;
-        *err = why;
-        return -1;
+    return str_skip(item, str_starts(item, STR_LIT("?")));
+}
+
+static bool is_among(struct str list, struct str broker)
+{
+    for (struct str item; str_item(&list, '/', &item);)
+        if (str_eq(name_of(item), broker))
+            return true;
+    return false;
+}
+
+/* Only a master registers topics. */
+static bool has_master(const struct inquiry *in, struct str broker)
+{
+    const struct broker_data *b = cluster_info_broker(&in->running, broker);
+    return b && broker_data_master(b).len;
+}
+
+static bool is_absent(const struct inquiry *in, struct str broker)
+{
+    for (size_t i = 0; i < in->gone.absent_count; i++)
+        if (str_eq(in->gone.absent[i].broker_name, broker))
+            return true;
+    return false;
+}
+
+/* Adds brokers of which the name server knows the name, but not the topics. */
+static void add_gone(struct inquiry *in, const struct gone_broker *gone, size_t n, struct str *list)
+{
+    for (const struct gone_broker *b = gone; b < gone + n; b++)
+        if (!is_absent(in, b->broker_name) && !has_master(in, b->broker_name) && !is_among(*list, b->broker_name))
+            append(in, list, "?", b->broker_name);
+}
+
+/* Returns the brokers that may have the topic although its route may lack them. */
+static struct str brokers_away(struct inquiry *in, struct str topic)
+{
+    struct str list = STR_LIT("");
+    for (size_t i = 0; i < in->gone.absent_count; i++) {
+        const struct absent_broker *b = &in->gone.absent[i];
+        if (b->topic_count && bsearch(&topic, b->topics, b->topic_count, sizeof *b->topics, str_order))
+            append(in, &list, "", b->broker_name);
     }
-    for (size_t i = 0; i < route.queue_count && !in->is_over; i++) {
-        const struct queue_data *q = &route.queues[i];
-        const struct broker_data *b = broker_data_find(route.brokers, route.broker_count, q->broker_name);
-        struct str address = b ? broker_data_select(b) : STR_NULL;
-        if (str_is_null(address) || is_own_group(in->backend, q->broker_name))
-            continue;
-        if (!is_silent(in, q->broker_name, &why)) {
-            if (ask_broker(in, t, q, address, &why) == 0)
-                continue;
-            if (rmq_is_lost(&why))
-                in->silent[in->silent_count++] = str_from(need(arena_strz(in->arena, q->broker_name)));
-        }
-        in->is_over = in->silent_count == SILENT_MAX || atomic_load(&in->backend->closed);
-        *err = why;
-        rc = -1;
-    }
-    return rc;
+    add_gone(in, in->gone.items, in->gone.count, &list);
+    add_gone(in, in->gone.restarting, in->gone.restarting_count, &list);
+    return list;
 }
 
-static const struct gone_broker *missing_among(const struct backend *be, const struct cluster_info *running,
-                                               const struct gone_broker *gone, size_t n)
+static int ask_unless_silent(struct inquiry *in, struct new_topic *t, const struct queue_data *q, struct str address,
+                             struct err *err)
 {
-    for (size_t i = 0; i < n; i++)
-        if (!is_own_group(be, gone[i].broker_name) && cluster_info_broker(running, gone[i].broker_name) == NULL)
-            return &gone[i];
-    return NULL;
-}
-
-/* Java's name servers do not remember brokers. */
-static int check_all_run(const struct backend *be, struct rmq_client *c, struct err *err)
-{
-    struct gone_brokers gone;
-    struct cluster_info running;
-    if (rmq_gone_brokers(c, NULL, &gone, err))
-        return rmq_is_lost(err) ? -1 : 0;
-    if (gone.count + gone.restarting_count == 0)
+    if (str_among(in->silent, in->silent_count, q->broker_name))
+        return err_set(err, ETIMEDOUT, "broker %.*s does not respond", STR_ARG(q->broker_name));
+    if (in->silent_count == SILENT_MAX || atomic_load(&in->backend->closed))
+        return err_set(err, ETIMEDOUT, "there is no time to ask broker %.*s", STR_ARG(q->broker_name));
+    if (ask_broker(in, t, q, address, err) == 0)
         return 0;
-    if (rmq_cluster(c, &running, err))
+    if (rmq_is_lost(err))
+        in->silent[in->silent_count++] = str_from(need(arena_strz(in->arena, q->broker_name)));
+    return -1;
+}
+
+static void ask_route(struct inquiry *in, struct new_topic *t, const struct topic_route *route)
+{
+    struct err why;
+    for (size_t i = 0; i < route->queue_count; i++) {
+        const struct queue_data *q = &route->queues[i];
+        const struct broker_data *b = broker_data_find(route->brokers, route->broker_count, q->broker_name);
+        struct str address = b ? broker_data_select(b) : STR_NULL;
+        if (str_is_null(address) || is_own_group(in->backend, q->broker_name) ||
+            (t->awaited.len && !is_among(t->awaited, q->broker_name)) ||
+            ask_unless_silent(in, t, q, address, &why) == 0)
+            continue;
+        append(in, &t->missing, "", q->broker_name);
+        set_unknown(t, &why);
+    }
+}
+
+/* A broker that had the topic and is back without it may have lost its disk, and the offsets with it: it stays missing. */
+static void add_missing(struct inquiry *in, struct new_topic *t, const struct topic_route *route)
+{
+    struct str list = t->awaited.len ? t->awaited : brokers_away(in, t->config->name);
+    struct err why;
+    for (struct str item; str_item(&list, '/', &item);) {
+        struct str name = name_of(item);
+        if (is_own_group(in->backend, name) || broker_data_find(route->brokers, route->broker_count, name) ||
+            (name.len < item.len && has_master(in, name)))
+            continue;
+        append(in, &t->missing, "", item);
+        err_fill(&why, ECONNREFUSED, "broker %.*s, which %s it, %s", STR_ARG(name),
+                 name.len < item.len ? "may have" : "had", has_master(in, name) ? "runs without it" : "does not run");
+        set_unknown(t, &why);
+    }
+}
+
+/* Fails if the name server does not respond. */
+static int ask_topic(struct inquiry *in, struct new_topic *t, struct err *err)
+{
+    struct topic_route route = {0};
+    bool has_route =
+        in->routed_count == 0 || bsearch(&t->config->name, in->routed, in->routed_count, sizeof *in->routed, str_order);
+    if (has_route && !t->is_scaled && rmq_route(in->client, t->config->name, &route, err)) {
+        if (err->code != RESP_TOPIC_NOT_EXIST)
+            return -1;
+        route = (struct topic_route){0};
+    }
+    ask_route(in, t, &route);
+    add_missing(in, t, &route);
+    return 0;
+}
+
+/* Asks for the brokers before any route, so that one which returns in between is not missed. Java's name servers do not
+ * remember brokers. */
+static int ask_name_server(struct inquiry *in, const struct new_topic *topics, size_t n, struct err *err)
+{
+    struct topic_list names = {.topics = need(arena_alloc(in->arena, (n + 1) * sizeof *names.topics)),
+                               .topic_count = n};
+    bool any_awaited = false;
+    for (size_t i = 0; i < n; i++) {
+        names.topics[i] = topics[i].config->name;
+        any_awaited |= topics[i].awaited.len > 0;
+    }
+    qsort(names.topics, n, sizeof *names.topics, str_order); /* the response has them in the same order */
+    if (rmq_absent_brokers(in->client, &names, &in->gone, err)) {
+        if (rmq_is_lost(err))
+            return -1;
+        in->gone = (struct gone_brokers){0};
+    }
+    if ((any_awaited || in->gone.count || in->gone.restarting_count) && rmq_cluster(in->client, &in->running, err))
         return -1;
-    const struct gone_broker *b = missing_among(be, &running, gone.items, gone.count);
-    b = b ? b : missing_among(be, &running, gone.restarting, gone.restarting_count);
-    return b ? err_set(err, ECONNREFUSED, "broker %.*s, which may have it, does not run", STR_ARG(b->broker_name)) : 0;
+    if (n > FEW_TOPICS && rmq_topics(in->client, &in->routed, &in->routed_count, IGNORED))
+        in->routed_count = 0;
+    return 0;
 }
 
 static struct peer *take_peer(struct backend *be, struct err *err)
@@ -153,20 +236,18 @@ uint32_t neighbours_hash(struct backend *be)
 void neighbour_topic_groups(void *backend, struct arena *a, struct new_topic *topics, size_t n)
 {
     struct backend *be = backend;
-    struct str *routed;
-    size_t routed_count;
     struct err err;
     if (!has_name_servers(be))
         return;
     struct peer *peer = take_peer(be, &err);
-    struct inquiry in = {be, peer ? &peer->client : NULL, a, .is_over = peer == NULL};
-    bool all_run = peer && check_all_run(be, in.client, &err) == 0;
-    bool is_listed =
-        peer && n > FEW_TOPICS && rmq_topics(in.client, &routed, &routed_count, IGNORED) == 0 && routed_count;
+    struct inquiry in = {be, peer ? &peer->client : NULL, a};
+    bool responds = peer && ask_name_server(&in, topics, n, &err) == 0;
     for (struct new_topic *t = topics; t < topics + n; t++) {
-        bool has_route = !is_listed || bsearch(&t->config->name, routed, routed_count, sizeof *routed, str_order);
-        if ((!t->is_scaled && has_route && (in.is_over || ask_route(&in, t, &err))) || !all_run)
+        responds = responds && ask_topic(&in, t, &err) == 0;
+        if (!responds) {
+            t->missing = t->awaited;
             set_unknown(t, &err);
+        }
     }
     peers_give(be->peers, peer, PEER_ANSWERED);
 }

@@ -1,0 +1,48 @@
+#include "broker/topic/topic_unasked.h"
+
+#include "base/need.h"
+#include "broker/topic/topic_manager_int.h"
+
+void topic_manager_on_unasked(struct topic_manager *m, void (*fn)(void *arg, const struct topic *t), void *arg)
+{
+    pthread_rwlock_wrlock(&m->file.lock);
+    m->on_unasked = fn;
+    m->on_unasked_arg = arg;
+    pthread_rwlock_unlock(&m->file.lock);
+}
+
+void topic_unasked_set(struct topic_manager *m, struct topic_entry *e, const struct topic_config *c)
+{
+    bool is = c && topic_attribute_get(c, STR_LIT(LOCAL_UNASKED)).len;
+    if (atomic_exchange(&e->t.is_unasked, is) == is)
+        return;
+    if (!is) {
+        list_del(&e->unasked);
+        return;
+    }
+    list_add_tail(&m->unasked, &e->unasked);
+    if (m->on_unasked)
+        m->on_unasked(m->on_unasked_arg, &e->t);
+}
+
+bool topics_any_unasked(struct topic_manager *m)
+{
+    pthread_rwlock_rdlock(&m->file.lock);
+    bool any = !list_empty(&m->unasked);
+    pthread_rwlock_unlock(&m->file.lock);
+    return any;
+}
+
+struct str *topics_unasked(struct topic_manager *m, struct arena *a, size_t *n)
+{
+    size_t count = 0;
+    pthread_rwlock_rdlock(&m->file.lock);
+    for (const struct list *l = m->unasked.next; l != &m->unasked; l = l->next)
+        count++;
+    struct str *names = need(arena_alloc(a, (count + 1) * sizeof *names));
+    *n = 0;
+    LIST_EACH(e, &m->unasked, struct topic_entry, unasked)
+        names[(*n)++] = e->t.name; /* entries are never freed */
+    pthread_rwlock_unlock(&m->file.lock);
+    return names;
+}

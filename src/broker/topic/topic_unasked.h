@@ -1,0 +1,27 @@
+/*
+ * Topics whose groups this broker does not know completely, because it got them while another of their brokers could not be
+ * asked (broker/admin/new_queues.h). They have the attribute LOCAL_UNASKED, so that restarts, replicas and backups keep
+ * that, and topic.is_unasked is set.
+ *
+ * Threads: any.
+ */
+#ifndef CROCKET_BROKER_TOPIC_TOPIC_UNASKED_H
+#define CROCKET_BROKER_TOPIC_TOPIC_UNASKED_H
+
+#include "broker/topic/topic_manager.h"
+#include "model/attribute_copy.h"
+
+/* Sets the function that is called for each topic that gets the attribute, and for each that topic_ensure or
+ * topic_auto_create makes; NULL: none. It runs with the table locked, on any thread. */
+void topic_manager_on_unasked(struct topic_manager *m, void (*fn)(void *arg, const struct topic *t), void *arg);
+bool topics_any_unasked(struct topic_manager *m);
+/* Returns the names of the topics with the attribute, in the arena. */
+struct str *topics_unasked(struct topic_manager *m, struct arena *a, size_t *n);
+
+/* Returns whether a group without an offset has to begin with the topic's oldest message: it may not be new. */
+static inline bool topic_is_unasked(const struct topic *t)
+{
+    return t && atomic_load(&t->is_unasked);
+}
+
+#endif
