@@ -73,7 +73,8 @@ static bool describe(const struct route_absent *a, struct arena *arena, const st
                      struct absent_broker *out)
 {
     size_t most = asked->topic_count < a->topics.count ? asked->topic_count : a->topics.count;
-    *out = (struct absent_broker){arena_str(arena, a->broker_name), arena_alloc(arena, (most + 1) * sizeof(struct str))};
+    *out =
+        (struct absent_broker){arena_str(arena, a->broker_name), arena_alloc(arena, (most + 1) * sizeof(struct str))};
     for (size_t i = 0; out->topics && i < asked->topic_count && out->topic_count < most; i++)
         if (map_get(&a->topics, asked->topics[i]))
             out->topics[out->topic_count++] = asked->topics[i];

@@ -1,7 +1,7 @@
 #!/bin/sh
 # A group that does not run gets the first messages on a further broker: when a send creates the topic there, and when updateTopic or scale adds it while
 # the topic's first broker is dead, hangs or is shut down. That holds if the group starts before that broker is back, and if the further one restarts.
-# Another broker that stays dead changes nothing.
+# Another broker that stays dead changes nothing. scale keeps the messages for groups that only a missing broker may know.
 # usage: stopped_groups.sh CROCKET
 set -u
 . "$(dirname "$0")/own_network"
@@ -100,3 +100,7 @@ end TERM "$pid"
 add stopped
 send stopped
 gets shop stopped 3
+"$crocket" admin resetOffsetByTime -g shop -t stopped -s now >out 2>&1 || fail 'the group is not reset:'
+start c 10931
+"$crocket" admin scale stopped --brokers c -w 0 >out 2>&1
+grep -q 'b got topics such as stopped while another of their brokers was missing' out || fail 'scale does not keep messages for unknown groups:'

@@ -289,6 +289,21 @@ static void say_unread(struct admin *a, const struct moving *m)
             (long long)count, STR_ARG(*topic));
 }
 
+static void say_unasked(struct admin *a, const struct moving *m)
+{
+    for (const struct rmq_scale *s = m->all; s < m->all + m->count; s++)
+        for (const struct rmq_carrier *b = s->brokers; !m->stuck[s - m->all] && b < s->brokers + s->count; b++)
+            if (b->is_unasked && b->left && rmq_scale_goes(s, b)) {
+                output_progress(
+                    &a->out,
+                    "%.*s got topics such as %.*s while another of their brokers was missing, and keeps the "
+                    "messages for that one's groups. Start that broker; otherwise this ends after "
+                    "fileReservedTime, but no sooner than after 3 days",
+                    STR_ARG(b->name), STR_ARG(s->topic));
+                return;
+            }
+}
+
 static void say_groups(struct admin *a, struct moving *m)
 {
     struct rmq_awaited_groups all = {0};
@@ -318,6 +333,7 @@ static void say_remains(struct admin *a, struct moving *m, const struct remains 
     if (r->unread) {
         output_progress(&a->out, "%lld messages still wait to be consumed where it leaves", (long long)r->unread);
         say_unread(a, m);
+        say_unasked(a, m);
     }
     if (r->waiting)
         output_progress(&a->out,

@@ -46,7 +46,8 @@ static void respond(const char *missing, struct str group)
 
 static void add_topic(void)
 {
-    assert_true(topics_update_in_cluster(bare.b, &bare_caller, &(struct topic_config){T, 1, 1, PERM_READ | PERM_WRITE}, 1, &no));
+    assert_true(topics_update_in_cluster(bare.b, &bare_caller, &(struct topic_config){T, 1, 1, PERM_READ | PERM_WRITE},
+                                         1, &no));
 }
 
 static void ask_again(const char *missing, struct str group)
@@ -84,7 +85,7 @@ static void no_group_is_new_until_all_brokers_have_responded(void **state)
     bare_close();
     bare_open();
     new_queues_ask_with(bare.b, ask, NULL);
-    add_topic(); /* changes nothing */
+    add_topic();                      /* changes nothing */
     TURN_UNTIL(begin_of("any") != 0); /* the purge is looked up again */
     assert_int_equal(begin_of("any"), 1);
     ask_again("?c", SHOP);

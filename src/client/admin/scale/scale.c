@@ -5,6 +5,7 @@
 #include "base/need.h"
 #include "client/admin/offset.h"
 #include "client/admin/static_topic.h"
+#include "model/attribute_copy.h"
 
 #include <errno.h>
 #include <math.h>
@@ -72,6 +73,7 @@ static int look_at(struct rmq_client *c, struct rmq_scale *s, struct rmq_carrier
                                                     : t.config.write_queue_nums;
     if (!str_to_i64(topic_attribute_get(&t.config, STR_LIT(LEAVING_SINCE)), &b->leaving_ms))
         b->leaving_ms = 0;
+    b->is_unasked = topic_attribute_get(&t.config, STR_LIT(LOCAL_UNASKED)).len > 0;
     b->step = topic_attribute_get(&t.config, STR_LIT(MOVE_STEP));
     if (scale_step_number(b->step) > s->last_step)
         s->last_step = scale_step_number(b->step);
@@ -114,7 +116,7 @@ static int look_at_left(struct rmq_client *c, struct rmq_scale *s, struct rmq_ca
     size_t lite_groups = lite.unconsumed < 0 ? 0 : lite.group_count;
     s->has_lite_groups |= lite_groups > 0;
     b->left_of = need(arena_calloc(&c->arena, (s->group_count + 1) * sizeof *b->left_of));
-    b->left = lite_groups ? lite.unconsumed : s->group_count ? 0 : b->stored;
+    b->left = lite_groups ? lite.unconsumed : s->group_count && !b->is_unasked ? 0 : b->stored;
     for (size_t g = 0; g < s->group_count; g++)
         if (!str_among(lite.groups, lite_groups, s->groups[g]) && look_at_group(c, s, b, g, err))
             return -1;
