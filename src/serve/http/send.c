@@ -10,7 +10,8 @@ static bool write_properties(struct port_call *c, struct http_item *i, struct bu
     struct refusal no;
     if (!check_body(d.backend, m->body, &no))
         return call_faulty(c, &no);
-    for (const struct http_property *p = m->properties; p < m->properties + m->property_count; p++) {
+    for (size_t k = 0; k < m->property_count; k++) {
+        const struct http_property *p = &m->properties[k];
         if (p->name.len == 0 || str_eqz(p->name, MSG_PROP_SHARDING_KEY))
             return call_fail(c, FAILED_ARGUMENT, "a property cannot be named '%.*s'", STR_ARG(p->name));
         if (!draft_property(&d, p->name, p->value, &no))
