@@ -78,7 +78,7 @@ void look_at_broker(struct look *l)
     if (rmq_ha_status(&l->client, l->address, &l->ha, &ignored))
         l->ha = (struct rmq_ha_status){.in_sync = -1};
     if (rmq_broker_progress(&l->client, l->address, false, &l->progress, &ignored))
-        l->progress.count = 0;
+        l->progress.count = l->progress.unconfigured_count = 0;
 }
 
 void look_at_controller(struct look *l)

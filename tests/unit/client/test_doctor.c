@@ -332,6 +332,19 @@ static void the_age_of_the_oldest_message_counts(void **state)
     assert_null(strstr(said, "expire in"));
 }
 
+#define ONLY_OFFSETS(group)                                                                                            \
+    "{'" group                                                                                                         \
+    "':[{'offsetTable':{{'brokerName':'alive','queueId':0,'topic':'U'}:{'brokerOffset':7,'consumerOffset':0,'waitsMs':700000}}}]}"
+
+static void offsets_without_a_configuration_count_unless_the_group_was_deleted(void **state)
+{
+    static const struct canned_answer answers[] = {
+        ALIVE, ONE_GROUP("", ",'unconfiguredStatsList':[" ONLY_OFFSETS("shop") "," ONLY_OFFSETS("former") "]")};
+    DOCTOR(answers);
+    assert_non_null(strstr(said, "the consumer group shop is 12 messages behind"));
+    assert_null(strstr(said, "former"));
+}
+
 #define TREND(waits_ms, trend)                                                                                         \
     {                                                                                                                  \
         REQ_GET_BROKER_CONSUME_STATS,                                                                                  \
@@ -591,6 +604,7 @@ int main(void)
         cmocka_unit_test(a_group_that_lags_is_found_among_many),
         cmocka_unit_test(what_a_group_will_not_get_is_told),
         cmocka_unit_test(the_age_of_the_oldest_message_counts),
+        cmocka_unit_test(offsets_without_a_configuration_count_unless_the_group_was_deleted),
         cmocka_unit_test(a_lag_that_keeps_growing_is_a_problem),
         cmocka_unit_test(bursts_late_commits_and_pauses_are_no_growing_lag),
         cmocka_unit_test(a_lag_that_comes_from_a_limit_is_a_note),

@@ -148,26 +148,39 @@ static int64_t reserved_ms(const struct look *l)
     return hours * 3600000;
 }
 
+static void add_progress(struct group_lag *lag, const struct rmq_progress *p, int64_t log_ms)
+{
+    if (lag)
+        lag_trend_add(&lag->trend, &p->trend);
+    for (size_t q = 0; lag && q < p->count; q++)
+        add_queue(lag, &p->queues[q], log_ms);
+}
+
+/* A group of which a broker has only offsets counts if another broker has the group. Otherwise it was deleted. */
+static void add_unconfigured(const struct look *l, const struct map *lags)
+{
+    const struct rmq_broker_progress *all = &l->progress;
+    int64_t reserved = reserved_ms(l);
+    for (size_t k = all->count; k < all->count + all->unconfigured_count; k++)
+        add_progress(map_get(lags, all->groups[k].group), &all->groups[k], reserved);
+}
+
 /* Adds up the lag of each group. Every broker reports a group once for each of its topics. */
 static void add_up(struct doctor *d, struct map *lags)
 {
     for (size_t i = 0; i < d->brokers.count; i++) {
         const struct look *l = &d->brokers.items[i];
         int64_t reserved = reserved_ms(l);
-        for (size_t k = 0; k < l->progress.count; k++) {
-            const struct rmq_progress *p = &l->progress.groups[k];
-            struct group_lag *lag = entry_of(d, lags, p->group);
-            if (lag)
-                lag_trend_add(&lag->trend, &p->trend);
-            for (size_t q = 0; lag && q < p->count; q++)
-                add_queue(lag, &p->queues[q], reserved);
-        }
+        for (size_t k = 0; k < l->progress.count; k++)
+            add_progress(entry_of(d, lags, l->progress.groups[k].group), &l->progress.groups[k], reserved);
         for (size_t k = 0; k < l->progress.dead_count; k++) {
             struct group_lag *lag = entry_of(d, lags, l->progress.dead[k].group);
             if (lag)
                 lag->dead += l->progress.dead[k].messages;
         }
     }
+    for (size_t i = 0; i < d->brokers.count; i++)
+        add_unconfigured(&d->brokers.items[i], lags);
 }
 
 /* Returns how urgent it is to look at a group: those whose lag keeps growing or has waited for long come first, then those with the
