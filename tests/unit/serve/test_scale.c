@@ -644,12 +644,14 @@ static void a_topic_stays_for_the_retries_of_a_group_that_is_connected(void **st
 /* Its only queue: what all brokers know. */
 static void put_static(const char *segments)
 {
+    static long long epoch; /* the time, but two changes can fall into one millisecond */
+    epoch = clock_wall_ms() > epoch ? clock_wall_ms() : epoch + 1;
     for (int i = 0; i < BROKERS; i++) {
         char mapping[500];
         struct client *admin = client_new(brokers[i]);
         snprintf(mapping, sizeof mapping,
                  "{\"topic\":\"S\",\"bname\":\"%s\",\"totalQueues\":1,\"epoch\":%lld,\"hostedQueues\":{0:[%s]}}",
-                 brokers[i]->conf.brokerName, (long long)clock_wall_ms(), segments);
+                 brokers[i]->conf.brokerName, epoch, segments);
         if (ASK_BODY(admin, REQ_UPDATE_AND_CREATE_STATIC_TOPIC, mapping, "topic", "S", "defaultTopic", "TBW102",
                      "readQueueNums", "1", "writeQueueNums", "1", "perm", "6", "topicFilterType", "SINGLE_TAG", "force",
                      "false"))
