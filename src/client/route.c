@@ -87,15 +87,6 @@ static int add_broker(struct rmq_client *c, struct rmq_brokers *out, struct str 
     return b->address ? 0 : rmq_no_memory(err);
 }
 
-static bool in_cluster(const struct cluster_info *info, struct str cluster, struct str broker_name)
-{
-    for (size_t i = 0; i < info->cluster_count; i++)
-        for (size_t j = 0; str_eq(info->clusters[i].cluster, cluster) && j < info->clusters[i].broker_name_count; j++)
-            if (str_eq(info->clusters[i].broker_names[j], broker_name))
-                return true;
-    return false;
-}
-
 /* Reads the cluster with its brokers sorted by name, and makes room for all of them in `out`. */
 static int begin_listing(struct rmq_client *c, struct cluster_info *info, struct rmq_brokers *out, struct err *err)
 {
@@ -113,7 +104,8 @@ int rmq_masters(struct rmq_client *c, const char *cluster, struct rmq_brokers *o
         return -1;
     for (size_t i = 0; i < info.broker_count; i++) {
         struct str master = broker_data_master(&info.brokers[i]);
-        if (str_is_null(master) || (cluster && !in_cluster(&info, str_from(cluster), info.brokers[i].broker_name)))
+        if (str_is_null(master) ||
+            (cluster && !cluster_info_has(&info, str_from(cluster), info.brokers[i].broker_name)))
             continue;
         if (add_broker(c, out, info.brokers[i].broker_name, master, err))
             return -1;
@@ -154,7 +146,7 @@ static bool is_neighbour(const struct cluster_info *info, const struct rmq_broke
     for (size_t i = 0; i < of->count; i++) {
         if (str_eq(of->items[i].name, b->broker_name))
             return false;
-        is = is || in_cluster(info, b->cluster, of->items[i].name);
+        is = is || cluster_info_has(info, b->cluster, of->items[i].name);
     }
     return is;
 }

@@ -120,6 +120,7 @@ struct cluster_info {
 bool cluster_info_read(struct arena *arena, const struct json *json, struct cluster_info *out);
 void cluster_info_write(struct jw *w, const struct cluster_info *c);
 const struct broker_data *cluster_info_broker(const struct cluster_info *c, struct str broker_name);
+bool cluster_info_has(const struct cluster_info *info, struct str cluster, struct str broker_name);
 size_t cluster_info_count(const struct cluster_info *c); /* returns the number of all brokers, slaves included */
 
 /* Writes GetBrokerMemberGroupResponseBody, which has neither zone name nor acting master. */

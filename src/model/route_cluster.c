@@ -60,6 +60,15 @@ const struct broker_data *cluster_info_broker(const struct cluster_info *c, stru
     return broker_data_find(c->brokers, c->broker_count, broker_name);
 }
 
+bool cluster_info_has(const struct cluster_info *info, struct str cluster, struct str broker_name)
+{
+    for (size_t i = 0; i < info->cluster_count; i++)
+        for (size_t j = 0; str_eq(info->clusters[i].cluster, cluster) && j < info->clusters[i].broker_name_count; j++)
+            if (str_eq(info->clusters[i].broker_names[j], broker_name))
+                return true;
+    return false;
+}
+
 size_t cluster_info_count(const struct cluster_info *c)
 {
     size_t n = 0;

@@ -18,12 +18,16 @@
 #include <errno.h>
 #include <stdlib.h>
 
-enum { AGAIN_MS = 1000, TRIES = 60 };
+enum {
+    AGAIN_MS = 1000,
+    TRIES = 60,
+    FOLLOWED_TRIES = 10, /* by then a replica's master has taken the groups, and the replica has copied them */
+};
 
 struct new_broker {
     struct backend *backend;
     struct repeater thread;
-    int tries;
+    int tries, followed;
 };
 
 static bool has_groups(struct backend *be)
@@ -79,17 +83,32 @@ static int take_from(struct backend *be, struct rmq_client *c, const struct rmq_
     return 0;
 }
 
+static int take_from_master(struct backend *be, struct rmq_client *c, const struct broker_data *b, struct err *err)
+{
+    struct str master = broker_data_master(b);
+    if (str_is_null(master))
+        return err_set(err, EAGAIN, "broker %.*s has no master", STR_ARG(b->broker_name));
+    return take_from(be, c, &(struct rmq_broker){need(arena_strz(&c->arena, master)), b->broker_name}, err);
+}
+
 /* Returns false if it has to be tried again. */
 static bool take_from_all(struct new_broker *nb)
 {
     struct backend *be = nb->backend;
-    struct rmq_brokers masters = {0};
+    struct cluster_info all = {0};
     struct err err;
     struct peer *peer = peers_take(be->peers, metadata_namesrv(be->metadata).ptr, &err);
-    bool done = peer && rmq_masters(&peer->client, be->conf->brokerClusterName, &masters, &err) == 0;
-    for (size_t i = 0; i < masters.count && !repeater_stopping(&nb->thread); i++)
-        if (!str_eqz(masters.items[i].name, be->conf->brokerName))
-            done &= take_from(be, &peer->client, &masters.items[i], &err) == 0;
+    bool done = peer && rmq_cluster(&peer->client, &all, &err) == 0;
+    if (done && cluster_info_broker(&all, str_from(be->conf->brokerName)) == NULL) { /* it has just started */
+        err_fill(&err, EAGAIN, "the name server does not know this broker");
+        done = false;
+    }
+    for (size_t i = 0; i < all.broker_count && !repeater_stopping(&nb->thread); i++) {
+        const struct broker_data *b = &all.brokers[i];
+        if (!str_eqz(b->broker_name, be->conf->brokerName) &&
+            cluster_info_has(&all, str_from(be->conf->brokerClusterName), b->broker_name))
+            done &= take_from_master(be, &peer->client, b, &err) == 0;
+    }
     peers_give(be->peers, peer, PEER_SILENT);
     if (!done && ++nb->tries == TRIES)
         LOG(LOG_WARN, "broker",
@@ -98,11 +117,25 @@ static bool take_from_all(struct new_broker *nb)
     return done || nb->tries == TRIES;
 }
 
+/* Its groups alone prove nothing: consumers create them on a replica, too, which may then be elected as the first master. */
+static bool has_copied_groups(struct new_broker *nb)
+{
+    struct backend *be = nb->backend;
+    struct cluster_info all;
+    if (!has_groups(be))
+        return false;
+    struct peer *peer = peers_take(be->peers, metadata_namesrv(be->metadata).ptr, IGNORED);
+    bool responds = peer && rmq_cluster(&peer->client, &all, IGNORED) == 0;
+    const struct broker_data *own = responds ? cluster_info_broker(&all, str_from(be->conf->brokerName)) : NULL;
+    nb->followed += own && broker_data_master(own).len;
+    peers_give(be->peers, peer, PEER_SILENT);
+    return nb->followed == FOLLOWED_TRIES;
+}
+
 static int64_t step(void *arg)
 {
     struct new_broker *nb = arg;
-    /* A replica gets its groups from its master. */
-    if (broker_is_master(nb->backend->broker) ? take_from_all(nb) : has_groups(nb->backend))
+    if (broker_is_master(nb->backend->broker) ? take_from_all(nb) : has_copied_groups(nb))
         repeater_end(&nb->thread);
     return AGAIN_MS;
 }
