@@ -17,19 +17,24 @@ static bool read_one(struct arena *arena, const struct json *json, void *broker)
 static bool read_absent(struct arena *arena, const struct json *json, void *broker)
 {
     struct absent_broker *b = broker;
-    *b = (struct absent_broker){.broker_name = json_str(json, "brokerName")};
+    *b = (struct absent_broker){.broker_name = json_str(json, "brokerName"), .for_ms = json_i64(json, "goneForMs", 0)};
     return body_read_texts(arena, json_get(json, "topicList"), &b->topics, &b->topic_count);
+}
+
+static bool read_optional(struct arena *arena, const struct json *list, struct gone_broker **items, size_t *count)
+{
+    return list == NULL || body_read_each(arena, list, sizeof **items, read_one, items, count);
 }
 
 bool gone_brokers_read(struct arena *arena, const struct json *json, struct gone_brokers *out)
 {
     *out = (struct gone_brokers){0};
-    /* These are missing in answers of older releases. */
-    const struct json *restarting = json_get(json, "restarting"), *absent = json_get(json, "absent");
+    /* All but "brokers" are missing in answers of older releases. */
+    const struct json *absent = json_get(json, "absent");
     return body_is_object(json) &&
            body_read_each(arena, json_get(json, "brokers"), sizeof *out->items, read_one, &out->items, &out->count) &&
-           (restarting == NULL || body_read_each(arena, restarting, sizeof *out->restarting, read_one, &out->restarting,
-                                                 &out->restarting_count)) &&
+           read_optional(arena, json_get(json, "restarting"), &out->restarting, &out->restarting_count) &&
+           read_optional(arena, json_get(json, "expected"), &out->expected, &out->expected_count) &&
            (absent == NULL ||
             body_read_each(arena, absent, sizeof *out->absent, read_absent, &out->absent, &out->absent_count));
 }
@@ -49,6 +54,7 @@ static void write_absent(struct jw *w, const struct gone_brokers *all)
     for (const struct absent_broker *b = all->absent; b < all->absent + all->absent_count; b++) {
         jw_begin_object(w);
         jw_kstr(w, "brokerName", b->broker_name);
+        jw_ki64(w, "goneForMs", b->for_ms);
         body_write_texts(w, "topicList", b->topics, b->topic_count);
         jw_end_object(w);
     }
@@ -61,6 +67,8 @@ void gone_brokers_write(struct jw *w, const struct gone_brokers *all)
     write_list(w, "brokers", all->items, all->count);
     if (all->restarting_count)
         write_list(w, "restarting", all->restarting, all->restarting_count);
+    if (all->expected_count)
+        write_list(w, "expected", all->expected, all->expected_count);
     if (all->absent_count)
         write_absent(w, all);
     jw_end_object(w);

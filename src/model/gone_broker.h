@@ -23,6 +23,7 @@ struct absent_broker {
     struct str broker_name;
     struct str *topics; /* those that it had, among the ones that the request names */
     size_t topic_count;
+    int64_t for_ms; /* ms since it left */
 };
 
 struct gone_brokers {
@@ -30,8 +31,11 @@ struct gone_brokers {
     size_t count;
     struct gone_broker *restarting; /* brokers that have unregistered a moment ago */
     size_t restarting_count;
-    struct absent_broker *absent; /* only if the request names topics; a name server that has restarted knows none */
+    /* Only if the request has a list of topics: */
+    struct absent_broker *absent;
     size_t absent_count;
+    struct gone_broker *expected; /* brokers that ran when the name server ended, and have not registered yet */
+    size_t expected_count;
 };
 
 /* Reads the list. Returns false if json is not an object, or when out of memory. */

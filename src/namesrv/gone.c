@@ -99,3 +99,20 @@ bool gone_list(const struct gone *g, struct arena *arena, int64_t now_ms, struct
     }
     return true;
 }
+
+bool gone_list_expected(const struct gone *g, struct arena *arena, int64_t now_ms, struct gone_brokers *out)
+{
+    out->expected = arena_alloc(arena, (g->count + 1) * sizeof *out->expected);
+    out->expected_count = 0;
+    if (out->expected == NULL)
+        return false;
+    LIST_EACH(m, &g->all, struct missed, node) {
+        if (m->since_ms <= now_ms)
+            continue;
+        struct gone_broker *b = &out->expected[out->expected_count++];
+        *b = (struct gone_broker){arena_str(arena, m->broker_name), arena_str(arena, m->addr), m->id};
+        if (str_is_null(b->broker_name) || str_is_null(b->addr))
+            return false;
+    }
+    return true;
+}

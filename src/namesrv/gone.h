@@ -34,5 +34,7 @@ void gone_forget(struct gone *g, struct str broker_name, int64_t id, struct str 
 /* Copies the list, oldest first, without brokers that still have time to register: those added with a now_ms in the
  * future. Returns false when out of memory. */
 bool gone_list(const struct gone *g, struct arena *arena, int64_t now_ms, struct gone_brokers *out);
+/* Sets out->expected: the brokers that gone_list leaves out, because they still have time to register. */
+bool gone_list_expected(const struct gone *g, struct arena *arena, int64_t now_ms, struct gone_brokers *out);
 
 #endif

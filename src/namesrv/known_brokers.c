@@ -9,6 +9,7 @@
 
 #include "base/log.h"
 #include "base/need.h"
+#include "namesrv/absent_file.h"
 #include "os/clock.h"
 #include "os/fs.h"
 #include "os/repeater.h"
@@ -23,7 +24,8 @@ struct known_brokers {
     struct routes *routes;
     char path[FS_PATH_SIZE];
     struct repeater thread;
-    bool begun;
+    struct absent_file absent;
+    int64_t back_ms; /* monotonic time by which the brokers of `before` have to register */
     struct arena arena;
     struct gone_brokers before; /* brokers from the file: those that ran when the name server ended */
     struct buf saved;           /* content of brokers.json when it was last written, without times */
@@ -54,7 +56,7 @@ static bool find_running(const struct known_brokers *k, struct arena *arena, str
             const struct broker_addr *a = &info.brokers[i].addrs[j];
             out->items[out->count++] = (struct gone_broker){info.brokers[i].broker_name, a->addr, a->id, 0};
         }
-    for (size_t i = 0; !k->begun && i < k->before.count; i++)
+    for (size_t i = 0; clock_mono_ms() < k->back_ms && i < k->before.count; i++)
         if (!has_place(out, &k->before.items[i]))
             out->items[out->count++] = k->before.items[i];
     return true;
@@ -91,6 +93,7 @@ static void save_brokers(struct known_brokers *k)
     struct buf now = {0};
     struct refusal no;
     struct err err;
+    absent_file_save(&k->absent, k->routes); /* first: a broker that has left is always in one of the files */
     if (find_running(k, &arena, &running) && routes_gone_brokers(k->routes, &arena, &gone, &no)) {
         add_rows(&now, "running", &running);
         add_rows(&now, "gone", &gone);
@@ -109,9 +112,7 @@ static void save_brokers(struct known_brokers *k)
 
 static int64_t look_at_brokers(void *arg)
 {
-    struct known_brokers *k = arg;
-    k->begun = true;
-    save_brokers(k);
+    save_brokers(arg);
     return LOOK_MS;
 }
 
@@ -123,7 +124,7 @@ static void miss(struct routes *r, const struct gone_brokers *all, int64_t since
         routes_miss(r, &all->items[i], since_ms - all->items[i].for_ms);
 }
 
-static void load(struct known_brokers *k, int64_t back_ms)
+static void load(struct known_brokers *k)
 {
     struct gone_brokers running, gone;
     char *data = NULL;
@@ -134,7 +135,7 @@ static void load(struct known_brokers *k, int64_t back_ms)
     if (json && gone_brokers_read(&k->arena, json_get(json, "gone"), &gone) &&
         gone_brokers_read(&k->arena, json_get(json, "running"), &running)) {
         miss(k->routes, &gone, now - (ago > 0 ? ago : 0));
-        miss(k->routes, &running, now + back_ms);
+        miss(k->routes, &running, k->back_ms);
         k->before = running;
         add_rows(&k->saved, "running", &running);
         add_rows(&k->saved, "gone", &gone);
@@ -142,6 +143,7 @@ static void load(struct known_brokers *k, int64_t back_ms)
         LOG(LOG_WARN, "namesrv", "%s cannot be read, so brokers that died earlier are not reported", k->path);
     }
     free(data);
+    absent_file_load(&k->absent, k->routes);
 }
 
 /* ---- start and end ---- */
@@ -150,13 +152,16 @@ struct known_brokers *known_brokers_start(struct routes *routes, const char *fol
 {
     struct known_brokers *k = need(calloc(1, sizeof *k));
     k->routes = routes;
+    k->back_ms = clock_mono_ms() + back_ms;
     repeater_init(&k->thread);
     int r = fs_path(k->path, "%s/brokers.json", folder);
+    r = r ? r : fs_path(k->absent.path, "%s/absent.json", folder);
     if (r)
         err_sys(err, -r, "the path of the name server's files cannot be used");
     else
-        load(k, back_ms);
-    if (r || repeater_start_after(&k->thread, back_ms, "ns-brokers", look_at_brokers, k, err)) {
+        load(k);
+    if (r || repeater_start_after(&k->thread, back_ms < LOOK_MS ? back_ms : LOOK_MS, "ns-brokers", look_at_brokers, k,
+                                  err)) {
         known_brokers_stop(k);
         return NULL;
     }

@@ -61,9 +61,14 @@ bool routes_member_group(struct routes *r, struct arena *arena, struct str clust
                          struct broker_data *out, struct refusal *no);
 /* Lists brokers that ended without unregistering and are not back. */
 bool routes_gone_brokers(struct routes *r, struct arena *arena, struct gone_brokers *out, struct refusal *no);
-/* Sets out->absent: the replica groups that have left the routes, each with those of the asked topics that it had. */
+/* Sets out->absent: the replica groups that have left the routes, each with those of the asked topics that it had; asked NULL:
+ * with all. Also sets out->expected. */
 bool routes_absent_brokers(struct routes *r, struct arena *arena, const struct topic_list *asked,
                            struct gone_brokers *out, struct refusal *no);
+/* Returns a number that changes with the groups that have left, and with their topics. */
+uint64_t routes_absent_changes(struct routes *r);
+/* Adds a group that had left before this process started. since_ms: monotonic. */
+void routes_restore_absent(struct routes *r, const struct absent_broker *b, int64_t since_ms);
 /* Adds a broker that was registered before this process started to the list of missing brokers. since_ms: monotonic; if
  * it is in the future, the broker has until then to register. */
 void routes_miss(struct routes *r, const struct gone_broker *b, int64_t since_ms);

@@ -2,8 +2,8 @@
  * The topics of replica groups that have left the routes, whether they died or were shut down. A broker that gets one of
  * these topics meanwhile needs to know that it has not heard of all groups (broker/admin/new_queues.h).
  *
- * They are remembered until the group registers its topics again, for GONE_KEPT_MS at most, and in memory only. When memory
- * runs out, a topic is not remembered.
+ * They are remembered until the group registers its topics again, for GONE_KEPT_MS at most; absent_file.h saves them. When
+ * memory runs out, a topic is not remembered.
  */
 #include "base/map_value.h"
 #include "namesrv/routes_int.h"
@@ -28,7 +28,9 @@ void route_absent_free(void *absent)
 
 void route_absent_forget(struct routes *r, struct str broker_name)
 {
-    route_absent_free(map_del(&r->absent, broker_name));
+    struct route_absent *a = map_del(&r->absent, broker_name);
+    r->absent_changes += a != NULL;
+    route_absent_free(a);
 }
 
 static bool is_too_old(const struct route_absent *a)
@@ -50,7 +52,7 @@ static void make_room(struct routes *r)
     }
 }
 
-void route_absent_add(struct routes *r, struct str broker_name, struct str topic)
+static void add(struct routes *r, struct str broker_name, struct str topic, int64_t since_ms)
 {
     struct route_absent *a = map_get(&r->absent, broker_name);
     if (a == NULL) {
@@ -58,27 +60,54 @@ void route_absent_add(struct routes *r, struct str broker_name, struct str topic
         a = map_named_value(&r->absent, broker_name, sizeof *a);
         if (a == NULL)
             return;
-        a->since_ms = clock_mono_ms();
+        a->since_ms = since_ms;
     }
     (void)map_put(&a->topics, topic, a, NULL);
+    r->absent_changes++;
+}
+
+void route_absent_add(struct routes *r, struct str broker_name, struct str topic)
+{
+    add(r, broker_name, topic, clock_mono_ms());
+}
+
+void routes_restore_absent(struct routes *r, const struct absent_broker *b, int64_t since_ms)
+{
+    routes_lock(r);
+    for (size_t i = 0; i < b->topic_count; i++)
+        add(r, b->broker_name, b->topics[i], since_ms);
+    routes_unlock(r);
 }
 
 void route_absent_drop_topic(struct routes *r, struct str topic)
 {
     for (struct map_slot *s = NULL; (s = map_next(&r->absent, s));)
-        map_del(&((struct route_absent *)s->value)->topics, topic);
+        r->absent_changes += map_del(&((struct route_absent *)s->value)->topics, topic) != NULL;
+}
+
+static bool add_all_topics(const struct route_absent *a, struct arena *arena, struct absent_broker *out)
+{
+    for (struct map_slot *s = NULL; (s = map_next(&a->topics, s));)
+        if (str_is_null(out->topics[out->topic_count++] = arena_str(arena, s->key)))
+            return false;
+    return true;
 }
 
 static bool describe(const struct route_absent *a, struct arena *arena, const struct topic_list *asked,
                      struct absent_broker *out)
 {
-    size_t most = asked->topic_count < a->topics.count ? asked->topic_count : a->topics.count;
-    *out =
-        (struct absent_broker){arena_str(arena, a->broker_name), arena_alloc(arena, (most + 1) * sizeof(struct str))};
-    for (size_t i = 0; out->topics && i < asked->topic_count && out->topic_count < most; i++)
+    size_t most = asked && asked->topic_count < a->topics.count ? asked->topic_count : a->topics.count;
+    *out = (struct absent_broker){.broker_name = arena_str(arena, a->broker_name),
+                                  .topics = arena_alloc(arena, (most + 1) * sizeof *out->topics),
+                                  .for_ms = clock_mono_ms() - a->since_ms};
+    if (out->topics == NULL || str_is_null(out->broker_name))
+        return false;
+    if (asked == NULL)
+        return add_all_topics(a, arena, out);
+    for (size_t i = 0; i < asked->topic_count && out->topic_count < most; i++)
         if (map_get(&a->topics, asked->topics[i]))
             out->topics[out->topic_count++] = asked->topics[i];
-    return out->topics && !str_is_null(out->broker_name);
+    return true;
 }
 
 bool routes_absent_brokers(struct routes *r, struct arena *arena, const struct topic_list *asked,
@@ -87,9 +116,17 @@ bool routes_absent_brokers(struct routes *r, struct arena *arena, const struct t
     pthread_rwlock_rdlock(&r->lock);
     out->absent = arena_alloc(arena, (r->absent.count + 1) * sizeof *out->absent);
     out->absent_count = 0;
-    bool good = out->absent != NULL;
+    bool good = out->absent && gone_list_expected(&r->gone, arena, clock_mono_ms(), out);
     for (struct map_slot *s = NULL; good && (s = map_next(&r->absent, s));)
         good = is_too_old(s->value) || describe(s->value, arena, asked, &out->absent[out->absent_count++]);
     pthread_rwlock_unlock(&r->lock);
     return good || refuse(no, REFUSED_SYSTEM_ERROR, "out of memory for the topics of brokers that do not run");
+}
+
+uint64_t routes_absent_changes(struct routes *r)
+{
+    pthread_rwlock_rdlock(&r->lock);
+    uint64_t n = r->absent_changes;
+    pthread_rwlock_unlock(&r->lock);
+    return n;
 }

@@ -79,6 +79,7 @@ struct routes {
     struct gone gone;
     struct gone restarting; /* brokers that have unregistered, most often for a restart */
     struct map absent;      /* struct route_absent by broker name */
+    uint64_t absent_changes;
     uint32_t mark;
 };
 

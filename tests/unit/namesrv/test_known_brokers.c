@@ -10,6 +10,7 @@
 
 #include "namesrv/housekeeping.h"
 #include "os/fs.h"
+#include "unit/moving_clock.h"
 #include "unit/patience.h"
 
 #include <stdio.h>
@@ -89,6 +90,14 @@ static struct gone_brokers missing(void)
     return all;
 }
 
+static struct gone_brokers absent(void)
+{
+    struct gone_brokers all;
+    struct refusal no;
+    assert_true(routes_absent_brokers(routes, &arena, NULL, &all, &no));
+    return all;
+}
+
 static bool is_saved(const char *text)
 {
     char path[100], *data = NULL;
@@ -129,9 +138,34 @@ static void all_have_time_to_come_back(void **state)
     stop();
     start(HOUR_MS);
     assert_int_equal(missing().count, 0);
+    assert_int_equal(absent().expected_count, 1);
     stop();
     start(0);
     assert_int_equal(missing().count, 1);
+    assert_int_equal(absent().expected_count, 0);
+    stop();
+}
+
+static void the_topics_of_a_broker_that_was_shut_down_survive_restarts(void **state)
+{
+    start(HOUR_MS);
+    add("stops");
+    add("returns");
+    leave("stops", ROUTES_LEAVE_ASKED);
+    leave("returns", ROUTES_LEAVE_ASKED);
+    stop();
+    start(HOUR_MS);
+    assert_int_equal(absent().absent_count, 2);
+    clock_forward(71LL * HOUR_MS);
+    add("returns");
+    routes_delete_topic(routes, STR_LIT("U"), STR_NULL);
+    stop();
+    start(HOUR_MS);
+    struct gone_brokers all = absent();
+    assert_true(all.absent_count == 1 && str_eqz(all.absent->broker_name, "stops"));
+    assert_true(all.absent->topic_count == 1 && str_eqz(all.absent->topics[0], "T"));
+    clock_forward(2LL * HOUR_MS);
+    assert_int_equal(absent().absent_count, 0);
     stop();
 }
 
@@ -160,8 +194,10 @@ static void a_damaged_file_is_left_out(void **state)
     char path[100];
     snprintf(path, sizeof path, "%s/brokers.json", folder);
     assert_int_equal(fs_replace(fs_real(), path, "{\"gone\":", 8), 0);
+    snprintf(path, sizeof path, "%s/absent.json", folder);
+    assert_int_equal(fs_replace(fs_real(), path, "{\"left\":", 8), 0);
     start(0);
-    assert_int_equal(missing().count, 0);
+    assert_int_equal(missing().count + absent().absent_count, 0);
     stop();
 }
 
@@ -191,6 +227,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(who_does_not_come_back_is_missing, setup, teardown),
         cmocka_unit_test_setup_teardown(all_have_time_to_come_back, setup, teardown),
+        cmocka_unit_test_setup_teardown(the_topics_of_a_broker_that_was_shut_down_survive_restarts, setup, teardown),
         cmocka_unit_test_setup_teardown(who_was_forgotten_stays_so, setup, teardown),
         cmocka_unit_test_setup_teardown(a_damaged_file_is_left_out, setup, teardown),
         cmocka_unit_test_setup_teardown(a_forgotten_broker_is_gone_when_the_answer_comes, setup, teardown),
