@@ -1,6 +1,6 @@
 #!/bin/sh
 # A group that does not run gets the first messages on a further broker: when a send creates the topic there, and when updateTopic or scale adds it while
-# the topic's first broker is dead, hangs or is shut down. That holds if the group starts before that broker is back, and if the further one restarts.
+# the topic's first broker is dead, hangs or is shut down. That holds if the group starts before that broker is back, and if the further one or the name server restarts.
 # Another broker that stays dead changes nothing. scale keeps the messages for groups that only a missing broker may know.
 # usage: stopped_groups.sh CROCKET
 set -u
@@ -56,7 +56,7 @@ gets_all() {
 }
 
 "$crocket" namesrv --data names --listen 127.0.0.1 >log-names 2>&1 &
-servers=$!
+names=$! servers=$!
 start b 10921
 further=$pid
 start c 10931
@@ -64,6 +64,11 @@ other=$pid
 start a 10911
 for group in shop new; do "$crocket" admin updateSubGroup -c DefaultCluster -g $group >out 2>&1 || fail 'no group:'; done
 for topic in sent dead early scaled hanging stopped; do begin $topic; done
+# The group alone is known only to broker a.
+"$crocket" admin updateTopic -b $a -t shared -r 1 -w 1 >out 2>&1 && "$crocket" admin updateSubGroup -b $a -g alone >out 2>&1 &&
+    "$crocket" admin resetOffsetByTime -g alone -t shared -s now >out 2>&1 || fail 'the group alone does not begin:'
+add shared
+send shared
 
 send sent
 gets_all sent
@@ -97,10 +102,21 @@ gets_all hanging
 
 end TERM "$pid"
 "$crocket" admin cleanGoneBrokers >out 2>&1
+end TERM "$names"
+"$crocket" namesrv --data names --listen 127.0.0.1 >>log-names 2>&1 &
+servers="$servers $!"
+await " b " "$crocket" admin clusterList
 add stopped
 send stopped
 gets shop stopped 3
 "$crocket" admin resetOffsetByTime -g shop -t stopped -s now >out 2>&1 || fail 'the group is not reset:'
 start c 10931
 "$crocket" admin scale stopped --brokers c -w 0 >out 2>&1
-grep -q 'b got topics such as stopped while another of their brokers was missing' out || fail 'scale does not keep messages for unknown groups:'
+grep -q 'b got topics such as stopped while a was missing' out || fail 'scale does not keep messages for unknown groups:'
+advice=$(sed -n 's/.*needs them: crocket //p' out)
+"$crocket" $advice >out 2>&1 || fail "$advice fails:"
+"$crocket" admin scale stopped --brokers c -w 0 >out 2>&1
+! grep -q 'was missing' out && grep -q 'still wait' out || fail 'the advice does not end the wait for unknown groups:'
+
+"$crocket" admin scale shared --brokers c -w 0 >out 2>&1
+grep -q 'group alone has 3 messages to consume' out || fail 'the group of a broker that is shut down counts as deleted:'

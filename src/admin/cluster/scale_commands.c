@@ -16,6 +16,7 @@
 #include "client/admin/scale/awaited.h"
 #include "client/admin/scale/scale.h"
 #include "client/admin/scale/waiting.h"
+#include "model/attribute_copy.h"
 #include "os/clock.h"
 #include "os/thread.h"
 
@@ -289,17 +290,25 @@ static void say_unread(struct admin *a, const struct moving *m)
             (long long)count, STR_ARG(*topic));
 }
 
+static void say_unasked_at(struct admin *a, struct str topic, const struct rmq_carrier *b)
+{
+    int64_t since_ms;
+    struct str list = unasked_brokers(topic_attribute_get(&b->config, STR_LIT(LOCAL_UNASKED)), &since_ms), first;
+    struct str missing = str_item(&list, '/', &first) ? unasked_broker_name(first) : STR_LIT("the name server");
+    output_progress(
+        &a->out,
+        "%.*s got topics such as %.*s while %.*s was missing, and keeps the messages for groups that it could "
+        "not ask for. This ends when %.*s is back with its data, or after fileReservedTime (3 days at "
+        "least). If no such group needs them: crocket admin updateTopic -b %s -t %.*s -a -" LOCAL_UNASKED,
+        STR_ARG(b->name), STR_ARG(topic), STR_ARG(missing), STR_ARG(missing), b->address, STR_ARG(topic));
+}
+
 static void say_unasked(struct admin *a, const struct moving *m)
 {
     for (const struct rmq_scale *s = m->all; s < m->all + m->count; s++)
         for (const struct rmq_carrier *b = s->brokers; !m->stuck[s - m->all] && b < s->brokers + s->count; b++)
             if (b->is_unasked && b->left && rmq_scale_goes(s, b)) {
-                output_progress(
-                    &a->out,
-                    "%.*s got topics such as %.*s while another of their brokers was missing, and keeps the "
-                    "messages for that one's groups. Start that broker; otherwise this ends after "
-                    "fileReservedTime, but no sooner than after 3 days",
-                    STR_ARG(b->name), STR_ARG(s->topic));
+                say_unasked_at(a, s->topic, b);
                 return;
             }
 }

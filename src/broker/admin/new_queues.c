@@ -119,10 +119,10 @@ static bool is_plain(struct broker *b, struct str name)
 /* Returns the brokers of the topic's LOCAL_UNASKED. Without that attribute, the time is now. */
 static struct str awaited_of(const struct topic_config *c, int64_t *since_ms)
 {
-    struct str rest = topic_attribute_get(c, STR_LIT(LOCAL_UNASKED)), time;
-    if (!str_split(&rest, '/', &time) || !str_to_i64(time, since_ms) || *since_ms < 0)
+    struct str brokers = unasked_brokers(topic_attribute_get(c, STR_LIT(LOCAL_UNASKED)), since_ms);
+    if (*since_ms < 0)
         *since_ms = clock_wall_ms();
-    return rest;
+    return brokers;
 }
 
 /* c: the topic when its brokers were asked. A topic that has been deleted and created since then is left alone. */

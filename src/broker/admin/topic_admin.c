@@ -28,6 +28,7 @@
 #include "broker/offset/queue_offset.h"
 #include "broker/topic/attributes.h"
 #include "broker/topic/topic_manager.h"
+#include "broker/topic/topic_unasked.h"
 #include "message/multi_dispatch.h"
 #include "model/mirrored.h"
 #include "model/topic_retention.h"
@@ -194,6 +195,14 @@ bool topics_remove(struct broker *b, const struct caller *c, const struct str *n
     return positions_are_kept(b, no);
 }
 
+static bool has_messages(struct broker *b, const struct topic *t)
+{
+    for (int32_t id = 0; id < t->read_queues || id < t->write_queues; id++)
+        if (queue_min_offset(b, t->name, id) < queue_max_offset(b, t->name, id))
+            return true;
+    return false;
+}
+
 bool topic_leave(struct broker *b, const struct caller *c, struct str name, struct str step, struct refusal *no)
 {
     const struct topic *t = topic_find(b->topics, name);
@@ -201,6 +210,9 @@ bool topic_leave(struct broker *b, const struct caller *c, struct str name, stru
         return refuse(no, REFUSED_SYSTEM_BUSY, "topic %.*s has been moved again meanwhile", STR_ARG(name));
     if (t && atomic_load(&t->sought_ms) && clock_mono_ms() - atomic_load(&t->sought_ms) < SOUGHT_MS)
         return refuse(no, REFUSED_SYSTEM_BUSY, "producers still send messages of topic %.*s here", STR_ARG(name));
+    if (topic_is_unasked(t) && has_messages(b, t)) /* an older tool does not know that */
+        return refuse(no, REFUSED_SYSTEM_BUSY, "topic %.*s keeps messages for the groups of a missing broker",
+                      STR_ARG(name));
     return topics_remove(b, c, &name, 1, no);
 }
 

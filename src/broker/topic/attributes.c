@@ -133,7 +133,9 @@ struct attributes attributes_requested(struct arena *a, struct attributes now, s
     for (size_t i = 0; i < request.count; i++) {
         const struct kv_pair *p = &request.pairs[i];
         struct str present = value_of(now, p->key);
-        if (str_starts(str_skip(p->key, 1), STR_LIT(ATTRIBUTE_LOCAL))) /* an older tool copies those, too */
+        /* An older tool copies those, too. Only an operator removes one, to give up a missing broker. */
+        if (str_starts(str_skip(p->key, 1), STR_LIT(ATTRIBUTE_LOCAL)) &&
+            !(str_eqz(p->key, "-" LOCAL_UNASKED) && value_of(now, STR_LIT(LOCAL_UNASKED)).len))
             continue;
         if (attributes_have_signs((struct attributes){p, 1}))
             list[n++] = *p;

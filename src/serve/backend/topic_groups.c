@@ -13,6 +13,7 @@
 #include "client/message/pull.h"
 #include "client/peers.h"
 #include "client/route.h"
+#include "model/attribute_copy.h"
 #include "wire/remoting/codes.h"
 #include <errno.h>
 #include <stdlib.h>
@@ -76,15 +77,10 @@ static void append(struct inquiry *in, struct str *list, const char *prefix, str
         need(arena_printf(in->arena, "%.*s%s%s%.*s", STR_ARG(*list), list->len ? "/" : "", prefix, STR_ARG(item))));
 }
 
-static struct str name_of(struct str item)
-{
-    return str_skip(item, str_starts(item, STR_LIT("?")));
-}
-
 static bool is_among(struct str list, struct str broker)
 {
     for (struct str item; str_item(&list, '/', &item);)
-        if (str_eq(name_of(item), broker))
+        if (str_eq(unasked_broker_name(item), broker))
             return true;
     return false;
 }
@@ -123,6 +119,7 @@ static struct str brokers_away(struct inquiry *in, struct str topic)
     }
     add_gone(in, in->gone.items, in->gone.count, &list);
     add_gone(in, in->gone.restarting, in->gone.restarting_count, &list);
+    add_gone(in, in->gone.expected, in->gone.expected_count, &list);
     return list;
 }
 
@@ -162,7 +159,7 @@ static void add_missing(struct inquiry *in, struct new_topic *t, const struct to
     struct str list = t->awaited.len ? t->awaited : brokers_away(in, t->config->name);
     struct err why;
     for (struct str item; str_item(&list, '/', &item);) {
-        struct str name = name_of(item);
+        struct str name = unasked_broker_name(item);
         if (is_own_group(in->backend, name) || broker_data_find(route->brokers, route->broker_count, name) ||
             (name.len < item.len && has_master(in, name)))
             continue;
@@ -206,7 +203,8 @@ static int ask_name_server(struct inquiry *in, const struct new_topic *topics, s
             return -1;
         in->gone = (struct gone_brokers){0};
     }
-    if ((any_awaited || in->gone.count || in->gone.restarting_count) && rmq_cluster(in->client, &in->running, err))
+    bool any_gone = in->gone.count || in->gone.restarting_count || in->gone.expected_count;
+    if ((any_awaited || any_gone) && rmq_cluster(in->client, &in->running, err))
         return -1;
     if (n > FEW_TOPICS && rmq_topics(in->client, &in->routed, &in->routed_count, IGNORED))
         in->routed_count = 0;

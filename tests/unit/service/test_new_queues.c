@@ -108,6 +108,18 @@ static void a_broker_that_stays_away_is_given_up_after_the_retention(void **stat
     assert_false(topics_any_unasked(bare.b->topics));
 }
 
+static void the_topic_leaves_only_after_an_operator_has_given_up(void **state)
+{
+    const struct kv_pair removal = {STR_LIT("-local.unasked"), STR_LIT("")};
+    const struct topic_config change = {T, 1, 1, PERM_READ, .attributes = &removal, .attribute_count = 1};
+    clock_forward(HOUR_MS); /* since the last send */
+    assert_false(topic_leave(bare.b, &bare_caller, T, STR_LIT(""), &no));
+    assert_non_null(strstr(no.text, "missing broker"));
+    for (int i = 0; i < 2; i++) /* the second time is like another broker of the cluster */
+        assert_true(topics_update(bare.b, &bare_caller, &change, 1, &no));
+    assert_true(topic_leave(bare.b, &bare_caller, T, STR_LIT(""), &no));
+}
+
 static void create_anew(void)
 {
     assert_true(topics_remove(bare.b, &bare_caller, &T, 1, &no));
@@ -149,6 +161,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(no_group_is_new_until_all_brokers_have_responded, setup, bare_teardown),
         cmocka_unit_test_setup_teardown(a_broker_that_stays_away_is_given_up_after_the_retention, setup, bare_teardown),
+        cmocka_unit_test_setup_teardown(the_topic_leaves_only_after_an_operator_has_given_up, setup, bare_teardown),
         cmocka_unit_test_setup_teardown(responses_do_not_count_for_a_later_topic_of_that_name, setup, bare_teardown),
         cmocka_unit_test_setup_teardown(a_topic_that_is_refused_leaves_no_offsets, setup, bare_teardown),
         cmocka_unit_test_setup_teardown(a_topic_that_nobody_has_asked_for_is_noted_at_a_stop, setup, bare_teardown),
