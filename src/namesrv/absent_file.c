@@ -26,7 +26,8 @@ void absent_file_load(struct absent_file *f, struct routes *r)
         for (size_t i = 0; i < left.absent_count; i++)
             routes_restore_absent(r, &left.absent[i], clock_mono_ms() - ago - limited(left.absent[i].for_ms, now));
     } else if (rc != -ENOENT) {
-        LOG(LOG_WARN, "namesrv", "%s cannot be read, so the topics of brokers that left earlier are not known", f->path);
+        LOG(LOG_WARN, "namesrv", "%s cannot be read, so the topics of brokers that left earlier are not known",
+            f->path);
     }
     f->saved = routes_absent_changes(r);
     arena_free(&arena);
