@@ -26,11 +26,20 @@ void route_absent_free(void *absent)
     free(a);
 }
 
-void route_absent_forget(struct routes *r, struct str broker_name)
+static void forget(struct routes *r, struct str broker_name)
 {
     struct route_absent *a = map_del(&r->absent, broker_name);
     r->absent_changes += a != NULL;
     route_absent_free(a);
+}
+
+/* A server that grows into a cluster is renamed, and keeps the topic of its former name. */
+void route_absent_returns(struct routes *r, const struct routes_registration *in)
+{
+    forget(r, in->broker_name);
+    for (size_t i = 0; r->absent.count && i < in->topics->topic_count; i++)
+        if (str_starts(in->topics->topics[i].name, SYNC_BROKER_MEMBER_PREFIX))
+            forget(r, str_skip(in->topics->topics[i].name, SYNC_BROKER_MEMBER_PREFIX.len));
 }
 
 static bool is_too_old(const struct route_absent *a)
@@ -48,7 +57,7 @@ static void make_room(struct routes *r)
         }
         if (r->absent.count < ABSENT_MAX && !is_too_old(oldest))
             return;
-        route_absent_forget(r, oldest->broker_name);
+        forget(r, oldest->broker_name);
     }
 }
 

@@ -3,10 +3,6 @@
 #include "os/clock.h"
 #include <stdlib.h>
 
-/* Prefix of topics whose routes brokers use to learn the members of their group. In these routes a slave is never shown
- * as the master. */
-#define SYNC_BROKER_MEMBER_PREFIX STR_LIT("rmq_sys_SYNC_BROKER_MEMBER_")
-
 /* Shows the slave with the smallest id as the master, if there is no master and the queues are read-only. */
 static bool act_as_master(struct arena *arena, const struct route_queues *q, struct broker_data *d)
 {

@@ -8,6 +8,10 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
+/* With a broker's name: the topic whose route brokers use to learn the members of their group. In these routes a slave is
+ * never shown as the master. */
+#define SYNC_BROKER_MEMBER_PREFIX STR_LIT("rmq_sys_SYNC_BROKER_MEMBER_")
+
 /* A group of brokers of one name; exists as long as one of them is registered. */
 struct route_broker {
     char *name;
@@ -118,7 +122,8 @@ void route_away_forget(struct routes *r, struct str topic);
 /* Notes a topic of a replica group that leaves the routes. */
 void route_absent_add(struct routes *r, struct str broker_name, struct str topic);
 void route_absent_drop_topic(struct routes *r, struct str topic);
-void route_absent_forget(struct routes *r, struct str broker_name);
+/* Forgets a group that registers its topics, also under a name that it had before. */
+void route_absent_returns(struct routes *r, const struct routes_registration *in);
 void route_absent_free(void *absent);
 
 bool route_mapping_put(struct routes *r, const struct topic_queue_mapping *m);

@@ -215,7 +215,7 @@ static bool put_topics(struct routes *r, struct route_broker *b, const struct ro
 {
     const struct topic_config_wrapper *topics = in->topics;
     bool read_only = b->wiped || (is_prime_slave(b, in) && b->enable_acting_master);
-    route_absent_forget(r, in->broker_name);
+    route_absent_returns(r, in);
     if (r->conf->deleteTopicWithBrokerRegistration && topics->mapping_info_count == 0)
         drop_missing_topics(r, b, topics);
     for (size_t i = 0; i < topics->topic_count; i++) {

@@ -57,9 +57,9 @@ static int teardown(void **state)
     return fs_remove_tree(fs_real(), folder);
 }
 
-static void add(const char *name)
+static void add_with(const char *name, const char *topic)
 {
-    struct topic_config configs[2] = {TOPIC_CONFIG_DEFAULT(STR_LIT("T")), TOPIC_CONFIG_DEFAULT(STR_LIT("U"))};
+    struct topic_config configs[2] = {TOPIC_CONFIG_DEFAULT(STR_LIT("T")), TOPIC_CONFIG_DEFAULT(str_from(topic))};
     struct topic_config_wrapper topics = {.topics = configs, .topic_count = 2};
     const struct routes_registration in = {
         .cluster = STR_LIT("C"),
@@ -73,6 +73,11 @@ static void add(const char *name)
     struct routes_register_result out;
     struct refusal no;
     assert_true(routes_register(routes, &arena, &in, &out, &no));
+}
+
+static void add(const char *name)
+{
+    add_with(name, "U");
 }
 
 static void leave(const char *name, enum routes_leave why)
@@ -169,6 +174,20 @@ static void the_topics_of_a_broker_that_was_shut_down_survive_restarts(void **st
     stop();
 }
 
+static void a_broker_that_returns_with_another_name_is_not_absent(void **state)
+{
+    start(HOUR_MS);
+    add_with("host", "rmq_sys_SYNC_BROKER_MEMBER_host");
+    leave("host", ROUTES_LEAVE_ASKED);
+    stop();
+    start(HOUR_MS);
+    add_with("broker-b", "rmq_sys_SYNC_BROKER_MEMBER_broker-b");
+    assert_int_equal(absent().absent_count, 1);
+    add_with("broker-a", "rmq_sys_SYNC_BROKER_MEMBER_host");
+    assert_int_equal(absent().absent_count, 0);
+    stop();
+}
+
 /* Also if the name server stops before its brokers had the time to come back. */
 static void who_was_forgotten_stays_so(void **state)
 {
@@ -228,6 +247,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(who_does_not_come_back_is_missing, setup, teardown),
         cmocka_unit_test_setup_teardown(all_have_time_to_come_back, setup, teardown),
         cmocka_unit_test_setup_teardown(the_topics_of_a_broker_that_was_shut_down_survive_restarts, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_broker_that_returns_with_another_name_is_not_absent, setup, teardown),
         cmocka_unit_test_setup_teardown(who_was_forgotten_stays_so, setup, teardown),
         cmocka_unit_test_setup_teardown(a_damaged_file_is_left_out, setup, teardown),
         cmocka_unit_test_setup_teardown(a_forgotten_broker_is_gone_when_the_answer_comes, setup, teardown),
