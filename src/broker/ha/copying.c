@@ -102,7 +102,7 @@ static void take_config(struct broker *b, struct arena *a, const struct json *co
 
 static int take_end(struct broker *b, const struct taken_topics *t, struct err *err)
 {
-    if (t->n_changed && topic_put_many(b->topics, t->changed, t->n_changed, err) < 0)
+    if (t->n_changed && topic_put_copies(b->topics, t->changed, t->n_changed, err) < 0)
         return -1;
     topics_copied(b->topics, t->names, t->n);
     return 0;

@@ -169,7 +169,7 @@ static int restore_topic(struct broker *b, struct arena *a, const struct topic_c
     if (segments && topic_queue_mapping_read(a, segments, &mapping) &&
         topic_mapping_put(b->topics, &mapping, (struct mapping_change){.force = true}, err))
         return -1;
-    if (topic_put(b->topics, config, err) == NULL)
+    if (topic_put_copies(b->topics, config, 1, err))
         return -1;
     LOG(LOG_INFO, "broker", "the deleted topic %.*s is back", STR_ARG(config->name));
     return broker_keep_all(b, err);

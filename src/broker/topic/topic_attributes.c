@@ -204,13 +204,20 @@ static int check_retention(struct attributes before, const struct topic_config *
     return 0;
 }
 
+int topic_attributes_replace(const struct topic_config *current, const struct topic_config *wanted,
+                             struct topic_config *out, struct err *err)
+{
+    *out = *wanted;
+    return check_together(current, out, err);
+}
+
 int topic_attributes_alter(struct arena *a, const struct topic_config *current, const struct topic_config *wanted,
                            bool tiered, struct topic_config *out, struct err *err)
 {
     struct attributes changes = attributes_of(wanted), now = current ? attributes_of(current) : (struct attributes){0};
-    *out = *wanted;
     if (!attributes_have_signs(changes))
-        return check_together(current, out, err);
+        return topic_attributes_replace(current, wanted, out, err);
+    *out = *wanted;
     if (attributes_alter(&rules, a, current ? &now : NULL, with_reserve_mark(a, now, changes), &changes, err) < 0)
         return -1;
     if (check_step(current, changes, err))

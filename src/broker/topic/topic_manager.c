@@ -342,14 +342,16 @@ static bool is_pop_retry_v2(struct str name)
 
 /* Creates or changes one topic. Call with the write lock held. Sets *changed to false if the topic already has this
  * configuration. */
-static struct topic_entry *put_one(struct topic_manager *m, struct arena *a, const struct topic_config *c,
+static struct topic_entry *put_one(struct topic_manager *m, struct arena *a, const struct topic_config *c, bool is_copy,
                                    bool *changed, struct err *err)
 {
     struct topic_config wanted;
     struct topic_entry *e = topic_entry_find(m, c->name);
     if (check_config(c, e && is_pop_retry_v2(c->name), err) < 0)
         return NULL;
-    if (topic_attributes_alter(a, e ? e->config : NULL, c, m->conf && m->conf->tieredStoreEnable, &wanted, err) < 0)
+    const struct topic_config *now = e ? e->config : NULL;
+    if (is_copy ? topic_attributes_replace(now, c, &wanted, err)
+                : topic_attributes_alter(a, now, c, m->conf && m->conf->tieredStoreEnable, &wanted, err))
         return NULL;
     *changed = e == NULL || !topic_config_eq(e->config, &wanted);
     if (!*changed)
@@ -362,7 +364,7 @@ static struct topic_entry *put_one(struct topic_manager *m, struct arena *a, con
     return e;
 }
 
-int topic_put_many(struct topic_manager *m, const struct topic_config *c, size_t n, struct err *err)
+static int put_many(struct topic_manager *m, const struct topic_config *c, size_t n, bool is_copy, struct err *err)
 {
     struct arena a = {0};
     struct topic **changed = n ? malloc(n * sizeof(struct topic *)) : NULL;
@@ -372,7 +374,7 @@ int topic_put_many(struct topic_manager *m, const struct topic_config *c, size_t
     pthread_rwlock_wrlock(&m->file.lock);
     for (; i < n; i++) {
         bool is_new;
-        struct topic_entry *e = put_one(m, &a, &c[i], &is_new, err);
+        struct topic_entry *e = put_one(m, &a, &c[i], is_copy, &is_new, err);
         if (e == NULL)
             break;
         if (is_new)
@@ -386,12 +388,22 @@ int topic_put_many(struct topic_manager *m, const struct topic_config *c, size_t
     return i == n ? 0 : -1;
 }
 
+int topic_put_many(struct topic_manager *m, const struct topic_config *c, size_t n, struct err *err)
+{
+    return put_many(m, c, n, false, err);
+}
+
+int topic_put_copies(struct topic_manager *m, const struct topic_config *c, size_t n, struct err *err)
+{
+    return put_many(m, c, n, true, err);
+}
+
 struct topic *topic_put(struct topic_manager *m, const struct topic_config *c, struct err *err)
 {
     struct arena a = {0};
     bool changed = false;
     pthread_rwlock_wrlock(&m->file.lock);
-    struct topic_entry *e = put_one(m, &a, c, &changed, err);
+    struct topic_entry *e = put_one(m, &a, c, false, &changed, err);
     pthread_rwlock_unlock(&m->file.lock);
     arena_free(&a);
     if (e == NULL)

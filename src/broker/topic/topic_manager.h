@@ -111,6 +111,9 @@ struct cq *topic_queue(struct topic_manager *m, struct topic *t, int32_t queue_i
 struct topic *topic_put(struct topic_manager *m, const struct topic_config *c, struct err *err);
 /* Creates or changes many topics, but saves them and tells the name servers only once. */
 int topic_put_many(struct topic_manager *m, const struct topic_config *c, size_t n, struct err *err);
+/* The same for whole configurations from another server or a file: one without attributes removes the present ones, whereas a
+ * change without attributes keeps them. */
+int topic_put_copies(struct topic_manager *m, const struct topic_config *c, size_t n, struct err *err);
 /* Changes a local attribute (model/attribute_copy.h), and leaves the rest of the topic. value null: removes it. Unless `was` is
  * NULL, this fails with EAGAIN if the attribute has another value now; an empty one stands for none. */
 int topic_set_local(struct topic_manager *m, struct str name, const char *attribute, const struct str *was,

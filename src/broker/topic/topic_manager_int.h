@@ -136,6 +136,9 @@ void topic_places_free(struct topic_entry *e);
 bool topic_is_batch(const struct topic_config *c);
 bool topic_is_compacted(const struct topic_config *c);
 int32_t topic_lite_minutes(const struct topic_config *c);
+/* Checks a configuration whose attributes, even if there are none, replace all present ones. */
+int topic_attributes_replace(const struct topic_config *current, const struct topic_config *wanted,
+                             struct topic_config *out, struct err *err);
 /* Computes the attributes of a topic after an admin command. "+key" adds or changes an attribute, "-key" removes it;
  * attributes without signs replace all present ones. current: NULL if the topic is new. The result is in the arena.
  * tiered: the broker has tiered storage. */

@@ -64,12 +64,14 @@ static int take_config(struct cluster_metadata *m, struct rmq_client *c, struct 
 {
     struct topic_config config = TOPIC_CONFIG_DEFAULT(topic);
     struct err older; /* brokers before 5.0 have no message types */
-    if (rmq_routed_topic_config(c, r, topic, &config, &older))
+    bool is_known = rmq_routed_topic_config(c, r, topic, &config, &older) == 0;
+    if (!is_known)
         config = TOPIC_CONFIG_DEFAULT(topic);
     int32_t queues = queues_of(f);
     config.name = topic;
     config.read_queue_nums = config.write_queue_nums = queues ? queues : 1;
-    return topic_put(m->topics, &config, err) ? 0 : -1;
+    /* A broker that does not respond is no reason to forget the attributes. */
+    return (is_known ? topic_put_copies : topic_put_many)(m->topics, &config, 1, err);
 }
 
 static int fetch_topic(struct cluster_metadata *m, struct rmq_client *c, struct str topic, struct metadata_entry *f)

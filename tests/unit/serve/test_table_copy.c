@@ -100,6 +100,22 @@ static void test_many_topics_come_in_pages(void **state)
     assert_false(has_topic(numbered(name, "topic", 7)));
 }
 
+/* Otherwise an expiry that was removed would hide messages after a failover. */
+static void test_the_last_attribute_of_a_topic_is_removed(void **state)
+{
+    const struct kv_pair changes[] = {{STR_LIT("+expire.after"), STR_LIT("15")},
+                                      {STR_LIT("-expire.after"), STR_LIT("")}};
+    for (size_t i = 0; i < 2; i++) {
+        struct topic_config c = TOPIC_CONFIG_DEFAULT(T), copied;
+        c.attributes = &changes[i];
+        c.attribute_count = 1;
+        assert_non_null(topic_put(master.b->topics, &c, &err));
+        copy_all();
+        assert_true(topic_config_of(slave.b->topics, T, &client.arena, &copied));
+        assert_int_equal(copied.attribute_count, 1 - i);
+    }
+}
+
 static bool pops(struct fixture *f, struct str topic)
 {
     struct group_request_mode m = {.topic = topic, .group = STR_LIT("G")};
@@ -327,6 +343,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_many_topics_come_in_pages, start, stop),
+        cmocka_unit_test_setup_teardown(test_the_last_attribute_of_a_topic_is_removed, start, stop),
         cmocka_unit_test_setup_teardown(test_request_modes_come, start, stop),
         cmocka_unit_test_setup_teardown(test_changes_of_the_slave_are_undone, start, stop),
         cmocka_unit_test_setup_teardown(test_a_new_master_knows_where_the_others_are, start, stop),
