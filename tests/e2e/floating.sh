@@ -47,6 +47,7 @@ for ((n = 0; n < 180; n++)); do [ "$(in_sync)" != 9 ] || break; sleep 0.5; done
 [ "$(in_sync)" = 9 ] || { echo "the cluster did not get in sync" >&2; tail -n 5 "$dir"/*/log >&2; exit 1; }
 crocket admin updateTopic -c DefaultCluster -t cluster -r 4 -w 4 >/dev/null
 
+: >"$dir/sends" # it is read before the producer's shell may have opened it
 (
     E2E_DIR=$here
     . "$here/lib.sh"
