@@ -1,0 +1,48 @@
+#include "model/retention.h"
+
+enum { HOUR_MS = 3600 * 1000 };
+
+static int64_t longer(int64_t a, int64_t b)
+{
+    return a > b ? a : b;
+}
+
+static int64_t hours_in_ms(int64_t hours)
+{
+    return hours < 0 || hours > RETENTION_FOR_EVER / HOUR_MS ? RETENTION_FOR_EVER : hours * HOUR_MS;
+}
+
+struct retention_terms retention_terms_of(const struct topic_config *c)
+{
+    int64_t hours;
+    bool has_hours = str_to_i64(topic_attribute_get(c, STR_LIT(RESERVE_TIME)), &hours) && hours >= 0;
+    return (struct retention_terms){topic_retention_ms(c), has_hours ? hours : -1,
+                                    str_starts(c->name, STR_LIT("%DLQ%"))};
+}
+
+int64_t retention_promised_ms(struct retention_terms t, const struct retention_defaults *d)
+{
+    if (t.own_ms >= 0)
+        return t.own_ms;
+    if (d->is_tiered && t.tier_hours >= 0)
+        return hours_in_ms(t.tier_hours);
+    return t.has_dead_letters && d->keeps_dead_letters ? RETENTION_DEAD_LETTER_MS : 0;
+}
+
+int64_t retention_kept_ms(struct retention_terms t, const struct retention_defaults *d)
+{
+    if (t.own_ms >= 0)
+        return t.own_ms;
+    int64_t in_tier = d->is_tiered && t.tier_hours < 0 ? hours_in_ms(d->tier_hours) : 0;
+    return longer(retention_promised_ms(t, d), longer(in_tier, d->log_ms));
+}
+
+int64_t retention_cutoff(int64_t kept_ms, int64_t now_ms)
+{
+    return longer(now_ms - kept_ms, 0);
+}
+
+bool retention_may_go(int64_t kept_ms, int64_t stored_ms, int64_t now_ms)
+{
+    return stored_ms < retention_cutoff(kept_ms, now_ms);
+}

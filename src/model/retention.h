@@ -1,0 +1,41 @@
+/*
+ * The rule that decides whether a message may go, for brokers and tools: retention_kept_ms says for how long a topic keeps
+ * its messages, and retention_may_go whether that time has passed. model/topic_retention.h has the attributes.
+ *
+ * Thread-safe.
+ */
+#ifndef CROCKET_MODEL_RETENTION_H
+#define CROCKET_MODEL_RETENTION_H
+
+#include "model/topic_retention.h"
+
+#define RETENTION_FOR_EVER       (INT64_MAX / 2) /* also for a time that is unknown; it can be added to a time */
+#define RETENTION_DEAD_LETTER_MS (INT64_C(14) * 24 * 3600 * 1000)
+
+/* What a topic's name and attributes say. */
+struct retention_terms {
+    int64_t own_ms;     /* topic_retention_ms; -1: none */
+    int64_t tier_hours; /* reserve.time, applied or not; -1: none */
+    bool has_dead_letters;
+};
+
+/* What a broker does for topics without a time of their own. */
+struct retention_defaults {
+    int64_t log_ms;          /* fileReservedTime */
+    bool is_tiered;          /* tieredStoreEnable */
+    int64_t tier_hours;      /* tieredStoreFileReservedTime */
+    bool keeps_dead_letters; /* for RETENTION_DEAD_LETTER_MS; false in a store that an older release created */
+};
+
+struct retention_terms retention_terms_of(const struct topic_config *c);
+/* Returns for how long a broker delivers the messages of a topic, wherever it stores them. */
+int64_t retention_kept_ms(struct retention_terms t, const struct retention_defaults *d);
+/* Returns the part of that which the topic itself asks for, consumed or not: its own time, or that of dead letters.
+ * 0: only the broker's defaults keep its messages. */
+int64_t retention_promised_ms(struct retention_terms t, const struct retention_defaults *d);
+
+/* Returns the store time before which messages may go. */
+int64_t retention_cutoff(int64_t kept_ms, int64_t now_ms);
+bool retention_may_go(int64_t kept_ms, int64_t stored_ms, int64_t now_ms);
+
+#endif
