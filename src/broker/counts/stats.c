@@ -14,6 +14,7 @@
 
 enum window { MINUTE, HOUR, DAY, WINDOWS };
 enum { MINUTE_SAMPLES = 7, HOUR_SAMPLES = 7, DAY_SAMPLES = 25, RATE_SECONDS = 600, KEY_MAX = 600 };
+enum { ALL_SAMPLES = MINUTE_SAMPLES + HOUR_SAMPLES + DAY_SAMPLES };
 
 static const struct {
     int64_t every_ms;
@@ -46,7 +47,9 @@ struct item {
     bool hidden;            /* stats_forget has reset the item, which has not counted since */
     int64_t told;           /* value of the item's counter at the last stats_new_counts */
     uint8_t taken[WINDOWS]; /* number of samples in each window, including the base */
-    struct sample samples[MINUTE_SAMPLES + HOUR_SAMPLES + DAY_SAMPLES]; /* samples of all windows, each oldest first */
+    /* The samples of all windows, each oldest first; NULL: none is taken. They are most of an item's memory, and can be
+     * freed while callers keep the counters. */
+    struct sample *samples;
 };
 
 /* Times of the last samples of a window, oldest first. */
@@ -98,12 +101,18 @@ struct stats *stats_new(const char *cluster)
     return s;
 }
 
+static void item_free(void *item)
+{
+    free(((struct item *)item)->samples);
+    free(item);
+}
+
 void stats_free(struct stats *s)
 {
     if (s == NULL)
         return;
     for (int i = 0; i < STATS_NAMES; i++)
-        map_free(&s->items[i], free);
+        map_free(&s->items[i], item_free);
     map_free(&s->by_name, NULL);
     arena_free(&s->named);
     trends_free(s->trends);
@@ -122,6 +131,14 @@ static struct sample read_counters(const struct item *i)
         atomic_load_explicit(&i->counters.value, memory_order_relaxed),
         atomic_load_explicit(&i->counters.times, memory_order_relaxed),
     };
+}
+
+/* Returns whether the item's topic or group was deleted, and nothing was counted since. */
+static bool is_hidden(struct item *i)
+{
+    struct sample now = read_counters(i);
+    i->hidden = i->hidden && now.value == i->base.value && now.times == i->base.times;
+    return i->hidden;
 }
 
 static void add_name(struct stats *s, struct str name, struct item *i)
@@ -171,8 +188,8 @@ static int64_t counted_before(const struct item *i, enum since since)
                                       : i->base.value;
 }
 
-/* Lists the items of a name with what they have counted since then. Those that counted nothing are left out, except with
- * SINCE_START. */
+/* Lists the items of a name with what they have counted since then. Those that counted nothing are left out; with
+ * SINCE_START only those of deleted topics and groups. */
 static struct stats_count *list_counts(struct stats *s, enum stats_name name, enum since since, struct arena *a,
                                        size_t *n)
 {
@@ -183,7 +200,7 @@ static struct stats_count *list_counts(struct stats *s, enum stats_name name, en
     for (struct map_slot *slot = NULL; all && (slot = map_next(items, slot));) {
         struct item *i = slot->value;
         int64_t now = read_counters(i).value, before = counted_before(i, since);
-        if (since != SINCE_START && now == before)
+        if (since == SINCE_START ? is_hidden(i) : now == before)
             continue;
         all[*n] = (struct stats_count){arena_str(a, slot->key), now - before};
         *n += !str_is_null(all[*n].key);
@@ -214,6 +231,10 @@ struct stats_count *stats_hour_counts(struct stats *s, enum stats_name name, str
 
 static void take_sample(struct item *i, enum window w)
 {
+    if (is_hidden(i))
+        return;
+    if (i->samples == NULL && (i->samples = calloc(ALL_SAMPLES, sizeof *i->samples)) == NULL)
+        return; /* the window then begins at the base */
     struct sample *first = &i->samples[windows[w].at];
     unsigned max = windows[w].samples;
     if (i->taken[w] == 0) {
@@ -322,13 +343,7 @@ static struct snapshot compute(const struct stats *s, const struct item *i, enum
 static struct item *find_item(struct stats *s, enum stats_name name, struct str key)
 {
     struct item *i = map_get(&s->items[name], key);
-    if (i && i->hidden) {
-        struct sample now = read_counters(i);
-        if (now.value == i->base.value && now.times == i->base.times)
-            return NULL;
-        i->hidden = false;
-    }
-    return i;
+    return i && !is_hidden(i) ? i : NULL;
 }
 
 static void write_window(struct jw *w, const char *name, struct snapshot s)
@@ -359,6 +374,14 @@ bool stats_write(struct stats *s, struct str name, struct str key, struct jw *w)
     write_window(w, "statsMinute", shot[MINUTE]);
     jw_end_object(w);
     return true;
+}
+
+int64_t stats_total(struct stats *s, enum stats_name name, struct str key)
+{
+    pthread_mutex_lock(&s->lock);
+    const struct item *i = map_get(&s->items[name], key);
+    pthread_mutex_unlock(&s->lock);
+    return i ? total(&i->counters) : 0;
 }
 
 int64_t stats_minute_count(struct stats *s, enum stats_name name, struct str key)
@@ -397,6 +420,8 @@ static void hide(struct item *i)
     i->base = read_counters(i);
     i->hidden = true;
     memset(i->taken, 0, sizeof i->taken);
+    free(i->samples);
+    i->samples = NULL;
 }
 
 void stats_forget(struct stats *s, struct str topic_or_group)

@@ -61,6 +61,7 @@ struct stats_count *stats_counts(struct stats *s, enum stats_name name, struct a
 struct stats_count *stats_new_counts(struct stats *s, enum stats_name name, struct arena *a, size_t *n);
 /* Lists what each item has counted in the last hour, without items that counted nothing. */
 struct stats_count *stats_hour_counts(struct stats *s, enum stats_name name, struct arena *a, size_t *n);
+int64_t stats_total(struct stats *s, enum stats_name name, struct str key);        /* since the start */
 int64_t stats_minute_count(struct stats *s, enum stats_name name, struct str key); /* of the last minute */
 /* Returns the item's rate per second over the last minute. */
 double stats_tps(struct stats *s, enum stats_name name, struct str key);
@@ -68,6 +69,7 @@ double stats_tps(struct stats *s, enum stats_name name, struct str key);
  * midnights. */
 void stats_totals(struct stats *s, int64_t *put_now, int64_t *put_today_morning, int64_t *put_yesterday_morning,
                   int64_t *got_now, int64_t *got_today_morning, int64_t *got_yesterday_morning);
+/* Takes the items of a deleted topic or group off all lists until they count again, and frees their samples. */
 void stats_forget(struct stats *s, struct str topic_or_group);
 /* Writes the rate over 10 s, 60 s and 600 s as Java prints it: "1.0 2.0 3.0". */
 void stats_tps_text(struct stats *s, enum stats_name name, char out[64]);

@@ -123,13 +123,11 @@ static bool knows_lag(const struct broker_history *h)
 }
 
 /* fetched: the counts of STATS_GROUP_GET_NUMS. */
-static struct trend_reading reading_of(struct stats *s, const struct lag *l, const struct stats_count *fetched,
-                                       size_t n)
+static struct trend_reading reading_of(struct stats *s, const struct lag *l)
 {
     char text[1024];
     const struct str key = str_pair(text, sizeof text, l->topic, '@', l->group);
-    const struct stats_count *found = n && key.len ? bsearch(&key, fetched, n, sizeof *fetched, str_order) : NULL;
-    int64_t all = found ? found->value : 0;
+    int64_t all = key.len ? stats_total(s, STATS_GROUP_GET_NUMS, key) : 0;
     return (struct trend_reading){.lag = l->total.messages,
                                   .in_flight = l->total.in_flight,
                                   .consumed = l->consumed,
@@ -142,19 +140,15 @@ static struct trend_reading reading_of(struct stats *s, const struct lag *l, con
 static void add_readings(struct broker_history *h, const struct lag_report *r, int64_t now_ms)
 {
     struct trends *trends = stats_trends(h->b->stats);
-    struct arena arena = {0};
-    size_t n;
-    const struct stats_count *fetched = stats_counts(h->b->stats, STATS_GROUP_GET_NUMS, &arena, &n);
     h->trends_ms = now_ms;
     h->trend_rows = r->n;
     trends_begin(trends, now_ms);
     for (size_t i = 0; i < r->n; i++) {
         const struct lag *l = &r->all[i];
-        const struct trend_reading reading = reading_of(h->b->stats, l, fetched, n);
+        const struct trend_reading reading = reading_of(h->b->stats, l);
         if (!group_is_system(l->group))
             trends_add(trends, l->group, pop_normal_topic(l->topic, l->group), &reading);
     }
-    arena_free(&arena);
 }
 
 void broker_history_read_trends(struct broker_history *h, int64_t now_ms)

@@ -1,7 +1,9 @@
 #include "broker/counts/stats.h"
 
+#include <malloc.h>
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
 
@@ -157,7 +159,32 @@ static void test_forgotten_until_counted_again(void **state)
     /* The pointer that a sender kept goes on counting; only what came since is seen. */
     stats_add(topic, 3);
     run(s, &now, 10);
-    expect(s, "t", "statsMinute", 3, 3.0 / 29, 3);
+    expect(s, "t", "statsMinute", 3, 3.0 / 19, 3);
+    stats_free(s);
+}
+
+static void test_deleted_names_leave_lists_and_memory(void **state)
+{
+    enum { NAMES = 1000, BYTES_EACH = 300 };
+    struct stats *s = stats_new("c");
+    struct arena a = {0};
+    int64_t now = T0;
+    size_t listed, before = mallinfo2().uordblks;
+    for (int i = 0; i < NAMES; i++) {
+        char name[16];
+        snprintf(name, sizeof name, "t%d", i);
+        stats_add(stats_item(s, STATS_TOPIC_PUT_NUMS, str_from(name)), 5);
+        run(s, &now, 10);
+        stats_forget(s, str_from(name));
+    }
+    run(s, &now, 10);
+    assert_in_range(mallinfo2().uordblks - before, 0, NAMES * BYTES_EACH);
+    stats_add(stats_item(s, STATS_TOPIC_PUT_NUMS, STR_LIT("t7")), 1);
+    const struct stats_count *all = stats_counts(s, STATS_TOPIC_PUT_NUMS, &a, &listed);
+    assert_int_equal(listed, 1);
+    assert_true(str_eqz(all->key, "t7"));
+    assert_int_equal(stats_total(s, STATS_TOPIC_PUT_NUMS, STR_LIT("t8")), 5);
+    arena_free(&a);
     stats_free(s);
 }
 
@@ -266,6 +293,7 @@ int main(void)
         cmocka_unit_test(test_item_made_later),
         cmocka_unit_test(test_day_window_ends_after_a_day),
         cmocka_unit_test(test_forgotten_until_counted_again),
+        cmocka_unit_test(test_deleted_names_leave_lists_and_memory),
         cmocka_unit_test(test_totals_at_midnights),
         cmocka_unit_test(test_rates),
         cmocka_unit_test(test_rates_of_a_young_broker),
