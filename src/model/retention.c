@@ -39,7 +39,7 @@ int64_t retention_kept_ms(struct retention_terms t, const struct retention_defau
 
 int64_t retention_cutoff(int64_t kept_ms, int64_t now_ms)
 {
-    return longer(now_ms - kept_ms, 0);
+    return kept_ms < 0 ? 0 : longer(now_ms - kept_ms, 0);
 }
 
 bool retention_may_go(int64_t kept_ms, int64_t stored_ms, int64_t now_ms)

@@ -34,7 +34,7 @@ int64_t retention_kept_ms(struct retention_terms t, const struct retention_defau
  * 0: only the broker's defaults keep its messages. */
 int64_t retention_promised_ms(struct retention_terms t, const struct retention_defaults *d);
 
-/* Returns the store time before which messages may go. */
+/* Returns the store time before which messages may go. A negative kept_ms is for ever, too. */
 int64_t retention_cutoff(int64_t kept_ms, int64_t now_ms);
 bool retention_may_go(int64_t kept_ms, int64_t stored_ms, int64_t now_ms);
 

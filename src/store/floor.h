@@ -17,11 +17,18 @@ struct floor_rule {
     int64_t log_end; /* when the clock was read for expired_ms; later records may have been stored by another clock */
 };
 
-/* Says that the rule has a new version: until store_floor_update, readers wait at records before this log offset. */
-void store_floor_doubt(struct cq *q, uint32_t version, int64_t log_offset);
+/* Says that the rule has a new version: until store_floor_update, readers wait at records before this log offset.
+ * is_longer: what has expired so far may come back. Returns whether the queue had an older version. */
+bool store_floor_doubt(struct cq *q, uint32_t version, int64_t log_offset, bool is_longer);
 /* Brings the floor up to date. far: tiered storage may be asked. False: call again, as messages that cannot be read now
  * may belong below it. May block. */
 bool store_floor_update(struct store *s, struct cq *q, const struct floor_rule *rule, bool far);
+/* After store_floor_update, returns the store time of the first message that has not expired. INT64_MAX: the queue has
+ * none; 0: it is not known; -1: the floor of the purge is not final. */
+int64_t store_floor_oldest(struct cq *q);
+/* Says that a queue has got older messages than it had, so the floors need an update. */
+void store_floors_outdate(void);
+uint64_t store_floors_outdated(void); /* counts those calls, for all stores of the process */
 /* Finds the floor that a purge gives the queue. False: its messages cannot be read now. May block. */
 MUST_USE bool store_floor_of_purge(struct store *s, struct cq *q, struct topic_purge purge, int64_t *floor);
 

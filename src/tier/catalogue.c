@@ -4,6 +4,7 @@
 #include "base/codec/crc.h"
 #include "base/log.h"
 #include "base/map_value.h"
+#include "model/retention.h"
 #include "os/thread.h"
 #include "tier/deleted_topics.h"
 
@@ -160,7 +161,7 @@ static void judge(const struct catalogue *c, struct catalogue_queue *q, int64_t 
             q->first = known;
             break;
         }
-        if (keep < 0 || q->rows[i - 1].queue->last_time >= c->now - keep || q->rows[i - 1].queue->next > needed)
+        if (!retention_may_go(keep, q->rows[i - 1].queue->last_time, c->now) || q->rows[i - 1].queue->next > needed)
             q->first = i - 1;
     }
     c->rules.begins(c->rules.arg, any->topic, any->id, q->first < q->n ? q->rows[q->first].queue->first : INT64_MAX);

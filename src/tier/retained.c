@@ -53,6 +53,12 @@ void retained_purge(struct retained *r)
     atomic_store(&r->t->purges, true);
 }
 
+void retained_refresh(struct retained *r)
+{
+    if (atomic_load(&r->is_active))
+        (void)tier_refresh(r->t);
+}
+
 /* ---- cleaning; `changing` is held ---- */
 
 void retained_look(struct retained *r)
@@ -101,13 +107,12 @@ static void report(struct retained *r)
 static int keep(void *arg, int64_t from, int64_t to, bool forced)
 {
     struct retained *r = arg;
-    if (!forced && r->host.may_come_back(r->host.arg, from))
-        return -EBUSY;
     pthread_mutex_lock(&r->changing);
-    int result = retained_save(r, from, to, &r->not_saved) ? -r->not_saved.code : 0;
+    int result = retained_save(r, from, to, forced, &r->not_saved) ? -r->not_saved.code : 0;
+    bool passes = result == -EAGAIN || result == -EBUSY;
     if (result)
-        LOG_LIMITED(LOG_ERROR, "tier", "keeping the oldest commit log file: %s", r->not_saved.text);
-    if (result == 0 || result == -EAGAIN)
+        LOG_LIMITED(passes ? LOG_INFO : LOG_ERROR, "tier", "keeping the oldest commit log file: %s", r->not_saved.text);
+    if (result == 0 || passes)
         r->not_saved.code = 0;
     report(r);
     pthread_mutex_unlock(&r->changing);

@@ -19,13 +19,15 @@
 
 struct retained;
 
+typedef void retained_deleted_fn(void *arg, struct str topic, int64_t from, int64_t to);
+
 /* Callbacks to the broker. Thread-safe. */
 struct retained_host {
     void *arg;
     int64_t (*keep_ms)(void *arg, struct str topic); /* how long messages in parts stay; -1: unknown, so they do */
     bool (*outlives_log)(void *arg, struct str topic);
-    /* Returns whether a deleted topic that outlives the log may still come back, with messages behind this log offset. */
-    bool (*may_come_back)(void *arg, int64_t log_offset);
+    /* Calls fn for each deleted topic that outlives the log and may still come back, with the log range of its messages. */
+    void (*each_deleted)(void *arg, retained_deleted_fn *fn, void *fn_arg);
     void (*forced_out)(void *arg, int64_t from, int64_t to); /* the part of this log range was deleted for room */
     void (*fails)(void *arg, const char *why);               /* NULL: all is well */
 };
@@ -38,6 +40,7 @@ void retained_close(struct retained *r);   /* these two accept NULL */
 void retained_free(struct retained *r);
 int64_t retained_bytes(const struct retained *r); /* does not block */
 void retained_purge(struct retained *r);          /* as tier_purge, in the next round of cleaning */
+void retained_refresh(struct retained *r);        /* as tier_refresh */
 
 /* ---- messages that only another replica's log has (serve/ha/peer_log.h) ---- */
 

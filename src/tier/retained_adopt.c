@@ -6,6 +6,7 @@
 #include "tier/retained_int.h"
 
 #include "base/log.h"
+#include "model/retention.h"
 #include "store/age_clock.h"
 #include "store/queue/floor.h"
 #include "store/replica.h"
@@ -72,7 +73,7 @@ static bool is_adopted(struct tier *t, const struct part_queue *q)
     int64_t at = q->first > floor ? q->first : floor;
     struct row r;
     if (q->last_time <= catalogue_deleted_at(t->catalogue, q->topic) ||
-        (keep >= 0 && store_age_now(t->store, &now) && q->last_time < now - keep))
+        (store_age_now(t->store, &now) && retention_may_go(keep, q->last_time, now)))
         return true;
     for (bool goes_on = true; goes_on && at < q->next && catalogue_find(t->catalogue, q->topic, q->id, at, &r);) {
         goes_on = r.queue->first <= at;

@@ -25,8 +25,8 @@ struct store_tier_hook retained_hook(struct retained *r);
 /* Creates the folder unless it exists. Call with `changing` held. */
 int retained_activate(struct retained *r, struct err *err);
 void retained_look(struct retained *r); /* compares the folder with the catalogue; call with `changing` held */
-/* Writes the parts of the log file [from, to). Call with `changing` held. */
-int retained_save(struct retained *r, int64_t from, int64_t to, struct err *err);
+/* Writes the parts of the log file [from, to). Call with `changing` held. forced: without deleted topics. */
+int retained_save(struct retained *r, int64_t from, int64_t to, bool forced, struct err *err);
 /* Returns the size of a part's file; -1: it cannot be found. */
 int64_t retained_size_of(const struct retained *r, const struct part *p);
 /* Returns the generation for a new part that begins at this log offset and has so many bytes of records; -1: the

@@ -1,8 +1,14 @@
-/* Writes the parts of a log file that is about to be deleted. The queues say where the records are, so no others are read. */
+/*
+ * Writes the parts of a log file that is about to be deleted. The queues say where the records are, so no others are read.
+ * Only a deleted topic has no queues: while it may come back, the file is searched for its records. In the part they count
+ * as deleted, so they stay for the grace period (grace.c) unless the deletion is revoked.
+ */
 #include "tier/retained_int.h"
 
 #include "base/array.h"
+#include "base/map_value.h"
 #include "os/mapping.h"
+#include "store/deletion.h"
 #include "store/queue/bounds.h"
 #include "store/queue/consumequeue.h"
 #include "store/replica.h"
@@ -24,12 +30,19 @@ struct saved_queue {
     int64_t next; /* queue offset of the first message that is not in a part yet */
 };
 
+struct deleted_topic {
+    int64_t from, to; /* the log range that has its messages */
+    int64_t saved;    /* log offset behind the first byte of the last one that was added to a part; 0: none */
+};
+
 struct file_saving {
     struct retained *r;
     struct store *store;
-    int64_t file; /* log offset at which the file begins */
+    int64_t file, end; /* log offsets at which the file begins and ends */
     struct saved_queue *queues;
     size_t n, cap;
+    struct map deleted; /* name -> struct deleted_topic */
+    int64_t searched;   /* log offset of the next record that the search looks at */
     bool no_memory;
     struct store_range mapped; /* the file */
     struct buf copy;
@@ -52,6 +65,17 @@ static void choose_queue(void *arg, struct cq *q)
         v->queues[v->n++] = (struct saved_queue){q};
     else
         v->no_memory = true;
+}
+
+static void choose_deleted(void *arg, struct str topic, int64_t from, int64_t to)
+{
+    struct file_saving *v = arg;
+    if (to <= v->file || from >= v->end)
+        return;
+    struct deleted_topic *d = map_value(&v->deleted, topic, sizeof *d);
+    v->no_memory |= d == NULL;
+    if (d)
+        *d = (struct deleted_topic){d->to && d->from < from ? d->from : from, d->to > to ? d->to : to};
 }
 
 /* store_read restores a damaged record if there is a copy. Only one that is beyond help is left out. */
@@ -98,13 +122,53 @@ static enum read_verdict add_queue(struct file_saving *v, struct saved_queue *s,
     return verdict == READ_NOT_YET && cq_bounds_in(s->q, range, &in) == 0 && in.end <= s->next ? READ_FOUND : verdict;
 }
 
+/* Finds the next record that begins before `end`. After damage, a record is known by the offset in its header. */
+static bool search_next(struct file_saving *v, int64_t end, struct msg_view *m)
+{
+    for (; v->searched < end; v->searched++) {
+        size_t at = (size_t)(v->searched - v->file);
+        enum msg_decode_status status = msg_decode(v->mapped.map + at, v->mapped.len - at, m);
+        if (status == MSG_BLANK)
+            break;
+        if (status == MSG_OK && m->m.physical_offset == v->searched)
+            return true;
+    }
+    return false;
+}
+
+/* A part has one incarnation of a queue. So the file waits for the trash if the name was used again within the range: at
+ * most for the grace period of a deletion that is as old as the file. */
+static int add_deleted(struct file_saving *v, const struct log_range *range, struct err *err)
+{
+    for (struct msg_view m; search_next(v, range->end, &m); v->searched += m.size) {
+        struct deleted_topic *d = store_is_queued(m.m.sys_flag) ? map_get(&v->deleted, m.m.topic) : NULL;
+        if (d == NULL || v->searched < d->from)
+            continue;
+        bool has_some = d->saved > range->begin;
+        if (has_some && store_deleted_before(v->store, m.m.topic, v->searched) >= d->saved)
+            return err_set(err, EBUSY,
+                           "it has messages of topic %.*s from before and after a deletion that is in the trash",
+                           STR_ARG(m.m.topic));
+        if (v->searched >= d->to)
+            continue;
+        enum read_verdict verdict = add_record(v, v->searched);
+        if (verdict != READ_FOUND)
+            return err_set(err, verdict == READ_NOT_YET ? EAGAIN : EIO, "a message of the deleted topic %.*s in it %s",
+                           STR_ARG(m.m.topic), read_verdict_text(verdict));
+        d->saved = v->searched + 1;
+    }
+    return 0;
+}
+
 static int save_range(struct file_saving *v, const struct log_range *range, struct err *err)
 {
     uint32_t mark = mapping_mark();
     v->bytes = 0;
     if ((v->part = part_build_new(v->mapped.map, range->begin, store_earliest_time(v->store))) == NULL)
         return err_set(err, ENOMEM, "out of memory for a part of the log");
-    int r = 0;
+    int r = v->deleted.count ? add_deleted(v, range, err) : 0;
+    if (r == 0 && !mapping_intact(mark))
+        r = err_set(err, EIO, "the commit log cannot be read at offset %" PRId64, range->begin);
     for (size_t i = 0; r == 0 && i < v->n; i++) {
         enum read_verdict verdict = add_queue(v, &v->queues[i], range);
         if (verdict != READ_FOUND || !mapping_intact(mark))
@@ -121,20 +185,44 @@ static int save_range(struct file_saving *v, const struct log_range *range, stru
     return r;
 }
 
-int retained_save(struct retained *r, int64_t from, int64_t to, struct err *err)
+static int save_file(struct file_saving *v, struct err *err)
 {
-    struct file_saving v = {.r = r, .store = r->t->store, .file = from};
+    int r = 0;
+    if (store_copy(v->store, v->file, (uint32_t)(v->end - v->file), true, &v->mapped) != COPY_FOUND)
+        return err_set(err, EIO, "the commit log cannot be read at offset %" PRId64, v->file);
+    store_trim_queues(v->store);
+    for (int64_t at = v->file; r == 0 && at < v->end; at += RANGE)
+        r = save_range(v, &(struct log_range){at, v->end - at < RANGE ? v->end : at + RANGE}, err);
+    store_range_release(&v->mapped);
+    /* The store forgets a deletion together with the messages in front of it. */
+    if (r == 0 && v->deleted.count && atomic_load(&v->r->is_active) && !tier_save_deleted(v->r->t))
+        return err_set(err, EAGAIN, "the replicas do not have the last deletion yet");
+    return r;
+}
+
+/* A deletion empties the queues while they are saved. The next try finds the records by the search. */
+static bool lost_a_queue(const struct file_saving *v, int64_t last_deletion)
+{
+    for (size_t i = 0; i < v->n; i++)
+        if (store_deleted_at(v->store, cq_topic(v->queues[i].q)) > last_deletion)
+            return true;
+    return false;
+}
+
+int retained_save(struct retained *r, int64_t from, int64_t to, bool forced, struct err *err)
+{
+    struct file_saving v = {.r = r, .store = r->t->store, .file = from, .end = to, .searched = from};
+    int64_t last_deletion = store_last_deletion(v.store);
+    if (!forced)
+        r->host.each_deleted(r->host.arg, choose_deleted, &v);
     store_each_queue(v.store, choose_queue, &v);
     int result = v.no_memory ? err_set(err, ENOMEM, "out of memory for the queues of a part") : 0;
-    if (result == 0 && v.n && store_copy(v.store, from, (uint32_t)(to - from), true, &v.mapped) != COPY_FOUND)
-        result = err_set(err, EIO, "the commit log cannot be read at offset %" PRId64, from);
-    else if (result == 0 && v.n) {
-        store_trim_queues(v.store);
-        for (int64_t at = from; result == 0 && at < to; at += RANGE)
-            result = save_range(&v, &(struct log_range){at, to - at < RANGE ? to : at + RANGE}, err);
-        store_range_release(&v.mapped);
-    }
+    if (result == 0 && (v.n || v.deleted.count))
+        result = save_file(&v, err);
+    if (result == 0 && !forced && lost_a_queue(&v, last_deletion))
+        result = err_set(err, EAGAIN, "a topic with messages in it has just been deleted");
     free(v.queues);
+    map_free(&v.deleted, free);
     buf_free(&v.copy);
     return result;
 }

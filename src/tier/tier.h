@@ -64,6 +64,9 @@ void tier_promote(struct tier *t);
 int tier_start(struct tier *t, struct err *err);
 /* Makes the saving thread of a master delete everything that is in its grace period. Thread-safe. */
 void tier_purge(struct tier *t);
+/* Hides the messages whose time is over, and shows those whose time has become longer. False: nothing expires now,
+ * because the clock may be wrong. */
+bool tier_refresh(struct tier *t);
 void tier_stop(struct tier *t);
 /* Frees pieces in memory; call it after the loops have ended, before the store is closed. */
 void tier_close(struct tier *t);

@@ -91,8 +91,6 @@ void tier_find_retained(struct tier *t);
 int tier_adopt_retained(struct tier *t, bool is_master, struct err *err);
 /* Writes the list of deleted topics if it has changed. False: not now, since a failover may still undo a deletion. */
 bool tier_save_deleted(struct tier *t);
-/* Hides messages whose retention time is over. False: nothing expires now, because the clock may be wrong. */
-bool tier_refresh(struct tier *t);
 /* Lowers the priority of the calling thread, one of the tier's own, in favour of threads that serve new messages. */
 void tier_step_back(void);
 

@@ -6,8 +6,6 @@
 #include "broker/topic/topic_floor.h"
 #include "store/deletion.h"
 
-enum { HOUR_MS = 3600 * 1000 };
-
 struct attributes with_reserve_unchanged(struct arena *a, struct attributes changes)
 {
     struct kv_pair *list = arena_alloc(a, (changes.count + 1) * sizeof *list);
@@ -16,24 +14,6 @@ struct attributes with_reserve_unchanged(struct arena *a, struct attributes chan
     memcpy(list, changes.pairs, changes.count * sizeof *list);
     list[changes.count] = (struct kv_pair){STR_LIT("+" RESERVE_APPLIED), STR_LIT(RESERVE_UNCHANGED)};
     return (struct attributes){list, changes.count + 1};
-}
-
-static int64_t log_ms(const struct broker *b)
-{
-    return (int64_t)b->store_conf->fileReservedTime * HOUR_MS;
-}
-
-/* Returns for how long the topic's messages are delivered now. */
-static int64_t kept_ms(const struct broker *b, const struct topic_config *now)
-{
-    int64_t own = topic_retention_ms(now);
-    if (own >= 0)
-        return own;
-    int64_t hours = topic_reserve_is_unapplied(now) ? topic_reserve_hours(now) : b->conf->tieredStoreFileReservedTime;
-    int64_t beyond = b->tier ? (hours >= 0 && hours < INT32_MAX ? hours : INT32_MAX) * HOUR_MS : 0;
-    int64_t dead_letters = long_lived_ms(b, now->name);
-    beyond = dead_letters > beyond ? dead_letters : beyond;
-    return beyond > log_ms(b) ? beyond : log_ms(b);
 }
 
 /* What reserve.time keeps beyond the log, it could always give up. An invalid change is refused later. */
@@ -46,7 +26,10 @@ static bool hides(const struct broker *b, struct arena *a, const struct topic_co
     int64_t ms = topic_retention_ms(&after), seconds;
     bool by_expire_after =
         str_to_i64(topic_attribute_get(&after, STR_LIT(EXPIRE_AFTER)), &seconds) && seconds == ms / 1000;
-    return ms >= 0 && ms < kept_ms(b, now) && (by_expire_after || ms < log_ms(b));
+    const struct retention_defaults d = long_lived_defaults(b);
+    bool shortens =
+        ms >= 0 && (ms < retention_kept_ms(retention_terms_of(now), &d) || ms < long_lived_ms(b, now->name));
+    return shortens && (by_expire_after || ms < d.log_ms);
 }
 
 bool retention_may_change(struct broker *b, const struct caller *c, struct arena *a, struct topic_config *change,

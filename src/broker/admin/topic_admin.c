@@ -19,6 +19,7 @@
 #include "broker/counts/counts.h"
 #include "broker/counts/stats.h"
 #include "broker/ha/kept.h"
+#include "broker/ha/long_lived.h"
 #include "broker/lane/lanes.h"
 #include "broker/lite/lite.h"
 #include "broker/loop/broker_loop.h"
@@ -26,6 +27,7 @@
 #include "broker/offset/consumer_offset.h"
 #include "broker/offset/queue_offset.h"
 #include "broker/topic/attributes.h"
+#include "broker/topic/topic_floor.h"
 #include "broker/topic/topic_manager.h"
 #include "message/multi_dispatch.h"
 #include "model/mirrored.h"
@@ -151,12 +153,15 @@ static bool update_counted(struct broker *b, const struct caller *c, const struc
 {
     int64_t began = clock_mono_ms();
     struct arena a = {0};
+    uint64_t extensions = topic_limits_extensions();
     struct topic_config *changes = as_changes(b, &a, configs, n);
     bool done = changes != NULL;
     for (size_t i = 0; done && arena_ok(&a) && i < n; i++)
         done = retention_may_change(b, c, &a, &changes[i], no);
     done = arena_ok(&a) ? done && update(b, c, &a, changes, n, joins, no) : no_memory(no);
     arena_free(&a);
+    if (topic_limits_extensions() != extensions) /* before the response, or a consumer could still skip them */
+        long_lived_refresh(b);
     for (size_t i = 0; done && i < n; i++) {
         struct topic *t = topic_find(b->topics, configs[i].name);
         if (t)

@@ -2,11 +2,13 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/log.h"
 #include "broker/admin/topic_admin.h"
 #include "broker/broker_int.h"
+#include "broker/ha/long_lived.h"
 #include "broker/ha/replicas.h"
 #include "broker/ha/undeletes.h"
 #include "broker/loop/put.h"
@@ -21,7 +23,7 @@
 #include "tier/retained.h"
 #include "tier/tier.h"
 
-enum { PAGE_BYTES = 1 << 20, SHOWN_MAX = 10000, SAME_ORDER_MS = 60000 };
+enum { PAGE_BYTES = 1 << 20, SHOWN_MAX = 10000, SAME_ORDER_MS = 60000, HOUR_MS = 3600 * 1000 };
 
 static bool may_change(const struct caller *c, struct refusal *no)
 {
@@ -207,7 +209,7 @@ static int copy_record(void *arg, const struct msg_view *v, const uint8_t *recor
     return v == NULL || store_anew(st, st->to, v) ? 0 : err_set(err, EIO, "%s", st->no->text);
 }
 
-/* The new topic has the queues and the kind of the old one, and its reserve.time if that outlasts the log. It has no part
+/* The new topic has the queues and the kind of the old one, and what it was promised beyond the log. It has no part
  * in its moves and mirrors. */
 static bool create_copy(struct broker *b, const struct caller *c, const struct trash_item *item, struct str as,
                         struct topic_purge *purge, struct refusal *no)
@@ -226,9 +228,12 @@ static bool create_copy(struct broker *b, const struct caller *c, const struct t
         if (value.len)
             attributes[config.attribute_count++] = (struct kv_pair){str_from(names[i]), value};
     }
-    if (topic_reserve_hours(&old) > b->store_conf->fileReservedTime && !topic_floor_obstacle(&old))
-        attributes[config.attribute_count++] =
-            (struct kv_pair){STR_LIT("+" RESERVE_TIME), topic_attribute_get(&old, STR_LIT(RESERVE_TIME))};
+    int64_t hours = (long_lived_ms_of(b, &old) + HOUR_MS - 1) / HOUR_MS;
+    hours = topic_reserve_hours(&old) > hours ? topic_reserve_hours(&old) : hours;
+    char text[24];
+    snprintf(text, sizeof text, "%" PRId64, hours);
+    if (hours > b->store_conf->fileReservedTime && !topic_floor_obstacle(&old))
+        attributes[config.attribute_count++] = (struct kv_pair){STR_LIT("+" RESERVE_TIME), str_from(text)};
     bool created = topic_messages_of(&old) == TOPIC_LITE
                        ? refuse(no, REFUSED_INVALID_PARAMETER, "lite topics cannot be copied to another parent")
                        : topics_update(b, c, &config, 1, no);

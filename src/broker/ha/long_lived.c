@@ -1,19 +1,20 @@
 #include "broker/ha/long_lived.h"
 
+#include <assert.h>
 #include <errno.h>
-#include <stdlib.h>
 
 #include "base/log.h"
 #include "broker/broker_int.h"
 #include "broker/counts/own_troubles.h"
 #include "broker/discard/discard.h"
+#include "broker/ha/trash_needs.h"
 #include "broker/ha/undeletes.h"
+#include "broker/offset/consumer_offset.h"
 #include "broker/topic/topic_manager.h"
-#include "model/topic_retention.h"
-#include "store/undelete.h"
 #include "tier/retained.h"
+#include "tier/tier.h"
 
-enum { HOUR_MS = 3600 * 1000, DEAD_LETTER_HOURS = 14 * 24, READ_MEMORY = 64 << 20 };
+enum { HOUR_MS = 3600 * 1000, READ_MEMORY = 64 << 20 };
 
 /* ---- dead letters ---- */
 
@@ -27,7 +28,7 @@ static int file_path(const struct broker *b, char out[FS_PATH_SIZE])
 
 int64_t long_lived_dead_letter_hours(const struct broker *b)
 {
-    return atomic_load(&b->dead_letters) == OLD_STORE ? 0 : DEAD_LETTER_HOURS;
+    return atomic_load(&b->dead_letters) == OLD_STORE ? 0 : RETENTION_DEAD_LETTER_MS / HOUR_MS;
 }
 
 void long_lived_heard(struct broker *b, bool is_master, int dead_letters)
@@ -56,36 +57,99 @@ void long_lived_save(struct broker *b)
         atomic_store(&b->dead_letters_saved, now);
 }
 
-/* ---- struct retained_host ---- */
+/* ---- for how long a topic keeps its messages ---- */
 
-static int64_t log_ms(const struct broker *b)
+static int64_t longer(int64_t a, int64_t b)
 {
-    return (int64_t)b->store_conf->fileReservedTime * HOUR_MS;
+    return a > b ? a : b;
 }
 
-static int64_t keep_ms(void *arg, struct str topic)
+struct retention_defaults long_lived_defaults(const struct broker *b)
 {
-    const struct broker *b = arg;
+    return (struct retention_defaults){(int64_t)b->store_conf->fileReservedTime * HOUR_MS, b->conf->tieredStoreEnable,
+                                       b->conf->tieredStoreFileReservedTime, long_lived_dead_letter_hours(b) > 0};
+}
+
+static struct retention_terms terms_of(const struct topic *t)
+{
+    return (struct retention_terms){atomic_load(&t->retention_ms), atomic_load(&t->reserve_hours), t->dlq};
+}
+
+static int64_t kept_by_origin(const struct broker *b, struct str topic, const struct retention_defaults *d)
+{
+    const struct topic *t = topic_find(b->topics, topic);
+    return t ? retention_kept_ms(terms_of(t), d) : 0;
+}
+
+/* Returns the longest time of the topics whose retries a retry topic can have. Its name does not tell whether it is that
+ * of a group's pulls, %RETRY%GROUP, or of its pops, %RETRY%GROUP_TOPIC or %RETRY%GROUP+TOPIC; it can even be both. */
+static int64_t kept_by_origins(const struct broker *b, struct str retry, const struct retention_defaults *d)
+{
+    struct trash_needs *trash = undeletes_needs(b->undeletes);
+    struct str joined = str_skip(retry, strlen("%RETRY%")), *topics = NULL;
+    struct arena a = {0};
+    size_t n = 0;
+    if (trash == NULL) /* the broker is starting, and may not have its offsets yet */
+        return RETENTION_FOR_EVER;
+    offset_topics_of(b->offsets, joined, &a, &topics, &n);
+    int64_t ms = arena_ok(&a) ? trash_needs_of_group(trash, joined) : RETENTION_FOR_EVER;
+    for (size_t i = 0; topics && i < n; i++)
+        ms = longer(ms, str_starts(topics[i], STR_LIT("%RETRY%")) ? 0 : kept_by_origin(b, topics[i], d));
+    for (size_t i = 1; i + 1 < joined.len; i++)
+        if (joined.ptr[i] == '_' || joined.ptr[i] == '+')
+            ms = longer(ms, kept_by_origin(b, str_skip(joined, i + 1), d));
+    arena_free(&a);
+    return ms;
+}
+
+int64_t long_lived_kept_ms(const struct broker *b, struct str topic, const struct retention_defaults *d)
+{
     const struct topic *t = topic_find(b->topics, topic);
     if (t == NULL) /* the table may be lost, or not copied yet; the messages of a deleted topic go anyway */
-        return -1;
-    /* Dead letters that are in parts get their time in an old store, too: another replica has promised it. */
-    int64_t own = atomic_load(&t->retention_ms), least = t->dlq ? (int64_t)DEAD_LETTER_HOURS * HOUR_MS : 0;
-    return own >= 0 ? own : least > log_ms(b) ? least : log_ms(b);
+        return RETENTION_FOR_EVER;
+    const struct retention_terms terms = terms_of(t);
+    int64_t ms = retention_kept_ms(terms, d);
+    return t->retry && terms.own_ms < 0 ? longer(ms, kept_by_origins(b, topic, d)) : ms;
 }
 
-/* own: the topic's retention, or -1. */
-static int64_t time_beyond_log(const struct broker *b, struct str topic, int64_t own)
+static struct retention_defaults without_tier(const struct broker *b)
 {
-    if (own < 0 && str_starts(topic, STR_LIT("%DLQ%")))
-        own = long_lived_dead_letter_hours(b) * HOUR_MS;
-    return own > log_ms(b) ? own : 0;
+    struct retention_defaults d = long_lived_defaults(b);
+    d.is_tiered = false;
+    return d;
+}
+
+int64_t long_lived_ms_of(const struct broker *b, const struct topic_config *c)
+{
+    const struct retention_defaults d = without_tier(b);
+    int64_t ms = retention_kept_ms(retention_terms_of(c), &d);
+    return ms > d.log_ms ? ms : 0;
 }
 
 int64_t long_lived_ms(const struct broker *b, struct str topic)
 {
-    const struct topic *t = topic_find(b->topics, topic);
-    return time_beyond_log(b, topic, t ? atomic_load(&t->retention_ms) : -1);
+    const struct retention_defaults d = without_tier(b);
+    if (topic_find(b->topics, topic) == NULL)
+        return long_lived_ms_of(b, &(struct topic_config){.name = topic});
+    int64_t ms = long_lived_kept_ms(b, topic, &d);
+    return ms > d.log_ms ? ms : 0;
+}
+
+void long_lived_refresh(struct broker *b)
+{
+    if (b->tier)
+        (void)tier_refresh(b->tier);
+    if (b->retained)
+        retained_refresh(b->retained);
+}
+
+/* ---- struct retained_host ---- */
+
+static int64_t keep_ms(void *arg, struct str topic)
+{
+    struct retention_defaults d = without_tier(arg);
+    d.keeps_dead_letters = true; /* also in an old store: another replica has promised it for those in parts */
+    return long_lived_kept_ms(arg, topic, &d);
 }
 
 static bool outlives_log(void *arg, struct str topic)
@@ -93,28 +157,12 @@ static bool outlives_log(void *arg, struct str topic)
     return long_lived_ms(arg, topic) > 0;
 }
 
-/* The queues of a deleted topic are empty, so its records cannot be saved. Their log files wait for the end of the grace
- * period instead, also if the name is in use again, as restoreTrash --as reads them; a full disk ends that. */
-static bool may_come_back(void *arg, int64_t log_offset)
+static void each_deleted(void *arg, retained_deleted_fn *fn, void *fn_arg)
 {
     struct broker *b = arg;
-    const struct trash trash = store_trash(b->store);
-    struct trash_item *items = NULL;
-    size_t n = 0;
-    bool may = false;
-    (void)trash_list(&trash, &items, &n);
-    for (const struct trash_item *i = items; !may && n && i < items + n; i++) {
-        struct arena a = {0};
-        struct topic_config c;
-        may = i->label.kind == TRASH_TOPIC && i->label.log_offset > log_offset && undeletes_config(b, i, &a, &c) &&
-              time_beyond_log(b, str_from(i->label.topic), topic_retention_ms(&c)) > 0;
-        if (may)
-            LOG_LIMITED(LOG_INFO, "broker", "keeping the expired commit log while the deleted topic %s is in the trash",
-                        i->label.topic);
-        arena_free(&a);
-    }
-    free(items);
-    return may;
+    struct trash_needs *trash = undeletes_needs(b->undeletes);
+    assert(trash); /* it is loaded before the store is started */
+    trash_needs_each(trash, b->store, fn, fn_arg);
 }
 
 static void forced_out(void *arg, int64_t from, int64_t to)
@@ -133,7 +181,7 @@ static void fails(void *arg, const char *why)
 
 int long_lived_open(struct broker *b, struct err *err)
 {
-    const struct retained_host host = {b, keep_ms, outlives_log, may_come_back, forced_out, fails};
+    const struct retained_host host = {b, keep_ms, outlives_log, each_deleted, forced_out, fails};
     char path[FS_PATH_SIZE];
     struct fs_stat st;
     int r = file_path(b, path);

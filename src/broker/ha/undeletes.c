@@ -7,7 +7,9 @@
 #include "base/map.h"
 #include "broker/broker_int.h"
 #include "broker/discard/discard.h"
+#include "broker/ha/long_lived.h"
 #include "broker/ha/tables.h"
+#include "broker/ha/trash_needs.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/topic/topic_manager.h"
 #include "message/multi_dispatch.h"
@@ -15,7 +17,8 @@
 #include "os/thread.h"
 #include "store/undelete.h"
 
-/* In an item: {"config":{TopicConfig},"mapping":{TopicQueueMappingDetail},"offsets":{"GROUP":{"0":7}},"starts":{"GROUP":MS}} */
+/* In an item: {"config":{TopicConfig},"mapping":{TopicQueueMappingDetail},"offsets":{"GROUP":{"0":7}},"starts":{"GROUP":MS},
+ * "keptMs":long_lived_ms} */
 #define TOPIC_FILE "topic.json"
 
 enum { FILE_MAX = 256 << 20, RETRY_MS = 2000, MEMORY_MS = 100, IDLE_MS = 3600 * 1000 };
@@ -34,6 +37,8 @@ struct undeletes {
     struct undelete *pending;
     struct map left; /* topic -> text of its TOPIC_FILE, if it has left the table before its deletion was applied */
     bool may_run, runs;
+    struct trash_needs needs; /* has a lock of its own */
+    atomic_bool is_loaded;
     struct repeater thread; /* started when there is work */
 };
 
@@ -69,6 +74,7 @@ static bool try_to_describe(struct broker *b, struct str topic, char **out)
             jw_key(&w, STR_LIT("mapping"));
             topic_queue_mapping_detail_write(&w, mapping, true);
         }
+        jw_ki64(&w, "keptMs", long_lived_ms(b, topic));
         tables_describe(b, &a, topic, &w);
         jw_kobject(&w, "offsets");
         offset_groups_of(b->offsets, topic, &a, &groups, &n);
@@ -110,23 +116,6 @@ void undeletes_topic_leaves(struct undeletes *u, struct str topic)
     free(old);
 }
 
-static void keep_config(struct undeletes *u, const struct store_deletion *d)
-{
-    struct trash t = store_trash(u->b->store);
-    struct trash_label label = trash_label(&t, TRASH_TOPIC, d->name, d->offset);
-    pthread_mutex_lock(&u->lock);
-    char *text = map_del(&u->left, d->name);
-    pthread_mutex_unlock(&u->lock);
-    if (text == NULL && t.grace_ms > 0)
-        text = describe(u->b, d->name);
-    /* Also without a configuration there has to be an item: small queues have no files that would make one. */
-    int r = trash_write(&t, &label, str_from(text ? text : "{}"), TOPIC_FILE);
-    if (r)
-        LOG_LIMITED(LOG_WARN, "broker", "cannot keep the configuration of the deleted topic %.*s in the trash: %s",
-                    STR_ARG(d->name), strerror(-r));
-    free(text);
-}
-
 /* Gets the content of TOPIC_FILE; NULL: there is none, or it is damaged. */
 static int read_kept(struct broker *b, const struct trash_item *item, struct arena *a, const struct json **out)
 {
@@ -146,6 +135,53 @@ bool undeletes_config(struct broker *b, const struct trash_item *item, struct ar
 {
     const struct json *kept;
     return read_kept(b, item, a, &kept) == 0 && kept && topic_config_read(a, json_get(kept, "config"), out);
+}
+
+/* An item that cannot be read may be of any topic. One of an older release has only the configuration. */
+static bool try_to_note_needs(struct undeletes *u, const struct trash_item *item)
+{
+    struct arena a = {0};
+    struct topic_config config;
+    const struct json *kept;
+    int r = read_kept(u->b, item, &a, &kept);
+    int64_t ms = r ? RETENTION_FOR_EVER : json_i64(kept, "keptMs", -1);
+    if (ms < 0 && topic_config_read(&a, json_get(kept, "config"), &config))
+        ms = long_lived_ms_of(u->b, &config);
+    bool noted =
+        arena_ok(&a) && r != -ENOMEM && (ms <= 0 || trash_needs_add(&u->needs, item, ms, json_get(kept, "offsets")));
+    arena_free(&a);
+    return noted;
+}
+
+static void note_needs(struct undeletes *u, const struct trash_item *item)
+{
+    while (!try_to_note_needs(u, item))
+        wait_for_memory(str_from(item->label.topic));
+}
+
+struct trash_needs *undeletes_needs(struct undeletes *u)
+{
+    return u && atomic_load(&u->is_loaded) ? &u->needs : NULL;
+}
+
+static void keep_config(struct undeletes *u, const struct store_deletion *d)
+{
+    struct trash t = store_trash(u->b->store);
+    struct trash_item item = {.label = trash_label(&t, TRASH_TOPIC, d->name, d->offset)};
+    trash_id(&item.label, item.id);
+    pthread_mutex_lock(&u->lock);
+    char *text = map_del(&u->left, d->name);
+    pthread_mutex_unlock(&u->lock);
+    if (text == NULL && t.grace_ms > 0)
+        text = describe(u->b, d->name);
+    /* Also without a configuration there has to be an item: small queues have no files that would make one. */
+    int r = trash_write(&t, &item.label, str_from(text ? text : "{}"), TOPIC_FILE);
+    if (r)
+        LOG_LIMITED(LOG_WARN, "broker", "cannot keep the configuration of the deleted topic %.*s in the trash: %s",
+                    STR_ARG(d->name), strerror(-r));
+    else if (text)
+        note_needs(u, &item);
+    free(text);
 }
 
 /* ---- bringing topics back ---- */
@@ -404,6 +440,10 @@ void undeletes_load(struct undeletes *u)
         if (is_deletion(i) && i->label.log_offset >= store_log_begin(s) &&
             i->label.log_offset > store_deleted_at(s, str_from(i->label.topic)))
             add_pending(u, str_from(i->label.topic));
+    for (const struct trash_item *i = items; i && i < items + n; i++)
+        if (is_deletion(i))
+            note_needs(u, i);
+    atomic_store(&u->is_loaded, true);
     free(items);
 }
 
@@ -433,6 +473,7 @@ struct undeletes *undeletes_new(struct broker *b)
     u->b = b;
     pthread_mutex_init(&u->working, NULL);
     pthread_mutex_init(&u->lock, NULL);
+    trash_needs_init(&u->needs);
     repeater_init(&u->thread);
     return u;
 }
@@ -445,6 +486,7 @@ void undeletes_free(struct undeletes *u)
     for (struct undelete *p; (p = u->pending); free(p))
         u->pending = p->next;
     map_free(&u->left, free);
+    trash_needs_free(&u->needs);
     pthread_mutex_destroy(&u->working);
     pthread_mutex_destroy(&u->lock);
     free(u);

@@ -33,6 +33,8 @@ void undeletes_note(struct undeletes *u, const struct store_deletion *d);
  * After -1 with err it is tried again in the background. */
 int undeletes_finish(struct undeletes *u, struct err *err);
 
+/* Returns the list of trash_needs.h; NULL before undeletes_load. u may be NULL. */
+struct trash_needs *undeletes_needs(struct undeletes *u);
 /* Gets the configuration that the topic of an item had. False: the item has none. */
 bool undeletes_config(struct broker *b, const struct trash_item *item, struct arena *a, struct topic_config *out);
 

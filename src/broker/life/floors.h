@@ -1,4 +1,5 @@
-/* The thread that moves the floors of queues (store/floor.h), in every role. */
+/* The thread that moves the floors of queues (store/floor.h), in every role. It visits a topic when its limits change, when
+ * its oldest message expires, and when a queue gets older messages. */
 #ifndef CROCKET_BROKER_LIFE_FLOORS_H
 #define CROCKET_BROKER_LIFE_FLOORS_H
 

@@ -45,15 +45,19 @@ static void add_hidden(void *arg, const struct discard_record *r)
 }
 
 /* Replicas have the same table and journal, so only the master tells. */
-void retention_notes_update(struct broker *b)
+void retention_notes_update(struct broker *b, struct retention_notes *last)
 {
     struct retention_note unapplied = {0}, hidden = {0};
-    const struct topic *first = broker_is_master(b) ? topic_next_limited(b->topics, NULL) : NULL;
+    const struct retention_notes now = {topic_limits_changes(), broker_is_master(b)};
+    const struct topic *first = now.as_master ? topic_next_limited(b->topics, NULL) : NULL;
+    if (first)
+        discard_scan(b, add_hidden, &hidden);
+    report(b, TROUBLE_MESSAGES_HIDDEN, &hidden);
+    if (now.changes == last->changes && now.as_master == last->as_master)
+        return;
+    *last = now;
     for (const struct topic *t = first; t; t = topic_next_limited(b->topics, t))
         if (topic_limits_of(b->topics, t).unapplied && has_room(&unapplied))
             buf_add_str(&unapplied.text, t->name);
-    if (first)
-        discard_scan(b, add_hidden, &hidden);
     report(b, TROUBLE_RESERVE_TIME_OLD, &unapplied);
-    report(b, TROUBLE_MESSAGES_HIDDEN, &hidden);
 }

@@ -9,7 +9,7 @@
 #include "os/fs.h"
 #include "tier/tier.h"
 
-enum { READERS = 8, HOUR_MS = 3600 * 1000 };
+enum { READERS = 8 };
 
 static bool is_master(void *arg)
 {
@@ -19,19 +19,9 @@ static bool is_master(void *arg)
 
 static int64_t keep_ms(void *arg, struct str topic)
 {
-    const struct broker *b = arg;
-    const struct topic *t = topic_find(b->topics, topic);
-    if (t == NULL) /* the table may be lost, or not copied yet; the messages of a deleted topic go anyway */
-        return -1;
-    int64_t own = atomic_load(&t->retention_ms), hours = atomic_load(&t->reserve_hours);
-    if (own >= 0)
-        return own;
-    if (hours < 0) {
-        hours = b->conf->tieredStoreFileReservedTime;
-        if (t->dlq && hours < long_lived_dead_letter_hours(b))
-            hours = long_lived_dead_letter_hours(b);
-    }
-    return hours > INT64_MAX / HOUR_MS ? -1 : hours * HOUR_MS;
+    struct retention_defaults d = long_lived_defaults(arg);
+    d.log_ms = 0; /* the log has its own copy for that time */
+    return long_lived_kept_ms(arg, topic, &d);
 }
 
 static bool is_compacted(void *arg, struct str topic)

@@ -15,8 +15,9 @@ void store_get(struct store *s, struct cq *q, int64_t offset, uint32_t max_count
         store_get_stored(s, q, offset, max_count, max_bytes, filter, filter_arg, may_block, out);
         return;
     }
-    /* In this order: a search ends the doubt after it has raised the floor. */
+    /* In this order: a search ends the doubt after it has raised the floor, and a longer time lowers it under doubt. */
     int64_t doubt = atomic_load(&f->doubt), purged = atomic_load(&f->purged), floor = cq_floor(q);
+    doubt = doubt ? doubt : atomic_load(&f->doubt);
     if (floor > 0 && offset < floor) {
         memset(out, 0, offsetof(struct get_result, ranges));
         out->next_offset = offset;
@@ -139,16 +140,20 @@ static void take_version(struct cq_floor *f, uint32_t version)
         f->state = (struct floor_state){.version = version, .resets = f->state.resets + 1};
 }
 
-void store_floor_doubt(struct cq *q, uint32_t version, int64_t log_offset)
+bool store_floor_doubt(struct cq *q, uint32_t version, int64_t log_offset, bool is_longer)
 {
     struct cq_floor *f = cq_floor_make(q);
     if (f == NULL) /* hidden messages can be read until store_floor_update has the memory */
-        return;
+        return true;
     pthread_mutex_lock(&f->lock);
-    if (version > f->state.version)
+    bool is_new = version > f->state.version;
+    if (is_new)
         f->doubt = log_offset;
+    if (is_new && is_longer)
+        f->expired = 0;
     take_version(f, version);
     pthread_mutex_unlock(&f->lock);
+    return is_new;
 }
 
 /* Returns whether the messages could be read. The result is final once the queue has all that the purge covers. */
@@ -203,4 +208,29 @@ bool store_floor_update(struct store *s, struct cq *q, const struct floor_rule *
     }
     pthread_mutex_unlock(&f->lock);
     return read;
+}
+
+int64_t store_floor_oldest(struct cq *q)
+{
+    struct cq_floor *f = cq_floor_of(q);
+    if (f == NULL)
+        return -1;
+    pthread_mutex_lock(&f->lock);
+    const struct floor_state st = f->state;
+    pthread_mutex_unlock(&f->lock);
+    if (!st.purge_known)
+        return -1;
+    return cq_min(q) >= cq_next(q) ? INT64_MAX : st.oldest_ms;
+}
+
+static _Atomic uint64_t outdated;
+
+void store_floors_outdate(void)
+{
+    atomic_fetch_add(&outdated, 1);
+}
+
+uint64_t store_floors_outdated(void)
+{
+    return atomic_load(&outdated);
 }

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/array.h"
+#include "store/floor.h"
 #include "store/read/older_int.h"
 #include "store/read/read_int.h"
 
@@ -16,7 +17,10 @@ void store_set_tier_hook(struct store *s, const struct store_tier_hook *older)
 
 void store_set_older_min(struct cq *q, int64_t offset)
 {
+    int64_t before = cq_stored_min(q);
     cq_set_older_min(q, offset);
+    if (offset < before)
+        store_floors_outdate();
 }
 
 void store_queue_begins(struct store *s, struct cq *q, int64_t offset)

@@ -14,6 +14,7 @@
 #include "os/thread.h"
 #include "store/compacted_refill.h"
 #include "store/deletion_int.h"
+#include "store/floor.h"
 #include "store/log/cursor.h"
 #include "store/queue/front.h"
 
@@ -311,6 +312,7 @@ int store_refill(struct store *s, const struct refill_order *order, struct err *
         pthread_mutex_lock(&s->refill.lock);
         result = refill(&r, err);
         pthread_mutex_unlock(&s->refill.lock);
+        store_floors_outdate();
     }
     map_free(&r.queues, candidate_free);
     return result;

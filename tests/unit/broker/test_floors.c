@@ -157,8 +157,52 @@ static void test_a_reserve_time_of_before_the_upgrade_is_only_noted(void **state
     c = client_new(&f);
     assert_int_equal(set("T", "+reserve.time=1"), RESP_SUCCESS);
     expect_floor(4);
-    retention_notes_update(f.b);
+    retention_notes_update(f.b, &(struct retention_notes){0});
     assert_false(own_trouble_lasts(f.b, TROUBLE_RESERVE_TIME_OLD));
+}
+
+static struct floors_seen seen_of(const char *topic)
+{
+    return topic_limits_of(f.b->topics, topic_find(f.b->topics, str_from(topic))).seen;
+}
+
+/* The expiry of T proves that the thread has had a round. */
+static void let_one_expire(int64_t offset)
+{
+    send_some(1, "old");
+    clock_forward(20000);
+    expect_floor(offset);
+}
+
+static void test_a_topic_is_not_visited_until_it_is_due(void **state)
+{
+    assert_int_equal(set("T", "+expire.after=10"), RESP_SUCCESS);
+    let_one_expire(1);
+    let_one_expire(2);
+    make_topic(c, "Idle", "1");
+    send_message(c, "Idle", "0", "", "young");
+    assert_int_equal(set("Idle", "+expire.after=1000"), RESP_SUCCESS);
+    let_one_expire(3);
+    AWAIT(seen_of("Idle").is_final);
+    const struct floors_seen before = seen_of("Idle");
+    let_one_expire(4);
+    let_one_expire(5);
+    assert_true(before.is_final);
+    assert_int_equal(seen_of("Idle").log_end, before.log_end);
+    clock_forward(1000 * 1000);
+    AWAIT(cq_min(queue("Idle", 0)) == 1);
+    assert_int_equal(cq_min(queue("Idle", 0)), 1);
+}
+
+/* Any change of a topic puts its new queues in doubt. */
+static void test_a_queue_that_is_new_since_the_last_visit_is_read(void **state)
+{
+    assert_int_equal(set("T", "+expire.after=1000000000"), RESP_SUCCESS);
+    AWAIT(seen_of("T").is_final);
+    send_some(1, "young");
+    assert_int_equal(set("T", "+expire.after=1000000000"), RESP_SUCCESS);
+    AWAIT(first_is_delivered());
+    assert_true(first_is_delivered());
 }
 
 static void expect_pop_from_floor(const char *order)
@@ -311,6 +355,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_stop_without_a_reboot_is_no_jump, setup, teardown),
         cmocka_unit_test_setup_teardown(test_reserve_time_hides_until_it_is_removed, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_reserve_time_of_before_the_upgrade_is_only_noted, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_topic_is_not_visited_until_it_is_due, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_queue_that_is_new_since_the_last_visit_is_read, setup, teardown),
         cmocka_unit_test_setup_teardown(test_pop, setup, teardown),
         cmocka_unit_test_setup_teardown(test_ordered_pop, setup, teardown),
         cmocka_unit_test_setup_teardown(test_pops_in_flight_are_not_revived, setup, teardown),

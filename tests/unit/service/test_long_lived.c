@@ -1,12 +1,15 @@
 /* Which topics of a broker outlive its log, and what becomes of them when tiered storage is switched on. */
 #include "broker/ha/long_lived.h"
 
+#include "broker/admin/topic_admin.h"
 #include "broker/admin/topic_deletion.h"
 #include "broker/admin/trash_admin.h"
 #include "broker/broker_int.h"
+#include "broker/offset/consumer_offset.h"
 #include "store/queue/consumequeue.h"
 #include "store/replica.h"
 #include "store/undelete.h"
+#include "tier/retained.h"
 #include "tier/tier.h"
 
 #include "unit/service/bare_broker.h"
@@ -140,49 +143,170 @@ static void a_replica_is_as_old_as_its_group(void **state)
     }
 }
 
-static void expect_log_waits_for_trash(const char *topic, bool is_recreated)
+/* Returns how many messages a consumer gets until there is a hole or the end. */
+static int64_t readable(const char *topic)
+{
+    int64_t n = 0;
+    for (uint32_t more; (more = read_at(topic, n).count) > 0;)
+        n += more;
+    return n;
+}
+
+static void delete_topic(const char *topic)
 {
     struct refusal no;
     const struct str name = str_from(topic);
-    struct trash_item *items;
-    size_t n;
-    put(topic);
     assert_true(topics_delete(bare.b, &name, 1, &no));
-    if (is_recreated)
-        put(topic);
+}
+
+static struct trash_item item_of(const char *topic)
+{
+    const struct trash trash = store_trash(bare.b->store);
+    struct trash_item *items, found = {0};
+    size_t n;
+    assert_int_equal(trash_list(&trash, &items, &n), 0);
+    for (size_t i = 0; i < n; i++)
+        if (strcmp(items[i].label.topic, topic) == 0)
+            found = items[i];
+    free(items);
+    return found;
+}
+
+static void restore(const char *topic, const char *as)
+{
+    struct refusal no;
+    struct buf response = {0};
+    struct jw w = jw_to(&response);
+    const struct trash_item item = item_of(topic);
+    if (!trash_restore_topic(bare.b, &bare_caller, str_from(item.id), str_from(as), &w, &no))
+        fail_msg("%s", no.text);
+    buf_free(&response);
+}
+
+static void retries_live_as_long_as_their_topic(void **state)
+{
+    static const char *const kept[] = {"%RETRY%pulls", "%RETRY%my_pops_Audit", "%RETRY%pops+Audit"};
+    static const char *const gone[] = {"%RETRY%others", "%RETRY%pops_Plain"};
+    make_topic("Audit", "100", "100");
+    put("Audit");
+    put("Plain");
+    offset_commit(bare.b->offsets, STR_LIT("pulls"), STR_LIT("Audit"), 0, MESSAGES);
+    offset_commit(bare.b->offsets, STR_LIT("others"), STR_LIT("Plain"), 0, MESSAGES);
+    for (size_t i = 0; i < 3; i++)
+        put(kept[i]);
+    for (size_t i = 0; i < 2; i++)
+        put(gone[i]);
+    expire_log();
+    restart();
+    for (size_t i = 0; i < 3; i++)
+        assert_int_equal(readable(kept[i]), MESSAGES);
+    for (size_t i = 0; i < 2; i++)
+        assert_int_equal(first_of(gone[i]).gap.why, READ_EXPIRED);
+}
+
+static void set_time(const char *topic, const char *key, const char *value)
+{
+    struct refusal no;
+    struct kv_pair attribute = {str_from(key), str_from(value)};
+    const struct topic_config c = {str_from(topic), 1, 1, 6, .attributes = &attribute, .attribute_count = 1};
+    assert_true(topics_update(bare.b, &bare_caller, &c, 1, &no));
+}
+
+static bool is_hidden(const char *topic)
+{
+    store_clean_now(bare.b->store);
+    usleep(20000);
+    return cq_stored_min(store_queue(bare.b->store, str_from(topic), 0, true)) == MESSAGES;
+}
+
+/* The first read after the change may have to wait, but is not told that the messages have expired. */
+static void a_longer_time_acts_at_once(void **state)
+{
+    set_time("Audit", "+reserve.time", "100");
+    put("Audit");
+    put("%RETRY%pops_Audit");
+    expire_log();
+    put("Audit");
+    set_time("Audit", "+expire.after", "1");
+    TURN_UNTIL(cq_floor(store_queue(bare.b->store, STR_LIT("Audit"), 0, true)) == 2 * MESSAGES);
+    TURN_UNTIL(is_hidden("Audit") && is_hidden("%RETRY%pops_Audit"));
+    assert_true(is_hidden("Audit") && is_hidden("%RETRY%pops_Audit"));
+    set_time("Audit", "-expire.after", "");
+    assert_int_equal(readable("%RETRY%pops_Audit"), MESSAGES);
+    assert_int_equal(readable("Audit"), 2 * MESSAGES);
+}
+
+static void the_log_expires_and_the_trash_loses_nothing(void **state)
+{
+    static const char *const all[] = {"Audit", "%DLQ%shop", "%RETRY%pops_Audit", "%RETRY%pulls"};
+    make_topic("Audit", "100", "100");
+    for (size_t i = 0; i < 4; i++)
+        put(all[i]);
+    offset_commit(bare.b->offsets, STR_LIT("pulls"), STR_LIT("Audit"), 0, MESSAGES);
+    offset_commit(bare.b->offsets, STR_LIT("pops"), STR_LIT("Audit"), 0, MESSAGES);
+    fill();
+    put("Audit");
+    delete_topic("Audit");
+    restart();
+    delete_topic("%DLQ%shop");
+    expire_log();
+    restart();
+    assert_int_equal(readable("Audit") + readable("%DLQ%shop"), 0);
+    restore("%DLQ%shop", "Copy");
+    assert_int_equal(readable("Copy"), MESSAGES);
+    assert_int_equal(long_lived_ms(bare.b, STR_LIT("Copy")), 14L * 24 * HOUR_MS);
+    restore("%DLQ%shop", "");
+    restore("Audit", "");
+    restart();
+    for (size_t i = 0; i < 4; i++)
+        assert_int_equal(readable(all[i]), i ? MESSAGES : 2 * MESSAGES);
+}
+
+static void nothing_is_saved_for_an_emptied_trash(void **state)
+{
+    const struct trash trash = store_trash(bare.b->store);
+    put("%DLQ%shop");
+    delete_topic("%DLQ%shop");
+    const struct trash_item item = item_of("%DLQ%shop");
+    assert_int_equal(trash_remove(&trash, item.id), 0);
+    expire_log();
+    assert_int_equal(retained_bytes(bare.b->retained), 0);
+}
+
+static void a_name_that_is_used_again_has_both_topics(void **state)
+{
+    put("%DLQ%shop");
+    delete_topic("%DLQ%shop");
+    fill();
+    put("%DLQ%shop");
+    put("%DLQ%shop");
+    expire_log();
+    restore("%DLQ%shop", "Copy");
+    assert_int_equal(readable("Copy"), MESSAGES);
+    assert_int_equal(readable("%DLQ%shop"), 2 * MESSAGES);
+}
+
+static void a_file_with_both_topics_waits_for_the_trash(void **state)
+{
+    const struct trash trash = store_trash(bare.b->store);
+    put("%DLQ%shop");
+    delete_topic("%DLQ%shop");
+    put("%DLQ%shop");
     int64_t end = fill();
     for (int64_t until = clock_mono_ms() + 2500; clock_mono_ms() < until;)
         assert_false(has_expired(end));
-    const struct trash trash = store_trash(bare.b->store);
-    assert_int_equal(trash_list(&trash, &items, &n), 0);
-    assert_int_equal(trash_remove(&trash, items[0].id), 0);
-    free(items);
+    const struct trash_item item = item_of("%DLQ%shop");
+    assert_int_equal(trash_remove(&trash, item.id), 0);
     TURN_UNTIL(has_expired(end));
     assert_true(has_expired(end));
-}
-
-static void the_log_waits_for_a_topic_in_the_trash(void **state)
-{
-    make_topic("Audit", "100", "100");
-    expect_log_waits_for_trash("Audit", false);
-}
-
-static void the_log_waits_for_dead_letters_in_the_trash(void **state)
-{
-    expect_log_waits_for_trash("%DLQ%shop", false);
-}
-
-static void the_log_waits_also_if_the_name_is_used_again(void **state)
-{
-    expect_log_waits_for_trash("%DLQ%shop", true);
 }
 
 /* The disk of the trash has room, but the log is above its share. */
 static void a_full_log_does_not_wait_for_the_trash(void **state)
 {
-    struct refusal no;
     put("%DLQ%shop");
-    assert_true(topics_delete(bare.b, &STR_LIT("%DLQ%shop"), 1, &no));
+    delete_topic("%DLQ%shop");
+    put("%DLQ%shop");
     int64_t end = fill();
     bare_close();
     bare.store_conf.replicasPerDiskPartition = INT32_MAX;
@@ -241,15 +365,6 @@ static bool is_saved(void)
     struct tier_stats st;
     tier_stats(bare.b->tier, &st);
     return st.saved_end == store_log_end(bare.b->store);
-}
-
-/* Returns how many messages a consumer gets until there is a hole or the end. */
-static int64_t readable(const char *topic)
-{
-    int64_t n = 0;
-    for (uint32_t more; (more = read_at(topic, n).count) > 0;)
-        n += more;
-    return n;
 }
 
 /* The bucket has the beginning of a log file, with all topics, and the folder has the long-lived ones of all of it. */
@@ -330,9 +445,12 @@ int main(void)
         cmocka_unit_test_setup_teardown(only_an_applied_time_counts, setup, bare_teardown),
         cmocka_unit_test_setup_teardown(dead_letters_of_an_old_store_go_with_the_log, setup, bare_teardown),
         cmocka_unit_test_setup_teardown(a_replica_is_as_old_as_its_group, setup, bare_teardown),
-        cmocka_unit_test_setup_teardown(the_log_waits_for_a_topic_in_the_trash, setup, bare_teardown),
-        cmocka_unit_test_setup_teardown(the_log_waits_for_dead_letters_in_the_trash, setup, bare_teardown),
-        cmocka_unit_test_setup_teardown(the_log_waits_also_if_the_name_is_used_again, setup, bare_teardown),
+        cmocka_unit_test_setup_teardown(retries_live_as_long_as_their_topic, setup, bare_teardown),
+        cmocka_unit_test_setup_teardown(a_longer_time_acts_at_once, setup, bare_teardown),
+        cmocka_unit_test_setup_teardown(the_log_expires_and_the_trash_loses_nothing, setup, bare_teardown),
+        cmocka_unit_test_setup_teardown(nothing_is_saved_for_an_emptied_trash, setup, bare_teardown),
+        cmocka_unit_test_setup_teardown(a_name_that_is_used_again_has_both_topics, setup, bare_teardown),
+        cmocka_unit_test_setup_teardown(a_file_with_both_topics_waits_for_the_trash, setup, bare_teardown),
         cmocka_unit_test_setup_teardown(a_full_log_does_not_wait_for_the_trash, setup, bare_teardown),
         cmocka_unit_test_setup_teardown(a_copy_from_the_trash_has_retained_messages, setup, bare_teardown),
         cmocka_unit_test_setup(a_copy_from_the_trash_has_tiered_messages, setup),

@@ -18,7 +18,7 @@ struct kept {
     struct fs_sim *disk;
     struct retained *r;
     int64_t keep_ms; /* of L; 0: it goes with the log */
-    bool in_trash, is_silent;
+    bool is_silent;
     int forced;
     char problem[512];
 };
@@ -33,9 +33,8 @@ static bool outlives_log(void *arg, struct str topic)
     return topic.ptr[0] == 'L' && ((struct kept *)arg)->keep_ms > 0;
 }
 
-static bool may_come_back(void *arg, int64_t log_offset)
+static void each_deleted(void *arg, retained_deleted_fn *fn, void *fn_arg)
 {
-    return ((struct kept *)arg)->in_trash;
 }
 
 static void forced_out(void *arg, int64_t from, int64_t to)
@@ -55,7 +54,7 @@ static void on_fatal(void *arg, const char *text)
 
 static void open_kept(struct kept *k)
 {
-    const struct retained_host host = {k, keep_ms, outlives_log, may_come_back, forced_out, fails};
+    const struct retained_host host = {k, keep_ms, outlives_log, each_deleted, forced_out, fails};
     struct err err = {0};
     fixture_open(&k->f, false);
     k->r = retained_open(k->f.s, &k->f.conf, k->f.fs, &host, 1 << 20, &err);
@@ -221,10 +220,6 @@ static void the_log_file_stays_until_its_part_is_written(void **state)
     make(&k, 1);
     put(&k, "L", 0, 100);
     fill(&k);
-    k.in_trash = true;
-    clean(&k);
-    assert_int_equal(clog_min(k.f.s->log), 0);
-    k.in_trash = false;
     fs_sim_bad_folder(k.disk, "/store/retained", EIO);
     clean(&k);
     assert_int_equal(clog_min(k.f.s->log), 0);
