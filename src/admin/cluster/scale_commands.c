@@ -6,11 +6,13 @@
  *   2. Make new queues readable, and give clients some seconds to find them.
  *   3. Send new messages to the new queues. Brokers that the topic leaves only deliver their remaining messages.
  *   4. Delete the topic from these brokers when all messages are consumed or expired. --finish waits for that;
- *      otherwise, run the same command later.
+ *      otherwise, run the same command later. A topic's own retention has to end first, and --finish fails rather than
+ *      wait for long.
  *
  * An interrupted command can be repeated, and a command with the former brokers reverts the change.
  */
 #include "admin/admin_int.h"
+#include "admin/cluster/drained_broker.h"
 #include "base/need.h"
 #include "client/admin/namesrv.h"
 #include "client/admin/scale/awaited.h"
@@ -33,6 +35,9 @@ enum { CLIENTS_S = 35, FINISH_S = 5, ROUNDS = 3, OTHERS_MAX = 10, RESTART_S = 12
 #define OPT_FINISH                                                                                                     \
     "f", "finish", NULL, false,                                                                                        \
         "wait until everything is consumed or expired where the topic leaves, and remove it there"
+#define OPT_DISCARD                                                                                                    \
+    NULL, DISCARD_RETAINED, NULL, false,                                                                               \
+        "do not keep the messages that only their retention holds where the topic leaves"
 
 /* Uses the first plain argument as value of a required option, as in "scale orders" for "scale -t orders". */
 static int take_word(struct admin *a, const char *name, const struct arg_option *option, struct err *err)
@@ -80,7 +85,9 @@ struct moving {
     plan_fn *later;           /* plan function for repetitions with --finish; NULL: the same as `plan` */
     struct rmq_client client; /* client whose arena owns the memory of `all` */
     struct rmq_scale *all;    /* state of each topic when the brokers were last asked, and its plan */
-    int64_t changed_ms;       /* time when queues were last moved; 0: never */
+    struct str *masters;      /* brokers that had a master at the start; NULL before that */
+    size_t master_count;
+    int64_t changed_ms; /* time when queues were last moved; 0: never */
     /* pause between requests for the state of the topics; it is long, as brokers read all delayed messages to answer */
     int64_t pause_ms;
     bool *stuck;                  /* for each topic, whether a step failed, so that the topic is skipped */
@@ -88,7 +95,31 @@ struct moving {
     struct err why;               /* first error of a skipped topic */
 };
 
-/* Reads the state of all topics and plans them again. Static topics get no plan, so they stay unchanged. */
+/* Static topics get no plan, so they stay unchanged. One that was deleted meanwhile has no brokers, so nothing waits for it. */
+static int look_at_topic(struct admin *a, struct moving *m, size_t i, struct err *err)
+{
+    struct rmq_scale *s = &m->all[i];
+    if (rmq_scale_look(&m->client, m->names[i], s, err)) {
+        if (err->code != RESP_TOPIC_NOT_EXIST || m->masters == NULL ||
+            !rmq_scale_is_deleted(s, m->masters, m->master_count))
+            return -1;
+        s->count = 0;
+        return 0;
+    }
+    if (args_has(&a->args, DISCARD_RETAINED))
+        rmq_scale_discard_retained(s);
+    return s->is_static ? 0 : m->plan(a, s, err);
+}
+
+static void note_masters(struct admin *a, struct moving *m, const struct rmq_scale *s)
+{
+    m->masters = need(arena_calloc(&a->client.arena, (s->count + 1) * sizeof *m->masters));
+    for (size_t i = 0; i < s->count; i++)
+        if (s->brokers[i].address)
+            m->masters[m->master_count++] = need_str(arena_str(&a->client.arena, s->brokers[i].name));
+}
+
+/* Reads the state of all topics and plans them again. */
 static int look_at_cluster(struct admin *a, struct moving *m, struct err *err)
 {
     rmq_free(&m->client);
@@ -96,9 +127,10 @@ static int look_at_cluster(struct admin *a, struct moving *m, struct err *err)
         return -1;
     m->all = need(arena_calloc(&m->client.arena, (m->count + 1) * sizeof *m->all));
     for (size_t i = 0; i < m->count; i++)
-        if (rmq_scale_look(&m->client, m->names[i], &m->all[i], err) ||
-            (!m->all[i].is_static && m->plan(a, &m->all[i], err)))
+        if (look_at_topic(a, m, i, err))
             return -1;
+    if (m->masters == NULL && m->count)
+        note_masters(a, m, &m->all[0]);
     return 0;
 }
 
@@ -131,11 +163,17 @@ static void skip_topic(struct moving *m, size_t i, const struct err *why)
     m->stuck[i] = true;
 }
 
+/* Returns whether another command has moved or deleted a topic during a step, so that the plan is outdated. */
+static bool is_overtaken(const struct err *err)
+{
+    return err->code == RESP_SYSTEM_BUSY || err->code == RESP_TOPIC_NOT_EXIST;
+}
+
 /* Skips a topic after a failed step, so that the others continue. Returns -1 if the others cannot continue: the step
  * has to be repeated for all topics, or the command has to end. */
 static int set_aside(struct moving *m, size_t i, const struct err *err)
 {
-    if (err->code == RESP_SYSTEM_BUSY || m->count == 1 || m->failures++ == STUCK_MAX)
+    if (is_overtaken(err) || m->count == 1 || m->failures++ == STUCK_MAX)
         return -1;
     skip_topic(m, i, err);
     return 0;
@@ -229,9 +267,11 @@ static int change(struct admin *a, struct moving *m, int32_t wait_s, struct err 
 /* What keeps topics on the brokers that they leave. */
 struct remains {
     size_t brokers;
-    int64_t unread;   /* in their queues */
-    int64_t waiting;  /* to be delivered later; counted where none are unread */
-    bool may_be_more; /* a broker has not told them */
+    int64_t unread;    /* in their queues */
+    int64_t waiting;   /* to be delivered later; counted where none are unread */
+    bool may_be_more;  /* a broker has not told them */
+    int64_t expiring;  /* messages whose retention ends within minutes */
+    bool has_retained; /* a longer one keeps a topic on a broker, which is not among `brokers` */
 };
 
 static void add_remains(struct moving *m, struct rmq_scale *s, struct remains *r)
@@ -239,7 +279,12 @@ static void add_remains(struct moving *m, struct rmq_scale *s, struct remains *r
     for (struct rmq_carrier *b = s->brokers; b < s->brokers + s->count; b++) {
         if (!rmq_scale_goes(s, b))
             continue;
+        if (rmq_scale_stays(s, b) && !rmq_scale_forwards(s, b)) {
+            r->has_retained = true;
+            continue;
+        }
         r->brokers++;
+        r->expiring += s->discards_retained || rmq_scale_stays(s, b) ? 0 : rmq_scale_retained(s, b).messages;
         /* rmq_scale_clean counts them only when nothing else keeps the topic. */
         if (b->left == 0 && b->waiting == 0 &&
             rmq_waiting_of(&m->client, b->address, s->topic, s->groups, s->group_count, &b->waiting, IGNORED))
@@ -367,8 +412,53 @@ static void say_remains(struct admin *a, struct moving *m, const struct remains 
     say_groups(a, m);
     if (r->may_be_more)
         output_progress(&a->out, "a broker that it leaves has not told its retries and delayed messages");
+    else if (r->expiring)
+        output_progress(&a->out, "%lld messages stay where it leaves until their retention ends",
+                        (long long)r->expiring);
     else if (r->unread == 0 && r->waiting == 0)
         output_progress(&a->out, "no message is left where it leaves; it stays there until clients know the new route");
+}
+
+/* Prints the promised messages on brokers that topics leave, and what becomes of them. */
+static void say_retained(struct admin *a, const struct moving *m)
+{
+    char text[RETAINED_TEXT];
+    size_t count = 0;
+    for (size_t i = 0; i < m->count; i++)
+        for (size_t k = 0; !m->stuck[i] && k < m->all[i].count; k++) {
+            const struct rmq_carrier *b = &m->all[i].brokers[k];
+            const struct rmq_retained r = rmq_scale_retained(&m->all[i], b);
+            if (r.messages && count++ < NAMED_MAX)
+                output_progress(&a->out, "%.*s retains %s: %s", STR_ARG(b->name), rmq_retained_text(&r, text),
+                                m->all[i].discards_retained
+                                    ? "they are discarded when no group waits for them"
+                                    : "the topic stays there so long, unless you add --" DISCARD_RETAINED);
+        }
+    if (count > NAMED_MAX)
+        output_progress(&a->out, "%zu more topics have retained messages where they leave", count - NAMED_MAX);
+}
+
+/* Only --finish claims that the topics have left. */
+static int check_retained(struct admin *a, const struct moving *m, struct err *err)
+{
+    for (size_t i = 0; args_has(&a->args, "finish") && i < m->count; i++)
+        if (!m->stuck[i] && rmq_scale_check_retained(&m->all[i], err))
+            return -1;
+    return 0;
+}
+
+static int end_moves(struct admin *a, const struct moving *m, const struct remains *last, bool has_waited,
+                     struct err *err)
+{
+    if (say_stuck(m, err))
+        return interrupted(err);
+    if (check_retained(a, m, err))
+        return -1;
+    output_progress(&a->out, "%s",
+                    last->has_retained ? "done, except for the retained messages; consumers still get them"
+                    : has_waited       ? "done: everything is consumed or has expired where it left"
+                                       : "done");
+    return 0;
 }
 
 /* Moves the topics. With --finish, repeats that until they have left their former brokers, as producers of an ordered
@@ -382,22 +472,18 @@ static int run_scale(struct admin *a, struct moving *m, struct err *err)
     if (skip_refused(a, m, err))
         return -1;
     print(a, m);
+    say_retained(a, m);
     if (args_has(&a->args, "dry-run"))
-        return say_stuck(m, err);
+        return say_stuck(m, err) ? -1 : check_retained(a, m, err);
     for (int others = 0;;) {
         if (change(a, m, wait_s, err) || clean(m, &now, err)) {
-            if (err->code != RESP_SYSTEM_BUSY || others++ == OTHERS_MAX || look_at_cluster(a, m, err))
+            if (!is_overtaken(err) || others++ == OTHERS_MAX || look_at_cluster(a, m, err))
                 return interrupted(err);
-            continue; /* another command moved a topic at the same time: start again with the new state */
+            continue;
         }
         skip_masterless(m);
-        if (now.brokers == 0) {
-            if (m->stuck_count == 0)
-                output_progress(&a->out, "%s",
-                                told.brokers == 0 ? "done"
-                                                  : "done: everything is consumed or has expired where it left");
-            return say_stuck(m, err) ? interrupted(err) : 0;
-        }
+        if (now.brokers == 0)
+            return end_moves(a, m, &now, told.brokers > 0, err);
         if (told.brokers == 0 || now.unread != told.unread || now.waiting != told.waiting ||
             now.may_be_more != told.may_be_more)
             say_remains(a, m, &now);
@@ -424,6 +510,7 @@ static const struct arg_option scale_options[] = {
     {"fr", "forceReplace", "BOOL", false, "true: give up the messages of brokers that are lost"},
     {OPT_WAIT},
     {OPT_FINISH},
+    {OPT_DISCARD},
 };
 
 static int to_brokers(struct admin *a, struct rmq_scale *s, struct err *err)
@@ -499,84 +586,19 @@ static const struct arg_option drain_options[] = {
     {"t", "topic", "TOPIC", false, "only this topic (default: all)"},
     {OPT_WAIT},
     {OPT_FINISH},
+    {OPT_DISCARD},
 };
-
-/* Counts the topics that still need the broker: those created during the drain, static ones, and those without write
- * permission. *first: one of them. */
-static int count_topics(struct admin *a, const struct rmq_broker *broker, size_t *count, struct str *first,
-                        struct err *err)
-{
-    struct str *names;
-    size_t n;
-    struct topic_config_wrapper there;
-    *count = 0;
-    if (rmq_scale_topics(&a->client, &names, &n, err) ||
-        rmq_user_topic_configs(&a->client, broker->address, false, &there, err))
-        return -1;
-    for (size_t i = 0; i < there.topic_count; i++) {
-        struct rmq_scale s;
-        bool moves = false;
-        for (size_t k = 0; k < n; k++)
-            moves |= str_eq(names[k], there.topics[i].name);
-        if (!moves)
-            continue;
-        if (rmq_scale_look(&a->client, there.topics[i].name, &s, err))
-            return -1;
-        const struct rmq_carrier *b = rmq_scale_broker(&s, broker->name);
-        if (b == NULL || !b->has_topic || (s.is_static && b->queues == 0))
-            continue;
-        *first = s.topic;
-        ++*count;
-    }
-    return 0;
-}
-
-/* Prints whether the server of a drained broker can be stopped. */
-static int say_rest(struct admin *a, struct str name, struct err *err)
-{
-    struct rmq_brokers masters;
-    const struct rmq_broker *b = NULL;
-    struct str topic;
-    size_t topics;
-    int64_t rest;
-    if (rmq_masters(&a->client, NULL, &masters, err))
-        return -1;
-    for (size_t i = 0; i < masters.count; i++)
-        b = str_eq(masters.items[i].name, name) ? &masters.items[i] : b;
-    if (b == NULL)
-        return err_set(err, EAGAIN, "broker %.*s has no master at the moment, so it is unknown what it still has",
-                       STR_ARG(name));
-    if (count_topics(a, b, &topics, &topic, err) || rmq_rest(&a->client, b->address, &rest, err))
-        return -1;
-    if (topics)
-        output_line(&a->out,
-                    "%.*s still has %zu topics, such as %.*s. New ones move when you run this again, static ones with "
-                    "\"scale\"; delete unused ones. Its server must not stop before",
-                    STR_ARG(name), topics, STR_ARG(topic));
-    else if (rest)
-        output_line(
-            &a->out,
-            "%.*s still has %lld messages: retries, delayed ones, or of static topics. Run this again before its "
-            "server stops",
-            STR_ARG(name), (long long)rest);
-    else
-        output_line(
-            &a->out,
-            "%.*s has nothing left for consumers: its server can stop. Then run cleanGoneBrokers; removeMachine takes a machine out of "
-            "--peers",
-            STR_ARG(name));
-    return 0;
-}
 
 static int drain(struct admin *a, struct err *err)
 {
     if (take_word(a, "broker", &drain_options[0], err) || run_all(a, without_brokers, err))
         return -1;
-    if (!args_has(&a->args, "finish") || args_has(&a->args, "topic") || args_has(&a->args, "dry-run"))
+    bool is_dry = args_has(&a->args, "dry-run");
+    if (args_has(&a->args, "topic") || !(is_dry || args_has(&a->args, "finish")))
         return 0;
     struct str rest = admin_text(a, "broker"), one;
     while (str_split(&rest, ',', &one))
-        if (say_rest(a, str_trim(one), err))
+        if ((is_dry ? drained_broker_preview : drained_broker_report)(a, str_trim(one), err))
             return -1;
     return 0;
 }

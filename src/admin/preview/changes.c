@@ -191,6 +191,7 @@ static const struct change_row {
     {REQ_STORE_CUT_MESSAGES, "store", "messages of the cut end", "id", .brief = true},
     {REQ_RETIRE_CONSUMER, "change", "retirement of consumer", "clientId"},
     {REQ_ADD_GROUP_STARTS, "copy", "start times of groups", NULL},
+    {REQ_GIVE_UP_RETAINED, "discard", "retained messages of topic", "topic", .brief = true},
     {REQ_RESUME_RETENTION, "end", "pause of retention", NULL},
     {REQ_REBUILD_QUEUES, "dismiss", "finding about emptied queues", "topic", .brief = true},
     {REQ_CLEAN_UNUSED_TOPIC, "delete", "consume queues of deleted topics", NULL},

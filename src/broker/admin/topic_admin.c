@@ -11,6 +11,7 @@
 #include "broker/admin/topic_admin.h"
 
 #include "base/log.h"
+#include "broker/admin/give_up.h"
 #include "broker/admin/new_queues.h"
 #include "broker/admin/retention_change.h"
 #include "broker/admin/topic_deletion.h"
@@ -220,7 +221,8 @@ static bool has_messages(struct broker *b, const struct topic *t)
     return false;
 }
 
-bool topic_leave(struct broker *b, const struct caller *c, struct str name, struct str step, struct refusal *no)
+bool topic_leave(struct broker *b, const struct caller *c, struct str name, struct str step, bool discards_retained,
+                 struct refusal *no)
 {
     const struct topic *t = topic_find(b->topics, name);
     if (t && !topic_step_is(b->topics, name, step))
@@ -230,6 +232,13 @@ bool topic_leave(struct broker *b, const struct caller *c, struct str name, stru
     if (t && atomic_load(&t->unsure_ms) && has_messages(b, t)) /* an older tool does not know that */
         return refuse(no, REFUSED_SYSTEM_BUSY, "topic %.*s keeps messages for the groups of a missing broker",
                       STR_ARG(name));
+    bool retains = t && topic_has_promise(b, name) && has_messages(b, t);
+    if (retains && !discards_retained) /* nor that */
+        return refuse(no, REFUSED_ILLEGAL_OPERATION,
+                      "topic %.*s stays on %s, as its retention has not ended: --discard-retained deletes its messages",
+                      STR_ARG(name), b->conf->brokerName);
+    if (retains && !topic_give_up(b, c, name, GIVEN_UP_WITH_TOPIC, no))
+        return false;
     return topics_remove(b, c, &name, 1, no);
 }
 

@@ -25,8 +25,9 @@ void topic_wake_consumers(struct broker *b, struct str name);
  * is not an error. */
 bool topics_remove(struct broker *b, const struct caller *c, const struct str *names, size_t n, struct refusal *no);
 /* Deletes a topic that has moved to another broker. Refused if the topic has been moved again since `step` (MOVE_STEP
- * in queue_places.h), or if producers still send to this broker. */
-bool topic_leave(struct broker *b, const struct caller *c, struct str name, struct str step, struct refusal *no);
+ * in queue_places.h), if producers still send to this broker, or if its retention promises messages here. */
+bool topic_leave(struct broker *b, const struct caller *c, struct str name, struct str step, bool discards_retained,
+                 struct refusal *no);
 
 bool topic_config_get(struct broker *b, const struct caller *c, struct str name, struct arena *a,
                       struct topic_config *out, struct refusal *no);

@@ -5,7 +5,7 @@
 #include "admin/print/output.h"
 #include "cli/migrate/fleet.h"
 
-/* ---- differences.c, topics.c: report what a migration changes, and what prevents it ---- */
+/* ---- differences.c, topics.c, going_back.c: report what a migration changes, and what prevents it ---- */
 
 struct migrate_findings {
     struct output *out;
@@ -17,6 +17,14 @@ struct migrate_findings {
 void finding(struct migrate_findings *f, bool stops, const char *mend, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
 
+/* A list such as "a, b, c and 12 others". */
+struct shown_names {
+    char text[600];
+    size_t count;
+};
+void shown_names_add(struct shown_names *n, struct str name);
+const char *shown_names_end(struct shown_names *n);
+
 /* Reports unusual configuration values of the brokers that are not replaced yet. */
 void find_differences(struct migrate_findings *f, const struct fleet *fleet);
 /* Reports Java's controllers if they elect masters, as they have to be replaced before the brokers. */
@@ -27,6 +35,10 @@ void find_topics(struct migrate_findings *f, struct rmq_client *c, const struct 
 void find_avoided(struct migrate_findings *f, struct rmq_client *c, const struct fleet *fleet);
 /* Reports masters that lost their users (accounts) when they were replaced. */
 void find_users(struct migrate_findings *f, struct rmq_client *c, const struct fleet *fleet);
+/* Reports what Java's brokers would not honour of topics and groups. discards: retained messages do not prevent it. */
+void find_losses(struct migrate_findings *f, struct rmq_client *c, const struct fleet *fleet, bool discards);
+/* Has the masters record the retained messages that Java's brokers cannot read. */
+int give_up_retained(struct rmq_client *c, const struct fleet *fleet, struct err *err);
 
 /* ---- step.c: prints the commands with which the operator replaces a server ---- */
 
@@ -35,6 +47,7 @@ struct step {
     const struct fleet *fleet;
     const char *reach; /* options for crocket's tools to reach the name servers: "-n 'a:9876' --tls" */
     const char *again; /* command that continues the migration: "crocket migrate ..." with all options */
+    bool discards_retained;
 };
 
 void step_tell(struct step *t, const struct fleet_server *s);

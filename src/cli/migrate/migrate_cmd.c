@@ -11,6 +11,7 @@
 #include "cli/cmd.h"
 #include "cli/context/context.h"
 #include "cli/migrate/migrate.h"
+#include "client/admin/retained.h"
 #include "client/tls_option.h"
 
 #include <errno.h>
@@ -22,6 +23,8 @@ static const struct arg_option options[] = {
     {"n", "namesrvAddr", "ADDRS", false, "all name servers (default $NAMESRV_ADDR, else 127.0.0.1:9876)"},
     {"c", "clusterName", "CLUSTER", false, "the cluster, if these name servers have several"},
     {NULL, "back", NULL, false, "from Crocket to Apache RocketMQ"},
+    {NULL, DISCARD_RETAINED, NULL, false,
+     "with --back: give up messages that are retained longer than fileReservedTime"},
     {NULL, "servers", "N", false,
      "how many name servers and brokers there are: nothing continues while one is missing"},
     {NULL, "leave", "GROUP", false,
@@ -73,6 +76,7 @@ static void describe(struct migration *m)
     snprintf(m->again, sizeof m->again, "crocket migrate %s", m->reach);
     add_option(m, m->again, sizeof m->again, "clusterName");
     add_option(m, m->again, sizeof m->again, "back");
+    add_option(m, m->again, sizeof m->again, DISCARD_RETAINED);
     len = strlen(m->again);
     snprintf(m->again + len, sizeof m->again - len, " --servers %zu", servers);
 }
@@ -111,6 +115,8 @@ static int tell_differences(struct migration *m)
     find_users(&found, &m->client, &m->fleet);
     if (m->fleet.changed < m->fleet.count)
         find_topics(&found, &m->client, &m->fleet);
+    if (m->aim.back)
+        find_losses(&found, &m->client, &m->fleet, args_has(&m->args, DISCARD_RETAINED));
     output_table_end(&m->out);
     return found.stops;
 }
@@ -157,22 +163,22 @@ static int lead(struct migration *m, struct err *err)
         output_text(&m->out, "\nIf these are all your servers, this prints the first step:\n\n  %s\n", m->again);
         return 0;
     }
+    bool discards = m->aim.back && args_has(&m->args, DISCARD_RETAINED);
+    if (discards && give_up_retained(&m->client, &m->fleet, err))
+        return -1;
     if (command)
         return change_all(&(struct change_conf){&m->aim, &m->out, command, (size_t)m->servers, m->clients_s, m->back_s},
                           &m->fleet, err);
     if (fleet_in_sync(&m->fleet, err))
         return -1;
-    struct step step = {&m->out, &m->fleet, m->reach, m->again};
+    struct step step = {&m->out, &m->fleet, m->reach, m->again, discards};
     step_tell(&step, next);
     return 0;
 }
 
 static const struct option_rule rules[] = {
-    {"change", .not_with = "--leave"},
-    {"leave", .once = true},
-    {"wait", .only = "--leave --change"},
-    {"timeout", .only = "--change"},
-    {0},
+    {"change", .not_with = "--leave"},    {DISCARD_RETAINED, .only = "--back"}, {"leave", .once = true},
+    {"wait", .only = "--leave --change"}, {"timeout", .only = "--change"},      {0},
 };
 
 static int begin_migration(struct migration *m, struct err *err)
@@ -195,7 +201,7 @@ int cmd_migrate(int argc, char **argv)
         &m.args, "crocket migrate [OPTIONS]",
         "Migrates a running cluster from Apache RocketMQ to Crocket, or back: says what will be different, and prints the\n"
         "commands that replace the next server. After each step run the command that it printed last. It changes nothing\n"
-        "without --leave and --change.\n"
+        "without --leave, --change and --" DISCARD_RETAINED ".\n"
         "Exit code 1: something stops the change, a server is missing, or one is not in sync yet.",
         false, options, OPTIONS, argc, argv);
     if (code != CMD_GO_ON)

@@ -5,6 +5,8 @@
  */
 #include "cli/migrate/migrate.h"
 
+#include "client/admin/retained.h"
+
 #include <stdarg.h>
 #include <stdio.h>
 
@@ -44,6 +46,9 @@ static void stop_sharing(struct step *t, const struct fleet_server *s, struct st
         snprintf(options, sizeof options, " --commitlog '%.*s'", STR_ARG(log));
     if (!str_blank(size) && !str_eqz(size, "6000000"))
         snprintf(options + strlen(options), sizeof options - strlen(options), " --queue-size %.*s", STR_ARG(size));
+    /* A step is printed only if nothing is promised any more, but the folder "retained" may still have files. */
+    if (t->discards_retained || kv_table_i64(&s->look->state, "retainedBytes") > 0)
+        snprintf(options + strlen(options), sizeof options - strlen(options), " --" DISCARD_RETAINED);
     command(t, on, " &&", "{ [ ! -e '%.*s/sharedqueues' ] || crocket store unshare%s '%.*s'; }", STR_ARG(data), options,
             STR_ARG(data));
 }

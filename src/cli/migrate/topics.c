@@ -86,13 +86,7 @@ static bool is_fixed(struct rmq_client *c, const struct fleet *f, struct str top
     return rmq_order_conf(c, topic, &conf, IGNORED) == 0 && !str_blank(conf);
 }
 
-/* A list such as "a, b, c and 12 others". */
-struct shown_names {
-    char text[600];
-    size_t count;
-};
-
-static void add_name(struct shown_names *n, struct str name)
+void shown_names_add(struct shown_names *n, struct str name)
 {
     size_t len = strlen(n->text);
     if (n->count++ < NAMED_MAX)
@@ -100,7 +94,7 @@ static void add_name(struct shown_names *n, struct str name)
                  name.ptr);
 }
 
-static const char *end_names(struct shown_names *n)
+const char *shown_names_end(struct shown_names *n)
 {
     size_t len = strlen(n->text);
     if (n->count > NAMED_MAX)
@@ -134,19 +128,19 @@ void find_topics(struct migrate_findings *found, struct rmq_client *c, const str
     for (size_t i = 0; sorted && i < topics.count; i++) {
         const struct fleet_topic *s = sorted[i].value;
         if (s->ordered && f->masters > 1 && !is_fixed(c, f, sorted[i].key))
-            add_name(&loose, sorted[i].key);
+            shown_names_add(&loose, sorted[i].key);
         if (s->masters == 1 && f->masters > 1)
-            add_name(&alone, sorted[i].key);
+            shown_names_add(&alone, sorted[i].key);
     }
     if (loose.count)
         finding(found, false, "Fix them: crocket help migration, Before you begin",
-                "ordered, but producers choose other queues while a master is away: %s", end_names(&loose));
+                "ordered, but producers choose other queues while a master is away: %s", shown_names_end(&loose));
     if (alone.count)
         finding(
             found, false,
             "Create them on the others if sends must not fail: crocket admin updateTopic -c CLUSTER -t TOPIC",
             "only one master has these topics, and sends to them fail from 35 s before it stops until it is back: %s",
-            end_names(&alone));
+            shown_names_end(&alone));
     free(sorted);
     map_free(&topics, free);
 }

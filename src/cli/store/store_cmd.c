@@ -2,6 +2,7 @@
 #include "admin/option_rules.h"
 #include "cli/cmd.h"
 #include "cli/store/store_tool.h"
+#include "client/admin/retained.h"
 #include "client/tls_option.h"
 #include "os/private_files.h"
 #include "store/offline/backup.h"
@@ -34,6 +35,7 @@ static const struct arg_option options[] = {
     {NULL, "skip", NULL, false, "repair: blank out damaged messages and keep all others; then as --rebuild"},
     {NULL, "cut", NULL, false, "repair: cut the commit log at the first damage; then as --rebuild"},
     {NULL, "queue-size", "BYTES", false, "unshare, import: mappedFileSizeConsumeQueue of the store (default 6000000)"},
+    {NULL, DISCARD_RETAINED, NULL, false, "unshare: also if messages are retained longer than the commit log"},
     {NULL, "log-size", "BYTES", false, "import: mappedFileSizeCommitLog of a new store (default 1073741824)"},
     {NULL, "namesrvAddr", "ADDRS", false, "import: send the messages to this running cluster, instead of to DIR"},
     TLS_OPTIONS,
@@ -54,6 +56,7 @@ static const struct option_rule rules[] = {
     {"rebuild skip cut", .only = "repair"},
     {"namesrvAddr", .only = "import"},
     {"dry-run", .only = "repair convert"},
+    {DISCARD_RETAINED, .only = "unshare"},
     {"all", .only = "check"},
     {"body", .only = "dump export", .not_with = "--queues --index --checkpoint"},
     {"slots entries", .only = "check import", .not_with = "--namesrvAddr"},
@@ -101,7 +104,8 @@ static const char about[] =
     "  repair   makes a damaged store usable again, with --rebuild, --skip or --cut. Stop the broker first, and try\n"
     "           --dry-run before anything else. What is removed is kept in the directory \"repaired\".\n"
     "           Exit code 2: some damage remains\n"
-    "  unshare  gives each consume queue files of its own, as Apache RocketMQ needs them. Stop the broker first\n"
+    "  unshare  gives each consume queue files of its own, as Apache RocketMQ needs them. Stop the broker first.\n"
+    "           Refuses if messages are retained longer than the commit log, which is all that RocketMQ reads\n"
     "  convert  makes a store in the new directory NEWDIR of one that a broker of a DLedger group of RocketMQ wrote\n"
     "           (enableDLegerCommitLog). Stop the whole group first, and take the member whose last entry has the highest\n"
     "           term and number, as --dry-run shows. Exit code 2: some messages are damaged";

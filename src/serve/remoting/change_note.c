@@ -30,6 +30,7 @@ static const struct noted_change changes[] = {
     {REQ_DELETE_TOPIC_IN_BROKER, "topic", "topic", NULL, NULL, "deleted"},
     {REQ_DELETE_TOPIC_IN_BROKER_LIST, "topic", NULL, "topicList", NULL, "deleted"},
     {REQ_PURGE_TOPIC, "topic", "topic", NULL, NULL, "purged"},
+    {REQ_GIVE_UP_RETAINED, "topic", "topic", NULL, NULL, "retained messages given up"},
     {REQ_UPDATE_AND_CREATE_SUBSCRIPTIONGROUP, "group", "groupName", NULL, GROUP_VALUES, NULL},
     {REQ_UPDATE_AND_CREATE_SUBSCRIPTIONGROUP_LIST, "group", "groupName", "groupConfigList", NULL, "created or changed"},
     {REQ_DELETE_SUBSCRIPTIONGROUP, "group", "groupName", NULL, NULL, "deleted"},

@@ -319,17 +319,17 @@ static void a_broker_that_stays_away_is_given_up_after_the_retention(void **stat
     assert_int_equal(told("any"), 1);
     pass(2LL * HOUR_MS);
     assert_int_equal(begin_of("any", 4), 4);
-    assert_true(topic_leave(bare.b, &bare_caller, T, STR_LIT(""), &no));
+    assert_true(topic_leave(bare.b, &bare_caller, T, STR_LIT(""), false, &no));
 }
 
 static void the_topic_leaves_only_after_an_operator_has_given_up(void **state)
 {
     other.left_ms = ago(1);
     add_topic();
-    assert_false(topic_leave(bare.b, &bare_caller, T, STR_LIT(""), &no));
+    assert_false(topic_leave(bare.b, &bare_caller, T, STR_LIT(""), false, &no));
     assert_non_null(strstr(no.text, "missing broker"));
     assert_true(update(T, "-local.unasked", ""));
-    assert_true(topic_leave(bare.b, &bare_caller, T, STR_LIT(""), &no));
+    assert_true(topic_leave(bare.b, &bare_caller, T, STR_LIT(""), false, &no));
 }
 
 static void the_attribute_of_an_older_release_counts_until_its_broker_responds(void **state)

@@ -156,7 +156,7 @@ static int look_at_groups(struct rmq_client *c, struct rmq_scale *s, struct err 
             return -1;
         b->stored = stats.stored;
         b->updated_ms = stats.updated_ms;
-        if (look_at_left(c, s, b, err))
+        if (rmq_promised_ms(c, b->address, &b->config, &b->promised_ms, err) || look_at_left(c, s, b, err))
             return -1;
     }
     return 0;
@@ -208,7 +208,30 @@ int rmq_scale_look(struct rmq_client *c, struct str topic, struct rmq_scale *out
     return look_at_groups(c, out, err);
 }
 
+bool rmq_scale_is_deleted(const struct rmq_scale *s, const struct str *brokers, size_t count)
+{
+    size_t responses = 0;
+    for (const struct rmq_carrier *b = s->brokers; s->count && b < s->brokers + s->count; b++) {
+        if (b->has_topic || b->away)
+            return false;
+        responses += b->address && str_among(brokers, count, b->name);
+    }
+    return responses == count;
+}
+
 /* ---- planning ---- */
+
+void rmq_scale_discard_retained(struct rmq_scale *s)
+{
+    bool may_have_groups = s->group_count || s->has_lite_groups;
+    for (size_t i = 0; i < s->count; i++)
+        may_have_groups |= s->brokers[i].away || s->brokers[i].is_unsure;
+    /* Without groups, nothing but the retention would ever end the wait. */
+    for (size_t i = 0; !may_have_groups && i < s->count; i++)
+        if (s->brokers[i].promised_ms)
+            s->brokers[i].left = 0;
+    s->discards_retained = true;
+}
 
 bool rmq_scale_changes(const struct rmq_scale *s)
 {

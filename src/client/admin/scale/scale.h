@@ -1,6 +1,6 @@
 /*
  * Moves topics between brokers while clients use them. No send fails, and no message is copied: each message stays on
- * its broker until it is consumed or has expired.
+ * its broker until it is consumed or has expired. Where a topic has a retention of its own, that has to end, too.
  *
  *   rmq_scale_look      reads which queues and messages of the topic each broker has
  *   rmq_scale_to, _without, _share    plan how many queues take new messages on each broker
@@ -18,7 +18,7 @@
 #ifndef CROCKET_CLIENT_ADMIN_SCALE_H
 #define CROCKET_CLIENT_ADMIN_SCALE_H
 
-#include "client/admin/topic.h"
+#include "client/admin/retained.h"
 #include "model/queue_places.h"
 
 struct rmq_carrier {
@@ -32,9 +32,10 @@ struct rmq_carrier {
     int64_t stored;       /* number of stored messages */
     int64_t left;     /* stored messages that the slowest group has not consumed; all of them if there are no groups */
     int64_t *left_of; /* the same for each of the topic's groups; 0 for those that read lite topics */
-    int64_t updated_ms; /* time of the last message; 0: there was none */
-    int64_t leaving_ms; /* time when the broker stopped taking new messages; 0: it did not, or is Java's */
-    bool out;           /* the plan removes the topic from this broker */
+    int64_t updated_ms;  /* time of the last message; 0: there was none */
+    int64_t promised_ms; /* for how long the topic keeps also consumed messages (retention_promised_ms) */
+    int64_t leaving_ms;  /* time when the broker stopped taking new messages; 0: it did not, or is Java's */
+    bool out;            /* the plan removes the topic from this broker */
     /* If `out` and everything is consumed: messages that the broker will still store or deliver again. */
     int64_t waiting;
     struct queue_places places;
@@ -54,12 +55,15 @@ struct rmq_scale {
     bool placed;                      /* whether the ordered topic has moved before */
     int64_t last_step;                /* largest `step` of any broker */
     bool gives_up;
-    size_t repetitions; /* rmq_repetitions when the messages were counted */
+    bool discards_retained; /* see rmq_scale_discard_retained */
+    size_t repetitions;     /* rmq_repetitions when the messages were counted */
 };
 
 /* Returns the topics that can move: those of users. */
 int rmq_scale_topics(struct rmq_client *c, struct str **topics, size_t *count, struct err *err);
 int rmq_scale_look(struct rmq_client *c, struct str topic, struct rmq_scale *out, struct err *err);
+/* After rmq_scale_look has failed with RESP_TOPIC_NOT_EXIST: returns whether all these masters have said so. */
+bool rmq_scale_is_deleted(const struct rmq_scale *s, const struct str *brokers, size_t count);
 /* Returns the broker with that name, or NULL. */
 struct rmq_carrier *rmq_scale_broker(const struct rmq_scale *s, struct str name);
 
@@ -67,6 +71,8 @@ struct rmq_carrier *rmq_scale_broker(const struct rmq_scale *s, struct str name)
  * before they read later ones. Call it before planning. A broker with a running slave is not lost, as its master comes
  * back. */
 void rmq_scale_give_up(struct rmq_scale *s);
+/* Gives up what the topic's retention promises on brokers that it leaves. Groups still get their messages first. */
+void rmq_scale_discard_retained(struct rmq_scale *s);
 /* Plans to spread the topic over exactly these brokers: "a,b,c". */
 int rmq_scale_to(struct rmq_scale *s, struct str brokers, struct err *err);
 /* Plans to remove the topic from these brokers: "a,b". The other brokers that have the topic take over; brokers without
@@ -94,6 +100,14 @@ bool rmq_scale_is_leaving(const struct rmq_scale *s, const struct rmq_carrier *b
 bool rmq_scale_goes(const struct rmq_scale *s, const struct rmq_carrier *b);
 /* Returns the number of messages on brokers that the topic leaves, if no group reads the topic: they only expire. */
 int64_t rmq_scale_unread(const struct rmq_scale *s);
+/* Returns the messages that the topic's retention promises on a broker that it leaves; none on others. */
+struct rmq_retained rmq_scale_retained(const struct rmq_scale *s, const struct rmq_carrier *b);
+/* Returns whether these keep the topic on the broker for longer than a command waits. */
+bool rmq_scale_stays(const struct rmq_scale *s, const struct rmq_carrier *b);
+/* Returns whether producers of an ordered topic still send to the broker, which a later change ends. */
+bool rmq_scale_forwards(const struct rmq_scale *s, const struct rmq_carrier *b);
+/* Fails if the topic stays on any broker. */
+int rmq_scale_check_retained(const struct rmq_scale *s, struct err *err);
 /* Deletes the topic from brokers that it has left and that have no messages for it. *removed: number of these
  * brokers. */
 int rmq_scale_clean(struct rmq_client *c, struct rmq_scale *s, size_t *removed, struct err *err);

@@ -251,12 +251,17 @@ bool rmq_scale_is_leaving(const struct rmq_scale *s, const struct rmq_carrier *b
     return b->has_topic && b->queues == 0 && b->next == 0 && (s->ordered || !(b->config.perm & TOPIC_PERM_WRITE));
 }
 
-bool rmq_scale_goes(const struct rmq_scale *s, const struct rmq_carrier *b)
+static bool has_successor(const struct rmq_scale *s)
 {
     for (size_t i = 0; i < s->count; i++)
         if (s->brokers[i].next)
-            return b->out && rmq_scale_is_leaving(s, b);
+            return true;
     return false;
+}
+
+bool rmq_scale_goes(const struct rmq_scale *s, const struct rmq_carrier *b)
+{
+    return b->out && rmq_scale_is_leaving(s, b) && has_successor(s);
 }
 
 int64_t rmq_scale_unread(const struct rmq_scale *s)
@@ -266,6 +271,44 @@ int64_t rmq_scale_unread(const struct rmq_scale *s)
         if (rmq_scale_goes(s, &s->brokers[i]) && !s->brokers[i].is_unsure)
             count += s->brokers[i].left;
     return count;
+}
+
+struct rmq_retained rmq_scale_retained(const struct rmq_scale *s, const struct rmq_carrier *b)
+{
+    int64_t messages = b->promised_ms && b->out && b->next == 0 && has_successor(s) ? b->stored : 0;
+    return (struct rmq_retained){s->topic, b->promised_ms, messages, b->updated_ms};
+}
+
+/* The broker no longer counts a message whose time has passed, by its own clock. */
+static bool keeps_retained(const struct rmq_scale *s, const struct rmq_carrier *b)
+{
+    return !s->discards_retained && rmq_scale_retained(s, b).messages > 0;
+}
+
+bool rmq_scale_stays(const struct rmq_scale *s, const struct rmq_carrier *b)
+{
+    enum { WAIT_MS = 10 * 60 * 1000 };
+    bool ends_soon = b->updated_ms > 0 && retention_may_go(b->promised_ms, b->updated_ms, clock_wall_ms() + WAIT_MS);
+    return keeps_retained(s, b) && !ends_soon;
+}
+
+bool rmq_scale_forwards(const struct rmq_scale *s, const struct rmq_carrier *b)
+{
+    return s->ordered && places_home(b);
+}
+
+int rmq_scale_check_retained(const struct rmq_scale *s, struct err *err)
+{
+    char text[RETAINED_TEXT];
+    for (size_t i = 0; i < s->count; i++) {
+        const struct rmq_retained r = rmq_scale_retained(s, &s->brokers[i]);
+        if (rmq_scale_stays(s, &s->brokers[i]))
+            return err_set(
+                err, ENOTSUP,
+                "%.*s retains %s, so the topic stays there: repeat this then, or discard them with --" DISCARD_RETAINED,
+                STR_ARG(s->brokers[i].name), rmq_retained_text(&r, text));
+    }
+    return 0;
 }
 
 /* Java's brokers and older releases store no start times, and only administrators may copy them. */
@@ -296,9 +339,10 @@ static int pass_starts_on(struct rmq_client *c, const struct rmq_scale *s, const
 static int remove_from(struct rmq_client *c, const struct rmq_scale *s, const struct rmq_carrier *b, bool *removed,
                        struct err *err)
 {
-    int rc =
-        rmq_ask(c, b->address,
-                REQUEST(REQ_DELETE_TOPIC_IN_BROKER, delete_topic_req, .topic = s->topic, .step = b->step), NULL, err);
+    int rc = rmq_ask(c, b->address,
+                     REQUEST(REQ_DELETE_TOPIC_IN_BROKER, delete_topic_req, .topic = s->topic, .step = b->step,
+                             .discards = s->discards_retained ? STR_LIT("true") : STR_NULL),
+                     NULL, err);
     *removed = rc == 0;
     return rc && err->code != RESP_SYSTEM_BUSY ? -1 : 0;
 }
@@ -331,7 +375,9 @@ int rmq_scale_clean(struct rmq_client *c, struct rmq_scale *s, size_t *removed, 
         struct rmq_carrier *b = &s->brokers[i];
         int64_t last = b->updated_ms > b->leaving_ms ? b->updated_ms : b->leaving_ms;
         bool gone;
-        if (!rmq_scale_goes(s, b) || (s->ordered && places_home(b)) || b->left || now - last < QUIET_MS)
+        if (!rmq_scale_goes(s, b) || rmq_scale_forwards(s, b) || b->left || now - last < QUIET_MS)
+            continue;
+        if (keeps_retained(s, b))
             continue;
         /* Messages that the broker will store later need the topic. */
         if (rmq_waiting_of(c, b->address, s->topic, s->groups, s->group_count, &b->waiting, err))

@@ -133,7 +133,9 @@ static int apply(struct api *a, struct rmq_scale *s, struct err *err)
     if (rmq_scale_changes(s))
         return rmq_scale_open(a->client, s, err) || (!str_eqz(step, "open") && rmq_scale_switch(a->client, s, err)) ? -1
                                                                                                                     : 0;
-    return str_eqz(step, "open") ? 0 : rmq_scale_clean(a->client, s, &removed, err);
+    if (str_eqz(step, "open"))
+        return 0;
+    return rmq_scale_clean(a->client, s, &removed, err) ? -1 : rmq_scale_check_retained(s, err);
 }
 
 static int change(struct api *a, const struct str *topics, size_t n, plan_fn *plan, size_t *shown)
@@ -208,13 +210,18 @@ static int without_broker(struct api *a, struct rmq_scale *s)
     return s->is_static ? 0 : rmq_scale_without(s, api_given(a, "broker"), &a->err);
 }
 
-/* Writes how many messages the broker still has to deliver. At 0 its server can be stopped. */
+/* Writes how many messages the broker still has to deliver or to retain. At 0 its server can be stopped. */
 static int write_rest(struct api *a)
 {
     const char *address = api_broker(a, api_given(a, "broker"), 0);
+    struct rmq_retained *retained;
+    size_t count;
     int64_t rest;
-    if (address == NULL || rmq_rest(a->client, address, &rest, &a->err))
+    if (address == NULL || rmq_rest(a->client, address, &rest, &a->err) ||
+        rmq_retained_at(a->client, address, &retained, &count, &a->err))
         return -1;
+    for (size_t i = 0; i < count; i++)
+        rest += retained[i].messages;
     jw_ki64(&a->out, "rest", rest);
     return 0;
 }

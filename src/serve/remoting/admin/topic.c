@@ -1,4 +1,5 @@
 /* Administration of topics. */
+#include "broker/admin/give_up.h"
 #include "broker/admin/static_topic.h"
 #include "broker/admin/topic_admin.h"
 #include "broker/admin/topic_starts.h"
@@ -93,7 +94,14 @@ static bool delete_topic(struct rem_request *rq, const void *header, struct jw *
     const struct delete_topic_req *h = header;
     struct broker *b = face_of(rq)->broker;
     return str_is_null(h->step) ? topics_remove(b, CALLER(rq), &h->topic, 1, no)
-                                : topic_leave(b, CALLER(rq), h->topic, h->step, no);
+                                : topic_leave(b, CALLER(rq), h->topic, h->step, str_eqz(h->discards, "true"), no);
+}
+
+static bool give_up(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
+{
+    const struct give_up_req *h = header;
+    return topic_give_up(face_of(rq)->broker, CALLER(rq), h->topic,
+                         h->outside_log ? GIVEN_UP_OUTSIDE_LOG : GIVEN_UP_WITH_BROKER, no);
 }
 
 static bool delete_topics(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
@@ -246,6 +254,7 @@ static const struct rem_op rows[] = {
     {REM_CODE(GET_TOPIC_STATS_INFO), FACE_MEMBERS(topic_stats), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
     {REM_CODE(DELETE_TOPIC_IN_BROKER), FACE_WRITE(delete_topic), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
     {REM_CODE(DELETE_TOPIC_IN_BROKER_LIST), FACE_WRITE(delete_topics), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
+    {REM_CODE(GIVE_UP_RETAINED), FACE_WRITE(give_up), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
     {REM_CODE(GET_GROUP_STARTS), .fn = group_starts, .write = write_group_starts},
     {REM_CODE(ADD_GROUP_STARTS), FACE_WRITE(add_group_starts), .lane = REM_LANE_WORKER},
     {REM_CODE(QUERY_TOPIC_CONSUME_BY_WHO), FACE_MEMBERS(consumers_of_topic), .lane = REM_LANE_WORKER},

@@ -1,0 +1,95 @@
+#include "client/admin/retained.h"
+
+#include "base/log.h"
+#include "client/admin/broker.h"
+#include "client/client_int.h"
+#include "wire/remoting/headers/headers_admin.h"
+
+#include <stdio.h>
+#include <time.h>
+
+/* Reads the defaults on which promises depend. Unlike the configuration, the state is not only for administrators. */
+static int read_defaults(struct rmq_client *c, const char *address, struct retention_defaults *out, struct err *err)
+{
+    struct kv_table state;
+    if (rmq_runtime_info(c, address, &state, err))
+        return -1;
+    *out = (struct retention_defaults){.is_tiered = kv_table_get(&state, STR_LIT("tieredStoreBehindBytes")).len > 0,
+                                       .keeps_dead_letters = kv_table_i64(&state, "deadLetterReservedTime") > 0};
+    return 0;
+}
+
+int rmq_promised_ms(struct rmq_client *c, const char *address, const struct topic_config *topic, int64_t *out,
+                    struct err *err)
+{
+    const struct retention_terms terms = retention_terms_of(topic);
+    struct retention_defaults most = {.is_tiered = true, .keeps_dead_letters = true}, defaults = {0};
+    bool depends = retention_promised_ms(terms, &most) != retention_promised_ms(terms, &defaults);
+    if (depends && read_defaults(c, address, &defaults, err))
+        return -1;
+    *out = retention_promised_ms(terms, &defaults);
+    return 0;
+}
+
+int rmq_retained_among(struct rmq_client *c, const char *address, const struct topic_config_wrapper *topics,
+                       int64_t least_ms, struct rmq_retained **out, size_t *count, struct err *err)
+{
+    struct rmq_broker broker = {.address = address};
+    struct retention_defaults defaults;
+    *count = 0;
+    if (read_defaults(c, address, &defaults, err))
+        return -1;
+    *out = arena_alloc(&c->arena, (topics->topic_count + 1) * sizeof **out);
+    if (*out == NULL)
+        return rmq_no_memory(err);
+    for (size_t i = 0; i < topics->topic_count; i++) {
+        const struct topic_config *t = &topics->topics[i];
+        int64_t promised_ms = retention_promised_ms(retention_terms_of(t), &defaults);
+        struct rmq_topic_stats stats;
+        if (promised_ms <= least_ms)
+            continue;
+        if (rmq_topic_stats(c, &(struct rmq_brokers){&broker, 1}, t->name, &stats, err) == 0)
+            (*out)[(*count)++] = (struct rmq_retained){t->name, promised_ms, stats.stored, stats.updated_ms};
+        else if (err->code != RESP_TOPIC_NOT_EXIST)
+            return -1;
+    }
+    return 0;
+}
+
+int rmq_retained_at(struct rmq_client *c, const char *address, struct rmq_retained **out, size_t *count,
+                    struct err *err)
+{
+    struct topic_config_wrapper topics;
+    size_t all;
+    *count = 0;
+    if (rmq_user_topic_configs(c, address, true, &topics, err) ||
+        rmq_retained_among(c, address, &topics, 0, out, &all, err))
+        return -1;
+    for (size_t i = 0; i < all; i++)
+        if ((*out)[i].messages)
+            (*out)[(*count)++] = (*out)[i];
+    return 0;
+}
+
+int rmq_give_up_retained(struct rmq_client *c, const char *address, struct str topic, bool outside_log, struct err *err)
+{
+    if (rmq_ask(c, address, REQUEST(REQ_GIVE_UP_RETAINED, give_up_req, .topic = topic, .outside_log = outside_log),
+                NULL, err) == 0)
+        return 0;
+    if (err->code != RESP_REQUEST_CODE_NOT_SUPPORTED)
+        return -1;
+    LOG(LOG_WARN, "client", "%s is of an older release: its discard journal lacks the messages of topic %.*s", address,
+        STR_ARG(topic));
+    return 0;
+}
+
+const char *rmq_retained_text(const struct rmq_retained *r, char out[RETAINED_TEXT])
+{
+    const time_t end = (time_t)((r->last_ms + r->promised_ms) / 1000);
+    char until[40] = "";
+    struct tm tm;
+    if (r->last_ms > 0 && r->promised_ms < RETENTION_FOR_EVER && localtime_r(&end, &tm))
+        strftime(until, sizeof until, " until %Y-%m-%d %H:%M", &tm);
+    snprintf(out, RETAINED_TEXT, "%lld messages of topic %.*s%s", (long long)r->messages, STR_ARG(r->topic), until);
+    return out;
+}

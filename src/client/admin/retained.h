@@ -1,0 +1,38 @@
+/*
+ * Messages that a broker keeps because their topic's retention promises it, consumed or not (model/retention.h). Commands
+ * that would end that promise refuse, unless they get the option below. Memory, errors and threads as in client.h.
+ */
+#ifndef CROCKET_CLIENT_ADMIN_RETAINED_H
+#define CROCKET_CLIENT_ADMIN_RETAINED_H
+
+#include "client/admin/topic.h"
+#include "model/retention.h"
+
+#define DISCARD_RETAINED "discard-retained" /* the name of that option in all commands */
+
+struct rmq_retained {
+    struct str topic;
+    int64_t promised_ms; /* 0: the topic promises nothing */
+    int64_t messages;
+    int64_t last_ms; /* store time of the newest one; 0: unknown */
+};
+
+/* Returns retention_promised_ms of a topic on one broker. */
+int rmq_promised_ms(struct rmq_client *c, const char *address, const struct topic_config *topic, int64_t *out,
+                    struct err *err);
+/* Lists those of a broker's topics that promise more than least_ms, also if they are empty. */
+int rmq_retained_among(struct rmq_client *c, const char *address, const struct topic_config_wrapper *topics,
+                       int64_t least_ms, struct rmq_retained **out, size_t *count, struct err *err);
+/* Lists all topics of a broker that have promised messages, with dead letters. */
+int rmq_retained_at(struct rmq_client *c, const char *address, struct rmq_retained **out, size_t *count,
+                    struct err *err);
+/* Records a topic's messages in the broker's discard journal, and deletes nothing. outside_log: only those that the
+ * commit log no longer has. Older brokers cannot record them; that is a warning in the log. */
+int rmq_give_up_retained(struct rmq_client *c, const char *address, struct str topic, bool outside_log,
+                         struct err *err);
+
+enum { RETAINED_TEXT = 400 };
+/* Formats "20 messages of topic audit until 2027-12-29 17:40". */
+const char *rmq_retained_text(const struct rmq_retained *r, char out[RETAINED_TEXT]);
+
+#endif
