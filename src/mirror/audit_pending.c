@@ -32,7 +32,7 @@ static int count_tails(struct audit_part *part, struct err *err)
         if (mirror_tail_count(part->pair, part->topic->queues[i], &part->lag.waiting, err))
             return -1;
     }
-    return 0;
+    return mirror_surplus_count(part->pair, part->topic, &part->lag.waiting, err);
 }
 
 int audit_waiting(struct audit_part *part, struct err *err)

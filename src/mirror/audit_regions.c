@@ -277,8 +277,12 @@ static void check_wholes(struct mirror_audit *a)
             audit_finds(part, CHECK_UNKNOWN, "%s", doubt->text);
             part->lag.uncounted = true;
         }
-        if (map_get(&first[!part->back], part->lag.topic) && !a->args.conf->both_ways)
+        struct audit_part *opposite = map_get(&first[!part->back], part->lag.topic);
+        if (opposite && !a->args.conf->both_ways) {
             audit_finds(part, CHECK_SPLIT, "both regions are primary for it, on different brokers");
+            /* Each region serves messages that the consumers of the other one do not get. */
+            part->lag.uncounted = opposite->lag.uncounted = true;
+        }
     }
     map_free(&first[0], NULL);
     map_free(&first[1], NULL);

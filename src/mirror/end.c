@@ -152,7 +152,7 @@ static int collect(struct end_run *e, struct mirror_pair *p)
             if (why.code || mirror_pass_tail(p, t->queues[i], &why))
                 return err_set(e->err, why.code, "%s", why.text);
         }
-        if (mirror_late_count(p, t, &waiting, e->err))
+        if (mirror_pass_surplus(p, t, e->err) || mirror_late_count(p, t, &waiting, e->err))
             return -1;
         if (waiting)
             return err_set(

@@ -77,21 +77,20 @@ int mirror_has_subscribers(struct mirror_pair *p, struct str group, struct str t
 /* ---- changing groups ---- */
 
 /* Tools find a group's lag only if it has a retry topic, which otherwise comes with its first consumer. */
-static int add_retry_topic(struct group_tables *s, const struct group_config *g)
+static int add_retry_topic(struct mirror_broker b, const struct group_config *g, struct err *err)
 {
-    struct mirror_pair *p = s->pair;
-    struct rmq_topic_change retry = {.config = TOPIC_CONFIG_DEFAULT(rmq_retry_topic(&p->target, g->name))};
+    struct rmq_topic_change retry = {.config = TOPIC_CONFIG_DEFAULT(rmq_retry_topic(b.client, g->name))};
     retry.config.read_queue_nums = retry.config.write_queue_nums = g->retry_queue_nums;
-    return rmq_update_topics(&p->target, p->to, &retry, 1, s->err);
+    return rmq_update_topics(b.client, b.address, &retry, 1, err);
 }
 
-static int put_group(struct group_tables *s, struct group_config wanted, const struct group_config *now)
+static int put_group(struct group_tables *s, enum mirror_end end, struct group_config wanted,
+                     const struct group_config *now)
 {
-    struct mirror_pair *p = s->pair;
-    if (rmq_group_as_copy(&p->target, &wanted, now, s->err))
+    const struct mirror_broker b = mirror_broker_at(s->pair, end);
+    if (rmq_group_as_copy(b.client, &wanted, now, s->err) || rmq_copy_groups(b.client, b.address, &wanted, 1, s->err))
         return -1;
-    return rmq_copy_groups(&p->target, p->to, &wanted, 1, s->err) || (now == NULL && add_retry_topic(s, &wanted)) ? -1
-                                                                                                                  : 0;
+    return now ? 0 : add_retry_topic(b, &wanted, s->err);
 }
 
 static int follow_group(struct group_tables *s, const struct mirror_group_row *r, const struct mirror_topic *t)
@@ -100,7 +99,7 @@ static int follow_group(struct group_tables *s, const struct mirror_group_row *r
     const struct group_config *to = map_get(&s->by_name[AT_COPY], r->group);
     struct group_config wanted = from ? *from : GROUP_CONFIG_DEFAULT(r->group);
     if (to == NULL)
-        return put_group(s, wanted, NULL);
+        return put_group(s, AT_COPY, wanted, NULL);
     if (from == NULL || !differs(from, to))
         return 0;
     if (!s->knows_own && find_own(s))
@@ -113,7 +112,7 @@ static int follow_group(struct group_tables *s, const struct mirror_group_row *r
     if (reads && (!group_config_is_default(to) || group_config_is_default(from)))
         return 0;
     wanted.consume_enable = reads ? to->consume_enable : from->consume_enable;
-    return put_group(s, wanted, to);
+    return put_group(s, AT_COPY, wanted, to);
 }
 
 static bool is_forbidden(const struct group_config_wrapper *all, const struct mirror_group_row *r)
@@ -250,13 +249,13 @@ int mirror_groups(struct mirror_pair *p, const struct mirror_groups *groups, boo
     return rc;
 }
 
-int mirror_add_group(struct mirror_pair *p, struct str group, struct err *err)
+int mirror_add_group(struct mirror_pair *p, enum mirror_end end, struct str group, struct err *err)
 {
     struct group_tables s = {.pair = p, .err = err};
     int rc = read_tables(&s);
-    const struct group_config *from = map_get(&s.by_name[AT_HOME], group);
-    if (rc == 0 && map_get(&s.by_name[AT_COPY], group) == NULL)
-        rc = put_group(&s, from ? *from : GROUP_CONFIG_DEFAULT(group), NULL);
+    const struct group_config *from = map_get(&s.by_name[!end], group);
+    if (rc == 0 && map_get(&s.by_name[end], group) == NULL)
+        rc = put_group(&s, end, from ? *from : GROUP_CONFIG_DEFAULT(group), NULL);
     free_tables(&s);
     return rc;
 }

@@ -1,7 +1,8 @@
 /*
  * Passes on to the home what a former home still gets or has:
  *
- *   tail      messages that it took while it did not know of the switch, behind the newest copy in a queue
+ *   tail      messages that it took while it did not know of the switch, behind the newest copy in a queue. The tails of
+ *             surplus queues, which the home does not have, go to those that it has
  *   due       delayed messages and transactions, which a standby puts into a queue of their own (MIRROR_DUE_QUEUE)
  *   retries   messages of its retry topics that no consumer will ask for there
  *
@@ -261,6 +262,36 @@ int mirror_tail_count(struct mirror_pair *p, const struct mirror_queue *q, int64
     passed = passed > q->tail ? passed : q->tail;
     *count += q->end > passed ? q->end - passed : 0;
     return 0;
+}
+
+/* Counts the tails of the surplus queues; count NULL: passes them on. */
+static int each_surplus(struct mirror_pair *p, struct mirror_topic *t, int64_t *count, struct err *err)
+{
+    struct str starts = str_from(t->surplus_starts);
+    if (t->epoch == 0 || t->from == NULL || t->to == NULL)
+        return 0;
+    int32_t readable = t->from->read_queue_nums;
+    for (int32_t id = (int32_t)t->count; id < mirror_queues_of(t->to); id++) {
+        struct mirror_queue q = {.topic = t,
+                                 .from = {t->name, p->from_side.broker, p->from, readable > 0 ? id % readable : 0},
+                                 .to = {t->name, p->to_side.broker, p->to, id},
+                                 .origin = mirror_origin_of(&p->source.arena, &p->from_side, id),
+                                 .start = mirror_start_next(&starts)};
+        if (mirror_find_tail(p, &q, err) ||
+            (count ? mirror_tail_count(p, &q, count, err) : mirror_pass_tail(p, &q, err)))
+            return -1;
+    }
+    return 0;
+}
+
+int mirror_pass_surplus(struct mirror_pair *p, struct mirror_topic *t, struct err *err)
+{
+    return each_surplus(p, t, NULL, err);
+}
+
+int mirror_surplus_count(struct mirror_pair *p, struct mirror_topic *t, int64_t *count, struct err *err)
+{
+    return each_surplus(p, t, count, err);
 }
 
 int mirror_pass_due(struct mirror_pair *p, struct mirror_topic *t, bool of_home, struct err *err)

@@ -60,12 +60,13 @@ struct mirror_topic {
         *to;                      /* as both brokers had it at the last look; NULL: it is not there, or was not asked */
     struct mirror_queue **queues; /* by their number in the source */
     size_t count, cap;
-    int64_t epoch;       /* its number; above 0 the target is a former home */
-    bool standby;        /* the target serves no consumers */
-    bool looked_again;   /* the former home's queues were checked a second time for own messages */
-    int64_t due_end;     /* the former home's queue of due messages is passed on up to here */
-    int64_t complete_ms; /* monotonic time up to which the copy had all messages, as far as the mirror knows */
-    struct err trouble;  /* why a queue has last failed */
+    int64_t epoch;        /* its number; above 0 the target is a former home */
+    char *surplus_starts; /* its starts behind those of `queues`, for the queues that only the target has */
+    bool standby;         /* the target serves no consumers */
+    bool looked_again;    /* the former home's queues were checked a second time for own messages */
+    int64_t due_end;      /* the former home's queue of due messages is passed on up to here */
+    int64_t complete_ms;  /* monotonic time up to which the copy had all messages, as far as the mirror knows */
+    struct err trouble;   /* why a queue has last failed */
     struct mirror_topic_pending pending;
     unsigned round; /* last look at the topics in which it was there */
 };
@@ -98,8 +99,10 @@ struct mirror_pair {
     struct rmq_client pulls, source, target; /* `pulls` waits for messages, so the others are asked meanwhile */
     char from[256], to[256];                 /* present addresses of both brokers; "": to be looked up */
     struct str to_config;                    /* of the target, during one look at the topics; null: not asked for */
-    struct map topics;                       /* name -> struct mirror_topic * */
-    struct mirror_queue **queues;            /* of all topics */
+    struct str *to_topics; /* of the target's region, sorted, during one look, too; NULL: not asked for */
+    size_t to_topic_count;
+    struct map topics;            /* name -> struct mirror_topic * */
+    struct mirror_queue **queues; /* of all topics */
     size_t count, cap;
     struct map refused; /* name -> struct mirror_refusal *, for wanted topics */
     struct map groups;  /* groups whose settings were compared in this round */
@@ -165,8 +168,21 @@ void mirror_drop_places(struct arena *a, struct rmq_topic_change *change, const 
 const char *mirror_settings_differ(struct arena *a, const struct topic_config *from, const struct topic_config *to);
 /* Returns whether each queue has one place in both regions, so that topics can change their home. */
 bool mirror_can_move(const struct mirror_conf *conf);
+/* Returns the number of queues that may have messages. */
+int32_t mirror_queues_of(const struct topic_config *c);
 /* Returns the number of write queues that the topic has while this region is its home. */
 int32_t mirror_write_queues(const struct topic_config *c);
+
+/* ---- returned.c ---- */
+
+/* Makes the starts of an epoch fit what the target has, before it notes them. to may be NULL. */
+int mirror_fit_starts(struct mirror_pair *p, const struct topic_config *to, struct str *starts, struct err *err);
+/* Gives the home the groups that have offsets in the topic only in the former home. Call before that becomes a standby: later
+ * these are groups that were deleted in the home. */
+int mirror_pass_groups(struct mirror_pair *p, const struct topic_config *from, struct str starts, struct err *err);
+/* Returns whether the source has a part of a topic that was never mirrored, while its other parts have moved to the target's
+ * region. If that cannot be told, the part is mirrored as any other, and the audit finds the topic split. */
+bool mirror_missed_switch(struct mirror_pair *p, const struct topic_config *from, const struct topic_config *to);
 
 /* ---- retention.c ---- */
 
@@ -187,6 +203,8 @@ enum {
 /* Finds out where the queues go on, with the requests for all of them in flight together. Sets why[i].code to 0, or why[i]
  * to an error; EAGAIN: a message is not durable yet. Returns -1 with err if a broker does not respond. */
 int mirror_place(struct mirror_pair *p, struct mirror_queue *const *queues, size_t n, struct err *why, struct err *err);
+/* Sets only `tail` and `end`, for which the source need not have the queue. */
+int mirror_find_tail(struct mirror_pair *p, struct mirror_queue *q, struct err *err);
 /* Checks in the same way that the source still has the anchors of the queues. */
 int mirror_check_anchors(struct mirror_pair *p, struct mirror_queue *const *queues, size_t n, struct err *why,
                          struct err *err);
@@ -196,8 +214,8 @@ int mirror_check_anchors(struct mirror_pair *p, struct mirror_queue *const *queu
 /* Creates the groups in the target, or gives them the settings of the source: once in a round, and when one is new. last: as
  * for mirror_positions. */
 int mirror_groups(struct mirror_pair *p, const struct mirror_groups *groups, bool last, struct err *err);
-/* Creates a group that consumes no mirrored topic in the target, unless it is there. */
-int mirror_add_group(struct mirror_pair *p, struct str group, struct err *err);
+/* Creates a group on the broker at this end as the other one has it, unless it is there. */
+int mirror_add_group(struct mirror_pair *p, enum mirror_end end, struct str group, struct err *err);
 /* Both return 1 for yes, and -1 with err. The first one asks only once for a pair; the second is about the target. */
 int mirror_group_differs(struct mirror_pair *p, struct str group, struct err *err);
 int mirror_has_subscribers(struct mirror_pair *p, struct str group, struct str topic, struct err *err);
@@ -213,6 +231,9 @@ int mirror_positions(struct mirror_pair *p, bool last, struct err *err);
 int mirror_pass_tail(struct mirror_pair *p, struct mirror_queue *q, struct err *err);
 /* Adds to *count the messages of a placed queue's tail that are not passed on yet. */
 int mirror_tail_count(struct mirror_pair *p, const struct mirror_queue *q, int64_t *count, struct err *err);
+/* Both do the same for the queues that only the former home has. */
+int mirror_pass_surplus(struct mirror_pair *p, struct mirror_topic *t, struct err *err);
+int mirror_surplus_count(struct mirror_pair *p, struct mirror_topic *t, int64_t *count, struct err *err);
 /* Passes on delayed messages and transactions that have come due. of_home: those that the home has from the time before. */
 int mirror_pass_due(struct mirror_pair *p, struct mirror_topic *t, bool of_home, struct err *err);
 int mirror_pass_retries(struct mirror_pair *p, struct err *err);

@@ -42,6 +42,7 @@ static void free_topic(void *value)
     struct mirror_topic *t = value;
     keep_queues(t, 0);
     free(t->queues);
+    free(t->surplus_starts);
     free(t->from);
     free(t->to);
     free((void *)(uintptr_t)t->name.ptr);
@@ -70,11 +71,14 @@ struct mirror_topic *mirror_pair_set_topic(struct mirror_pair *p, struct str nam
         need_ok(map_put(&p->topics, name, t, NULL));
     }
     t->round = p->round;
+    t->looked_again &= t->count <= (size_t)queues; /* the tail of a queue that goes may not be passed on yet */
     keep_queues(t, (size_t)queues);
     while (t->count < (size_t)queues)
         add_queue(p, t);
     for (size_t i = 0; i < t->count; i++)
         t->queues[i]->start = mirror_start_next(&epoch.starts);
+    free(t->surplus_starts);
+    t->surplus_starts = epoch.starts.len ? need(str_dupz(epoch.starts)) : NULL;
     return t;
 }
 

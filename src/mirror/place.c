@@ -155,6 +155,22 @@ static int read_source(struct placing *s, struct err *err)
     return 0;
 }
 
+static int64_t tail_of(const struct newest_copy *n)
+{
+    return n->at >= 0 ? n->at + 1 : n->low < n->queue->end ? n->low : n->queue->end;
+}
+
+int mirror_find_tail(struct mirror_pair *p, struct mirror_queue *q, struct err *err)
+{
+    struct rmq_range range;
+    struct newest_copy newest;
+    struct err why = {0};
+    if (read_target(&(struct placing){p, &q, &why, 1, &range, &newest}, err))
+        return -1;
+    q->tail = tail_of(&newest);
+    return why.code ? err_set(err, why.code, "%s", why.text) : 0;
+}
+
 static int place_one(struct mirror_pair *p, const struct newest_copy *n, struct err *err)
 {
     struct mirror_queue *q = n->queue;
@@ -175,7 +191,7 @@ static int place_one(struct mirror_pair *p, const struct newest_copy *n, struct 
             "of broker %.*s: delete the topic there, or leave it out with --topics",
             q->to.id, STR_ARG(q->to.topic), STR_ARG(p->to_side.broker), q->from.id, STR_ARG(p->from_side.broker));
     q->next = q->copied = q->gapless = next;
-    q->tail = n->at >= 0 ? n->at + 1 : n->low < q->end ? n->low : q->end;
+    q->tail = tail_of(n);
     if (!p->alone && q->source_end < next)
         return err_set(
             err, MIRROR_DIVERGED,

@@ -39,8 +39,11 @@ static struct mirror_lag lag_of(const struct mirror_pair *p, struct mirror_topic
 static int pass_late(struct mirror_pair *p, struct mirror_topic *t, const struct mirror_lag *there, struct err *err)
 {
     /* Java's broker puts due messages into the topic's own queues. Ours may have stored a send that was under way. */
-    for (size_t i = 0; (p->to_java || !t->looked_again) && i < t->count; i++)
+    bool may_have_tails = p->to_java || !t->looked_again;
+    for (size_t i = 0; may_have_tails && i < t->count; i++)
         t->queues[i]->placed = false;
+    if (may_have_tails && mirror_pass_surplus(p, t, err))
+        return -1;
     if ((!t->looked_again && mirror_pass_due(p, t, true, err)) ||
         (there && there->due_end != t->due_end && mirror_pass_due(p, t, false, err)))
         return -1;

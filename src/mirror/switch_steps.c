@@ -132,12 +132,12 @@ int step_look_again(struct region_move *m, struct err *err)
     if (mirror_look_up(p, true, err) || mirror_look_up(p, false, err))
         return -1;
     for (struct map_slot *one = NULL; (one = map_next(&m->moving, one));) {
-        const struct mirror_topic *t = map_get(&p->topics, one->key);
+        struct mirror_topic *t = map_get(&p->topics, one->key);
         const struct mirror_refusal *r = map_get(&p->refused, one->key);
         if (t == NULL || t->to == NULL)
             return err_set(err, ESTALE, "topic %.*s is not mirrored from broker %.*s: %s", STR_ARG(one->key),
                            STR_ARG(m->from.broker), r ? r->text : "it was deleted, or another switch has moved it");
-        if (note_hidden(m, t, err))
+        if (mirror_pass_surplus(p, t, err) || note_hidden(m, t, err))
             return -1;
     }
     return 0;

@@ -28,6 +28,11 @@ struct topic_sides {
 
 /* ---- attributes ---- */
 
+int32_t mirror_queues_of(const struct topic_config *c)
+{
+    return c->read_queue_nums > c->write_queue_nums ? c->read_queue_nums : c->write_queue_nums;
+}
+
 int32_t mirror_write_queues(const struct topic_config *c)
 {
     struct mirror_peer peer;
@@ -130,31 +135,15 @@ static bool follow_settings(struct arena *a, struct rmq_topic_change *change, co
 
 /* ---- making the topic in the target ---- */
 
-/* Makes the starts of the epoch fit what the target has, before it notes them. */
-static int fit_starts(struct mirror_pair *p, struct topic_sides *s, struct err *err)
-{
-    struct mirror_peer peer;
-    struct rmq_queue q = {s->from->name, p->to_side.broker, p->to};
-    struct buf fitted = {0};
-    int rc = 0;
-    if (s->to && mirror_role_of(s->to) == MIRROR_CLOSED) /* the switch has just seen its queues */
-        return 0;
-    for (struct str rest = s->epoch.starts; rc == 0 && s->to && rest.len; q.id++) {
-        int64_t end = 0;
-        rc = rmq_written_offset(&p->target, &q, &end, err);
-        mirror_starts_add(&fitted, mirror_start_within(mirror_start_next(&rest), end, mirror_peer_of(s->to, &peer)));
-    }
-    s->epoch.starts = fitted.len ? need_str(arena_str(&p->target.arena, need_text(&fitted))) : STR_LIT("");
-    buf_free(&fitted);
-    return rc;
-}
-
 static int make_topic(struct mirror_pair *p, struct topic_sides *s, int32_t queues, struct err *err)
 {
     bool knows_epoch = s->to_epoch.number == s->epoch.number;
-    if (!knows_epoch && fit_starts(p, s, err))
-        return -1;
     enum mirror_role role = s->to ? mirror_role_of(s->to) : MIRROR_NONE;
+    bool has_returned = s->to && !knows_epoch && role != MIRROR_CLOSED && !mirror_gets_copies(role);
+    if (has_returned && mirror_pass_groups(p, s->from, s->epoch.starts, err))
+        return -1;
+    if (has_returned && queues < s->to->write_queue_nums) /* the mirror has to read all that it has taken */
+        queues = s->to->write_queue_nums;
     bool standby = p->conf->standby || s->epoch.number || role == MIRROR_STANDBY;
     const struct mirror_marks marks = {standby ? MIRROR_STANDBY : MIRROR_COPY,
                                        mirror_can_move(p->conf) ? &p->from_side : NULL, mirror_write_queues(s->from),
@@ -192,6 +181,25 @@ static void mark_home(struct mirror_pair *p, const struct topic_sides *s)
     if (rmq_update_topics(&p->source, p->from, &change, 1, &why) && p->round == 0)
         LOG_LIMITED(LOG_INFO, "mirror", "name servers of the source will not send clients to the standby: %s",
                     why.text);
+}
+
+/* Makes the target the home of a part that has missed the topic's switch. The epoch has no starts, so the pair for the other
+ * direction passes all its messages on. It gets no write queues, which would send the keys of a running topic elsewhere. */
+static int make_home(struct mirror_pair *p, const struct topic_sides *s, struct err *err)
+{
+    const struct mirror_marks marks = {MIRROR_HOME, &p->from_side, s->to ? s->to->write_queue_nums : 0, {.number = 1}};
+    struct rmq_topic_change change = mirror_marked(&p->target.arena, s->to ? s->to : s->from, &marks);
+    change.config.write_queue_nums = marks.write_queues;
+    if (s->to == NULL) {
+        change.config.read_queue_nums = mirror_queues_of(s->from);
+        add_attributes(&p->target.arena, &change, s->from);
+    }
+    if (rmq_copy_topic(&p->target, p->to, &change, err))
+        return -1;
+    LOG(LOG_INFO, "mirror", "topic %.*s has its primary in the region of broker %.*s, which gets the messages of %.*s",
+        STR_ARG(s->from->name), STR_ARG(p->to_side.broker), STR_ARG(p->from_side.broker));
+    mirror_pair_look_now(p);
+    return 0;
 }
 
 /* ---- which topics ---- */
@@ -243,8 +251,9 @@ static void keep_config(struct topic_config **kept, const struct topic_config *c
 static int take_topic(struct mirror_pair *p, struct topic_sides *s, bool create, struct err *err)
 {
     const struct topic_config *from = s->from;
-    int32_t most = from->read_queue_nums > from->write_queue_nums ? from->read_queue_nums : from->write_queue_nums;
-    int32_t queues = p->conf->both_ways ? p->conf->both_ways : most;
+    int32_t queues = p->conf->both_ways ? p->conf->both_ways : mirror_queues_of(from);
+    if (!p->to_java && s->to_epoch.number != s->epoch.number && mirror_fit_starts(p, s->to, &s->epoch.starts, err))
+        return -1;
     if (create && !p->to_java && make_topic(p, s, queues + p->first_queue, err))
         return -1;
     if (create)
@@ -278,6 +287,11 @@ static void look_at_topic(struct mirror_pair *p, const struct topic_config_wrapp
     s->from_epoch = mirror_epoch_of(s->from, p->to_side.cluster, p->to_side.broker);
     s->to_epoch = mirror_epoch_of(s->to, p->from_side.cluster, p->from_side.broker);
     s->epoch = mirror_epoch_newer(s->from_epoch, s->to_epoch);
+    if (create && refuse_kind(all, s->from) == NULL && mirror_missed_switch(p, s->from, s->to)) {
+        if (make_home(p, s, &why))
+            refuse(p, s->from->name, CHECK_COPY, why.text, create);
+        return;
+    }
     if (s->epoch.number ? !s->epoch.here : p->backward && p->conf->both_ways == 0)
         return;
     if (s->to_epoch.number == s->epoch.number) /* its starts fit what it has */
@@ -326,6 +340,7 @@ int mirror_look_up(struct mirror_pair *p, bool create, struct err *err)
     rmq_forget(&p->source);
     rmq_forget(&p->target);
     p->to_config = STR_NULL;
+    p->to_topics = NULL;
     if (mirror_find_address(&p->target, p->to_side.broker, p->to, err) ||
         mirror_find_address(&p->source, p->from_side.broker, p->from, err) || find_kind_of_target(p, err) ||
         rmq_user_topic_configs(&p->source, p->from, false, &from, err) ||

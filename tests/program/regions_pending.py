@@ -9,6 +9,7 @@ import signal
 import subprocess
 import sys
 import time
+import uuid
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -16,7 +17,7 @@ from pathlib import Path
 from harness.machines import suspend, until
 from harness.protocols import Refused, frames, now_ms, patiently
 from harness.protocols.grpc import Grpc
-from harness.protocols.remoting import ACK, COMMIT, HEARTBEAT, NOT_FOUND, POLLING_TIMEOUT, POP, PULL, SEND, Broker, Remoting
+from harness.protocols.remoting import ACK, COMMIT, HALF, HEARTBEAT, NOT_FOUND, POLLING_TIMEOUT, POP, PULL, SEND, Broker, Remoting
 from local_servers import CROCKET, Servers, crocket, printed
 
 ALL_OFFSETS, TOPIC_CONFIG, ALL_GROUPS, ALL_MODES, FORBIDDEN, MAX_OFFSET, NO_TOPIC = 43, 351, 201, 402, 353, 30, 17
@@ -74,6 +75,11 @@ class Region(Remoting):
     def send_all(self, topic, *bodies, **options):
         return [self.send(topic, body, **options) for body in bodies]
 
+    def send_to(self, queue, topic, body, broker=None, born_ms=None, half=False, **properties):
+        properties = dict(UNIQ_KEY=uuid.uuid4().hex.upper()) | properties | (dict(TRAN_MSG="true", PGROUP=topic) if half else {})
+        fields = dict(a=topic, b=topic, c="TBW102", d=1, e=queue, f=HALF if half else 0, g=born_ms or now_ms(), h=0, j=0)
+        self.at(broker or self.broker, SEND, dict(fields, i=frames.properties_text(properties)), body.encode())
+
     def switch(self, options=""):
         return crocket(f"mirror switch --to {self.names} {options}", seconds=90).stdout
 
@@ -127,7 +133,7 @@ def end(name, how=signal.SIGKILL):
 
 
 def options(more):
-    return f"--from 127.0.0.2:9876 --to 127.0.0.3:9876 --brokers east=west --topics ord* {more}"
+    return f"--from 127.0.0.2:9876 --to 127.0.0.3:9876 --brokers east=west,east2=west2 --topics ord* {more}"
 
 
 def mirror(more="--standby"):
@@ -505,6 +511,98 @@ def lost_region_returns(east, west):
     gets(reader(west, "orders"), ["plain", "not copied"], "what only the lost region had", then_s=2)
 
 
+def waiting():
+    return {row["topic"]: row["waitingInFormerHome"] for row in status()["topics"]}
+
+
+def unknown_to_new_home(east, west):
+    """While the mirror is down the home gets queues, a group and a topic, and one topic is created anew. Then it is lost."""
+    topics = "orders", "orders_anew", "orders_ended", "orders_unreadable"
+    east.create(*topics)
+    for topic in topics:
+        east.send_all(topic, "a", "b")
+    mirror()
+    end("mirror")
+    for topic, readable in ("orders", 3), ("orders_ended", 2), ("orders_unreadable", 1):
+        east.admin(f"updateTopic -c DefaultCluster -t {topic} -r {readable} -w {readable + 1}")
+        east.send_to(1, topic, "added")
+    east.send_to(2, "orders", "timed", TIMER_DELIVER_MS=now_ms() + 6000)
+    east.send_to(2, "orders", "half", half=True)
+    east.admin("updateSubGroup -c DefaultCluster -g began -r 5")
+    for queue, offset in (0, 1), (1, 0), (2, 0):
+        east.at(east.broker, COMMIT, dict(consumerGroup="began", topic="orders", queueId=queue, commitOffset=offset))
+    east.admin("deleteTopic -c DefaultCluster -t orders_anew")
+    east.create("orders_anew", "orders_new")
+    east.send_all("orders_anew", *"xyz")
+    east.send("orders_new", "new")
+    east.end(signal.SIGTERM)
+    west.switch("--force --yes")
+    east.start()
+    counted = waiting()
+    assert counted["orders"] >= 3 and (counted["orders_ended"], counted["orders_anew"]) == (1, 3), counted
+    assert counted["orders_unreadable"] != 0, counted
+    # A switch that does without the mirror must not hide the queue before it has passed it on.
+    for region in west, east:  # the first one only makes east a standby
+        region.switch("--topics orders_ended")
+    until(lambda: [(b.name, b.read_queues) for b in east.brokers("orders_ended")] == [("east", 1)], 20, "it has the queues of west")
+    gets(reader(east, "orders_ended"), ["a", "b", "added"], "a queue that a switch gives up")
+    mirror()
+
+    def produce_and_read():
+        west.answer_checks("orders", lambda body: True)
+        return reader(west, "orders", "began")()
+
+    assert (west.offset("orders", "began"), west.group("began")["retryMaxTimes"]) == (1, 5), "a group that only the former home knew"
+    gets(produce_and_read, ["b", "added", "timed", "half"], "messages of added queues")
+    gets(reader(west, "orders_unreadable"), ["a", "b", "added"], "a queue that consumers could not read")
+    gets(reader(west, "orders_anew"), list("abxyz"), "messages at offsets that were used again")
+    gets(reader(west, "orders_new"), ["new"], "a topic that stays in the region that has returned")
+    end("mirror")
+    west.admin("updateTopic -c DefaultCluster -t orders -r 3 -w 3")
+    mirror()
+    assert [west.end_of("orders", queue) for queue in range(3)] == [5, 0, 0], "messages were passed on twice"
+
+
+def broker_added(east, west):
+    """While the mirror is down the topic gets another broker, first in one region and then in the other."""
+    added = {}
+    for region, ip in (east, "127.0.0.4"), (west, "127.0.0.5"):
+        name = region.name + "2"
+        west_broker(region, name, ip, brokerName=name)
+        added[region] = Broker(name, f"{ip}:10911", 1, True)
+    for topic in "orders", "orders_back":
+        east.admin(f"updateTopic -b {east.broker.address} -t {topic} -r 1 -w 1")
+    mirror()
+    west.switch("--topics orders_back")
+    end("mirror")
+    for region, topic in (east, "orders"), (west, "orders_back"):
+        region.admin(f"updateTopic -b {added[region].address} -t {topic} -r 1 -w 1")
+        region.send_to(0, topic, "added", added[region])
+    for lost, other, topic in (east, west, "orders"), (west, east, "orders_back"):
+        lost.end(signal.SIGTERM)
+        other.switch(f"--force --yes --topics {topic}")
+        lost.start()
+    until(lambda: all(name in region.admin("clusterList") for region, name in ((east, "east2"), (west, "west2"))), 60, "all register")
+    rows = status()["topics"]
+    assert not any(row["waitingInFormerHome"] == 0 for row in rows if row["topic"] == "orders"), rows
+    mirror()
+    for region, topic in (west, "orders"), (east, "orders_back"):
+        gets(reader(region, topic), ["added"], "messages of the added broker")
+        assert region.route(topic) == [region.name, region.name + "2"]
+
+
+def twin_transactions(east, west):
+    """A producer begins two transactions with the same id, time and body. Both move."""
+    east.create("orders")
+    mirror()
+    born_ms = now_ms()
+    for _ in range(2):
+        east.send_to(0, "orders", "twin", born_ms=born_ms, half=True, UNIQ_KEY="A" * 32)
+    west.switch()
+    until(lambda: west.answer_checks("orders", lambda body: True) or west.end_of("orders", 0) >= 2, 30, "both are committed")
+    gets(reader(west, "orders"), ["twin", "twin"], "both messages")
+
+
 def dead_letters_read(east, west):
     """A group that reads dead letters goes on where it was, there and back."""
     east.create("orders")
@@ -698,5 +796,5 @@ for case in sys.argv[2:]:
             subprocess.run(["sh", "-c", f'set -f; "$0" mirror {options("--status")}; set +f; tail -n 12 *.log', CROCKET])
             raise
     servers.clear()
-    for data in "east", "west", "names", "slave", "other":
+    for data in "east", "west", "names", "slave", "other", "east2", "west2":
         shutil.rmtree(data, ignore_errors=True)

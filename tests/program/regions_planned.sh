@@ -4,4 +4,4 @@
 set -u
 tests=$(cd "$(dirname "$0")/.." && pwd) || exit 2
 . "$(dirname "$0")/own_network"
-PYTHONPATH=$tests python3 -B "$tests/program/regions_pending.py" "$crocket" planned dead_letters_read retry_finished_elsewhere forwarded_half_returns
+PYTHONPATH=$tests python3 -B "$tests/program/regions_pending.py" "$crocket" planned dead_letters_read retry_finished_elsewhere forwarded_half_returns twin_transactions

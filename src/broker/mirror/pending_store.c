@@ -184,6 +184,15 @@ static bool next_record(const struct pending_intake *s, struct str *rest, struct
     return true;
 }
 
+/* A commit stores the message in the queue that its half message names, and the other region may have had more queues. */
+static void to_existing_queue(const struct pending_intake *s, struct msg *m)
+{
+    const struct topic *t = topic_find(s->b->topics, m->topic);
+    int32_t readable = t ? atomic_load(&t->read_queues) : 0;
+    if (readable > 0 && m->queue_id >= atomic_load(&t->write_queues))
+        m->queue_id %= readable;
+}
+
 static bool take_all(struct pending_intake *s, struct buf *answers)
 {
     struct msg_view v;
@@ -194,6 +203,8 @@ static bool take_all(struct pending_intake *s, struct buf *answers)
     for (struct str rest = s->args->records; rest.len;) {
         if (!next_record(s, &rest, &v) || !check_record(s, &v.m))
             return false;
+        if (s->args->kind == PENDING_HALF)
+            to_existing_queue(s, &v.m);
         int answer = look_for(s, &v);
         if (answer == 0)
             return try_again(s, "a message with the same id cannot be read");
