@@ -35,5 +35,8 @@ MUST_USE bool store_floor_of_purge(struct store *s, struct cq *q, struct topic_p
 /* store_get, without regard to the floor. */
 void store_get_stored(struct store *s, struct cq *q, int64_t offset, uint32_t max_count, uint32_t max_bytes,
                       store_filter_fn filter, void *filter_arg, bool may_block, struct get_result *out);
+/* store_read_message, likewise. (by_offset.c) */
+MUST_USE enum read_verdict store_read_stored(struct store *s, struct cq *q, int64_t offset, struct buf *out,
+                                             struct msg_view *view);
 
 #endif

@@ -9,7 +9,9 @@
 #include "broker/ha/kept.h"
 #include "broker/ha/replicas.h"
 #include "broker/offset/consumer_offset.h"
+#include "broker/pop/pop_in_flight.h"
 #include "broker/topic/topic_floor.h"
+#include "message/pop_handle.h"
 #include "os/thread.h"
 #include "store/read/query.h"
 
@@ -121,8 +123,26 @@ static bool purge(struct purging *p, const struct topic *t, const struct purge_o
     const struct topic_limits limits = topic_limits_of(b->topics, t);
     p->rule = (struct floor_rule){limits.version, limits.purge, -1};
     topic_each_floor(b->topics, t, hide, p);
+    topic_wake_consumers(b, t->name); /* an ordered pop may wait behind a purged message */
     LOG(LOG_INFO, "broker", "purged %lld messages of topic %s", (long long)p->out->purged, t->name.ptr);
     return discard_order_is_kept(b, no) && positions_are_kept(b, no);
+}
+
+static bool is_of_topic(void *topic, const struct pop_key *k)
+{
+    return !k->elsewhere && str_eq(pop_normal_topic(k->topic, k->group), *(const struct str *)topic);
+}
+
+/* Counts the retries of pops that are not in a retry topic yet. */
+static int64_t invisible_retries(struct broker *b, struct str topic)
+{
+    struct pops_in_flight all;
+    int64_t n = 0;
+    if (pops_in_flight_list(b, is_of_topic, &topic, &all))
+        for (size_t i = 0; i < all.count; i++)
+            n += all.items[i].c.again ? all.items[i].c.count - (uint32_t)__builtin_popcount(all.items[i].c.acked) : 0;
+    pops_in_flight_free(&all);
+    return n;
 }
 
 bool topic_purge(struct broker *b, const struct caller *c, const struct purge_order *order, bool only_counts,
@@ -137,12 +157,13 @@ bool topic_purge(struct broker *b, const struct caller *c, const struct purge_or
     bool done = t && check(b, t, order, &a, no);
     if (done) {
         offset_groups_of(b->offsets, t->name, &a, &p.groups, &p.group_count);
-        for (size_t i = 0; i < p.group_count; i++)
-            out->retries += group_open_retries(b, p.groups[i], t->name);
-        out->delayed = timed_messages(b, t->name);
         pthread_mutex_lock(&purging);
         done = purge(&p, t, order, only_counts, no);
         pthread_mutex_unlock(&purging);
+        out->retries = invisible_retries(b, t->name);
+        for (size_t i = 0; i < p.group_count; i++)
+            out->retries += group_open_retries(b, p.groups[i], t->name);
+        out->delayed = timed_messages(b, t->name);
     }
     arena_free(&a);
     return done;

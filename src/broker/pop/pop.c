@@ -290,10 +290,11 @@ static bool give_ordered(struct broker *b, struct pop_op *p, struct pop_queue *p
     return any;
 }
 
-bool pop_is_blocked(struct pop_op *p, struct pop_queue *pq, int64_t now)
+bool pop_is_blocked(struct pop_op *p, struct pop_queue *pq, const struct cq *q, int64_t now)
 {
     int64_t free_at;
     pthread_mutex_lock(&pq->lock);
+    pop_order_release_before(&pq->order, cq_purged(q), now);
     bool blocked = pop_order_blocked(&pq->order, pop_attempt(p), p->invisible_ms, now, &free_at);
     pthread_mutex_unlock(&pq->lock);
     if (blocked && free_at < p->free_at)
@@ -304,7 +305,7 @@ bool pop_is_blocked(struct pop_op *p, struct pop_queue *pq, int64_t now)
 static void pop_ordered(struct broker *b, struct pop_op *p, struct pop_queue *pq, struct cq *q, int64_t start)
 {
     int64_t now = clock_wall_ms(), next;
-    if (pop_is_blocked(p, pq, now))
+    if (pop_is_blocked(p, pq, q, now))
         return;
     atomic_store(&pq->inflight, 0);
     if (p->count >= p->max_count) {

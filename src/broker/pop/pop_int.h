@@ -24,7 +24,7 @@ bool pop_is_outdated(const struct broker *b, const struct pop_queue *q);
 /* Returns whether the queue has the maximum number of messages in flight. */
 bool pop_stopped(const struct broker *b, struct pop_queue *q);
 /* Returns whether messages in flight block the queue for this ordered pop, and lowers p->free_at to the end of that. */
-bool pop_is_blocked(struct pop_op *p, struct pop_queue *pq, int64_t now);
+bool pop_is_blocked(struct pop_op *p, struct pop_queue *pq, const struct cq *q, int64_t now);
 void pop_count(struct broker *b, struct pop_group *g, enum pop_counter which, int64_t value);
 /* Adds the record m to the loop's batch, for a queue of the revive log. k: key of the pop.
  *

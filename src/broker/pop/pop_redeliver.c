@@ -17,6 +17,7 @@
 #include "broker/topic/topic_manager.h"
 #include "message/failure_reason.h"
 #include "store/deletion.h"
+#include "store/floor.h"
 #include "store/replica.h"
 #include <errno.h>
 
@@ -114,6 +115,13 @@ static enum read_verdict read_elsewhere(struct broker *b, const struct pop_key *
     return buf_ok(record) && msg_decode(record->data, record->len, v) == MSG_OK ? READ_FOUND : READ_UNREADABLE;
 }
 
+/* A consumer that pops asks for a retry by changing the invisible time. Until then the retry is only a reference to the
+ * message, and a purge leaves retries. */
+static bool is_purged_retry(const struct pop_checkpoint *c, const struct cq *q, int64_t offset)
+{
+    return c->again && q && offset < cq_purged(q);
+}
+
 enum read_verdict revive_read_into(struct broker *b, const struct pop_checkpoint *c, const int64_t *copies, uint32_t i,
                                    struct buf *record, struct msg_view *v)
 {
@@ -133,6 +141,8 @@ enum read_verdict revive_read_into(struct broker *b, const struct pop_checkpoint
         return found;
     }
     struct cq *from = store_queue(store, k->topic, k->queue_id, false);
+    if (is_purged_retry(c, from, offset))
+        return store_read_stored(store, from, offset, record, v);
     return from ? store_read_message(store, from, offset, record, v) : READ_NOT_YET;
 }
 
@@ -242,10 +252,12 @@ static enum revived revive_message(struct pop_revive *r, const struct open_check
     if (revive_is_deleted(r, k, o->log_offset))
         return pass(r, discard_of(k, offset, DISCARD_DELETED, NULL));
     enum read_verdict found = revive_read(r, o, i, &v);
-    const char *hidden =
-        k->elsewhere ? NULL : discard_why_hidden(store_queue(r->b->store, k->topic, k->queue_id, false), offset);
+    const struct cq *q = k->elsewhere ? NULL : store_queue(r->b->store, k->topic, k->queue_id, false);
+    const char *hidden = is_purged_retry(&o->c, q, offset) ? NULL : discard_why_hidden(q, offset);
     if (hidden)
         return pass(r, discard_of(k, offset, DISCARD_EXPIRED, hidden));
+    if (found == READ_EXPIRED && is_purged_retry(&o->c, q, offset)) /* the purge may have come during the read */
+        found = revive_read(r, o, i, &v);
     if (found != READ_FOUND)
         return pass_unread(r, &o->c, offset, found);
     enum put_status status = add_message(r, &o->c, &v.m);

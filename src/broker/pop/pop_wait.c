@@ -76,7 +76,7 @@ bool pop_would_find(struct pop_op *p, struct pop_queue *pq, struct cq *q)
         offset = cq_min(q);
     if (!p->order)
         offset = pop_queue_start(pq, offset);
-    return !(p->order ? pop_is_blocked(p, pq, clock_wall_ms()) : pop_stopped(b, pq)) && cq_max(q) > offset &&
+    return !(p->order ? pop_is_blocked(p, pq, q, clock_wall_ms()) : pop_stopped(b, pq)) && cq_max(q) > offset &&
            wants_any(b, p, g, q, offset);
 }
 

@@ -73,6 +73,13 @@ bool pop_order_blocked(struct pop_order *o, struct str attempt, int64_t invisibl
     return now < until;
 }
 
+void pop_order_release_before(struct pop_order *o, int64_t offset, int64_t now)
+{
+    for (uint32_t i = 0; i < o->given; i++)
+        if (o->offset[i] < offset && visible_at(o, i) > now)
+            o->visible[i] = now;
+}
+
 static int index_of(const struct pop_order *o, int64_t offset)
 {
     for (uint32_t i = 0; i < o->count; i++)

@@ -39,6 +39,8 @@ void pop_order_clear(struct pop_order *o);
 /* Returns whether an ordered pop gets nothing now, because messages are in flight. *free_at: time when they are visible
  * again. */
 bool pop_order_blocked(struct pop_order *o, struct str attempt, int64_t invisible_ms, int64_t now, int64_t *free_at);
+/* Ends the invisible time of the messages in front of this offset, which will not be delivered again. */
+void pop_order_release_before(struct pop_order *o, int64_t offset, int64_t now);
 /* Returns which of the messages found from `start` on are already acknowledged, as a bit mask: bit i for offsets[i]. If
  * the group's offset was moved back to `start`, all messages count as unacknowledged. */
 uint32_t pop_order_acked(struct pop_order *o, int64_t start, const int64_t *offsets, uint32_t n);

@@ -1,6 +1,7 @@
 /* Reads single messages and entries of a queue by their queue offset. All functions may block. */
 #include "message/multi_dispatch.h"
 #include "os/mapping.h"
+#include "store/floor.h"
 #include "store/read/older_int.h"
 #include "store/read/read_int.h"
 
@@ -38,18 +39,32 @@ static enum read_verdict copy_message(struct store *s, struct cq *q, int64_t off
     return READ_UNREADABLE;
 }
 
+static enum read_verdict take_message(struct store *s, struct cq *q, int64_t offset, struct get_result *r,
+                                      struct buf *out, struct msg_view *view)
+{
+    size_t before = out->len;
+    enum read_verdict verdict =
+        r->status == GET_FOUND ? copy_message(s, q, offset, &r->ranges[0], out, view) : why_not(r);
+    store_release(s, r);
+    if (verdict != READ_FOUND)
+        out->len = before;
+    return verdict;
+}
+
 enum read_verdict store_read_message(struct store *s, struct cq *q, int64_t offset, struct buf *out,
                                      struct msg_view *view)
 {
     struct get_result r;
-    size_t before = out->len;
     store_get(s, q, offset, 1, 1, NULL, NULL, true, &r);
-    enum read_verdict verdict =
-        r.status == GET_FOUND ? copy_message(s, q, offset, &r.ranges[0], out, view) : why_not(&r);
-    store_release(s, &r);
-    if (verdict != READ_FOUND)
-        out->len = before;
-    return verdict;
+    return take_message(s, q, offset, &r, out, view);
+}
+
+enum read_verdict store_read_stored(struct store *s, struct cq *q, int64_t offset, struct buf *out,
+                                    struct msg_view *view)
+{
+    struct get_result r;
+    store_get_stored(s, q, offset, 1, 1, NULL, NULL, true, &r);
+    return take_message(s, q, offset, &r, out, view);
 }
 
 int64_t store_place_of(struct store *s, struct cq *q, int64_t offset)
