@@ -103,5 +103,22 @@ seq 5 | "$crocket" send orders -q
 start_slave
 says 'stored 3 messages anew' "$crocket" admin restoreTrash --id "cut-$at-1"
 until_says '"trash":\[\]' "$crocket" admin listTrash --json
+
+# A topic that one broker cannot bring back comes back at none.
+"$crocket" broker --data other --listen 127.0.0.1 --set mappedFileSizeCommitLog=65536 --broker-port 10931 --grpc-port 8083 --set haListenPort=10932 \
+    --set brokerName=second >log3 2>&1 &
+servers="$servers $!"
+until_says 127.0.0.1:10931 "$crocket" admin clusterList
+says 'success' "$crocket" admin updateTopic -c DefaultCluster -t wide -r 1 -w 1
+seq 4 | "$crocket" send wide -q || fail 'cannot send:'
+says 'success' "$crocket" admin deleteTopic -c DefaultCluster -t wide
+says 'success' "$crocket" admin updateTopic -b 127.0.0.1:10931 -t wide -r 1 -w 1
+says 'success' "$crocket" admin updateTopic -b 127.0.0.1:10931 -t taken -r 1 -w 1
+says 'nothing was restored.*10931' "$crocket" admin restoreTrash -t wide
+says 'nothing was copied.*10931' "$crocket" admin restoreTrash -t wide --as taken
+says 'topic whole has' "$crocket" admin restoreTrash -t wide --as whole
+says 'count=4\.' count whole
+says 'count=0\.' count taken
+
 kill -9 "$master"
 until_says 'count=35\.' count orders

@@ -168,10 +168,6 @@ static int restore_topic(struct admin *a, const struct rmq_broker *b, const stru
 {
     struct str as = admin_text(a, "as");
     struct rmq_restored r;
-    if (as.len && rmq_change_is_partial(&a->client))
-        return err_set(err, EHOSTDOWN, "nothing was copied, as a repetition could not add to the new topic");
-    if (as.len == 0 && !item->configured && check_no_replica_has_more(a, b, item, err))
-        return -1;
     if (rmq_restore_topic(&a->client, b->address, item->id, as, &r, err))
         return -1;
     if (as.len == 0)
@@ -180,6 +176,9 @@ static int restore_topic(struct admin *a, const struct rmq_broker *b, const stru
         output_line(&a->out, "%s: the configuration of the topic is not known: create it with updateTopic", b->address);
     if (r.skipped)
         output_line(&a->out, "%s: %lld messages are damaged", b->address, (long long)r.skipped);
+    if (r.discarded)
+        output_line(&a->out, "%s: %lld messages that came due meanwhile are not back; see \"listDiscards\"", b->address,
+                    (long long)r.discarded);
     return output_done(&a->out, b->address, "%s: topic %.*s has %lld messages", b->address,
                        STR_ARG(as.len ? as : item->topic), (long long)r.messages);
 }
@@ -211,19 +210,72 @@ static int restore_cut(struct admin *a, const struct rmq_broker *b, struct str g
     return rmq_empty_trash(&a->client, b->address, item->id, STR_NULL, &items, &bytes, err);
 }
 
+/* Gets the item that the broker would restore; NULL: none. Replicas follow their master for topics. */
+static int item_at(struct admin *a, const struct rmq_broker *b, struct rmq_trash *trash,
+                   const struct rmq_trash_item **out, struct err *err)
+{
+    const struct rmq_trash_item *item = *out = NULL;
+    if (rmq_trash(&a->client, b->address, admin_text(a, "id"), admin_text(a, "topic"), trash, err))
+        return -1;
+    for (const struct rmq_trash_item *i = trash->items; i < trash->items + trash->count; i++)
+        if (item == NULL || i->log_offset > item->log_offset)
+            item = i;
+    if (item == NULL || (str_eqz(item->kind, "topic") && !trash->is_master))
+        return 0;
+    rmq_change_found_at(&a->client, b->name);
+    *out = item;
+    return 0;
+}
+
+static int check_topic(struct admin *a, const struct rmq_broker *b, const struct rmq_trash_item *item, struct err *err)
+{
+    struct str as = admin_text(a, "as");
+    struct topic_config existing;
+    if (as.len && rmq_topic_config(&a->client, b->address, as, &existing, &(struct err){0}) == 0)
+        return err_set(err, EEXIST, "nothing was copied: --as needs the name of a new topic, and %s has %.*s",
+                       b->address, STR_ARG(as));
+    if (as.len)
+        return 0;
+    if (item->obstacle.len)
+        return err_set(
+            err, EEXIST,
+            "nothing was restored: topic %.*s cannot come back at %s: %.*s. --as NAME copies its messages to a "
+            "new topic; -b ADDR restores it at one broker",
+            STR_ARG(item->topic), b->address, STR_ARG(item->obstacle));
+    return item->configured ? 0 : check_no_replica_has_more(a, b, item, err);
+}
+
+/* A topic that comes back at some brokers only would end up under two names. Brokers that cannot be asked are reported by
+ * the restore itself. */
+static int check_all(struct admin *a, struct err *err)
+{
+    struct rmq_brokers all;
+    struct rmq_trash trash;
+    const struct rmq_trash_item *item;
+    bool has_topic = false;
+    if (all_brokers(a, &all, err))
+        return -1;
+    for (const struct rmq_broker *b = all.items; b < all.items + all.count; b++) {
+        if (item_at(a, b, &trash, &item, &(struct err){0}) || item == NULL || !str_eqz(item->kind, "topic"))
+            continue;
+        has_topic = true;
+        if (check_topic(a, b, item, err))
+            return -1;
+    }
+    if (has_topic && args_has(&a->args, "as") && rmq_change_is_partial(&a->client))
+        return err_set(err, EHOSTDOWN, "nothing was copied, as a repetition could not add to the new topic");
+    return 0;
+}
+
 static int restore_at(struct admin *a, const struct rmq_broker *b, void *found, struct err *err)
 {
     struct rmq_trash trash;
-    const struct rmq_trash_item *item = NULL;
-    if (rmq_trash(&a->client, b->address, admin_text(a, "id"), admin_text(a, "topic"), &trash, err))
+    const struct rmq_trash_item *item;
+    if (item_at(a, b, &trash, &item, err))
         return -1;
-    for (const struct rmq_trash_item *i = trash.items; i < trash.items + trash.count; i++)
-        if (item == NULL || i->log_offset > item->log_offset)
-            item = i;
-    if (item == NULL || (str_eqz(item->kind, "topic") && !trash.is_master)) /* replicas follow their master */
+    if (item == NULL)
         return 0;
     *(bool *)found = true;
-    rmq_change_found_at(&a->client, b->name);
     if (str_eqz(item->kind, "topic"))
         return restore_topic(a, b, item, err);
     if (args_has(&a->args, "as"))
@@ -238,7 +290,7 @@ static int restore(struct admin *a, struct err *err)
     bool found = false;
     if (!args_has(&a->args, "id") && !args_has(&a->args, "topic"))
         return err_set(err, ARGS_WRONG, "restoreTrash needs -t TOPIC or --id ID; \"listTrash\" shows both");
-    if (check_choice(a, err) || each_broker(a, restore_at, &found, err))
+    if (check_choice(a, err) || check_all(a, err) || each_broker(a, restore_at, &found, err))
         return -1;
     return found ? 0
                  : err_set(err, ENOENT, "that is not in the trash (of a master, if it is a topic); see \"listTrash\"");

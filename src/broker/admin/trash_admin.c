@@ -7,6 +7,7 @@
 
 #include "base/log.h"
 #include "broker/admin/topic_admin.h"
+#include "broker/admin/trash_waiting.h"
 #include "broker/broker_int.h"
 #include "broker/ha/long_lived.h"
 #include "broker/ha/replicas.h"
@@ -161,6 +162,7 @@ struct storing {
     struct topic *to;         /* of a copy */
     struct topic_purge purge; /* of its original */
     int64_t messages, skipped, log_end;
+    int64_t discarded; /* came due while the topic was deleted, and cannot be stored anew */
     bool unconfigured; /* the table lacks the topic that has come back */
     struct refusal *no;
 };
@@ -194,7 +196,8 @@ static bool confirm(const struct storing *st, struct jw *w)
         !(store_wait_flushed(st->b->store, st->log_end) && replicas_await(st->b->replicas, st->log_end)))
         return refuse(st->no, REFUSED_SYSTEM_BUSY,
                       "the master has the messages, but its disk or its replicas are late");
-    jw_object(w, JW("messages", st->messages), JW("skipped", st->skipped), JW_BOOL("unconfigured", st->unconfigured));
+    jw_object(w, JW("messages", st->messages), JW("skipped", st->skipped), JW("discarded", st->discarded),
+              JW_BOOL("unconfigured", st->unconfigured));
     return true;
 }
 
@@ -321,6 +324,7 @@ bool trash_restore_topic(struct broker *b, const struct caller *c, struct str id
     if (back)
         st.purge = topic_limits_of(b->topics, back).purge;
     store_each_queue_of(b->store, topic, count_messages, &st);
+    st.discarded = trash_restore_waiting(b, &item.label);
     return confirm(&st, w);
 }
 

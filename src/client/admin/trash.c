@@ -79,6 +79,7 @@ static int add_restored(struct rmq_restored *sum, const struct json *json)
 {
     sum->messages += json_i64(json, "messages", 0);
     sum->unconfigured = json_bool(json, "unconfigured", false);
+    sum->discarded += json_i64(json, "discarded", 0);
     sum->skipped += json_i64(json, "skipped", 0);
     return json ? 0 : -1;
 }

@@ -22,6 +22,7 @@ struct rmq_trash {
 
 struct rmq_restored {
     int64_t messages, skipped;
+    int64_t discarded; /* came due while the topic was deleted, and could not be stored anew */
     bool unconfigured; /* the messages are back, but the topic has to be created */
 };
 

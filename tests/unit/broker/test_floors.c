@@ -3,6 +3,7 @@
 #include "broker/counts/own_troubles.h"
 #include "broker/life/retention_notes.h"
 #include "broker/topic/topic_floor.h"
+#include "store/undelete.h"
 #include "unit/broker/discards.h"
 
 #include "unit/broker/one_broker.h"
@@ -244,6 +245,69 @@ static void test_pops_in_flight_are_not_revived(void **state)
     assert_int_equal(count("%RETRY%G_T", 0), 0);
 }
 
+static void test_a_purge_leaves_the_retry_of_a_pop(void **state)
+{
+    char handle[100];
+    send_some(3, "old");
+    assert_int_equal(pop("false"), RESP_SUCCESS);
+    snprintf(handle, sizeof handle, "0 %.*s 60000 %.*s 0 %s 0", STR_ARG(rem_ext(&c->answer, "popTime")),
+             STR_ARG(rem_ext(&c->answer, "reviveQid")), f.conf.brokerName);
+    assert_int_equal(ASK(c, REQ_CHANGE_MESSAGE_INVISIBLETIME, "consumerGroup", "G", "topic", "T", "queueId", "0",
+                         "offset", "0", "extraInfo", handle, "invisibleTime", "30000"),
+                     RESP_SUCCESS);
+    purge();
+    assert_int_equal(json_i64(c->json, "retries", -1), 1);
+    clock_forward(70000);
+    AWAIT(discarded(f.b, DISCARD_EXPIRED, DISCARD_POPPED) == 2 && count("%RETRY%G_T", 0) == 1);
+    assert_int_equal(discarded(f.b, DISCARD_EXPIRED, DISCARD_POPPED), 2);
+    assert_int_equal(count("%RETRY%G_T", 0), 1);
+}
+
+static void test_a_purged_message_does_not_block_an_ordered_queue(void **state)
+{
+    send_some(1, "old");
+    assert_int_equal(pop("true"), RESP_SUCCESS);
+    purge();
+    send_some(1, "young");
+    assert_int_equal(pop("true"), RESP_SUCCESS);
+    assert_true(got("young") && !got("old"));
+    send_some(1, "later");
+    assert_int_not_equal(pop("true"), RESP_SUCCESS);
+}
+
+static void test_what_came_due_in_the_trash_comes_back(void **state)
+{
+    char timed[64];
+    struct trash_item *items;
+    size_t n;
+    send_some(2, "popped");
+    assert_int_equal(pop("false"), RESP_SUCCESS);
+    send_message(c, "T", "0", "DELAY\0013\2", "delayed");
+    snprintf(timed, sizeof timed, "TIMER_DELIVER_MS\1%lld\2", (long long)clock_wall_ms() + 20000);
+    send_message(c, "T", "0", timed, "timed");
+    /* These show that the others are passed, and not only recorded. */
+    make_topic(c, "Behind", "1");
+    send_message(c, "Behind", "0", "DELAY\0013\2", "delayed");
+    snprintf(timed, sizeof timed, "TIMER_DELIVER_MS\1%lld\2", (long long)clock_wall_ms() + 30000);
+    send_message(c, "Behind", "0", timed, "timed");
+    assert_int_equal(ASK(c, REQ_DELETE_TOPIC_IN_BROKER, "topic", "T"), RESP_SUCCESS);
+    clock_forward(70000);
+    AWAIT(discarded(f.b, DISCARD_DELETED, DISCARD_POPPED) == 2 && count("Behind", 0) == 2);
+    assert_int_equal(discarded(f.b, DISCARD_DELETED, DISCARD_POPPED), 2);
+    assert_int_equal(discarded(f.b, DISCARD_DELETED, DISCARD_TIMED), 1);
+    const struct trash trash = store_trash(f.b->store);
+    assert_int_equal(trash_list(&trash, &items, &n), 0);
+    assert_int_equal(ASK(c, REQ_RESTORE_TOPIC, "id", items[0].id), RESP_SUCCESS);
+    assert_int_equal(json_i64(c->json, "discarded", -1), 0);
+    free(items);
+    assert_true(count("%RETRY%G_T", 0) >= 2); /* twice, if the pops were not passed yet */
+    clock_forward(11000);
+    AWAIT(count("T", 0) == 4);
+    assert_int_equal(count("T", 0), 4);
+    for (enum discard_kind kind = DISCARD_DELAYED; kind < DISCARD_KINDS; kind++)
+        assert_int_equal(discarded(f.b, DISCARD_DELETED, kind), 0);
+}
+
 static int32_t query(const char *with_hidden)
 {
     return ASK(c, REQ_QUERY_MESSAGE, "topic", "T", "key", "key", "maxNum", "32", "beginTimestamp", "0", "endTimestamp",
@@ -357,6 +421,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_reserve_time_of_before_the_upgrade_is_only_noted, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_topic_is_not_visited_until_it_is_due, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_queue_that_is_new_since_the_last_visit_is_read, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_purge_leaves_the_retry_of_a_pop, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_purged_message_does_not_block_an_ordered_queue, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_what_came_due_in_the_trash_comes_back, setup, teardown),
         cmocka_unit_test_setup_teardown(test_pop, setup, teardown),
         cmocka_unit_test_setup_teardown(test_ordered_pop, setup, teardown),
         cmocka_unit_test_setup_teardown(test_pops_in_flight_are_not_revived, setup, teardown),
