@@ -397,6 +397,19 @@ static void a_lag_that_comes_from_a_limit_is_a_note(void **state)
     assert_non_null(strstr(said, "keeps growing"));
 }
 
+/* The last messages were held back a moment ago. */
+static void a_limit_without_a_lag_is_no_finding(void **state)
+{
+    static const struct canned_answer answers[] = {
+        ALIVE,
+        {REQ_GET_BROKER_CONSUME_STATS,
+         .body =
+             "{'consumeStatsList':[{'shop':[{'lagTrend':{'heldBy':'consume.rate'},'offsetTable':{{'brokerName':'alive',"
+             "'queueId':0,'topic':'T'}:{'brokerOffset':900,'consumerOffset':900}}}]}]}"},
+        CONSUMERS};
+    assert_null(strstr(DOCTOR(answers), "consume.rate"));
+}
+
 static void new_dead_letters_are_told(void **state)
 {
     static const struct canned_answer dead[] = {
@@ -619,6 +632,7 @@ int main(void)
         cmocka_unit_test(a_lag_that_keeps_growing_is_a_problem),
         cmocka_unit_test(bursts_late_commits_and_pauses_are_no_growing_lag),
         cmocka_unit_test(a_lag_that_comes_from_a_limit_is_a_note),
+        cmocka_unit_test(a_limit_without_a_lag_is_no_finding),
         cmocka_unit_test(new_dead_letters_are_told),
         cmocka_unit_test(a_broker_that_cannot_open_its_ports_says_why),
         cmocka_unit_test(controllers_that_have_lost_their_state_are_told),

@@ -89,7 +89,7 @@ static void check_group(struct doctor *d, struct str group, const struct group_l
     if (all->expires_ms < INT64_MAX && all->expired == 0)
         doctor_finds(d, TROUBLE_MESSAGES_EXPIRE, OF(group), OF(doctor_age(age, all->expires_ms)));
     /* A window that stays full while nothing is committed is no explanation: a consumer is stuck. */
-    if (all->trend.held_by == HOLD_RATE || all->trend.held_by == HOLD_WINDOW) {
+    if (lag > 0 && (all->trend.held_by == HOLD_RATE || all->trend.held_by == HOLD_WINDOW)) {
         doctor_finds(d, all->trend.held_by == HOLD_RATE ? TROUBLE_RATE_LIMITED : TROUBLE_WINDOW_FULL, OF(group),
                      OF(lag));
         if (all->trend.held_by == HOLD_RATE || all->trend.ack_tps > 0)
