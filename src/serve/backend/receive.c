@@ -43,6 +43,7 @@ struct watched_broker {
 struct receives {
     struct map watches; /* by key */
     struct map begun;   /* "TOPIC GROUP" that all brokers have heard of */
+    struct map late;    /* for struct pop_round */
     int64_t begun_until_ms;
     size_t next_first;
 };
@@ -273,20 +274,49 @@ static void wait_or_end(struct receive_op *r)
 
 /* ---- popping ---- */
 
-/* Brokers that have not answered lately are skipped, unless that leaves none. */
+/* Brokers that have not responded are skipped, unless all others have failed. */
 static void pop_next(struct receive_op *r)
 {
-    struct str broker;
-    bool is_skipped;
-    do {
-        broker = r->brokers[(r->first + r->asked++) % r->broker_count];
-        is_skipped = r->failed + 1 < r->broker_count && group_is_avoided(r->to.backend, broker);
-        r->failed += is_skipped;
-    } while (is_skipped && r->asked < r->broker_count);
-    if (is_skipped)
-        wait_or_end(r);
-    else
-        pop_at(r, broker, 0);
+    while (r->asked < r->broker_count) {
+        size_t i = (r->first + r->asked++) % r->broker_count;
+        enum round_response said = r->round.responses[i];
+        if (said == ROUND_MAY_HAVE || (said == ROUND_SILENT && r->failed + 1 == r->broker_count)) {
+            pop_at(r, r->brokers[i], 0);
+            return;
+        }
+        r->failed += said == ROUND_SILENT;
+    }
+    wait_or_end(r);
+}
+
+/* Returns whether the receive goes on after a round. The pops that follow report other failures than a conflict. */
+static bool goes_on(struct receive_op *r, const struct refusal *conflict)
+{
+    bool is_wanted = !is_stopping() && r->to.waits(&r->to);
+    if (is_wanted && conflict == NULL)
+        return true;
+    end(r, is_wanted ? conflict : NULL);
+    return false;
+}
+
+static void others_asked(struct pop_round *round, const struct refusal *conflict)
+{
+    struct receive_op *r = LIST_ENTRY(round, struct receive_op, round);
+    if (goes_on(r, conflict))
+        pop_next(r);
+}
+
+static void ask_others(struct receive_op *r)
+{
+    const struct pop_args args = args_of(r, 0);
+    r->round.done = others_asked;
+    pop_round_start(&r->round, &args, true);
+}
+
+static void pop_first(struct receive_op *r)
+{
+    r->asked = 1;
+    pop_at(r, r->brokers[r->first], 0);
 }
 
 /* One broker's failure does not keep the messages of the others from the client. But if waiting cannot mend it, a receive
@@ -310,16 +340,18 @@ static void popped(struct broker_loop *bl, struct pop_op *op, const struct pop_r
     }
     if (failed)
         note_failure(r, result->refusal);
+    if (failed && !is_stopping() && group_is_avoided(r->to.backend, r->to.broker_name))
+        (void)map_put(r->round.late, r->to.broker_name, r->round.late, NULL);
     if (is_stopping() || (found && delivery_each(&r->to, result)) || !r->to.waits(&r->to))
         end(r, NULL);
     else if (failed && result->refusal->code == REFUSED_ILLEGAL_OPERATION) /* other brokers may not know it yet */
         end(r, result->refusal);
     else if (b == NULL && failed && ++r->failed == r->broker_count)
         end(r, r->refusal ? r->refusal : result->refusal);
-    else if (r->asked < r->broker_count)
-        pop_next(r);
+    else if (r->asked == 1 && r->broker_count > 1)
+        ask_others(r);
     else
-        wait_or_end(r);
+        pop_next(r);
 }
 
 /* ---- the first offsets of a group ---- */
@@ -341,44 +373,41 @@ static bool has_begun(const struct receive_op *r)
     return map_get(&all->begun, begun_key(r)) != NULL;
 }
 
-static void begin_next(struct receive_op *r);
-
-/* The pops that follow report other failures. */
-static void begun(struct broker_loop *bl, struct pop_op *op, const struct pop_result *result)
+static void begun(struct pop_round *round, const struct refusal *conflict)
 {
-    struct receive_op *r = LIST_ENTRY(op, struct receive_op, pop);
-    if (is_stopping() || !r->to.waits(&r->to))
-        end(r, NULL);
-    else if (result && result->refusal && result->refusal->code == REFUSED_ILLEGAL_OPERATION)
-        end(r, result->refusal);
-    else
-        begin_next(r);
-}
-
-/* The first broker is left out: it gets a real pop in any case. */
-static void begin_next(struct receive_op *r)
-{
-    static const struct pop_face face = {begun, pop_is_wanted};
-    while (r->to_begin) {
-        struct str broker = r->brokers[(r->first + r->to_begin--) % r->broker_count];
-        struct pop_args args = args_of(r, 0);
-        struct refusal no;
-        if (group_is_avoided(r->to.backend, broker))
-            continue;
-        args.max_count = 0;
-        r->pop = (struct pop_op){.face = &face};
-        if (!backend_pop(r->to.backend, r->to.loop, r->to.caller, broker, &args, &r->pop, &no))
-            begun(NULL, &r->pop, &(struct pop_result){.refusal = &no});
+    struct receive_op *r = LIST_ENTRY(round, struct receive_op, round);
+    if (!goes_on(r, conflict))
         return;
-    }
     struct receives *all = &r->to.backend->receives[net_loop_id(r->to.loop)];
     struct str key = begun_key(r);
     if (key.len)
         (void)map_put(&all->begun, key, all, NULL);
-    pop_next(r);
+    pop_first(r);
+}
+
+/* The first broker is left out: it gets a real pop in any case. */
+static void begin(struct receive_op *r)
+{
+    struct pop_args args = args_of(r, 0);
+    args.max_count = 0;
+    r->round.done = begun;
+    pop_round_start(&r->round, &args, false);
 }
 
 /* ---- a receive ---- */
+
+/* Not in turn: clients that alternate between topics would always begin at the same broker. A pop cannot be given up, so
+ * one that has not responded lately comes first only if all are so. */
+static size_t choose_first(const struct receive_op *r, struct receives *all)
+{
+    size_t i = (size_t)(str_hash(str_make(&all->next_first, sizeof all->next_first)) % r->broker_count);
+    all->next_first++;
+    for (size_t n = 0;
+         n < r->broker_count && (map_get(&all->late, r->brokers[i]) || group_is_avoided(r->to.backend, r->brokers[i]));
+         n++)
+        i = (i + 1) % r->broker_count;
+    return i;
+}
 
 void backend_receive(struct receive_op *r)
 {
@@ -386,22 +415,24 @@ void backend_receive(struct receive_op *r)
     struct refusal no;
     if (consume_may(be->broker, r->to.caller, MAY_SUB, r->to.topic, r->to.group, &no))
         r->brokers = brokers_of(be, r->to.topic, r->arena, &r->broker_count, &no);
-    if (r->broker_count == 0) {
+    struct receives *all = &be->receives[net_loop_id(r->to.loop)];
+    enum round_response *responses =
+        r->broker_count ? arena_alloc(r->arena, r->broker_count * sizeof *responses) : NULL;
+    if (r->broker_count && responses == NULL)
+        refuse(&no, REFUSED_SYSTEM_BUSY, "[OVERLOAD]system busy, out of memory for a receive");
+    if (responses == NULL) {
         end(r, &no);
         return;
     }
     const struct group *g = backend_group_of(be, r->to.topic, r->to.group);
     r->order |= g && atomic_load(&g->consume_orderly);
     r->until_ms = net_loop_now_ms(r->to.loop) + r->wait_ms;
-    /* Not in turn: clients that alternate between topics would always begin at the same broker. */
-    size_t *turn = &be->receives[net_loop_id(r->to.loop)].next_first;
-    r->first = (size_t)(str_hash(str_make(turn, sizeof *turn)) % r->broker_count);
-    ++*turn;
-    r->to_begin = has_begun(r) ? 0 : r->broker_count - 1;
-    if (r->to_begin)
-        begin_next(r);
+    r->first = choose_first(r, all);
+    r->round = (struct pop_round){&r->to, r->brokers, r->broker_count, r->first, &all->late, responses};
+    if (r->broker_count == 1 || has_begun(r))
+        pop_first(r);
     else
-        pop_next(r);
+        begin(r);
 }
 
 /* ---- creating and freeing ---- */
@@ -424,6 +455,7 @@ void receives_free(struct receives *all)
     for (size_t i = 0; all && i < NET_MAX_LOOPS; i++) {
         map_free(&all[i].watches, free_watch);
         map_free(&all[i].begun, NULL);
+        map_free(&all[i].late, NULL);
     }
     free(all);
 }

@@ -3,7 +3,8 @@
  *
  *   1. A new group begins at a broker with its first pop there, and would miss what that broker stores until then. So unless
  *      that was done a moment ago, the brokers get a pop that takes no message.
- *   2. It pops from one broker after the other, without waiting, until one has messages.
+ *   2. It pops from one broker, without waiting. If that has nothing, it asks all others at once (pop_round.h), and pops from
+ *      those that may have messages, one after the other.
  *   3. If none has, it joins the receives of its loop that wait for the same messages. These share one notification at each
  *      broker, which takes no message. After it, the first of them pops there, then the next, until a pop finds nothing.
  *
@@ -14,7 +15,7 @@
 #ifndef CROCKET_SERVE_BACKEND_RECEIVE_H
 #define CROCKET_SERVE_BACKEND_RECEIVE_H
 
-#include "serve/backend/delivery.h"
+#include "serve/backend/pop_round.h"
 
 struct receive_op {
     /* Set by the caller; all other members are zero. */
@@ -30,8 +31,9 @@ struct receive_op {
     struct list node;
     struct net_timer timer;
     struct watched_broker *told_by; /* the broker whose notification has led to the pop in flight */
+    struct pop_round round;
     const struct str *brokers;
-    size_t broker_count, first, to_begin, asked, failed;
+    size_t broker_count, first, asked, failed;
     int64_t until_ms;
     struct refusal *refusal; /* of a broker that will refuse again */
 };
