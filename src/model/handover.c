@@ -7,6 +7,9 @@ static const char *const phases[HANDOVER_PHASES] = {"steady", "draining", "settl
 void handover_write(struct jw *w, const struct handover_state *s)
 {
     jw_members(w, JW("phase", phases[s->phase]), JW_BOOL("drained", s->drained), JW("obstacle", s->obstacle));
+    jw_key(w, STR_LIT("all"));
+    jw_object(w, JW_BOOL("agree", s->all.agree), JW_BOOL("sameList", s->all.same_list),
+              JW("obstacle", s->all.obstacle));
     jw_karray(w, "members");
     for (size_t i = 0; i < s->count; i++) {
         const struct handover_member *m = &s->members[i];
@@ -35,6 +38,9 @@ bool handover_read(struct arena *a, const struct json *json, struct handover_sta
 {
     *out =
         (struct handover_state){.drained = json_bool(json, "drained", false), .obstacle = json_str(json, "obstacle")};
+    const struct json *all = json_get(json, "all");
+    out->all = (struct handover_survey){all != NULL, json_bool(all, "agree", false), json_bool(all, "sameList", false),
+                                        json_str(all, "obstacle")};
     for (enum handover_phase p = 0; p < HANDOVER_PHASES; p++)
         if (str_eqz(json_str(json, "phase"), phases[p]))
             out->phase = p;

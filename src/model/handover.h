@@ -8,6 +8,9 @@
 /* Time for which a group may have only retired members. Then they get messages again. */
 enum { HANDOVER_ALL_RETIRED_MS = 30000 };
 
+/* Most groups in one request: the response has all their members. */
+enum { HANDOVERS_AT_ONCE = 256 };
+
 /* The end of the one obstacle that passes by itself, with a failover. */
 #define HANDOVER_NO_MASTER "does not respond as a master"
 
@@ -21,12 +24,21 @@ struct handover_member {
     int64_t unfinished; /* messages that it may not have committed when it was taken out of the list */
 };
 
+/* What a broker has last found when it asked all others. Those rely on it instead of asking each other. */
+struct handover_survey {
+    bool is_given;       /* release 0.2.0 has none */
+    bool agree;          /* all want the same next list as this broker */
+    bool same_list;      /* all show the same list as this broker */
+    struct str obstacle; /* also that of another broker */
+};
+
 struct handover_state {
     enum handover_phase phase;
     bool drained;        /* all that this broker has given to connected members is committed */
     struct str obstacle; /* why handover=calm has no effect; empty: it has */
     struct handover_member *members;
     size_t count;
+    struct handover_survey all;
 };
 
 /* Returns whether the member belongs in the next list. */

@@ -59,6 +59,17 @@ static void ensure_retry_topic(struct broker *b, const struct group *g, const st
     arena_free(&a);
 }
 
+bool client_retry_topic_create(struct broker *b, struct str group)
+{
+    char name[512];
+    const struct group *g = group_known(b->groups, group);
+    snprintf(name, sizeof name, "%%RETRY%%%.*s", STR_ARG(group));
+    if (g == NULL || g->deleted || broker_role(b) != BROKER_MASTER || topic_find(b->topics, str_from(name)))
+        return false;
+    ensure_retry_topic(b, g, &(struct consumer_data){0});
+    return topic_find(b->topics, str_from(name)) != NULL;
+}
+
 /* Registers the client with a consumer group. Returns true if the client has to send its subscriptions again. */
 static bool register_consumer(struct broker *b, const struct consumer_client *client, const struct consumer_data *data,
                               const struct heartbeat *h)

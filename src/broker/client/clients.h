@@ -22,6 +22,9 @@ struct consumer_client client_calling(const struct caller *c, struct str client_
 bool client_heartbeat(struct broker *b, const struct caller *c, const struct heartbeat *h, bool *again,
                       struct refusal *no);
 
+/* Creates a group's retry topic at a master, as a heartbeat does. Returns whether it was missing, and exists now. */
+bool client_retry_topic_create(struct broker *b, struct str group);
+
 /* Removes the client from the groups; a null name: no group. */
 bool client_unregister(struct broker *b, const struct caller *c, struct str client_id, struct str producer_group,
                        struct str consumer_group, struct refusal *no);

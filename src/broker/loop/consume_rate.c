@@ -18,11 +18,11 @@ enum {
     WAITED_MS =
         2000, /* and wants all of the rate for so long after a read has waited: a client may ask brokers in turn */
     AGAIN_MAX_MS = 1000,
+    MEASURE_MS = 250, /* a shorter time says too little about what a group wants */
 };
 #define READ_S        0.05 /* a read takes the messages of this time, or the credit that no other read waits for */
 #define SAVED_S       0.3  /* so much credit can be saved: it covers a client's round trip */
 #define SHARE_UNKNOWN (1.0 / 16) /* until the other brokers are known */
-#define SHARE_LEAST   (1.0 / 256)
 
 struct turn {
     const struct queue_read *read; /* only compared; NULL: it has ended */
@@ -45,7 +45,9 @@ struct group_rate {
 struct consume_rates {
     pthread_mutex_t lock;
     struct map rates; /* name of the group -> struct group_rate */
-    uint32_t id;      /* by which this broker knows its own claims */
+    uint32_t id;      /* by which a broker of release 0.2.0 knows its own claims */
+    struct rate_ledger *ledger;
+    struct rate_queries queries;
     void (*on_use)(void *arg);
     void *on_use_arg;
 };
@@ -53,8 +55,10 @@ struct consume_rates {
 struct consume_rates *consume_rates_new(void)
 {
     struct consume_rates *all = calloc(1, sizeof *all);
-    if (all == NULL)
+    if (all == NULL || (all->ledger = rate_ledger_new()) == NULL) {
+        free(all);
         return NULL;
+    }
     pthread_mutex_init(&all->lock, NULL);
     host_random(&all->id, sizeof all->id);
     return all;
@@ -71,6 +75,7 @@ void consume_rates_free(struct consume_rates *all)
     if (all == NULL)
         return;
     map_free(&all->rates, free_rate);
+    rate_ledger_free(all->ledger);
     pthread_mutex_destroy(&all->lock);
     free(all);
 }
@@ -227,25 +232,6 @@ void consume_rates_on_use(struct broker *b, void (*fn)(void *arg), void *arg)
     pthread_mutex_unlock(&b->rates->lock);
 }
 
-bool consume_rates_claims(struct broker *b, const struct caller *c, struct jw *w, struct refusal *no)
-{
-    if (!caller_may(c, MAY_GET, RESOURCE_CLUSTER, STR_NULL, no))
-        return false;
-    jw_ki64(w, "id", b->rates->id);
-    jw_kobject(w, "groups");
-    pthread_mutex_lock(&b->rates->lock);
-    for (struct map_slot *s = NULL; (s = map_next(&b->rates->rates, s));) {
-        const struct group_rate *r = s->value;
-        if (r->is_active) {
-            jw_key(w, s->key);
-            jw_object(w, JW_DOUBLE("wants", r->wants), JW_DOUBLE("has", r->share));
-        }
-    }
-    pthread_mutex_unlock(&b->rates->lock);
-    jw_end_object(w);
-    return true;
-}
-
 /* A broker whose reads wait wants everything, another one a little more than it has used. */
 static void measure(struct group_rate *r, int64_t now)
 {
@@ -266,53 +252,97 @@ static void measure(struct group_rate *r, int64_t now)
     r->divided_ms = now;
 }
 
-static double part_in(const struct json *claim, const char *name)
-{
-    return least(most(json_double(claim, name, 0), 0), 1);
-}
-
-/* Nobody gets more than a common level, which is as high as possible. What is left then is divided evenly. */
-static double share_of(const struct group_rate *r, uint32_t id, const struct json *const *claims, size_t n,
-                       double *wants)
-{
-    double unclaimed = 1, level = 0, left = 1;
-    size_t count = 0;
-    wants[count++] = r->wants;
-    for (size_t i = 0; i < n; i++) {
-        const struct json *claim = json_get(json_get(claims[i], "groups"), r->group->name.ptr);
-        if (claims[i] && (claim == NULL || json_i64(claims[i], "id", -1) == id))
-            continue;
-        wants[count++] = claim ? part_in(claim, "wants") : 1;
-        unclaimed -= part_in(claim, "has");
-    }
-    for (int bit = 0; bit < 16; bit++) {
-        double higher = level + 1.0 / (1 << bit), sum = 0;
-        for (size_t i = 0; i < count; i++)
-            sum += least(wants[i], higher);
-        level = sum <= 1 ? higher : level;
-        left = sum <= 1 ? 1 - sum : left;
-    }
-    return most(least(least(r->wants, level) + left / (double)count, unclaimed), SHARE_LEAST);
-}
-
-bool consume_rates_divide(struct broker *b, const struct json *const *claims, size_t n)
+size_t consume_rates_measure(struct broker *b, struct arena *a, struct own_claim **out)
 {
     struct consume_rates *all = b->rates;
-    double *wants = calloc(n + 1, sizeof *wants);
-    if (wants == NULL) /* the shares stay until the next call */
-        return true;
-    bool any = false;
+    size_t n = 0;
     pthread_mutex_lock(&all->lock);
-    for (struct map_slot *s = NULL; (s = map_next(&all->rates, s));) {
+    int64_t now = clock_mono_ms();
+    *out = arena_alloc(a, (all->rates.count + 1) * sizeof **out);
+    for (struct map_slot *s = NULL; *out && (s = map_next(&all->rates, s));) {
         struct group_rate *r = s->value;
-        if (!r->is_active)
-            continue;
-        measure(r, clock_mono_ms());
-        r->share = share_of(r, all->id, claims, n, wants);
-        any |= r->is_active;
+        if (r->is_active && now - r->divided_ms >= MEASURE_MS)
+            measure(r, now);
+        if (r->is_active)
+            (*out)[n++] = (struct own_claim){arena_str(a, s->key), {r->wants, r->share}};
     }
     pthread_mutex_unlock(&all->lock);
-    free(wants);
+    return n;
+}
+
+void consume_rate_set_share(struct broker *b, struct str group, double share)
+{
+    pthread_mutex_lock(&b->rates->lock);
+    struct group_rate *r = map_get(&b->rates->rates, group);
+    if (r && r->is_active) {
+        add_credit(r);
+        r->share = least(share, 1);
+    }
+    pthread_mutex_unlock(&b->rates->lock);
+}
+
+void consume_rates_wake_reads(struct broker *b)
+{
     wait_lists_wake(b->held, ALL_LOOPS);
-    return any;
+}
+
+/* ---- requests of other brokers ---- */
+
+struct rate_ledger *consume_rates_ledger(struct broker *b)
+{
+    return b->rates->ledger;
+}
+
+struct rate_queries consume_rates_queries(struct broker *b)
+{
+    pthread_mutex_lock(&b->rates->lock);
+    const struct rate_queries queries = b->rates->queries;
+    pthread_mutex_unlock(&b->rates->lock);
+    return queries;
+}
+
+static void answer_query(struct consume_rates *all, bool is_older, struct jw *w)
+{
+    jw_ki64(w, "id", all->id);
+    jw_kobject(w, "groups");
+    pthread_mutex_lock(&all->lock);
+    all->queries.any_ms = clock_mono_ms();
+    if (is_older)
+        all->queries.older_ms = all->queries.any_ms;
+    for (struct map_slot *s = NULL; (s = map_next(&all->rates, s));) {
+        const struct group_rate *r = s->value;
+        if (r->is_active)
+            rate_claim_write(w, s->key, (struct rate_claim){r->wants, r->share});
+    }
+    pthread_mutex_unlock(&all->lock);
+    jw_end_object(w);
+}
+
+bool consume_rates_claims(struct broker *b, const struct caller *c, const struct json *request, struct jw *w,
+                          struct refusal *no)
+{
+    struct consume_rates *all = b->rates;
+    const struct json *groups = json_get(request, "groups");
+    struct str from = json_str(request, "broker");
+    bool is_report = groups && groups->kind == JSON_OBJECT && groups->count && from.len, is_waiting = false;
+    /* A claim takes from the shares of other brokers. */
+    if (!caller_may(c, is_report ? MAY_UPDATE : MAY_GET, RESOURCE_CLUSTER, STR_NULL, no))
+        return false;
+    if (!is_report)
+        answer_query(all, request == NULL, w);
+    jw_kobject(w, "shares");
+    for (const struct json *one = is_report ? groups->first : NULL; one; one = one->next) {
+        double share = rate_ledger_report(all->ledger, json_text(one->key), from, rate_claim_read(one));
+        is_waiting |= share <= 0;
+        if (share > 0) {
+            jw_key(w, json_text(one->key));
+            jw_double(w, share);
+        }
+    }
+    jw_end_object(w);
+    pthread_mutex_lock(&all->lock);
+    if (is_waiting && all->on_use)
+        all->on_use(all->on_use_arg);
+    pthread_mutex_unlock(&all->lock);
+    return true;
 }

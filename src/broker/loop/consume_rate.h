@@ -1,16 +1,15 @@
 /*
- * consume.rate: the messages per second that a group gets from all brokers together. Each broker has a share of it. Twice
- * a second, a broker that serves such a group asks all others for their claims: how much of the rate each wants, and how
- * much it has. It takes its fair part, but only what the others have left. So the shares add up to at most 1, whichever
- * brokers have the group's topics, and whether masters or slaves serve it.
+ * consume.rate: the messages per second that a group gets from all brokers together. Each broker has a share of it. While
+ * the group reads, the broker reports its claim twice a second to one broker of the group: how much of the rate it wants,
+ * and how much it has. That one divides the rate (rate_ledger.h), whether masters or slaves serve the group.
  *
  * Threads: any, except where there is a queue_read.
  */
 #ifndef CROCKET_BROKER_LOOP_CONSUME_RATE_H
 #define CROCKET_BROKER_LOOP_CONSUME_RATE_H
 
-#include "base/json/json.h"
 #include "broker/access/caller.h"
+#include "broker/loop/rate_ledger.h"
 #include "broker/loop/read_hold.h"
 
 struct consume_rates *consume_rates_new(void);
@@ -21,12 +20,30 @@ hold_result consume_rate_done;
 /* Keeps the turn of a request that ends for the next one that reads its queue. */
 void consume_rate_leave(struct queue_read *q);
 
-/* Sets the function that is called when a group begins to need a share. Without one this broker has the whole rate. */
+/* Sets the function that is called when a group begins to need a share, here or at a broker that reports to this one.
+ * Without one this broker has the whole rate. */
 void consume_rates_on_use(struct broker *b, void (*fn)(void *arg), void *arg);
-/* Writes the members "id":N, "groups":{"GROUP":{"wants":0.5,"has":0.4}} */
-bool consume_rates_claims(struct broker *b, const struct caller *c, struct jw *w, struct refusal *no);
-/* Sets the shares. claims: those of all brokers, with or without this one; NULL for one that does not answer, and may
- * want everything. Returns false if no group needs a share any more. */
-bool consume_rates_divide(struct broker *b, const struct json *const *claims, size_t n);
+
+struct own_claim {
+    struct str group;
+    struct rate_claim claim;
+};
+/* Lists the claims of the groups that read here, in the arena, which the caller checks. */
+size_t consume_rates_measure(struct broker *b, struct arena *a, struct own_claim **out);
+void consume_rate_set_share(struct broker *b, struct str group, double share);
+void consume_rates_wake_reads(struct broker *b); /* call after shares have changed */
+
+/* Serves another broker's request {"broker":"NAME/ID","groups":{"GROUP":CLAIM}}. Writes the member "shares":{"GROUP":0.5},
+ * without the groups that have to ask again. A request without groups is a query, and also gets this broker's claims as
+ * "groups". request NULL: the query of release 0.2.0. */
+bool consume_rates_claims(struct broker *b, const struct caller *c, const struct json *request, struct jw *w,
+                          struct refusal *no);
+struct rate_ledger *consume_rates_ledger(struct broker *b);
+
+/* When the last queries came, monotonic; 0: never. */
+struct rate_queries {
+    int64_t any_ms, older_ms;
+};
+struct rate_queries consume_rates_queries(struct broker *b);
 
 #endif

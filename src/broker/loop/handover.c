@@ -30,6 +30,7 @@ void handovers_free(struct handovers *all)
         map_free(&h->members, free);
         map_free(&h->by_conn, NULL);
         map_free(&h->pullers, free);
+        map_free(&h->topics, NULL);
         pthread_mutex_destroy(&h->lock);
     }
     pthread_mutex_destroy(&all->lock);
@@ -125,6 +126,12 @@ const char *handover_own_obstacle(struct broker *b, const struct group *g)
     return broker_is_slave(b) ? "it is not the master" : handover_obstacle(b, g->name, g->notify_ids_changed);
 }
 
+bool handover_is_masters(struct broker *b, struct str group)
+{
+    const struct group *g = broker_is_slave(b) && !b->conf->slaveReadEnable ? group_known(b->groups, group) : NULL;
+    return g && g->handover_limit_ms && !g->deleted;
+}
+
 /* ---- members ---- */
 
 bool handover_refresh(struct broker *b, struct handover *h, int64_t now_ms, struct arena *a)
@@ -164,6 +171,44 @@ bool handover_refresh(struct broker *b, struct handover *h, int64_t now_ms, stru
     return whole;
 }
 
+struct tally handover_tally(const struct handover *h)
+{
+    struct tally t = {0};
+    EACH_MEMBER(m, h) {
+        t.connected += m->is.connected;
+        t.wanted += handover_wants(&m->is);
+        t.listed += m->is.listed;
+        t.changing += m->is.listed != handover_wants(&m->is);
+        t.joining += !m->is.listed && handover_wants(&m->is);
+        t.gone += m->is.listed && !m->is.connected;
+        t.not_asked += m->is.listed && m->is.connected && !m->is.has_asked;
+        t.retired += m->is.retired;
+    }
+    return t;
+}
+
+void handover_end_retirement(const struct handover *h, struct known_member *m, const char *why)
+{
+    if (m->is.retired)
+        LOG(LOG_INFO, "broker", "consumer %.*s of group %.*s is no longer retired: %s", STR_ARG(m->is.id),
+            STR_ARG(h->group->name), why);
+    m->is.retired = false;
+}
+
+size_t handover_topics(struct broker *b, const struct handover *h, struct arena *a, struct str **names)
+{
+    struct subscription_data *subs;
+    size_t n, count = 0;
+    consumer_subscriptions(b->consumers, h->group->name, a, &subs, &n);
+    *names = arena_alloc(a, (n + h->topics.count + 1) * sizeof **names);
+    for (size_t i = 0; *names && i < n; i++)
+        if (map_get(&h->topics, subs[i].topic) == NULL)
+            (*names)[count++] = subs[i].topic;
+    for (struct map_slot *s = NULL; *names && (s = map_next(&h->topics, s));)
+        (*names)[count++] = arena_str(a, s->key);
+    return count;
+}
+
 void handover_check(struct queue_read *q, struct cq *from, int64_t offset, struct hold_verdict *v)
 {
     int64_t now = clock_mono_ms();
@@ -176,11 +221,13 @@ void handover_check(struct queue_read *q, struct cq *from, int64_t offset, struc
     const struct known_member *m = map_get(&h->by_conn, KEY_OF(q->conn));
     bool is_out = m && m->is.retired && !m->is.listed;
     struct puller *p = is_out ? NULL : map_value(&h->pullers, KEY_OF(from), sizeof *p);
-    if (p && !net_ref_eq(p->conn, q->conn))
+    if (p && !net_ref_eq(p->conn, q->conn)) {
         h->taken_ms = now;
+        (void)map_put(&h->topics, cq_topic(from), h, NULL);
+    }
     if (p) /* some clients never commit beyond their last message, though a filter has passed later ones */
         *p = (struct puller){q->conn, now,
-                             net_ref_eq(p->conn, q->conn) && p->given_end < offset ? p->given_end : offset};
+                             net_ref_eq(p->conn, q->conn) && p->given_end < offset ? p->given_end : offset, m == NULL};
     if (is_out || (h->phase != HANDOVER_STEADY && now < h->hold_until_ms))
         *v = (struct hold_verdict){0, COMMIT_MS, true};
     pthread_mutex_unlock(&h->lock);
@@ -194,7 +241,7 @@ void handover_done(struct queue_read *q, struct cq *from, int64_t offset, const 
         return;
     struct puller *p = map_get(&h->pullers, KEY_OF(from));
     if (p)
-        *p = (struct puller){q->conn, p->last_ms, end};
+        *p = (struct puller){q->conn, p->last_ms, end, p->is_unknown};
     pthread_mutex_unlock(&h->lock);
 }
 
@@ -265,6 +312,7 @@ bool handover_get(struct broker *b, const struct caller *c, struct str group, st
     out->drained = h->drained;
     /* If brokers repeated each other's obstacles, these would never end. */
     out->obstacle = arena_str(a, str_from(h->is_hearsay ? "" : h->obstacle));
+    out->all = (struct handover_survey){true, h->all_agree, h->all_same_list, arena_str(a, str_from(h->obstacle))};
     out->members = arena_alloc(a, (h->members.count + 1) * sizeof *out->members);
     EACH_MEMBER(m, h) {
         if (out->members == NULL)

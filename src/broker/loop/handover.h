@@ -21,9 +21,9 @@ void handovers_free(struct handovers *all);
 
 /* Sets the function that is called when handovers_step has work. Call it before the loops run; NULL removes it. */
 void handovers_on_work(struct broker *b, void (*fn)(void *arg), void *arg);
-/* Asks another broker for its state, into the arena. err->code is ENOTSUP if that broker does not know the request. */
-typedef int handover_ask_fn(void *arg, struct str broker, struct str group, struct arena *a, struct handover_state *out,
-                            struct err *err);
+/* Asks another broker for the states of n groups, into the arena. err->code is ENOTSUP if it does not know the request. */
+typedef int handover_ask_fn(void *arg, struct str broker, const struct str *groups, size_t n, struct arena *a,
+                            struct handover_state *out, struct err *err);
 /* Advances the hand-overs that are due, and returns the time in ms until the next call. One thread at a time. */
 int64_t handovers_step(struct broker *b, handover_ask_fn *ask, void *arg);
 /* Call when the attributes or the members of a group have changed. */
@@ -31,6 +31,10 @@ void handover_changed(struct broker *b, struct str group);
 
 /* Returns why the attribute would have no effect with this broker's settings and consumers; NULL: it would have. */
 const char *handover_obstacle(struct broker *b, struct str group, bool notifies);
+
+/* Returns whether this slave has to leave the group's pulls and its requests for the list to the master. Clients use a former
+ * master until they get a new route, and the present one would neither know nor hold back what they read there. */
+bool handover_is_masters(struct broker *b, struct str group);
 
 /* The rule HOLD_HANDOVER. It also notes who has pulled each queue, and how far. */
 hold_rule handover_check;

@@ -18,6 +18,7 @@ struct puller {
     struct net_ref conn;
     int64_t last_ms;
     int64_t given_end; /* offset after the last message that it has got */
+    bool is_unknown;   /* no member had this connection; a former master forwards the pulls of all over one */
 };
 
 struct handover {
@@ -27,14 +28,18 @@ struct handover {
     _Atomic int64_t popped_ms; /* when the group has last popped; 0: never */
     /* Used by handovers_step alone. */
     struct map brokers; /* names of the group's other brokers, without values */
-    int64_t due_ms, routes_ms, ask_ms, silent_ms, agreed_ms;
+    char blamed[128];   /* the one of them that is silent, or has the obstacle */
+    bool must_ask;      /* something has changed since they were asked */
+    int64_t due_ms, routes_ms, changed_ms, asked_ms, silent_ms, agreed_ms;
     int64_t rested_ms; /* no hand-over begins earlier */
 
     pthread_mutex_t lock; /* guards the rest; taken before that of the consumer manager */
     struct map members;   /* client id -> struct known_member: those that are connected or listed */
     struct map by_conn;   /* connection -> one of `members` */
     struct map pullers;   /* struct cq * -> struct puller: who has pulled it last */
+    struct map topics;    /* names of their topics, without values */
     enum handover_phase phase;
+    bool all_agree, all_same_list; /* for struct handover_survey */
     bool drained;
     bool told; /* the members have been notified of the list */
     char obstacle[200];
@@ -62,5 +67,40 @@ const char *handover_own_obstacle(struct broker *b, const struct group *g);
 /* Copies who is connected from the consumer manager. Call with h->lock held. Returns false if out of memory:
  * members may then be missing, so nothing may be decided. */
 bool handover_refresh(struct broker *b, struct handover *h, int64_t now_ms, struct arena *a);
+/* Lists the topics that members have subscribed to or pulled. While a new version is deployed, each heartbeat replaces the
+ * subscriptions of the other version. Call with h->lock held. */
+size_t handover_topics(struct broker *b, const struct handover *h, struct arena *a, struct str **names);
+
+struct tally {
+    size_t connected, wanted, listed, changing, joining;
+    size_t gone, not_asked, retired;
+};
+struct tally handover_tally(const struct handover *h);
+void handover_end_retirement(const struct handover *h, struct known_member *m, const char *why);
+
+/* ---- handover_others.c ---- */
+
+/* What the other brokers say, compared with this one. All false: nothing is known. */
+struct others {
+    bool agree;     /* all want the same next list */
+    bool same_list; /* all show the same list */
+    bool drained;   /* all */
+    bool draining;  /* at least one */
+    bool ahead;     /* at least one has made all changes that this one waits to make */
+};
+
+/* The questions of one step about one group. */
+struct handover_inquiry {
+    struct handover_inquiry *next;
+    struct handover *handover;
+    enum { ASKS_ALL, ASKS_FIRST, ASKS_BLAMED } whom;
+    struct reply *replies; /* one for each other broker; those that are asked come first */
+    size_t count, asked;
+};
+
+/* Asks the other brokers, each once or twice for all groups. Call without locks. Returns false if out of memory. */
+bool handover_inquire(struct broker *b, struct handover_inquiry *all, handover_ask_fn *ask, void *arg, struct arena *a);
+/* Compares the replies, and sets the obstacle. Call with the lock of the hand-over held. */
+struct others handover_judge(const struct handover_inquiry *q, int64_t now_ms);
 
 #endif

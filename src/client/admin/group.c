@@ -369,7 +369,7 @@ bool rmq_is_system_group(struct str group)
     return str_starts(group, STR_LIT("CID_ONS")) || str_starts(group, STR_LIT("CID_RMQ_SYS_"));
 }
 
-const struct json *rmq_rate_claims(struct rmq_client *c, const char *address, struct err *err)
+const struct json *rmq_rate_claims(struct rmq_client *c, const char *address, struct str request, struct err *err)
 {
-    return rmq_ask_json(c, address, REQUEST_BODY(REQ_GET_RATE_CLAIMS, STR_NULL), err);
+    return rmq_ask_json(c, address, REQUEST_BODY(REQ_GET_RATE_CLAIMS, request), err);
 }

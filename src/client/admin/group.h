@@ -51,7 +51,7 @@ struct str rmq_retry_topic(struct rmq_client *c, struct str group);
 struct str rmq_dead_letter_topic(struct rmq_client *c, struct str group);
 bool rmq_is_group_topic(struct str topic); /* returns whether the topic is a retry or dead-letter topic */
 
-/* Returns how much of their groups' consume.rate a broker wants and has (broker/loop/consume_rate.h), or NULL. */
-const struct json *rmq_rate_claims(struct rmq_client *c, const char *address, struct err *err);
+/* Reports claims on consume.rate to a broker, or asks for its own (consume_rates_claims). Returns NULL with err. */
+const struct json *rmq_rate_claims(struct rmq_client *c, const char *address, struct str request, struct err *err);
 
 #endif

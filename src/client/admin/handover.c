@@ -4,17 +4,52 @@
 #include "wire/remoting/headers/headers_admin.h"
 #include "wire/remoting/headers/headers_client.h"
 
+/* Release 0.2.0 ignores the body, and so answers for the first group only. Returns the number of states, or 0 with err. */
+static size_t ask_some(struct rmq_client *c, const char *address, const struct str *groups, size_t n, struct arena *a,
+                       struct handover_state *out, struct err *err)
+{
+    struct request rq = *REQUEST(REQ_GET_HANDOVER, consumer_group_req, .consumer_group = groups[0]);
+    struct rem_command answer;
+    struct buf body = {0};
+    struct jw w = jw_to(&body);
+    jw_begin_object(&w);
+    jw_karray(&w, "more");
+    for (size_t i = 1; i < n; i++)
+        jw_str(&w, groups[i]);
+    jw_end_array(&w);
+    jw_end_object(&w);
+    rq.body = n > 1 ? buf_str(&body) : STR_NULL;
+    int rc = buf_ok(&body) ? rmq_ask(c, address, &rq, &answer, err) : rmq_no_memory(err);
+    buf_free(&body);
+    if (rc) {
+        if (err->code == RESP_REQUEST_CODE_NOT_SUPPORTED)
+            err_set(err, ENOTSUP, "the broker at %s is Java's or an older release", address);
+        return 0;
+    }
+    const struct json *json = json_parse(a, arena_str(a, answer.body), IGNORED);
+    bool is_read = json && handover_read(a, json, out);
+    size_t count = 1;
+    JSON_EACH(more, json_get(json, "more"))
+        is_read = is_read && count < n && handover_read(a, more, &out[count++]);
+    if (!is_read)
+        rmq_unreadable(err, address, "the state of a hand-over");
+    return is_read ? count : 0;
+}
+
+int rmq_handovers(struct rmq_client *c, const char *address, const struct str *groups, size_t n, struct arena *a,
+                  struct handover_state *out, struct err *err)
+{
+    for (size_t done = 0, count; done < n; done += count)
+        if ((count = ask_some(c, address, groups + done, n - done < HANDOVERS_AT_ONCE ? n - done : HANDOVERS_AT_ONCE, a,
+                              out + done, err)) == 0)
+            return -1;
+    return 0;
+}
+
 int rmq_handover(struct rmq_client *c, const char *address, struct str group, struct arena *a,
                  struct handover_state *out, struct err *err)
 {
-    struct rem_command answer;
-    if (rmq_ask(c, address, REQUEST(REQ_GET_HANDOVER, consumer_group_req, .consumer_group = group), &answer, err)) {
-        if (err->code == RESP_REQUEST_CODE_NOT_SUPPORTED)
-            err_set(err, ENOTSUP, "the broker at %s is Java's or an older release", address);
-        return -1;
-    }
-    const struct json *json = json_parse(a, arena_str(a, answer.body), IGNORED);
-    return json && handover_read(a, json, out) ? 0 : rmq_unreadable(err, address, "the state of a hand-over");
+    return rmq_handovers(c, address, &group, 1, a, out, err);
 }
 
 int rmq_retire(struct rmq_client *c, const char *address, struct str group, struct str client_id, bool undo,

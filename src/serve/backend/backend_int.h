@@ -176,12 +176,13 @@ void neighbour_group_starts(void *backend, struct arena *a, struct start_inquiry
 /* ---- rate_shares.c ---- */
 
 struct rate_shares {
-    struct map brokers; /* by address; the values are freed with free() */
-    bool is_known;      /* a name server has listed them */
-    int64_t list_ms;    /* when to ask for the list again */
+    struct map groups;   /* their brokers, by name */
+    struct map contacts; /* how brokers have last responded, by address */
+    int64_t namesrv_ms;  /* the name servers have failed, and are not asked before this time */
 };
-/* Renews this broker's shares of consume.rate. Returns false if no group needs one any more. Blocks. */
-bool rate_shares_renew(struct backend *be, struct rate_shares *s);
+/* Renews the shares of consume.rate. Returns the time in ms until the next call. Blocks. */
+int64_t rate_shares_renew(struct backend *be, struct rate_shares *kept);
+void rate_shares_free(struct rate_shares *kept);
 
 /* ---- queue_threads.c, neighbour.c ---- */
 

@@ -81,12 +81,12 @@ bool backend_ask_offset(void *arg, struct str broker, const struct offset_questi
            refuse(no, REFUSED_QUERY_NOT_FOUND, "Not found, maybe this group consumer boot first");
 }
 
-int neighbour_handover(void *arg, struct str broker, struct str group, struct arena *a, struct handover_state *out,
-                       struct err *err)
+int neighbour_handover(void *arg, struct str broker, const struct str *groups, size_t n, struct arena *a,
+                       struct handover_state *out, struct err *err)
 {
     const struct backend *be = arg;
     struct peer *peer = peers_take_broker(be->peers, be->conf->namesrvAddr, broker, err);
-    int r = peer ? rmq_handover(&peer->client, peer->address, group, a, out, err) : -1;
+    int r = peer ? rmq_handovers(&peer->client, peer->address, groups, n, a, out, err) : -1;
     /* Older brokers with users refuse a request that they do not know as forbidden. */
     if (r && peer && err->code == RESP_NO_PERMISSION)
         err->code = ENOTSUP;

@@ -12,7 +12,7 @@
 #include "os/repeater.h"
 #include <stdlib.h>
 
-enum { SEGMENTS_EVERY_MS = 600000, TURNS_EVERY_MS = 50, RATES_EVERY_MS = 500 };
+enum { SEGMENTS_EVERY_MS = 600000, TURNS_EVERY_MS = 50 };
 
 struct queue_threads {
     struct backend *backend;
@@ -76,7 +76,7 @@ void queue_threads_turns(void *arg)
 static int64_t divide_rates(void *arg)
 {
     struct queue_threads *q = arg;
-    return rate_shares_renew(q->backend, &q->shares) ? RATES_EVERY_MS : SEGMENTS_EVERY_MS;
+    return rate_shares_renew(q->backend, &q->shares);
 }
 
 void queue_threads_rates(void *arg)
@@ -138,6 +138,6 @@ void queue_threads_free(struct queue_threads *q)
     repeater_free(&q->handovers);
     repeater_free(&q->pops);
     repeater_free(&q->topics);
-    map_free(&q->shares.brokers, free);
+    rate_shares_free(&q->shares);
     free(q);
 }

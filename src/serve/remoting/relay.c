@@ -1,5 +1,7 @@
 #include "serve/remoting/relay.h"
 
+#include "broker/loop/handover.h"
+#include "broker/pull/pull.h"
 #include "serve/backend/backend.h"
 #include "serve/remoting/answer.h"
 #include "wire/remoting/headers/headers_client.h"
@@ -21,8 +23,8 @@ static int64_t poll_ms(const struct rem_command *c)
     int64_t ms = 0, flags = 0;
     struct str pull = rem_ext(c, "suspendTimeoutMillis");
     bool waits = str_to_i64(rem_ext(c, "sysFlag"), &flags) && (flags & PULL_SUSPEND);
-    if (!str_to_i64(c->code == REQ_PULL_MESSAGE && waits ? pull : rem_ext(c, "pollTime"), &ms) || ms < 0 ||
-        ms > POLL_MAX_MS)
+    bool is_pull = c->code == REQ_PULL_MESSAGE || c->code == REQ_LITE_PULL_MESSAGE;
+    if (!str_to_i64(is_pull && waits ? pull : rem_ext(c, "pollTime"), &ms) || ms < 0 || ms > POLL_MAX_MS)
         return 0;
     return ms;
 }
@@ -132,6 +134,21 @@ bool relay_to_master(struct backend *be, struct rem_request *rq)
     } else {
         return false;
     }
+    return true;
+}
+
+bool relay_for_handover(struct backend *be, struct broker *b, struct rem_request *rq, struct str group,
+                        struct str topic)
+{
+    struct subscription_data wanted;
+    struct refusal no;
+    if (__builtin_expect(!handover_is_masters(b, group), 1) || is_forwarded(rq) ||
+        !backend_goes_to_master(be, REM_FORWARDED_IF_ANSWERED))
+        return false;
+    if (str_is_null(topic) || !pull_subscription(b, group, topic, rq->arena, &wanted))
+        wanted = (struct subscription_data){0};
+    if (!face_refused(rq, sender_may(rq, REM_FORWARDED_IF_ANSWERED, &no), &no))
+        relay(be, rq, NULL, wanted.type, wanted.expression);
     return true;
 }
 

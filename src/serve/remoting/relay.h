@@ -11,8 +11,14 @@
 #include "serve/backend/forward.h"
 #include "wire/remoting/server.h"
 
+struct broker;
+
 /* Returns false if this broker has to serve the request. */
 bool relay_to_master(struct backend *be, struct rem_request *rq);
+/* Forwards a pull or a request for the members, if the group's hand-overs need that (handover_is_masters). topic: of a pull
+ * whose subscription only this broker may know; otherwise null. */
+bool relay_for_handover(struct backend *be, struct broker *b, struct rem_request *rq, struct str group,
+                        struct str topic);
 /* Forwards a request that a service has refused with OWNER_BROKER; returns false for other refusals. One that was already
  * forwarded is refused with the name of the owner. type, expression: as in struct forward_note. */
 bool relay_to_owner(struct backend *be, struct rem_request *rq, const struct refusal *no, struct str type,

@@ -10,24 +10,28 @@ static struct client *d, *e; /* members "d" and "e"; c is member "c" and the ope
 
 static struct {
     bool exists;
-    int error;
+    const char *names[3]; /* all of them have this state; this broker is broker-a */
+    int error, requests, groups;
     struct handover_member members[3];
     struct handover_state state;
 } other;
 
 static bool find_other(void *arg, struct arena *a, struct str topic, struct queue_data **queues, size_t *n)
 {
-    static struct queue_data there;
-    there.broker_name = STR_LIT("broker-b");
-    *queues = &there;
-    *n = other.exists && str_eqz(topic, "%RETRY%g");
+    static struct queue_data there[3];
+    *queues = there;
+    for (*n = 0; other.exists && str_starts(topic, STR_LIT("%RETRY%")) && *n < 3 && other.names[*n]; ++*n)
+        there[*n].broker_name = str_from(other.names[*n]);
     return true;
 }
 
-static int ask(void *arg, struct str broker, struct str group, struct arena *a, struct handover_state *out,
-               struct err *err)
+static int ask(void *arg, struct str broker, const struct str *groups, size_t n, struct arena *a,
+               struct handover_state *out, struct err *err)
 {
-    *out = other.state;
+    other.requests++;
+    other.groups += (int)n;
+    for (size_t i = 0; i < n; i++)
+        out[i] = other.state;
     return other.error ? err_set(err, other.error, "no") : 0;
 }
 
@@ -141,6 +145,7 @@ static int setup(void **state)
     handovers_on_work(f.b, NULL, NULL);
     f.b->find_queues = find_other;
     memset(&other, 0, sizeof other);
+    other.names[0] = "broker-b";
     d = client_new(&f);
     e = client_new(&f);
     make_topic(c, "T", "2");
@@ -389,6 +394,122 @@ static void test_brokers_that_never_agree_show_their_own_lists(void **state)
     EXPECT_LIST("c");
 }
 
+/* Returns the requests of the steps that come by themselves. */
+static int requests_in(int seconds)
+{
+    other.requests = other.groups = 0;
+    for (; seconds > 0; seconds--) {
+        clock_forward(1000);
+        handovers_step(f.b, ask, NULL);
+    }
+    return other.requests;
+}
+
+static void three_others(const char *first)
+{
+    other.names[0] = first;
+    other.names[1] = "broker-c";
+    other.names[2] = "broker-d";
+}
+
+static void test_nobody_is_asked_while_the_members_stay(void **state)
+{
+    other_has(HANDOVER_STEADY, false, "cd", "cd", "");
+    step(1000);
+    assert_int_equal(other.requests, 1);
+    assert_true(requests_in(60) <= 1); /* the notice that d has joined may come late */
+}
+
+static void test_only_the_broker_with_an_obstacle_is_asked_again(void **state)
+{
+    three_others("broker-b");
+    other_has(HANDOVER_STEADY, false, "cd", "cd", "");
+    other.state.obstacle = STR_LIT("handover=calm is not set");
+    step(1000);
+    assert_in_range(requests_in(10), 10, 12); /* the notice that d has joined may come late */
+    other.state.obstacle = STR_NULL;
+    assert_in_range(requests_in(10), 3, 7);
+    assert_false(own_trouble_lasts(f.b, TROUBLE_HANDOVER_OFF));
+}
+
+static void test_one_request_is_for_all_groups(void **state)
+{
+    assert_int_equal(client_ask(c, REQ_UPDATE_AND_CREATE_SUBSCRIPTIONGROUP,
+                                STR_LIT("{\"groupName\":\"h\",\"attributes\":{\"+handover\":\"calm\"}}"), NULL),
+                     RESP_SUCCESS);
+    assert_int_equal(
+        client_ask(c, REQ_HEART_BEAT,
+                   STR_LIT("{\"clientID\":\"c\",\"consumerDataSet\":[{\"groupName\":\"h\",\"consumeType\":"
+                           "\"CONSUME_PASSIVELY\",\"messageModel\":\"CLUSTERING\",\"subscriptionDataSet\":[]}]}"),
+                   NULL),
+        RESP_SUCCESS);
+    other_has(HANDOVER_STEADY, false, "cd", "cd", "");
+    step(1000);
+    assert_true(other.requests == 1 && other.groups == 2);
+    assert_int_equal(client_ask(c, REQ_GET_HANDOVER, STR_LIT("{\"more\":[\"h\",\"none\"]}"),
+                                (const char *const[]){"consumerGroup", "g", NULL}),
+                     RESP_SUCCESS);
+    const struct json *more = json_get(c->json, "more");
+    assert_int_equal(more->count, 2);
+    assert_int_equal(json_get(more->first, "members")->count, 1);
+    assert_true(json_str(more->first->next, "obstacle").len > 0);
+}
+
+static void test_a_broker_relies_on_the_first_one(void **state)
+{
+    three_others("broker-0");
+    other_has(HANDOVER_STEADY, false, "cde", "cd", "");
+    other.state.all.is_given = true;
+    join(e, "e");
+    step(1000);
+    assert_int_equal(state_now().phase, HANDOVER_STEADY); /* a third broker has not seen e yet */
+    other_has(HANDOVER_DRAINING, true, "cde", "cd", "");
+    other.state.all = (struct handover_survey){true, .agree = true};
+    step(100);
+    commit_both();
+    step(1000);
+    assert_true(state_now().drained);
+    EXPECT_LIST("cd"); /* and it may not be drained */
+    other_has(HANDOVER_SETTLING, true, "cde", "cde", "");
+    other.state.all.is_given = true;
+    step(100);
+    EXPECT_LIST("cde");
+    assert_int_equal(other.requests, 4);
+    other.state.all.obstacle = STR_LIT("broker broker-c: handover=calm is not set");
+    step(100);
+    assert_int_equal(retire("d", "false"), RESP_SYSTEM_ERROR);
+    expect_remark(c, "broker-c");
+}
+
+static void test_all_are_asked_if_the_first_is_of_the_former_release(void **state)
+{
+    three_others("broker-0");
+    other_has(HANDOVER_DRAINING, true, "cde", "cd", "");
+    join(e, "e");
+    step(1000);
+    assert_int_equal(other.requests, 3);
+    commit_both();
+    step(100);
+    EXPECT_LIST("cde");
+}
+
+/* The heartbeat of an old member takes the new version's topic out of the group's subscriptions. */
+static void test_a_topic_of_some_members_counts(void **state)
+{
+    commit_both();
+    make_topic(c, "New", "1");
+    send_message(c, "New", "0", "", "new");
+    assert_true(pull(d, "New", "0", "0", "0"));
+    join(c, "c");
+    retire("d", "false");
+    step(0);
+    step(5000);
+    EXPECT_LIST("cd");
+    assert_false(pull(d, "New", "0", "1", "1"));
+    step(100);
+    EXPECT_LIST("c");
+}
+
 static void expect_no_effect(const char *why)
 {
     join(e, "e");
@@ -535,6 +656,12 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_broker_follows_one_that_is_ahead, setup, end_all),
         cmocka_unit_test_setup_teardown(test_a_retirement_ends_if_another_broker_lacks_it, setup, end_all),
         cmocka_unit_test_setup_teardown(test_brokers_that_never_agree_show_their_own_lists, setup, end_all),
+        cmocka_unit_test_setup_teardown(test_nobody_is_asked_while_the_members_stay, setup, end_all),
+        cmocka_unit_test_setup_teardown(test_only_the_broker_with_an_obstacle_is_asked_again, setup, end_all),
+        cmocka_unit_test_setup_teardown(test_one_request_is_for_all_groups, setup, end_all),
+        cmocka_unit_test_setup_teardown(test_a_broker_relies_on_the_first_one, setup, end_all),
+        cmocka_unit_test_setup_teardown(test_all_are_asked_if_the_first_is_of_the_former_release, setup, end_all),
+        cmocka_unit_test_setup_teardown(test_a_topic_of_some_members_counts, setup, end_all),
         cmocka_unit_test_setup_teardown(test_nothing_is_done_beside_an_older_broker, setup, end_all),
         cmocka_unit_test_setup_teardown(test_nothing_is_done_beside_a_broker_without_the_attribute, setup, end_all),
         cmocka_unit_test_setup_teardown(test_a_member_that_pops_is_not_held_back_or_retired, setup, end_all),

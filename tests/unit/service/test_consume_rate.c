@@ -357,42 +357,82 @@ static void count_use(void *uses)
     ++*(int *)uses;
 }
 
-/* other: the claim of a second broker; NULL: it does not answer. This broker's own is among the answers. */
-static int64_t got_beside(const char *other)
+/* Returns the response to another broker's request. */
+static const struct json *claim(struct arena *a, const char *request)
 {
-    struct arena a = {0};
-    struct buf own = {0};
-    struct jw w = jw_to(&own);
+    struct buf out = {0};
+    struct jw w = jw_to(&out);
     struct refusal no;
     jw_begin_object(&w);
-    assert_true(consume_rates_claims(bare.b, &bare_caller, &w, &no));
+    assert_true(
+        consume_rates_claims(bare.b, &bare_caller, request ? json_parse(a, str_from(request), NULL) : NULL, &w, &no));
     jw_end_object(&w);
-    const char *text = other ? arena_printf(&a, "{\"id\":-2,\"groups\":{%s}}", other) : NULL;
-    const struct json *claims[] = {json_parse(&a, buf_str(&own), NULL),
-                                   text ? json_parse(&a, str_from(text), NULL) : NULL};
-    assert_true(consume_rates_divide(bare.b, claims, 2));
-    buf_free(&own);
-    arena_free(&a);
-    return run(2000);
+    return json_parse(a, buf_keep(&out, a), NULL);
 }
 
-static void brokers_divide_the_rate(void **state)
+static void a_broker_keeps_to_its_share(void **state)
 {
     int uses = 0;
+    struct arena a = {0};
+    struct own_claim *own;
     consume_rates_on_use(bare.b, count_use, &uses);
     set("+consume.rate", "160");
     fill("T", 1300, "");
     readers[0] = (struct reader){PULL, "T", .wait_ms = 15000};
     assert_in_range(run(2000), 17, 23); /* the others are not known */
     assert_int_equal(uses, 1);
-    assert_in_range(got_beside("\"G\":{\"wants\":1,\"has\":1}"), 1, 4);
-    assert_in_range(got_beside("\"G\":{\"wants\":1,\"has\":0.5}"), 145, 175);
-    assert_in_range(got_beside("\"G\":{\"wants\":0.1,\"has\":0.1}"), 260, 315);
-    assert_in_range(got_beside(NULL), 145, 175);
-    assert_in_range(got_beside("\"H\":{\"wants\":1,\"has\":1}"), 290, 350);
+    consume_rate_set_share(bare.b, STR_LIT("G"), 0.5);
+    consume_rates_wake_reads(bare.b);
+    assert_in_range(run(2000), 145, 175);
+    assert_int_equal(consume_rates_measure(bare.b, &a, &own), 1);
+    assert_true(own->claim.wants == 1 && own->claim.has == 0.5);
+    /* Release 0.2.0 asks without a body. */
+    assert_true(json_double(json_get(json_get(claim(&a, NULL), "groups"), "G"), "has", 0) == 0.5);
+    assert_true(consume_rates_queries(bare.b).older_ms > 0);
     readers[0].is_gone = true;
     run(11000);
-    assert_false(consume_rates_divide(bare.b, NULL, 0));
+    assert_int_equal(consume_rates_measure(bare.b, &a, &own), 0);
+    arena_free(&a);
+}
+
+/* Returns the share in percent; 0: none yet. */
+static int percent_for(const char *broker, double wants, double has)
+{
+    struct arena a = {0};
+    const char *request =
+        arena_printf(&a, "{\"broker\":\"%s\",\"groups\":{\"G\":{\"wants\":%f,\"has\":%f}}}", broker, wants, has);
+    int percent = (int)(json_double(json_get(claim(&a, request), "shares"), "G", 0) * 100 + 0.5);
+    arena_free(&a);
+    return percent;
+}
+
+static void one_broker_divides_the_rate(void **state)
+{
+    const struct str group = STR_LIT("G");
+    struct rate_ledger *ledger = consume_rates_ledger(bare.b);
+    struct ledger_group *groups;
+    struct str *overdue;
+    struct arena a = {0};
+    int uses = 0;
+    consume_rates_on_use(bare.b, count_use, &uses);
+    assert_int_equal(percent_for("b/0", 1, 0), 0); /* the others may have shares from a former divider */
+    assert_int_equal(uses, 1);
+    rate_ledger_note(ledger, group, STR_LIT("c/0"), &(struct rate_claim){1, 0.8});
+    rate_ledger_open(ledger, group);
+    assert_int_equal(percent_for("b/0", 1, 0), 20);
+    assert_int_equal(percent_for("c/0", 1, 0.8), 50);
+    assert_int_equal(percent_for("b/0", 1, 0.2), 50);
+    assert_int_equal(percent_for("c/0", 0.1, 0.5), 10);
+    assert_int_equal(percent_for("b/0", 7, -3), 90);
+    clock_forward(2000);
+    assert_int_equal(percent_for("b/0", 1, 0.9), 90);
+    assert_int_equal(rate_ledger_overdue(ledger, group, &a, &overdue), 1);
+    rate_ledger_note(ledger, group, overdue[0], NULL);
+    assert_int_equal(percent_for("b/0", 1, 0.9), 100);
+    clock_forward(6000);
+    assert_int_equal(rate_ledger_groups(ledger, &a, &groups), 0);
+    consume_rates_on_use(bare.b, NULL, NULL);
+    arena_free(&a);
 }
 
 /* ---- consume.window ---- */
@@ -561,7 +601,8 @@ int main(void)
         TEST(tools_are_exempt),
         TEST(wrong_values_are_refused),
         TEST(what_is_held_back_is_explained),
-        TEST(brokers_divide_the_rate),
+        TEST(a_broker_keeps_to_its_share),
+        TEST(one_broker_divides_the_rate),
         TEST(a_window_moves_with_the_commits),
         TEST(filtered_messages_do_not_fill_a_window),
         TEST(a_client_that_never_commits_is_not_stopped),

@@ -97,13 +97,34 @@ static bool handle_all_producers(struct rem_request *rq, const void *header, str
 
 /* ---- hand-overs ---- */
 
+static bool write_handover(struct rem_request *rq, struct str group, struct jw *w, struct refusal *no)
+{
+    struct arena a = {0};
+    struct handover_state state;
+    bool is_found = handover_get(face_of(rq)->broker, CALLER(rq), group, &a, &state, no);
+    if (is_found)
+        handover_write(w, &state);
+    arena_free(&a);
+    return is_found;
+}
+
+/* Brokers name further groups in the body, as {"more":["GROUP"]}. */
 static bool handle_handover(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
 {
     const struct consumer_group_req *h = header;
-    struct handover_state state;
-    if (!handover_get(face_of(rq)->broker, CALLER(rq), h->consumer_group, rq->arena, &state, no))
+    const struct json *body = rq->cmd->body.len ? face_json(rq, no) : NULL, *more = json_get(body, "more");
+    if (more && more->count >= HANDOVERS_AT_ONCE)
+        return refuse(no, REFUSED_SYSTEM_ERROR, "a request may name %d groups at most", HANDOVERS_AT_ONCE);
+    if ((body == NULL && rq->cmd->body.len) || !write_handover(rq, h->consumer_group, w, no))
         return false;
-    handover_write(w, &state);
+    jw_karray(w, "more");
+    JSON_EACH(group, more) {
+        jw_begin_object(w);
+        if (!write_handover(rq, json_text(group), w, no))
+            return false;
+        jw_end_object(w);
+    }
+    jw_end_array(w);
     return true;
 }
 

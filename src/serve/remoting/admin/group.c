@@ -118,11 +118,22 @@ static bool handle_reading(struct rem_request *rq, const void *header, struct jw
 
 static bool rate_claims(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
 {
-    return consume_rates_claims(face_of(rq)->broker, CALLER(rq), w, no);
+    const struct json *request = rq->cmd->body.len ? face_json(rq, no) : NULL;
+    return (request || rq->cmd->body.len == 0) && consume_rates_claims(face_of(rq)->broker, CALLER(rq), request, w, no);
+}
+
+/* Workers may be busy for longer than the other broker waits, so only the claims of very many groups go there. */
+static void handle_rate_claims(struct rem_request *rq, const void *header)
+{
+    enum { LONG_REQUEST = 4096 };
+    if (rq->conn && rq->cmd->body.len > LONG_REQUEST)
+        rem_to_worker(rq);
+    else
+        face_write_members(rq, header);
 }
 
 static const struct rem_op rows[] = {
-    {REM_CODE(GET_RATE_CLAIMS), FACE_MEMBERS(rate_claims)},
+    {REM_CODE(GET_RATE_CLAIMS), .fn = handle_rate_claims, .write = rate_claims},
     {REM_CODE(UPDATE_AND_CREATE_SUBSCRIPTIONGROUP), FACE_WRITE(create_group), .lane = REM_LANE_WORKER},
     {REM_CODE(GET_ALL_SUBSCRIPTIONGROUP_CONFIG), .fn = all_group_config, .lane = REM_LANE_WORKER},
     {REM_CODE(DELETE_SUBSCRIPTIONGROUP), FACE_WRITE(delete_group), .lane = REM_LANE_WORKER},

@@ -4,6 +4,7 @@
 #include "broker/filter/filter_servers.h"
 #include "broker/loop/handover.h"
 #include "serve/remoting/broker_face_int.h"
+#include "serve/remoting/relay.h"
 #include "wire/remoting/headers/headers_client.h"
 
 static void handle_heartbeat(struct rem_request *rq, const void *header)
@@ -59,6 +60,8 @@ static void handle_consumer_list(struct rem_request *rq, const void *header)
     struct caller c = face_caller(rq);
     struct refusal no;
     struct str ids;
+    if (relay_for_handover(face_of(rq)->backend, face_of(rq)->broker, rq, h->consumer_group, STR_NULL))
+        return;
     if (!consumer_list(face_of(rq)->broker, &c, h->consumer_group, rq->arena, write_consumer_ids, &ids, &no)) {
         /* The Go client treats a refusal as an empty group and gives up all its queues; without an answer it keeps
          * them. It asks brokers that are new in the route before it sends them a heartbeat. */

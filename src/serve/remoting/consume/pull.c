@@ -277,6 +277,9 @@ static void handle_pull(struct rem_request *rq, const void *header)
         pull_elsewhere(rq, h);
         return;
     }
+    if (!args.peeks && relay_for_handover(face_of(rq)->backend, face_of(rq)->broker, rq, args.group,
+                                          args.has_expression ? STR_NULL : args.topic))
+        return;
     struct rem_pull *p = malloc(sizeof *p);
     if (p == NULL) {
         rem_reply(rq, RESP_SYSTEM_BUSY, "[OVERLOAD]system busy, out of memory for a pull");
