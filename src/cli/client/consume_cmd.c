@@ -166,7 +166,7 @@ static int follow_group(struct rmq_client *client, struct consuming *c, const ch
 {
     enum rmq_reading reading;
     if (args_has(c->args, "pop") ||
-        rmq_group_reading(client, address, str_from(c->group), str_from(c->topic), &reading, IGNORED))
+        rmq_group_reading(client, address, str_from(c->group), str_from(c->topic), &reading, &(bool){0}, IGNORED))
         return 0;
     if (reading == RMQ_POPS_IN_ORDER)
         return err_set(err, EEXIST,

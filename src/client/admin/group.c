@@ -137,7 +137,7 @@ int rmq_set_readable(struct rmq_client *c, const char *address, struct str group
 }
 
 int rmq_group_reading(struct rmq_client *c, const char *address, struct str group, struct str topic,
-                      enum rmq_reading *out, struct err *err)
+                      enum rmq_reading *out, bool *moves_retries, struct err *err)
 {
     struct rem_command response;
     int32_t waiting = 0;
@@ -147,6 +147,7 @@ int rmq_group_reading(struct rmq_client *c, const char *address, struct str grou
         return -1;
     struct str pops = rem_ext(&response, "pops");
     (void)str_to_i32(rem_ext(&response, "pollingNum"), &waiting);
+    *moves_retries = pops.len || rem_ext(&response, "movesRetries").len;
     *out = str_eqz(pops, "ordered") ? RMQ_POPS_IN_ORDER : pops.len ? RMQ_POPS : waiting > 0 ? RMQ_POPS_NOW : RMQ_PULLS;
     return 0;
 }

@@ -40,9 +40,9 @@ int rmq_set_consume_mode(struct rmq_client *c, const char *address, const struct
 
 /* RMQ_POPS_NOW: Java's and older brokers know only of pops that wait right now, and do not move retries. */
 enum rmq_reading { RMQ_PULLS, RMQ_POPS_NOW, RMQ_POPS, RMQ_POPS_IN_ORDER };
-/* Tells how the group reads the topic at one broker. */
+/* Tells how the group reads the topic at one broker. *moves_retries: the broker moves them to where the group reads. */
 int rmq_group_reading(struct rmq_client *c, const char *address, struct str group, struct str topic,
-                      enum rmq_reading *out, struct err *err);
+                      enum rmq_reading *out, bool *moves_retries, struct err *err);
 
 /* Returns the brokers that have the group's retry topic. */
 int rmq_group_brokers(struct rmq_client *c, struct str group, struct rmq_brokers *out, struct err *err);

@@ -3,11 +3,12 @@
  * - by pull, unchanged: the broker stores the next attempt itself;
  * - by pull, with another body: a new message goes to the group's retry topic;
  * - by pop: a new message goes to the group's retry topic for the original topic;
- * - by pop lately, but nobody is connected: a new message goes to the group's retry topic. The broker moves it from there if
- *   the next consumer pops, too.
+ * - nobody is connected: a new message goes to the group's retry topic. The broker moves it from there if the next
+ *   consumer pops.
  *
  * A property shows that a message was popped before. Without it, the subscriptions of the connected consumers decide.
- * Workers over HTTP are not connected, so then the broker is asked. The call fails if it has seen no pops.
+ * Workers over HTTP are not connected, so then the broker is asked. Java's and older brokers do not move retries: there
+ * the call fails unless a consumer runs.
  */
 #include "client/message/query.h"
 
@@ -49,7 +50,9 @@ static int ask_broker(struct rmq_client *c, const char *address, struct str grou
                       enum resend_way *out, struct err *err)
 {
     enum rmq_reading reading;
-    if (rmq_group_reading(c, address, group, origin_of(m, group), &reading, IGNORED) || reading == RMQ_PULLS)
+    bool moves_retries;
+    if (rmq_group_reading(c, address, group, origin_of(m, group), &reading, &moves_retries, IGNORED) ||
+        !(moves_retries || reading == RMQ_POPS_NOW))
         return err_set(err, ENOENT, "no consumer of group %.*s is connected: start one, then send it again",
                        STR_ARG(group));
     *out = reading == RMQ_POPS_NOW ? BY_POP : BY_EITHER;
@@ -94,21 +97,38 @@ static void pop_topic(struct rmq_client *c, struct str group, const struct msg *
     }
 }
 
+/* A group pops its retries only where it pops the topic, which may have left the broker of the dead letter. If the topic
+ * takes messages nowhere, that broker is as good as any. */
+static int follow_topic(struct rmq_client *c, struct str topic, struct rmq_queue *to, struct err *err)
+{
+    struct rmq_queue *queues;
+    size_t count;
+    if (topic.len == 0)
+        return 0;
+    if (rmq_queues(c, topic, TOPIC_PERM_WRITE, &queues, &count, err))
+        return rmq_is_unanswered(err) ? -1 : 0;
+    for (size_t i = 0; i < count; i++)
+        if (str_eq(queues[i].broker_name, to->broker_name))
+            return 0;
+    if (count) {
+        to->broker_name = queues->broker_name;
+        to->address = queues->address;
+    }
+    return 0;
+}
+
 /* Sends the dead letter as a new message to a topic that only this group consumes. */
-static int send_to(struct rmq_client *c, const char *address, struct str topic, const struct rmq_found *dead,
-                   struct err *err)
+static int send_to(struct rmq_client *c, const struct rmq_queue *to, const struct msg *m, struct err *err)
 {
     static const struct str dropped[] = {{MSG_PROP_WAIT, sizeof MSG_PROP_WAIT - 1},
                                          {MSG_PROP_DELAY, sizeof MSG_PROP_DELAY - 1}};
-    const struct msg *m = &dead->v.m;
     struct buf properties = {0};
     struct rmq_sent sent;
     msg_properties_without(&properties, m->properties, dropped, sizeof dropped / sizeof dropped[0]);
     msg_properties_end(&properties);
-    const struct rmq_queue to = {.topic = topic, .broker_name = dead->broker_name, .address = address};
     const struct rmq_message again = {"CROCKET_RESEND", m->body, buf_str(&properties),
-                                      m->sys_flag & MSG_COMPRESSION_BITS};
-    int rc = buf_ok(&properties) ? rmq_send(c, &to, &again, &sent, err) : rmq_no_memory(err);
+                                      m->sys_flag & MSG_COMPRESSION_BITS, .is_retry = true};
+    int rc = buf_ok(&properties) ? rmq_send(c, to, &again, &sent, err) : rmq_no_memory(err);
     buf_free(&properties);
     return rc;
 }
@@ -132,7 +152,9 @@ static int resend(struct rmq_client *c, struct str group, const struct rmq_found
     const char *address = rmq_broker_address(c, dead->broker_name, err);
     struct buf topic = {0};
     enum resend_way way;
-    if (address == NULL || find_way(c, address, group, &dead->v.m, &way, err))
+    struct rmq_queue to = {.broker_name = dead->broker_name, .address = address};
+    if (address == NULL || follow_topic(c, origin_of(&dead->v.m, group), &to, err) ||
+        find_way(c, to.address, group, &dead->v.m, &way, err))
         return -1;
     if (way == BY_PULL && !changed) /* the user need not be allowed to read the group's settings */
         return rmq_check_retries(c, address, group, err) && err->code == EDOM
@@ -142,7 +164,8 @@ static int resend(struct rmq_client *c, struct str group, const struct rmq_found
         pop_topic(c, group, &dead->v.m, &topic);
     else
         buf_add_str(&topic, rmq_retry_topic(c, group));
-    int rc = buf_ok(&topic) ? send_to(c, address, buf_str(&topic), dead, err) : rmq_no_memory(err);
+    to.topic = buf_str(&topic);
+    int rc = buf_ok(&topic) ? send_to(c, &to, &dead->v.m, err) : rmq_no_memory(err);
     buf_free(&topic);
     return rc;
 }

@@ -35,7 +35,6 @@ static int exchange(struct rmq_client *c, const struct rmq_queue *to, int32_t co
     header->default_topic_queue_nums = 4;
     header->queue_id = to->id;
     header->born_timestamp = clock_wall_ms();
-    header->max_reconsume_times = -1;
     header->bname = to->broker_name;
     if (rmq_exchange(c, to->address, &(struct request){code, &send_req_v2_schema, header, body}, &answer, err))
         return -1;
@@ -67,6 +66,7 @@ int rmq_send(struct rmq_client *c, const struct rmq_queue *to, const struct rmq_
     struct send_req header = {.producer_group = str_from(m->group),
                               .sys_flag = m->sys_flag,
                               .flag = m->flag,
+                              .max_reconsume_times = m->is_retry ? INT32_MAX : -1,
                               .properties = buf_str(&properties)};
     int rc = buf_ok(&properties)
                  ? exchange(c, to, REQ_SEND_MESSAGE_V2, &header, m->body, &place, &status, m->stamp, err)
@@ -95,8 +95,10 @@ int rmq_send_many(struct rmq_client *c, const struct rmq_queue *to, const char *
         }
         msg_batch_add_stamped(&all, messages[i].flag, messages[i].body, buf_str(&own), stamp);
     }
-    struct send_req header = {
-        .producer_group = str_from(group), .batch = true, .properties = STR_LIT(MSG_PROP_WAIT "\1true")};
+    struct send_req header = {.producer_group = str_from(group),
+                              .batch = true,
+                              .max_reconsume_times = -1,
+                              .properties = STR_LIT(MSG_PROP_WAIT "\1true")};
     int rc = buf_ok(&all) && buf_ok(&own)
                  ? exchange(c, to, REQ_SEND_BATCH_MESSAGE, &header, buf_str(&all), &place, &status, NULL, err)
                  : rmq_no_memory(err);

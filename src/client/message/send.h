@@ -12,6 +12,7 @@ struct rmq_message {
     int32_t sys_flag;      /* set for a body that is already compressed */
     struct buf *stamp;     /* unless NULL, gets the properties that the broker has added, for rmq_send_many */
     int32_t flag;          /* the application's own number */
+    bool is_retry;         /* for a retry topic: it must not become a dead letter at once */
 };
 
 struct rmq_sent {

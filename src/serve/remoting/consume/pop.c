@@ -227,6 +227,8 @@ static void handle_polling_info(struct rem_request *rq, const void *header)
     /* Crocket only, and only for the topic as a whole */
     if (h->queue_id < 0 && pop_is_way_of_group(face_of(rq)->broker, h->topic, h->consumer_group, &ordered))
         rem_frame_str(&f, "pops", ordered ? STR_LIT("ordered") : STR_LIT("true"));
+    if (h->queue_id < 0)
+        rem_frame_str(&f, "movesRetries", STR_LIT("true"));
     rem_reply_end(rq, &f, STR_NULL, STR_NULL);
 }
 

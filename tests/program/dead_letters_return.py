@@ -1,0 +1,62 @@
+"""Resends dead letters after a restart, when the broker has seen no consumer, and with --purge."""
+
+from harness.machines import until
+from harness.protocols.grpc import Grpc
+from harness.protocols.http_api import Http
+from harness.protocols.remoting import Remoting
+from local_servers import NAMES, Servers, crocket
+
+A, DELETE_TOPIC = "127.0.0.1:10911", 215
+SERVER = "server --data a --advertise 127.0.0.1 --remoting-port -1 --http-port 8070"
+GROUPS = {"pulls": "", "ordered": "-o true", "grpc": "", "fifo": "-o true", "moved": "-o true"}  # each has a topic of its name
+
+
+def connect():
+    return Remoting(NAMES), Grpc(NAMES), Http(lambda: ["127.0.0.1:8070"])
+
+
+def fails(name):
+    if name == "pulls":
+        list(remoting.fail(name, name, dead=True))
+    elif name in ("grpc", "fifo"):
+        list(grpc.fail(name, name, dead=True))
+    else:
+        http.take(name, name, order=True, invisible=1)
+    return name in crocket(f"tail %DLQ%{name} --from-beginning --end", check=False).stdout
+
+
+def comes_again(name):
+    if name == "pulls":
+        return name in [message.body for message in remoting.retries(name, name)]
+    if name in ("grpc", "fifo"):
+        return name in [message.body for message in grpc.consume(name, name)]
+    if name == "moved":
+        return name in [message.body for message in remoting.receive(name, name, 60)]
+    return name in [message["body"] for message in http.take(name, name, order=True)]
+
+
+with Servers() as servers:
+    servers.start("a", SERVER, brokerName="broker-a")
+    servers.start("b", f"broker -n {NAMES} --data b --advertise 127.0.0.1 --broker-port 10921 --grpc-port 8091", brokerName="broker-b")
+    remoting, grpc, http = connect()
+    for name, order in GROUPS.items():
+        crocket(f"admin updateTopic -b {A} -t {name} -r 1 -w 1")
+        crocket(f"admin updateSubGroup -c DefaultCluster -g {name} -r 0 {order}")
+        until(lambda name=name: len(remoting.masters()) == 2 and bool(remoting.brokers(name)), 30, f"{name} has a route")
+        fails(name)
+        remoting.send(name, name)
+    for name in GROUPS:
+        until(lambda name=name: fails(name), 30, f"{name} has a dead letter")
+    crocket("admin scale moved --brokers broker-b -w 0")
+    remoting.ask(A, DELETE_TOPIC, dict(topic="moved"))  # what --finish does 35 s later
+
+    servers["a"].terminate()
+    servers["a"].wait()
+    servers.start("a", SERVER, brokerName="broker-a")
+    remoting, grpc, http = connect()
+    until(lambda: len(remoting.masters()) == 2 and len(remoting.brokers("moved")) == 1, 60, "both brokers have registered")
+    remoting.lock("pulls", "pulls", "crashed")  # what an ordered consumer leaves behind
+    for name in GROUPS:
+        assert "1 sent back and purged" in crocket(f"admin resendDeadLetters -g {name} --purge").stdout
+    for name in GROUPS:
+        until(lambda name=name: comes_again(name), 30, f"{name} gets its dead letter")
