@@ -17,6 +17,7 @@
 
 #include "admin/print/safe_text.h"
 #include "base/need.h"
+#include "base/time_read.h"
 #include <errno.h>
 #include <stdio.h>
 
@@ -204,7 +205,9 @@ static int run_watched(struct admin *a, const struct admin_command *c, struct er
     if (args_has(&a->args, "dry-run") || args_has(&a->args, "interval"))
         return err_set(err, ARGS_WRONG, "--watch already repeats the command: leave out %s",
                        args_has(&a->args, "dry-run") ? "--dry-run" : "-i");
-    if (a->args.plain_count && (!str_to_i64(str_from(a->args.plain[0]), &seconds) || seconds < 1 || seconds > 86400))
+    const struct str every = str_from(a->args.plain_count ? a->args.plain[0] : NULL);
+    bool is_read = str_is_null(every) || str_to_i64(every, &seconds) || span_read_as(every, 1000, &seconds);
+    if (!is_read || seconds < 1 || seconds > 86400)
         return err_set(err, ARGS_WRONG,
                        "--watch cannot repeat every \"%s\" seconds; it must be a number from 1 to 86400",
                        a->args.plain[0]);

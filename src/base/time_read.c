@@ -22,6 +22,15 @@ bool span_read(struct str text, int64_t *ms)
     return false;
 }
 
+bool span_read_as(struct str text, int64_t unit_ms, int64_t *count)
+{
+    int64_t ms;
+    if (!span_read(text, &ms) || ms % unit_ms)
+        return false;
+    *count = ms / unit_ms;
+    return true;
+}
+
 /* Reads "Z", "+08:00" or "+0800". */
 static bool read_zone(const char *text, int64_t *ahead_ms)
 {

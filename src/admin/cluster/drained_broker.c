@@ -86,7 +86,8 @@ static int check_retained(struct admin *a, const struct rmq_broker *b, struct er
     if (count && !discards && args_has(&a->args, "finish"))
         return err_set(err, ENOTSUP,
                        "the server of %.*s must not stop, as it retains messages of %zu topics, such as %.*s. "
-                       "resendDeadLetters --purge returns dead letters to their group; --" DISCARD_RETAINED " gives all up",
+                       "resendDeadLetters --purge returns dead letters to their group; --" DISCARD_RETAINED
+                       " gives all up",
                        STR_ARG(b->name), count, STR_ARG(retained->topic));
     for (size_t i = 0; discards && !args_has(&a->args, "dry-run") && i < count; i++)
         if (rmq_give_up_retained(&a->client, b->address, retained[i].topic, false, err))

@@ -135,7 +135,7 @@ static int apply_options(struct admin *a, struct topic_config *t, struct err *er
 struct topic_update {
     /* fresh: configuration for brokers without the topic; last: the one that was last sent to a broker */
     struct rmq_topic_change fresh, last;
-    int32_t queues;              /* largest number of read or write queues that the topic had on a broker */
+    int32_t read, used;          /* on the broker with most unread queues: those that consumers read, and all */
     const char *source;          /* a broker of the cluster that has the topic; NULL: none is known */
     struct topic_config like;    /* the topic there */
     const char *pinned;          /* the new pinned queues; NULL: they stay */
@@ -293,6 +293,19 @@ static int unpin_former_brokers(struct admin *a, struct topic_update *u, struct 
     return 0;
 }
 
+/* Brokers differ in their numbers of queues. Those of an ordered topic that has moved do not change. */
+static void note_unread(struct topic_update *u, const struct topic_config *before, const struct topic_config *now)
+{
+    int32_t used =
+        before->read_queue_nums > before->write_queue_nums ? before->read_queue_nums : before->write_queue_nums;
+    used = now->write_queue_nums > used ? now->write_queue_nums : used;
+    if (used - now->read_queue_nums > u->used - u->read &&
+        topic_attribute_get(before, STR_LIT(QUEUE_PLACES)).len == 0) {
+        u->read = now->read_queue_nums;
+        u->used = used;
+    }
+}
+
 /* Changes only the settings in the options. Java resets all others to the defaults of a new topic, so that "-o true"
  * would halve the queues of a topic with 16. */
 static int update_topic_on(struct admin *a, const struct rmq_broker *b, void *arg, struct err *err)
@@ -318,20 +331,17 @@ static int update_topic_on(struct admin *a, const struct rmq_broker *b, void *ar
     output_done(&a->out, b->address, "create topic to %s success.", b->address);
     warn_of_reserve_time(a, b->address, &t);
     u->last = t;
-    int32_t most = there.read_queue_nums > there.write_queue_nums ? there.read_queue_nums : there.write_queue_nums;
-    u->queues = most > u->queues ? most : u->queues;
+    note_unread(u, &there, &t.config);
     return pin_queues(a, u, b, &t.config, err);
 }
 
 /* Warns of queues that consumers do not read, because messages in them wait until the topic has more read queues. */
 static void tell_unread(struct admin *a, const struct topic_update *u)
 {
-    int32_t read = u->last.config.read_queue_nums, write = u->last.config.write_queue_nums,
-            most = write > u->queues ? write : u->queues;
-    if (most > read)
+    if (u->used > u->read)
         output_text(&a->out,
                     "Consumers read queues 0 to %d: messages in queues %d to %d wait until -r is %d or more.\n",
-                    read - 1, read, most - 1, most);
+                    u->read - 1, u->read, u->used - 1, u->used);
 }
 
 static int update_topic(struct admin *a, struct err *err)

@@ -8,6 +8,7 @@
 #include "base/conf/args.h"
 
 #include "base/similar.h"
+#include "base/time_read.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -206,16 +207,28 @@ bool args_has(const struct args *a, const char *name)
     return args_get(a, name) != NULL;
 }
 
+/* Returns the unit of an option that is a length of time, by its placeholder; 0 for others. */
+static int64_t unit_ms_of(const struct args *a, const char *name)
+{
+    for (const struct arg_option *o = a->options; o < a->options + a->option_count; o++)
+        if (o->value && is_named(o, str_from(name)))
+            return strcmp(o->value, "SECONDS") == 0 ? 1000 : strcmp(o->value, "HOURS") == 0 ? 3600000 : 0;
+    return 0;
+}
+
 int args_i64(const struct args *a, const char *name, int64_t min, int64_t max, int64_t *out, struct err *err)
 {
     const char *value = args_get(a, name);
     int64_t v;
     if (value == NULL)
         return 0;
-    if (!str_to_i64(str_trim(str_from(value)), &v) || v < min || v > max)
+    const struct str text = str_trim(str_from(value));
+    int64_t unit_ms = unit_ms_of(a, name);
+    bool is_read = str_to_i64(text, &v) || (unit_ms && span_read_as(text, unit_ms, &v));
+    if (!is_read || v < min || v > max)
         return err_set(err, ARGS_WRONG,
-                       "option --%s cannot be \"%s\"; it must be a whole number from %" PRId64 " to %" PRId64, name,
-                       value, min, max);
+                       "option --%s cannot be \"%s\"; it must be a whole number from %" PRId64 " to %" PRId64 "%s",
+                       name, value, min, max, unit_ms ? ", or such a time with a unit, like 1h" : "");
     *out = v;
     return 0;
 }

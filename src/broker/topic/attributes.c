@@ -5,6 +5,7 @@
 #include "broker/topic/attributes.h"
 
 #include "model/attribute_copy.h"
+#include "model/attribute_times.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -35,9 +36,22 @@ static const char *list_of(const char *const *values, char *out, size_t size)
     return out;
 }
 
+static int check_number(const char *of, const struct attribute_rule *k, struct str value, struct err *err)
+{
+    const char *unit = attribute_time_unit(str_from(k->name));
+    char advice[100] = "";
+    int64_t number;
+    if (str_to_i64(value, &number) && number >= k->min && number <= k->max)
+        return 0;
+    if (unit)
+        snprintf(advice, sizeof advice, "; it counts whole %s: write a number, or a time like 2h or 1d", unit);
+    return err_set(err, EINVAL,
+                   "value is not in range(%" PRId64 ", %" PRId64 "): the %s attribute %s cannot be '%.*s'%s", k->min,
+                   k->max, of, k->name, STR_ARG(value), advice);
+}
+
 static int check_value(const char *of, const struct attribute_rule *k, struct str value, struct err *err)
 {
-    int64_t number;
     char list[256];
     switch (k->kind) {
     case ATTRIBUTE_ONE_OF:
@@ -47,11 +61,7 @@ static int check_value(const char *of, const struct attribute_rule *k, struct st
                            k->name, STR_ARG(value), list_of(k->values, list, sizeof list));
         break;
     case ATTRIBUTE_NUMBER:
-        if (!str_to_i64(value, &number) || number < k->min || number > k->max)
-            return err_set(err, EINVAL,
-                           "value is not in range(%" PRId64 ", %" PRId64 "): the %s attribute %s cannot be '%.*s'",
-                           k->min, k->max, of, k->name, STR_ARG(value));
-        break;
+        return check_number(of, k, value, err);
     case ATTRIBUTE_BOOLEAN:
         if (!str_ieq(value, STR_LIT("true")) && !str_ieq(value, STR_LIT("false")))
             return err_set(
@@ -132,7 +142,8 @@ struct attributes attributes_requested(struct arena *a, struct attributes now, s
         if (!attribute_is_local(now.pairs[i].key) && str_is_null(value_of(request, now.pairs[i].key)))
             list[n++] = (struct kv_pair){with_sign(a, '-', now.pairs[i].key), STR_LIT("")};
     for (size_t i = 0; i < request.count; i++) {
-        const struct kv_pair *p = &request.pairs[i];
+        const struct str key = request.pairs[i].key;
+        const struct kv_pair *p = &(struct kv_pair){key, attribute_time_plain(a, key, request.pairs[i].value)};
         struct str present = value_of(now, p->key);
         /* An older tool copies those, too. Only an operator removes one, to give up a missing broker. */
         if (str_starts(str_skip(p->key, 1), STR_LIT(ATTRIBUTE_LOCAL)) &&

@@ -1,5 +1,6 @@
 /* "crocket bench": options and help of the load generator. */
 #include "admin/option_rules.h"
+#include "base/time_read.h"
 #include "cli/bench/bench.h"
 #include "cli/cmd.h"
 #include "client/tls_option.h"
@@ -76,9 +77,15 @@ static int read_seconds(const struct args *a, const char *name, int64_t *ms, str
     char *end;
     if (text == NULL)
         return 0;
+    int64_t span_ms;
+    if (span_read(str_from(text), &span_ms) && span_ms <= 1000000000) {
+        *ms = span_ms;
+        return 0;
+    }
     double v = strtod(text, &end);
     if (end == text || *end || !isfinite(v) || v < 0 || v > 1e6)
-        return err_set(err, 0, "option --%s cannot be \"%s\"; it must be a number of seconds", name, text);
+        return err_set(err, 0, "option --%s cannot be \"%s\"; it must be a number of seconds, or a time like 5m", name,
+                       text);
     *ms = (int64_t)(v * 1000);
     return 0;
 }

@@ -19,7 +19,8 @@ static const struct group_feature {
      "Close and delete the lanes first: crocket help lanes"},
     {"consume.rate", false, "Java's broker ignores consume.rate", "Limit the rate in the consumers if they need it"},
     {"consume.window", false, "Java's broker ignores consume.window", "Limit the consumers themselves if they need it"},
-    {"handover", false, "Java's broker has no calm hand-over of queues", "Expect duplicates when consumers are replaced"},
+    {"handover", false, "Java's broker has no calm hand-over of queues",
+     "Expect duplicates when consumers are replaced"},
 };
 
 static bool is_own_master(const struct fleet_server *s)
@@ -73,8 +74,9 @@ static int check_topics(struct migrate_findings *f, struct rmq_client *c, const 
             shown_names_add(&hidden, topics.topics[i].name);
     if (promised.count)
         finding(f, !discards,
-                discards ? "Given up by --" DISCARD_RETAINED ": the discard journal gets those that the log no longer has"
-                         : "Export or resend what you need. Then shorten their reserve.time, or add --" DISCARD_RETAINED,
+                discards
+                    ? "Given up by --" DISCARD_RETAINED ": the discard journal gets those that the log no longer has"
+                    : "Export or resend what you need. Then shorten their reserve.time, or add --" DISCARD_RETAINED,
                 "%.*s has %lld messages that are retained longer than fileReservedTime. Java's broker skips them once "
                 "their log file is gone, also unread ones: %s",
                 STR_ARG(master->name), (long long)messages, shown_names_end(&promised));

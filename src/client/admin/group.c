@@ -4,6 +4,7 @@
 #include "client/change.h"
 #include "client/client_int.h"
 #include "client/failover.h"
+#include "model/attribute_times.h"
 #include "wire/remoting/headers/headers_admin.h"
 #include "wire/remoting/headers/headers_client.h"
 
@@ -76,6 +77,14 @@ static bool drop_deletion(struct rmq_client *c, struct group_config *g, struct s
 int rmq_update_group(struct rmq_client *c, const char *address, const struct group_config *g, struct err *err)
 {
     struct group_config rest = *g;
+    struct kv_pair *plain = arena_alloc(&c->arena, (g->attribute_count + 1) * sizeof *plain);
+    if (plain == NULL)
+        return rmq_no_memory(err);
+    for (size_t i = 0; i < g->attribute_count; i++) { /* older brokers know no units */
+        plain[i].key = g->attributes[i].key;
+        plain[i].value = attribute_time_plain(&c->arena, plain[i].key, g->attributes[i].value);
+    }
+    rest.attributes = g->attribute_count ? plain : g->attributes;
     size_t before = rmq_repetitions(c);
     while (update_one_group(c, address, &rest, err))
         if (!rmq_may_be_repeated(c, before) || !drop_deletion(c, &rest, rmq_refused_attribute(err)))

@@ -12,10 +12,28 @@
 #include "client/change.h"
 #include "client/client_int.h"
 #include "client/failover.h"
+#include "model/attribute_times.h"
 #include "model/json_fields.h"
 #include "model/topic_retention.h"
 #include "wire/remoting/headers/headers_admin.h"
 #include "wire/remoting/headers/headers_namesrv.h"
+
+/* Java's and older brokers know no units. Returns the changes as they are when out of memory. */
+static struct str with_plain_times(struct arena *a, struct str changes)
+{
+    struct buf text = {0};
+    bool differs = false;
+    for (struct str rest = changes, one; changes.len && str_split(&rest, ',', &one);) {
+        struct str value = one, key;
+        str_split(&value, '=', &key);
+        struct str plain = attribute_time_plain(a, str_trim(key), value);
+        buf_printf(&text, "%s%.*s%.*s", text.len ? "," : "", (int)(one.len - value.len), one.ptr, STR_ARG(plain));
+        differs |= plain.ptr != value.ptr;
+    }
+    const struct str kept = differs ? buf_keep(&text, a) : STR_NULL;
+    buf_free(&text);
+    return str_is_null(kept) ? changes : kept;
+}
 
 static int post_update(struct rmq_client *c, const char *address, const void *items, size_t i, int32_t *opaque,
                        struct err *err)
@@ -28,7 +46,7 @@ static int post_update(struct rmq_client *c, const char *address, const void *it
                             .write_queue_nums = config->write_queue_nums, .perm = config->perm,
                             .topic_filter_type = str_from(topic_filter_type_name(config->filter_type)),
                             .topic_sys_flag = config->topic_sys_flag, .order = config->order,
-                            .attributes = t->attributes),
+                            .attributes = with_plain_times(&c->arena, t->attributes)),
                     opaque, err);
 }
 
@@ -55,7 +73,8 @@ static bool drop_made_change(struct rmq_client *c, const char *address, struct r
     while (str_item(&rest, ',', &change)) {
         struct str value = str_skip(change, 1), key, present = topic_attribute_get(&now, name);
         if (str_split(&value, '=', &key) && str_eq(key, name) &&
-            (change.ptr[0] == '-' ? str_is_null(present) : str_eq(present, value)))
+            (change.ptr[0] == '-' ? str_is_null(present)
+                                  : str_eq(present, attribute_time_plain(&c->arena, key, value))))
             is_made = true;
         else
             buf_printf(&others, "%s%.*s", others.len ? "," : "", STR_ARG(change));

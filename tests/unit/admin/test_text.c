@@ -36,6 +36,27 @@ static void times_are_read_in_every_form(void **state)
         assert_int_equal(time_parse(wrong[i], &ms, &err), -1);
 }
 
+static void dates_and_seconds_are_not_read_as_milliseconds(void **state)
+{
+    static const struct {
+        const char *text;
+        int64_t ms;
+    } cases[] = {{"20231114", 1699920000000},
+                 {"202311142213", 1699999980000},
+                 {"20231114221320", 1700000000000},
+                 {"1700000000", 1700000000000},
+                 {"20231314", 20231314},
+                 {"9999999999", 9999999999},
+                 {"2023111422132", 2023111422132},
+                 {"0", 0},
+                 {"-1", -1}};
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        int64_t ms;
+        assert_int_equal(time_parse(cases[i].text, &ms, &(struct err){0}), 0);
+        assert_int_equal(ms, cases[i].ms);
+    }
+}
+
 static void times_are_written_as_java_does(void **state)
 {
     char text[TIME_TEXT];
@@ -247,6 +268,7 @@ int main(void)
     tzset();
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(times_are_read_in_every_form),
+        cmocka_unit_test(dates_and_seconds_are_not_read_as_milliseconds),
         cmocka_unit_test(times_are_written_as_java_does),
         cmocka_unit_test(a_message_has_its_clients_id_or_the_offset_id),
         cmocka_unit_test(bodies_are_readable_whatever_they_hold),
