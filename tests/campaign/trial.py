@@ -177,8 +177,8 @@ class Trial:
             pending = [case for case, done in zip(pending, self.each(lambda c: c.is_settled(), pending), strict=True) if not done]
             time.sleep(0.5)
         self.each(lambda case: case.is_settled(), self.cases)  # what must stay away may have come meanwhile
-        for case in self.cases:
-            for how, bodies in case.ledger.violations().items():
+        for case, violations in zip(self.cases, self.each(lambda case: case.violations(), self.cases), strict=True):
+            for how, bodies in violations.items():
                 self.result.fail(f"delivery:{case.kind}:{case.protocol}", how, f"{len(bodies)}, such as {bodies[0]!r} {case.problem}")
             self.result.checked.add(f"delivery:{case.kind}:{case.protocol}")
 

@@ -31,6 +31,7 @@ class Kind:
     queues = 1
     waits = False  # its messages are not in their topic yet, so they outlive the retention time of the log
     outlives_log = False  # its topic has a longer retention than the log
+    is_long_lived = False  # commands have to keep even its consumed messages
     hidden = 0  # so many of its messages are purged, or expire as their topic says
     ends_as = "consumed"  # what the tools have to say of a delivered message: or "deadLetter", or "open" if it is not acknowledged
     has_messages = True  # otherwise the tools have nothing to say of it
@@ -132,6 +133,10 @@ class Kind:
     def collect(self):
         for message in self.delivered():
             self.ledger.deliver(message.body, message.stored_ms)
+
+    def violations(self):
+        """Returns the bodies for each way in which a promise is broken in the end."""
+        return self.ledger.violations()
 
     def is_settled(self):
         try:

@@ -104,6 +104,10 @@ class Operation:
         """Releases the promises that the manual does not make."""
 
 
+def long_lived_cases(trial):
+    return [case for case in trial.cases if case.is_long_lived]
+
+
 def wait_for_other_master(trial, former):
     admin = trial.remoting()
     admin.name_servers = [server for server in admin.name_servers if not server.startswith(f"{former.address}:")]
