@@ -11,6 +11,9 @@
 #define LANE_IDLE     "lane.idle"
 enum { LANE_IDLE_DEFAULT = 60, LANE_IDLE_MAX = 86400 }; /* seconds */
 
+/* How a broker's refusal ends if that is why a group does not exist. */
+#define LANE_WAS_DELETED "it was a lane, and consumers do not create a deleted lane again"
+
 /* One topic of a lane on one broker. */
 struct lane_row {
     struct str lane, base;

@@ -4,8 +4,10 @@
 #include "client/admin/copy.h"
 #include "client/admin/lanes.h"
 #include "client/admin/topic.h"
+#include "model/lane.h"
 
 #include <errno.h>
+#include <stdio.h>
 
 enum { QUEUES_MAX = 65535 };
 
@@ -151,6 +153,21 @@ static int update_group_on(struct admin *a, const struct rmq_broker *b, void *ar
     return 0;
 }
 
+/* The base group may be created later, also by its first consumer, so this is no error. */
+static void warn_of_missing_base(struct admin *a, const struct rmq_brokers *brokers, const struct group_config *g)
+{
+    for (const struct kv_pair *p = g->attributes; p < g->attributes + g->attribute_count; p++) {
+        const struct group_config *base = NULL;
+        if (!str_eqz(p->key, "+" LANE_OF))
+            continue;
+        for (size_t i = 0; i < brokers->count; i++)
+            if (find_group(a, brokers->items[i].address, p->value, &base, &(struct err){0}) || base)
+                return;
+        fprintf(stderr, "crocket: warning: the base group %.*s does not exist. The lane stays closed until it does\n",
+                STR_ARG(p->value));
+    }
+}
+
 static int update_group(struct admin *a, struct err *err)
 {
     struct rmq_brokers brokers;
@@ -159,6 +176,7 @@ static int update_group(struct admin *a, struct err *err)
         admin_change_each(a, &brokers, update_group_on, &u, err))
         return -1;
     print_config(a, &u.last);
+    warn_of_missing_base(a, &brokers, &u.fresh);
     return 0;
 }
 

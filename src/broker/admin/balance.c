@@ -39,7 +39,7 @@ static void add_queue(struct broker *b, struct str group, struct str topic, int3
 {
     int64_t done = offset_query(b->offsets, group, topic, id), given = given_to(b, group, topic, id),
             popped = pop_inflight(b, topic, group, id);
-    const struct cq *q = store_queue(b->store, topic, id, false);
+    struct cq *q = store_queue(b->store, topic, id, false);
     struct pop_order_counts ordered;
     struct str parent, name;
     int64_t min = q ? most(cq_min(q), 0) : 0, end = q ? most(cq_max(q), min) : 0;
@@ -54,14 +54,15 @@ static void add_queue(struct broker *b, struct str group, struct str topic, int3
     const struct missed_messages missed = discard_missed(b, group, topic, id, given),
                                  passed = given > done ? discard_missed(b, group, topic, id, done) : missed;
     int64_t not_consumed = passed.expired + passed.discarded;
+    int64_t foreign = lane_count_foreign(b, group, q, &(int64_t){most(given, min)}, end);
     out->stored += end;
-    out->consumed += done - popped + ordered.acked - not_consumed;
+    out->consumed += done - popped + ordered.acked - not_consumed + foreign;
     out->in_work += popped + ordered.in_work + given - done - (missed.expired + missed.discarded - not_consumed);
     out->discarded += missed.discarded;
     out->retries += ordered.again;
     out->expired += most(least(min, end) - given, 0) + missed.expired;
     *(read ? &out->unread : &out->not_read) +=
-        most(end - most(given, min), 0) - ordered.acked - ordered.in_work - ordered.again;
+        most(end - most(given, min), 0) - ordered.acked - ordered.in_work - ordered.again - foreign;
     out->ahead += most(done - end, 0);
 }
 

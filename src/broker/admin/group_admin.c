@@ -22,6 +22,7 @@
 #include "broker/pop/pop_revive.h"
 #include "broker/topic/attributes.h"
 #include "broker/topic/topic_manager.h"
+#include "model/lane.h"
 #include "os/clock.h"
 #include "store/deletion.h"
 
@@ -153,7 +154,8 @@ bool group_config_get(struct broker *b, const struct caller *c, struct str name,
     if (!caller_may(c, MAY_GET, RESOURCE_GROUP, name, no))
         return false;
     *out = group_find(b->groups, name) ? group_config_of(b->groups, name, a) : NULL;
-    return *out || refuse(no, REFUSED_SUBSCRIPTION_GROUP_NOT_EXIST, "No group in this broker");
+    return *out || refuse(no, REFUSED_SUBSCRIPTION_GROUP_NOT_EXIST, "No group in this broker%s",
+                          group_is_lane(b->groups, name) ? ": " LANE_WAS_DELETED : "");
 }
 
 bool groups_list(struct broker *b, const struct caller *c, struct arena *a, struct group_config_wrapper *out,

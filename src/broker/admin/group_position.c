@@ -2,6 +2,7 @@
 
 #include "broker/broker_int.h"
 #include "broker/client/consumer_manager.h"
+#include "broker/lane/lanes.h"
 #include "broker/lite/lite_info.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/pop/pop.h"
@@ -39,6 +40,21 @@ static struct queue_position position_in(struct broker *b, struct str group, str
     };
 }
 
+/* The messages of other groups count like acknowledged ones, so that a lane's offsets are reported as they are. */
+static void leave_out_foreign(struct broker *b, struct str group, int64_t committed, struct group_position *p)
+{
+    int64_t from = most(committed, p->at.consumed), pulled = most(from, p->at.delivered);
+    int64_t first = from, first_ready = pulled;
+    int64_t delivered = lane_count_foreign(b, group, p->queue, &first, pulled < p->at.end ? pulled : p->at.end);
+    int64_t ready = lane_count_foreign(b, group, p->queue, &first_ready, p->at.end);
+    if (delivered + ready == 0)
+        return;
+    if (from == p->at.consumed) /* else a popped message is older */
+        p->oldest = most(p->oldest, first < pulled ? first : first_ready);
+    p->at.acked += delivered + ready;
+    p->at.delivered = pulled + ready;
+}
+
 struct group_position group_position(struct broker *b, struct str group, struct str topic,
                                      const struct offset_row_queue *offsets)
 {
@@ -50,9 +66,11 @@ struct group_position group_position(struct broker *b, struct str group, struct 
     int64_t floor = t == NULL ? 0 : atomic_load(&t->retention_ms) >= 0 ? min : cq_floor(p.queue);
     p.at.consumed = most(p.at.consumed, floor);
     p.at.delivered = most(p.at.delivered, floor);
-    p.lag = lag_of(&p.at);
     p.expired = offsets->committed < 0 ? 0 : most(min - most(offsets->committed, floor), 0);
     p.oldest = most(p.at.consumed, min);
+    leave_out_foreign(b, group, offsets->committed, &p);
+    p.lag = lag_of(&p.at);
+    p.expired = p.expired < p.lag.messages ? p.expired : p.lag.messages;
     return p;
 }
 

@@ -62,6 +62,8 @@ static int64_t until_end(struct broker *b, const struct reset_args *args)
 static bool record_reset(struct broker *b, const struct reset_args *args, const struct queue_offset *queues, size_t n,
                          struct refusal *no)
 {
+    if (!lane_before_reset(b, args->group, args->topic, no))
+        return false;
     for (size_t i = 0; i < n; i++)
         discard_reset(b, args->group, args->topic, queues[i].queue.id, queues[i].offset);
     if (!discard_order_is_kept(b, no))
@@ -155,7 +157,8 @@ static bool reset_in_clients(struct broker *b, const struct caller *c, const str
     };
     consumer_clients(b->consumers, args->group, &a, &clients, &n_clients);
     bool known = check_clients(args, clients, n_clients, no) && record_reset(b, args, queues, n, no);
-    if (n_clients == 0)
+    /* The tool then commits the offsets itself. */
+    if (n_clients == 0 && lane_before_reset(b, args->group, args->topic, no))
         discard_expect_reset(b, args->group, args->topic);
     if (known)
         offset_note_operator(b->offsets, args->group, args->topic);
@@ -214,7 +217,7 @@ bool offsets_clone(struct broker *b, const struct caller *c, struct str from_gro
     for (size_t i = 0; ok && str_blank(topic) && i < chosen; i++)
         ok = pop_kind_of(topics[i]) != POP_NORMAL || caller_may(c, MAY_UPDATE, RESOURCE_TOPIC, topics[i], no);
     for (size_t i = 0; ok && i < chosen; i++)
-        ok = discard_clone(b, from_group, to_group, topics[i], no);
+        ok = lane_before_reset(b, to_group, topics[i], no) && discard_clone(b, from_group, to_group, topics[i], no);
     ok = ok && discard_order_is_kept(b, no);
     for (size_t i = 0; ok && i < chosen; i++) {
         offset_note_operator(b->offsets, to_group, topics[i]);

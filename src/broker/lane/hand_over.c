@@ -9,7 +9,6 @@
 #include "broker/pop/pop_int.h"
 #include "broker/pop/retry_copy.h"
 #include "broker/saved/confirmed.h"
-#include "message/pop_handle.h"
 #include "store/deletion.h"
 
 enum { BATCH_MAX = 1024, BATCH_BYTES = 4 << 20 };
@@ -18,7 +17,7 @@ struct lane_rest {
     struct lanes *l;
     struct lane_reader *lane;
     struct str base;
-    int64_t until; /* log offset; LANE_OPEN: a retry topic, all of whose messages are the lane's */
+    int64_t until; /* log offset; LANE_OPEN: a retry or dead-letter topic, all of whose messages are the lane's */
     bool may_copy;
     int64_t next_to_go; /* in a retry queue of pulls: offset of a message that can go, behind some that have to wait */
     struct put_batch *batch;
@@ -37,7 +36,10 @@ static bool waits(struct lane_rest *h, const char *why)
 static struct str origin_of(const struct lane_rest *h, const struct msg *m)
 {
     struct str popped = pop_normal_topic(m->topic, h->lane->group);
-    return lane_divides(popped) ? popped : msg_property(m->properties, STR_LIT(MSG_PROP_RETRY_TOPIC));
+    if (lane_divides(popped))
+        return popped;
+    /* The dead letter of a pop may name the retry topic from which it came last. */
+    return pop_normal_topic(msg_property(m->properties, STR_LIT(MSG_PROP_RETRY_TOPIC)), h->lane->group);
 }
 
 /* origin: the topic that a retry of pulls names; may be empty. */
@@ -95,6 +97,41 @@ static bool make_way(struct lane_rest *h, struct cq *q, int64_t at, const struct
     return add_copy(h, &v->m, origin_of(h, &v->m), q);
 }
 
+static bool is_dead_letter(const struct msg *m)
+{
+    return str_starts(m->topic, STR_LIT("%DLQ%"));
+}
+
+/* Returns the message as the base group gets it. The failures of a lane must not leave that group without an attempt. */
+static struct msg for_base(const struct lane_rest *h, const struct msg *m)
+{
+    const struct group *base = group_known(h->l->b->groups, h->base);
+    struct msg copy = *m;
+    if (is_dead_letter(m) || (base && m->reconsume_times > group_retries(base)))
+        copy.reconsume_times = 0;
+    return copy;
+}
+
+/* A dead letter does not wait for a topic that is gone, nor does it hold up the deletion of its lane. */
+static bool must_stay_dead(const struct lane_rest *h, const struct msg *m)
+{
+    struct broker *b = h->l->b;
+    return is_dead_letter(m) &&
+           (topic_find(b->topics, origin_of(h, m)) == NULL || group_known(b->groups, h->lane->group) == NULL);
+}
+
+static bool add_dead_letter(struct lane_rest *h, const struct msg_view *v)
+{
+    struct broker *b = h->l->b;
+    char name[RETRY_TOPIC_SIZE];
+    struct topic *t =
+        topic_ensure(b->topics, lane_dead_letter_topic(name, h->base), 1, PERM_READ | PERM_WRITE, 0, &(struct err){0});
+    struct cq *to = t ? topic_queue(b->topics, t, 0) : NULL;
+    h->bytes += v->size;
+    return to ? add_copy(h, &v->m, origin_of(h, &v->m), to)
+              : waits(h, "the dead-letter topic of its base group cannot be created");
+}
+
 /* Returns whether the offset may pass the message, which is at `at` of q. */
 static bool give(struct lane_rest *h, struct cq *q, int64_t at, const struct msg_view *v)
 {
@@ -103,6 +140,8 @@ static bool give(struct lane_rest *h, struct cq *q, int64_t at, const struct msg
     if (!h->may_copy)
         return false;
     const struct lane_habits habits = habits_for(h, &v->m);
+    if (!habits.takes_retries && must_stay_dead(h, &v->m))
+        return add_dead_letter(h, v);
     if (!habits.takes_retries) {
         waits(h, "its base group has no push consumer or SDK that reads the topic");
         return make_way(h, q, at, v);
@@ -118,7 +157,8 @@ static bool give(struct lane_rest *h, struct cq *q, int64_t at, const struct msg
     if (!wanted)
         return true;
     struct cq *to = retry_queue_of(l->b, h->base, topic, habits.pops);
-    return to ? add_copy(h, &v->m, habits.pops ? STR_NULL : topic, to)
+    const struct msg copy = for_base(h, &v->m);
+    return to ? add_copy(h, &copy, habits.pops ? STR_NULL : topic, to)
               : waits(h, "the retry topic of its base group cannot be created");
 }
 
@@ -171,7 +211,7 @@ static bool hand_over_queue(struct lane_rest *h, struct cq *q)
         /* A master that knows no lanes may have made it an ordinary group, which still has to get these messages. */
         if (group_is_lane(b->groups, lane) && at > offset_query(b->offsets, lane, topic, cq_id(q)))
             offset_commit(b->offsets, lane, topic, cq_id(q), at);
-        if (repeater_stopping(&h->l->repeater))
+        if (repeater_stopping(&h->l->repeater) || atomic_load(&h->l->resets_waiting))
             return false;
     }
     return step != STEP_LATER;

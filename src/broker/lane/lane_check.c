@@ -5,8 +5,6 @@
 #include "broker/client/consumer_manager.h"
 #include "broker/client/lock_manager.h"
 #include "broker/discard/discard_consumers.h"
-#include "broker/topic/attributes.h"
-#include "message/pop_handle.h"
 #include "model/lane.h"
 
 enum { DELETE_MS = 2000 };
@@ -153,14 +151,25 @@ static void record_skipped(struct broker *b, struct str group)
     arena_free(&a);
 }
 
+/* Its earlier dead letters are its own: the base group has had these messages itself. */
+static void keep_dead_letters(struct broker *b, struct str group)
+{
+    char name[RETRY_TOPIC_SIZE];
+    const struct cq *q = store_queue(b->store, lane_dead_letter_topic(name, group), 0, false);
+    if (q && cq_next(q) > cq_min(q))
+        offset_commit(b->offsets, group, cq_topic(q), 0, cq_next(q));
+}
+
 bool lane_alter_group(struct broker *b, const struct group_config *config, struct refusal *no)
 {
     struct err err;
     pthread_mutex_lock(&b->lanes->offsets_lock);
     bool was_lane = group_is_lane(b->groups, config->name);
     bool altered = group_alter(b->groups, config, &err) != NULL;
-    if (!was_lane && group_is_lane(b->groups, config->name) && broker_is_master(b))
+    if (!was_lane && group_is_lane(b->groups, config->name) && broker_is_master(b)) {
         record_skipped(b, config->name);
+        keep_dead_letters(b, config->name);
+    }
     pthread_mutex_unlock(&b->lanes->offsets_lock);
     if (!altered)
         return refuse(no, REFUSED_SYSTEM_ERROR, "%s", err.text);
@@ -194,6 +203,18 @@ bool lane_delete(struct broker *b, struct str lane)
     return false;
 }
 
+/* Tools delete the dead letters of a group together with it. While the lane exists, an operator means just them. */
+static bool has_dead_letters_to_return(struct broker *b, struct str lane, struct str topic)
+{
+    char name[RETRY_TOPIC_SIZE];
+    struct arena a = {0};
+    if (!str_eq(topic, lane_dead_letter_topic(name, lane)) || group_known(b->groups, lane))
+        return false;
+    bool has = group_known(b->groups, lane_base(b, lane)) && lane_count_queued(b, lane, topic, &a) > 0;
+    arena_free(&a);
+    return has;
+}
+
 bool lane_may_delete_topic(struct broker *b, struct str topic, struct refusal *no)
 {
     char retries[RETRY_TOPIC_SIZE];
@@ -205,6 +226,8 @@ bool lane_may_delete_topic(struct broker *b, struct str topic, struct refusal *n
         bool is_its = str_eq(topic, retry_topic_name(retries, name, STR_NULL, POP_NORMAL)) ||
                       (!str_eq(pop_normal_topic(topic, name), topic) && offset_exists(b->offsets, name, topic));
         if (is_its && topic_find(b->topics, topic) && group_is_lane(b->groups, name) && !lane_is_empty(b, name))
+            lane = name;
+        if (has_dead_letters_to_return(b, name, topic))
             lane = name;
     }
     return lane.len == 0 ||
@@ -220,6 +243,6 @@ bool lane_may_set_offsets(struct broker *b, struct str group, struct refusal *no
            refuse(
                no, REFUSED_ILLEGAL_OPERATION,
                "group %.*s is a lane, and no group would get what it skips. lane.percent=0 gives its messages to its base "
-               "group, and a reset of that group repeats those of closed lanes, too",
+               "group, and a reset of that group repeats them",
                STR_ARG(group));
 }

@@ -4,12 +4,13 @@
 #include "broker/pop/pop_in_flight.h"
 #include "broker/schedule/schedule.h"
 #include "broker/timer/timer.h"
-#include "message/pop_handle.h"
 #include "model/lane.h"
 #include "model/mirrored.h"
 
 enum {
     COUNTED_MAX = 20000, /* records read for one count; further ones count as the lane's */
+    SAMPLE_MAX = 1000,   /* records read for the lag in one queue */
+    SAMPLE_BYTES = 4 << 20,
     DELAYED_MS = 500,
 };
 
@@ -33,7 +34,7 @@ bool lane_explain(struct broker *b, struct str group, const struct msg_view *v, 
         out->lane_base = base;
     else if (base.len)
         out->other_lane = r ? arena_str(a, r->lane) : base;
-    else if (r && (lane_range_is_withheld(b->lanes, r) || offset < out->committed))
+    else if (r && (lane_withholds(b->lanes, r, v) || offset < out->committed))
         out->other_lane = arena_str(a, r->lane);
     pthread_rwlock_unlock(&b->lanes->ranges_lock);
     bool is_copy = msg_property(v->m.properties, STR_LIT(MIRROR_PROPERTY)).len;
@@ -45,29 +46,66 @@ bool lane_explain(struct broker *b, struct str group, const struct msg_view *v, 
 
 /* ---- counting ---- */
 
+/* Returns whether the lane has to consume the message, or may have to: it cannot be read now. */
+static bool is_unfinished(struct broker *b, struct str lane, struct str base, struct cq *q, int64_t at,
+                          struct buf *record)
+{
+    struct msg_view v;
+    buf_clear(record);
+    enum read_verdict found = store_read_message(b->store, q, at, record, &v);
+    pthread_rwlock_rdlock(&b->lanes->ranges_lock);
+    const struct lane_range *r = found == READ_FOUND ? lane_of_message(&b->lanes->ranges, base, &v) : NULL;
+    bool is = r ? !r->finished && str_eq(r->lane, lane) : read_must_wait(found);
+    pthread_rwlock_unlock(&b->lanes->ranges_lock);
+    return is;
+}
+
+int64_t lane_count_foreign(struct broker *b, struct str group, struct cq *q, int64_t *from, int64_t to)
+{
+    struct str base = q && *from < to && lane_divides(cq_topic(q)) ? lane_base(b, group) : STR_NULL;
+    /* No lane has the name "", so that asks whether the record is missing. */
+    if (base.len == 0 || lane_has_messages(b->lanes, STR_LIT(""), cq_topic(q)))
+        return 0;
+    int64_t begin = *from;
+    if (!lane_has_messages(b->lanes, group, cq_topic(q))) {
+        *from = to;
+        return to - begin;
+    }
+    struct buf record = {0};
+    int64_t at = cq_within(q, begin), read = 0, foreign = 0;
+    *from = at;
+    for (size_t bytes = 0; at < to && read < SAMPLE_MAX && bytes < SAMPLE_BYTES; at++, read++) {
+        bool is_foreign = !is_unfinished(b, group, base, q, at, &record);
+        foreign += is_foreign;
+        *from += is_foreign && *from == at;
+        bytes += record.len;
+    }
+    buf_free(&record);
+    /* The divisor keeps the estimate below the number of unread messages, so an estimated lag is never 0. */
+    return foreign + (at < to ? (to - at) * foreign / (read + 1) : 0);
+}
+
 /* Counts the lane's messages from its offsets on. passed: only those that the base group has passed. */
 static int64_t count_unread(struct broker *b, struct str lane, struct str base, struct str topic, bool passed,
                             struct arena *a)
 {
     struct buf record = {0};
-    struct msg_view v;
     struct cq **q = lane_queues(b, topic, a);
     int64_t n = q == NULL, reads = 0;
     for (; q && *q && lane_has_messages(b->lanes, lane, topic); q++) {
         int64_t at = cq_within(*q, offset_query(b->offsets, lane, topic, cq_id(*q)));
         int64_t end = passed ? cq_within(*q, offset_query(b->offsets, base, topic, cq_id(*q))) : cq_max(*q);
-        for (; at < end && reads < COUNTED_MAX; at++, reads++) {
-            buf_clear(&record);
-            enum read_verdict found = store_read_message(b->store, *q, at, &record, &v);
-            pthread_rwlock_rdlock(&b->lanes->ranges_lock);
-            const struct lane_range *r = found == READ_FOUND ? lane_of_message(&b->lanes->ranges, base, &v) : NULL;
-            n += r ? !r->finished && str_eq(r->lane, lane) : read_must_wait(found);
-            pthread_rwlock_unlock(&b->lanes->ranges_lock);
-        }
+        for (; at < end && reads < COUNTED_MAX; at++, reads++)
+            n += is_unfinished(b, lane, base, *q, at, &record);
         n += at < end ? end - at : 0;
     }
     buf_free(&record);
     return n;
+}
+
+int64_t lane_count_delayed(struct broker *b, struct str retry_topic)
+{
+    return schedule_waiting(b->schedule, retry_topic) + (b->timer ? timer_waiting(b->timer, retry_topic) : 0);
 }
 
 int64_t lane_count_queued(struct broker *b, struct str group, struct str retry_topic, struct arena *a)
@@ -93,8 +131,10 @@ static int64_t count_retries(struct broker *b, struct lane_reader *r, struct are
 {
     struct pops_in_flight pops;
     char name[RETRY_TOPIC_SIZE];
+    if (str_eq(r->topic, lane_dead_letter_topic(name, r->group)))
+        return lane_count_queued(b, r->group, r->topic, a);
     if (str_eq(r->topic, retry_topic_name(name, r->group, STR_NULL, POP_NORMAL))) {
-        int64_t n = schedule_waiting(b->schedule, r->topic) + (b->timer ? timer_waiting(b->timer, r->topic) : 0);
+        int64_t n = lane_count_delayed(b, r->topic);
         return n + lane_count_queued(b, r->group, r->topic, a);
     }
     int64_t n = !pops_in_flight_list(b, is_of_reader, r, &pops);
@@ -133,6 +173,7 @@ int64_t lanes_hold(struct broker *b, struct str base, struct str topic)
             continue;
         n += topic.len ? count_unread(b, lane, base, topic, true, &a) : 0;
         n += count_retries(b, &(struct lane_reader){.group = lane, .topic = topic.len ? topic : retries}, &a);
+        n += topic.len ? 0 : lane_count_queued(b, lane, lane_dead_letter_topic(name, lane), &a);
     }
     arena_free(&a);
     return n;

@@ -1,227 +1,85 @@
 /*
- * The life of a range (lane_records/lane_ranges.h). Each step changes a copy of all ranges and saves it once.
+ * Opens and closes lanes. Each step changes a copy of all ranges (lane_records/lane_ranges.h), and saves it once.
  *
- *   open      the lane gets its messages, and the base group passes them
- *   closed    new messages go to the base group. Members may still finish theirs; then the rest is handed over
- *   finished  the lane passes them, too
- *   passed    by the base group. The range only explains, until the log has lost its messages
+ * The operator gives a lane its mode. For each topic, the mode and the members make a demand, and the demand moves the topic
+ * from one state to the next:
+ *
+ *                DEMAND_CLOSE   DEMAND_KEEP   DEMAND_OPEN
+ *   closed       closed         closed        open
+ *   open         closing        open          open           another rule or subscription closes the range, too
+ *   closing      closing        closing       reopened       closed, once the base group has got what the lane had left
+ *   reopened     closing        reopened      reopened       open, likewise
+ *
+ * A lane only borrows messages. It holds its retries and dead letters while it serves members; otherwise they go to the
+ * base group.
  */
 #include "broker/lane/lanes_int.h"
 
 #include "base/log.h"
 #include "broker/client/consumer_manager.h"
 #include "broker/counts/own_troubles.h"
+#include "broker/pop/pop.h"
 #include "broker/saved/confirmed.h"
-#include "broker/topic/attributes.h"
-#include "message/pop_handle.h"
 #include "model/lane.h"
 #include "model/mirrored.h"
 #include "store/deletion.h"
-#include <stdio.h>
 #include <stdlib.h>
 
 enum {
-    REST_MS = 1000,
-    BUSY_MS = 100,
     RETURN_MS = 30000, /* in which running clients find a new master */
     FINISH_MS = 10000, /* in which members finish and commit what they have got, when their rule is changed */
     STEADY_MS = 3000,  /* members with different subscriptions must not open and close their lane all the time */
-    SILENT_MS = 3000,  /* after which a base group that is known only by its requests has left */
-    RANGES_KEPT = 128, /* beyond this number, ranges that only explain are dropped */
     RANGES_MAX = 1024,
     TEXT_MAX = 2048, /* of a rule and a subscription: all ranges have to fit into one record */
 };
 
-struct lane_step {
-    struct lanes *l;
-    struct broker *b;
-    struct arena arena;
-    int64_t now;
-    uint64_t failures;         /* lanes.failures at its beginning */
-    struct lane_range *ranges; /* with room for RANGES_MAX more */
-    size_t count;
-    bool changed, busy;
-    bool may_lack_record;         /* there is none, but the log has lost its beginning */
-    const char *closed, *waiting; /* for doctor */
+/* Time until the next step. */
+enum {
+    BUSY_MS = 100,   /* work is left */
+    WATCH_MS = 1000, /* a lane has members, or messages */
+    /* Nothing is expected. Reads and administrators wake the thread; tables and messages that other brokers copy here do not. */
+    IDLE_MS = 10000,
+};
+
+enum lane_mode {
+    MODE_SERVING,
+    MODE_WITHDRAWN, /* lane.percent=0: members may run, but get no more messages */
+    MODE_STOPPED,   /* paused or deleted: its members are refused */
+};
+
+enum lane_members {
+    MEMBERS_GONE,
+    MEMBERS_AWAITED, /* none has read at this master, but one may be on its way */
+    MEMBERS_READING,
+};
+
+enum lane_demand { DEMAND_CLOSE, DEMAND_KEEP, DEMAND_OPEN };
+
+enum lane_state { STATE_CLOSED, STATE_OPEN, STATE_CLOSING, STATE_REOPENED };
+
+enum lane_holder {
+    HELD_BY_LANE,
+    HELD_BY_NOBODY, /* members get no more, and have FINISH_MS to commit */
+    HELD_BY_BASE,
 };
 
 struct lane {
+    struct lane_reader *whole;
     struct str name, base;
+    enum lane_mode mode;
     struct lane_rule rule;
     int64_t idle_ms;
-    int64_t patience_ms; /* idle_ms; longer until a member has found this master */
-    bool runs;           /* it exists, and may consume */
+    int64_t timeout_ms; /* idle_ms; longer until a member has found this master */
 };
 
-/* ---- readers, queues and names ---- */
-
-static void note_failure(struct lanes *l)
-{
-    LOG_LIMITED(LOG_WARN, "broker", "%s for lanes; trying again", "out of memory");
-    atomic_fetch_add(&l->failures, 1);
-}
-
-bool lanes_are_known(const struct lanes *l)
-{
-    return atomic_load(&l->failures) == atomic_load(&l->retried);
-}
-
-static struct lane_reader *add_reader(struct lanes *l, struct str group, struct str topic)
-{
-    pthread_mutex_lock(&l->readers_lock);
-    struct lane_reader *r = lane_reader_of(l, group, topic, true);
-    pthread_mutex_unlock(&l->readers_lock);
-    if (r == NULL)
-        note_failure(l);
-    return r;
-}
-
-struct lane_reader *lane_reader(struct lanes *l, struct str group, struct str topic)
-{
-    pthread_mutex_lock(&l->readers_lock);
-    struct lane_reader *r = lane_reader_of(l, group, topic, false);
-    pthread_mutex_unlock(&l->readers_lock);
-    return r;
-}
-
-struct lane_habits lane_habits(struct lanes *l, struct str group, struct str topic)
-{
-    const struct lane_reader *r = lane_reader(l, group, topic);
-    pthread_mutex_lock(&l->readers_lock);
-    struct lane_habits h = r ? r->habits : (struct lane_habits){0};
-    pthread_mutex_unlock(&l->readers_lock);
-    return h;
-}
-
-struct lane_habits lane_base_habits(struct lanes *l, struct str base, const struct topic *t)
-{
-    struct lane_reader *r = lane_reader(l, base, t->name);
-    if (r == NULL)
-        return (struct lane_habits){0};
-    bool connected = consumer_subscribes(l->b->consumers, base, t->name);
-    pthread_mutex_lock(&l->readers_lock);
-    r->habits.has_left |= !connected && (r->habits.is_connected || clock_mono_ms() > r->habits.until_ms + SILENT_MS);
-    struct lane_habits h = r->habits;
-    pthread_mutex_unlock(&l->readers_lock);
-    /* It will not come back to a standby, whose retries the mirror takes to the primary region. */
-    return h.has_left && mirror_serves_consumers(atomic_load(&t->mirror_role)) ? (struct lane_habits){0} : h;
-}
-
-struct lane_reader *lane_next_reader(struct lanes *l, struct str group, const struct lane_reader *r)
-{
-    for (struct lane_reader *next = r ? r->older : atomic_load(&l->newest_reader); next; next = next->older)
-        if (str_is_null(group) ? atomic_load(&next->base) != NULL : next->topic.len && str_eq(next->group, group))
-            return next;
-    return NULL;
-}
-
-static void add_queue(void *list, struct cq *q)
-{
-    if (cq_id(q) != MIRROR_DUE_QUEUE)
-        buf_add(list, &q, sizeof(struct cq *));
-}
-
-struct cq **lane_queues(struct broker *b, struct str topic, struct arena *a)
-{
-    struct buf list = {0};
-    store_each_queue_of(b->store, topic, add_queue, &list);
-    struct cq **all = buf_ok(&list) ? arena_calloc(a, list.len + sizeof(struct cq *)) : NULL;
-    if (all && list.len)
-        memcpy(all, list.data, list.len);
-    buf_free(&list);
-    return all;
-}
-
-/* The offsets of a lane are deleted only when it has nothing left (lane_delete), but its retry topics may stay. */
-int64_t lane_offset(struct broker *b, struct str lane, struct cq *q)
-{
-    int64_t at = offset_query(b->offsets, lane, cq_topic(q), cq_id(q));
-    if (at >= 0)
-        return at;
-    int64_t deleted = lane_divides(cq_topic(q)) ? -1 : store_group_deleted_at(b->store, lane);
-    at = cq_min(q);
-    for (int64_t end = cq_next(q); deleted >= 0 && at < end;) {
-        int64_t middle = at + (end - at) / 2, place = store_place_of(b->store, q, middle);
-        if (place >= 0 && place < deleted)
-            at = middle + 1;
-        else
-            end = middle;
-    }
-    return at;
-}
-
-/* ---- which groups are lanes ---- */
-
-static void add_lane(struct lanes *l, struct str lane, struct str base)
-{
-    struct group *marked = group_mark_lane(l->b->groups, lane) ? group_mark_base(l->b->groups, base) : NULL;
-    struct lane_reader *whole = add_reader(l, lane, STR_LIT(""));
-    if (marked && whole)
-        atomic_store(&whole->base, marked);
-    else
-        note_failure(l);
-}
-
-static struct attributes attributes_of(struct broker *b, struct str group, struct arena *a)
-{
-    const struct group_config *c = group_config_of(b->groups, group, a);
-    return c ? (struct attributes){c->attributes, c->attribute_count} : (struct attributes){0};
-}
-
-bool lane_take_note(struct lanes *l, struct str group)
-{
-    struct arena a = {0};
-    struct str base =
-        group_is_lane(l->b->groups, group) ? attribute_of(attributes_of(l->b, group, &a), LANE_OF) : STR_NULL;
-    if (base.len)
-        add_lane(l, group, base);
-    if (!arena_ok(&a))
-        note_failure(l);
-    arena_free(&a);
-    return base.len;
-}
-
-/* Returns false if the last record cannot be read yet. */
-static bool find_lanes(struct lanes *l)
-{
-    struct arena a = {0};
-    struct str *names;
-    size_t n = 0;
-    int64_t records = l->ranges.records, version = group_version(l->b->groups).counter;
-    bool loaded = lane_ranges_load(l);
-    if (records == l->ranges.records && version == l->groups_version && lanes_are_known(l))
-        return loaded;
-    l->groups_version = version;
-    for (size_t i = 0; i < l->ranges.count; i++) {
-        add_lane(l, l->ranges.items[i].lane, l->ranges.items[i].base);
-        add_reader(l, l->ranges.items[i].lane, l->ranges.items[i].topic);
-    }
-    group_names(l->b->groups, &a, &names, &n);
-    for (size_t i = 0; i < n; i++)
-        lane_take_note(l, names[i]);
-    if (!arena_ok(&a))
-        note_failure(l);
-    arena_free(&a);
-    return loaded;
-}
-
-static struct lane lane_of(struct lane_step *s, const struct lane_reader *whole)
-{
-    struct attributes a = attributes_of(s->b, whole->group, &s->arena);
-    const struct group *g = group_known(s->b->groups, whole->group);
-    struct lane lane = {whole->group,
-                        atomic_load(&whole->base)->name,
-                        {attribute_of(a, LANE_PROPERTY), attribute_of(a, LANE_VALUE), 100},
-                        LANE_IDLE_DEFAULT};
-    lane.runs = g && atomic_load(&g->consume_enable) && str_eq(attribute_of(a, LANE_OF), lane.base);
-    str_to_i64(attribute_of(a, LANE_PERCENT), &lane.rule.percent);
-    str_to_i64(attribute_of(a, LANE_IDLE), &lane.idle_ms);
-    lane.idle_ms = (lane.idle_ms < 0 ? 0 : lane.idle_ms > LANE_IDLE_MAX ? LANE_IDLE_MAX : lane.idle_ms) * 1000;
-    lane.patience_ms = lane.idle_ms > RETURN_MS ? lane.idle_ms : RETURN_MS;
-    return lane;
-}
-
-/* ---- opening and closing ---- */
+/* One topic of a lane, during a step. */
+struct lane_topic {
+    const struct lane *lane;
+    struct lane_reader *reader;
+    struct lane_habits habits;
+    enum lane_members members;
+    struct lane_range *open, *closing; /* the last range of each sort that is not finished; may be NULL */
+};
 
 /* A step that lacks memory may lack a lane, a topic or a rule. It decides nothing more and saves nothing. */
 static bool has_failed(const struct lane_step *s)
@@ -229,46 +87,101 @@ static bool has_failed(const struct lane_step *s)
     return !arena_ok(&s->arena) || atomic_load(&s->l->failures) != s->failures;
 }
 
-/* Returns the habits of a lane. A member that does not read, because its cache is full, counts by its connection. */
-static struct lane_habits look_at_members(struct lane_step *s, const struct lane *lane, struct lane_reader *r)
+static void step_within(struct lane_step *s, int64_t ms)
 {
-    bool connected = consumer_subscribes(s->b->consumers, r->group, r->topic),
-         is_lane = group_is_lane(s->b->groups, r->group);
+    s->rest_ms = ms < s->rest_ms ? ms : s->rest_ms;
+}
+
+/* Sets the reason that laneStatus shows. Returns the text for doctor. */
+static const char *explain(struct lane_step *s, struct lane_reader *r, struct str topic, const char *why)
+{
+    atomic_store(&r->why, why);
+    return arena_printf(&s->arena, "%.*s, topic %.*s: %s", STR_ARG(r->group), STR_ARG(topic), why);
+}
+
+/* ---- mode and members ---- */
+
+static struct lane lane_of(struct lane_step *s, struct lane_reader *whole)
+{
+    struct attributes a = lane_attributes(s->b, whole->group, &s->arena);
+    const struct group *g = group_known(s->b->groups, whole->group);
+    struct lane lane = {.whole = whole,
+                        .name = whole->group,
+                        .base = atomic_load(&whole->base)->name,
+                        .rule = {attribute_of(a, LANE_PROPERTY), attribute_of(a, LANE_VALUE), 100}};
+    int64_t idle_s = LANE_IDLE_DEFAULT;
+    str_to_i64(attribute_of(a, LANE_PERCENT), &lane.rule.percent);
+    str_to_i64(attribute_of(a, LANE_IDLE), &idle_s);
+    if (g == NULL || !atomic_load(&g->consume_enable) || !str_eq(attribute_of(a, LANE_OF), lane.base))
+        lane.mode = MODE_STOPPED;
+    else
+        lane.mode = lane.rule.percent > 0 ? MODE_SERVING : MODE_WITHDRAWN;
+    lane.idle_ms = (idle_s < 0 ? 0 : idle_s > LANE_IDLE_MAX ? LANE_IDLE_MAX : idle_s) * 1000;
+    lane.timeout_ms = lane.idle_ms > RETURN_MS ? lane.idle_ms : RETURN_MS;
+    return lane;
+}
+
+/* Returns until when the topic had a member. One that does not read, because its cache is full, counts by its connection. */
+static int64_t refresh_members(struct lane_step *s, const struct lane *lane, struct lane_reader *r)
+{
+    bool connected = consumer_subscribes(s->b->consumers, r->group, r->topic);
+    bool is_refused = lane->mode == MODE_STOPPED && group_is_lane(s->b->groups, r->group);
     pthread_mutex_lock(&s->l->readers_lock);
-    if (!lane->runs && is_lane)
+    if (is_refused)
         r->habits = (struct lane_habits){0};
     else if (connected && r->habits.until_ms < s->now)
         r->habits.until_ms = s->now;
-    struct lane_habits h = r->habits;
+    int64_t until = r->habits.until_ms;
     pthread_mutex_unlock(&s->l->readers_lock);
-    return h;
+    return until;
 }
 
-static bool may_have_members(const struct lane_step *s, const struct lane *lane, const struct lane_habits *h)
+static enum lane_members members_of(const struct lane_step *s, const struct lane *lane, const struct lane_habits *h)
 {
     int64_t since = atomic_load(&s->b->master_since_ms);
-    return lane->runs && s->now < (h->until_ms > since ? h->until_ms : since) + lane->patience_ms;
+    if (lane->mode == MODE_STOPPED)
+        return MEMBERS_GONE;
+    if (h->has_read && s->now < h->until_ms + lane->idle_ms)
+        return MEMBERS_READING;
+    return s->now < (h->until_ms > since ? h->until_ms : since) + lane->timeout_ms ? MEMBERS_AWAITED : MEMBERS_GONE;
 }
 
-/* Returns why a lane must not take messages of the topic, whatever its members; NULL: it may. */
-static const char *obstacle(struct lane_step *s, const struct lane_range *r, const struct lane_habits *h)
+/* ---- the demand ---- */
+
+/* Returns why a lane must not take the messages of this range, whatever its members; NULL: it may. */
+static const char *blocker_of(struct lane_step *s, const struct lane_topic *t, const struct lane_range *r)
 {
-    const struct topic *t = topic_find(s->b->topics, r->topic);
+    const struct topic *topic = topic_find(s->b->topics, r->topic);
     const struct group *base = group_known(s->b->groups, r->base);
+    if (s->count >= RANGES_MAX && t->open == NULL)
+        return "the broker has too many lanes";
     if (r->rule.property.len + r->rule.value.len + r->expression.len > TEXT_MAX)
         return "its rule and subscription are longer than 2,048 bytes";
     if (base == NULL)
         return "its base group does not exist";
     if (atomic_load(&base->is_lane))
         return "its base group is a lane";
-    if (t && (t->system || atomic_load(&t->compacted) || atomic_load(&t->mapping)))
+    if (topic && (topic->system || atomic_load(&topic->compacted) || atomic_load(&topic->mapping)))
         return "lanes do not work with static, compaction and system topics";
-    return h->unfit ? h->unfit : lane_habits(s->l, r->base, r->topic).unfit;
+    return t->habits.unfit ? t->habits.unfit : lane_habits(s->l, r->base, r->topic).unfit;
 }
 
+static enum lane_demand demand_of(const struct lane_step *s, const struct lane_topic *t, const char *blocker)
+{
+    const struct topic *topic = topic_find(s->b->topics, t->reader->topic);
+    if (blocker || t->lane->mode != MODE_SERVING || t->members == MEMBERS_GONE)
+        return DEMAND_CLOSE;
+    if (topic == NULL || !mirror_serves_consumers(atomic_load(&topic->mirror_role)))
+        return DEMAND_CLOSE;
+    bool is_steady = t->habits.changed_ms == 0 || s->now - t->habits.changed_ms >= STEADY_MS;
+    return t->members == MEMBERS_READING && is_steady ? DEMAND_OPEN : DEMAND_KEEP;
+}
+
+/* Returns the range that the lane would open now. */
 static struct lane_range new_range(struct lane_step *s, const struct lane *lane, const struct lane_reader *r)
 {
-    struct lane_range range = {lane->name, lane->base, r->topic, LANE_HERE, LANE_OPEN, lane->rule};
+    struct lane_range range = {
+        lane->name, lane->base, r->topic, LANE_HERE, LANE_OPEN, lane->rule, .since_ms = clock_wall_ms()};
     pthread_mutex_lock(&s->l->readers_lock);
     if (!message_filter_wants_all(&r->filter)) {
         range.expression = arena_str(&s->arena, r->filter.subscription->expression);
@@ -278,12 +191,18 @@ static struct lane_range new_range(struct lane_step *s, const struct lane *lane,
     return range;
 }
 
-static bool takes_same(const struct lane_range *a, const struct lane_range *b, bool knows_subscription)
+static bool is_outdated(const struct lane_topic *t, const struct lane_range *wanted)
 {
-    return str_eq(a->base, b->base) && str_eq(a->rule.property, b->rule.property) &&
-           str_eq(a->rule.value, b->rule.value) && a->rule.percent == b->rule.percent &&
-           (!knows_subscription || str_eq(a->expression, b->expression));
+    const struct lane_range *r = t->open;
+    if (t->habits.changed_ms > t->reader->opened_ms)
+        return true;
+    if (t->habits.has_read && !str_eq(r->expression, wanted->expression))
+        return true;
+    return !str_eq(r->base, wanted->base) || !str_eq(r->rule.property, wanted->rule.property) ||
+           !str_eq(r->rule.value, wanted->rule.value) || r->rule.percent != wanted->rule.percent;
 }
+
+/* ---- from one state to the next ---- */
 
 /* A lane without messages is at the end of the queues: it has no lag, holds up no move, and begins there when it opens.
  * Otherwise only queues that are new get an offset. */
@@ -310,67 +229,109 @@ static bool is_deleted(struct broker *b, struct str topic)
     return t == NULL || atomic_load(&t->closed);
 }
 
-static void finish_closed(struct lane_step *s, struct lane_reader *r, const struct lane_range *last, bool has_members)
+/* Gives the base group what the closed ranges have left, and finishes them when nothing is left. */
+static void drain(struct lane_step *s, const struct lane_topic *t)
 {
-    bool void_topic = is_deleted(s->b, r->topic), may_copy = !has_members || s->now - r->closed_ms >= FINISH_MS;
-    bool done = store_group_deleted_at(s->b->store, last->base) > last->to ||
-                (void_topic ? last->to < store_log_begin(s->b->store)
-                            : lane_hand_over(s->l, r, last->base, last->to, may_copy) && !is_deleted(s->b, r->topic));
-    s->busy |= !done && !void_topic && atomic_load(&r->why) == NULL;
+    struct lane_reader *r = t->reader;
+    const struct lane_range *last = t->closing;
+    bool done;
+    if (store_group_deleted_at(s->b->store, last->base) > last->to) {
+        done = true;
+    } else if (is_deleted(s->b, r->topic)) {
+        done = last->to < store_log_begin(s->b->store);
+    } else {
+        bool may_copy = t->members == MEMBERS_GONE || s->now - r->closed_ms >= FINISH_MS;
+        done = lane_hand_over(s->l, r, last->base, last->to, may_copy) && !is_deleted(s->b, r->topic);
+        step_within(s, atomic_load(&r->why) ? WATCH_MS : BUSY_MS);
+    }
+    if (atomic_load(&r->why))
+        s->waiting = explain(s, r, r->topic, atomic_load(&r->why));
     for (struct lane_range *range = s->ranges; done && range <= last; range++)
         range->finished |= lane_range_is_of(range, r->group, r->topic);
     s->changed |= done;
 }
 
-static void tell(struct lane_step *s, const struct lane_reader *r, const char *what)
+static void log_change(struct lane_step *s, const struct lane_reader *r, const char *what)
 {
     LOG(LOG_INFO, "broker", "lane %.*s %s for topic %.*s", STR_ARG(r->group), what, STR_ARG(r->topic));
     s->changed = true;
 }
 
-static void look_at_topic(struct lane_step *s, const struct lane *lane, struct lane_reader *r,
-                          const struct lane_habits *h)
+static void open_range(struct lane_step *s, const struct lane_topic *t, const struct lane_range *wanted)
 {
-    const struct topic *t = topic_find(s->b->topics, r->topic);
-    struct lane_range *open = NULL, *closed = NULL, wanted = new_range(s, lane, r);
+    s->ranges[s->count++] = *wanted;
+    t->reader->opened_ms = s->now;
+    log_change(s, t->reader, "opens");
+}
+
+static void close_range(struct lane_step *s, const struct lane_topic *t)
+{
+    t->open->to = LANE_HERE;
+    t->reader->closed_ms = s->now;
+    log_change(s, t->reader, "closes");
+}
+
+static void keep_open(struct lane_step *s, const struct lane_topic *t)
+{
+    struct lane_reader *r = t->reader;
+    set_offsets(s, r, false);
+    if (lane_leaves_rest(t->open) && atomic_load(&r->why) == NULL &&
+        !offset_exists(s->b->offsets, t->lane->base, r->topic))
+        s->alone = explain(s, r, r->topic, "its base group has never read the topic");
+}
+
+/* Members that read move the offsets themselves. */
+static void keep_closed(struct lane_step *s, const struct lane_topic *t, enum lane_demand demand)
+{
+    const struct lane_reader *r = t->reader;
+    bool is_behind = t->members != MEMBERS_READING && offset_exists(s->b->offsets, r->group, r->topic);
+    if ((demand == DEMAND_OPEN || is_behind) && group_is_lane(s->b->groups, r->group))
+        set_offsets(s, r, true);
+}
+
+/* Also sets t->open and t->closing. */
+static enum lane_state find_state(struct lane_step *s, struct lane_topic *t)
+{
+    for (struct lane_range *range = s->ranges; range < s->ranges + s->count; range++)
+        if (!range->finished && lane_range_is_of(range, t->reader->group, t->reader->topic))
+            *(range->to == LANE_OPEN ? &t->open : &t->closing) = range;
+    if (t->open)
+        return t->closing ? STATE_REOPENED : STATE_OPEN;
+    return t->closing ? STATE_CLOSING : STATE_CLOSED;
+}
+
+static void advance(struct lane_step *s, struct lane_topic *t)
+{
+    const struct lane_range wanted = new_range(s, t->lane, t->reader);
     if (has_failed(s))
         return;
-    for (struct lane_range *range = s->ranges; range < s->ranges + s->count; range++)
-        if (!range->finished && lane_range_is_of(range, r->group, r->topic))
-            *(range->to == LANE_OPEN ? &open : &closed) = range;
-    const char *why = s->count >= RANGES_MAX && !open ? "the broker has too many lanes" : obstacle(s, &wanted, h);
-    bool may = why == NULL && lane->rule.percent > 0 && t && mirror_serves_consumers(atomic_load(&t->mirror_role));
-    bool has_members = may_have_members(s, lane, h),
-         reads = lane->runs && h->has_read && s->now < h->until_ms + lane->idle_ms;
-    if (closed)
-        finish_closed(s, r, closed, has_members);
-    if (why && reads && atomic_load(&r->why) == NULL) {
-        atomic_store(&r->why, why);
-        s->closed = arena_printf(&s->arena, "%.*s, topic %.*s: %s", STR_ARG(r->group), STR_ARG(r->topic), why);
-    } else if (atomic_load(&r->why)) {
-        s->waiting =
-            arena_printf(&s->arena, "%.*s, topic %.*s: %s", STR_ARG(r->group), STR_ARG(r->topic), atomic_load(&r->why));
+    enum lane_state state = find_state(s, t);
+    const char *blocker = blocker_of(s, t, &wanted);
+    enum lane_demand demand = demand_of(s, t, blocker);
+    if (state == STATE_CLOSING || state == STATE_REOPENED)
+        drain(s, t);
+    if (blocker && t->members == MEMBERS_READING && atomic_load(&t->reader->why) == NULL)
+        s->closed = explain(s, t->reader, t->reader->topic, blocker);
+    switch (state) {
+    case STATE_OPEN:
+    case STATE_REOPENED:
+        if (demand != DEMAND_CLOSE && !is_outdated(t, &wanted)) {
+            keep_open(s, t);
+            return;
+        }
+        close_range(s, t);
+        break;
+    case STATE_CLOSED:
+        keep_closed(s, t, demand);
+        break;
+    case STATE_CLOSING:
+        break;
     }
-    if (open && may && has_members && takes_same(open, &wanted, h->has_read) && h->changed_ms <= r->opened_ms) {
-        set_offsets(s, r, false);
-        return;
-    }
-    bool opens = may && reads && (h->changed_ms == 0 || s->now - h->changed_ms >= STEADY_MS);
-    atomic_store(&r->awaits_member, may && !reads);
-    if (open) {
-        open->to = LANE_HERE;
-        r->closed_ms = s->now;
-        tell(s, r, "closes");
-    } else if (!closed && group_is_lane(s->b->groups, r->group) &&
-               (opens || (!reads && offset_exists(s->b->offsets, r->group, r->topic)))) {
-        set_offsets(s, r, true);
-    }
-    if (opens) {
-        s->ranges[s->count++] = wanted;
-        r->opened_ms = s->now;
-        tell(s, r, "opens");
-    }
+    if (demand == DEMAND_OPEN)
+        open_range(s, t, &wanted);
 }
+
+/* ---- when the record is lost ---- */
 
 /* Without the record nobody knows what the lane had. The base group gets all from its own offset on, and all that the lane's
  * rule selects from the lane's offset on. */
@@ -393,97 +354,117 @@ static bool was_open_without_record(struct lane_step *s, const struct lane_reade
                                  offset_exists(s->b->offsets, r->group, r->topic));
 }
 
-/* Retries come long after a close: when their delay or the invisible time of their pop has ended. */
-static void look_at_retries(struct lane_step *s, const struct lane *lane, struct lane_reader *r, struct str retry_topic)
+/* ---- retries and dead letters ---- */
+
+/* Reads of retries pause from now on if the lane is withdrawn (lane_records/lane_read.c). */
+static void note_mode(const struct lane_step *s, const struct lane *lane)
 {
-    /* %RETRY%billing_blue is also where the base group "billing" has its retries of pops of a topic "blue". */
-    if (group_is_lane(s->b->groups, lane->name) && !offset_exists(s->b->offsets, lane->base, retry_topic) &&
-        !lane_hand_over_retries(s->l, r, lane->base, retry_topic) && atomic_load(&r->why))
-        s->waiting = arena_printf(&s->arena, "%.*s, topic %.*s: %s", STR_ARG(r->group), STR_ARG(retry_topic),
-                                  atomic_load(&r->why));
+    bool withdrawn = lane->mode == MODE_WITHDRAWN;
+    if (!atomic_exchange(&lane->whole->is_withdrawn, withdrawn))
+        lane->whole->closed_ms = s->now;
 }
 
-static void look_at_lane(struct lane_step *s, const struct lane_reader *whole)
+static enum lane_holder holder_of_retries(const struct lane_step *s, const struct lane_topic *t)
+{
+    bool refuses = atomic_exchange(&t->reader->refuses_retries, false);
+    bool has_stopped_popping = lane_divides(t->reader->topic) && t->habits.has_read && !t->habits.pops;
+    if (t->members == MEMBERS_GONE || refuses || has_stopped_popping)
+        return HELD_BY_BASE;
+    if (t->lane->mode == MODE_SERVING)
+        return HELD_BY_LANE;
+    return s->now - t->lane->whole->closed_ms < FINISH_MS ? HELD_BY_NOBODY : HELD_BY_BASE;
+}
+
+static void give_back(struct lane_step *s, const struct lane *lane, struct lane_reader *r, struct str from)
+{
+    if (!group_is_lane(s->b->groups, lane->name) || lane_hand_over_retries(s->l, r, lane->base, from))
+        return;
+    step_within(s, WATCH_MS);
+    if (atomic_load(&r->why))
+        s->waiting = explain(s, r, from, atomic_load(&r->why));
+}
+
+static bool has_pops_in_flight(const struct lane_step *s, const struct lane *lane, struct str topic)
+{
+    const struct topic *t = topic_find(s->b->topics, topic);
+    for (int32_t id = 0; t && id < atomic_load(&t->read_queues); id++)
+        if (pop_inflight(s->b, topic, lane->name, id) > 0)
+            return true;
+    return false;
+}
+
+/* Retries come long after a close: when their delay or the invisible time of their pop has ended. */
+static void give_back_retries(struct lane_step *s, const struct lane_topic *t, enum pop_kind kind)
+{
+    char name[RETRY_TOPIC_SIZE];
+    const struct lane *lane = t->lane;
+    struct str retries = retry_topic_name(name, lane->name, t->reader->topic, kind);
+    if (kind == POP_NORMAL ? lane_count_delayed(s->b, retries) > 0
+                           : has_pops_in_flight(s, lane, t->reader->topic) || has_pops_in_flight(s, lane, retries))
+        step_within(s, WATCH_MS);
+    /* %RETRY%billing_blue is also where the base group "billing" has its retries of pops of a topic "blue". */
+    if (!offset_exists(s->b->offsets, lane->base, retries))
+        give_back(s, lane, t->reader, retries);
+}
+
+static void give_back_dead_letters(struct lane_step *s, const struct lane *lane)
+{
+    char name[RETRY_TOPIC_SIZE];
+    struct lane_reader *r = lane_reader(s->l, lane->name, lane_dead_letter_topic(name, lane->name));
+    /* Waits for lane_alter_group, which sets aside the dead letters that a group had before it became a lane. */
+    pthread_mutex_lock(&s->l->offsets_lock);
+    pthread_mutex_unlock(&s->l->offsets_lock);
+    if (r && group_known(s->b->groups, lane->base))
+        give_back(s, lane, r, r->topic);
+}
+
+/* ---- one step ---- */
+
+/* Returns whether the lane serves members that read the topic here. */
+static bool step_topic(struct lane_step *s, const struct lane *lane, struct lane_reader *r)
+{
+    char name[RETRY_TOPIC_SIZE];
+    struct lane_topic t = {lane, r, lane_habits(s->l, lane->name, r->topic)};
+    t.members = members_of(s, lane, &t.habits);
+    atomic_store(&r->handing_over, false);
+    atomic_store(&r->why, NULL);
+    atomic_store(&r->awaits_member, lane->mode != MODE_STOPPED && t.members != MEMBERS_READING);
+    if (t.members != MEMBERS_GONE)
+        step_within(s, WATCH_MS);
+    bool returns_retries = holder_of_retries(s, &t) == HELD_BY_BASE;
+    if (!lane_divides(r->topic)) {
+        if (returns_retries && str_eq(r->topic, retry_topic_name(name, lane->name, STR_NULL, POP_NORMAL)))
+            give_back_retries(s, &t, POP_NORMAL);
+        return false;
+    }
+    if (was_open_without_record(s, r))
+        assume_range(s, lane, r);
+    else
+        advance(s, &t);
+    for (enum pop_kind kind = POP_RETRY_V1; returns_retries && kind <= POP_RETRY_V2; kind++)
+        give_back_retries(s, &t, kind);
+    return lane->mode == MODE_SERVING && t.members != MEMBERS_GONE && !is_deleted(s->b, r->topic);
+}
+
+static void step_lane(struct lane_step *s, struct lane_reader *whole)
 {
     struct lane lane = lane_of(s, whole);
-    char of_pulls[RETRY_TOPIC_SIZE], of_pops[RETRY_TOPIC_SIZE];
-    struct str *topics, retries = retry_topic_name(of_pulls, lane.name, STR_NULL, POP_NORMAL);
+    struct str *topics;
     size_t n = 0;
     offset_topics_of(s->b->offsets, lane.name, &s->arena, &topics, &n);
     for (size_t i = 0; i < n && !has_failed(s); i++)
-        add_reader(s->l, lane.name, pop_normal_topic(topics[i], lane.name));
-    add_reader(s->l, lane.name, retries);
+        lane_add_reader(s->l, lane.name, pop_normal_topic(topics[i], lane.name));
+    if (has_failed(s))
+        return;
+    note_mode(s, &lane);
+    for (struct lane_reader *r = NULL; (r = lane_next_reader(s->l, lane.name, r));)
+        if (refresh_members(s, &lane, r) > atomic_load(&s->b->master_since_ms))
+            lane.timeout_ms = lane.idle_ms;
+    bool serves = false;
     for (struct lane_reader *r = NULL; !has_failed(s) && (r = lane_next_reader(s->l, lane.name, r));)
-        if (look_at_members(s, &lane, r).until_ms > atomic_load(&s->b->master_since_ms))
-            lane.patience_ms = lane.idle_ms;
-    for (struct lane_reader *r = NULL; !has_failed(s) && (r = lane_next_reader(s->l, lane.name, r));) {
-        const struct lane_habits h = lane_habits(s->l, lane.name, r->topic);
-        bool divided = lane_divides(r->topic);
-        bool reads_retries = !atomic_exchange(&r->refuses_retries, false) && may_have_members(s, &lane, &h);
-        atomic_store(&r->handing_over, false);
-        atomic_store(&r->why, NULL);
-        if (divided && was_open_without_record(s, r))
-            assume_range(s, &lane, r);
-        else if (divided)
-            look_at_topic(s, &lane, r, &h);
-        else if (!reads_retries && str_eq(r->topic, retries))
-            look_at_retries(s, &lane, r, retries);
-        for (int kind = POP_RETRY_V1; divided && kind <= POP_RETRY_V2 && (!reads_retries || (h.has_read && !h.pops));
-             kind++)
-            look_at_retries(s, &lane, r, retry_topic_name(of_pops, lane.name, r->topic, kind));
-    }
-}
-
-/* ---- ranges that are over ---- */
-
-static bool base_has_passed(struct lane_step *s, const struct lane_range *r)
-{
-    struct cq **all = lane_queues(s->b, r->topic, &s->arena);
-    for (struct cq **q = all; q && *q; q++) {
-        int64_t at = offset_query(s->b->offsets, r->base, r->topic, cq_id(*q));
-        at = at > cq_min(*q) ? at : cq_min(*q);
-        if (at < cq_next(*q) && store_place_of(s->b->store, *q, at) < r->to)
-            return false;
-    }
-    return all != NULL;
-}
-
-/* When a lane is deleted, its ranges are all that says where its retries go. */
-static bool is_needed_for_retries(struct lane_step *s, size_t i)
-{
-    for (size_t later = i + 1; later < s->count; later++)
-        if (str_eq(s->ranges[later].lane, s->ranges[i].lane))
-            return false;
-    return !lane_is_empty(s->b, s->ranges[i].lane);
-}
-
-/* They are also all that says after a restart that the base group had lanes, which the mirror has to know while the group has
- * not consumed what they have left (mirror/mirror_offsets.c). */
-static bool is_needed_for_mirror(struct lane_step *s, size_t i)
-{
-    struct str base = s->ranges[i].base;
-    char name[RETRY_TOPIC_SIZE];
-    for (size_t later = i + 1; later < s->count; later++)
-        if (str_eq(s->ranges[later].base, base))
-            return false;
-    return group_known(s->b->groups, base) &&
-           lane_count_queued(s->b, base, retry_topic_name(name, base, STR_NULL, POP_NORMAL), &s->arena) > 0;
-}
-
-static void drop_old(struct lane_step *s)
-{
-    size_t kept = 0;
-    for (size_t i = 0; i < s->count; i++) {
-        struct lane_range r = s->ranges[i];
-        if (r.finished && !r.passed && (!lane_range_is_withheld(s->l, &r) || base_has_passed(s, &r)))
-            s->changed = r.passed = true;
-        bool old = r.to < store_log_begin(s->b->store) || s->count - (i - kept) > RANGES_KEPT;
-        if (r.finished && r.passed && old && !is_needed_for_retries(s, i) && !is_needed_for_mirror(s, i))
-            s->changed = true;
-        else
-            s->ranges[kept++] = r;
-    }
-    s->count = kept;
+        serves |= step_topic(s, &lane, r);
+    if (!serves && !has_failed(s))
+        give_back_dead_letters(s, &lane);
 }
 
 static void lead(struct lane_step *s)
@@ -495,40 +476,62 @@ static void lead(struct lane_step *s)
         return;
     for (; s->count < all->count; s->count++)
         s->ranges[s->count] = all->items[s->count];
-    for (const struct lane_reader *whole = NULL; (whole = lane_next_reader(s->l, STR_NULL, whole));)
-        look_at_lane(s, whole);
+    for (struct lane_reader *whole = NULL; (whole = lane_next_reader(s->l, STR_NULL, whole));)
+        step_lane(s, whole);
     if (has_failed(s))
         return;
-    drop_old(s);
+    lane_drop_old_ranges(s);
     /* The newest log file has the record: that one does not expire, and every replica has it. */
-    if (s->changed || all->lost || (all->records && all->log_end / file != store_log_end(s->b->store) / file))
-        s->busy |= lane_ranges_save(s->l, s->ranges, s->count);
+    bool is_in_older_file = all->records && all->log_end / file != store_log_end(s->b->store) / file;
+    if (s->changed || all->lost || is_in_older_file)
+        step_within(s, lane_ranges_save(s->l, s->ranges, s->count) ? BUSY_MS : WATCH_MS);
+}
+
+static void step_as_master(struct lane_step *s)
+{
+    struct lanes *l = s->l;
+    int64_t since = atomic_load(&s->b->master_since_ms);
+    s->may_lack_record = since != l->led_since_ms && l->ranges.records == 0 && store_log_begin(s->b->store) > 0;
+    if (atomic_load(&l->newest_reader)) {
+        /* Nothing builds on a record or a copy that the next master may lack. */
+        int64_t written = l->ranges.log_end > l->copied_end ? l->ranges.log_end : l->copied_end;
+        if (progress_await(s->b, written, LANE_CONFIRM_MS))
+            lead(s);
+        else
+            step_within(s, WATCH_MS);
+    }
+    lane_note_base_starts(l);
+    bool assumed_in_vain = s->may_lack_record && s->changed && l->ranges.records == 0;
+    if (!has_failed(s) && !assumed_in_vain)
+        l->led_since_ms = since;
 }
 
 int64_t lanes_step(void *lanes)
 {
     struct lanes *l = lanes;
-    struct lane_step s = {l, l->b, .now = clock_mono_ms(), .failures = atomic_load(&l->failures)};
-    s.busy = !find_lanes(l) || has_failed(&s);
-    bool any = atomic_load(&l->newest_reader);
-    int64_t since = atomic_load(&l->b->master_since_ms);
-    bool leads = !s.busy && broker_role(l->b) == BROKER_MASTER;
-    s.may_lack_record = since != l->led_since_ms && l->ranges.records == 0 && store_log_begin(l->b->store) > 0;
-    /* Nothing builds on a record or a copy that the next master may lack. */
-    if (any && leads &&
-        progress_await(l->b, l->ranges.log_end > l->copied_end ? l->ranges.log_end : l->copied_end, LANE_CONFIRM_MS))
-        lead(&s);
+    pthread_mutex_lock(&l->step_lock);
+    struct lane_step s = {l, l->b, .now = clock_mono_ms(), .failures = atomic_load(&l->failures), .rest_ms = IDLE_MS};
+    if (!lanes_find(l) || has_failed(&s))
+        step_within(&s, BUSY_MS);
+    else if (broker_role(l->b) == BROKER_MASTER)
+        step_as_master(&s);
+    else if (atomic_load(&l->newest_reader)) /* it follows the records, and may become master */
+        step_within(&s, WATCH_MS);
     if (!arena_ok(&s.arena))
-        note_failure(l);
+        lanes_note_failure(l);
+    if (has_failed(&s))
+        step_within(&s, BUSY_MS);
     atomic_store(&l->retried, s.failures);
-    if (leads && !has_failed(&s) && !(s.may_lack_record && s.changed && l->ranges.records == 0))
-        l->led_since_ms = since;
     own_trouble(l->b, TROUBLE_LANE_CLOSED, s.closed);
     own_trouble(l->b, TROUBLE_LANE_WAITS, s.waiting);
+    own_trouble(l->b, TROUBLE_LANE_ALONE, s.alone);
     arena_free(&s.arena);
     atomic_fetch_add(&l->steps, 1);
-    return s.busy ? BUSY_MS : REST_MS;
+    pthread_mutex_unlock(&l->step_lock);
+    return s.rest_ms;
 }
+
+/* ---- the thread ---- */
 
 struct lanes *lanes_new(struct broker *b)
 {
@@ -541,12 +544,14 @@ struct lanes *lanes_new(struct broker *b)
     rwlock_init(&l->ranges_lock);
     pthread_mutex_init(&l->readers_lock, NULL);
     pthread_mutex_init(&l->offsets_lock, NULL);
+    pthread_mutex_init(&l->step_lock, NULL);
     return l;
 }
 
 int lanes_load(struct lanes *l)
 {
-    find_lanes(l);
+    lanes_find(l);
+    lane_note_base_starts(l);
     return 0;
 }
 
@@ -571,5 +576,6 @@ void lanes_free(struct lanes *l)
     pthread_rwlock_destroy(&l->ranges_lock);
     pthread_mutex_destroy(&l->readers_lock);
     pthread_mutex_destroy(&l->offsets_lock);
+    pthread_mutex_destroy(&l->step_lock);
     free(l);
 }

@@ -10,6 +10,7 @@
 #include "model/group_config.h"
 
 struct broker;
+struct cq;
 struct lanes;
 struct msg_view;
 
@@ -34,6 +35,10 @@ bool lane_delete(struct broker *b, struct str lane);
 bool lane_may_delete_topic(struct broker *b, struct str topic, struct refusal *no);
 bool lane_may_set_offsets(struct broker *b, struct str group, struct refusal *no);
 
+/* lane_base.c: call before an operator sets a group's offsets in a topic. The group then gets all that is stored by now, also
+ * what its lanes have had. */
+bool lane_before_reset(struct broker *b, struct str group, struct str topic, struct refusal *no);
+
 /* ---- explaining: lane_report.c ---- */
 
 /* Returns false from a lack of memory until the next step that has enough: lanes may then be missing from all results. */
@@ -43,8 +48,11 @@ struct str lane_base(struct broker *b, struct str group);
 /* Sets the members of `out` about lanes. out->committed is set. Returns false if out of memory. */
 bool lane_explain(struct broker *b, struct str group, const struct msg_view *v, int64_t offset, struct arena *a,
                   struct delivery_facts *out);
+/* Counts the messages between two offsets that a lane has no need to consume: they are not its own, or it has given them back.
+ * A long backlog is estimated from its beginning. Returns 0 if the group is no lane. Moves *from to its first own message. */
+int64_t lane_count_foreign(struct broker *b, struct str group, struct cq *q, int64_t *from, int64_t to);
 /* Counts the messages of a topic that a base group has passed, and that its lanes have not finished. topic null: the
- * retries of their pulls. */
+ * retries of their pulls, and their dead letters. */
 int64_t lanes_hold(struct broker *b, struct str base, struct str topic);
 /* Writes the member "lanes" with the rows of model/lane.h that the caller may see. */
 bool lanes_write(struct broker *b, const struct caller *c, struct str group, struct arena *a, struct jw *w,

@@ -20,12 +20,12 @@ static void write_range(struct jw *w, const struct lane_range *r)
     jw_object(w, JW("lane", r->lane), JW("base", r->base), JW("topic", r->topic), JW("from", r->from), JW("to", r->to),
               JW("property", r->rule.property), JW("value", r->rule.value), JW("percent", r->rule.percent),
               JW("expression", r->expression), JW("type", r->type), JW_BOOL("finished", r->finished),
-              JW_BOOL("passed", r->passed));
+              JW_BOOL("passed", r->passed), JW("resetAt", r->reset_at), JW("sinceMs", r->since_ms));
 }
 
 static bool read_range(struct broker *b, const struct json *j, int64_t here, struct lane_range *r, struct err *err)
 {
-    int64_t from = json_i64(j, "from", 0), to = json_i64(j, "to", 0);
+    int64_t from = json_i64(j, "from", 0), to = json_i64(j, "to", 0), reset_at = json_i64(j, "resetAt", 0);
     *r = (struct lane_range){.lane = json_str(j, "lane"),
                              .base = json_str(j, "base"),
                              .topic = json_str(j, "topic"),
@@ -35,7 +35,9 @@ static bool read_range(struct broker *b, const struct json *j, int64_t here, str
                              .expression = json_str(j, "expression"),
                              .type = json_str(j, "type"),
                              .finished = json_bool(j, "finished", false),
-                             .passed = json_bool(j, "passed", false)};
+                             .passed = json_bool(j, "passed", false),
+                             .reset_at = reset_at == LANE_HERE ? here : reset_at,
+                             .since_ms = json_i64(j, "sinceMs", 0)};
     return r->lane.len && r->base.len && r->topic.len &&
            message_filter_parse(&r->filter, b, r->topic, r->lane, r->expression, r->type, 0, err) == 0;
 }
@@ -171,6 +173,11 @@ const struct lane_range *lane_of_message(const struct lane_ranges *all, struct s
 bool lane_range_is_withheld(const struct lanes *l, const struct lane_range *r)
 {
     return !r->passed && store_group_deleted_at(l->b->store, r->base) <= r->to;
+}
+
+bool lane_withholds(const struct lanes *l, const struct lane_range *r, const struct msg_view *v)
+{
+    return v->m.physical_offset >= r->reset_at && lane_range_is_withheld(l, r);
 }
 
 bool lane_has_messages(struct lanes *l, struct str lane, struct str topic)

@@ -3,7 +3,7 @@
  * change appends all ranges as one record to the log, and takes effect at that record. So no message is ever on a disk or a
  * replica without the ranges that decide about it.
  *
- * Threads: only the thread "lanes" loads and saves. Others hold lanes.ranges_lock while they read.
+ * Threads: loading and saving need lanes.step_lock. Reading needs that or lanes.ranges_lock.
  */
 #ifndef CROCKET_BROKER_LANE_RECORDS_LANE_RANGES_H
 #define CROCKET_BROKER_LANE_RECORDS_LANE_RANGES_H
@@ -30,7 +30,10 @@ struct lane_range {
     struct str expression, type;
     struct message_filter filter;
     bool finished; /* the base group has got what the lane had left */
-    bool passed;   /* the base group has passed it, and gets all its messages if it reads them again */
+    bool passed;   /* the base group has passed it or was reset, and gets all its messages if it reads them again */
+    /* Release 0.2.0 neither writes nor reads these two. 0: none. */
+    int64_t reset_at; /* log offset of the base group's last reset while the range was open: `passed` up to there */
+    int64_t since_ms; /* wall clock time of the opening */
 };
 
 struct lane_ranges {
@@ -47,13 +50,15 @@ struct lane_reader;
 struct lanes {
     struct broker *b;
     struct repeater repeater;
+    pthread_mutex_t step_lock; /* held during a step of the thread, and while a reset is recorded; taken first */
+    atomic_int resets_waiting; /* for step_lock: a long step ends early */
     /* Held while a group becomes a lane, whose offsets must not move before its backlog is in the discard journal. */
     pthread_mutex_t offsets_lock;
     pthread_rwlock_t ranges_lock;
     struct lane_ranges ranges;
-    pthread_mutex_t readers_lock; /* taken before ranges_lock */
-    struct map readers;           /* "TOPIC@GROUP" -> struct lane_reader (lane_read.h) */
-    _Atomic(struct lane_reader *) newest_reader;
+    pthread_mutex_t readers_lock;                /* taken before ranges_lock */
+    struct map readers;                          /* "TOPIC@GROUP" -> struct lane_reader (lane_read.h) */
+    _Atomic(struct lane_reader *) newest_reader; /* of those that stand for whole groups */
     /* How often memory was short, and that count before the last step. While they differ, readers may be missing. */
     _Atomic uint64_t failures, retried;
     int64_t groups_version; /* of the table in which lanes were last looked for */
@@ -82,6 +87,8 @@ static inline bool lane_range_is_of(const struct lane_range *r, struct str lane,
 /* Returns whether the base group leaves the range's messages to the lane. One that was created again has not got what the
  * lane has left. */
 bool lane_range_is_withheld(const struct lanes *l, const struct lane_range *r);
+/* The same for one message of the range. */
+bool lane_withholds(const struct lanes *l, const struct lane_range *r, const struct msg_view *v);
 /* Returns whether the lane may have messages of the topic from its offsets on. Takes the lock itself. */
 bool lane_has_messages(struct lanes *l, struct str lane, struct str topic);
 

@@ -1,6 +1,7 @@
 #include "broker/lane_records/lane_read.h"
 
 #include "base/map_value.h"
+#include "broker/access/caller.h"
 #include "broker/broker_int.h"
 #include "broker/client/consumer_manager.h"
 #include "broker/client/lock_manager.h"
@@ -20,13 +21,26 @@ struct lane_reader *lane_reader_of(struct lanes *l, struct str group, struct str
     char key[KEY_MAX];
     int n = snprintf(key, sizeof key, "%.*s@%.*s", STR_ARG(topic), STR_ARG(group));
     struct lane_reader *r = n < KEY_MAX ? map_get(&l->readers, str_from(key)) : NULL;
-    if (r == NULL && add && n < KEY_MAX && (r = map_named_value(&l->readers, str_from(key), sizeof *r))) {
-        r->topic = str_make(r->key.ptr, topic.len);
-        r->group = str_skip(r->key, topic.len + 1);
-        r->older = atomic_load(&l->newest_reader);
-        atomic_store(&l->newest_reader, r);
-    }
+    if (r || !add || n >= KEY_MAX)
+        return r;
+    struct lane_reader *whole = topic.len ? lane_reader_of(l, group, STR_LIT(""), true) : NULL;
+    if ((topic.len && whole == NULL) || (r = map_named_value(&l->readers, str_from(key), sizeof *r)) == NULL)
+        return NULL;
+    _Atomic(struct lane_reader *) *newest = whole ? &whole->newest_topic : &l->newest_reader;
+    r->topic = str_make(r->key.ptr, topic.len);
+    r->group = str_skip(r->key, topic.len + 1);
+    r->whole = whole ? whole : r;
+    r->older = atomic_load(newest);
+    atomic_store(newest, r);
     return r;
+}
+
+static const struct lane_reader *find_whole(struct lanes *l, struct str group)
+{
+    pthread_mutex_lock(&l->readers_lock);
+    const struct lane_reader *whole = lane_reader_of(l, group, STR_LIT(""), false);
+    pthread_mutex_unlock(&l->readers_lock);
+    return whole;
 }
 
 void lane_reader_free(void *reader)
@@ -99,6 +113,39 @@ struct lane_reader *lane_note(struct broker *b, const struct lane_request *rq)
     return atomic_load(&rq->group->is_lane) || (h.takes_retries && h.unfit == NULL) ? r : NULL;
 }
 
+struct group *lane_limiting_group(struct broker *b, const struct group *g, const struct lane_reader *reader)
+{
+    if (!atomic_load_explicit(&g->is_lane, memory_order_relaxed))
+        return NULL;
+    const struct lane_reader *whole = reader ? reader->whole : find_whole(b->lanes, g->name);
+    struct group *base = whole ? atomic_load(&whole->base) : NULL;
+    return base && !atomic_load(&base->deleted) ? base : NULL;
+}
+
+bool lane_check_pause(struct broker *b, const struct group *g, struct refusal *no)
+{
+    const struct group *base = lane_limiting_group(b, g, NULL);
+    return base == NULL || atomic_load(&base->consume_enable) ||
+           refuse(no, REFUSED_NO_PERMISSION, "subscription group no permission, %.*s: its base group %.*s is paused",
+                  STR_ARG(g->name), STR_ARG(base->name));
+}
+
+static bool is_retry_topic_of(struct str group, struct str topic)
+{
+    static const struct str retry = STR_LIT("%RETRY%");
+    return str_starts(topic, retry) && str_starts(str_skip(topic, retry.len), group);
+}
+
+/* A member that hangs on a message commits the same offset again and again. */
+bool lane_ignores_commit(struct broker *b, struct str group, const struct cq *q, int64_t offset)
+{
+    if (q == NULL || !is_retry_topic_of(group, cq_topic(q)) || !group_is_lane(b->groups, group))
+        return false;
+    const struct lane_reader *whole = find_whole(b->lanes, group);
+    int64_t now = offset_query(b->offsets, group, cq_topic(q), cq_id(q));
+    return whole && atomic_load(&whole->is_withdrawn) && offset < now && now <= cq_next(q);
+}
+
 /* ---- reading ---- */
 
 struct lane_filter {
@@ -108,7 +155,8 @@ struct lane_filter {
     const struct cq *records;
     struct str topic;
     bool is_lane;
-    int64_t stop_at; /* queue offset of the message that cannot be decided; -1: none */
+    int64_t returned; /* in a retry queue of a withdrawn lane: its committed offset */
+    int64_t stop_at;  /* queue offset of the message that cannot be decided; -1: none */
 };
 
 /* Entries from tiered storage have no log offset, so only the record tells whether it is in a range. */
@@ -132,7 +180,7 @@ static enum filter_verdict judge(const struct lane_filter *f, enum filter_verdic
         return FILTER_NEED_RECORD;
     const struct lane_range *r = lane_of_message(all, own->base, v);
     if (!f->is_lane)
-        return r && lane_range_is_withheld(f->l, r) ? FILTER_NO : wanted;
+        return r && lane_withholds(f->l, r, v) ? FILTER_NO : wanted;
     if (r == NULL || !str_eq(r->lane, group))
         return FILTER_NO;
     if (handing_over && r->to != LANE_OPEN)
@@ -167,13 +215,24 @@ static enum filter_verdict retry_filter_fn(void *arg, const struct store_entry *
     return FILTER_LATER;
 }
 
+/* Members of a withdrawn lane get no retries, and pass one only when the base group has got it. */
+static enum filter_verdict withdrawn_filter_fn(void *arg, const struct store_entry *e, const struct msg_view *record)
+{
+    struct lane_filter *f = arg;
+    if (e->queue_offset < f->returned)
+        return FILTER_NO;
+    f->stop_at = f->stop_at < 0 ? e->queue_offset : f->stop_at;
+    return FILTER_LATER;
+}
+
 static store_filter_fn filter_of(const struct lane_filter *f)
 {
-    static const struct str retry = STR_LIT("%RETRY%");
     if (lane_divides(f->topic))
         return filter_fn;
-    bool is_own = str_starts(f->topic, retry) && str_starts(str_skip(f->topic, retry.len), f->reader->group);
-    return f->is_lane && is_own ? retry_filter_fn : NULL;
+    if (!f->is_lane || !is_retry_topic_of(f->reader->group, f->topic))
+        return NULL;
+    bool is_withdrawn = atomic_load(&f->reader->whole->is_withdrawn) && !broker_is_slave(f->l->b);
+    return is_withdrawn ? withdrawn_filter_fn : retry_filter_fn;
 }
 
 bool lane_get(struct broker *b, struct lane_reader *reader, struct message_filter *f, struct cq *q, int64_t offset,
@@ -187,6 +246,8 @@ bool lane_get(struct broker *b, struct lane_reader *reader, struct message_filte
                              .is_lane = group_is_lane(b->groups, reader->group),
                              .stop_at = -1};
     store_filter_fn own = filter_of(&lf);
+    if (own == withdrawn_filter_fn)
+        lf.returned = offset_query(b->offsets, reader->group, lf.topic, cq_id(q));
     store_get(b->store, q, offset, max_count, max_bytes, own ? own : message_filter_of(f), own ? (void *)&lf : f,
               may_block, out);
     if (lf.stop_at < 0)
@@ -194,7 +255,8 @@ bool lane_get(struct broker *b, struct lane_reader *reader, struct message_filte
     /* The store takes FILTER_LATER for a refusal once it has read the record. */
     if (lf.stop_at < out->next_offset)
         out->next_offset = lf.stop_at > offset ? lf.stop_at : offset;
-    repeater_wake(&b->lanes->repeater);
+    if (own != withdrawn_filter_fn) /* else the thread watches anyway, and may have to wait for long */
+        repeater_wake(&b->lanes->repeater);
     return out->count || out->next_offset > offset;
 }
 

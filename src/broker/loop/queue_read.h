@@ -38,8 +38,10 @@ struct read_hold {
     unsigned rules, reasons; /* bits of enum hold_reason: the rules that are on; those that hold it back */
     int64_t again_ms;
     bool wants_commit;
-    bool has_read; /* it has found messages */
-    uint32_t paid; /* messages that it has paid for in advance */
+    bool has_read;      /* it has found messages */
+    uint32_t paid;      /* messages that it has paid for in advance */
+    struct group *base; /* the base group of a lane, if that has a rate */
+    uint32_t base_paid;
 };
 
 struct queue_read {

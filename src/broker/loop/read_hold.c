@@ -1,5 +1,6 @@
 #include "broker/loop/read_hold.h"
 
+#include "broker/lane_records/lane_read.h"
 #include "broker/loop/broker_loop.h"
 #include "broker/loop/consume_rate.h"
 #include "broker/loop/consume_window.h"
@@ -30,6 +31,37 @@ static void note_hold(struct queue_read *q, enum hold_reason reason, const struc
     atomic_store_explicit(&q->group->held_ms[reason], clock_mono_ms(), memory_order_relaxed);
 }
 
+/* A lane also pays the rate of its base group. Between two calls of this, the read counts as one of that group. */
+static void swap_with_base(struct queue_read *q)
+{
+    struct group *group = q->group;
+    uint32_t paid = q->hold.paid;
+    q->group = q->hold.base;
+    q->hold.paid = q->hold.base_paid;
+    q->hold.base = group;
+    q->hold.base_paid = paid;
+}
+
+static struct group *base_with_rate(struct broker *b, const struct group *g, const struct lane_reader *reader)
+{
+    struct group *base = lane_limiting_group(b, g, reader);
+    return base && (atomic_load(&base->holds) >> HOLD_RATE & 1) ? base : NULL;
+}
+
+static void check_base(struct queue_read *q, struct cq *from, int64_t offset, struct hold_verdict *v)
+{
+    swap_with_base(q);
+    consume_rate_check(q, from, offset, v);
+    if (v->count == 0)
+        note_hold(q, HOLD_RATE, v);
+    swap_with_base(q);
+    if (v->count)
+        return;
+    note_hold(q, HOLD_RATE, v);
+    if (q->hold.rules >> HOLD_RATE & 1) /* gives back what the lane has paid for its own rate */
+        consume_rate_done(q, from, offset, &(struct get_result){.status = GET_COLD});
+}
+
 bool read_hold_check(struct queue_read *q, struct cq *from, int64_t offset, uint32_t *count, struct get_result *out)
 {
     struct hold_verdict v = {*count};
@@ -40,6 +72,9 @@ bool read_hold_check(struct queue_read *q, struct cq *from, int64_t offset, uint
         if (v.count == 0)
             note_hold(q, reason, &v);
     }
+    q->hold.base = q->lane && !q->peeks ? base_with_rate(q->bl->broker, q->group, q->lane) : NULL;
+    if (q->hold.base && v.count)
+        check_base(q, from, offset, &v);
     if (v.count == 0)
         *out = (struct get_result){GET_COLD, offset, cq_min(from), cq_max(from), .gap.why = READ_FOUND};
     *count = v.count;
@@ -51,6 +86,11 @@ void read_hold_done(struct queue_read *q, struct cq *from, int64_t offset, const
     for (enum hold_reason reason = HOLD_NONE + 1; reason < HOLD_REASONS; reason++)
         if ((q->hold.rules >> reason & 1) && rules[reason].done)
             rules[reason].done(q, from, offset, r);
+    if (q->hold.base) {
+        swap_with_base(q);
+        consume_rate_done(q, from, offset, r);
+        swap_with_base(q);
+    }
     q->hold.has_read |= r->status == GET_FOUND || r->status == GET_COLD;
     if (r->status == GET_COLD)
         q->hold.reasons = 0;
@@ -69,12 +109,23 @@ int64_t read_end_of_messages(int64_t offset, const struct get_result *r)
     return end;
 }
 
+static void leave_rates(struct queue_read *q)
+{
+    if (q->hold.rules >> HOLD_RATE & 1)
+        consume_rate_leave(q);
+    if (q->hold.base) {
+        swap_with_base(q);
+        consume_rate_leave(q);
+        swap_with_base(q);
+    }
+}
+
 bool read_hold_wait(struct queue_read *q, int64_t left_ms)
 {
     struct wait_lists *held = q->bl->broker->held;
     if (left_ms <= 0) {
         if (q->hold.reasons >> HOLD_RATE & 1)
-            consume_rate_leave(q);
+            leave_rates(q);
         return false;
     }
     q->takes_any = false;
@@ -87,8 +138,9 @@ enum hold_reason group_held_by(struct broker *b, struct str group)
 {
     const struct group *g = group_known(b->groups, group);
     enum hold_reason reason = g ? HOLD_REASONS - 1 : HOLD_NONE;
+    unsigned on = g ? atomic_load(&g->holds) | (base_with_rate(b, g, NULL) ? 1u << HOLD_RATE : 0) : 0;
     while (reason > HOLD_NONE &&
-           !((atomic_load(&g->holds) >> reason & 1) && clock_mono_ms() - atomic_load(&g->held_ms[reason]) < LATELY_MS))
+           !((on >> reason & 1) && clock_mono_ms() - atomic_load(&g->held_ms[reason]) < LATELY_MS))
         reason--;
     return reason;
 }

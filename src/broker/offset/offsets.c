@@ -90,8 +90,10 @@ bool consumer_offset_update(struct broker *b, const struct caller *c, const stru
 {
     if (!may_commit(b, c, p, offset, no))
         return false;
-    discard_before_commit(b, p->group, p->topic, p->queue_id, store_queue(b->store, p->topic, p->queue_id, false),
-                          offset);
+    struct cq *q = store_queue(b->store, p->topic, p->queue_id, false);
+    if (lane_ignores_commit(b, p->group, q, offset))
+        return true;
+    discard_before_commit(b, p->group, p->topic, p->queue_id, q, offset);
     offset_commit(b->offsets, p->group, p->topic, p->queue_id, offset);
     return true;
 }

@@ -3,6 +3,7 @@
 
 #include "broker/group/consume_check.h"
 #include "broker/group/subscription_group.h"
+#include "broker/lane_records/lane_read.h"
 #include "os/clock.h"
 #include <stdlib.h>
 
@@ -25,7 +26,7 @@ struct pop_group *pop_check(struct broker *b, struct topic *t, const struct pop_
     if (a->queue_id >= 0 && !consume_check_queue(t, a->queue_id, REFUSED_INVALID_PARAMETER, no))
         return NULL;
     struct group *g = consume_check_group(b, a->group, no);
-    if (g == NULL)
+    if (g == NULL || !lane_check_pause(b, g, no))
         return NULL;
     struct pop_group *out = pop_table_group(b->pop->table, t->name, g->name, true);
     if (out == NULL || out->holds == NULL) {

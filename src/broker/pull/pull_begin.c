@@ -1,6 +1,7 @@
 /* The first pull of a group in a queue in which it has no offset. */
 #include "broker/client/consumer_manager.h"
 #include "broker/group/subscription_group.h"
+#include "broker/lane_records/lane_read.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/offset/group_start.h"
 #include "broker/offset/offset_reads.h"
@@ -54,6 +55,9 @@ bool pull_awaits_start(struct pull_op *op, const struct pull_args *a)
 void pull_commit(const struct pull_op *op, int64_t offset)
 {
     struct broker_loop *bl = op->read.bl;
+    if (atomic_load_explicit(&op->group->is_lane, memory_order_relaxed) &&
+        lane_ignores_commit(bl->broker, op->group->name, op->queue, offset))
+        return;
     bool was_first = offset_commit(bl->broker->offsets, op->group->name, op->topic->name, cq_id(op->queue), offset);
     if (was_first && offset_has_start_time(op->topic->name) && !group_is_system(op->group->name))
         pop_log_first_pull(bl, op->group->name, op->queue, offset);

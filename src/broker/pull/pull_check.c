@@ -5,6 +5,7 @@
 #include "broker/group/consume_check.h"
 #include "broker/group/subscription_group.h"
 #include "broker/ha/replicas.h"
+#include "broker/lane_records/lane_read.h"
 #include "broker/pull/pull_int.h"
 #include "broker/topic/queue_owner.h"
 #include "broker/topic/topic_mirrored.h"
@@ -70,7 +71,8 @@ static bool check_live_group(struct broker *b, const struct pull_args *a, const 
                STR_ARG(a->group));
         return forbidden(PULL_FORBIDDEN_BROADCAST, no);
     }
-    if (group_forbidden(b->groups, a->group, t->name)) {
+    const struct group *base = g ? lane_limiting_group(b, g, NULL) : NULL;
+    if (group_forbidden(b->groups, a->group, t->name) || (base && group_forbidden(b->groups, base->name, t->name))) {
         refuse(no, REFUSED_NO_PERMISSION, "the consumer group[%.*s] is forbidden for topic[%.*s]", STR_ARG(a->group),
                STR_ARG(t->name));
         return forbidden(PULL_FORBIDDEN_SUBSCRIPTION, no);
@@ -204,7 +206,7 @@ bool pull_check(struct broker_loop *bl, const struct pull_args *a, struct pull_o
     if (!check_broker(b, a, no))
         return false;
     struct group *g = consume_check_group(b, a->group, no);
-    if (g == NULL)
+    if (g == NULL || !lane_check_pause(b, g, no))
         return forbidden(PULL_FORBIDDEN_GROUP, no);
     struct topic *t = broker_loop_topic(bl, a->topic);
     if (!consume_check_topic(t, a->topic, no) || !check_readable(t, no) || !check_owner(b, t, &a, &there, &segment, no))

@@ -12,6 +12,7 @@
 #include "client/admin/connection.h"
 #include "client/admin/group.h"
 #include "client/tls_option.h"
+#include "model/lane.h"
 #include "os/clock.h"
 #include "os/deadline.h"
 #include "sdk/cores.h"
@@ -195,6 +196,11 @@ static int find_group(struct rmq_client *client, struct consuming *c, struct err
         struct err why; /* users without the right to read configurations may still consume */
         if (rmq_group_config(client, address, str_from(c->group), &config, &typed, &why) == 0)
             c->retries = kv_table_i64(&config, "retryMaxTimes");
+        else if (why.code == RESP_SUBSCRIPTION_GROUP_NOT_EXIST && strstr(why.text, LANE_WAS_DELETED))
+            return err_set(err, ENOENT,
+                           "group %s does not exist: " LANE_WAS_DELETED
+                           "; use its base group, or create it with crocket admin updateSubGroup",
+                           c->group);
         else if (why.code == RESP_SUBSCRIPTION_GROUP_NOT_EXIST)
             return fail_missing(client, c, address, err);
         rc = follow_group(client, c, address, err);

@@ -4,29 +4,41 @@ import json
 
 from harness.protocols import Refused, patiently
 
+from ..ledger import Must
 from . import CREATE_GROUP, GRPC, HTTP, POPPING, REMOTING, Kind
+from .deleted_group import DELETE_GROUP
 
 IDLE_S, INVISIBLE_S = 10, 10
 
 
 class Case(Kind):
-    """The group is a base group. Its lane takes messages, finishes none, and closes during or after the operation."""
+    """The group is a base group. Its lane takes messages, finishes none, and closes during or after the operation.
+
+    A second lane, the canary, fails its messages until they are dead letters. In the columns with a proxy it is deleted before the operation, and in
+    the others set to 0 afterwards.
+    """
 
     protocols = (*REMOTING, *GRPC, *HTTP)
     others = "libcrocket makes the requests of the column remoting"
     has_lane = True
+    failed = ()  # the bodies of the canary
 
     def create_group(self):
         super().create_group()
-        self.lane, self.member = f"{self.group}-lane", self.trial.remoting()
-        rule = {"+lane.of": self.group, "+lane.property": "KEYS", "+lane.value": f"{self.topic}-lane", "+lane.idle": str(IDLE_S)}
+        self.lane, self.canary, self.member = f"{self.group}-lane", f"{self.group}-canary", self.trial.remoting()
         try:
-            for address in self.homes():
-                self.admin.ask(address, CREATE_GROUP, {}, json.dumps(dict(groupName=self.lane, attributes=rule)).encode())
+            self.set_lane(self.lane, self.homes())
+            self.set_lane(self.canary, self.homes())
         except Refused as refusal:  # release 0.1.0
             if "unsupported key" not in str(refusal):
                 raise
             self.has_lane = False
+
+    def set_lane(self, lane, addresses, percent=100):
+        rule = {"of": self.group, "property": "KEYS", "value": lane.replace(self.group, self.topic), "idle": IDLE_S, "percent": percent}
+        config = dict(groupName=lane, attributes={f"+lane.{name}": str(value) for name, value in rule.items()})
+        for address in addresses:
+            self.admin.ask(address, CREATE_GROUP, {}, json.dumps(config).encode())
 
     def take(self):
         """The lane pops if its base group pulls, and the reverse."""
@@ -34,10 +46,13 @@ class Case(Kind):
             return self.member.fail(self.topic, self.lane, dead=False)
         return self.member.receive(self.topic, self.lane, INVISIBLE_S)
 
-    def open(self):
+    def fail(self):
+        return self.member.fail(self.topic, self.canary, dead=True)
+
+    def open(self, lane, take):
         """Each broker opens the lane by itself, and until then gives its messages to the base group. A proxy sends to all of them."""
-        list(self.take())
-        rows = self.trial.cluster.json("admin", "laneStatus", "-g", self.lane).get("lanes", ())
+        list(take())
+        rows = self.trial.cluster.json("admin", "laneStatus", "-g", lane).get("lanes", ())
         if not {row["brokerName"] for row in rows if row["state"] == "open"} >= set(self.trial.homes):
             raise Refused(f"the lane is not open on each of {self.trial.homes}: {rows}")
 
@@ -47,23 +62,52 @@ class Case(Kind):
     def begin(self):
         key = f"{self.topic}-lane"
         if self.has_lane:
-            patiently(self.open)
+            patiently(lambda: self.open(self.lane, self.take))
             self.take_all(self.take, who="the lane", seconds=30, key=key)
         for body in self.bodies("unread"):
             self.send(body, key=key)
         if self.has_lane and self.protocol in self.protocols:  # its offset passes them
             patiently(self.collect)
             assert not self.ledger.deliveries, f"the base group gets {sorted(self.ledger.deliveries)} of an open lane"
+        if self.has_lane:
+            patiently(lambda: self.open(self.canary, self.fail))
+            self.failed = self.take_all(self.fail, sort="taken and failed", who="the canary", seconds=30, key=f"{self.topic}-canary")
+        if self.has_lane and self.is_deleted():
+            patiently(self.delete_canary)
         super().begin()
+
+    def is_deleted(self):
+        return self.protocol.endswith("-proxy")
+
+    def delete_canary(self):
+        for address in self.admin.masters().values():
+            self.admin.ask(address, DELETE_GROUP, dict(groupName=self.canary, cleanOffset=True))
+
+    def end(self):
+        if self.has_lane and not self.is_deleted() and not self.has_0_1_0():
+            patiently(lambda: self.set_lane(self.canary, self.admin.masters().values(), percent=0))
 
     def excuse(self, operation):
         self.has_messages &= not self.has_0_1_0()
+        for body in self.failed if type(operation).__module__.endswith("mirror_switch_forced") else ():  # it takes no dead letters along
+            self.ledger.promise(body, Must.NOTHING)
+
+    def dead_letters(self, group):
+        """The canary's messages are dead letters of the base group if that could not take them. crocket where then does not say "consumed"."""
+        for message in self.admin.consume(f"%DLQ%{group}", "TOOLS_CONSUMER"):
+            assert message.body in self.failed, f"{message.body!r} is a dead letter, but has never failed"
+            self.ledger.promises[message.body].key = ""
+            yield message
 
     def delivered(self):
         if self.protocol in REMOTING:
             self.client.join(self.topic, self.group)
             yield from self.client.retries(self.topic, self.group)
         yield from super().delivered()
+        if self.failed:
+            yield from self.dead_letters(self.group)
+        if self.failed and self.has_older() and not self.is_deleted():  # earlier releases leave dead letters with their lane
+            yield from self.dead_letters(self.canary)
         if self.has_lane and self.has_0_1_0():  # there it is an ordinary group, which keeps its messages
             yield from self.member.retries(self.topic, self.lane)
             yield from self.member.receive(self.topic, self.lane, INVISIBLE_S)

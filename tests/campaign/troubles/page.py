@@ -41,6 +41,7 @@ NOT_TRIED = {
     "mirror-closed": "takes a switch between two regions that is killed (`tests/program/regions_killed_switch.sh`)",
     "retries-unread": "takes a group whose pops are replaced by lite pull consumers (`tests/unit/service/test_retry_move.c`)",
     "lane-closed": "takes a lane whose base group cannot have one (`tests/unit/service/test_lanes.c`)",
+    "lane-alone": "takes a lane that reads a topic before its base group (`tests/unit/service/test_lanes.c`)",
     "lane-waits": "takes a closed lane whose base group has no consumer (`tests/unit/service/test_lanes.c`)",
     "tier-off": "takes a log that only tiered storage has",
     "discarded-damaged": "takes a message that is damaged on all replicas (`tests/program/discards.sh`)",

@@ -1,6 +1,7 @@
 /* Lanes: each message goes to one group, and whatever a lane leaves reaches its base group. */
 #include "broker/admin/balance.h"
 #include "broker/admin/group_admin.h"
+#include "broker/admin/group_position.h"
 #include "broker/admin/message_delivery.h"
 #include "broker/admin/offset_admin.h"
 #include "broker/admin/topic_admin.h"
@@ -8,11 +9,14 @@
 #include "broker/counts/own_troubles.h"
 #include "broker/discard/discard_consumers.h"
 #include "broker/lane/lanes_int.h"
+#include "broker/loop/read_hold.h"
 #include "broker/mirror/mirror_offsets.h"
+#include "broker/offset/group_start.h"
 #include "broker/offset/offsets.h"
 #include "broker/pop/pop.h"
 #include "broker/pull/pull.h"
 #include "broker/send/send_back.h"
+#include "model/lane.h"
 #include "model/mirrored.h"
 #include "store/deletion.h"
 
@@ -596,7 +600,7 @@ static void the_backlog_is_recorded_before_the_offsets_move(void **state)
     assert_int_equal(recorded, TOPICS * GROUPS);
 }
 
-static void each_group_pays_its_own_rate(void **state)
+static void a_base_group_pays_only_for_what_it_gets(void **state)
 {
     set("base", "+consume.rate=1/min");
     open_lane("blue", BY_BLUE);
@@ -605,7 +609,7 @@ static void each_group_pays_its_own_rate(void **state)
         send_one("b", BLUE);
     send_one("a", "");
     assert_string_equal(pop_for("base", 9000), "a "); /* what it passes costs nothing */
-    assert_string_equal(consume("blue"), "b b b ");
+    offset_commit(bare.b->offsets, STR_LIT("blue"), T, 0, 3);
     send_one("c", BLUE);
     send_one("d", BLUE);
     pass_seconds(61);
@@ -614,6 +618,297 @@ static void each_group_pays_its_own_rate(void **state)
     assert_string_equal(pop_for("base", 9000), "");
     pass_seconds(61);
     assert_string_equal(pop_for("base", 9000), "d ");
+}
+
+static void a_lane_pays_the_rate_of_its_base_group(void **state)
+{
+    set("base", "+consume.rate=1/min");
+    open_lane("blue", BY_BLUE ",+lane.idle=1000");
+    pop_for("base", 9000);
+    send_one("b", BLUE);
+    send_one("c", BLUE);
+    send_one("a", "");
+    assert_string_equal(pop_for("blue", 9000), "b ");
+    assert_string_equal(pop_for("blue", 9000), "");
+    assert_string_equal(pop_for("base", 9000), "");
+    assert_int_equal(group_held_by(bare.b, STR_LIT("blue")), HOLD_RATE);
+    pass_seconds(61);
+    assert_string_equal(pop_for("blue", 9000), "c ");
+}
+
+static void a_lane_also_keeps_its_own_rate(void **state)
+{
+    set("base", "+consume.rate=1000");
+    open_lane("blue", BY_BLUE ",+lane.idle=1000,+consume.rate=1/min");
+    send_one("b", BLUE);
+    send_one("c", BLUE);
+    assert_string_equal(pop_for("blue", 9000), "b ");
+    pass_seconds(5);
+    assert_string_equal(pop_for("blue", 9000), "");
+    pass_seconds(56);
+    assert_string_equal(pop_for("blue", 9000), "c ");
+}
+
+static void expect_paused(struct broker_loop *bl, void *arg)
+{
+    got.pull = (struct pull_op){0};
+    got.pop = (struct pop_op){0};
+    expect_refused(pull_start(bl, &bare_caller, &got.pull_args, &got.pull, &no), "its base group base is paused");
+    expect_refused(pop_start(bl, &bare_caller, &got.pop_args, &got.pop, &no), "its base group base is paused");
+}
+
+static void a_paused_base_group_pauses_its_lanes(void **state)
+{
+    struct group_config paused = GROUP_CONFIG_DEFAULT(STR_LIT("base"));
+    paused.consume_enable = false;
+    leave_one_unread();
+    assert_true(update(paused, ""));
+    got.pull_args = (struct pull_args){.group = STR_LIT("blue"), .topic = T};
+    got.pop_args =
+        (struct pop_args){.topic = T, .group = STR_LIT("blue"), .queue_id = -1, .max_count = 1, .invisible_ms = 9000};
+    on_loop(expect_paused, NULL);
+    set("base", "");
+    assert_string_equal(consume("blue"), "b ");
+}
+
+static void a_lane_at_zero_gives_its_retries_back(void **state)
+{
+    const struct offset_place retries = {.group = STR_LIT("blue"), .topic = STR_LIT("%RETRY%blue")};
+    join("blue", MODEL_CLUSTERING, "%RETRY%blue");
+    leave_one_unread();
+    consume("blue");
+    fail_last("blue", 1);
+    pass_seconds(2);
+    AWAIT(bare_count("%RETRY%blue", 0) == 1);
+    set("blue", "+lane.percent=0");
+    settle();
+    assert_string_equal(pull_from("blue", "%RETRY%blue", 0, "*"), "");
+    assert_int_equal(got.next, 0);
+    assert_string_equal(handed_over(), ""); /* members may still commit */
+    pass_seconds(11);
+    assert_string_equal(handed_over(), "b ");
+    assert_string_equal(pull_from("blue", "%RETRY%blue", 0, "*"), "");
+    assert_int_equal(got.next, 1);
+    assert_true(consumer_offset_update(bare.b, &bare_caller, &retries, 0, &no)); /* a member that hangs */
+    settle();
+    assert_string_equal(handed_over(), "");
+}
+
+static void a_lane_at_zero_gives_back_the_retries_of_pops(void **state)
+{
+    set("blue", BY_BLUE ",+lane.idle=1000");
+    pop_for("blue", 20);
+    settle();
+    start_base();
+    send_one("b", BLUE);
+    assert_string_equal(pop_for("blue", 20), "b ");
+    set("blue", "+lane.percent=0");
+    settle();
+    pass_seconds(22);
+    AWAIT(bare_count("%RETRY%base", 0) == 1);
+    assert_string_equal(pop_for("blue", 20), "");
+    assert_string_equal(handed_over(), "b ");
+}
+
+static void leave_one_dead(void)
+{
+    leave_one_unread();
+    consume("blue");
+    fail_last("blue", -1);
+    settle();
+    assert_int_equal(bare_count("%DLQ%blue", 0), 1);
+}
+
+static void dead_letters_go_back_when_the_lane_closes(void **state)
+{
+    leave_one_dead();
+    assert_string_equal(handed_over(), "");
+    assert_false(lane_is_empty(bare.b, STR_LIT("blue")));
+    assert_int_equal(lanes_hold(bare.b, STR_LIT("base"), STR_NULL), 1);
+    set("blue", "+lane.percent=0");
+    settle();
+    assert_string_equal(handed_over(), "b ");
+    assert_int_equal(got.attempts, 0);
+    assert_string_equal(got.retry_topic, "T");
+    set("blue", "+lane.percent=100");
+    consume("blue");
+    settle();
+    send_one("c", BLUE);
+    assert_string_equal(consume("blue"), "c ");
+    fail_last("blue", -1);
+    restart();
+    start_base();
+    pass_seconds(61);
+    assert_string_equal(handed_over(), "c ");
+    assert_int_equal(lanes_hold(bare.b, STR_LIT("base"), STR_NULL), 0);
+}
+
+static void dead_letters_of_pops_reach_a_base_group_that_pops(void **state)
+{
+    open_lane("blue", BY_BLUE);
+    pop_for("base", 9000);
+    bare_put(bare_topic("%DLQ%blue"), "gone", "RETRY_TOPIC\1U\2");
+    bare_put(bare_topic("%DLQ%blue"), "b", "RETRY_TOPIC\1%RETRY%blue_T\2");
+    set("blue", "+lane.percent=0");
+    AWAIT(*pop_for("base", 9000));
+    assert_string_equal(got.bodies, "b ");
+    assert_string_equal(pull_from("other", "%DLQ%base", 0, "*"), "gone "); /* its topic is not here any more */
+}
+
+static void a_deleted_lane_leaves_dead_letters_to_a_stopped_base_group(void **state)
+{
+    leave_one_dead();
+    leave("base");
+    assert_true(remove_group("blue"));
+    settle();
+    assert_true(remove_topic("%DLQ%blue"));
+    assert_string_equal(pull_from("other", "%DLQ%base", 0, "*"), "b ");
+    assert_string_equal(got.retry_topic, "T");
+}
+
+static void dead_letters_are_not_deleted_with_their_lane(void **state)
+{
+    leave_one_dead();
+    lanes_stop(bare.b->lanes);
+    group_delete(bare.b->groups, STR_LIT("blue"));
+    expect_refused(remove_topic("%DLQ%blue"), "still has messages");
+    lanes_step(bare.b->lanes);
+    assert_true(remove_topic("%DLQ%blue"));
+    assert_string_equal(handed_over(), "b ");
+    struct arena a = {0};
+    struct group_config *config;
+    expect_refused(group_config_get(bare.b, &bare_caller, STR_LIT("blue"), &a, &config, &no), LANE_WAS_DELETED);
+    arena_free(&a);
+}
+
+static void a_group_that_becomes_a_lane_keeps_its_dead_letters(void **state)
+{
+    start_base();
+    bare_put(bare_topic("%DLQ%blue"), "own", "RETRY_TOPIC\1T\2");
+    set("blue", "+lane.of=base,+lane.percent=0");
+    bare_put(bare_topic("%DLQ%blue"), "borrowed", "RETRY_TOPIC\1T\2");
+    settle();
+    assert_string_equal(handed_over(), "borrowed ");
+}
+
+static void reset_base(void)
+{
+    struct arena a = {0};
+    struct queue_offset *queues;
+    size_t n;
+    const struct reset_args reset = {.group = STR_LIT("base"), .topic = T, .offset = -1, .queue_id = -1};
+    if (!offsets_reset(bare.b, &bare_caller, &reset, &a, &queues, &n, &no))
+        fail_msg("%s", no.text);
+    offset_take_reset(bare.b->offsets, reset.group, T, 0, 0); /* as its next pull would */
+    arena_free(&a);
+}
+
+static void a_reset_repeats_the_messages_of_a_closed_lane(void **state)
+{
+    open_lane("blue", BY_BLUE);
+    start_base();
+    send_one("a", "");
+    send_one("b", BLUE);
+    assert_string_equal(consume("blue"), "b ");
+    pass_seconds(61);
+    assert_string_equal(pull_from("base", "T", 0, "*"), "a "); /* it has not committed beyond the range */
+    reset_base();
+    assert_string_equal(pull_from("base", "T", 0, "*"), "a b ");
+}
+
+static void a_reset_repeats_the_messages_of_an_open_lane(void **state)
+{
+    leave_one_unread();
+    consume("blue");
+    reset_base();
+    send_one("c", BLUE);
+    assert_string_equal(pull_from("base", "T", 0, "*"), "a b ");
+    restart();
+    join("base", MODEL_CLUSTERING, "%RETRY%base");
+    assert_string_equal(pull_from("base", "T", 0, "*"), "a b ");
+    assert_string_equal(consume("blue"), "c ");
+}
+
+static struct group_position position_of_blue(void)
+{
+    return group_position_now(bare.b, STR_LIT("blue"), T, 0);
+}
+
+static void the_lag_of_a_lane_counts_only_its_messages(void **state)
+{
+    leave_one_unread();
+    send_one("c", "");
+    struct group_position p = position_of_blue();
+    assert_int_equal(p.lag.messages, 1);
+    assert_int_equal(p.lag.ready, 1);
+    assert_int_equal(p.oldest, 1);
+    assert_int_equal(p.at.consumed, 0);
+    assert_string_equal(pull_from("blue", "T", 0, "*"), "b ");
+    send_one("d", "");
+    send_one("e", BLUE);
+    p = position_of_blue();
+    assert_int_equal(p.lag.in_flight, 1);
+    assert_int_equal(p.lag.ready, 1);
+    for (int i = 0; i < 4000; i++) /* more than are read */
+        send_one("f", i % 10 ? "" : BLUE);
+    assert_in_range(position_of_blue().lag.messages, 380, 420);
+    pass_seconds(61);
+    lanes_stop(bare.b->lanes);
+    send_one("g", BLUE);
+    assert_int_equal(position_of_blue().lag.messages, 0);
+}
+
+static void a_base_group_begins_where_its_lane_has(void **state)
+{
+    send_one("before", "");
+    clock_forward(1000);
+    open_lane("blue", BY_BLUE);
+    send_one("a", "");
+    send_one("b", BLUE);
+    send_one("c", "");
+    assert_true(own_trouble_lasts(bare.b, TROUBLE_LANE_ALONE));
+    assert_false(offset_exists(bare.b->offsets, STR_LIT("base"), T));
+    clock_forward(1000);
+    restart();
+    assert_int_equal(group_start_offset(bare.b, STR_LIT("base"), store_queue(bare.b->store, T, 0, false)), 1);
+    start_base();
+    settle();
+    assert_false(own_trouble_lasts(bare.b, TROUBLE_LANE_ALONE));
+}
+
+static void a_record_of_release_0_2_0_is_read(void **state)
+{
+    const struct store_msg record = {
+        .m = {.topic = STR_LIT(LANE_TOPIC),
+              .body = STR_LIT("{\"ranges\":[{\"lane\":\"blue\",\"base\":\"base\",\"topic\":\"T\",\"from\":-1,"
+                              "\"to\":9223372036854775807,\"property\":\"env\",\"value\":\"blue\",\"percent\":100,"
+                              "\"finished\":false,\"passed\":false}]}"),
+              .born_host.addr_len = 4,
+              .store_host.addr_len = 4},
+        .queue = store_queue(bare.b->store, STR_LIT(LANE_TOPIC), 0, true)};
+    set("blue", BY_BLUE);
+    start_base();
+    assert_int_equal(store_put(bare.b->store, &record, NULL), PUT_OK);
+    settle();
+    send_one("a", "");
+    send_one("b", BLUE);
+    assert_string_equal(consume("base"), "a ");
+    assert_string_equal(consume("blue"), "b ");
+}
+
+static void the_thread_rests_when_nothing_is_left(void **state)
+{
+    struct lanes *l = bare.b->lanes;
+    leave_one_unread();
+    consume("blue");
+    fail_last("blue", 6); /* 2 min */
+    pass_seconds(61);
+    lanes_stop(l);
+    assert_in_range(lanes_step(l), 1, 1000);
+    clock_forward(61000);
+    AWAIT(bare_count("%RETRY%blue", 0) == 1 && lanes_step(l) > 1000);
+    assert_true(lanes_step(l) >= 10000);
+    assert_string_equal(handed_over(), "b ");
 }
 
 static void a_new_rule_lets_members_finish_first(void **state)
@@ -953,7 +1248,23 @@ int main(void)
         TEST(a_narrower_subscription_does_not_pass_retries),
         TEST(a_group_that_becomes_a_lane_has_its_backlog_recorded),
         TEST(the_backlog_is_recorded_before_the_offsets_move),
-        TEST(each_group_pays_its_own_rate),
+        TEST(a_base_group_pays_only_for_what_it_gets),
+        TEST(a_lane_pays_the_rate_of_its_base_group),
+        TEST(a_lane_also_keeps_its_own_rate),
+        TEST(a_paused_base_group_pauses_its_lanes),
+        TEST(a_lane_at_zero_gives_its_retries_back),
+        TEST(a_lane_at_zero_gives_back_the_retries_of_pops),
+        TEST(dead_letters_go_back_when_the_lane_closes),
+        TEST(dead_letters_of_pops_reach_a_base_group_that_pops),
+        TEST(a_deleted_lane_leaves_dead_letters_to_a_stopped_base_group),
+        TEST(dead_letters_are_not_deleted_with_their_lane),
+        TEST(a_group_that_becomes_a_lane_keeps_its_dead_letters),
+        TEST(a_reset_repeats_the_messages_of_a_closed_lane),
+        TEST(a_reset_repeats_the_messages_of_an_open_lane),
+        TEST(the_lag_of_a_lane_counts_only_its_messages),
+        TEST(a_base_group_begins_where_its_lane_has),
+        TEST(a_record_of_release_0_2_0_is_read),
+        TEST(the_thread_rests_when_nothing_is_left),
         TEST(a_new_rule_lets_members_finish_first),
         TEST(a_restart_keeps_it_open_until_members_can_be_back),
         TEST(messages_wait_until_the_base_group_reads),
