@@ -20,6 +20,8 @@
 /* In an item: {"config":{TopicConfig},"mapping":{TopicQueueMappingDetail},"offsets":{"GROUP":{"0":7}},"starts":{"GROUP":MS},
  * "keptMs":long_lived_ms} */
 #define TOPIC_FILE "topic.json"
+/* In the item of a lite parent: [{"queue":"%LMQ%...","offsets":{"GROUP":{"0":7}}}] */
+#define LITE_FILE "lite.json"
 
 enum { FILE_MAX = 256 << 20, RETRY_MS = 2000, MEMORY_MS = 100, IDLE_MS = 3600 * 1000 };
 
@@ -39,6 +41,8 @@ struct undeletes {
     bool may_run, runs;
     struct trash_needs needs; /* has a lock of its own */
     atomic_bool is_loaded;
+    struct buf
+        lite; /* LITE_FILE so far. The store reports one deletion at a time, and lite topics before their parent */
     struct repeater thread; /* started when there is work */
 };
 
@@ -55,6 +59,46 @@ static void write_offset(void *w, int32_t queue_id, int64_t offset)
 {
     jw_key_i64(w, queue_id, true);
     jw_i64(w, offset);
+}
+
+static void write_offsets(struct broker *b, struct str topic, const struct str *groups, size_t n, struct jw *w)
+{
+    jw_kobject(w, "offsets");
+    for (size_t i = 0; i < n; i++) {
+        jw_key(w, groups[i]);
+        jw_begin_object(w);
+        offset_each(b->offsets, groups[i], topic, write_offset, w);
+        jw_end_object(w);
+    }
+    jw_end_object(w);
+}
+
+static void describe_lite_topic(struct undeletes *u, const struct store_deletion *d)
+{
+    struct arena a = {0};
+    struct str parent, name, *groups;
+    size_t n = 0;
+    if (msg_lite_parse(d->name, &parent, &name) && store_deleted_at(u->b->store, parent) == d->offset)
+        offset_groups_of(u->b->offsets, d->name, &a, &groups, &n);
+    if (n) {
+        buf_add_byte(&u->lite, u->lite.len ? ',' : '[');
+        struct jw w = jw_to(&u->lite);
+        jw_begin_object(&w);
+        jw_members(&w, JW("queue", d->name));
+        write_offsets(u->b, d->name, groups, n, &w);
+        jw_end_object(&w);
+    }
+    arena_free(&a);
+}
+
+static int keep_lite_offsets(struct undeletes *u, const struct trash *t, const struct trash_label *label)
+{
+    if (u->lite.len)
+        buf_add_byte(&u->lite, ']');
+    int r = !buf_ok(&u->lite) ? -ENOMEM : u->lite.len ? trash_write(t, label, buf_str(&u->lite), LITE_FILE) : 0;
+    buf_free(&u->lite);
+    u->lite = (struct buf){0};
+    return r;
 }
 
 static bool try_to_describe(struct broker *b, struct str topic, char **out)
@@ -76,15 +120,8 @@ static bool try_to_describe(struct broker *b, struct str topic, char **out)
         }
         jw_ki64(&w, "keptMs", long_lived_ms(b, topic));
         tables_describe(b, &a, topic, &w);
-        jw_kobject(&w, "offsets");
         offset_groups_of(b->offsets, topic, &a, &groups, &n);
-        for (size_t i = 0; i < n; i++) {
-            jw_key(&w, groups[i]);
-            jw_begin_object(&w);
-            offset_each(b->offsets, groups[i], topic, write_offset, &w);
-            jw_end_object(&w);
-        }
-        jw_end_object(&w);
+        write_offsets(b, topic, groups, n, &w);
         offset_write_starts(b->offsets, topic, groups, n, &w);
         jw_end_object(&w);
     }
@@ -116,14 +153,15 @@ void undeletes_topic_leaves(struct undeletes *u, struct str topic)
     free(old);
 }
 
-/* Gets the content of TOPIC_FILE; NULL: there is none, or it is damaged. */
-static int read_kept(struct broker *b, const struct trash_item *item, struct arena *a, const struct json **out)
+/* Gets the content of a file of the item; NULL: there is none, or it is damaged. */
+static int read_kept(struct broker *b, const struct trash_item *item, const char *file, struct arena *a,
+                     const struct json **out)
 {
     struct trash t = store_trash(b->store);
     char path[FS_PATH_SIZE], *text = NULL;
     size_t n = 0;
     struct err why = {0};
-    int r = trash_path(&t, item->id, TOPIC_FILE, path);
+    int r = trash_path(&t, item->id, file, path);
     if (r == 0)
         r = fs_load(t.fs, path, FILE_MAX, &text, &n);
     *out = r ? NULL : json_parse_own(a, arena_str(a, str_make(text, n)), &why);
@@ -134,7 +172,7 @@ static int read_kept(struct broker *b, const struct trash_item *item, struct are
 bool undeletes_config(struct broker *b, const struct trash_item *item, struct arena *a, struct topic_config *out)
 {
     const struct json *kept;
-    return read_kept(b, item, a, &kept) == 0 && kept && topic_config_read(a, json_get(kept, "config"), out);
+    return read_kept(b, item, TOPIC_FILE, a, &kept) == 0 && kept && topic_config_read(a, json_get(kept, "config"), out);
 }
 
 /* An item that cannot be read may be of any topic. One of an older release has only the configuration. */
@@ -143,7 +181,7 @@ static bool try_to_note_needs(struct undeletes *u, const struct trash_item *item
     struct arena a = {0};
     struct topic_config config;
     const struct json *kept;
-    int r = read_kept(u->b, item, &a, &kept);
+    int r = read_kept(u->b, item, TOPIC_FILE, &a, &kept);
     int64_t ms = r ? RETENTION_FOR_EVER : json_i64(kept, "keptMs", -1);
     if (ms < 0 && topic_config_read(&a, json_get(kept, "config"), &config))
         ms = long_lived_ms_of(u->b, &config);
@@ -181,6 +219,9 @@ static void keep_config(struct undeletes *u, const struct store_deletion *d)
                     STR_ARG(d->name), strerror(-r));
     else if (text)
         note_needs(u, &item);
+    if ((r = keep_lite_offsets(u, &t, &item.label)) != 0)
+        LOG_LIMITED(LOG_WARN, "broker", "cannot keep the offsets in the lite topics of %.*s in the trash: %s",
+                    STR_ARG(d->name), strerror(-r));
     free(text);
 }
 
@@ -211,6 +252,18 @@ static void note_lite_topic(void *arg, struct cq *q)
     struct str parent, name;
     if (cq_max(q) > 0 && msg_lite_parse(cq_topic(q), &parent, &name) && str_eq(parent, p->name))
         discard_undeleted(p->b, cq_topic(q));
+}
+
+static int restore_lite_offsets(struct broker *b, const struct trash_item *item, struct arena *a, struct err *err)
+{
+    const struct json *all;
+    int r = read_kept(b, item, LITE_FILE, a, &all);
+    JSON_EACH(one, all) {
+        const struct cq *q = store_queue(b->store, json_str(one, "queue"), MSG_LMQ_QUEUE_ID, false);
+        if (q && cq_max(q) > 0)
+            restore_offsets(b, cq_topic(q), json_get(one, "offsets"));
+    }
+    return r ? err_sys(err, -r, "cannot read %s in the trash", item->id) : 0;
 }
 
 static int restore_topic(struct broker *b, struct arena *a, const struct topic_config *config, const struct json *kept,
@@ -259,7 +312,7 @@ static int bring_back(struct broker *b, struct undelete *p, const struct trash_i
     struct str topic = str_from(p->topic);
     struct topic_config config;
     const struct json *kept = NULL;
-    int r = item ? read_kept(b, item, a, &kept) : 0;
+    int r = item ? read_kept(b, item, TOPIC_FILE, a, &kept) : 0;
     if (r)
         return err_sys(err, -r, "cannot read %s in the trash", item->id);
     bool known = kept && topic_config_read(a, json_get(kept, "config"), &config) && str_eq(config.name, topic);
@@ -275,7 +328,7 @@ static int bring_back(struct broker *b, struct undelete *p, const struct trash_i
     if (known && topic_find(b->topics, topic) == NULL) {
         if (broker_is_slave(b))
             return 1;
-        if (restore_topic(b, a, &config, kept, err))
+        if (restore_lite_offsets(b, item, a, err) || restore_topic(b, a, &config, kept, err))
             return -1;
     }
     r = item ? trash_remove(&t, item->id) : 0;
@@ -370,8 +423,8 @@ void undeletes_note(struct undeletes *u, const struct store_deletion *d)
 {
     if (d->kind == DELETION_REVOKED)
         add_pending(u, d->name);
-    else if (d->kind != DELETION_GROUP && !msg_is_lmq(d->name))
-        keep_config(u, d);
+    else if (d->kind != DELETION_GROUP)
+        (msg_is_lmq(d->name) ? describe_lite_topic : keep_config)(u, d);
 }
 
 static bool was_cut_off(struct store *s, const struct trash_item *i)
@@ -487,6 +540,7 @@ void undeletes_free(struct undeletes *u)
         u->pending = p->next;
     map_free(&u->left, free);
     trash_needs_free(&u->needs);
+    buf_free(&u->lite);
     pthread_mutex_destroy(&u->working);
     pthread_mutex_destroy(&u->lock);
     free(u);

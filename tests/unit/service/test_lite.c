@@ -1,6 +1,7 @@
 /* Lite topics by calls of the services: who gets what, in which order, and what goes by itself. */
 #include "broker/admin/offset_admin.h"
 #include "broker/admin/topic_admin.h"
+#include "broker/admin/trash_admin.h"
 #include "broker/client/client_face.h"
 #include "broker/group/subscription_group.h"
 #include "broker/lite/lite.h"
@@ -15,6 +16,7 @@
 #include "message/pop_handle.h"
 
 #include "store/queue/consumequeue.h"
+#include "store/undelete.h"
 #include "unit/broker/discards.h"
 #include "unit/service/bare_hand_over.h"
 #include "unit/service/bare_send.h"
@@ -716,6 +718,32 @@ static void a_slave_that_acts_serves_lite_topics(void **state)
     assert_int_equal(offset_query(bare.b->offsets, STR_LIT("G"), STR_LIT("%LMQ%$T$a"), 0), 2);
 }
 
+static void offsets_come_back_from_the_trash(void **state)
+{
+    const struct str queues[] = {STR_LIT("%LMQ%$T$a"), STR_LIT("%LMQ%$T$b")};
+    const struct trash trash = store_trash(bare.b->store);
+    struct trash_item *items;
+    struct buf response = {0};
+    struct jw w = jw_to(&response);
+    struct refusal no;
+    size_t n;
+    prepare();
+    for (int i = 0; i < 3; i++) {
+        send_to("a", "a");
+        send_to("b", "b");
+    }
+    for (int i = 0; i < 2; i++)
+        offset_commit(bare.b->offsets, STR_LIT("G"), queues[i], 0, i + 1);
+    assert_true(topics_remove(bare.b, &bare_caller, &STR_LIT("T"), 1, &no));
+    assert_int_equal(offset_query(bare.b->offsets, STR_LIT("G"), queues[0], 0), -1);
+    assert_int_equal(trash_list(&trash, &items, &n), 0);
+    assert_true(trash_restore_topic(bare.b, &bare_caller, str_from(items[0].id), STR_NULL, &w, &no));
+    for (int i = 0; i < 2; i++)
+        assert_int_equal(offset_query(bare.b->offsets, STR_LIT("G"), queues[i], 0), i + 1);
+    free(items);
+    buf_free(&response);
+}
+
 static void bad_requests_are_refused(void **state)
 {
     struct popper many = popper("one", 1, 0), late = many, topic = many, group = many, plain = many;
@@ -899,6 +927,7 @@ int main(void)
         TEST(a_name_with_an_at_sign_keeps_its_offset),
         TEST(nothing_is_stored_that_nobody_can_subscribe_to),
         TEST(a_slave_that_acts_serves_lite_topics),
+        TEST(offsets_come_back_from_the_trash),
         TEST(bad_requests_are_refused),
         TEST(a_broker_may_have_none),
     };
