@@ -47,6 +47,22 @@ def moves_keep_the_promise():
     assert stored("audit") == 3 and given_up("audit") == 0
 
 
+def ordered_and_static_topics_keep_it_too():
+    create("fifo", A, "-a +reserve.time=30d,+message.type=FIFO")
+    client.send("fifo", "one", order="k")
+    assert "retains 1 messages of topic fifo" in said("admin scale fifo --brokers broker-b -w 0 --finish", 1)
+    route = json.loads(crocket("admin topicRoute -t fifo").stdout)["queueDatas"]
+    assert [row["brokerName"] for row in route if row["writeQueueNums"]] == ["broker-b"] and stored("fifo") == 1
+    assert "Consumers read" not in said("admin updateTopic -c DefaultCluster -t fifo -a +reserve.time=31d")
+    crocket("admin updateStaticTopic -b broker-a -t fixed -qn 1")
+    crocket(f"admin updateTopic -b {A} -t fixed -a +reserve.time=30d")
+    crocket("send fixed", input="one\n")
+    crocket("admin remappingStaticTopic -t fixed -b broker-b")
+    assert "retains 1 messages of topic fixed" in said("admin drain broker-a --dry-run")
+    for topic in "fifo", "fixed":
+        crocket(f"admin deleteTopic -c DefaultCluster -t {topic} --yes")
+
+
 def drain_ends_with_a_deleted_topic_and_keeps_dead_letters():
     assert "topic %DLQ%reader until" in said("admin drain broker-a --dry-run")
     command = [CROCKET, *"admin drain broker-a -t unread -w 0 --finish".split()]
@@ -104,6 +120,7 @@ with Servers() as servers:
     client.send_back(list(client.consume("audit", "reader"))[0], "reader", -1)
     client.at(client.writer("audit"), COMMIT, dict(consumerGroup="reader", topic="audit", queueId=0, commitOffset=3))
     moves_keep_the_promise()
+    ordered_and_static_topics_keep_it_too()
     drain_ends_with_a_deleted_topic_and_keeps_dead_letters()
     going_back_keeps_the_promise()
 
