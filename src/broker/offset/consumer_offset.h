@@ -166,7 +166,8 @@ int64_t offset_count(struct offset_manager *m); /* returns the number of pairs o
 struct data_version offset_version(struct offset_manager *m);
 /* Writes the whole file if any offset has changed. Called when the broker stops. */
 int offset_persist(struct offset_manager *m, struct err *err);
-/* Saves the offsets that have changed. If the table is large, writes only these, to a journal beside the file. */
+/* Saves the offsets that have changed. If the table is large, or is saved often, writes only these, to a journal beside
+ * the file. */
 int offset_save_changes(struct offset_manager *m, struct err *err);
 /* Returns when offsets were last saved, even if by an earlier process; 0: never. */
 int64_t offset_saved_ms(const struct offset_manager *m);

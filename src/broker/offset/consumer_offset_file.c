@@ -15,6 +15,8 @@
 
 /* Changes written to the journal, and places of the order of changes looked at, while a shard is locked. */
 enum { SAVE_STEP = 64, SAVE_LOOKS = 4096 };
+/* A file of more than SMALL_BYTES is written at most once in WHOLE_MS. */
+enum { SMALL_BYTES = 16 * 1024, WHOLE_MS = 4000 };
 
 struct data_version offset_version(struct offset_manager *m)
 {
@@ -142,6 +144,7 @@ static int save_all(struct offset_manager *m, struct err *err)
     m->whole_wanted = r != 0;
     if (r == 0) {
         m->saved_bytes = text.len;
+        m->saved_whole_ms = clock_mono_ms();
         m->saved_version = version;
         saved_journal_clear(m->journal);
         saved_journal_follow(m->journal, buf_str(&text));
@@ -205,12 +208,20 @@ static bool save_changed(struct offset_manager *m)
     return !saved_journal_failed(m->journal);
 }
 
+/* A replica saves the offsets for each change that its master waits for, which can be many times a second. */
+static bool journal_suffices(const struct offset_manager *m)
+{
+    bool was_just_saved = m->saved_bytes > SMALL_BYTES && clock_mono_ms() - m->saved_whole_ms < WHOLE_MS;
+    return saved_journal_suffices(m->journal, m->saved_bytes) ||
+           (was_just_saved && saved_journal_is_shorter(m->journal, m->saved_bytes));
+}
+
 static int persist(struct offset_manager *m, bool all, struct err *err)
 {
     int r = 0;
     pthread_mutex_lock(&m->save_lock);
     uint64_t changes = atomic_load(&m->changes);
-    bool whole = all || m->whole_wanted || !saved_journal_suffices(m->journal, m->saved_bytes);
+    bool whole = all || m->whole_wanted || !journal_suffices(m);
     if (changes != (whole ? m->saved_whole : m->saved)) {
         int64_t began = clock_wall_ms();
         whole = whole || !save_changed(m);

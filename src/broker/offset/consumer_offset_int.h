@@ -85,6 +85,7 @@ struct offset_manager {
     uint64_t saved, saved_whole;
     struct saved_journal *journal;
     size_t saved_bytes;                /* size of the file with all offsets at the last save; 0: not saved yet */
+    int64_t saved_whole_ms;            /* monotonic time of that save */
     struct data_version saved_version; /* data version of the table when the whole file was last saved */
     _Atomic int64_t saved_ms;          /* wall clock time of the last save, even if by an earlier process; 0: never */
     bool whole_wanted;                 /* the last save of the whole file has failed */

@@ -4,9 +4,9 @@
  * journal.
  *
  * After a start the lines are read up to the version that the file has; the changes after that line are applied again.
- * If no line has that version, another program has written the file, and all changes are dropped. An incomplete last
- * line was being written when the machine failed, and is ignored. A damaged line elsewhere costs only its own change:
- * each line has a whole item.
+ * If no line has that version, another program has written the file, and all changes are dropped. A last line without
+ * its end, or with unwritten sectors, was being written when the machine failed, and is ignored. A damaged line
+ * elsewhere costs only its own change: each line has a whole item.
  *
  * If a write or a sync fails, the journal accepts no more changes until the whole file has been saved.
  */
@@ -191,9 +191,14 @@ void saved_journal_follow(struct saved_journal *j, struct str text)
     j->crc = crc32_ieee(text.ptr, text.len);
 }
 
+bool saved_journal_is_shorter(const struct saved_journal *j, size_t bytes)
+{
+    return !j->failed && (size_t)j->size < bytes;
+}
+
 bool saved_journal_suffices(const struct saved_journal *j, size_t file_bytes)
 {
-    return !j->failed && file_bytes >= WHOLE_MAX && (size_t)j->size < file_bytes / 2;
+    return file_bytes >= WHOLE_MAX && saved_journal_is_shorter(j, file_bytes / 2);
 }
 
 void saved_journal_clear(struct saved_journal *j)
@@ -286,16 +291,25 @@ static void continue_behind(struct saved_journal *j, const char *text, size_t si
         fail(j, -r);
 }
 
+/* Returns whether a line has sectors that were never written, which are read as zeros. */
+static bool has_hole(struct str line)
+{
+    return line.len && (line.ptr[0] == '\0' || str_find(line, STR_LIT("\0\0")) >= 0);
+}
+
 int64_t saved_journal_replay(struct saved_journal *j, const struct data_version *have, saved_journal_fn fn, void *arg)
 {
     struct replay r = {.j = j, .have = have, .fn = fn, .arg = arg, .last = have ? *have : (struct data_version){0}};
     char *text = NULL;
     size_t len = 0, whole = 0;
+    bool is_torn = false;
     int e = fs_load(fs_real(), j->path, JOURNAL_MAX, &text, &len);
     if (e == -ENOENT)
         return 0;
     for (const char *end; e == 0 && (end = memchr(text + whole, '\n', len - whole)); whole = (size_t)(end + 1 - text)) {
-        e = replay_line(&r, str_make(text + whole, (size_t)(end - text) - whole));
+        const struct str line = str_make(text + whole, (size_t)(end - text) - whole);
+        is_torn = end + 1 == text + len && has_hole(line);
+        e = is_torn ? 0 : replay_line(&r, line);
         arena_reset(&r.arena);
     }
     if (e == 0 && r.damaged)
@@ -305,7 +319,7 @@ int64_t saved_journal_replay(struct saved_journal *j, const struct data_version 
     else if (e == 0)
         saved_journal_clear(j);
     /* The whole table is saved before the journal is used again. */
-    j->failed |= r.damaged && r.follows;
+    j->failed |= (r.damaged || is_torn) && r.follows;
     arena_free(&r.arena);
     free(text);
     return e ? e : r.made;

@@ -49,6 +49,8 @@ void saved_journal_clear(struct saved_journal *j);
 /* Records the text of the file on which the next changes are based. If the file has another text at the next start,
  * another program has changed it, and these changes are ignored. */
 void saved_journal_follow(struct saved_journal *j, struct str text);
+/* Returns whether the journal accepts changes, and has less than this size. */
+bool saved_journal_is_shorter(const struct saved_journal *j, size_t bytes);
 /* Returns whether it is enough to write changes to the journal. That is so for large files, until the journal is half
  * as long as the file. file_bytes: size of the file. */
 bool saved_journal_suffices(const struct saved_journal *j, size_t file_bytes);

@@ -325,6 +325,19 @@ static long size_of(const char *name)
     return file_size(path);
 }
 
+static void test_a_table_that_was_just_written_takes_a_change_in_its_journal(void **state)
+{
+    for (int32_t queue = 0; queue < 4000; queue++)
+        offset_commit(m, G, STR_LIT("wide"), queue, 1000000);
+    assert_int_equal(offset_save_changes(m, &err), 0);
+    assert_in_range(size_of("consumerOffset.json"), 16 * 1024 + 1, 1024 * 1024 - 1);
+    offset_commit(m, G, STR_LIT("narrow"), 0, 7);
+    assert_int_equal(offset_save_changes(m, &err), 0);
+    assert_true(size_of("consumerOffset.json.changes") > 0);
+    again();
+    assert_int_equal(offset_query(m, G, STR_LIT("narrow"), 0), 7);
+}
+
 static void test_a_large_table_is_not_written_for_each_change(void **state)
 {
     fill_many();
@@ -470,6 +483,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_commit_and_query, start, finish),
+        cmocka_unit_test_setup_teardown(test_a_table_that_was_just_written_takes_a_change_in_its_journal, start,
+                                        finish),
         cmocka_unit_test_setup_teardown(test_a_large_table_is_not_written_for_each_change, start, finish),
         cmocka_unit_test_setup_teardown(test_millions_are_loaded_again, start, finish),
         cmocka_unit_test_setup_teardown(test_changes_of_another_file_are_void, start, finish),
