@@ -10,6 +10,8 @@ void balance_write(struct jw *w, const struct balance *b)
         jw_members(w, JW("held", b->held), JW("heldBy", hold_name(b->held_by)));
     if (b->in_lanes)
         jw_ki64(w, "inLanes", b->in_lanes);
+    if (b->is_incomplete)
+        jw_kbool(w, "incomplete", true);
     jw_end_object(w);
 }
 
@@ -26,6 +28,7 @@ void balance_add(struct balance *b, const struct json *j)
     b->discarded += json_i64(j, "discarded", 0);
     b->not_read += json_i64(j, "notRead", 0);
     b->in_lanes += json_i64(j, "inLanes", 0);
+    b->is_incomplete |= json_bool(j, "incomplete", false);
     b->held += json_i64(j, "held", 0);
     b->held_by = hold_of_both(b->held_by, hold_named(json_str(j, "heldBy")));
 }

@@ -21,6 +21,7 @@ struct balance {
     /* Not in the sum: those of `unread` that a rule of the group holds back. */
     int64_t held;
     enum hold_reason held_by;
+    bool is_incomplete; /* `consumed` may include messages whose records the discard journal has forgotten */
 };
 
 void balance_write(struct jw *w, const struct balance *b); /* writes a JSON object with all numbers */

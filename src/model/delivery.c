@@ -13,6 +13,11 @@ void delivery_write(struct jw *w, const struct delivery_facts *d)
     jw_members(w, JW_BOOL("read", d->was_read), JW_BOOL("excluded", d->is_excluded), JW_BOOL("gone", d->is_gone),
                JW_BOOL("unreadableQueue", d->is_unreadable_queue), JW_BOOL("replica", d->is_replica),
                JW_BOOL("noIndex", d->has_no_index), JW("heldBy", hold_name(d->held_by)));
+    jw_members(w, JW_BOOL("lostRetries", d->has_lost_retries), JW_BOOL("inTotal", d->discarded == DISCARD_MAY_BE_IT));
+    if (d->discarded == DISCARD_IS_IT) {
+        jw_key(w, STR_LIT("discard"));
+        discard_record_write(w, &d->discard);
+    }
     if (d->failure.len)
         jw_kstr(w, "failure", d->failure);
     if (d->other_lane.len)
@@ -28,7 +33,7 @@ struct delivery_facts delivery_read(const struct json *json)
     enum delivery_pop pop = DELIVERY_POP_NONE;
     while (pop < DELIVERY_POP_UNKNOWN && !str_eqz(json_str(json, "pop"), pops[pop]))
         pop++;
-    return (struct delivery_facts){
+    struct delivery_facts d = {
         .committed = json_i64(json, "committed", -1),
         .pulled = json_i64(json, "pulled", -1),
         .began = json_i64(json, "began", -1),
@@ -48,5 +53,11 @@ struct delivery_facts delivery_read(const struct json *json)
         .is_replica = json_bool(json, "replica", false),
         .has_no_index = json_bool(json, "noIndex", false),
         .held_by = hold_named(json_str(json, "heldBy")),
+        .has_lost_retries = json_bool(json, "lostRetries", false),
+        .has_searched = json_get(json, "inTotal") != NULL,
+        .discarded = json_bool(json, "inTotal", false) ? DISCARD_MAY_BE_IT : DISCARD_IS_OTHER,
     };
+    if (discard_record_read(json_get(json, "discard"), &d.discard))
+        d.discarded = DISCARD_IS_IT;
+    return d;
 }

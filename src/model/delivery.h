@@ -4,6 +4,7 @@
 #define CROCKET_MODEL_DELIVERY_H
 
 #include "base/json/json.h"
+#include "model/discard.h"
 #include "model/hold.h"
 
 enum delivery_pop {
@@ -35,6 +36,11 @@ struct delivery_facts {
     bool is_replica;          /* the master may know more */
     bool has_no_index;        /* retries and dead letters cannot be found */
     enum hold_reason held_by; /* the rule that has just held the group back */
+    bool has_lost_retries; /* retries or dead letters of the group are gone, and one of them may be of this message */
+    /* What the discard journal says. Brokers of release 0.2.0 leave it to the caller to search it. */
+    bool has_searched;
+    enum discard_match discarded;
+    struct discard_record discard; /* for DISCARD_IS_IT */
 };
 
 void delivery_write(struct jw *w, const struct delivery_facts *d); /* writes the members of a JSON object */

@@ -11,8 +11,10 @@ static const char *const kinds[DISCARD_KINDS] = {
     [DISCARD_HALF] = "half",   [DISCARD_POPPED] = "popped",
 };
 
-static const char *const scopes[DISCARD_SCOPES] = {
-    [DISCARD_OF_RANGE] = "range", [DISCARD_OF_TOPIC] = "topic", [DISCARD_OF_BROKER] = "broker"};
+static const char *const scopes[DISCARD_SCOPES] = {[DISCARD_OF_RANGE] = "range",
+                                                   [DISCARD_OF_TOPIC] = "topic",
+                                                   [DISCARD_OF_BROKER] = "broker",
+                                                   [DISCARD_OF_ORDER] = "topic"};
 
 static const char *const states[DISCARD_STATES] = {
     [DISCARD_OPEN] = "open", [DISCARD_ACKNOWLEDGED] = "acknowledged", [DISCARD_RECOVERED] = "recovered"};
@@ -56,6 +58,103 @@ static struct str unless_empty(struct str s)
     return s.len ? s : STR_NULL;
 }
 
+/* ---- the ranges of an order ---- */
+
+bool discard_ranges_take(struct str group)
+{
+    for (size_t i = 0; i < group.len; i++)
+        if (group.ptr[i] <= ' ' || group.ptr[i] > '~' || group.ptr[i] == ',')
+            return false;
+    return true;
+}
+
+void discard_ranges_add(struct buf *ranges, const struct discard *d, const struct discard *previous)
+{
+    if (previous == NULL || !str_eq(previous->group, d->group))
+        buf_printf(ranges, ",%.*s", STR_ARG(d->group));
+    buf_printf(ranges, " %d:%lld-%lld", (int)d->queue_id, (long long)d->from, (long long)d->to);
+}
+
+static bool read_range(struct str text, struct discard *d)
+{
+    struct str queue, from;
+    return str_split(&text, ':', &queue) && str_to_i32(queue, &d->queue_id) && str_split(&text, '-', &from) &&
+           str_to_i64(from, &d->from) && str_to_i64(text, &d->to) && d->from < d->to && d->to <= NUMBER_MAX;
+}
+
+/* Skips the groups in front of one that may have this name. */
+static struct str from_group(struct str rest, struct str group)
+{
+    for (ptrdiff_t at; (at = str_find(rest, group)) >= 0 && group.len;) {
+        size_t begin = (size_t)at, end = begin + group.len;
+        if ((begin == 0 || rest.ptr[begin - 1] == ',') && end < rest.len && rest.ptr[end] == ' ')
+            return str_skip(rest, begin);
+        const char *next = memchr(rest.ptr + begin, ',', rest.len - begin);
+        if (next == NULL)
+            break;
+        rest = str_skip(rest, (size_t)(next + 1 - rest.ptr));
+    }
+    return group.len ? STR_NULL : rest;
+}
+
+bool discard_record_each(const struct discard_record *r, const struct str *only_group,
+                         void (*fn)(void *arg, const struct discard_record *range), void *arg)
+{
+    if (r->scope != DISCARD_OF_ORDER) {
+        fn(arg, r);
+        return true;
+    }
+    struct discard_record range = *r;
+    range.scope = DISCARD_OF_RANGE;
+    range.order = 0;
+    range.ranges = STR_NULL;
+    struct str rest = r->ranges.len ? str_skip(r->ranges, 1) : STR_NULL, of_group, text;
+    rest = only_group ? from_group(rest, *only_group) : rest;
+    while (rest.len && str_split(&rest, ',', &of_group) && str_split(&of_group, ' ', &range.what.group)) {
+        if (only_group && !str_eq(*only_group, range.what.group))
+            break;
+        while (of_group.len && str_split(&of_group, ' ', &text)) {
+            if (!read_range(text, &range.what))
+                return false;
+            range.count = range.what.to - range.what.from;
+            fn(arg, &range);
+        }
+    }
+    return true;
+}
+
+static void count_down(void *arg, const struct discard_record *range)
+{
+    int64_t *left = arg;
+    *left = *left < 0 ? *left : *left - range->count;
+}
+
+static bool is_valid_order(const struct discard_record *r)
+{
+    int64_t left = r->count;
+    return r->what.topic.len && r->what.from == r->what.to && !discard_is_finding(r->what.reason) &&
+           discard_record_each(r, NULL, count_down, &left) && left == 0;
+}
+
+enum discard_match discard_match(const struct discard_record *r, const struct discard_subject *m)
+{
+    const struct discard *d = &r->what;
+    /* What was unread at a deletion says nothing about a new topic or group of that name. */
+    if (r->state == DISCARD_RECOVERED || d->reason == DISCARD_DELETED || r->count == 0)
+        return DISCARD_IS_OTHER;
+    if (r->scope != DISCARD_OF_BROKER && !str_eq(d->topic, m->topic))
+        return DISCARD_IS_OTHER;
+    if (r->scope == DISCARD_OF_RANGE) {
+        bool has_offset = d->queue_id == m->queue_id && m->offset >= d->from && m->offset < d->to;
+        return has_offset && str_eq(d->group, m->group) ? DISCARD_IS_IT : DISCARD_IS_OTHER;
+    }
+    if ((d->group.len && !str_eq(d->group, m->group)) || (d->reason == DISCARD_EXPIRED && m->has_not_expired))
+        return DISCARD_IS_OTHER;
+    return r->last_ms >= m->store_ms ? DISCARD_MAY_BE_IT : DISCARD_IS_OTHER;
+}
+
+/* ---- JSON ---- */
+
 void discard_record_write(struct jw *w, const struct discard_record *r)
 {
     const struct discard *d = &r->what;
@@ -68,6 +167,8 @@ void discard_record_write(struct jw *w, const struct discard_record *r)
         jw_members(w, JW("queueId", d->queue_id), JW("from", d->from), JW("to", d->to));
     if (d->log_size)
         jw_members(w, JW("logOffset", d->log_offset), JW("logSize", d->log_size));
+    if (r->scope == DISCARD_OF_ORDER)
+        jw_members(w, JW("order", r->order), JW("ranges", unless_empty(r->ranges)));
     if (r->incarnation >= 0)
         jw_members(w, JW("incarnation", r->incarnation));
     jw_members(w, JW("firstTime", r->first_ms), JW("lastTime", r->last_ms), JW("version", r->version));
@@ -107,19 +208,29 @@ bool discard_record_read(const struct json *json, struct discard_record *out)
         .last_ms = json_i64(json, "lastTime", 0),
         .version = json_i64(json, "version", 0),
     };
-    const int64_t numbers[] = {d->from,    d->to,         d->log_offset, d->log_size,
-                               out->count, out->first_ms, out->last_ms,  out->version};
+    if (out->scope == DISCARD_OF_TOPIC && json_get(json, "order")) {
+        out->scope = DISCARD_OF_ORDER;
+        out->order = json_i64(json, "order", -1);
+        out->ranges = json_str(json, "ranges");
+    }
+    const int64_t numbers[] = {d->from,       d->to,        d->log_offset, d->log_size, out->count,
+                               out->first_ms, out->last_ms, out->version,  out->order};
     for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++)
         if (numbers[i] < 0 || numbers[i] > NUMBER_MAX)
             return false;
     return d->reason < DISCARD_REASONS && d->kind < DISCARD_KINDS && out->scope < DISCARD_SCOPES &&
-           out->state < DISCARD_STATES && d->from <= d->to && out->incarnation >= -1;
+           out->state < DISCARD_STATES && d->from <= d->to && out->incarnation >= -1 &&
+           (out->scope != DISCARD_OF_ORDER || is_valid_order(out));
 }
+
+/* ---- sentences ---- */
 
 static void describe_place(const struct discard_record *r, struct buf *out)
 {
     const struct discard *d = &r->what;
-    if (r->scope != DISCARD_OF_RANGE)
+    if (r->scope == DISCARD_OF_ORDER)
+        buf_add_str(out, d->group.len ? STR_LIT(" (several queues)") : STR_LIT(" (several queues or groups)"));
+    else if (r->scope != DISCARD_OF_RANGE)
         buf_add_lit(out, " (a total of older records)");
     else if (d->to - d->from == 1)
         buf_printf(out, " (queue %d, offset %lld)", (int)d->queue_id, (long long)d->from);

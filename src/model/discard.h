@@ -45,8 +45,11 @@ struct discard {
 /* What a record covers. When the journal is full, its oldest records are added to totals. */
 enum discard_scope {
     DISCARD_OF_RANGE,
-    DISCARD_OF_TOPIC,  /* total of a reason, kind, topic and group */
+    DISCARD_OF_TOPIC,  /* total of a reason, kind, topic and group; without a group it may be of any */
     DISCARD_OF_BROKER, /* total of a reason */
+    /* All ranges that one order of an operator has taken from a topic. It names its group if it has only one. Release
+     * 0.2.0 reads it as a total of the topic. */
+    DISCARD_OF_ORDER,
     DISCARD_SCOPES
 };
 
@@ -66,6 +69,10 @@ struct discard_record {
     int64_t incarnation;       /* of the topic: log offset of its last deletion before the discard; -1: none */
     int64_t first_ms, last_ms; /* wall clock times when the first and the last of the messages were passed */
     int64_t version;           /* grows with each change of the journal, on whichever replica */
+    /* For DISCARD_OF_ORDER: its first version, which identifies it, and ",GROUP QUEUE:FROM-TO QUEUE:FROM-TO" for each
+     * group. The ranges are empty once they have become records of their own. */
+    int64_t order;
+    struct str ranges;
 };
 
 const char *discard_reason_name(enum discard_reason reason);
@@ -79,6 +86,26 @@ bool discard_record_read(const struct json *json, struct discard_record *out);
 /* Appends a sentence for people, such as "3 messages of topic t (queue 0, offsets 7 to 9) for the group g: damaged". */
 void discard_record_describe(const struct discard_record *r, struct buf *out);
 
+/* Calls fn for each range of an order, as a record of its own, and for any other record once. only_group: leaves out the
+ * ranges of other groups; NULL: none. Returns false if the ranges are malformed. */
+bool discard_record_each(const struct discard_record *r, const struct str *only_group,
+                         void (*fn)(void *arg, const struct discard_record *range), void *arg);
+/* Returns whether the ranges of an order can name this group. */
+bool discard_ranges_take(struct str group);
+/* Appends a range. previous: the one before it; NULL: none. */
+void discard_ranges_add(struct buf *ranges, const struct discard *d, const struct discard *previous);
+
+/* A message of a queue, as a group has passed it. */
+struct discard_subject {
+    struct str topic, group;
+    int32_t queue_id;
+    int64_t offset, store_ms;
+    bool has_not_expired; /* the group has read it, and its queue still has it */
+};
+enum discard_match { DISCARD_IS_OTHER, DISCARD_MAY_BE_IT, DISCARD_IS_IT };
+/* Returns whether the message is among those of a range or a total. */
+enum discard_match discard_match(const struct discard_record *r, const struct discard_subject *m);
+
 static inline bool discard_is_finding(enum discard_reason reason)
 {
     return reason >= DISCARD_DAMAGED;
@@ -89,9 +116,11 @@ static inline bool discard_is_hidden(const struct discard *d)
     return str_eqz(d->detail, DISCARD_PURGED) || str_eqz(d->detail, DISCARD_TOO_OLD);
 }
 
-/* Returns false for a total that only keeps the incarnation of its topic. */
+/* Returns false for a total that only keeps the incarnation of its topic, and for an order without ranges. */
 static inline bool discard_has_messages(const struct discard_record *r)
 {
+    if (r->scope == DISCARD_OF_ORDER)
+        return r->count > 0;
     return r->scope == DISCARD_OF_RANGE || r->count > 0 || r->what.topic.len == 0 || r->what.reason != DISCARD_DELETED;
 }
 

@@ -11,7 +11,7 @@ static size_t merge(struct discard_set *s, struct str text)
     struct discard_record r;
     size_t n = 0;
     const struct json *json = json_parse(&a, text, NULL);
-    must(discard_set_merge_folded(s, json_get(json, "folded"), 1));
+    must(discard_set_merge_folded(s, json, 1));
     JSON_EACH(one, json_get(json, "records"))
         if (discard_record_read(one, &r)) {
             struct buf sentence = {0};

@@ -61,7 +61,7 @@ until_says '"discarded":1' "$crocket" topic orders --json
 until_says '"from":5,"to":6' "$crocket" admin listDiscards --findings -g shop --json
 until_says 'acknowledge findings' "$crocket" admin acknowledgeDiscards --dry-run
 "$crocket" store backup master copy >out 2>&1 || fail 'no backup:'
-grep -q '"damaged"' copy/config/discards.json || fail 'the backup lacks the journal'
+grep -q '"damaged"' copy/config/discards.json* || fail 'the backup lacks the journal'
 
 # The slave cannot copy a damaged log, so that is repaired first.
 stop "$master"

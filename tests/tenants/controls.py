@@ -242,12 +242,26 @@ def all_of_its_own(own, by_console, judge):
     return lambda: not own.pull(brief, reader)
 
 
+def only_its_own_discards(admin, own, other, judge):
+    """Both have a group in one topic, which is purged."""
+    topic = own.new_topic(f"{own.name}%shared")
+    for region in (own, other):
+        admin.ask(*next(group_changes(f"{region.name}%reader", {})))
+        admin.ask(CODES["UPDATE_CONSUMER_OFFSET"], {"consumerGroup": f"{region.name}%reader", "topic": topic, "queueId": 0, "commitOffset": 1})
+    admin.ask(CODES["PURGE_TOPIC"], {"topic": topic})
+    for connection, names in ((admin, {own.name, other.name}), (own.connection, {own.name})):
+        records = json.loads(connection.ask(CODES["GET_TOPIC_DISCARDS"], {"topic": topic})[2])["records"]
+        if {(r["group"], r["from"], r["to"]) for r in records} != {(f"{name}%reader", 1, 3) for name in names}:
+            judge.fail(f"GET_TOPIC_DISCARDS for {names}", f"gives {records}")
+
+
 def begin(admin, judge):
     """Returns the function that checks what takes some seconds."""
     north, south = (Region(name, admin) for name in ("north", "south"))
     nothing_of_the_other(north, south, judge)
     nothing_by_an_application(admin, south, judge)
     no_hiding_without_delete(admin, south, judge)
+    only_its_own_discards(admin, north, south, judge)
     expired = [all_of_its_own(north, False, judge), all_of_its_own(south, True, judge)]
     for region in (north, south):
         for member in region.members.values():

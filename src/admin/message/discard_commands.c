@@ -50,8 +50,15 @@ static int by_time(const void *x, const void *y)
     return a->last_ms != b->last_ms ? i64_order(&a->last_ms, &b->last_ms) : i64_order(&a->what.from, &b->what.from);
 }
 
-static void print_record(struct admin *a, const struct rmq_broker *b, const struct discard_record *r)
+struct listing {
+    struct admin *a;
+    const struct rmq_broker *b;
+};
+
+static void print_record(void *arg, const struct discard_record *r)
 {
+    struct admin *a = ((const struct listing *)arg)->a;
+    const struct rmq_broker *b = ((const struct listing *)arg)->b;
     char time[TIME_TEXT];
     struct buf text = {0}, json = {0};
     struct jw w = jw_to(&json);
@@ -62,6 +69,17 @@ static void print_record(struct admin *a, const struct rmq_broker *b, const stru
                  CELL(state), CELL(need_text(&text)), CELL_JSON(need_text(&json)));
     buf_free(&text);
     buf_free(&json);
+}
+
+/* People get one line for an order. Programs, and whoever asks for a group, get its ranges. */
+static void print_selected(struct listing l, const struct discard_record *r, struct str group)
+{
+    if (group.len == 0 && !l.a->out.json) {
+        print_record(&l, r);
+        return;
+    }
+    bool has_ranges_of_groups = r->scope == DISCARD_OF_ORDER && !str_starts(r->ranges, STR_LIT(", "));
+    discard_record_each(r, group.len && has_ranges_of_groups ? &group : NULL, print_record, &l);
 }
 
 static int list(struct admin *a, struct err *err)
@@ -87,7 +105,7 @@ static int list(struct admin *a, struct err *err)
             const struct discard_record *r = &all.items[k];
             if (is_of_topic(r, topic) && (group.len == 0 || r->what.group.len == 0 || str_eq(r->what.group, group)) &&
                 (discard_is_open(r) || !args_has(&a->args, "findings")))
-                print_record(a, &brokers.items[i], r);
+                print_selected((struct listing){a, &brokers.items[i]}, r, group);
         }
     }
     output_table_end(&a->out);

@@ -22,6 +22,7 @@ bool discards_take(struct broker *b, const struct caller *c, struct str text, st
 
 struct selection {
     struct broker *b;
+    const struct caller *caller;
     struct str topic;
     struct jw *w;
 };
@@ -29,8 +30,13 @@ struct selection {
 static void write_selected(void *arg, const struct discard_record *r)
 {
     const struct selection *s = arg;
-    if ((str_eq(r->what.topic, s->topic) || str_eq(r->what.real_topic, s->topic)) &&
-        r->incarnation == discard_incarnation(s->b, r->what.topic))
+    const struct discard *d = &r->what;
+    if (!str_eq(d->topic, s->topic) && !str_eq(d->real_topic, s->topic))
+        return;
+    /* Tenants can share a topic. */
+    if (d->group.len && !caller_has(s->caller, MAY_GET | MAY_SUB, RESOURCE_GROUP, d->group))
+        return;
+    if (r->incarnation == discard_incarnation(s->b, d->topic))
         discard_record_write(s->w, r);
 }
 
@@ -40,7 +46,7 @@ bool discards_of_topic(struct broker *b, const struct caller *c, struct str topi
         return false;
     jw_begin_object(w);
     jw_karray(w, "records");
-    bool whole = discard_each(b, write_selected, &(struct selection){b, topic, w});
+    bool whole = discard_each(b, write_selected, &(struct selection){b, c, topic, w});
     jw_end_array(w);
     jw_end_object(w);
     return whole || refuse(no, REFUSED_SYSTEM_ERROR, "out of memory for the discard journal");

@@ -10,7 +10,8 @@ bool discards_read(struct broker *b, const struct caller *c, struct str since, s
                    char next[DISCARD_PLACE_TEXT], bool *whole, struct refusal *no);
 /* Takes over the records of a slave. */
 bool discards_take(struct broker *b, const struct caller *c, struct str text, struct refusal *no);
-/* Appends {"records":[..]} with the records of one topic, and of its messages that waited elsewhere. */
+/* Appends {"records":[..]} with the records of one topic, and of its messages that waited elsewhere. Leaves out
+ * those of groups that the caller may not see. */
 bool discards_of_topic(struct broker *b, const struct caller *c, struct str topic, struct jw *w, struct refusal *no);
 /* Acknowledges findings (discards_acknowledge). */
 bool discard_findings_acknowledge(struct broker *b, const struct caller *c, int64_t version, struct str topic,

@@ -3,6 +3,7 @@
 #include "broker/access/rebuilding.h"
 #include "broker/broker_int.h"
 #include "broker/client/consumer_manager.h"
+#include "broker/discard/discard.h"
 #include "broker/discard/discard_consumers.h"
 #include "broker/filter/message_filter.h"
 #include "broker/lane/lanes.h"
@@ -15,6 +16,7 @@
 #include "broker/pop_records/pop_order.h"
 #include "broker/topic/topic_manager.h"
 #include "message/multi_dispatch.h"
+#include "message/pop_handle.h"
 
 /* ---- pops ---- */
 
@@ -50,6 +52,79 @@ static void find_ordered(struct broker *b, const struct delivery_args *args, str
         lite_popped_state(b, args->group, args->topic, args->offset, out);
     else
         pop_ordered_state(b, args->topic, args->group, args->queue_id, args->offset, a, out);
+}
+
+/* ---- discards ---- */
+
+struct discard_search {
+    struct discard_subject message;
+    struct arena *arena;
+    struct delivery_facts *out;
+};
+
+static void match_discard(void *arg, const struct discard_record *r)
+{
+    const struct discard_search *s = arg;
+    enum discard_match match = discard_match(r, &s->message);
+    if (match <= s->out->discarded)
+        return;
+    s->out->discarded = match;
+    s->out->discard =
+        (struct discard_record){{r->what.reason, r->what.kind, .detail = arena_str(s->arena, r->what.detail)},
+                                .incarnation = -1,
+                                .last_ms = r->last_ms};
+}
+
+static void find_discard(struct broker *b, const struct delivery_args *args, int64_t store_ms, struct arena *a,
+                         struct delivery_facts *out)
+{
+    bool has_not_expired = out->was_read && !out->is_gone && out->hidden.len == 0;
+    struct discard_search s = {
+        {args->topic, args->group, args->queue_id, args->offset, store_ms, has_not_expired}, a, out};
+    discard_each_in(b, args->topic, args->group, args->queue_id, match_discard, &s);
+    discard_each_total(b, args->topic, args->group, match_discard, &s);
+}
+
+struct lost_retries {
+    struct broker *b;
+    struct str group;
+    int64_t store_ms;
+    bool outlives_log; /* its copies came later, so they can have expired only if the log no longer has it */
+    bool found;
+};
+
+static void match_lost_retry(void *arg, const struct discard_record *r)
+{
+    struct lost_retries *l = arg;
+    bool is_unreadable = r->what.reason == DISCARD_DAMAGED || (l->outlives_log && r->what.reason != DISCARD_DELETED);
+    l->found |= is_unreadable && r->count && r->state != DISCARD_RECOVERED && r->last_ms >= l->store_ms;
+}
+
+/* The journal has expired retries only when the group has passed them. */
+static void look_at_retry_queue(void *arg, struct cq *q)
+{
+    struct lost_retries *l = arg;
+    int64_t committed = offset_query(l->b->offsets, l->group, cq_topic(q), cq_id(q));
+    l->found |= l->outlives_log && cq_min(q) > 0 && cq_min(q) > committed;
+    discard_each_in(l->b, cq_topic(q), l->group, cq_id(q), match_lost_retry, l);
+    discard_each_total(l->b, cq_topic(q), l->group, match_lost_retry, l);
+}
+
+/* A copy that is gone does not tell of which message it was. Nobody commits the group's offset in its dead letters, so
+ * any expired one counts. */
+static bool has_lost_retries(struct broker *b, const struct delivery_args *args, const struct msg *m, struct arena *a)
+{
+    struct lost_retries l = {b, args->group, m->store_time, m->physical_offset < store_log_begin(b->store)};
+    char name[RETRY_TOPIC_SIZE];
+    for (enum pop_kind kind = POP_NORMAL; kind <= POP_RETRY_V2; kind++) {
+        const struct str topic = retry_topic_name(name, args->group, m->topic, kind);
+        store_each_queue_of(b->store, topic, look_at_retry_queue, &l);
+        l.found |= l.outlives_log && discard_missed_waiting(b, topic) > 0;
+    }
+    const char *dead = arena_printf(a, "%%DLQ%%%.*s", STR_ARG(args->group));
+    if (dead)
+        store_each_queue_of(b->store, str_from(dead), look_at_retry_queue, &l);
+    return l.found || dead == NULL;
 }
 
 /* ---- filters ---- */
@@ -98,6 +173,8 @@ static bool look_at_reads(struct broker *b, const struct delivery_args *args, st
     enum read_verdict verdict = store_read_message(b->store, q, args->offset, &record, &v);
     out->is_gone = verdict != READ_FOUND;
     out->is_excluded = verdict == READ_FOUND && is_excluded(b, args, &reads, &v);
+    out->has_lost_retries = verdict == READ_FOUND && has_lost_retries(b, args, &v.m, a);
+    find_discard(b, args, verdict == READ_FOUND ? v.m.store_time : 0, a, out);
     bool explained = verdict != READ_FOUND || lane_explain(b, args->group, &v, args->offset, a, out);
     buf_free(&record);
     if (!explained)

@@ -73,6 +73,22 @@ void discard_note(struct broker *b, const struct discard *d)
             STR_ARG(d->group));
 }
 
+bool discard_note_order(struct broker *b, const struct discard *d, struct str ranges, int64_t count)
+{
+    struct discards *j = b->discards;
+    struct discard_record r = record_of(b, d);
+    r.scope = DISCARD_OF_ORDER;
+    r.ranges = ranges;
+    r.count = count;
+    pthread_mutex_lock(&j->lock);
+    /* Room is made afterwards, at the cost of the order's own topic if that takes most. */
+    bool added = discard_set_add_order(&j->set, &r);
+    (void)discard_set_trim(&j->set, DISCARD_SET_BYTES, r.last_ms);
+    pthread_mutex_unlock(&j->lock);
+    repeater_wake(&j->thread);
+    return added;
+}
+
 void discard_recovered(struct broker *b, const struct discard *d)
 {
     struct discards *j = b->discards;
@@ -110,7 +126,7 @@ bool discard_each(struct broker *b, void (*fn)(void *arg, const struct discard_r
     const struct json *journal = buf_ok(&text) ? json_parse_own(&a, buf_str(&text), NULL) : NULL;
     JSON_EACH(one, json_get(journal, "records"))
         if (discard_record_read(one, &r) && discard_has_messages(&r))
-            fn(arg, &r);
+            discard_record_each(&r, NULL, fn, arg);
     arena_free(&a);
     buf_free(&text);
     return journal != NULL;
@@ -120,8 +136,12 @@ void discard_scan(struct broker *b, void (*fn)(void *arg, const struct discard_r
 {
     struct discards *j = b->discards;
     pthread_mutex_lock(&j->lock);
-    for (size_t i = 0; i < j->set.count; i++)
-        fn(arg, &j->set.entries[i]->record);
+    for (size_t i = 0; i < j->set.count; i++) {
+        struct discard_record r = j->set.entries[i]->record;
+        if (r.ranges.len)
+            str_split(&(struct str){r.ranges.ptr + 1, r.ranges.len - 1}, ' ', &r.what.group);
+        fn(arg, &r);
+    }
     pthread_mutex_unlock(&j->lock);
 }
 
@@ -136,15 +156,72 @@ bool discard_has_expired(struct broker *b, int64_t log_offset)
     return known;
 }
 
+struct selection {
+    struct str topic, group;
+    int32_t queue_id;
+    int64_t incarnation;
+    void (*fn)(void *arg, const struct discard_record *r);
+    void *arg;
+};
+
+/* Calls `take` for the records that are sorted under a group and a queue. Call with the lock. */
+static void each_under(const struct discard_set *s, struct str group, int32_t queue_id,
+                       void (*take)(struct selection *x, const struct discard_record *r), struct selection *x)
+{
+    size_t end = queue_id < INT32_MAX ? discard_set_seek(s, x->topic, group, queue_id + 1) : 0;
+    for (size_t i = discard_set_seek(s, x->topic, group, queue_id); i < end; i++)
+        if (s->entries[i]->record.incarnation == x->incarnation)
+            take(x, &s->entries[i]->record);
+}
+
+static void take_unless_order(struct selection *x, const struct discard_record *r)
+{
+    if (r->scope != DISCARD_OF_ORDER)
+        x->fn(x->arg, r);
+}
+
+static void take_range_of_queue(void *arg, const struct discard_record *range)
+{
+    const struct selection *x = arg;
+    if (range->what.queue_id == x->queue_id)
+        x->fn(x->arg, range);
+}
+
+static void take_order(struct selection *x, const struct discard_record *r)
+{
+    if (r->scope == DISCARD_OF_ORDER)
+        discard_record_each(r, &x->group, take_range_of_queue, x);
+}
+
 void discard_each_in(struct broker *b, struct str topic, struct str group, int32_t queue_id,
                      void (*fn)(void *arg, const struct discard_record *r), void *arg)
 {
     struct discards *j = b->discards;
-    int64_t incarnation = discard_incarnation(b, topic);
+    struct selection x = {topic, group, queue_id, discard_incarnation(b, topic), fn, arg};
     pthread_mutex_lock(&j->lock);
-    size_t end = queue_id < INT32_MAX ? discard_set_seek(&j->set, topic, group, queue_id + 1) : 0;
-    for (size_t i = discard_set_seek(&j->set, topic, group, queue_id); i < end; i++)
-        if (j->set.entries[i]->record.incarnation == incarnation)
-            fn(arg, &j->set.entries[i]->record);
+    each_under(&j->set, group, queue_id, take_unless_order, &x);
+    each_under(&j->set, group, 0, take_order, &x);
+    if (group.len)
+        each_under(&j->set, STR_NULL, 0, take_order, &x);
+    pthread_mutex_unlock(&j->lock);
+}
+
+static void take_total(struct selection *x, const struct discard_record *r)
+{
+    if (r->scope == (x->topic.len ? DISCARD_OF_TOPIC : DISCARD_OF_BROKER))
+        x->fn(x->arg, r);
+}
+
+void discard_each_total(struct broker *b, struct str topic, struct str group,
+                        void (*fn)(void *arg, const struct discard_record *r), void *arg)
+{
+    struct discards *j = b->discards;
+    struct selection x = {topic, group, 0, discard_incarnation(b, topic), fn, arg};
+    pthread_mutex_lock(&j->lock);
+    each_under(&j->set, group, 0, take_total, &x);
+    if (group.len)
+        each_under(&j->set, STR_NULL, 0, take_total, &x);
+    if (discard_folds_forgot(&j->set.folds, topic, group))
+        each_under(&j->set, STR_NULL, 0, take_total, &(struct selection){.incarnation = -1, .fn = fn, .arg = arg});
     pthread_mutex_unlock(&j->lock);
 }

@@ -29,15 +29,19 @@ void discard_recovered(struct broker *b, const struct discard *d);
 /* Records that the last deletion of a topic is taken back: what was unread then is no longer lost. */
 void discard_undeleted(struct broker *b, struct str topic);
 
-/* Calls fn for each record, sorted by topic, group and queue. It gets copies, and may block or call the functions above.
+/* Calls fn for each record, and for an order with each of its ranges. It gets copies, and may block or call the functions above.
  * False: out of memory, fn was not called. Not on an event loop. */
 bool discard_each(struct broker *b, void (*fn)(void *arg, const struct discard_record *r), void *arg);
-/* Calls fn for each record, under the journal's lock: fn must be short, and call no function of the journal. */
+/* Calls fn for each record, under the journal's lock: fn must be short, and call no function of the journal. An order
+ * comes as one record, under the name of its first group. */
 void discard_scan(struct broker *b, void (*fn)(void *arg, const struct discard_record *r), void *arg);
 /* Like discard_scan, for the records of a group in the present incarnation of a queue; for queue 0 also for the totals of
- * the topic. */
+ * the topic. An order comes as its range in that queue. */
 void discard_each_in(struct broker *b, struct str topic, struct str group, int32_t queue_id,
                      void (*fn)(void *arg, const struct discard_record *r), void *arg);
+/* Like discard_scan, for the totals that may include messages of a topic which a group has missed. */
+void discard_each_total(struct broker *b, struct str topic, struct str group,
+                        void (*fn)(void *arg, const struct discard_record *r), void *arg);
 /* Returns whether the commit log file with this offset is recorded as deleted for its age, so that nothing waited in it. */
 bool discard_has_expired(struct broker *b, int64_t log_offset);
 /* Describes the newest record of a reason, and counts the others: of those that wait for an operator or, with since_ms > 0,

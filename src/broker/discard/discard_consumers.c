@@ -7,6 +7,7 @@
 #include "broker/offset/consumer_offset.h"
 #include "broker/topic/topic_manager.h"
 #include "message/multi_dispatch.h"
+#include "message/pop_handle.h"
 #include <stdlib.h>
 
 enum { RESET_MS = 10000 /* time in which a tool commits the offsets of a reset */ };
@@ -28,6 +29,16 @@ static bool is_compacted(const struct broker *b, struct str topic)
 }
 
 /* ---- consumers ---- */
+
+/* A group without an offset is new, and has missed nothing. But all of its retries are meant for it. */
+static int64_t committed_offset(struct broker *b, struct str group, struct str topic, int32_t queue_id)
+{
+    int64_t committed = offset_query(b->offsets, group, topic, queue_id);
+    if (committed >= 0 || !str_starts(topic, STR_LIT("%RETRY%")))
+        return committed;
+    char name[RETRY_TOPIC_SIZE];
+    return str_eq(topic, retry_topic_name(name, group, topic, POP_NORMAL)) ? 0 : committed;
+}
 
 struct last_deleted {
     int64_t log_begin;
@@ -89,13 +100,49 @@ bool discard_pass_gap(struct broker *b, struct str group, const struct cq *q, co
     if (d.reason == DISCARD_EXPIRED) {
         /* Tools only look at messages. A group without an offset that asks for the first message is a new one; one that
          * asks for a later message keeps its offsets itself. What lies before the committed offset is consumed. */
-        int64_t committed = group.len ? offset_query(b->offsets, group, d.topic, d.queue_id) : -1;
+        int64_t committed = group.len ? committed_offset(b, group, d.topic, d.queue_id) : -1;
         if (group.len == 0 || (committed < 0 && d.from == 0) || is_compacted(b, d.topic))
             return true;
         d.from = most(d.from, committed);
         d.detail = why_expired(b, q, d.from);
     }
     return d.from >= d.to || discard_pass(b, &d);
+}
+
+/* How ranges are recorded: discard_order_add, or on an event loop discard_note. */
+typedef void note_fn(struct broker *b, const struct discard *d);
+
+/* Records the messages from a group's offset up to another one. Those that are gone already have expired. */
+static void note_unread(struct broker *b, struct discard d, int64_t until, note_fn *note)
+{
+    const struct cq *q = store_queue(b->store, d.topic, d.queue_id, false);
+    if (q == NULL || d.from < 0)
+        return;
+    struct discard gone = d;
+    gone.reason = DISCARD_EXPIRED;
+    gone.detail = d.from < cq_min(q) ? why_expired(b, q, d.from) : STR_NULL;
+    gone.to = least(until, cq_min(q));
+    if (gone.from < gone.to && !is_compacted(b, d.topic))
+        note(b, &gone);
+    d.from = most(d.from, cq_min(q));
+    d.to = least(until, cq_max(q));
+    if (d.from < d.to)
+        note(b, &d);
+}
+
+static void note_reset(struct broker *b, struct discard d, int64_t offset, note_fn *note)
+{
+    d.reason = DISCARD_SKIPPED;
+    d.from = offset_query(b->offsets, d.group, d.topic, d.queue_id);
+    if (offset < 0)
+        return;
+    if (offset >= d.from) {
+        note_unread(b, d, offset, note);
+        return;
+    }
+    d.to = d.from;
+    d.from = offset;
+    discard_recovered(b, &d);
 }
 
 static uint64_t reset_hash(struct str group, struct str topic)
@@ -119,16 +166,19 @@ void discard_before_commit(struct broker *b, struct str group, struct str topic,
                            int64_t offset)
 {
     if (__builtin_expect(is_reset(b->discards, group, topic), 0)) {
-        discard_reset(b, group, topic, queue_id, offset);
+        note_reset(b, (struct discard){.topic = topic, .queue_id = queue_id, .group = group}, offset, discard_note);
         return;
     }
-    int64_t min = q ? cq_min(q) : 0, before = min > 0 ? offset_query(b->offsets, group, topic, queue_id) : -1;
+    int64_t min = q ? cq_min(q) : 0, before = min > 0 ? committed_offset(b, group, topic, queue_id) : -1;
     if (__builtin_expect(before < 0 || before >= min, 1) || is_compacted(b, topic))
         return;
+    /* Without a stored offset the consumer has begun to pull wherever the queue began. */
+    bool has_offset = offset_query(b->offsets, group, topic, queue_id) >= 0;
     const struct discard d = {.reason = DISCARD_EXPIRED,
                               .topic = topic,
                               .queue_id = queue_id,
-                              .from = most(before, offset_query_pull(b->offsets, group, topic, queue_id)),
+                              .from =
+                                  has_offset ? most(before, offset_query_pull(b->offsets, group, topic, queue_id)) : 0,
                               .to = least(offset, min),
                               .group = group,
                               .detail = why_expired(b, q, before)};
@@ -139,45 +189,16 @@ void discard_before_commit(struct broker *b, struct str group, struct str topic,
 
 /* ---- operators ---- */
 
-/* Records the messages from a group's offset up to another one. Those that are gone already have expired. */
-static void note_unread(struct broker *b, struct discard d, int64_t until)
-{
-    const struct cq *q = store_queue(b->store, d.topic, d.queue_id, false);
-    if (q == NULL || d.from < 0)
-        return;
-    struct discard gone = d;
-    gone.reason = DISCARD_EXPIRED;
-    gone.detail = d.from < cq_min(q) ? why_expired(b, q, d.from) : STR_NULL;
-    gone.to = least(until, cq_min(q));
-    if (gone.from < gone.to && !is_compacted(b, d.topic))
-        discard_note(b, &gone);
-    d.from = most(d.from, cq_min(q));
-    d.to = least(until, cq_max(q));
-    if (d.from < d.to)
-        discard_note(b, &d);
-}
-
 void discard_reset(struct broker *b, struct str group, struct str topic, int32_t queue_id, int64_t offset)
 {
-    struct discard d = {.reason = DISCARD_SKIPPED,
-                        .topic = topic,
-                        .queue_id = queue_id,
-                        .from = offset_query(b->offsets, group, topic, queue_id),
-                        .group = group};
-    if (offset < 0)
-        return;
-    if (offset >= d.from) {
-        note_unread(b, d, offset);
-        return;
-    }
-    d.to = d.from;
-    d.from = offset;
-    discard_recovered(b, &d);
+    note_reset(b, (struct discard){.topic = topic, .queue_id = queue_id, .group = group}, offset, discard_order_add);
 }
 
 bool discard_order_is_kept(struct broker *b, struct refusal *no)
 {
     struct err err;
+    if (!discard_order_end(b->discards, 0))
+        return refuse(no, REFUSED_SYSTEM_ERROR, "nothing is changed: out of memory for the discard journal");
     return discards_save(b->discards, &err) == 0 ||
            refuse(
                no, REFUSED_SYSTEM_ERROR,
@@ -219,7 +240,7 @@ static bool note_rest_of_group(struct broker *b, struct discard d)
     for (size_t i = 0; i < row.count; i++) {
         d.queue_id = row.queues[i].queue_id;
         d.from = row.queues[i].committed;
-        note_unread(b, d, INT64_MAX);
+        note_unread(b, d, INT64_MAX, discard_order_add);
     }
     free(row.queues);
     return !row.failed;
@@ -248,7 +269,7 @@ bool discard_unread(struct broker *b, struct str topic, enum discard_reason reas
     for (size_t i = 0; i < unread.count; i++) {
         d.queue_id = unread.queues[i].queue_id;
         d.from = unread.queues[i].committed;
-        note_unread(b, d, INT64_MAX);
+        note_unread(b, d, INT64_MAX, discard_order_add);
     }
     free(unread.queues);
     arena_free(&a);
@@ -337,6 +358,7 @@ struct missed_messages discard_missed(struct broker *b, struct str group, struct
 {
     struct missed_count c = {.below = below};
     int64_t counted = 0; /* offset up to which messages are counted: one may be recorded for several reasons */
+    discard_order_each_in(b, topic, group, queue_id, count_record, &c);
     discard_each_in(b, topic, group, queue_id, count_record, &c);
     if (c.count > 1)
         qsort(c.spans, c.count, sizeof *c.spans, i64_order);
@@ -346,6 +368,19 @@ struct missed_messages discard_missed(struct broker *b, struct str group, struct
     }
     free(c.spans);
     return c.totals;
+}
+
+static void find_shared_total(void *found, const struct discard_record *r)
+{
+    const struct discard *d = &r->what;
+    *(bool *)found |= d->group.len == 0 && r->count && d->reason != DISCARD_DELETED && r->state != DISCARD_RECOVERED;
+}
+
+bool discard_missed_is_incomplete(struct broker *b, struct str group, struct str topic)
+{
+    bool found = false;
+    discard_each_total(b, topic, group, find_shared_total, &found);
+    return found;
 }
 
 struct lost_waiting {

@@ -39,14 +39,14 @@ MUST_USE bool discard_clone(struct broker *b, struct str from_group, struct str 
                             struct refusal *no);
 /* Records what each group has not consumed of a topic. False: out of memory. */
 MUST_USE bool discard_unread(struct broker *b, struct str topic, enum discard_reason reason, const char *detail);
-/* Makes the records of an order durable. They reach the replicas with the changed table, before the operator gets the
- * response. */
+/* Makes the ranges of an order one record for each topic and reason, durably. They reach the replicas with the changed
+ * table, before the operator gets the response. */
 MUST_USE bool discard_order_is_kept(struct broker *b, struct refusal *no);
 /* Record, durably, what groups have not consumed of a topic, or a group of its topics. Call before the deletion. */
 MUST_USE bool discard_topic_unread(struct broker *b, struct str topic, struct refusal *no);
 MUST_USE bool discard_group_unread(struct broker *b, struct str group, struct refusal *no);
 
-/* ---- accounting; any thread ---- */
+/* ---- accounting; not on an event loop ---- */
 
 /* Messages of a queue that a group has passed without getting them. */
 struct missed_messages {
@@ -56,6 +56,8 @@ struct missed_messages {
 /* Counts those below an offset. */
 struct missed_messages discard_missed(struct broker *b, struct str group, struct str topic, int32_t queue_id,
                                       int64_t below);
+/* Returns whether the group may have missed more than that, of which the journal has only a total for several groups. */
+bool discard_missed_is_incomplete(struct broker *b, struct str group, struct str topic);
 /* Counts the messages that were discarded while they waited for their time to enter a topic, such as retries. */
 int64_t discard_missed_waiting(struct broker *b, struct str topic);
 

@@ -5,10 +5,15 @@
 #include "base/log.h"
 #include "broker/discard/discard_set.h"
 #include "broker/saved/saved_file.h"
+#include "broker/saved/saved_journal.h"
 #include <errno.h>
 #include <stdlib.h>
 
-enum { HEAD = 16, HALF = 1024 * 1024 };
+enum {
+    HEAD = 16,
+    HALF = 1024 * 1024,
+    ROOM_MIN = 256 * 1024, /* for changes of a small file; a larger one is replaced when they have its size */
+};
 _Static_assert(HEAD + DISCARD_TEXT_MAX <= HALF, "the journal has to fit into a half of the reserve");
 
 bool discard_file_init(struct discard_file *f, const char *root, const char *config_dir)
@@ -16,13 +21,15 @@ bool discard_file_init(struct discard_file *f, const char *root, const char *con
     *f = (struct discard_file){.path = saved_file_path(config_dir, "discards.json"),
                                .reserve_path = saved_file_path(root, "discards.reserve"),
                                .reserve = -1};
-    return f->path && f->reserve_path;
+    f->changes = f->path ? saved_journal_new(f->path) : NULL;
+    return f->changes && f->reserve_path;
 }
 
 void discard_file_end(struct discard_file *f)
 {
     if (f->reserve >= 0)
         fs_real()->close(fs_real(), f->reserve);
+    saved_journal_free(f->changes);
     free(f->path);
     free(f->reserve_path);
 }
@@ -81,6 +88,27 @@ static int load_reserve(struct discard_file *f, struct arena *a, const struct js
     return r ? err_sys(err, -r, "cannot read %s, which may have records of discarded messages", f->reserve_path) : 0;
 }
 
+struct loading {
+    int (*fn)(void *arg, const struct json *journal, struct err *err);
+    void *arg;
+};
+
+static bool load_change(void *arg, struct arena *a, const struct data_version *version, const struct json *item,
+                        struct str deleted)
+{
+    const struct loading *l = arg;
+    struct err err;
+    return l->fn(l->arg, item, &err) == 0;
+}
+
+/* Changes are merged, so they fit any state of the file, also one that an older release has written. All of them are
+ * based on version 0, which a table without a file has. */
+static int load_changes(struct discard_file *f, struct loading l, struct err *err)
+{
+    int64_t r = saved_journal_replay(f->changes, NULL, load_change, &l);
+    return r < 0 ? err_sys(err, (int)-r, "cannot load the latest changes from %s.changes", f->path) : 0;
+}
+
 int discard_file_load(struct discard_file *f, int (*fn)(void *arg, const struct json *journal, struct err *err),
                       void *arg, struct err *err)
 {
@@ -89,6 +117,7 @@ int discard_file_load(struct discard_file *f, int (*fn)(void *arg, const struct 
     int r = saved_file_load(f->path, &a, &copies[0], err) < 0 ? -1 : load_reserve(f, &a, copies + 1, err);
     for (size_t i = 0; r == 0 && i < 3; i++)
         r = copies[i] ? fn(arg, copies[i], err) : 0;
+    r = r ? r : load_changes(f, (struct loading){fn, arg}, err);
     arena_free(&a);
     int lacking = r ? 0 : prepare_reserve(f);
     if (lacking)
@@ -117,9 +146,45 @@ static int write_reserve(struct discard_file *f, const struct buf *text)
     return r;
 }
 
-int discard_file_save(struct discard_file *f, const struct buf *text, struct err *err)
+bool discard_file_reserve(struct discard_file *f, const struct buf *changes)
 {
-    int r = saved_file_save(f->path, text, err);
     (void)prepare_reserve(f); /* a reserve without all of its blocks may still take a short text */
-    return r == 0 || (f->reserve >= 0 && text->len <= DISCARD_TEXT_MAX && write_reserve(f, text) == 0) ? 0 : -1;
+    return f->reserve >= 0 && changes->len <= DISCARD_TEXT_MAX && write_reserve(f, changes) == 0;
+}
+
+static void write_line(struct jw *w, const void *text)
+{
+    struct str rest = buf_str(text), piece;
+    jw_raw(w, STR_LIT(""));
+    while (str_split(&rest, '\n', &piece))
+        buf_add_str(w->out, piece);
+}
+
+static bool sync_changes(struct discard_file *f)
+{
+    return !saved_journal_failed(f->changes) && saved_journal_sync(f->changes, saved_journal_handle(f->changes)) == 0;
+}
+
+bool discard_file_append(struct discard_file *f, const struct buf *changes)
+{
+    bool done = changes->len < f->room;
+    if (done) {
+        saved_journal_add(f->changes, &(struct data_version){0}, &(struct data_version){.counter = ++f->lines},
+                          write_line, changes, STR_NULL);
+        done = sync_changes(f);
+    }
+    f->room = done ? f->room - changes->len : 0;
+    (void)prepare_reserve(f);
+    return done;
+}
+
+int discard_file_replace(struct discard_file *f, const struct buf *whole, struct err *err)
+{
+    if (saved_file_save(f->path, whole, err))
+        return -1;
+    saved_journal_clear(f->changes);
+    f->lines = 0;
+    /* Without the sync, a crash could leave parts of old lines between new ones. */
+    f->room = !sync_changes(f) ? 0 : whole->len > ROOM_MIN ? whole->len : ROOM_MIN;
+    return 0;
 }

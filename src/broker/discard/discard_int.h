@@ -23,8 +23,17 @@ struct discards {
     struct discard_exchange exchange;
     int64_t exchanged_ms; /* monotonic; 0: never */
 
-    pthread_mutex_t saving; /* guards `file`; taken before `lock` */
+    pthread_mutex_t saving; /* guards the next two; taken before `lock` */
     struct discard_file file;
+    int64_t filed; /* last change that is saved outside the reserve */
+
+    pthread_mutex_t ordering; /* guards `order`; taken before `lock` */
+    struct discard_order {
+        struct discard *ranges; /* of operators' orders that are being carried out */
+        size_t count, cap;
+        struct arena texts;
+        int64_t added_ms; /* monotonic time of the last one */
+    } order;
 
     /* The members below belong to the thread. */
     struct discard_replication replication;
@@ -37,6 +46,20 @@ struct discards {
 
 /* Makes the thread save and confirm all changes at once. */
 void discards_hurry(struct discards *j);
+
+/* discard.c */
+/* Adds a record of the scope DISCARD_OF_ORDER. False: out of memory. */
+bool discard_note_order(struct broker *b, const struct discard *d, struct str ranges, int64_t count);
+
+/* discard_order.c; not on an event loop */
+/* Adds a range to the order that is being carried out. */
+void discard_order_add(struct broker *b, const struct discard *d);
+/* Calls fn for the ranges of a group and a queue that are not recorded yet. */
+void discard_order_each_in(struct broker *b, struct str topic, struct str group, int32_t queue_id,
+                           void (*fn)(void *arg, const struct discard_record *r), void *arg);
+/* Records the ranges. False: one was added in the last idle_ms, or memory has run out; they stay. */
+bool discard_order_end(struct discards *j, int64_t idle_ms);
+void discard_order_free(struct discard_order *o);
 
 /* discard_cut_end.c */
 void discards_check_cut_end(struct discards *j);

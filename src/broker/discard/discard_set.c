@@ -7,7 +7,6 @@
 enum {
     NAME_BYTES = 512,   /* longer than any topic or group */
     DETAIL_BYTES = 200, /* also for message ids */
-    BATCH = 64,         /* records changed at once: event loops do that, or wait for it */
 };
 
 static int64_t least(int64_t a, int64_t b)
@@ -82,8 +81,8 @@ static int compare_queue(const struct discard_record *r, struct str topic, struc
 static int compare(const struct discard_record *a, const struct discard_record *b)
 {
     int order = compare_queue(a, b->what.topic, b->what.group, queue_of(b));
-    const int64_t x[] = {a->incarnation, a->scope, unit_of(a), a->what.reason, a->what.kind},
-                  y[] = {b->incarnation, b->scope, unit_of(b), b->what.reason, b->what.kind};
+    const int64_t x[] = {a->incarnation, a->scope, unit_of(a), a->what.reason, a->what.kind, a->order},
+                  y[] = {b->incarnation, b->scope, unit_of(b), b->what.reason, b->what.kind, b->order};
     for (size_t i = 0; order == 0 && i < sizeof x / sizeof x[0]; i++)
         order = (x[i] > y[i]) - (x[i] < y[i]);
     return order;
@@ -119,17 +118,9 @@ size_t discard_set_seek(const struct discard_set *s, struct str topic, struct st
 
 /* ---- entries ---- */
 
-static size_t class_of(const struct discard_record *r)
-{
-    return r->scope == DISCARD_OF_BROKER ? DISCARD_CLASSES : (size_t)r->scope * 2 + discard_is_finding(r->what.reason);
-}
-
 static size_t bytes_of(const struct discard_set *s)
 {
-    size_t bytes = 0;
-    for (size_t i = 0; i <= DISCARD_CLASSES; i++)
-        bytes += s->bytes[i];
-    return bytes;
+    return s->bytes + s->folds.count * DISCARD_FOLD_BYTES;
 }
 
 /* Versions follow the clock, so that those of different brokers can be compared, but they never go back. */
@@ -156,13 +147,14 @@ static struct discard_entry *entry_new(const struct discard_record *record, bool
     r.what.detail = cut(r.what.detail, DETAIL_BYTES);
     discard_record_write(&w, &r);
     size_t size = sizeof(struct discard_entry) + json.len + r.what.topic.len + r.what.group.len +
-                  r.what.real_topic.len + r.what.message_id.len + r.what.detail.len;
+                  r.what.real_topic.len + r.what.message_id.len + r.what.detail.len + r.ranges.len;
     struct discard_entry *e = buf_ok(&json) ? malloc(size) : NULL;
     if (e) {
         char *at = (char *)(e + 1);
         *e = (struct discard_entry){.record = r, .json = buf_str(&json), .unlogged = unlogged};
         struct discard *d = &e->record.what;
-        struct str *texts[] = {&e->json, &d->topic, &d->group, &d->real_topic, &d->message_id, &d->detail};
+        struct str *texts[] = {&e->json,       &d->topic,  &d->group,        &d->real_topic,
+                               &d->message_id, &d->detail, &e->record.ranges};
         for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
             *texts[i] = str_put(&at, texts[i]->len ? *texts[i] : STR_LIT(""));
     }
@@ -191,7 +183,7 @@ static bool replace(struct discard_set *s, size_t at, size_t gone, const struct 
         return false;
     }
     for (size_t i = at; i < at + gone; i++) {
-        s->bytes[class_of(record_at(s, i))] -= s->entries[i]->json.len + 2;
+        s->bytes -= s->entries[i]->json.len + 2;
         free(s->entries[i]);
     }
     memmove(s->entries + at + n, s->entries + at + gone, (s->count - at - gone) * sizeof(struct discard_entry *));
@@ -201,7 +193,7 @@ static bool replace(struct discard_set *s, size_t at, size_t gone, const struct 
         s->entries[at + i] = made[i];
         made[i]->change = s->changes;
         made[i]->wanted_ms = wanted_ms;
-        s->bytes[class_of(&made[i]->record)] += made[i]->json.len + 2;
+        s->bytes += made[i]->json.len + 2;
     }
     return true;
 }
@@ -280,8 +272,10 @@ static bool overrides(enum change_origin origin, const struct discard_record *r,
 {
     if (origin == DISCARDED)
         return old->state == DISCARD_RECOVERED;
-    return old->state != r->state &&
-           (r->version > old->version || (r->version == old->version && r->state > old->state));
+    /* A new version of the same state counts, too: versions decide which records a fold has taken. */
+    if (r->version > old->version)
+        return origin == MERGED || old->state != r->state;
+    return r->version == old->version && r->state > old->state;
 }
 
 /* Walks through the range: fills its gaps, and changes the state of what is there. */
@@ -315,9 +309,67 @@ bool discard_set_add(struct discard_set *s, const struct discard_record *r)
     return apply_own(s, *r, DISCARDED);
 }
 
+bool discard_set_add_order(struct discard_set *s, const struct discard_record *r)
+{
+    struct discard_record order = *r;
+    order.version = next_version(s, r->last_ms);
+    order.order = order.version;
+    return replace(s, find(s, &order, 0), 0, &order, 1, true);
+}
+
+struct unpacking {
+    struct discard_set *set;
+    const struct discard *wanted;
+    int64_t version;
+    bool overlaps, failed;
+};
+
+static void find_overlap(void *arg, const struct discard_record *range)
+{
+    struct unpacking *u = arg;
+    const struct discard *d = &range->what;
+    u->overlaps |= d->queue_id == u->wanted->queue_id && d->from < u->wanted->to && u->wanted->from < d->to;
+}
+
+static void unpack_range(void *arg, const struct discard_record *range)
+{
+    struct unpacking *u = arg;
+    struct discard_record r = *range;
+    r.version = u->version;
+    u->failed |= !apply(u->set, &r, MERGED);
+}
+
+/* An order has one state. So before a part of it is recovered, its ranges become records of their own. Only orders for
+ * one group are taken back in parts. */
+static bool unpack_orders(struct discard_set *s, const struct discard_record *r)
+{
+    struct discard_record key = *r;
+    key.scope = DISCARD_OF_ORDER;
+    for (size_t at; (at = find(s, &key, 0)) < s->count; key.order++) {
+        const struct discard_record *order = record_at(s, at); /* stays valid while ranges are added */
+        struct unpacking u = {s, &r->what};
+        key.order = order->order;
+        if (compare(order, &key) != 0)
+            break;
+        discard_record_each(order, NULL, find_overlap, &u);
+        if (!u.overlaps || order->state == DISCARD_RECOVERED)
+            continue;
+        u.version = next_version(s, r->last_ms);
+        discard_record_each(order, NULL, unpack_range, &u);
+        struct discard_record empty = *order;
+        empty.state = DISCARD_RECOVERED;
+        empty.count = 0;
+        empty.ranges = STR_NULL;
+        empty.version = u.version;
+        if (u.failed || !replace(s, find(s, &key, 0), 1, &empty, 1, false))
+            return false;
+    }
+    return true;
+}
+
 bool discard_set_recover(struct discard_set *s, const struct discard_record *r)
 {
-    return apply_own(s, *r, RECOVERED);
+    return unpack_orders(s, r) && apply_own(s, *r, RECOVERED);
 }
 
 int64_t discard_set_has(struct discard_set *s, const struct discard_record *r, int64_t confirmed, int64_t now_ms)
@@ -337,7 +389,7 @@ int64_t discard_set_has(struct discard_set *s, const struct discard_record *r, i
 
 bool discard_set_acknowledge(struct discard_set *s, int64_t version, struct str topic, int64_t now_ms, int64_t *count)
 {
-    for (size_t at = 0, done = 0; at < s->count && done < BATCH; at++) {
+    for (size_t at = 0, done = 0; at < s->count && done < DISCARD_BATCH; at++) {
         struct discard_record r = *record_at(s, at);
         if (!discard_is_open(&r) || r.version > version ||
             (topic.len && !str_eq(topic, r.what.topic) && !str_eq(topic, r.what.real_topic)))
@@ -354,8 +406,7 @@ bool discard_set_acknowledge(struct discard_set *s, int64_t version, struct str 
 
 static bool is_deleted_range(const struct discard_record *r)
 {
-    return r->what.reason == DISCARD_DELETED && r->scope == DISCARD_OF_RANGE &&
-           str_eqz(r->what.detail, DISCARD_TOPIC_DELETED);
+    return r->what.reason == DISCARD_DELETED && str_eqz(r->what.detail, DISCARD_TOPIC_DELETED);
 }
 
 bool discard_set_undelete(struct discard_set *s, struct str topic, int64_t now_ms)
@@ -384,7 +435,9 @@ static bool add_to_total(struct discard_set *s, const struct discard_entry *e, i
 {
     const struct discard_record *r = &e->record;
     struct discard_record total = *r;
-    total.scope = (enum discard_scope)(r->scope + 1);
+    total.scope = r->scope == DISCARD_OF_TOPIC ? DISCARD_OF_BROKER : DISCARD_OF_TOPIC;
+    total.order = 0;
+    total.ranges = STR_NULL;
     total.what = (struct discard){.reason = r->what.reason};
     total.version = next_version(s, now_ms);
     if (total.scope == DISCARD_OF_TOPIC) {
@@ -405,58 +458,35 @@ static bool add_to_total(struct discard_set *s, const struct discard_entry *e, i
     return replace(s, at, old != NULL, &total, 1, e->unlogged);
 }
 
-/* Folds the records of a class up to a version. follows: another set has done so, and its totals replace them. Open findings
- * are added all the same, since that set may not have had them: a total that is too high is the smaller evil. */
-static bool fold(struct discard_set *s, size_t class_id, int64_t version, bool follows, int64_t now_ms)
+/* follows: another set has done so, and its totals replace the records. Open findings and orders are added all the same,
+ * since that set may not have had them as such: a total that is too high is the smaller evil. */
+static bool fold(struct discard_set *s, const struct discard_fold *f, bool follows, int64_t now_ms)
 {
     for (size_t at = 0; at < s->count;) {
         const struct discard_entry *e = s->entries[at];
-        if (class_of(&e->record) != class_id || e->record.version > version) {
+        if (!discard_fold_takes(f, &e->record)) {
             at++;
             continue;
         }
-        bool counts = follows ? discard_is_open(&e->record) : e->record.state != DISCARD_RECOVERED;
-        if (counts && !add_to_total(s, e, now_ms))
+        bool counts = !follows || discard_is_open(&e->record) || e->record.scope == DISCARD_OF_ORDER;
+        if (counts && e->record.state != DISCARD_RECOVERED && !add_to_total(s, e, now_ms))
             return false;
         at += s->entries[at] != e; /* the total may be a new entry in front of it */
         assert(s->entries[at] == e);
         (void)replace(s, at, 1, NULL, 0, false); /* needs no memory */
     }
-    s->folded[class_id] = version;
-    s->version = most(s->version, version);
-    s->changes++;
+    s->changes += discard_folds_add(&s->folds, f, s->changes + 1);
     return true;
-}
-
-/* Chooses what to fold next: the oldest records of the largest class. Returns the highest version among them. */
-static int64_t choose_oldest(const struct discard_set *s, size_t *class_id)
-{
-    int64_t oldest[BATCH] = {0}; /* sorted */
-    size_t n = 0;
-    *class_id = 0;
-    for (size_t i = 1; i < DISCARD_CLASSES; i++)
-        *class_id = s->bytes[i] > s->bytes[*class_id] ? i : *class_id;
-    for (size_t i = 0; i < s->count; i++) {
-        int64_t version = record_at(s, i)->version;
-        if (class_of(record_at(s, i)) != *class_id || (n == BATCH && version >= oldest[n - 1]))
-            continue;
-        size_t at = n < BATCH ? n++ : n - 1;
-        for (; at > 0 && oldest[at - 1] > version; at--)
-            oldest[at] = oldest[at - 1];
-        oldest[at] = version;
-    }
-    return most(oldest[n ? n - 1 : 0], s->folded[*class_id]);
 }
 
 bool discard_set_is_crowded(const struct discard_set *s, int64_t since_ms)
 {
-    size_t class_id;
     if (bytes_of(s) <= DISCARD_SET_BYTES)
         return false;
-    int64_t version = choose_oldest(s, &class_id);
+    const struct discard_fold next = discard_fold_choose(s->entries, s->count);
     for (size_t i = 0; i < s->count; i++)
-        if (s->entries[i]->wanted_ms && s->entries[i]->wanted_ms >= since_ms && class_of(record_at(s, i)) == class_id &&
-            record_at(s, i)->version <= version)
+        if (s->entries[i]->wanted_ms && s->entries[i]->wanted_ms >= since_ms &&
+            discard_fold_takes(&next, record_at(s, i)))
             return true;
     return false;
 }
@@ -464,9 +494,10 @@ bool discard_set_is_crowded(const struct discard_set *s, int64_t since_ms)
 bool discard_set_trim(struct discard_set *s, size_t bytes, int64_t now_ms)
 {
     while (bytes_of(s) > bytes) {
-        size_t class_id;
-        int64_t version = choose_oldest(s, &class_id);
-        if (!fold(s, class_id, version, false, now_ms))
+        const struct discard_fold next = discard_fold_choose(s->entries, s->count);
+        if (next.version < 0)
+            break;
+        if (!fold(s, &next, false, now_ms))
             return false;
     }
     return true;
@@ -497,10 +528,9 @@ bool discard_set_incarnate(struct discard_set *s, struct str topic, int64_t inca
 void discard_set_write(const struct discard_set *s, int64_t since, struct buf *out)
 {
     const char *between = "";
-    buf_add_lit(out, "{\"folded\":[");
-    for (size_t i = 0; i < DISCARD_CLASSES; i++)
-        buf_printf(out, "%s%lld", i ? "," : "", (long long)s->folded[i]);
-    buf_add_lit(out, "],\"records\":[\n");
+    buf_add_byte(out, '{');
+    discard_folds_write(&s->folds, since, out);
+    buf_add_lit(out, ",\"records\":[\n");
     for (size_t i = 0; i < s->count; i++)
         if (s->entries[i]->change > since) {
             buf_add_str(out, str_from(between));
@@ -510,17 +540,51 @@ void discard_set_write(const struct discard_set *s, int64_t since, struct buf *o
     buf_add_lit(out, "\n]}\n");
 }
 
-bool discard_set_merge_folded(struct discard_set *s, const struct json *folded, int64_t now_ms)
+struct following {
+    struct discard_set *set;
+    int64_t now_ms;
+};
+
+static bool follow(void *arg, const struct discard_fold *f)
 {
-    int64_t versions[DISCARD_CLASSES] = {0};
-    size_t n = 0;
-    JSON_EACH(version, folded)
-        if (n < DISCARD_CLASSES)
-            versions[n++] = least(json_int(version, 0), INT64_MAX / 4);
-    for (size_t i = 0; i < DISCARD_CLASSES; i++)
-        if (versions[i] > s->folded[i] && !fold(s, i, versions[i], true, now_ms))
-            return false;
-    return true;
+    const struct following *x = arg;
+    x->set->version = most(x->set->version, f->version);
+    return discard_folds_have(&x->set->folds, f) || fold(x->set, f, true, x->now_ms);
+}
+
+bool discard_set_merge_folded(struct discard_set *s, const struct json *journal, int64_t now_ms)
+{
+    return discard_folds_read(journal, follow, &(struct following){s, now_ms});
+}
+
+/* Returns whether a total is an order of this set, as a replica of release 0.2.0 gives it back. */
+static bool is_copy_of_order(const struct discard_set *s, const struct discard_record *total)
+{
+    struct discard_record key = *total;
+    key.scope = DISCARD_OF_ORDER;
+    for (size_t at = find(s, &key, 0); at < s->count; at++) {
+        key.order = record_at(s, at)->order;
+        if (compare(record_at(s, at), &key) != 0)
+            break;
+        if (total->version == key.order || total->version == record_at(s, at)->version)
+            return true;
+    }
+    return false;
+}
+
+static bool merge_order(struct discard_set *s, const struct discard_record *r)
+{
+    struct discard_record total = *r;
+    total.scope = DISCARD_OF_TOPIC;
+    total.order = 0;
+    size_t at = find(s, &total, 0);
+    const struct discard_entry *e = like_at(s, at, &total, 1);
+    /* This broker ran release 0.2.0, and has kept the order as a total. */
+    if (e && e->record.version == r->version && e->record.count == r->count)
+        (void)replace(s, at, 1, NULL, 0, false);
+    at = find(s, r, 0);
+    e = like_at(s, at, r, 1);
+    return (e && e->record.version >= r->version) || replace(s, at, e != NULL, r, 1, false);
 }
 
 /* Of two counts the higher one includes the other, unless both sets were full while they were apart. */
@@ -550,14 +614,16 @@ static bool is_plausible(const struct discard_record *r)
     const struct discard *d = &r->what;
     if (r->scope == DISCARD_OF_BROKER)
         return d->topic.len + d->group.len == 0 && d->kind == DISCARD_PLAIN && r->incarnation == -1;
-    return d->topic.len <= NAME_BYTES && d->group.len <= NAME_BYTES;
+    return d->topic.len <= NAME_BYTES && d->group.len <= NAME_BYTES &&
+           r->ranges.len <= 2 * (size_t)DISCARD_RANGES_BYTES;
 }
 
 bool discard_set_merge(struct discard_set *s, const struct discard_record *r)
 {
-    size_t class_id = class_of(r);
-    if (!is_plausible(r) || (class_id < DISCARD_CLASSES && r->version <= s->folded[class_id]))
+    if (!is_plausible(r) || discard_folds_took(&s->folds, r))
         return true;
     s->version = most(s->version, r->version);
-    return r->scope == DISCARD_OF_RANGE ? apply(s, r, MERGED) : merge_total(s, r);
+    if (r->scope == DISCARD_OF_RANGE)
+        return apply(s, r, MERGED);
+    return r->scope == DISCARD_OF_ORDER ? merge_order(s, r) : is_copy_of_order(s, r) || merge_total(s, r);
 }

@@ -4,8 +4,9 @@
  * Sets can be merged in any order and any number of times: ranges are united, and of two states the newer one counts.
  * So replicas, and the files of one broker, need no agreement on which of them is ahead.
  *
- * A set that is too large adds its oldest ranges to totals of their topic and group, and the oldest of those to totals of
- * their reason. It remembers up to which version it has done so. Other sets then take its totals in place of these records.
+ * A set that is too large makes room among the names that take most of it (discard_folds.h). It adds their oldest ranges
+ * to totals of their topic and group, and the oldest of those to totals of their reason. It remembers up to which version
+ * it has done so. Other sets then take its totals in place of these records.
  *
  * A zeroed set is empty. Not thread-safe. Functions that return bool return false when memory runs out; the call can be
  * repeated.
@@ -13,7 +14,7 @@
 #ifndef CROCKET_BROKER_DISCARD_DISCARD_SET_H
 #define CROCKET_BROKER_DISCARD_DISCARD_SET_H
 
-#include "model/discard.h"
+#include "broker/discard/discard_folds.h"
 
 enum {
     /* Limits for the JSON of all records: before one is added, and at any time. Between them a replica leaves it to its
@@ -21,9 +22,7 @@ enum {
     DISCARD_SET_BYTES = 1000 * 1024,
     DISCARD_SET_BYTES_MAX = 1023 * 1024,
     DISCARD_TEXT_MAX = DISCARD_SET_BYTES_MAX + 256, /* what discard_set_write then appends at most */
-    /* Ranges and totals of topics, each as findings and as others. The largest class has to make room, so a flood of
-     * expired ranges does not displace findings. */
-    DISCARD_CLASSES = 4,
+    DISCARD_RANGES_BYTES = 128 * 1024,              /* an order with more ranges takes several records */
 };
 
 #define DISCARD_TOPIC_DELETED "the topic was deleted" /* detail of such records */
@@ -40,16 +39,18 @@ struct discard_entry {
 struct discard_set {
     struct discard_entry **entries;
     size_t count, cap;
-    size_t bytes[DISCARD_CLASSES + 1]; /* the last one: totals of the broker */
-    int64_t folded[DISCARD_CLASSES];   /* records up to this version are in totals */
-    int64_t version;                   /* highest version seen */
-    int64_t changes;                   /* number of the last change */
+    size_t bytes; /* of the entries */
+    struct discard_folds folds;
+    int64_t version; /* highest version seen */
+    int64_t changes; /* number of the last change */
 };
 
 void discard_set_free(struct discard_set *s);
 
 /* Adds the messages of a range that the set does not have yet, or has as recovered. Sets count and version itself. */
 bool discard_set_add(struct discard_set *s, const struct discard_record *r);
+/* Adds an order. Sets its version and its identity. */
+bool discard_set_add_order(struct discard_set *s, const struct discard_record *r);
 /* Returns the number of the change since which the set has all messages of the range; 0: it lacks some. Unless that
  * change is `confirmed` or older, marks their entries as wanted at now_ms. */
 int64_t discard_set_has(struct discard_set *s, const struct discard_record *r, int64_t confirmed, int64_t now_ms);
@@ -72,13 +73,13 @@ int64_t discard_set_incarnation(const struct discard_set *s, struct str topic);
 bool discard_set_incarnate(struct discard_set *s, struct str topic, int64_t incarnation, int64_t now_ms);
 
 /* Returns the index of the first entry of a topic, or of what follows it. Entries are sorted by topic, then by group,
- * then by queue; totals have queue 0. */
+ * then by queue; totals and orders have queue 0. */
 size_t discard_set_seek(const struct discard_set *s, struct str topic, struct str group, int32_t queue_id);
 
 /* Appends a JSON object with the records that have changed after the change `since`. */
 void discard_set_write(const struct discard_set *s, int64_t since, struct buf *out);
-/* Merging what another set has written takes two steps: first its member "folded", then each record. */
-bool discard_set_merge_folded(struct discard_set *s, const struct json *folded, int64_t now_ms);
+/* Merging what another set has written takes two steps: first what it has folded, then each record. */
+bool discard_set_merge_folded(struct discard_set *s, const struct json *journal, int64_t now_ms);
 bool discard_set_merge(struct discard_set *s, const struct discard_record *r);
 
 #endif

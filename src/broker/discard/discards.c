@@ -49,6 +49,32 @@ static void log_lines(const struct buf *lines)
     arena_free(&a);
 }
 
+static int no_memory(struct err *err)
+{
+    return err_set(err, ENOMEM, "out of memory for the discard journal");
+}
+
+static int save_whole(struct discards *j, struct err *err)
+{
+    struct buf text = {0};
+    pthread_mutex_lock(&j->lock);
+    discard_set_write(&j->set, 0, &text);
+    pthread_mutex_unlock(&j->lock);
+    int r = buf_ok(&text) ? discard_file_replace(&j->file, &text, err) : no_memory(err);
+    buf_free(&text);
+    return r;
+}
+
+static int save_changes(struct discards *j, const struct buf *text, int64_t change, struct err *err)
+{
+    if (!buf_ok(text))
+        return no_memory(err);
+    if (!discard_file_append(&j->file, text) && save_whole(j, err))
+        return discard_file_reserve(&j->file, text) ? 0 : -1;
+    j->filed = change;
+    return 0;
+}
+
 int discards_save(struct discards *j, struct err *err)
 {
     struct buf text = {0}, lines = {0};
@@ -57,15 +83,13 @@ int discards_save(struct discards *j, struct err *err)
     bool is_due = j->set.changes > j->saved;
     if (is_due) {
         (void)discard_set_trim(&j->set, DISCARD_SET_BYTES_MAX, clock_wall_ms()); /* only the reserve has a limit */
-        discard_set_write(&j->set, 0, &text);
+        discard_set_write(&j->set, j->filed, &text);
         take_unlogged(j, &lines);
     }
     int64_t change = j->set.changes;
     pthread_mutex_unlock(&j->lock);
     log_lines(&lines);
-    int r = !is_due         ? 0
-            : buf_ok(&text) ? discard_file_save(&j->file, &text, err)
-                            : err_set(err, ENOMEM, "out of memory for the discard journal");
+    int r = is_due ? save_changes(j, &text, change, err) : 0;
     pthread_mutex_lock(&j->lock);
     j->saved = r ? j->saved : change;
     pthread_mutex_unlock(&j->lock);
@@ -73,6 +97,16 @@ int discards_save(struct discards *j, struct err *err)
     buf_free(&text);
     buf_free(&lines);
     return r;
+}
+
+/* Release 0.2.0 reads only the file. If this fails, the changes stay where they are. */
+static void save_as_one_file(struct discards *j)
+{
+    struct err err;
+    pthread_mutex_lock(&j->saving);
+    if (j->file.lines && save_whole(j, &err))
+        LOG(LOG_WARN, "discard", "%s", err.text);
+    pthread_mutex_unlock(&j->saving);
 }
 
 /* ---- confirming ---- */
@@ -143,6 +177,7 @@ int64_t discards_step(struct discards *j)
     if (!atomic_exchange(&j->is_awaited, false) && j->progress_ms == 0 && now - j->noted_ms < NOTES_MS)
         return NOTES_MS - (now - j->noted_ms);
     j->noted_ms = now;
+    discard_order_end(j, IDLE_MS); /* if its caller has not */
     remember_deletions(j);
     discards_check_cut_end(j);
     bool failed = discards_save(j, &err) != 0, all = confirm(j);
@@ -169,7 +204,7 @@ void discards_hurry(struct discards *j)
 
 static int keep(struct discards *j, bool changed, struct err *err)
 {
-    int r = changed ? discards_save(j, err) : err_set(err, ENOMEM, "out of memory for the discard journal");
+    int r = changed ? discards_save(j, err) : no_memory(err);
     pthread_mutex_lock(&j->lock);
     bool is_news = j->set.changes > j->confirmed;
     pthread_mutex_unlock(&j->lock);
@@ -197,7 +232,7 @@ static bool merge(struct discards *j, const struct json *journal)
     int64_t now = clock_wall_ms();
     struct discard_record r;
     pthread_mutex_lock(&j->lock);
-    bool ok = discard_set_merge_folded(&j->set, json_get(journal, "folded"), now);
+    bool ok = discard_set_merge_folded(&j->set, journal, now);
     pthread_mutex_unlock(&j->lock);
     JSON_EACH(one, json_get(journal, "records")) {
         if (!ok || !discard_record_read(one, &r))
@@ -262,6 +297,7 @@ struct discards *discards_new(struct broker *b)
     repeater_init(&j->thread);
     pthread_mutex_init(&j->lock, NULL);
     pthread_mutex_init(&j->saving, NULL);
+    pthread_mutex_init(&j->ordering, NULL);
     if (discard_file_init(&j->file, b->store_conf->storePathRootDir, b->config_dir))
         return j;
     discards_free(j);
@@ -275,7 +311,7 @@ struct discards *broker_discards(const struct broker *b)
 
 static int load_copy(void *arg, const struct json *journal, struct err *err)
 {
-    return merge(arg, journal) ? 0 : err_set(err, ENOMEM, "out of memory for the discard journal");
+    return merge(arg, journal) ? 0 : no_memory(err);
 }
 
 /* What is loaded counts as not saved: the last process may have ended before its sync, or have had only the reserve. */
@@ -303,9 +339,11 @@ void discards_stop(struct discards *j)
     if (j == NULL)
         return;
     repeater_stop(&j->thread);
+    discard_order_end(j, 0);
     /* Without a start the load may have failed, and a save would overwrite what was not loaded. */
     if (j->replication.changed && discards_save(j, &err))
         LOG(LOG_ERROR, "discard", "%s", err.text);
+    save_as_one_file(j);
 }
 
 void discards_free(struct discards *j)
@@ -315,7 +353,9 @@ void discards_free(struct discards *j)
     discards_stop(j); /* again, for files that the store has deleted while it was closed */
     repeater_free(&j->thread);
     discard_file_end(&j->file);
+    discard_order_free(&j->order);
     discard_set_free(&j->set);
+    pthread_mutex_destroy(&j->ordering);
     pthread_mutex_destroy(&j->saving);
     pthread_mutex_destroy(&j->lock);
     free(j);

@@ -130,6 +130,7 @@ static int print_consumers(struct view *v, struct err *err)
     output_text(&v->out, count ? "\n" : "\nNo consumer group.\n");
     if (count == 0 && !v->out.json)
         return 0;
+    bool is_incomplete = false;
     output_table(&v->out, "consumers", columns, sizeof columns / sizeof columns[0]);
     for (size_t i = 0; i < count; i++) {
         struct rmq_progress p;
@@ -143,6 +144,7 @@ static int print_consumers(struct view *v, struct err *err)
             c.clients.count = 0;
         if (rmq_group_balance(&v->client, groups[i], v->topic, &b, &ignored))
             b = (struct rmq_balance){0};
+        is_incomplete |= b.topic.is_incomplete;
         for (size_t j = 0; j < p.count; j++)
             last = p.queues[j].consumed_ms > last ? p.queues[j].consumed_ms : last;
         output_cells(&v->out, CELL(groups[i]), CELL(c.clients.count),
@@ -152,6 +154,10 @@ static int print_consumers(struct view *v, struct err *err)
     }
     int rc = output_table_end(&v->out);
     output_text(&v->out, "* of the group in all its topics\n");
+    if (is_incomplete)
+        output_text(
+            &v->out,
+            "It is unknown whether more have expired or were discarded: the discard journal has only totals left\n");
     return rc;
 }
 

@@ -4,11 +4,11 @@
 #define CROCKET_CLIENT_ADMIN_WHERE_DISCARDS_H
 
 #include "client/message/query.h"
-#include "model/discard.h"
+#include "model/delivery.h"
 
-/* Returns the record by which a group has passed a message in its queue; NULL: there is none. A total means that it
- * may have been one of these. */
-const struct discard_record *rmq_discard_for(struct rmq_client *c, const struct rmq_found *f, struct str group);
+/* Searches the journal for a message that a group has passed in its queue, unless the broker has done so. Sets
+ * d->discarded and d->discard. */
+void rmq_discard_for(struct rmq_client *c, const struct rmq_found *f, struct str group, struct delivery_facts *d);
 /* Returns the record of a message that waited for its time or its transaction, and was not delivered; NULL: none. */
 const struct discard_record *rmq_discard_of_waiting(struct rmq_client *c, const struct rmq_found *f);
 /* Looks for the record of a message that cannot be read, by its id or offset id. *findings: number of open findings that

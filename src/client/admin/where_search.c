@@ -236,16 +236,35 @@ static bool has_original(const struct rmq_hits *h, size_t n, const struct rmq_hi
     return false;
 }
 
+/* Lists the dead-letter topics that can have the message: with a topic, those of its groups. */
+static int dead_letter_topics(struct search *s, struct str **topics, size_t *count)
+{
+    struct str *groups;
+    size_t n, group_count;
+    bool knows_groups =
+        !str_blank(s->q.topic) && rmq_topic_groups(s->c, s->q.topic, &groups, &group_count, IGNORED) == 0;
+    if (rmq_topics(s->c, topics, &n, s->err))
+        return -1;
+    *count = 0;
+    for (size_t i = 0; i < n; i++) {
+        const struct str name = (*topics)[i];
+        if (str_starts(name, STR_LIT(DEAD_PREFIX)) &&
+            (!knows_groups || str_among(groups, group_count, str_skip(name, sizeof DEAD_PREFIX - 1))))
+            (*topics)[(*count)++] = name;
+    }
+    return 0;
+}
+
 static int add_dead_letters(struct search *s)
 {
     struct rmq_hits *h = s->out;
     struct str *topics;
     size_t n, originals = h->count, kept = originals;
     s->q.unique = false;
-    if (rmq_topics(s->c, &topics, &n, s->err))
+    if (dead_letter_topics(s, &topics, &n))
         return -1;
     for (size_t i = 0; i < n; i++)
-        if (str_starts(topics[i], STR_LIT(DEAD_PREFIX)) && search_topic(s, topics[i], true))
+        if (search_topic(s, topics[i], true))
             return -1;
     if (take_found(s))
         return -1;

@@ -98,16 +98,22 @@ static int ask_offsets(struct rmq_client *c, const struct rmq_found *f, struct s
 static bool judge_discard(struct rmq_client *c, const struct rmq_found *f, const struct delivery_facts *d,
                           struct rmq_where_group *g)
 {
-    const struct discard_record *r = rmq_discard_for(c, f, g->group);
-    if (r && r->scope == DISCARD_OF_RANGE) {
-        g->state = STATE_DISCARDED;
-        g->discard = r;
-        g->time_ms = r->last_ms;
-        g->was_fetched = d->was_read && !d->is_excluded;
-    } else if (r) {
-        set_unknown(g, "the group has passed it, and has missed messages of which only a total is left");
+    struct delivery_facts *found = arena_alloc(&c->arena, sizeof *found);
+    if (found == NULL) {
+        set_unknown(g, "out of memory");
+        return true;
     }
-    return r != NULL;
+    *found = *d;
+    rmq_discard_for(c, f, g->group, found);
+    if (found->discarded == DISCARD_IS_IT) {
+        g->state = STATE_DISCARDED;
+        g->discard = &found->discard;
+        g->time_ms = found->discard.last_ms;
+        g->was_fetched = d->was_read && !d->is_excluded;
+    } else if (found->discarded == DISCARD_MAY_BE_IT) {
+        set_unknown(g, "the group has passed it, and may have missed it: the discard journal has only a total left");
+    }
+    return found->discarded != DISCARD_IS_OTHER;
 }
 
 static void judge_ahead(const struct msg *m, const struct delivery_facts *d, struct rmq_where_group *g)
@@ -152,6 +158,7 @@ static void judge(struct rmq_client *c, const struct rmq_found *f, const struct 
     g->lane = d->other_lane;
     g->lane_base = d->lane_base;
     g->lanes = d->lanes;
+    g->has_lost_retries = d->has_lost_retries;
     if (d->is_replica) {
         set_unknown(g, "only a replica was reached, which may lack the group's progress");
     } else if (d->other_lane.len && d->pop == DELIVERY_POP_NONE) {
@@ -316,6 +323,9 @@ struct rmq_where_group rmq_state_in_group(struct rmq_client *c, const struct rmq
         if (other.retry)
             return (struct rmq_where_group){group, STATE_OTHER_LANE, .lane = other.group};
     }
+    if (g.state == STATE_CONSUMED && first.has_lost_retries && s.retry == NULL)
+        set_unknown(&g,
+                    "the group has passed it, but may have failed on it: some of its retries or dead letters are gone");
     if (g.state == STATE_CONSUMED && g.doubt == NULL)
         g.doubt = s.doubt;
     return g;

@@ -39,6 +39,7 @@ struct rmq_where_group {
     double tps;                           /* messages a second that the group consumes */
     const struct discard_record *discard; /* for STATE_DISCARDED */
     bool was_fetched;                     /* for STATE_DISCARDED: a consumer had got it before */
+    bool has_lost_retries;                /* as in struct delivery_facts */
 };
 
 /* Returns the state in the message's queue, whatever has become of its retries. f->address must be set. */

@@ -40,7 +40,7 @@ static void merge(struct discard_set *into, const struct discard_set *from)
     discard_set_write(from, 0, &text);
     assert_true(text.len <= DISCARD_TEXT_MAX);
     const struct json *json = json_parse(&a, buf_str(&text), NULL);
-    assert_true(discard_set_merge_folded(into, json_get(json, "folded"), now_ms));
+    assert_true(discard_set_merge_folded(into, json, now_ms));
     JSON_EACH(one, json_get(json, "records"))
         assert_true(discard_record_read(one, &r) && discard_set_merge(into, &r));
     arena_free(&a);
@@ -188,6 +188,91 @@ static void a_record_that_a_cursor_waits_for_is_not_folded(void **state)
     discard_set_free(&s);
 }
 
+static void flood(struct discard_set *s, const char *prefix, int topics, int groups, int ranges)
+{
+    char topic[32], group[32];
+    for (int i = 0; i < ranges; i++) {
+        snprintf(topic, sizeof topic, "%s%d", prefix, i % topics);
+        snprintf(group, sizeof group, "bank-%d", i % groups);
+        struct discard_record r = range(DISCARD_SKIPPED, topic, i * 2L, i * 2L + 1);
+        r.what.group = str_from(group);
+        add(s, r);
+    }
+}
+
+/* One tenant floods one topic, many topics, or a topic that it shares. The other's records are the oldest and longest. */
+static void a_flood_displaces_only_its_own_records(void **state)
+{
+    enum { RANGES = 12000, KEPT = 100 };
+    static const struct {
+        const char *prefix;
+        int topics, groups;
+    } floods[] = {{"bank-", 1, 1}, {"bank-", RANGES, 1}, {"shop-", 1, RANGES}};
+    for (size_t f = 0; f < sizeof floods / sizeof floods[0]; f++) {
+        struct discard_set master = {0}, replica = {0};
+        for (int64_t i = 0; i < KEPT; i++)
+            add(&master, range(DISCARD_SKIPPED, "shop-0", i * 2, i * 2 + 1));
+        flood(&master, "bank-old", 1, 1, 1000);
+        merge(&replica, &master);
+        flood(&master, floods[f].prefix, floods[f].topics, floods[f].groups, RANGES);
+        merge(&master, &replica);
+        merge(&replica, &master);
+        for (struct discard_set *const *s = (struct discard_set *const[]){&master, &replica, NULL}; *s; s++) {
+            for (int64_t i = 0; i < KEPT; i++)
+                assert_true(has(*s, range(DISCARD_SKIPPED, "shop-0", i * 2, i * 2 + 1)));
+            assert_int_equal(messages(*s, DISCARD_SKIPPED, DISCARD_OPEN), KEPT + 1000 + RANGES);
+            assert_false(discard_folds_forgot(&(*s)->folds, STR_LIT("shop-0"), STR_LIT("G")));
+        }
+        discard_set_free(&master);
+        discard_set_free(&replica);
+    }
+}
+
+static struct discard_record skip_of_two_queues(void)
+{
+    struct discard_record r = range(DISCARD_SKIPPED, "T", 0, 0);
+    r.scope = DISCARD_OF_ORDER;
+    r.ranges = STR_LIT(",G 0:2-9 1:0-3");
+    r.count = 10;
+    return r;
+}
+
+static void a_part_of_an_order_is_taken_back_on_all_replicas(void **state)
+{
+    struct discard_set master = {0}, replica = {0};
+    const struct discard_record order = skip_of_two_queues(), back = range(DISCARD_SKIPPED, "T", 6, 9);
+    assert_true(discard_set_add_order(&master, &order));
+    merge(&replica, &master);
+    assert_int_equal(replica.count, 1);
+    assert_true(discard_set_recover(&master, &back));
+    merge(&master, &replica);
+    merge(&replica, &master);
+    assert_int_equal(messages(&master, DISCARD_SKIPPED, DISCARD_OPEN), 7);
+    assert_int_equal(messages(&replica, DISCARD_SKIPPED, DISCARD_OPEN), 7);
+    assert_true(has(&replica, range(DISCARD_SKIPPED, "T", 2, 6)));
+    discard_set_free(&master);
+    discard_set_free(&replica);
+}
+
+static void an_order_that_an_older_replica_has_as_a_total_counts_once(void **state)
+{
+    struct discard_set master = {0}, upgraded = {0};
+    const struct discard_record order = skip_of_two_queues();
+    assert_true(discard_set_add_order(&master, &order));
+    struct discard_record total = master.entries[0]->record;
+    total.scope = DISCARD_OF_TOPIC;
+    total.order = 0;
+    total.ranges = STR_NULL;
+    assert_true(discard_set_merge(&upgraded, &total));
+    merge(&master, &upgraded);
+    merge(&upgraded, &master);
+    assert_int_equal(messages(&master, DISCARD_SKIPPED, DISCARD_OPEN), 10);
+    assert_int_equal(upgraded.count, 1);
+    assert_int_equal(upgraded.entries[0]->record.scope, DISCARD_OF_ORDER);
+    discard_set_free(&master);
+    discard_set_free(&upgraded);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -197,6 +282,9 @@ int main(void)
         cmocka_unit_test(a_full_set_keeps_its_sums_and_findings),
         cmocka_unit_test(findings_that_do_not_fit_stay_findings),
         cmocka_unit_test(a_record_that_a_cursor_waits_for_is_not_folded),
+        cmocka_unit_test(a_flood_displaces_only_its_own_records),
+        cmocka_unit_test(a_part_of_an_order_is_taken_back_on_all_replicas),
+        cmocka_unit_test(an_order_that_an_older_replica_has_as_a_total_counts_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

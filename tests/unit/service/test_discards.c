@@ -2,11 +2,14 @@
 #include "broker/admin/balance.h"
 #include "broker/admin/discard_admin.h"
 #include "broker/admin/group_admin.h"
+#include "broker/admin/message_delivery.h"
 #include "broker/admin/offset_admin.h"
+#include "broker/admin/purge.h"
 #include "broker/admin/topic_admin.h"
 #include "broker/client/consumer_manager.h"
 #include "broker/counts/own_troubles.h"
 #include "broker/discard/discard.h"
+#include "broker/discard/discard_consumers.h"
 #include "broker/discard/discard_int.h"
 #include "broker/group/subscription_group.h"
 #include "broker/ha/replicas.h"
@@ -309,6 +312,99 @@ static void records_of_a_deleted_topic_do_not_count_for_a_new_one(void **state)
     assert_true(incarnation > 0);
 }
 
+static void count_record(void *n, const struct discard_record *r)
+{
+    *(int *)n += discard_has_messages(r);
+}
+
+static int records(void)
+{
+    int n = 0;
+    discard_scan(bare.b, count_record, &n);
+    return n;
+}
+
+static struct delivery_facts facts_of(struct str group, int64_t offset, struct arena *a)
+{
+    struct delivery_facts d;
+    struct refusal no;
+    const struct delivery_args args = {.group = group, .topic = T, .offset = offset};
+    bool told;
+    AWAIT((told = message_delivery(bare.b, &bare_caller, &args, a, &d, &no))); /* after a start it may be too early */
+    if (!told)
+        fail_msg("%s", no.text);
+    return d;
+}
+
+static void a_purge_is_one_record_that_knows_each_group(void **state)
+{
+    struct purge_counts counts;
+    struct arena a = {0};
+    struct refusal no;
+    char group[16];
+    prepare(0, 10);
+    commit(4);
+    for (int i = 0; i < 800; i++) {
+        snprintf(group, sizeof group, "G%d", i);
+        offset_commit(bare.b->offsets, str_from(group), T, 0, i % 10);
+    }
+    assert_true(topic_purge(bare.b, &bare_caller, &(struct purge_order){.topic = T}, false, &counts, &no));
+    restart();
+    assert_int_equal(records(), 1);
+    assert_int_equal(discard_missed(bare.b, G, T, 0, 10).expired, 6);
+    assert_int_equal(discard_missed(bare.b, STR_LIT("G79"), T, 0, 10).expired, 1);
+    assert_int_equal(discard_missed(bare.b, STR_LIT("79"), T, 0, 10).expired, 0);
+    assert_int_equal(facts_of(G, 3, &a).discarded, DISCARD_IS_OTHER);
+    assert_int_equal(facts_of(G, 4, &a).discarded, DISCARD_IS_IT);
+    arena_free(&a);
+}
+
+static void an_order_that_is_repeated_counts_once(void **state)
+{
+    struct refusal no;
+    prepare(0, 10);
+    commit(4);
+    offset_commit(bare.b->offsets, STR_LIT("H"), T, 0, 7);
+    assert_true(discard_topic_unread(bare.b, T, &no));
+    assert_true(discard_topic_unread(bare.b, T, &no));
+    assert_int_equal(records(), 1);
+    expect_journal("deleted T G 4-10;deleted T H 7-10;");
+}
+
+static void what_the_journal_has_forgotten_may_be_any_message(void **state)
+{
+    struct discards *j = bare.b->discards;
+    struct arena a = {0};
+    prepare(0, 10);
+    commit(2);
+    reset(9);
+    assert_int_equal(facts_of(G, 5, &a).discarded, DISCARD_IS_IT);
+    pthread_mutex_lock(&j->lock);
+    bool trimmed = discard_set_trim(&j->set, 0, clock_wall_ms());
+    pthread_mutex_unlock(&j->lock);
+    assert_true(trimmed);
+    clock_forward(10);
+    bare_put(bare_topic("T"), "later", "");
+    restart();
+    expect_journal("skipped   0-0;");
+    assert_int_equal(facts_of(G, 5, &a).discarded, DISCARD_MAY_BE_IT);
+    assert_true(discard_missed_is_incomplete(bare.b, G, T));
+    assert_int_equal(facts_of(G, 10, &a).discarded, DISCARD_IS_OTHER);
+    arena_free(&a);
+}
+
+static void expired_retries_are_recorded_for_a_group_that_has_read_none(void **state)
+{
+    const struct cq *q = topic_queue(bare.b->topics, bare_topic("%RETRY%G"), 0);
+    AWAIT(discard_pass_gap(bare.b, G, q, &(struct read_gap){.why = READ_EXPIRED, .to = 3, .log_offset = -1}));
+    expect_journal("expired %RETRY%G G 0-3;");
+    /* A consumer that begins at the first retry that is left. */
+    struct cq *other = topic_queue(bare.b->topics, bare_topic("%RETRY%H"), 0);
+    assert_true(cq_begin_at(other, 5));
+    discard_before_commit(bare.b, STR_LIT("H"), STR_LIT("%RETRY%H"), 0, other, 5);
+    expect_journal("expired %RETRY%G G 0-3;expired %RETRY%H H 0-5;");
+}
+
 /* ---- findings ---- */
 
 struct wanted_metric {
@@ -373,6 +469,60 @@ static void damage_is_a_finding_until_it_is_acknowledged(void **state)
 }
 
 /* ---- disks and replicas ---- */
+
+static off_t size_of(const char *name)
+{
+    char path[FS_PATH_SIZE];
+    struct stat st;
+    assert_int_equal(fs_path(path, "%s/config/%s", bare.dir.path, name), 0);
+    return stat(path, &st) ? 0 : st.st_size;
+}
+
+static void records_are_appended_until_the_broker_stops(void **state)
+{
+    struct discard later = damaged;
+    pass(&damaged);
+    off_t whole = size_of("discards.json");
+    later.queue_id = 1;
+    pass(&later);
+    off_t first = size_of("discards.json.changes");
+    later.queue_id = 2;
+    pass(&later);
+    assert_int_equal(size_of("discards.json"), whole);
+    assert_in_range(size_of("discards.json.changes") - first, 1, first);
+    bare_close();
+    assert_int_equal(size_of("discards.json.changes"), 0);
+    bare_open();
+    assert_int_equal(records(), 3);
+}
+
+static void write_config(const char *name, struct str text)
+{
+    char path[FS_PATH_SIZE];
+    assert_int_equal(fs_path(path, "%s/config/%s", bare.dir.path, name), 0);
+    assert_int_equal(fs_replace(fs_real(), path, text.ptr, text.len), 0);
+}
+
+#define RECORD(from, to)                                                                                               \
+    "{\"reason\":\"skipped\",\"kind\":\"plain\",\"scope\":\"range\",\"state\":\"open\",\"count\":1,\"topic\":\"T\","   \
+    "\"group\":\"G\",\"queueId\":0,\"from\":" #from ",\"to\":" #to ",\"firstTime\":1,\"lastTime\":1,\"version\":1000}"
+#define WHOLE_LINES                                                                                                    \
+    "{\"base\":{\"counter\":0}}\n{\"version\":{\"counter\":1},\"item\":{\"records\":[" RECORD(3, 4) "]}}\n"
+
+/* The file is one of release 0.2.0. The last append lacks its end, or a sector before it. */
+static void a_torn_append_costs_nothing_else(void **state)
+{
+    const struct str torn[] = {STR_LIT(WHOLE_LINES "{\"version\":{\"counter\":2},\"item\":{\"rec"),
+                               STR_LIT(WHOLE_LINES "\0\0\0\0" RECORD(5, 6) "]}}\n")};
+    for (size_t i = 0; i < 2; i++) {
+        bare_close();
+        write_config("discards.json", STR_LIT("{\"folded\":[0,0,0,0],\"records\":[\n" RECORD(1, 2) "\n]}\n"));
+        write_config("discards.json.changes", torn[i]);
+        bare_open();
+        expect_journal("skipped T G 1-2;skipped T G 3-4;");
+        assert_int_equal(size_of("discards.json.changes.kept-1"), 0);
+    }
+}
 
 static void the_reserve_takes_what_the_disk_refuses(void **state)
 {
@@ -484,6 +634,12 @@ int main(void)
         TEST(deletions_record_what_is_unread),
         TEST(records_of_a_deleted_topic_do_not_count_for_a_new_one),
         TEST(damage_is_a_finding_until_it_is_acknowledged),
+        TEST(a_purge_is_one_record_that_knows_each_group),
+        TEST(an_order_that_is_repeated_counts_once),
+        TEST(what_the_journal_has_forgotten_may_be_any_message),
+        TEST(expired_retries_are_recorded_for_a_group_that_has_read_none),
+        TEST(records_are_appended_until_the_broker_stops),
+        TEST(a_torn_append_costs_nothing_else),
         TEST(the_reserve_takes_what_the_disk_refuses),
         cmocka_unit_test_setup_teardown(a_record_counts_when_the_replicas_have_it, with_two_copies, bare_teardown),
         cmocka_unit_test_setup_teardown(a_store_that_refuses_messages_waits_for_no_replica, with_two_copies,
