@@ -79,6 +79,12 @@ until_says '"inSyncSlaveNum":1' "$crocket" admin haStatus -b 127.0.0.1:10911 --j
 until_says 'acknowledged 1 finding' "$crocket" admin acknowledgeDiscards
 until_says '^Nothing found' "$crocket" doctor
 
+# A slave recognizes its master by its newest message, also if that is purged.
+"$crocket" admin sendMessage -t orders -p newest >out || fail 'cannot send:'
+until_says '^purged topic' "$crocket" admin purgeTopic -t orders
+stop "$slave"
+start_slave
+
 "$crocket" admin sendMessage -t orders -k late -p body >out || fail 'cannot send:'
 "$crocket" admin skipAccumulatedMessage -g shop -t orders >out || fail 'cannot skip:'
 until_says 'shop  *not delivered: skipped by an operator' "$crocket" where late

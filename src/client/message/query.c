@@ -76,7 +76,9 @@ bool rmq_is_copy(const struct msg *copy, struct str group, const struct msg *ori
 int rmq_record_at(struct rmq_client *c, const char *address, int64_t offset, struct str *record, struct err *err)
 {
     struct rem_command answer;
-    if (rmq_ask(c, address, REQUEST(REQ_VIEW_MESSAGE_BY_ID, view_message_req, .offset = offset), &answer, err))
+    if (rmq_ask(c, address,
+                REQUEST(REQ_VIEW_MESSAGE_BY_ID, view_message_req, .offset = offset, .with_hidden = STR_LIT("true")),
+                &answer, err))
         return -1;
     *record = answer.body;
     return 0;

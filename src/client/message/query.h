@@ -27,8 +27,8 @@ bool rmq_is_copy(const struct msg *copy, struct str group, const struct msg *ori
 /* Copies a record into the arena, as the next request would overwrite it. */
 struct rmq_found rmq_found_copy(struct arena *a, const struct msg_view *v, struct str broker_name);
 
-/* Returns the record at an offset of the broker's log, as it is stored. It is a view that is valid until the next
- * request. */
+/* Returns the record at an offset of the broker's log, as it is stored, also if it is purged or too old. It is a view
+ * that is valid until the next request. */
 int rmq_record_at(struct rmq_client *c, const char *address, int64_t offset, struct str *record, struct err *err);
 /* Finds a message by its offset id, on the brokers that the name servers know. topic may be null. If no broker has the
  * message, or the id is none, *found is false and the call succeeds. It fails if the message may be on a broker that does not
