@@ -50,15 +50,15 @@ static int by_time(const void *x, const void *y)
     return a->last_ms != b->last_ms ? i64_order(&a->last_ms, &b->last_ms) : i64_order(&a->what.from, &b->what.from);
 }
 
-struct listing {
+struct discard_listing {
     struct admin *a;
     const struct rmq_broker *b;
 };
 
 static void print_record(void *arg, const struct discard_record *r)
 {
-    struct admin *a = ((const struct listing *)arg)->a;
-    const struct rmq_broker *b = ((const struct listing *)arg)->b;
+    struct admin *a = ((const struct discard_listing *)arg)->a;
+    const struct rmq_broker *b = ((const struct discard_listing *)arg)->b;
     char time[TIME_TEXT];
     struct buf text = {0}, json = {0};
     struct jw w = jw_to(&json);
@@ -72,7 +72,7 @@ static void print_record(void *arg, const struct discard_record *r)
 }
 
 /* People get one line for an order. Programs, and whoever asks for a group, get its ranges. */
-static void print_selected(struct listing l, const struct discard_record *r, struct str group)
+static void print_selected(struct discard_listing l, const struct discard_record *r, struct str group)
 {
     if (group.len == 0 && !l.a->out.json) {
         print_record(&l, r);
@@ -105,7 +105,7 @@ static int list(struct admin *a, struct err *err)
             const struct discard_record *r = &all.items[k];
             if (is_of_topic(r, topic) && (group.len == 0 || r->what.group.len == 0 || str_eq(r->what.group, group)) &&
                 (discard_is_open(r) || !args_has(&a->args, "findings")))
-                print_selected((struct listing){a, &brokers.items[i]}, r, group);
+                print_selected((struct discard_listing){a, &brokers.items[i]}, r, group);
         }
     }
     output_table_end(&a->out);

@@ -72,6 +72,7 @@ static void add_topic(struct broker *b, struct str group, struct str topic, stru
     int32_t read = t ? atomic_load(&t->read_queues) : 0, all = t ? atomic_load(&t->write_queues) : 0;
     for (int32_t id = 0; id < read || id < all || store_queue(b->store, topic, id, false); id++)
         add_queue(b, group, topic, id, id < read, out);
+    out->is_incomplete |= t && discard_missed_is_incomplete(b, group, topic);
 }
 
 /* Adds a retry topic. Its messages are subtracted from the consumed ones, since the group's offset in the original
@@ -82,6 +83,7 @@ static void add_retries(struct broker *b, struct str group, struct str topic, st
     add_topic(b, group, topic, &r);
     r.retries += r.unread + r.not_read + timed_messages(b, topic);
     r.discarded += topic_find(b->topics, topic) ? discard_missed_waiting(b, topic) : 0;
+    out->is_incomplete |= r.is_incomplete;
     out->in_work += r.in_work;
     out->retries += r.retries;
     out->expired += r.expired;

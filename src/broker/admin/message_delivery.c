@@ -110,8 +110,7 @@ static void look_at_retry_queue(void *arg, struct cq *q)
     discard_each_total(l->b, cq_topic(q), l->group, match_lost_retry, l);
 }
 
-/* A copy that is gone does not tell of which message it was. Nobody commits the group's offset in its dead letters, so
- * any expired one counts. */
+/* A copy that is gone does not tell of which message it was. */
 static bool has_lost_retries(struct broker *b, const struct delivery_args *args, const struct msg *m, struct arena *a)
 {
     struct lost_retries l = {b, args->group, m->store_time, m->physical_offset < store_log_begin(b->store)};

@@ -156,7 +156,7 @@ bool discard_has_expired(struct broker *b, int64_t log_offset)
     return known;
 }
 
-struct selection {
+struct record_filter {
     struct str topic, group;
     int32_t queue_id;
     int64_t incarnation;
@@ -166,7 +166,7 @@ struct selection {
 
 /* Calls `take` for the records that are sorted under a group and a queue. Call with the lock. */
 static void each_under(const struct discard_set *s, struct str group, int32_t queue_id,
-                       void (*take)(struct selection *x, const struct discard_record *r), struct selection *x)
+                       void (*take)(struct record_filter *x, const struct discard_record *r), struct record_filter *x)
 {
     size_t end = queue_id < INT32_MAX ? discard_set_seek(s, x->topic, group, queue_id + 1) : 0;
     for (size_t i = discard_set_seek(s, x->topic, group, queue_id); i < end; i++)
@@ -174,7 +174,7 @@ static void each_under(const struct discard_set *s, struct str group, int32_t qu
             take(x, &s->entries[i]->record);
 }
 
-static void take_unless_order(struct selection *x, const struct discard_record *r)
+static void take_unless_order(struct record_filter *x, const struct discard_record *r)
 {
     if (r->scope != DISCARD_OF_ORDER)
         x->fn(x->arg, r);
@@ -182,12 +182,12 @@ static void take_unless_order(struct selection *x, const struct discard_record *
 
 static void take_range_of_queue(void *arg, const struct discard_record *range)
 {
-    const struct selection *x = arg;
+    const struct record_filter *x = arg;
     if (range->what.queue_id == x->queue_id)
         x->fn(x->arg, range);
 }
 
-static void take_order(struct selection *x, const struct discard_record *r)
+static void take_order(struct record_filter *x, const struct discard_record *r)
 {
     if (r->scope == DISCARD_OF_ORDER)
         discard_record_each(r, &x->group, take_range_of_queue, x);
@@ -197,7 +197,7 @@ void discard_each_in(struct broker *b, struct str topic, struct str group, int32
                      void (*fn)(void *arg, const struct discard_record *r), void *arg)
 {
     struct discards *j = b->discards;
-    struct selection x = {topic, group, queue_id, discard_incarnation(b, topic), fn, arg};
+    struct record_filter x = {topic, group, queue_id, discard_incarnation(b, topic), fn, arg};
     pthread_mutex_lock(&j->lock);
     each_under(&j->set, group, queue_id, take_unless_order, &x);
     each_under(&j->set, group, 0, take_order, &x);
@@ -206,7 +206,7 @@ void discard_each_in(struct broker *b, struct str topic, struct str group, int32
     pthread_mutex_unlock(&j->lock);
 }
 
-static void take_total(struct selection *x, const struct discard_record *r)
+static void take_total(struct record_filter *x, const struct discard_record *r)
 {
     if (r->scope == (x->topic.len ? DISCARD_OF_TOPIC : DISCARD_OF_BROKER))
         x->fn(x->arg, r);
@@ -216,12 +216,12 @@ void discard_each_total(struct broker *b, struct str topic, struct str group,
                         void (*fn)(void *arg, const struct discard_record *r), void *arg)
 {
     struct discards *j = b->discards;
-    struct selection x = {topic, group, 0, discard_incarnation(b, topic), fn, arg};
+    struct record_filter x = {topic, group, 0, discard_incarnation(b, topic), fn, arg};
     pthread_mutex_lock(&j->lock);
     each_under(&j->set, group, 0, take_total, &x);
     if (group.len)
         each_under(&j->set, STR_NULL, 0, take_total, &x);
     if (discard_folds_forgot(&j->set.folds, topic, group))
-        each_under(&j->set, STR_NULL, 0, take_total, &(struct selection){.incarnation = -1, .fn = fn, .arg = arg});
+        each_under(&j->set, STR_NULL, 0, take_total, &(struct record_filter){.incarnation = -1, .fn = fn, .arg = arg});
     pthread_mutex_unlock(&j->lock);
 }

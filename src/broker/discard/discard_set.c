@@ -540,21 +540,21 @@ void discard_set_write(const struct discard_set *s, int64_t since, struct buf *o
     buf_add_lit(out, "\n]}\n");
 }
 
-struct following {
+struct fold_follower {
     struct discard_set *set;
     int64_t now_ms;
 };
 
 static bool follow(void *arg, const struct discard_fold *f)
 {
-    const struct following *x = arg;
+    const struct fold_follower *x = arg;
     x->set->version = most(x->set->version, f->version);
     return discard_folds_have(&x->set->folds, f) || fold(x->set, f, true, x->now_ms);
 }
 
 bool discard_set_merge_folded(struct discard_set *s, const struct json *journal, int64_t now_ms)
 {
-    return discard_folds_read(journal, follow, &(struct following){s, now_ms});
+    return discard_folds_read(journal, follow, &(struct fold_follower){s, now_ms});
 }
 
 /* Returns whether a total is an order of this set, as a replica of release 0.2.0 gives it back. */

@@ -388,7 +388,7 @@ static void what_the_journal_has_forgotten_may_be_any_message(void **state)
     restart();
     expect_journal("skipped   0-0;");
     assert_int_equal(facts_of(G, 5, &a).discarded, DISCARD_MAY_BE_IT);
-    assert_true(discard_missed_is_incomplete(bare.b, G, T));
+    assert_true(balance().is_incomplete);
     assert_int_equal(facts_of(G, 10, &a).discarded, DISCARD_IS_OTHER);
     arena_free(&a);
 }
