@@ -1,5 +1,5 @@
 #!/bin/sh
-# The commands warn of a lane without a base group, and tell a consumer that its lane was deleted.
+# The commands warn of a lane without a base group, and deleting a lane keeps its dead letters.
 # usage: lane_commands.sh CROCKET
 set -u
 tests=$(cd "$(dirname "$0")/.." && pwd) || exit 2

@@ -21,6 +21,7 @@ class Case(Kind):
     protocols = (*REMOTING, *GRPC, *HTTP)
     others = "libcrocket makes the requests of the column remoting"
     has_lane = True
+    is_deleted = False
     failed = ()  # the bodies of the canary
 
     def create_group(self):
@@ -72,19 +73,17 @@ class Case(Kind):
         if self.has_lane:
             patiently(lambda: self.open(self.canary, self.fail))
             self.failed = self.take_all(self.fail, sort="taken and failed", who="the canary", seconds=30, key=f"{self.topic}-canary")
-        if self.has_lane and self.is_deleted():
+        self.is_deleted = self.protocol.endswith("-proxy") and not self.has_older()  # earlier releases would keep its dead letters
+        if self.is_deleted:
             patiently(self.delete_canary)
         super().begin()
-
-    def is_deleted(self):
-        return self.protocol.endswith("-proxy")
 
     def delete_canary(self):
         for address in self.admin.masters().values():
             self.admin.ask(address, DELETE_GROUP, dict(groupName=self.canary, cleanOffset=True))
 
     def end(self):
-        if self.has_lane and not self.is_deleted() and not self.has_0_1_0():
+        if self.has_lane and not self.is_deleted and not self.has_0_1_0():
             patiently(lambda: self.set_lane(self.canary, self.admin.masters().values(), percent=0))
 
     def excuse(self, operation):
@@ -106,7 +105,7 @@ class Case(Kind):
         yield from super().delivered()
         if self.failed:
             yield from self.dead_letters(self.group)
-        if self.failed and self.has_older() and not self.is_deleted():  # earlier releases leave dead letters with their lane
+        if self.failed and self.has_older() and not self.is_deleted:  # earlier releases leave dead letters with their lane
             yield from self.dead_letters(self.canary)
         if self.has_lane and self.has_0_1_0():  # there it is an ordinary group, which keeps its messages
             yield from self.member.retries(self.topic, self.lane)
