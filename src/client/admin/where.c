@@ -68,11 +68,14 @@ static int look_at_groups(struct rmq_client *c, struct rmq_where *w, struct err 
     return 0;
 }
 
-static int add_dead_letter_group(struct rmq_client *c, struct rmq_where *w, struct str group, struct err *err)
+/* A group that has no offset, as after a restore, is known only by its dead letter. */
+static int add_dead_letter_group(struct rmq_client *c, struct rmq_where *w, const struct rmq_hit *dead, struct err *err)
 {
-    if ((w->groups = arena_alloc(&c->arena, sizeof *w->groups)) == NULL)
-        return rmq_no_memory(err);
-    w->groups[w->group_count++] = rmq_state_of_dead_letter(&w->found, group);
+    if (w->place != PLACE_QUEUE || has_group(w, dead->dead_in))
+        return 0;
+    if ((w->groups = rmq_grow(c, w->groups, w->group_count, 1, sizeof *w->groups, err)) == NULL)
+        return -1;
+    w->groups[w->group_count++] = rmq_state_of_dead_letter(&dead->found, dead->dead_in);
     return 0;
 }
 
@@ -123,12 +126,17 @@ static int find_all(struct rmq_client *c, struct str topic, struct str id_or_key
     if (out->items == NULL)
         return rmq_no_memory(err);
     for (const struct rmq_hit *h = hits.items; h < hits.items + hits.count; h++) {
+        if (h->original) {
+            if (add_dead_letter_group(c, &out->items[h->original - hits.items], h, err))
+                return -1;
+            continue;
+        }
         struct rmq_where *w = &out->items[out->count++];
         *w = rmq_where_of(c, &h->found);
         w->copy_of = h->copy_of;
         w->place = h->is_removed ? PLACE_REMOVED : w->place;
         if (w->place == PLACE_QUEUE &&
-            (h->dead_in.len ? add_dead_letter_group(c, w, h->dead_in, err) : look_at_groups(c, w, err)))
+            (h->dead_in.len ? add_dead_letter_group(c, w, h, err) : look_at_groups(c, w, err)))
             return -1;
     }
     return 0;

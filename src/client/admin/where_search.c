@@ -225,15 +225,15 @@ static int take_found(struct search *s)
     return 0;
 }
 
-static bool has_original(const struct rmq_hits *h, size_t n, const struct rmq_hit *dead)
+static const struct rmq_hit *find_original(const struct rmq_hits *h, size_t n, const struct rmq_hit *dead)
 {
     const struct msg *d = &dead->found.v.m;
     for (size_t i = 0; i < n; i++) {
         const struct msg *m = &h->items[i].found.v.m;
         if (!h->items[i].is_removed && rmq_is_copy(d, dead->dead_in, m))
-            return true;
+            return &h->items[i];
     }
-    return false;
+    return NULL;
 }
 
 /* Lists the dead-letter topics that can have the message: with a topic, those of its groups. */
@@ -272,8 +272,8 @@ static int add_dead_letters(struct search *s)
         struct rmq_hit *dead = &h->items[i];
         dead->dead_in = str_skip(dead->found.v.m.topic, sizeof DEAD_PREFIX - 1);
         dead->copy_of = pending_topic_of(&dead->found.v.m, dead->dead_in);
-        if (!dead->is_removed && (str_blank(s->q.topic) || str_eq(dead->copy_of, s->q.topic)) &&
-            !has_original(h, originals, dead))
+        dead->original = find_original(h, originals, dead);
+        if (!dead->is_removed && (str_blank(s->q.topic) || str_eq(dead->copy_of, s->q.topic)))
             h->items[kept++] = *dead;
     }
     h->count = kept;

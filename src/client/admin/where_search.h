@@ -9,8 +9,9 @@ enum { RMQ_WHERE_MAX = 64 }; /* of the messages with one key, only so many are f
 struct rmq_hit {
     struct rmq_found found;
     bool is_removed; /* the commit log still has it, but its queue does not */
-    /* For a dead letter that is all that is left of a message: its group, and the topic of that message. */
+    /* For a dead letter: its group, and the topic of its message. Dead letters come last. */
     struct str dead_in, copy_of;
+    const struct rmq_hit *original; /* NULL: the dead letter is all that is left of the message */
 };
 
 struct rmq_hits {

@@ -452,6 +452,24 @@ static void a_key_is_found_in_all_topics_and_in_dead_letters(void **state)
     assert_int_equal(state_in(&all.items[1], "both")->state, STATE_DEAD);
 }
 
+static void a_dead_letter_tells_of_a_group_without_offsets(void **state)
+{
+    char offset[24];
+    const struct rmq_where *w;
+    make_group(c, "restored");
+    send_message(c, "T", "0", "KEYS\1failed\2UNIQ_KEY\1id-failed\2", "x");
+    AWAIT((w = find("failed")));
+    assert_non_null(w);
+    snprintf(offset, sizeof offset, "%lld", (long long)w->found.v.m.physical_offset);
+    assert_int_equal(ASK(c, REQ_CONSUMER_SEND_MSG_BACK, "offset", offset, "group", "restored", "delayLevel", "-1",
+                         "originTopic", "T"),
+                     RESP_SUCCESS);
+    const struct rmq_where_group *g;
+    AWAIT((g = state_in(find("failed"), "restored")));
+    assert_non_null(g);
+    assert_int_equal(g->state, STATE_DEAD);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -461,6 +479,7 @@ int main(void)
         cmocka_unit_test(a_recalled_message_does_not_wait),
         cmocka_unit_test(a_lite_topic_has_its_own_offsets),
         cmocka_unit_test(a_key_is_found_in_all_topics_and_in_dead_letters),
+        cmocka_unit_test(a_dead_letter_tells_of_a_group_without_offsets),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
 }
