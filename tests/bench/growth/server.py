@@ -1,9 +1,10 @@
-"""A server on 127.0.0.1, its processor time, and requests to it."""
+"""A server on a loopback address, its processor time, and requests to it."""
 
 import atexit
 import contextlib
 import itertools
 import os
+import re
 import shutil
 import signal
 import socket
@@ -11,6 +12,7 @@ import subprocess
 import tempfile
 import time
 import urllib.request
+from collections import Counter
 from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
@@ -21,13 +23,14 @@ Fields = dict[str, Any]
 
 WINDOW = 200  # requests under way on a connection
 ROUNDS = "crocket_loop_round_seconds_bucket"
+REQUESTS = re.compile(r'^rocketmq_rpc_latency_milliseconds_count\{.*request_code="([^"]*)".*\} (\d+)', re.MULTILINE)
 
 
 class Connection(frames.Connection):
     """Has many requests in flight, as a server under load sees them."""
 
-    def __init__(self, port: int) -> None:
-        super().__init__(f"127.0.0.1:{port}", patience_s=300)
+    def __init__(self, port: int, host: str = "127.0.0.1") -> None:
+        super().__init__(f"{host}:{port}", patience_s=300)
 
     def tell(self, code: int, fields: Fields, body: bytes) -> None:
         """Sends a request, whose response is to be read with response()."""
@@ -45,19 +48,20 @@ class Connection(frames.Connection):
 class Server:
     """Name server and broker in one process, in a temporary folder that is removed in the end."""
 
-    def __init__(self, executable: str, port: int, settings: Iterable[str] = (), master: "Server | None" = None) -> None:
-        self.executable = executable
+    def __init__(self, executable: str, port: int, settings: Iterable[str] = (), master: "Server | None" = None, host: str = "127.0.0.1") -> None:
+        """With `master` it is only a broker, which registers there."""
+        self.executable, self.host = executable, host
         self.names, self.http, self.broker = port, port + 1, port + 10
         self.folder = tempfile.mkdtemp(prefix="growth-")
-        words = [executable, "broker" if master else "server", "--data", self.folder, "--listen", "127.0.0.1", "--broker-port", str(self.broker)]
-        words += ["--grpc-port", str(port + 20), "--remoting-port", "-1", "--advertise", "127.0.0.1"]
+        words = [executable, "broker" if master else "server", "--data", self.folder, "--listen", host, "--broker-port", str(self.broker)]
+        words += ["--grpc-port", str(port + 20), "--remoting-port", "-1", "--advertise", host]
         words += ["-n", f"127.0.0.1:{master.names}"] if master else ["--namesrv-port", str(self.names)]
-        words += ["--console-port", "-1" if master else str(self.http)]
+        words += ["--console-port", str(self.http)]
         for setting in ["mappedFileSizeCommitLog=134217728", *settings]:
             words += ["--set", setting]
         self.log = os.path.join(self.folder, "log")
         with contextlib.suppress(OSError):
-            socket.create_connection(("127.0.0.1", self.broker), timeout=1).close()
+            socket.create_connection((host, self.broker), timeout=1).close()
             raise SystemExit(f"port {self.broker} is in use: choose others with --port")
         with open(self.log, "wb") as log:
             self.process = subprocess.Popen(words, stdout=subprocess.PIPE, stderr=log)
@@ -95,7 +99,7 @@ class Server:
                 return
 
     def metrics(self) -> bytes:
-        with urllib.request.urlopen(f"http://127.0.0.1:{self.http}/metrics", timeout=300) as answer:
+        with urllib.request.urlopen(urllib.request.Request(f"http://{self.host}:{self.http}/metrics", headers={"Host": "localhost"}), timeout=300) as answer:
             text: bytes = answer.read()
             return text
 
@@ -103,6 +107,18 @@ class Server:
         """Returns how many rounds of event loops took up to how many seconds of processor time, for each limit."""
         lines = [line for line in self.metrics().decode().splitlines() if line.startswith(ROUNDS)]
         return [(float(line.split('le="')[1].split('"')[0]), int(line.rsplit(" ", 1)[1])) for line in lines]
+
+    def requests(self) -> Counter[str]:
+        """Returns how many Remoting requests it has served, by name."""
+        counts: Counter[str] = Counter()
+        for name, count in REQUESTS.findall(self.metrics().decode()):
+            counts[name] += int(count)
+        return counts
+
+    def written(self) -> int:
+        """Returns the bytes that it has written to files."""
+        with open(f"/proc/{self.process.pid}/io", encoding="ascii") as io:
+            return next(int(line.split()[1]) for line in io if line.startswith("wchar"))
 
     def memory(self) -> int:
         """Returns the private memory in bytes."""

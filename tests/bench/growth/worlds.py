@@ -27,7 +27,7 @@ class Row:
 
     name: str
     measure: Callable[[], float]
-    # "us": processor time of one operation; "ms/s": processor time in a second of rest; "KB", "B": sizes
+    # "us": processor time of one operation; "ms/s": processor time in a second of rest; others: sizes and counts
     unit: str = "us"
     least: float = 10  # smaller values count as this one
     slow: bool = False  # one measurement takes seconds
@@ -59,6 +59,7 @@ class World:
 
     title = ""
     first, first_short = 1000, 200  # how many in the first column
+    columns: tuple[str, ...] = ()  # of the long and of the short form, if the usual ones would be too many
     settings: tuple[str, ...] = ()
 
     def __init__(self, executable: str, port: int, short: bool) -> None:
@@ -84,6 +85,10 @@ class World:
         self.server.end()
 
     # ---- measuring ----
+
+    def watched(self) -> Server:
+        """Returns the server whose rounds and memory are shown."""
+        return self.server
 
     def settle(self) -> None:
         self.server.settle()
@@ -361,8 +366,3 @@ class Members(World):
 
     def rows(self) -> list[Row]:
         return [Row("join, for each member", self.join, least=100, slow=True)]
-
-
-WORLDS: dict[str, type[World]] = {
-    "topics": Topics, "replica": Replica, "groups": Groups, "lite": LiteTopics, "pops": Pops, "transactions": Transactions, "members": Members,
-}
