@@ -61,7 +61,7 @@ static void read_times(struct look *l, int64_t asked_ms)
     l->clock_ms = started + l->up_ms - asked_ms;
 }
 
-void look_at_broker(struct look *l)
+static void look_at(struct look *l, bool only_backlog)
 {
     struct err ignored; /* some details are for administrators only, so their errors are ignored */
     int64_t began = clock_wall_ms();
@@ -77,8 +77,19 @@ void look_at_broker(struct look *l)
         return;
     if (rmq_ha_status(&l->client, l->address, &l->ha, &ignored))
         l->ha = (struct rmq_ha_status){.in_sync = -1};
-    if (rmq_broker_progress(&l->client, l->address, false, &l->progress, &ignored))
+    if (only_backlog ? rmq_broker_backlog(&l->client, l->address, &l->progress, &ignored)
+                     : rmq_broker_progress(&l->client, l->address, false, &l->progress, &ignored))
         l->progress.count = l->progress.unconfigured_count = 0;
+}
+
+void look_at_broker(struct look *l)
+{
+    look_at(l, false);
+}
+
+void look_at_broker_health(struct look *l)
+{
+    look_at(l, true);
 }
 
 void look_at_controller(struct look *l)

@@ -51,6 +51,7 @@ struct looks {
 /* Functions for looks_begin that query one server: they send the requests with l->client and set l->err. */
 void look_at_namesrv(struct look *l);
 void look_at_broker(struct look *l);
+void look_at_broker_health(struct look *l); /* the same, with the progress of rmq_broker_backlog */
 void look_at_controller(struct look *l);
 
 /* Adds a server to be queried. Call it before looks_begin. Earlier results may become invalid. Returns NULL if out of

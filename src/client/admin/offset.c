@@ -304,11 +304,10 @@ static int read_stats(struct rmq_client *c, const struct json *list, struct rmq_
     return 0;
 }
 
-int rmq_broker_progress(struct rmq_client *c, const char *address, bool ordered, struct rmq_broker_progress *out,
-                        struct err *err)
+static int ask_all_progress(struct rmq_client *c, const char *address, const struct request *rq,
+                            struct rmq_broker_progress *out, struct err *err)
 {
-    const struct json *json = rmq_ask_json(
-        c, address, REQUEST(REQ_GET_BROKER_CONSUME_STATS, broker_consume_stats_req, .is_order = ordered), err);
+    const struct json *json = rmq_ask_json(c, address, rq, err);
     if (json == NULL)
         return -1;
     const struct json *own = json_get(json, "consumeStatsList"), *others = json_get(json, "unconfiguredStatsList");
@@ -326,6 +325,19 @@ int rmq_broker_progress(struct rmq_client *c, const char *address, bool ordered,
                    add_dead(c, json_get(json, "newDeadLetters"), out, err)
                ? -1
                : 0;
+}
+
+int rmq_broker_progress(struct rmq_client *c, const char *address, bool ordered, struct rmq_broker_progress *out,
+                        struct err *err)
+{
+    return ask_all_progress(
+        c, address, REQUEST(REQ_GET_BROKER_CONSUME_STATS, broker_consume_stats_req, .is_order = ordered), out, err);
+}
+
+int rmq_broker_backlog(struct rmq_client *c, const char *address, struct rmq_broker_progress *out, struct err *err)
+{
+    return ask_all_progress(
+        c, address, REQUEST(REQ_GET_BROKER_CONSUME_STATS, broker_consume_stats_req, .only_behind = true), out, err);
 }
 
 int rmq_include_unconfigured(struct rmq_client *c, struct rmq_broker_progress *p, struct rmq_group_list *all,

@@ -79,6 +79,8 @@ struct rmq_broker_progress {
 };
 int rmq_broker_progress(struct rmq_client *c, const char *address, bool ordered, struct rmq_broker_progress *out,
                         struct err *err);
+/* The same with all groups, but the broker may leave out the queues and topics that they have consumed to the end. */
+int rmq_broker_backlog(struct rmq_client *c, const char *address, struct rmq_broker_progress *out, struct err *err);
 /* The groups of all brokers, sorted. names NULL: not read yet. */
 struct rmq_group_list {
     struct str *names;

@@ -120,6 +120,17 @@ static void test_broker_consume_stats(void **state)
     assert_int_equal(json_i64(c->json, "totalDiff", -1), 0);
 }
 
+static void test_consume_stats_of_the_queues_that_are_behind(void **state)
+{
+    assert_int_equal(ASK(c, REQ_GET_BROKER_CONSUME_STATS, "onlyBehind", "true"), RESP_SUCCESS);
+    assert_int_equal(json_i64(c->json, "totalDiff", -1), 1);
+    const struct json *queues = NULL;
+    JSON_EACH(group, json_get(c->json, "consumeStatsList"))
+        JSON_EACH(topic, json_get(group, "G"))
+            queues = json_get(topic, "offsetTable");
+    assert_int_equal(queues ? queues->count : 0, 1);
+}
+
 static void test_time_span(void **state)
 {
     assert_int_equal(ASK(c, REQ_QUERY_CONSUME_TIME_SPAN, "topic", "T", "group", "G"), RESP_SUCCESS);
@@ -250,6 +261,7 @@ int main(void)
         cmocka_unit_test(test_consume_stats),
         cmocka_unit_test(test_consume_stats_of_other_topics),
         cmocka_unit_test(test_broker_consume_stats),
+        cmocka_unit_test(test_consume_stats_of_the_queues_that_are_behind),
         cmocka_unit_test(test_time_span),
         cmocka_unit_test(test_consume_queue),
         cmocka_unit_test(test_running_info),

@@ -10,7 +10,7 @@ enum {
 void doctor_asks_brokers(struct doctor *d)
 {
     d->no_memory |= !looks_add_brokers(&d->brokers, d->info, NULL);
-    looks_begin(&d->brokers, &d->client, look_at_broker, DOCTOR_ANSWER_MS);
+    looks_begin(&d->brokers, &d->client, look_at_broker_health, DOCTOR_ANSWER_MS);
     looks_settle(&d->brokers);
 }
 

@@ -13,11 +13,19 @@
 
 /* ---- offsets of one group ---- */
 
+static bool is_at_end(const struct queue_progress *q)
+{
+    const struct lag_counts lag = lag_of(&q->at);
+    return lag.messages == 0 && lag.ahead == 0 && q->expired == 0 && q->waits_ms <= 0;
+}
+
 /* Writes the queues of a topic as members of the JSON object offsetTable. */
-static void write_queues(struct jw *w, const struct topic_progress *t)
+static void write_queues(struct jw *w, const struct topic_progress *t, bool only_behind)
 {
     for (size_t i = 0; i < t->queue_count; i++) {
         const struct queue_progress *q = &t->queues[i];
+        if (only_behind && is_at_end(q))
+            continue;
         message_queue_write_key(w, &q->queue);
         jw_begin_object(w);
         jw_ki64(w, "brokerOffset", q->at.end);
@@ -81,7 +89,7 @@ static bool handle_progress(struct rem_request *rq, const void *header, struct j
         lag_trend_write(w, &trend);
     jw_kobject(w, "offsetTable");
     for (size_t i = 0; i < g.topic_count; i++)
-        write_queues(w, &g.topics[i]);
+        write_queues(w, &g.topics[i], false);
     jw_end_object(w);
     if (h->whole_lag && g.elsewhere_count) {
         jw_karray(w, "inOtherRegion");
@@ -94,19 +102,30 @@ static bool handle_progress(struct rem_request *rq, const void *header, struct j
 
 /* ---- lag of all groups ---- */
 
-static void write_group(struct jw *w, const struct group_progress *g, struct lag_counts *total)
+static bool is_at_rest(const struct topic_progress *t)
+{
+    bool rests = lag_trend_is_idle(&t->trend);
+    for (size_t i = 0; rests && i < t->queue_count; i++)
+        rests = is_at_end(&t->queues[i]);
+    return rests;
+}
+
+/* The first topic is always written, as readers know a group only by its topics. */
+static void write_group(struct jw *w, const struct group_progress *g, bool only_behind, struct lag_counts *total)
 {
     jw_begin_object(w);
     jw_key(w, g->group);
     jw_begin_array(w);
     for (size_t i = 0; i < g->topic_count; i++) {
         const struct topic_progress *t = &g->topics[i];
+        if (only_behind && i > 0 && is_at_rest(t))
+            continue;
         jw_begin_object(w);
         jw_kdouble(w, "consumeTps", t->tps);
         if (!lag_trend_is_idle(&t->trend))
             lag_trend_write(w, &t->trend);
         jw_kobject(w, "offsetTable");
-        write_queues(w, t);
+        write_queues(w, t, only_behind);
         jw_end_object(w);
         jw_end_object(w);
         for (size_t k = 0; k < t->queue_count; k++)
@@ -117,7 +136,7 @@ static void write_group(struct jw *w, const struct group_progress *g, struct lag
 }
 
 /* They are not in the totals: only a tool that asks all brokers can tell them from deleted groups. */
-static bool write_unconfigured(struct rem_request *rq, struct jw *w, struct refusal *no)
+static bool write_unconfigured(struct rem_request *rq, bool only_behind, struct jw *w, struct refusal *no)
 {
     struct group_progress *groups;
     size_t n;
@@ -127,7 +146,7 @@ static bool write_unconfigured(struct rem_request *rq, struct jw *w, struct refu
         return true;
     jw_karray(w, "unconfiguredStatsList");
     for (size_t i = 0; i < n; i++)
-        write_group(w, &groups[i], &(struct lag_counts){0});
+        write_group(w, &groups[i], only_behind, &(struct lag_counts){0});
     jw_end_array(w);
     return true;
 }
@@ -178,10 +197,10 @@ static bool handle_all_progress(struct rem_request *rq, const void *header, stru
     jw_kstr(w, "brokerAddr", str_from(broker_address(b)));
     jw_karray(w, "consumeStatsList");
     for (size_t i = 0; i < n; i++)
-        write_group(w, &groups[i], &total);
+        write_group(w, &groups[i], h->only_behind, &total);
     jw_end_array(w);
     jw_members(w, JW("totalDiff", total.messages), JW("totalInflightDiff", total.in_flight));
-    return h->is_order || (write_unconfigured(rq, w, no) && write_unread(b, rq->arena, w, no) &&
+    return h->is_order || (write_unconfigured(rq, h->only_behind, w, no) && write_unread(b, rq->arena, w, no) &&
                            write_dead_letters(b, rq->arena, w, no));
 }
 
