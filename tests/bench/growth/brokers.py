@@ -23,6 +23,7 @@ GROUPS: dict[str, dict[str, str]] = {
     "lane": {"+lane.of": "base", "+lane.property": "env", "+lane.value": "blue"},
 }
 SMALL = ["mappedFileSizeCommitLog=4194304", "maxHashSlotNum=10000", "maxIndexNum=200000", "eventLoops=1"]
+PATIENT = ["channelExpiredTimeout=3600000", "serverChannelMaxIdleTimeSeconds=3600"]  # the members are silent while further brokers start
 # Requests of this program's own clients.
 OF_CLIENTS = ("pull_message", "heart_beat", "unregister_client", "update_and_create_topic")
 
@@ -73,7 +74,7 @@ class Brokers(World):
     def fill(self, numbers: range) -> None:
         for number in numbers:
             host = f"127.0.{1 + number // 200}.{1 + number % 200}"
-            broker = Server(self.server.executable, self.server.names, [f"brokerName=wide-{number:03}", *SMALL], self.server, host)
+            broker = Server(self.server.executable, self.server.names, [f"brokerName=wide-{number:03}", *SMALL, *PATIENT], self.server, host)
             self.brokers.append(broker)
             self.members.append(Connection(broker.broker, host))
             self.switch_on(self.members[-1])
