@@ -158,7 +158,7 @@ static void step(struct net_loop *loop, struct net_timer *t)
     struct refusal no;
     while (!list_empty(waiting) && (r = LIST_ENTRY(waiting->next, struct receive_op, node), !r->to.waits(&r->to)))
         end(r, NULL);
-    if (list_empty(waiting) || !b->is_in_route)
+    if (r == NULL || list_empty(waiting) || !b->is_in_route)
         return;
     b->is_busy = true;
     if (b->may_have_messages) {
