@@ -148,6 +148,9 @@ static void record_skipped(struct broker *b, struct str group)
     }
     if (!whole)
         LOG(LOG_ERROR, "broker", "out of memory for the record of what the new lane %.*s skips", STR_ARG(group));
+    struct refusal no;
+    if (!discard_order_is_kept(b, &no)) /* the journal's thread tries again */
+        LOG(LOG_ERROR, "broker", "the record of what the new lane %.*s skips is not saved yet", STR_ARG(group));
     arena_free(&a);
 }
 
