@@ -12,7 +12,8 @@
 #include <stdlib.h>
 
 enum {
-    ROUTES_MS = 1000,
+    ROUTES_MS = 1000, /* between the look-ups of a group's brokers, after a change or an obstacle */
+    ROUTES_KEPT_MS = 10000,
     SILENT_MS = 5000, /* a broker that does not respond for so long does not take part */
     RETIRE_MS = 3000, /* time in which all brokers get the request to retire a member */
 };
@@ -56,7 +57,10 @@ static bool choose(struct broker *b, struct handover_inquiry *q, struct arena *a
 {
     struct handover *h = q->handover;
     struct arena routes = {0};
-    bool is_found = !clock_due(clock_mono_ms(), &h->routes_ms, ROUTES_MS) || find_brokers(b, h, &routes);
+    int64_t now = clock_mono_ms();
+    bool is_due = h->routes_ms == 0 || now - h->routes_ms >= (h->must_ask || h->blamed[0] ? ROUTES_MS : ROUTES_KEPT_MS);
+    bool is_found = !is_due || find_brokers(b, h, &routes);
+    h->routes_ms = is_due ? now : h->routes_ms;
     arena_free(&routes);
     if (!is_found || (q->replies = arena_calloc(a, (h->brokers.count + 1) * sizeof *q->replies)) == NULL) {
         h->routes_ms = 0;

@@ -13,7 +13,7 @@ from harness.protocols.frames import ANY_CODE
 from server import Connection, Fields, Server
 from worlds import COMMIT_OFFSET, CREATE_GROUPS, CREATE_TOPICS, HEARTBEAT, Request, Row, World, message, properties, topic
 
-PULL, LEAVE = 11, 35
+PULL, GET_HANDOVER = 11, 7700130
 CALM = [f"calm{number}" for number in range(10)]
 GROUPS: dict[str, dict[str, str]] = {
     **{name: {"+handover": "calm"} for name in CALM},
@@ -25,7 +25,7 @@ GROUPS: dict[str, dict[str, str]] = {
 SMALL = ["mappedFileSizeCommitLog=4194304", "maxHashSlotNum=10000", "maxIndexNum=200000", "eventLoops=1"]
 PATIENT = ["channelExpiredTimeout=3600000", "serverChannelMaxIdleTimeSeconds=3600"]  # the members are silent while further brokers start
 # Requests of this program's own clients.
-OF_CLIENTS = ("pull_message", "heart_beat", "unregister_client", "update_and_create_topic")
+OF_CLIENTS = ("pull_message", "heart_beat", "update_and_create_topic")
 
 
 def heartbeat(client: str, groups: list[str]) -> Request:
@@ -61,6 +61,7 @@ class Brokers(World):
     def prepare(self) -> None:
         self.brokers: list[Server] = []
         self.members: list[Connection] = []
+        self.joined: list[Connection] = []
         self.idle: Usage | None = None
 
     def watched(self) -> Server:
@@ -72,6 +73,8 @@ class Brokers(World):
         super().end()
 
     def fill(self, numbers: range) -> None:
+        while self.joined:
+            self.joined.pop().close()
         for number in numbers:
             host = f"127.0.{1 + number // 200}.{1 + number % 200}"
             broker = Server(self.server.executable, self.server.names, [f"brokerName=wide-{number:03}", *SMALL, *PATIENT], self.server, host)
@@ -151,17 +154,20 @@ class Brokers(World):
         return requests / seconds
 
     def hand_over(self) -> float:
-        """A second member joins all groups, and leaves again."""
-        others = [Connection(broker.broker, broker.host) for broker in self.brokers]
+        """A further member joins all groups, until the last broker lists it. The few requests that find that out count, too."""
+        [name] = self.new_names(1)
+
+        def is_listed() -> bool:
+            states = (json.loads(self.members[-1].ask(GET_HANDOVER, {"consumerGroup": group})[2]) for group in CALM)
+            return all(any(member["clientId"] == name and member["listed"] for member in state["members"]) for state in states)
 
         def work() -> None:
-            for other in others:
-                other.ask(*heartbeat("second", CALM))
-            time.sleep(2)
+            for broker in self.brokers:
+                self.joined.append(Connection(broker.broker, broker.host))
+                self.joined[-1].ask(*heartbeat(name, CALM))
+            until(is_listed, 120, "the hand-overs have ended")
 
         requests, seconds = self.mean_requests(work)
-        for other in others:
-            other.close()
         return requests / seconds
 
     def create_topic(self) -> float:
