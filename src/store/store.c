@@ -417,7 +417,7 @@ int store_mark_running(struct store *s, struct err *err)
     /* A clean stop has left a text in the abort file. It must be replaced durably. */
     int r = write_abort(s, text, s->abort_file == ABORT_SHARED);
     if (r == 0)
-        r = sync_mark_open(&s->sync_mark, s->fs, s->abort_path, (int64_t)strlen(text));
+        r = sync_mark_open(&s->sync_mark, s->fs, s->abort_path, text);
     if (r == 0)
         r = s->fs->sync_dir(s->fs, s->conf.storePathRootDir);
     if (r)

@@ -362,7 +362,6 @@ void store_stop_threads(struct store *s);
 /* ---- opening ---- */
 
 enum store_abort store_abort_file(const struct fs *fs, const char *path);
-enum { STORE_ABORT_TEXT = 64 };
 /* Writes the text for the abort file of a running store: process id and boot id of the machine. */
 void store_abort_text(char out[STORE_ABORT_TEXT]);
 /* Text of the abort file in a backup made while the broker was running. The backup needs a recovery, but has lost no

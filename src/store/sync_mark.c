@@ -19,13 +19,15 @@ static struct str format(int64_t offset, char line[LINE_SIZE])
     return str_make(line, n);
 }
 
-/* Call with the lock. A failure leaves a lower mark, or none. */
+/* Call with the lock. A failure leaves a lower mark, or none. The first line is written again, as the disk may have been
+ * full at the start: without it a crash would count as a power failure. */
 static void write_line(struct sync_mark *m, const struct fs *fs)
 {
-    char line[LINE_SIZE];
-    struct str text = format(m->offset, line);
+    char text[sizeof m->first_line + LINE_SIZE], *end = text;
+    str_put(&end, str_from(m->first_line));
+    end += format(m->offset, end).len;
     if (m->fd >= 0)
-        (void)fs_write_all(fs, m->fd, text.ptr, text.len, m->position);
+        (void)fs_write_all(fs, m->fd, text, (size_t)(end - text), 0);
 }
 
 void sync_mark_init(struct sync_mark *m)
@@ -41,7 +43,7 @@ void sync_mark_free(struct sync_mark *m, const struct fs *fs)
     pthread_mutex_destroy(&m->lock);
 }
 
-int sync_mark_open(struct sync_mark *m, const struct fs *fs, const char *path, int64_t position)
+int sync_mark_open(struct sync_mark *m, const struct fs *fs, const char *path, const char *first_line)
 {
     int fd = fs->open(fs, path, FS_WRITE);
     if (fd < 0)
@@ -50,7 +52,7 @@ int sync_mark_open(struct sync_mark *m, const struct fs *fs, const char *path, i
     if (m->fd >= 0)
         fs->close(fs, m->fd);
     m->fd = fd;
-    m->position = position;
+    snprintf(m->first_line, sizeof m->first_line, "%s", first_line);
     write_line(m, fs);
     pthread_mutex_unlock(&m->lock);
     return 0;

@@ -18,18 +18,19 @@
 #include "os/fs.h"
 
 enum { STORE_ABORT_MAX = 4096 }; /* longest abort file that is read */
+enum { STORE_ABORT_TEXT = 64 };  /* size of its first line */
 
 struct sync_mark {
-    pthread_mutex_t lock;   /* guards the file: the preparer creates a lost one again while the flusher writes */
-    int fd;                 /* the abort file; -1: not open */
-    int64_t position;       /* of the mark in the file */
+    pthread_mutex_t lock; /* guards the file: the preparer creates a lost one again while the flusher writes */
+    int fd;               /* the abort file; -1: not open */
+    char first_line[STORE_ABORT_TEXT];
     _Atomic int64_t offset; /* 0: unknown */
 };
 
 void sync_mark_init(struct sync_mark *m);
 void sync_mark_free(struct sync_mark *m, const struct fs *fs);
-/* Keeps the mark in this abort file from now on, behind `position` bytes of other text. */
-int sync_mark_open(struct sync_mark *m, const struct fs *fs, const char *path, int64_t position);
+/* Keeps the mark in this abort file from now on, behind its first line. */
+int sync_mark_open(struct sync_mark *m, const struct fs *fs, const char *path, const char *first_line);
 void sync_mark_set(struct sync_mark *m, const struct fs *fs, int64_t offset);
 
 /* Both return the mark of an abort file; 0: it has no valid one. */

@@ -281,6 +281,19 @@ static void a_start_on_a_full_disk_does_not_look_like_a_power_failure(void **sta
     assert_false(store_lost_power(f.s));
 }
 
+static void a_first_line_that_a_full_disk_refused_is_written_later(void **state)
+{
+    fixture_open(&f, false);
+    fs_sim_space(disk, 1);
+    assert_int_equal(store_mark_running(f.s, &err), 0);
+    fs_sim_space(disk, INT64_MAX);
+    put(0, 1);
+    flusher_step(f.s);
+    kill_store();
+    start();
+    assert_false(store_lost_power(f.s));
+}
+
 /* The simulated disk would close one of its own files with that number. */
 static void memory_for_records_is_not_closed_through_the_disk(void **state)
 {
@@ -326,6 +339,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_cut_on_purpose_is_no_loss, setup, teardown),
         cmocka_unit_test_setup_teardown(a_damaged_mark_proves_nothing, setup, teardown),
         cmocka_unit_test_setup_teardown(a_start_on_a_full_disk_does_not_look_like_a_power_failure, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_first_line_that_a_full_disk_refused_is_written_later, setup, teardown),
         cmocka_unit_test_setup_teardown(memory_for_records_is_not_closed_through_the_disk, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
