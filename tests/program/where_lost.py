@@ -10,8 +10,8 @@ from local_servers import NAMES, Servers, crocket, printed
 BROKER, CREATE_TOPIC = "127.0.0.1:10911", 17
 
 
-def states():
-    return {group["group"]: group["state"] for found in printed("where order-1 -t orders")["messages"] for group in found["groups"]}
+def states(what="order-1 -t orders"):
+    return {group["group"]: group["state"] for found in printed(f"where {what}")["messages"] for group in found["groups"]}
 
 
 def queries_of_where():
@@ -29,10 +29,36 @@ def log_has_expired():
     return "between the log offsets 0 and" in crocket("admin listDiscards").stdout
 
 
+def take_copies_away():
+    """An operator deletes or skips the retries and dead letters of groups that have failed on a message."""
+
+    def fail(group, topic, level):
+        got = []
+        until(lambda: got.extend(client.consume(topic, group)) or bool(got), 30, f"{group} gets it from {topic}")
+        client.send_back(got[0], group, level)
+
+    crocket(f"admin updateTopic -b {BROKER} -t bills -r 1 -w 1")
+    until(lambda: bool(client.brokers("bills")), 30, "the topic has a route")
+    client.send("bills", "body", key="bill-1")
+    until(lambda: bool(list(client.consume("bills", "done"))), 30, "one group consumes it")
+    for group, level in dict(dead=-1, retried=1, waiting=1, skipping=1).items():
+        fail(group, "bills", level)
+    until(lambda: bool(client.brokers("%RETRY%retried")), 30, "the retries have a route")
+    fail("retried", "%RETRY%retried", -1)
+    wanted = dict(done="consumed", dead="deadLetter", retried="deadLetter", waiting="unread", skipping="unread")
+    until(lambda: states("bill-1 -t bills") == wanted, 30, "where finds all copies")
+    for topic in "%DLQ%dead", "%DLQ%retried", "%RETRY%waiting":
+        crocket(f"admin deleteTopic -c DefaultCluster -t {topic}")
+    crocket("admin skipAccumulatedMessage -t %RETRY%skipping -g skipping")
+    found = states("bill-1 -t bills")
+    assert found == dict(done="consumed", dead="unknown", retried="unknown", waiting="unknown", skipping="discarded"), found
+
+
 with Servers() as servers:
     short_log = dict(mappedFileSizeCommitLog=1 << 20, fileReservedTime=0, maxMessageSize=65536, diskMaxUsedSpaceRatio=95)
     servers.start("a", "server --data a --advertise 127.0.0.1 --remoting-port -1", metricsExporterType="PROM", **short_log)
     client = Remoting(NAMES)
+    take_copies_away()
     crocket(f"admin updateTopic -b {BROKER} -t orders -r 1 -w 1 -a +reserve.time=720")
     until(lambda: bool(client.brokers("orders")), 30, "the topic has a route")
     client.send("orders", "body", key="order-1")

@@ -88,7 +88,7 @@ static void find_discard(struct broker *b, const struct delivery_args *args, int
 struct lost_retries {
     struct broker *b;
     struct str group;
-    int64_t store_ms;
+    int64_t store_ms, log_offset;
     bool outlives_log; /* its copies came later, so they can have expired only if the log no longer has it */
     bool found;
 };
@@ -110,19 +110,25 @@ static void look_at_retry_queue(void *arg, struct cq *q)
     discard_each_total(l->b, cq_topic(q), l->group, match_lost_retry, l);
 }
 
-/* A copy that is gone does not tell of which message it was. */
+static void look_at_retry_topic(struct lost_retries *l, struct str topic)
+{
+    l->found |= discard_incarnation(l->b, topic) > l->log_offset; /* it was deleted after the message was stored */
+    store_each_queue_of(l->b->store, topic, look_at_retry_queue, l);
+}
+
+/* A copy that is gone does not tell of which message it was. m may be a retry itself. */
 static bool has_lost_retries(struct broker *b, const struct delivery_args *args, const struct msg *m, struct arena *a)
 {
-    struct lost_retries l = {b, args->group, m->store_time, m->physical_offset < store_log_begin(b->store)};
+    struct lost_retries l = {b, args->group, m->store_time, m->physical_offset, m->physical_offset < store_log_begin(b->store)};
     char name[RETRY_TOPIC_SIZE];
     for (enum pop_kind kind = POP_NORMAL; kind <= POP_RETRY_V2; kind++) {
-        const struct str topic = retry_topic_name(name, args->group, m->topic, kind);
-        store_each_queue_of(b->store, topic, look_at_retry_queue, &l);
+        const struct str topic = retry_topic_name(name, args->group, pop_normal_topic(m->topic, args->group), kind);
+        look_at_retry_topic(&l, topic);
         l.found |= l.outlives_log && discard_missed_waiting(b, topic) > 0;
     }
     const char *dead = arena_printf(a, "%%DLQ%%%.*s", STR_ARG(args->group));
     if (dead)
-        store_each_queue_of(b->store, str_from(dead), look_at_retry_queue, &l);
+        look_at_retry_topic(&l, str_from(dead));
     return l.found || dead == NULL;
 }
 

@@ -133,7 +133,7 @@ static void note_unread(struct broker *b, struct discard d, int64_t until, note_
 static void note_reset(struct broker *b, struct discard d, int64_t offset, note_fn *note)
 {
     d.reason = DISCARD_SKIPPED;
-    d.from = offset_query(b->offsets, d.group, d.topic, d.queue_id);
+    d.from = committed_offset(b, d.group, d.topic, d.queue_id);
     if (offset < 0)
         return;
     if (offset >= d.from) {

@@ -17,6 +17,7 @@
 #include "message/multi_dispatch.h"
 #include "message/pop_handle.h"
 #include "model/delivery.h"
+#include "os/clock.h"
 #include "wire/remoting/headers/headers_admin.h"
 
 enum { COPIES_MAX = 64, LOOKS_MAX = 3 };
@@ -323,7 +324,9 @@ struct rmq_where_group rmq_state_in_group(struct rmq_client *c, const struct rmq
         if (other.retry)
             return (struct rmq_where_group){group, STATE_OTHER_LANE, .lane = other.group};
     }
-    if (g.state == STATE_CONSUMED && first.has_lost_retries && s.retry == NULL)
+    if (g.state == STATE_WAITS && first.has_lost_retries && g.time_ms < clock_wall_ms())
+        set_unknown(&g, "the group has failed on it, and some of its retries or dead letters are gone");
+    if (g.state == STATE_CONSUMED && g.has_lost_retries)
         set_unknown(&g,
                     "the group has passed it, but may have failed on it: some of its retries or dead letters are gone");
     if (g.state == STATE_CONSUMED && g.doubt == NULL)
