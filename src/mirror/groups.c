@@ -145,6 +145,22 @@ static int read_modes(struct group_tables *s, enum mirror_end end, struct group_
     return json ? 0 : -1;
 }
 
+static const struct group_request_mode *find_mode(const struct group_request_mode *all, size_t n, struct str topic,
+                                                  struct str group)
+{
+    for (size_t i = 0; i < n; i++)
+        if (str_eq(all[i].topic, topic) && str_eq(all[i].group, group))
+            return &all[i];
+    return NULL;
+}
+
+static int put_mode(struct group_tables *s, enum mirror_end end, const struct group_request_mode *m)
+{
+    const struct mirror_broker b = mirror_broker_at(s->pair, end);
+    const struct rmq_consume_mode mode = {m->topic, m->group, str_from(request_mode_name(m->mode)), m->pop_share};
+    return rmq_set_consume_mode(b.client, b.address, &mode, s->err);
+}
+
 /* Whether a group pulls or pops a topic. Both ways only what the target does not say itself is set. */
 static int copy_modes(struct group_tables *s)
 {
@@ -154,12 +170,9 @@ static int copy_modes(struct group_tables *s)
     if (read_modes(s, AT_HOME, &from, &n) || (n && read_modes(s, AT_COPY, &to, &known)))
         return -1;
     for (const struct group_request_mode *m = from; m < from + n; m++) {
-        bool sets = map_get(&p->topics, m->topic);
-        for (size_t i = 0; sets && i < known; i++)
-            if (str_eq(to[i].topic, m->topic) && str_eq(to[i].group, m->group))
-                sets = !p->conf->both_ways && (to[i].mode != m->mode || to[i].pop_share != m->pop_share);
-        const struct rmq_consume_mode mode = {m->topic, m->group, str_from(request_mode_name(m->mode)), m->pop_share};
-        if (sets && rmq_set_consume_mode(&p->target, p->to, &mode, s->err))
+        const struct group_request_mode *now = find_mode(to, known, m->topic, m->group);
+        bool sets = now == NULL || (!p->conf->both_ways && (now->mode != m->mode || now->pop_share != m->pop_share));
+        if (sets && map_get(&p->topics, m->topic) && put_mode(s, AT_COPY, m))
             return -1;
     }
     return 0;
@@ -249,13 +262,36 @@ int mirror_groups(struct mirror_pair *p, const struct mirror_groups *groups, boo
     return rc;
 }
 
-int mirror_add_group(struct mirror_pair *p, enum mirror_end end, struct str group, struct err *err)
+static int add_group(struct group_tables *s, enum mirror_end end, struct str group)
+{
+    const struct group_config *from = map_get(&s->by_name[!end], group);
+    return map_get(&s->by_name[end], group) ? 0 : put_group(s, end, from ? *from : GROUP_CONFIG_DEFAULT(group), NULL);
+}
+
+int mirror_add_group(struct mirror_pair *p, struct str group, struct err *err)
 {
     struct group_tables s = {.pair = p, .err = err};
-    int rc = read_tables(&s);
-    const struct group_config *from = map_get(&s.by_name[!end], group);
-    if (rc == 0 && map_get(&s.by_name[end], group) == NULL)
-        rc = put_group(&s, end, from ? *from : GROUP_CONFIG_DEFAULT(group), NULL);
+    int rc = read_tables(&s) || add_group(&s, AT_COPY, group) ? -1 : 0;
+    free_tables(&s);
+    return rc;
+}
+
+static int return_mode(struct group_tables *s, const struct mirror_group_row *r)
+{
+    struct group_request_mode *former, *home;
+    size_t n, known;
+    if (read_modes(s, AT_COPY, &former, &n) || read_modes(s, AT_HOME, &home, &known))
+        return s->err->code == RESP_REQUEST_CODE_NOT_SUPPORTED ? 0 : -1;
+    const struct group_request_mode *m = find_mode(former, n, r->topic, r->group);
+    return m && find_mode(home, known, r->topic, r->group) == NULL ? put_mode(s, AT_HOME, m) : 0;
+}
+
+int mirror_return_group(struct mirror_pair *p, const struct mirror_group_row *r, struct err *err)
+{
+    struct group_tables s = {.pair = p, .err = err};
+    int rc = read_tables(&s) || add_group(&s, AT_HOME, r->group) || return_mode(&s, r) ? -1 : 0;
+    if (rc == 0 && is_forbidden(&s.all[AT_COPY], r))
+        rc = rmq_set_readable(&p->source, p->from, r->group, r->topic, false, err);
     free_tables(&s);
     return rc;
 }

@@ -214,8 +214,10 @@ int mirror_check_anchors(struct mirror_pair *p, struct mirror_queue *const *queu
 /* Creates the groups in the target, or gives them the settings of the source: once in a round, and when one is new. last: as
  * for mirror_positions. */
 int mirror_groups(struct mirror_pair *p, const struct mirror_groups *groups, bool last, struct err *err);
-/* Creates a group on the broker at this end as the other one has it, unless it is there. */
-int mirror_add_group(struct mirror_pair *p, enum mirror_end end, struct str group, struct err *err);
+/* Creates a group in the target as the source has it, unless it is there. */
+int mirror_add_group(struct mirror_pair *p, struct str group, struct err *err);
+/* The other way round, for a group that began to consume a topic in the former home: also with its pause and its mode. */
+int mirror_return_group(struct mirror_pair *p, const struct mirror_group_row *r, struct err *err);
 /* Both return 1 for yes, and -1 with err. The first one asks only once for a pair; the second is about the target. */
 int mirror_group_differs(struct mirror_pair *p, struct str group, struct err *err);
 int mirror_has_subscribers(struct mirror_pair *p, struct str group, struct str topic, struct err *err);

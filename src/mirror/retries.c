@@ -207,7 +207,7 @@ static int pass_read_letters(struct queue_job *j, struct str topic, struct str g
         return -1;
     if (q.to == 0)
         return 0;
-    if (mirror_add_group(j->pair, AT_COPY, group, err) || rmq_min_offset(there.client, &j->queue, &k.from, err) ||
+    if (mirror_add_group(j->pair, group, err) || rmq_min_offset(there.client, &j->queue, &k.from, err) ||
         rmq_committed(there.client, group, &j->queue, &committed, err))
         return -1;
     k.from = committed > k.from ? committed : k.from;

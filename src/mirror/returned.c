@@ -149,7 +149,7 @@ static int pass_group(struct mirror_pair *p, const struct topic_config *from, st
         if (find_position(&s, mirror_start_next(&starts), offset_in(r, id), &all[id].offset))
             return -1;
     }
-    return mirror_add_group(p, AT_HOME, r->group, err) || rmq_set_positions(&p->source, p->from, all, n, err) ? -1 : 0;
+    return mirror_return_group(p, r, err) || rmq_set_positions(&p->source, p->from, all, n, err) ? -1 : 0;
 }
 
 static int read_groups(struct mirror_pair *p, struct str topic, struct mirror_groups both[2], struct err *err)

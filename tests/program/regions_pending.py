@@ -531,6 +531,9 @@ def unknown_to_new_home(east, west):
     east.admin("updateSubGroup -c DefaultCluster -g began -r 5")
     for queue, offset in (0, 1), (1, 0), (2, 0):
         east.at(east.broker, COMMIT, dict(consumerGroup="began", topic="orders", queueId=queue, commitOffset=offset))
+    east.admin("setConsumeMode -c DefaultCluster -t orders -g paused -m POP -q 2")
+    east.at(east.broker, COMMIT, dict(consumerGroup="paused", topic="orders", queueId=0, commitOffset=1))
+    east.at(east.broker, FORBIDDEN, dict(group="paused", topic="orders", readable="false"))
     east.admin("deleteTopic -c DefaultCluster -t orders_anew")
     east.create("orders_anew", "orders_new")
     east.send_all("orders_anew", *"xyz")
@@ -553,6 +556,8 @@ def unknown_to_new_home(east, west):
         return reader(west, "orders", "began")()
 
     assert (west.offset("orders", "began"), west.group("began")["retryMaxTimes"]) == (1, 5), "a group that only the former home knew"
+    assert (west.offset("orders", "paused"), west.modes()["orders"]["paused"]["popShareQueueNum"]) == (1, 2), "its mode"
+    assert not frames.loads(west.at(west.broker, FORBIDDEN, dict(group="paused", topic="orders"))[2])["readable"], "its pause"
     gets(produce_and_read, ["b", "added", "timed", "half"], "messages of added queues")
     gets(reader(west, "orders_unreadable"), ["a", "b", "added"], "a queue that consumers could not read")
     gets(reader(west, "orders_anew"), list("abxyz"), "messages at offsets that were used again")
