@@ -43,6 +43,7 @@ struct group_brokers {
     struct claimant *all; /* those that may divide are in the order of their names */
     size_t count;
     bool is_known;
+    bool is_doubted; /* a broker's claim has not come as a report, so it may have another id now, or another divider */
     int64_t asked_ms, due_ms, used_ms, searched_ms;
 };
 
@@ -147,7 +148,7 @@ static struct group_brokers *brokers_of(struct rate_renewal *r, struct str group
     int64_t now = clock_mono_ms();
     if (g == NULL)
         return NULL;
-    bool is_doubted = r->queries.any_ms > g->asked_ms || claimant_named(g, r->own) == NULL;
+    bool is_doubted = g->is_doubted || r->queries.any_ms > g->asked_ms || claimant_named(g, r->own) == NULL;
     if ((now >= g->due_ms || (is_doubted && now - g->asked_ms >= ROUTE_SOONEST_MS)) && now >= r->kept->namesrv_ms) {
         if (fetch_brokers(r, group, g, IGNORED))
             r->kept->namesrv_ms = clock_mono_ms() + (g->is_known ? SILENT_MS : ROUTE_SOONEST_MS);
@@ -282,6 +283,11 @@ static void report(struct rate_renewal *r, const struct own_claim *claims, size_
 
 /* ---- the claims of others, at the broker that divides ---- */
 
+static const struct json *claim_of(const struct rate_renewal *r, const struct claimant *k, struct str group)
+{
+    return json_get(json_get(map_get(&r->answers, k->address), "groups"), group.ptr);
+}
+
 /* A broker that should serve the group and does not respond may want everything. Returns false if out of memory. */
 static bool query(struct rate_renewal *r, struct str group, struct str name, const struct claimant *k)
 {
@@ -289,9 +295,10 @@ static bool query(struct rate_renewal *r, struct str group, struct str name, con
     if (k == NULL || str_eq(name, r->own))
         return rate_ledger_note(r->ledger, group, name, NULL);
     const struct json *answer = map_get(&r->answers, k->address);
-    if (answer == NULL && standing_of(r, k) <= ONLY_CLAIMS && (answer = ask(r, k, NULL, NULL, 0)))
-        (void)map_put(&r->answers, k->address, (void *)(uintptr_t)answer, NULL);
-    const struct json *found = json_get(json_get(answer, "groups"), group.ptr);
+    if (answer == NULL && standing_of(r, k) <= ONLY_CLAIMS && (answer = ask(r, k, NULL, NULL, 0)) &&
+        !map_put(&r->answers, k->address, (void *)(uintptr_t)answer, NULL))
+        return false;
+    const struct json *found = claim_of(r, k, group);
     const struct rate_claim claim = rate_claim_read(found);
     bool is_missed = answer == NULL && k->serves && standing_of(r, k) != HAS_NO_LIMIT;
     return rate_ledger_note(r->ledger, group, name, found ? &claim : is_missed ? &everything : NULL);
@@ -304,8 +311,11 @@ static void review(struct rate_renewal *r, const struct ledger_group *account)
     if (g == NULL)
         return;
     size_t n = rate_ledger_overdue(r->ledger, account->name, r->arena, &overdue);
-    for (size_t i = 0; i < n && arena_ok(r->arena); i++)
-        query(r, account->name, overdue[i], claimant_named(g, overdue[i]));
+    for (size_t i = 0; i < n && arena_ok(r->arena); i++) {
+        const struct claimant *k = claimant_named(g, overdue[i]);
+        query(r, account->name, overdue[i], k);
+        g->is_doubted |= k && standing_of(r, k) == DIVIDES && claim_of(r, k, account->name);
+    }
     if (account->is_open && !(has_older_brokers(r) && clock_mono_ms() - g->searched_ms >= OLDER_MS))
         return;
     bool whole = true;
