@@ -113,6 +113,30 @@ def retire_through_a_slave():
     assert frames.loads(at("slave", MEMBERS, dict(consumerGroup="calm"))[2])["consumerIdList"] == [staying.id], "the slave has a list of its own"
 
 
+def retire_before_a_heartbeat():
+    """A replica that was away for a moment becomes master, and a client greets it only with its next heartbeat."""
+    crocket("admin updateSubGroup -c DefaultCluster -g late --attributes +handover=calm")
+    staying, leaving = Remoting(NAMES), Remoting(NAMES)
+    staying.join("right", "late")
+    subscription = dict(topic="right", subString="*", expressionType="TAG", subVersion=1)
+    consumer = dict(groupName="late", consumeType="CONSUME_PASSIVELY", messageModel="CLUSTERING", subscriptionDataSet=[subscription])
+    heartbeat = json.dumps(dict(clientID=leaving.id, consumerDataSet=[consumer])).encode()
+    at("b", HEARTBEAT, {}, heartbeat, by=leaving)
+    until(lambda: len(client.brokers("%RETRY%late")) == 2, 30, "the retry topic has its route")
+    for name in "bc":
+        at(name, COMMIT, dict(consumerGroup="late", topic="right", queueId=0, commitOffset=3))
+
+    def retired(name):
+        return [one["retired"] for one in json.loads(at(name, GET_HANDOVER, dict(consumerGroup="late"))[2])["members"]].count(True)
+
+    asked = served("b", "get_handover")
+    command = subprocess.Popen([CROCKET, "admin", "retireConsumer", "-g", "late", "-i", leaving.id])
+    until(lambda: command.poll() is not None or served("b", "get_handover") > asked + 20, 30, "the command asks")
+    assert not retired("b"), "it is retired before all masters know it"
+    at("c", HEARTBEAT, {}, heartbeat, by=leaving)
+    assert command.wait() == 0 and retired("b") and retired("c")
+
+
 def receive_beside_a_hanging_broker():
     def receive():
         url = f"http://127.0.0.1:{PORTS['b'] + 4}/topics/wide/messages/receive?consumer=web&invisible=600"
@@ -141,6 +165,7 @@ with Servers() as servers:
     for broker in "bc":
         send(broker, "right")
     retire_through_a_slave()
+    retire_before_a_heartbeat()
     divide_a_rate()
     if sys.argv[2]:
         divide_with_an_older_broker(sys.argv[2])

@@ -7,7 +7,11 @@
 #include "os/thread.h"
 #include <errno.h>
 
-enum { LOOK_MS = 100, TIMEOUT_S = 90 };
+enum {
+    LOOK_MS = 100,
+    TIMEOUT_S = 90,
+    HEARTBEAT_MS = 35000, /* time in which clients greet a new master */
+};
 
 static const struct arg_option options[] = {
     {"g", "consumerGroup", "GROUP", true, "consumer group, with the attribute handover=calm"},
@@ -106,6 +110,36 @@ static struct chosen *choose(const struct states *s, struct str name, struct are
     return first;
 }
 
+/* A master that has other members, but not this one, shows a list without it, and the others would follow at once. */
+static bool is_missing_somewhere(const struct states *s, struct str name)
+{
+    size_t with_members = 0, with_it = 0;
+    for (const struct handover_state *of = s->of; of < s->of + s->brokers.count; of++) {
+        bool has_members = false, has_it = false;
+        for (size_t i = 0; i < of->count; i++) {
+            has_members |= of->members[i].connected;
+            has_it |= is_meant(&of->members[i], name);
+        }
+        with_members += has_members;
+        with_it += has_it;
+    }
+    return with_it && with_it < with_members;
+}
+
+/* Leaves at least half of the time for the hand-over. */
+static int ask_all_when_greeted(struct admin *a, struct states *s, int64_t until_ms, struct err *err)
+{
+    int64_t now = clock_mono_ms(), half = (until_ms - now) / 2;
+    int64_t greeted_ms = args_has(&a->args, "undo") ? 0 : now + (half < HEARTBEAT_MS ? half : HEARTBEAT_MS);
+    while (ask_all_until(a, s, until_ms, err) == 0) {
+        if (!is_missing_somewhere(s, admin_text(a, "clientId")) || clock_mono_ms() >= greeted_ms)
+            return 0;
+        thread_sleep_ms(LOOK_MS);
+        rmq_forget(&a->client);
+    }
+    return -1;
+}
+
 static int wait_for(struct admin *a, const struct chosen *c, int64_t until_ms, struct err *err)
 {
     for (struct err why;; thread_sleep_ms(LOOK_MS)) {
@@ -144,7 +178,7 @@ static int retire(struct admin *a, struct err *err)
     if (admin_i32(a, "timeout", 1, 86400, &seconds, err))
         return -1;
     int64_t until_ms = clock_mono_ms() + seconds * INT64_C(1000);
-    if (ask_all_until(a, &s, until_ms, err))
+    if (ask_all_when_greeted(a, &s, until_ms, err))
         return -1;
     struct str group = admin_text(a, "consumerGroup"), name = admin_text(a, "clientId");
     const struct chosen *all = choose(&s, name, &kept);

@@ -119,7 +119,8 @@ static void look_at_retry_topic(struct lost_retries *l, struct str topic)
 /* A copy that is gone does not tell of which message it was. m may be a retry itself. */
 static bool has_lost_retries(struct broker *b, const struct delivery_args *args, const struct msg *m, struct arena *a)
 {
-    struct lost_retries l = {b, args->group, m->store_time, m->physical_offset, m->physical_offset < store_log_begin(b->store)};
+    struct lost_retries l = {b, args->group, m->store_time, m->physical_offset,
+                             m->physical_offset < store_log_begin(b->store)};
     char name[RETRY_TOPIC_SIZE];
     for (enum pop_kind kind = POP_NORMAL; kind <= POP_RETRY_V2; kind++) {
         const struct str topic = retry_topic_name(name, args->group, pop_normal_topic(m->topic, args->group), kind);

@@ -51,7 +51,7 @@ static struct handover *wake(struct handovers *all, struct group *g)
     pthread_mutex_lock(&all->lock);
     struct handover *h = g->handover;
     if (h == NULL && (h = malloc(sizeof *h))) {
-        *h = (struct handover){.next = all->first, .group = g};
+        *h = (struct handover){.next = all->first, .group = g, .agreed_ms = clock_mono_ms()};
         pthread_mutex_init(&h->lock, NULL);
         all->first = g->handover = h;
     }

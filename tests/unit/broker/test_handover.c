@@ -138,8 +138,7 @@ static void let_settle(void)
     assert_int_equal(state_now().phase, HANDOVER_STEADY);
 }
 
-/* c has the message of queue 0 in work, and d that of queue 1. */
-static int setup(void **state)
+static int setup_before_steps(void **state)
 {
     start_broker(NULL);
     handovers_on_work(f.b, NULL, NULL);
@@ -152,6 +151,13 @@ static int setup(void **state)
     assert_int_equal(set("\"+handover\":\"calm\"", ""), RESP_SUCCESS);
     join(c, "c");
     join(d, "d");
+    return 0;
+}
+
+/* c has the message of queue 0 in work, and d that of queue 1. */
+static int setup(void **state)
+{
+    setup_before_steps(state);
     step(0);
     send_message(c, "T", "0", "", "zero");
     send_message(c, "T", "1", "", "one");
@@ -392,6 +398,14 @@ static void test_brokers_that_never_agree_show_their_own_lists(void **state)
     EXPECT_LIST("cd");
     step(20000);
     EXPECT_LIST("c");
+}
+
+static void test_a_new_master_waits_until_the_others_have_the_retirement(void **state)
+{
+    other_has(HANDOVER_STEADY, false, "cd", "cd", "");
+    assert_int_equal(retire("d", "false"), RESP_SUCCESS);
+    step(100);
+    EXPECT_LIST("cd");
 }
 
 /* Returns the requests of the steps that come by themselves. */
@@ -656,6 +670,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_broker_follows_one_that_is_ahead, setup, end_all),
         cmocka_unit_test_setup_teardown(test_a_retirement_ends_if_another_broker_lacks_it, setup, end_all),
         cmocka_unit_test_setup_teardown(test_brokers_that_never_agree_show_their_own_lists, setup, end_all),
+        cmocka_unit_test_setup_teardown(test_a_new_master_waits_until_the_others_have_the_retirement,
+                                        setup_before_steps, end_all),
         cmocka_unit_test_setup_teardown(test_nobody_is_asked_while_the_members_stay, setup, end_all),
         cmocka_unit_test_setup_teardown(test_only_the_broker_with_an_obstacle_is_asked_again, setup, end_all),
         cmocka_unit_test_setup_teardown(test_one_request_is_for_all_groups, setup, end_all),
