@@ -44,16 +44,22 @@ static int64_t least(int64_t a, int64_t b)
     return a < b ? a : b;
 }
 
+/* The new entries are the last ones if the queue had none, even if it had an offset. Expiry goes by last_end. Call with the
+ * append lock held. */
+static void note_last_record(struct cq *q, const struct cq_front *f)
+{
+    if (f->log_end > cq_last_end(q))
+        atomic_store(&q->last_end, f->log_end);
+    atomic_fetch_and(&q->flags, ~(uint32_t)CQ_DELETED);
+}
+
 /* Makes the queue consist of the entries [min, end) of its files. Call with the append lock held. */
-static void take_files(struct cq *q, const struct cq_front *f, int64_t min, int64_t end)
+static void take_files(struct cq *q, int64_t min, int64_t end)
 {
     cq_tail_drop(q, TAIL_DROP_ALL);
     atomic_store(&q->min, min);
     atomic_store(&q->persisted, end);
     atomic_store(&q->next, end);
-    if (f->log_end > cq_last_end(q))
-        atomic_store(&q->last_end, f->log_end);
-    atomic_fetch_and(&q->flags, ~(uint32_t)CQ_DELETED);
 }
 
 /* ---- ordinary queues ---- */
@@ -96,8 +102,9 @@ static int prepend_ordinary(struct cq *q, const struct cq_front *f, bool unused)
     if (r == 0 && unused && cq_end(q) > 0) /* a message has come meanwhile */
         r = -ESTALE;
     else if (r == 0 && unused)
-        take_files(q, f, f->from, f->to);
+        take_files(q, f->from, f->to);
     if (r == 0) {
+        note_last_record(q, f);
         atomic_store(&q->min, f->from);
         cq_publish(q, f->to);
     }
@@ -206,7 +213,8 @@ static int swap_in(struct rewrite *w, const struct cq_front *f, const char *old)
         return moved == 0 && fs->rename(fs, old, own) != 0 ? -ENOTRECOVERABLE : r;
     cq_file_forget(q, -1);
     q->first_file = 0;
-    take_files(q, f, 0, end);
+    take_files(q, 0, end);
+    note_last_record(q, f);
     atomic_store(&q->max, end);
     atomic_store(&q->batch->min, f->from);
     if (cq_next(q) < f->to) {

@@ -231,6 +231,32 @@ static void a_deleted_topic_comes_back_on_master_and_replica(void **state)
     fixture_free(replica);
 }
 
+/* After a restart the replica knows nothing of the queue, and no later message tells it where the last record is. */
+static void a_restarted_replica_knows_where_a_restored_queue_ends(void **state)
+{
+    struct fixture both[2], *master = &both[0], *replica = &both[1];
+    for (int i = 0; i < 2; i++) {
+        fixture_make(&both[i]);
+        both[i].conf.brokerRole = i ? ROLE_SLAVE : ROLE_ASYNC_MASTER;
+        fixture_open(&both[i], false);
+    }
+    put(master, "T", 0, MESSAGES);
+    int64_t end = cq_last_end(queue(master, "T"));
+    assert_true(store_delete_topic(master->s, STR_LIT("T")));
+    copy_log(master->s, replica->s);
+    settle(replica);
+    reopen(replica);
+    revoke_deletion(master, "T");
+    flusher_step(master->s);
+    copy_log(master->s, replica->s);
+    flusher_step(replica->s);
+    bring_back(replica, "T", 0);
+    fixture_expect(replica, "T", 0, 0, MESSAGES);
+    assert_int_equal(cq_last_end(queue(replica, "T")), end); /* else the first expiry empties the queue */
+    fixture_free(master);
+    fixture_free(replica);
+}
+
 static int rename_not_from_refill(const struct fs *fs, const char *from, const char *to)
 {
     return strstr(from, "/refill/") ? -EIO : fs_real()->rename(fs_real(), from, to);
@@ -357,6 +383,7 @@ int main(void)
         cmocka_unit_test(a_queue_that_went_on_gets_its_front),
         cmocka_unit_test(nothing_comes_back_from_an_older_incarnation),
         cmocka_unit_test(a_deleted_topic_comes_back_on_master_and_replica),
+        cmocka_unit_test(a_restarted_replica_knows_where_a_restored_queue_ends),
         cmocka_unit_test(a_batch_queue_that_loses_its_folder_is_rebuilt),
         cmocka_unit_test(a_topic_takes_no_message_until_it_is_back),
         cmocka_unit_test(compaction_logs_come_back_from_the_trash),
