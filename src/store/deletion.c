@@ -93,8 +93,7 @@ static void note_newer(void *arg, struct cq *q)
         *end = cq_last_end(q);
 }
 
-/* Returns whether the topic has a message at or behind this log offset. */
-static bool has_newer(struct store *s, struct str topic, int64_t offset)
+bool store_topic_has_newer(struct store *s, struct str topic, int64_t offset)
 {
     int64_t end = offset;
     store_each_queue_of(s, topic, note_newer, &end);
@@ -122,8 +121,9 @@ void store_follow_deletion(struct store *s, enum deletion_kind kind, struct str 
     for (int64_t from; (from = atomic_load(&s->deletions->taking)) > 0 && from <= offset;)
         thread_sleep_ms(1);
     pthread_mutex_lock(&s->deletions->changing);
-    bool repeats = store_deleted_at(s, topic) >= 0 && !has_newer(s, topic, 0) && !store_topic_holds_messages(s, topic);
-    if (store_topic_ok(topic) && !repeats && !has_newer(s, topic, offset))
+    bool repeats =
+        store_deleted_at(s, topic) >= 0 && !store_topic_has_newer(s, topic, 0) && !store_topic_holds_messages(s, topic);
+    if (store_topic_ok(topic) && !repeats && !store_topic_has_newer(s, topic, offset))
         apply(s, &(struct store_deletion){kind, topic, offset, store_last_time(s)}, false, false);
     pthread_mutex_unlock(&s->deletions->changing);
 }
@@ -265,7 +265,7 @@ int store_revoke_deletion(struct store *s, struct str topic, struct err *err)
     pthread_mutex_lock(&s->deletions->changing);
     int64_t at = store_deleted_at(s, topic);
     int r = at < 0 ? err_set(err, ENOENT, "no deletion of topic %.*s is known", STR_ARG(topic))
-            : has_newer(s, topic, at)
+            : store_topic_has_newer(s, topic, at)
                 ? err_set(err, EEXIST, "topic %.*s has had messages since it was deleted", STR_ARG(topic))
                 : append_revocation(s, topic, err);
     pthread_mutex_unlock(&s->deletions->changing);

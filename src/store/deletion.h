@@ -42,6 +42,8 @@ int store_record_past_deletion(struct store *s, enum deletion_kind kind, struct 
                                struct err *err);
 /* Deletes a light message queue unless a message was appended at this queue offset. Returns whether it did. */
 bool store_delete_if_idle(struct store *s, const struct cq *q, int64_t end);
+/* Returns whether the topic has a message at or behind this log offset. No I/O. */
+bool store_topic_has_newer(struct store *s, struct str topic, int64_t offset);
 /* Takes back the last deletion of a topic. Fails if there is none, or if the topic has had a message since. Until
  * store_bring_back its messages are refused with PUT_SERVICE_NOT_AVAILABLE: they would begin a new incarnation. */
 int store_revoke_deletion(struct store *s, struct str topic, struct err *err);

@@ -77,7 +77,7 @@ static const char *obstacle_of(struct broker *b, const struct trash_item *item)
         return "the topic is coming back";
     if (deleted_at > item->label.log_offset || topic_find(b->topics, topic))
         return "the topic has been created again since";
-    return NULL;
+    return store_topic_has_newer(b->store, topic, deleted_at) ? "the topic has had messages since" : NULL;
 }
 
 static bool is_chosen(const struct trash_item *item, struct str id, struct str topic)

@@ -20,6 +20,7 @@
 #include "message/transaction.h"
 #include "os/clock.h"
 #include "os/mapping.h"
+#include "store/deletion.h"
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -67,6 +68,14 @@ static bool immunity_is_over(const struct broker *b, const struct transaction_en
                transaction_immunity_ms(immunity, b->conf->transactionTimeOut);
 }
 
+/* The message of such a commit would reach nobody, and keep the topic from being restored. Undecided, the half message is
+ * discarded by the search, and comes back with its topic. */
+static bool commits_to_deleted(struct broker *b, const struct transaction_end *e, const struct msg_view *half)
+{
+    return e->decision == TRANSACTION_COMMIT && topic_find(b->topics, real_topic(half)) == NULL &&
+           store_deleted_at(b->store, real_topic(half)) > half->m.physical_offset;
+}
+
 /* Returns whether the log may have a decision although the table has none. Decisions come behind the first copy of their
  * half message, but not always behind the others. */
 static bool needs_log(const struct transaction_end *e, const struct msg *half, struct transaction_outcome recent)
@@ -78,7 +87,7 @@ static bool needs_log(const struct transaction_end *e, const struct msg *half, s
 /* ---- the record of a decision ---- */
 
 /* Builds the message that a commit delivers. As in Java it keeps the properties of the half message. *t is set to its
- * topic, or to NULL if that is deleted: the message is stored nevertheless. Returns false if the half message has no
+ * topic, or to NULL if the table lacks that: the message is stored nevertheless. Returns false if the half message has no
  * valid topic, queue or delivery time, or if out of memory. */
 static bool final_message(struct broker *b, const struct msg_view *half, struct store_msg *put, struct topic **t,
                           struct buf *changed)
@@ -111,7 +120,7 @@ static bool final_message(struct broker *b, const struct msg_view *half, struct 
 /* A decision while its record is being stored. */
 struct deciding {
     struct loop_put put;
-    struct topic *topic; /* topic in which the record is stored; NULL if it is deleted */
+    struct topic *topic; /* topic in which the record is stored; NULL if the table lacks it */
     bool commits;
     uint64_t number;
     int64_t half_offset, born_ms;
@@ -183,6 +192,11 @@ static bool store_decision(struct broker *b, const struct transaction_end *e, co
     struct put_result r;
     if (immunity_is_over(b, e, &half->m))
         return refuse(no, REFUSED_ILLEGAL_OPERATION, NULL);
+    if (commits_to_deleted(b, e, half))
+        return refuse(
+            no, REFUSED_TOPIC_NOT_EXIST,
+            "the transaction is not committed, as topic %.*s is deleted; if that is restored, a producer is asked",
+            STR_ARG(real_topic(half)));
     enum put_status status = prepare(b, e, half, &d, &put, &text) ? store_put(b->store, &put, &r) : PUT_MESSAGE_ILLEGAL;
     buf_free(&text);
     if (status != PUT_OK && status != PUT_FLUSH_DISK_TIMEOUT)
@@ -349,7 +363,8 @@ static bool end_on_loop(struct broker_loop *bl, const struct caller *c, const st
     struct transaction_outcome o = transaction_claim(b->transactions, number);
     if (o.state != TRANSACTION_OPEN)
         return false;
-    if (!needs_log(e, &half->m, o) && !immunity_is_over(b, e, &half->m) && add_to_round(bl, e, half, number))
+    bool is_usual = !needs_log(e, &half->m, o) && !immunity_is_over(b, e, &half->m) && !commits_to_deleted(b, e, half);
+    if (is_usual && add_to_round(bl, e, half, number))
         return true;
     transaction_settle(b->transactions, number, o);
     return false;
