@@ -35,7 +35,7 @@ bool timer_topic_was_deleted(const struct timer *t, const struct timer_message *
 
 enum timer_outcome timer_pass_deleted(struct timer *t, const struct timer_message *m)
 {
-    return m->delete_key.len ? TIMER_PASSED : timer_discard_message(t, m, DISCARD_DELETED, "its topic was deleted");
+    return timer_discard_message(t, m, DISCARD_DELETED, "its topic was deleted");
 }
 
 /* ---- messages ---- */

@@ -376,7 +376,8 @@ static enum timer_outcome end_stage(struct timer *t, const struct tlog_entry *u,
     if (t->follows || was_carried ||
         (!t->elsewhere_by_slave && timer_done_elsewhere(t, m->v.m.queue_offset, t->slot.time_ms)))
         return carry(t, &e, true, index);
-    if (timer_topic_was_deleted(t, m))
+    /* A recall goes on: its message comes back if the topic is restored. */
+    if (m->delete_key.len == 0 && timer_topic_was_deleted(t, m))
         return timer_pass_deleted(t, m);
     if (broker_acts(t->b) || e.deliver_ms < now + TIMER_NEAR_MS)
         return carry(t, &e, false, index);
