@@ -97,6 +97,17 @@ static void pop_topic(struct rmq_client *c, struct str group, const struct msg *
     }
 }
 
+/* Nobody can pop the retries of a deleted topic, and a new retry topic would keep the old one from being restored. */
+static int check_origin(struct rmq_client *c, struct str group, const struct msg *m, struct err *err)
+{
+    struct str topic = origin_of(m, group);
+    struct topic_route route;
+    if (topic.len == 0 || rmq_route(c, topic, &route, err) == 0 || err->code != RESP_TOPIC_NOT_EXIST)
+        return 0;
+    return err_set(err, ENOENT, "group %.*s pops topic %.*s, which does not exist: restore or create it first",
+                   STR_ARG(group), STR_ARG(topic));
+}
+
 /* A group pops its retries only where it pops the topic, which may have left the broker of the dead letter. If the topic
  * takes messages nowhere, that broker is as good as any. */
 static int follow_topic(struct rmq_client *c, struct str topic, struct rmq_queue *to, struct err *err)
@@ -160,6 +171,8 @@ static int resend(struct rmq_client *c, struct str group, const struct rmq_found
         return rmq_check_retries(c, address, group, err) && err->code == EDOM
                    ? -1
                    : send_back(c, address, group, &dead->v.m, err);
+    if (way == BY_POP && check_origin(c, group, &dead->v.m, err))
+        return -1;
     if (way == BY_POP)
         pop_topic(c, group, &dead->v.m, &topic);
     else
