@@ -111,7 +111,7 @@ foreach(SCRIPT ${PROGRAM_TESTS})
 endforeach()
 
 # Their point is a long wait. The quick run leaves them out.
-set_tests_properties(program/change_of_mode program/changes_in_failover program/changes_reach_peers program/cut_off_machine program/five_machines program/health_call program/long_lived program/lost_client program/masterless_group program/purge_regions program/regions_acting program/regions_ending program/regions_expired program/regions_forced program/regions_killed_switch program/regions_many program/regions_older program/regions_older_retries program/regions_retention program/regions_upgrade program/retention_promise program/shared_settings program/shared_settings_upgrade program/silent_machine tools/interrupted_run PROPERTIES LABELS "unit;patient")
+set_tests_properties(program/change_of_mode program/changes_in_failover program/changes_reach_peers program/cut_off_machine program/five_machines program/health_call program/long_lived program/lost_client program/masterless_group program/purge_regions program/regions_acting program/regions_ending program/regions_expired program/regions_forced program/regions_killed_switch program/regions_many program/regions_older program/regions_older_retries program/regions_retention program/regions_upgrade program/restore_whole program/retention_promise program/shared_settings program/shared_settings_upgrade program/silent_machine tools/interrupted_run PROPERTIES LABELS "unit;patient")
 
 # tests/fuzz/fuzz_X.c: with CROCKET_FUZZ a libFuzzer program, otherwise a test that replays the seeds of tests/fuzz/corpus/X.
 file(GLOB FUZZ_TARGETS CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/fuzz_*.c)

@@ -79,7 +79,7 @@ ROWS = [
     Row(f"updateTopicPerm {C} -t {{n}} -p 4", (TOPIC,), lambda s, n, v: s.topic(n)["perm"] == 4),
     Row(f"deleteTopic {C} -t {{n}}", (TOPIC,), lambda s, n, v: not s.topic(n), finding=None),
     Row("purgeTopic -t {n}", (TOPIC, SEND), lambda s, n, v: s.ask(MIN_OFFSET, topic=n, queueId=0)[1]["offset"] == "1", finding=None),
-    Row("restoreTrash -t {n}", (TOPIC, SEND, f"deleteTopic {C} -t {{n}}"), lambda s, n, v: s.topic(n), finding=None),
+    Row("restoreTrash -t {n}", (TOPIC, SEND, f"deleteTopic {C} -t {{n}}"), lambda s, n, v: s.topic(n), finding=None, all_or_none=True),
     Row(f"updateStaticTopic {C} -t {{n}} -qn 3", (), lambda s, n, v: s.topic(n), finding=None, all_or_none=True),
     Row("remappingStaticTopic -b broker-c -t {n}", ("updateStaticTopic -b broker-a -t {n} -qn 1",), lambda s, n, v: s.group != "broker-c" or s.topic(n).get("writeQueueNums"), finding=None, all_or_none=True),
     Row("scale {n} --brokers broker-a -w 0", (TOPIC,), is_written_on("broker-a"), finding=None),

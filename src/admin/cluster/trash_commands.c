@@ -35,12 +35,9 @@ static int all_brokers(struct admin *a, struct rmq_brokers *out, struct err *err
 }
 
 /* Calls fn for each of these brokers, also after one has failed. err has the first reason. */
-static int each_broker(struct admin *a, admin_change_fn *fn, void *arg, struct err *err)
+static int each_of(struct admin *a, struct rmq_brokers all, admin_change_fn *fn, void *arg, struct err *err)
 {
-    struct rmq_brokers all;
     struct rmq_tally t = {.outcome = "brokers have failed"};
-    if (all_brokers(a, &all, err))
-        return -1;
     for (const struct rmq_broker *b = all.items; b < all.items + all.count; b++) {
         int rc = fn(a, b, arg, &t.why);
         if (rc && t.why.code == RESP_REQUEST_CODE_NOT_SUPPORTED)
@@ -48,6 +45,12 @@ static int each_broker(struct admin *a, admin_change_fn *fn, void *arg, struct e
         rmq_tally(&a->client, &t, b, rc);
     }
     return rmq_tally_end(&t, err);
+}
+
+static int each_broker(struct admin *a, admin_change_fn *fn, void *arg, struct err *err)
+{
+    struct rmq_brokers all;
+    return all_brokers(a, &all, err) ? -1 : each_of(a, all, fn, arg, err);
 }
 
 /* ---- listTrash ---- */
@@ -245,25 +248,59 @@ static int check_topic(struct admin *a, const struct rmq_broker *b, const struct
     return item->configured ? 0 : check_no_replica_has_more(a, b, item, err);
 }
 
-/* A topic that comes back at some brokers only would end up under two names. Brokers that cannot be asked are reported by
- * the restore itself. */
-static int check_all(struct admin *a, struct err *err)
+/* What a broker has said before a restore. */
+enum trash_response { NO_RESPONSE, AS_REPLICA, AS_MASTER };
+
+static bool master_has_responded(const struct rmq_brokers *all, const enum trash_response *responses, struct str group)
 {
-    struct rmq_brokers all;
-    struct rmq_trash trash;
-    const struct rmq_trash_item *item;
+    for (size_t i = 0; i < all->count; i++)
+        if (responses[i] == AS_MASTER && str_eq(all->items[i].name, group))
+            return true;
+    return false;
+}
+
+/* Replicas follow their master for topics, so the list loses those that have not responded. Returns a broker that has not
+ * responded although it is needed; NULL: there is none. */
+static const char *drop_silent_replicas(struct admin *a, struct rmq_brokers *all, const enum trash_response *responses)
+{
+    struct rmq_brokers kept = {need(arena_calloc(&a->client.arena, all->count * sizeof *all->items))};
+    const char *silent = NULL;
+    for (size_t i = 0; i < all->count; i++) {
+        if (responses[i] == NO_RESPONSE && master_has_responded(all, responses, all->items[i].name))
+            continue;
+        silent = responses[i] == NO_RESPONSE ? all->items[i].address : silent;
+        kept.items[kept.count++] = all->items[i];
+    }
+    *all = kept;
+    return silent;
+}
+
+/* A topic that comes back at some brokers only can end up under two names. Without any item of a topic, the restore itself
+ * reports the brokers that cannot be asked. */
+static int check_all(struct admin *a, struct rmq_brokers *all, struct err *err)
+{
+    enum trash_response *responses = need(arena_calloc(&a->client.arena, all->count * sizeof *responses));
     bool has_topic = false;
-    if (all_brokers(a, &all, err))
-        return -1;
-    for (const struct rmq_broker *b = all.items; b < all.items + all.count; b++) {
-        if (item_at(a, b, &trash, &item, &(struct err){0}) || item == NULL || !str_eqz(item->kind, "topic"))
+    for (size_t i = 0; i < all->count; i++) {
+        struct rmq_trash trash;
+        const struct rmq_trash_item *item;
+        if (item_at(a, &all->items[i], &trash, &item, &(struct err){0}))
+            continue;
+        responses[i] = trash.is_master ? AS_MASTER : AS_REPLICA;
+        if (item == NULL || !str_eqz(item->kind, "topic"))
             continue;
         has_topic = true;
-        if (check_topic(a, b, item, err))
+        if (check_topic(a, &all->items[i], item, err))
             return -1;
     }
-    if (has_topic && args_has(&a->args, "as") && rmq_change_is_partial(&a->client))
-        return err_set(err, EHOSTDOWN, "nothing was copied, as a repetition could not add to the new topic");
+    const char *silent = has_topic ? drop_silent_replicas(a, all, responses) : NULL;
+    if (silent && !args_has(&a->args, "skip-missing") && !args_has(&a->args, "dry-run"))
+        return err_set(err, EHOSTDOWN,
+                       "nothing was restored, as %s has not listed its trash; \"listTrash\" says why. Repeat this, or "
+                       "choose brokers with -c or -b",
+                       silent);
+    if (has_topic && rmq_change_is_partial(&a->client))
+        return err_set(err, EHOSTDOWN, "nothing was restored, as a broker is missing; --skip-missing accepts that");
     return 0;
 }
 
@@ -287,10 +324,12 @@ static int restore_at(struct admin *a, const struct rmq_broker *b, void *found, 
 
 static int restore(struct admin *a, struct err *err)
 {
+    struct rmq_brokers all;
     bool found = false;
     if (!args_has(&a->args, "id") && !args_has(&a->args, "topic"))
         return err_set(err, ARGS_WRONG, "restoreTrash needs -t TOPIC or --id ID; \"listTrash\" shows both");
-    if (check_choice(a, err) || check_all(a, err) || each_broker(a, restore_at, &found, err))
+    if (check_choice(a, err) || all_brokers(a, &all, err) || check_all(a, &all, err) ||
+        each_of(a, all, restore_at, &found, err))
         return -1;
     return found ? 0
                  : err_set(err, ENOENT, "that is not in the trash (of a master, if it is a topic); see \"listTrash\"");
