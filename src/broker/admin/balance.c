@@ -99,11 +99,9 @@ static void add_lanes(struct broker *b, struct str group, struct str topic, stru
     out->consumed -= held;
 }
 
-static void add_with_retries(struct broker *b, struct str group, struct str topic, struct balance *out)
+static void add_pop_retries(struct broker *b, struct str group, struct str topic, struct balance *out)
 {
     struct buf name = {0};
-    add_topic(b, group, topic, out);
-    add_lanes(b, group, topic, out);
     for (enum pop_kind kind = POP_RETRY_V1; kind <= POP_RETRY_V2; kind++) {
         buf_clear(&name);
         pop_retry_topic(&name, topic, group, kind);
@@ -111,6 +109,13 @@ static void add_with_retries(struct broker *b, struct str group, struct str topi
             add_retries(b, group, buf_str(&name), out);
     }
     buf_free(&name);
+}
+
+static void add_with_retries(struct broker *b, struct str group, struct str topic, struct balance *out)
+{
+    add_topic(b, group, topic, out);
+    add_lanes(b, group, topic, out);
+    add_pop_retries(b, group, topic, out);
 }
 
 static void add_dead_letters(struct broker *b, struct str topic, struct balance *out)
@@ -164,7 +169,7 @@ int64_t group_open_retries(struct broker *b, struct str group, struct str topic)
 {
     struct balance sum = {0};
     char name[512];
-    add_with_retries(b, group, topic, &sum);
+    add_pop_retries(b, group, topic, &sum);
     snprintf(name, sizeof name, "%%RETRY%%%.*s", STR_ARG(group));
     add_retries(b, group, str_from(name), &sum);
     return sum.retries;

@@ -23,7 +23,8 @@ bool group_balance(struct broker *b, const struct caller *c, struct str group, s
 
 /* Returns how many messages of a topic wait for a delay or a delivery time. They are not stored in the topic yet. */
 int64_t timed_messages(const struct broker *b, struct str topic);
-/* Counts the retries that wait for a group: those of its pops of the topic, and all of its pulls. */
+/* Counts the retries that wait for a group outside the topic: those of its pops of the topic, and all of its pulls. An
+ * ordered group has none, as it retries within the queue. */
 int64_t group_open_retries(struct broker *b, struct str group, struct str topic);
 
 #endif
