@@ -1,10 +1,12 @@
-"""Resends dead letters after a restart, when the broker has seen no consumer, and with --purge."""
+"""Resends dead letters after a restart, when the broker has seen no consumer, and with --purge. Also shows what unshare and a purge count."""
+
+import re
 
 from harness.machines import until
 from harness.protocols.grpc import Grpc
 from harness.protocols.http_api import Http
 from harness.protocols.remoting import Remoting
-from local_servers import NAMES, Servers, crocket
+from local_servers import NAMES, Servers, crocket, printed
 
 A, DELETE_TOPIC = "127.0.0.1:10911", 215
 SERVER = "server --data a --advertise 127.0.0.1 --remoting-port -1 --http-port 8070"
@@ -52,6 +54,8 @@ with Servers() as servers:
 
     servers["a"].terminate()
     servers["a"].wait()
+    refused = crocket("store unshare a", check=False)
+    assert refused.returncode == 1 and "has dead letters" in refused.stderr, refused
     servers.start("a", SERVER, brokerName="broker-a")
     remoting, grpc, http = connect()
     until(lambda: len(remoting.masters()) == 2 and len(remoting.brokers("moved")) == 1, 60, "both brokers have registered")
@@ -60,3 +64,18 @@ with Servers() as servers:
         assert "1 sent back and purged" in crocket(f"admin resendDeadLetters -g {name} --purge").stdout
     for name in GROUPS:
         until(lambda name=name: comes_again(name), 30, f"{name} gets its dead letter")
+
+    crocket(f"admin updateTopic -b {A} -t again -r 1 -w 1")
+    until(lambda: bool(remoting.brokers("again")), 30, "again has a route")
+    remoting.send("again", "purged")
+    crocket(f"admin updateSubGroup -b {A} -g again -o true")
+    until(lambda: bool(http.take("again", "again", order=True, invisible=1)), 30, "an ordered group gets the message")
+    until(lambda: printed("topic again")["consumers"][0]["groupRetries"] == 1, 30, "it is a retry")
+    assert re.search(r"retries that stay .*-> 0", crocket("admin purgeTopic -t again --dry-run").stdout)
+
+    crocket(f"admin updateSubGroup -b {A} -g blue --attributes +lane.of=billing,+lane.percent=5")
+    for name in GROUPS:  # they are given no further attempt
+        crocket(f"admin purgeTopic -t %DLQ%{name}")
+    servers["a"].terminate()
+    servers["a"].wait()
+    assert "group blue is a lane" in crocket("store unshare a").stderr
