@@ -80,6 +80,25 @@ static bool brokers_are_well(void)
     return true;
 }
 
+/* All machines run, and the controllers agree that all brokers are in sync. */
+static const struct replica_set *healthy_group(void)
+{
+    const struct replica_set *s = NULL;
+    for (struct machine *m = world.machines; m < world.machines + MACHINES; m++) {
+        s = m->controller ? controller_look(m->controller, STR_LIT("broker-a")) : s;
+        if (m->bad_disk || m->is_foreign || (is_broker(m) ? !is_well(m) : !m->controller) || !s ||
+            s->in_sync.count < BROKERS)
+            return NULL;
+    }
+    return s;
+}
+
+/* After a lost disk, only the controllers' record proves who has all messages, and it follows the replication. */
+static bool lost_copy_is_not_replaced(void)
+{
+    return copy_is_lost && !healthy_group();
+}
+
 static void kill_one(struct machine *m)
 {
     machine_kill(m);
@@ -101,7 +120,7 @@ static bool all_are_spared(void)
 static void fail_power(struct machine *m)
 {
     if (is_broker(m) && !world.sync) {
-        if (!brokers_are_well())
+        if (!brokers_are_well() || lost_copy_is_not_replaced())
             return;
         weak.machine = m;
         weak.since = sim_now();
@@ -119,7 +138,7 @@ static void fail_all_power(struct machine *m)
 static void fail_disk(struct machine *m)
 {
     /* As after a power failure, recovery distrusts what was in memory, which may be the only other copy. */
-    if (is_broker(m) && !world.sync && copy_is_lost && !brokers_are_well())
+    if (is_broker(m) && !world.sync && lost_copy_is_not_replaced())
         return;
     SAY("the disk of machine %zu fails", m->number);
     m->bad_disk = world.logs_have_holes = true;
@@ -270,19 +289,6 @@ void stop_all(int64_t ms)
     }
     latest_wall_ns += ms * MS;
     wanted = true;
-}
-
-/* All machines run, and the controllers agree that all brokers are in sync. */
-static const struct replica_set *healthy_group(void)
-{
-    const struct replica_set *s = NULL;
-    for (struct machine *m = world.machines; m < world.machines + MACHINES; m++) {
-        s = m->controller ? controller_look(m->controller, STR_LIT("broker-a")) : s;
-        if (m->bad_disk || m->is_foreign || (is_broker(m) ? !is_well(m) : !m->controller) || !s ||
-            s->in_sync.count < BROKERS)
-            return NULL;
-    }
-    return s;
 }
 
 static void replace_one(struct machine *m)
