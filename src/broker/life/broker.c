@@ -445,6 +445,7 @@ int broker_start(struct broker *b, struct err *err)
     if (stranded_start(b->stranded, err) < 0 || floors_start(b->floors, err) < 0)
         return -1;
     undeletes_start(b->undeletes);
+    (void)log_identity_refresh(b); /* so that a copy of the directory has the id as soon as the broker is ready */
     if (emptied_queues_start(b->emptied, err) < 0)
         return -1;
     b->background = background_start(b, err);
