@@ -115,26 +115,28 @@ def retire_through_a_slave():
 
 def retire_before_a_heartbeat():
     """A replica that was away for a moment becomes master, and a client greets it only with its next heartbeat."""
+
+    def count(name, what):
+        return sum(member[what] for member in json.loads(at(name, GET_HANDOVER, dict(consumerGroup="late"))[2])["members"])
+
     crocket("admin updateSubGroup -c DefaultCluster -g late --attributes +handover=calm")
     staying, leaving = Remoting(NAMES), Remoting(NAMES)
-    staying.join("right", "late")
     subscription = dict(topic="right", subString="*", expressionType="TAG", subVersion=1)
     consumer = dict(groupName="late", consumeType="CONSUME_PASSIVELY", messageModel="CLUSTERING", subscriptionDataSet=[subscription])
     heartbeat = json.dumps(dict(clientID=leaving.id, consumerDataSet=[consumer])).encode()
     at("b", HEARTBEAT, {}, heartbeat, by=leaving)
+    until(lambda: count("b", "listed") == 1, 30, "one master lists the consumer")
+    staying.join("right", "late")
+    until(lambda: count("b", "listed") == 2 and count("c", "listed") == 1, 60, "both list the other one")
     until(lambda: len(client.brokers("%RETRY%late")) == 2, 30, "the retry topic has its route")
     for name in "bc":
         at(name, COMMIT, dict(consumerGroup="late", topic="right", queueId=0, commitOffset=3))
-
-    def retired(name):
-        return [one["retired"] for one in json.loads(at(name, GET_HANDOVER, dict(consumerGroup="late"))[2])["members"]].count(True)
-
     asked = served("b", "get_handover")
     command = subprocess.Popen([CROCKET, "admin", "retireConsumer", "-g", "late", "-i", leaving.id])
     until(lambda: command.poll() is not None or served("b", "get_handover") > asked + 20, 30, "the command asks")
-    assert not retired("b"), "it is retired before all masters know it"
+    assert not count("b", "retired"), "it is retired before all masters know it"
     at("c", HEARTBEAT, {}, heartbeat, by=leaving)
-    assert command.wait() == 0 and retired("b") and retired("c")
+    assert command.wait() == 0 and count("b", "retired") and count("c", "retired")
 
 
 def receive_beside_a_hanging_broker():

@@ -110,20 +110,22 @@ static struct chosen *choose(const struct states *s, struct str name, struct are
     return first;
 }
 
-/* A master that has other members, but not this one, shows a list without it, and the others would follow at once. */
+/* If a master does not list the consumer yet, the others would take its list for the new one, and show it at once. */
 static bool is_missing_somewhere(const struct states *s, struct str name)
 {
-    size_t with_members = 0, with_it = 0;
+    size_t with_members = 0, connected = 0, listed = 0;
     for (const struct handover_state *of = s->of; of < s->of + s->brokers.count; of++) {
-        bool has_members = false, has_it = false;
-        for (size_t i = 0; i < of->count; i++) {
-            has_members |= of->members[i].connected;
-            has_it |= is_meant(&of->members[i], name);
+        bool has_members = false, has_it = false, lists_it = false;
+        for (const struct handover_member *m = of->members; m && m < of->members + of->count; m++) {
+            has_members |= m->connected;
+            has_it |= is_meant(m, name);
+            lists_it |= is_meant(m, name) && (m->listed || m->retired);
         }
         with_members += has_members;
-        with_it += has_it;
+        connected += has_it;
+        listed += lists_it;
     }
-    return with_it && with_it < with_members;
+    return (connected && connected < with_members) || (listed && listed < with_members);
 }
 
 /* Leaves at least half of the time for the hand-over. */
