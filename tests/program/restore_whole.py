@@ -60,7 +60,7 @@ def a_resend_leaves_the_retries_in_the_trash():
     http.take("jobs", "worker")
     client.send("jobs", "dead")
     until(lambda: not http.take("jobs", "worker", invisible=1) and stored("%DLQ%worker") == ["dead"], 60, "there is a dead letter")
-    client.send("jobs", "retried")
+    client.send("jobs", "retried", key="retried")
     until(lambda: bool(http.take("jobs", "worker", invisible=1)), 30, "another message is popped")
     until(lambda: "retried" in stored("%RETRY%worker_jobs"), 30, "its retry waits")
     delete("jobs")
@@ -69,6 +69,8 @@ def a_resend_leaves_the_retries_in_the_trash():
     crocket("admin restoreTrash -t jobs")
     until(lambda: "retried" in stored("%RETRY%worker_jobs"), 30, "the retry is back")
     assert stored("%DLQ%worker") == ["dead"]
+    until(lambda: bool(list(http.consume("jobs", "worker"))), 30, "the group gets it")
+    until(lambda: "consumed" in crocket("where retried -t jobs").stdout, 15, "where knows that no retry is lost")
 
 
 def only_masters_have_to_respond():

@@ -17,6 +17,7 @@
 #include "broker/topic/topic_manager.h"
 #include "message/multi_dispatch.h"
 #include "message/pop_handle.h"
+#include "store/deletion.h"
 
 /* ---- pops ---- */
 
@@ -112,7 +113,8 @@ static void look_at_retry_queue(void *arg, struct cq *q)
 
 static void look_at_retry_topic(struct lost_retries *l, struct str topic)
 {
-    l->found |= discard_incarnation(l->b, topic) > l->log_offset; /* it was deleted after the message was stored */
+    /* It was deleted after the message was stored, and not restored. */
+    l->found |= store_deleted_at(l->b->store, topic) > l->log_offset;
     store_each_queue_of(l->b->store, topic, look_at_retry_queue, l);
 }
 
