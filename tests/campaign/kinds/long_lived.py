@@ -22,8 +22,8 @@ class Case(plain.Case):
     def promised(self):
         return {body for body, promise in self.ledger.promises.items() if promise.must is Must.COME}
 
-    def stored_at(self, broker):
-        fields = dict(consumerGroup="TOOLS_CONSUMER", topic=self.topic, queueId=0, maxMsgNums=32, sysFlag=4, commitOffset=0)
+    def stored_at(self, broker, queue):
+        fields = dict(consumerGroup="TOOLS_CONSUMER", topic=self.topic, queueId=queue, maxMsgNums=32, sysFlag=4, commitOffset=0)
         fields |= dict(suspendTimeoutMillis=0, subVersion=0, subscription="*", expressionType="TAG")
         offset, before = 0, -1
         while offset > before:
@@ -33,7 +33,8 @@ class Case(plain.Case):
 
     def unreadable(self):
         """Returns the promised messages that a reader of the whole topic does not get."""
-        return self.promised() - {body for broker in self.admin.brokers(self.topic) for body in self.stored_at(broker)}
+        queues = [(broker, queue) for broker in self.admin.brokers(self.topic) for queue in range(broker.read_queues)]
+        return self.promised() - {body for place in queues for body in self.stored_at(*place)}
 
     def recorded(self):
         """Returns how many of its messages the discard journals have as given up."""
