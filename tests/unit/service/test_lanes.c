@@ -743,6 +743,17 @@ static void dead_letters_go_back_when_the_lane_closes(void **state)
     assert_int_equal(lanes_hold(bare.b, STR_LIT("base"), STR_NULL), 0);
 }
 
+static void what_goes_back_is_no_send_without_waiting(void **state)
+{
+    struct buf record = {0};
+    leave_one_dead();
+    set("blue", "+lane.percent=0");
+    settle();
+    assert_true(str_eqz(msg_property(bare_stored("%DLQ%blue", 0, 0, &record).properties, STR_LIT("WAIT")), "false"));
+    assert_true(str_is_null(msg_property(bare_stored("%RETRY%base", 0, 0, &record).properties, STR_LIT("WAIT"))));
+    buf_free(&record);
+}
+
 static void dead_letters_of_pops_reach_a_base_group_that_pops(void **state)
 {
     open_lane("blue", BY_BLUE);
@@ -1255,6 +1266,7 @@ int main(void)
         TEST(a_lane_at_zero_gives_its_retries_back),
         TEST(a_lane_at_zero_gives_back_the_retries_of_pops),
         TEST(dead_letters_go_back_when_the_lane_closes),
+        TEST(what_goes_back_is_no_send_without_waiting),
         TEST(dead_letters_of_pops_reach_a_base_group_that_pops),
         TEST(a_deleted_lane_leaves_dead_letters_to_a_stopped_base_group),
         TEST(dead_letters_are_not_deleted_with_their_lane),
