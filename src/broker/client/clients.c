@@ -19,6 +19,7 @@
 #include "broker/filter/subscription.h"
 #include "broker/group/consume_check.h"
 #include "broker/group/subscription_group.h"
+#include "message/pop_handle.h"
 #include "os/clock.h"
 #include <stdio.h>
 #include <stdlib.h>
@@ -61,13 +62,13 @@ static void ensure_retry_topic(struct broker *b, const struct group *g, const st
 
 bool client_retry_topic_create(struct broker *b, struct str group)
 {
-    char name[512];
+    char text[RETRY_TOPIC_SIZE];
     const struct group *g = group_known(b->groups, group);
-    snprintf(name, sizeof name, "%%RETRY%%%.*s", STR_ARG(group));
-    if (g == NULL || g->deleted || broker_role(b) != BROKER_MASTER || topic_find(b->topics, str_from(name)))
+    const struct str name = retry_topic_name(text, group, STR_NULL, POP_NORMAL);
+    if (g == NULL || g->deleted || broker_role(b) != BROKER_MASTER || topic_find(b->topics, name))
         return false;
     ensure_retry_topic(b, g, &(struct consumer_data){0});
-    return topic_find(b->topics, str_from(name)) != NULL;
+    return topic_find(b->topics, name) != NULL;
 }
 
 /* Registers the client with a consumer group. Returns true if the client has to send its subscriptions again. */

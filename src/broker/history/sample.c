@@ -122,7 +122,6 @@ static bool knows_lag(const struct broker_history *h)
     return !broker_history_is_slave(h) && !broker_waits(h->b);
 }
 
-/* fetched: the counts of STATS_GROUP_GET_NUMS. */
 static struct trend_reading reading_of(struct stats *s, const struct lag *l)
 {
     char text[1024];
