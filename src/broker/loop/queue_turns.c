@@ -8,7 +8,8 @@
  * to time the place's broker is asked where the queue ends now.
  *
  * A group without an offset in the previous place may still be at an earlier one. A group without any offset is new: it
- * may have begun at the end of the queue and have nothing to commit, so it may read after NEW_GROUP_MS.
+ * may have begun at the end of the queue and have nothing to commit, so it may read after NEW_GROUP_MS. That time begins
+ * again whenever an earlier broker does not respond, since the group's consumers cannot commit there either.
  */
 #include "broker/loop/queue_turns.h"
 
@@ -173,7 +174,7 @@ static bool has_passed(struct broker *b, const struct queue_turn *t, const struc
            (t->asked % END_EVERY == 0 && ask_place(b, t, p, OFFSET_WRITTEN, ask, arg, &end) && offset >= end);
 }
 
-static bool has_come(struct broker *b, const struct queue_turn *t, offset_ask_fn *ask, void *arg)
+static bool has_come(struct broker *b, struct queue_turn *t, offset_ask_fn *ask, void *arg)
 {
     const struct queue_places *p = atomic_load(&t->topic->places);
     size_t at = 0;
@@ -189,8 +190,10 @@ static bool has_come(struct broker *b, const struct queue_turn *t, offset_ask_fn
             return false;
         if (before->end == before->begin)
             continue;
-        if (!ask_place(b, t, before, OFFSET_CONSUMED, ask, arg, &offset))
+        if (!ask_place(b, t, before, OFFSET_CONSUMED, ask, arg, &offset)) {
+            t->since_ms = clock_mono_ms();
             return false;
+        }
         if (offset >= 0)
             return is_next && has_passed(b, t, before, ask, arg, offset);
         is_next = false;

@@ -193,12 +193,19 @@ static int64_t read_now(struct pull_op *op)
     return 0;
 }
 
+/* Groups that consume in order are known by their locks. Only the master has those, but consumers read from a replica
+ * while it is away. */
+static bool may_be_ordered(const struct broker *b, struct str group)
+{
+    return broker_is_slave(b) || lock_maybe_held(b->locks, group);
+}
+
 /* Lets the pull wait if its group consumes in order and still has to consume earlier messages on another broker. Pulls
  * of admin tools do not wait, since these only display messages. */
 static bool waits_for_barrier(struct pull_op *op)
 {
     struct broker *b = op->read.bl->broker;
-    if (op->offset < 0 || is_of_tool(op) || !lock_maybe_held(b->locks, op->group->name))
+    if (op->offset < 0 || is_of_tool(op) || !may_be_ordered(b, op->group->name))
         return false;
     op->commits = queue_turn_awaits_commit(b, op->topic, cq_id(op->queue), op->group->name, op->offset);
     int64_t until = queue_turn_until(b, op->topic, cq_id(op->queue), op->group->name, op->offset);

@@ -1,8 +1,10 @@
 /* Queues of an ordered topic that have moved here from another broker: nobody reads them too early, and nobody waits for ever. */
+#include "broker/client/lock_manager.h"
 #include "broker/loop/queue_turns.h"
 #include "os/thread.h"
 
 #include "unit/broker/one_broker.h"
+#include "unit/broker/pretend_role.h"
 
 /* Queue 0 was on broker-b first. */
 #define PLACES "0/1;broker-b/0@0-5>broker-a/0@0"
@@ -23,16 +25,34 @@ static struct topic *put_topic(const char *places)
     return put;
 }
 
+static int pull_first(void)
+{
+    return ASK(c, REQ_PULL_MESSAGE, "consumerGroup", "g", "topic", "T", "queueId", "0", "queueOffset", "0",
+               "maxMsgNums", "32", "sysFlag", "4", "commitOffset", "0", "suspendTimeoutMillis", "0", "subscription",
+               "*", "expressionType", "TAG");
+}
+
 /* A new master or one that was restarted does not know yet which groups consume in order. */
 static void test_groups_may_be_ordered_ones_after_a_start(void **state)
 {
     put_topic(PLACES);
     make_group(c, "g");
     send_message(c, "T", "0", "", "sixth");
-    assert_int_equal(ASK(c, REQ_PULL_MESSAGE, "consumerGroup", "g", "topic", "T", "queueId", "0", "queueOffset", "0",
-                         "maxMsgNums", "32", "sysFlag", "4", "commitOffset", "0", "suspendTimeoutMillis", "0",
-                         "subscription", "*", "expressionType", "TAG"),
-                     RESP_PULL_NOT_FOUND);
+    assert_int_equal(pull_first(), RESP_PULL_NOT_FOUND);
+}
+
+/* Consumers read from a replica while their master is away, with locks that only the master knew. */
+static void test_groups_may_be_ordered_ones_on_a_replica(void **state)
+{
+    struct lock_manager *young = f.b->locks;
+    f.b->locks = lock_manager_new(0); /* as long after the start */
+    put_topic(PLACES);
+    make_group(c, "g");
+    send_message(c, "T", "0", "", "sixth");
+    assert_int_equal(pull_first(), RESP_SUCCESS);
+    pretend_role(f.b, ROLE_SLAVE);
+    assert_int_equal(pull_first(), RESP_PULL_NOT_FOUND);
+    lock_manager_free(young);
 }
 
 /* How far groups are on broker-b: only those with names like fast7 are through. */
@@ -148,6 +168,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_groups_may_be_ordered_ones_after_a_start, setup_default, teardown),
+        cmocka_unit_test_setup_teardown(test_groups_may_be_ordered_ones_on_a_replica, setup_default, teardown),
         cmocka_unit_test_setup_teardown(test_slow_groups_do_not_keep_others_waiting, setup_default, teardown),
         cmocka_unit_test_setup_teardown(test_a_turn_is_for_one_place, setup_default, teardown),
         cmocka_unit_test_setup_teardown(test_a_consumer_is_asked_to_commit_soon, setup_default, teardown),
