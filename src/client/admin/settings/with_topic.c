@@ -39,41 +39,60 @@ struct group_config *rmq_group_to_copy(struct rmq_client *c, const struct group_
     return rmq_group_as_copy(c, w, NULL, IGNORED) ? NULL : w;
 }
 
-/* All groups, as one that has not begun yet may read the topic, too. They go in few requests. */
-static int copy_groups(struct rmq_client *c, const struct rmq_settings *from, const struct rmq_settings *to,
-                       struct str topic, struct err *err)
+/* The tables of one copy. Another command may be removing a setting from all brokers. If the target has lost it since the
+ * source was read, the copy must not bring it back. So the target is read before the source, and again if it lacks
+ * something; it gets only what it lacks both times. */
+struct tables {
+    struct rmq_settings before, from, to;
+};
+
+static struct group_config *group_lacking(struct rmq_client *c, const struct rmq_settings *to,
+                                          const struct setting_item *item, const struct str *readers, size_t count)
 {
-    const struct map *all = &from->items[SETTING_GROUPS];
+    const struct setting_item *now = map_get(&to->items[SETTING_GROUPS], item->name);
+    bool is_reader = now && item->fields.pair_count && str_among(readers, count, item->name);
+    return rmq_group_to_copy(c, item->whole, now ? now->whole : NULL, is_reader);
+}
+
+/* All groups, as one that has not begun yet may read the topic, too. They go in few requests. */
+static int copy_groups(struct rmq_client *c, struct tables *t, struct str topic, struct err *err)
+{
+    const struct map *all = &t->from.items[SETTING_GROUPS];
     struct group_config *wanted = arena_alloc(&c->arena, (all->count + 1) * sizeof *wanted);
     struct str *readers = NULL;
     size_t n = 0, reader_count = 0;
-    if (rmq_add_topic_groups(c, from->address, topic, &readers, &reader_count, err))
+    if (rmq_add_topic_groups(c, t->from.address, topic, &readers, &reader_count, err))
         return -1;
     for (struct map_slot *one = NULL; wanted && (one = map_next(all, one));) {
-        const struct setting_item *item = one->value, *now = map_get(&to->items[SETTING_GROUPS], one->key);
-        bool is_reader = now && item->fields.pair_count && str_among(readers, reader_count, item->name);
-        const struct group_config *g = rmq_group_to_copy(c, item->whole, now ? now->whole : NULL, is_reader);
+        if (group_lacking(c, &t->before, one->value, readers, reader_count) == NULL)
+            continue;
+        if (rmq_settings_read(c, &t->to, SETTING_GROUPS, err))
+            return -1;
+        const struct group_config *g = group_lacking(c, &t->to, one->value, readers, reader_count);
         if (g)
             wanted[n++] = *g;
     }
-    return arena_ok(&c->arena) ? rmq_copy_groups(c, to->address, wanted, n, err) : rmq_no_memory(err);
+    return arena_ok(&c->arena) ? rmq_copy_groups(c, t->to.address, wanted, n, err) : rmq_no_memory(err);
 }
 
 /* Older brokers keep the consume mode of a deleted group, which another broker may refuse. */
-static int copy_items(struct rmq_client *c, const struct rmq_settings *from, const struct rmq_settings *to,
-                      enum setting_kind kind, struct str topic, struct err *err)
+static int copy_items(struct rmq_client *c, struct tables *t, enum setting_kind kind, struct str topic, struct err *err)
 {
-    for (struct map_slot *one = NULL; (one = map_next(&from->items[kind], one));) {
+    for (struct map_slot *one = NULL; (one = map_next(&t->from.items[kind], one));) {
         const struct setting_item *item = one->value;
-        if (!str_eq(item->topic, topic) || map_get(&to->items[kind], item->name) ||
-            setting_kinds[kind].write(c, to->address, item, NULL, err) == 0 ||
+        if (!str_eq(item->topic, topic) || map_get(&t->before.items[kind], item->name))
+            continue;
+        if (rmq_settings_read(c, &t->to, kind, err))
+            return -1;
+        if (map_get(&t->to.items[kind], item->name) ||
+            setting_kinds[kind].write(c, t->to.address, item, NULL, err) == 0 ||
             err->code == RESP_SUBSCRIPTION_GROUP_NOT_EXIST)
             continue;
         if (err->code != RESP_NO_PERMISSION)
             return -1;
         LOG_LIMITED(LOG_WARN, "client",
-                    "the broker %s lacks the %s %.*s: %s. An administrator can copy it with syncSettings", to->address,
-                    setting_kinds[kind].item, STR_ARG(item->name), err->text);
+                    "the broker %s lacks the %s %.*s: %s. An administrator can copy it with syncSettings",
+                    t->to.address, setting_kinds[kind].item, STR_ARG(item->name), err->text);
     }
     return 0;
 }
@@ -81,18 +100,18 @@ static int copy_items(struct rmq_client *c, const struct rmq_settings *from, con
 int rmq_copy_with_topic(struct rmq_client *c, const char *from, const char *to, struct str topic, enum copy_time time,
                         struct err *err)
 {
-    struct rmq_settings source = {from}, target = {to};
+    struct tables t = {{to}, {from}, {to}};
     int rc = 0;
     for (enum setting_kind kind = 0; rc == 0 && kind < SETTING_KINDS; kind++) {
         if (copy_time_of[kind] != time)
             continue;
-        if (rmq_settings_read(c, &source, kind, err) || rmq_settings_read(c, &target, kind, err))
+        if (rmq_settings_read(c, &t.before, kind, err) || rmq_settings_read(c, &t.from, kind, err))
             rc = -1;
-        else if (source.known[kind] && target.known[kind])
-            rc = kind == SETTING_GROUPS ? copy_groups(c, &source, &target, topic, err)
-                                        : copy_items(c, &source, &target, kind, topic, err);
+        else if (t.from.known[kind] && t.before.known[kind])
+            rc = kind == SETTING_GROUPS ? copy_groups(c, &t, topic, err) : copy_items(c, &t, kind, topic, err);
     }
-    rmq_settings_free(&source);
-    rmq_settings_free(&target);
+    rmq_settings_free(&t.before);
+    rmq_settings_free(&t.from);
+    rmq_settings_free(&t.to);
     return rc;
 }
