@@ -97,7 +97,11 @@ class Case:
         if self.done.returncode:
             self.run()
             self.expect(0)
-        eventually(self.holds, f"all servers have {self}")
+        with suppress(TimeoutError):
+            return eventually(self.holds, "the change")
+        masters = brokers(True)
+        lacking = [f"{one.group} {one.address}{' (master)' * (one in masters)}" for one in self.servers() if not self.holds([one])]
+        raise TimeoutError(f"after {WAIT_S} s these servers lack the change: {lacking}; {self}")
 
 
 def prepared(situation, value, rows=ROWS):

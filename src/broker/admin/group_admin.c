@@ -11,6 +11,7 @@
 #include "broker/counts/counts.h"
 #include "broker/counts/stats.h"
 #include "broker/discard/discard_consumers.h"
+#include "broker/group/group_decisions.h"
 #include "broker/group/request_mode.h"
 #include "broker/group/subscription_group.h"
 #include "broker/ha/kept.h"
@@ -38,7 +39,13 @@ static bool may_bind(const struct caller *c, const struct group_config *config, 
     return true;
 }
 
-static bool update(struct broker *b, const struct caller *c, const struct group_config *configs, size_t n,
+static bool decide(struct broker *b, struct str group, enum group_decision what, struct refusal *no)
+{
+    return group_decide(b->groups, group, what) ||
+           refuse(no, REFUSED_SYSTEM_ERROR, "out of memory for group %.*s", STR_ARG(group));
+}
+
+static bool update(struct broker *b, const struct caller *c, const struct group_config *configs, size_t n, bool decides,
                    struct refusal *no)
 {
     for (size_t i = 0; i < n; i++) {
@@ -60,7 +67,7 @@ static bool update(struct broker *b, const struct caller *c, const struct group_
             return false;
     }
     for (size_t i = 0; i < n; i++) {
-        if (!lane_alter_group(b, &configs[i], no))
+        if ((decides && !decide(b, configs[i].name, DECIDED_CONFIG, no)) || !lane_alter_group(b, &configs[i], no))
             return false;
         handover_changed(b, configs[i].name);
     }
@@ -85,17 +92,29 @@ static const struct group_config *as_changes(struct broker *b, struct arena *a, 
     return out;
 }
 
-bool groups_update(struct broker *b, const struct caller *c, const struct group_config *configs, size_t n,
-                   struct refusal *no)
+static bool update_counted(struct broker *b, const struct caller *c, const struct group_config *configs, size_t n,
+                           bool decides, struct refusal *no)
 {
     int64_t began = clock_mono_ms();
     struct arena a = {0};
     const struct group_config *changes = as_changes(b, &a, configs, n);
-    bool done = changes && arena_ok(&a) ? update(b, c, changes, n, no)
+    bool done = changes && arena_ok(&a) ? update(b, c, changes, n, decides, no)
                                         : refuse(no, REFUSED_SYSTEM_ERROR, "out of memory for the groups");
     arena_free(&a);
     count_value(b->counts, COUNT_GROUP_MADE, clock_mono_ms() - began, 1, str_from(done ? "success" : "failure"));
     return done;
+}
+
+bool groups_update(struct broker *b, const struct caller *c, const struct group_config *configs, size_t n,
+                   struct refusal *no)
+{
+    return update_counted(b, c, configs, n, true, no);
+}
+
+bool groups_take(struct broker *b, const struct caller *c, const struct group_config *configs, size_t n,
+                 struct refusal *no)
+{
+    return update_counted(b, c, configs, n, false, no);
 }
 
 bool group_update(struct broker *b, const struct caller *c, const struct group_config *config, struct refusal *no)
@@ -130,6 +149,8 @@ bool groups_remove(struct broker *b, const struct caller *c, const struct str *n
     if (!lane_may_delete_groups(b, names, n, no))
         return false;
     for (size_t i = 0; i < n; i++) {
+        if (!decide(b, names[i], DECIDED_ALL, no))
+            return false;
         struct arena a = {0};
         bool lite = !str_is_null(group_lite_topic(b->groups, names[i], &a));
         arena_free(&a);
@@ -179,6 +200,8 @@ bool group_reading(struct broker *b, const struct caller *c, struct str group, s
                    enum group_reading change, bool *readable, struct refusal *no)
 {
     if (!caller_may(c, MAY_UPDATE, RESOURCE_TOPIC, topic, no) || !caller_may(c, MAY_UPDATE, RESOURCE_GROUP, group, no))
+        return false;
+    if (change == GROUP_READING_ALLOWED && !decide(b, group, DECIDED_PAUSES, no))
         return false;
     if (change != GROUP_READING_AS_IT_IS)
         group_set_forbidden(b->groups, group, topic, change == GROUP_READING_FORBIDDEN);

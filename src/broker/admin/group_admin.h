@@ -14,6 +14,9 @@ bool groups_update(struct broker *b, const struct caller *c, const struct group_
                    struct refusal *no);
 /* Likewise for one group, but a new retry policy has to be valid. Lists are copies, which take it as it is stored. */
 bool group_update(struct broker *b, const struct caller *c, const struct group_config *config, struct refusal *no);
+/* As groups_update, for settings of other brokers, which are no decisions of an administrator (group_decisions.h). */
+bool groups_take(struct broker *b, const struct caller *c, const struct group_config *configs, size_t n,
+                 struct refusal *no);
 /* Deletes groups. An unknown group is not an error. */
 bool groups_remove(struct broker *b, const struct caller *c, const struct str *names, size_t n, bool with_offsets,
                    struct refusal *no);

@@ -1,5 +1,6 @@
 /* Copies of the groups for replicas. */
 #include "base/list.h"
+#include "broker/group/group_decisions.h"
 #include "broker/group/subscription_group_int.h"
 #include <stdlib.h>
 
@@ -68,12 +69,16 @@ static uintptr_t bits_in(const struct group_forbidden *list, size_t n, struct st
 void group_copy_forbidden(struct group_manager *m, struct str group, const struct group_forbidden *list, size_t n)
 {
     pthread_rwlock_wrlock(&m->file.lock);
+    struct group_entry *e = map_get(&m->entries, group);
     const struct map *topics = map_get(&m->forbidden, group);
     size_t count = topics ? topics->count : 0;
     struct map_slot *own = count ? map_sorted(topics) : NULL;
     for (size_t i = 0; own && i < count; i++)
-        if (bits_in(list, n, own[i].key) == 0)
+        if (bits_in(list, n, own[i].key) == 0) {
+            if (e)
+                e->decided |= DECIDED_PAUSES;
             group_change_forbidden(m, group, own[i].key, 0);
+        }
     free(own);
     for (size_t i = 0; i < n; i++)
         if (list[i].bits > 0 && group_forbidden_bits(m, group, list[i].topic) != (uintptr_t)list[i].bits)

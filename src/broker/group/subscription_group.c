@@ -47,6 +47,7 @@ struct group_manager *group_manager_new(const char *config_dir, const struct bro
         return NULL;
     m->conf = conf;
     rwlock_init(&m->lmq_lock);
+    pthread_mutex_init(&m->deciding, NULL);
     bool whole = saved_table_init(&m->file, &group_file, m, config_dir, "subscriptionGroup.json");
     for (size_t i = 0; whole && i < sizeof predefined / sizeof predefined[0]; i++)
         whole = group_entry_set(m, &GROUP_CONFIG_DEFAULT(str_from(predefined[i]))) != NULL;
@@ -77,6 +78,7 @@ void group_manager_free(struct group_manager *m)
     map_free(&m->entries, group_entry_free);
     map_free(&m->lmqs, group_entry_free);
     pthread_rwlock_destroy(&m->lmq_lock);
+    pthread_mutex_destroy(&m->deciding);
     map_free(&m->forbidden, free_topics);
     free(m);
 }
@@ -89,7 +91,7 @@ struct group_entry *group_entry_find(const struct group_manager *m, struct str n
     return e && !atomic_load(&e->g.deleted) ? e : NULL;
 }
 
-static struct group_entry *entry_of(struct group_manager *m, struct str name)
+struct group_entry *group_entry_of(struct group_manager *m, struct str name)
 {
     struct group_entry *e = map_get(&m->entries, name);
     if (e)
@@ -119,7 +121,7 @@ void group_take_config(struct group *g, const struct group_config *c)
 struct group_entry *group_entry_set(struct group_manager *m, const struct group_config *c)
 {
     struct group_config *config = group_config_copy(NULL, c);
-    struct group_entry *e = config ? entry_of(m, c->name) : NULL;
+    struct group_entry *e = config ? group_entry_of(m, c->name) : NULL;
     if (e == NULL || !change_order_add(&m->file.order, &e->mark)) {
         free(config);
         return NULL;
@@ -258,7 +260,7 @@ bool group_is_lane(struct group_manager *m, struct str name)
 bool group_mark_lane(struct group_manager *m, struct str name)
 {
     pthread_rwlock_wrlock(&m->file.lock);
-    struct group_entry *e = entry_of(m, name);
+    struct group_entry *e = group_entry_of(m, name);
     if (e && e->config == NULL)
         atomic_store(&e->g.is_lane, true);
     pthread_rwlock_unlock(&m->file.lock);
@@ -268,7 +270,7 @@ bool group_mark_lane(struct group_manager *m, struct str name)
 struct group *group_mark_base(struct group_manager *m, struct str name)
 {
     pthread_rwlock_wrlock(&m->file.lock);
-    struct group_entry *e = entry_of(m, name);
+    struct group_entry *e = group_entry_of(m, name);
     if (e)
         atomic_store(&e->g.in_lanes, true);
     pthread_rwlock_unlock(&m->file.lock);
@@ -280,7 +282,7 @@ struct group *group_mark_base(struct group_manager *m, struct str name)
 bool group_forbid(struct group_manager *m, struct str group, struct str topic, uintptr_t bits)
 {
     struct map *topics = map_get(&m->forbidden, group);
-    struct group_entry *e = entry_of(m, group);
+    struct group_entry *e = group_entry_of(m, group);
     if (e == NULL || !change_order_add(&m->file.order, &e->mark))
         return false;
     if (bits == 0) {

@@ -11,6 +11,7 @@ struct group_entry {
     struct group g;
     struct change_mark mark;     /* Place in file.order; none for a deleted group with no forbidden topics. */
     struct group_config *config; /* Owned; protected by file.lock. NULL for a group that reads a light message queue. */
+    unsigned decided;            /* Bits of enum group_decision; protected by file.lock. */
 };
 
 struct group_manager {
@@ -20,11 +21,14 @@ struct group_manager {
     bool lmq;
     struct map lmqs; /* name -> struct group_entry of %LMQ% groups, which are not saved; protected by lmq_lock */
     pthread_rwlock_t lmq_lock;
+    pthread_mutex_t deciding; /* group_decisions.h; taken before file.lock */
     size_t live;
     const struct broker_conf *conf; /* may be NULL */
     _Atomic uint32_t withdrawn;
 };
 
+/* Returns the entry of a name; a new one counts as deleted. Call with the write lock held. NULL: out of memory. */
+struct group_entry *group_entry_of(struct group_manager *m, struct str name);
 /* Sets the group's configuration to a copy of c. Call with the write lock held. Returns NULL if out of memory. */
 struct group_entry *group_entry_set(struct group_manager *m, const struct group_config *c);
 void group_take_config(struct group *g, const struct group_config *c);

@@ -1,5 +1,6 @@
 /* How replicas copy the groups, with their pauses. */
 #include "broker/broker_int.h"
+#include "broker/group/group_decisions.h"
 #include "broker/group/subscription_group.h"
 #include "broker/ha/tables.h"
 #include "broker/saved/saved_table.h"
@@ -37,13 +38,29 @@ static void group_gone(void *arg, struct str name)
     group_copy_forbidden(b->groups, name, NULL, 0);
 }
 
+static int no_memory(struct err *err)
+{
+    return err_set(err, ENOMEM, "out of memory for the master's groups");
+}
+
+static int take_deletion(struct broker *b, struct str name, struct err *err)
+{
+    if (!group_decide(b->groups, name, DECIDED_ALL))
+        return no_memory(err);
+    group_gone(b, name);
+    return 0;
+}
+
 static int take_group(struct broker *b, struct arena *a, const struct json *config, struct str name, struct err *err)
 {
     struct group_config c;
     if (config && group_config_read(a, config, &c)) {
         c.name = str_blank(c.name) ? name : c.name;
         const struct group_config *own = group_config_of(b->groups, c.name, a);
-        if ((own == NULL || !jw_same(write_group, own, &c)) && group_put(b->groups, &c, err) == NULL)
+        bool changes = own && !jw_same(write_group, own, &c); /* consumers create groups, but change none */
+        if (changes && !group_decide(b->groups, c.name, DECIDED_CONFIG))
+            return no_memory(err);
+        if ((own == NULL || changes) && group_put(b->groups, &c, err) == NULL)
             return -1;
     }
     group_copied(b->groups, name);
@@ -57,7 +74,7 @@ static int take_forbidden(struct broker *b, struct arena *a, struct str group, c
     size_t n = 0;
     struct group_forbidden *list = arena_alloc(a, ((topics ? topics->count : 0) + 1) * sizeof *list);
     if (list == NULL)
-        return err_set(err, ENOMEM, "out of memory for the master's groups");
+        return no_memory(err);
     JSON_EACH(topic, topics)
         list[n++] = (struct group_forbidden){group, json_text(topic->key), json_int(topic, 0)};
     group_copy_forbidden(b->groups, group, list, n);
@@ -71,7 +88,7 @@ static int take_page(struct broker *b, struct arena *a, const struct json *page,
     JSON_EACH(item, page) {
         struct str deleted = json_str(item, "deleted"), name = json_str(item, "name");
         if (!str_is_null(deleted))
-            group_gone(b, deleted);
+            r = take_deletion(b, deleted, err) ? -1 : r;
         else if (r == 0)
             r = take_group(b, a, json_get(item, "config"), name, err) ||
                         take_forbidden(b, a, name, json_get(item, "forbidden"), err)

@@ -1,20 +1,24 @@
 /*
  * A broker that starts without groups takes the settings of groups from the other brokers of its cluster. Otherwise their
  * consumers would create them here with the defaults, as soon as a send or mqadmin gives a topic queues here.
+ * It leaves alone what an administrator has changed here meanwhile: that command may not have reached the others yet.
  */
 #include "serve/backend/backend_int.h"
 
 #include "base/log.h"
 #include "base/map.h"
 #include "broker/admin/group_admin.h"
+#include "broker/group/group_decisions.h"
 #include "broker/group/subscription_group.h"
 #include "broker/lite/lite.h"
 #include "broker/role.h"
+#include "broker/topic/topic_manager.h"
 #include "client/admin/settings/with_topic.h"
 #include "client/peers.h"
 #include "client/route.h"
 #include "model/lane.h"
 #include "os/repeater.h"
+#include "store/deletion.h"
 #include <errno.h>
 #include <stdlib.h>
 
@@ -56,6 +60,11 @@ struct taking {
 static const struct net_address nobody;
 static const struct caller self = {.peer = &nobody};
 
+static bool is_decided(const struct taking *t, const struct setting_item *item, enum group_decision what)
+{
+    return group_is_decided(t->backend->groups, item->group, what);
+}
+
 /* A lane stays closed without its base group. */
 static bool take_groups(struct taking *t)
 {
@@ -73,7 +82,7 @@ static bool take_groups(struct taking *t)
         const struct setting_item *item = one->value;
         bool is_lite = kv_table_get(&item->fields, STR_LIT("lite.bind.topic")).len;
         if ((item->fields.pair_count == 0 && map_get(&bases, item->name) == NULL) ||
-            (is_lite && !lite_is_on(t->backend->broker, &t->no)))
+            is_decided(t, item, DECIDED_CONFIG) || (is_lite && !lite_is_on(t->backend->broker, &t->no)))
             continue;
         const struct group_config *g =
             rmq_group_to_copy(t->client, item->whole, group_config_of(t->backend->groups, item->name, a), true);
@@ -83,18 +92,27 @@ static bool take_groups(struct taking *t)
     map_free(&bases, NULL);
     if (!ok || !arena_ok(a))
         return refuse(&t->no, REFUSED_SYSTEM_ERROR, "out of memory for a list of groups");
-    if (n && !groups_update(t->backend->broker, &self, groups, n, &t->no))
+    if (n && !groups_take(t->backend->broker, &self, groups, n, &t->no))
         return false;
     if (n)
         LOG(LOG_INFO, "broker", "took the settings of %zu groups from broker %.*s", n, STR_ARG(t->from.name));
     return true;
 }
 
+/* The modes of a topic are deleted with it. */
+static bool was_deleted(struct broker *b, struct str topic)
+{
+    return topic_find(broker_topics(b), topic) == NULL && store_deleted_at(broker_store(b), topic) >= 0;
+}
+
 static bool take_modes(struct taking *t)
 {
     bool ok = true;
-    for (struct map_slot *one = NULL; ok && (one = map_next(&t->from.items[SETTING_REQUEST_MODES], one));)
-        ok = group_mode_add(t->backend->broker, ((const struct setting_item *)one->value)->whole, &t->no);
+    for (struct map_slot *one = NULL; ok && (one = map_next(&t->from.items[SETTING_REQUEST_MODES], one));) {
+        const struct setting_item *item = one->value;
+        ok = is_decided(t, item, DECIDED_MODES) || was_deleted(t->backend->broker, item->topic) ||
+             group_mode_add(t->backend->broker, item->whole, &t->no);
+    }
     return ok;
 }
 
@@ -103,8 +121,8 @@ static bool take_pauses(struct taking *t)
     bool ok = true, readable;
     for (struct map_slot *one = NULL; ok && (one = map_next(&t->from.items[SETTING_PAUSES], one));) {
         const struct setting_item *item = one->value;
-        ok = group_reading(t->backend->broker, &self, item->group, item->topic, GROUP_READING_FORBIDDEN, &readable,
-                           &t->no);
+        ok = is_decided(t, item, DECIDED_PAUSES) || group_reading(t->backend->broker, &self, item->group, item->topic,
+                                                                  GROUP_READING_FORBIDDEN, &readable, &t->no);
     }
     return ok;
 }
@@ -125,9 +143,14 @@ static int take_from(struct backend *be, struct rmq_client *c, const struct rmq_
 {
     struct taking t = {be, c, {other->address, other->name}};
     int rc = 0;
-    for (enum setting_kind kind = 0; rc == 0 && kind < SETTING_KINDS; kind++)
-        if (takers[kind] && (rc = rmq_settings_read(c, &t.from, kind, err)) == 0 && !takers[kind](&t))
+    for (enum setting_kind kind = 0; rc == 0 && kind < SETTING_KINDS; kind++) {
+        if (takers[kind] == NULL || (rc = rmq_settings_read(c, &t.from, kind, err)))
+            continue;
+        group_decisions_hold(be->groups);
+        if (!takers[kind](&t))
             rc = err_set(err, EINVAL, "%s", t.no.text);
+        group_decisions_release(be->groups);
+    }
     rmq_settings_free(&t.from);
     return rc;
 }

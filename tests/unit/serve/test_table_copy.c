@@ -1,5 +1,6 @@
 /* A slave's copy of its master's tables, between two brokers that speak over sockets. */
 #include "broker/access/users.h"
+#include "broker/group/group_decisions.h"
 #include "broker/group/request_mode.h"
 #include "broker/group/subscription_group.h"
 #include "broker/offset/consumer_offset.h"
@@ -98,6 +99,25 @@ static void test_many_topics_come_in_pages(void **state)
     copy_all();
     assert_true(has_topic(T));
     assert_false(has_topic(numbered(name, "topic", 7)));
+}
+
+/* As the next master it would take that from the other brokers, if it has started without groups. */
+static void test_a_slave_knows_what_administrators_have_removed(void **state)
+{
+    const struct str changed = STR_LIT("changed"), resumed = STR_LIT("resumed"), stray = STR_LIT("stray");
+    struct group_manager *theirs = master.b->groups, *here = slave.b->groups;
+    struct group_config c = GROUP_CONFIG_DEFAULT(changed);
+    c.retry_max_times = 3;
+    assert_true(group_put(theirs, &c, &err) && group_find(theirs, G) && group_find(here, stray));
+    group_set_forbidden(theirs, resumed, T, true);
+    copy_all();
+    assert_false(group_is_decided(here, G, DECIDED_ALL) || group_is_decided(here, stray, DECIDED_ALL));
+    assert_true(group_put(theirs, &GROUP_CONFIG_DEFAULT(changed), &err) && group_delete(theirs, G));
+    group_set_forbidden(theirs, resumed, T, false);
+    copy_all();
+    assert_true(group_is_decided(here, changed, DECIDED_CONFIG) && !group_is_decided(here, changed, DECIDED_PAUSES));
+    assert_true(group_is_decided(here, resumed, DECIDED_PAUSES) && !group_is_decided(here, resumed, DECIDED_CONFIG));
+    assert_true(group_is_decided(here, G, DECIDED_CONFIG) && group_is_decided(here, G, DECIDED_MODES));
 }
 
 /* Otherwise an expiry that was removed would hide messages after a failover. */
@@ -348,6 +368,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_changes_of_the_slave_are_undone, start, stop),
         cmocka_unit_test_setup_teardown(test_a_new_master_knows_where_the_others_are, start, stop),
         cmocka_unit_test_setup_teardown(test_groups_keep_their_forbidden_topics, start, stop),
+        cmocka_unit_test_setup_teardown(test_a_slave_knows_what_administrators_have_removed, start, stop),
         cmocka_unit_test_setup_teardown(test_users_come_with_their_policies, start, stop),
         cmocka_unit_test_setup_teardown(test_a_slave_falls_behind_the_deletions, start, stop),
         cmocka_unit_test_setup_teardown(test_the_master_starts_again_between_two_pages, start, stop),
