@@ -11,4 +11,7 @@ enum { MSG_RESEND_FLAGS = MSG_COMPRESSION_BITS | MSG_FLAG_MULTI_TAGS };
  * make it wait for a transaction, or show it to consumers as a retry. */
 void msg_resend_properties(struct buf *out, const struct msg *m, struct str to_topic);
 
+/* The producer group with which tools return dead letters to their group. Brokers recognise such a send by it. */
+#define RESEND_PRODUCER_GROUP "CROCKET_RESEND"
+
 #endif

@@ -5,7 +5,7 @@ import re
 from harness.machines import until
 from harness.protocols.grpc import Grpc
 from harness.protocols.http_api import Http
-from harness.protocols.remoting import Remoting
+from harness.protocols.remoting import SEND, Remoting
 from local_servers import NAMES, Servers, crocket, printed
 
 A, DELETE_TOPIC = "127.0.0.1:10911", 215
@@ -64,6 +64,10 @@ with Servers() as servers:
         assert "1 sent back and purged" in crocket(f"admin resendDeadLetters -g {name} --purge").stdout
     for name in GROUPS:
         until(lambda name=name: comes_again(name), 30, f"{name} gets its dead letter")
+    unlimited = dict(a="CLIENT_INNER_PRODUCER", b="%RETRY%pulls", c="TBW102", d=1, e=0, f=0, g=1, h=0, i="", j=0, l=2**31 - 1)
+    remoting.lock("pulls", "pulls", "crashed")
+    remoting.ask(A, SEND, unlimited, b"overtaken")
+    until(lambda: "overtaken" in crocket("tail %DLQ%pulls --from-beginning --end").stdout, 30, "a client's retry without a limit is a dead letter")
 
     crocket(f"admin updateTopic -b {A} -t again -r 1 -w 1")
     until(lambda: bool(remoting.brokers("again")), 30, "again has a route")

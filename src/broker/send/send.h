@@ -40,6 +40,7 @@ struct send_args {
     bool unit_mode;
     bool batch;      /* the body holds several messages */
     bool stays_here; /* store it even if the topic is drained: it was forwarded here, or no other broker takes it */
+    bool is_resent;  /* a dead letter that an operator returns to its group */
     bool is_from_other_region; /* forwarded by the former primary region of a mirrored topic */
     /* The frontend itself forwards the request to the master or to the new broker of a queue, with its signature. */
     bool is_relayed_by_caller;

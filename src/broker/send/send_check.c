@@ -184,9 +184,8 @@ bool send_check_retry(struct broker *b, const struct caller *c, const struct sen
     if (c->version >= CLIENT_SENDS_MAX_RECONSUME && a->max_reconsume_times >= 0)
         max = a->max_reconsume_times;
     /* A group that holds queue locks consumes in order. A retry would break the order, so the message becomes a dead
-     * letter at once, unless it has not failed: an operator sends it, without a limit. */
-    bool is_resent = a->reconsume_times == 0 && a->max_reconsume_times == INT32_MAX;
-    if (is_resent || (a->reconsume_times <= max && !lock_any_held(b->locks, group)))
+     * letter at once, unless it has not failed: an operator sends it. */
+    if (a->is_resent || (a->reconsume_times <= max && !lock_any_held(b->locks, group)))
         return true;
     char name[DERIVED_NAME_MAX + 8];
     int n = snprintf(name, sizeof name, "%%DLQ%%%.*s", STR_ARG(group));

@@ -17,6 +17,7 @@
 #include "client/client_int.h"
 #include "client/message/send.h"
 #include "message/pop_handle.h"
+#include "message/resend.h"
 #include "wire/remoting/headers/headers_client.h"
 #include <errno.h>
 
@@ -137,7 +138,7 @@ static int send_to(struct rmq_client *c, const struct rmq_queue *to, const struc
     struct rmq_sent sent;
     msg_properties_without(&properties, m->properties, dropped, sizeof dropped / sizeof dropped[0]);
     msg_properties_end(&properties);
-    const struct rmq_message again = {"CROCKET_RESEND", m->body, buf_str(&properties),
+    const struct rmq_message again = {RESEND_PRODUCER_GROUP, m->body, buf_str(&properties),
                                       m->sys_flag & MSG_COMPRESSION_BITS, .is_retry = true};
     int rc = buf_ok(&properties) ? rmq_send(c, to, &again, &sent, err) : rmq_no_memory(err);
     buf_free(&properties);

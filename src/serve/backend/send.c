@@ -7,6 +7,7 @@
 #include "base/javahash.h"
 #include "broker/send/send_busy.h"
 #include "broker/topic/queue_owner.h"
+#include "message/resend.h"
 
 /* A message on its way to another broker. */
 struct sending {
@@ -66,13 +67,14 @@ static void sent(struct forwarded *f, const struct forward_result *r)
 static struct sending *new_sending(struct backend *be, struct str broker, const struct caller *c,
                                    const struct send_args *a, struct send_op *op, struct refusal *no)
 {
-    struct remote_call *call = REMOTE_CALL(
-        broker, c, a->batch ? REQ_SEND_BATCH_MESSAGE : REQ_SEND_MESSAGE_V2, send_req, .producer_group = a->topic,
-        .topic = a->topic, .default_topic = a->default_topic, .default_topic_queue_nums = a->default_topic_queue_nums,
-        .queue_id = a->queue.id, .sys_flag = a->sys_flag, .born_timestamp = a->born_time, .flag = a->flag,
-        .properties = a->properties, .reconsume_times = a->reconsume_times, .unit_mode = a->unit_mode,
-        .max_reconsume_times = a->max_reconsume_times, .batch = a->batch,
-        .logical = be->broker && a->queue.kind != QUEUE_OF_BROKER);
+    struct remote_call *call =
+        REMOTE_CALL(broker, c, a->batch ? REQ_SEND_BATCH_MESSAGE : REQ_SEND_MESSAGE_V2, send_req,
+                    .producer_group = a->is_resent ? STR_LIT(RESEND_PRODUCER_GROUP) : a->topic, .topic = a->topic,
+                    .default_topic = a->default_topic, .default_topic_queue_nums = a->default_topic_queue_nums,
+                    .queue_id = a->queue.id, .sys_flag = a->sys_flag, .born_timestamp = a->born_time, .flag = a->flag,
+                    .properties = a->properties, .reconsume_times = a->reconsume_times, .unit_mode = a->unit_mode,
+                    .max_reconsume_times = a->max_reconsume_times, .batch = a->batch,
+                    .logical = be->broker && a->queue.kind != QUEUE_OF_BROKER);
     call->schema = &send_req_v2_schema;
     call->body = a->body;
     struct sending *s = remote_new(be, sizeof *s, call, no);

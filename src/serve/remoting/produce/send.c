@@ -2,6 +2,7 @@
 #include "serve/remoting/broker_face_int.h"
 
 #include "base/list.h"
+#include "message/resend.h"
 #include "serve/remoting/relay.h"
 #include "wire/remoting/headers/headers_client.h"
 #include <stdlib.h>
@@ -120,6 +121,7 @@ struct send_args face_send_args(const struct rem_command *c, const struct send_r
         .max_reconsume_times = h->max_reconsume_times,
         .born_time = h->born_timestamp,
         .unit_mode = h->unit_mode,
+        .is_resent = str_eq(h->producer_group, STR_LIT(RESEND_PRODUCER_GROUP)),
         .batch = h->batch || c->code == REQ_SEND_BATCH_MESSAGE,
     };
 }
