@@ -6,7 +6,8 @@ static const char *const phases[HANDOVER_PHASES] = {"steady", "draining", "settl
 
 void handover_write(struct jw *w, const struct handover_state *s)
 {
-    jw_members(w, JW("phase", phases[s->phase]), JW_BOOL("drained", s->drained), JW("obstacle", s->obstacle));
+    jw_members(w, JW("phase", phases[s->phase]), JW_BOOL("drained", s->drained), JW("obstacle", s->obstacle),
+               JW_BOOL("awaitsPulls", s->awaits_pulls));
     jw_key(w, STR_LIT("all"));
     jw_object(w, JW_BOOL("agree", s->all.agree), JW_BOOL("sameList", s->all.same_list),
               JW("obstacle", s->all.obstacle));
@@ -36,8 +37,9 @@ static bool read_member(struct arena *a, const struct json *json, void *item)
 
 bool handover_read(struct arena *a, const struct json *json, struct handover_state *out)
 {
-    *out =
-        (struct handover_state){.drained = json_bool(json, "drained", false), .obstacle = json_str(json, "obstacle")};
+    *out = (struct handover_state){.drained = json_bool(json, "drained", false),
+                                   .obstacle = json_str(json, "obstacle"),
+                                   .awaits_pulls = json_bool(json, "awaitsPulls", false)};
     const struct json *all = json_get(json, "all");
     out->all = (struct handover_survey){all != NULL, json_bool(all, "agree", false), json_bool(all, "sameList", false),
                                         json_str(all, "obstacle")};

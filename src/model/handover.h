@@ -39,6 +39,7 @@ struct handover_state {
     struct handover_member *members;
     size_t count;
     struct handover_survey all;
+    bool awaits_pulls; /* a new master has not seen pulls of a queue whose messages members may have got elsewhere */
 };
 
 /* Returns whether the member belongs in the next list. */

@@ -128,13 +128,23 @@ static bool is_missing_somewhere(const struct states *s, struct str name)
     return (connected && connected < with_members) || (listed && listed < with_members);
 }
 
+/* Java's clients greet slaves too, but pull from a new master only after their next look at the route, up to 30 s later.
+ * They commit nothing there before, so handover.limit could pass first. */
+static bool awaits_pulls(const struct states *s)
+{
+    bool awaits = false;
+    for (size_t i = 0; i < s->brokers.count; i++)
+        awaits |= s->of[i].awaits_pulls;
+    return awaits;
+}
+
 /* Leaves at least half of the time for the hand-over. */
 static int ask_all_when_greeted(struct admin *a, struct states *s, int64_t until_ms, struct err *err)
 {
     int64_t now = clock_mono_ms(), half = (until_ms - now) / 2;
     int64_t greeted_ms = args_has(&a->args, "undo") ? 0 : now + (half < HEARTBEAT_MS ? half : HEARTBEAT_MS);
     while (ask_all_until(a, s, until_ms, err) == 0) {
-        if (!is_missing_somewhere(s, admin_text(a, "clientId")) || clock_mono_ms() >= greeted_ms)
+        if (!(awaits_pulls(s) || is_missing_somewhere(s, admin_text(a, "clientId"))) || clock_mono_ms() >= greeted_ms)
             return 0;
         thread_sleep_ms(LOOK_MS);
         rmq_forget(&a->client);

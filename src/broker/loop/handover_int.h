@@ -16,7 +16,7 @@ struct known_member {
 
 struct puller {
     struct net_ref conn;
-    int64_t last_ms;
+    int64_t last_ms;   /* 0: nobody has pulled the queue here yet */
     int64_t given_end; /* offset after the last message that it has got */
     bool is_unknown;   /* no member had this connection; a former master forwards the pulls of all over one */
 };
@@ -77,6 +77,11 @@ struct tally {
 };
 struct tally handover_tally(const struct handover *h);
 void handover_end_retirement(const struct handover *h, struct known_member *m, const char *why);
+
+/* ---- handover_step.c ---- */
+
+/* Returns handover_state.awaits_pulls. Call with h->lock held. */
+bool handover_awaits_pulls(struct broker *b, struct handover *h, int64_t now_ms, struct arena *a);
 
 /* ---- handover_others.c ---- */
 

@@ -15,6 +15,7 @@
 #include "broker/loop/handover_int.h"
 
 #include "base/log.h"
+#include "base/map_value.h"
 #include "broker/client/clients.h"
 #include "broker/counts/own_troubles.h"
 #include "broker/loop/wait_list.h"
@@ -38,11 +39,20 @@ enum {
 
 /* ---- what is in work ---- */
 
+/* What a new master stores while nobody pulls a queue is not given out, so the end of such a queue is noted once. */
+static const struct puller *puller_of(struct handover *h, const struct cq *q, int64_t now)
+{
+    struct puller *p = map_get(&h->pullers, KEY_OF(q));
+    if (p == NULL && now - h->since_ms < NEW_MS && (p = map_value(&h->pullers, KEY_OF(q), sizeof *p)))
+        *p = (struct puller){.given_end = cq_max(q), .is_unknown = true};
+    return p;
+}
+
 /* Returns how many messages of the queue are given out and not committed, at most. *by: who has them; NULL: unknown. */
-static int64_t in_queue(struct broker *b, const struct handover *h, struct str topic, const struct cq *q, int64_t now,
+static int64_t in_queue(struct broker *b, struct handover *h, struct str topic, const struct cq *q, int64_t now,
                         struct known_member **by)
 {
-    const struct puller *p = map_get(&h->pullers, KEY_OF(q));
+    const struct puller *p = puller_of(h, q, now);
     int64_t given = p && p->given_end < cq_max(q) ? p->given_end : cq_max(q);
     int64_t committed = offset_query(b->offsets, h->group->name, topic, cq_id(q));
     *by = p ? map_get(&h->by_conn, KEY_OF(p->conn)) : NULL;
@@ -79,6 +89,23 @@ static int64_t in_work(struct broker *b, struct handover *h, int64_t now, struct
     EACH_MEMBER(m, h)
         m->is.unfinished += m->is.listed ? of_anyone : 0;
     return all;
+}
+
+bool handover_awaits_pulls(struct broker *b, struct handover *h, int64_t now_ms, struct arena *a)
+{
+    struct str *topics = NULL;
+    size_t n = now_ms - h->since_ms < NEW_MS ? handover_topics(b, h, a, &topics) : 0;
+    bool awaits = false;
+    for (size_t i = 0; i < n; i++) {
+        const struct topic *t = topic_find(b->topics, topics[i]);
+        for (int32_t id = 0; t && id < t->read_queues; id++) {
+            const struct cq *q = store_queue(b->store, t->name, id, false);
+            const struct puller *p = q ? puller_of(h, q, now_ms) : NULL;
+            struct known_member *by;
+            awaits |= p && p->last_ms == 0 && in_queue(b, h, t->name, q, now_ms, &by) > 0;
+        }
+    }
+    return awaits;
 }
 
 /* ---- phases ---- */

@@ -19,6 +19,36 @@ static void it_waits_for_a_failover(void **state)
     assert_int_equal(exit_code, 0);
 }
 
+/* Here and below, a command that does not wait takes the later responses for the end of the retirement. */
+static void it_waits_for_pulls_at_a_new_master(void **state)
+{
+    static const struct canned_answer answers[] = {
+        ROUTE,
+        {REQ_GET_HANDOVER, .times = 2,
+         .body = "{'obstacle':'','awaitsPulls':true,'members':[{'clientId':'c','connected':true,'listed':true}]}"},
+        {REQ_GET_HANDOVER, .body = MEMBER("'listed':true"), .times = 1},
+        {REQ_RETIRE_CONSUMER},
+        {REQ_GET_HANDOVER, .body = MEMBER("'retired':true")}};
+    RUN(answers, "retireConsumer -g g -i c");
+    assert_int_equal(exit_code, 0);
+}
+
+static void it_waits_until_all_masters_list_the_consumer(void **state)
+{
+    static const struct canned_answer answers[] = {
+        {REQ_GET_ROUTEINFO_BY_TOPIC,
+         .body =
+             "{'brokerDatas':[{'brokerAddrs':{0:'HERE'},'brokerName':'b1'},{'brokerAddrs':{0:'HERE'},'brokerName':'b2'}],"
+             "'queueDatas':[{'brokerName':'b1','perm':6,'readQueueNums':1,'writeQueueNums':1},"
+             "{'brokerName':'b2','perm':6,'readQueueNums':1,'writeQueueNums':1}]}"},
+        {REQ_GET_HANDOVER, .body = MEMBER("'listed':false"), .times = 1},
+        {REQ_GET_HANDOVER, .body = MEMBER("'listed':true"), .times = 3},
+        {REQ_RETIRE_CONSUMER},
+        {REQ_GET_HANDOVER, .body = MEMBER("'retired':true")}};
+    RUN(answers, "retireConsumer -g g -i c");
+    assert_int_equal(exit_code, 0);
+}
+
 static void the_timeout_ends_that(void **state)
 {
     static const struct canned_answer answers[] = {ROUTE, {NO_MASTER}};
@@ -44,8 +74,9 @@ static void other_refusals_come_at_once(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(it_waits_for_a_failover),
-                                       cmocka_unit_test(the_timeout_ends_that),
-                                       cmocka_unit_test(other_refusals_come_at_once)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(it_waits_for_a_failover), cmocka_unit_test(it_waits_for_pulls_at_a_new_master),
+        cmocka_unit_test(it_waits_until_all_masters_list_the_consumer), cmocka_unit_test(the_timeout_ends_that),
+        cmocka_unit_test(other_refusals_come_at_once)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

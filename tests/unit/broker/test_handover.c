@@ -597,6 +597,31 @@ static void test_a_new_master_waits_for_queues_that_it_has_not_seen_pulled(void 
     EXPECT_LIST("cde");
 }
 
+static void test_a_new_master_says_that_it_awaits_pulls(void **state)
+{
+    assert_false(state_now().awaits_pulls);
+    send_message(c, "%RETRY%g", "0", "", "again");
+    assert_true(state_now().awaits_pulls);
+    assert_true(pull(d, "%RETRY%g", "0", "0", "0"));
+    assert_false(state_now().awaits_pulls);
+}
+
+static void test_what_a_new_master_stores_before_the_first_pull_is_not_in_work(void **state)
+{
+    commit_both();
+    send_message(c, "%RETRY%g", "0", "", "again");
+    assert_int_equal(ASK(d, REQ_UPDATE_CONSUMER_OFFSET, "consumerGroup", "g", "topic", "%RETRY%g", "queueId", "0",
+                         "commitOffset", "1"),
+                     RESP_SUCCESS);
+    assert_false(state_now().awaits_pulls);
+    send_message(c, "%RETRY%g", "0", "", "later");
+    retire("d", "false");
+    step(0);
+    step(100);
+    EXPECT_LIST("c");
+    assert_int_equal(member("d").unfinished, 0);
+}
+
 static void test_removing_the_attribute_ends_everything(void **state)
 {
     retire("d", "false");
@@ -683,6 +708,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_member_that_pops_is_not_held_back_or_retired, setup, end_all),
         cmocka_unit_test_setup_teardown(test_a_silent_broker_does_not_stop_the_group, setup, end_all),
         cmocka_unit_test_setup_teardown(test_a_new_master_waits_for_queues_that_it_has_not_seen_pulled, setup, end_all),
+        cmocka_unit_test_setup_teardown(test_a_new_master_says_that_it_awaits_pulls, setup, end_all),
+        cmocka_unit_test_setup_teardown(test_what_a_new_master_stores_before_the_first_pull_is_not_in_work, setup,
+                                        end_all),
         cmocka_unit_test_setup_teardown(test_removing_the_attribute_ends_everything, setup, end_all),
         cmocka_unit_test_setup_teardown(test_queues_that_the_broker_assigns_follow_the_list, setup, end_all),
         cmocka_unit_test_setup_teardown(test_it_is_refused_where_it_has_no_effect, setup, end_all),
