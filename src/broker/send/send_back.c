@@ -9,7 +9,7 @@
  *   3. Otherwise store it in %DLQ%GROUP.
  *
  * If the message is no longer in the log, or cannot be stored, the request is refused. A group with retryQueueNums=0
- * wants no retries: the request succeeds and the message is not stored.
+ * wants no retries: the message is not stored, and the request succeeds once the discard journal has it.
  */
 #include "broker/send/send_back.h"
 
@@ -30,6 +30,7 @@
 #include "message/multi_dispatch.h"
 #include "model/delivery.h"
 #include "os/clock.h"
+#include "os/thread.h"
 #include <stdio.h>
 
 enum {
@@ -242,6 +243,20 @@ static bool take_back(struct broker *b, const struct caller *c, const struct sen
     return ok;
 }
 
+/* After a success the consumer moves its offset past the message, so the next master must have the record. */
+static bool await_record(struct broker *b, const struct discard *d, struct refusal *no)
+{
+    int64_t until_ms = clock_mono_ms() + b->store_conf->slaveTimeout;
+    while (!discard_pass(b, d)) {
+        if (clock_mono_ms() >= until_ms)
+            return refuse(no, REFUSED_SYSTEM_ERROR,
+                          "the discard of a message of topic %.*s is not saved and replicated yet; try again",
+                          STR_ARG(d->topic));
+        thread_sleep_ms(1);
+    }
+    return true;
+}
+
 /* A group without retry queues drops the messages on which it fails. They must not count as consumed. */
 static bool record_dropped(struct broker *b, const struct caller *c, const struct send_back_args *a, struct refusal *no)
 {
@@ -250,13 +265,15 @@ static bool record_dropped(struct broker *b, const struct caller *c, const struc
     bool found = named_record_read(b->store, c, a->physical_offset, &record, &v) == READ_FOUND && is_meant(a, &v.m);
     bool ok = !found || may_have(b, c, a->group, &v.m, no);
     if (found && ok)
-        discard_note(b, &(struct discard){.reason = DISCARD_SKIPPED,
-                                          .topic = v.m.topic,
-                                          .queue_id = v.m.queue_id,
-                                          .from = v.m.queue_offset,
-                                          .to = v.m.queue_offset + 1,
-                                          .group = a->group,
-                                          .detail = STR_LIT("consuming failed, and the group has retryQueueNums=0")});
+        ok = await_record(b,
+                          &(struct discard){.reason = DISCARD_SKIPPED,
+                                            .topic = v.m.topic,
+                                            .queue_id = v.m.queue_id,
+                                            .from = v.m.queue_offset,
+                                            .to = v.m.queue_offset + 1,
+                                            .group = a->group,
+                                            .detail = STR_LIT("consuming failed, and the group has retryQueueNums=0")},
+                          no);
     buf_free(&record);
     return ok;
 }

@@ -270,6 +270,12 @@ static void a_failed_message_of_a_group_without_retries_is_not_consumed(void **s
     assert_true(group_put(bare.b->groups, &g, &err));
     const struct send_back_args args = {.group = G, .physical_offset = store_log_end(bare.b->store)};
     bare_put(bare_topic("T"), "fails", "");
+    assert_int_equal(store_update_conf(bare.b->store, STR_LIT("slaveTimeout"), STR_LIT("50"), &err), 0);
+    pthread_mutex_lock(&bare.b->discards->saving); /* a slow disk */
+    bool early = send_back(bare.b, &bare_caller, &args, &no);
+    pthread_mutex_unlock(&bare.b->discards->saving);
+    assert_false(early);
+    AWAIT(send_back(bare.b, &bare_caller, &args, &no));
     assert_true(send_back(bare.b, &bare_caller, &args, &no));
     commit(2);
     expect_journal("skipped T G 1-2;");
