@@ -1,6 +1,7 @@
 """Resends dead letters after a restart, when the broker has seen no consumer, and with --purge. Also shows what unshare and a purge count."""
 
 import re
+from pathlib import Path
 
 from harness.machines import until
 from harness.protocols.grpc import Grpc
@@ -38,7 +39,7 @@ def comes_again(name):
 
 
 with Servers() as servers:
-    servers.start("a", SERVER, brokerName="broker-a")
+    servers.start("a", SERVER, brokerName="broker-a", sharedQueuesFrom=0)
     servers.start("b", f"broker -n {NAMES} --data b --advertise 127.0.0.1 --broker-port 10921 --grpc-port 8091", brokerName="broker-b")
     remoting, grpc, http = connect()
     for name, order in GROUPS.items():
@@ -56,6 +57,7 @@ with Servers() as servers:
     servers["a"].wait()
     refused = crocket("store unshare a", check=False)
     assert refused.returncode == 1 and "has dead letters" in refused.stderr, refused
+    assert Path("a/sharedqueues").exists(), "the refusal has changed the store"
     servers.start("a", SERVER, brokerName="broker-a")
     remoting, grpc, http = connect()
     until(lambda: len(remoting.masters()) == 2 and len(remoting.brokers("moved")) == 1, 60, "both brokers have registered")

@@ -68,20 +68,30 @@ static int load_topics(struct arena *a, const char *dir, struct topic_config_wra
                : err_set(err, EINVAL, "%s has no table of topics: start and stop the broker once", dir);
 }
 
-/* In a store without the file, dead letters expire with the log anyway (broker/ha/long_lived.c). */
-static int check_dead_letters(struct store *s, const char *dir, const struct topic_config_wrapper *all, struct err *err)
+/* The store is not started and keeps its shared files, so that a refusal changes nothing. In a store without the file
+ * keepDeadLetters, dead letters expire with the log anyway (broker/ha/long_lived.c). */
+static int check_dead_letters(struct store_conf *conf, const char *dir, const struct topic_config_wrapper *all,
+                              struct err *err)
 {
     char path[FS_PATH_SIZE];
     const struct retention_defaults d = {.keeps_dead_letters = fs_path(path, "%s/config/keepDeadLetters", dir) == 0 &&
                                                                fs_exists(fs_real(), path)};
-    for (size_t i = 0; i < all->topic_count; i++) {
-        const struct topic_config *t = &all->topics[i];
-        if (outlives_log(t, &d) && store_topic_has_newer(s, t->name, topic_purge_of(t).log_end) &&
+    struct store *s = NULL;
+    int r = 0;
+    conf->sharedQueuesFrom = INT32_MAX;
+    for (const struct topic_config *t = all->topics; r == 0 && t && t < all->topics + all->topic_count; t++) {
+        if (!outlives_log(t, &d))
+            continue;
+        if (s == NULL && store_open(&s, conf, fs_real(), NULL, err))
+            return -1;
+        if (store_topic_has_newer(s, t->name, topic_purge_of(t).log_end) &&
             store_topic_has_newer(s, t->name, store_log_begin(s)))
-            return err_set(err, ENOTSUP, "topic %.*s has dead letters, which outlive the log" GOING_BACK,
-                           STR_ARG(t->name));
+            r = err_set(err, ENOTSUP, "topic %.*s has dead letters, which outlive the log" GOING_BACK,
+                        STR_ARG(t->name));
     }
-    return 0;
+    if (s)
+        store_close(s);
+    return r;
 }
 
 /* A lane costs no message there, but repeats those of its base group. */
@@ -110,7 +120,6 @@ static int configure(const struct args *a, const char *dir, struct store_conf *c
                        "no commit log files in %s; name the store directory, the one with commitlog, consumequeue and "
                        "config in it, and with --commitlog what storePathCommitLog says",
                        log ? log : own);
-    conf->sharedQueuesFrom = -1;
     conf->messageIndexEnable = false; /* keep the message index unchanged */
     return 0;
 }
@@ -125,11 +134,13 @@ int store_tool_unshare(const struct args *a, const char *dir)
     char path[FS_PATH_SIZE];
     int r = configure(a, dir, &conf, &err);
     if (r == 0 && !args_has(a, DISCARD_RETAINED))
-        r = check_folder(dir, &err) || load_topics(&arena, dir, &topics, &err) || check_topics(&topics, &err);
+        r = check_folder(dir, &err) || load_topics(&arena, dir, &topics, &err) || check_topics(&topics, &err) ||
+            check_dead_letters(&conf, dir, &topics, &err);
+    conf.sharedQueuesFrom = -1;
     if (r == 0)
         r = store_open(&s, &conf, fs_real(), NULL, &err);
     if (r == 0) {
-        r = store_start(s, &err) || check_dead_letters(s, dir, &topics, &err);
+        r = store_start(s, &err);
         store_close(s);
     }
     if (r == 0)
