@@ -6,6 +6,7 @@
 #include "client/admin/static_topic.h"
 
 #include <errno.h>
+#include <stdlib.h>
 
 enum { NAMED_MAX = 5 };
 
@@ -36,10 +37,7 @@ static int count_topics(struct admin *a, const struct rmq_broker *broker, size_t
         return -1;
     for (size_t i = 0; i < there.topic_count; i++) {
         struct rmq_scale s;
-        bool moves = false;
-        for (size_t k = 0; k < n; k++)
-            moves |= str_eq(names[k], there.topics[i].name);
-        if (!moves)
+        if (n == 0 || bsearch(&there.topics[i].name, names, n, sizeof *names, str_order) == NULL)
             continue;
         if (rmq_scale_look(&a->client, there.topics[i].name, &s, err))
             return -1;
