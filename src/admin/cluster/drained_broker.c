@@ -54,13 +54,16 @@ static int count_topics(struct admin *a, const struct rmq_broker *broker, size_t
 static int find_retained(struct admin *a, const struct rmq_broker *b, struct rmq_retained **out, size_t *count,
                          struct err *err)
 {
+    struct topic_config_wrapper topics;
     size_t all;
     *count = 0;
-    if (rmq_retained_at(&a->client, b->address, out, &all, err))
+    if (rmq_retained_at(&a->client, b->address, 0, &topics, out, &all, err))
         return -1;
     for (size_t i = 0; i < all; i++) {
         const struct rmq_retained r = (*out)[i];
         struct mapped_topic t = {0};
+        if (r.messages == 0)
+            continue;
         if (!rmq_is_group_topic(r.topic) && rmq_mapped_topic(&a->client, b->address, r.topic, &t, err))
             return -1;
         if (rmq_is_group_topic(r.topic) || t.is_static)

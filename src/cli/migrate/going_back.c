@@ -34,21 +34,6 @@ static int64_t log_ms(const struct look *master)
     return str_to_i32(rmq_config_value(master->config, "fileReservedTime"), &hours) ? (int64_t)hours * HOUR_MS : 0;
 }
 
-/* Lists the topics that promise more than the commit log keeps. Producers may fill an empty one at any moment. */
-static int find_long_lived(struct rmq_client *c, const struct look *master, struct topic_config_wrapper *topics,
-                           struct rmq_retained **out, size_t *count, struct err *err)
-{
-    size_t all;
-    *count = 0;
-    if (rmq_user_topic_configs(c, master->address, true, topics, err) ||
-        rmq_retained_among(c, master->address, topics, log_ms(master), out, &all, err))
-        return -1;
-    for (size_t i = 0; i < all; i++)
-        if ((*out)[i].messages || !rmq_is_group_topic((*out)[i].topic))
-            (*out)[(*count)++] = (*out)[i];
-    return 0;
-}
-
 static bool hides_messages(const struct topic_config *t, const struct look *master)
 {
     int64_t own_ms = topic_retention_ms(t);
@@ -63,7 +48,7 @@ static int check_topics(struct migrate_findings *f, struct rmq_client *c, const 
     struct rmq_retained *retained;
     size_t count;
     int64_t messages = 0;
-    if (find_long_lived(c, master, &topics, &retained, &count, err))
+    if (rmq_retained_at(c, master->address, log_ms(master), &topics, &retained, &count, err))
         return -1;
     for (size_t i = 0; i < count; i++) {
         shown_names_add(&promised, retained[i].topic);
@@ -120,7 +105,7 @@ int give_up_retained(struct rmq_client *c, const struct fleet *fleet, struct err
         struct topic_config_wrapper topics;
         struct rmq_retained *retained = NULL;
         size_t count = 0;
-        if (is_own_master(s) && find_long_lived(c, s->look, &topics, &retained, &count, err))
+        if (is_own_master(s) && rmq_retained_at(c, s->look->address, log_ms(s->look), &topics, &retained, &count, err))
             return -1;
         for (size_t i = 0; i < count; i++)
             if (rmq_give_up_retained(c, s->look->address, retained[i].topic, true, err))

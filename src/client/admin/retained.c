@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "client/admin/broker.h"
+#include "client/admin/group.h"
 #include "client/client_int.h"
 #include "wire/remoting/headers/headers_admin.h"
 
@@ -31,13 +32,13 @@ int rmq_promised_ms(struct rmq_client *c, const char *address, const struct topi
     return 0;
 }
 
-int rmq_retained_among(struct rmq_client *c, const char *address, const struct topic_config_wrapper *topics,
-                       int64_t least_ms, struct rmq_retained **out, size_t *count, struct err *err)
+int rmq_retained_at(struct rmq_client *c, const char *address, int64_t least_ms, struct topic_config_wrapper *topics,
+                    struct rmq_retained **out, size_t *count, struct err *err)
 {
     struct rmq_broker broker = {.address = address};
     struct retention_defaults defaults;
     *count = 0;
-    if (read_defaults(c, address, &defaults, err))
+    if (rmq_user_topic_configs(c, address, true, topics, err) || read_defaults(c, address, &defaults, err))
         return -1;
     *out = arena_alloc(&c->arena, (topics->topic_count + 1) * sizeof **out);
     if (*out == NULL)
@@ -48,26 +49,12 @@ int rmq_retained_among(struct rmq_client *c, const char *address, const struct t
         struct rmq_topic_stats stats;
         if (promised_ms <= least_ms)
             continue;
-        if (rmq_topic_stats(c, &(struct rmq_brokers){&broker, 1}, t->name, &stats, err) == 0)
-            (*out)[(*count)++] = (struct rmq_retained){t->name, promised_ms, stats.stored, stats.updated_ms};
-        else if (err->code != RESP_TOPIC_NOT_EXIST)
+        int rc = rmq_topic_stats(c, &(struct rmq_brokers){&broker, 1}, t->name, &stats, err);
+        if (rc && err->code != RESP_TOPIC_NOT_EXIST)
             return -1;
+        if (rc == 0 && (stats.stored || !rmq_is_group_topic(t->name)))
+            (*out)[(*count)++] = (struct rmq_retained){t->name, promised_ms, stats.stored, stats.updated_ms};
     }
-    return 0;
-}
-
-int rmq_retained_at(struct rmq_client *c, const char *address, struct rmq_retained **out, size_t *count,
-                    struct err *err)
-{
-    struct topic_config_wrapper topics;
-    size_t all;
-    *count = 0;
-    if (rmq_user_topic_configs(c, address, true, &topics, err) ||
-        rmq_retained_among(c, address, &topics, 0, out, &all, err))
-        return -1;
-    for (size_t i = 0; i < all; i++)
-        if ((*out)[i].messages)
-            (*out)[(*count)++] = (*out)[i];
     return 0;
 }
 

@@ -20,12 +20,10 @@ struct rmq_retained {
 /* Returns retention_promised_ms of a topic on one broker. */
 int rmq_promised_ms(struct rmq_client *c, const char *address, const struct topic_config *topic, int64_t *out,
                     struct err *err);
-/* Lists those of a broker's topics that promise more than least_ms, also if they are empty. */
-int rmq_retained_among(struct rmq_client *c, const char *address, const struct topic_config_wrapper *topics,
-                       int64_t least_ms, struct rmq_retained **out, size_t *count, struct err *err);
-/* Lists all topics of a broker that have promised messages, with dead letters. */
-int rmq_retained_at(struct rmq_client *c, const char *address, struct rmq_retained **out, size_t *count,
-                    struct err *err);
+/* Lists the topics of a broker that promise more than least_ms: those of dead letters that have messages, and the others also
+ * if they are empty, as producers may fill them at any moment. *topics: all of its topics. */
+int rmq_retained_at(struct rmq_client *c, const char *address, int64_t least_ms, struct topic_config_wrapper *topics,
+                    struct rmq_retained **out, size_t *count, struct err *err);
 /* Records a topic's messages in the broker's discard journal, and deletes nothing. outside_log: only those that the
  * commit log no longer has. Older brokers cannot record them; that is a warning in the log. */
 int rmq_give_up_retained(struct rmq_client *c, const char *address, struct str topic, bool outside_log,

@@ -214,11 +214,12 @@ static int without_broker(struct api *a, struct rmq_scale *s)
 static int write_rest(struct api *a)
 {
     const char *address = api_broker(a, api_given(a, "broker"), 0);
+    struct topic_config_wrapper topics;
     struct rmq_retained *retained;
     size_t count;
     int64_t rest;
     if (address == NULL || rmq_rest(a->client, address, &rest, &a->err) ||
-        rmq_retained_at(a->client, address, &retained, &count, &a->err))
+        rmq_retained_at(a->client, address, 0, &topics, &retained, &count, &a->err))
         return -1;
     for (size_t i = 0; i < count; i++)
         rest += retained[i].messages;
