@@ -14,9 +14,7 @@ static int64_t hours_in_ms(int64_t hours)
 
 struct retention_terms retention_terms_of(const struct topic_config *c)
 {
-    int64_t hours;
-    bool has_hours = str_to_i64(topic_attribute_get(c, STR_LIT(RESERVE_TIME)), &hours) && hours >= 0;
-    return (struct retention_terms){topic_retention_ms(c), has_hours ? hours : -1,
+    return (struct retention_terms){topic_retention_ms(c), topic_reserve_hours(c),
                                     str_starts(c->name, STR_LIT("%DLQ%"))};
 }
 

@@ -15,7 +15,7 @@
 /* What a topic's name and attributes say. */
 struct retention_terms {
     int64_t own_ms;     /* topic_retention_ms; -1: none */
-    int64_t tier_hours; /* reserve.time, applied or not; -1: none */
+    int64_t tier_hours; /* topic_reserve_hours */
     bool has_dead_letters;
 };
 

@@ -14,6 +14,12 @@ static int64_t in_ms(int64_t n, int64_t unit_ms)
     return n < 0 ? -1 : n > most / unit_ms ? most : n * unit_ms;
 }
 
+int64_t topic_reserve_hours(const struct topic_config *c)
+{
+    int64_t hours;
+    return str_to_i64(topic_attribute_get(c, STR_LIT(RESERVE_TIME)), &hours) ? hours : -1;
+}
+
 struct topic_purge topic_purge_of(const struct topic_config *c)
 {
     struct str rest = topic_attribute_get(c, STR_LIT(LOCAL_PURGED)), first;

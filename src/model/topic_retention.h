@@ -50,6 +50,8 @@ const char *topic_floor_obstacle(const struct topic_config *c);
 /* Returns for how many ms the topic's messages are delivered, wherever they are stored: the shorter one of expire.after
  * and an applied reserve.time. -1: the topic has no time of its own. reserve.time=0 only keeps it out of tiered storage. */
 int64_t topic_retention_ms(const struct topic_config *c);
+/* Returns reserve.time, applied or not; negative: none. */
+int64_t topic_reserve_hours(const struct topic_config *c);
 /* Returns whether the topic has a reserve.time that counts only for tiered storage, until it is set again. */
 bool topic_reserve_is_unapplied(const struct topic_config *c);
 

@@ -70,12 +70,6 @@ int32_t topic_lite_minutes(const struct topic_config *c)
     return str_to_i32(attribute_of(attributes_of(c), "lite.topic.expiration"), &minutes) ? minutes : -1;
 }
 
-int64_t topic_reserve_hours(const struct topic_config *c)
-{
-    int64_t hours;
-    return str_to_i64(attribute_of(attributes_of(c), RESERVE_TIME), &hours) ? hours : TOPIC_RESERVE_DEFAULT;
-}
-
 bool topic_places_read(struct topic_entry *e, const struct topic_config *c, const struct queue_places **out)
 {
     struct str text = attribute_of(attributes_of(c), QUEUE_PLACES);

@@ -33,7 +33,6 @@ struct topic *topic_next_limited(struct topic_manager *m, const struct topic *t)
 struct topic_limits topic_limits_of(struct topic_manager *m, const struct topic *t); /* a deleted topic has none */
 /* Calls fn for the queues that get a floor. */
 void topic_each_floor(struct topic_manager *m, const struct topic *t, void (*fn)(void *arg, struct cq *q), void *arg);
-int64_t topic_reserve_hours(const struct topic_config *c);
 /* Applies a change to a copy of a configuration. False: the change is invalid. */
 bool topic_config_after(struct arena *a, const struct topic_config *now, const struct topic_config *change,
                         struct topic_config *out);
