@@ -83,6 +83,12 @@ struct str retry_topic_name(char out[RETRY_TOPIC_SIZE], struct str group, struct
     return str_from(out);
 }
 
+struct str dead_letter_topic_name(char out[RETRY_TOPIC_SIZE], struct str group)
+{
+    snprintf(out, RETRY_TOPIC_SIZE, "%%DLQ%%%.*s", STR_ARG(group));
+    return str_from(out);
+}
+
 struct str pop_normal_topic(struct str topic, struct str group)
 {
     if (!str_starts(topic, STR_LIT(RETRY)))

@@ -45,6 +45,7 @@ void pop_retry_topic(struct buf *out, struct str topic, struct str group, enum p
 enum { RETRY_TOPIC_SIZE = 1024 };
 /* The same into `out`. With POP_NORMAL it is %RETRY%GROUP, which has the retries of pulls from all topics. */
 struct str retry_topic_name(char out[RETRY_TOPIC_SIZE], struct str group, struct str topic, enum pop_kind kind);
+struct str dead_letter_topic_name(char out[RETRY_TOPIC_SIZE], struct str group); /* %DLQ%GROUP */
 /* Returns the topic that `topic` is a pop retry topic of; returns any other topic unchanged. */
 struct str pop_normal_topic(struct str topic, struct str group);
 

@@ -129,10 +129,8 @@ static bool has_lost_retries(struct broker *b, const struct delivery_args *args,
         look_at_retry_topic(&l, topic);
         l.found |= l.outlives_log && discard_missed_waiting(b, topic) > 0;
     }
-    const char *dead = arena_printf(a, "%%DLQ%%%.*s", STR_ARG(args->group));
-    if (dead)
-        look_at_retry_topic(&l, str_from(dead));
-    return l.found || dead == NULL;
+    look_at_retry_topic(&l, dead_letter_topic_name(name, args->group));
+    return l.found;
 }
 
 /* ---- filters ---- */

@@ -125,7 +125,7 @@ static bool add_dead_letter(struct lane_rest *h, const struct msg_view *v)
     struct broker *b = h->l->b;
     char name[RETRY_TOPIC_SIZE];
     struct topic *t =
-        topic_ensure(b->topics, lane_dead_letter_topic(name, h->base), 1, PERM_READ | PERM_WRITE, 0, &(struct err){0});
+        topic_ensure(b->topics, dead_letter_topic_name(name, h->base), 1, PERM_READ | PERM_WRITE, 0, &(struct err){0});
     struct cq *to = t ? topic_queue(b->topics, t, 0) : NULL;
     h->bytes += v->size;
     return to ? add_copy(h, &v->m, origin_of(h, &v->m), to)

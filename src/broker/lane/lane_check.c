@@ -158,7 +158,7 @@ static void record_skipped(struct broker *b, struct str group)
 static void keep_dead_letters(struct broker *b, struct str group)
 {
     char name[RETRY_TOPIC_SIZE];
-    const struct cq *q = store_queue(b->store, lane_dead_letter_topic(name, group), 0, false);
+    const struct cq *q = store_queue(b->store, dead_letter_topic_name(name, group), 0, false);
     if (q && cq_next(q) > cq_min(q))
         offset_commit(b->offsets, group, cq_topic(q), 0, cq_next(q));
 }
@@ -211,7 +211,7 @@ static bool has_dead_letters_to_return(struct broker *b, struct str lane, struct
 {
     char name[RETRY_TOPIC_SIZE];
     struct arena a = {0};
-    if (!str_eq(topic, lane_dead_letter_topic(name, lane)) || group_known(b->groups, lane))
+    if (!str_eq(topic, dead_letter_topic_name(name, lane)) || group_known(b->groups, lane))
         return false;
     bool has = group_known(b->groups, lane_base(b, lane)) && lane_count_queued(b, lane, topic, &a) > 0;
     arena_free(&a);

@@ -80,12 +80,6 @@ struct lane_reader *lane_next_reader(struct lanes *l, struct str group, const st
 
 /* ---- queues ---- */
 
-struct str lane_dead_letter_topic(char name[RETRY_TOPIC_SIZE], struct str group)
-{
-    snprintf(name, RETRY_TOPIC_SIZE, "%%DLQ%%%.*s", STR_ARG(group));
-    return str_from(name);
-}
-
 static void add_queue(void *list, struct cq *q)
 {
     if (cq_id(q) != MIRROR_DUE_QUEUE)
@@ -128,7 +122,7 @@ static void add_lane(struct lanes *l, struct str lane, struct str base)
     struct group *marked = group_mark_lane(l->b->groups, lane) ? group_mark_base(l->b->groups, base) : NULL;
     char name[RETRY_TOPIC_SIZE];
     const struct lane_reader *retries = lane_add_reader(l, lane, retry_topic_name(name, lane, STR_NULL, POP_NORMAL));
-    if (marked && retries && lane_add_reader(l, lane, lane_dead_letter_topic(name, lane)))
+    if (marked && retries && lane_add_reader(l, lane, dead_letter_topic_name(name, lane)))
         atomic_store(&retries->whole->base, marked);
     else
         lanes_note_failure(l);

@@ -131,7 +131,7 @@ static int64_t count_retries(struct broker *b, struct lane_reader *r, struct are
 {
     struct pops_in_flight pops;
     char name[RETRY_TOPIC_SIZE];
-    if (str_eq(r->topic, lane_dead_letter_topic(name, r->group)))
+    if (str_eq(r->topic, dead_letter_topic_name(name, r->group)))
         return lane_count_queued(b, r->group, r->topic, a);
     if (str_eq(r->topic, retry_topic_name(name, r->group, STR_NULL, POP_NORMAL))) {
         int64_t n = lane_count_delayed(b, r->topic);
@@ -173,7 +173,7 @@ int64_t lanes_hold(struct broker *b, struct str base, struct str topic)
             continue;
         n += topic.len ? count_unread(b, lane, base, topic, true, &a) : 0;
         n += count_retries(b, &(struct lane_reader){.group = lane, .topic = topic.len ? topic : retries}, &a);
-        n += topic.len ? 0 : lane_count_queued(b, lane, lane_dead_letter_topic(name, lane), &a);
+        n += topic.len ? 0 : lane_count_queued(b, lane, dead_letter_topic_name(name, lane), &a);
     }
     arena_free(&a);
     return n;

@@ -410,7 +410,7 @@ static void give_back_retries(struct lane_step *s, const struct lane_topic *t, e
 static void give_back_dead_letters(struct lane_step *s, const struct lane *lane)
 {
     char name[RETRY_TOPIC_SIZE];
-    struct lane_reader *r = lane_reader(s->l, lane->name, lane_dead_letter_topic(name, lane->name));
+    struct lane_reader *r = lane_reader(s->l, lane->name, dead_letter_topic_name(name, lane->name));
     /* Waits for lane_alter_group, which sets aside the dead letters that a group had before it became a lane. */
     pthread_mutex_lock(&s->l->offsets_lock);
     pthread_mutex_unlock(&s->l->offsets_lock);

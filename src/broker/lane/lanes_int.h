@@ -34,7 +34,6 @@ void lanes_note_failure(struct lanes *l); /* memory was short */
 /* Loads the last record, and finds new lanes. Returns false if the record cannot be read yet. */
 bool lanes_find(struct lanes *l);
 struct attributes lane_attributes(struct broker *b, struct str group, struct arena *a);
-struct str lane_dead_letter_topic(char name[RETRY_TOPIC_SIZE], struct str group);
 
 /* These take lanes.readers_lock. The first returns NULL if out of memory, the second if there is none. */
 struct lane_reader *lane_add_reader(struct lanes *l, struct str group, struct str topic);

@@ -132,8 +132,10 @@ static void add_group_queues(struct group_listing *l, const struct mirror_group_
         add_queues(l, r->group);
     }
     for (int dead = 0; dead < 2; dead++) {
+        char name[RETRY_TOPIC_SIZE];
         buf_clear(&l->name);
-        buf_printf(&l->name, "%s%.*s", dead ? "%DLQ%" : "%RETRY%", STR_ARG(r->group));
+        buf_add_str(&l->name, dead ? dead_letter_topic_name(name, r->group)
+                                   : retry_topic_name(name, r->group, STR_NULL, POP_NORMAL));
         add_queues(l, r->group);
     }
 }

@@ -28,10 +28,10 @@
 #include "broker/topic/topic_manager.h"
 #include "message/failure_reason.h"
 #include "message/multi_dispatch.h"
+#include "message/pop_handle.h"
 #include "model/delivery.h"
 #include "os/clock.h"
 #include "os/thread.h"
-#include <stdio.h>
 
 enum {
     VERSION_SENDS_MAX = 121 /* since version 3.4.9 clients send their maximum number of retries */,
@@ -55,18 +55,13 @@ static const char *status_name(enum put_status status)
     return names[status];
 }
 
-/* Returns the topic PREFIX + group, and creates it if it does not exist. Returns NULL if that failed. */
-static struct topic *group_topic(struct broker *b, const char *prefix, struct str group, int32_t queues, int sys_flag,
-                                 struct refusal *no)
+/* Returns the topic, and creates it if it does not exist. Returns NULL if that failed. */
+static struct topic *group_topic(struct broker *b, struct str name, int32_t queues, int sys_flag, struct refusal *no)
 {
-    struct err err = {.text = "the name is too long"};
-    char name[300];
-    int n = snprintf(name, sizeof name, "%s%.*s", prefix, STR_ARG(group));
-    struct topic *t = n > 0 && (size_t)n < sizeof name
-                          ? topic_ensure(b->topics, str_from(name), queues, PERM_READ | PERM_WRITE, sys_flag, &err)
-                          : NULL;
+    struct err err = {0};
+    struct topic *t = topic_ensure(b->topics, name, queues, PERM_READ | PERM_WRITE, sys_flag, &err);
     if (t == NULL)
-        refuse(no, REFUSED_SYSTEM_ERROR, "topic[%s%.*s] not exist: %s", prefix, STR_ARG(group), err.text);
+        refuse(no, REFUSED_SYSTEM_ERROR, "topic[%.*s] not exist: %s", STR_ARG(name), err.text);
     return t;
 }
 
@@ -175,7 +170,8 @@ static bool retry_or_bury(struct broker *b, const struct caller *c, const struct
                           struct refusal *no)
 {
     if (m->reconsume_times >= max_attempts(c, a, g) || a->delay_level < 0) {
-        struct topic *dead = group_topic(b, "%DLQ%", a->group, 1, 0, no);
+        char name[RETRY_TOPIC_SIZE];
+        struct topic *dead = group_topic(b, dead_letter_topic_name(name, a->group), 1, 0, no);
         return dead && put_again(b, a, m, dead, 0, (struct retry_delay){0}, true, no);
     }
     int32_t there = atomic_load(&retry->write_queues) < queues ? atomic_load(&retry->write_queues) : queues;
@@ -292,7 +288,9 @@ bool send_back(struct broker *b, const struct caller *c, const struct send_back_
     int32_t queues = atomic_load(&g->retry_queue_nums);
     if (queues <= 0)
         return record_dropped(b, c, a, no);
-    struct topic *t = group_topic(b, "%RETRY%", a->group, queues, a->unit_mode ? TOPIC_FLAG_UNIT_SUB : 0, no);
+    char name[RETRY_TOPIC_SIZE];
+    struct topic *t = group_topic(b, retry_topic_name(name, a->group, STR_NULL, POP_NORMAL), queues,
+                                  a->unit_mode ? TOPIC_FLAG_UNIT_SUB : 0, no);
     if (t == NULL)
         return false;
     if (!(atomic_load(&t->perm) & PERM_WRITE))

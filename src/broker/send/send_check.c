@@ -5,8 +5,8 @@
 #include "broker/client/lock_manager.h"
 #include "broker/group/subscription_group.h"
 #include "message/multi_dispatch.h"
+#include "message/pop_handle.h"
 #include "os/clock.h"
-#include <stdio.h>
 
 enum { CLIENT_SENDS_MAX_RECONSUME = 121, TOPIC_NAME_MAX = 127, DERIVED_NAME_MAX = 255 };
 
@@ -187,10 +187,8 @@ bool send_check_retry(struct broker *b, const struct caller *c, const struct sen
      * letter at once, unless it has not failed: an operator sends it. */
     if (a->is_resent || (a->reconsume_times <= max && !lock_any_held(b->locks, group)))
         return true;
-    char name[DERIVED_NAME_MAX + 8];
-    int n = snprintf(name, sizeof name, "%%DLQ%%%.*s", STR_ARG(group));
-    *t = n > 0 && (size_t)n < sizeof name ? topic_ensure(b->topics, str_from(name), 1, PERM_READ | PERM_WRITE, 0, NULL)
-                                          : NULL;
+    char name[RETRY_TOPIC_SIZE];
+    *t = topic_ensure(b->topics, dead_letter_topic_name(name, group), 1, PERM_READ | PERM_WRITE, 0, NULL);
     *queue_id = 0;
     return *t || refuse(no, REFUSED_SYSTEM_ERROR, "cannot create the dead-letter topic of group %.*s", STR_ARG(group));
 }
