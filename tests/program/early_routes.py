@@ -1,11 +1,15 @@
-"""The broker is suspended while its name server restarts."""
+"""The broker is suspended while its name server restarts. Then it returns last after a stop of the cluster."""
 
 import signal
 import threading
 
 from harness.machines import suspend, until
+from harness.protocols.http_api import Json, target
 from harness.protocols.remoting import NO_TOPIC, ROUTE, Remoting
 from local_servers import NAMES, Servers, crocket
+
+BROKER_A = f"broker --data a --advertise 127.0.0.1 --grpc-port -1 -n {NAMES}"
+BROKER_B = f"broker --data b --advertise 127.0.0.1 --grpc-port -1 -n {NAMES} --broker-port 10921 --http-port 8070"
 
 
 def restart_names_alone():
@@ -19,9 +23,13 @@ def route_code(topic):
     return Remoting(NAMES).ask_names(ROUTE, dict(topic=topic), good=(0, NO_TOPIC))[0]
 
 
+def post(topic):
+    return Json("127.0.0.1:8070").call("POST", target(topic), {"body": "m"}).status
+
+
 with Servers() as servers:
     servers.start("names", "namesrv --data names")
-    servers.start("a", f"broker --data a --advertise 127.0.0.1 --grpc-port -1 -n {NAMES}")
+    servers.start("a", BROKER_A)
     crocket("admin updateTopic -b 127.0.0.1:10911 -t orders")
     until(lambda: route_code("orders") == 0, 30, "the topic has a route")
 
@@ -32,3 +40,12 @@ with Servers() as servers:
 
     restart_names_alone()
     assert route_code("orders") == NO_TOPIC, "a broker that does not return must not hold requests for ever"
+
+    servers["a"].kill()
+    servers["a"].wait()
+    servers.start("b", BROKER_B, brokerName="b")
+    assert post("orders") == 503, "a send creates a topic that exists on a broker that has not registered yet"
+    servers.start("a", BROKER_A)
+    until(lambda: post("orders") < 300, 30, "the send reaches the topic's broker")
+    assert [broker.address for broker in Remoting(NAMES).brokers("orders")] == ["127.0.0.1:10911"]
+    assert post("new") < 300, "no topic is created although all brokers have registered"

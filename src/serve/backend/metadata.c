@@ -12,6 +12,7 @@
 #include "serve/backend/metadata_int.h"
 
 #include "broker/group/subscription_group.h"
+#include "client/members.h"
 #include "os/clock.h"
 #include "os/thread.h"
 
@@ -22,6 +23,7 @@ enum {
     FRESH_MS = 20000,
     ABSENT_MS = 1000, /* how long it is cached that a topic, group or user does not exist, as it may be created soon */
     RENEWING_MS = 5000, /* time limit for one thread to fetch an entry again while requests use the stale one */
+    RETURN_MS = 60000,  /* time after a broker's start in which missing ones are taken to be starting, too */
     ABSENT_MAX = 10000, /* most entries for names that do not exist, as clients can ask for any name */
 };
 
@@ -113,8 +115,9 @@ static void keep(struct cluster_metadata *m, enum metadata_kind kind, struct str
         m->absent[kind] = 0;
     }
     const struct metadata_entry *known = map_get(&m->entries[kind], name);
+    bool is_overtaken = f->is_early && is_absent(f) && known && !known->is_early;
     /* If no server has answered, the stale cache entry is kept. */
-    bool put = (f->err.code == 0 || is_absent(f) || known == NULL || known->err.code) &&
+    bool put = !is_overtaken && (f->err.code == 0 || is_absent(f) || known == NULL || known->err.code) &&
                map_put(&m->entries[kind], name, f, &old);
     pthread_rwlock_unlock(&m->lock);
     if (old || !put)
@@ -126,6 +129,7 @@ void metadata_fetch(struct cluster_metadata *m, enum metadata_kind kind, struct 
     struct metadata_entry *f = calloc(1, sizeof *f);
     if (f == NULL)
         return;
+    f->is_early = m->conf && !atomic_load(&m->knows_all);
     struct peer *peer = take_client(m, &f->err);
     if (peer == NULL || metadata_fill(m, &peer->client, kind, name, f)) {
         if (f->err.code == 0)
@@ -135,6 +139,38 @@ void metadata_fetch(struct cluster_metadata *m, enum metadata_kind kind, struct 
     }
     peers_give(m->peers, peer, PEER_ANSWERED);
     keep(m, kind, name, f);
+}
+
+/* Returns whether all other replica groups that the name server remembers have a master. */
+static bool have_others_registered(const struct cluster_metadata *m)
+{
+    struct rmq_members members;
+    struct err err;
+    struct peer *peer = take_client(m, &err);
+    bool all = peer && rmq_members(&peer->client, NULL, &members, &err) == 0;
+    for (size_t i = 0; all && i < members.count; i++)
+        all = members.groups[i].master || str_eqz(members.groups[i].name, m->conf->brokerName);
+    peers_give(m->peers, peer, PEER_ANSWERED);
+    return all;
+}
+
+void metadata_fetch_route(struct cluster_metadata *m, struct str topic)
+{
+    metadata_fetch(m, METADATA_TOPIC, topic);
+    if (!metadata_route_may_come(m, topic) ||
+        (clock_mono_ms() - m->started_ms < RETURN_MS && !have_others_registered(m)))
+        return;
+    atomic_store(&m->knows_all, true);
+    metadata_fetch(m, METADATA_TOPIC, topic); /* the last one may have registered in between */
+}
+
+bool metadata_route_may_come(struct cluster_metadata *m, struct str topic)
+{
+    pthread_rwlock_rdlock(&m->lock);
+    const struct metadata_entry *f = map_get(&m->entries[METADATA_TOPIC], topic);
+    bool may = f && is_absent(f) && f->is_early;
+    pthread_rwlock_unlock(&m->lock);
+    return may;
 }
 
 /* Returns whether a stale cache entry may be used while it is fetched again. If it says that the name does not exist,
@@ -241,6 +277,7 @@ struct cluster_metadata *metadata_of_broker(const struct broker_conf *conf)
         return NULL;
     }
     m->conf = conf;
+    m->started_ms = clock_mono_ms();
     return m;
 }
 

@@ -72,6 +72,10 @@ const struct place **metadata_masters(struct cluster_metadata *m, struct str top
 /* Returns whether the route need not be fetched first. That a topic does not exist is not taken from the cache: a broker would
  * create it, though others may just have got it. */
 bool metadata_has_route(struct cluster_metadata *m, struct str topic);
+/* Fetches the route. In a broker's first minute it also looks whether the other brokers have registered. Blocks. */
+void metadata_fetch_route(struct cluster_metadata *m, struct str topic);
+/* Returns whether the topic has no route, but may be on a broker that has not returned yet after a stop of the cluster. */
+bool metadata_route_may_come(struct cluster_metadata *m, struct str topic);
 /* Chooses the broker for a message, and with a key its queue there. The name is valid until metadata_free; null with *no. */
 struct str metadata_writer(struct cluster_metadata *m, struct str topic, struct str key, int32_t *queue_id,
                            struct refusal *no);

@@ -29,6 +29,7 @@ struct metadata_entry {
     struct err err;      /* why the data could not be fetched; code 0: it was fetched */
     struct str route;    /* route of a topic as JSON, malloc'd */
     bool is_provisional; /* a broker did not answer, or has no master yet */
+    bool is_early;       /* it was asked for before cluster_metadata.knows_all */
     struct broker_queues *members;
     size_t member_count;
     struct pinned_queue *pinned; /* those of the order configuration, also of brokers that are down */
@@ -46,6 +47,8 @@ struct cluster_metadata {
     int absent[METADATA_KINDS]; /* number of entries for names that do not exist, since these were last removed */
     struct peers *peers;
     atomic_uint next;
+    int64_t started_ms;
+    atomic_bool knows_all; /* of a broker: the others have registered since its start, or have had the time */
     /* What event loops of a broker wait for (routes.c): */
     pthread_mutex_t wanted_lock;
     struct map wanted_topics;

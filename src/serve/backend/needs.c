@@ -83,7 +83,7 @@ void request_prepare(struct request_needs *n)
         n->who.user = now ? now : n->who.user;
     }
     if (lacks_route(n))
-        metadata_fetch(be->metadata, METADATA_TOPIC, n->topic);
+        metadata_fetch_route(be->metadata, n->topic);
     if (lacks_broker(n))
         (void)metadata_find_brokers(be->metadata, &err);
     if (lacks_broker(n) && n->topic.len) /* only the route of a mirrored topic names those of the other region */

@@ -185,6 +185,10 @@ static bool send_unrouted(struct backend *be, struct net_loop *loop, const struc
                           struct str key, struct send_op *op, struct refusal *no)
 {
     const struct topic *t = backend_topic(be, loop, a->topic);
+    if (t == NULL && be->conf->autoCreateTopicEnable && metadata_route_may_come(be->metadata, a->topic))
+        return refuse(no, REFUSED_SERVICE_NOT_AVAILABLE,
+                      "topic %.*s has no route, but a broker that may have it has not registered yet; try again",
+                      STR_ARG(a->topic));
     const struct topic *like = t ? t : backend_topic(be, loop, STR_LIT(TOPIC_DEFAULT));
     int32_t queues = like ? backend_write_queues(be, like) : 0;
     queues = t || queues < NEW_TOPIC_QUEUES ? queues : NEW_TOPIC_QUEUES;
