@@ -208,12 +208,18 @@ int audit_unread(struct audit_part *part, struct err *err)
 
 /* ---- the lag ---- */
 
+/* Returns the offset of the oldest message that can still be copied. */
+static int64_t first_uncopied(const struct mirror_queue *q)
+{
+    return later(q->next, q->source_min);
+}
+
 int audit_stuck(struct audit_part *part, struct err *err)
 {
     const struct mirror_lag *l = part->reported;
     bool lacks = l && str_starts(l->reason, STR_LIT(MIRROR_WAITING_STUCK));
     for (size_t i = 0; part->placed && i < part->topic->count; i++)
-        lacks |= part->topic->queues[i]->source_end > part->topic->queues[i]->next;
+        lacks |= part->topic->queues[i]->source_end > first_uncopied(part->topic->queues[i]);
     if (lacks && l && !l->unknown && l->reason.len && l->silent_ms <= MIRROR_REPORT_MS * 3 &&
         !str_eq(l->reason, l->finding))
         audit_finds(part, CHECK_STUCK, "the mirror cannot copy: %.*s", STR_ARG(l->reason));
@@ -228,7 +234,7 @@ int audit_behind(struct audit_part *part, struct err *err)
     struct peeked *next = need(arena_alloc(&part->audit->arena, (t->count + 1) * sizeof *next));
     for (size_t i = 0; i < t->count; i++) {
         const struct mirror_queue *q = t->queues[i];
-        int64_t from = later(q->next, q->source_min);
+        int64_t from = first_uncopied(q);
         part->lag.messages += later(q->source_end - from, 0);
         next[i] = (struct peeked){q, from < q->source_end ? from : -1};
     }

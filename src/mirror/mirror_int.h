@@ -33,7 +33,7 @@ struct mirror_queue {
     struct mirror_start start; /* of the epoch; the source is the home */
     bool placed;
     int64_t next;       /* offset of the next message to pull */
-    int64_t copied;     /* offset behind the last message that is in the target */
+    int64_t copied;     /* offset up to which the target has all messages that the source has not deleted */
     int64_t gapless;    /* offset from which on the source's messages follow each other in the target up to `tail` */
     int64_t tail;       /* offset in the target behind the newest copy */
     int64_t end;        /* where the target queue ends; in a former home its last own messages may be behind `tail` */

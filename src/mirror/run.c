@@ -110,17 +110,21 @@ static int send_pulls(struct mirror_pair *p, struct err *err)
     return 0;
 }
 
-/* Follows the source to another offset: it has deleted messages, or lacks some that the target has. */
-static void move(struct mirror_pair *p, struct mirror_queue *q, const struct rmq_pulled *pulled)
+/* Returns where to go on if the source names a later offset. Only what is in front of its oldest message is gone: it also
+ * names one after a reset of the mirror's group. */
+static int64_t after_deleted(const struct mirror_queue *q, const struct rmq_pulled *pulled)
 {
-    struct err why;
-    if (pulled->next_offset >= q->next) {
+    int64_t next = pulled->next_offset < pulled->min_offset ? pulled->next_offset : pulled->min_offset;
+    if (next > q->next)
         LOG(LOG_WARN, "mirror",
             "queue %d of topic %.*s: the source has deleted messages %lld to %lld before they were mirrored",
-            q->from.id, STR_ARG(q->from.topic), (long long)q->next, (long long)pulled->next_offset - 1);
-        q->next = q->gapless = pulled->next_offset;
-        return;
-    }
+            q->from.id, STR_ARG(q->from.topic), (long long)q->next, (long long)next - 1);
+    return next;
+}
+
+static void source_is_shorter(struct mirror_pair *p, struct mirror_queue *q, const struct rmq_pulled *pulled)
+{
+    struct err why;
     err_set(
         &why, MIRROR_DIVERGED,
         "on broker %.*s it ends at offset %lld, but the target has messages up to %lld: the source has lost messages, "
@@ -139,8 +143,8 @@ static void take_messages(struct mirror_pair *p, struct mirror_queue *q, struct 
     struct msg_view v, last;
     bool taken = false;
     q->source_end = pulled->max_offset;
-    if (pulled->code == RESP_PULL_OFFSET_MOVED && pulled->next_offset != q->next) {
-        move(p, q, pulled);
+    if (pulled->code == RESP_PULL_OFFSET_MOVED && pulled->next_offset < q->next) {
+        source_is_shorter(p, q, pulled);
         return;
     }
     while (pulled->code == RESP_SUCCESS && rmq_next_message(&pulled->body, &v)) {
@@ -158,8 +162,9 @@ static void take_messages(struct mirror_pair *p, struct mirror_queue *q, struct 
     }
     if (taken)
         q->last = anchor_of(&last);
-    if (pulled->next_offset > q->next)
-        q->next = q->gapless = pulled->next_offset;
+    int64_t next = pulled->code == RESP_PULL_OFFSET_MOVED ? after_deleted(q, pulled) : pulled->next_offset;
+    if (next > q->next)
+        q->next = q->gapless = next;
     if (q->count == 0) {
         q->copied = q->next;
         q->failures = 0;
