@@ -264,8 +264,8 @@ int mirror_tail_count(struct mirror_pair *p, const struct mirror_queue *q, int64
     return 0;
 }
 
-/* Counts the tails of the surplus queues; count NULL: passes them on. */
-static int each_surplus(struct mirror_pair *p, struct mirror_topic *t, int64_t *count, struct err *err)
+int mirror_each_surplus(struct mirror_pair *p, struct mirror_topic *t, mirror_surplus_fn *fn, void *arg,
+                        struct err *err)
 {
     struct str starts = str_from(t->surplus_starts);
     if (t->epoch == 0 || t->from == NULL || t->to == NULL)
@@ -277,21 +277,26 @@ static int each_surplus(struct mirror_pair *p, struct mirror_topic *t, int64_t *
                                  .to = {t->name, p->to_side.broker, p->to, id},
                                  .origin = mirror_origin_of(&p->source.arena, &p->from_side, id),
                                  .start = mirror_start_next(&starts)};
-        if (mirror_find_tail(p, &q, err) ||
-            (count ? mirror_tail_count(p, &q, count, err) : mirror_pass_tail(p, &q, err)))
+        if (mirror_find_tail(p, &q, err) || fn(p, &q, arg, err))
             return -1;
     }
     return 0;
 }
 
+/* count NULL: passes the tail on. */
+static int count_or_pass(struct mirror_pair *p, struct mirror_queue *q, void *count, struct err *err)
+{
+    return count ? mirror_tail_count(p, q, count, err) : mirror_pass_tail(p, q, err);
+}
+
 int mirror_pass_surplus(struct mirror_pair *p, struct mirror_topic *t, struct err *err)
 {
-    return each_surplus(p, t, NULL, err);
+    return mirror_each_surplus(p, t, count_or_pass, NULL, err);
 }
 
 int mirror_surplus_count(struct mirror_pair *p, struct mirror_topic *t, int64_t *count, struct err *err)
 {
-    return each_surplus(p, t, count, err);
+    return mirror_each_surplus(p, t, count_or_pass, count, err);
 }
 
 int mirror_pass_due(struct mirror_pair *p, struct mirror_topic *t, bool of_home, struct err *err)

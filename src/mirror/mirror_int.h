@@ -236,6 +236,10 @@ int mirror_tail_count(struct mirror_pair *p, const struct mirror_queue *q, int64
 /* Both do the same for the queues that only the former home has. */
 int mirror_pass_surplus(struct mirror_pair *p, struct mirror_topic *t, struct err *err);
 int mirror_surplus_count(struct mirror_pair *p, struct mirror_topic *t, int64_t *count, struct err *err);
+/* Calls fn for each of these queues, with `to_min`, `tail` and `end` set, until it fails. */
+typedef int mirror_surplus_fn(struct mirror_pair *p, struct mirror_queue *q, void *arg, struct err *err);
+int mirror_each_surplus(struct mirror_pair *p, struct mirror_topic *t, mirror_surplus_fn *fn, void *arg,
+                        struct err *err);
 /* Passes on delayed messages and transactions that have come due. of_home: those that the home has from the time before. */
 int mirror_pass_due(struct mirror_pair *p, struct mirror_topic *t, bool of_home, struct err *err);
 int mirror_pass_retries(struct mirror_pair *p, struct err *err);

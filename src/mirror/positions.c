@@ -319,6 +319,37 @@ static int take_recreated(struct hand_over *h, const struct mirror_groups *at_ho
     return 0;
 }
 
+struct surplus_readers {
+    struct hand_over *hand_over;
+    const struct mirror_groups *groups; /* of the home */
+};
+
+/* An offset cannot skip only a part of the queue, so messages in front of the tail, which were not passed on, prevent this. */
+static int skip_passed_on(struct mirror_pair *p, struct mirror_queue *q, void *arg, struct err *err)
+{
+    const struct surplus_readers *s = arg;
+    int64_t left = 0;
+    if (q->tail > q->to_min || q->tail == q->end)
+        return 0;
+    if (mirror_tail_count(p, q, &left, err))
+        return -1;
+    for (size_t i = 0; left == 0 && i < s->groups->row_count; i++)
+        if (str_eq(s->groups->rows[i].topic, q->topic->name))
+            add_position(s->hand_over, &s->groups->rows[i],
+                         (struct mirror_position){.queue_id = q->to.id, .offset = q->end});
+    return 0;
+}
+
+/* The home's groups get the messages of a former home's surplus queues from other queues. They must not get them again if the
+ * topic returns, and then grows. */
+static int take_surplus(struct hand_over *h, const struct mirror_groups *at_home)
+{
+    EACH_TOPIC(t, h->pair)
+        if (mirror_each_surplus(h->pair, t, skip_passed_on, &(struct surplus_readers){h, at_home}, h->err))
+            return -1;
+    return 0;
+}
+
 static int set_positions(struct hand_over *h)
 {
     struct mirror_pair *p = h->pair;
@@ -351,7 +382,8 @@ int mirror_positions(struct mirror_pair *p, bool last, struct err *err)
     /* The committed offset of a group that pops is past its pops in flight, so the target gets these first. */
     int rc = mirror_pending_probe(p, err) || read_offsets(p, last, &groups, err) ||
                      mirror_groups(p, &groups, last, err) || (last && mirror_pending_of_groups(p, err)) ||
-                     take_all(&h, &groups) || take_recreated(&h, &groups) || set_positions(&h)
+                     take_all(&h, &groups) || take_recreated(&h, &groups) || (last && take_surplus(&h, &groups)) ||
+                     set_positions(&h)
                  ? -1
                  : 0;
     if (rc) { /* it is not known which were set */

@@ -563,6 +563,13 @@ def unknown_to_new_home(east, west):
     gets(reader(west, "orders_anew"), list("abxyz"), "messages at offsets that were used again")
     gets(reader(west, "orders_new"), ["new"], "a topic that stays in the region that has returned")
     end("mirror")
+    west.admin("updateSubGroup -c DefaultCluster -g slow")
+    west.at(west.broker, COMMIT, dict(consumerGroup="slow", topic="orders_unreadable", queueId=0, commitOffset=2))
+    east.switch("--topics orders_unreadable")
+    east.admin("updateTopic -c DefaultCluster -t orders_unreadable -r 2 -w 2")
+    east.send_to(1, "orders_unreadable", "grown")
+    for group, wanted in ("readers", ["grown"]), ("slow", ["added", "grown"]):
+        gets(reader(east, "orders_unreadable", group), wanted, "a topic that grows again after a switch back")
     west.admin("updateTopic -c DefaultCluster -t orders -r 3 -w 3")
     mirror()
     assert [west.end_of("orders", queue) for queue in range(3)] == [5, 0, 0], "messages were passed on twice"
