@@ -45,7 +45,7 @@ static bool ack(struct lite *l, struct str queue, const struct popped_message *m
     struct str group = m->key.group;
     int64_t first = offset_query(offsets, group, queue, MSG_LMQ_QUEUE_ID), next = m->offset + 1;
     struct lite_topic *t = map_get(&l->topics, queue);
-    struct lite_flight *f = t ? lite_flight_of(t, group) : NULL;
+    struct lite_flight *f = t ? lite_flight_of(l, t, group) : NULL;
     /* Each pop sets an offset. Without one the message may be of a deleted topic, and its offset that of a new message. */
     if (first < 0 || m->offset < first)
         return true;
@@ -102,7 +102,7 @@ static void change(struct lite *l, struct str queue, const struct popped_message
 {
     int64_t visible = clock_wall_ms() + invisible_ms, pop_time = m->key.pop_time;
     struct lite_topic *t = map_get(&l->topics, queue);
-    struct lite_flight *f = t ? lite_flight_of(t, m->key.group) : NULL;
+    struct lite_flight *f = t ? lite_flight_of(l, t, m->key.group) : NULL;
     if (m->offset < offset_query(l->b->offsets, m->key.group, queue, MSG_LMQ_QUEUE_ID))
         return;
     if (f && suspend)

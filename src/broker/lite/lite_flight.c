@@ -5,6 +5,7 @@
 #include "broker/lite/lite_int.h"
 
 #include "os/clock.h"
+#include "store/deletion.h"
 #include <stdlib.h>
 
 enum {
@@ -13,7 +14,7 @@ enum {
     LOOKS = 200,       /* most flights looked at in one turn, so that the event loop is not held */
 };
 
-struct lite_flight *lite_flight_of(const struct lite_topic *t, struct str group)
+static struct lite_flight *find(const struct lite_topic *t, struct str group)
 {
     LIST_EACH(f, &t->flights, struct lite_flight, of_topic)
         if (str_eq(f->group, group))
@@ -21,11 +22,27 @@ struct lite_flight *lite_flight_of(const struct lite_topic *t, struct str group)
     return NULL;
 }
 
+bool lite_flight_is_outdated(const struct lite *l, const struct lite_flight *f)
+{
+    return store_group_deleted_at(l->b->store, f->group) >= f->log_end;
+}
+
+struct lite_flight *lite_flight_of(const struct lite *l, const struct lite_topic *t, struct str group)
+{
+    struct lite_flight *f = find(t, group);
+    return f && !lite_flight_is_outdated(l, f) ? f : NULL;
+}
+
 struct lite_flight *lite_flight_get(struct lite *l, struct lite_topic *t, struct str group)
 {
-    struct lite_flight *f = lite_flight_of(t, group);
-    if (f || (f = calloc(1, sizeof *f + group.len)) == NULL)
+    struct lite_flight *f = find(t, group);
+    if (f && !lite_flight_is_outdated(l, f))
         return f;
+    if (f)
+        lite_flight_end(l, f);
+    if ((f = calloc(1, sizeof *f + group.len)) == NULL)
+        return NULL;
+    f->log_end = store_log_end(l->b->store);
     memcpy(f->text, group.ptr, group.len);
     f->group = str_make(f->text, group.len);
     f->topic = t;

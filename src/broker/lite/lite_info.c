@@ -347,7 +347,7 @@ void lite_popped_count(struct broker *b, struct str group, struct str queue, int
         return;
     pthread_mutex_lock(&l->lock);
     const struct lite_topic *t = map_get(&l->topics, queue);
-    const struct lite_flight *f = t ? lite_flight_of(t, group) : NULL;
+    const struct lite_flight *f = t ? lite_flight_of(l, t, group) : NULL;
     if (f)
         pop_order_count(&f->order, from, clock_wall_ms(), out);
     pthread_mutex_unlock(&l->lock);
@@ -360,7 +360,7 @@ void lite_popped_state(struct broker *b, struct str group, struct str queue, int
         return;
     pthread_mutex_lock(&l->lock);
     const struct lite_topic *t = map_get(&l->topics, queue);
-    const struct lite_flight *f = t ? lite_flight_of(t, group) : NULL;
+    const struct lite_flight *f = t ? lite_flight_of(l, t, group) : NULL;
     if (f)
         pop_order_state(&f->order, offset, clock_wall_ms(), out);
     pthread_mutex_unlock(&l->lock);

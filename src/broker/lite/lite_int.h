@@ -78,6 +78,7 @@ struct lite_flight {
     struct due_node timed; /* in lite.wheel until all these messages are visible again, then in lite.over */
     struct lite_topic *topic;
     struct pop_order order;
+    int64_t log_end; /* when it began */
     struct str group;
     char text[];
 };
@@ -117,7 +118,10 @@ void lite_watch(struct lite *l, struct str queue);
 void lite_wake(struct lite *l, struct lite_client *c);
 
 /* ---- lite_flight.c ---- */
-struct lite_flight *lite_flight_of(const struct lite_topic *t, struct str group);
+/* Returns whether its group was deleted since it began. Its acknowledgements would make a new group skip messages, so the
+ * next two functions never return it. */
+bool lite_flight_is_outdated(const struct lite *l, const struct lite_flight *f);
+struct lite_flight *lite_flight_of(const struct lite *l, const struct lite_topic *t, struct str group);
 struct lite_flight *lite_flight_get(struct lite *l, struct lite_topic *t, struct str group);
 void lite_flight_end(struct lite *l, struct lite_flight *f); /* frees f, but not its lite topic */
 /* Sets when the messages are visible again. INT64_MAX: that time has passed. */

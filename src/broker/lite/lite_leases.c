@@ -44,7 +44,7 @@ void lite_leases_write(struct lite *l, struct buf *out)
     pthread_mutex_lock(&l->lock);
     for (struct map_slot *s = NULL; l->flight_count && (s = map_next(&l->topics, s));)
         LIST_EACH(f, &((struct lite_topic *)s->value)->flights, struct lite_flight, of_topic)
-            if (f->order.count)
+            if (f->order.count && !lite_flight_is_outdated(l, f))
                 write_flight(f, out);
     size_t most = out->len + SUBSCRIPTION_BYTES;
     LIST_EACH(c, &l->renewals, struct lite_client, renewal)

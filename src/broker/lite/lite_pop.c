@@ -52,7 +52,7 @@ static int64_t begin_of(struct lite *l, const struct pop_op *p, struct lite_topi
     int64_t reset = offset_any_reset(offsets)
                         ? offset_take_reset(offsets, p->group_name, t->queue, MSG_LMQ_QUEUE_ID, offset).offset
                         : -1;
-    struct lite_flight *f = reset >= 0 || offset < 0 ? lite_flight_of(t, p->group_name) : NULL;
+    struct lite_flight *f = reset >= 0 || offset < 0 ? lite_flight_of(l, t, p->group_name) : NULL;
     if (f)
         lite_flight_end(l, f);
     if (offset >= 0 && reset < 0)
@@ -122,7 +122,7 @@ static void pop_topic(struct lite *l, struct pop_op *p, struct lite_topic *t)
     if (q == NULL)
         return;
     int64_t offset = begin_of(l, p, t, q), until;
-    struct lite_flight *f = lite_flight_of(t, p->group_name);
+    struct lite_flight *f = lite_flight_of(l, t, p->group_name);
     if (f && pop_order_blocked(&f->order, pop_attempt(p), p->invisible_ms, p->pop_time, &until))
         return;
     read_topic(p, q, offset, &r);

@@ -49,7 +49,7 @@ static void reset(struct lite_change *g, struct lite_topic *t, enum lite_begin b
     if (to < 0 || to == now)
         return;
     offset_reset(offsets, group, t->queue, MSG_LMQ_QUEUE_ID, to);
-    struct lite_flight *f = lite_flight_of(t, group);
+    struct lite_flight *f = lite_flight_of(g->l, t, group);
     if (f)
         lite_flight_end(g->l, f);
 }

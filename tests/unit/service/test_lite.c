@@ -1,4 +1,5 @@
 /* Lite topics by calls of the services: who gets what, in which order, and what goes by itself. */
+#include "broker/admin/group_admin.h"
 #include "broker/admin/offset_admin.h"
 #include "broker/admin/topic_admin.h"
 #include "broker/admin/trash_admin.h"
@@ -284,6 +285,24 @@ static void a_client_gets_what_it_subscribes_to(void **state)
     expect_acked(&p, "b", 0);
     send_to("b", "b1");
     expect("one", "");
+}
+
+/* The new group need not get its offset from its first pop: an operator or a replica may commit one. */
+static void a_new_group_has_no_acknowledgements_of_the_deleted_one(void **state)
+{
+    struct refusal no;
+    prepare();
+    subscribe("one", LITE_ADD, "a");
+    send_to("a", "a0");
+    send_to("a", "a1");
+    struct popper p = pop_for("one", PATIENCE_MS * 10, 0);
+    expect_acked(&p, "a", 1);
+    assert_true(groups_remove(bare.b, &bare_caller, &STR_LIT("G"), 1, true, &no));
+    make_group("G", NULL, NULL);
+    offset_commit(bare.b->offsets, STR_LIT("G"), STR_LIT("%LMQ%$T$a"), 0, 0);
+    passed += PATIENCE_MS * 11;
+    subscribe("two", LITE_ADD, "a");
+    expect("two", "a0 a1 ");
 }
 
 /* A proxy could not read a longer answer. What has no room in it stays news. */
@@ -900,6 +919,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_client_gets_what_it_subscribes_to),
+        TEST(a_new_group_has_no_acknowledgements_of_the_deleted_one),
         TEST(a_pop_waits_for_news),
         TEST(the_next_master_takes_over_subscriptions_and_messages_in_flight),
         TEST(a_master_that_returns_forgets_what_was_acknowledged_elsewhere),
