@@ -57,7 +57,6 @@ int broker_promote(struct broker *b, int32_t epoch, struct err *err)
 
 bool broker_demote(struct broker *b, int64_t next, int64_t timeout_ms, struct err *err)
 {
-    int64_t until = clock_mono_ms() + timeout_ms;
     /* Requests that were admitted before forwarding began are served by a master. Then waiting pops that have just been
      * resumed: after that no lease changes, so the next master can copy them. */
     net_pool_settle(b->pool, timeout_ms / 4);
@@ -66,7 +65,8 @@ bool broker_demote(struct broker *b, int64_t next, int64_t timeout_ms, struct er
     pops_wake_all(b);
     services_hand_over(b, timeout_ms / 2);
     store_refuse_sends(b->store);
-    int64_t end = store_log_end(b->store);
+    /* The time for copying counts from here: a service may have waited for replicas that have left for the next master. */
+    int64_t end = store_log_end(b->store), until = clock_mono_ms() + timeout_ms;
     bool whole;
     while (!(whole = replicas_these_have(b->replicas, &next, 1, end)) &&
            replicas_these_have(b->replicas, &next, 1, 0) && clock_mono_ms() < until)

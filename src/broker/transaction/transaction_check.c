@@ -133,7 +133,7 @@ static struct transaction_outcome outcome_of(const struct half_search *s, enum t
     struct transaction_outcome o = transaction_recent(s->t, transaction_number(half));
     if (transaction_is_decided(o) || verdict == TRANSACTION_IMMUNE)
         return o;
-    return transaction_find(s->t, half, o.log_end > s->log_end ? o.log_end : s->log_end);
+    return transaction_find(s->t, half, o.log_end > s->log_end ? o.log_end : s->log_end, &s->t->check);
 }
 
 /* ---- half messages named in op messages ---- */

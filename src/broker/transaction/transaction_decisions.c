@@ -169,7 +169,7 @@ enum read_verdict transaction_find_record(struct broker *b, const struct msg *ha
 
 /* Returns whether to go by what the index has: it has the log up to log_end, or has been behind for so long that a message
  * that may come twice is better than one that does not come. */
-static bool index_will_do(struct transactions *t, int64_t log_end)
+static bool index_will_do(struct transactions *t, int64_t log_end, struct repeater *caller)
 {
     struct transaction_decisions *d = &t->decisions;
     int64_t now = clock_mono_ms();
@@ -183,7 +183,7 @@ static bool index_will_do(struct transactions *t, int64_t log_end)
             LOG_ERROR, "broker",
             "the key index has been behind the log for %d minutes: older transactions can be decided twice until it is complete",
             INDEX_PATIENCE_MS / 60000);
-    if (too_long || store_await_indexed(t->b->store, log_end))
+    if (too_long || store_await_indexed(t->b->store, log_end, caller))
         return true;
     pthread_mutex_lock(&d->lock);
     if (d->awaited == 0) {
@@ -205,7 +205,8 @@ static bool may_be_delayed(const struct msg *half)
     return false;
 }
 
-struct transaction_outcome transaction_find(struct transactions *t, const struct msg *half, int64_t log_end)
+struct transaction_outcome transaction_find(struct transactions *t, const struct msg *half, int64_t log_end,
+                                            struct repeater *caller)
 {
     const struct {
         struct str topic;
@@ -217,7 +218,7 @@ struct transaction_outcome transaction_find(struct transactions *t, const struct
         {STR_LIT(SCHEDULE_TOPIC), MSG_FLAG_TRANSACTION_COMMIT, TRANSACTION_COMMITTED},
         {STR_LIT(TIMER_TOPIC), MSG_FLAG_TRANSACTION_COMMIT, TRANSACTION_COMMITTED},
     };
-    struct transaction_outcome o = {index_will_do(t, log_end) ? TRANSACTION_OPEN : TRANSACTION_UNSURE};
+    struct transaction_outcome o = {index_will_do(t, log_end, caller) ? TRANSACTION_OPEN : TRANSACTION_UNSURE};
     struct buf record = {0};
     struct msg_view v;
     for (size_t i = 0, n = may_be_delayed(half) ? 4 : 2; i < n && !transaction_is_decided(o); i++) {

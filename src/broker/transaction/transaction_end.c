@@ -226,7 +226,7 @@ static bool first_decision(struct broker *b, const struct transaction_end *e, co
     if (o->state == TRANSACTION_OPEN) {
         bool is_old = needs_log(e, &half->m, *o);
         if (is_old)
-            *o = transaction_find(t, &half->m, o->log_end);
+            *o = transaction_find(t, &half->m, o->log_end, NULL);
         if (o->state == TRANSACTION_OPEN && has_expired(b, half->m.physical_offset)) /* since it was read */
             o->state = TRANSACTION_UNSURE;
         bool stored = o->state == TRANSACTION_OPEN && store_decision(b, e, half, o, no);

@@ -127,8 +127,9 @@ void transaction_settle(struct transactions *t, uint64_t number, struct transact
 /* Makes the next decision about this transaction look into the log. */
 void transaction_forget(struct transactions *t, uint64_t number);
 void transaction_decisions_since(struct transactions *t, int64_t log_offset);
-/* Looks for a decision in the log, at least up to log_end. May block. */
-struct transaction_outcome transaction_find(struct transactions *t, const struct msg *half, int64_t log_end);
+/* Looks for a decision in the log, at least up to log_end. May block; caller: as for store_await_indexed. */
+struct transaction_outcome transaction_find(struct transactions *t, const struct msg *half, int64_t log_end,
+                                            struct repeater *caller);
 /* Looks in a topic for a record of the same transaction, with this type (MSG_FLAG_TRANSACTION_MASK). READ_EXPIRED: the key
  * index has none. May block. */
 enum read_verdict transaction_find_record(struct broker *b, const struct msg *half, struct str topic, int32_t type,

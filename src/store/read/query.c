@@ -121,14 +121,14 @@ bool store_is_indexed(const struct store *s, int64_t end)
     return s->index == NULL || (atomic_load(&s->indexer.pos) >= end && store_visible_end(s) >= end);
 }
 
-bool store_await_indexed(struct store *s, int64_t end)
+bool store_await_indexed(struct store *s, int64_t end, struct repeater *caller)
 {
     if (store_is_indexed(s, end))
         return true;
     int64_t until = clock_mono_ms() + INDEX_WAIT_MS;
     wait_for_index(s, end);
     while (!store_is_indexed(s, end) && !atomic_load(&s->indexer.behind) && clock_mono_ms() < until &&
-           !store_stopping(s))
+           !store_stopping(s) && !(caller && repeater_stopping(caller)))
         thread_sleep_ms(1);
     return store_is_indexed(s, end);
 }

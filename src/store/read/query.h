@@ -2,6 +2,7 @@
 #ifndef CROCKET_STORE_READ_QUERY_H
 #define CROCKET_STORE_READ_QUERY_H
 
+#include "os/repeater.h"
 #include "store/store.h"
 
 /* Finds messages of the topic with the key, whenever they were stored, as store_query does. Those before the log offset
@@ -15,8 +16,9 @@ size_t store_query_indexed(struct store *s, struct str topic, struct str key, in
                            bool *unreadable);
 /* Returns whether queries find the records below this log offset, or never will, as there is no index. Does not block. */
 bool store_is_indexed(const struct store *s, int64_t end);
-/* Waits a few seconds at most for store_is_indexed, and returns it. */
-bool store_await_indexed(struct store *s, int64_t end);
+/* Waits a few seconds at most for store_is_indexed, and returns it. caller: the wait ends when that thread has to stop; may
+ * be NULL. */
+bool store_await_indexed(struct store *s, int64_t end, struct repeater *caller);
 
 /* Returns the end of the log. Unlike with store_log_end, all records before it are in their queues. May block. */
 int64_t store_queued_end(struct store *s);

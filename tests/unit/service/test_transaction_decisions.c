@@ -279,6 +279,22 @@ static void a_oneway_rollback_stands(void **state)
     expect_stands(e, TRANSACTION_ROLLBACK);
 }
 
+/* The other replicas leave once the next master is elected, so nothing more is confirmed. That one waits only for 2 s. */
+static void a_search_does_not_delay_a_hand_over(void **state)
+{
+    struct transactions *t = bare.b->transactions;
+    begin("open", "");
+    store_confirm(bare.b->store, store_log_end(bare.b->store));
+    begin("unconfirmed", "");
+    bare.b->conf->transactionCheckInterval = 1;
+    repeater_wake(&t->check);
+    AWAIT(mutex_is_locked(&t->searching));
+    thread_sleep_ms(100); /* if the search is slower, it ends before it waits */
+    int64_t began = clock_mono_ms();
+    transactions_hand_over(t);
+    assert_in_range(clock_mono_ms() - began, 0, 1500);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, bare_teardown)
 
 int main(void)
@@ -296,6 +312,7 @@ int main(void)
         TEST(a_decision_takes_back_that_it_was_given_up),
         TEST(one_id_and_millisecond_can_have_several),
         TEST(a_oneway_rollback_stands),
+        TEST(a_search_does_not_delay_a_hand_over),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
