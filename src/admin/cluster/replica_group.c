@@ -19,7 +19,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { LOOK_MS = 20, ROUTES_MS = 10000, IN_SYNC_MS = 30000, ELECTION_MS = 10000, SAY_MS = 1000 };
+enum { LOOK_MS = 20, ROUTES_MS = 10000, IN_SYNC_MS = 30000, ELECTION_MS = 10000, SAY_MS = 1000, HEARTBEATS_MS = 3000 };
 
 /* Returns whether the error means that the controllers have no leader, or still return a dead one. */
 static bool has_no_leader(const struct err *err)
@@ -204,13 +204,26 @@ static bool in_sync_again(struct rmq_client *c, const struct replica_group *g, s
     return ask_controllers(c, &now, &err) && str_eq(now.set.master_address, master) && living(&now.set) >= wanted;
 }
 
+/* The controller judges a replica by its last heartbeat, which may be older than its entry in the in-sync set. So it may
+ * refuse one that has just joined. Returns false if another attempt would be useless. */
+static bool await_heartbeat(const struct rmq_copies *set, int64_t id, int64_t since, const struct err *err)
+{
+    bool is_listed = false;
+    for (size_t i = 0; i < set->count; i++)
+        is_listed |= set->items[i].id == id && set->items[i].alive && set->items[i].in_sync;
+    if (!is_listed || err->code != RESP_CONTROLLER_ELECT_MASTER_FAILED || clock_mono_ms() - since >= HEARTBEATS_MS)
+        return false;
+    thread_sleep_ms(10 * LOOK_MS);
+    return true;
+}
+
 /* Makes a broker the master, with retries. A repeated election is harmless, as the broker remains the master. */
 static int elect(struct rmq_client *c, const struct replica_group *g, int64_t id, struct rmq_copies *after,
                  struct err *err)
 {
     int64_t since = clock_mono_ms();
     for (bool said = false; rmq_elect_master(c, g->controller, g->cluster, g->name, id, after, err);)
-        if (!await_leader(since, &said, err))
+        if (!await_leader(since, &said, err) && !await_heartbeat(&g->set, id, since, err))
             return -1;
     return 0;
 }

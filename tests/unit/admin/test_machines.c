@@ -132,6 +132,15 @@ static void commands_wait_while_the_controllers_elect_a_leader(void **state)
     }
 }
 
+/* The controller knows a replica's state from its heartbeats, which may be older than its entry in the in-sync set. */
+static void a_switch_waits_for_a_replica_that_has_just_joined(void **state)
+{
+    static const struct canned_answer answers[] = {
+        GROUP, TWO_COPIES, {REQ_CONTROLLER_ELECT_MASTER, .times = 2, .response = RESP_CONTROLLER_ELECT_MASTER_FAILED}};
+    RUN(answers, "switchMaster -b b1 -i 2");
+    assert_int_equal(count(asked, "designateElect=true"), 3);
+}
+
 static void a_group_without_master_tells_how_to_get_one(void **state)
 {
     static const struct canned_answer answers[] = {
@@ -204,6 +213,7 @@ int main(void)
                                        cmocka_unit_test(a_machine_is_removed_only_while_the_others_run),
                                        cmocka_unit_test(the_group_of_a_machine_that_leaves_ends_if_it_is_empty),
                                        cmocka_unit_test(a_group_whose_only_machine_begins_again_is_not_lost),
+                                       cmocka_unit_test(a_switch_waits_for_a_replica_that_has_just_joined),
                                        cmocka_unit_test(a_group_without_master_tells_how_to_get_one),
                                        cmocka_unit_test(a_change_waits_for_a_group_without_master),
                                        cmocka_unit_test(a_change_does_not_wait_for_a_slave_that_stays_one),
