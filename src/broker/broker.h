@@ -67,7 +67,7 @@ int broker_promote(struct broker *b, int32_t epoch, struct err *err);
 /* Begins a new epoch when this master was elected again after a master of which it has not heard. Any thread. */
 int broker_begin_epoch(struct broker *b, int32_t epoch, struct err *err);
 /* Turns the master into a slave: stops accepting messages and waits until the replica with the id `next`, the next
- * master, has all of them. Blocks for about timeout_ms at most. Returns false with err if the next master lacks
+ * master, has all of them. Waits timeout_ms at most for that. Returns false with err if the next master lacks
  * messages, or if something could not be started; the broker then has to be reopened. */
 bool broker_demote(struct broker *b, int64_t next, int64_t timeout_ms, struct err *err);
 /* Turns the master into a slave at once, because there is no successor to wait for. The broker has to be reopened. */

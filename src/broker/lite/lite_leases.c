@@ -10,9 +10,10 @@ enum { SUBSCRIPTION_BYTES = 8 << 20 };
 
 /* ---- writing ---- */
 
-static void write_flight(const struct lite_flight *f, struct buf *out)
+static void write_flight(struct lite_flight *f, struct buf *out)
 {
     struct jw w = jw_to(out);
+    pop_order_fit_to_clock(&f->order, clock_wall_ms());
     jw_begin_object(&w);
     jw_members(&w, JW("flight", f->topic->queue), JW("group", f->group));
     jw_key(&w, STR_LIT("order"));

@@ -2,6 +2,7 @@
 
 #include "broker/offset/consumer_offset.h"
 #include "broker/pop/pop_int.h"
+#include "os/clock.h"
 
 struct lease_walk {
     struct broker *b;
@@ -21,6 +22,7 @@ static void write_lease(void *arg, struct pop_queue *q)
     struct jw w = jw_to(walk->out);
     pthread_mutex_lock(&q->lock);
     if (is_pending(walk->b, q)) {
+        pop_order_fit_to_clock(&q->order, clock_wall_ms());
         jw_begin_object(&w);
         jw_members(&w, JW("pop", q->group->topic), JW("group", q->group->group), JW("queue", q->id));
         jw_key(&w, STR_LIT("order"));

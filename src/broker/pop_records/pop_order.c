@@ -41,11 +41,10 @@ static bool is_acked(const struct pop_order *o, uint32_t i)
     return o->acked & UINT64_C(1) << i;
 }
 
-/* Handles a clock that was set back since the pop: the invisible time of its messages begins again now. */
-static void begin_anew(struct pop_order *o, int64_t now)
+void pop_order_fit_to_clock(struct pop_order *o, int64_t now)
 {
     int64_t latest = now + o->invisible_ms;
-    for (uint32_t i = 0; i < o->given; i++)
+    for (uint32_t i = 0; o->pop_time > now + CLOCK_BACK_MS && i < o->given; i++)
         if (o->visible[i] == 0 || o->visible[i] > latest)
             o->visible[i] = latest;
 }
@@ -61,8 +60,7 @@ bool pop_order_blocked(struct pop_order *o, struct str attempt, int64_t invisibl
         return false;
     if (o->invisible_ms <= 0)
         o->invisible_ms = invisible_ms;
-    if (o->pop_time > now + CLOCK_BACK_MS)
-        begin_anew(o, now);
+    pop_order_fit_to_clock(o, now);
     int64_t until = 0;
     for (uint32_t i = 0; i < o->given; i++) {
         int64_t visible = visible_at(o, i);
@@ -252,10 +250,8 @@ bool pop_order_is_pending(const struct pop_order *o, int64_t committed)
 
 void pop_order_shift(struct pop_order *o, int64_t ms)
 {
-    /* The other clock may have been set back since the pop. */
-    int64_t since_pop = clock_wall_ms() - o->pop_time;
     for (uint32_t i = 0; i < o->given; i++)
-        o->visible[i] = visible_at(o, i) + (o->visible[i] == 0 && since_pop < ms ? since_pop : ms);
+        o->visible[i] = visible_at(o, i) + ms;
 }
 
 void pop_order_set_visible(struct pop_order *o, int64_t offset, int64_t pop_time, int64_t visible, bool suspend)

@@ -66,6 +66,9 @@ bool pop_order_done(const struct pop_order *o);
 
 /* Returns whether any of the messages is at or after the group's offset. */
 bool pop_order_is_pending(const struct pop_order *o, int64_t committed);
+/* If the clock was set back since the pop, its invisible time begins again now. Call before times are compared with this
+ * clock, also by the next master. */
+void pop_order_fit_to_clock(struct pop_order *o, int64_t now);
 /* Moves the ends of the invisible times by `ms`. The pop time stays, since receipt handles contain it. */
 void pop_order_shift(struct pop_order *o, int64_t ms);
 

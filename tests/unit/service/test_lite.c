@@ -836,6 +836,29 @@ static void the_next_master_takes_over_subscriptions_and_messages_in_flight(void
     assert_non_null(strstr(p.bodies, "n0 "));
 }
 
+static void a_clock_that_was_set_back_prolongs_no_lease(void **state)
+{
+    enum { HOUR_MS = 3600000 };
+    struct buf page = {0};
+    struct refusal no;
+    struct err err;
+    int64_t next;
+    prepare();
+    subscribe("one", LITE_ADD, "a");
+    send_to("a", "a0");
+    pop_for("one", PATIENCE_MS, 0);
+    bare_hand_over();
+    bare_step_down();
+    ahead -= HOUR_MS; /* only the clock of the former master */
+    assert_true(leases_read(bare.b, &bare_caller, 0, &page, &next, &no));
+    ahead += HOUR_MS;
+    assert_int_equal(leases_take(bare.b, buf_str(&page), true, &err), 0);
+    buf_free(&page);
+    bare_lead();
+    passed += PATIENCE_MS + 1000;
+    assert_string_equal(pop_for("one", PATIENCE_MS, 3000).bodies, "a0 ");
+}
+
 static void a_master_that_returns_forgets_what_was_acknowledged_elsewhere(void **state)
 {
     prepare();
@@ -922,6 +945,7 @@ int main(void)
         TEST(a_new_group_has_no_acknowledgements_of_the_deleted_one),
         TEST(a_pop_waits_for_news),
         TEST(the_next_master_takes_over_subscriptions_and_messages_in_flight),
+        TEST(a_clock_that_was_set_back_prolongs_no_lease),
         TEST(a_master_that_returns_forgets_what_was_acknowledged_elsewhere),
         TEST(what_is_not_acknowledged_comes_back_in_order),
         TEST(clients_share_a_lite_topic_or_exclude_each_other),
