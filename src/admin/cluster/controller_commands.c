@@ -166,14 +166,6 @@ static const struct arg_option switch_options[] = {
      "id of the new master (default: the in-sync broker with the best election priority)"},
 };
 
-static const struct rmq_copy *copy_by_id(const struct rmq_copies *set, int64_t id)
-{
-    for (size_t i = 0; i < set->count; i++)
-        if (set->items[i].id == id)
-            return &set->items[i];
-    return NULL;
-}
-
 /* Explains why a group has no master. Controllers do not elect a broker that may lack messages; an operator can, with
  * the command in the error text. */
 static int no_master(const struct replica_group *g, struct err *err)
@@ -198,7 +190,7 @@ static int switch_master(struct admin *a, struct err *err)
     if (admin_i32(a, "brokerId", 1, INT32_MAX, &id, err) || replica_group_find(&a->client, name, &g, err))
         return -1;
     const struct rmq_copy *next =
-        id ? copy_by_id(&g.set, id) : replica_group_best(&a->client, &g, g.set.master_address);
+        id ? replica_group_by_id(&g, id) : replica_group_best(&a->client, &g, g.set.master_address);
     if (next == NULL && id)
         return err_set(err, ENOENT, "%.*s has no broker %d: getSyncStateSet shows their ids", STR_ARG(name), id);
     if (next == NULL && g.set.master_id < 0)

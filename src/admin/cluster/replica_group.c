@@ -117,6 +117,14 @@ int replica_group_check(const struct replica_group *g, struct str but, struct er
     return 0;
 }
 
+const struct rmq_copy *replica_group_by_id(const struct replica_group *g, int64_t id)
+{
+    for (size_t i = 0; i < g->set.count; i++)
+        if (g->set.items[i].id == id)
+            return &g->set.items[i];
+    return NULL;
+}
+
 static int32_t priority_of(struct rmq_client *c, const struct rmq_copy *r)
 {
     struct str text;
@@ -206,11 +214,10 @@ static bool in_sync_again(struct rmq_client *c, const struct replica_group *g, s
 
 /* The controller judges a replica by its last heartbeat, which may be older than its entry in the in-sync set. So it may
  * refuse one that has just joined. Returns false if another attempt would be useless. */
-static bool await_heartbeat(const struct rmq_copies *set, int64_t id, int64_t since, const struct err *err)
+static bool await_heartbeat(const struct replica_group *g, int64_t id, int64_t since, const struct err *err)
 {
-    bool is_listed = false;
-    for (size_t i = 0; i < set->count; i++)
-        is_listed |= set->items[i].id == id && set->items[i].alive && set->items[i].in_sync;
+    const struct rmq_copy *r = replica_group_by_id(g, id);
+    bool is_listed = r && r->alive && r->in_sync;
     if (!is_listed || err->code != RESP_CONTROLLER_ELECT_MASTER_FAILED || clock_mono_ms() - since >= HEARTBEATS_MS)
         return false;
     thread_sleep_ms(10 * LOOK_MS);
@@ -223,7 +230,7 @@ static int elect(struct rmq_client *c, const struct replica_group *g, int64_t id
 {
     int64_t since = clock_mono_ms();
     for (bool said = false; rmq_elect_master(c, g->controller, g->cluster, g->name, id, after, err);)
-        if (!await_leader(since, &said, err) && !await_heartbeat(&g->set, id, since, err))
+        if (!await_leader(since, &said, err) && !await_heartbeat(g, id, since, err))
             return -1;
     return 0;
 }

@@ -21,6 +21,7 @@ int replica_group_find(struct rmq_client *c, struct str name, struct replica_gro
 /* Returns -1 if the group has no master, or if a replica is not running or not in sync. Ignores replicas on the host
  * `but`, unless it is a null string. */
 int replica_group_check(const struct replica_group *g, struct str but, struct err *err);
+const struct rmq_copy *replica_group_by_id(const struct replica_group *g, int64_t id); /* NULL: there is none */
 /*
  * Returns the running in-sync broker with the best election priority. Ignores brokers with the address or host `but`,
  * unless it is a null string. Returns NULL if there is none.
