@@ -61,13 +61,18 @@ static size_t query_older(struct store *s, struct index_asked *asked, int64_t *o
     return end;
 }
 
-/* Waits until the messages before this log offset are indexed. */
-static void wait_for_index(struct store *s, int64_t end)
+static bool is_stopping(struct store *s, struct repeater *caller)
+{
+    return store_stopping(s) || (caller && repeater_stopping(caller));
+}
+
+/* Waits until the messages before this log offset are indexed, or until `caller` is stopped, which may be NULL. */
+static void wait_for_index(struct store *s, int64_t end, struct repeater *caller)
 {
     int64_t until = clock_mono_ms() + INDEX_WAIT_MS;
     if (!s->running || atomic_load_explicit(&s->indexer.behind, memory_order_relaxed))
         return;
-    while (atomic_load(&s->indexer.pos) < end && clock_mono_ms() < until && !store_stopping(s)) {
+    while (atomic_load(&s->indexer.pos) < end && clock_mono_ms() < until && !is_stopping(s, caller)) {
         repeater_wake(&s->threads[STORE_INDEXER]);
         waker_wake(&s->indexer.asked);
         thread_sleep_ms(1);
@@ -81,7 +86,7 @@ static size_t query_index(struct store *s, struct index_asked *asked, int64_t kn
     *last_time = *last_offset = 0;
     if (s->index == NULL)
         return 0;
-    wait_for_index(s, known);
+    wait_for_index(s, known, NULL);
     *last_time = index_end_time(s->index);
     *last_offset = index_end_offset(s->index);
     struct asked_key check = {.s = s, .asked = asked};
@@ -126,9 +131,9 @@ bool store_await_indexed(struct store *s, int64_t end, struct repeater *caller)
     if (store_is_indexed(s, end))
         return true;
     int64_t until = clock_mono_ms() + INDEX_WAIT_MS;
-    wait_for_index(s, end);
+    wait_for_index(s, end, caller);
     while (!store_is_indexed(s, end) && !atomic_load(&s->indexer.behind) && clock_mono_ms() < until &&
-           !store_stopping(s) && !(caller && repeater_stopping(caller)))
+           !is_stopping(s, caller))
         thread_sleep_ms(1);
     return store_is_indexed(s, end);
 }
@@ -153,7 +158,7 @@ int64_t store_await_searchable(struct store *s, int64_t patience_ms)
     int64_t end = clog_max(s->log), until = clock_mono_ms() + patience_ms;
     if (s->index == NULL)
         return -1;
-    wait_for_index(s, end);
+    wait_for_index(s, end, NULL);
     while (store_visible_end(s) < end && clock_mono_ms() < until && !store_stopping(s))
         thread_sleep_ms(1);
     return store_visible_end(s) >= end && atomic_load(&s->indexer.pos) >= end ? end : -1;

@@ -1,5 +1,7 @@
 /* Appends hand their keys to the indexer. Whatever it gets or misses of them, each key is in the index once. */
+#include "os/clock.h"
 #include "store/index/index_int.h"
+#include "store/read/query.h"
 #include "store/replica.h"
 #include "unit/store/store_fixture.h"
 
@@ -214,6 +216,24 @@ static void a_failed_write_loses_no_key(void **state)
     }
 }
 
+/* A planned change of master stops the threads that may wait for the index, and has 2 s for that. */
+static void a_stopped_caller_does_not_wait_for_the_index(void **state)
+{
+    struct fixture f;
+    struct repeater caller;
+    begin(&f);
+    fixture_open(&f, true);
+    repeater_stop(&f.s->threads[STORE_INDEXER]);
+    put(&f, "T", 0, 1);
+    repeater_init(&caller);
+    repeater_end(&caller);
+    int64_t began = clock_mono_ms();
+    assert_false(store_await_indexed(f.s, store_log_end(f.s), &caller));
+    assert_in_range(clock_mono_ms() - began, 0, 1500);
+    repeater_free(&caller);
+    fixture_free(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -222,6 +242,7 @@ int main(void)
         cmocka_unit_test(after_a_cut_the_log_comes_before_the_feed),
         cmocka_unit_test(what_a_full_feed_has_missed_is_read),
         cmocka_unit_test(a_failed_write_loses_no_key),
+        cmocka_unit_test(a_stopped_caller_does_not_wait_for_the_index),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
