@@ -24,7 +24,8 @@ static struct lite_flight *find(const struct lite_topic *t, struct str group)
 
 bool lite_flight_is_outdated(const struct lite *l, const struct lite_flight *f)
 {
-    return store_group_deleted_at(l->b->store, f->group) >= f->log_end;
+    return store_last_deletion(l->b->store) >= f->log_end &&
+           store_group_deleted_at(l->b->store, f->group) >= f->log_end;
 }
 
 struct lite_flight *lite_flight_of(const struct lite *l, const struct lite_topic *t, struct str group)
