@@ -50,6 +50,7 @@ refused() {
 
 "$crocket" namesrv --data names --listen 127.0.0.1 >names.log 2>&1 &
 servers="$servers $!"
+"$crocket" health --namesrv --wait -q >out 2>&1 || fail 'the name server did not start' # `runs` asks it only once
 broker a 10911
 broker b 20911 brokerRole=SLAVE brokerId=3 haListenPort=10912 namesrvAddr=127.0.0.1:1
 broker c 30911

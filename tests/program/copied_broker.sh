@@ -35,12 +35,12 @@ metrics() { curl -s --noproxy '*' "http://$1:5557/metrics"; }
 servers=$!
 start original 127.0.0.2
 original=$pid
-await '^ready' cat original.log
+await '127.0.0.2:10911' "$crocket" admin clusterList # a broker is ready before a name server that starts with it knows it
 cp -r original copy
 
 start copy 127.0.0.3
-wait "$pid" && { echo 'the copy started beside the original'; exit 1; }
 await 'shop with brokerId 0 runs at 127.0.0.2:10911 already' cat copy.log
+wait "$pid" && { echo 'the copy was refused, but reports success'; exit 1; }
 
 suspend_process "$original" # so that it does not answer
 start copy 127.0.0.3
