@@ -465,20 +465,30 @@ static int call_copy(struct sync_client *c, struct str server, struct rem_frame 
 int sync_call_any(struct sync_client *c, const char *addresses, struct rem_frame *f, struct str body,
                   struct rem_command *answer, struct err *err)
 {
-    struct str rest = str_from(addresses), one, cut_off = STR_NULL;
+    enum { AFTER_DENIAL_MS = 1000 /* a name server that hangs must not delay each new topic for long */ };
+    const int64_t timeout_ms = c->timeout_ms;
+    struct str rest = str_from(addresses), one, best = STR_NULL;
+    bool is_denied = false, has_best = false; /* in *answer */
     struct buf copy = {0};
     int rc = err_set(err, EINVAL, "no name server given; write host:port;host:port");
     buf_add(&copy, c->out.data, c->out.len);
     const struct str unsent = buf_ok(&c->out) && buf_ok(&copy) ? buf_str(&copy) : STR_NULL;
     while (str_item(&rest, ';', &one)) {
         rc = call_copy(c, one, *f, unsent, body, answer, err);
-        if (rc == 0 && rem_ext(answer, REM_CUT_OFF).len == 0)
+        bool is_cut_off = rc == 0 && rem_ext(answer, REM_CUT_OFF).len > 0;
+        bool is_refused = rc == 0 && answer->code != RESP_SUCCESS && answer->code != RESP_TOPIC_NOT_EXIST;
+        has_best = rc == 0 && !(is_denied && (is_cut_off || is_refused));
+        best = has_best ? one : best;
+        if (!has_best || is_cut_off)
+            continue;
+        if (answer->code != RESP_TOPIC_NOT_EXIST)
             break;
-        if (rc == 0)
-            cut_off = one;
+        is_denied = true;
+        c->timeout_ms = timeout_ms < AFTER_DENIAL_MS ? timeout_ms : AFTER_DENIAL_MS;
     }
-    if (rc && cut_off.len)
-        rc = call_copy(c, cut_off, *f, unsent, body, answer, err);
+    c->timeout_ms = timeout_ms;
+    if (!has_best && best.len)
+        rc = call_copy(c, best, *f, unsent, body, answer, err);
     buf_free(&copy);
     return rc;
 }

@@ -1,4 +1,4 @@
-"""The broker is suspended while its name server restarts. Then it returns last after a stop of the cluster."""
+"""The broker is suspended while its name server restarts. Then it returns last after a stop of the cluster. At last a name server does not know it."""
 
 import signal
 import threading
@@ -49,3 +49,17 @@ with Servers() as servers:
     until(lambda: post("orders") < 300, 30, "the send reaches the topic's broker")
     assert [broker.address for broker in Remoting(NAMES).brokers("orders")] == ["127.0.0.1:10911"]
     assert post("new") < 300, "no topic is created although all brokers have registered"
+
+    # As after the loss of its disk, the first name server does not even expect broker a.
+    both = f"127.0.0.1:9877;{NAMES}"
+    servers.start("empty", "namesrv --data empty --namesrv-port 9877")
+    servers["b"].terminate()
+    servers["b"].wait()
+    servers.start("b", BROKER_B.replace(NAMES, both), brokerName="b")
+    until(lambda: post("newer") < 300, 30, "a topic that no name server knows is created")
+    assert post("orders") < 300
+    crocket(f"send orders -m m -n {both}")
+    assert [broker.address for broker in Remoting(NAMES).brokers("orders")] == ["127.0.0.1:10911"], "a send believes one name server"
+
+    suspend(servers["names"])
+    assert post("newest") < 300, "a name server that hangs prevents new topics"
