@@ -1,6 +1,8 @@
 """calm hand-over"""
 
+import contextlib
 import json
+from concurrent.futures import ThreadPoolExecutor, wait
 
 from harness.protocols import FAILURES, Refused, patiently
 from harness.protocols.remoting import HEARTBEAT, Remoting
@@ -42,19 +44,28 @@ class Case(Kind):
         answers = (self.client.at(broker, MEMBERS, dict(consumerGroup=self.group))[2] for broker in self.brokers(self.client))
         return [set(json.loads(answer)["consumerIdList"]) for answer in answers]
 
+    def work(self, *members):
+        for member in members:
+            self.join(member)
+        self.collect()
+
     def await_list(self, *members):
         def look():
-            for member in members:
-                self.join(member)
-            self.collect()
+            self.work(*members)
             if any(found != {member.id for member in members} for found in self.lists()):
                 raise Refused(f"the brokers list {self.lists()}")
 
         patiently(look, 60)
 
     def retire_second(self):
+        """The members go on meanwhile, as real ones do: if a master changes, the command waits for their heartbeats and pulls there."""
         self.await_list(self.client, self.second)
-        done = self.trial.cluster.tool("admin", "retireConsumer", "-g", self.group, "-i", self.second.id, check=False)
+        with ThreadPoolExecutor(1) as pool:
+            command = pool.submit(self.trial.cluster.tool, "admin", "retireConsumer", "-g", self.group, "-i", self.second.id, check=False)
+            while not wait([command], 2).done:
+                with contextlib.suppress(*FAILURES):
+                    self.work(self.client, self.second)
+        done = command.result()
         if done.returncode or any(self.second.id in found for found in self.lists()):
             raise Refused(f"retireConsumer: {done.stderr} The brokers list {self.lists()}")
 
