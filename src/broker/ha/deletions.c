@@ -13,6 +13,7 @@
 #include "broker/topic/topic_manager.h"
 #include "message/multi_dispatch.h"
 #include "os/fs.h"
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -152,6 +153,12 @@ static int write_saved(const char *path, int64_t offset)
     return r;
 }
 
+/* A log that was cut may end in front of the record. */
+static bool sync_record(struct store *s, int64_t offset)
+{
+    return store_flushed(s) > offset || store_log_end(s) <= offset || store_wait_flushed(s, offset + 1);
+}
+
 int deletions_save_offsets(struct broker *b, struct err *err)
 {
     char path[FS_PATH_SIZE];
@@ -160,6 +167,8 @@ int deletions_save_offsets(struct broker *b, struct err *err)
         return -1;
     if (last == b->deletion_saved)
         return 0;
+    if (!sync_record(b->store, last))
+        return err_set(err, ETIMEDOUT, "a deletion is not on the disk yet: the commit log is not flushed");
     int r = fs_path(path, SAVED_FILE, b->config_dir);
     pthread_mutex_lock(&b->deletion_saving);
     if (r == 0 && (r = write_saved(path, last)) == 0)

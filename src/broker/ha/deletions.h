@@ -24,7 +24,7 @@ void deletion_follow(struct broker *b, const struct topic *t, int64_t log_end);
 /* Repeats, at a start, what a crash may have undone: the offsets were saved before the last deletions. Call when the
  * queues are complete. */
 void deletions_repeat(struct broker *b);
-/* Saves the consumer offsets, and notes that they are newer than all deletions so far. */
+/* Saves the consumer offsets, syncs the records of all deletions so far, and notes that the offsets are newer. */
 int deletions_save_offsets(struct broker *b, struct err *err);
 
 #endif

@@ -142,6 +142,14 @@ static void test_offsets_saved_after_a_deletion_survive_a_crash(void **state)
     assert_int_equal(offset_query(bare.b->offsets, BILLING, ORDERS, 0), 2);
 }
 
+/* Otherwise its messages would be back after a loss of power, in the next topic of this name. */
+static void test_the_deletion_of_a_topic_without_offsets_is_synced(void **state)
+{
+    fill("orders", 2);
+    delete_topic(ORDERS);
+    assert_true(store_flushed(bare.b->store) > store_deleted_at(bare.b->store, ORDERS));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(test_##name, bare_setup, bare_teardown)
@@ -152,6 +160,7 @@ int main(void)
         TEST(messages_of_a_lost_topic_are_not_unused),
         TEST(offsets_of_a_deleted_topic_skip_nothing_after_a_crash),
         TEST(offsets_saved_after_a_deletion_survive_a_crash),
+        TEST(the_deletion_of_a_topic_without_offsets_is_synced),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
