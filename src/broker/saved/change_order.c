@@ -9,7 +9,7 @@
  * The array consists of chunks, as a single one would have to be copied to grow.
  *
  * A replica that follows a master notes which of the master's numbers belong to which of its own. If it becomes master,
- * the other replicas and the former master continue where they were, without a copy of everything.
+ * the former master and replicas that are at one of these numbers continue there, without a copy of everything.
  */
 #include "broker/saved/change_order.h"
 
@@ -196,17 +196,12 @@ bool change_order_strayed(const struct change_order *o)
 
 bool change_order_translate(const struct change_order *o, struct change_place *at)
 {
-    bool latest = true;
     for (size_t i = o->twin_count; i > 0 && i + TWINS > o->twin_count; i--) {
         const struct change_twin *t = &o->twins[(i - 1) % TWINS];
-        if (t->theirs.life != at->life)
-            continue;
-        if (t->theirs.next <= at->next) {
-            bool ahead = latest && at->next > t->theirs.next;
-            *at = ahead ? *at : (struct change_place){o->life, t->own};
-            return !ahead;
+        if (t->theirs.life == at->life && t->theirs.next == at->next) {
+            *at = (struct change_place){o->life, t->own};
+            return true;
         }
-        latest = false;
     }
     return false;
 }

@@ -65,7 +65,7 @@ void change_order_follow(struct change_order *o, const struct change_place *thei
 /* Returns whether the table was changed here after the last change_order_follow. */
 bool change_order_strayed(const struct change_order *o);
 /* Replaces a place in the table of a former master, which this table has followed, by the same one here. Returns false if
- * it is not known: that table may have had changes that never came here. */
+ * this table never was at exactly that place: a change that was undone before the next copy has left no trace here. */
 bool change_order_translate(const struct change_order *o, struct change_place *at);
 
 /* ---- whole copies of a master's table ---- */

@@ -209,6 +209,21 @@ static void test_a_new_master_knows_where_the_others_are(void **state)
     assert_true(asks_for_all(former, &has_new));
 }
 
+/* The new master has seen no difference, so none of its changes would bring the topic back to the third broker. */
+static void test_a_replica_that_has_seen_only_a_deletion_gets_everything(void **state)
+{
+    char other[CHANGE_PLACES_TEXT];
+    bool has_new;
+    add_topic(&master, STR_LIT("a-new-one"));
+    copy_all();
+    topic_delete(master.b->topics, STR_LIT("a-new-one"));
+    broker_copy_place(master.b, COPY_TOPICS, other);
+    add_topic(&master, STR_LIT("a-new-one"));
+    copy_all();
+    assert_true(asks_for_all(other, &has_new));
+    assert_true(has_new);
+}
+
 static void test_groups_keep_their_forbidden_topics(void **state)
 {
     assert_non_null(group_put(master.b->groups, &GROUP_CONFIG_DEFAULT(G), &err));
@@ -367,6 +382,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_request_modes_come, start, stop),
         cmocka_unit_test_setup_teardown(test_changes_of_the_slave_are_undone, start, stop),
         cmocka_unit_test_setup_teardown(test_a_new_master_knows_where_the_others_are, start, stop),
+        cmocka_unit_test_setup_teardown(test_a_replica_that_has_seen_only_a_deletion_gets_everything, start, stop),
         cmocka_unit_test_setup_teardown(test_groups_keep_their_forbidden_topics, start, stop),
         cmocka_unit_test_setup_teardown(test_a_slave_knows_what_administrators_have_removed, start, stop),
         cmocka_unit_test_setup_teardown(test_users_come_with_their_policies, start, stop),
