@@ -147,9 +147,20 @@ static void write_change(void *arg, struct jw *w, const struct change_mark *mark
     jw_end_object(w);
 }
 
+/* A whole copy repeats past deletions. If the new entry came only with a later page, a slave that becomes master in between
+ * would have lost offsets that it had. */
+static void write_deletion(void *arg, struct jw *w, size_t part, struct str key)
+{
+    struct offset_manager *m = arg;
+    const struct offset_entry *again = map_get(&m->shards[part].entries, key);
+    change_deletion_write(w, key);
+    if (again)
+        write_change(arg, w, &again->mark);
+}
+
 void offset_write_page(struct offset_manager *m, struct change_page *p, struct buf *out)
 {
-    const struct change_source s = {m, SHARDS, lock_part, unlock_part, write_change};
+    const struct change_source s = {m, SHARDS, lock_part, unlock_part, write_change, write_deletion};
     change_page_write(p, &s, out);
 }
 

@@ -32,8 +32,13 @@ static bool continues(const struct change_order *o, struct change_place *at)
     return (at->life == o->life || change_order_translate(o, at)) && at->next >= o->known && at->next <= o->next;
 }
 
-static void write_items(const struct change_source *s, const struct change_order *o, struct change_place *at,
-                        struct jw *w)
+void change_deletion_write(struct jw *w, struct str name)
+{
+    jw_object(w, JW("deleted", name));
+}
+
+static void write_items(const struct change_source *s, size_t part, const struct change_order *o,
+                        struct change_place *at, struct jw *w)
 {
     size_t looks = LOOKS;
     for (int i = 0; i < STEP; i++) {
@@ -42,8 +47,10 @@ static void write_items(const struct change_source *s, const struct change_order
             return;
         if (!m->is_deletion)
             s->write(s->arg, w, m);
-        else if (s->exists == NULL || !s->exists(s->arg, change_deleted(m)))
-            jw_object(w, JW("deleted", change_deleted(m)));
+        else if (s->write_deletion)
+            s->write_deletion(s->arg, w, part, change_deleted(m));
+        else
+            change_deletion_write(w, change_deleted(m));
     }
 }
 
@@ -54,7 +61,7 @@ static bool write_part(struct change_page *p, const struct change_source *s, siz
         const struct change_order *o = s->lock(s->arg, part);
         bool known = continues(o, &p->at[part]);
         if (known)
-            write_items(s, o, &p->at[part], w);
+            write_items(s, part, o, &p->at[part], w);
         more = p->at[part].next < o->next;
         s->unlock(s->arg, part);
         if (!known)

@@ -28,8 +28,8 @@ struct change_source {
     struct change_order *(*lock)(void *arg, size_t part);
     void (*unlock)(void *arg, size_t part);
     void (*write)(void *arg, struct jw *w, const struct change_mark *item); /* writes an item, or nothing */
-    /* Returns whether a deleted name exists again; its deletion is then left out. NULL: all deletions are written. */
-    bool (*exists)(void *arg, struct str name);
+    /* Writes what stands for a deletion, whose name may exist again. NULL: change_deletion_write. */
+    void (*write_deletion)(void *arg, struct jw *w, size_t part, struct str name);
 };
 
 /* Sets the places from a text that change_places_write has made. An invalid text stands for a new reader. */
@@ -37,6 +37,7 @@ void change_places_read(struct change_page *p, struct str text);
 /* Writes the places of all parts as text, with a NUL. */
 void change_places_write(const struct change_page *p, char out[CHANGE_PLACES_TEXT]);
 
+void change_deletion_write(struct jw *w, struct str name);
 /* Appends the page to `out`. */
 void change_page_write(struct change_page *p, const struct change_source *s, struct buf *out);
 

@@ -35,14 +35,15 @@ static void unlock_topics(void *arg, size_t part)
 }
 
 /* Replicas of older releases delete the messages that a topic has when they read of a deletion, however old it is. */
-static bool exists(void *arg, struct str name)
+static void write_deletion(void *arg, struct jw *w, size_t part, struct str name)
 {
-    return topic_entry_find(arg, name) != NULL;
+    if (topic_entry_find(arg, name) == NULL)
+        change_deletion_write(w, name);
 }
 
 void topics_write_page(struct topic_manager *m, struct change_page *p, struct buf *out)
 {
-    const struct change_source s = {m, 1, lock_topics, unlock_topics, write_topic, exists};
+    const struct change_source s = {m, 1, lock_topics, unlock_topics, write_topic, write_deletion};
     change_page_write(p, &s, out);
 }
 

@@ -5,6 +5,7 @@
 #include "broker/group/subscription_group.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/offset/offsets.h"
+#include "broker/saved/change_page.h"
 #include "broker/topic/topic_manager.h"
 #include "client/admin/broker.h"
 #include "serve/ha/table_copy.h"
@@ -331,6 +332,27 @@ static void test_the_master_starts_again_between_two_pages(void **state)
         assert_int_equal(offset(&slave, numbered(name, "a-topic-with-a-longer-name", i)), i % 2 ? 5 : -1);
 }
 
+/* The slave may become master after any page. */
+static void test_a_past_deletion_takes_no_offset_between_two_pages(void **state)
+{
+    char name[64];
+    commit(&master, T, 3);
+    offset_delete_topic(master.b->offsets, T);
+    for (int i = 0; i < 10000; i++)
+        commit(&master, numbered(name, "topic", i), 5);
+    commit(&master, T, 1);
+    copy_all();
+    for (struct change_page p = {.more = true}; p.more;) {
+        struct buf text = {0};
+        p.max = 1000;
+        offset_write_page(master.b->offsets, &p, &text);
+        const struct copied_page page = {buf_str(&text), p.whole, !p.more};
+        assert_int_equal(broker_copy_page(slave.b, COPY_CONSUMER_OFFSETS, &page, &err), 0);
+        buf_free(&text);
+        assert_int_equal(offset(&slave, T), 1);
+    }
+}
+
 /* Consumers have committed to the slave. What the master does not take over, the slave gives up. */
 static void test_the_master_decides_about_offsets_of_the_slave(void **state)
 {
@@ -388,6 +410,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_users_come_with_their_policies, start, stop),
         cmocka_unit_test_setup_teardown(test_a_slave_falls_behind_the_deletions, start, stop),
         cmocka_unit_test_setup_teardown(test_the_master_starts_again_between_two_pages, start, stop),
+        cmocka_unit_test_setup_teardown(test_a_past_deletion_takes_no_offset_between_two_pages, start, stop),
         cmocka_unit_test_setup_teardown(test_the_master_decides_about_offsets_of_the_slave, start, stop),
         cmocka_unit_test_setup_teardown(test_the_last_copy_needs_the_whole_log, start, stop),
         cmocka_unit_test_setup_teardown(test_offsets_of_an_acting_slave_end_with_the_queue, start, stop),
