@@ -462,33 +462,44 @@ static int call_copy(struct sync_client *c, struct str server, struct rem_frame 
     return rc;
 }
 
+/* What a name server's response is worth. Only the last kind ends the search. */
+enum worth { WORTH_NOTHING, WORTH_LAST_CHOICE, WORTH_DENIAL, WORTH_OUTDATED, WORTH_FINAL };
+
+static enum worth worth_of(const struct rem_command *answer, bool is_denied)
+{
+    if (rem_ext(answer, REM_CUT_OFF).len)
+        return answer->code == RESP_SUCCESS ? WORTH_OUTDATED : WORTH_LAST_CHOICE;
+    if (answer->code == RESP_TOPIC_NOT_EXIST)
+        return WORTH_DENIAL;
+    return answer->code == RESP_SUCCESS || !is_denied ? WORTH_FINAL : WORTH_LAST_CHOICE;
+}
+
 int sync_call_any(struct sync_client *c, const char *addresses, struct rem_frame *f, struct str body,
                   struct rem_command *answer, struct err *err)
 {
     enum { AFTER_DENIAL_MS = 1000 /* a name server that hangs must not delay each new topic for long */ };
     const int64_t timeout_ms = c->timeout_ms;
-    struct str rest = str_from(addresses), one, best = STR_NULL;
-    bool is_denied = false, has_best = false; /* in *answer */
+    struct str rest = str_from(addresses), one, chosen = STR_NULL;
+    enum worth last = WORTH_NOTHING, best = WORTH_NOTHING;
+    bool is_denied = false;
     struct buf copy = {0};
     int rc = err_set(err, EINVAL, "no name server given; write host:port;host:port");
     buf_add(&copy, c->out.data, c->out.len);
     const struct str unsent = buf_ok(&c->out) && buf_ok(&copy) ? buf_str(&copy) : STR_NULL;
-    while (str_item(&rest, ';', &one)) {
+    while (best < WORTH_FINAL && str_item(&rest, ';', &one)) {
         rc = call_copy(c, one, *f, unsent, body, answer, err);
-        bool is_cut_off = rc == 0 && rem_ext(answer, REM_CUT_OFF).len > 0;
-        bool is_refused = rc == 0 && answer->code != RESP_SUCCESS && answer->code != RESP_TOPIC_NOT_EXIST;
-        has_best = rc == 0 && !(is_denied && (is_cut_off || is_refused));
-        best = has_best ? one : best;
-        if (!has_best || is_cut_off)
-            continue;
-        if (answer->code != RESP_TOPIC_NOT_EXIST)
-            break;
-        is_denied = true;
-        c->timeout_ms = timeout_ms < AFTER_DENIAL_MS ? timeout_ms : AFTER_DENIAL_MS;
+        last = rc ? WORTH_NOTHING : worth_of(answer, is_denied);
+        if (last >= best) {
+            best = last;
+            chosen = one;
+        }
+        is_denied |= last == WORTH_DENIAL;
+        if (is_denied && timeout_ms > AFTER_DENIAL_MS)
+            c->timeout_ms = AFTER_DENIAL_MS;
     }
     c->timeout_ms = timeout_ms;
-    if (!has_best && best.len)
-        rc = call_copy(c, best, *f, unsent, body, answer, err);
+    if (last < best) /* a later call has overwritten its response */
+        rc = call_copy(c, chosen, *f, unsent, body, answer, err);
     buf_free(&copy);
     return rc;
 }

@@ -40,7 +40,7 @@ int sync_call(struct sync_client *c, const char *address, struct rem_frame *f, s
  * the server's remark. */
 int sync_call_ok(struct sync_client *c, const char *address, struct rem_frame *f, struct str body,
                  struct rem_command *answer, struct err *err);
-/* Tries the addresses of a list "a:1;b:2" in turn until one answers. One that says REM_CUT_OFF is the last choice. A topic
+/* Tries the addresses of a list "a:1;b:2" in turn until one answers. One that says REM_CUT_OFF may be outdated. A topic
  * does not exist only if no other one knows it: a name server that has started without its data knows none yet. */
 int sync_call_any(struct sync_client *c, const char *addresses, struct rem_frame *f, struct str body,
                   struct rem_command *answer, struct err *err);
