@@ -130,12 +130,51 @@ static void topics_are_sorted(void **state)
     assert_true(str_eqz(topics[2], "b"));
 }
 
+static const struct canned_answer denies = {REQ_GET_ROUTEINFO_BY_TOPIC, .response = RESP_TOPIC_NOT_EXIST},
+                                  refuses = {REQ_GET_ROUTEINFO_BY_TOPIC, .response = RESP_NO_PERMISSION},
+                                  knows = {REQ_GET_ROUTEINFO_BY_TOPIC, .body = route},
+                                  knows_cut_off = {REQ_GET_ROUTEINFO_BY_TOPIC, .fields = REM_CUT_OFF "=true",
+                                                   .body = route},
+                                  denies_cut_off = {REQ_GET_ROUTEINFO_BY_TOPIC, .response = RESP_TOPIC_NOT_EXIST,
+                                                    .fields = REM_CUT_OFF "=true"};
+
+/* Returns the error code, or 0 for a route. */
+static int ask_two(const struct canned_answer *first, const struct canned_answer *second)
+{
+    struct canned_server both[2];
+    struct rmq_client c;
+    struct topic_route found;
+    struct err err;
+    char list[130];
+    canned_start(&both[0], first, 1);
+    canned_start(&both[1], second, 1);
+    snprintf(list, sizeof list, "%s;%s", both[0].address, both[1].address);
+    assert_int_equal(rmq_init(&c, list, 5000, &err), 0);
+    int code = rmq_route(&c, STR_LIT("T"), &found, &err) ? err.code : 0;
+    rmq_free(&c);
+    for (size_t i = 0; i < 2; i++) {
+        canned_stop(&both[i]);
+        buf_free(&both[i].asked);
+    }
+    return code;
+}
+
+static void a_topic_is_missing_only_if_no_name_server_knows_it(void **state)
+{
+    assert_int_equal(ask_two(&knows_cut_off, &denies), 0);
+    assert_int_equal(ask_two(&knows_cut_off, &denies_cut_off), 0);
+    assert_int_equal(ask_two(&denies_cut_off, &knows), 0);
+    assert_int_equal(ask_two(&denies, &denies), RESP_TOPIC_NOT_EXIST);
+    assert_int_equal(ask_two(&denies, &refuses), RESP_TOPIC_NOT_EXIST);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(queues_are_read_from_any_replica_and_written_to_masters),
         cmocka_unit_test(impossible_routes_are_errors),
         cmocka_unit_test(an_unknown_topic_has_a_code_of_its_own),
+        cmocka_unit_test(a_topic_is_missing_only_if_no_name_server_knows_it),
         cmocka_unit_test(masters_are_found_by_cluster),
         cmocka_unit_test(a_broker_is_reached_at_its_master_or_else_a_replica),
         cmocka_unit_test(topics_are_sorted),
