@@ -153,6 +153,14 @@ void undeletes_topic_leaves(struct undeletes *u, struct str topic)
     free(old);
 }
 
+bool undeletes_awaits_record(struct undeletes *u, struct str topic)
+{
+    pthread_mutex_lock(&u->lock);
+    bool has_left = map_get(&u->left, topic) != NULL;
+    pthread_mutex_unlock(&u->lock);
+    return has_left;
+}
+
 /* Gets the content of a file of the item; NULL: there is none, or it is damaged. */
 static int read_kept(struct broker *b, const struct trash_item *item, const char *file, struct arena *a,
                      const struct json **out)

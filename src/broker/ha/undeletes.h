@@ -27,6 +27,8 @@ void undeletes_stop(struct undeletes *u); /* call after store_stop_rebuild */
 
 /* Call before a replica drops a topic from its table, which can be ahead of its log. */
 void undeletes_topic_leaves(struct undeletes *u, struct str topic);
+/* Returns whether a topic has left the table, but the record of its deletion never came: the master failed before. */
+bool undeletes_awaits_record(struct undeletes *u, struct str topic);
 /* Call when the store has applied a deletion or a revocation, before the offsets are dropped. */
 void undeletes_note(struct undeletes *u, const struct store_deletion *d);
 /* Brings back all topics that wait for it. A master must not take messages before: they would begin a new incarnation.

@@ -210,6 +210,20 @@ static void a_deletion_that_was_cut_off_does_not_undo_the_next_one(void **state)
     assert_false(store_topic_holds_messages(bare.b->store, config.name));
 }
 
+/* The former master, whose record was cut off, would otherwise bring the topic back when it is master again. */
+static void a_deletion_that_reached_only_the_table_is_recorded_when_repeated(void **state)
+{
+    const struct str empty = STR_LIT("empty");
+    assert_true(topics_update(bare.b, &bare_caller, &TOPIC_CONFIG_DEFAULT(empty), 1, &no));
+    undeletes_topic_leaves(bare.b->undeletes, empty);
+    topic_delete(bare.b->topics, empty);
+    assert_true(topics_remove(bare.b, &bare_caller, &empty, 1, &no));
+    int64_t at = store_deleted_at(bare.b->store, empty);
+    assert_true(at >= 0);
+    assert_true(topics_remove(bare.b, &bare_caller, &empty, 1, &no));
+    assert_int_equal(store_deleted_at(bare.b->store, empty), at); /* a second record would hide it from a restore */
+}
+
 /* As on a replica whose master, of an older release, has begun the queue at offset 0 again. */
 static void the_compaction_log_of_a_restarted_queue_stays_in_the_trash(void **state)
 {
@@ -460,6 +474,7 @@ int main(void)
         TEST(a_start_finishes_an_interrupted_restore),
         TEST(nothing_comes_back_into_a_newer_incarnation),
         TEST(a_deletion_that_was_cut_off_does_not_undo_the_next_one),
+        TEST(a_deletion_that_reached_only_the_table_is_recorded_when_repeated),
         TEST(the_compaction_log_of_a_restarted_queue_stays_in_the_trash),
         TEST(what_is_removed_does_not_come_back),
         TEST(messages_come_back_without_a_configuration),
