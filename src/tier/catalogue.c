@@ -161,7 +161,8 @@ static void judge(const struct catalogue *c, struct catalogue_queue *q, int64_t 
             q->first = known;
             break;
         }
-        if (!retention_may_go(keep, q->rows[i - 1].queue->last_time, c->now) || q->rows[i - 1].queue->next > needed)
+        if (!retention_may_go(keep, part_queue_expiry_time(q->rows[i - 1].queue), c->now) ||
+            q->rows[i - 1].queue->next > needed)
             q->first = i - 1;
     }
     c->rules.begins(c->rules.arg, any->topic, any->id, q->first < q->n ? q->rows[q->first].queue->first : INT64_MAX);

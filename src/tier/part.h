@@ -84,6 +84,12 @@ int part_footer_read(struct part_footer *f, struct str bytes, struct err *err);
 void part_footer_free(struct part_footer *f);
 void part_footer_write(struct buf *out, const struct part_footer *f); /* writes footer and tail */
 
+/* Returns the store time by which these messages expire: the last one may have been stored by a clock that was behind. */
+static inline int64_t part_queue_expiry_time(const struct part_queue *q)
+{
+    return q->marks[0].time > q->last_time ? q->marks[0].time : q->last_time;
+}
+
 /* Returns the number of the piece with the first message at or behind the offset; offset < q->next. */
 uint32_t part_piece_of(const struct part_queue *q, int64_t offset);
 static inline uint32_t part_piece_end(const struct part_queue *q, uint32_t piece)

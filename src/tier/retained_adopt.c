@@ -73,7 +73,7 @@ static bool is_adopted(struct tier *t, const struct part_queue *q)
     int64_t at = q->first > floor ? q->first : floor;
     struct row r;
     if (q->last_time <= catalogue_deleted_at(t->catalogue, q->topic) ||
-        (store_age_now(t->store, &now) && retention_may_go(keep, q->last_time, now)))
+        (store_age_now(t->store, &now) && retention_may_go(keep, part_queue_expiry_time(q), now)))
         return true;
     for (bool goes_on = true; goes_on && at < q->next && catalogue_find(t->catalogue, q->topic, q->id, at, &r);) {
         goes_on = r.queue->first <= at;

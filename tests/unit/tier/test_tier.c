@@ -826,16 +826,18 @@ static void only_deletions_that_matter_are_kept(void **state)
     expect_deleted(x, "9223372036854775807 Later\n");
 }
 
-/* The newest message of a queue was stored while the clock was years behind. */
+/* In each part, the newest message of a queue was stored while the clock was years behind. */
 static void a_wrong_clock_deletes_nothing(void **state)
 {
     struct tiered *x = *state;
     x->keep_ms = 3600000;
     fill(x);
-    struct part *p = catalogue_newest(x->t->catalogue, 0);
-    for (uint32_t i = 0; i < p->footer.n_queues; i++)
-        p->footer.queues[i].last_time = 1000;
-    part_release(p);
+    struct part *p;
+    for (size_t n = 0; (p = catalogue_newest(x->t->catalogue, n)); n++) {
+        for (uint32_t i = 0; i < p->footer.n_queues; i++)
+            p->footer.queues[i].last_time = 1000;
+        part_release(p);
+    }
     assert_true(tier_refresh(x->t));
     assert_int_equal(cq_min(queue(x, "T", 0)), 0);
 }
