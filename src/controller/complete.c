@@ -55,7 +55,7 @@ bool is_unverified(const struct live_broker *b)
     return b->replication.min_in_sync > 1 && !b->has_acknowledged;
 }
 
-static bool has_longer_log(const struct live_broker *a, const struct live_broker *b)
+bool has_longer_log(const struct live_broker *a, const struct live_broker *b)
 {
     return a->max_offset > 0 && a->max_offset > b->max_offset && a->replication.log_epoch >= b->replication.log_epoch;
 }

@@ -23,6 +23,8 @@ bool is_unverified(const struct live_broker *b);
 bool has_less_than_another(const struct controller_view *v, const struct replica_set *s, int64_t id);
 /* Returns whether the election of the best living candidate has to wait for a heartbeat of this or another broker. */
 bool election_waits(const struct controller_view *v, const struct replica_set *s, int64_t id);
+/* Returns whether the log of `a` continues that of `b`, by their reports. */
+bool has_longer_log(const struct live_broker *a, const struct live_broker *b);
 /* Returns a broker to take over from a living master that acknowledges nothing, because too few of the living brokers can
  * replicate from it. Otherwise NO_BROKER. */
 int64_t successor_of_stalled(const struct controller_view *v, const struct replica_set *s);

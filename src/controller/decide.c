@@ -105,12 +105,13 @@ static bool is_sure(const struct live_broker *b)
 }
 
 /* Compares two brokers: first the one without a power failure, then the newest epoch, the longest log, complete
- * data, the lowest priority, the lowest id. */
+ * data, the lowest priority, the lowest id. Of two restarted ones, a longer log has all of the other, which may be on an
+ * old disk; so it wins also after a power failure. */
 static bool is_better(const struct live_broker *a, const struct live_broker *b)
 {
-    if (is_sure(a) != is_sure(b))
-        return is_sure(a);
     bool exact = is_unverified(a) && is_unverified(b);
+    if (is_sure(a) != is_sure(b) && !(exact && (has_longer_log(a, b) || has_longer_log(b, a))))
+        return is_sure(a);
     int32_t epoch_a = exact ? a->replication.log_epoch : a->epoch,
             epoch_b = exact ? b->replication.log_epoch : b->epoch;
     if (epoch_a != epoch_b)

@@ -725,6 +725,22 @@ static void a_slow_master_does_not_hand_over_to_a_restarted_replica(void **state
     free_group(&g);
 }
 
+/* All have restarted. The one that reports no power failure has an old copy of its disk. */
+static void a_longer_log_wins_although_its_broker_has_lost_power(void **state)
+{
+    struct live_broker restarted = {
+        .timeout_ms = HEARTBEAT_TIMEOUT_MS, .max_offset = 50, .replication = {.min_in_sync = 2, .log_epoch = 1}};
+    struct group g = three();
+    assert_int_equal(wish(&g, (struct controller_request){.wish = WISH_REGISTER, .id = 1}), REFUSED_NOT);
+    assert_true(live_heard(&g.live, NAME, 1, &restarted, g.now));
+    restarted.max_offset = 100;
+    restarted.lost_power = true;
+    assert_true(live_heard(&g.live, NAME, 2, &restarted, g.now));
+    assert_int_equal(elect(&g, 1), REFUSED_NOT);
+    assert_int_equal(set(&g)->master, 2);
+    free_group(&g);
+}
+
 static void a_master_does_not_go_back_to_a_slow_machine(void **state)
 {
     struct group g = three();
@@ -833,6 +849,7 @@ int main(void)
         cmocka_unit_test(the_newest_connection_counts),
         cmocka_unit_test(a_slow_master_steps_aside),
         cmocka_unit_test(a_slow_master_does_not_hand_over_to_a_restarted_replica),
+        cmocka_unit_test(a_longer_log_wins_although_its_broker_has_lost_power),
         cmocka_unit_test(a_master_does_not_go_back_to_a_slow_machine),
         cmocka_unit_test(a_new_leader_forgets_no_complete_replica),
         cmocka_unit_test(an_unclean_election_waits_for_a_complete_replica_that_opens),
