@@ -489,7 +489,8 @@ static void a_pull_that_does_not_wait_gets_the_next_place_once_the_previous_is_c
 
 /* ---- what still needs a topic where it leaves ---- */
 
-static int64_t delayed(void)
+/* What the timer has not read yet, such as the checkpoint of a pop, counts for every topic. */
+static bool threads_have_seen_all(void)
 {
     char address[32];
     struct rmq_waiting w;
@@ -497,7 +498,10 @@ static int64_t delayed(void)
     snprintf(address, sizeof address, "127.0.0.1:%u", broker_port(a.b));
     if (rmq_waiting(&tool, address, &w, &err))
         fail_msg("%s", err.text);
-    return w.delayed;
+    for (size_t i = 0; i < w.timed_count; i++)
+        if (str_eqz(w.timed[i].topic, "rmq_sys_wheel_timer"))
+            return false;
+    return w.delayed > 0;
 }
 
 /* Of each kind one message that nobody can consume yet: delayed, undecided, popped, and failed once. */
@@ -518,7 +522,7 @@ static void let_wait(const char *topic)
     /* As after the first pop ever. */
     offset_commit(a.b->offsets, STR_LIT(REVIVE_GROUP), a.b->pop->revive_topic->name, 0, 0);
     client_free(to);
-    AWAIT(delayed() > 0); /* its thread has seen them */
+    AWAIT(threads_have_seen_all());
 }
 
 /* F goes from broker-a to broker-c, and its clients have had the time to learn that. */
