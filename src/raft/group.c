@@ -155,14 +155,17 @@ static int64_t save_vote(struct raft_group *g)
     return began;
 }
 
-/* Writes the vote, and adapts the election timeout. A candidate wins only after it and the others have written their
+/* Returns the election timeout for a disk on which a write has just taken from this time until now. A candidate wins only after it and the others have written their
  * votes, so on a slow disk an election needs more time. A longer timeout is safe: a member that follows a leader just
  * refuses to vote for others for longer. */
-static void save_vote_in_time(struct raft_group *g)
+static int64_t patience_for(const struct raft_group *g, int64_t began)
 {
-    int64_t began = save_vote(g);
     int64_t need = 4 * (clock_mono_ms() - began);
-    need = need > g->election_ms ? need : g->election_ms;
+    return need > g->election_ms ? need : g->election_ms;
+}
+
+static void set_patience(struct raft_group *g, int64_t need)
+{
     if (need == g->patience_ms)
         return;
     g->patience_ms = need;
@@ -172,6 +175,7 @@ static void save_vote_in_time(struct raft_group *g)
 static void save_entries(struct raft_group *g, const struct raft_update *u)
 {
     struct journal_entry *entries = calloc(u->entries.n, sizeof *entries);
+    int64_t began = clock_mono_ms();
     int rc = entries ? 0 : -ENOMEM;
     for (unsigned i = 0; rc == 0 && i < u->entries.n; i++) {
         const struct raft_entry *e = &u->entries.batch[i];
@@ -184,6 +188,9 @@ static void save_entries(struct raft_group *g, const struct raft_update *u)
     free(entries);
     if (rc < 0)
         die(g, "log", rc);
+    /* One stall during a vote must not delay the next election, which may be days later. */
+    int64_t need = patience_for(g, began);
+    set_patience(g, need < g->patience_ms ? need : g->patience_ms);
 }
 
 static void save_snapshot(struct raft_group *g, const struct raft_snapshot_metadata *m, struct str data,
@@ -236,7 +243,7 @@ static int step(struct raft_group *g, struct raft_event *e, int64_t now)
     if (rc)
         return rc;
     if (u.flags & ((RAFT_UPDATE_CURRENT_TERM) | (RAFT_UPDATE_VOTED_FOR)))
-        save_vote_in_time(g);
+        set_patience(g, patience_for(g, save_vote(g)));
     if (u.flags & (RAFT_UPDATE_ENTRIES))
         save_entries(g, &u);
     if (u.flags & (RAFT_UPDATE_SNAPSHOT))

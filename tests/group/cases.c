@@ -683,6 +683,18 @@ static void controllers_have_slow_disks(void)
     clients_start();
 }
 
+/* The long election timeout stayed when the disks had recovered, and the next election took as long. */
+static void controllers_had_slow_disks(void)
+{
+    lines_are_good();
+    controllers_have_slow_disks();
+    pass(5000);
+    machine_kill(other_broker(master(), 1)); /* so that they write an entry */
+    pass(5000);
+    machine_kill(leader_within(1000));
+    leader_within(6000);
+}
+
 /* ---- slow machines: nobody dies, so each election is a planned change ---- */
 
 enum { QUICK_MS = 2, SLOW_MS = 400 };
@@ -776,6 +788,7 @@ const struct group_case group_cases[] = {
     {"master_changes_while_a_recall_waits", false, 2, master_changes_while_a_recall_waits, .every_kind = true},
     {"topic_is_deleted_while_a_pop_waits", true, 2, topic_is_deleted_while_a_pop_waits, .every_kind = true},
     {"controllers_have_slow_disks", false, 2, controllers_have_slow_disks},
+    {"controllers_had_slow_disks", false, 2, controllers_had_slow_disks},
     {"slow_master_steps_aside", true, 2, slow_master_steps_aside},
     {"slowness_follows_the_master", true, 2, slowness_follows_the_master},
     {"all_start_when_messages_are_overdue", false, 2, all_start_when_messages_are_overdue, .every_kind = true},
