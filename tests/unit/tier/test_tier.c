@@ -826,7 +826,7 @@ static void only_deletions_that_matter_are_kept(void **state)
     expect_deleted(x, "9223372036854775807 Later\n");
 }
 
-/* In each part, the newest message of a queue was stored while the clock was years behind. */
+/* The clock was years behind for the last message of a queue in each part, and for all of the newest part. */
 static void a_wrong_clock_deletes_nothing(void **state)
 {
     struct tiered *x = *state;
@@ -834,8 +834,11 @@ static void a_wrong_clock_deletes_nothing(void **state)
     fill(x);
     struct part *p;
     for (size_t n = 0; (p = catalogue_newest(x->t->catalogue, n)); n++) {
-        for (uint32_t i = 0; i < p->footer.n_queues; i++)
+        for (uint32_t i = 0; i < p->footer.n_queues; i++) {
             p->footer.queues[i].last_time = 1000;
+            if (n == 0)
+                ((struct part_mark *)(uintptr_t)p->footer.queues[i].marks)->time = 1000;
+        }
         part_release(p);
     }
     assert_true(tier_refresh(x->t));
