@@ -155,9 +155,9 @@ static int64_t save_vote(struct raft_group *g)
     return began;
 }
 
-/* Returns the election timeout for a disk on which a write has just taken from this time until now. A candidate wins only after it and the others have written their
- * votes, so on a slow disk an election needs more time. A longer timeout is safe: a member that follows a leader just
- * refuses to vote for others for longer. */
+/* Returns the election timeout for a disk on which a write has just taken from this time until now. A candidate wins
+ * only after it and the others have written their votes, so on a slow disk an election needs more time. A longer
+ * timeout is safe: a member that follows a leader just refuses to vote for others for longer. */
 static int64_t patience_for(const struct raft_group *g, int64_t began)
 {
     int64_t need = 4 * (clock_mono_ms() - began);
