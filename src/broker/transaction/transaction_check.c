@@ -26,8 +26,6 @@
 #include <stdlib.h>
 
 enum {
-    /* For a half message that is older than the log is kept. A question is counted before it is sent, so a crash can take one. */
-    LAST_QUESTIONS = 3,
     ENTRIES = 64,          /* number of queue entries per read */
     SEARCH_MAX_MS = 60000, /* maximum duration of one search for undecided half messages */
     CONFIRM_MS = 1000,     /* how long a search waits for the replicas, before and after its work */
@@ -240,7 +238,7 @@ static bool carry(struct half_search *s, const struct msg_view *v)
     return true;
 }
 
-static bool put_back_and_ask(struct half_search *s, const struct msg_view *v, bool is_old)
+static bool put_back_and_ask(struct half_search *s, const struct msg_view *v)
 {
     struct put_result r;
     struct client_ref to;
@@ -259,9 +257,7 @@ static bool put_back_and_ask(struct half_search *s, const struct msg_view *v, bo
         s->unasked_bytes += v->size;
         return carry(s, v);
     }
-    int64_t times = (int64_t)transaction_check_times(&m) + 1, least = s->rules.check_max - LAST_QUESTIONS + 1;
-    if (is_old && times < least)
-        times = least;
+    int64_t times = (int64_t)transaction_check_times(&m) + 1;
     enum put_status status = transaction_put_back(s->b, &m, &s->props, MSG_PROP_CHECK_TIMES, times, &r);
     if (status != PUT_OK)
         return pass_if_refused(s, v, status);
@@ -333,7 +329,7 @@ static bool act(struct half_search *s, enum transaction_verdict verdict, struct 
     case TRANSACTION_DISCARD:
         return give_up(s, v);
     default:
-        return put_back_and_ask(s, v, verdict == TRANSACTION_ASK_LAST);
+        return put_back_and_ask(s, v);
     }
 }
 

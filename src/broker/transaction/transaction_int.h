@@ -59,9 +59,8 @@ enum transaction_verdict {
     TRANSACTION_LATER, /* do nothing yet: the half message is too young, and so are all after it */
     /* its producer has asked for more time: store the half message again at the end of the half queue */
     TRANSACTION_IMMUNE,
-    TRANSACTION_ASK,      /* ask a producer whether to commit or roll back */
-    TRANSACTION_ASK_LAST, /* ask, and give it up after a few questions: it is older than the log is kept */
-    TRANSACTION_DISCARD,  /* give the half message up: producers were asked often enough */
+    TRANSACTION_ASK,     /* ask a producer whether to commit or roll back */
+    TRANSACTION_DISCARD, /* give the half message up: producers were asked often enough */
 };
 
 /* Decides what to do with an undecided half message. begin: time when the current search for such messages began. */

@@ -52,8 +52,9 @@ enum transaction_verdict transaction_judge(const struct transaction_rules *rules
         return TRANSACTION_LATER;
     if (transaction_check_times(half) >= rules->check_max)
         return TRANSACTION_DISCARD;
+    /* Age ends any immunity. It never gives a half message up, because a wrong clock can make a new one look old. */
     if (age > rules->reserved_ms)
-        return TRANSACTION_ASK_LAST;
+        return TRANSACTION_ASK;
     if (!str_is_null(asked_for)) {
         int64_t seconds = number_of(asked_for);
         int64_t immunity = seconds == -1 ? rules->timeout_ms : seconds_to_ms(seconds);

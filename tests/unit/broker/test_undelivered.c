@@ -511,13 +511,13 @@ static void test_nobody_to_ask(void **state)
     assert_false(own_trouble_lasts(f.b, TROUBLE_TRANSACTIONS_UNASKED));
 }
 
-static void test_an_old_one_gets_three_questions(void **state)
+static void test_an_old_one_gets_all_questions(void **state)
 {
     f.conf.transactionCheckMax = 15;
     f.store_conf.fileReservedTime = 0;
     heartbeat(c, "client", "CG", "D");
     send_half("key", "", "half");
-    for (int i = 0; i < 3; i++) {
+    for (int i = 0; i < 15; i++) {
         assert_int_equal(count(TRANSACTION_DISCARD_TOPIC, 0), 0);
         search();
         await_question();
@@ -667,7 +667,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_deleted_topics_are_recorded, setup, teardown),
         cmocka_unit_test_setup_teardown(test_unknown_group_keeps_its_messages, setup, teardown),
         cmocka_unit_test_setup_teardown(test_nobody_to_ask, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_an_old_one_gets_three_questions, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_an_old_one_gets_all_questions, setup, teardown),
         cmocka_unit_test_setup_teardown(test_given_up_and_checked_again, setup, teardown),
         cmocka_unit_test_setup_teardown(test_retention_stores_anew, setup, teardown),
         cmocka_unit_test_setup_teardown(test_forced_deletion_is_recorded, setup, teardown),
