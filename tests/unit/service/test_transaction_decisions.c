@@ -220,6 +220,17 @@ static void a_decision_stands_for_later_copies(void **state)
     }
 }
 
+/* The copy would be undecided again once the commit has expired. */
+static void retention_keeps_no_copy_of_a_decided_one(void **state)
+{
+    assert_true(end(begin("yes", ""), TRANSACTION_COMMIT));
+    begin("open", "");
+    crash();
+    transaction_carry_below(bare.b->transactions, store_log_end(bare.b->store));
+    assert_int_equal(bare_count(TRANSACTION_HALF_TOPIC, 0), 3);
+    bare_expect_body(TRANSACTION_HALF_TOPIC, 2, "open");
+}
+
 static void a_decision_takes_back_that_it_was_given_up(void **state)
 {
     struct transaction_recheck again;
@@ -309,6 +320,7 @@ int main(void)
         TEST(a_decision_about_another_id_is_refused),
         TEST(an_answer_stands_for_the_first_copy),
         TEST(a_decision_stands_for_later_copies),
+        TEST(retention_keeps_no_copy_of_a_decided_one),
         TEST(a_decision_takes_back_that_it_was_given_up),
         TEST(one_id_and_millisecond_can_have_several),
         TEST(a_oneway_rollback_stands),
