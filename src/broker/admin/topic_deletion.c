@@ -16,7 +16,6 @@
 #include "broker/discard/discard_consumers.h"
 #include "broker/ha/deletions.h"
 #include "broker/ha/tables.h"
-#include "broker/ha/undeletes.h"
 #include "broker/loop/broker_loop.h"
 #include "broker/loop/wait_list.h"
 #include "broker/offset/consumer_offset.h"
@@ -124,8 +123,7 @@ static bool delete_all(struct deletion_order *o, struct refusal *no)
     set_closed(o, true);
     broker_loops_settle(b);
     for (struct doomed *t = o->topics; ok && t < o->topics + o->n; t++) {
-        if (topic_find(b->topics, t->name) || topic_has_messages(b, t->name) ||
-            undeletes_awaits_record(b->undeletes, t->name))
+        if (topic_find(b->topics, t->name) || topic_has_messages(b, t->name))
             ok = delete_messages(b, t, no);
         t->removed = ok && topic_delete(b->topics, t->name);
         if (!ok)

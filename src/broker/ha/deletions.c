@@ -70,6 +70,11 @@ void deletion_follow(struct broker *b, const struct topic *t, int64_t log_end)
     topic_delete(b->topics, t->name);
 }
 
+void deletions_caught_up(struct broker *b)
+{
+    undeletes_caught_up(b->undeletes);
+}
+
 /* ---- after a crash ---- */
 
 static int64_t load_saved(const struct broker *b)

@@ -21,6 +21,8 @@ void deletion_applied(struct broker *b, const struct store_deletion *d);
 /* Deletes, on a replica, a topic whose master has neither its configuration nor messages. log_end: end of the log here
  * before the master said so. */
 void deletion_follow(struct broker *b, const struct topic *t, int64_t log_end);
+/* Call on a replica whenever it has its master's topics, and the master's log up to the time when they were read. */
+void deletions_caught_up(struct broker *b);
 /* Repeats, at a start, what a crash may have undone: the offsets were saved before the last deletions. Call when the
  * queues are complete. */
 void deletions_repeat(struct broker *b);

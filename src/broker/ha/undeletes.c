@@ -7,6 +7,7 @@
 #include "base/map.h"
 #include "broker/broker_int.h"
 #include "broker/discard/discard.h"
+#include "broker/ha/deletions.h"
 #include "broker/ha/long_lived.h"
 #include "broker/ha/tables.h"
 #include "broker/ha/trash_needs.h"
@@ -29,6 +30,7 @@ enum { FILE_MAX = 256 << 20, RETRY_MS = 2000, MEMORY_MS = 100, IDLE_MS = 3600 * 
 struct undelete {
     struct undelete *next;
     bool has_messages; /* the store has done its part */
+    bool is_late;      /* it was still waiting when this replica had caught up with its master */
     char topic[];
 };
 
@@ -40,7 +42,7 @@ struct undeletes {
     struct map left; /* topic -> text of its TOPIC_FILE, if it has left the table before its deletion was applied */
     bool may_run, runs;
     struct trash_needs needs; /* has a lock of its own */
-    atomic_bool is_loaded;
+    atomic_bool is_loaded, has_caught_up;
     struct buf
         lite; /* LITE_FILE so far. The store reports one deletion at a time, and lite topics before their parent */
     struct repeater thread; /* started when there is work */
@@ -151,14 +153,6 @@ void undeletes_topic_leaves(struct undeletes *u, struct str topic)
         old = text;
     pthread_mutex_unlock(&u->lock);
     free(old);
-}
-
-bool undeletes_awaits_record(struct undeletes *u, struct str topic)
-{
-    pthread_mutex_lock(&u->lock);
-    bool has_left = map_get(&u->left, topic) != NULL;
-    pthread_mutex_unlock(&u->lock);
-    return has_left;
 }
 
 /* Gets the content of a file of the item; NULL: there is none, or it is damaged. */
@@ -333,7 +327,8 @@ static int bring_back(struct broker *b, struct undelete *p, const struct trash_i
     if (!p->has_messages && store_bring_back(b->store, topic, item, queues, err))
         return -1;
     p->has_messages = true;
-    if (known && topic_find(b->topics, topic) == NULL) {
+    bool stays_deleted = p->is_late && !topic_has_messages(b, topic);
+    if (known && !stays_deleted && topic_find(b->topics, topic) == NULL) {
         if (broker_is_slave(b))
             return 1;
         if (restore_lite_offsets(b, item, a, err) || restore_topic(b, a, &config, kept, err))
@@ -390,6 +385,20 @@ int undeletes_finish(struct undeletes *u, struct err *err)
     free(items);
     pthread_mutex_unlock(&u->working);
     return result;
+}
+
+void undeletes_caught_up(struct undeletes *u)
+{
+    struct err err;
+    if (atomic_exchange(&u->has_caught_up, true))
+        return;
+    pthread_mutex_lock(&u->working);
+    pthread_mutex_lock(&u->lock);
+    for (struct undelete *p = u->pending; p; p = p->next)
+        p->is_late = true;
+    pthread_mutex_unlock(&u->lock);
+    pthread_mutex_unlock(&u->working);
+    (void)undeletes_finish(u, &err); /* the background thread reports a failure, and tries again */
 }
 
 /* ---- in the background ---- */

@@ -27,13 +27,15 @@ void undeletes_stop(struct undeletes *u); /* call after store_stop_rebuild */
 
 /* Call before a replica drops a topic from its table, which can be ahead of its log. */
 void undeletes_topic_leaves(struct undeletes *u, struct str topic);
-/* Returns whether a topic has left the table, but the record of its deletion never came: the master failed before. */
-bool undeletes_awaits_record(struct undeletes *u, struct str topic);
 /* Call when the store has applied a deletion or a revocation, before the offsets are dropped. */
 void undeletes_note(struct undeletes *u, const struct store_deletion *d);
 /* Brings back all topics that wait for it. A master must not take messages before: they would begin a new incarnation.
  * After -1 with err it is tried again in the background. */
 int undeletes_finish(struct undeletes *u, struct err *err);
+/* Call when a replica has its master's topics, and its log up to that time. A deletion that was cut off here may have reached
+ * the master's table all the same. If the topic has no messages it then stays deleted, and does not return with a later
+ * change of master. */
+void undeletes_caught_up(struct undeletes *u);
 
 /* Returns the list of trash_needs.h; NULL before undeletes_load. u may be NULL. */
 struct trash_needs *undeletes_needs(struct undeletes *u);

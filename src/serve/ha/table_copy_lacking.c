@@ -119,5 +119,6 @@ int table_copy_deletions(struct table_copy *c, struct rmq_client *client, const 
     }
     if (lost && atomic_load(&c->has_origins))
         return_table(&y, COPY_TOPICS);
+    deletions_caught_up(c->broker);
     return 0;
 }

@@ -210,18 +210,25 @@ static void a_deletion_that_was_cut_off_does_not_undo_the_next_one(void **state)
     assert_false(store_topic_holds_messages(bare.b->store, config.name));
 }
 
-/* The former master, whose record was cut off, would otherwise bring the topic back when it is master again. */
-static void a_deletion_that_reached_only_the_table_is_recorded_when_repeated(void **state)
+/* The new master's table was ahead of its log, and lacks both topics. */
+static void an_empty_topic_that_the_master_lacks_stays_deleted(void **state)
 {
-    const struct str empty = STR_LIT("empty");
-    assert_true(topics_update(bare.b, &bare_caller, &TOPIC_CONFIG_DEFAULT(empty), 1, &no));
-    undeletes_topic_leaves(bare.b->undeletes, empty);
-    topic_delete(bare.b->topics, empty);
-    assert_true(topics_remove(bare.b, &bare_caller, &empty, 1, &no));
-    int64_t at = store_deleted_at(bare.b->store, empty);
-    assert_true(at >= 0);
-    assert_true(topics_remove(bare.b, &bare_caller, &empty, 1, &no));
-    assert_int_equal(store_deleted_at(bare.b->store, empty), at); /* a second record would hide it from a restore */
+    const struct str names[] = {STR_LIT("empty"), T};
+    assert_true(topics_update(bare.b, &bare_caller, &TOPIC_CONFIG_DEFAULT(names[0]), 1, &no));
+    restart();
+    int64_t at = store_log_end(bare.b->store);
+    assert_true(topics_remove(bare.b, &bare_caller, names, 2, &no));
+    bare_close();
+    assert_int_equal(store_cut(&bare.store_conf, fs_real(), at, &err), 0);
+    bare.store_conf.brokerRole = ROLE_SLAVE;
+    bare_open();
+    undeletes_caught_up(bare.b->undeletes);
+    bare_close();
+    bare.store_conf.brokerRole = ROLE_ASYNC_MASTER;
+    bare_open();
+    assert_null(topic_find(bare.b->topics, names[0]));
+    assert_non_null(topic_find(bare.b->topics, T));
+    assert_int_equal(bare_count("T", 0), MESSAGES);
 }
 
 /* As on a replica whose master, of an older release, has begun the queue at offset 0 again. */
@@ -474,7 +481,7 @@ int main(void)
         TEST(a_start_finishes_an_interrupted_restore),
         TEST(nothing_comes_back_into_a_newer_incarnation),
         TEST(a_deletion_that_was_cut_off_does_not_undo_the_next_one),
-        TEST(a_deletion_that_reached_only_the_table_is_recorded_when_repeated),
+        TEST(an_empty_topic_that_the_master_lacks_stays_deleted),
         TEST(the_compaction_log_of_a_restarted_queue_stays_in_the_trash),
         TEST(what_is_removed_does_not_come_back),
         TEST(messages_come_back_without_a_configuration),
