@@ -123,11 +123,13 @@ static void ask(struct broker *b, const struct client_ref *to, const struct msg 
 }
 
 /* Tells whether a half message that no op message names is decided all the same: through another copy, in another region,
- * or just before the process died. A decided one must not even be stored again: the copy would outlive the decision. */
-static struct transaction_outcome outcome_of(const struct half_search *s, const struct msg *half)
+ * or just before the process died. A decided one must not even be stored again: the copy would outlive the decision.
+ * For that the table is enough if it has all decisions since this copy was stored. */
+static struct transaction_outcome outcome_of(const struct half_search *s, enum transaction_verdict verdict,
+                                             const struct msg *half)
 {
     struct transaction_outcome o = transaction_recent(s->t, transaction_number(half));
-    if (transaction_is_decided(o))
+    if (transaction_is_decided(o) || (verdict == TRANSACTION_IMMUNE && half->physical_offset >= o.log_end))
         return o;
     return transaction_find(s->t, half, o.log_end > s->log_end ? o.log_end : s->log_end, &s->t->check);
 }
@@ -355,7 +357,7 @@ static bool look_at(struct half_search *s, int64_t offset)
     if (verdict == TRANSACTION_LATER)
         return false;
     if (!is_ended(s, offset, original)) {
-        struct transaction_outcome o = outcome_of(s, &v.m);
+        struct transaction_outcome o = outcome_of(s, verdict, &v.m);
         if (!transaction_is_decided(o))
             return o.state == TRANSACTION_OPEN && act(s, verdict, &v);
     }
