@@ -74,8 +74,8 @@ static int write_label(const struct trash *t, const struct trash_label *label, c
     struct buf text = {0};
     struct jw w = jw_to(&text);
     jw_object(&w, JW("kind", trash_kind_name(label->kind)), JW("topic", str_from(label->topic)),
-              JW("logOffset", label->log_offset), JW("time", label->time_ms),
-              JW_BOOL("begunAgain", label->begun_again));
+              JW("logOffset", label->log_offset), JW("time", label->time_ms), JW_BOOL("begunAgain", label->begun_again),
+              JW_BOOL("cutOff", label->cut_off));
     int r = !buf_ok(&text) ? -ENOMEM
             : replaces     ? fs_replace(t->fs, path, text.data, text.len)
                            : write_file(t->fs, path, buf_str(&text));

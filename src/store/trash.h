@@ -35,6 +35,7 @@ struct trash_label {
     int64_t log_offset;           /* where the topic was deleted, the log was cut, or the replica's log began */
     int64_t time_ms;              /* when */
     bool begun_again; /* TRASH_TOPIC: there was no deletion; a queue has begun at offset 0 again, at log_offset */
+    bool cut_off;     /* TRASH_TOPIC: the record of the deletion was cut off the log */
 };
 
 struct trash {

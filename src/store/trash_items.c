@@ -14,7 +14,8 @@ static bool parse_label(struct str text, struct trash_label *out)
     const struct json *j = json_parse(&a, text, NULL);
     *out = (struct trash_label){.log_offset = json_i64(j, "logOffset", -1),
                                 .time_ms = json_i64(j, "time", -1),
-                                .begun_again = json_bool(j, "begunAgain", false)};
+                                .begun_again = json_bool(j, "begunAgain", false),
+                                .cut_off = json_bool(j, "cutOff", false)};
     while (out->kind < TRASH_KINDS && !str_eqz(json_str(j, "kind"), trash_kind_name(out->kind)))
         out->kind++;
     snprintf(out->topic, sizeof out->topic, "%.*s", STR_ARG(json_str(j, "topic")));

@@ -30,7 +30,6 @@ enum { FILE_MAX = 256 << 20, RETRY_MS = 2000, MEMORY_MS = 100, IDLE_MS = 3600 * 
 struct undelete {
     struct undelete *next;
     bool has_messages; /* the store has done its part */
-    bool is_late;      /* it was still waiting when this replica had caught up with its master */
     char topic[];
 };
 
@@ -306,6 +305,13 @@ static const struct trash_item *item_of(struct broker *b, struct str topic, int6
     return found;
 }
 
+/* See undeletes_caught_up. Call when the store has done its part, for a topic that the table lacks. */
+static bool stays_deleted(struct broker *b, const struct trash_item *item)
+{
+    return item->label.cut_off && atomic_load(&b->undeletes->has_caught_up) &&
+           !topic_has_messages(b, str_from(item->label.topic));
+}
+
 /* Returns 0: done; 1: a replica waits for the topic in its master's table, and would create it as master; or -1. */
 static int bring_back(struct broker *b, struct undelete *p, const struct trash_item *item, struct arena *a,
                       struct err *err)
@@ -327,8 +333,7 @@ static int bring_back(struct broker *b, struct undelete *p, const struct trash_i
     if (!p->has_messages && store_bring_back(b->store, topic, item, queues, err))
         return -1;
     p->has_messages = true;
-    bool stays_deleted = p->is_late && !topic_has_messages(b, topic);
-    if (known && !stays_deleted && topic_find(b->topics, topic) == NULL) {
+    if (known && topic_find(b->topics, topic) == NULL && !stays_deleted(b, item)) {
         if (broker_is_slave(b))
             return 1;
         if (restore_lite_offsets(b, item, a, err) || restore_topic(b, a, &config, kept, err))
@@ -387,20 +392,6 @@ int undeletes_finish(struct undeletes *u, struct err *err)
     return result;
 }
 
-void undeletes_caught_up(struct undeletes *u)
-{
-    struct err err;
-    if (atomic_exchange(&u->has_caught_up, true))
-        return;
-    pthread_mutex_lock(&u->working);
-    pthread_mutex_lock(&u->lock);
-    for (struct undelete *p = u->pending; p; p = p->next)
-        p->is_late = true;
-    pthread_mutex_unlock(&u->lock);
-    pthread_mutex_unlock(&u->working);
-    (void)undeletes_finish(u, &err); /* the background thread reports a failure, and tries again */
-}
-
 /* ---- in the background ---- */
 
 static int64_t step(void *arg)
@@ -424,6 +415,12 @@ static void wake(struct undeletes *u)
     else if (u->may_run && u->pending && !(u->runs = repeater_start(&u->thread, "undelete", step, u, &err) == 0))
         LOG(LOG_ERROR, "broker", "%s; deleted topics come back at the next start", err.text);
     pthread_mutex_unlock(&u->lock);
+}
+
+void undeletes_caught_up(struct undeletes *u)
+{
+    if (!atomic_exchange(&u->has_caught_up, true))
+        wake(u);
 }
 
 static void add_pending(struct undeletes *u, struct str topic)
@@ -472,9 +469,11 @@ static void move_before_cut(struct store *s, struct trash_item *items, size_t n)
         if (was_cut_off(s, i) && follows_another_cut_off(s, i, items, n) && trash_remove(&t, i->id) == 0)
             i->label.kind = TRASH_KINDS;
     for (struct trash_item *i = items; i && i < items + n; i++) {
-        if (!was_cut_off(s, i) || store_log_end(s) == store_log_begin(s))
+        if (!was_cut_off(s, i))
             continue;
-        i->label.log_offset = store_log_end(s) - 1;
+        i->label.cut_off = true;
+        if (store_log_end(s) > store_log_begin(s))
+            i->label.log_offset = store_log_end(s) - 1;
         int r = trash_relabel(&t, i);
         if (r)
             LOG(LOG_ERROR, "broker", "cannot write the label of %s in the trash: %s", i->id, strerror(-r));

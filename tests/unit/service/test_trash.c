@@ -222,7 +222,9 @@ static void an_empty_topic_that_the_master_lacks_stays_deleted(void **state)
     assert_int_equal(store_cut(&bare.store_conf, fs_real(), at, &err), 0);
     bare.store_conf.brokerRole = ROLE_SLAVE;
     bare_open();
+    restart();
     undeletes_caught_up(bare.b->undeletes);
+    assert_int_equal(undeletes_finish(bare.b->undeletes, &err), 0);
     bare_close();
     bare.store_conf.brokerRole = ROLE_ASYNC_MASTER;
     bare_open();
