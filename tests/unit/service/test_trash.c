@@ -210,6 +210,16 @@ static void a_deletion_that_was_cut_off_does_not_undo_the_next_one(void **state)
     assert_false(store_topic_holds_messages(bare.b->store, config.name));
 }
 
+/* A second record would hide the topic from a restore. */
+static void a_repeated_deletion_writes_no_record(void **state)
+{
+    assert_true(topics_remove(bare.b, &bare_caller, &T, 1, &no));
+    int64_t at = store_deleted_at(bare.b->store, T);
+    assert_true(at >= 0);
+    assert_true(topics_remove(bare.b, &bare_caller, &T, 1, &no));
+    assert_int_equal(store_deleted_at(bare.b->store, T), at);
+}
+
 /* The new master's table was ahead of its log, and lacks both topics. */
 static void an_empty_topic_that_the_master_lacks_stays_deleted(void **state)
 {
@@ -483,6 +493,7 @@ int main(void)
         TEST(a_start_finishes_an_interrupted_restore),
         TEST(nothing_comes_back_into_a_newer_incarnation),
         TEST(a_deletion_that_was_cut_off_does_not_undo_the_next_one),
+        TEST(a_repeated_deletion_writes_no_record),
         TEST(an_empty_topic_that_the_master_lacks_stays_deleted),
         TEST(the_compaction_log_of_a_restarted_queue_stays_in_the_trash),
         TEST(what_is_removed_does_not_come_back),
