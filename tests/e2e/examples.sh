@@ -22,7 +22,8 @@ until grep -qx ready "$work/server.log"; do
 done
 PATH=$(dirname "$crocket"):$PATH sh topics.sh >"$work/topics.log" 2>&1 || { cat "$work/topics.log"; exit 2; }
 
-# purpose NAME: what a program with this name prints when its feature works, with spaces between the lines.
+# purpose NAME: what a program with this name prints when its feature works, with spaces between the lines. Standard error does not count:
+# Go's client logs there when its own Shutdown closes a connection that a request of its rebalancing still uses.
 purpose() {
     case $1 in
     order) echo 'order-1 created.* order-1 paid.* order-1 shipped.*' ;;
@@ -65,10 +66,10 @@ try_language() {
         name=$(basename "${file%/main.go}" | tr '[:upper:]' '[:lower:]')
         name=${name%.*}
         log=$work/$1-$name.log
-        "run_$(echo "$1" | tr - _)" "$file" "$name" >"$log" 2>&1
+        "run_$(echo "$1" | tr - _)" "$file" "$name" >"$log" 2>"$log.errors"
         status=$?
         if [ $status -ne 0 ]; then
-            echo "not ok $file: it ends with $status: $(tail -n 1 "$log")"
+            echo "not ok $file: it ends with $status: $(cat "$log" "$log.errors" | tail -n 1)"
         elif ! paste -sd ' ' "$log" | grep -Eqx ".*$(purpose "$name")"; then
             echo "not ok $file: its output does not end with \"$(purpose "$name")\": $log"
         else
