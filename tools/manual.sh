@@ -1,12 +1,13 @@
 #!/bin/sh
-# manual.sh FILE README PAGE...: packs pages of docs/ into FILE, which CMake takes into the executable (src/serve/console/manual.h).
-# README's tables have their order, and say what each is about; the heading above a table names that part of the manual.
+# manual.sh FILE INDEX PAGE...: packs pages of docs/ into FILE, which CMake takes into the executable (src/serve/console/manual.h).
+# The tables of INDEX have their order, and say what each is about; the heading above a table names that part of the manual.
 set -eu
-out=$1 readme=$2
+out=$1 index=$2
 shift 2
 
 # A line "NAME PART: ABOUT" for each row about a page.
-rows=$(sed -n -e '1,/^## Documentation$/d' -e '/^### /{s///;h;}' \
+rows=$(sed -n -e '/^## /{s///;h;}' \
+    -e '/^| \[[^]]*\](\([a-z-]*\)\.md) | \(.*\) |$/{s//\1 \2/;s/\[\([^]]*\)\]([^)]*)/\1/g;s/`//g;G;s/ \(.*\)\n\(.*\)/ \2: \1/;p;}' "$index")
     -e '/^| \[[^]]*\](docs\/\([a-z-]*\)\.md) | \(.*\) |$/{s//\1 \2/;s/\[\([^]]*\)\]([^)]*)/\1/g;s/`//g;G;s/ \(.*\)\n\(.*\)/ \2: \1/;p;}' "$readme")
 
 # pack LINE

@@ -1,4 +1,4 @@
-# Apache APISIX between clients outside and Crocket: conf/apisix.yaml of its standalone mode. docs/gateway.md explains it, and has the
+# Apache APISIX between clients outside and Crocket: conf/apisix.yaml of its standalone mode. docs/grpc.md explains it, and has the
 # lines for conf/config.yaml.
 #
 # 10.0.0.11 and 10.0.0.12 are proxies. For a single broker leave only one line of each kind.

@@ -1,4 +1,4 @@
-/* The attributes that make a consumer group a lane of another one, and what a broker reports of a lane (docs/lanes.md). */
+/* The attributes that make a consumer group a lane of another one, and what a broker reports of a lane (docs/consumer-groups.md). */
 #ifndef CROCKET_MODEL_LANE_H
 #define CROCKET_MODEL_LANE_H
 

@@ -121,7 +121,7 @@ broken_systemd() {
 
 # The command that the manual gives to rollingRestart.
 upgrade_one_machine() {
-    command=$(sed -n "s/.*--restart 'ssh {} \"\(.*\)\"'\$/\1/p" "$here/../../docs/install.md" | sed 's/sudo //g')
+    command=$(sed -n "s/.*--restart 'ssh {} \"\(.*\)\"'\$/\1/p" "$here/../../docs/upgrades.md" | sed 's/sudo //g')
     [ -n "$command" ] && inside env DEBIAN_FRONTEND=noninteractive sh -c "$command" </dev/null
 }
 

@@ -9,13 +9,18 @@ wrong() { echo "$*" && failed=1; }
 list=$("$crocket" help)
 for file in "$top"/docs/*.md; do
     page=$(basename "$file" .md)
+    [ "$page" != README ] || continue
     title=$(sed -n 's/^# //p' "$file" | head -n 1)
     printf '%s\n' "$list" | grep -qE "^  $page +$title\$" || wrong "crocket help does not list $page with its title"
     [ "$("$crocket" help "$page" | head -n 1)" = "$title" ] || wrong "crocket help $page does not begin with its title"
 done
 parts=$(printf '%s\n' "$list" | sed -n 's/^ \([A-Z]\)/\1/p' | tr '\n' ,)
-[ "$parts" = 'Learn,Build applications,Operate,Look up,' ] || wrong "the parts of the manual are $parts: does the README list each page?"
+[ "$parts" = 'Learn,Build applications,Operate,Look up,' ] || wrong "the parts of the manual are $parts: does docs/README.md list each page?"
 [ "$("$crocket" help docs/cluster.md)" = "$("$crocket" help cluster)" ] || wrong 'the path of a page shows another page'
+for merged in consume-rate:consumer-groups deleted-data:retention deployments:consumer-groups discards:retention floating-addresses:cluster \
+    gateway:grpc lanes:consumer-groups librocketmq:migration programs:migration settings:cluster; do
+    [ "$("$crocket" help "${merged%:*}")" = "$("$crocket" help "${merged#*:}")" ] || wrong "the former page ${merged%:*} does not lead to ${merged#*:}"
+done
 
 # A subcommand with this name comes first.
 "$crocket" help send | grep -q '^usage: crocket send' || wrong 'crocket help send does not explain the subcommand'

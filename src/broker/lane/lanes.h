@@ -1,5 +1,5 @@
 /*
- * Lanes: groups that take some of the messages of another group, their base group (docs/lanes.md). The thread "lanes" opens
+ * Lanes: groups that take some of the messages of another group, their base group (docs/consumer-groups.md). The thread "lanes" opens
  * and closes them on a master, and follows the log on a replica. Threads: any that may block.
  */
 #ifndef CROCKET_BROKER_LANE_LANES_H

@@ -94,6 +94,24 @@ static bool page_through(struct str text)
     return pclose(f) != 127 << 8;
 }
 
+/* Returns the page that has the text of a former page, whose name scripts and older servers still use, or else the name. */
+static struct str present_name(struct str name)
+{
+    static const struct {
+        const char *former, *present;
+    } merged[] = {
+        {"consume-rate", "consumer-groups"}, {"deleted-data", "retention"},
+        {"deployments", "consumer-groups"},  {"discards", "retention"},
+        {"floating-addresses", "cluster"},   {"gateway", "grpc"},
+        {"lanes", "consumer-groups"},        {"librocketmq", "migration"},
+        {"programs", "migration"},           {"settings", "cluster"},
+    };
+    for (size_t i = 0; i < sizeof merged / sizeof merged[0]; i++)
+        if (str_ieq(name, str_from(merged[i].former)))
+            return str_from(merged[i].present);
+    return name;
+}
+
 bool manual_show(const char *word)
 {
     struct str wanted = str_from(word), rest = whole_manual(), name, page;
@@ -101,6 +119,7 @@ bool manual_show(const char *word)
         wanted = str_skip(wanted, strlen("docs/"));
     if (str_ends(wanted, STR_LIT(".md")))
         wanted.len -= strlen(".md");
+    wanted = present_name(wanted);
     while (next_page(&rest, &name, &page)) {
         if (!str_ieq(name, wanted))
             continue;

@@ -144,11 +144,10 @@ static void check_version(struct migrate_findings *f, const struct fleet *fleet,
     int major, minor;
     snprintf(text, sizeof text, "%.*s", STR_ARG(kv_table_get(&s->look->state, STR_LIT("brokerVersionDesc"))));
     if (!fleet->back && sscanf(text, "V%d_%d", &major, &minor) == 2 && (major < 5 || (major == 5 && minor < 3)))
-        finding(
-            f, true,
-            "Replace it while it may stop, as crocket help migration says (From Java's broker to Crocket), or update it to 5.3 "
-            "or later before",
-            "%s runs RocketMQ %d.%d", server_text(s, name), major, minor);
+        finding(f, true,
+                "Replace it while it may stop, as crocket help migration says (One broker), or update it to 5.3 "
+                "or later before",
+                "%s runs RocketMQ %d.%d", server_text(s, name), major, minor);
 }
 
 /* ---- availability of broker groups ---- */

@@ -16,7 +16,7 @@ static const struct group_feature {
     const char *text, *mend;
 } group_features[] = {
     {LANE_OF, true, "Java's broker gives a lane all messages of its base group, and never returns unfinished ones",
-     "Close and delete the lanes first: crocket help lanes"},
+     "Close and delete the lanes first: crocket help consumer-groups"},
     {"consume.rate", false, "Java's broker ignores consume.rate", "Limit the rate in the consumers if they need it"},
     {"consume.window", false, "Java's broker ignores consume.window", "Limit the consumers themselves if they need it"},
     {"handover", false, "Java's broker has no calm hand-over of queues",
