@@ -56,27 +56,37 @@ static void print_all(void)
 
 static size_t all_options(const struct admin_command *c, struct arg_option out[OPTIONS_MAX])
 {
-    if (c->option_count)
-        memcpy(out, c->options, c->option_count * sizeof *out);
-    memcpy(out + c->option_count, common, sizeof common);
-    out[c->option_count + COMMON] = skip_missing;
-    return c->option_count + COMMON + (c->changes != CHANGES_NOTHING);
+    size_t n = c->option_count;
+    if (n)
+        memcpy(out, c->options, n * sizeof *out);
+    for (size_t i = 0; i < COMMON; i++)
+        if (c->operand == NULL || strcmp(common[i].name, "watch") != 0)
+            out[n++] = common[i];
+    out[n] = skip_missing;
+    return n + (c->changes != CHANGES_NOTHING);
 }
 
-static void print_help(const struct admin_command *c)
+int admin_print_help(const struct admin_command *c)
 {
     struct arg_option options[OPTIONS_MAX];
     struct buf out = {0};
-    buf_printf(&out, "usage: crocket admin %s [OPTIONS]\n\n%s\n\noptions:\n", c->name, c->about);
+    if (c->operand)
+        buf_printf(&out, "usage: crocket %s %s", c->name, c->operand);
+    else
+        buf_printf(&out, "usage: crocket admin %s", c->name);
+    buf_printf(&out, " [OPTIONS]\n\n%s\n\noptions:\n", c->about);
     args_help(&out, options, all_options(c, options));
+    if (c->notes)
+        buf_printf(&out, "\n%s", c->notes);
     buf_printf(&out, "\n%s", exit_codes);
     if (buf_ok(&out))
         fwrite(out.data, 1, out.len, stdout);
     buf_free(&out);
+    return 0;
 }
 
-/* Reports the error and returns the exit code. The text contains "command failed", which scripts look for because
- * Java's tool always exits with 0. */
+/* Reports the error and returns the exit code. Unless command is NULL, the text contains "command failed", which scripts
+ * look for because Java's tool always exits with 0. */
 static int fail(const char *command, bool json, const struct err *err)
 {
     struct buf out = {0};
@@ -87,7 +97,9 @@ static int fail(const char *command, bool json, const struct err *err)
         buf_free(&out);
     }
     fflush(stdout);
-    fprintf(stderr, "crocket: %.100s command failed: ", command);
+    fputs("crocket: ", stderr);
+    if (command)
+        fprintf(stderr, "%.100s command failed: ", command);
     safe_print_lines(stderr, str_from(err->text));
     fputc('\n', stderr);
     return err->code == ARGS_WRONG ? 2 : 1;
@@ -221,34 +233,35 @@ static int run_as_asked(struct admin *a, const struct admin_command *c, struct e
     return args_has(&a->args, "dry-run") ? run_dry(a, c, err) : run_command(a, c, NULL, err);
 }
 
-int admin_main(int argc, char **argv)
+int admin_run_line(const struct admin_command *c, int argc, char **argv)
 {
     static struct admin a;
     struct arg_option options[OPTIONS_MAX];
     struct err err;
+    const char *failed = c->operand ? NULL : c->name;
+    if (args_parse(&a.args, options, all_options(c, options), argc, argv, &err))
+        return fail(failed, args_has(&a.args, "json"), &err);
+    if (args_wants_help(&a.args))
+        return admin_print_help(c);
+    a.command = c;
+    if (args_check(&a.args, &err) || check_words(&a.args, &err) || admin_check_ignored(&a, &err) ||
+        run_as_asked(&a, c, &err))
+        return fail(failed, args_has(&a.args, "json"), &err);
+    return 0;
+}
+
+int admin_main(int argc, char **argv)
+{
     const char *name = argc > 1 ? argv[1] : "help";
     if (strcmp(name, "help") == 0 || strcmp(name, "--help") == 0 || strcmp(name, "-h") == 0) {
         const struct admin_command *c = argc > 2 ? admin_find_command(argv[2]) : NULL;
         if (argc > 2 && c == NULL)
             return unknown(argv[2]);
         if (c)
-            print_help(c);
-        else
-            print_all();
+            return admin_print_help(c);
+        print_all();
         return 0;
     }
     const struct admin_command *c = admin_find_command(name);
-    if (c == NULL)
-        return unknown(name);
-    if (args_parse(&a.args, options, all_options(c, options), argc - 1, argv + 1, &err))
-        return fail(c->name, args_has(&a.args, "json"), &err);
-    if (args_wants_help(&a.args)) {
-        print_help(c);
-        return 0;
-    }
-    a.command = c;
-    if (args_check(&a.args, &err) || check_words(&a.args, &err) || admin_check_ignored(&a, &err) ||
-        run_as_asked(&a, c, &err))
-        return fail(c->name, args_has(&a.args, "json"), &err);
-    return 0;
+    return c ? admin_run_line(c, argc - 1, argv + 1) : unknown(name);
 }

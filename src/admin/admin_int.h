@@ -12,6 +12,7 @@ struct admin {
     struct args args;
     struct output out;
     const struct admin_command *command;
+    const struct rmq_brokers *only; /* for plain commands: the masters that -c stands for; NULL: all */
 };
 
 typedef int admin_change_fn(struct admin *a, const struct rmq_broker *b, void *arg, struct err *err);
@@ -40,6 +41,8 @@ struct admin_command {
     admin_change_fn *change; /* function with which admin_change changes a single broker */
     enum admin_changes changes;
     const char *only_with; /* without this option it only reads; may be NULL */
+    /* Of plain commands (plain/plain.h): placeholder of the name that follows the command, and help after the options. */
+    const char *operand, *notes;
 };
 #define OPTIONS(list) list, sizeof(list) / sizeof((list)[0])
 
@@ -60,6 +63,12 @@ extern const struct admin_table admin_topic_commands, admin_topic_views, admin_g
     admin_lite_commands, admin_retire_command, admin_lite_lag_command, admin_monitor_command, admin_java_commands,
     admin_static_commands, admin_machine_commands, admin_gone_command, admin_discard_commands, admin_scale_commands,
     admin_trash_commands, admin_sync_command;
+
+/* ---- admin.c ---- */
+
+/* Both return the exit code. argv[0] is the last word of the command's name. */
+int admin_run_line(const struct admin_command *c, int argc, char **argv);
+int admin_print_help(const struct admin_command *c);
 
 /* ---- commands.c: list of all commands ---- */
 

@@ -40,6 +40,15 @@ static const struct subcommand subcommands[] = {
     {"groups", cmd_groups, "list the consumer groups and their lag", .is_client = true},
     {"topic", cmd_topic, "show a topic: queues, load, consumers and their lag", .is_client = true},
     {"where", cmd_where, "show where a message is, and what groups have done with it", .is_client = true},
+    {"create", admin_plain_main, "create a topic, a consumer group or a user", .is_client = true},
+    {"set", admin_plain_main, "change a topic (retention, queues), a group (rate, retries) or a user",
+     .is_client = true},
+    {"delete", admin_plain_main, "delete a topic, a consumer group or a user", .is_client = true},
+    {"pause", admin_plain_main, "pause a consumer group, sends to a topic, or a user", .is_client = true},
+    {"resume", admin_plain_main, "end such a pause", .is_client = true},
+    {"reset", admin_plain_main, "let a consumer group read messages again, or skip them", .is_client = true},
+    {"purge", admin_plain_main, "discard the messages of a topic", .is_client = true},
+    {"restore", admin_plain_main, "bring a deleted topic back from the trash", .is_client = true},
     {"top", cmd_top, "show brokers and the busiest topics and groups, live", .is_client = true},
     {"history", cmd_history, "show what happened in a cluster: messages, lag and events over time", .is_client = true},
     {"bench", cmd_bench, "measure throughput and latency", .is_client = true, .asks_at_once = true},
@@ -77,7 +86,8 @@ static const char *find_by_other_word(const char *word)
     static const char *const words[][2] = {
         {"start", "server"}, {"run", "server"},        {"status", "health"},   {"produce", "send"},
         {"pub", "send"},     {"publish", "send"},      {"stop", "mqshutdown"}, {"list", "topics"},
-        {"sub", "consume"},  {"subscribe", "consume"},
+        {"sub", "consume"},  {"subscribe", "consume"}, {"update", "set"},      {"alter", "set"},
+        {"seek", "reset"},
     };
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
         if (strcmp(word, words[i][0]) == 0)
@@ -110,13 +120,19 @@ static void print_client_options(void)
     cmd_print(&out);
 }
 
+/* Returns whether the subcommand has commands, each with its own help, which includes the options of clients. */
+static bool has_commands(const struct subcommand *s)
+{
+    return s && (s->run == admin_main || s->run == admin_plain_main);
+}
+
 static int run_subcommand(int argc, char **argv)
 {
     const struct subcommand *s = find_subcommand(argv[0]);
     struct err err;
     if (s == NULL)
         return fail_unknown(argv[0]);
-    bool is_admin = s->run == admin_main;
+    bool is_admin = has_commands(s);
     bool helps = argc > 1 && is_one_of(argv[1], "--help", "-h", is_admin ? "help" : "-help");
     if (s->is_client && !helps && context_enter(s, &argc, argv, &err))
         return cmd_fail(&err);
@@ -143,7 +159,7 @@ static int help(int argc, char **argv)
     if (argc > 1 && argv[1][0] != '-' && find_subcommand(argv[1]) == NULL)
         return fail_page(argv[1]);
     if (argc > 1 && argv[1][0] != '-') { /* reorder "crocket help admin topicList" to "crocket admin help topicList" */
-        bool of_admin = argc > 2 && find_subcommand(argv[1]) && find_subcommand(argv[1])->run == admin_main;
+        bool of_admin = argc > 2 && has_commands(find_subcommand(argv[1]));
         return run_subcommand(argc > 2 ? 3 : 2,
                               (char *[]){argv[1], of_admin ? word : option, argc > 2 ? argv[2] : NULL, NULL});
     }

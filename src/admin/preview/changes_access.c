@@ -80,14 +80,24 @@ static const struct policy_entry *find_entry(const struct acl_info *acl, struct 
     return NULL;
 }
 
+/* Brokers do not know a user that the same command would create. */
+static bool is_created_here(const struct held *h, struct str subject)
+{
+    for (const struct change *c = h->d->first; c; c = c->next)
+        if (str_eqz(c->verb, "create") && str_eqz(c->kind, "user") &&
+            str_eq(c->name, str_skip(subject, strlen("User:"))))
+            return true;
+    return false;
+}
+
 int tell_acl(struct held *h, struct err *err)
 {
     struct acl_req rq;
     struct acl_info before = {0}, after;
-    bool found;
+    bool found = false;
     const struct json *body = held_body(h, err);
     if (body == NULL || held_header(h, &acl_req_schema, &rq, err) ||
-        rmq_acl(h->client, h->address, rq.subject, &before, &found, err))
+        (!is_created_here(h, rq.subject) && rmq_acl(h->client, h->address, rq.subject, &before, &found, err)))
         return -1;
     if (!acl_info_read(&h->client->arena, body, &after))
         return err_set(err, EINVAL, "the policies cannot be read");

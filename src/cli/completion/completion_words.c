@@ -9,9 +9,11 @@
  * Names of topics, groups and brokers come from the servers, with 80 ms for each answer. Without an answer nothing is
  * offered: completion never prints an error.
  */
+#include "admin/admin.h"
 #include "cli/completion/completion.h"
 #include "cli/context/context.h"
 #include "cli/help/manual.h"
+#include "client/admin/access.h"
 #include "client/admin/group.h"
 #include "client/route.h"
 
@@ -70,6 +72,18 @@ static void groups(struct typed *t)
     for (size_t i = 0; i < all.group_count; i++)
         if (!rmq_is_system_group(all.groups[i].name))
             offer(t, all.groups[i].name, NULL);
+}
+
+static void users(struct typed *t)
+{
+    struct user_info *all;
+    struct rmq_brokers masters;
+    size_t n;
+    if (rmq_masters(&t->client, NULL, &masters, IGNORED) ||
+        rmq_users(&t->client, masters.items[0].address, STR_NULL, &all, &n, IGNORED))
+        return;
+    for (size_t i = 0; i < n; i++)
+        offer(t, all[i].username, NULL);
 }
 
 static void clusters(struct typed *t)
@@ -132,6 +146,7 @@ static const struct {
 } values[] = {
     {"TOPIC", "", topics},
     {"GROUP", "", groups},
+    {"USER", "", users},
     {"CLUSTER", "", clusters},
     {"ADDR", "roker", broker_addresses},
     {"NAME", "roker", broker_names},
@@ -143,11 +158,14 @@ static const struct {
 
 static void offer_values(struct typed *t, struct str value, const char *option)
 {
+    const struct str whole = value;
     for (size_t i = 0; i < sizeof values / sizeof values[0]; i++)
         if (str_starts(value, str_from(values[i].value)) && strstr(option, values[i].option)) {
             values[i].list(t);
             return;
         }
+    for (struct str one; str_find(whole, STR_LIT("|")) >= 0 && str_split(&value, '|', &one);)
+        offer(t, one, NULL);
 }
 
 /* ---- parsing the command line ---- */
@@ -185,7 +203,7 @@ static void offer_options(struct typed *t, const struct own_help *h)
 /* Offers the words that follow the subcommand in its usage line, such as "crocket bench produce|consume [OPTIONS]". */
 static void offer_plain(struct typed *t, const struct own_help *h, const struct subcommand *s, size_t at)
 {
-    struct str rest = h->usage, word = STR_LIT(""), one;
+    struct str rest = h->usage, word = STR_LIT("");
     for (size_t i = 0; i < at + 3; i++)
         if (!str_split(&rest, ' ', &word))
             return;
@@ -196,11 +214,7 @@ static void offer_plain(struct typed *t, const struct own_help *h, const struct 
     }
     if (str_starts(word, STR_LIT("[")))
         word = str_skip(word, 1);
-    if (str_find(word, STR_LIT("|")) < 0)
-        offer_values(t, word, s->name);
-    else
-        while (str_split(&word, '|', &one))
-            offer(t, one, NULL);
+    offer_values(t, word, s->name);
 }
 
 static bool is_command(const struct own_help *h, const char *word)
@@ -232,7 +246,7 @@ static void complete_behind(struct typed *t, const struct subcommand *s, int arg
     }
     if (waiting)
         offer_values(t, str_from(waiting->value), waiting->name ? waiting->name : waiting->brief);
-    else if (has_command || str_starts(t->word, STR_LIT("-")))
+    else if (str_starts(t->word, STR_LIT("-")) || (has_command && (plain > 1 || s->run == admin_main)))
         offer_options(t, &h);
     else
         offer_plain(t, &h, s, plain);

@@ -1,0 +1,252 @@
+/* Plain commands for consumer groups. */
+#include "admin/plain/plain.h"
+
+#include "admin/print/time_text.h"
+#include "base/time_read.h"
+#include "client/admin/group.h"
+#include "client/admin/offset.h"
+#include "client/admin/topic.h"
+#include "model/lane.h"
+
+/* "create" takes all but the last. */
+static const struct arg_option options[] = {
+    {NULL, "rate", "RATE", false, "limit for all members together: 100/s, 20/min, 5/h or off"},
+    {NULL, "window", "N", false, "at most this many messages of each queue are in flight; or off"},
+    {NULL, "retries", "N", false, "retries before a message is a dead letter (of a new group 16)"},
+    {NULL, "retry-delays", "TIMES", false, "delays of retries, such as 1s,20s,5m; the last one repeats"},
+    {NULL, "ordered", NULL, false, "its gRPC consumers get FIFO topics in order"},
+    {NULL, "handover", "calm|off", false, "calm: queues change their consumer without duplicates"},
+    {NULL, "handover-limit", "TIME", false, "longest wait for a calm hand-over, up to 60s (default 20s)"},
+    {NULL, "lane-of", "GROUP", false, "make it a lane, which takes some messages of this base group"},
+    {NULL, "lane-match", "KEY=VALUE", false, "the lane takes messages with this property; or off"},
+    {NULL, "lane-percent", "N", false, "the lane takes this share of the messages; 0 closes it; or off"},
+    {NULL, "lane-idle", "TIME", false, "the lane closes after this time without a member (default 60s)"},
+    {OPT_ATTRIBUTE},
+    {OPT_PLAIN_CLUSTER},
+    {NULL, "unordered", NULL, false, "the opposite of --ordered"},
+};
+enum { OPTION_COUNT = sizeof options / sizeof options[0] };
+
+static const char attributes[] =
+    "attributes:\n"
+    "  consume.rate, consume.window       --rate, --window\n"
+    "  handover, handover.limit           --handover, --handover-limit\n"
+    "  lane.of, lane.percent, lane.idle   --lane-of, --lane-percent, --lane-idle\n"
+    "  lane.property, lane.value          --lane-match\n"
+    "  retry.policy.applied               true or false: the delays of retries count for consumers that pull, too\n"
+    "  priority.factor                    percentage of pops that go by priority (default 100)\n"
+    "  lite.bind.topic                    the topic whose lite topics the group reads\n"
+    "  lite.sub.model                     Shared, or Exclusive: a lite topic has one client at a time\n"
+    "  lite.sub.reset.offset.exclusive    true: a client that takes a lite topic over begins at its start\n"
+    "  lite.sub.reset.offset.unsubscribe  true: so does the next one after a client has unsubscribed\n"
+    "  lite.sub.client.quota              lite topics that one client may subscribe to (default 2000)\n"
+    "  lite.sub.client.max.event.cnt      notifications that may wait for one client\n"
+    "  lite.sub.wildcard                  true: the group reads all lite topics of its topic\n";
+
+/* Asks for all groups, as a Java broker creates a group that is requested by name. */
+static int read_group(struct admin *a, const struct rmq_broker *b, void *arg, struct err *err)
+{
+    struct plain *p = arg;
+    struct group_config_wrapper all;
+    if (rmq_group_configs(&a->client, b->address, &all, err))
+        return -1;
+    for (const struct group_config *g = all.groups; g < all.groups + all.group_count; g++)
+        if (str_eqz(g->name, p->name)) {
+            plain_add_holder(p, b, g->attributes, g->attribute_count);
+            plain_add_setting(p, "--retryMaxTimes", str_from(PLAIN_TEXT(a, "%d", g->retry_max_times)));
+            plain_add_setting(p, "--groupRetryPolicy", group_has_retry_policy(g) ? g->retry_policy : STR_NULL);
+            plain_add_setting(p, "--consumeMessageOrderly", str_from(g->consume_orderly ? "true" : "false"));
+            break;
+        }
+    return 0;
+}
+
+static int wish_delays(struct admin *a, struct wishes *w, struct err *err)
+{
+    struct str *delays;
+    size_t n = arena_items(&a->client.arena, admin_text(a, "retry-delays"), ',', &delays);
+    int64_t ms;
+    for (size_t i = 0; i < n; i++) {
+        if (!span_read(delays[i], &ms))
+            return err_set(err, ARGS_WRONG, "--retry-delays cannot have \"%.*s\"; write times such as 1s,20s,5m",
+                           STR_ARG(delays[i]));
+        delays[i] = str_from(PLAIN_TEXT(a, "%lld", (long long)ms));
+    }
+    if (n)
+        wish_add(w, "retry-delays", "--groupRetryPolicy",
+                 PLAIN_TEXT(a, "{\"type\":\"CUSTOMIZED\",\"customizedRetryPolicy\":{\"next\":[%.*s]}}",
+                            STR_ARG(need_str(arena_join(&a->client.arena, ",", delays, n)))));
+    return 0;
+}
+
+static int wish_match(struct admin *a, struct wishes *w, struct err *err)
+{
+    const char *text = admin_option(a, "lane-match"), *equals = text ? strchr(text, '=') : NULL;
+    if (text == NULL)
+        return 0;
+    if (equals ? equals == text || equals[1] == '\0' : !wish_is_default(text))
+        return err_set(err, ARGS_WRONG, "--lane-match cannot be \"%s\"; write KEY=VALUE, such as env=blue, or off",
+                       text);
+    wish_add(w, "lane-match", LANE_PROPERTY, equals ? PLAIN_TEXT(a, "%.*s", (int)(equals - text), text) : NULL);
+    wish_add(w, "lane-match", LANE_VALUE, equals ? equals + 1 : NULL);
+    return 0;
+}
+
+/* Brokers check the values further. */
+static int read_wishes(struct admin *a, struct wishes *w, struct err *err)
+{
+    static const char *const numbers[][2] = {{"window", "consume.window"},
+                                             {"retries", "--retryMaxTimes"},
+                                             {"handover-limit", "handover.limit"},
+                                             {"lane-percent", LANE_PERCENT},
+                                             {"lane-idle", LANE_IDLE}};
+    const char *rate = admin_option(a, "rate"), *handover = admin_option(a, "handover");
+    if (rate)
+        wish_add(w, "rate", "consume.rate", wish_is_default(rate) ? NULL : rate);
+    if (handover)
+        wish_add(w, "handover", "handover", wish_is_default(handover) ? NULL : handover);
+    if (handover && wish_is_default(handover))
+        wish_add(w, "handover", "handover.limit", NULL);
+    if (args_has(&a->args, "lane-of"))
+        wish_add(w, "lane-of", LANE_OF, admin_option(a, "lane-of"));
+    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++)
+        if (wish_number(a, w, numbers[i][0], numbers[i][1], err))
+            return -1;
+    return wish_delays(a, w, err) || wish_match(a, w, err) || wish_common(a, w, "--consumeMessageOrderly", err) ? -1
+                                                                                                                : 0;
+}
+
+static int create(struct admin *a, struct err *err)
+{
+    struct plain p;
+    struct wishes w = {0};
+    struct rmq_brokers lacking;
+    if (read_wishes(a, &w, err) || plain_find(&p, a, read_group, true, err) || wishes_check_met(&p, &w, err) ||
+        plain_lacking(&p, &lacking, err) || wishes_apply(&p, &w, &lacking, "updateSubGroup", "groupName", err))
+        return -1;
+    return plain_result(&p, lacking.count ? "created" : "unchanged");
+}
+
+/* Also for masters that lack the group: its first consumer there would create it without the change. */
+static int set(struct admin *a, struct err *err)
+{
+    struct plain p;
+    struct wishes w = {0};
+    if (read_wishes(a, &w, err) || plain_find(&p, a, read_group, false, err) ||
+        wishes_apply(&p, &w, &p.masters, "updateSubGroup", "groupName", err))
+        return -1;
+    return wishes_print(&p, &w);
+}
+
+static int pause_or_resume(struct admin *a, struct err *err)
+{
+    bool pauses = a->command->variant;
+    struct plain p;
+    if (plain_find(&p, a, read_group, false, err) ||
+        plain_call(&p, &p.masters, "updateSubGroup",
+                   CALL_WITH("groupName", p.name, "consumeEnable", pauses ? "false" : "true"), err))
+        return -1;
+    return plain_result(&p, pauses ? "paused" : "resumed");
+}
+
+static const struct arg_option cluster_options[] = {{OPT_PLAIN_CLUSTER}};
+static const struct arg_option delete_options[] = {
+    {NULL, "with-offsets", NULL, false, "delete its offsets, too, so that a group of this name starts anew"},
+    {OPT_PLAIN_CLUSTER},
+};
+
+/* Returns -1 if the number is not known. */
+static int64_t count_dead_letters(struct rmq_client *c, struct str group)
+{
+    struct str topic = rmq_dead_letter_topic(c, group);
+    struct rmq_brokers brokers;
+    struct rmq_topic_stats stats;
+    struct err why;
+    if (rmq_topic_brokers(c, topic, &brokers, &why) || rmq_topic_stats(c, &brokers, topic, &stats, &why))
+        return why.code == RESP_TOPIC_NOT_EXIST ? 0 : -1;
+    return stats.stored;
+}
+
+static int delete_group(struct admin *a, struct err *err)
+{
+    bool with_offsets = args_has(&a->args, "with-offsets");
+    struct plain p;
+    struct rmq_progress progress;
+    if (plain_find(&p, a, read_group, true, err))
+        return -1;
+    if (p.holders.count == 0 && !plain_has_route(&p, rmq_retry_topic(&a->client, str_from(p.name))) &&
+        !plain_has_route(&p, rmq_dead_letter_topic(&a->client, str_from(p.name))))
+        return plain_not_found(&p, err);
+    bool has_lag = rmq_group_lag(&a->client, str_from(p.name), STR_NULL, &progress, IGNORED) == 0;
+    int64_t dead = count_dead_letters(&a->client, str_from(p.name));
+    if (plain_call(&p, &p.masters, "deleteSubGroup",
+                   CALL_WITH("groupName", p.name, "removeOffset", with_offsets ? "true" : "false"), err))
+        return -1;
+    plain_result(&p, "deleted");
+    if (has_lag)
+        output_i64(&a->out, "messages that it had not consumed:", "lag", rmq_progress_lag(&progress).messages);
+    if (dead >= 0)
+        output_i64(&a->out, "dead letters:", "deadLetters", dead);
+    bool is_lane = kv_table_get(p.settings, STR_LIT(LANE_OF)).len;
+    return output_line(&a->out, "%s. Its offsets %s.",
+                       is_lane ? "Its base group gets what it has not finished"
+                               : "Its retries and dead letters go to the trash",
+                       with_offsets ? "are deleted" : "stay");
+}
+
+static const struct arg_option reset_options[] = {
+    {OPT_TOPIC},
+    {NULL, "to", "TIME", true, "start, end, 2h (ago), 2026-01-31 or 2026-01-31T12:00"},
+};
+
+static void print_moves(struct output *o, const struct rmq_progress *before, const struct rmq_queue_offsets *after)
+{
+    int64_t again = 0, skipped = 0;
+    for (const struct rmq_queue_progress *q = before->queues; q < before->queues + before->count; q++)
+        for (const struct queue_offset *to = after->items; to < after->items + after->count; to++)
+            if (to->queue.id == q->queue.id && str_eq(to->queue.broker_name, q->queue.broker_name) &&
+                str_eq(to->queue.topic, q->queue.topic)) {
+                int64_t by = to->offset - q->consumer_offset;
+                again += by < 0 ? -by : 0;
+                skipped += by > 0 ? by : 0;
+            }
+    output_i64(o, "messages that it gets again:", "again", again);
+    output_i64(o, "messages that it skips:", "skipped", skipped);
+}
+
+static int reset(struct admin *a, struct err *err)
+{
+    const char *to = admin_option(a, "to");
+    struct rmq_reset r = {.topic = admin_text(a, "topic"), .time_ms = strcmp(to, "end") == 0 ? -1 : 0, .force = true};
+    struct plain p;
+    struct rmq_progress before;
+    struct rmq_queue_offsets after;
+    if ((r.time_ms == 0 && strcmp(to, "start") != 0 && time_parse(to, &r.time_ms, err)) ||
+        plain_find(&p, a, read_group, false, err))
+        return -1;
+    r.group = str_from(p.name);
+    bool is_known = rmq_group_progress(&a->client, r.group, r.topic, &before, IGNORED) == 0 && before.count;
+    if (rmq_reset_offsets(&a->client, &r, &after, err))
+        return -1;
+    plain_result(&p, "reset");
+    output_i64(&a->out, "queues:", "queues", (int64_t)after.count);
+    if (is_known)
+        print_moves(&a->out, &before, &after);
+    return 0;
+}
+
+#define OF_GROUP .operand = "GROUP", .changes = CHANGES_GROUPS
+static const struct admin_command commands[] = {
+    {"create group", "create a consumer group or a lane, with its rate, retries and hand-over", options,
+     OPTION_COUNT - 1, create, OF_GROUP, .notes = attributes},
+    {"set group", "change the rate, retries, hand-over or lane of a group; the rest stays", OPTIONS(options), set,
+     OF_GROUP, .notes = attributes},
+    {"delete group", "delete a group, and move its retries and dead letters to the trash", OPTIONS(delete_options),
+     delete_group, OF_GROUP},
+    {"pause group", "deliver nothing to a group; its messages wait", OPTIONS(cluster_options), pause_or_resume, true,
+     OF_GROUP},
+    {"resume group", "deliver messages to a group again", OPTIONS(cluster_options), pause_or_resume, OF_GROUP},
+    {"reset group", "let a group read a topic again from some time on, or skip messages", OPTIONS(reset_options), reset,
+     .operand = "GROUP", .changes = CHANGES_TOPIC},
+};
+const struct admin_table plain_group_commands = ADMIN_TABLE(commands);
