@@ -25,7 +25,8 @@
 #   tools     Crocket's own tools, as scripts use them
 #   install   git clone, CMake and install, and the tarball: an ordinary user starts it, sends and receives
 #   image     the container image by the commands that are published for apache/rocketmq
-#   manual    the commands and the examples in Python and Java of the manual, as they stand there
+#   manual    the commands and the examples in Python of the manual, as they stand there
+#   readme    the README from its first command on, which builds a copy of the checkout
 #   programs  an application with rocketmq-spring's starter
 #   refusals  bad requests of every feature get the code and the text that clients know, and nothing else suffers
 #   fields    requests with header fields that are missing, sent twice, empty or of another type, as Java's servers take them

@@ -2,8 +2,8 @@
 
 pages.py WORK [--list quick|all] [PAGE...]
 
-A command is what stands in a block for the shell, indented by four, or in text as `crocket ...` with an argument. Examples in Python and Java are
-programs of their own. table.py says what a page needs first, and what cannot run here.
+A command is what stands in a block for the shell, indented by four, or in text as `crocket ...` with an argument. An example in Python is a
+program of its own; if it begins with `# NAME.py`, it is only saved under that name. table.py says what a page needs first, and what cannot run here.
 """
 
 from __future__ import annotations
@@ -15,10 +15,9 @@ import subprocess
 import sys
 from pathlib import Path
 
-from table import BEFORE, DEFAULT, LEFT_OUT, PAGES_LEFT_OUT, PRINTS, QUICK, WHEN
+from table import BEFORE, DEFAULT, LEFT_OUT, PAGES_LEFT_OUT, QUICK, WHEN
 
 TOP = Path(__file__).resolve().parents[3]
-ENDINGS = {"python": "py", "java": "java"}
 
 # A failed command does not end the page. It is named at the end, which is what a failed check shows. LINENO is the line of the page.
 BEGIN = """cd
@@ -38,10 +37,11 @@ def commands(page: str, folder: Path) -> list[str]:
     for number, line in enumerate((TOP / page).read_text().splitlines(), 1):
         here = ""
         if line.startswith("```"):
-            if language in ENDINGS:
-                name = f"{number}.{ENDINGS[language]}"
+            if language == "python":
+                named = re.fullmatch(r"# (\w+\.py)", block[0])
+                name = named[1] if named else f"{number}.py"
                 (folder / name).write_text("\n" * (number - len(block) - 1) + "\n".join(block))
-                here = shlex.join(["example", name, *PRINTS.get((page, language), [])])
+                here = "" if named else f"example {name}"
             elif language == "properties":
                 (folder / "properties").write_text("\n".join(block) + "\n")
                 here = WHEN.get((page, "properties"), "")

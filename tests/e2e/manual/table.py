@@ -1,5 +1,7 @@
 """What pages.py cannot read in the manual."""
 
+from pathlib import Path
+
 # In "./dev test"; the others take minutes, or more of the processor. "--all" runs every page of the manual.
 QUICK = {
     "README.md",
@@ -13,6 +15,7 @@ QUICK = {
     "docs/install.md",
     "docs/security.md",
     "docs/testing.md",
+    "docs/tutorial.md",
 }
 
 PAGES_LEFT_OUT = {
@@ -69,6 +72,7 @@ BEFORE = {
     "docs/tools.md": MESSAGES
     + "crocket consume orders -g shop --fail --max-attempts 1 --count 1; crocket send TOPIC -m hello; printf 'accessKey: admin\\nsecretKey: secret\\n' >prod.keys",
     "docs/topics.md": BROKERS,
+    "docs/tutorial.md": f". {Path(__file__).resolve().parent}/tutorial.sh",
 }
 
 # What has to happen just before a command: (page, its beginning).
@@ -99,20 +103,24 @@ WHEN = {
     ("docs/tools.md", "crocket consume orders -g shop --fail"): "crocket send orders -m hello",
     ("docs/tools.md", "crocket admin resendDeadLetters"): SHOP_RUNS,
     ("docs/tools.md", 'crocket send orders -m "paid" --key'): "crocket context use --none",
+    ("docs/tutorial.md", "grep order-1"): "billed order-1 placed paid shipped",
+    ("docs/tutorial.md", "rm bank-is-down"): "billed order-2 placed; is_dead_letter order-2; is_limited",
+    ("docs/tutorial.md", "grep order-2"): "billed order-2 placed paid",
+    ("docs/tutorial.md", "kill -9"): "is_ready_to_fail order-42",
+    ("docs/tutorial.md", "grep order-42"): "billed order-42 placed paid",
 }
-
-# What a program in Java prints, which does not end by itself.
-PRINTS = {("README.md", "java"): ["Hello, world"]}
 
 # Commands that cannot run here: (page, their beginning).
 NAMED = "named in a sentence, without what it needs"
 PACKAGES = "./dev check packages"
 ROLES = "needs several machines; e2e:machines, e2e:controller"
+README = "builds or downloads; e2e:readme runs it"
 AWS = "needs an account; ./dev check cloud"
 KUBERNETES = "needs a cluster; ./dev kubernetes"
 LEFT_OUT = {
-    ("README.md", "docker compose"): "needs Docker; e2e:image",
-    ("README.md", "./dev run"): "builds the executable, and starts it as BEFORE does",
+    ("README.md", "./dev run"): README,
+    ("README.md", "python3 -m venv"): README,
+    ("README.md", "CROCKET_LIBRARY"): README,
     ("docs/access.md", "crocket admin copyUser"): "needs a Java broker with users",
     ("docs/aws.md", "./dev package"): PACKAGES,
     ("docs/aws.md", "aws"): AWS,
@@ -158,4 +166,5 @@ LEFT_OUT = {
     ("docs/tools.md", "crocket tail --json"): NAMED,
     ("docs/tools.md", "crocket bench"): "PID and FOLDER are the reader's, and it measures for a minute",
     ("docs/tools.md", "crocket plan --messages 5M --measured"): "needs the measurements above",
+    ("docs/tutorial.md", "pip install"): "parts/manual.sh has installed it",
 }

@@ -7,7 +7,7 @@ mkdir -p "$root/proc" "$root/dev" "$root/tmp" "$root/run" "$root/root" "$root/ba
     "$root/var/lib/nginx"
 chmod 1777 "$root/tmp"
 cp -a /etc "$root/" 2>/dev/null || :
-for dir in /usr /bin /sbin /lib* /opt "$checkout" "$python"; do
+for dir in /usr /bin /sbin /lib* /opt "$checkout" "$python" ${PYTHON_PACKAGES:+"$PYTHON_PACKAGES"}; do
     if [ -L "$dir" ]; then cp -P "$dir" "$root/"; else
         mkdir -p "$root$dir"
         mount --rbind "$dir" "$root$dir"
@@ -25,5 +25,5 @@ grep -q ^crocket: "$root/etc/passwd" || {
     echo 'crocket:x:980:' >>"$root/etc/group"
 }
 ln -s "$checkout/packaging" "$root/home/user/packaging"
-exec chroot "$root" env -i HOME=/home/user LANG=C.UTF-8 CROCKET="$CROCKET" JAVA_CLASSES="${JAVA_CLASSES:-}" PYTHONPATH=/home/user/python \
+exec chroot "$root" env -i HOME=/home/user LANG=C.UTF-8 CROCKET="$CROCKET" PYTHONPATH=/home/user/python:"${PYTHON_PACKAGES:-}" \
     PATH="$checkout/tests/e2e/manual/bin:$python/bin:$checkout/bin:/usr/bin:/usr/sbin" bash "$script"

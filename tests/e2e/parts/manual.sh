@@ -1,14 +1,14 @@
 # The commands and programs of the manual, as they stand there, page by page. Sourced by run.sh.
 
-costs manual 420 60 105 15
+costs manual 450 70 130 20
 
 manual_pages() {
     local page
     [ "$1" = crocket ] || return 0
     has_namespaces manual || return
-    build_java
-    CROCKET=$(realpath "$CROCKET") JAVA_CLASSES=$E2E_JAVA/lib
-    export CROCKET JAVA_CLASSES
+    step 'manual: pytest is installed' python_install "$E2E_BUILD/manual" "$E2E_DIR/manual/requirements.txt" || return
+    CROCKET=$(realpath "$CROCKET") PYTHON_PACKAGES=$(realpath "$E2E_BUILD"/manual/lib/python*/site-packages)
+    export CROCKET PYTHON_PACKAGES
     for page in $(python3 "$E2E_DIR/manual/pages.py" --list "$2"); do
         step "manual: $page" python3 "$E2E_DIR/manual/pages.py" "$E2E_WORK/manual" "$page"
     done
