@@ -94,7 +94,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $value }} messages of {{ $labels.topic }} are in queues that no consumer reads"
-          description: "Give the topic as many queues to read as to write: crocket admin updateTopic -r NUMBER"
+          description: "Give the topic as many queues to read as to write: crocket set topic TOPIC --queues NUMBER"
       - alert: RocketMQDiskFills
         expr: crocket_disk_used_ratio > 0.85
         for: 5m

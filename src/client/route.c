@@ -269,7 +269,7 @@ static int new_topic_queues(struct rmq_client *c, struct str topic, struct rmq_q
         else
             err_set(err, ENOENT,
                     "topic %.*s does not exist, and no broker creates topics on the first send; create it: crocket "
-                    "admin updateTopic -c DefaultCluster -t %.*s",
+                    "create topic %.*s",
                     STR_ARG(topic), STR_ARG(topic));
         return -1;
     }

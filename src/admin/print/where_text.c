@@ -75,7 +75,7 @@ const char *where_state_text(const struct rmq_where_group *g, char out[WHERE_TEX
     case STATE_UNREAD:
         return unread_text(g, out);
     case STATE_NOT_READ:
-        return "in a queue that consumers do not read: crocket admin updateTopic -r";
+        return "in a queue that consumers do not read: crocket set topic --queues";
     case STATE_IN_WORK:
         if (g->time_ms)
             return say(out, "in flight (attempt %d): not acknowledged, invisible until %s", g->attempts, time);

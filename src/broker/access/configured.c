@@ -126,7 +126,7 @@ bool access_settle(struct access *a, struct refusal *no)
             continue;
         LOG(LOG_INFO, "broker",
             "user %s gets the new secret of the configuration; the old one counts for another %d days, unless "
-            "\"crocket admin updateUser -u %s --keepOld 0\" ends it",
+            "\"crocket set user %s --keep-old 0\" ends it",
             f->name, SECRET_OVERLAP_DAYS, f->name);
         if (!access_change_secret(a, &own, str_from(f->name), str_from(f->secret), SECRET_OVERLAP_MS, no))
             return false;

@@ -150,16 +150,12 @@ static enum crocket_result take(void *arg, crocket_message *m)
 
 /* ---- before the start ---- */
 
-static int fail_missing(struct rmq_client *client, const struct consuming *c, const char *address, struct err *err)
+static int fail_missing(const struct consuming *c, const char *address, struct err *err)
 {
-    struct cluster_info info;
-    struct str cluster = STR_LIT("CLUSTER");
-    if (rmq_cluster(client, &info, IGNORED) == 0 && info.cluster_count)
-        cluster = info.clusters[0].cluster;
     return err_set(err, ENOENT,
                    "group %s does not exist, and broker %s creates none by itself (autoCreateSubscriptionGroup=false); "
-                   "create it: crocket admin updateSubGroup -c %.*s -g %s",
-                   c->group, address, STR_ARG(cluster), c->group);
+                   "create it: crocket create group %s",
+                   c->group, address, c->group);
 }
 
 /* Pops in a group that does: receives over HTTP are refused while others pull. libcrocket cannot pop in order. */
@@ -199,10 +195,10 @@ static int find_group(struct rmq_client *client, struct consuming *c, struct err
         else if (why.code == RESP_SUBSCRIPTION_GROUP_NOT_EXIST && strstr(why.text, LANE_WAS_DELETED))
             return err_set(err, ENOENT,
                            "group %s does not exist: " LANE_WAS_DELETED
-                           "; use its base group, or create it with crocket admin updateSubGroup",
+                           "; use its base group, or create it with crocket create group",
                            c->group);
         else if (why.code == RESP_SUBSCRIPTION_GROUP_NOT_EXIST)
-            return fail_missing(client, c, address, err);
+            return fail_missing(c, address, err);
         rc = follow_group(client, c, address, err);
     }
     c->retries = c->pops ? POP_RETRIES : c->retries;

@@ -184,7 +184,8 @@ int cmd_topic(int argc, char **argv)
     if (code != CMD_GO_ON)
         return code;
     if (args.plain_count != 1)
-        return cmd_wrongf("topic needs one topic: crocket topic TOPIC; \"crocket topics\" lists all");
+        return cmd_wrongf(
+            "topic needs one topic: crocket topic TOPIC; \"crocket topics\" lists all, and \"crocket create topic\", set and delete change them");
     v.topic = str_from(args.plain[0]);
     if (tls_option_use(&args, &err) || rmq_init_tool(&v.client, args_get(&args, "namesrvAddr"), TIMEOUT_MS, &err))
         return cmd_fail(&err);

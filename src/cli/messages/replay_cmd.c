@@ -173,8 +173,8 @@ static int check_topics(const struct topic_replay *r, struct err *err)
     if (str_eq(target, r->reader.topic) && !args_has(r->args, "same-topic"))
         return err_set(
             err, ARGS_WRONG,
-            "--to is the source, so all its groups would get the messages again. For one group: crocket admin "
-            "resetOffsetByTime -g GROUP -t %s -s TIME. For all: add --same-topic",
+            "--to is the source, so all its groups would get the messages again. For one group: crocket reset "
+            "group GROUP --topic %s --to TIME. For all: add --same-topic",
             r->sender.topic);
     return 0;
 }

@@ -43,11 +43,10 @@ static int no_such_queue(const struct sender *s, struct err *err)
 {
     struct buf there = {0};
     if (s->queue_count == 0)
-        return err_set(
-            err, ENOENT,
-            "topic %s accepts no messages: it is read-only (crocket admin updateTopicPerm -p 6), its brokers are "
-            "(addWritePerm), or they have no master",
-            s->topic);
+        return err_set(err, ENOENT,
+                       "topic %s accepts no messages: it is read-only (crocket resume topic), its brokers are "
+                       "(crocket admin addWritePerm), or they have no master",
+                       s->topic);
     for (size_t i = 0, last; i < s->queue_count; i = last + 1) {
         const struct rmq_queue *q = &s->queues[i];
         for (last = i; last + 1 < s->queue_count && str_eq(s->queues[last + 1].broker_name, q->broker_name);)

@@ -328,8 +328,8 @@ static void no_route(struct core_topic *t, crocket_error *why)
 {
     t->doubt_ms = DOUBT_MAX_MS;
     error_set(why, CROCKET_NOT_FOUND, FOR_GOOD,
-              "topic %s does not exist, and no broker creates topics on the first send; create it: crocket admin "
-              "updateTopic -c DefaultCluster -t %s",
+              "topic %s does not exist, and no broker creates topics on the first send; create it: crocket "
+              "create topic %s",
               t->name, t->name);
 }
 

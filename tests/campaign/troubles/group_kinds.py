@@ -29,7 +29,7 @@ def leave(cluster: Cluster) -> None:
 
 def pause(cluster: Cluster) -> None:
     join(cluster, "billing")
-    cluster.admin("updateSubGroup", "-c", "DefaultCluster", "-g", "billing", "-s", "false")
+    cluster.tool("pause", "group", "billing")
 
 
 def fail(cluster: Cluster) -> None:
@@ -60,7 +60,7 @@ def add_consumer(cluster: Cluster) -> None:
 
 
 def set_rate(cluster: Cluster) -> None:
-    cluster.admin("updateSubGroup", "-c", "DefaultCluster", "-g", "billing", "--attributes", "+consume.rate=100000")
+    cluster.tool("set", "group", "billing", "--rate", "100000/s")
 
 
 def one_master(cluster: Cluster) -> str:
@@ -135,11 +135,11 @@ KINDS = (
     ),
     Kind(
         "paused-group",
-        "`updateSubGroup -s false` for a group, and producers go on",
+        "a group is paused, and producers go on",
         ("group-paused",),
         pause,
-        "updateSubGroup -s true",
-        lambda cluster: cluster.admin("updateSubGroup", "-c", "DefaultCluster", "-g", "billing", "-s", "true"),
+        "crocket resume group billing",
+        lambda cluster: cluster.tool("resume", "group", "billing"),
         also=("RocketMQConsumersBehind",),
         lasts_s=LONG_S,
     ),
@@ -165,7 +165,7 @@ KINDS = (
         "a group's rate is set on all brokers, then changed on one",
         ("group-settings-differ",),
         change_rate_on_one_broker,
-        "updateSubGroup -c CLUSTER",
+        "crocket set group billing",
         set_rate,
     ),
     Kind(
@@ -189,8 +189,8 @@ KINDS = (
         "a topic has 8 queues to write and 4 to read",
         ("queues-unread",),
         write_more_queues,
-        "updateTopic -r NUMBER",
-        lambda cluster: cluster.admin("updateTopic", "-c", "DefaultCluster", "-t", "orders", "-r", "8"),
+        "crocket set topic orders --queues NUMBER",
+        lambda cluster: cluster.tool("set", "topic", "orders", "--queues", "8"),
     ),
     Kind(
         "messages-expire",

@@ -96,7 +96,7 @@ static void mistakes_say_what_to_do(void **state)
         {"consume orders -g G --max-attempts 2", "add --fail", 2},
         {"consume orders -g G --timeout soon", "not a length of time", 2},
         {"consume orders -g G -n 127.0.0.1:1", "127.0.0.1:1", 1},
-        {"consume orders -g nobody", "create it: crocket admin updateSubGroup -c DefaultCluster -g nobody", 1},
+        {"consume orders -g nobody", "create it: crocket create group nobody", 1},
     };
     char line[160];
     snprintf(line, sizeof line, "admin updateBrokerConfig -b %s -k autoCreateSubscriptionGroup -v false", broker);

@@ -291,7 +291,7 @@ static void what_a_group_will_not_get_is_told(void **state)
         "1 3 messages expired before the consumer group late consumed them: Start its consumers in time, or keep messages for "
         "longer (fileReservedTime)\n"
         "1 the consumer group early will miss the next 5 messages of topic T: its offset is past the end of a queue: Reset it to "
-        "the end: crocket admin resetOffsetByTime -s now\n");
+        "the end, which skips what waits in other queues: crocket reset group early --topic T --to end\n");
 }
 
 /* {0}: members of the queue's progress. */
@@ -473,7 +473,7 @@ static void a_paused_group_is_told_as_such(void **state)
         {REQ_GET_SUBSCRIPTIONGROUP_CONFIG, .body = "{'groupName':'g','consumeEnable':false}"}};
     assert_string_equal(DOCTOR(answers),
                         "2 the consumer group g is paused (consumeEnable=false), and 4000 messages behind: "
-                        "To resume it: crocket admin updateSubGroup -s true\n");
+                        "To resume it: crocket resume group g\n");
 }
 
 /* The broker itself accepts messages, so only the routes tell that no client sends any. */

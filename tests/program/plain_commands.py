@@ -1,0 +1,318 @@
+"""Runs the plain commands, and checks what they have done with the commands that read, send and consume."""
+
+import json
+import os
+import re
+import subprocess
+from pathlib import Path
+
+from harness.machines import until
+from local_servers import CROCKET, NAMES, Servers, crocket, printed
+
+SOURCES = Path(__file__).resolve().parents[2] / "src"
+CLUSTER, A, B = "-c DefaultCluster", "127.0.0.1:10911", "127.0.0.1:10921"
+USERS = dict(
+    authenticationEnabled="true",
+    authorizationEnabled="true",
+    initAuthenticationUser='{"username":"admin","password":"a-long-secret"}',
+    innerClientAuthenticationCredentials='{"accessKey":"inner","secretKey":"another-secret"}',
+)
+
+
+def keys(name, secret):
+    return dict(os.environ, ROCKETMQ_ACCESS_KEY=name, ROCKETMQ_SECRET_KEY=secret)
+
+
+def refused(command, code, text, **more):
+    done = crocket(command, check=False, **more)
+    assert done.returncode == code and text in done.stderr, done
+
+
+def result(command):
+    return printed(command)["result"]
+
+
+def works(command, **more):
+    return crocket(command, check=False, **more).returncode == 0
+
+
+def masters():
+    rows = map(str.split, crocket("admin clusterList", check=False).stdout.splitlines())
+    return sorted(words[3] for words in rows if words[2:3] == ["0"])
+
+
+def table_at(address, option, table):
+    crocket(f"admin exportMetadata -b {address} {option} -f export")
+    return json.loads(Path("export", "topic.json" if option == "-t" else "subscriptionGroup.json").read_text())[table]
+
+
+def topic_at(address, name):
+    """Returns read queues, write queues, order, permission and attributes; None if the broker lacks the topic."""
+    t = table_at(address, "-t", "topicConfigTable").get(name)
+    return t and (t["readQueueNums"], t["writeQueueNums"], t["order"], t["perm"], {k: v for k, v in t["attributes"].items() if k != "reserve.applied"})
+
+
+def expect_topic(name, *settings):
+    found = [topic_at(address, name) for address in masters()]
+    assert found and all(one == (settings or None) for one in found), found
+
+
+def expect_group(name, **settings):
+    found = [table_at(address, "-g", "subscriptionGroupTable").get(name) for address in masters()]
+    assert found and all(one and settings.items() <= one.items() if settings else one is None for one in found), found
+
+
+def await_routes(topic, count, perm=6):
+    """Waits until each name server has it so."""
+
+    def perms(names):
+        return [queues["perm"] for queues in json.loads(crocket(f"admin topicRoute -t {topic} -n {names} --json", check=False).stdout).get("route", {}).get("queueDatas", [])]
+
+    until(lambda: all(perms(names) == [perm] * count for names in os.environ["NAMESRV_ADDR"].split(";")), 60, f"the route of {topic}")
+
+
+def consumed(group, count, **more):
+    lines = crocket(f"consume orders -g {group} --count {count} --timeout 60s", seconds=90, **more).stdout.splitlines()
+    return sorted(line.split()[-1] for line in lines)
+
+
+def topics(brokers):
+    create = "create topic orders --queues 4 --retention 30d --ordered"
+    assert "reserve.time" in crocket(f"{create} --dry-run").stdout
+    expect_topic("orders")
+    assert crocket(create).stdout == "created topic orders\n"
+    assert result(create) == result("create topic orders") == "unchanged"
+    refused("create topic orders --retention 7d", 1, "720 -> 168")
+    expect_topic("orders", 4, 4, True, 6, {"reserve.time": "720"})
+    assert crocket("admin updateOrderConf -t orders -m get").stdout.count(":4") == brokers
+
+    assert printed("set topic orders --retention 90m --dry-run")["changes"][0]["kind"] == "topic"
+    expect_topic("orders", 4, 4, True, 6, {"reserve.time": "720"})
+    assert result("set topic orders --retention 90m --type fifo") == "changed"
+    expect_topic("orders", 4, 4, True, 6, {"expire.after": "5400", "message.type": "FIFO"})
+    assert "no message stays behind" in crocket("set topic orders --queues 2 --retention 1w --unordered").stdout
+    expect_topic("orders", 4, 2, False, 6, {"reserve.time": "168", "message.type": "FIFO"})
+    crocket("set topic orders --retention default --attribute message.type=default")
+    assert result("set topic orders --retention default") == "unchanged"
+    crocket("create topic prices --compact --attribute reserve.time=2d")
+    expect_topic("prices", 8, 8, False, 6, {"cleanup.policy": "COMPACTION", "reserve.time": "48"})
+
+    assert result("pause topic orders") == "paused"
+    await_routes("orders", brokers, perm=4)
+    refused("send orders -m early", 1, "crocket resume topic")
+    assert result("resume topic orders") == "resumed"
+    expect_topic("orders", 4, 2, False, 6, {})
+    await_routes("orders", brokers)
+
+
+def groups():
+    create = "create group billing --rate 100/s --retries 5 --retry-delays 1s,20s"
+    crocket(f"{create} --dry-run")
+    expect_group("billing")
+    assert [result(create), result(create), result("create group billing --rate 100")] == ["created", "unchanged", "unchanged"]
+    refused("create group billing --retries 6", 1, "crocket set group billing")
+    assert result("pause group billing") == "paused"
+    crocket("set group billing --window 64 --handover calm --handover-limit 1m")
+    limits = {"consume.rate": "100/s", "consume.window": "64", "handover": "calm", "handover.limit": "60"}
+    policy = dict(type="CUSTOMIZED", customizedRetryPolicy=dict(next=[1000, 20000]))
+    expect_group("billing", attributes=limits, retryMaxTimes=5, groupRetryPolicy=policy, consumeEnable=False)
+    crocket("set group billing --rate off --window off --handover off")
+    assert result("resume group billing") == "resumed"
+    expect_group("billing", attributes={}, retryMaxTimes=5, groupRetryPolicy=policy, consumeEnable=True)
+
+    crocket("create group blue --lane-of billing --lane-match env=blue --lane-idle 2m")
+    expect_group("blue", attributes={"lane.of": "billing", "lane.property": "env", "lane.value": "blue", "lane.idle": "120"})
+    crocket("set group blue --lane-match off --lane-percent 10")
+    expect_group("blue", attributes={"lane.of": "billing", "lane.percent": "10", "lane.idle": "120"})
+    assert "base group" in crocket("delete group blue").stdout
+    expect_group("blue")
+
+    crocket("create group fifo --ordered")
+    expect_group("fifo", consumeMessageOrderly=True)
+    crocket("set group fifo --unordered")
+    expect_group("fifo", consumeMessageOrderly=False)
+
+
+def moved(to):
+    said = printed(f"reset group billing --topic orders --to {to}")
+    return said["again"], said["skipped"]
+
+
+def resets():
+    crocket("reset group billing --topic orders --to start")
+    crocket("send orders -m a -m b -m c")
+    crocket("reset group billing --topic orders --to end --dry-run")
+    assert [moved("end"), moved("2h"), moved("now"), moved("start")] == [(0, 3), (3, 0), (0, 3), (3, 0)]
+    assert consumed("billing", 3) == ["a", "b", "c"]
+
+
+def users():
+    create = "create user shop --topic orders --group billing"
+    assert "Group:billing" in crocket(f"{create} --dry-run").stdout
+    assert printed(f"admin getUser {CLUSTER} -u shop")["users"] == []
+    shop = keys("shop", printed(create)["secret"])
+    again = printed(create)
+    assert again["result"] == "unchanged" and "secret" not in again, again
+    for other in "--secret other", "--super", "--topic prices", "--from 10.0.0.0/8":
+        refused(f"{create} {other}", 1, "crocket set user shop")
+    crocket("send orders -m d", env=shop)
+    assert consumed("billing", 1, env=shop) == ["d"]
+    assert not works("send prices -m no --key k", env=shop) and not works("delete topic orders", env=shop)
+
+    def permissions(options):
+        return {row["resource"]: (row["actions"], row["from"]) for row in printed(f"set user shop {options}")["permissions"]}
+
+    kept = {"Topic:orders": ("Pub,Sub,Get", None)}
+    assert permissions("--consume pri* --from 10.0.0.0/8 --revoke-group billing") == kept | {"Topic:pri*": ("Sub,Get", "10.0.0.0/8")}
+    assert permissions("--produce pri*") == kept | {"Topic:pri*": ("Pub,Get", "10.0.0.0/8")}
+    refused("set user shop --revoke-topic prices", 1, "no permission for Topic:prices")
+
+    assert "second" not in crocket("set user shop --secret - --keep-old 1d", input="second\n").stdout
+    assert works("send orders -m e", env=shop) and works("send orders -m f", env=keys("shop", "second"))
+    third = keys("shop", printed("set user shop --new-secret")["secret"])
+    assert not works("send orders -m no", env=keys("shop", "second"))
+    crocket("set user shop --super")
+    assert works("send prices -m yes --key k", env=third)
+    crocket("set user shop --normal")
+    assert not works("send prices -m no --key k", env=third)
+    crocket("pause user shop")
+    assert not works("send orders -m no", env=third)
+    crocket("resume user shop")
+    crocket("send orders -m g", env=third)
+    assert "Topic:orders" in crocket("delete user shop").stdout
+    assert not works("send orders -m no", env=third)
+
+
+def deletions(brokers):
+    crocket("delete topic orders --dry-run")
+    said = printed("delete topic orders")
+    assert (said["deletedMessages"], said["groups"]) == (7, "billing"), said
+    expect_topic("orders")
+    assert result("restore topic orders") == "restored"
+    await_routes("orders", brokers)
+    assert len(crocket("tail orders --from-beginning --end").stdout.splitlines()) == 7
+
+    crocket("delete group billing --dry-run")
+    said = printed("delete group billing")
+    assert (said["lag"], said["deadLetters"]) == (3, 0), said
+    expect_group("billing")
+    crocket("create group billing")
+    assert moved("end") == (0, 3), "its offsets have stayed"
+    assert "offset in orders" in crocket("delete group billing --with-offsets --dry-run").stdout
+    assert "offsets are deleted" in crocket("delete group billing --with-offsets").stdout
+
+    assert printed("purge topic orders --before 1d")["purged"] == 0
+    assert printed("purge topic orders")["purged"] == 7
+    assert crocket("tail orders --from-beginning --end").stdout == ""
+
+
+def everyday(brokers):
+    topics(brokers)
+    groups()
+    resets()
+    users()
+    deletions(brokers)
+
+
+def mistakes():
+    for command in "set topic x --queues 1", "set group x --rate 1", "set user x --super", "reset group x --topic orders --to end":
+        refused(command, 1, "there is no")
+    for verb in "delete", "pause", "resume":
+        for kind in "topic", "group", "user":
+            refused(f"{verb} {kind} x", 1, f"there is no {kind} x")
+    for command, text in {
+        "create": "topic|group|user",
+        "reset topic orders": "crocket reset group",
+        "create topic": "name one topic",
+        "delete topic orders prices": "name one topic",
+        "set topic orders": "name what to change",
+        "set user admin": "name what to change",
+        "create topic x --retention 30": "30d",
+        "create topic x --retention=": "--retention",
+        "create topic x --type queue": "fifo",
+        "create topic x --attribute a=1,+b=2": "comma",
+        "create group x --lane-idle 60": "unit",
+        "create group x --lane-match env": "KEY=VALUE",
+        "create user x --topic=": "not empty",
+        "create user x --from 10.0.0.1": "--topic",
+        "reset group fifo --topic orders": "--to",
+    }.items():
+        refused(command, 2, text)
+    assert "no topic x" in json.loads(crocket("delete topic x --json", check=False).stdout)["error"]
+    expect_topic("x")
+    expect_group("x")
+
+
+def help_and_completion():
+    for kind, source in ("topic", "broker/topic/topic_attributes.c"), ("group", "broker/group/group_attributes.c"):
+        names = re.findall(r'\{\.name = "([\w.]+)"', (SOURCES / source).read_text())
+        names += ["reserve.time", "expire.after"] if kind == "topic" else [f"lane.{name}" for name in ("of", "property", "value", "percent", "idle")]
+        text = crocket(f"help set {kind}").stdout
+        assert len(names) > 5 and all(name in text for name in names), (names, text)
+    for line, word in ("cr", "create"), ("set gr", "group"), ("set topic or", "orders"), ("pause group fi", "fifo"), ("set user ad", "admin"), ("set group g --ra", "--rate"):
+        until(lambda line=line, word=word: word in crocket(f"completion words crocket {line}").stdout.split(), 60, f"{line} is completed")
+
+
+def protected_context():
+    crocket(f"context add prod -n {NAMES} --protected")
+    refused("delete topic prices --context prod", 1, "--yes", start_new_session=True)
+    assert topic_at(A, "prices")
+    crocket("delete topic prices --context prod --yes", start_new_session=True)
+    expect_topic("prices")
+
+
+def start_broker(servers, name, port, **settings):
+    servers.start(name, f"broker -n {NAMES} --data {name} --advertise 127.0.0.1 --broker-port {port} --grpc-port {port - 2000}", brokerName=name, **USERS, **settings)
+    until(lambda: f"127.0.0.1:{port}" in masters(), 60, f"{name} has registered")
+
+
+def brokers_differ(servers):
+    start_broker(servers, "b", 10921)
+    crocket("set topic orders --queues 6")
+    assert "on 1 of 2 brokers" in crocket("create topic orders").stdout
+    assert topic_at(A, "orders")[:2] == (6, 6) and topic_at(B, "orders") is None
+    assert "orderMessageEnable" in crocket("create topic both --ordered").stderr
+    crocket(f"admin updateTopic -b {B} -t both -a +expire.after=60")
+    refused("create topic both --retention 60s", 1, "expire.after")
+    crocket("set topic both --retention 2d")
+    expect_topic("both", 8, 8, True, 6, {"reserve.time": "48"})
+
+    servers["b"].terminate()
+    servers["b"].wait()
+    refused("create topic late", 1, "nothing was created")
+    expect_topic("late")
+    refused("set topic both --retention 3d", 1, "has not reached every broker")
+    assert result("create group late --skip-missing") == "created"
+    start_broker(servers, "b", 10921)
+    assert result("create group late") == "created"
+    expect_group("late", groupName="late")
+
+    start_broker(servers, "c", 10931, brokerClusterName="Other")
+    refused("create topic far", 2, "(DefaultCluster, Other): choose one with --cluster")
+    crocket("create topic far --cluster Other")
+    assert [topic_at(address, "far") is not None for address in masters()] == [False, False, True]
+
+
+def start_peers(servers):
+    peers = [f"127.0.0.{i}:987{i}" for i in (1, 2, 3)]
+    os.environ["NAMESRV_ADDR"] = ";".join(peers)
+    settings = USERS | dict(mappedFileSizeCommitLog=1 << 20, slowMasterStepsAside="false")
+    for i in 1, 2, 3:
+        line = f"server --peers {','.join(peers)} --namesrv-port 987{i} --data peer{i} " + " ".join(f"--set {key}={value}" for key, value in settings.items())
+        with open(f"peer{i}.log", "w") as log:
+            servers[i] = subprocess.Popen([CROCKET, *line.split()], stdout=log, stderr=log)
+    until(lambda: crocket(f"admin getSyncStateSet -a 127.0.0.1:9873 {CLUSTER}", check=False).stdout.count("\nInSync") == 9, 180, "all replicas are in sync")
+    until(lambda: len(masters()) == 3 and works("health"), 60, "the cluster is healthy")
+
+
+os.environ.update(keys("admin", "a-long-secret"), NAMESRV_ADDR=NAMES)
+with Servers() as processes:
+    processes.start("a", "server --data a --advertise 127.0.0.1 --remoting-port -1", brokerName="a", **USERS)
+    everyday(1)
+    mistakes()
+    help_and_completion()
+    protected_context()
+    brokers_differ(processes)
+with Servers() as processes:
+    start_peers(processes)
+    everyday(3)
