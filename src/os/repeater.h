@@ -8,7 +8,7 @@
  *     repeater_free(&r);
  *
  * Ownership: the struct must not move until repeater_free. One thread starts, stops and frees the repeater; any thread
- * may wake it.
+ * may wake it or demand it.
  */
 #ifndef CROCKET_OS_REPEATER_H
 #define CROCKET_OS_REPEATER_H
@@ -23,7 +23,9 @@ struct repeater {
     atomic_bool stopping;
     int64_t (*step)(void *arg);
     void *arg;
-    int64_t rest; /* ms to rest before the next step */
+    int64_t rest;             /* ms to rest before the next step */
+    pthread_mutex_t starting; /* held while repeater_ensure starts the thread */
+    atomic_bool is_ensured;   /* it has done so */
 };
 
 void repeater_init(struct repeater *r);
@@ -33,6 +35,12 @@ int repeater_start(struct repeater *r, const char *name, int64_t (*step)(void *a
 /* Starts the thread with a rest before the first step. */
 int repeater_start_after(struct repeater *r, int64_t rest, const char *name, int64_t (*step)(void *arg), void *arg,
                          struct err *err);
+/* For a thread that most servers never need: starts it, unless that is done or the repeater has been stopped. Returns 1 if
+ * this call has started it, or -1 if it could not; the next call then tries again. Do not mix with repeater_start. */
+int repeater_ensure(struct repeater *r, int64_t rest, const char *name, int64_t (*step)(void *arg), void *arg,
+                    struct err *err);
+/* Announces work: starts the thread as repeater_ensure does, or else wakes it. Returns 0 or -1. */
+int repeater_demand(struct repeater *r, const char *name, int64_t (*step)(void *arg), void *arg, struct err *err);
 void repeater_wake(struct repeater *r);
 /* Returns whether a long step should end early, because the repeater is being stopped. */
 bool repeater_stopping(struct repeater *r);

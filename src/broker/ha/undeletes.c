@@ -39,7 +39,7 @@ struct undeletes {
     pthread_mutex_t lock;    /* guards the members below; no other lock is taken while it is held */
     struct undelete *pending;
     struct map left; /* topic -> text of its TOPIC_FILE, if it has left the table before its deletion was applied */
-    bool may_run, runs;
+    bool may_run, is_needed;  /* is_needed: there was work since may_run was set */
     struct trash_needs needs; /* has a lock of its own */
     atomic_bool is_loaded, has_caught_up;
     struct buf
@@ -410,9 +410,8 @@ static void wake(struct undeletes *u)
 {
     struct err err;
     pthread_mutex_lock(&u->lock);
-    if (u->runs)
-        repeater_wake(&u->thread);
-    else if (u->may_run && u->pending && !(u->runs = repeater_start(&u->thread, "undelete", step, u, &err) == 0))
+    u->is_needed |= u->may_run && u->pending;
+    if (u->is_needed && repeater_demand(&u->thread, "undelete", step, u, &err) < 0)
         LOG(LOG_ERROR, "broker", "%s; deleted topics come back at the next start", err.text);
     pthread_mutex_unlock(&u->lock);
 }
@@ -526,12 +525,8 @@ void undeletes_start(struct undeletes *u)
 
 void undeletes_stop(struct undeletes *u)
 {
-    if (u == NULL)
-        return;
-    pthread_mutex_lock(&u->lock);
-    u->may_run = u->runs = false;
-    pthread_mutex_unlock(&u->lock);
-    repeater_stop(&u->thread);
+    if (u)
+        repeater_stop(&u->thread);
 }
 
 struct undeletes *undeletes_new(struct broker *b)

@@ -130,28 +130,23 @@ static int64_t step(void *arg)
     return TICK_MS;
 }
 
-struct background *background_start(struct broker *b, struct err *err)
+int background_start(struct broker *b, struct err *err)
 {
-    struct background *bg = calloc(1, sizeof *bg);
-    if (bg == NULL) {
-        err_set(err, ENOMEM, "out of memory for the housekeeping thread");
-        return NULL;
-    }
+    struct background *bg = b->background = calloc(1, sizeof *bg);
+    if (bg == NULL)
+        return err_set(err, ENOMEM, "out of memory for the housekeeping thread");
     bg->b = b;
     bg->next_persist = clock_mono_ms() + b->conf->flushConsumerOffsetInterval;
     bg->next_expire = clock_mono_ms() + EXPIRE_EVERY_MS;
     bg->apart = clock_wall_ms() - clock_mono_ms();
     repeater_init(&bg->repeater);
-    if (repeater_start(&bg->repeater, "background", step, bg, err) == 0)
-        return bg;
-    background_stop(bg);
-    return NULL;
+    return repeater_start(&bg->repeater, "background", step, bg, err);
 }
 
-void background_stop(struct background *bg)
+void background_stop(struct broker *b)
 {
-    if (bg == NULL)
-        return;
-    repeater_free(&bg->repeater);
-    free(bg);
+    if (b->background)
+        repeater_free(&b->background->repeater);
+    free(b->background);
+    b->background = NULL;
 }

@@ -10,8 +10,8 @@
 struct broker;
 struct background;
 
-struct background *background_start(struct broker *b, struct err *err);
-void background_stop(struct background *bg); /* bg may be NULL */
-void background_step(struct background *bg); /* does the housekeeping that is due; called every second */
+int background_start(struct broker *b, struct err *err); /* sets b->background */
+void background_stop(struct broker *b);                  /* does nothing if it does not run */
+void background_step(struct background *bg);             /* does the housekeeping that is due; called every second */
 
 #endif

@@ -32,7 +32,6 @@
 #include "broker/ha/tables.h"
 #include "broker/ha/undeletes.h"
 #include "broker/history/broker_history.h"
-#include "broker/life/background.h"
 #include "broker/life/floors.h"
 #include "broker/life/leases.h"
 #include "broker/life/retention.h"
@@ -191,8 +190,7 @@ void broker_finish_undeletes(struct broker *b)
 static void stop_rebuilds(struct broker *b)
 {
     store_stop_rebuild(b->store);
-    undeletes_stop(b->undeletes);
-    emptied_queues_stop(b->emptied);
+    services_stop(b, TASKS_READING_LOG);
 }
 
 /* ---- consumers ---- */
@@ -438,18 +436,10 @@ int broker_start(struct broker *b, struct err *err)
         topic_mappings_follow_name(b->topics, str_from(b->conf->brokerName));
     if (b->took_back && !later && pop_revive_load(b->revive, err) < 0)
         return -1;
-    const struct discard_replication replication = {replicas_tables_changed, replicas_have_tables};
-    if (discards_start(b->discards, replication, err) < 0 || store_start(b->store, err) < 0 ||
-        tiered_start(b, err) < 0 || (!later && services_start(b, services_of(b), err) < 0))
+    if (services_start(b, TASKS_JOURNAL, err) < 0 || store_start(b->store, err) < 0 || tiered_start(b, err) < 0)
         return -1;
-    if (stranded_start(b->stranded, err) < 0 || floors_start(b->floors, err) < 0)
-        return -1;
-    undeletes_start(b->undeletes);
-    (void)log_identity_refresh(b); /* so that a copy of the directory has the id as soon as the broker is ready */
-    if (emptied_queues_start(b->emptied, err) < 0)
-        return -1;
-    b->background = background_start(b, err);
-    return b->background ? broker_history_start(b->history, err) : -1;
+    return services_start(b, (later ? 0 : services_of(b)) | TASKS_READING_LOG | TASKS_SERVING | TASKS_HOUSEKEEPING,
+                          err);
 }
 
 /* ---- end ---- */
@@ -458,12 +448,7 @@ void broker_drain(struct broker *b)
 {
     /* A rebuild of queues that ends later would start threads that are stopped below. */
     stop_rebuilds(b);
-    services_stop(b);
-    stranded_stop(b->stranded);
-    floors_stop(b->floors);
-    background_stop(b->background);
-    b->background = NULL;
-    broker_history_stop(b->history, b->comes_again);
+    services_stop(b, SERVICES_OF_REPLICA | SERVICES_OF_LEADER | TASKS_SERVING | TASKS_HOUSEKEEPING);
     /* Waits until requests that clients have already sent are answered and the connections are closed. */
     for (int64_t until = clock_mono_ms() + DRAIN_MS; net_pool_conns(b->pool) && clock_mono_ms() < until;)
         thread_sleep_ms(1);
@@ -495,8 +480,7 @@ void broker_free(struct broker *b)
         return;
     if (b->store)
         stop_rebuilds(b);
-    floors_stop(b->floors);
-    background_stop(b->background);
+    services_stop(b, TASKS_HOUSEKEEPING);
     broker_history_free(b->history);
     b->history = NULL;
     workers_stop(b->cold);
@@ -504,7 +488,7 @@ void broker_free(struct broker *b)
     /* This writes the last decisions about transactions: the loops and workers have ended, so no more can be added. */
     services_free(b);
     stranded_free(b->stranded);
-    discards_stop(b->discards);
+    services_stop(b, TASKS_JOURNAL);
     /* The cold readers are made last. Before, a table may be loaded in part, and must not replace its file. */
     if (b->cold)
         persist(b);

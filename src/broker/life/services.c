@@ -1,10 +1,18 @@
 #include "broker/life/services.h"
 
 #include "base/log.h"
+#include "broker/admin/emptied_queues.h"
+#include "broker/discard/discards.h"
 #include "broker/ha/deletions.h"
+#include "broker/ha/log_identity.h"
+#include "broker/ha/replicas.h"
+#include "broker/ha/undeletes.h"
+#include "broker/history/broker_history.h"
 #include "broker/lane/lanes.h"
+#include "broker/life/background.h"
 #include "broker/life/floors.h"
 #include "broker/life/retry_topics.h"
+#include "broker/loop/stranded.h"
 #include "broker/mirror/due_queues.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/pop/pop.h"
@@ -41,6 +49,18 @@
     SERVICE(lanes, SERVICES_OF_REPLICA, lanes_start, lanes_stop, lanes_free, \
             b->lanes = lanes_new(b), lanes_load(b->lanes), \
             lanes_stop(b->lanes), (void)0)
+
+/* The tasks follow the services, in this order: TASK(its bit, start, stop) */
+#define TASKS(TASK) \
+    TASK(TASKS_JOURNAL, discards_start(b->discards, replication, err), discards_stop(b->discards)) \
+    TASK(TASKS_SERVING, stranded_start(b->stranded, err), stranded_stop(b->stranded)) \
+    TASK(TASKS_HOUSEKEEPING, floors_start(b->floors, err), floors_stop(b->floors)) \
+    TASK(TASKS_READING_LOG, (undeletes_start(b->undeletes), 0), undeletes_stop(b->undeletes)) \
+    /* Once, so that a copy of the directory has the id as soon as the broker is ready. */ \
+    TASK(TASKS_HOUSEKEEPING, ((void)log_identity_refresh(b), 0), (void)0) \
+    TASK(TASKS_READING_LOG, emptied_queues_start(b->emptied, err), emptied_queues_stop(b->emptied)) \
+    TASK(TASKS_HOUSEKEEPING, background_start(b, err), background_stop(b)) \
+    TASK(TASKS_SERVING, broker_history_start(b->history, err), broker_history_stop(b->history, b->comes_again))
 /* clang-format on */
 #define RUNS(member, runs_on) (b->member && (which & (runs_on)))
 
@@ -102,8 +122,10 @@ int services_load(struct broker *b, unsigned which, struct err *err)
 
 int services_start(struct broker *b, unsigned which, struct err *err)
 {
+    const struct discard_replication replication = {replicas_tables_changed, replicas_have_tables};
 #define START(member, runs_on, start, ...) || (RUNS(member, runs_on) && start(b->member, err) < 0)
-    return false SERVICES(START) ? -1 : 0;
+#define START_TASK(bit, start, stop)       || ((which & (bit)) && (start) < 0)
+    return false SERVICES(START) TASKS(START_TASK) ? -1 : 0;
 }
 
 void services_hand_over(struct broker *b, int64_t timeout_ms)
@@ -118,10 +140,12 @@ void services_handed_over(struct broker *b)
     SERVICES(HANDED_OVER)
 }
 
-void services_stop(struct broker *b)
+void services_stop(struct broker *b, unsigned which)
 {
-#define STOP(member, runs_on, start, stop, ...) stop(b->member);
+#define STOP_TASK(bit, start, stop)             (which & (bit)) ? stop : (void)0;
+#define STOP(member, runs_on, start, stop, ...) STOP_TASK(runs_on, start, stop(b->member))
     SERVICES(STOP)
+    TASKS(STOP_TASK)
 }
 
 void services_free(struct broker *b)

@@ -28,8 +28,7 @@ struct stranded {
     struct repeater thread;
     struct put_batch *batch; /* of the thread */
     atomic_bool idle;        /* the thread may rest until it is woken */
-    pthread_mutex_t lock;    /* guards the members below */
-    bool runs, stopped;
+    pthread_mutex_t lock;    /* held while a file is added */
     int64_t last_name;
 };
 
@@ -64,12 +63,8 @@ struct stranded *stranded_new(struct broker *b)
 
 void stranded_stop(struct stranded *s)
 {
-    if (s == NULL)
-        return;
-    pthread_mutex_lock(&s->lock);
-    s->stopped = true;
-    pthread_mutex_unlock(&s->lock);
-    repeater_stop(&s->thread);
+    if (s)
+        repeater_stop(&s->thread);
 }
 
 void stranded_free(struct stranded *s)
@@ -195,21 +190,14 @@ static int64_t send_all(void *arg)
     return rest < REST_MAX_MS ? rest : REST_MAX_MS;
 }
 
-/* Most brokers never need the thread. The caller holds the lock. */
 static int run(struct stranded *s, struct err *err)
 {
-    if (s->runs || s->stopped)
-        return 0;
-    s->runs = repeater_start(&s->thread, "stranded", send_all, s, err) == 0;
-    return s->runs ? 0 : -1;
+    return repeater_ensure(&s->thread, 0, "stranded", send_all, s, err) < 0 ? -1 : 0;
 }
 
 int stranded_start(struct stranded *s, struct err *err)
 {
-    pthread_mutex_lock(&s->lock);
-    int r = fs_exists(fs_real(), s->dir) ? run(s, err) : 0;
-    pthread_mutex_unlock(&s->lock);
-    return r;
+    return fs_exists(fs_real(), s->dir) ? run(s, err) : 0;
 }
 
 /* ---- keeping ---- */

@@ -12,7 +12,7 @@ struct saver {
     int (*save)(void *arg, struct err *err);
     void *arg;
     struct repeater repeater;
-    atomic_bool started, changed;
+    atomic_bool changed;
     int64_t not_before; /* monotonic time before which nothing is saved, so that there is a pause between two saves */
 };
 
@@ -52,12 +52,9 @@ void saver_wake(struct saver *s)
     struct err err;
     if (atomic_exchange(&s->changed, true))
         return;
-    if (atomic_exchange(&s->started, true)) {
-        repeater_wake(&s->repeater);
-    } else if (repeater_start(&s->repeater, s->thread_name, step, s, &err) < 0) {
+    if (repeater_demand(&s->repeater, s->thread_name, step, s, &err) < 0) {
         /* No change is lost without the thread, since the state is also saved when the broker stops. */
         LOG(LOG_ERROR, "broker", "%s", err.text);
-        atomic_store(&s->started, false);
         atomic_store(&s->changed, false); /* lets the next call try again to start the thread */
     }
 }

@@ -53,7 +53,7 @@ struct cluster_metadata {
     pthread_mutex_t wanted_lock;
     struct map wanted_topics;
     struct map partners; /* struct partner by NAMESERVERS/BROKER: brokers of other regions */
-    bool wants_brokers, runs;
+    bool wants_brokers;
     _Atomic int64_t brokers_ms; /* when the last request for all brokers began that has ended */
     struct repeater thread;
 };

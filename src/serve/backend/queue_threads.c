@@ -14,10 +14,11 @@
 
 enum { SEGMENTS_EVERY_MS = 600000, TURNS_EVERY_MS = 50 };
 
+enum task { SEGMENTS, TURNS, RATES, HANDOVERS, POPS, TOPICS, TASKS }; /* in the order in which they stop */
+
 struct queue_threads {
     struct backend *backend;
-    struct repeater segments, turns, rates, handovers, pops, topics;
-    atomic_bool cleans, asks, divides, hands_over, begins_pops, begins_topics; /* whether these threads run */
+    struct repeater of[TASKS];
     struct rate_shares shares;
 };
 
@@ -27,12 +28,8 @@ struct queue_threads *queue_threads_new(struct backend *be)
     if (q == NULL)
         return NULL;
     q->backend = be;
-    repeater_init(&q->segments);
-    repeater_init(&q->turns);
-    repeater_init(&q->rates);
-    repeater_init(&q->handovers);
-    repeater_init(&q->pops);
-    repeater_init(&q->topics);
+    for (int i = 0; i < TASKS; i++)
+        repeater_init(&q->of[i]);
     return q;
 }
 
@@ -46,19 +43,7 @@ static int64_t clean_segments(void *arg)
 void backend_clean_segments(struct backend *be)
 {
     struct queue_threads *q = be->queues;
-    if (!atomic_exchange(&q->cleans, true) &&
-        repeater_start_after(&q->segments, SEGMENTS_EVERY_MS, "old-segments", clean_segments, q, NULL))
-        atomic_store(&q->cleans, false); /* the thread did not start; the next static topic starts it again */
-}
-
-/* If the thread does not start, the next call tries again. */
-static void wake_or_start(struct queue_threads *q, struct repeater *r, atomic_bool *runs, const char *name,
-                          int64_t (*step)(void *arg))
-{
-    if (atomic_exchange(runs, true))
-        repeater_wake(r);
-    else if (repeater_start(r, name, step, q, NULL))
-        atomic_store(runs, false);
+    repeater_ensure(&q->of[SEGMENTS], SEGMENTS_EVERY_MS, "old-segments", clean_segments, q, NULL);
 }
 
 static int64_t ask_turns(void *arg)
@@ -70,7 +55,7 @@ static int64_t ask_turns(void *arg)
 void queue_threads_turns(void *arg)
 {
     struct queue_threads *q = arg;
-    wake_or_start(q, &q->turns, &q->asks, "queue-turns", ask_turns);
+    repeater_demand(&q->of[TURNS], "queue-turns", ask_turns, q, NULL);
 }
 
 static int64_t divide_rates(void *arg)
@@ -82,7 +67,7 @@ static int64_t divide_rates(void *arg)
 void queue_threads_rates(void *arg)
 {
     struct queue_threads *q = arg;
-    wake_or_start(q, &q->rates, &q->divides, "rate-shares", divide_rates);
+    repeater_demand(&q->of[RATES], "rate-shares", divide_rates, q, NULL);
 }
 
 static int64_t hand_over(void *arg)
@@ -94,7 +79,7 @@ static int64_t hand_over(void *arg)
 void queue_threads_handovers(void *arg)
 {
     struct queue_threads *q = arg;
-    wake_or_start(q, &q->handovers, &q->hands_over, "handovers", hand_over);
+    repeater_demand(&q->of[HANDOVERS], "handovers", hand_over, q, NULL);
 }
 
 static int64_t begin_pops(void *arg)
@@ -113,31 +98,23 @@ void queue_threads_starts(void *backend, enum start_work work)
 {
     struct queue_threads *q = ((struct backend *)backend)->queues;
     if (work == START_OF_READS)
-        wake_or_start(q, &q->pops, &q->begins_pops, "group-starts", begin_pops);
+        repeater_demand(&q->of[POPS], "group-starts", begin_pops, q, NULL);
     else
-        wake_or_start(q, &q->topics, &q->begins_topics, "topic-groups", begin_topics);
+        repeater_demand(&q->of[TOPICS], "topic-groups", begin_topics, q, NULL);
 }
 
 void queue_threads_stop(struct queue_threads *q)
 {
-    repeater_stop(&q->segments);
-    repeater_stop(&q->turns);
-    repeater_stop(&q->rates);
-    repeater_stop(&q->handovers);
-    repeater_stop(&q->pops);
-    repeater_stop(&q->topics);
+    for (int i = 0; i < TASKS; i++)
+        repeater_stop(&q->of[i]);
 }
 
 void queue_threads_free(struct queue_threads *q)
 {
     if (q == NULL)
         return;
-    repeater_free(&q->segments);
-    repeater_free(&q->turns);
-    repeater_free(&q->rates);
-    repeater_free(&q->handovers);
-    repeater_free(&q->pops);
-    repeater_free(&q->topics);
+    for (int i = 0; i < TASKS; i++)
+        repeater_free(&q->of[i]);
     rate_shares_free(&q->shares);
     free(q);
 }

@@ -234,11 +234,9 @@ static int64_t fetch_wanted(void *arg)
 static bool wake_and_unlock(struct cluster_metadata *m)
 {
     struct err err;
-    if (m->runs)
-        repeater_wake(&m->thread);
-    else if (!(m->runs = repeater_start(&m->thread, "routes", fetch_wanted, m, &err) == 0))
+    bool runs = repeater_demand(&m->thread, "routes", fetch_wanted, m, &err) == 0;
+    if (!runs)
         LOG_LIMITED(LOG_ERROR, "broker", "%s: requests for queues that have moved are refused", err.text);
-    bool runs = m->runs;
     pthread_mutex_unlock(&m->wanted_lock);
     return runs;
 }
