@@ -8,7 +8,7 @@
 #include "base/log.h"
 #include "broker/broker_int.h"
 #include "broker/counts/own_troubles.h"
-#include "broker/ha/deletions.h"
+#include "broker/offset/queue_offset.h"
 #include "broker/topic/topic_manager.h"
 #include "os/fs.h"
 #include "os/repeater.h"

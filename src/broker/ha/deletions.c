@@ -9,6 +9,7 @@
 #include "broker/lite/lite.h"
 #include "broker/loop/wait_list.h"
 #include "broker/offset/consumer_offset.h"
+#include "broker/offset/queue_offset.h"
 #include "broker/timer/timer.h"
 #include "broker/topic/topic_manager.h"
 #include "message/multi_dispatch.h"
@@ -26,18 +27,6 @@ enum { NUMBER_MAX = 24 };
 static void wake(void *b, struct cq *q)
 {
     arrival_wake(q);
-}
-
-static void note_messages(void *any, struct cq *q)
-{
-    *(bool *)any |= cq_next(q) > 0;
-}
-
-bool topic_has_messages(struct broker *b, struct str name)
-{
-    bool any = false;
-    store_each_queue_of(b->store, name, note_messages, &any);
-    return any;
 }
 
 void deletion_applied(struct broker *b, const struct store_deletion *d)
@@ -68,11 +57,6 @@ void deletion_follow(struct broker *b, const struct topic *t, int64_t log_end)
                               t->name, log_end);
     }
     topic_delete(b->topics, t->name);
-}
-
-void deletions_caught_up(struct broker *b)
-{
-    undeletes_caught_up(b->undeletes);
 }
 
 /* ---- after a crash ---- */

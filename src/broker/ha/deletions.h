@@ -12,17 +12,12 @@
 struct broker;
 struct topic;
 
-/* Returns whether a queue of the topic has had messages since its last deletion. The table need not have the topic. */
-bool topic_has_messages(struct broker *b, struct str name);
-
 /* Drops consumer offsets, statistics and subscriptions of what was deleted. The configuration is not touched: a replica
  * may already have that of the next incarnation. */
 void deletion_applied(struct broker *b, const struct store_deletion *d);
 /* Deletes, on a replica, a topic whose master has neither its configuration nor messages. log_end: end of the log here
  * before the master said so. */
 void deletion_follow(struct broker *b, const struct topic *t, int64_t log_end);
-/* Call on a replica whenever it has its master's topics, and the master's log up to the time when they were read. */
-void deletions_caught_up(struct broker *b);
 /* Repeats, at a start, what a crash may have undone: the offsets were saved before the last deletions. Call when the
  * queues are complete. */
 void deletions_repeat(struct broker *b);

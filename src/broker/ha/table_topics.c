@@ -1,9 +1,9 @@
 /* How replicas copy the topics, with the mappings of static ones. */
 #include "base/log.h"
 #include "broker/broker_int.h"
-#include "broker/ha/deletions.h"
 #include "broker/ha/tables.h"
 #include "broker/ha/undeletes.h"
+#include "broker/offset/queue_offset.h"
 #include "broker/saved/saved_table.h"
 #include "broker/topic/topic_manager.h"
 #include <errno.h>

@@ -7,11 +7,11 @@
 #include "base/map.h"
 #include "broker/broker_int.h"
 #include "broker/discard/discard.h"
-#include "broker/ha/deletions.h"
 #include "broker/ha/long_lived.h"
 #include "broker/ha/tables.h"
 #include "broker/ha/trash_needs.h"
 #include "broker/offset/consumer_offset.h"
+#include "broker/offset/queue_offset.h"
 #include "broker/topic/topic_manager.h"
 #include "message/multi_dispatch.h"
 #include "os/repeater.h"
@@ -416,10 +416,10 @@ static void wake(struct undeletes *u)
     pthread_mutex_unlock(&u->lock);
 }
 
-void undeletes_caught_up(struct undeletes *u)
+void undeletes_caught_up(struct broker *b)
 {
-    if (!atomic_exchange(&u->has_caught_up, true))
-        wake(u);
+    if (!atomic_exchange(&b->undeletes->has_caught_up, true))
+        wake(b->undeletes);
 }
 
 static void add_pending(struct undeletes *u, struct str topic)

@@ -35,7 +35,7 @@ int undeletes_finish(struct undeletes *u, struct err *err);
 /* Call when a replica has its master's topics, and its log up to that time. A deletion that was cut off here may have reached
  * the master's table all the same. If the topic has no messages it then stays deleted, and does not return with a later
  * change of master. */
-void undeletes_caught_up(struct undeletes *u);
+void undeletes_caught_up(struct broker *b);
 
 /* Returns the list of trash_needs.h; NULL before undeletes_load. u may be NULL. */
 struct trash_needs *undeletes_needs(struct undeletes *u);

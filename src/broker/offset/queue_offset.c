@@ -19,6 +19,18 @@ int64_t queue_max_offset(struct broker *b, struct str topic, int32_t queue_id)
     return max > 0 ? max : 0;
 }
 
+static void note_messages(void *any, struct cq *q)
+{
+    *(bool *)any |= cq_next(q) > 0;
+}
+
+bool topic_has_messages(struct broker *b, struct str name)
+{
+    bool any = false;
+    store_each_queue_of(b->store, name, note_messages, &any);
+    return any;
+}
+
 int64_t queue_message_time(struct broker *b, struct str topic, int32_t queue_id, int64_t offset)
 {
     struct cq *q = store_queue(b->store, topic, queue_id, false);

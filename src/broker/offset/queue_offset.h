@@ -13,6 +13,8 @@ struct cq;
 /* Returns the queue's first offset; 0 for a queue that has never been written. */
 int64_t queue_min_offset(struct broker *b, struct str topic, int32_t queue_id);
 int64_t queue_max_offset(struct broker *b, struct str topic, int32_t queue_id);
+/* Returns whether a queue of the topic has had messages since its last deletion. The table need not have the topic. */
+bool topic_has_messages(struct broker *b, struct str name);
 /* Returns the store time of the message at an offset, -1 if there is none. May block. */
 int64_t queue_message_time(struct broker *b, struct str topic, int32_t queue_id, int64_t offset);
 /* Returns the store time of the message at an offset, -1 if there is none. For a message in tiered storage the time is

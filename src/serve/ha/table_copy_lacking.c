@@ -11,6 +11,7 @@
 #include "broker/admin/table_changes.h"
 #include "broker/ha/deletions.h"
 #include "broker/ha/table_origins.h"
+#include "broker/ha/undeletes.h"
 #include "broker/topic/topic_manager.h"
 #include "client/message/pull.h"
 #include "os/clock.h"
@@ -119,6 +120,6 @@ int table_copy_deletions(struct table_copy *c, struct rmq_client *client, const 
     }
     if (lost && atomic_load(&c->has_origins))
         return_table(&y, COPY_TOPICS);
-    deletions_caught_up(c->broker);
+    undeletes_caught_up(c->broker);
     return 0;
 }

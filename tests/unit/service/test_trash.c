@@ -233,7 +233,7 @@ static void an_empty_topic_that_the_master_lacks_stays_deleted(void **state)
     bare.store_conf.brokerRole = ROLE_SLAVE;
     bare_open();
     restart();
-    undeletes_caught_up(bare.b->undeletes);
+    undeletes_caught_up(bare.b);
     assert_int_equal(undeletes_finish(bare.b->undeletes, &err), 0);
     bare_close();
     bare.store_conf.brokerRole = ROLE_ASYNC_MASTER;
