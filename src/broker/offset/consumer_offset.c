@@ -14,7 +14,6 @@
 #include "broker/saved/saved_file.h"
 #include "broker/saved/saved_journal.h"
 #include "broker/topic/topic_manager.h"
-#include "model/mirrored.h"
 #include "os/clock.h"
 #include "os/thread.h"
 #include <stdlib.h>
@@ -22,9 +21,6 @@
 enum {
     KEY_MAX = 768,
     COMMITS_A_VERSION = 500,
-    /* Time for which a reset after a power failure waits for the consumer's next pull. Every running consumer pulls
-     * within it. */
-    LOST_MS = 300000,
     LOOKS = 4096, /* places of the order of changes looked at while a shard is locked */
 };
 
@@ -95,9 +91,7 @@ static struct offset_entry *new_entry(struct shard *s, struct str key, size_t to
     return NULL;
 }
 
-/* Locks the shard of topic@group and sets *e to its entry, which is created if `create` is set. *e is NULL if there is
- * no entry or memory has run out. Returns NULL, with nothing locked, if the names are too long to be legal. */
-static struct shard *lock_shard(struct offset_manager *m, struct str group, struct str topic, bool create,
+struct shard *offset_lock_entry(struct offset_manager *m, struct str group, struct str topic, bool create,
                                 struct offset_entry **e)
 {
     char text[KEY_MAX];
@@ -153,7 +147,7 @@ struct offset_locked offset_lock_queue(struct offset_manager *m, struct str grou
     if (lmq)
         queue_id = MSG_LMQ_QUEUE_ID;
     if (queue_id >= 0 && queue_id < TOPIC_MAX_QUEUES)
-        at.shard = lock_shard(m, group, topic, create, &at.entry);
+        at.shard = offset_lock_entry(m, group, topic, create, &at.entry);
     if (at.entry)
         at.queue = create ? add_queue(at.entry, queue_id, lmq || msg_is_lmq(topic)) : find_queue(at.entry, queue_id);
     return at;
@@ -167,11 +161,11 @@ void offset_unlock(const struct offset_locked *at)
 
 /* ---- setting and reading one offset ---- */
 
-enum which { COMMITTED, FIRST, COPIED, ADVANCED, PULLED, RESET };
+enum which { COMMITTED, FIRST, COPIED, ADVANCED, PULLED };
 
 static int64_t *member(struct offset_queue *q, enum which which)
 {
-    return which == PULLED ? &q->pulled : which == RESET ? &q->reset : &q->committed;
+    return which == PULLED ? &q->pulled : &q->committed;
 }
 
 /* Returns whether the committed offset stays although a master or slave has sent another one; offset_copies.c has the
@@ -257,7 +251,7 @@ bool offset_take(struct offset_manager *m, struct str group, struct str topic, i
     return !m->is_incomplete;
 }
 
-static void count_commit(struct offset_manager *m)
+void offset_count_commit(struct offset_manager *m)
 {
     atomic_fetch_add_explicit(&m->changes, 1, memory_order_relaxed);
     if ((atomic_fetch_add_explicit(&m->commits, 1, memory_order_relaxed) + 1) % COMMITS_A_VERSION == 0) {
@@ -280,7 +274,7 @@ bool offset_commit(struct offset_manager *m, struct str group, struct str topic,
     if (offset < old)
         LOG_LIMITED(LOG_WARN, "broker", "group %.*s moved its offset of topic %.*s queue %d back from %lld to %lld",
                     STR_ARG(group), STR_ARG(topic), queue_id, (long long)old, (long long)offset);
-    count_commit(m);
+    offset_count_commit(m);
     return old == NONE;
 }
 
@@ -288,27 +282,27 @@ void offset_commit_first(struct offset_manager *m, struct str group, struct str 
 {
     int64_t old;
     if (set(m, group, topic, queue_id, FIRST, offset, &old))
-        count_commit(m);
+        offset_count_commit(m);
 }
 
 void offset_copy(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t offset)
 {
     int64_t old;
     if (set(m, group, topic, queue_id, COPIED, offset, &old) && old != offset)
-        count_commit(m);
+        offset_count_commit(m);
 }
 
 void offset_advance(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t offset)
 {
     int64_t old;
     if (set(m, group, topic, queue_id, ADVANCED, offset, &old))
-        count_commit(m);
+        offset_count_commit(m);
 }
 
 void offset_note_operator(struct offset_manager *m, struct str group, struct str topic)
 {
     struct offset_entry *e;
-    struct shard *s = lock_shard(m, group, topic, true, &e);
+    struct shard *s = offset_lock_entry(m, group, topic, true, &e);
     if (s == NULL)
         return;
     if (e) {
@@ -322,7 +316,7 @@ void offset_note_operator(struct offset_manager *m, struct str group, struct str
 bool offset_is_by_operator(struct offset_manager *m, struct str group, struct str topic)
 {
     struct offset_entry *e;
-    struct shard *s = lock_shard(m, group, topic, false, &e);
+    struct shard *s = offset_lock_entry(m, group, topic, false, &e);
     if (s == NULL)
         return false;
     bool is = e && e->by_operator;
@@ -333,7 +327,7 @@ bool offset_is_by_operator(struct offset_manager *m, struct str group, struct st
 bool offset_was_pulled(struct offset_manager *m, struct str group, struct str topic)
 {
     struct offset_entry *e;
-    struct shard *s = lock_shard(m, group, topic, false, &e);
+    struct shard *s = offset_lock_entry(m, group, topic, false, &e);
     bool was = false;
     if (s == NULL)
         return false;
@@ -346,7 +340,7 @@ bool offset_was_pulled(struct offset_manager *m, struct str group, struct str to
 bool offset_was_pulled_lately(struct offset_manager *m, struct str group, struct str topic, int64_t within_ms)
 {
     struct offset_entry *e;
-    struct shard *s = lock_shard(m, group, topic, false, &e);
+    struct shard *s = offset_lock_entry(m, group, topic, false, &e);
     if (s == NULL)
         return false;
     int64_t last = e ? e->pulled_ms : 0;
@@ -366,164 +360,16 @@ int64_t offset_query_pull(struct offset_manager *m, struct str group, struct str
     return pulled != NONE ? pulled : offset_query(m, group, topic, queue_id);
 }
 
-static void mark_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t offset)
-{
-    int64_t old;
-    if (set(m, group, topic, queue_id, RESET, offset, &old) && old == NONE)
-        atomic_fetch_add(&m->resets, 1);
-    atomic_fetch_add(&m->rewinds, 1);
-}
-
-void offset_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t offset)
-{
-    offset_commit(m, group, topic, queue_id, offset);
-    mark_reset(m, group, topic, queue_id, offset);
-}
-
-void offset_start_over(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id)
-{
-    mark_reset(m, group, topic, queue_id, 0);
-}
-
-void offset_limit_first(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t offset)
-{
-    const struct offset_locked at = offset_lock_queue(m, group, topic, queue_id, true);
-    if (at.queue && at.queue->committed == NONE && at.queue->reset <= NONE) {
-        atomic_fetch_add(&m->resets, at.queue->reset == NONE);
-        at.queue->reset = LOST - offset;
-    }
-    offset_unlock(&at);
-}
-
-/* Returns what a stored reset means for a consumer at offset `at`. */
-static struct pending_reset reset_of(int64_t reset, int64_t at)
-{
-    int64_t end = LOST - reset;
-    return (struct pending_reset){reset > LOST ? reset : at > end ? end : NONE, reset <= LOST};
-}
-
-struct pending_reset offset_see_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id,
-                                      int64_t at)
-{
-    return reset_of(get(m, group, topic, queue_id, RESET), at);
-}
-
-struct pending_reset offset_take_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id,
-                                       int64_t at)
-{
-    const struct offset_locked locked = offset_lock_queue(m, group, topic, queue_id, false);
-    struct offset_queue *q = locked.queue;
-    const struct pending_reset reset = reset_of(q ? q->reset : NONE, at);
-    /* The limit of a first pull stays until a pull obeys it, as the response may get lost. */
-    if (q && q->reset != NONE && !(reset.is_loss && reset.offset != NONE && q->committed == NONE)) {
-        q->reset = NONE;
-        atomic_fetch_sub(&m->resets, 1);
-    }
-    offset_unlock(&locked);
-    return reset;
-}
-
-bool offset_has_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t to)
-{
-    if (!offset_any_reset(m))
-        return false;
-    const struct pending_reset reset = offset_see_reset(m, group, topic, queue_id, to);
-    bool only_limits_first = reset.is_loss && offset_query(m, group, topic, queue_id) == NONE;
-    return reset.offset != NONE && reset.offset != to && !only_limits_first;
-}
-
-bool offset_any_reset(const struct offset_manager *m)
-{
-    return atomic_load_explicit(&m->resets, memory_order_relaxed) > 0;
-}
-
-uint64_t offset_rewinds(const struct offset_manager *m)
-{
-    return atomic_load(&m->rewinds);
-}
-
 void offset_settle(struct offset_manager *m, const struct own_offset *o)
 {
     struct offset_entry *e;
-    struct shard *s = lock_shard(m, o->group, o->topic, false, &e);
+    struct shard *s = offset_lock_entry(m, o->group, o->topic, false, &e);
     if (s == NULL)
         return;
     struct offset_queue *q = e ? find_queue(e, o->queue_id) : NULL;
     if (q && q->committed == o->offset)
         q->term = 0;
     pthread_mutex_unlock(&s->lock);
-}
-
-/* ---- start times ---- */
-
-bool offset_has_start_time(struct str topic)
-{
-    return !msg_is_lmq(topic) && !str_starts(topic, STR_LIT("%RETRY%"));
-}
-
-/* The broker keeps its own progress in a mirrored topic as the offset of a group. */
-static bool is_of_mirror(const struct offset_entry *e)
-{
-    return e->count && e->queues[0].queue_id == MIRROR_DUE_QUEUE;
-}
-
-bool offset_entry_has_begun(const struct offset_entry *e)
-{
-    return e->start_ms || offset_entry_has_committed(e);
-}
-
-static int64_t start_of(struct offset_manager *m, struct str group, struct str topic, bool only_consumers)
-{
-    const struct offset_locked at = offset_lock_queue(m, group, topic, 0, false);
-    int64_t ms = at.entry && !(only_consumers && is_of_mirror(at.entry)) ? at.entry->start_ms : 0;
-    offset_unlock(&at);
-    return ms;
-}
-
-int64_t offset_start_time(struct offset_manager *m, struct str group, struct str topic)
-{
-    return start_of(m, group, topic, false);
-}
-
-static void set_start(struct offset_manager *m, struct str group, struct str topic, int64_t ms, bool is_copy)
-{
-    struct offset_entry *e;
-    struct shard *s = ms > 0 && offset_has_start_time(topic) ? lock_shard(m, group, topic, true, &e) : NULL;
-    if (s == NULL)
-        return;
-    if (e && is_copy)
-        change_order_copied(&s->order, &e->mark);
-    if (e && ms != e->start_ms && (is_copy || earlier_start(e->start_ms, ms) == ms)) {
-        e->start_ms = ms;
-        if (change_order_add(&s->order, &e->mark))
-            atomic_fetch_add(&m->changes, 1);
-    }
-    pthread_mutex_unlock(&s->lock);
-}
-
-void offset_note_start(struct offset_manager *m, struct str group, struct str topic, int64_t ms)
-{
-    set_start(m, group, topic, ms, false);
-}
-
-void offset_copy_start(struct offset_manager *m, struct str key, int64_t ms)
-{
-    struct str topic, group;
-    if (msg_split_topic_group(key, &topic, &group))
-        set_start(m, group, topic, ms, true);
-}
-
-void offset_write_starts(struct offset_manager *m, struct str topic, const struct str *groups, size_t n, struct jw *w)
-{
-    jw_kobject(w, "starts");
-    for (size_t i = 0; i < n; i++) {
-        int64_t ms = start_of(m, groups[i], topic, true);
-        if (ms) {
-            jw_key(w, groups[i]);
-            jw_i64(w, ms);
-        }
-    }
-    jw_end_object(w);
 }
 
 /* ---- many offsets at once ---- */
@@ -552,7 +398,7 @@ static struct offset_queue *copy_queues(struct offset_manager *m, struct str gro
 {
     struct offset_entry *e;
     struct offset_queue *copy = NULL;
-    struct shard *s = lock_shard(m, group, topic, false, &e);
+    struct shard *s = offset_lock_entry(m, group, topic, false, &e);
     *n = 0;
     if (s == NULL)
         return NULL;
@@ -598,57 +444,6 @@ void offset_clone(struct offset_manager *m, struct str src_group, struct str des
     free(queues);
 }
 
-static void set_lost(struct offset_manager *m, struct offset_queue *q, int64_t to)
-{
-    if (q->reset == to)
-        return;
-    atomic_fetch_add(&m->resets, (to != NONE) - (q->reset != NONE));
-    q->reset = to;
-}
-
-struct setting_back {
-    struct offset_manager *m;
-    bool lost;
-    int64_t (*end)(void *arg, struct str topic, int32_t queue_id);
-    void *arg;
-    bool any; /* an offset was changed */
-};
-
-static void set_back_entry(void *arg, struct shard *s, struct offset_entry *e)
-{
-    struct setting_back *b = arg;
-    bool changed = false;
-    for (size_t i = 0; i < e->count; i++) {
-        struct offset_queue *q = &e->queues[i];
-        int64_t max = q->committed != NONE ? b->end(b->arg, offset_entry_topic(e), q->queue_id) : NONE;
-        if (q->reset <= NONE)
-            set_lost(b->m, q, b->lost && max >= 0 ? LOST - max : NONE);
-        if (max < 0 || q->committed <= max)
-            continue;
-        LOG_LIMITED(
-            LOG_WARN, "broker",
-            "group %.*s had consumed topic %.*s queue %d up to %lld, but the queue ends at %lld: continuing there",
-            STR_ARG(offset_entry_group(e)), STR_ARG(offset_entry_topic(e)), q->queue_id, (long long)q->committed,
-            (long long)max);
-        q->committed = max;
-        changed = true;
-    }
-    if (changed)
-        change_order_add(&s->order, &e->mark);
-    b->any |= changed;
-}
-
-void offset_set_back(struct offset_manager *m, bool lost, int64_t (*end)(void *arg, struct str topic, int32_t queue_id),
-                     void *arg)
-{
-    struct setting_back b = {m, lost, end, arg, false};
-    atomic_store(&m->lost_until, lost ? clock_mono_ms() + LOST_MS : 0);
-    offset_each_entry(m, set_back_entry, &b);
-    atomic_fetch_add(&m->rewinds, 1);
-    if (b.any)
-        count_commit(m);
-}
-
 bool offset_some_changed(struct shard *s, uint64_t *from,
                          void (*fn)(void *arg, struct shard *s, struct offset_entry *e), void *arg)
 {
@@ -680,19 +475,6 @@ void offset_each_entry(struct offset_manager *m, void (*fn)(void *arg, struct sh
     }
 }
 
-static void forget_lost(void *m, struct shard *s, struct offset_entry *e)
-{
-    for (size_t i = 0; i < e->count; i++)
-        if (e->queues[i].reset <= LOST)
-            set_lost(m, &e->queues[i], NONE);
-}
-
-void offset_forget_lost(struct offset_manager *m)
-{
-    if (atomic_exchange(&m->lost_until, 0))
-        offset_each_entry(m, forget_lost, m);
-}
-
 int64_t offset_count(struct offset_manager *m)
 {
     size_t n = 0;
@@ -720,7 +502,7 @@ void offset_drop(struct offset_manager *m, struct shard *s, struct offset_entry 
 void offset_delete(struct offset_manager *m, struct str group, struct str topic)
 {
     struct offset_entry *e;
-    struct shard *s = lock_shard(m, group, topic, false, &e);
+    struct shard *s = offset_lock_entry(m, group, topic, false, &e);
     if (s == NULL)
         return;
     if (e)
@@ -732,7 +514,7 @@ void offset_tell_again(struct offset_manager *m, struct str group, struct str to
 {
     struct offset_entry *e;
     char text[KEY_MAX];
-    struct shard *s = lock_shard(m, group, topic, false, &e);
+    struct shard *s = offset_lock_entry(m, group, topic, false, &e);
     if (s == NULL)
         return;
     if (e && e->mark.number)

@@ -135,6 +135,11 @@ static inline struct offset_entry *offset_entry_of(const struct change_mark *mar
     return LIST_ENTRY((uintptr_t)mark, struct offset_entry, mark);
 }
 
+/* Locks the shard of topic@group and sets *e to its entry, which is created if `create` is set. *e is NULL if there is
+ * no entry or memory has run out. Returns NULL, with nothing locked, if the names are too long to be legal. */
+struct shard *offset_lock_entry(struct offset_manager *m, struct str group, struct str topic, bool create,
+                                struct offset_entry **e);
+
 struct offset_locked {
     struct shard *shard;
     struct offset_entry *entry;
@@ -144,6 +149,8 @@ struct offset_locked {
 struct offset_locked offset_lock_queue(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id,
                                        bool create);
 void offset_unlock(const struct offset_locked *at);
+/* Marks the table as changed, so that it is saved, and now and then advances its data version. */
+void offset_count_commit(struct offset_manager *m);
 
 /* Returns whether any queue of the entry has a committed offset. Call with the shard's lock held. */
 bool offset_entry_has_committed(const struct offset_entry *e);
