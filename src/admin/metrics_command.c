@@ -4,6 +4,7 @@
 #include "client/admin/connection.h"
 #include "client/admin/group.h"
 #include "client/admin/topic.h"
+#include "message/topic_names.h"
 
 #include <stdio.h>
 
@@ -32,9 +33,8 @@ static struct load load_of(struct admin *a, const char *address, const struct kv
 {
     struct rmq_rate transactions = {0}, scheduled = {0};
     struct err ignored; /* brokers leave out counters that are zero */
-    rmq_broker_rate(&a->client, address, "TOPIC_PUT_NUMS", STR_LIT("RMQ_SYS_TRANS_HALF_TOPIC"), &transactions,
-                    &ignored);
-    rmq_broker_rate(&a->client, address, "TOPIC_PUT_NUMS", STR_LIT("SCHEDULE_TOPIC_XXXX"), &scheduled, &ignored);
+    rmq_broker_rate(&a->client, address, "TOPIC_PUT_NUMS", STR_LIT(TRANSACTION_HALF_TOPIC), &transactions, &ignored);
+    rmq_broker_rate(&a->client, address, "TOPIC_PUT_NUMS", STR_LIT(SCHEDULE_TOPIC), &scheduled, &ignored);
     return (struct load){
         .normal_in = kv_table_double(info, "putTps"),
         .normal_out = kv_table_double(info, "getTransferredTps"),

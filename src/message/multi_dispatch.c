@@ -1,6 +1,8 @@
 /* Names and offsets of light message queues in the properties of a message. */
 #include "message/multi_dispatch.h"
 
+#include "message/topic_names.h"
+
 #define LITE_PREFIX MSG_LMQ_PREFIX "$"
 
 enum { NAME_MAX_LEN = 255, SEPARATOR = ',', LITE_SEPARATOR = '$' };
@@ -54,8 +56,8 @@ bool msg_split_topic_group(struct str key, struct str *topic, struct str *group)
  * delay topics. */
 static bool topic_dispatches(struct str topic)
 {
-    return !str_starts(topic, STR_LIT("%RETRY%")) && !str_starts(topic, STR_LIT("rmq_sys_")) &&
-           !str_eqz(topic, "SCHEDULE_TOPIC_XXXX");
+    return !topic_is_retry(topic) && !str_starts(topic, STR_LIT(SYSTEM_TOPIC_PREFIX)) &&
+           !str_eqz(topic, SCHEDULE_TOPIC);
 }
 
 bool msg_lmq_legal(struct str name)

@@ -1,7 +1,7 @@
 #include "message/pending.h"
 
 #include "message/multi_dispatch.h"
-#include "message/pop_handle.h"
+#include "message/topic_names.h"
 
 static int32_t number_in(const struct msg *m, const char *property)
 {
@@ -33,12 +33,7 @@ bool pending_is_copy(const struct msg *m)
 {
     struct str topic;
     int64_t time_ms;
-    return is_timed_copy(m) || (pending_is_retry(m->topic) && read_mark(m, &time_ms, &topic));
-}
-
-bool pending_is_retry(struct str topic)
-{
-    return str_starts(topic, STR_LIT("%RETRY%")) || str_starts(topic, STR_LIT("%DLQ%"));
+    return is_timed_copy(m) || (topic_is_derived(m->topic) && read_mark(m, &time_ms, &topic));
 }
 
 int64_t pending_retry_time(const struct msg *m)
@@ -52,7 +47,7 @@ struct str pending_topic_of(const struct msg *m, struct str group)
 {
     struct str topic;
     int64_t time_ms;
-    if (!pending_is_retry(m->topic))
+    if (!topic_is_derived(m->topic))
         return m->topic;
     if (read_mark(m, &time_ms, &topic))
         return topic;

@@ -12,6 +12,7 @@
 #define CROCKET_MESSAGE_PENDING_H
 
 #include "message/message.h"
+#include "message/topic_names.h"
 
 enum pending_kind {
     PENDING_TIMED = 1,   /* delayed and timed messages, their recalls, and what lies in MIRROR_DUE_QUEUE */
@@ -43,7 +44,6 @@ enum { PENDING_DUE_QUEUE = 65535 }; /* MIRROR_DUE_QUEUE */
 int32_t pending_queue_of(const struct msg *m);
 /* Returns whether the message has come from the other region. */
 bool pending_is_copy(const struct msg *m);
-bool pending_is_retry(struct str topic); /* also true for dead letters */
 /* Returns when a retry or dead letter got, or gets, into its topic in the region where it failed. */
 int64_t pending_retry_time(const struct msg *m);
 /* Returns the topic to which the message was first sent; empty if it does not say. group: that of a retry, or null. */

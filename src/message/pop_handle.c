@@ -1,9 +1,5 @@
-/* Reads and writes handles of popped messages, and the names of retry topics for pops. */
+/* Reads and writes handles of popped messages. */
 #include "message/pop_handle.h"
-
-#include <stdio.h>
-
-#define RETRY "%RETRY%"
 
 static bool read_kind(struct str text, enum pop_kind *out)
 {
@@ -58,44 +54,4 @@ bool pop_start_of(struct str starts, enum pop_kind kind, int32_t queue_id, int64
         if (pop_part_read(one, &k, &q, &rest) && k == kind && q == queue_id)
             return str_to_i64(rest, out);
     return false;
-}
-
-enum pop_kind pop_kind_of(struct str topic)
-{
-    if (!str_starts(topic, STR_LIT(RETRY)))
-        return POP_NORMAL;
-    return memchr(topic.ptr, '+', topic.len) ? POP_RETRY_V2 : POP_RETRY_V1;
-}
-
-void pop_retry_topic(struct buf *out, struct str topic, struct str group, enum pop_kind kind)
-{
-    buf_add_lit(out, RETRY);
-    buf_add_str(out, group);
-    buf_add_byte(out, kind == POP_RETRY_V2 ? '+' : '_');
-    buf_add_str(out, topic);
-}
-
-struct str retry_topic_name(char out[RETRY_TOPIC_SIZE], struct str group, struct str topic, enum pop_kind kind)
-{
-    static const char *const joints[] = {[POP_NORMAL] = "", [POP_RETRY_V1] = "_", [POP_RETRY_V2] = "+"};
-    struct str popped = kind == POP_NORMAL ? STR_LIT("") : topic;
-    snprintf(out, RETRY_TOPIC_SIZE, "%s%.*s%s%.*s", RETRY, STR_ARG(group), joints[kind], STR_ARG(popped));
-    return str_from(out);
-}
-
-struct str dead_letter_topic_name(char out[RETRY_TOPIC_SIZE], struct str group)
-{
-    snprintf(out, RETRY_TOPIC_SIZE, "%%DLQ%%%.*s", STR_ARG(group));
-    return str_from(out);
-}
-
-struct str pop_normal_topic(struct str topic, struct str group)
-{
-    if (!str_starts(topic, STR_LIT(RETRY)))
-        return topic;
-    struct str rest = str_skip(topic, sizeof RETRY - 1);
-    if (!str_starts(rest, group) || rest.len == group.len)
-        return topic;
-    rest = str_skip(rest, group.len);
-    return rest.ptr[0] == '+' || rest.ptr[0] == '_' ? str_skip(rest, 1) : topic;
 }

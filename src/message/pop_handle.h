@@ -5,20 +5,14 @@
  *
  *   START_OFFSET POP_TIME INVISIBLE_MS REVIVE_QUEUE KIND BROKER_NAME QUEUE OFFSET
  *
- * Also the names of those retry topics: %RETRY%GROUP_TOPIC, or %RETRY%GROUP+TOPIC with enableRetryTopicV2.
- *
  * Thread-safe.
  */
 #ifndef CROCKET_MESSAGE_POP_HANDLE_H
 #define CROCKET_MESSAGE_POP_HANDLE_H
 
-#include "base/buf.h"
+#include "message/topic_names.h"
 
 enum { POP_ORDER_QUEUE = 999 }; /* "revive queue" of ordered pops, which have no checkpoints */
-
-/* Where a popped message is stored: in the requested topic, or in one of its retry topics. This is the KIND of a
- * handle. */
-enum pop_kind { POP_NORMAL, POP_RETRY_V1, POP_RETRY_V2 };
 
 struct pop_handle {
     int64_t start_offset, pop_time, invisible_ms;
@@ -38,15 +32,5 @@ void pop_handle_write(struct buf *out, const struct pop_handle *h);
 bool pop_part_read(struct str text, enum pop_kind *kind, int32_t *queue_id, struct str *rest);
 /* Gets the offset at which the pop began in the given queue, from startOffsetInfo. */
 bool pop_start_of(struct str starts, enum pop_kind kind, int32_t queue_id, int64_t *out);
-
-enum pop_kind pop_kind_of(struct str topic);
-/* Appends the name of the topic that holds the group's unacknowledged messages of `topic`. kind: not POP_NORMAL. */
-void pop_retry_topic(struct buf *out, struct str topic, struct str group, enum pop_kind kind);
-enum { RETRY_TOPIC_SIZE = 1024 };
-/* The same into `out`. With POP_NORMAL it is %RETRY%GROUP, which has the retries of pulls from all topics. */
-struct str retry_topic_name(char out[RETRY_TOPIC_SIZE], struct str group, struct str topic, enum pop_kind kind);
-struct str dead_letter_topic_name(char out[RETRY_TOPIC_SIZE], struct str group); /* %DLQ%GROUP */
-/* Returns the topic that `topic` is a pop retry topic of; returns any other topic unchanged. */
-struct str pop_normal_topic(struct str topic, struct str group);
 
 #endif

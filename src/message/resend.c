@@ -3,6 +3,7 @@
 #include "message/failure_reason.h"
 #include "message/first_time.h"
 #include "message/multi_dispatch.h"
+#include "message/topic_names.h"
 #include "message/transaction.h"
 
 static const char *const of_delivery[] = {
@@ -62,7 +63,7 @@ static bool is_among(const char *const *names, struct str name)
 
 void msg_resend_properties(struct buf *out, const struct msg *m, struct str to_topic)
 {
-    bool stays_dead = str_starts(to_topic, STR_LIT("%DLQ%"));
+    bool stays_dead = topic_is_dead_letter(to_topic);
     /* A copy in another topic must not reach the light message queues of the original. That of a lite topic is added by
      * the broker. */
     bool dispatches =

@@ -12,7 +12,7 @@
 #include "client/admin/group.h"
 #include "client/admin/mirror_lag.h"
 #include "client/message/pull.h"
-#include "message/pop_handle.h"
+#include "message/topic_names.h"
 #include "mirror/mirror_int.h"
 #include "wire/remoting/codes.h"
 #include <stdlib.h>

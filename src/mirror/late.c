@@ -26,7 +26,7 @@
 #include "client/message/pull.h"
 #include "client/message/query.h"
 #include "client/message/send.h"
-#include "message/pop_handle.h"
+#include "message/topic_names.h"
 #include "os/clock.h"
 #include "wire/remoting/codes.h"
 #include <errno.h>
@@ -378,15 +378,10 @@ static int pass_retry_topic(struct mirror_pair *p, enum mirror_end end, const st
 static int pass_popped(struct mirror_pair *p, const struct map *retries, struct str topic, struct str group,
                        struct err *err)
 {
-    static const enum pop_kind kinds[] = {POP_RETRY_V1, POP_RETRY_V2};
-    struct buf name = {0};
+    char name[RETRY_TOPIC_SIZE];
     int rc = 0;
-    for (size_t i = 0; rc == 0 && i < sizeof kinds / sizeof kinds[0]; i++) {
-        buf_clear(&name);
-        pop_retry_topic(&name, topic, group, kinds[i]);
-        rc = pass_retry_topic(p, AT_COPY, map_get(retries, need_text(&name)), group, err);
-    }
-    buf_free(&name);
+    for (enum pop_kind kind = POP_RETRY_V1; rc == 0 && kind <= POP_RETRY_V2; kind++)
+        rc = pass_retry_topic(p, AT_COPY, map_get(retries, retry_topic_name(name, group, topic, kind)), group, err);
     return rc;
 }
 

@@ -12,7 +12,7 @@
 #include "base/need.h"
 #include "client/admin/group.h"
 #include "client/message/pull.h"
-#include "message/pop_handle.h"
+#include "message/topic_names.h"
 #include "os/clock.h"
 #include <errno.h>
 #include <stdlib.h>
@@ -220,7 +220,7 @@ static int pass_readers(struct queue_job *j, const struct mirror_groups *all, st
     struct map letters = {0};
     int rc = 0;
     for (size_t i = 0; i < all->queue_count; i++)
-        if (str_starts(all->queues[i].topic, STR_LIT("%DLQ%")))
+        if (topic_is_dead_letter(all->queues[i].topic))
             need_ok(map_put(&letters, all->queues[i].topic, j, NULL));
     const struct json *offsets = letters.count ? rmq_all_committed(&j->pair->source, j->pair->from, err) : NULL;
     JSON_EACH(one, offsets) {
@@ -250,13 +250,9 @@ int mirror_retries(struct mirror_pair *p, enum mirror_end end, enum mirror_retri
     struct queue_job *j = need(calloc(1, sizeof *j));
     for (size_t i = 0; i < both[0].queue_count && (rc == 0 || !rmq_is_lost(err)); i++) {
         const struct mirror_group_queue *q = &both[0].queues[i];
-        *j = (struct queue_job){p,
-                                end,
-                                job,
-                                q,
-                                {q->topic, here.name, here.address, q->queue_id},
-                                str_starts(q->topic, STR_LIT("%DLQ%")),
-                                j->records};
+        *j = (struct queue_job){
+            p,         end, job, q, {q->topic, here.name, here.address, q->queue_id}, topic_is_dead_letter(q->topic),
+            j->records};
         if (take_queue(j, both, topics, err)) /* one group does not hold up the others */
             rc = -1;
     }

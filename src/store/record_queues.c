@@ -3,10 +3,9 @@
 #include <string.h>
 
 #include "base/javahash.h"
+#include "message/topic_names.h"
 #include "store/deletion_int.h"
 #include "store/log/cursor.h"
-
-#define SCHEDULE_TOPIC "SCHEDULE_TOPIC_XXXX"
 
 enum { TOPIC_MAX = 255 };
 

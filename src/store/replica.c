@@ -27,6 +27,7 @@
 #include "base/array.h"
 #include "base/log.h"
 #include "message/message.h"
+#include "message/topic_names.h"
 #include "store/deletion_int.h"
 #include "store/trash.h"
 
@@ -189,9 +190,7 @@ static int enter(struct replica_append *t, struct cq *q, const struct store_entr
 /* Returns the topic for which a delayed, timed or half message waits; null for other records. */
 static struct str later_topic(const struct msg *m)
 {
-    bool waits = str_eqz(m->topic, "SCHEDULE_TOPIC_XXXX") || str_eqz(m->topic, "rmq_sys_wheel_timer") ||
-                 str_eqz(m->topic, "RMQ_SYS_TRANS_HALF_TOPIC");
-    return waits ? msg_property(m->properties, STR_LIT(MSG_PROP_REAL_TOPIC)) : STR_NULL;
+    return topic_holds_waiting(m->topic) ? msg_property(m->properties, STR_LIT(MSG_PROP_REAL_TOPIC)) : STR_NULL;
 }
 
 /* Adds the record's entries to the run: one for each queue that it belongs to. */

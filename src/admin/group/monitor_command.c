@@ -4,6 +4,7 @@
 #include "client/admin/connection.h"
 #include "client/admin/offset.h"
 #include "client/admin/topic.h"
+#include "message/topic_names.h"
 
 #include <stdio.h>
 #include <time.h>
@@ -58,7 +59,6 @@ static int round_once(struct admin *a, struct err *err)
                                             {"#Undone", "undoneTotal", -10},
                                             {"#In One Queue", "undoneInOneQueue", -13},
                                             {"#Behind ms", "behindMs", -12}};
-    const struct str prefix = STR_LIT("%RETRY%");
     char now[TIME_TEXT];
     struct str *topics;
     size_t count;
@@ -67,9 +67,9 @@ static int round_once(struct admin *a, struct err *err)
     time_text((int64_t)time(NULL) * 1000, now);
     output_table(&a->out, "groups", columns, 6);
     for (size_t i = 0; i < count; i++) {
-        if (!str_starts(topics[i], prefix))
+        if (!topic_is_retry(topics[i]))
             continue;
-        struct str group = {topics[i].ptr + prefix.len, topics[i].len - prefix.len};
+        struct str group = retry_topic_rest(topics[i]);
         struct rmq_consumers consumers;
         struct rmq_progress p;
         struct err ignored; /* a group without clients or offsets has no lag to report */

@@ -6,6 +6,7 @@
 #include "client/admin/group.h"
 #include "client/admin/offset.h"
 #include "client/admin/topic.h"
+#include "message/topic_names.h"
 
 #include <stdlib.h>
 
@@ -152,7 +153,6 @@ static int consumer_progress(struct admin *a, struct err *err)
     static const struct column columns[] = {
         {"#Group", "group", -64}, {"#Count", "count", -6}, {"#Version", "version", -24},     {"#Type", "type", -5},
         {"#Model", "model", -14}, {"#TPS", "tps", -7},     {"#Diff Total", "diffTotal", -10}};
-    const struct str retry = STR_LIT("%RETRY%");
     struct str group = admin_text(a, "groupName"), *topics;
     size_t count;
     if (!str_is_null(group))
@@ -161,8 +161,8 @@ static int consumer_progress(struct admin *a, struct err *err)
         return -1;
     output_table(&a->out, "groups", columns, 7);
     for (size_t i = 0; i < count; i++)
-        if (str_starts(topics[i], retry))
-            group_row(a, str_skip(topics[i], retry.len));
+        if (topic_is_retry(topics[i]))
+            group_row(a, retry_topic_rest(topics[i]));
     proxied_group_rows(a, topics, count);
     return output_table_end(&a->out);
 }

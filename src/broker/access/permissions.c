@@ -6,6 +6,7 @@
 
 #include "base/log.h"
 #include "message/multi_dispatch.h"
+#include "message/topic_names.h"
 
 static bool guest_may(const struct access *a, const struct net_address *from, enum resource type, struct refusal *no)
 {
@@ -32,22 +33,19 @@ static bool rules_let(const struct access_user *u, const struct net_address *fro
 static bool user_may(const struct access_user *u, const struct net_address *from, unsigned permissions,
                      enum resource type, struct str name, struct refusal *no)
 {
-    static const struct str retry = STR_LIT("%RETRY%");
     struct str owner, rest;
     if (type == RESOURCE_SERVER || type == RESOURCE_CLUSTER)
         return rules_let(u, from, permissions, RESOURCE_CLUSTER,
                          str_is_null(name) ? str_from(u->access->cluster) : name, no);
     if (type != RESOURCE_TOPIC || name.len == 0 || name.ptr[0] != '%')
         return rules_let(u, from, permissions, type, name, no);
-    if (!str_starts(name, retry))
+    if (!topic_is_retry(name))
         return rules_let(u, from, permissions, type, msg_lite_parse(name, &owner, &rest) ? owner : name, no);
     /* A permission for a group includes the group's retry topic. That of pops, GROUP+TOPIC, needs both. */
-    rest = str_skip(name, retry.len);
     permissions |= permissions & MAY_PUB ? MAY_SUB : 0;
-    const char *plus = rest.len ? memchr(rest.ptr, '+', rest.len) : NULL;
-    owner = plus ? str_make(rest.ptr, (size_t)(plus - rest.ptr)) : rest;
+    bool of_pops = retry_topic_split_v2(name, &owner, &rest);
     return rules_let(u, from, permissions, RESOURCE_GROUP, owner, no) &&
-           (plus == NULL || rules_let(u, from, permissions, RESOURCE_TOPIC, str_skip(rest, owner.len + 1), no));
+           (!of_pops || rules_let(u, from, permissions, RESOURCE_TOPIC, rest, no));
 }
 
 bool access_lets(const struct access_user *u, const struct net_address *from, unsigned permissions, enum resource type,

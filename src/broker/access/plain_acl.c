@@ -8,6 +8,7 @@
  */
 #include "broker/access/plain_acl.h"
 
+#include "message/topic_names.h"
 #include "os/fs.h"
 #include "os/saved_text.h"
 #include <errno.h>
@@ -363,7 +364,7 @@ static int read_policies(struct acl_reading *r, yaml_node_t *account, struct pla
     struct policy *policies = arena_calloc(r->arena, 2 * sizeof *policies);
     if (custom.list == NULL || usual == NULL || policies == NULL)
         return err_set(r->err, ENOMEM, "out of memory for the accounts of %s", r->path);
-    add_entry(r, &custom, "Topic", STR_LIT("RMQ_SYS_TRACE_TOPIC"), PUB, true);
+    add_entry(r, &custom, "Topic", STR_LIT(TRACE_TOPIC), PUB, true);
     if (read_resources(r, topics, "Topic", &custom) || read_resources(r, groups, "Group", &custom) ||
         read_default(r, member(r, account, "defaultTopicPerm"), "Topic:*", &usual[0]) ||
         read_default(r, member(r, account, "defaultGroupPerm"), "Group:*", &usual[1]))

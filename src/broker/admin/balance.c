@@ -14,8 +14,7 @@
 #include "broker/timer/timer.h"
 #include "broker/topic/topic_manager.h"
 #include "message/multi_dispatch.h"
-#include "message/pop_handle.h"
-#include <stdio.h>
+#include "message/topic_names.h"
 
 static int64_t least(int64_t a, int64_t b)
 {
@@ -101,14 +100,9 @@ static void add_lanes(struct broker *b, struct str group, struct str topic, stru
 
 static void add_pop_retries(struct broker *b, struct str group, struct str topic, struct balance *out)
 {
-    struct buf name = {0};
-    for (enum pop_kind kind = POP_RETRY_V1; kind <= POP_RETRY_V2; kind++) {
-        buf_clear(&name);
-        pop_retry_topic(&name, topic, group, kind);
-        if (buf_ok(&name))
-            add_retries(b, group, buf_str(&name), out);
-    }
-    buf_free(&name);
+    char name[RETRY_TOPIC_SIZE];
+    for (enum pop_kind kind = POP_RETRY_V1; kind <= POP_RETRY_V2; kind++)
+        add_retries(b, group, retry_topic_name(name, group, topic, kind), out);
 }
 
 static void add_with_retries(struct broker *b, struct str group, struct str topic, struct balance *out)
@@ -130,18 +124,15 @@ static bool add_all(struct broker *b, struct str group, struct arena *a, struct 
 {
     struct str *topics;
     size_t n;
-    const char *retry = arena_printf(a, "%%RETRY%%%.*s", STR_ARG(group)),
-               *dead = arena_printf(a, "%%DLQ%%%.*s", STR_ARG(group));
-    if (retry == NULL || dead == NULL)
-        return false;
+    char name[RETRY_TOPIC_SIZE];
     offset_topics_of(b->offsets, group, a, &topics, &n);
     for (size_t i = 0; i < n; i++)
-        if (!str_starts(topics[i], STR_LIT("%RETRY%")))
+        if (!topic_is_retry(topics[i]))
             add_with_retries(b, group, topics[i], out);
-    add_retries(b, group, str_from(retry), out);
+    add_retries(b, group, retry_topic_name(name, group, STR_NULL, POP_NORMAL), out);
     add_lanes(b, group, STR_NULL, out);
-    add_dead_letters(b, str_from(dead), out);
-    return true;
+    add_dead_letters(b, dead_letter_topic_name(name, group), out);
+    return arena_ok(a);
 }
 
 bool group_balance(struct broker *b, const struct caller *c, struct str group, struct str topic, struct balance *out,
@@ -168,10 +159,9 @@ bool group_balance(struct broker *b, const struct caller *c, struct str group, s
 int64_t group_open_retries(struct broker *b, struct str group, struct str topic)
 {
     struct balance sum = {0};
-    char name[512];
+    char name[RETRY_TOPIC_SIZE];
     add_pop_retries(b, group, topic, &sum);
-    snprintf(name, sizeof name, "%%RETRY%%%.*s", STR_ARG(group));
-    add_retries(b, group, str_from(name), &sum);
+    add_retries(b, group, retry_topic_name(name, group, STR_NULL, POP_NORMAL), &sum);
     return sum.retries;
 }
 

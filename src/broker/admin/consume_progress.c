@@ -17,7 +17,7 @@
 #include "broker/offset/queue_offset.h"
 #include "broker/topic/topic_manager.h"
 #include "message/multi_dispatch.h"
-#include "message/pop_handle.h"
+#include "message/topic_names.h"
 #include "model/mirrored.h"
 #include "os/clock.h"
 

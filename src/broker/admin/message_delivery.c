@@ -16,7 +16,7 @@
 #include "broker/pop_records/pop_order.h"
 #include "broker/topic/topic_manager.h"
 #include "message/multi_dispatch.h"
-#include "message/pop_handle.h"
+#include "message/topic_names.h"
 #include "store/deletion.h"
 
 /* ---- pops ---- */

@@ -20,7 +20,7 @@
 #include "broker/offset/consumer_offset.h"
 #include "broker/offset/queue_offset.h"
 #include "broker/topic/topic_manager.h"
-#include "message/pop_handle.h"
+#include "message/topic_names.h"
 
 enum { CLIENT_KNOWS_RESET = 27 /* V3_0_7_SNAPSHOT */ };
 

@@ -11,7 +11,7 @@
 #include "broker/offset/consumer_offset.h"
 #include "broker/pop/pop_in_flight.h"
 #include "broker/topic/topic_floor.h"
-#include "message/pop_handle.h"
+#include "message/topic_names.h"
 #include "os/thread.h"
 #include "store/read/query.h"
 

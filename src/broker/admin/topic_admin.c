@@ -31,6 +31,7 @@
 #include "broker/topic/topic_floor.h"
 #include "broker/topic/topic_manager.h"
 #include "message/multi_dispatch.h"
+#include "message/topic_names.h"
 #include "model/mirrored.h"
 #include "model/topic_retention.h"
 #include "os/clock.h"
@@ -50,8 +51,7 @@ static bool check_system(struct broker *b, struct str name, struct refusal *no)
 
 static bool check_update(struct broker *b, const struct topic_config *t, struct refusal *no)
 {
-    bool derived = str_starts(t->name, STR_LIT("%RETRY%")) || str_starts(t->name, STR_LIT("%DLQ%"));
-    const char *why = name_illegal(t->name, derived ? 255 : 127);
+    const char *why = name_illegal(t->name, topic_is_derived(t->name) ? 255 : 127);
     if (why)
         return refuse(no, REFUSED_INVALID_PARAMETER, "The specified topic %s [%.*s]", why, STR_ARG(t->name));
     if (!check_system(b, t->name, no))
@@ -291,7 +291,7 @@ bool topics_list(struct broker *b, const struct caller *c, struct arena *a, stru
 bool system_topics_list(struct broker *b, const struct caller *c, struct arena *a, struct str **names, size_t *n,
                         struct refusal *no)
 {
-    static const char *const reserved[] = {"RMQ_SYS_TRACE_TOPIC", "TRANS_CHECK_MAX_TIME_TOPIC", "CHECKPOINT_TOPIC"};
+    static const char *const reserved[] = {TRACE_TOPIC, TRANSACTION_DISCARD_TOPIC, "CHECKPOINT_TOPIC"};
     enum { RESERVED = sizeof reserved / sizeof reserved[0] };
     struct str *all;
     size_t count, kept = 0;

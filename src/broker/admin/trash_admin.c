@@ -273,9 +273,8 @@ static void count_messages(void *arg, struct cq *q)
  * just before it, by the same order. */
 static bool went_along(const struct trash_label *retry, const struct trash_label *topic)
 {
-    struct str name = str_from(retry->topic), end = str_from(topic->topic);
-    return retry->kind == TRASH_TOPIC && str_starts(name, STR_LIT("%RETRY%")) && name.len > end.len &&
-           str_ends(name, end) && strchr("_+", name.ptr[name.len - end.len - 1]) &&
+    return retry->kind == TRASH_TOPIC &&
+           !str_is_null(retry_topic_group(str_from(retry->topic), str_from(topic->topic))) &&
            retry->log_offset < topic->log_offset && topic->time_ms - retry->time_ms < SAME_ORDER_MS;
 }
 
@@ -363,10 +362,8 @@ bool trash_read_cut(struct broker *b, const struct caller *c, struct str id, int
 /* Returns the topic for which a record was sent; empty: the broker wrote it for itself, about offsets of that log. */
 static struct str sent_to(struct broker *b, const struct msg_view *v)
 {
-    static const char *const waiting[] = {"SCHEDULE_TOPIC_XXXX", "rmq_sys_wheel_timer", TRANSACTION_HALF_TOPIC};
-    for (size_t i = 0; i < sizeof waiting / sizeof waiting[0]; i++)
-        if (str_eqz(v->m.topic, waiting[i]))
-            return msg_property(v->m.properties, STR_LIT(MSG_PROP_REAL_TOPIC));
+    if (topic_holds_waiting(v->m.topic))
+        return msg_property(v->m.properties, STR_LIT(MSG_PROP_REAL_TOPIC));
     return topic_is_system(b->topics, v->m.topic) || str_eqz(v->m.topic, STORE_DELETIONS_TOPIC) ? STR_NULL : v->m.topic;
 }
 

@@ -9,7 +9,7 @@
 #include "broker/pop/open_checkpoints.h"
 #include "broker/pop/pop_int.h"
 #include "broker/topic/topic_manager.h"
-#include "message/pop_handle.h"
+#include "message/topic_names.h"
 #include "os/clock.h"
 
 enum { AT_ONCE = 100000 }; /* number of queue entries read per call; the caller calls again for the rest */

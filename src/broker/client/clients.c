@@ -19,7 +19,7 @@
 #include "broker/filter/subscription.h"
 #include "broker/group/consume_check.h"
 #include "broker/group/subscription_group.h"
-#include "message/pop_handle.h"
+#include "message/topic_names.h"
 #include "os/clock.h"
 #include <stdio.h>
 #include <stdlib.h>
@@ -39,17 +39,15 @@ static bool subscribes_in_order(struct broker *b, const struct consumer_data *da
 /* Creates the group's retry topic, which has to be in the routes before the first message is sent back. */
 static void ensure_retry_topic(struct broker *b, const struct group *g, const struct consumer_data *data)
 {
-    char name[512];
+    char text[RETRY_TOPIC_SIZE];
     struct arena a = {0};
     struct err err;
     bool order = subscribes_in_order(b, data);
-    int len = snprintf(name, sizeof name, "%%RETRY%%%.*s", STR_ARG(g->name));
-    if (len < 0 || len >= (int)sizeof name)
-        return;
-    struct topic *t = topic_find(b->topics, str_from(name));
+    const struct str name = retry_topic_name(text, g->name, STR_NULL, POP_NORMAL);
+    struct topic *t = topic_find(b->topics, name);
     if (t && atomic_load(&t->order) == order)
         return;
-    struct topic_config c = TOPIC_CONFIG_DEFAULT(str_from(name));
+    struct topic_config c = TOPIC_CONFIG_DEFAULT(name);
     if (t == NULL || !topic_config_of(b->topics, t->name, &a, &c)) {
         c.read_queue_nums = c.write_queue_nums = atomic_load(&g->retry_queue_nums);
         c.topic_sys_flag = data->unit_mode ? TOPIC_FLAG_UNIT_SUB : 0;

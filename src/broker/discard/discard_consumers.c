@@ -7,7 +7,7 @@
 #include "broker/offset/consumer_offset.h"
 #include "broker/topic/topic_manager.h"
 #include "message/multi_dispatch.h"
-#include "message/pop_handle.h"
+#include "message/topic_names.h"
 #include <stdlib.h>
 
 enum { RESET_MS = 10000 /* time in which a tool commits the offsets of a reset */ };
@@ -34,10 +34,7 @@ static bool is_compacted(const struct broker *b, struct str topic)
 static int64_t committed_offset(struct broker *b, struct str group, struct str topic, int32_t queue_id)
 {
     int64_t committed = offset_query(b->offsets, group, topic, queue_id);
-    if (committed >= 0 || !str_starts(topic, STR_LIT("%RETRY%")))
-        return committed;
-    char name[RETRY_TOPIC_SIZE];
-    return str_eq(topic, retry_topic_name(name, group, topic, POP_NORMAL)) ? 0 : committed;
+    return committed < 0 && retry_topic_is_of_pulls(topic, group) ? 0 : committed;
 }
 
 struct last_deleted {

@@ -9,20 +9,16 @@
 
 #include "base/log.h"
 #include "broker/broker_int.h"
+#include "message/topic_names.h"
 #include <errno.h>
 
 enum { STEPS_AT_A_TIME = 30000 }; /* evaluation steps in one read of a queue; they take less than a millisecond */
-
-static struct str retry_prefix(void)
-{
-    return STR_LIT("%RETRY%");
-}
 
 /* Sets f->of_topic if filterSupportRetry is on: a redelivered message is then filtered by the expression for its
  * original topic. */
 static void look_at_retry(struct message_filter *f, struct broker *b)
 {
-    if (b->conf->filterSupportRetry && str_starts(f->subscription->topic, retry_prefix()))
+    if (b->conf->filterSupportRetry && topic_is_retry(f->subscription->topic))
         f->of_topic = b->filters;
 }
 
@@ -116,7 +112,7 @@ static enum filter_verdict by_expression(const struct consumer_filter *data, con
 
 static enum filter_verdict of_retry(const struct message_filter *f, const struct msg_view *record)
 {
-    struct str group = str_skip(f->subscription->topic, retry_prefix().len);
+    struct str group = retry_topic_rest(f->subscription->topic);
     struct str topic = msg_property(record->m.properties, STR_LIT(MSG_PROP_RETRY_TOPIC));
     struct consumer_filter *data = consumer_filters_find(f->of_topic, topic, group);
     enum filter_verdict v = by_expression(data, record);

@@ -2,7 +2,7 @@
 
 #include "broker/broker_int.h"
 #include "broker/group/subscription_group.h"
-#include "message/pop_handle.h"
+#include "message/topic_names.h"
 
 /* Returns the topic whose permission counts if the group reads `topic`. For a retry topic of its pops,
  * %RETRY%GROUP+TOPIC or %RETRY%GROUP_TOPIC, that is TOPIC. The second name may as well be that of another group's retry
@@ -14,18 +14,12 @@ static struct str topic_behind(struct broker *b, struct str topic, struct str gr
     return !ambiguous || (b && topic_find(b->topics, popped)) ? popped : topic;
 }
 
-static bool is_retry_topic_of(struct str group, struct str topic)
-{
-    static const struct str retry = STR_LIT("%RETRY%");
-    return str_starts(topic, retry) && str_eq(str_skip(topic, retry.len), group);
-}
-
 bool consume_may(struct broker *b, const struct caller *c, unsigned permissions, struct str topic, struct str group,
                  struct refusal *no)
 {
     if (c->user == NULL)
         return true;
-    return (is_retry_topic_of(group, topic) ||
+    return (retry_topic_is_of_pulls(topic, group) ||
             caller_may(c, permissions, RESOURCE_TOPIC, topic_behind(b, topic, group), no)) &&
            caller_may(c, permissions, RESOURCE_GROUP, group, no);
 }

@@ -11,6 +11,7 @@
 #include "broker/ha/undeletes.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/topic/topic_manager.h"
+#include "message/topic_names.h"
 #include "tier/retained.h"
 #include "tier/tier.h"
 
@@ -86,7 +87,7 @@ static int64_t kept_by_origin(const struct broker *b, struct str topic, const st
 static int64_t kept_by_origins(const struct broker *b, struct str retry, const struct retention_defaults *d)
 {
     struct trash_needs *trash = undeletes_needs(b->undeletes);
-    struct str joined = str_skip(retry, strlen("%RETRY%")), *topics = NULL;
+    struct str joined = retry_topic_rest(retry), *topics = NULL;
     struct arena a = {0};
     size_t n = 0;
     if (trash == NULL) /* the broker is starting, and may not have its offsets yet */
@@ -94,10 +95,9 @@ static int64_t kept_by_origins(const struct broker *b, struct str retry, const s
     offset_topics_of(b->offsets, joined, &a, &topics, &n);
     int64_t ms = arena_ok(&a) ? trash_needs_of_group(trash, joined) : RETENTION_FOR_EVER;
     for (size_t i = 0; topics && i < n; i++)
-        ms = longer(ms, str_starts(topics[i], STR_LIT("%RETRY%")) ? 0 : kept_by_origin(b, topics[i], d));
-    for (size_t i = 1; i + 1 < joined.len; i++)
-        if (joined.ptr[i] == '_' || joined.ptr[i] == '+')
-            ms = longer(ms, kept_by_origin(b, str_skip(joined, i + 1), d));
+        ms = longer(ms, topic_is_retry(topics[i]) ? 0 : kept_by_origin(b, topics[i], d));
+    for (struct str group = STR_NULL, popped; retry_topic_next_split(retry, &group, &popped) != POP_NORMAL;)
+        ms = longer(ms, kept_by_origin(b, popped, d));
     arena_free(&a);
     return ms;
 }

@@ -16,7 +16,7 @@
 #include "broker/metrics/lags.h"
 #include "broker/topic/topic_manager.h"
 #include "message/multi_dispatch.h"
-#include "message/pop_handle.h"
+#include "message/topic_names.h"
 #include "os/clock.h"
 #include "store/store.h"
 
@@ -70,8 +70,7 @@ static void add_sums(struct values *v, enum series_id id, const struct stats_cou
 
 static bool is_kept(const struct values *v, struct str topic)
 {
-    return !topic_is_system(v->history->b->topics, topic) && !str_starts(topic, STR_LIT("%RETRY%")) &&
-           !str_starts(topic, STR_LIT("%DLQ%")) && !str_starts(topic, STR_LIT("%LMQ%"));
+    return !topic_is_system(v->history->b->topics, topic) && !topic_is_derived(topic) && !msg_is_lmq(topic);
 }
 
 static void add_incoming(struct values *v)
@@ -81,8 +80,8 @@ static void add_incoming(struct values *v)
     struct stats_count *dead = arena_alloc(&v->arena, (n + 1) * sizeof *dead);
     v->failed |= all == NULL || dead == NULL;
     for (size_t i = 0; !v->failed && i < n; i++) {
-        if (str_starts(all[i].key, STR_LIT("%DLQ%")))
-            dead[letters++] = (struct stats_count){str_skip(all[i].key, 5), all[i].value};
+        if (topic_is_dead_letter(all[i].key))
+            dead[letters++] = (struct stats_count){dead_letter_group(all[i].key), all[i].value};
         else if (is_kept(v, all[i].key))
             all[topics++] = all[i];
     }

@@ -99,7 +99,7 @@ static bool make_way(struct lane_rest *h, struct cq *q, int64_t at, const struct
 
 static bool is_dead_letter(const struct msg *m)
 {
-    return str_starts(m->topic, STR_LIT("%DLQ%"));
+    return topic_is_dead_letter(m->topic);
 }
 
 /* Returns the message as the base group gets it. The failures of a lane must not leave that group without an attempt. */

@@ -53,15 +53,15 @@ static struct lane_habits habits_of(struct broker *b, const struct lane_request 
 {
     struct str group = rq->group->name;
     struct consumer_group_info info;
-    char retry[KEY_MAX];
+    char text[RETRY_TOPIC_SIZE];
     bool live = consumer_group_live(b->consumers, group, &info);
     /* A member with a connection is known to be gone when that ends. Of others only their waiting requests tell. */
     struct lane_habits h = {clock_mono_ms() + (live || rq->wait_ms < 0 ? 0 : rq->wait_ms), .has_read = true,
                             .pops = rq->pops};
     h.is_connected = live && consumer_subscribes(b->consumers, group, rq->topic->name);
-    snprintf(retry, sizeof retry, "%%RETRY%%%.*s", STR_ARG(group));
-    h.takes_retries = rq->pops || (live ? consumer_subscribes(b->consumers, group, str_from(retry))
-                                        : offset_was_pulled(b->offsets, group, str_from(retry)));
+    const struct str retry = retry_topic_name(text, group, STR_NULL, POP_NORMAL);
+    h.takes_retries = rq->pops || (live ? consumer_subscribes(b->consumers, group, retry)
+                                        : offset_was_pulled(b->offsets, group, retry));
     if (rq->ordered || (!rq->pops && lock_any_held(b->locks, group)))
         h.unfit = "it or its base group consumes in order";
     else if (live && info.model == MODEL_BROADCASTING)
@@ -132,8 +132,7 @@ bool lane_check_pause(struct broker *b, const struct group *g, struct refusal *n
 
 static bool is_retry_topic_of(struct str group, struct str topic)
 {
-    static const struct str retry = STR_LIT("%RETRY%");
-    return str_starts(topic, retry) && str_starts(str_skip(topic, retry.len), group);
+    return topic_is_retry(topic) && str_starts(retry_topic_rest(topic), group);
 }
 
 /* A member that hangs on a message commits the same offset again and again. */

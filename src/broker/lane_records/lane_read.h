@@ -6,6 +6,7 @@
 #define CROCKET_BROKER_LANE_RECORDS_LANE_READ_H
 
 #include "broker/lane_records/lane_ranges.h"
+#include "message/topic_names.h"
 
 struct group;
 struct refusal;
@@ -75,7 +76,7 @@ int64_t lane_first_offset(struct broker *b, struct str group, struct str topic, 
 /* Returns whether lanes divide the messages of a topic with this name: retries and dead letters belong to one group. */
 static inline bool lane_divides(struct str topic)
 {
-    return !str_starts(topic, STR_LIT("%RETRY%")) && !str_starts(topic, STR_LIT("%DLQ%"));
+    return !topic_is_derived(topic);
 }
 
 #endif

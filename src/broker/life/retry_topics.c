@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "broker/broker_int.h"
 #include "broker/topic/topic_manager.h"
+#include "message/topic_names.h"
 
 struct retry_queues {
     struct cq **at;
@@ -17,8 +18,7 @@ struct retry_queues {
 static void collect(void *arg, struct cq *q)
 {
     struct retry_queues *found = arg;
-    bool of_group = str_starts(cq_topic(q), STR_LIT("%RETRY%")) || str_starts(cq_topic(q), STR_LIT("%DLQ%"));
-    if (!of_group || cq_next(q) <= cq_min(q))
+    if (!topic_is_derived(cq_topic(q)) || cq_next(q) <= cq_min(q))
         return;
     if (ARRAY_ROOM(found->at, &found->cap, found->n + 1))
         found->at[found->n++] = q;

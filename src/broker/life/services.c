@@ -98,7 +98,7 @@ static void load_replica(struct broker *b)
 {
     deletions_repeat(b);
     pop_state_set_back(b, end_of_queue);
-    const struct cq *timed = b->timer ? NULL : store_queue(b->store, STR_LIT("rmq_sys_wheel_timer"), 0, false);
+    const struct cq *timed = b->timer ? NULL : store_queue(b->store, STR_LIT(TIMER_TOPIC), 0, false);
     if (timed && cq_max(timed) > cq_min(timed))
         LOG(LOG_WARN, "broker",
             "there are messages with a delivery time, and none of them is delivered while timerWheelEnable is off");

@@ -6,6 +6,7 @@
 #include "broker/loop/handover_int.h"
 
 #include "base/map_value.h"
+#include "message/topic_names.h"
 #include "model/route.h"
 #include <errno.h>
 #include <stdio.h>
@@ -37,7 +38,8 @@ struct batch_of_replies {
 static bool find_brokers(struct broker *b, struct handover *h, struct arena *a)
 {
     struct queue_data *queues;
-    struct str *topics, retry = str_from(arena_printf(a, "%%RETRY%%%.*s", STR_ARG(h->group->name)));
+    char text[RETRY_TOPIC_SIZE];
+    struct str *topics, retry = retry_topic_name(text, h->group->name, STR_NULL, POP_NORMAL);
     pthread_mutex_lock(&h->lock);
     size_t n = handover_topics(b, h, a, &topics), count;
     pthread_mutex_unlock(&h->lock);

@@ -12,13 +12,16 @@
 #include "broker/topic/topic_manager.h"
 #include "message/multi_dispatch.h"
 
-#define RETRY STR_LIT("%RETRY%")
-#define DLQ   STR_LIT("%DLQ%")
-
 /* Writes a value with the broker's labels, followed by the given ones. */
 #define put_of_broker(m, number, ...)                                                                                  \
     metric_put(m, number, {"cluster", str_from((m)->b->conf->brokerClusterName)},                                      \
                {"broker", str_from((m)->b->conf->brokerName)}, __VA_ARGS__)
+
+/* Metrics come in threes: for plain topics, retries and dead letters. */
+static int family_of(struct str topic)
+{
+    return topic_is_retry(topic) ? 1 : topic_is_dead_letter(topic) ? 2 : 0;
+}
 
 /* ---- topics ---- */
 
@@ -35,21 +38,19 @@ static void topics(struct metrics *m)
 {
     static const struct {
         const char *name, *help, *label;
-        struct str prefix;
     } families[] = {
-        {"rocketmq_producer_offset", "Messages ever stored in a topic", "topic", {"", 0}},
-        {"rocketmq_topic_retry_offset", "Messages ever stored in a retry topic", "topic", {"%RETRY%", 7}},
-        {"rocketmq_topic_dlq_offset", "Dead letters ever stored for a group", "group", {"%DLQ%", 5}},
+        {"rocketmq_producer_offset", "Messages ever stored in a topic", "topic"},
+        {"rocketmq_topic_retry_offset", "Messages ever stored in a retry topic", "topic"},
+        {"rocketmq_topic_dlq_offset", "Dead letters ever stored for a group", "group"},
     };
     size_t n;
     const struct topic_config *all = topic_config_all(m->b->topics, &m->arena, &n);
     for (size_t f = 0; f < sizeof families / sizeof families[0]; f++) {
         metric_begin(m, families[f].name, METRIC_GAUGE, families[f].help);
         for (size_t i = 0; all && i < n; i++) {
-            bool plain = !str_starts(all[i].name, RETRY) && !str_starts(all[i].name, DLQ);
-            if (f == 0 ? !plain : !str_starts(all[i].name, families[f].prefix))
+            if (family_of(all[i].name) != (int)f)
                 continue;
-            struct str name = f == 2 ? str_skip(all[i].name, families[f].prefix.len) : all[i].name;
+            struct str name = f == 2 ? dead_letter_group(all[i].name) : all[i].name;
             put_of_broker(m, end_of(m, &all[i]), {families[f].label, name});
         }
     }
@@ -117,9 +118,8 @@ static void differences(struct metrics *m, const struct lag *all, size_t n)
     for (int f = 0; f < 3; f++) {
         metric_begin(m, names[f][0], METRIC_GAUGE, names[f][1]);
         for (size_t i = 0; i < n; i++) {
-            int kind = str_starts(all[i].topic, RETRY) ? 1 : str_starts(all[i].topic, DLQ) ? 2 : 0;
             struct online o = online_of(m, all[i].group);
-            if (kind == f && str_eqz(o.model, "1"))
+            if (family_of(all[i].topic) == f && str_eqz(o.model, "1"))
                 metric_put(m, all[i].total.messages, {"group", all[i].group}, {"topic", all[i].topic},
                            {"countOfOnlineConsumers", o.count}, {"msgModel", o.model});
         }

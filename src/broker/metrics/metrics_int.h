@@ -5,6 +5,7 @@
 #include "base/arena.h"
 #include "broker/broker_int.h"
 #include "broker/metrics/metrics.h"
+#include "message/topic_names.h"
 
 struct metrics {
     struct broker *b;

@@ -53,8 +53,7 @@ static void put_lags(const struct metrics *m, const struct lag_report *r, size_t
         const struct lag *l = &r->all[i];
         int64_t value;
         memcpy(&value, (const char *)l + at, sizeof value);
-        metric_put(m, value, {"consumer_group", l->group},
-                   {"is_retry", metric_truth(str_starts(l->topic, STR_LIT("%RETRY%")))},
+        metric_put(m, value, {"consumer_group", l->group}, {"is_retry", metric_truth(topic_is_retry(l->topic))},
                    {"is_system", metric_truth(topic_is_system(m->b->topics, l->topic))}, {"topic", l->topic});
     }
 }

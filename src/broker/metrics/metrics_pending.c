@@ -53,7 +53,7 @@ static void timers(struct metrics *m)
     if (m->b->timer == NULL || broker_waits(m->b))
         return;
     timer_progress(m->b->timer, &p);
-    struct str topic = STR_LIT("rmq_sys_wheel_timer");
+    struct str topic = STR_LIT(TIMER_TOPIC);
     int64_t next = queue_max_offset(m->b, topic, 0) - p.offset_behind;
     metric_of_store(m, "rocketmq_timer_enqueue_lag", "Messages with a delivery time not yet in the timer wheel",
                     p.offset_behind);

@@ -18,7 +18,7 @@ static const char *type_of(struct str name, const struct topic *t)
 {
     if (str_eqz(name, TRANSACTION_HALF_TOPIC))
         return "transaction";
-    if (str_eqz(name, "SCHEDULE_TOPIC_XXXX") || str_eqz(name, "rmq_sys_wheel_timer"))
+    if (str_eqz(name, SCHEDULE_TOPIC) || str_eqz(name, TIMER_TOPIC))
         return "delay";
     return t && atomic_load(&t->messages) == TOPIC_FIFO ? "fifo" : "normal";
 }

@@ -232,10 +232,8 @@ static void hold_for_queue(struct group_listing *l, const struct mirror_group_qu
 
 static bool has_pull_retries_of_lanes(struct group_listing *l, const struct mirror_group_queue *q)
 {
-    static const struct str retry = STR_LIT("%RETRY%");
     const struct group *g = group_known(l->b->groups, q->group);
-    return g && atomic_load(&g->in_lanes) && str_starts(q->topic, retry) &&
-           str_eq(str_skip(q->topic, retry.len), q->group);
+    return g && atomic_load(&g->in_lanes) && retry_topic_is_of_pulls(q->topic, q->group);
 }
 
 static void make_unknown(struct group_listing *l, struct str group)

@@ -6,12 +6,10 @@
 #include "broker/broker_int.h"
 #include "broker/mirror/pending.h"
 #include "broker/topic/topic_mirrored.h"
+#include "message/topic_names.h"
 #include "os/repeater.h"
 
 _Static_assert((int)PENDING_DUE_QUEUE == (int)MIRROR_DUE_QUEUE, "both name one queue");
-
-#define PENDING_TIMER_TOPIC    "rmq_sys_wheel_timer"
-#define PENDING_SCHEDULE_TOPIC "SCHEDULE_TOPIC_XXXX"
 
 struct due_queues {
     struct broker *b;

@@ -13,7 +13,7 @@
 #include "broker/transaction/transaction.h"
 #include "message/delay_level.h"
 #include "message/failure_reason.h"
-#include "message/pop_handle.h"
+#include "message/topic_names.h"
 #include "os/clock.h"
 #include "store/deletion.h"
 #include "store/queue/queue.h"
@@ -69,7 +69,7 @@ bool pending_topics(struct broker *b, const struct caller *c, struct str list, s
         if (!caller_may(c, MAY_SUB, RESOURCE_TOPIC, name, no))
             return false;
         struct topic *t = topic_find(b->topics, name);
-        if (t && !t->system && !pending_is_retry(name) && !map_put(topics, name, t, NULL))
+        if (t && !t->system && !topic_is_derived(name) && !map_put(topics, name, t, NULL))
             return refuse(no, REFUSED_SYSTEM_BUSY, "out of memory for the topics of a mirror");
     }
     return true;
@@ -92,7 +92,7 @@ static void add(struct pending_reader *r, struct msg m)
 /* Adds a message whose topic and store time are set. */
 static void add_waiting(struct pending_reader *r, struct msg m)
 {
-    m.queue_id = pending_is_retry(m.topic) && pending_queue_of(&m) < 0 ? 0 : pending_queue_of(&m);
+    m.queue_id = topic_is_derived(m.topic) && pending_queue_of(&m) < 0 ? 0 : pending_queue_of(&m);
     buf_clear(&r->properties);
     pending_unpack(&r->properties, &m);
     if (m.queue_id >= 0)
@@ -173,9 +173,9 @@ static bool add_queue(struct pending_reader *r, struct waiting_queue w)
 static bool find_queues(struct pending_reader *r)
 {
     struct broker *b = r->b;
-    bool ok = add_queue(r, (struct waiting_queue){store_queue(b->store, STR_LIT(PENDING_TIMER_TOPIC), 0, false)});
+    bool ok = add_queue(r, (struct waiting_queue){store_queue(b->store, STR_LIT(TIMER_TOPIC), 0, false)});
     for (int level = 1; ok && level <= DELAY_LEVELS_MAX; level++) {
-        struct waiting_queue w = {store_queue(b->store, STR_LIT(PENDING_SCHEDULE_TOPIC), level - 1, false), OF_LEVEL};
+        struct waiting_queue w = {store_queue(b->store, STR_LIT(SCHEDULE_TOPIC), level - 1, false), OF_LEVEL};
         if (w.q)
             schedule_progress(b->schedule, level, &w.offset, &w.end);
         ok = add_queue(r, w);
@@ -216,7 +216,7 @@ static bool take_head(struct pending_reader *r, struct waiting_queue *w)
     if (read_must_wait(found))
         return false;
     if (found == READ_FOUND && still_waits(r, w, &v.m) && is_wanted(r, &v.m) &&
-        r->args->kinds & (pending_is_retry(v.m.topic) ? PENDING_RETRY : PENDING_TIMED) &&
+        r->args->kinds & (topic_is_derived(v.m.topic) ? PENDING_RETRY : PENDING_TIMED) &&
         !(r->args->own && pending_is_copy(&v.m)))
         add_waiting(r, v.m);
     w->offset++;

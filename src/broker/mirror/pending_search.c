@@ -45,7 +45,7 @@ void pending_search_end(struct pending_search *s)
 static struct str key_of(const struct msg_view *v, uint64_t hash[2])
 {
     const int64_t numbers[] = {v->m.born_time, v->body_crc, v->m.reconsume_times, v->m.queue_id,
-                               pending_is_retry(v->m.topic) ? pending_retry_time(&v->m) : 0};
+                               topic_is_derived(v->m.topic) ? pending_retry_time(&v->m) : 0};
     const struct str parts[] = {str_make(numbers, sizeof numbers), v->m.topic, property(v, MSG_PROP_UNIQ_KEY),
                                 property(v, MSG_PROP_TIMER_DEL_UNIQKEY), property(v, TRANSACTION_SERIAL)};
     hash[0] = 0;
@@ -91,7 +91,7 @@ static bool is_same(const struct msg_view *v, const struct msg_view *here, bool 
         if (x.len && y.len && !str_eq(x, y))
             return false;
     }
-    if (pending_is_retry(v->m.topic))
+    if (topic_is_derived(v->m.topic))
         return is_same_retry(v, here, waits);
     int32_t queue_id = pending_queue_of(&here->m);
     return queue_id < 0 || queue_id == v->m.queue_id;
@@ -140,8 +140,8 @@ enum read_verdict pending_find(struct pending_search *s, const struct msg_view *
         struct str topic;
         unsigned places;
     } topics[] = {{v->m.topic, PLACE_DELIVERED | PLACE_WAITING},
-                  {STR_LIT(PENDING_TIMER_TOPIC), PLACE_RECALLED | PLACE_WAITING},
-                  {STR_LIT(PENDING_SCHEDULE_TOPIC), PLACE_WAITING}};
+                  {STR_LIT(TIMER_TOPIC), PLACE_RECALLED | PLACE_WAITING},
+                  {STR_LIT(SCHEDULE_TOPIC), PLACE_WAITING}};
     enum read_verdict result = READ_EXPIRED;
     s->found = (struct msg_view){0};
     if (pending_search_has_added(s, v))

@@ -40,7 +40,7 @@ static bool try_again(const struct pending_intake *s, const char *why)
 static bool check_record(const struct pending_intake *s, const struct msg *m)
 {
     struct str name = pending_topic_of(m, s->args->group);
-    bool retry = pending_is_retry(m->topic);
+    bool retry = topic_is_derived(m->topic);
     if (!store_topic_ok(m->topic) || m->queue_id < 0 || m->queue_id >= MIRROR_DUE_QUEUE || m->store_time < 0 ||
         m->store_time > clock_wall_ms() + INT32_MAX * INT64_C(1000) /* the greatest timerMaxDelaySec */ ||
         (s->args->kind == PENDING_QUEUED && !retry) || (s->args->kind == PENDING_HALF && retry))
@@ -124,7 +124,7 @@ static void copy_properties(struct pending_intake *s, const struct msg *m)
     msg_properties_without(out, msg_properties_own(m->properties), dropped, sizeof dropped / sizeof dropped[0]);
     msg_properties_end(out);
     msg_property_add(out, STR_LIT(MIRROR_LATE), STR_LIT("true"));
-    if (pending_is_retry(m->topic)) {
+    if (topic_is_derived(m->topic)) {
         pending_mark_retry(out, m->reconsume_times, pending_retry_time(m), pending_topic_of(m, s->args->group));
         return;
     }
@@ -142,7 +142,7 @@ static bool add(struct pending_intake *s, const struct msg_view *v, int *answer)
     struct store_msg put = {.m = v->m, .tags_code = msg_tags_code(v->m.properties), .accepted = true};
     struct msg *m = &put.m;
     struct topic *t = NULL;
-    bool retry = pending_is_retry(m->topic);
+    bool retry = topic_is_derived(m->topic);
     if (retry && (t = to_group_topic(s, m)) == NULL)
         return false;
     copy_properties(s, &v->m);
@@ -257,7 +257,7 @@ static bool release(struct broker *b, const struct caller *c, int64_t log_offset
     struct msg_view half;
     buf_clear(record);
     if (named_record_read(b->store, c, log_offset, record, &half) != READ_FOUND ||
-        !str_eqz(half.m.topic, "RMQ_SYS_TRANS_HALF_TOPIC"))
+        !str_eqz(half.m.topic, TRANSACTION_HALF_TOPIC))
         return refuse(no, REFUSED_SYSTEM_ERROR, "no half message can be read at %lld", (long long)log_offset);
     struct str name = msg_property(half.m.properties, STR_LIT(MSG_PROP_REAL_TOPIC));
     if (!caller_may(c, MAY_PUB, RESOURCE_TOPIC, name, no))

@@ -1,11 +1,12 @@
 /* The time at which a group began to read a topic, kept with its offsets. group_start.h says what it is for. */
 #include "broker/offset/consumer_offset_int.h"
 
+#include "message/topic_names.h"
 #include "model/mirrored.h"
 
 bool offset_has_start_time(struct str topic)
 {
-    return !msg_is_lmq(topic) && !str_starts(topic, STR_LIT("%RETRY%"));
+    return !msg_is_lmq(topic) && !topic_is_retry(topic);
 }
 
 /* The broker keeps its own progress in a mirrored topic as the offset of a group. */

@@ -19,6 +19,7 @@
 #include "broker/group/subscription_group.h"
 #include "broker/ha/kept.h"
 #include "broker/loop/handover.h"
+#include "message/topic_names.h"
 
 /* ---- queues of a topic ---- */
 
@@ -90,8 +91,7 @@ static struct group_request_mode mode_of(struct broker *b, const struct assign_a
     struct group_request_mode m = {.topic = args->topic, .group = args->group};
     if (request_modes_get(b->request_modes, &m))
         return m;
-    m.mode = str_starts(args->topic, STR_LIT("%RETRY%")) ? REQUEST_MODE_PULL
-                                                         : (enum request_mode)b->conf->defaultMessageRequestMode;
+    m.mode = topic_is_retry(args->topic) ? REQUEST_MODE_PULL : (enum request_mode)b->conf->defaultMessageRequestMode;
     m.pop_share = b->conf->defaultPopShareQueueNum;
     return m;
 }
@@ -128,7 +128,7 @@ bool request_mode_set(struct broker *b, const struct caller *c, struct str topic
     struct err err;
     if (!caller_may(c, MAY_SUB, RESOURCE_TOPIC, topic, no) || !caller_may(c, MAY_UPDATE, RESOURCE_GROUP, group, no))
         return false;
-    if (str_starts(topic, STR_LIT("%RETRY%")))
+    if (topic_is_retry(topic))
         return refuse(no, REFUSED_NO_PERMISSION, "retry topic is not allowed to set mode");
     if (topic_find(b->topics, topic) == NULL)
         return refuse(no, REFUSED_TOPIC_NOT_EXIST, "topic[%.*s] not exist", STR_ARG(topic));

@@ -87,7 +87,7 @@ static int64_t first_offset(struct broker *b, const struct pop_op *p, const stru
     if (offset >= 0)
         return offset;
     /* A topic of retries or dead letters is created with its first message, so no group can have begun there before that. */
-    if (p->init_mode == POP_FROM_MIN || g->kind != POP_NORMAL || str_starts(g->topic, STR_LIT("%DLQ%")))
+    if (p->init_mode == POP_FROM_MIN || g->kind != POP_NORMAL || topic_is_dead_letter(g->topic))
         return cq_min(q);
     offset = queue_last_offset(b, q);
     int64_t owed = offset > cq_min(q) ? group_start_of_pop(b, g->group, q, p->pop_time) : offset;

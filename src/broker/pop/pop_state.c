@@ -15,8 +15,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define REVIVE_LOG "rmq_sys_REVIVE_LOG_"
-
 static void read_group(struct pop_state *s, const struct json *group, int64_t log_end)
 {
     struct str topic, name;
@@ -93,7 +91,7 @@ void pop_state_find_log(struct broker *b)
     struct revive_log found = revive_log_of(b, present);
     topic_names(b->topics, &a, &names, &n);
     for (size_t i = 0; i < n; i++) {
-        struct topic *t = str_starts(names[i], STR_LIT(REVIVE_LOG)) ? topic_find(b->topics, names[i]) : NULL;
+        struct topic *t = str_starts(names[i], STR_LIT(REVIVE_LOG_PREFIX)) ? topic_find(b->topics, names[i]) : NULL;
         if (t && t != present)
             found = more_urgent(found, revive_log_of(b, t));
     }
@@ -107,7 +105,7 @@ int pop_state_new(struct broker *b, struct err *err)
     if (s == NULL)
         return err_set(err, ENOMEM, "out of memory for the state of pops");
     char own[300];
-    snprintf(own, sizeof own, REVIVE_LOG "%s", b->conf->brokerClusterName);
+    snprintf(own, sizeof own, REVIVE_LOG_PREFIX "%s", b->conf->brokerClusterName);
     s->revive_topic = topic_find(b->topics, str_from(own));
     if (s->revive_topic == NULL)
         return err_set(err, ENOENT, "the system topic %s is missing", own);

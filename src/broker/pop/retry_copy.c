@@ -4,7 +4,7 @@
 #include "broker/offset/consumer_offset.h"
 #include "broker/topic/topic_manager.h"
 #include "message/multi_dispatch.h"
-#include "message/pop_handle.h"
+#include "message/topic_names.h"
 
 struct cq *retry_queue_of(struct broker *b, struct str group, struct str topic, bool pops)
 {

@@ -4,6 +4,7 @@
 #include "broker/group/subscription_group.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/topic/topic_manager.h"
+#include "message/topic_names.h"
 
 /* Offsets alone do not tell: a failover can lose the first ones of a group, and keep its retries. */
 bool retry_may_be_of(struct broker *b, struct str group, struct str topic, struct str retry)
@@ -14,15 +15,13 @@ bool retry_may_be_of(struct broker *b, struct str group, struct str topic, struc
 
 bool retry_is_shared(struct broker *b, struct str retry, struct str group)
 {
-    struct str joined = str_skip(retry, strlen("%RETRY%"));
+    struct str joined = retry_topic_rest(retry), other = STR_NULL, popped;
     if (joined.ptr[group.len] != '_')
         return false;
     if (group_known(b->groups, joined) || offset_exists(b->offsets, joined, retry))
         return true;
-    for (size_t i = 1; i + 1 < joined.len; i++) {
-        struct str other = str_make(joined.ptr, i);
-        if (joined.ptr[i] == '_' && i != group.len && retry_may_be_of(b, other, str_skip(joined, i + 1), retry))
+    for (enum pop_kind kind; (kind = retry_topic_next_split(retry, &other, &popped)) != POP_NORMAL;)
+        if (kind == POP_RETRY_V1 && other.len != group.len && retry_may_be_of(b, other, popped, retry))
             return true;
-    }
     return false;
 }

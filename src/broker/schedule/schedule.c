@@ -165,7 +165,7 @@ static const char *unpack(struct broker *b, struct msg *m)
         !str_to_i32(msg_property(m->properties, STR_LIT(MSG_PROP_REAL_QID)), &m->queue_id) || m->queue_id < 0 ||
         m->queue_id >= TOPIC_MAX_QUEUES)
         return "its topic or queue is missing";
-    if (str_eqz(m->topic, "RMQ_SYS_TRANS_HALF_TOPIC"))
+    if (str_eqz(m->topic, TRANSACTION_HALF_TOPIC))
         return "half messages are not delayed";
     m->queue_id = topic_open_queue(b->topics, m->topic, m->queue_id);
     m->store_host = b->store_host;
@@ -178,7 +178,7 @@ static struct topic *target_of(struct broker *b, const struct msg *m)
 {
     struct topic *t = topic_find(b->topics, m->topic);
     struct err err;
-    if (t || broker_is_slave(b) || !str_starts(m->topic, STR_LIT("%RETRY%")))
+    if (t || broker_is_slave(b) || !topic_is_retry(m->topic))
         return t;
     return topic_ensure(b->topics, m->topic, m->queue_id + 1, PERM_READ | PERM_WRITE, 0, &err);
 }

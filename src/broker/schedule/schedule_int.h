@@ -5,10 +5,9 @@
 #include "broker/broker_int.h"
 #include "broker/schedule/schedule.h"
 #include "message/delay_level.h"
+#include "message/topic_names.h"
 #include "model/data_version.h"
 #include "os/repeater.h"
-
-#define SCHEDULE_TOPIC "SCHEDULE_TOPIC_XXXX"
 
 struct level_offsets {
     int64_t of[DELAY_LEVELS_MAX + 1]; /* next queue offset to deliver; -1: the level was never used */

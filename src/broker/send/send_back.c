@@ -28,7 +28,7 @@
 #include "broker/topic/topic_manager.h"
 #include "message/failure_reason.h"
 #include "message/multi_dispatch.h"
-#include "message/pop_handle.h"
+#include "message/topic_names.h"
 #include "model/delivery.h"
 #include "os/clock.h"
 #include "os/thread.h"

@@ -3,6 +3,7 @@
 
 #include "base/javahash.h"
 #include "message/multi_dispatch.h"
+#include "message/topic_names.h"
 
 enum { TOPIC_NAME_MAX = 127 };
 
@@ -151,7 +152,7 @@ static bool put_entries(struct broker_loop *bl, const struct caller *c, const st
 
 bool send_check_batch(const struct broker *b, const struct send_args *a, struct refusal *no)
 {
-    if (str_starts(a->topic, STR_LIT("%RETRY%")))
+    if (topic_is_retry(a->topic))
         return refuse(no, REFUSED_MESSAGE_ILLEGAL, "batch request does not support retry group %.*s",
                       STR_ARG(a->topic));
     if (a->topic.len > TOPIC_NAME_MAX)

@@ -5,7 +5,7 @@
 #include "broker/client/lock_manager.h"
 #include "broker/group/subscription_group.h"
 #include "message/multi_dispatch.h"
-#include "message/pop_handle.h"
+#include "message/topic_names.h"
 #include "os/clock.h"
 
 enum { CLIENT_SENDS_MAX_RECONSUME = 121, TOPIC_NAME_MAX = 127, DERIVED_NAME_MAX = 255 };
@@ -25,8 +25,7 @@ struct topic *send_check_topic(struct broker *b, struct topic *t, const struct s
 {
     if (t && !t->system)
         return t;
-    bool derived = str_starts(a->topic, STR_LIT("%RETRY%")) || str_starts(a->topic, STR_LIT("%DLQ%"));
-    const char *why = name_illegal(a->topic, derived ? DERIVED_NAME_MAX : TOPIC_NAME_MAX);
+    const char *why = name_illegal(a->topic, topic_is_derived(a->topic) ? DERIVED_NAME_MAX : TOPIC_NAME_MAX);
     if (why) {
         refuse(no, REFUSED_INVALID_PARAMETER, "The specified topic %s [%.*s]", why, STR_ARG(a->topic));
         return NULL;
@@ -38,7 +37,7 @@ struct topic *send_check_topic(struct broker *b, struct topic *t, const struct s
     if (t)
         return t;
     bool full = topics_full(b->topics);
-    if (str_starts(a->topic, STR_LIT("%RETRY%")))
+    if (topic_is_retry(a->topic))
         t = full ? NULL : topic_ensure(b->topics, a->topic, 1, PERM_READ | PERM_WRITE, 0, NULL);
     else
         t = topic_auto_create(b->topics, a->topic, a->default_topic, a->default_topic_queue_nums, a->unit_mode,
@@ -94,7 +93,7 @@ bool send_may(const struct caller *c, struct str topic, struct refusal *no)
     /* The records of these topics are orders to the broker: to deliver a message to any topic, to acknowledge those of
      * any group. Only other brokers have a reason to send them. */
     bool orders = topic.len && topic.ptr[0] == 'r' &&
-                  (str_starts(topic, STR_LIT("rmq_sys_REVIVE_LOG_")) || str_eqz(topic, "rmq_sys_wheel_timer"));
+                  (str_starts(topic, STR_LIT(REVIVE_LOG_PREFIX)) || str_eqz(topic, TIMER_TOPIC));
     return caller_may(c, MAY_PUB, RESOURCE_TOPIC, topic, no) &&
            (!orders || caller_may(c, MAY_UPDATE, RESOURCE_CLUSTER, STR_NULL, no));
 }
@@ -175,7 +174,7 @@ static struct group *group_to_retry(struct broker *b, struct str name)
 bool send_check_retry(struct broker *b, const struct caller *c, const struct send_args *a, struct topic **t,
                       int32_t *queue_id, struct refusal *no)
 {
-    struct str group = str_skip(a->topic, sizeof "%RETRY%" - 1);
+    struct str group = retry_topic_rest(a->topic);
     struct group *g = group_to_retry(b, group);
     if (g == NULL)
         return refuse(no, REFUSED_SUBSCRIPTION_GROUP_NOT_EXIST, "subscription group not exist, %.*s " FAQ,

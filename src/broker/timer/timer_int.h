@@ -12,12 +12,12 @@
 #include "broker/broker_int.h"
 #include "broker/counts/counts.h"
 #include "broker/saved/topic_counts.h"
+#include "message/topic_names.h"
 #include "model/discard.h"
 #include "os/repeater.h"
 #include "wheel/timers.h"
 #include "wheel/twins.h"
 
-#define TIMER_TOPIC "rmq_sys_wheel_timer"
 /* Properties that a message has only while it waits: when its present stage ends, and the log offset of the record whose
  * stage it takes over. */
 #define TIMER_PROP_STAGE    "TIMER_STAGE_MS"

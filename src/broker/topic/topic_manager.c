@@ -232,8 +232,8 @@ static struct topic_entry *new_entry(struct topic_manager *m, struct str name)
     struct topic_entry *e = map_named_value(&m->entries, name, sizeof *e);
     if (e == NULL)
         return NULL;
-    e->t.retry = str_starts(name, STR_LIT("%RETRY%"));
-    e->t.dlq = str_starts(name, STR_LIT("%DLQ%"));
+    e->t.retry = topic_is_retry(name);
+    e->t.dlq = topic_is_dead_letter(name);
     atomic_store(&e->t.deleted, true);
     if (e->t.retry)
         topic_index_retry(m, e);
@@ -327,8 +327,7 @@ void topic_announce(struct topic_manager *m, struct topic *const *changed, size_
 /* own_name: the broker has chosen the name, which need not be one that users may give. */
 static int check_config(const struct topic_config *c, bool own_name, struct err *err)
 {
-    bool long_name = str_starts(c->name, STR_LIT("%RETRY%")) || str_starts(c->name, STR_LIT("%DLQ%"));
-    const char *why = own_name ? NULL : name_illegal(c->name, long_name ? 255 : 127);
+    const char *why = own_name ? NULL : name_illegal(c->name, topic_is_derived(c->name) ? 255 : 127);
     if (why)
         return err_set(err, EINVAL, "the topic name '%.*s' %s", STR_ARG(c->name), why);
     if (c->read_queue_nums < 0 || c->read_queue_nums > TOPIC_MAX_QUEUES || c->write_queue_nums < 0 ||
@@ -341,10 +340,9 @@ static int check_config(const struct topic_config *c, bool own_name, struct err 
 /* Returns whether the name has the form %RETRY%GROUP+TOPIC, which only brokers may use for a new topic. */
 static bool is_pop_retry_v2(struct str name)
 {
-    const char *plus = str_starts(name, STR_LIT("%RETRY%")) ? memchr(name.ptr, '+', name.len) : NULL;
-    size_t at = plus ? (size_t)(plus - name.ptr) : 0;
-    return plus && name.len <= 255 && !name_illegal(str_make(name.ptr, at), 255) &&
-           !name_illegal(str_skip(name, at + 1), 255);
+    struct str group, popped;
+    return retry_topic_split_v2(name, &group, &popped) && name.len <= 255 && !name_illegal(group, 255) &&
+           !name_illegal(popped, 255);
 }
 
 /* Creates or changes one topic. Call with the write lock held. Sets *changed to false if the topic already has this

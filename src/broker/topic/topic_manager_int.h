@@ -7,12 +7,11 @@
 #include "broker/saved/saved_table.h"
 #include "broker/topic/topic_floor.h"
 #include "broker/topic/topic_manager.h"
+#include "message/topic_names.h"
 #include "model/attribute_copy.h"
 #include "model/mirrored.h"
 #include "model/queue_places.h"
 #include <pthread.h>
-
-#define AUTO_CREATE_TOPIC "TBW102"
 
 enum { RETRY_BUCKETS = 4096 };
 

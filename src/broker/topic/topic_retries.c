@@ -4,15 +4,10 @@
  */
 #include "broker/topic/topic_manager_int.h"
 
-static bool is_separator(char c)
-{
-    return c == '_' || c == '+';
-}
-
 static size_t bucket_of(struct str name)
 {
     size_t at = name.len;
-    while (at && !is_separator(name.ptr[at - 1]))
+    while (at && name.ptr[at - 1] != '_' && name.ptr[at - 1] != '+')
         at--;
     return str_hash(str_skip(name, at)) % RETRY_BUCKETS;
 }
@@ -30,11 +25,8 @@ const struct topic *topic_next_retry(struct topic_manager *m, struct str topic, 
     const struct topic_entry *e =
         after ? ((const struct topic_entry *)after)->next_retry : m->retries[bucket_of(topic)];
     for (; e; e = e->next_retry) {
-        struct str joined = str_skip(e->t.name, strlen("%RETRY%"));
-        if (joined.len < topic.len + 2 || !str_ends(joined, topic) || atomic_load(&e->t.deleted))
-            continue;
-        *group = str_make(joined.ptr, joined.len - topic.len - 1);
-        if (is_separator(joined.ptr[group->len]))
+        *group = retry_topic_group(e->t.name, topic);
+        if (group->len && !atomic_load(&e->t.deleted))
             return &e->t;
     }
     return NULL;

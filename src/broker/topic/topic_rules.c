@@ -7,31 +7,18 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-static const char *const system_topics[] = {
-    AUTO_CREATE_TOPIC,
-    "SCHEDULE_TOPIC_XXXX",
-    "BenchmarkTest",
-    "RMQ_SYS_TRANS_HALF_TOPIC",
-    "RMQ_SYS_TRACE_TOPIC",
-    "OFFSET_MOVED_EVENT",
-    "SELF_TEST_TOPIC",
-    "RMQ_SYS_TRANS_OP_HALF_TOPIC",
-    "TRANS_CHECK_MAX_TIME_TOPIC",
-    "CHECKPOINT_TOPIC",
-    "RMQ_SYS_ROCKSDB_TRANS_HALF_TOPIC",
-    "RMQ_SYS_ROCKSDB_TRANS_OP_HALF_TOPIC",
-};
-
+/* System topics to which clients may not send, and the others. */
 static const char *const forbidden_topics[] = {
-    "SCHEDULE_TOPIC_XXXX",
-    "RMQ_SYS_TRANS_HALF_TOPIC",
-    "RMQ_SYS_TRANS_OP_HALF_TOPIC",
-    "TRANS_CHECK_MAX_TIME_TOPIC",
-    "SELF_TEST_TOPIC",
+    SCHEDULE_TOPIC,
+    TRANSACTION_HALF_TOPIC,
+    TRANSACTION_OP_TOPIC,
+    TRANSACTION_DISCARD_TOPIC,
+    SELF_TEST_TOPIC,
     "OFFSET_MOVED_EVENT",
     "RMQ_SYS_ROCKSDB_TRANS_HALF_TOPIC",
     "RMQ_SYS_ROCKSDB_TRANS_OP_HALF_TOPIC",
 };
+static const char *const open_topics[] = {TOPIC_DEFAULT, "BenchmarkTest", TRACE_TOPIC, "CHECKPOINT_TOPIC"};
 
 static bool one_of(struct str name, const char *const *names, size_t n)
 {
@@ -74,9 +61,8 @@ bool topic_send_forbidden(struct str name)
 /* Returns whether a name belongs to a system topic. Needs no lock: m->system does not change after the start. */
 bool topic_is_system(struct topic_manager *m, struct str name)
 {
-    return str_starts(name, STR_LIT("rmq_sys_")) ||
-           one_of(name, system_topics, sizeof system_topics / sizeof system_topics[0]) ||
-           map_get(&m->system, name) != NULL;
+    return str_starts(name, STR_LIT(SYSTEM_TOPIC_PREFIX)) || topic_send_forbidden(name) ||
+           one_of(name, open_topics, sizeof open_topics / sizeof open_topics[0]) || map_get(&m->system, name) != NULL;
 }
 
 bool topic_mark_system(struct topic_manager *m, struct str name)
@@ -108,20 +94,20 @@ int topic_create_system(struct topic_manager *m, const struct broker_conf *conf,
     const int rw = PERM_READ | PERM_WRITE;
     char reply[300], revive[300], members[300];
     snprintf(reply, sizeof reply, "%s_REPLY_TOPIC", cluster);
-    snprintf(revive, sizeof revive, "rmq_sys_REVIVE_LOG_%s", cluster);
+    snprintf(revive, sizeof revive, REVIVE_LOG_PREFIX "%s", cluster);
     snprintf(members, sizeof members, "rmq_sys_SYNC_BROKER_MEMBER_%s", broker_name);
     pthread_rwlock_wrlock(&m->file.lock);
     m->conf = conf;
-    bool done = add_system(m, "SELF_TEST_TOPIC", 1, rw) &&
+    bool done = add_system(m, SELF_TEST_TOPIC, 1, rw) &&
                 (!conf->autoCreateTopicEnable ||
-                 add_system(m, AUTO_CREATE_TOPIC, conf->defaultTopicQueueNums, rw | PERM_INHERIT)) &&
+                 add_system(m, TOPIC_DEFAULT, conf->defaultTopicQueueNums, rw | PERM_INHERIT)) &&
                 add_system(m, "BenchmarkTest", 1024, rw) &&
                 add_system(m, cluster, 16, PERM_INHERIT | (conf->clusterTopicEnable ? rw : 0)) &&
                 add_system(m, broker_name, 1, PERM_INHERIT | (conf->brokerTopicEnable ? rw : 0)) &&
-                add_system(m, "OFFSET_MOVED_EVENT", 1, rw) && add_system(m, "SCHEDULE_TOPIC_XXXX", 18, rw) &&
+                add_system(m, "OFFSET_MOVED_EVENT", 1, rw) && add_system(m, SCHEDULE_TOPIC, 18, rw) &&
                 add_system(m, reply, 1, rw) && add_system(m, revive, 8, rw) &&
-                add_system(m, members, 1, PERM_INHERIT) && add_system(m, "RMQ_SYS_TRANS_HALF_TOPIC", 1, rw) &&
-                add_system(m, "RMQ_SYS_TRANS_OP_HALF_TOPIC", 1, rw) && add_system(m, "rmq_sys_wheel_timer", 1, rw);
+                add_system(m, members, 1, PERM_INHERIT) && add_system(m, TRANSACTION_HALF_TOPIC, 1, rw) &&
+                add_system(m, TRANSACTION_OP_TOPIC, 1, rw) && add_system(m, TIMER_TOPIC, 1, rw);
     pthread_rwlock_unlock(&m->file.lock);
     return done ? 0 : err_set(err, ENOMEM, "out of memory for the system topics");
 }
@@ -147,7 +133,7 @@ static bool inherit(struct topic_manager *m, struct str default_topic, int32_t q
     struct topic_entry *d = topic_entry_find(m, default_topic);
     if (d == NULL)
         return false;
-    if (m->conf && !m->conf->autoCreateTopicEnable && str_eqz(default_topic, AUTO_CREATE_TOPIC)) {
+    if (m->conf && !m->conf->autoCreateTopicEnable && str_eqz(default_topic, TOPIC_DEFAULT)) {
         /* With autoCreateTopicEnable=false no topic is created from TBW102, even if topics.json still gives it the
          * permission PERM_INHERIT. */
         d->config->perm = PERM_READ | PERM_WRITE;

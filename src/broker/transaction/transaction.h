@@ -10,8 +10,7 @@
 #include "base/err.h"
 #include "broker/access/caller.h"
 #include "message/message.h"
-
-#define TRANSACTION_HALF_TOPIC "RMQ_SYS_TRANS_HALF_TOPIC"
+#include "message/topic_names.h"
 
 struct broker;
 struct broker_loop;

@@ -11,8 +11,6 @@
 #include "message/transaction.h"
 #include "os/repeater.h"
 
-#define TRANSACTION_OP_TOPIC      "RMQ_SYS_TRANS_OP_HALF_TOPIC"
-#define TRANSACTION_DISCARD_TOPIC "TRANS_CHECK_MAX_TIME_TOPIC"
 /* its consumer offsets say up to where the half queue and the op queue are finished */
 #define TRANSACTION_GROUP  "CID_RMQ_SYS_TRANS"
 #define TRANSACTION_OP_TAG "d"

@@ -11,6 +11,7 @@
 
 #include "base/need.h"
 #include "message/message.h"
+#include "model/topic_config.h"
 #include "os/host.h"
 #include "wire/remoting/headers/headers_client.h"
 #include "wire/remoting/signature.h"
@@ -135,7 +136,7 @@ int send_frame_make(struct send_frame *f, const struct send_frame_spec *s, struc
     const struct send_req h = {
         .producer_group = str_from(s->group),
         .topic = str_from(s->topic),
-        .default_topic = STR_LIT("TBW102"),
+        .default_topic = STR_LIT(TOPIC_DEFAULT),
         .default_topic_queue_nums = 4,
         .queue_id = s->queue,
         .sys_flag = s->transaction ? MSG_FLAG_TRANSACTION_PREPARED : 0,

@@ -15,6 +15,7 @@
 #include "base/json/json.h"
 #include "broker/topic/topic_manager.h"
 #include "message/resend.h"
+#include "message/topic_names.h"
 
 /* Reads bytes from a JSON object: from one member as text, or from the other as hex digits. Returns false if both are
  * missing, or if out of memory. */
@@ -93,8 +94,8 @@ static bool take_message(struct arena *a, const struct json *doc, struct msg *m)
 static bool is_left_out(const struct json *doc, const struct msg *m)
 {
     int transaction = m->sys_flag & MSG_FLAG_TRANSACTION_MASK;
-    return topic_send_forbidden(m->topic) || str_starts(m->topic, STR_LIT("rmq_sys_")) ||
-           str_starts(m->topic, STR_LIT("%RETRY%")) || (m->sys_flag & MSG_FLAG_INNER_BATCH) ||
+    return topic_send_forbidden(m->topic) || str_starts(m->topic, STR_LIT(SYSTEM_TOPIC_PREFIX)) ||
+           topic_is_retry(m->topic) || (m->sys_flag & MSG_FLAG_INNER_BATCH) ||
            transaction == MSG_FLAG_TRANSACTION_PREPARED || transaction == MSG_FLAG_TRANSACTION_ROLLBACK ||
            !json_bool(doc, "bodyCRCMatches", true);
 }

@@ -12,6 +12,7 @@
 #include "client/tls_option.h"
 #include "filter/sql.h"
 #include "message/first_time.h"
+#include "message/topic_names.h"
 #include "os/clock.h"
 #include "wire/remoting/codes.h"
 
@@ -156,7 +157,7 @@ static int check_topic(struct str name, struct err *err)
     const char *why = name_illegal(name, 255);
     if (why)
         return err_set(err, ARGS_WRONG, "\"%.*s\" cannot be a topic: it %s", STR_ARG(name), why);
-    if (topic_send_forbidden(name) || str_starts(name, STR_LIT("rmq_sys_")))
+    if (topic_send_forbidden(name) || str_starts(name, STR_LIT(SYSTEM_TOPIC_PREFIX)))
         return err_set(err, ARGS_WRONG, "%.*s is a system topic, whose records are not for consumers", STR_ARG(name));
     return 0;
 }
@@ -166,7 +167,7 @@ static int check_topics(const struct topic_replay *r, struct err *err)
     struct str target = str_from(r->sender.topic);
     if (check_topic(r->reader.topic, err) || check_topic(target, err))
         return -1;
-    if (str_starts(target, STR_LIT("%RETRY%")))
+    if (topic_is_retry(target))
         return err_set(
             err, ARGS_WRONG,
             "--to cannot be a retry topic; crocket admin resendDeadLetters returns dead letters to their group");

@@ -4,6 +4,7 @@
 #include "base/need.h"
 #include "cli/cmd.h"
 #include "cli/store/store_tool.h"
+#include "message/topic_names.h"
 #include "store/offline/dledger.h"
 #include "wheel/timers.h"
 
@@ -11,8 +12,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-
-#define TIMER_TOPIC "rmq_sys_wheel_timer"
 
 enum { EXIT_DAMAGE = 2 };
 

@@ -4,13 +4,12 @@
 #include "client/change.h"
 #include "client/client_int.h"
 #include "client/failover.h"
+#include "message/topic_names.h"
 #include "model/attribute_times.h"
 #include "wire/remoting/headers/headers_admin.h"
 #include "wire/remoting/headers/headers_client.h"
 
 #include <stdlib.h>
-
-static const struct str retry = {"%RETRY%", 7}, dead = {"%DLQ%", 5};
 
 static struct str prefixed(struct rmq_client *c, struct str prefix, struct str group)
 {
@@ -20,17 +19,17 @@ static struct str prefixed(struct rmq_client *c, struct str prefix, struct str g
 
 struct str rmq_retry_topic(struct rmq_client *c, struct str group)
 {
-    return prefixed(c, retry, group);
+    return prefixed(c, STR_LIT(RETRY_PREFIX), group);
 }
 
 struct str rmq_dead_letter_topic(struct rmq_client *c, struct str group)
 {
-    return prefixed(c, dead, group);
+    return prefixed(c, STR_LIT(DEAD_LETTER_PREFIX), group);
 }
 
 bool rmq_is_group_topic(struct str topic)
 {
-    return str_starts(topic, retry) || str_starts(topic, dead);
+    return topic_is_derived(topic);
 }
 
 int rmq_group_brokers(struct rmq_client *c, struct str group, struct rmq_brokers *out, struct err *err)

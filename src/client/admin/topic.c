@@ -12,6 +12,7 @@
 #include "client/change.h"
 #include "client/client_int.h"
 #include "client/failover.h"
+#include "message/topic_names.h"
 #include "model/attribute_times.h"
 #include "model/json_fields.h"
 #include "model/topic_retention.h"
@@ -208,7 +209,7 @@ int rmq_user_topics(struct rmq_client *c, struct str **topics, size_t *count, st
         rc = system_topics(c, masters.items[i].address, REQ_GET_SYSTEM_TOPIC_LIST_FROM_BROKER, &of_broker, err);
     /* The broker that was asked does not know the system topics that are named after the others. */
     for (size_t i = 0; i < *count; i++)
-        if (!rmq_is_group_topic((*topics)[i]) && !str_starts((*topics)[i], STR_LIT("rmq_sys_")) &&
+        if (!rmq_is_group_topic((*topics)[i]) && !str_starts((*topics)[i], STR_LIT(SYSTEM_TOPIC_PREFIX)) &&
             !str_among(of_namesrv.topics, of_namesrv.topic_count, (*topics)[i]) &&
             !str_among(of_broker.topics, of_broker.topic_count, (*topics)[i]))
             (*topics)[n++] = (*topics)[i];

@@ -10,8 +10,6 @@
 #include "message/pending.h"
 #include "wire/remoting/headers/headers_admin.h"
 
-#define DEAD_PREFIX "%DLQ%"
-
 enum { GAPS_MAX = 16 };
 
 struct searched_broker {
@@ -248,8 +246,7 @@ static int dead_letter_topics(struct search *s, struct str **topics, size_t *cou
     *count = 0;
     for (size_t i = 0; i < n; i++) {
         const struct str name = (*topics)[i];
-        if (str_starts(name, STR_LIT(DEAD_PREFIX)) &&
-            (!knows_groups || str_among(groups, group_count, str_skip(name, sizeof DEAD_PREFIX - 1))))
+        if (topic_is_dead_letter(name) && (!knows_groups || str_among(groups, group_count, dead_letter_group(name))))
             (*topics)[(*count)++] = name;
     }
     return 0;
@@ -270,7 +267,7 @@ static int add_dead_letters(struct search *s)
         return -1;
     for (size_t i = originals; i < h->count; i++) {
         struct rmq_hit *dead = &h->items[i];
-        dead->dead_in = str_skip(dead->found.v.m.topic, sizeof DEAD_PREFIX - 1);
+        dead->dead_in = dead_letter_group(dead->found.v.m.topic);
         dead->copy_of = pending_topic_of(&dead->found.v.m, dead->dead_in);
         dead->original = find_original(h, originals, dead);
         if (!dead->is_removed && (str_blank(s->q.topic) || str_eq(dead->copy_of, s->q.topic)))

@@ -15,7 +15,7 @@
 #include "client/message/pull.h"
 #include "message/failure_reason.h"
 #include "message/multi_dispatch.h"
-#include "message/pop_handle.h"
+#include "message/topic_names.h"
 #include "model/delivery.h"
 #include "os/clock.h"
 #include "wire/remoting/headers/headers_admin.h"
@@ -269,10 +269,9 @@ static void find_copies(struct later_attempts *s)
 {
     find_latest(s, rmq_retry_topic(s->c, s->group), true, &s->retry);
     for (enum pop_kind kind = POP_RETRY_V1; kind <= POP_RETRY_V2; kind++) {
-        struct buf name = {0};
-        pop_retry_topic(&name, s->of->v.m.topic, s->group, kind);
-        find_latest(s, arena_str(&s->c->arena, buf_str(&name)), false, &s->retry);
-        buf_free(&name);
+        char name[RETRY_TOPIC_SIZE];
+        const struct str topic = retry_topic_name(name, s->group, s->of->v.m.topic, kind);
+        find_latest(s, arena_str(&s->c->arena, topic), false, &s->retry);
     }
     find_latest(s, rmq_dead_letter_topic(s->c, s->group), false, &s->dead);
 }

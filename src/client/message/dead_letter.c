@@ -16,8 +16,8 @@
 #include "client/admin/group.h"
 #include "client/client_int.h"
 #include "client/message/send.h"
-#include "message/pop_handle.h"
 #include "message/resend.h"
+#include "message/topic_names.h"
 #include "wire/remoting/headers/headers_client.h"
 #include <errno.h>
 

@@ -218,8 +218,6 @@ int rmq_find_compacted_on(struct rmq_client *c, const struct rmq_broker *b, cons
 
 /* ---- messages that wait in a system topic ---- */
 
-#define TIMER_TOPIC "rmq_sys_wheel_timer"
-
 struct waiting_query {
     struct rmq_client *c;
     const struct rmq_broker *b;
@@ -284,9 +282,9 @@ static const struct waiting_place {
     const char *topic;
     enum rmq_wait waits;
     void (*look)(struct waiting_query *s, struct rmq_found *f);
-} places[] = {{"SCHEDULE_TOPIC_XXXX", WAITS_FOR_TIME, look_at_delayed},
+} places[] = {{SCHEDULE_TOPIC, WAITS_FOR_TIME, look_at_delayed},
               {TIMER_TOPIC, WAITS_FOR_TIME, look_at_timed},
-              {"RMQ_SYS_TRANS_HALF_TOPIC", WAITS_FOR_PRODUCER, NULL}};
+              {TRANSACTION_HALF_TOPIC, WAITS_FOR_PRODUCER, NULL}};
 enum { PLACES = sizeof places / sizeof places[0] };
 
 struct str rmq_waits_for_topic(const struct msg *m)
@@ -329,7 +327,7 @@ int rmq_find_waiting_on(struct rmq_client *c, const struct rmq_broker *b, const 
             m->topic = msg_property(m->properties, STR_LIT(MSG_PROP_REAL_TOPIC));
             m->queue_offset = -1;
             bool is_wanted =
-                str_blank(q->topic) ? m->topic.len && !pending_is_retry(m->topic) : str_eq(m->topic, q->topic);
+                str_blank(q->topic) ? m->topic.len && !topic_is_derived(m->topic) : str_eq(m->topic, q->topic);
             if (!is_wanted || m->queue_id < 0 || is_recall(m) || is_among(m, *out, kept))
                 continue;
             f->waits = p->waits;
@@ -346,7 +344,7 @@ int rmq_find_key(struct rmq_client *c, const struct rmq_key_query *q, struct rmq
                  struct err *err)
 {
     struct rmq_brokers brokers;
-    bool may_wait = !str_starts(q->topic, STR_LIT("%DLQ%")) && !str_starts(q->topic, STR_LIT("RMQ_SYS_"));
+    bool may_wait = !topic_is_dead_letter(q->topic) && !str_starts(q->topic, STR_LIT("RMQ_SYS_"));
     *out = NULL;
     *count = 0;
     if (rmq_topic_brokers(c, q->topic, &brokers, err))

@@ -6,6 +6,7 @@
 #include "client/message/query.h"
 
 #include "client/client_int.h"
+#include "message/topic_names.h"
 
 #include <stdlib.h>
 
@@ -114,7 +115,7 @@ int rmq_trace(struct rmq_client *c, const struct rmq_key_query *q, struct rmq_tr
     struct rmq_key_query all = *q;
     struct rmq_found *found;
     size_t n;
-    all.topic = str_blank(q->topic) ? STR_LIT("RMQ_SYS_TRACE_TOPIC") : q->topic;
+    all.topic = str_blank(q->topic) ? STR_LIT(TRACE_TOPIC) : q->topic;
     if (rmq_find_key(c, &all, &found, &n, err))
         return -1;
     struct events e = {.found = found, .found_count = n};

@@ -476,7 +476,7 @@ static bool begin_now(struct beginning *b, const crocket_error **err)
 static struct consumer_subscription *retry_topic(const crocket_consumer *k, const crocket_error **err)
 {
     struct buf name = {0};
-    buf_add_lit(&name, CONSUMER_RETRY);
+    buf_add_lit(&name, RETRY_PREFIX);
     buf_add_str(&name, k->data.group);
     struct consumer_subscription *s = subscription_new(buf_str(&name), "*", false, err);
     buf_free(&name);

@@ -25,14 +25,13 @@
 
 #include "base/buf.h"
 #include "base/list.h"
+#include "message/topic_names.h"
 #include "sdk/client.h"
 #include "sdk/consumer/process_queue.h"
 #include "sdk/consumer/subscription.h"
 #include "sdk/core/server.h"
 #include <crocket/crocket.h>
 #include <signal.h>
-
-#define CONSUMER_RETRY "%RETRY%" /* prefix of a group's retry topic */
 
 enum { CONSUME_FROM_LAST, CONSUME_FROM_FIRST, CONSUME_FROM_TIMESTAMP }; /* values of consumeFromWhere */
 

@@ -152,7 +152,7 @@ static crocket_message *read_message(const crocket_consumer *k, const struct cor
     if (msg_decode((const uint8_t *)record.ptr, record.len, &v) != MSG_OK)
         return NULL;
     struct str topic = msg_property(v.m.properties, STR_LIT(MSG_PROP_RETRY_TOPIC));
-    if (topic.len && str_starts(v.m.topic, STR_LIT(CONSUMER_RETRY)))
+    if (topic.len && topic_is_retry(v.m.topic))
         v.m.topic = topic;
     return message_received(&v.m, rem_ext(a->request, "brokerName"), NULL);
 }

@@ -109,7 +109,7 @@ static void send_anywhere(struct held_message *h, call_fn *fn)
     const crocket_message *m = source_of(h);
     int32_t times = msg_retries_plus(m->reconsume_times, 1), most = h->level < 0 ? 0 : k->part.conf.maxReconsumeTimes;
     struct buf topic = {0}, properties = {0};
-    buf_add_lit(&topic, CONSUMER_RETRY);
+    buf_add_lit(&topic, RETRY_PREFIX);
     buf_add_str(&topic, k->data.group);
     write_properties(h, times, most, &properties);
     const struct core_broker *to = choose(h->q, route_now(k->part.core, buf_str(&topic)));

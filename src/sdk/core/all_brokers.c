@@ -7,9 +7,8 @@
  */
 #include "sdk/core/core_int.h"
 
+#include "message/topic_names.h"
 #include "os/clock.h"
-
-#define ON_EVERY_BROKER "SELF_TEST_TOPIC"
 
 enum {
     EVERY_MS = 1000,
@@ -45,7 +44,7 @@ static void check_connections(struct net_loop *l, struct net_timer *t)
 {
     struct core *c = LIST_ENTRY(t, struct core, all_brokers.timer);
     struct all_brokers *all = &c->all_brokers;
-    struct route *r = route_now(c, STR_LIT(ON_EVERY_BROKER));
+    struct route *r = route_now(c, STR_LIT(SELF_TEST_TOPIC));
     net_timer_set(l, t, EVERY_MS);
     for (size_t i = 0; r && i < r->broker_count; i++)
         stay_connected(r, r->brokers[i]);
@@ -53,7 +52,7 @@ static void check_connections(struct net_loop *l, struct net_timer *t)
         return;
     all->wait.fn = route_came;
     all->wait.until_ms = clock_mono_ms() + c->conf.route_ms;
-    route_wait(c, STR_LIT(ON_EVERY_BROKER), &all->wait);
+    route_wait(c, STR_LIT(SELF_TEST_TOPIC), &all->wait);
 }
 
 void core_join_everywhere(struct core *c, struct core_member *m)

@@ -22,11 +22,9 @@ static bool is_at_fault(struct refusal *no, enum fault fault)
  * comes before the namespace. */
 static struct str prefix_of(struct str name)
 {
-    static const struct str prefixes[] = {{"%RETRY%", 7}, {"%DLQ%", 5}};
-    for (size_t i = 0; i < sizeof prefixes / sizeof prefixes[0]; i++)
-        if (str_starts(name, prefixes[i]))
-            return prefixes[i];
-    return STR_LIT("");
+    return topic_is_retry(name)         ? STR_LIT(RETRY_PREFIX)
+           : topic_is_dead_letter(name) ? STR_LIT(DEAD_LETTER_PREFIX)
+                                        : STR_LIT("");
 }
 
 struct str name_in_space(struct arena *a, struct str space, struct str name)

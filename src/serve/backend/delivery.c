@@ -61,7 +61,7 @@ static bool deliver_one(struct recipient *r, int32_t attempts, const struct pop_
     };
     int32_t before = q->consumed ? q->consumed[i] : m->m.reconsume_times;
     /* A dead letter brings the attempts of its former group along, which would keep it from each reader. */
-    bool is_unread_letter = !q->consumed && q->kind == POP_NORMAL && str_starts(r->topic, STR_LIT("%DLQ%"));
+    bool is_unread_letter = !q->consumed && q->kind == POP_NORMAL && topic_is_dead_letter(r->topic);
     if (!msg_tag_wanted(r->tags, m->m.properties)) {
         acknowledge_silently(r->backend, r->loop, r->caller, &receipt);
     } else if (!r->waits(r)) {

@@ -15,8 +15,6 @@ enum {
     AGAIN_MS = 10,
 };
 
-#define DEFAULT_TOPIC "TBW102"
-
 /* One message. */
 struct escaping {
     struct send_op op;
@@ -63,10 +61,10 @@ static enum lookup find(const struct escaping *l, struct str *broker)
     }
     enum lookup found = metadata_other_writer(m, l->escape->with, true, broker, &queues);
     if (found == LOOKUP_UNKNOWN)
-        found = metadata_other_writer(m, STR_LIT(DEFAULT_TOPIC), true, broker, &queues);
+        found = metadata_other_writer(m, STR_LIT(TOPIC_DEFAULT), true, broker, &queues);
     if (found != LOOKUP_UNKNOWN)
         return found;
-    snprintf(revive, sizeof revive, "rmq_sys_REVIVE_LOG_%s", conf->brokerClusterName);
+    snprintf(revive, sizeof revive, REVIVE_LOG_PREFIX "%s", conf->brokerClusterName);
     found = metadata_other_writer(m, str_from(revive), true, broker, &queues);
     l->escape->unwanted = found == LOOKUP_FOUND;
     return l->escape->unwanted ? LOOKUP_UNKNOWN : found;
@@ -78,7 +76,7 @@ static void send_to(struct escaping *l, struct str broker)
     const struct caller c = {.client = &m->born_host};
     const struct send_args a = {
         .topic = m->topic,
-        .default_topic = STR_LIT(DEFAULT_TOPIC),
+        .default_topic = STR_LIT(TOPIC_DEFAULT),
         .default_topic_queue_nums = 4,
         .properties = m->properties,
         .body = m->body,

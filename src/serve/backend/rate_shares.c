@@ -195,7 +195,7 @@ static bool has_no_limit(struct rate_renewal *r, const struct claimant *k, struc
     struct topic_config config;
     if (err->code != RESP_NO_PERMISSION)
         return err->code == RESP_REQUEST_CODE_NOT_SUPPORTED;
-    return !k->is_near || rmq_topic_config(r->client, k->address.ptr, STR_LIT("TBW102"), &config, err) == 0 ||
+    return !k->is_near || rmq_topic_config(r->client, k->address.ptr, STR_LIT(TOPIC_DEFAULT), &config, err) == 0 ||
            err->code == RESP_TOPIC_NOT_EXIST;
 }
 

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "message/topic_names.h"
 #include "store/append/batch_int.h"
 #include "store/deletion_int.h"
 
@@ -118,7 +119,7 @@ static enum put_status check_message(const struct store_batch *b, const struct m
 {
     const struct store_conf *conf = &b->s->conf;
     size_t body_max = (size_t)conf->maxMessageSize;
-    size_t topic_max = str_starts(m->topic, STR_LIT("%RETRY%")) ? TOPIC_MAX_RETRY : TOPIC_MAX;
+    size_t topic_max = topic_is_retry(m->topic) ? TOPIC_MAX_RETRY : TOPIC_MAX;
     if (m->topic.len == 0 || m->topic.len > topic_max || str_is_null(m->body))
         return PUT_MESSAGE_ILLEGAL;
     /* Replicas would carry out a copy of the record of a deletion, and the master would not. */

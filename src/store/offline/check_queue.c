@@ -1,5 +1,6 @@
 /* Checks consume queues against the log: every message needs its entry, and every entry its message. */
 #include "base/map_value.h"
+#include "message/topic_names.h"
 #include "store/offline/check_int.h"
 
 #include "store/deletion_int.h"
@@ -177,7 +178,7 @@ static void check_entry(struct check *c, struct check_queue *q, const struct msg
                       "its entry points to log offset %" PRId64 ", %d bytes, but the message is at %" PRId64
                       ", %u bytes",
                       e.physical_offset, e.size, offset, v->size);
-    else if (!str_eqz(v->m.topic, "SCHEDULE_TOPIC_XXXX") && !store_is_extension(e.tags_code) &&
+    else if (!str_eqz(v->m.topic, SCHEDULE_TOPIC) && !store_is_extension(e.tags_code) &&
              e.tags_code != msg_tags_code(v->m.properties))
         /* The tags code is not comparable for delayed messages, which have their delivery time there, and for extended
          * entries, which have an address lower than any hash. */

@@ -65,23 +65,6 @@ static void test_infos(void **state)
     buf_free(&b);
 }
 
-static void test_retry_topics(void **state)
-{
-    struct buf b = {0};
-    pop_retry_topic(&b, STR_LIT("T"), STR_LIT("G"), POP_RETRY_V1);
-    expect_text(&b, "%RETRY%G_T");
-    assert_int_equal(pop_kind_of(buf_str(&b)), POP_RETRY_V1);
-    assert_true(str_eqz(pop_normal_topic(buf_str(&b), STR_LIT("G")), "T"));
-    buf_clear(&b);
-    pop_retry_topic(&b, STR_LIT("T"), STR_LIT("G"), POP_RETRY_V2);
-    expect_text(&b, "%RETRY%G+T");
-    assert_int_equal(pop_kind_of(buf_str(&b)), POP_RETRY_V2);
-    assert_true(str_eqz(pop_normal_topic(buf_str(&b), STR_LIT("G")), "T"));
-    assert_true(str_eqz(pop_normal_topic(STR_LIT("%RETRY%G"), STR_LIT("G")), "%RETRY%G"));
-    assert_int_equal(pop_kind_of(STR_LIT("a+b")), POP_NORMAL);
-    buf_free(&b);
-}
-
 /* ---- records ---- */
 
 static void test_checkpoint_record(void **state)
@@ -388,7 +371,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_handle),
         cmocka_unit_test(test_infos),
-        cmocka_unit_test(test_retry_topics),
         cmocka_unit_test(test_checkpoint_record),
         cmocka_unit_test(test_ack_records),
         cmocka_unit_test(test_foreign_records),

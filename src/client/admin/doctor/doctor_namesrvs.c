@@ -4,6 +4,7 @@
 #include "client/admin/namesrv.h"
 #include "client/route.h"
 #include "client/shared_settings.h"
+#include "message/topic_names.h"
 
 /* The member `own` of the look at a name server. */
 struct namesrv_facts {
@@ -27,7 +28,7 @@ static struct namesrv_facts *ask_facts(struct look *l)
     struct namesrv_facts *f = arena_calloc(&l->client.arena, sizeof *f);
     if (f == NULL)
         return NULL;
-    if (rmq_route(&l->client, STR_LIT("SELF_TEST_TOPIC"), &f->of_all, IGNORED))
+    if (rmq_route(&l->client, STR_LIT(SELF_TEST_TOPIC), &f->of_all, IGNORED))
         f->of_all.queue_count = 0;
     f->settings_trouble = rmq_settings_trouble(&l->client, l->address);
     return f;

@@ -1,6 +1,8 @@
 /* Finds out which consumer group an event is about. Brokers store events as words for people, so this reads those. */
 #include "client/admin/history/history.h"
 
+#include "message/topic_names.h"
+
 /* Returns whether a changed object, such as "group a, b and 7 more", is of this kind and has the name prefix + name. */
 static bool lists(struct str object, const char *kind, struct str prefix, struct str name)
 {
@@ -18,8 +20,8 @@ static bool lists(struct str object, const char *kind, struct str prefix, struct
 /* A pop's retry topic has more in its name, which cannot be told from the name of another group. */
 bool rmq_event_changes_group_topic(const struct rmq_event *e, struct str group)
 {
-    return e->id == EVENT_CHANGED && (lists(e->words[1], "topic", STR_LIT("%RETRY%"), group) ||
-                                      lists(e->words[1], "topic", STR_LIT("%DLQ%"), group));
+    return e->id == EVENT_CHANGED && (lists(e->words[1], "topic", STR_LIT(RETRY_PREFIX), group) ||
+                                      lists(e->words[1], "topic", STR_LIT(DEAD_LETTER_PREFIX), group));
 }
 
 /* text: from discard_record_describe. */

@@ -7,6 +7,7 @@
 #include "client/admin/static_topic.h"
 #include "client/client_int.h"
 #include "client/failover.h"
+#include "message/topic_names.h"
 #include "model/attribute_copy.h"
 
 #include <errno.h>
@@ -24,7 +25,7 @@ int rmq_scale_topics(struct rmq_client *c, struct str **topics, size_t *count, s
         return -1;
     /* The list can still have system topics that only some brokers know. */
     for (size_t i = 0; i < *count; i++)
-        if (!str_starts((*topics)[i], STR_LIT("rmq_sys_")))
+        if (!str_starts((*topics)[i], STR_LIT(SYSTEM_TOPIC_PREFIX)))
             (*topics)[n++] = (*topics)[i];
     *count = n;
     return 0;

@@ -7,13 +7,11 @@
 #include "client/admin/offset.h"
 #include "client/client_int.h"
 #include "client/message/pull.h"
-#include "message/pop_handle.h"
+#include "message/topic_names.h"
 #include "os/thread.h"
 #include "wire/remoting/headers/headers_admin.h"
 
 #include <stdio.h>
-
-#define TIMER_TOPIC "rmq_sys_wheel_timer"
 
 enum { LEVELS_MAX = 64, TIMER_POLL_MS = 50, TIMER_POLLS = 20 };
 
@@ -44,7 +42,7 @@ static int find_delayed(struct rmq_client *c, const struct kv_table *state, stru
     if (out->items == NULL)
         return rmq_no_memory(err);
     for (int32_t level = 1; level <= LEVELS_MAX; level++) {
-        struct range r = {.topic = STR_LIT("SCHEDULE_TOPIC_XXXX"), .queue_id = level - 1};
+        struct range r = {.topic = STR_LIT(SCHEDULE_TOPIC), .queue_id = level - 1};
         char key[40];
         snprintf(key, sizeof key, "scheduleMessageOffset_%d", level);
         struct str text = kv_table_get(state, str_from(key)), first;
@@ -143,7 +141,7 @@ static int find_waiting(struct rmq_client *c, const char *address, struct waitin
      * none is done. */
     if (rmq_runtime_info(c, address, &state, err) || find_delayed(c, &state, &f->delayed, err) ||
         find_timed(c, address, timer_lag(&state), &f->w, err) ||
-        find_open(c, address, STR_LIT("CID_RMQ_SYS_TRANS"), STR_LIT("RMQ_SYS_TRANS_HALF_TOPIC"), 0, &f->half, err) ||
+        find_open(c, address, STR_LIT("CID_RMQ_SYS_TRANS"), STR_LIT(TRANSACTION_HALF_TOPIC), 0, &f->half, err) ||
         find_open(c, address, STR_LIT("CID_RMQ_SYS_REVIVE_GROUP"), STR_NULL, 1, &f->popped, err))
         return -1;
     f->w.delayed = length(&f->delayed);
@@ -218,9 +216,10 @@ int rmq_add_retries(struct rmq_client *c, const char *address, struct str topic,
 {
     struct ranges all;
     struct rmq_progress p;
-    const char *g = arena_printf(&c->arena, "%%RETRY%%%.*s", STR_ARG(group));
-    const char *names =
-        g ? arena_printf(&c->arena, "%s;%s_%.*s;%s+%.*s", g, g, STR_ARG(topic), g, STR_ARG(topic)) : NULL;
+    char pulls[RETRY_TOPIC_SIZE], v1[RETRY_TOPIC_SIZE], v2[RETRY_TOPIC_SIZE];
+    const char *names = arena_printf(&c->arena, "%s;%s;%s", retry_topic_name(pulls, group, topic, POP_NORMAL).ptr,
+                                     retry_topic_name(v1, group, topic, POP_RETRY_V1).ptr,
+                                     retry_topic_name(v2, group, topic, POP_RETRY_V2).ptr);
     if (names == NULL)
         return rmq_no_memory(err);
     if (rmq_progress_in(c, address, group, str_from(names), &p, err) || list_open(c, &p, 0, &all, err))
@@ -228,7 +227,7 @@ int rmq_add_retries(struct rmq_client *c, const char *address, struct str topic,
     for (size_t i = 0; i < all.count; i++) {
         const struct range *r = &all.items[i];
         const struct str of = pop_normal_topic(r->topic, group);
-        if (!str_starts(r->topic, STR_LIT("%RETRY%")))
+        if (!topic_is_retry(r->topic))
             continue;
         if (str_eq(of, topic))
             *count += r->to - r->from;

@@ -3,6 +3,7 @@
 #include "client/admin/overview.h"
 #include "client/admin/topic.h"
 #include "client/message/pull.h"
+#include "message/topic_names.h"
 #include "model/client_library.h"
 #include "os/clock.h"
 #include "serve/console/api/api.h"
@@ -40,13 +41,12 @@ static void add_lag(struct api_item *items, size_t n, const struct rmq_broker_pr
  * are few. */
 static void add_dead(struct api *a, struct api_item *items, size_t n)
 {
-    static const struct str prefix = {"%DLQ%", 5};
     struct str *topics;
     size_t count;
     if (rmq_topics(a->client, &topics, &count, IGNORED))
         return;
     for (size_t i = 0, asked = 0; i < count && asked < GROUPS_ASKED; i++) {
-        struct str group = str_starts(topics[i], prefix) ? str_skip(topics[i], prefix.len) : STR_NULL;
+        struct str group = dead_letter_group(topics[i]);
         struct api_item *item = group.len ? bsearch(&group, items, n, sizeof *items, str_order) : NULL;
         if (item) {
             item->by = dead_letters(a, group);

@@ -155,7 +155,7 @@ static void add_subscription(struct found_subscriptions *f, const struct members
 {
     struct arena *a = f->a->arena;
     struct pb_subscription_info *info = arena_alloc(a, sizeof *info);
-    if ((f->topic.len && !str_eq(f->topic, topic)) || str_starts(topic, STR_LIT("%RETRY%")) || info == NULL)
+    if ((f->topic.len && !str_eq(f->topic, topic)) || topic_is_retry(topic) || info == NULL)
         return;
     if (f->count == f->room) {
         struct pb_client_subscription_info *more = arena_alloc(a, (f->room * 2 + 16) * sizeof *more);

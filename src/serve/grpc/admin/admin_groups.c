@@ -4,7 +4,7 @@
 #include "client/admin/offset.h"
 #include "client/change.h"
 #include "client/failover.h"
-#include "message/pop_handle.h"
+#include "message/topic_names.h"
 #include "os/clock.h"
 #include "serve/grpc/admin/admin_int.h"
 
