@@ -22,7 +22,7 @@
 enum { BUFFER = 1 << 20, MOST_REPLICAS = 4, SYNC_US = 500000, RESERVED = 64 << 20 };
 
 static uint8_t buffer[BUFFER];
-static int file;
+static int file, client = -1;
 static off_t written, reserved;
 
 static void die(const char *what)
@@ -65,17 +65,27 @@ static int accept_one(const char *port)
     return without_delay(accept(fd, NULL, NULL));
 }
 
+/* The servers outlive their client, as a broker does: after each measurement the benchmark checks that none has ended. */
+static void lose_connection(int fd, const char *what)
+{
+    while (fd == client)
+        pause();
+    die(what);
+}
+
 static void send_all(int fd, const void *bytes, size_t n)
 {
     if (send(fd, bytes, n, MSG_NOSIGNAL) != (ssize_t)n)
-        die("cannot send");
+        lose_connection(fd, "cannot send");
 }
 
 static size_t receive_some(int fd, void *to, size_t room)
 {
     ssize_t n = recv(fd, to, room, 0);
+    if (n == 0)
+        errno = ENOTCONN;
     if (n <= 0)
-        _exit(0); /* the measurement is over */
+        lose_connection(fd, "cannot receive");
     return (size_t)n;
 }
 
@@ -126,7 +136,8 @@ static void be_master(const char *port, const char *replicas)
     nfds_t count = 1;
     for (const char *at = replicas; at && count <= MOST_REPLICAS; at = strchr(at, ','))
         fds[count++] = (struct pollfd){connect_to(at += *at == ','), POLLIN, 0};
-    fds[0] = (struct pollfd){accept_one(port), POLLIN, 0};
+    client = accept_one(port);
+    fds[0] = (struct pollfd){client, POLLIN, 0};
     while (poll(fds, count, -1) > 0) {
         if (fds[0].revents) {
             size_t n = receive_some(fds[0].fd, buffer, BUFFER);
