@@ -1,13 +1,13 @@
 /*
- * How fast one client of libcrocket sends or receives. SendRate.java sends the same with Java's client, and the programs of ../peers
- * do the same with other brokers and their clients.
+ * How fast one client of libcrocket sends or receives. The programs of ../peers do the same with other clients and brokers.
  *
  * topic=       with queues that exist
  * kind=sync    `under` threads, each of which waits for its responses; the default
  *      async   `under` messages in flight, in requests of `batch`
- *      receive what the topic has, from the beginning, as a new group
+ *      receive what the topic has, from the beginning, as each of `groups` new groups
+ *      pop     the same, but the broker hands out single messages, and each is acknowledged
  *      e2e     sends `rate` messages a second and receives them; the latency is from send to receipt
- * under=32 size=1024 batch=1 rate=5000
+ * under=32 size=1024 batch=1 rate=5000 groups=1
  * and the arguments of measure.h, and any setting of the library
  */
 #include "clib.h"
@@ -19,7 +19,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { MOST_THREADS = 1000, MOST_MESSAGES = 1024 };
+enum { MOST_THREADS = 1000, MOST_GROUPS = 100, MOST_MESSAGES = 1024 };
 
 static const char *topic;
 static char *body;
@@ -27,7 +27,7 @@ static size_t size;
 static long batch, rate;
 static crocket_client *client;
 static crocket_producer *producer;
-static crocket_consumer *consumer;
+static bool pops;
 static atomic_bool ending;
 static sem_t room;
 
@@ -126,17 +126,22 @@ static void *send_paced(void *arg)
 
 /* ---- receiving ---- */
 
-static void *receive(void *arg)
+static void *receive(void *consumer)
 {
     crocket_message *messages[MOST_MESSAGES];
     while (running()) {
-        size_t n = crocket_poll(consumer, messages, MOST_MESSAGES, 100, NULL), bytes;
+        const crocket_error *err = NULL;
+        size_t n = crocket_poll(consumer, messages, MOST_MESSAGES, 100, &err), bytes;
+        if (err)
+            measure_failure(crocket_error_text(err));
         for (size_t i = 0; i < n; i++) {
             int64_t begun;
             if (producer) {
                 memcpy(&begun, crocket_message_body(messages[i], &bytes), sizeof begun);
                 measure_latency(begun);
             }
+            if (pops)
+                crocket_ack(consumer, messages[i]);
             crocket_message_free(messages[i]);
         }
         measure_messages((long)n);
@@ -144,10 +149,10 @@ static void *receive(void *arg)
     return NULL;
 }
 
-static crocket_consumer *new_consumer(const crocket_error **err)
+static crocket_consumer *new_consumer(long number, const crocket_error **err)
 {
-    char group[32]; /* that of an earlier run has consumed the topic */
-    snprintf(group, sizeof group, "rate-%d", (int)getpid());
+    char group[48]; /* that of an earlier run has consumed the topic */
+    snprintf(group, sizeof group, "rate-%d-%ld", (int)getpid(), number);
     crocket_consumer *made = crocket_consumer_new(client, group, err);
     return made && crocket_subscribe(made, topic, "*", err) ? made : NULL;
 }
@@ -155,28 +160,35 @@ static crocket_consumer *new_consumer(const crocket_error **err)
 static const struct kind {
     const char *name;
     void *(*send)(void *);
-    bool receives;
+    bool receives, pops;
 } kinds[] = {
-    {"sync", send_and_wait, false}, {"async", send_on, false}, {"receive", NULL, true}, {"e2e", send_paced, true}};
+    {"sync", send_and_wait, false, false}, {"async", send_on, false, false},
+    {"receive", NULL, true, false},        {"pop", NULL, true, true},
+    {"e2e", send_paced, true, false},
+};
 
 static const struct kind *kind_of(const char *name)
 {
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++)
         if (strcmp(kinds[i].name, name) == 0)
             return &kinds[i];
-    fprintf(stderr, "kind=%s is not sync, async, receive or e2e\n", name);
+    fprintf(stderr, "kind=%s is not sync, async, receive, pop or e2e\n", name);
     exit(1);
 }
 
 int main(int argc, char **argv)
 {
-    static const char *const own[] = {"topic", "kind",     "under",   "size",  "batch",  "rate",
+    static const char *const own[] = {"topic", "kind",     "under",   "size",  "batch",  "rate", "groups",
                                       "warm",  "patience", "seconds", "count", "server", NULL};
     const crocket_error *err = NULL;
-    pthread_t threads[MOST_THREADS + 1];
+    pthread_t threads[MOST_THREADS + MOST_GROUPS];
+    crocket_consumer *consumers[MOST_GROUPS];
     const struct kind *kind = kind_of(argument(argv, "kind", "sync"));
     long under = atol(argument(argv, "under", "32")), started = 0;
     long senders = kind->send != send_and_wait ? kind->send != NULL : under < MOST_THREADS ? under : MOST_THREADS;
+    long groups = kind->receives ? atol(argument(argv, "groups", "1")) : 0;
+    groups = groups < MOST_GROUPS ? groups : MOST_GROUPS;
+    pops = kind->pops;
     topic = argument(argv, "topic", "rate");
     size = (size_t)atol(argument(argv, "size", "1024"));
     batch = atol(argument(argv, "batch", "1"));
@@ -186,10 +198,14 @@ int main(int argc, char **argv)
     sem_init(&room, 0, (unsigned)(under > batch ? under / batch : 1));
     client = crocket_client_new();
     crocket_set(client, "consumeFromWhere", "CONSUME_FROM_FIRST_OFFSET", NULL);
+    if (pops) {
+        crocket_set(client, "popConsumer", "true", NULL);
+        crocket_set(client, "explicitAck", "true", NULL);
+    }
     if (!set_all(client, argv, own))
         return 1;
-    if (kind->receives)
-        consumer = new_consumer(&err);
+    for (long i = 0; i < groups && !err; i++)
+        consumers[i] = new_consumer(i, &err);
     if (kind->send && !err)
         producer = crocket_producer_new(client, "rate", &err);
     if (err) {
@@ -198,13 +214,14 @@ int main(int argc, char **argv)
     }
     while (started < senders)
         pthread_create(&threads[started++], NULL, kind->send, NULL);
-    if (kind->receives)
-        pthread_create(&threads[started++], NULL, receive, NULL);
+    for (long i = 0; i < groups; i++)
+        pthread_create(&threads[started++], NULL, receive, consumers[i]);
     measure_and_print(argv);
     atomic_store(&ending, true);
     while (started > 0)
         pthread_join(threads[--started], NULL);
-    crocket_consumer_free(consumer);
+    for (long i = 0; i < groups; i++)
+        crocket_consumer_free(consumers[i]);
     crocket_producer_free(producer);
     crocket_client_free(client);
     return 0;

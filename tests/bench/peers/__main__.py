@@ -1,10 +1,11 @@
 """Compares Crocket with NATS JetStream, Apache Kafka and Apache RocketMQ, in turns, and prints the tables of docs/performance.md.
 
-Needs Go, a JDK and Maven. Takes about 11 minutes with three replicas, and 8 with one. Messages take up to 7 GB of disk, under
+Needs Go, a JDK and Maven. Takes about 16 minutes with three replicas, and 10 with one. Messages take up to 10 GB of disk, under
 CROCKET_BENCH_DIR (default build/bench); Crocket's cluster reserves 18 GiB more, unless --set makes its log files smaller.
 """
 
 import argparse
+import contextlib
 import itertools
 import json
 import os
@@ -18,17 +19,25 @@ from typing import Optional
 import host
 import report
 from contenders import Contender, comparisons
-from systems import Setup
-from works import BACKLOG, BATCH, MANY, START, WORKS, Figures, Work
+from systems import Setup, System
+from works import BACKLOG_MESSAGES, FILL, MANY, START, WORKS, Figures, Stage, Work
 
 CHECKOUT = Path(__file__).resolve().parents[3]
 WARM_SLICE_SECONDS = 4
 MOST_REPEATS = 5
 DISTURBING_SECONDS = 0.1
+DISTURBING_READS = 0.1  # bytes from the disk for each byte of a backlog that is to be in memory
+WARM_CONSUMING = 1 / 4  # of the time for sending
 
 
 def names(text: str) -> list[str]:
     return text.split(",")
+
+
+def setting(text: str) -> str:
+    if "=" not in text:
+        raise argparse.ArgumentTypeError(f'"{text}" is not KEY=VALUE')
+    return text
 
 
 def parse_options() -> argparse.Namespace:
@@ -37,10 +46,13 @@ def parse_options() -> argparse.Namespace:
     add("--replicas", type=int, choices=(1, 3), default=1, help="one server, or clusters of three")
     add("--runs", type=int, default=3, help="figures are medians of so many runs (3)")
     add("--seconds", type=float, help="of each measurement (3 with three replicas, else 2)")
-    add("--warm", type=float, metavar="SECONDS", help="of load before a JVM is measured (45 to 180); less flatters Crocket")
+    add("--warm", type=float, metavar="SECONDS", help="of load before a JVM is measured (10 to 180); less flatters Crocket")
     add("--only", type=names, default=list(WORKS), metavar="WORK,...", help=", ".join(WORKS))
     add("--kinds", type=names, default=list(report.NAMES), metavar="KIND,...", help=", ".join(report.NAMES))
-    add("--set", action="append", default=[], metavar="KEY=VALUE", help="a setting of Crocket's servers; may be repeated")
+    add("--set", type=setting, action="append", default=[], metavar="KEY=VALUE", help="a setting of Crocket's servers; may be repeated")
+    add("--client", type=setting, action="append", default=[], metavar="KEY=VALUE", help="the same for their clients, or an argument of the work")
+    add("--backlog", type=int, metavar="MESSAGES", help="that consumers find (800,000 with three replicas, else 1,200,000)")
+    add("--profile", action="store_true", help="run perf during each measurement, into build/bench-profiles/KIND-WORK.data")
     add("--port", type=int, default=31000, help="the first of 1,000 ports (31000)")
     add("--build-only", action="store_true", help="download and build the servers and clients, into build/bench-peers and build/e2e")
     add("--from", dest="saved", type=Path, metavar="FILE", help="measure nothing: take build/bench-peers-REPLICAS.json of an earlier run")
@@ -48,8 +60,7 @@ def parse_options() -> argparse.Namespace:
     options = parser.parse_args()
     for unknown in sorted({*options.only} - {*WORKS} | {*options.kinds} - {*report.NAMES}):
         parser.error(f'"{unknown}" is not known there')
-    if BACKLOG.name in options.only:
-        options.only.append(BATCH.name)
+    options.backlog = options.backlog or BACKLOG_MESSAGES[options.replicas]
     options.seconds = options.seconds or (3 if options.replicas > 1 else 2)
     return options
 
@@ -73,11 +84,13 @@ class Session:
         try:
             contender.prepare(work)
             before = {name: probe() for name, probe in probes.items()}
-            figures = contender.measure(work, linger, seconds)
+            profile = host.profile(CHECKOUT / f"build/bench-profiles/{contender.name}-{work.name}.data")
+            with profile if self.options.profile and phase.startswith("run") else contextlib.nullcontext():
+                figures = contender.measure(work, linger, seconds)
         except host.Failure as failure:
             self.say(f"{label}: no result: {failure}")
             self.without_result.append(label)
-            if not contender.system.stays:
+            if not contender.system.stays and not work.reads:
                 contender.system.stop()
             return None
         figures.update({name: max(0, probe() - before[name]) for name, probe in probes.items()})
@@ -86,53 +99,83 @@ class Session:
         self.say(f"{label}: {', '.join(shown)}")
         return figures
 
+    def is_to_repeat(self, work: Work, figures: Figures) -> bool:
+        if work.stage is Stage.MEMORY and figures["read"] >= DISTURBING_READS:
+            return True
+        if work.arguments and figures["reclaiming"] >= DISTURBING_SECONDS and self.repeats < MOST_REPEATS:
+            self.repeats += 1
+            return True
+        return False
+
     def measure(self, contender: Contender, work: Work, linger: Optional[int], phase: str) -> None:
         figures = self.attempt(contender, work, linger, self.options.seconds, phase)
-        if figures and work.arguments and figures["reclaiming"] >= DISTURBING_SECONDS and self.repeats < MOST_REPEATS:
-            self.repeats += 1
+        if figures and self.is_to_repeat(work, figures):
             figures = self.attempt(contender, work, linger, self.options.seconds, f"{phase} again")
         if figures:
             self.measurements.append({"contender": contender.name, "work": work.name, "linger": linger, **figures})
-            self.file.write_text(json.dumps({"replicas": self.setup.replicas, "settings": self.setup.settings, "measurements": self.measurements}))
+            settings = self.options.set + self.options.client
+            self.file.write_text(json.dumps({"replicas": self.setup.replicas, "settings": settings, "measurements": self.measurements}))
 
-    def warm(self, contender: Contender) -> None:
+    def warm(self, contender: Contender, stage: Stage) -> None:
         """Loads the JVMs with the works that are measured. They stay, idle during the turns of others."""
-        if contender.system.stays and START in contender.works:
+        works = contender.works_of(stage)
+        if contender.system.stays and START in works:
             self.measure(contender, START, None, "cold")
-        seconds = contender.warm_seconds if self.options.warm is None else self.options.warm
-        loads = [(work, linger) for work in contender.works if work.arguments for linger in contender.lingers(work)]
+        seconds = contender.warm_seconds * (1 if stage is Stage.SENDING else WARM_CONSUMING)
+        seconds = seconds if self.options.warm is None else self.options.warm
+        loads = [(work, linger) for work in works if work.arguments for linger in contender.lingers(work)]
         loads.sort(key=lambda load: load[0] is not MANY)  # it calls the code most often, and so has it compiled soonest
-        contender.system.prepare()
+        if stage is Stage.SENDING:
+            contender.system.prepare()
         end = time.monotonic() + seconds
         for work, linger in itertools.cycle(loads):
             if time.monotonic() >= end:
                 break
             self.attempt(contender, work, linger, min(seconds, WARM_SLICE_SECONDS), "warm-up")
-        contender.system.empty()
 
-    def take_turn(self, contender: Contender, run: int) -> None:
-        for work in contender.works:
+    def take_turn(self, contender: Contender, stage: Stage, run: int) -> None:
+        for work in contender.works_of(stage):
             if work is not START or not contender.system.stays:
                 for linger in contender.lingers(work):
                     self.measure(contender, work, linger, f"run {run}")
 
+    def compare_sending(self, contenders: list[Contender]) -> None:
+        for contender in contenders:
+            if contender.warm_seconds:
+                self.warm(contender, Stage.SENDING)
+                contender.system.empty()
+        for run in range(1, self.options.runs + 1):
+            for system, its in itertools.groupby(contenders, lambda contender: contender.system):
+                for contender in its:
+                    self.take_turn(contender, Stage.SENDING, run)
+                system.empty()
+
+    def compare_consuming(self, contenders: list[Contender], writers: dict[System, Contender]) -> None:
+        """Each system gets one backlog for all works and runs, and keeps running meanwhile."""
+        filled = []
+        for system in dict.fromkeys(contender.system for contender in contenders):
+            if self.attempt(writers[system], FILL, writers[system].lingers(FILL)[0], 0, "once"):
+                filled.append(system)
+        host.run(["sync", "--file-system", self.setup.folder])
+        contenders = [contender for contender in contenders if contender.system in filled]
+        for contender in contenders:
+            if contender.warm_seconds:
+                self.warm(contender, Stage.MEMORY)
+        for stage, run, contender in itertools.product((Stage.MEMORY, Stage.DISK), range(1, self.options.runs + 1), contenders):
+            self.take_turn(contender, stage, run)
+
     def compare(self, everybody: list[Contender]) -> None:
         for contender in everybody:
             contender.works = tuple(work for work in contender.works if work.name in self.options.only)
-        contenders = [contender for contender in everybody if contender.name in self.options.kinds and contender.works]
+        contenders = [contender for contender in everybody if contender.name in self.options.kinds]
+        writers = {contender.system: contender for contender in reversed(everybody)}  # the first of each system
         try:
-            for contender in contenders:
-                if contender.warm_seconds:
-                    self.warm(contender)
-            for run in range(1, self.options.runs + 1):
-                for system, its in itertools.groupby(contenders, lambda contender: contender.system):
-                    for contender in its:
-                        self.take_turn(contender, run)
-                    system.empty()
+            self.compare_sending([contender for contender in contenders if contender.works_of(Stage.SENDING)])
+            self.compare_consuming([contender for contender in contenders if any(work.reads for work in contender.works)], writers)
         finally:
             host.end_all()
-            for contender in contenders:
-                contender.system.stop()
+            for system in writers:
+                system.stop()
 
 
 def measure_all(options: argparse.Namespace) -> Session:
@@ -140,7 +183,8 @@ def measure_all(options: argparse.Namespace) -> Session:
     shutil.rmtree(folder, ignore_errors=True)
     folder.mkdir(parents=True)
     crocket, programs, rocketmq = (Path(os.environ[name]).resolve() for name in ("CROCKET", "PEERS_BUILD", "E2E_JAVA"))
-    session = Session(options, Setup(crocket, programs, rocketmq, folder, options.replicas, options.port, tuple(options.set)))
+    client = dict(one.split("=", 1) for one in options.client)
+    session = Session(options, Setup(crocket, programs, rocketmq, folder, options.replicas, options.port, tuple(options.set), client, options.backlog))
     try:
         for contenders in comparisons(session.setup):
             session.compare(contenders)
@@ -162,8 +206,9 @@ def main() -> None:
     session = None if options.saved else measure_all(options)
     saved = json.loads((session.file if session else options.saved).read_text())
     results, replicas = report.Results(saved["measurements"]), saved["replicas"]
-    print(*itertools.chain(*report.tables(results, replicas).values()), report.aims(results, replicas), sep="\n")
-    print("Settings of Crocket that are not the defaults:", ", ".join(saved["settings"]) or "none")
+    tables = [*itertools.chain(*report.tables(results, replicas).values()), report.aims(results, replicas)]
+    print(*filter(None, map(report.only_measured, tables)), sep="\n")
+    print("Settings of Crocket and its clients that are not the defaults:", ", ".join(saved["settings"]) or "none")
     if session and session.without_result:
         sys.exit("no result: " + ", ".join(session.without_result))
     if options.update_manual:

@@ -2,7 +2,7 @@
 
 import json
 import select
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Optional, Protocol
 
@@ -21,11 +21,11 @@ def words_of(arguments: Arguments) -> list[str]:
 class Program:
     """A process for each call."""
 
-    def __init__(self, path: Path) -> None:
-        self.path = path
+    def __init__(self, *words: object, env: Optional[Mapping[str, str]] = None) -> None:
+        self.words, self.env = words, env
 
     def call(self, arguments: Arguments) -> str:
-        return host.run([self.path, *words_of(arguments)])
+        return host.run([*self.words, *words_of(arguments)], self.env)
 
 
 class Jvm:
@@ -56,8 +56,7 @@ def figures_of(line: str) -> Figures:
         raise host.Failure("no message was measured")
     return {
         "rate": said["messages_per_second"],
-        "p50": said["latency_us"]["p50"] / 1000,
-        "p99": said["latency_us"]["p99"] / 1000,
+        **{name: said["latency_us"][name] / 1000 for name in ("p50", "p99") if "latency_us" in said},
         "servers": said["server_cpu_s_per_million"],
         "client": said.get("client_cpu_s_per_million", said.get("generator_cpu_s_per_million")),
         "failed": said["errors"],

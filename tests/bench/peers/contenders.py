@@ -3,12 +3,17 @@
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Optional
 
 import host
+import page_cache
+import works
 from clients import Client, Jvm, Program, figures_of
 from systems import Crocket, Floor, JetStream, Kafka, Remoting, RocketMQ, SecureCrocket, Setup, System
-from works import BACKLOG, BATCH, E2E, IDLE, MANY, ONE, REQUESTS, START, STORED_BYTES, SYNC, Arguments, Figures, Work, limits
+from works import BACKLOG, BATCH, DISK, E2E, FILL, GROUPS, IDLE, MANY, ONE, POP, REQUESTS, START, STREAM, SYNC, Arguments, Figures, Stage, Work
+
+LEAST_FROM_DISK = 0.9  # bytes for each byte of a body
 
 
 @dataclass
@@ -19,19 +24,22 @@ class Contender:
     works: tuple[Work, ...]
     warm_seconds: float = 0  # of load, before it is measured
     arguments: Optional[Callable[[], Arguments]] = None  # if not the system's address
-    topic: str = ""
-    backlog: int = 0
+
+    def works_of(self, stage: Stage) -> list[Work]:
+        return [work for work in self.works if work.stage is stage]
 
     def lingers(self, work: Work) -> tuple[Optional[int], ...]:
-        return work.lingers if isinstance(self.system, Kafka) and work.arguments else (None,)
+        return work.lingers if isinstance(self.system, Kafka) and work.arguments and not work.reads else (None,)
 
     def prepare(self, work: Work) -> None:
-        if work is not BACKLOG:
+        if work.stage is Stage.DISK:
+            self.system.evict()
+        elif work.stage is Stage.MEMORY:
+            page_cache.load(self.system.data)
+        else:
             self.system.prepare(work.synchronous_flush)
-        elif not self.system.processes:
-            raise host.Failure("there is no backlog")
-        if work not in (START, IDLE, BACKLOG):
-            self.topic = self.system.new_topic()
+            if work.arguments:
+                self.system.new_topic()
 
     def measure(self, work: Work, linger: Optional[int], seconds: float) -> Figures:
         if work is START:
@@ -40,62 +48,88 @@ class Contender:
         if work is IDLE:
             time.sleep(seconds / 3)
             return {"wakeups": host.wakeups_per_second(self.system.processes, seconds * 2 / 3)}
+        read_before = host.read_bytes(self.system.processes)
         figures = self.load(work, linger, seconds) if self.client else self.generate(work, seconds)
         self.system.check()
-        if work is not BACKLOG:
-            self.backlog = int(figures["messages"])
-            self.system.stored_bytes += self.backlog * STORED_BYTES * self.system.replicas
-        return figures
+        self.system.last_used = time.monotonic()
+        if not work.reads:
+            self.system.stored_bytes += int(figures["messages"]) * works.STORED_BYTES * self.system.replicas
+            return figures
+        read = (host.read_bytes(self.system.processes) - read_before) / (figures["messages"] * works.BODY_BYTES)
+        if work.stage is Stage.DISK and read < LEAST_FROM_DISK:
+            raise host.Failure(f"only {read:.0%} of the backlog came from the disk: CROCKET_BENCH_DIR has to be on one")
+        return {**figures, "read": read}
 
     def load(self, work: Work, linger: Optional[int], seconds: float) -> Figures:
         assert self.client
+        setup = self.system.setup
         arguments = {
             **(self.arguments or self.system.address)(),
             **work.arguments,
-            **limits(work, seconds, self.system.replicas, self.backlog),
+            **works.limits(work, seconds, setup.replicas, setup.backlog),
             **({} if linger is None else {"linger": linger}),
             **({"autoBatch": "false"} if work is REQUESTS else {}),
-            "topic": self.topic,
+            **(setup.client_settings if isinstance(self.system, Crocket) and work is not FILL else {}),
+            "topic": self.system.topic,
             "server": ",".join(str(process.pid) for process in self.system.processes),
         }
         figures = figures_of(self.client.call(arguments))
-        if work is BACKLOG and figures["messages"] >= self.backlog and figures["measured"] < int(str(arguments["count"])):
-            raise host.Failure("the backlog ran out during the measurement: it needs more --seconds")
+        is_short = figures["measured"] < int(str(arguments["count"]))
+        if work is FILL and is_short:
+            raise host.Failure(f"only {figures['measured']:,} messages were written in time: choose a smaller --backlog")
+        if work.reads and is_short and figures["messages"] >= setup.backlog * work.groups:
+            raise host.Failure("the backlog ran out during the measurement: choose a larger --backlog")
         return figures
 
     def generate(self, work: Work, seconds: float) -> Figures:
         assert isinstance(self.system, Remoting)
-        length = [] if work is BACKLOG else ["--duration", seconds, "--warmup", min(seconds / 4, 1)]
-        names = ["-t", self.topic, "-g", f"group{next(self.system.numbers)}"]
+        if work is FILL:
+            length: list[object] = ["--count", self.system.setup.backlog]
+        else:
+            length = [] if work.reads else ["--duration", seconds, "--warmup", min(seconds / 4, 1)]
+        names = ["-t", self.system.topic, "-g", f"group{next(self.system.numbers)}"]
         return figures_of(self.system.tool("bench", *work.generator, *length, *names, "--server-pid", self.system.processes[-1].pid, "--json"))
 
 
+def python_client(setup: Setup, script: str) -> Program:
+    path = Path(__file__).parent / "python" / script
+    return Program(setup.programs / "python/bin/python", "-B", path, env={"PYTHONPATH": str(setup.programs / "package")})
+
+
 def comparisons(setup: Setup) -> list[list[Contender]]:
-    """Returns groups of contenders that take turns. The JVMs of one group are ended before the next begins."""
+    """Returns groups of contenders that take turns. The JVMs of one group are ended before the next begins.
+
+    The first contender of a system writes its backlog.
+    """
     crocket, jetstream, kafka = Crocket(setup), JetStream(setup), Kafka(setup)
     libcrocket = Program(setup.programs / "rate")
     if setup.replicas == 1:
-        works: tuple[Work, ...] = (START, ONE, MANY, BATCH, BACKLOG, SYNC)
+        common: tuple[Work, ...] = (START, ONE, MANY, BATCH, SYNC, BACKLOG)
         peers = [
-            Contender("crocket", crocket, libcrocket, works),
-            Contender("jetstream", jetstream, jetstream.client, works),
-            Contender("kafka", kafka, kafka.client, works, warm_seconds=90),
+            Contender("crocket", crocket, libcrocket, common),
+            Contender("python", crocket, python_client(setup, "crocket_rate.py"), (STREAM, BACKLOG)),
+            Contender("jetstream", jetstream, jetstream.client, common),
+            Contender("nats-py", jetstream, python_client(setup, "nats_rate.py"), (STREAM, BACKLOG)),
+            Contender("kafka", kafka, kafka.client, common, warm_seconds=90),
+            Contender("confluent-kafka", kafka, python_client(setup, "kafka_rate.py"), (STREAM, BACKLOG), warm_seconds=4),
         ]
         java = [
             Contender("generator", crocket, None, (MANY, E2E, BATCH, BACKLOG)),
             Contender("rocketmq", RocketMQ(setup), None, (START, MANY, E2E, BATCH, BACKLOG), warm_seconds=65),
         ]
         return [peers, java]
-    works = (ONE, E2E, IDLE, MANY, BATCH)  # a cluster that has never had a message sleeps more
-    java_client = Jvm([*setup.rocketmq_jvm(), "crocket.e2e.SendRate"], setup.folder / "java-client.log")
+    common = (ONE, E2E, IDLE, MANY, BATCH, BACKLOG, GROUPS, POP, DISK)  # a cluster that has never had a message sleeps more
+    java_clients = Jvm([*setup.rocketmq_jvm(setup.programs / "rocketmq"), "crocket.e2e.RocketMQRate"], setup.folder / "java-client.log")
     return [
         [
-            Contender("crocket", crocket, libcrocket, (*works, REQUESTS)),
+            Contender("crocket", crocket, libcrocket, (*common, REQUESTS)),
             Contender("grpc", crocket, Program(setup.programs / "grpc_rate"), (REQUESTS,), arguments=crocket.grpc_address),
-            Contender("java-client", crocket, java_client, (ONE, MANY), warm_seconds=45),
+            Contender("java-client", crocket, java_clients, (ONE, MANY), warm_seconds=45),
+            Contender("java-batch", crocket, java_clients, (MANY,), warm_seconds=10, arguments=lambda: {**crocket.address(), "autoBatch": "true"}),
+            Contender("java-sdk", crocket, java_clients, (MANY,), warm_seconds=35, arguments=crocket.grpc_address),
             Contender("secure", SecureCrocket(setup), libcrocket, (MANY,)),
             Contender("floor", Floor(setup), Program(setup.programs / "floor"), (MANY,)),
-            Contender("jetstream", jetstream, jetstream.client, works),
-            Contender("kafka", kafka, kafka.client, works, warm_seconds=180),
+            Contender("jetstream", jetstream, jetstream.client, common),
+            Contender("kafka", kafka, kafka.client, common, warm_seconds=180),
         ]
     ]

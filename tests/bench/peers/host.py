@@ -5,7 +5,7 @@ import os
 import socket
 import subprocess
 import time
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import Any, Optional
 
@@ -101,6 +101,23 @@ def _status(path: Path, name: str) -> int:
             if line.startswith(name + ":"):
                 return int(line.split()[1])
     return 0
+
+
+def read_bytes(processes: Iterable[Process]) -> int:
+    """Returns what they have made the kernel fetch from the disk."""
+    return sum(_status(Path(f"/proc/{process.pid}/io"), "read_bytes") for process in processes)
+
+
+@contextlib.contextmanager
+def profile(file: Path) -> Iterator[None]:
+    """Samples all cores, so that servers, client and kernel can be compared."""
+    file.parent.mkdir(exist_ok=True)
+    perf = spawn(["perf", "record", "--all-cpus", "-g", "--freq", 999, "--output", file, "--", "cat"], file.parent / "perf.log", piped=True)
+    try:
+        yield
+    finally:
+        perf.communicate()  # ends cat
+        end([perf])
 
 
 def memory_mib(processes: Iterable[Process]) -> float:

@@ -1,9 +1,10 @@
 """From measurements to the tables of docs/performance.md and README.md. A ratio is always that of the two figures as they are printed."""
 
+import itertools
 import math
 import re
 import statistics
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Optional
@@ -20,15 +21,29 @@ NAMES = {
     "rocketmq": "RocketMQ",
     "secure": "TLS and users",
     "java-client": "Java client",
+    "java-batch": "Java client with `autoBatch`",
+    "java-sdk": "Java SDK of RocketMQ 5",
+    "python": "Crocket",
+    "nats-py": "nats-py",
+    "confluent-kafka": "confluent-kafka",
     "grpc": "gRPC",
     "floor": "floor",
 }
+# Those that have Crocket's servers and are compared with other brokers.
+CLIENTS = {
+    "crocket": "libcrocket",
+    "generator": "`crocket bench`",
+    "python": "Python",
+    **{name: NAMES[name] for name in ("java-client", "java-batch", "java-sdk")},
+}
+RIVALS = {**dict.fromkeys(CLIENTS, ("jetstream", "kafka")), "generator": ("rocketmq",), "python": ("nats-py", "confluent-kafka")}
 UNITS = {
     "rate": "messages/s",
     "p50": "p50, ms",
     "p99": "p99, ms",
     "servers": "server CPU",
     "client": "client CPU",
+    "read": "read from disk",
     "wakeups": "wake-ups/s",
     "start": "first acknowledged send, ms",
     "memory": "idle memory, MiB",
@@ -69,7 +84,9 @@ class Results:
 
     def figure(self, contender: str, work: str, figure: str) -> str:
         values = [m[figure] for m in self.of(contender, work) if figure in m]
-        return rounded(statistics.median(values), 3) if values else NONE
+        if not values:
+            return NONE
+        return f"{statistics.median(values):.0%}" if figure == "read" else rounded(statistics.median(values), 3)
 
     def ratio(self, ours: str, theirs: str, work: str, figure: str) -> str:
         return ratio(figure, self.figure(ours, work, figure), self.figure(theirs, work, figure))
@@ -88,65 +105,108 @@ def table(head: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
     return "\n".join([lines[0], "|" + "---|" * len(head), *lines[1:]]) + "\n"
 
 
-def by_contender(results: Results) -> str:
-    blocks = {
-        "many": ("jetstream", "kafka", "secure", "java-client", "floor"),
-        "batch": ("jetstream", "kafka"),
-        "one": ("jetstream", "kafka", "java-client"),
-        "e2e": ("jetstream", "kafka"),
-        "requests": ("grpc",),
-    }
-    figures = ("rate", "p50", "p99", "servers", "client")
+def only_measured(text: str) -> str:
+    """Returns a table without the rows that have no figure; nothing if no row has one."""
+    head, line, *rows = text.splitlines(keepends=True)
+    kept = [row for row in rows if re.search(r"\| [\d,.]+x?( \(.*?\))? \|", row)]
+    return "".join([head, line, *kept]) if kept else ""
+
+
+def label(work: str, figure: str) -> str:
+    return f"{WORKS[work].title}: {UNITS[figure]}" if WORKS[work].arguments else UNITS[figure]
+
+
+def by_contender(results: Results, title: str, blocks: Mapping[str, Sequence[str]], figures: Sequence[str]) -> str:
     rows = []
     for work, others in blocks.items():
         for contender in ("crocket", *others):
             linger = next((m["linger"] for m in results.of(contender, work)), None)
             name = NAMES[contender] + ("" if linger is None else f", `linger.ms={linger}`")
-            # The rate of e2e is given, not measured.
-            with_ratio = ("p99", "servers") if work == "e2e" else ("rate", "p99", "servers")
+            with_ratio = compared_figures(work)
             cells = [results.beside("crocket", contender, work, f) if f in with_ratio else results.figure(contender, work, f) for f in figures]
             ours = contender == "crocket"
             rows.append([WORKS[work].title if ours else "", f"**{name}**" if ours else name, *cells, results.failed(contender, [work])])
-    return table(["three replicas", "", *(UNITS[figure] for figure in figures), "failed"], rows)
+    return table([title, "", *(UNITS[figure] for figure in figures), "failed"], rows)
 
 
 def by_figure(results: Results, title: str, contenders: Sequence[str], rows: Sequence[tuple[str, str]]) -> str:
     lines = []
     for work, figure in rows:
-        label = f"{WORKS[work].title}: {UNITS[figure]}" if WORKS[work].arguments else UNITS[figure]
-        lines.append([label, *(results.beside(contenders[0], contender, work, figure) for contender in contenders)])
+        lines.append([label(work, figure), *(results.beside(contenders[0], contender, work, figure) for contender in contenders)])
     loads = {work for work, _ in rows if WORKS[work].arguments}
     if loads:
         lines.append(["failed", *(results.failed(contender, loads) for contender in contenders)])
     return table([title, *(NAMES[contender] for contender in contenders)], lines)
 
 
-def headlines(results: Results, title: str, ours: str, others: Sequence[str], rows: Sequence[tuple[str, str]]) -> str:
+def headlines(results: Results, title: str, rows: Sequence[tuple[str, str, str]]) -> str:
     labels = {"rate": "messages/s", "p99": "lower p99 latency", "servers": "less server CPU"}
-    lines = [[f"{WORKS[work].title}: {labels[figure]}", *(results.ratio(ours, other, work, figure) for other in others)] for work, figure in rows]
+    others = RIVALS[rows[0][0]]
+    lines = [
+        [f"{CLIENTS[ours]}, {WORKS[work].title}: {labels[figure]}", *(results.ratio(ours, other, work, figure) for other in others)]
+        for ours, work, figure in rows
+    ]
     return table([title, *(NAMES[other] for other in others)], lines)
 
 
+def compared_figures(work: str) -> Sequence[str]:
+    """The rate of e2e is given, not measured; and a backlog has no latency."""
+    return ("p99", "servers") if work == "e2e" else ("rate", "servers") if WORKS[work].reads else ("rate", "p99", "servers")
+
+
+def behind(results: Results, title: str) -> str:
+    """Returns all that was measured in which another broker is better, also what no other table has."""
+    rows = []
+    for work, (ours, rivals) in itertools.product(WORKS, RIVALS.items()):
+        for theirs, figure in itertools.product(rivals, (*compared_figures(work), "client", "wakeups", "start", "memory")):
+            times = results.ratio(ours, theirs, work, figure)
+            # Clients are compared only in Python, where they are the limit and all are in one language.
+            if times != NONE and number(times[:-1]) < 1 and (figure != "client" or ours == "python"):
+                mine, other = results.figure(ours, work, figure), results.beside(ours, theirs, work, figure)
+                rows.append([label(work, figure), CLIENTS[ours], mine, NAMES[theirs], other])
+    nowhere = ["nowhere" if results.measurements else NONE, "", "", "", ""]
+    return table([title, "client", "Crocket", "other", "its figure"], rows or [nowhere])
+
+
 PEERS = ("crocket", "jetstream", "kafka")
+JAVA = ("java-client", "java-batch", "java-sdk")
 MANY = [("many", "rate"), ("many", "p99"), ("many", "servers")]
+
+
+def cluster_tables(results: Results) -> dict[str, list[str]]:
+    others = PEERS[1:]
+    sending = {"many": (*others, "secure", *JAVA, "floor"), "batch": others, "one": (*others, "java-client"), "e2e": others, "requests": ("grpc",)}
+    consuming = dict.fromkeys(("backlog", "disk", "groups", "pop"), others)
+    first = [("crocket", *row) for row in (*MANY, ("batch", "rate"), ("backlog", "rate"))] + [(ours, "many", "rate") for ours in JAVA[:2]]
+    return {
+        "docs/performance.md": [
+            by_contender(results, "three replicas", sending, ("rate", "p50", "p99", "servers", "client")),
+            by_contender(results, "consuming", consuming, ("rate", "servers", "client", "read")),
+            by_figure(results, "idle cluster", PEERS, [("idle", "wakeups")]),
+            behind(results, "behind on three replicas"),
+        ],
+        "README.md": [headlines(results, "three replicas, compared with", first)],
+    }
+
+
+def server_tables(results: Results) -> dict[str, list[str]]:
+    bulk = [("batch", "rate"), ("backlog", "rate")]
+    python = list(itertools.product(("stream", "backlog"), ("rate", "client")))
+    return {
+        "docs/performance.md": [
+            by_figure(results, "own clients", PEERS, [*MANY, *bulk, ("one", "rate"), ("sync", "rate")]),
+            by_figure(results, "Python", ("python", *RIVALS["python"]), python),
+            by_figure(results, "same client", ("generator", "rocketmq"), [*MANY, *bulk, ("e2e", "p99")]),
+            by_figure(results, "empty server", (*PEERS, "rocketmq"), [("start", "start"), ("start", "memory")]),
+            behind(results, "behind on one server"),
+        ],
+        "README.md": [headlines(results, "one server, compared with", [("generator", "many", "rate")])],
+    }
 
 
 def tables(results: Results, replicas: int) -> dict[str, list[str]]:
     """Returns the tables of each file."""
-    if replicas > 1:
-        return {
-            "docs/performance.md": [by_contender(results), by_figure(results, "idle cluster", PEERS, [("idle", "wakeups")])],
-            "README.md": [headlines(results, "three replicas, compared with", "crocket", PEERS[1:], [*MANY, ("batch", "rate")])],
-        }
-    bulk = [("batch", "rate"), ("backlog", "rate")]
-    return {
-        "docs/performance.md": [
-            by_figure(results, "own clients", PEERS, [*MANY, *bulk, ("one", "rate"), ("sync", "rate")]),
-            by_figure(results, "same client", ("generator", "rocketmq"), [*MANY, *bulk, ("e2e", "p99")]),
-            by_figure(results, "empty server", (*PEERS, "rocketmq"), [("start", "start"), ("start", "memory")]),
-        ],
-        "README.md": [headlines(results, "one server, compared with", "generator", ["rocketmq"], MANY[:1])],
-    }
+    return cluster_tables(results) if replicas > 1 else server_tables(results)
 
 
 def replace_table(text: str, new: str) -> str:
@@ -169,18 +229,25 @@ def update_manual(results: Results, replicas: int, checkout: Path) -> None:
 # Work, figure, ours, theirs, and how many times better ours is to be. None: the figure itself is to be at most that.
 AIMS: dict[int, list[tuple[str, str, str, Optional[str], float]]] = {
     3: [
+        ("many", "rate", "crocket", "kafka", 4.5),
+        ("many", "rate", "java-client", "kafka", 2),
+        ("many", "rate", "java-batch", "kafka", 2),
+        ("e2e", "p99", "crocket", "kafka", 5),
+        ("e2e", "servers", "crocket", "kafka", 1.3),
+        ("many", "rate", "secure", "crocket", 0.8),
+        ("backlog", "rate", "crocket", "kafka", 2),
         ("many", "rate", "crocket", "jetstream", 5),
-        ("many", "rate", "crocket", "kafka", 4),
         ("many", "p99", "crocket", "kafka", 3),
         ("many", "servers", "crocket", "floor", 1 / 2.5),
         ("batch", "rate", "crocket", "jetstream", 3.5),
         ("batch", "rate", "crocket", "kafka", 3),
-        ("many", "rate", "secure", "crocket", 0.75),
         ("requests", "servers", "grpc", "crocket", 1 / 2),
         ("idle", "wakeups", "crocket", None, 300),
     ],
     1: [
-        *((work, "rate", "crocket", peer, aim) for work in ("many", "batch", "sync") for peer, aim in (("jetstream", 3), ("kafka", 2))),
+        *((work, "rate", "crocket", "kafka", 2) for work in ("many", "backlog", "batch", "sync")),
+        *((work, "rate", "python", "confluent-kafka", 1) for work in ("stream", "backlog")),
+        *((work, "rate", "crocket", "jetstream", 3) for work in ("many", "batch", "sync")),
         *((work, "p99", "crocket", peer, 1) for work in ("one", "many", "sync") for peer in PEERS[1:]),
         *((work, "servers", "crocket", peer, 2) for work in ("many", "batch") for peer in PEERS[1:]),
         ("start", "memory", "crocket", None, 4),
@@ -194,6 +261,6 @@ def aims(results: Results, replicas: int) -> str:
         value = results.ratio(ours, theirs, work, figure) if theirs else results.figure(ours, work, figure)
         if value != NONE:
             reached = number(value[:-1]) >= aim if theirs else number(value) <= aim
-            who = NAMES[ours] + (f" to {NAMES[theirs]}" if theirs else "")
-            rows.append([f"{WORKS[work].title}: {UNITS[figure]}", who, value, f"{aim:g}{'x' if theirs else ''}", "reached" if reached else "missed"])
+            who = CLIENTS.get(ours, NAMES[ours]) + (f" to {CLIENTS.get(theirs, NAMES[theirs])}" if theirs else "")
+            rows.append([label(work, figure), who, value, f"{aim:g}{'x' if theirs else ''}", "reached" if reached else "missed"])
     return table(["aims", "", "measured", "aim", ""], rows)

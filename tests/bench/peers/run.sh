@@ -1,7 +1,8 @@
 #!/bin/sh
 # ./dev bench --peers: builds the other brokers and all clients, and runs __main__.py, which has the options.
 #
-# Versions are pinned in nats/go.mod and kafka/pom.xml. Everything built is kept in build/bench-peers.
+# Versions are pinned in nats/go.mod, python/requirements.txt and the files pom.xml. Everything built is kept in build/bench-peers.
+# CROCKET names the executable to measure; the libcrocket.so beside it is the library.
 set -u
 PEERS_DIR=$(cd "$(dirname "$0")" && pwd)
 BENCH_DIR=$(cd "$PEERS_DIR/.." && pwd)
@@ -17,10 +18,23 @@ RATE_JAVA=$E2E_DIR/java/src/main/java/crocket/e2e
 
 nats_build() { (cd "$PEERS_DIR/nats" && go build -o "$PEERS_BUILD/nats-server" github.com/nats-io/nats-server/v2 && go build -o "$PEERS_BUILD/nats-rate" .); }
 
-kafka_build() {
-    rm -rf "$PEERS_BUILD/kafka"
-    mvn -B -q -ntp -f "$PEERS_DIR/kafka/pom.xml" dependency:copy-dependencies -DoutputDirectory="$PEERS_BUILD/kafka/lib" &&
-        javac -d "$PEERS_BUILD/kafka/classes" -cp "$PEERS_BUILD/kafka/lib/*" "$PEERS_DIR/kafka/KafkaRate.java" "$RATE_JAVA/Rate.java" "$RATE_JAVA/Arguments.java"
+# java_build NAME: the program in that folder.
+java_build() {
+    local home=$PEERS_BUILD/$1
+    rm -rf "$home"
+    mvn -B -q -ntp -f "$PEERS_DIR/$1/pom.xml" dependency:copy-dependencies -DoutputDirectory="$home/lib" &&
+        javac -d "$home/classes" -cp "$home/lib/*" "$PEERS_DIR/$1"/*.java "$RATE_JAVA/Rate.java" "$RATE_JAVA/Arguments.java"
+}
+kafka_build() { java_build kafka; }
+rocketmq_build() { java_build rocketmq; }
+
+python_build() { python3 -m venv "$PEERS_BUILD/python" && "$PEERS_BUILD/python/bin/pip" install -q -r "$PEERS_DIR/python/requirements.txt"; }
+
+# The package crocket of this checkout, with the library that is measured.
+python_package() {
+    local home=$PEERS_BUILD/package
+    rm -rf "$home" && mkdir "$home" && cp -RL "$CHECKOUT/python/crocket" "$home" &&
+        cp "$CHECKOUT/include/crocket/crocket.h" "$(clib_library)/libcrocket.so" "$home/crocket"
 }
 
 # build_peer NAME: unless nothing has changed since the last time.
@@ -35,12 +49,12 @@ build_peer() {
 [ -x "$CROCKET" ] || die "$CROCKET is not there: ./dev build makes it"
 mkdir -p "$PEERS_BUILD"
 {
-    build_peer nats
-    build_peer kafka
+    for peer in nats kafka rocketmq python; do build_peer $peer; done
     build_java
     client_program "$PEERS_BUILD/rate" "$BENCH_DIR/client/rate.c" "$BENCH_DIR/client/measure.c"
     client_program "$PEERS_BUILD/grpc_rate" "$BENCH_DIR/client/grpc_rate.c" "$BENCH_DIR/client/measure.c" -lnghttp2
     client_program "$PEERS_BUILD/floor" "$PEERS_DIR/floor.c" "$BENCH_DIR/client/measure.c" -D_GNU_SOURCE
+    python_package || die 'the Python package cannot be copied'
 } >&2
 export CROCKET PEERS_BUILD E2E_JAVA
 case " $* " in *' --build-only '*) exec python3 -B "$PEERS_DIR" "$@" ;; esac

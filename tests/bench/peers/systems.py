@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import host
+import page_cache
 from clients import Jvm, Program
 from works import Arguments
 
@@ -26,9 +27,11 @@ class Setup:
     replicas: int
     port: int  # the first of 1,000
     settings: tuple[str, ...]  # of Crocket
+    client_settings: Arguments  # of the clients of Crocket
+    backlog: int  # messages
 
-    def rocketmq_jvm(self) -> list[str]:
-        return [f"-Duser.home={self.folder}", f"-Drmq.logback.configurationFile={LOGBACK}", "-cp", f"{self.rocketmq}/classes:{self.rocketmq}/lib/*"]
+    def rocketmq_jvm(self, home: Path) -> list[str]:
+        return [f"-Duser.home={self.folder}", f"-Drmq.logback.configurationFile={LOGBACK}", "-cp", f"{home}/classes:{home}/lib/*"]
 
 
 class System:
@@ -37,6 +40,7 @@ class System:
     name: str
     first_port: int
     stays = False
+    cache_seconds = 0  # for which it keeps messages that were read in its own memory
 
     def __init__(self, setup: Setup) -> None:
         self.setup, self.replicas = setup, setup.replicas
@@ -46,7 +50,8 @@ class System:
         self.numbers = itertools.count()
         self.synchronous_flush = False
         self.stored_bytes = 0
-        self.launched = self.start_ms = 0.0
+        self.topic = ""
+        self.launched = self.start_ms = self.last_used = 0.0
 
     def launch(self) -> None:
         """Starts the servers, and returns when a message is acknowledged."""
@@ -86,10 +91,14 @@ class System:
             self.launch()
             self.start_ms = (time.monotonic() - self.launched) * 1000
 
-    def new_topic(self) -> str:
-        topic = f"bench{next(self.numbers)}"
-        self.create(topic)
-        return topic
+    def new_topic(self) -> None:
+        self.topic = f"bench{next(self.numbers)}"
+        self.create(self.topic)
+
+    def evict(self) -> None:
+        """Leaves its messages only on the disk."""
+        time.sleep(max(0, self.last_used + self.cache_seconds - time.monotonic()))
+        page_cache.evict(self.data, self.processes)
 
     def empty(self) -> None:
         """Frees the disk, and waits until that is done: it would slow the next measurement."""
@@ -226,7 +235,7 @@ class RocketMQ(Remoting):
     def launch_one(self, options: str, main: str, port: int, settings: str) -> None:
         file = self.data / f"{main}.conf"
         file.write_text(f"bindAddress=127.0.0.1\nlistenPort={port}\n{settings}")
-        self.spawn(["java", *options.split(), *self.setup.rocketmq_jvm(), f"org.apache.rocketmq.{main}Startup", "-c", file], [port])
+        self.spawn(["java", *options.split(), *self.setup.rocketmq_jvm(self.setup.rocketmq), f"org.apache.rocketmq.{main}Startup", "-c", file], [port])
 
     def launch(self) -> None:
         # A broker that misses its name server waits long until it asks again. So its start is counted from its own launch.
@@ -245,7 +254,7 @@ class RocketMQ(Remoting):
 
 
 class JetStream(System):
-    name, first_port = "jetstream", 300
+    name, first_port, cache_seconds = "jetstream", 300, 11
 
     def __init__(self, setup: Setup) -> None:
         super().__init__(setup)
@@ -292,8 +301,13 @@ class Kafka(System):
             "log.dirs": self.data / str(i),
             "offsets.topic.replication.factor": self.replicas,
             "offsets.topic.num.partitions": self.replicas,  # not 50: each partition, even an idle one, slows the fetches of replicas
+            "share.coordinator.state.topic.replication.factor": self.replicas,
+            "share.coordinator.state.topic.min.isr": min(2, self.replicas),
+            "share.coordinator.state.topic.num.partitions": 8,
             # A consumer starts at once, and a deleted topic leaves the disk at once.
             "group.initial.rebalance.delay.ms": 0,
+            "group.share.heartbeat.interval.ms": 500,
+            "group.share.min.heartbeat.interval.ms": 500,
             "log.initial.task.delay.ms": 0,
             "log.segment.delete.delay.ms": 50,
         }
@@ -310,9 +324,9 @@ class Kafka(System):
             self.await_port(port)
         self.create("first", streams=1)
 
-    def new_topic(self) -> str:
+    def new_topic(self) -> None:
         self.empty()  # of the partitions of earlier measurements, for the same reason
-        return super().new_topic()
+        super().new_topic()
 
     def create(self, topic: str, streams: int = 8) -> None:
         flush = "sync" if self.synchronous_flush else "async"

@@ -11,12 +11,16 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
@@ -39,6 +43,7 @@ public final class KafkaRate {
             case "create" -> create(arguments);
             case "delete" -> delete(arguments);
             case "receive" -> receive(arguments);
+            case "pop" -> share(arguments);
             default -> send(arguments);
         });
     }
@@ -129,8 +134,36 @@ public final class KafkaRate {
 
     private static String receive(Arguments arguments) throws Exception {
         Rate rate = new Rate(arguments);
-        rate.start(() -> poll(arguments, rate, records -> rate.received(records.count())));
+        for (int i = 0; i < arguments.number("groups", 1); i++) {
+            rate.start(() -> poll(arguments, rate, records -> rate.received(records.count())));
+        }
         return rate.measure();
+    }
+
+    /** A share group is Kafka's way to hand out single messages. */
+    private static String share(Arguments arguments) throws Exception {
+        String group = "rate-" + UUID.randomUUID();
+        try (Admin admin = Admin.create(defaults(arguments))) {
+            AlterConfigOp fromStart = new AlterConfigOp(new ConfigEntry("share.auto.offset.reset", "earliest"), AlterConfigOp.OpType.SET);
+            admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.GROUP, group), List.of(fromStart))).all().get();
+        }
+        Properties settings = defaults(arguments);
+        settings.put("group.id", group);
+        settings.put("share.acknowledgement.mode", "explicit");
+        Rate rate = new Rate(arguments);
+        rate.start(() -> acknowledgeEach(settings, arguments.text("topic"), rate));
+        return rate.measure();
+    }
+
+    private static void acknowledgeEach(Properties settings, String topic, Rate rate) {
+        try (KafkaShareConsumer<byte[], byte[]> consumer = new KafkaShareConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
+            consumer.subscribe(List.of(topic));
+            while (rate.running()) {
+                ConsumerRecords<byte[], byte[]> records = consumer.poll(Duration.ofMillis(100));
+                records.forEach(consumer::acknowledge);
+                rate.received(records.count());
+            }
+        }
     }
 
     private static void poll(Arguments arguments, Rate rate, Consumer<ConsumerRecords<byte[], byte[]>> take) {

@@ -174,29 +174,61 @@ func sendPaced(js jetstream.JetStream, streams []string, size int, rate int64) {
 	}
 }
 
+// consume creates all consumers before the first one fetches: the responses would wait behind its messages.
+func consume(js jetstream.JetStream, streams []string, config jetstream.ConsumerConfig, newHandler func() jetstream.MessageHandler) {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	config.InactiveThreshold = 15 * time.Second
+	consumers := make([]jetstream.Consumer, len(streams))
+	var all sync.WaitGroup
+	for i, stream := range streams {
+		all.Go(func() {
+			var err error
+			if consumers[i], err = js.CreateConsumer(ctx, stream, config); err != nil {
+				die(err)
+			}
+		})
+	}
+	all.Wait()
+	for _, consumer := range consumers {
+		if _, err := consumer.Consume(newHandler(), jetstream.PullMaxMessages(5000)); err != nil {
+			die(err)
+		}
+	}
+}
+
+// pop acknowledges each message. Only a durable consumer has the replicas of its stream, as the acknowledgments of the other brokers do.
+func pop(js jetstream.JetStream, streams []string) {
+	config := jetstream.ConsumerConfig{Durable: fmt.Sprint("rate-", os.Getpid()), AckPolicy: jetstream.AckExplicitPolicy}
+	consume(js, streams, config, func() jetstream.MessageHandler {
+		return func(m jetstream.Msg) {
+			if err := m.Ack(); err != nil {
+				fails(err)
+			} else {
+				ended(1, time.Time{})
+			}
+		}
+	})
+}
+
 // receive acknowledges a message in a hundred, and with it those before, as other clients commit an offset now and then.
-func receive(js jetstream.JetStream, stream string, timed bool) {
-	consumer, err := js.CreateConsumer(context.Background(), stream, jetstream.ConsumerConfig{AckPolicy: jetstream.AckAllPolicy, MaxAckPending: -1})
-	if err != nil {
-		die(err)
-	}
-	n := 0
-	_, err = consumer.Consume(func(m jetstream.Msg) {
-		if n++; n%100 == 0 {
-			m.Ack()
+func receive(js jetstream.JetStream, streams []string, timed bool) {
+	consume(js, streams, jetstream.ConsumerConfig{AckPolicy: jetstream.AckAllPolicy, MaxAckPending: -1}, func() jetstream.MessageHandler {
+		n := 0
+		return func(m jetstream.Msg) {
+			if n++; n%100 == 0 {
+				m.Ack()
+			}
+			if len(m.Data()) == 0 { // from kind=create
+				return
+			}
+			var sent time.Time
+			if timed {
+				sent = epoch.Add(time.Duration(binary.LittleEndian.Uint64(m.Data())))
+			}
+			ended(1, sent)
 		}
-		if len(m.Data()) == 0 { // from kind=create
-			return
-		}
-		var sent time.Time
-		if timed {
-			sent = epoch.Add(time.Duration(binary.LittleEndian.Uint64(m.Data())))
-		}
-		ended(1, sent)
-	}, jetstream.PullMaxMessages(5000))
-	if err != nil {
-		die(err)
-	}
+	})
 }
 
 func main() {
@@ -215,14 +247,16 @@ func main() {
 		create(connect(a), streams, int(a.number("replicas", 1)))
 		fmt.Println("{}")
 		return
-	case kind == "receive" || kind == "e2e":
+	case kind == "pop":
+		pop(connect(a), streams)
+	case kind == "receive":
+		for range a.number("groups", 1) {
+			go receive(connect(a), streams, false) // on one connection their fetches would exceed the server's max_pending
+		}
+	case kind == "e2e":
 		js := connect(a, jetstream.WithPublishAsyncErrHandler(func(_ jetstream.JetStream, _ *nats.Msg, err error) { fails(err) }))
-		for _, stream := range streams {
-			receive(js, stream, kind == "e2e")
-		}
-		if kind == "e2e" {
-			go sendPaced(js, streams, size, a.number("rate", 5000))
-		}
+		receive(js, streams, true)
+		go sendPaced(js, streams, size, a.number("rate", 5000))
 	case kind == "async" && batch > 1:
 		js := connect(a)
 		for _, stream := range streams {
