@@ -1,5 +1,24 @@
-# Apache APISIX between clients outside and Crocket: conf/apisix.yaml of its standalone mode. docs/grpc.md explains it, and has the
-# lines for conf/config.yaml.
+# Apache APISIX between clients outside and Crocket: conf/apisix.yaml of its standalone mode (docs/grpc.md, "Gateways").
+# With etcd, send its routes to the Admin API. Add these lines to conf/config.yaml:
+#
+#   deployment:
+#     role: data_plane
+#     role_data_plane:
+#       config_provider: yaml
+#   apisix:
+#     proxy_mode: http&stream
+#     stream_proxy:
+#       tcp: [8081]
+#     proxy_protocol:
+#       enable_tcp_pp_to_upstream: true   # for Crocket's proxyProtocolAddresses
+#   nginx_config:
+#     http:
+#       client_body_timeout: 3600s        # streams may be quiet for long
+#     http_server_configuration_snippet: |
+#       keepalive_requests 1000000000;    # by default a client has to connect again after 1000 calls
+#
+# APISIX offers no ALPN on port 8081, which the SDKs need. So TLS ends at Crocket, whose certificate must have the gateway's name.
+# With users, the plugin rocketmq-logger needs access_key and secret_key. Create its topic first.
 #
 # 10.0.0.11 and 10.0.0.12 are proxies. For a single broker leave only one line of each kind.
 

@@ -52,27 +52,29 @@ crocket admin updateTopic -b 127.0.0.1:11011 -t orders
 """
 BEFORE = {
     "README.md": "crocket",
-    "docs/access.md": CONFIGURE + """echo 'innerClientAuthenticationCredentials={"accessKey":"inner","secretKey":"s3"}' >>/etc/crocket/broker.conf""",
+    "docs/access.md": CONFIGURE,
     "docs/backup.md": MESSAGES,
     "docs/client-library.md": MESSAGES + "crocket admin updateSubGroup -c DefaultCluster -g billing",
     "docs/cluster.md": SERVERS,
     "docs/configuration.md": "crocket namesrv; echo fileReservedTime=48 >broker.conf; export NAMESRV_ADDR=127.0.0.1:9876",
     "docs/durability.md": MESSAGES + "crocket store backup /var/lib/crocket DIR",
     "docs/consumer-groups.md": MESSAGES
+    + "crocket consume orders -g shop --fail --max-attempts 1 --count 1; "
     + "POD_IP=127.0.0.1; \"$CROCKET\" consume orders -g billing >/dev/null & until crocket groups | grep '^billing  *1 '; do sleep 0.2; done",
     "docs/grpc.md": CONFIGURE + "echo grpcServerPort=8084 >>/etc/crocket/broker.conf; systemctl start crocket",
     "docs/first-steps.md": "",
     "docs/http.md": "",
     "docs/install.md": DEFAULT + "cp /etc/crocket/broker.conf .",
-    "docs/monitoring.md": MESSAGES + "crocket send NAME --key KEY -m hello; export NAMESRV_ADDR=127.0.0.1:9876",
-    "docs/replicas.md": MESSAGES + "cp -r /var/lib/crocket DIR",
-    "docs/retention.md": MESSAGES + "crocket consume orders -g shop --fail --max-attempts 1 --count 1",
+    "docs/monitoring.md": MESSAGES,
+    "docs/replicas.md": MESSAGES,
+    "docs/retention.md": MESSAGES,
     "docs/security.md": "",
     "docs/testing.md": "",
     "docs/tools.md": MESSAGES
-    + "crocket consume orders -g shop --fail --max-attempts 1 --count 1; crocket send TOPIC -m hello; printf 'accessKey: admin\\nsecretKey: secret\\n' >prod.keys",
+    + "crocket consume orders -g shop --count 1; printf 'accessKey: admin\\nsecretKey: secret\\n' >prod.keys",
     "docs/topics.md": BROKERS,
     "docs/tutorial.md": f". {Path(__file__).resolve().parent}/tutorial.sh",
+    "docs/upgrades.md": MESSAGES,
 }
 
 # What has to happen just before a command: (page, its beginning).
@@ -81,33 +83,29 @@ END_THEM = """kill $(cat /run/terminals); for pid in $(cat /run/terminals); do f
 grep -qs '^State:.[^Z]' /proc/$pid/status || break; sleep 0.1; done; done; : >/run/terminals; sleep 1"""
 # A group has its master before its other replicas are in sync. Only the controller that leads tells.
 IN_SYNC = """crocket health --wait; for i in $(seq 30); do for at in 1:9878 2:9978 3:10078; do \
-"$CROCKET" admin getSyncStateSet -a 127.0.0.$at -c DefaultCluster 2>&1; done | grep -c ^InSync | grep -qx 9 && break; sleep 1; done"""
+"$CROCKET" admin getSyncStateSet -a 127.0.0.$at -c DefaultCluster 2>&1; done | sort -u | grep -c ^InSync | grep -qx 9 && break; sleep 1; done"""
 CONTROLLERS = """sed 's/11:9878/11:9888/; s/12:9878/12:9898/' properties >controller.conf; ip address add 192.0.2.12/32 dev lo; \
 for n in n1 n2; do sed s/SelfId=n0/SelfId=$n/ controller.conf >$n.conf; crocket controller -c $n.conf --data $n; done"""
 MEMBER = """crocket broker -n 127.0.0.1:9876 --data member --broker-port 11011 --grpc-port -1 --console-port -1 --set haListenPort=11012 \
 --set brokerName=BROKERNAME --set enableControllerMode=true --set controllerAddr=HOST:9878"""
-SHOP_RUNS = "\"$CROCKET\" consume orders -g shop >/dev/null & until crocket groups | grep '^shop  *1 '; do sleep 0.2; done"
 WHEN = {
-    ("docs/access.md", "crocket admin updateUser"): "export ROCKETMQ_ACCESS_KEY=admin ROCKETMQ_SECRET_KEY='a long secret'",
+    ("docs/access.md", "crocket set user shop --new-secret"): "export ROCKETMQ_ACCESS_KEY=admin ROCKETMQ_SECRET_KEY='a long secret'",
     ("docs/access.md", "properties"): "cat properties >>/etc/crocket/broker.conf; systemctl start crocket",
     ("docs/backup.md", "rm -rf"): "systemctl stop crocket",
-    ("docs/backup.md", "crocket store export -t TOPIC"): "systemctl start crocket; cp -r /var/lib/crocket DIR",
+    ("docs/backup.md", "crocket store export"): "systemctl start crocket",
     ("docs/cluster.md", "for i in 0 1 2"): END_THEM,
     ("docs/cluster.md", "crocket admin switchMaster"): IN_SYNC,
     ("docs/replicas.md", "properties"): CONTROLLERS,
-    ("docs/replicas.md", "crocket admin getControllerMetaData"): "until crocket admin getControllerMetaData -a HOST:9878 | grep 'LeaderId.n[0-9]'; do sleep 0.2; done",
-    ("docs/replicas.md", "crocket admin getSyncStateSet"): MEMBER,
-    ("docs/retention.md", "crocket admin resendDeadLetters"): SHOP_RUNS,
+    ("docs/replicas.md", "crocket admin getSyncStateSet"): "until crocket admin getControllerMetaData -a HOST:9878 | grep 'LeaderId.n[0-9]'; do sleep 0.2; done; "
+    + MEMBER,
     ("docs/security.md", "sudo systemctl"): END_THEM,
-    ("docs/tools.md", "crocket consume orders -g shop --count 10"): "seq 10 | crocket send orders -q",
-    ("docs/tools.md", "crocket consume orders -g shop --fail"): "crocket send orders -m hello",
-    ("docs/tools.md", "crocket admin resendDeadLetters"): SHOP_RUNS,
     ("docs/tools.md", 'crocket send orders -m "paid" --key'): "crocket context use --none",
     ("docs/tutorial.md", "grep order-1"): "billed order-1 placed paid shipped",
     ("docs/tutorial.md", "rm bank-is-down"): "billed order-2 placed; is_dead_letter order-2; is_limited",
     ("docs/tutorial.md", "grep order-2"): "billed order-2 placed paid",
     ("docs/tutorial.md", "kill -9"): "is_ready_to_fail order-42",
     ("docs/tutorial.md", "grep order-42"): "billed order-42 placed paid",
+    ("docs/tools.md", "crocket consume"): "crocket send orders -m hello",
 }
 
 # Commands that cannot run here: (page, their beginning).
@@ -132,35 +130,21 @@ LEFT_OUT = {
     ("docs/cluster.md", "crocket admin rollingRestart"): ROLES,
     ("docs/cluster.md", "crocket admin addMachine"): ROLES,
     ("docs/cluster.md", "crocket admin removeMachine"): ROLES,
+    ("docs/cluster.md", "floating-address"): "three machines; e2e:address",
     ("docs/cluster.md", "crocket server --peers 192"): "three machines; e2e:address",
-    ("docs/cluster.md", "crocket admin share"): NAMED,
-    ("docs/cluster.md", "crocket admin drain"): NAMED,
     ("docs/configuration.md", "crocket broker --set key=value"): "stands for the keys below",
-    ("docs/grpc.md", "apt install"): "needs the distribution's packages",
-    ("docs/grpc.md", "grpcurl"): "e2e:gateway makes this call",
     ("docs/grpc.md", "example"): "e2e:sdk, with this SDK",
-    ("docs/grpc.md", "crocket proxy -pc"): "needs a file of RocketMQ's proxy; e2e:proxy",
     ("docs/install.md", "docker"): "needs a Docker engine; e2e:image",
-    ("docs/install.md", "sudo curl"): PACKAGES,
-    ("docs/install.md", "echo 'deb"): PACKAGES,
-    ("docs/install.md", "sudo apt"): PACKAGES,
-    ("docs/install.md", "sudo rpm"): PACKAGES,
-    ("docs/install.md", "gpg"): PACKAGES,
     ("docs/upgrades.md", "crocket admin rollingRestart"): ROLES,
     ("docs/upgrades.md", "sudo apt"): PACKAGES,
-    ("docs/install.md", "sudo useradd"): "the user is there",
-    ("docs/install.md", "sudo chown"): "belongs to an installation from sources",
+    ("docs/upgrades.md", "zones="): AWS,
+    ("docs/upgrades.md", "aws"): AWS,
     ("docs/kubernetes.md", "docker"): KUBERNETES,
     ("docs/kubernetes.md", "for number"): KUBERNETES,
     ("docs/kubernetes.md", "helm"): KUBERNETES,
     ("docs/kubernetes.md", "kubectl"): KUBERNETES,
-    ("docs/kubernetes.md", "sed"): KUBERNETES,
-    ("docs/replicas.md", "crocket broker -c"): "needs the files of a DLedger group; e2e:dledger",
     ("docs/replicas.md", "crocket container -c"): "needs the files of its brokers; e2e:container",
-    ("docs/replicas.md", "crocket admin addBroker"): "e2e:container",
-    ("docs/replicas.md", "crocket admin removeBroker"): "e2e:container",
     ("docs/replicas.md", "crocket controller -c controller.conf --take-over"): "needs Java's controllers; e2e:takeover",
-    ("docs/replicas.md", "crocket admin switchMaster"): ROLES,
     ("docs/testing.md", "crocket server --ephemeral"): NAMED,
     ("docs/testing.md", "example"): "needs pytest; e2e:clib_python runs these tests",
     ("docs/tools.md", "crocket tail --json"): NAMED,

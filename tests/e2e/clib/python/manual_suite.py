@@ -30,10 +30,9 @@ ENDS = [
     ("handling 17", 0),
     ("shipping 17", -15),
     ("archiving [12]", -15),
-    ("reporting 17", -15),
     ("labelling.*17.*", -15),
+    ("booking 17", -15),
     (r"received \d+", None),
-    ("sent so far 0", None),
 ]
 
 
