@@ -305,6 +305,17 @@ def start_peers(servers):
     until(lambda: len(masters()) == 3 and works("health"), 60, "the cluster is healthy")
 
 
+def machine_dies(servers):
+    """The commands wait for the failover."""
+    servers[1].kill()
+    servers[1].wait()
+    crocket("set group fifo --rate 5/h", seconds=120)
+    crocket("create topic later --retention 1d", seconds=120)
+    until(lambda: len(masters()) == 3 and not any(address.startswith("127.0.0.1:") for address in masters()), 60, "the others are masters")
+    expect_group("fifo", attributes={"consume.rate": "5/h"})
+    expect_topic("later", 8, 8, False, 6, {"reserve.time": "24"})
+
+
 os.environ.update(keys("admin", "a-long-secret"), NAMESRV_ADDR=NAMES)
 with Servers() as processes:
     processes.start("a", "server --data a --advertise 127.0.0.1 --remoting-port -1", brokerName="a", **USERS)
@@ -316,3 +327,4 @@ with Servers() as processes:
 with Servers() as processes:
     start_peers(processes)
     everyday(3)
+    machine_dies(processes)
