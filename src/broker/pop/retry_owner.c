@@ -16,7 +16,7 @@ bool retry_may_be_of(struct broker *b, struct str group, struct str topic, struc
 bool retry_is_shared(struct broker *b, struct str retry, struct str group)
 {
     struct str joined = retry_topic_rest(retry), other = STR_NULL, popped;
-    if (joined.ptr[group.len] != '_')
+    if (joined.len <= group.len || joined.ptr[group.len] != '_')
         return false;
     if (group_known(b->groups, joined) || offset_exists(b->offsets, joined, retry))
         return true;

@@ -174,7 +174,7 @@ static struct group *group_to_retry(struct broker *b, struct str name)
 bool send_check_retry(struct broker *b, const struct caller *c, const struct send_args *a, struct topic **t,
                       int32_t *queue_id, struct refusal *no)
 {
-    struct str group = retry_topic_rest(a->topic);
+    struct str group = str_skip(a->topic, sizeof RETRY_PREFIX - 1);
     struct group *g = group_to_retry(b, group);
     if (g == NULL)
         return refuse(no, REFUSED_SUBSCRIPTION_GROUP_NOT_EXIST, "subscription group not exist, %.*s " FAQ,
