@@ -1,13 +1,9 @@
 /* Commands that bring data back or give it up: the trash, the pause of retention, queues that lack messages. */
 #include "admin/admin_int.h"
 #include "admin/print/time_text.h"
-#include "base/need.h"
-#include "client/admin/pinned.h"
-#include "client/admin/topic.h"
-#include "client/admin/trash.h"
+#include "client/admin/restore.h"
 #include "wire/remoting/codes.h"
 #include <errno.h>
-#include <stdlib.h>
 
 #define OPT_ALL_OF "c", "clusterName", "CLUSTER", false, "all masters and replicas of this cluster (default: of all)"
 #define OPT_ID     NULL, "id", "ID", false, "only this item, as listTrash names it"
@@ -15,29 +11,17 @@
 /* Gets the broker of -b, or all masters and replicas: each has its own trash, clock and queues. */
 static int all_brokers(struct admin *a, struct rmq_brokers *out, struct err *err)
 {
-    struct str cluster = admin_text(a, "clusterName");
-    struct cluster_info info;
-    size_t most = 1;
-    if (admin_option(a, "brokerAddr"))
-        return admin_brokers(a, true, out, err);
-    if (rmq_cluster(&a->client, &info, err))
-        return -1;
-    for (size_t i = 0; i < info.broker_count; i++)
-        most += info.brokers[i].addr_count;
-    *out = (struct rmq_brokers){need(arena_calloc(&a->client.arena, most * sizeof *out->items))};
-    if (info.broker_count > 1)
-        qsort(info.brokers, info.broker_count, sizeof *info.brokers, str_order);
-    for (const struct broker_data *b = info.brokers; b < info.brokers + info.broker_count; b++)
-        for (size_t k = 0; k < b->addr_count && (cluster.len == 0 || str_eq(b->cluster, cluster)); k++)
-            out->items[out->count++] =
-                (struct rmq_broker){need(arena_strz(&a->client.arena, b->addrs[k].addr)), b->broker_name};
-    return out->count ? 0 : err_set(err, ENOENT, "no such broker is registered; \"clusterList\" lists the clusters");
+    return admin_option(a, "brokerAddr") ? admin_brokers(a, true, out, err)
+                                         : rmq_all_replicas(&a->client, admin_text(a, "clusterName"), out, err);
 }
 
 /* Calls fn for each of these brokers, also after one has failed. err has the first reason. */
-static int each_of(struct admin *a, struct rmq_brokers all, admin_change_fn *fn, void *arg, struct err *err)
+static int each_broker(struct admin *a, admin_change_fn *fn, void *arg, struct err *err)
 {
     struct rmq_tally t = {.outcome = "brokers have failed"};
+    struct rmq_brokers all;
+    if (all_brokers(a, &all, err))
+        return -1;
     for (const struct rmq_broker *b = all.items; b < all.items + all.count; b++) {
         int rc = fn(a, b, arg, &t.why);
         if (rc && t.why.code == RESP_REQUEST_CODE_NOT_SUPPORTED)
@@ -45,12 +29,6 @@ static int each_of(struct admin *a, struct rmq_brokers all, admin_change_fn *fn,
         rmq_tally(&a->client, &t, b, rc);
     }
     return rmq_tally_end(&t, err);
-}
-
-static int each_broker(struct admin *a, admin_change_fn *fn, void *arg, struct err *err)
-{
-    struct rmq_brokers all;
-    return all_brokers(a, &all, err) ? -1 : each_of(a, all, fn, arg, err);
 }
 
 /* ---- listTrash ---- */
@@ -131,208 +109,47 @@ static const struct arg_option restore_options[] = {
     {NULL, "as", "TOPIC", false, "copy the messages of a deleted topic to a new topic of this name instead"},
 };
 
-/* A master that was copied after the deletion has only what the log has. Replicas follow it, and would give up their
- * offsets and compaction logs. */
-static int check_no_replica_has_more(struct admin *a, const struct rmq_broker *master,
-                                     const struct rmq_trash_item *item, struct err *err)
+static void print_restored(void *admin, const struct rmq_restore_step *step)
 {
-    struct rmq_brokers all;
-    struct rmq_trash trash;
-    if (all_brokers(a, &all, err))
-        return -1;
-    for (const struct rmq_broker *b = all.items; b < all.items + all.count; b++) {
-        if (!str_eq(b->name, master->name))
-            continue;
-        if (rmq_trash(&a->client, b->address, item->id, STR_NULL, &trash, err))
-            return -1;
-        if (trash.count && trash.items[0].configured)
-            return err_set(
-                err, EAGAIN,
-                "the master %s lacks the configuration, offsets and compaction logs of the topic, but %s has "
-                "them: make that one master (switchMaster) and repeat this, or give them up with -b %s",
-                master->address, b->address, master->address);
-    }
-    return 0;
-}
-
-/* The deletion has removed them from the name servers. A repetition finds nothing in the trash, so this only warns. */
-static void pin_queues(struct admin *a, const struct rmq_broker *b, struct str topic)
-{
-    struct topic_config t;
-    struct err why;
-    if (b->name.len && rmq_topic_config(&a->client, b->address, topic, &t, &why) == 0 &&
-        rmq_pin_queues(&a->client, b->name, &t, true, &why))
-        output_line(&a->out, "%s: its queues are not pinned everywhere: %s. Run updateTopic -o true", b->address,
-                    why.text);
-}
-
-static int restore_topic(struct admin *a, const struct rmq_broker *b, const struct rmq_trash_item *item,
-                         struct err *err)
-{
+    struct admin *a = admin;
+    const struct rmq_restored r = step->counts;
+    const char *at = step->master.address;
     struct str as = admin_text(a, "as");
-    struct rmq_restored r;
-    if (rmq_restore_topic(&a->client, b->address, item->id, as, &r, err))
-        return -1;
-    if (as.len == 0)
-        pin_queues(a, b, item->topic);
+    if (str_eqz(step->item->kind, "cut")) {
+        output_done(&a->out, at, "%s: stored %lld messages anew", at, (long long)r.messages);
+        if (r.skipped)
+            output_line(&a->out,
+                        "%lld messages were not stored, since their topics were deleted, or are compaction topics "
+                        "or copies of a mirror; the item stays",
+                        (long long)r.skipped);
+        return;
+    }
+    if (step->unpinned.text[0])
+        output_line(&a->out, "%s: its queues are not pinned everywhere: %s. Run updateTopic -o true", at,
+                    step->unpinned.text);
     if (r.unconfigured)
-        output_line(&a->out, "%s: the configuration of the topic is not known: create it with updateTopic", b->address);
+        output_line(&a->out, "%s: the configuration of the topic is not known: create it with updateTopic", at);
     if (r.skipped)
-        output_line(&a->out, "%s: %lld messages are damaged", b->address, (long long)r.skipped);
+        output_line(&a->out, "%s: %lld messages are damaged", at, (long long)r.skipped);
     if (r.discarded)
-        output_line(&a->out, "%s: %lld messages that came due meanwhile are not back; see \"listDiscards\"", b->address,
+        output_line(&a->out, "%s: %lld messages that came due meanwhile are not back; see \"listDiscards\"", at,
                     (long long)r.discarded);
-    return output_done(&a->out, b->address, "%s: topic %.*s has %lld messages", b->address,
-                       STR_ARG(as.len ? as : item->topic), (long long)r.messages);
-}
-
-/* The item goes when all its messages are stored, so that nobody restores them twice. */
-static int restore_cut(struct admin *a, const struct rmq_broker *b, struct str group, const struct rmq_trash_item *item,
-                       struct err *err)
-{
-    struct cluster_info info;
-    struct rmq_restored r;
-    struct err why;
-    int64_t items, bytes;
-    if (rmq_cluster(&a->client, &info, err))
-        return -1;
-    const struct broker_data *data = cluster_info_broker(&info, group);
-    struct str address = data ? broker_data_master(data) : STR_NULL;
-    if (address.len == 0)
-        return err_set(err, EAGAIN, "%.*s has no master: repeat this when it has one", STR_ARG(group));
-    const char *master = need(arena_strz(&a->client.arena, address));
-    if (rmq_restore_cut(&a->client, b->address, master, item, &r, &why))
-        return err_set(err, why.code, "%s; %lld messages were stored, and are stored again if this is repeated",
-                       why.text, (long long)r.messages);
-    output_done(&a->out, master, "%s: stored %lld messages anew", master, (long long)r.messages);
-    if (r.skipped)
-        return output_line(&a->out,
-                           "%lld messages were not stored, since their topics were deleted, or are compaction topics "
-                           "or copies of a mirror; the item stays",
-                           (long long)r.skipped);
-    return rmq_empty_trash(&a->client, b->address, item->id, STR_NULL, &items, &bytes, err);
-}
-
-/* Gets the item that the broker would restore; NULL: none. Replicas follow their master for topics. */
-static int item_at(struct admin *a, const struct rmq_broker *b, struct rmq_trash *trash,
-                   const struct rmq_trash_item **out, struct err *err)
-{
-    const struct rmq_trash_item *item = *out = NULL;
-    if (rmq_trash(&a->client, b->address, admin_text(a, "id"), admin_text(a, "topic"), trash, err))
-        return -1;
-    for (const struct rmq_trash_item *i = trash->items; i < trash->items + trash->count; i++)
-        if (item == NULL || i->log_offset > item->log_offset)
-            item = i;
-    if (item == NULL || (str_eqz(item->kind, "topic") && !trash->is_master))
-        return 0;
-    rmq_change_found_at(&a->client, b->name);
-    *out = item;
-    return 0;
-}
-
-static int check_topic(struct admin *a, const struct rmq_broker *b, const struct rmq_trash_item *item, struct err *err)
-{
-    struct str as = admin_text(a, "as");
-    struct topic_config existing;
-    if (as.len && rmq_topic_config(&a->client, b->address, as, &existing, &(struct err){0}) == 0)
-        return err_set(err, EEXIST, "nothing was copied: --as needs the name of a new topic, and %s has %.*s",
-                       b->address, STR_ARG(as));
-    if (as.len)
-        return 0;
-    if (item->obstacle.len)
-        return err_set(
-            err, EEXIST,
-            "nothing was restored: topic %.*s cannot come back at %s: %.*s. --as NAME copies its messages to a "
-            "new topic; -b ADDR restores it at one broker",
-            STR_ARG(item->topic), b->address, STR_ARG(item->obstacle));
-    return item->configured ? 0 : check_no_replica_has_more(a, b, item, err);
-}
-
-/* What a broker has said before a restore. */
-enum trash_response { NO_RESPONSE, AS_REPLICA, AS_MASTER };
-
-static bool master_has_responded(const struct rmq_brokers *all, const enum trash_response *responses, struct str group)
-{
-    for (size_t i = 0; i < all->count; i++)
-        if (responses[i] == AS_MASTER && str_eq(all->items[i].name, group))
-            return true;
-    return false;
-}
-
-/* Replicas follow their master for topics, so the list loses those that have not responded. Returns a broker that has not
- * responded although it is needed; NULL: there is none. */
-static const char *drop_silent_replicas(struct admin *a, struct rmq_brokers *all, const enum trash_response *responses)
-{
-    struct rmq_brokers kept = {need(arena_calloc(&a->client.arena, all->count * sizeof *all->items))};
-    const char *silent = NULL;
-    for (size_t i = 0; i < all->count; i++) {
-        if (responses[i] == NO_RESPONSE && master_has_responded(all, responses, all->items[i].name))
-            continue;
-        silent = responses[i] == NO_RESPONSE ? all->items[i].address : silent;
-        kept.items[kept.count++] = all->items[i];
-    }
-    *all = kept;
-    return silent;
-}
-
-/* A topic that comes back at some brokers only can end up under two names. Without any item of a topic, the restore itself
- * reports the brokers that cannot be asked. */
-static int check_all(struct admin *a, struct rmq_brokers *all, struct err *err)
-{
-    enum trash_response *responses = need(arena_calloc(&a->client.arena, all->count * sizeof *responses));
-    bool has_topic = false;
-    for (size_t i = 0; i < all->count; i++) {
-        struct rmq_trash trash;
-        const struct rmq_trash_item *item;
-        if (item_at(a, &all->items[i], &trash, &item, &(struct err){0}))
-            continue;
-        responses[i] = trash.is_master ? AS_MASTER : AS_REPLICA;
-        if (item == NULL || !str_eqz(item->kind, "topic"))
-            continue;
-        has_topic = true;
-        if (check_topic(a, &all->items[i], item, err))
-            return -1;
-    }
-    const char *silent = has_topic ? drop_silent_replicas(a, all, responses) : NULL;
-    if (silent && !args_has(&a->args, "skip-missing") && !args_has(&a->args, "dry-run"))
-        return err_set(err, EHOSTDOWN,
-                       "nothing was restored, as %s has not listed its trash; \"listTrash\" says why. Repeat this, or "
-                       "choose brokers with -c or -b",
-                       silent);
-    if (has_topic && rmq_change_is_partial(&a->client))
-        return err_set(err, EHOSTDOWN, "nothing was restored, as a broker is missing; --skip-missing accepts that");
-    return 0;
-}
-
-static int restore_at(struct admin *a, const struct rmq_broker *b, void *found, struct err *err)
-{
-    struct rmq_trash trash;
-    const struct rmq_trash_item *item;
-    if (item_at(a, b, &trash, &item, err))
-        return -1;
-    if (item == NULL)
-        return 0;
-    *(bool *)found = true;
-    if (str_eqz(item->kind, "topic"))
-        return restore_topic(a, b, item, err);
-    if (args_has(&a->args, "as"))
-        return err_set(err, ARGS_WRONG, "--as is only for deleted topics");
-    return str_eqz(item->kind, "cut")
-               ? restore_cut(a, b, trash.broker_name, item, err)
-               : err_set(err, EINVAL, "%.*s cannot be restored: %.*s", STR_ARG(item->id), STR_ARG(item->obstacle));
+    output_done(&a->out, at, "%s: topic %.*s has %lld messages", at, STR_ARG(as.len ? as : step->item->topic),
+                (long long)r.messages);
 }
 
 static int restore(struct admin *a, struct err *err)
 {
     struct rmq_brokers all;
-    bool found = false;
+    const struct rmq_restore r = {.id = admin_text(a, "id"),
+                                  .topic = admin_text(a, "topic"),
+                                  .as = admin_text(a, "as"),
+                                  .skips_missing = args_has(&a->args, "skip-missing") || args_has(&a->args, "dry-run"),
+                                  .done = print_restored,
+                                  .arg = a};
     if (!args_has(&a->args, "id") && !args_has(&a->args, "topic"))
         return err_set(err, ARGS_WRONG, "restoreTrash needs -t TOPIC or --id ID; \"listTrash\" shows both");
-    if (check_choice(a, err) || all_brokers(a, &all, err) || check_all(a, &all, err) ||
-        each_of(a, all, restore_at, &found, err))
-        return -1;
-    return found ? 0
-                 : err_set(err, ENOENT, "that is not in the trash (of a master, if it is a topic); see \"listTrash\"");
+    return check_choice(a, err) || all_brokers(a, &all, err) ? -1 : rmq_restore(&a->client, &r, all, err);
 }
 
 /* ---- resumeRetention ---- */
