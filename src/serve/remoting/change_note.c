@@ -2,12 +2,18 @@
  * Describes administrative changes for the log and the history. A table says for each request which field or JSON
  * member contains the name of the changed object, and which values are recorded. All other values are left out, so that
  * no secret is recorded by accident. If a configuration key may hold a secret, its value is replaced by ***.
+ *
+ * Tools send the whole configuration of a topic or group, so that is compared with the previous one instead.
  */
+#include "serve/remoting/change_note.h"
 
 #include "base/conf/properties.h"
 #include "broker/config/config_change.h"
+#include "broker/group/subscription_group.h"
 #include "broker/history/broker_history.h"
+#include "broker/topic/topic_manager.h"
 #include "client/route.h"
+#include "model/topic_retention.h"
 #include "net/trusted.h"
 #include "serve/remoting/broker_face_int.h"
 
@@ -22,21 +28,18 @@ struct noted_change {
     const char *how;
 };
 
-#define GROUP_VALUES "consumeEnable,consumeBroadcastEnable,consumeMessageOrderly,retryMaxTimes,retryQueueNums"
 static const struct noted_change changes[] = {
-    {REQ_UPDATE_AND_CREATE_TOPIC, "topic", "topic", NULL, "readQueueNums,writeQueueNums,perm,order,attributes", NULL},
     {REQ_UPDATE_AND_CREATE_STATIC_TOPIC, "topic", "topic", NULL, "readQueueNums,writeQueueNums,perm", NULL},
     {REQ_UPDATE_AND_CREATE_TOPIC_LIST, "topic", "topicName", "topicConfigList", NULL, "created or changed"},
     {REQ_DELETE_TOPIC_IN_BROKER, "topic", "topic", NULL, NULL, "deleted"},
     {REQ_DELETE_TOPIC_IN_BROKER_LIST, "topic", NULL, "topicList", NULL, "deleted"},
     {REQ_PURGE_TOPIC, "topic", "topic", NULL, NULL, "purged"},
     {REQ_GIVE_UP_RETAINED, "topic", "topic", NULL, NULL, "retained messages given up"},
-    {REQ_UPDATE_AND_CREATE_SUBSCRIPTIONGROUP, "group", "groupName", NULL, GROUP_VALUES, NULL},
     {REQ_UPDATE_AND_CREATE_SUBSCRIPTIONGROUP_LIST, "group", "groupName", "groupConfigList", NULL, "created or changed"},
     {REQ_DELETE_SUBSCRIPTIONGROUP, "group", "groupName", NULL, NULL, "deleted"},
     {REQ_DELETE_SUBSCRIPTION_GROUP_LIST, "group", NULL, "groupNameList", NULL, "deleted"},
-    {REQ_INVOKE_BROKER_TO_RESET_OFFSET, "group", "group", NULL, "topic,queueId,offset,timestamp", NULL},
-    {REQ_CLONE_GROUP_OFFSET, "group", "destGroup", NULL, "srcGroup,topic", NULL},
+    {REQ_INVOKE_BROKER_TO_RESET_OFFSET, "group", "group", NULL, "topic,queueId,offset,timestamp", "offsets reset"},
+    {REQ_CLONE_GROUP_OFFSET, "group", "destGroup", NULL, "srcGroup,topic", "offsets copied"},
     {REQ_SET_MESSAGE_REQUEST_MODE, "group", "consumerGroup", NULL, "topic,mode,popShareQueueNum", NULL},
     {REQ_AUTH_CREATE_USER, "user", "username", NULL, NULL, "created"},
     {REQ_AUTH_UPDATE_USER, "user", "username", NULL, NULL, "changed"},
@@ -76,17 +79,6 @@ static struct str value_of(const struct rem_request *rq, const struct json *body
     return STR_NULL;
 }
 
-/* Those of a group are members of an object. They are written as those of a topic are sent: +a=1,-b */
-static void add_attributes(const struct json *all, struct buf *out)
-{
-    const char *before = ", attributes=";
-    JSON_EACH(one, all && all->kind == JSON_OBJECT ? all : NULL) {
-        struct str value = json_text(one);
-        buf_printf(out, "%s%.*s%s%.*s", before, STR_ARG(json_text(one->key)), value.len ? "=" : "", STR_ARG(value));
-        before = ",";
-    }
-}
-
 static void add_names(const struct noted_change *c, const struct json *list, struct buf *out)
 {
     size_t n = 0;
@@ -109,12 +101,10 @@ static void describe(struct rem_request *rq, const struct noted_change *c, struc
         add_names(c, json_get(body, c->list), what);
     else
         buf_printf(what, " %.*s", STR_ARG(value_of(rq, body, str_from(c->name))));
-    while (c->values && str_split(&rest, ',', &name))
-        add_item(how, name, value_of(rq, body, name));
-    if (c->code == REQ_UPDATE_AND_CREATE_SUBSCRIPTIONGROUP)
-        add_attributes(json_get(body, "attributes"), how);
     if (c->how)
         buf_printf(how, "%s", c->how);
+    while (c->values && str_split(&rest, ',', &name))
+        add_item(how, name, value_of(rq, body, name));
 }
 
 /* ---- changes of the configuration ---- */
@@ -145,20 +135,100 @@ static void add_sender(struct rem_request *rq, struct buf *out)
         buf_add_str(out, from);
 }
 
+/* Frees both texts. */
+static void record(struct rem_request *rq, struct buf *what, struct buf *how)
+{
+    struct buf who = {0};
+    add_sender(rq, &who);
+    if (buf_ok(&who) && buf_ok(what) && buf_ok(how) && how->len)
+        broker_history_changed(face_of(rq)->broker, buf_str(&who), buf_str(what), buf_str(how));
+    buf_free(&who);
+    buf_free(what);
+    buf_free(how);
+}
+
 void note_change(struct rem_request *rq)
 {
-    struct buf who = {0}, what = {0}, how = {0};
+    struct buf what = {0}, how = {0};
     const struct noted_change *c = change_of(rq->cmd->code);
     if (rq->answer != RESP_SUCCESS || rq->unchanged || (c == NULL && rq->cmd->code != REQ_UPDATE_BROKER_CONFIG))
         return;
-    add_sender(rq, &who);
     if (c)
         describe(rq, c, &what, &how);
     else
         describe_settings(rq, &what, &how);
-    if (buf_ok(&who) && buf_ok(&what) && buf_ok(&how))
-        broker_history_changed(face_of(rq)->broker, buf_str(&who), buf_str(&what), buf_str(&how));
-    buf_free(&who);
-    buf_free(&what);
-    buf_free(&how);
+    record(rq, &what, &how);
+}
+
+/* ---- changes of a topic or group ---- */
+
+/* Returns the member of `object` that is named like `member`. */
+static const struct json *counterpart(const struct json *object, const struct json *member)
+{
+    JSON_EACH(one, object)
+        if (str_eq(json_text(one->key), json_text(member->key)))
+            return one;
+    return NULL;
+}
+
+/* Brokers keep these for themselves. reserve.applied is of interest only if reserve.time stays. */
+static bool is_implied(struct str name, const struct json *before, const struct json *after)
+{
+    return str_starts(name, STR_LIT("local.")) ||
+           (str_eqz(name, RESERVE_APPLIED) && !str_eq(json_str(before, RESERVE_TIME), json_str(after, RESERVE_TIME)));
+}
+
+/* Of other texts than attributes only the name is recorded: members that this version does not know may be secrets. */
+static void add_differences(const struct json *before, const struct json *after, bool are_attributes, struct buf *how)
+{
+    JSON_EACH(now, after) {
+        const struct json *was = counterpart(before, now);
+        struct str name = json_text(now->key);
+        if ((was && str_eq(was->text, now->text)) || str_eqz(name, "attributes") || is_implied(name, before, after))
+            continue;
+        if (are_attributes || now->kind == JSON_INT || now->kind == JSON_BOOL)
+            add_item(how, name, json_text(now));
+        else
+            buf_printf(how, "%s%.*s", how->len ? ", " : "", STR_ARG(name));
+    }
+    JSON_EACH(was, before)
+        if (counterpart(after, was) == NULL && !is_implied(json_text(was->key), before, after))
+            buf_printf(how, "%s%.*s removed", how->len ? ", " : "", STR_ARG(json_text(was->key)));
+}
+
+struct noted_config noted_config(struct rem_request *rq, enum noted_kind kind, struct str name)
+{
+    struct broker *b = face_of(rq)->broker;
+    struct buf text = {0};
+    struct jw w = jw_to(&text);
+    struct noted_config n = {kind, name};
+    if (kind == NOTED_TOPIC) {
+        struct topic_config t;
+        n.exists = topic_config_of(broker_topics(b), name, rq->arena, &t);
+        topic_config_write(&w,
+                           n.exists ? &t : &(struct topic_config){name, .perm = TOPIC_PERM_READ | TOPIC_PERM_WRITE});
+    } else {
+        const struct group_config *found = group_config_of(broker_groups(b), name, rq->arena);
+        struct group_config g = found ? *found : GROUP_CONFIG_DEFAULT(name);
+        n.exists = found != NULL;
+        if (!group_has_retry_policy(&g)) /* the default has several spellings */
+            g.retry_policy = STR_NULL;
+        group_config_write(&w, &g);
+    }
+    n.json = json_parse(rq->arena, buf_keep(&text, rq->arena), NULL);
+    return n;
+}
+
+void note_config_change(struct rem_request *rq, const struct noted_config *before)
+{
+    const struct noted_config after = noted_config(rq, before->kind, before->name);
+    struct buf what = {0}, how = {0};
+    buf_printf(&what, "%s %.*s", before->kind == NOTED_TOPIC ? "topic" : "group", STR_ARG(before->name));
+    if (!before->exists)
+        buf_add_lit(&how, "created");
+    if (before->json && after.json) {
+        add_differences(before->json, after.json, false, &how);
+        add_differences(json_get(before->json, "attributes"), json_get(after.json, "attributes"), true, &how);
+    }
+    record(rq, &what, &how);
 }

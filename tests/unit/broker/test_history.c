@@ -33,13 +33,49 @@ static bool happened(const char *words)
 static void topics_and_groups_are_named(void **state)
 {
     make_topic(c, "orders", "4");
-    assert_true(happened("[\"127.0.0.1\",\"topic orders\",\"readQueueNums=4, writeQueueNums=4, perm=6"));
+    assert_true(happened("[\"127.0.0.1\",\"topic orders\",\"created, readQueueNums=4, writeQueueNums=4\"]"));
     assert_int_equal(ASK(c, REQ_DELETE_TOPIC_IN_BROKER, "topic", "orders"), RESP_SUCCESS);
     assert_true(happened("[\"127.0.0.1\",\"topic orders\",\"deleted\"]"));
     assert_int_equal(ASK_BODY(c, REQ_UPDATE_AND_CREATE_SUBSCRIPTIONGROUP,
                               "{\"groupName\":\"billing\",\"consumeEnable\":true,\"retryMaxTimes\":3}", NULL),
                      RESP_SUCCESS);
-    assert_true(happened("[\"127.0.0.1\",\"group billing\",\"consumeEnable=true, retryMaxTimes=3\"]"));
+    assert_true(happened("[\"127.0.0.1\",\"group billing\",\"created, retryMaxTimes=3\"]"));
+}
+
+static void change_topic(const char *write_queues, const char *attributes)
+{
+    assert_int_equal(ASK(c, REQ_UPDATE_AND_CREATE_TOPIC, "topic", "stock", "readQueueNums", "4", "writeQueueNums",
+                         write_queues, "perm", "6", "attributes", attributes),
+                     RESP_SUCCESS);
+}
+
+static void change_group(const char *json)
+{
+    assert_int_equal(ASK_BODY(c, REQ_UPDATE_AND_CREATE_SUBSCRIPTIONGROUP, json, NULL), RESP_SUCCESS);
+}
+
+static void only_what_differs_is_named(void **state)
+{
+    change_topic("4", "");
+    change_topic("2", "+reserve.time=48");
+    assert_true(happened("\"topic stock\",\"writeQueueNums=2, reserve.time=48\"]"));
+    change_topic("2", "-reserve.time");
+    assert_true(happened("\"topic stock\",\"reserve.time removed\"]"));
+    change_group("{\"groupName\":\"mail\"}");
+    change_group(
+        "{\"groupName\":\"mail\",\"consumeEnable\":false,\"attributes\":{\"+consume.rate\":\"5\"},\"token\":\"hush\"}");
+    assert_true(happened("\"group mail\",\"consumeEnable=false, token, consume.rate=5\"]"));
+}
+
+static void a_repetition_is_no_event(void **state)
+{
+    make_topic(c, "twice", "1");
+    make_topic(c, "twice", "1");
+    make_topic(c, "afterwards", "1");
+    assert_true(happened("topic afterwards"));
+    ptrdiff_t first = str_find(c->answer.body, STR_LIT("topic twice"));
+    assert_true(first >= 0);
+    assert_true(str_find(str_skip(c->answer.body, (size_t)first + 1), STR_LIT("topic twice")) < 0);
 }
 
 static void settings_are_told_without_secrets(void **state)
@@ -79,10 +115,9 @@ static void refused_changes_are_none(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(topics_and_groups_are_named),
-        cmocka_unit_test(settings_are_told_without_secrets),
-        cmocka_unit_test(users_are_named_when_they_change),
-        cmocka_unit_test(refused_changes_are_none),
+        cmocka_unit_test(topics_and_groups_are_named),      cmocka_unit_test(only_what_differs_is_named),
+        cmocka_unit_test(a_repetition_is_no_event),         cmocka_unit_test(settings_are_told_without_secrets),
+        cmocka_unit_test(users_are_named_when_they_change), cmocka_unit_test(refused_changes_are_none),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
 }

@@ -4,6 +4,7 @@
 #include "broker/loop/consume_rate.h"
 #include "model/json_fields.h"
 #include "serve/remoting/broker_face_int.h"
+#include "serve/remoting/change_note.h"
 #include "wire/remoting/headers/headers_admin.h"
 
 /* Reads a subscription group. If the JSON value is not an object, the group has no name, and the service refuses it.
@@ -28,7 +29,11 @@ static bool create_group(struct rem_request *rq, const void *header, struct jw *
     if (body == NULL || !read_group(rq, body, &group, no))
         return false;
     note_policy(rq, &group, true);
-    return group_update(face_of(rq)->broker, CALLER(rq), &group, no);
+    const struct noted_config before = noted_config(rq, NOTED_GROUP, group.name);
+    if (!group_update(face_of(rq)->broker, CALLER(rq), &group, no))
+        return false;
+    note_config_change(rq, &before);
+    return true;
 }
 
 static bool create_groups(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)

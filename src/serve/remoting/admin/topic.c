@@ -7,6 +7,7 @@
 #include "model/json_fields.h"
 #include "os/clock.h"
 #include "serve/remoting/broker_face_int.h"
+#include "serve/remoting/change_note.h"
 #include "wire/remoting/headers/headers_admin.h"
 
 /* ---- create, update, delete ---- */
@@ -53,8 +54,12 @@ static bool create_topic(struct rem_request *rq, const void *header, struct jw *
 {
     const struct create_topic_req *h = header;
     struct topic_config t = config_of(h);
-    return parse_changes(rq->arena, h->attributes, &t, no) &&
-           topics_update_in_cluster(face_of(rq)->broker, CALLER(rq), &t, 1, no);
+    const struct noted_config before = noted_config(rq, NOTED_TOPIC, t.name);
+    if (!parse_changes(rq->arena, h->attributes, &t, no) ||
+        !topics_update_in_cluster(face_of(rq)->broker, CALLER(rq), &t, 1, no))
+        return false;
+    note_config_change(rq, &before);
+    return true;
 }
 
 static bool create_static_topic(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
