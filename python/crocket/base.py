@@ -11,6 +11,7 @@ import ctypes
 import json
 import os
 import weakref
+from contextlib import suppress
 from numbers import Number
 from typing import TYPE_CHECKING, Any, Callable, Union, overload
 
@@ -72,6 +73,8 @@ class Client:
         self._numbers: list[int] = []
         logs.connect()
         self._client = self._own(lib.crocket_client_new(), lib.crocket_client_free)
+        with suppress(Error):  # a system's library may be older than this setting
+            self._client.call(lib.crocket_set, b"language", b"Python")
         for name, value in settings.items():
             if value is not None:
                 key = name.replace("_", ".") if name.startswith("tls_") else name

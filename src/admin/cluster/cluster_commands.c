@@ -55,7 +55,7 @@ static void print_base(struct admin *a, struct str cluster, struct str name, con
                  CELL_DOUBLE(2, hours), CELL_DOUBLE(4, kv_table_double(t, "commitLogDiskRatio")));
     bool active = str_ieq(text_of(t, "brokerActive", ""), STR_LIT("true"));
     output_cells(&a->out, CELL(active ? "true" : "false"), CELL_BOOL(active), CELL(kv_table_i64(t, "timerReadBehind")),
-                 CELL(kv_table_i64(t, "timerOffsetBehind")));
+                 CELL(kv_table_i64(t, "timerOffsetBehind")), CELL(text_of(t, "crocketVersion", "")));
 }
 
 static void print_more(struct admin *a, struct str cluster, struct str name, const struct broker_addr *b,
@@ -96,7 +96,8 @@ static int print_clusters(struct admin *a, struct err *err)
                                          {"#ACTIVATED", "activated", -10},
                                          {NULL, "active", 0},
                                          {NULL, "timerReadBehind", 0},
-                                         {NULL, "timerOffsetBehind", 0}};
+                                         {NULL, "timerOffsetBehind", 0},
+                                         {NULL, "crocketVersion", 0}};
     static const struct column more[] = {
         {"#Cluster Name", "clusterName", -16},    {"#Broker Name", "brokerName", -32},
         {"#InTotalYest", "inTotalYesterday", 14}, {"#OutTotalYest", "outTotalYesterday", 14},
@@ -108,7 +109,7 @@ static int print_clusters(struct admin *a, struct err *err)
     if (args_has(&a->args, "moreStats"))
         output_table(&a->out, "brokers", more, 6);
     else
-        output_table(&a->out, "brokers", base, 15);
+        output_table(&a->out, "brokers", base, 16);
     for (size_t i = 0; i < info.cluster_count; i++) {
         const struct cluster_brokers *c = &info.clusters[i];
         for (size_t j = 0; j < c->broker_name_count && (str_is_null(only) || str_eq(c->cluster, only)); j++) {

@@ -59,6 +59,7 @@ static void put_times(struct jw *w, const struct broker *b, int64_t now)
     put_info(w, "brokerActive", "true");
     put_info(w, "brokerVersionDesc", ROCKETMQ_VERSION_TEXT);
     put_info(w, "brokerVersion", "%d", ROCKETMQ_VERSION);
+    put_info(w, "crocketVersion", CROCKET_VERSION);
     put_info(w, "startAcceptSendRequestTimeStamp", "%" PRId64, b->conf->startAcceptSendRequestTimeStamp);
 }
 

@@ -120,7 +120,8 @@ void running_info_asked(const struct core_asked *a)
     write_queues(&w, k, "mqPopTable", true);
     write_queues(&w, k, "mqTable", false);
     jw_kobject(&w, "properties");
-    jw_members(&w, JW("PROP_CLIENT_VERSION", crocket_version()),
+    jw_members(&w, JW("PROP_CLIENT_LANGUAGE", str_from(k->part.conf.language)),
+               JW("PROP_CLIENT_VERSION", crocket_version()),
                JW("PROP_CONSUMEORDERLY", k->in_order ? STR_LIT("true") : STR_LIT("false")),
                JW("PROP_CONSUMER_START_TIMESTAMP", buf_str(&begun)),
                JW("PROP_CONSUME_TYPE",

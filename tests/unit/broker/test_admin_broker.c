@@ -198,6 +198,7 @@ static void test_runtime_info(void **state)
     assert_true(number(t, "msgPutTotalTodayNow") >= 1);
     assert_true(str_eqz(json_str(t, "brokerActive"), "true"));
     assert_true(str_eqz(json_str(t, "brokerVersionDesc"), "V5_3_3"));
+    assert_true(json_str(t, "crocketVersion").len >= sizeof "0.0.0" - 1);
     static const char *const rates[] = {"putTps", "getFoundTps", "getMissTps", "getTotalTps", "getTransferredTps"};
     for (size_t i = 0; i < sizeof rates / sizeof rates[0]; i++) {
         double a, b, d;
