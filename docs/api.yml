@@ -58,7 +58,8 @@ paths:
                         id: {type: integer, description: "0: the master"}
                         address: {type: string}
                         error: {type: string}
-                        version: {type: string}
+                        version: {type: string, description: "The release of RocketMQ that it is, or stands for"}
+                        crocketVersion: {type: string, description: "Absent for Apache RocketMQ, and for Crocket before 0.3.0"}
                         in: {type: number, description: Messages per second}
                         out: {type: number}
                         inToday: {type: integer}
@@ -272,6 +273,8 @@ paths:
                       properties:
                         name: {type: string}
                         perm: {$ref: "#/components/schemas/Perm"}
+                        retention: {$ref: "#/components/schemas/Retention"}
+                        defaultRetention: {$ref: "#/components/schemas/DefaultRetention"}
                         type: {type: string}
                         error: {type: string}
                         queues: {type: integer}
@@ -295,6 +298,8 @@ paths:
                   name: {type: string}
                   in: {type: number}
                   attributes: {$ref: "#/components/schemas/Attributes"}
+                  retention: {$ref: "#/components/schemas/Retention"}
+                  defaultRetention: {$ref: "#/components/schemas/DefaultRetention"}
                   groups: {type: array, items: {type: string}}
                   queues:
                     type: array
@@ -390,6 +395,7 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/q"}
         - {name: sort, in: query, description: "name, lag or dead; a leading - reverses the order", schema: {type: string, default: name}, example: -lag}
+        - {name: lanes, in: query, description: "nested: lanes are members of their base groups, not items, and count for their place in the order", schema: {type: string, enum: [nested]}, example: nested}
         - {$ref: "#/components/parameters/page"}
         - {$ref: "#/components/parameters/size"}
       responses:
@@ -406,18 +412,7 @@ paths:
                   size: {type: integer}
                   items:
                     type: array
-                    items:
-                      required: [name, clients, dead]
-                      properties:
-                        name: {type: string}
-                        clients: {type: integer}
-                        dead: {type: integer, description: Dead letters}
-                        lag: {type: integer, description: Messages not yet consumed}
-                        out: {$ref: "#/components/schemas/Fetched"}
-                        acked: {$ref: "#/components/schemas/Acked"}
-                        growing: {$ref: "#/components/schemas/Growing"}
-                        topics: {type: array, items: {type: string}}
-                        note: {type: string, description: Reason for a missing lag}
+                    items: {$ref: "#/components/schemas/ListedGroup"}
   /api/group:
     get:
       summary: One consumer group
@@ -544,6 +539,8 @@ paths:
                       required: [id]
                       properties:
                         id: {type: string}
+                        language: {type: string, description: "Only from Crocket's own clients, which are CPP for brokers"}
+                        crocketVersion: {type: string}
                         error: {type: string}
                         queues:
                           type: array
@@ -967,6 +964,108 @@ paths:
             example: {name: described}
       responses:
         "200": {$ref: "#/components/responses/Changed"}
+  /api/discards:
+    get:
+      summary: The records of the discard journals, without those of log files that have expired as usual
+      parameters:
+        - {name: topic, in: query, description: "Only those of this topic since it was last created. Without it the call needs Get for the cluster", schema: {type: string}}
+        - {name: group, in: query, description: Only those that name this group, schema: {type: string}}
+      responses:
+        "200":
+          description: By master
+          content:
+            application/json:
+              schema:
+                required: [brokers]
+                properties:
+                  brokers:
+                    type: array
+                    items:
+                      required: [name]
+                      properties:
+                        name: {type: string}
+                        error: {type: string}
+                        older: {type: integer, description: Records beyond the 500 that are listed}
+                        records:
+                          type: array
+                          description: "Findings first, then the newest"
+                          items:
+                            required: [count, reason, state, finding, time, text]
+                            properties:
+                              topic: {type: string}
+                              group: {type: string, description: "Absent: all groups, or several"}
+                              count: {type: integer, description: "Messages; 0: not known"}
+                              reason: {type: string}
+                              detail: {type: string}
+                              state: {type: string, enum: [open, acknowledged, recovered]}
+                              finding: {type: boolean, description: It waits for an operator}
+                              time: {type: integer, description: When the last of the messages was passed}
+                              text: {type: string}
+  /api/trash:
+    get:
+      summary: The trash of all masters and replicas; only for administrators
+      responses:
+        "200":
+          description: By broker
+          content:
+            application/json:
+              schema:
+                required: [brokers]
+                properties:
+                  brokers:
+                    type: array
+                    items:
+                      required: [name, address]
+                      properties:
+                        name: {type: string}
+                        address: {type: string}
+                        error: {type: string}
+                        master: {type: boolean}
+                        older: {type: integer, description: Items that are not listed}
+                        items:
+                          type: array
+                          description: Oldest first
+                          items:
+                            required: [id, kind, time, until]
+                            properties:
+                              id: {type: string}
+                              kind: {type: string, enum: [topic, cut, replica, unknown]}
+                              topic: {type: string}
+                              time: {type: integer}
+                              until: {type: integer}
+                              obstacle: {type: string, description: Why it cannot be restored as it is}
+  /api/trash/restore:
+    post:
+      summary: Restores a deleted topic or a cut end, as crocket admin restoreTrash does; only for administrators
+      requestBody:
+        content:
+          application/json:
+            schema:
+              properties:
+                topic: {type: string, description: Its last deletion}
+                id: {type: string, description: "An item; either this or the topic is required"}
+                as: {type: string, description: Copies the messages to a new topic of this name}
+                preview: {type: boolean, description: "Only checks; the numbers are 0"}
+            example: {topic: described}
+      responses:
+        "200":
+          description: What each master has restored
+          content:
+            application/json:
+              schema:
+                required: [preview, brokers]
+                properties:
+                  preview: {type: boolean}
+                  brokers:
+                    type: array
+                    items:
+                      required: [name, messages, missing, unconfigured]
+                      properties:
+                        name: {type: string}
+                        messages: {type: integer}
+                        missing: {type: integer, description: Messages that could not be restored}
+                        unconfigured: {type: boolean, description: "The messages are back, but the topic has to be created"}
+                        unpinned: {type: string, description: Why the queues of an ordered topic are not pinned on all name servers}
   /api/broker/configure:
     post:
       summary: Changes one configuration key of a broker
@@ -1261,6 +1360,25 @@ components:
               left: {type: integer, description: "Of these, not consumed by the group that is furthest behind"}
               updated: {type: integer, description: "Store time of the last message; 0: none"}
               leaving: {type: boolean, description: "Takes no more messages, and loses the topic when nothing is left"}
+    ListedGroup:
+      required: [name, clients, dead]
+      properties:
+        name: {type: string}
+        clients: {type: integer}
+        dead: {type: integer, description: Dead letters}
+        lag: {type: integer, description: Messages not yet consumed}
+        out: {$ref: "#/components/schemas/Fetched"}
+        acked: {$ref: "#/components/schemas/Acked"}
+        growing: {$ref: "#/components/schemas/Growing"}
+        topics: {type: array, items: {type: string}}
+        note: {type: string, description: Reason for a missing lag}
+        rateLimit: {type: string, description: Its attribute consume.rate}
+        laneOf: {type: string, description: The base group of a lane}
+        lanes: {type: array, description: Only with lanes=nested, items: {$ref: "#/components/schemas/ListedGroup"}}
+    Retention: {type: integer, description: "For how many ms the topic keeps its messages. Absent: it has no time of its own"}
+    DefaultRetention:
+      type: integer
+      description: "The same without a time of its own, by the settings of the first master. Absent for compaction, lite and retry topics, and without the permission Get for the cluster"
     Fetched: {type: number, description: "Messages delivered to consumers per second, over the last minute"}
     Acked: {type: number, description: "Messages acknowledged per second, over the last minute. Absent if a broker does not measure it"}
     Growing: {type: boolean, description: "The lag keeps growing, by the rule of the finding lag-grows"}

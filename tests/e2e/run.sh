@@ -17,6 +17,7 @@
 #   http      the HTTP port: curl, the HTTP SDKs of the clouds for Python, Node and Java, and a browser
 #   metrics   what monitoring gets, compared with RocketMQ's exporter and with what clients counted
 #   console   what the pages of the console ask and show
+#   console_cluster  the pages of three machines with an application at work
 #   history   a night of a cluster, as its consoles tell it in the morning
 #   admin     the Java admin tool: its commands print what is there
 #   attributes  retention, rate, hand-over and lanes by Java's admin tool; Java's broker opens the store afterwards

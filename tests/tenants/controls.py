@@ -136,6 +136,7 @@ def foreign_calls(own, other):
     yield "/api/topic/purge", {"name": other.topic}
     yield "/api/topic/purge", {"name": other.topic, "preview": True}
     yield "/api/group/retire", {"group": other.group, "client": other.client}
+    yield "/api/trash/restore", {"topic": other.topic, "as": f"{own.name}%copy"}
 
 
 def nothing_of_the_other(own, other, judge):
@@ -163,6 +164,11 @@ def nothing_of_the_other(own, other, judge):
             judge.fail(f"{path} with {values}", f"gets {text}")
     if own.console.call("/api/group/settings", False, {"name": other.group})[0] != 403:
         judge.fail("/api/group/settings", "shows a group of the other tenant")
+    for path, values in (("/api/trash", {}), ("/api/discards", {"topic": other.topic})):
+        if own.console.call(path, False, values)[0] != 403:
+            judge.fail(f"{path} with {values}", "is not refused")
+    if own.console.call("/api/discards", False, {"topic": own.topic})[0] != 200:
+        judge.fail("/api/discards", "does not show a tenant's own topic")
     if (now := other.state()) != before:
         judge.fail("retention, rate, hand-over and lanes", f"the other tenant's state changes from {before} to {now}")
 

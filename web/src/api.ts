@@ -8,6 +8,7 @@ export interface Broker {
   address: string;
   error?: string;
   version?: string;
+  crocketVersion?: string;
   in?: number;
   out?: number;
   inToday?: number;
@@ -43,7 +44,13 @@ export interface Page<T> {
   size: number;
 }
 
-export interface TopicItem {
+/** In ms: the topic's own time, and what counts without one. */
+export interface Retention {
+  retention?: number;
+  defaultRetention?: number;
+}
+
+export interface TopicItem extends Retention {
   name: string;
   error?: string;
   perm?: number;
@@ -64,7 +71,7 @@ export interface Route {
   error?: string;
 }
 
-export interface Topic {
+export interface Topic extends Retention {
   name: string;
   in: number;
   queues: { broker: string; id: number; begin: number; end: number; updated: number }[];
@@ -121,6 +128,9 @@ export interface GroupItem extends Progress {
   dead: number;
   topics: string[];
   note?: string;
+  rateLimit?: string;
+  laneOf?: string;
+  lanes?: GroupItem[];
 }
 
 export interface GroupQueue {
@@ -162,6 +172,8 @@ export interface Holders {
   clients: {
     id: string;
     error?: string;
+    language?: string;
+    crocketVersion?: string;
     queues?: { topic: string; broker: string; id: number; asked: number; consumed: number; waiting: number }[];
   }[];
 }
@@ -242,6 +254,40 @@ export interface Trace {
   events: { what: "sent" | "consumed" | "ended"; group: string; client: string; time: number; took?: number; result?: string }[];
 }
 
+/** A record of a discard journal. An empty topic or group stands for any. */
+export interface Discard {
+  topic?: string;
+  group?: string;
+  count: number;
+  reason: string;
+  detail?: string;
+  state: "open" | "acknowledged" | "recovered";
+  finding: boolean;
+  time: number;
+  text: string;
+}
+
+export interface Discards {
+  brokers: { name: string; error?: string; older?: number; records?: Discard[] }[];
+}
+
+export interface TrashItem {
+  id: string;
+  kind: string;
+  topic?: string;
+  time: number;
+  until: number;
+  obstacle?: string;
+}
+
+export interface Trash {
+  brokers: { name: string; address: string; error?: string; master?: boolean; older?: number; items?: TrashItem[] }[];
+}
+
+export interface Restored {
+  brokers: { name: string; messages: number; missing: number; unconfigured: boolean; unpinned?: string }[];
+}
+
 /** What a change does, or would do. */
 export interface Effect {
   preview: boolean;
@@ -292,7 +338,8 @@ export interface Health {
   findings: { kind: "problem" | "note"; name: string; text: string; mend: string; words: string[] }[];
 }
 
-export type Unit = "perMinute" | "us" | "permille" | "count";
+/** perSecond is only for charts: the server counts per minute. */
+export type Unit = "perMinute" | "perSecond" | "us" | "permille" | "count";
 
 /** Values for each step; null: nobody knows. The first series of a name is that of the whole subject. */
 export interface Past {

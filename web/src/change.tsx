@@ -22,6 +22,8 @@ export interface Field {
 
 export interface Wish<T> {
   title: string;
+  /** A sentence above the fields. */
+  about?: string;
   call: string;
   fields: Field[];
   fixed?: Parameters;
@@ -138,6 +140,7 @@ function Open<T>(props: Wish<T>): JSX.Element {
   return (
     <div>
       <form onSubmit={submit} hidden={would !== undefined}>
+        {props.about !== undefined && <p class="about">{props.about}</p>}
         {props.fields.map((field) => (
           <label class={field.long ? "long" : undefined}>
             {field.title}

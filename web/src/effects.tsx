@@ -1,7 +1,7 @@
 /** The effect of a change: old and new values, and the groups and clients concerned. */
 import type { JSX } from "preact";
 import type { Effect } from "./api";
-import { count, permission } from "./format";
+import { count, exactDuration, permission } from "./format";
 import { Table } from "./parts";
 import { settings, t } from "./words";
 
@@ -20,10 +20,14 @@ const names: Record<string, string> = {
   ...settings,
 };
 
+const retentionUnits: Record<string, number> = { "reserve.time": 3_600_000, "expire.after": 1000 };
+
 function value(what: string, text: string | undefined): string {
   if (text === undefined) return "–";
   if (what === "perm") return permission(text);
   if (text === "") return t("empty");
+  const ms = Number(text) * (retentionUnits[what] ?? 0);
+  if (ms > 0) return exactDuration(ms);
   return what === "messages" || what === "offset" ? count(Number(text)) : text;
 }
 

@@ -28,6 +28,13 @@ export function concerns(event: Happening, names: string[], brokers: string[]): 
   return named || (noticed.includes(event.event) && brokers.includes(event.broker));
 }
 
+/** A change by an administrator is no warning. */
+function colourOf(event: Happening): string {
+  return event.event === "changed" ? "plain" : event.kind;
+}
+
+const discarding = ["discarded", "lost", "expired"];
+
 function nameOf(event: Happening): string {
   return ofGroup(event) ? event.words[0] ?? "" : event.broker;
 }
@@ -84,13 +91,13 @@ export function Timeline(props: Shown & { point: (at?: number) => void }): JSX.E
     <ol class="timeline" tabIndex={0} aria-label={t("Events")}>
       {rows(events).map(([event, ...others]) => event && (
         <li
-          data-kind={event.kind} onMouseEnter={() => point(event.at)} onMouseLeave={() => point()}
+          data-kind={colourOf(event)} onMouseEnter={() => point(event.at)} onMouseLeave={() => point()}
           onClick={(click) => (click.target as Element).closest("a, details") === null && show(event.at)}
         >
           <button title={t("Show the charts at this time")}><span aria-hidden="true">{signs[event.kind]}</span> {moment(event.at)}</button>
           <p><Text event={event} /></p>
           {others.length > 0 && <Others first={nameOf(event)} events={others} />}
-          <p class="soft">{eventTexts(event)[1]}</p>
+          <p class="soft">{eventTexts(event)[1]}{discarding.includes(event.event) && <> · <a href={link("discards")}>{t("Discards")}</a></>}</p>
         </li>
       ))}
     </ol>
@@ -110,7 +117,7 @@ export function Marks(props: Shown & { from: number; to: number }): JSX.Element 
         const worst = [...here].sort((a, b) => kinds.indexOf(a.kind) - kinds.indexOf(b.kind))[0] as Happening;
         return (
           <button
-            tabIndex={-1} data-kind={worst.kind} style={{ left: `${(100 * (worst.at - from)) / (to - from)}%` }} onClick={() => show(worst.at)}
+            tabIndex={-1} data-kind={colourOf(worst)} style={{ left: `${(100 * (worst.at - from)) / (to - from)}%` }} onClick={() => show(worst.at)}
             title={here.map((event) => `${moment(event.at)} ${eventTexts(event)[0]}`).join("\n")}
           >{signs[worst.kind]}</button>
         );

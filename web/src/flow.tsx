@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import type { Flow } from "./api";
 import { count, rate } from "./format";
-import { link, Loaded, useAnswer } from "./parts";
+import { grouped, link, Loaded, useAnswer } from "./parts";
 import { t } from "./words";
 
 interface Box {
@@ -23,14 +23,13 @@ function short(text: string): string {
   return text.length > LETTERS ? `${text.slice(0, LETTERS - 1)}…` : text;
 }
 
-/** One box per producer group. */
+/** One box per producer group. A client has a connection to each broker; of one that has gone only these are known. */
 function senders(flow: Flow): Box[] {
-  const groups = new Map<string, number>();
-  for (const p of flow.producers) {
-    const name = p.group ?? p.address.replace(/:\d+$/, "");
-    groups.set(name, (groups.get(name) ?? 0) + 1);
-  }
-  return [...groups].map(([title, n]) => ({ title, note: `${t("Clients")}: ${count(n)}` }));
+  const title = (p: Flow["producers"][number]): string => p.group ?? p.address.replace(/:\d+$/, "");
+  return grouped(flow.producers, title).map((all) => ({
+    title: title(all[0]),
+    note: all[0].client === undefined ? `${t("Connections")}: ${count(all.length)}` : `${t("Clients")}: ${count(new Set(all.map((p) => p.client)).size)}`,
+  }));
 }
 
 function consumers(flow: Flow): Box[] {

@@ -24,6 +24,7 @@ export function share(part: number): string {
 
 const units: Record<Unit, (n: number) => string> = {
   perMinute: (n) => `${count(n)} ${t("per minute")}`,
+  perSecond: (n) => `${rate(n)} ${t("per second")}`,
   us: (n) => (n < 1000 ? `${n} µs` : n < 1_000_000 ? `${number(n / 1000)} ms` : `${number(n / 1_000_000)} s`),
   permille: (n) => share(n / 10),
   count,
@@ -35,7 +36,7 @@ export function measure(n: number | undefined, unit: Unit): string {
 
 /** For an axis. */
 export function scale(n: number, unit: Unit): string {
-  return unit === "perMinute" || unit === "count" ? n.toLocaleString(currentLanguage(), { notation: "compact" }) : measure(n, unit);
+  return unit === "perMinute" || unit === "perSecond" || unit === "count" ? n.toLocaleString(currentLanguage(), { notation: "compact" }) : measure(n, unit);
 }
 
 /** As the tools print it. */
@@ -73,10 +74,36 @@ export function bytes(n: number | undefined): string {
 
 const spans: [number, string][] = [[86_400_000, "day"], [3_600_000, "hour"], [60_000, "minute"], [1000, "second"]];
 
+function inUnit(ms: number, fits: (length: number) => boolean): string {
+  const [length, unit] = spans.find(([span]) => fits(span)) ?? [1000, "second"];
+  return new Intl.NumberFormat(currentLanguage(), { style: "unit", unit, unitDisplay: "long" }).format(Math.floor(Math.max(0, ms) / length));
+}
+
 /** In the largest unit only: "3 hours". */
 export function duration(ms: number): string {
-  const [length, unit] = spans.find(([span]) => ms >= span) ?? [1000, "second"];
-  return new Intl.NumberFormat(currentLanguage(), { style: "unit", unit, unitDisplay: "long" }).format(Math.floor(Math.max(0, ms) / length));
+  return inUnit(ms, (length) => ms >= length);
+}
+
+/** For a setting, so without rounding: "36 hours". */
+export function exactDuration(ms: number): string {
+  return inUnit(ms, (length) => ms % length === 0);
+}
+
+/** As users type it: "36h". The next function converts it back to ms. */
+export function fieldOfDuration(ms: number): string {
+  const [length, unit] = spans.find(([span]) => ms % span === 0) ?? [1000, "second"];
+  return `${ms / length}${unit.charAt(0)}`;
+}
+
+export function durationOfField(text: string): number | undefined {
+  const [, n, letter] = /^(\d{1,9}) ?([dhms])$/.exec(text.trim()) ?? [];
+  const length = spans.find(([, unit]) => unit.charAt(0) === letter)?.[0];
+  return length === undefined || Number(n) === 0 ? undefined : Number(n) * length;
+}
+
+/** consume.rate is per second unless it has a unit. */
+export function rateLimit(text: string): string {
+  return /^\d+$/.test(text) ? `${text}/s` : text;
 }
 
 export function since(ms: number | undefined): string {

@@ -1,6 +1,6 @@
 /** The history of a cluster, or of one of its brokers, topics or groups: charts, and the events beside them. */
 import type { JSX } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useMemo, useState } from "preact/hooks";
 import type { Happening, Happenings, Past, Unit } from "./api";
 import { Chart, type Course } from "./chart";
 import { Marks, Timeline } from "./events";
@@ -43,8 +43,15 @@ function Numbers(props: { past?: Past; wanted: Wanted }): JSX.Element {
   );
 }
 
+/** Rates are per second where tiles and tables show them, too. */
+function inWantedUnits(past: Past, wanted: Wanted): Past {
+  const isPerSecond = (name: string): boolean => wanted.some(([series, , unit]) => series === name && unit === "perSecond");
+  return { ...past, series: past.series.map((one) => (isPerSecond(one.name) ? { ...one, values: one.values.map((n) => n && n / 60) } : one)) };
+}
+
 function usePast(wanted: Wanted, subject: string, from: number, to: number): { value?: Past; error?: string } {
-  return useAnswer<Past>("history", { series: wanted.map(([name]) => name).join(), subject, from, to, points: POINTS }, 0, true);
+  const { value, error } = useAnswer<Past>("history", { series: wanted.map(([name]) => name).join(), subject, from, to, points: POINTS }, 0, true);
+  return { value: useMemo(() => value && inWantedUnits(value, wanted), [value]), error };
 }
 
 /** Nothing is known of the time before the last hour, as on a new server. */

@@ -3,6 +3,7 @@ import { render, type JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { BrokerPage, Brokers } from "./pages/brokers";
 import { DeadLetters } from "./pages/dead";
+import { DiscardsPage } from "./pages/discards";
 import { GroupPage, Groups } from "./pages/groups";
 import { Help } from "./pages/help";
 import { Gate } from "./pages/login";
@@ -11,6 +12,7 @@ import { Overview } from "./pages/overview";
 import { Scaling } from "./pages/scaling";
 import { TailPage } from "./pages/tail";
 import { TopicPage, Topics } from "./pages/topics";
+import { TrashPage } from "./pages/trash";
 import { Users } from "./pages/users";
 import { link, type Place } from "./parts";
 import { logOut, type Session } from "./session";
@@ -30,6 +32,8 @@ const pages: Record<string, PageRow> = {
   messages: { section: "messages", show: (place) => <Messages place={place} /> },
   tail: { section: "messages", show: (place) => <TailPage place={place} /> },
   dead: { section: "dead", show: (_, given) => <DeadLetters key={given("group")} group={given("group")} to={given("to")} /> },
+  discards: { section: "discards", show: (_, given) => <DiscardsPage topic={given("topic")} group={given("group")} /> },
+  trash: { section: "trash", show: () => <TrashPage /> },
   brokers: { section: "brokers", show: (place) => <Brokers key={place.page} /> },
   broker: { section: "brokers", show: (place) => <BrokerPage place={place} /> },
   scaling: { section: "scaling", show: (place) => <Scaling place={place} /> },
@@ -43,6 +47,8 @@ const sections: [page: string, title: string][] = [
   ["groups", "Groups"],
   ["messages", "Messages"],
   ["dead", "Dead letters"],
+  ["discards", "Discards"],
+  ["trash", "Trash"],
   ["brokers", "Brokers"],
   ["scaling", "Scaling"],
   ["help", "Help"],
@@ -108,7 +114,7 @@ function Console(props: { session: Session }): JSX.Element {
       <header>
         <strong>Crocket</strong>
         <nav aria-label={t("Sections")}>
-          {[...sections, ...(administrator && needed ? users : [])].map(([to, title]) => <a href={link(to)} aria-current={to === section ? "page" : undefined}>{t(title)}</a>)}
+          {[...sections, ...(administrator && needed ? users : [])].filter(([to]) => administrator || to !== "trash").map(([to, title]) => <a href={link(to)} aria-current={to === section ? "page" : undefined}>{t(title)}</a>)}
         </nav>
         <button lang={other} onClick={() => { choose(other); setLanguage(other); }}>{other === "zh" ? "中文" : "English"}</button>
         {user !== undefined && <button onClick={() => void logOut()}>{t("Log out")} {user}</button>}

@@ -179,6 +179,7 @@ export function One(props: { message: Message; open?: boolean; note?: ComponentC
         <span>{time(m.stored)}</span>
         {m.properties["KEYS"] !== undefined && <span class="cut"><span class="soft">{t("Key")}:</span> <bdi>{m.properties["KEYS"]}</bdi></span>}
         {m.properties["TAGS"] !== undefined && <span class="cut"><span class="soft">{t("Tag")}:</span> <bdi>{m.properties["TAGS"]}</bdi></span>}
+        {m.topic.startsWith("%DLQ%") && m.attempts > 0 && <span><span class="soft">{t("Attempts")}:</span> {count(m.attempts)}</span>}
         {m.properties[FAILURE] !== undefined && <span class="cut" title={m.properties[FAILURE]}><span class="soft">{t("Last failure")}:</span> <bdi>{m.properties[FAILURE]}</bdi></span>}
         <span class="size">{bytes(m.size)}{m.text === undefined && ` · ${t("binary")}`}</span>
         <span class="soft">{m.broker} · {t("Queue")} {m.queue} · {t("Offset")} {count(m.offset)}</span>

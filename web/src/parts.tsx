@@ -6,6 +6,9 @@ import { count, share } from "./format";
 import { t } from "./words";
 
 const AGAIN_MS = 5000;
+/** Characters of a text that stays on one line in a table. An address fits. */
+const SHORT = 21;
+const LINKS = 3;
 
 export interface Answer<T> {
   value?: T;
@@ -60,7 +63,7 @@ export function link(page: string, parameters: Parameters = {}): string {
 
 /** A name that may be long: lines end after its signs, if they can. */
 export function Name(props: { text: string }): JSX.Element {
-  return <>{props.text.split(/(?<=[_.@%-])/).map((part, i) => <>{i > 0 && <wbr />}{part}</>)}</>;
+  return <span class={props.text.length > SHORT ? "long-name" : undefined}>{props.text.split(/(?<=[_.@%-])/).map((part, i) => <>{i > 0 && <wbr />}{part}</>)}</span>;
 }
 
 /** Shows an answer. An error does not hide the previous answer. */
@@ -72,6 +75,33 @@ export function Loaded<T>(props: { answer: Answer<T>; children: (value: T) => Co
       {value !== undefined ? props.children(value) : error === undefined && <p class="soft">{t("loading")} …</p>}
     </>
   );
+}
+
+/** Links to the pages of topics, groups or brokers; of many only the first. */
+export function Links(props: { page: string; names: string[] }): JSX.Element {
+  const { page, names } = props;
+  return (
+    <span class="wrap">
+      {names.slice(0, LINKS).map((name, i) => <>{i > 0 && ", "}<a href={link(page, { name })}><Name text={name} /></a></>)}
+      {names.length > LINKS && ` + ${count(names.length - LINKS)}`}
+      {names.length === 0 && "–"}
+    </span>
+  );
+}
+
+/** Collects the items that have the same key, in the order of their first ones. */
+export function grouped<T>(items: T[], key: (item: T) => string): [T, ...T[]][] {
+  const all = new Map<string, [T, ...T[]]>();
+  for (const item of items) {
+    const alike = all.get(key(item));
+    if (alike === undefined) all.set(key(item), [item]);
+    else alike.push(item);
+  }
+  return [...all.values()];
+}
+
+export function sum<T>(items: T[], of: (item: T) => number | undefined): number {
+  return items.reduce((n, item) => n + (of(item) ?? 0), 0);
 }
 
 export function Tile(props: { title: string; children: ComponentChildren }): JSX.Element {
@@ -130,6 +160,14 @@ function Head<T>(props: { column: Column<T>; place?: Place }): JSX.Element {
   );
 }
 
+/** Where a table lacks room, long texts take several lines, and a time goes below its date. */
+function wrapped(content: ComponentChildren): ComponentChildren {
+  if (typeof content !== "string") return content;
+  const [, date, clock] = /^(\d{4}-\d\d-\d\d) ([\d:]{8})$/.exec(content) ?? [];
+  if (date !== undefined) return <span class="time"><span>{date}</span> <span>{clock}</span></span>;
+  return content.length > SHORT ? <span class="wrap">{content}</span> : content;
+}
+
 /** none: what to say instead of an empty table. cards: on a phone each row is a card, so that nothing lies beyond the edge. */
 export function Table<T>(props: { name: string; columns: Column<T>[]; items: T[]; place?: Place; none?: string; cards?: boolean }): JSX.Element {
   if (props.items.length === 0) return <p class="soft">{props.none ?? t("no data")}</p>;
@@ -141,7 +179,7 @@ export function Table<T>(props: { name: string; columns: Column<T>[]; items: T[]
         </thead>
         <tbody>
           {props.items.map((item) => (
-            <tr>{props.columns.map((c) => <td class={c.number ? "number" : undefined} data-title={c.title}>{c.cell(item)}</td>)}</tr>
+            <tr>{props.columns.map((c) => <td class={c.number ? "number" : undefined} data-title={c.title}>{wrapped(c.cell(item))}</td>)}</tr>
           ))}
         </tbody>
       </table>
@@ -187,17 +225,17 @@ function Pages<T>(props: { place: Place; of: Page<T> }): JSX.Element {
   );
 }
 
-/** A list that the server filters, sorts and pages. */
-export function List<T>(props: { name: string; call: string; place: Place; columns: Column<T>[]; none?: string }): JSX.Element {
+/** A list that the server filters, sorts and pages. more: further parameters. rows: those of an item, if it has several. */
+export function List<T>(props: { name: string; call: string; place: Place; columns: Column<T>[]; none?: string; more?: Parameters; rows?: (item: T) => T[] }): JSX.Element {
   const { given } = props.place;
-  const answer = useAnswer<Page<T>>(props.call, { q: given.get("q") ?? "", sort: given.get("sort") ?? "", page: given.get("page") ?? "" });
+  const answer = useAnswer<Page<T>>(props.call, { ...props.more, q: given.get("q") ?? "", sort: given.get("sort") ?? "", page: given.get("page") ?? "" });
   return (
     <>
       <Filter place={props.place} />
       <Loaded answer={answer}>
         {(list) => (
           <>
-            <Table cards name={props.name} items={list.items} columns={props.columns} place={props.place} none={given.get("q") ? t("No name matches") : props.none} />
+            <Table cards name={props.name} items={props.rows ? list.items.flatMap(props.rows) : list.items} columns={props.columns} place={props.place} none={given.get("q") ? t("No name matches") : props.none} />
             <Pages place={props.place} of={list} />
           </>
         )}

@@ -13,6 +13,7 @@ export function Facts(props: { names: string[]; now: Attributes; more?: [title: 
 
 interface Wanted {
   title: string;
+  about?: string;
   call: string;
   /** Of the topic or group; absent if it is one of the fields. */
   name?: string;
@@ -30,5 +31,5 @@ export function Settings(props: Wanted): JSX.Element {
     const others = Object.entries(given).filter(([name]) => !(name in settings));
     return { ...Object.fromEntries(others), attributes: { ...props.fixed, ...Object.fromEntries(own) } };
   };
-  return <Change<Effect> title={props.title} call={props.call} fixed={{ name: props.name }} fields={fields} prepare={prepare} preview done={() => t("Changed")} />;
+  return <Change<Effect> title={props.title} about={props.about} call={props.call} fixed={{ name: props.name }} fields={fields} prepare={prepare} preview done={() => t("Changed")} />;
 }

@@ -7,6 +7,7 @@
 const assert = require("node:assert");
 const { source } = require("axe-core");
 const { launch } = require("puppeteer-core");
+const { fits } = require("./fits");
 
 const [url, topic, group, folder] = process.argv.slice(2);
 const lane = `${group}_${"canary_".repeat(8)}lane`;
@@ -23,8 +24,8 @@ async function api(call, body) {
 
 /** @param {Page} page @param {string} where @param {...string} texts */
 async function says(page, where, ...texts) {
-  const fits = (/** @type {string} */ at, /** @type {string[]} */ all) => all.every((one) => (document.querySelector(at)?.textContent ?? "").includes(one));
-  await page.waitForFunction(fits, { timeout: 40_000 }, where, texts).catch(async () => {
+  const has = (/** @type {string} */ at, /** @type {string[]} */ all) => all.every((one) => (document.querySelector(at)?.textContent ?? "").includes(one));
+  await page.waitForFunction(has, { timeout: 40_000 }, where, texts).catch(async () => {
     assert.fail(`${where} does not say ${texts.join(", ")}: ${await page.evaluate(() => document.body.innerText)}`);
   });
 }
@@ -49,11 +50,20 @@ async function change(page, title, values, outcome = "Changed") {
 /** @param {Page} page */
 async function retention(page) {
   await page.goto(`${url}/#/topic?name=${topic}`);
-  await change(page, "Change retention", { "reserve.time": "48", "expire.after": "86400" });
-  await says(page, "main > .facts", "Retention (hours): 48", "Expire after (seconds): 86400");
-  await change(page, "Change retention", { "expire.after": "0" }, "value is not in range");
-  await change(page, "Change retention", { "expire.after": "" });
-  assert.deepStrictEqual((await api(`topic?name=${topic}`)).attributes, { "reserve.time": "48", "reserve.applied": "48" });
+  const attributes = async () => (await api(`topic?name=${topic}`)).attributes;
+  await says(page, "main > .facts", "Retention: 3 days (default)");
+  assert.deepStrictEqual(await page.$$eval("input[name=retention]", (all) => all.map((one) => one.placeholder)), ["Default: 3 days"]);
+  await fill(page, "Change retention", { retention: "30" });
+  await says(page, ".change[open] .alarm", "Not a time such as");
+  await change(page, "Change retention", { retention: "90m" });
+  await says(page, "main > .facts", "Retention: 90 minutes");
+  assert.deepStrictEqual(await attributes(), { "expire.after": "5400" });
+  await change(page, "Change retention", { retention: "36h" });
+  await says(page, "main > .facts", "Retention: 36 hours");
+  assert.deepStrictEqual(await attributes(), { "reserve.time": "36", "reserve.applied": "36" });
+  await change(page, "Change retention", { retention: "" });
+  await says(page, "main > .facts", "Retention: 3 days (default)");
+  assert.deepStrictEqual(await attributes(), {});
 }
 
 /** @param {Page} page */
@@ -61,7 +71,7 @@ async function purge(page) {
   const stored = async () => (await api(`topics?q=${topic}`)).items[0].messages;
   for (const body of ["a", "b", "c"]) await api("message/send", { topic, body });
   await new Promise((done) => setTimeout(done, 1100));
-  await fill(page, "Change retention", { "expire.after": "1" });
+  await fill(page, "Change retention", { retention: "1s" });
   await says(page, ".preview .facts", "Messages to delete: 3");
   await page.click("::-p-xpath(//button[.='Back'])");
   await fill(page, "Purge messages", { all: "false" });
@@ -135,7 +145,7 @@ async function looksRight(page) {
       if (folder) await page.screenshot({ path: `${folder}/${width}-${i}.png`, fullPage: true });
       await page.$$eval("details.change", (all) => all.forEach((one) => one.setAttribute("open", "")));
       if (folder) await page.screenshot({ path: `${folder}/${width}-${i}-open.png`, fullPage: true });
-      assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), `${place} is wider than the window`);
+      await fits(page, place);
       await page.evaluate(source);
       const { violations } = await page.evaluate("axe.run()");
       assert.deepStrictEqual(violations.map((/** @type {{ id: string }} */ one) => `${place}: ${one.id}`), []);

@@ -7,6 +7,7 @@
 const assert = require("node:assert");
 const { source } = require("axe-core");
 const { launch } = require("puppeteer-core");
+const { fits } = require("./fits");
 
 const [url, known, failing] = process.argv.slice(2);
 const long = `${"orders_of_the_shop_".repeat(6)}end`;
@@ -29,12 +30,12 @@ const messages = [
 
 const shown = ['{\n  "id": 9007199254740993,', '"price": 12.50,', '"empty": {},', '"text": "a, \\"b\\": {"\n}'];
 
-const pages = ["overview", "topics", `topic?name=${long}`, "groups", `group?name=${long}`, `messages?topic=${long}`, `tail?topic=${long}`, "dead", "brokers", "scaling", "help", "help?q=disk", "help?name=cluster", "help?name=configuration"];
+const pages = ["overview", "topics", `topic?name=${long}`, "groups", `group?name=${long}`, `messages?topic=${long}`, `tail?topic=${long}`, "dead", "discards", "trash", "brokers", "scaling", "help", "help?q=disk", "help?name=cluster", "help?name=configuration"];
 
 /** Waits until the page has this text. @param {Page} page @param {string} text @param {string} [where] */
 async function says(page, text, where = "body") {
-  const fits = (/** @type {string} */ at, /** @type {string} */ one) => (document.querySelector(at)?.textContent ?? "").includes(one);
-  await page.waitForFunction(fits, { timeout: 20_000 }, where, text).catch(async () => {
+  const has = (/** @type {string} */ at, /** @type {string} */ one) => (document.querySelector(at)?.textContent ?? "").includes(one);
+  await page.waitForFunction(has, { timeout: 20_000 }, where, text).catch(async () => {
     assert.fail(`${page.url()} does not say ${text}: ${await page.evaluate(() => document.body.innerText)}`);
   });
 }
@@ -45,7 +46,7 @@ async function looksRight(page) {
     await page.goto(`${url}/#/${place}`);
     await page.waitForSelector("main h1");
     await page.waitForNetworkIdle({ idleTime: 200, timeout: 5000 }).catch(() => {}); // live messages ask every second
-    assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), `${place} is wider than the window`);
+    await fits(page, place);
     await page.evaluate(source);
     const { violations } = await page.evaluate("axe.run()");
     assert.deepStrictEqual(violations.map((/** @type {{ id: string }} */ one) => `${place}: ${one.id}`), []);
@@ -93,6 +94,7 @@ async function linksLead(page) {
   for (const to of await page.$$eval("main li > a", (all) => all.map((one) => one.getAttribute("href") ?? ""))) {
     await page.goto(`${url}/${to}`);
     await page.waitForSelector("article h1");
+    await fits(page, to);
     places.add(to);
     for (const at of await page.$$eval("article section", (all) => all.map((one) => one.id))) places.add(`${to}&at=${at}`);
     for (const link of await page.$$eval("article a[href^='#'], nav details a", (all) => all.map((one) => one.getAttribute("href")))) links.add(link);
@@ -153,7 +155,7 @@ async function keepsWhatIsTyped(page) {
 }
 
 const kinds = /** @type {const} */ ([
-  { language: "en", theme: "light", width: 1280, height: 800 },
+  { language: "en", theme: "light", width: 1366, height: 800 },
   { language: "zh", theme: "dark", width: 390, height: 844 },
 ]);
 

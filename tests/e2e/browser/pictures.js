@@ -81,17 +81,19 @@ function past(given) {
 
 /* ---- what there is ---- */
 
-const brokers = ["a", "b", "c"].map((letter, i) => ({
-  name: `broker-${letter}`, cluster: "DefaultCluster", id: 0, address: `10.0.0.${i + 1}:10911`, version: "V5_3_3", in: [392, 154, 78][i], out: [705, 277, 140][i],
-  inToday: [9_870_112, 4_120_334, 2_034_918][i], outToday: 9_000_000, disk: 0.3, since: now - 40 * 24 * HOUR, oldest: now - 72 * HOUR, failed: 0,
-}));
+/** Each of three machines is the master of one broker, and a replica of the others. */
+const brokers = [0, 1, 2].flatMap((i) => [0, 1, 2].map((machine) => ({
+  name: `broker-${"abc"[i]}`, cluster: "DefaultCluster", id: machine === i ? 0 : machine + 1, address: `10.0.0.${machine + 1}:${10911 + 10 * i}`, version: "V5_3_3", crocketVersion: "0.3.0",
+  ...(machine === i ? { in: [392, 154, 78][i], out: [705, 277, 140][i], inToday: [9_870_112, 4_120_334, 2_034_918][i] } : { in: 0, out: 0, inToday: 0 }),
+  outToday: 9_000_000, disk: 0.3, since: now - 40 * 24 * HOUR, oldest: now - 72 * HOUR, failed: 0,
+})));
 
 const groups = [
   { name: "search", topics: ["orders", "invoices"], lag: 9736, growing: true, out: 87, acked: 83, clients: 1, dead: 0 },
   { name: "accounting", topics: ["payments"], lag: 1967, out: 83, acked: 82, clients: 2, dead: 5 },
   { name: "warehouse", topics: ["orders"], lag: 946, out: 304, acked: 304, clients: 2, dead: 0 },
-  { name: "mail", topics: ["orders"], lag: 12, out: 301, acked: 301, clients: 2, dead: 0 },
-  { name: "billing", topics: ["orders"], lag: 3, out: 68, acked: 68, clients: 4, dead: 0 },
+  { name: "mail", topics: ["orders"], lag: 12, out: 301, acked: 301, clients: 2, dead: 0, rateLimit: "500" },
+  { name: "billing", topics: ["orders"], lag: 3, out: 68, acked: 68, clients: 4, dead: 0, lanes: [{ name: "billing_blue", laneOf: "billing", topics: ["orders"], lag: 1, out: 7, acked: 7, clients: 1, dead: 0 }] },
   { name: "analytics", topics: ["orders", "payments"], lag: 0, out: 386, acked: 386, clients: 1, dead: 0 },
 ];
 
@@ -118,8 +120,8 @@ const answers = {
   events: (given) => ({ items: events.filter((one) => (given.get("group") ?? one.words[0]) === one.words[0] && one.at >= Number(given.get("from")) && one.at < Number(given.get("to"))), silent: [] }),
   cluster: () => ({ nameServers: "10.0.0.1:9876;10.0.0.2:9876;10.0.0.3:9876", brokers, mirrored: [] }),
   topics: () => listed([]),
-  topic: () => ({ name: "orders", in: 303, queues: [], routes: [], groups: ["billing", "mail", "search"] }),
-  flow: () => ({ producers: [{ address: "10.0.0.9:1", group: "shop" }, { address: "10.0.0.8:1", group: "shop" }], in: 303, groups: ["billing", "mail", "analytics"].map((name) => groups.find((one) => one.name === name)) }),
+  topic: () => ({ name: "orders", in: 303, retention: 30 * 24 * HOUR, attributes: {}, queues: [], routes: [], groups: ["billing", "mail", "search"] }),
+  flow: () => ({ producers: [{ address: "10.0.0.9:1", group: "shop", client: "10.0.0.9@1" }, { address: "10.0.0.8:1", group: "shop", client: "10.0.0.8@1" }], in: 303, groups: ["billing", "mail", "analytics"].map((name) => groups.find((one) => one.name === name)) }),
   groups: () => listed(groups),
   group: () => ({ ...groups[4], clients: [{ id: "10.0.0.7@billing", address: "10.0.0.7:40112", language: "JAVA", version: "V5_3_3" }], subscriptions: [{ topic: "orders", expression: "*", type: "TAG" }], queues: [] }),
   "group/holders": () => ({ clients: [] }),
@@ -141,7 +143,7 @@ const move = {
 const pictures = [
   { name: "overview", place: "overview", width: 1240, height: 890 },
   { name: "phone", place: "groups?sort=-lag", width: 390, height: 720, theme: "dark" },
-  { name: "groups", place: "groups?sort=-lag", height: 500 },
+  { name: "groups", place: "groups?sort=-lag", height: 540 },
   { name: "topic", place: "topic?name=orders", height: 800 },
   { name: "messages", place: "messages?topic=payments", height: 760, theme: "dark", act: async (page) => { await (await page.waitForSelector("main > details:nth-of-type(4) summary"))?.click(); } },
   { name: "scaling", place: "scaling", height: 820 },

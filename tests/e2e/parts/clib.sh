@@ -134,12 +134,16 @@ clib_quick_topics() {
     done
 }
 
-# The package as it is in the checkout, with the library that belongs to the executable.
+# clib_python_package FOLDER: the package as it is in the checkout, with the library that belongs to the executable.
+clib_python_package() {
+    mkdir -p "$1" && cp -r "$CHECKOUT/python/crocket" "$1" && cp "$CHECKOUT/include/crocket/crocket.h" "$1/crocket" &&
+        cp -L "$(clib_library)/libcrocket.so" "$1/crocket"
+}
+
 clib_quick_python() {
     local folder=$E2E_WORK/python
     # shellcheck disable=SC2086
-    mkdir -p "$folder" && cp -r "$CHECKOUT/python/crocket" "$folder" && cp "$CHECKOUT/include/crocket/crocket.h" "$folder/crocket" &&
-        cp -L "$(clib_library)/libcrocket.so" "$folder/crocket" &&
+    clib_python_package "$folder" &&
         (cd / && PYTHONPATH=$folder NAMESRV_ADDR=$NAMESRV env $CLIB_ENV python3 "$clib_python_files/suite.py" "$@")
 }
 

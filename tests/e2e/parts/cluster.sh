@@ -7,11 +7,11 @@ cluster_peers() { echo "127.0.0.1:$NAMESRV_PORT,127.0.0.2:$((NAMESRV_PORT + 30))
 
 MACHINE_SETTINGS='masterReturnsAfter=3000 recallMessageEnable=true enableLmq=true enableMultiDispatch=true'
 
-# machine_start NUMBER: 0 to 2.
+# machine_start NUMBER [OPTION...]: 0 to 2.
 machine_start() {
     local dir=$E2E_WORK/cluster/m$1 port=$((NAMESRV_PORT + $1 * 30)) setting
     mkdir -p "$dir"
-    set --
+    shift
     for setting in $MACHINE_SETTINGS; do set -- "$@" --set "$setting"; done
     "$CROCKET" server --peers "$(cluster_peers)" --namesrv-port "$port" --broker-port "$BROKER_PORT" --grpc-port "$GRPC_PORT" \
         --data "$dir/data" --set mappedFileSizeCommitLog=67108864 "$@" >>"$dir/log" 2>&1 &

@@ -5,24 +5,59 @@ import { Dialog, Form, mayChange } from "../change";
 import { bytes, count, percent, rate, time } from "../format";
 import { ofGroup } from "../events";
 import { History, type Wanted } from "../history";
-import { Filter, link, Loaded, Table, useAnswer, type Place } from "../parts";
+import { Filter, grouped, link, Loaded, sum, Table, useAnswer, type Place } from "../parts";
 import { t } from "../words";
 
-export function BrokerTable(props: { brokers: Broker[] }): JSX.Element {
+function hostOf(broker: Broker): string {
+  return broker.address.replace(/:\d+$/, "");
+}
+
+function BrokerLinks(props: { brokers: Broker[] }): JSX.Element {
+  const { brokers } = props;
+  return (
+    <span class="wrap">
+      {brokers.map((b, i) => (
+        <>
+          {i > 0 && ", "}
+          <a href={link("broker", { name: b.name, id: b.id })} title={b.address}>{b.name}</a>
+          {b.error !== undefined && <span class="bad"> ({t("unreachable")})</span>}
+        </>
+      ))}
+      {brokers.length === 0 && "–"}
+    </span>
+  );
+}
+
+function Versions(props: { brokers: Broker[] }): JSX.Element {
+  const versions = grouped(props.brokers.filter((b) => b.error === undefined), (b) => b.crocketVersion ?? b.version ?? "");
+  if (versions.length === 0) return <>–</>;
+  return <>{versions.map(([b]) => (b.crocketVersion === undefined ? <div title={t("Apache RocketMQ, or Crocket before 0.3.0")}>{b.version}</div> : <div>Crocket {b.crocketVersion}</div>))}</>;
+}
+
+/** Joins what the brokers of a machine say. undefined: none has answered. */
+function joined(brokers: Broker[], member: "in" | "out" | "disk" | "since" | "oldest", join: (...values: number[]) => number): number | undefined {
+  const values = brokers.flatMap((b) => b[member] ?? []).filter((n) => member !== "oldest" || n > 0);
+  return values.length === 0 ? undefined : join(...values);
+}
+
+/** A row for each host, with the masters and replicas that run there. */
+export function Machines(props: { brokers: Broker[] }): JSX.Element {
+  const order = (a: string, b: string): number => a.localeCompare(b, undefined, { numeric: true });
+  const total = (...values: number[]): number => sum(values, (n) => n);
   return (
     <Table
-      name={t("Brokers")}
-      items={props.brokers}
+      name={t("Machines")}
+      items={grouped([...props.brokers].sort((a, b) => order(hostOf(a), hostOf(b)) || order(a.name, b.name)), hostOf)}
       columns={[
-        { title: t("Name"), cell: (b) => <a href={link("broker", { name: b.name, id: b.id })}>{b.name}</a> },
-        { title: t("Role"), cell: (b) => (b.id === 0 ? t("master") : `${t("replica")} ${b.id}`) },
-        { title: t("Address"), cell: (b) => b.address },
-        { title: t("Version"), cell: (b) => (b.error === undefined ? b.version : <span class="bad">{t("unreachable")}</span>) },
-        { title: t("In/s"), number: true, cell: (b) => rate(b.in) },
-        { title: t("Fetched/s"), number: true, cell: (b) => rate(b.out) },
-        { title: t("Disk"), number: true, cell: (b) => percent(b.disk) },
-        { title: t("Running since"), cell: (b) => time(b.since) },
-        { title: t("Oldest message"), cell: (b) => time(b.oldest) },
+        { title: t("Machine"), cell: ([first]) => hostOf(first) },
+        { title: t("Master of"), cell: (all) => <BrokerLinks brokers={all.filter((b) => b.id === 0)} /> },
+        { title: t("Replica of"), cell: (all) => <BrokerLinks brokers={all.filter((b) => b.id !== 0)} /> },
+        { title: t("Version"), cell: (all) => <Versions brokers={all} /> },
+        { title: t("In/s"), number: true, cell: (all) => rate(joined(all, "in", total)) },
+        { title: t("Fetched/s"), number: true, cell: (all) => rate(joined(all, "out", total)) },
+        { title: t("Disk"), number: true, cell: (all) => percent(joined(all, "disk", Math.max)) },
+        { title: t("Running since"), cell: (all) => time(joined(all, "since", Math.min)) },
+        { title: t("Oldest message"), cell: (all) => time(joined(all, "oldest", Math.min)) },
       ]}
     />
   );
@@ -59,7 +94,7 @@ export function Brokers(): JSX.Element {
         {(cluster) => (
           <>
             <p class="soft">{t("Name servers")}: {cluster.nameServers}</p>
-            <BrokerTable brokers={cluster.brokers} />
+            <Machines brokers={cluster.brokers} />
           </>
         )}
       </Loaded>
@@ -84,7 +119,7 @@ function ReplicaTable(props: { name: string }): JSX.Element {
               { title: t("Address"), cell: (r) => <a href={link("broker", { name: b.name, id: r.id })}>{r.address}</a> },
               { title: t("Role"), cell: (r) => (r.master ? t("master") : `${t("replica")} ${r.id}`) },
               { title: t("Lag behind master"), number: true, cell: (r) => r.error ?? bytes(r.behind) },
-              { title: t("In sync"), cell: (r) => (r.inSync === undefined ? "–" : r.inSync ? t("yes") : <span class="bad">{t("no")}{r.slow && `: ${r.slow}`}</span>) },
+              { title: t("In sync"), cell: (r) => (r.inSync === undefined ? "–" : r.inSync ? t("yes") : <span class="bad wrap">{t("no")}{r.slow && `: ${r.slow}`}</span>) },
               { title: t("End of the log"), number: true, cell: (r) => count(r.end) },
             ]}
           />
@@ -151,8 +186,8 @@ function Configuration(props: { name: string; id: string; place: Place }): JSX.E
 }
 
 const wanted: Wanted = [
-  ["broker.in", "Messages in", "perMinute"],
-  ["broker.out", "Fetched", "perMinute"],
+  ["broker.in", "Messages in", "perSecond"],
+  ["broker.out", "Fetched", "perSecond"],
   ["broker.refused", "Refused", "perMinute"],
   ["broker.latency", "Send latency, p99", "us"],
   ["broker.disk", "Disk", "permille"],

@@ -2,8 +2,8 @@
 import type { JSX } from "preact";
 import type { Attributes, Effect, Given, Group, GroupSettings, Lane, Parameters, RetryPolicy } from "../api";
 import { Change } from "../change";
-import { count } from "../format";
-import { link, Name, Table } from "../parts";
+import { count, rateLimit } from "../format";
+import { grouped, link, Links, Name, sum, Table } from "../parts";
 import { sentence } from "../sentences";
 import { Facts, Settings } from "../settings";
 import { t } from "../words";
@@ -66,13 +66,13 @@ const ruleFields = [{ name: "lane.property", example: "env" }, { name: "lane.val
 
 export function ControlFacts(props: { of: GroupSettings }): JSX.Element {
   const { attributes, retryPolicy, retryPolicyForPulls } = props.of;
-  const { "lane.of": base, "consume.rate": rate = "" } = attributes;
+  const { "lane.of": base, "consume.rate": rate } = attributes;
   return (
     <>
       {base !== undefined && <p class="wrap">{t("Lane of")} <a href={link("group", { name: base })}><Name text={base} /></a>: {rule(attributes)}</p>}
       <Facts
         names={["consume.rate", "consume.window", "handover", "handover.limit"]}
-        now={/^\d+$/.test(rate) ? { ...attributes, "consume.rate": `${rate}/s` } : attributes}
+        now={rate === undefined ? attributes : { ...attributes, "consume.rate": rateLimit(rate) }}
         more={retryPolicy && [[t("Retry delays (seconds)"), describedPolicy(retryPolicy) + (retryPolicyForPulls ? "" : ` (${t("not for consumers that pull")})`)]]}
       />
     </>
@@ -101,7 +101,7 @@ export function ControlChanges(props: { group: Group; of: GroupSettings }): JSX.
       {member(t("Retire a member"), active, false)}
       {member(t("Undo a retirement"), retired, true)}
       {now["lane.of"] === undefined
-        ? <Settings title={t("New lane")} call="group/change" now={{}} fixed={{ "lane.of": name }} fields={[{ name: "name", title: t("Name"), needed: true }, ...ruleFields]} />
+        ? <Settings title={t("New lane")} about={t("A lane is a consumer group that takes some messages of this one, for a canary or a branch. What it leaves unfinished comes back here")} call="group/change" now={{}} fixed={{ "lane.of": name }} fields={[{ name: "name", title: t("Name"), needed: true }, ...ruleFields]} />
         : <Settings title={t("Change lane")} call="group/change" name={name} now={now} fields={ruleFields} />}
     </>
   );
@@ -122,6 +122,14 @@ function rule(lane: Attributes): string {
 
 const laneStates = { open: "Lane is open", closing: "Lane is closing", closed: "Lane is closed", "": "Waiting for a retry" };
 
+/** A lane opens on each broker and for each topic by itself. Where its states differ, each says where it holds. */
+function LaneState(props: { parts: Lane[] }): JSX.Element {
+  const text = (l: Lane): string => t(laneStates[l.state]) + (l.why ? `: ${sentence(l.why)}` : "");
+  const states = grouped(props.parts, text);
+  const where = (parts: Lane[]): string => [...new Set(parts.flatMap((l) => l.topic || [])), ...new Set(parts.map((l) => l.broker))].join(", ");
+  return <span class="wrap">{states.map((parts) => <div>{text(parts[0])}{states.length > 1 && <span class="soft"> ({where(parts)})</span>}</div>)}</span>;
+}
+
 export function Lanes(props: { lanes: Lane[] }): JSX.Element | null {
   if (props.lanes.length === 0) return null;
   return (
@@ -130,14 +138,13 @@ export function Lanes(props: { lanes: Lane[] }): JSX.Element | null {
       <Table
         cards
         name={t("Lanes")}
-        items={[...props.lanes].sort((a, b) => a.name.localeCompare(b.name))}
+        items={grouped([...props.lanes].sort((a, b) => a.name.localeCompare(b.name)), (l) => l.name)}
         columns={[
-          { title: t("Name"), cell: (l) => <a href={link("group", { name: l.name })}><Name text={l.name} /></a> },
-          { title: t("Rule"), cell: (l) => <span class="wrap">{rule(l.attributes)}</span> },
-          { title: t("Broker"), cell: (l) => l.broker },
-          { title: t("Topic"), cell: (l) => <Name text={l.topic || "–"} /> },
-          { title: t("State"), cell: (l) => <span class="wrap">{t(laneStates[l.state])}{l.why && `: ${sentence(l.why)}`}</span> },
-          { title: t("Unfinished"), number: true, cell: (l) => count(l.unfinished) },
+          { title: t("Name"), cell: ([l]) => <a href={link("group", { name: l.name })}><Name text={l.name} /></a> },
+          { title: t("Rule"), cell: ([l]) => <span class="wrap">{rule(l.attributes)}</span> },
+          { title: t("Topics"), cell: (parts) => <Links page="topic" names={[...new Set(parts.flatMap((l) => (l.topic && l.state ? l.topic : [])))]} /> },
+          { title: t("State"), cell: (parts) => <LaneState parts={parts} /> },
+          { title: t("Unfinished"), number: true, cell: (parts) => count(sum(parts, (l) => l.unfinished)) },
         ]}
       />
     </>

@@ -1,26 +1,26 @@
 import type { JSX } from "preact";
 import type { Balance, Effect, Group, GroupItem, GroupQueue, GroupSettings, Holders, Progress } from "../api";
 import { Change } from "../change";
-import { count, rate, since, time } from "../format";
+import { count, rate, rateLimit, since, time } from "../format";
 import { History, type Wanted } from "../history";
-import { link, List, Loaded, Name, Table, Tile, useAnswer, type Place } from "../parts";
+import { link, Links, List, Loaded, Name, Table, Tile, useAnswer, type Place } from "../parts";
 import { Trend } from "../trend";
 import { heldBy, t } from "../words";
 import { ControlChanges, ControlFacts, Lanes, memberState } from "./controls";
-
-const TOPICS_SHOWN = 3;
 
 function Lag(props: { of: Progress }): JSX.Element {
   return <>{props.of.growing === true && <small class="growing">{t("growing")}</small>} {count(props.of.lag)}</>;
 }
 
-function TopicLinks(props: { names: string[] }): JSX.Element {
-  const { names } = props;
+/** A row of the list. nested: it is a lane below its base group. */
+type Row = GroupItem & { nested?: boolean };
+
+function GroupName(props: { of: Row }): JSX.Element {
+  const { name, laneOf, nested } = props.of;
   return (
-    <span class="wrap">
-      {names.slice(0, TOPICS_SHOWN).map((name, i) => <>{i > 0 && ", "}<a href={link("topic", { name })}><Name text={name} /></a></>)}
-      {names.length > TOPICS_SHOWN && ` + ${count(names.length - TOPICS_SHOWN)}`}
-      {names.length === 0 && "–"}
+    <span class={nested ? "lane" : undefined}>
+      <a href={link("group", { name })}><Name text={name} /></a>
+      {laneOf !== undefined && <small class="soft"> {nested ? t("lane") : <>{t("Lane of")} <Name text={laneOf} /></>}</small>}
     </span>
   );
 }
@@ -44,18 +44,21 @@ export function Groups(props: { place: Place }): JSX.Element {
         ]}
         done={(made) => <>{t("Created group")} <a href={link("group", { name: made.name })}>{made.name}</a></>}
       />
-      <List<GroupItem>
+      <List<Row>
         name={t("Groups")}
         call="groups"
         place={props.place}
+        more={{ lanes: props.place.given.get("q") ? undefined : "nested" }} // a filter finds lanes by their own names
+        rows={(group) => [group, ...(group.lanes ?? []).map((lane) => ({ ...lane, nested: true }))]}
         none={t("No groups yet. A group appears when its first consumer connects")}
         columns={[
-          { title: t("Name"), sort: "name", cell: (i) => <a href={link("group", { name: i.name })}><Name text={i.name} /></a> },
-          { title: t("Topics"), cell: (i) => <TopicLinks names={i.topics} /> },
+          { title: t("Name"), sort: "name", cell: (i) => <GroupName of={i} /> },
+          { title: t("Topics"), cell: (i) => <Links page="topic" names={i.topics} /> },
           { title: t("Lag"), number: true, sort: "lag", cell: (i) => <Lag of={i} /> },
           { title: t("Trend"), cell: (i) => <Trend key={i.name} series="group.lag" subject={i.name} value={i.lag} turn={i} /> },
           { title: t("Fetched/s"), number: true, cell: (i) => rate(i.out) },
           { title: t("Acked/s"), number: true, cell: (i) => rate(i.acked) },
+          { title: t("Rate limit"), number: true, cell: (i) => rateLimit(i.rateLimit ?? "–") },
           { title: t("Clients"), number: true, cell: (i) => count(i.clients) },
           { title: t("Dead letters"), number: true, sort: "dead", cell: (i) => <DeadLink of={i} /> },
         ]}
@@ -115,16 +118,15 @@ interface Held {
   asked: number;
 }
 
-function Queues(props: { name: string; queues: GroupQueue[] }): JSX.Element {
-  const holders = useAnswer<Holders>("group/holders", { name: props.name }, 15_000);
+function Queues(props: { queues: GroupQueue[]; holders: Holders["clients"] }): JSX.Element {
   const held = new Map<string, Held>();
-  for (const client of holders.value?.clients ?? []) {
+  for (const client of props.holders) {
     for (const q of client.queues ?? []) held.set(`${q.topic} ${q.broker} ${q.id}`, { client: client.id, asked: q.asked });
   }
   const holder = (q: GroupQueue): Held | undefined => held.get(`${q.topic} ${q.broker} ${q.id}`);
   return (
     <>
-      {(holders.value?.clients ?? []).filter((c) => c.error !== undefined).map((c) => <p class="note">{c.id}: {c.error}</p>)}
+      {props.holders.filter((c) => c.error !== undefined).map((c) => <p class="remark">{c.id}: {c.error}</p>)}
       <Table
         name={t("Queues")}
         none={t("has not consumed yet")}
@@ -149,8 +151,8 @@ function Queues(props: { name: string; queues: GroupQueue[] }): JSX.Element {
 const wanted: Wanted = [
   ["group.lag", "Lag", "count"],
   ["group.dead", "New dead letters", "perMinute"],
-  ["group.out", "Fetched", "perMinute"],
-  ["group.acked", "Acknowledged", "perMinute"],
+  ["group.out", "Fetched", "perSecond"],
+  ["group.acked", "Acknowledged", "perSecond"],
 ];
 
 function Summary(props: { group: Group }): JSX.Element {
@@ -165,18 +167,31 @@ function Summary(props: { group: Group }): JSX.Element {
   );
 }
 
-/** Where the messages are that the group has not consumed. */
-function Open(props: { balance: Balance }): JSX.Element | null {
+/** Where the messages are that the group has not consumed. Only those that it is about to miss get a warning. */
+function Open(props: { name: string; balance: Balance }): JSX.Element {
   const b = props.balance;
   const { held = 0, inLanes = 0 } = b;
-  const parts: [string, number][] = [
+  const discards = link("discards", { group: props.name });
+  const usual: [title: string, n: number, to?: string][] = [
     [t("In flight"), b.inWork - inLanes], [t("In its lanes"), inLanes], [t("Waiting for a retry"), b.retries],
-    [t("Not fetched yet"), b.unread - held], [heldBy(b.heldBy ?? ""), held], [t("Expired unread"), b.expired],
-    [t("Discarded"), b.discarded], [t("In a queue that consumers do not read"), b.notRead], [t("New messages that it will miss"), b.ahead],
+    [t("Not fetched yet"), b.unread - held], [heldBy(b.heldBy ?? ""), held], [t("Expired unread"), b.expired, discards], [t("Discarded"), b.discarded, discards],
   ];
-  const open = parts.filter(([, n]) => n > 0);
-  return open.length === 0 ? null : <p class="note">{open.map(([name, n]) => `${name}: ${count(n)}`).join(" · ")}</p>;
+  const missed: [title: string, n: number][] = [[t("In a queue that consumers do not read"), b.notRead], [t("New messages that it will miss"), b.ahead]];
+  const open = usual.filter(([, n]) => n > 0);
+  return (
+    <>
+      {open.length > 0 && <p class="remark">{open.map(([title, n, to], i) => <>{i > 0 && " · "}{to === undefined ? title : <a href={to}>{title}</a>}: {count(n)}</>)}</p>}
+      {missed.filter(([, n]) => n > 0).map(([title, n]) => <p class="note">{title}: {count(n)}</p>)}
+    </>
+  );
 }
+
+/** Messages wait and nobody takes them. Consumers over HTTP are never connected. */
+function isStalled(group: Group): boolean {
+  return (group.lag ?? 0) > 0 && (group.out ?? 0) === 0;
+}
+
+const languages: Record<string, string> = { JAVA: "Java", CPP: "C++", DOTNET: ".NET", PYTHON: "Python", GO: "Go", RUST: "Rust", NODE_JS: "Node.js", RUBY: "Ruby" };
 
 function described(properties: Record<string, string> = {}): string {
   return Object.entries(properties).map(([name, value]) => `${name}=${value}`).join(", ");
@@ -185,6 +200,8 @@ function described(properties: Record<string, string> = {}): string {
 export function GroupPage(props: { name: string }): JSX.Element {
   const answer = useAnswer<Group>("group", { name: props.name });
   const settings = useAnswer<GroupSettings>("group/settings", { name: props.name }, 10_000).value;
+  const holders = useAnswer<Holders>("group/holders", { name: props.name }, 15_000).value?.clients ?? [];
+  const told = (id: string): Holders["clients"][number] | undefined => holders.find((one) => one.id === id && one.crocketVersion !== undefined);
   return (
     <>
       <p><a href={link("groups")}>{t("Back to list")}</a></p>
@@ -192,16 +209,17 @@ export function GroupPage(props: { name: string }): JSX.Element {
       <Loaded answer={answer}>
         {(group) => (
           <>
-            {group.note !== undefined && <p class="note">{group.note}</p>}
-            {group.clients.length === 0 && <p class="note">{t("No client of this group is connected")}</p>}
+            {group.note !== undefined && <p class={group.queues.length > 0 ? "note" : "remark"}>{group.note}</p>}
+            {group.clients.length === 0 && <p class={isStalled(group) ? "note" : "remark"}>{t("No client of this group is connected")}</p>}
+            <p class="links"><a href={link("discards", { group: group.name })}>{t("Discards")}</a></p>
             <Summary group={group} />
-            {group.balance !== undefined && <Open balance={group.balance} />}
+            {group.balance !== undefined && <Open name={group.name} balance={group.balance} />}
             {settings !== undefined && <ControlFacts of={settings} />}
             <Changes group={group} settings={settings} />
             <History wanted={wanted} subject={group.name} group={group.name} />
             <Lanes lanes={settings?.lanes ?? []} />
             <h2>{t("Queues")}</h2>
-            <Queues name={group.name} queues={group.queues} />
+            <Queues queues={group.queues} holders={holders} />
             <h2>{t("Clients")}</h2>
             <Table
               name={t("Clients")}
@@ -211,8 +229,8 @@ export function GroupPage(props: { name: string }): JSX.Element {
                 { title: t("Name"), cell: (c) => <Name text={c.id} /> },
                 ...(settings?.retired.length ? [{ title: t("State"), cell: (c: Group["clients"][number]) => memberState(settings, c.id) }] : []),
                 { title: t("Address"), cell: (c) => c.address },
-                { title: t("Language"), cell: (c) => c.language },
-                { title: t("Version"), cell: (c) => c.version },
+                { title: t("Language"), cell: (c) => told(c.id)?.language ?? languages[c.language] ?? c.language },
+                { title: t("Version"), cell: (c) => (told(c.id) ? `Crocket ${told(c.id)?.crocketVersion}` : c.version) },
                 ...(group.clients.some((c) => c.properties !== undefined)
                   ? [{ title: t("Properties"), cell: (c: Group["clients"][number]) => <span class="wrap">{described(c.properties)}</span> }]
                   : []),

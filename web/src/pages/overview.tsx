@@ -1,27 +1,23 @@
 import type { JSX } from "preact";
-import type { Broker, Cluster, Mirrored } from "../api";
+import type { Cluster, Mirrored } from "../api";
 import { count, percent, rate } from "../format";
 import { HealthLine } from "../health";
 import { History, type Wanted } from "../history";
-import { link, Loaded, Name, Table, Tile, useAnswer } from "../parts";
+import { link, Loaded, Name, sum, Table, Tile, useAnswer } from "../parts";
 import { Trend } from "../trend";
 import { t } from "../words";
-import { BrokerTable } from "./brokers";
+import { Machines } from "./brokers";
 
 const wanted: Wanted = [
-  ["broker.in", "Messages in", "perMinute"],
+  ["broker.in", "Messages in", "perSecond"],
   ["broker.refused", "Refused", "perMinute"],
-  ["broker.out", "Fetched", "perMinute"],
-  ["group.acked", "Acknowledged", "perMinute"],
+  ["broker.out", "Fetched", "perSecond"],
+  ["group.acked", "Acknowledged", "perSecond"],
   ["group.lag", "Lag", "count"],
 ];
 
-function sum(brokers: Broker[], member: "in" | "out" | "inToday"): number {
-  return brokers.reduce((n, b) => n + (b[member] ?? 0), 0);
-}
-
 function Rate(props: { title: string; of: "in" | "out"; cluster: Cluster }): JSX.Element {
-  const value = sum(props.cluster.brokers, props.of);
+  const value = sum(props.cluster.brokers, (b) => b[props.of]);
   return <Tile title={props.title}>{rate(value)}<Trend series={`broker.${props.of}`} value={value} turn={props.cluster} /></Tile>;
 }
 
@@ -50,7 +46,7 @@ function Copies(props: { topics: Mirrored[] }): JSX.Element {
           { title: t("Messages behind"), number: true, cell: (m) => ifKnown(m.messages) },
           { title: t("Pending in one region"), number: true, cell: (m) => ifKnown(m.waiting) },
           { title: t("Mirror audit"), cell: verdict },
-          { title: t("Finding"), cell: (m) => (m.trouble === undefined ? "–" : <span class="bad">{m.trouble}</span>) },
+          { title: t("Finding"), cell: (m) => (m.trouble === undefined ? "–" : <span class="bad wrap">{m.trouble}</span>) },
         ]}
       />
     </>
@@ -70,11 +66,11 @@ export function Overview(): JSX.Element {
             <dl class="tiles">
               <Rate title={t("Messages in, per second")} of="in" cluster={cluster} />
               <Rate title={t("Messages fetched, per second")} of="out" cluster={cluster} />
-              <Tile title={t("Messages in today, since the last start")}>{count(sum(cluster.brokers, "inToday"))}</Tile>
+              <Tile title={t("Messages in today, since the last start")}>{count(sum(cluster.brokers, (b) => b.inToday))}</Tile>
               <Tile title={t("Highest disk usage")}>{percent(Math.max(0, ...cluster.brokers.map((b) => b.disk ?? 0)))}</Tile>
             </dl>
-            <h2>{t("Brokers")}</h2>
-            <BrokerTable brokers={cluster.brokers} />
+            <h2>{t("Machines")}</h2>
+            <Machines brokers={cluster.brokers} />
             {cluster.mirrored.length > 0 && <Copies topics={cluster.mirrored} />}
           </>
         )}

@@ -1,12 +1,12 @@
 import type { JSX } from "preact";
 import type { Effect, Parameters, Topic, TopicItem } from "../api";
-import { Change, type Field } from "../change";
+import { Change } from "../change";
 import { concerns } from "../events";
 import { bytes, count, permission, permissions, rate, time } from "../format";
 import { FlowPicture } from "../flow";
 import { History, type Wanted } from "../history";
 import { link, List, Loaded, Name, Table, useAnswer, type Place } from "../parts";
-import { Facts, Settings } from "../settings";
+import { RetentionChange, RetentionFacts, RetentionText } from "../retention";
 import { t } from "../words";
 
 export function Topics(props: { place: Place }): JSX.Element {
@@ -34,6 +34,7 @@ export function Topics(props: { place: Place }): JSX.Element {
           { title: t("Size"), number: true, cell: (i) => bytes(i.bytes) },
           { title: t("In/s"), number: true, cell: (i) => rate(i.in) },
           { title: t("Queues"), number: true, sort: "queues", cell: (i) => count(i.queues) },
+          { title: t("Retention"), cell: (i) => <RetentionText of={i} /> },
           { title: t("Permission"), cell: (i) => (i.perm === undefined ? "–" : permission(i.perm)) },
           { title: t("Type"), cell: (i) => i.type ?? "NORMAL" },
           { title: t("Last message"), cell: (i) => time(i.updated) },
@@ -48,26 +49,6 @@ function readProperties(lines: Parameters[string]): Record<string, string> | und
   if (lines === undefined) return undefined;
   const pairs = String(lines).split("\n").filter((line) => line.trim() !== "").map((line) => line.split("="));
   return Object.fromEntries(pairs.map(([name = "", ...value]) => [name.trim(), value.join("=").trim()]));
-}
-
-/** A reserve.time from before an upgrade counts only for tiered storage, until it is set again. */
-function isUnapplied({ attributes = {} }: Topic): boolean {
-  return Number(attributes["reserve.time"]) > 0 && attributes["reserve.applied"] !== attributes["reserve.time"];
-}
-
-function Retention(props: { topic: Topic }): JSX.Element | null {
-  const { name, attributes } = props.topic;
-  if (attributes === undefined) return null;
-  const apply: Field = { name: "applyReserveTime", title: t("This retention counts"), choices: [["false", t("only for tiered storage, until it is changed")], ["true", t("for all messages")]] };
-  return (
-    <Settings
-      title={t("Change retention")}
-      call="topic/change"
-      name={name}
-      now={attributes}
-      fields={[{ name: "reserve.time", example: t("Default") }, ...(isUnapplied(props.topic) ? [apply] : []), { name: "expire.after", number: true }]}
-    />
-  );
 }
 
 /** One form per change, filled with the current values. */
@@ -103,7 +84,7 @@ function Changes(props: { topic: Topic }): JSX.Element {
         preview
         done={() => t("Changed")}
       />
-      <Retention topic={props.topic} />
+      <RetentionChange topic={props.topic} />
       <Change<Effect>
         title={t("Purge messages")}
         call="topic/purge"
@@ -123,13 +104,13 @@ function Changes(props: { topic: Topic }): JSX.Element {
         fields={[]}
         preview
         typed={name}
-        done={() => t("Deleted")}
+        done={() => <>{t("Deleted")} · <a href={link("trash")}>{t("Trash")}</a></>}
       />
     </div>
   );
 }
 
-const wanted: Wanted = [["topic.in", "Messages in", "perMinute"], ["topic.out", "Fetched", "perMinute"]];
+const wanted: Wanted = [["topic.in", "Messages in", "perSecond"], ["topic.out", "Fetched", "perSecond"]];
 
 export function TopicPage(props: { name: string }): JSX.Element {
   const answer = useAnswer<Topic>("topic", { name: props.name });
@@ -143,12 +124,9 @@ export function TopicPage(props: { name: string }): JSX.Element {
             <p class="links">
               <a href={link("messages", { topic: topic.name })}>{t("Latest messages")}</a>
               <a href={link("tail", { topic: topic.name })}>{t("Live messages")}</a>
+              <a href={link("discards", { topic: topic.name })}>{t("Discards")}</a>
             </p>
-            <Facts
-              names={["reserve.time", "expire.after"]}
-              now={topic.attributes ?? {}}
-              more={isUnapplied(topic) ? [[t("This retention counts"), t("only for tiered storage, until it is changed")]] : []}
-            />
+            <RetentionFacts topic={topic} />
             <Changes topic={topic} />
             <History wanted={wanted} subject={topic.name} concerns={(event) => concerns(event, [topic.name, ...topic.groups], topic.routes.map((r) => r.broker))} />
             <h2>{t("Producers and consumers")}</h2>
@@ -158,11 +136,11 @@ export function TopicPage(props: { name: string }): JSX.Element {
               name={t("Routes")}
               items={topic.routes}
               columns={[
-                { title: t("Broker"), cell: (r) => <a href={link("broker", { name: r.broker })}>{r.broker}</a> },
+                { title: t("Broker"), cell: (r) => <a href={link("broker", { name: r.broker })}><Name text={r.broker} /></a> },
                 { title: t("Address"), cell: (r) => r.addresses.join(", ") },
                 { title: t("Write queues"), number: true, cell: (r) => count(r.writeQueues) },
                 { title: t("Read queues"), number: true, cell: (r) => count(r.readQueues) },
-                { title: t("Permission"), cell: (r) => (r.error === undefined ? permission(r.perm) : <span class="bad">{r.error}</span>) },
+                { title: t("Permission"), cell: (r) => (r.error === undefined ? permission(r.perm) : <span class="bad wrap">{r.error}</span>) },
               ]}
             />
             <h2>{t("Queues")}</h2>

@@ -59,6 +59,7 @@ bool api_is_preview(const struct api *a);
 struct api_item {
     struct str name;
     int64_t by;
+    const void *shared; /* what the caller has read once for the whole list; may be NULL */
 };
 struct api_item *api_items(struct api *a, const struct str *names, size_t n); /* NULL with a->err */
 bool api_sorted_by(struct api *a, const char *column);
@@ -100,6 +101,9 @@ enum api_effect {
     X("/api/tail", api_tail, API_READS)                                                                                \
     X("/api/trace", api_trace, API_READS)                                                                              \
     X("/api/where", api_where, API_READS)                                                                              \
+    X("/api/discards", api_discards, API_READS)                                                                        \
+    X("/api/trash", api_trash, API_READS)                                                                              \
+    X("/api/trash/restore", api_restore, API_CLUSTER)                                                                  \
     X("/api/broker/configure", api_configure, API_ACTS)                                                                \
     X("/api/topic/create", api_create_topic, API_CLUSTER)                                                              \
     X("/api/topic/change", api_change_topic, API_TOPIC)                                                                \

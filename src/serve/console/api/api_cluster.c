@@ -6,6 +6,7 @@
 static void write_state(struct jw *w, const struct kv_table *t)
 {
     jw_members(w, JW("version", kv_table_get(t, STR_LIT("brokerVersionDesc"))),
+               JW("crocketVersion", kv_table_get(t, STR_LIT("crocketVersion"))),
                JW_DOUBLE("in", kv_table_double(t, "putTps")), JW_DOUBLE("out", kv_table_double(t, "getTransferredTps")),
                JW("inToday", kv_table_i64(t, "msgPutTotalTodayNow") - kv_table_i64(t, "msgPutTotalTodayMorning")),
                JW("outToday", kv_table_i64(t, "msgGetTotalTodayNow") - kv_table_i64(t, "msgGetTotalTodayMorning")),

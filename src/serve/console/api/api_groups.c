@@ -5,6 +5,7 @@
 #include "client/message/pull.h"
 #include "message/topic_names.h"
 #include "model/client_library.h"
+#include "model/lane.h"
 #include "os/clock.h"
 #include "serve/console/api/api.h"
 
@@ -88,30 +89,94 @@ static void write_topics(struct api *a, const struct rmq_progress *p)
         body_write_texts(&a->out, "topics", topics, n);
 }
 
-static void write_group(struct api *a, const struct api_item *item)
+/* What the items of the list share. */
+struct group_settings {
+    struct group_config_wrapper all; /* of one master, sorted by name */
+    bool nests_lanes;
+};
+
+static struct str attribute_of(const struct group_settings *s, struct str group, const char *name)
+{
+    const struct group_config *g =
+        s->all.group_count ? bsearch(&group, s->all.groups, s->all.group_count, sizeof *g, str_order) : NULL;
+    return g ? group_attribute(g, str_from(name)) : STR_NULL;
+}
+
+static void write_members(struct api *a, const struct group_settings *s, struct str name)
 {
     struct jw *w = &a->out;
     struct rmq_group_overview g;
     struct err err;
-    bool begun = rmq_group_overview(a->client, item->name, &g, &err) == 0;
-    jw_begin_object(w);
-    jw_members(w, JW("name", item->name), JW("clients", (int64_t)g.consumers.clients.count),
-               JW("dead", dead_letters(a, item->name)));
+    bool begun = rmq_group_overview(a->client, name, &g, &err) == 0;
+    jw_members(w, JW("name", name), JW("clients", (int64_t)g.consumers.clients.count),
+               JW("dead", dead_letters(a, name)), JW("rateLimit", attribute_of(s, name, "consume.rate")),
+               JW("laneOf", attribute_of(s, name, LANE_OF)));
     if (begun)
         api_write_progress(w, &g.progress);
     else
         jw_kstr(w, "note", str_from(err.text));
     write_topics(a, &g.progress);
-    jw_end_object(w);
+}
+
+static void write_group(struct api *a, const struct api_item *item)
+{
+    const struct group_settings *s = item->shared;
+    jw_begin_object(&a->out);
+    write_members(a, s, item->name);
+    if (s->nests_lanes && attribute_of(s, item->name, LANE_OF).len == 0) {
+        jw_karray(&a->out, "lanes");
+        for (size_t i = 0; i < s->all.group_count; i++) {
+            if (!str_eq(group_attribute(&s->all.groups[i], STR_LIT(LANE_OF)), item->name))
+                continue;
+            jw_begin_object(&a->out);
+            write_members(a, s, s->all.groups[i].name);
+            jw_end_object(&a->out);
+        }
+        jw_end_array(&a->out);
+    }
+    jw_end_object(&a->out);
+}
+
+static void read_settings(struct api *a, struct group_settings *s)
+{
+    struct rmq_brokers masters;
+    struct group_config_wrapper all;
+    if (rmq_masters(a->client, NULL, &masters, IGNORED))
+        return;
+    for (size_t i = 0; i < masters.count && s->all.group_count == 0; i++)
+        if (rmq_group_configs(a->client, masters.items[i].address, &all, IGNORED) == 0)
+            s->all = all;
+    if (s->all.group_count) /* the array is in the client's arena */
+        qsort((void *)(uintptr_t)s->all.groups, s->all.group_count, sizeof *s->all.groups, str_order);
+}
+
+/* Returns the item under which a lane is listed; NULL: the group has its own. */
+static struct api_item *base_of(const struct group_settings *s, struct api_item *items, size_t n, struct str group)
+{
+    struct str base = s->nests_lanes ? attribute_of(s, group, LANE_OF) : STR_NULL;
+    return base.len && attribute_of(s, base, LANE_OF).len == 0 ? bsearch(&base, items, n, sizeof *items, str_order)
+                                                               : NULL;
 }
 
 int api_groups(struct api *a)
 {
+    struct group_settings s = {.nests_lanes = str_eqz(api_param(a, "lanes"), "nested")};
     struct api_item *groups;
-    size_t n;
+    size_t n, kept = 0;
     if (all_groups(a, &groups, &n))
         return -1;
-    api_list(a, groups, n, write_group);
+    read_settings(a, &s);
+    for (size_t i = 0; i < n; i++) {
+        struct api_item *base = base_of(&s, groups, n, groups[i].name);
+        if (base)
+            base->by += groups[i].by;
+        else
+            groups[i].shared = &s;
+    }
+    for (size_t i = 0; i < n; i++)
+        if (groups[i].shared)
+            groups[kept++] = groups[i];
+    api_list(a, groups, kept, write_group);
     return 0;
 }
 

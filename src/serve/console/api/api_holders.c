@@ -9,8 +9,19 @@
 
 enum { PATIENCE_MS = 4000 }; /* time limit for asking all clients together */
 
-static void write_held(struct jw *w, const struct rmq_consumer_info *info)
+/* In its requests libcrocket names C++ for every language, as brokers choose formats by that. */
+static void write_library(struct api *a, const struct rmq_consumer_info *info)
 {
+    const struct json *own = json_get(json_parse(&a->client->arena, info->json, NULL), "properties");
+    struct str language = json_str(own, "PROP_CLIENT_LANGUAGE");
+    if (language.len)
+        jw_members(&a->out, JW("language", language), JW("crocketVersion", json_str(own, "PROP_CLIENT_VERSION")));
+}
+
+static void write_held(struct api *a, const struct rmq_consumer_info *info)
+{
+    struct jw *w = &a->out;
+    write_library(a, info);
     jw_karray(w, "queues");
     for (size_t i = 0; i < info->queue_count; i++)
         jw_object(w, JW("topic", info->queues[i].topic), JW("broker", info->queues[i].broker_name),
@@ -50,7 +61,7 @@ int api_holders(struct api *a)
         else if (ask(a, &brokers, group, consumers.clients.items[i].client_id, &info, &err))
             jw_kstr(&a->out, "error", str_from(err.text));
         else
-            write_held(&a->out, &info);
+            write_held(a, &info);
         jw_end_object(&a->out);
     }
     jw_end_array(&a->out);

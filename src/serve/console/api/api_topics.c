@@ -1,9 +1,43 @@
 /* The list of topics, and a topic with its routes, queues and groups. */
+#include "client/admin/broker.h"
 #include "client/admin/topic.h"
+#include "model/retention.h"
 #include "serve/console/api/api.h"
 
 #include <errno.h>
 #include <stdlib.h>
+
+/* ---- retention ---- */
+
+/* Reads the defaults of the first master. Returns NULL if it does not tell them to this user. */
+static const struct retention_defaults *read_defaults(struct api *a, struct retention_defaults *out)
+{
+    struct rmq_brokers masters;
+    struct kv_table state;
+    struct str config;
+    int32_t hours, tier_hours = 0;
+    if (rmq_masters(a->client, NULL, &masters, IGNORED) ||
+        rmq_broker_config(a->client, masters.items[0].address, &config, IGNORED) ||
+        rmq_runtime_info(a->client, masters.items[0].address, &state, IGNORED) ||
+        !str_to_i32(rmq_config_value(config, "fileReservedTime"), &hours))
+        return NULL;
+    bool is_tiered = str_eqz(rmq_config_value(config, "tieredStoreEnable"), "true") &&
+                     str_to_i32(rmq_config_value(config, "tieredStoreFileReservedTime"), &tier_hours);
+    *out = (struct retention_defaults){hours * INT64_C(3600000), is_tiered, tier_hours,
+                                       kv_table_i64(&state, "deadLetterReservedTime") > 0};
+    return out;
+}
+
+/* Compaction and lite topics have no such default, and retries live as long as the topics that they come from. */
+static void write_retention(struct jw *w, const struct topic_config *c, const struct retention_defaults *defaults)
+{
+    struct retention_terms terms = retention_terms_of(c);
+    if (terms.own_ms >= 0)
+        jw_ki64(w, "retention", terms.own_ms);
+    terms.own_ms = -1;
+    if (defaults && !topic_floor_obstacle(c) && !str_starts(c->name, STR_LIT("%RETRY%")))
+        jw_ki64(w, "defaultRetention", retention_kept_ms(terms, defaults));
+}
 
 /* ---- list of topics ---- */
 
@@ -48,8 +82,10 @@ static void write_topic(struct api *a, const struct api_item *item)
     else
         write_stats(w, &s);
     /* Brokers before 4.9.5 cannot return a single topic. */
-    if (brokers.count && rmq_topic_config(a->client, brokers.items[0].address, item->name, &config, &err) == 0)
+    if (brokers.count && rmq_topic_config(a->client, brokers.items[0].address, item->name, &config, &err) == 0) {
         jw_members(w, JW("perm", config.perm), JW("type", topic_attribute_get(&config, STR_LIT("message.type"))));
+        write_retention(w, &config, item->shared);
+    }
     jw_end_object(w);
 }
 
@@ -62,6 +98,9 @@ int api_topics(struct api *a)
     struct api_item *topics = api_items(a, names, n);
     if (topics == NULL)
         return -1;
+    const struct retention_defaults *defaults = read_defaults(a, &(struct retention_defaults){0});
+    for (size_t i = 0; i < n; i++)
+        topics[i].shared = defaults;
     if (api_sorted_by(a, "queues"))
         add_queues(a, topics, n);
     api_list(a, topics, n, write_topic);
@@ -138,8 +177,10 @@ int api_topic(struct api *a)
     jw_kstr(&a->out, "name", topic);
     if (write_brokers(a, topic, &route))
         return -1;
-    if (rmq_routed_topic_config(a->client, &route, topic, &config, IGNORED) == 0)
+    if (rmq_routed_topic_config(a->client, &route, topic, &config, IGNORED) == 0) {
         api_write_attributes(a, config.attributes, config.attribute_count);
+        write_retention(&a->out, &config, read_defaults(a, &(struct retention_defaults){0}));
+    }
     if (rmq_topic_groups(a->client, topic, &groups, &n, IGNORED))
         n = 0;
     body_write_texts(&a->out, "groups", groups, n);
