@@ -120,8 +120,8 @@ const answers = {
   events: (given) => ({ items: events.filter((one) => (given.get("group") ?? one.words[0]) === one.words[0] && one.at >= Number(given.get("from")) && one.at < Number(given.get("to"))), silent: [] }),
   cluster: () => ({ nameServers: "10.0.0.1:9876;10.0.0.2:9876;10.0.0.3:9876", brokers, mirrored: [] }),
   topics: () => listed([]),
-  topic: () => ({ name: "orders", in: 303, retention: 30 * 24 * HOUR, attributes: {}, queues: [], routes: [], groups: ["billing", "mail", "search"] }),
-  flow: () => ({ producers: [{ address: "10.0.0.9:1", group: "shop", client: "10.0.0.9@1" }, { address: "10.0.0.8:1", group: "shop", client: "10.0.0.8@1" }], in: 303, groups: ["billing", "mail", "analytics"].map((name) => groups.find((one) => one.name === name)) }),
+  topic: () => ({ name: "orders", in: 612, retention: 30 * 24 * HOUR, attributes: {}, queues: [], routes: [], groups: ["billing", "mail", "search"] }),
+  flow: () => ({ producers: [{ address: "10.0.0.9:1", group: "shop", client: "10.0.0.9@1" }, { address: "10.0.0.8:1", group: "shop", client: "10.0.0.8@1" }], in: 612, groups: ["billing", "mail", "analytics"].map((name) => groups.find((one) => one.name === name)) }),
   groups: () => listed(groups),
   group: () => ({ ...groups[4], clients: [{ id: "10.0.0.7@billing", address: "10.0.0.7:40112", language: "JAVA", version: "V5_3_3" }], subscriptions: [{ topic: "orders", expression: "*", type: "TAG" }], queues: [] }),
   "group/holders": () => ({ clients: [] }),
@@ -141,14 +141,14 @@ const move = {
 
 /** @type {{ name: string, place: string, height: number, width?: number, theme?: string, act?: (page: Page) => Promise<void> }[]} */
 const pictures = [
-  { name: "overview", place: "overview", width: 1240, height: 890 },
+  { name: "overview", place: "overview", width: 1240, height: 882 },
   { name: "phone", place: "groups?sort=-lag", width: 390, height: 720, theme: "dark" },
-  { name: "groups", place: "groups?sort=-lag", height: 540 },
-  { name: "topic", place: "topic?name=orders", height: 800 },
+  { name: "groups", place: "groups?sort=-lag", height: 556 },
+  { name: "topic", place: "topic?name=orders", height: 824 },
   { name: "messages", place: "messages?topic=payments", height: 760, theme: "dark", act: async (page) => { await (await page.waitForSelector("main > details:nth-of-type(4) summary"))?.click(); } },
   { name: "scaling", place: "scaling", height: 820 },
   {
-    name: "night", place: `group?name=billing&range=${left - 30 * MINUTE}-${left + 30 * MINUTE}`, height: 780,
+    name: "night", place: `group?name=billing&range=${left - 30 * MINUTE}-${left + 30 * MINUTE}`, height: 818,
     act: async (page) => {
       const box = await (await page.waitForSelector(".plot"))?.boundingBox();
       if (box) await page.mouse.move(box.x + 0.7 * box.width, box.y + box.height / 2);
