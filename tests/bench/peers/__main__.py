@@ -20,7 +20,7 @@ import host
 import report
 from contenders import Contender, comparisons
 from systems import Setup, System
-from works import BACKLOG_MESSAGES, FILL, MANY, START, WORKS, Figures, Stage, Work
+from works import BACKLOG, BACKLOG_MESSAGES, FILL, GROUPS, MANY, START, WORKS, Figures, Stage, Work
 
 CHECKOUT = Path(__file__).resolve().parents[3]
 WARM_SLICE_SECONDS = 4
@@ -123,6 +123,8 @@ class Session:
             self.measure(contender, START, None, "cold")
         seconds = contender.warm_seconds * (1 if stage is Stage.SENDING else WARM_CONSUMING)
         seconds = seconds if self.options.warm is None else self.options.warm
+        if BACKLOG in works:
+            works = [work for work in works if work is not GROUPS]  # the same code: pops need the time more
         loads = [(work, linger) for work in works if work.arguments for linger in contender.lingers(work)]
         loads.sort(key=lambda load: load[0] is not MANY)  # it calls the code most often, and so has it compiled soonest
         if stage is Stage.SENDING:

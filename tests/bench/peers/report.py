@@ -108,7 +108,13 @@ def table(head: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
 def only_measured(text: str) -> str:
     """Returns a table without the rows that have no figure; nothing if no row has one."""
     head, line, *rows = text.splitlines(keepends=True)
-    kept = [row for row in rows if re.search(r"\| [\d,.]+x?( \(.*?\))? \|", row)]
+    kept, title = [], ""
+    for row in rows:
+        _, first, rest = row.split("|", 2)
+        title = first if first.strip() else title  # a block has it only in its first row
+        if re.search(r"\| [\d,.]+x?( \(.*?\))? \|", row):
+            kept.append(f"|{title or ' '}|{rest}")
+            title = ""
     return "".join([head, line, *kept]) if kept else ""
 
 

@@ -28,7 +28,7 @@ java_build() {
 kafka_build() { java_build kafka; }
 rocketmq_build() { java_build rocketmq; }
 
-python_build() { python3 -m venv "$PEERS_BUILD/python" && "$PEERS_BUILD/python/bin/pip" install -q -r "$PEERS_DIR/python/requirements.txt"; }
+python_build() { python3 -m venv "$PEERS_BUILD/python" && "$PEERS_BUILD/python/bin/python" -m pip install -q -r "$PEERS_DIR/python/requirements.txt"; }
 
 # The package crocket of this checkout, with the library that is measured.
 python_package() {

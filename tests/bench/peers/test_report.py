@@ -95,6 +95,8 @@ class Verdicts(unittest.TestCase):
     def test_a_partial_run_prints_only_what_it_measured(self):
         sending, consuming, *_ = map(report.only_measured, report.tables(self.RESULTS, 3)["docs/performance.md"])
         self.assertEqual((len(sending.splitlines()), consuming), (2 + 6, ""))
+        alone = report.tables(report.Results(runs("kafka", "pop", "rate", [3])), 3)["docs/performance.md"][1]
+        self.assertEqual(report.only_measured(alone).splitlines()[2:], ["| pop and acknowledge | Kafka | 3.00 | - | - | - | - |"])
 
 
 class Manual(unittest.TestCase):
