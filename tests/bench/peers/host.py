@@ -113,7 +113,11 @@ def profile(file: Path) -> Iterator[None]:
     """Samples all cores, so that servers, client and kernel can be compared."""
     file.parent.mkdir(exist_ok=True)
     perf = spawn(["perf", "record", "--all-cpus", "-g", "--freq", 999, "--output", file, "--", "cat"], file.parent / "perf.log", piped=True)
+    assert perf.stdin and perf.stdout
     try:
+        print(file=perf.stdin, flush=True)
+        if not perf.stdout.readline():  # cat runs when perf is sampling
+            raise Failure(f"perf does not start; see {file.parent}/perf.log")
         yield
     finally:
         perf.communicate()  # ends cat
