@@ -77,7 +77,7 @@ check_python() {
     for program in python/crocket $(scripts 'python3*' .py | grep -E '^(packaging|tools)/'); do
         MYPYPATH=tools:tests:python build/python/bin/mypy --strict "$program" || return 1
     done
-    MYPYPATH=tools:tests:python build/python/bin/mypy --strict --follow-imports=silent --allow-untyped-calls tests/campaign/troubles \
+    MYPYPATH=tools:tests:python build/python/bin/mypy --strict --follow-imports=silent --allow-untyped-calls tests/campaign/troubles tests/counts \
         tests/campaign/scenarios/troubles.py tests/campaign/scenarios/healthy.py tests/campaign/scenarios/regions.py \
         tests/harness/cluster.py tests/harness/disks.py tests/harness/far_line.py tests/harness/isolation.py tests/harness/machines.py
 }

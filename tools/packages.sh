@@ -47,6 +47,7 @@ nginx|any:/usr/lib/nginx/modules/ngx_stream_module.so:/usr/lib64/nginx/modules/n
 chromium|cmd:chromium|chromium|chromium|chromium|chromium
 skopeo|cmd:skopeo|skopeo|skopeo|skopeo|skopeo
 umoci|cmd:umoci|umoci|umoci|umoci|umoci
+valgrind|cmd:valgrind hdr:valgrind/callgrind.h|valgrind|valgrind valgrind-devel|valgrind valgrind-dev|valgrind
 setarch|cmd:setarch|util-linux|util-linux|util-linux-misc|util-linux
 END
 }

@@ -1,0 +1,1 @@
+"""Instructions and system calls for each message: see README.md."""
