@@ -504,7 +504,8 @@ static bool threads_have_seen_all(void)
     return w.delayed > 0;
 }
 
-/* Of each kind one message that nobody can consume yet: delayed, undecided, popped, and failed once. */
+/* Of each kind one message that nobody can consume yet: delayed, undecided, popped, and failed once. The last is of
+ * a group that does not pop: the broker would move its retry, which counts twice until the copy is confirmed. */
 static void let_wait(const char *topic)
 {
     char retry[64];
@@ -517,8 +518,10 @@ static void let_wait(const char *topic)
                          "32", "invisibleTime", "3600000", "pollTime", "0", "bornTime", "0", "initMode", "0", "exp",
                          "*", "expType", "TAG", "order", "false"),
                      RESP_SUCCESS);
-    send_message(to, "%RETRY%slow", "0", retry, "failed");
-    offset_commit(a.b->offsets, STR_LIT("slow"), STR_LIT("%RETRY%slow"), 0, 0);
+    assert_non_null(group_find(a.b->groups, STR_LIT("pulls")));
+    offset_commit(a.b->offsets, STR_LIT("pulls"), str_from(topic), 0, 1);
+    send_message(to, "%RETRY%pulls", "0", retry, "failed");
+    offset_commit(a.b->offsets, STR_LIT("pulls"), STR_LIT("%RETRY%pulls"), 0, 0);
     /* As after the first pop ever. */
     offset_commit(a.b->offsets, STR_LIT(REVIVE_GROUP), a.b->pop->revive_topic->name, 0, 0);
     client_free(to);

@@ -101,7 +101,8 @@ static struct consumer_client member(void)
     return (struct consumer_client){.client_id = STR_LIT("c"), .last_update_ms = clock_wall_ms() + 86400000};
 }
 
-/* The topics are separated by spaces. */
+/* The topics are separated by spaces. As with a heartbeat, the group exists first: the thread that moves retries forgets
+ * a member of an unknown group. */
 static void subscribe(const char *topics)
 {
     const struct consumer_client one = member();
@@ -110,6 +111,7 @@ static void subscribe(const char *topics)
     size_t n = 0;
     for (struct str rest = str_from(topics), topic; str_item(&rest, ' ', &topic);)
         all[n++] = (struct subscription_data){.topic = topic, .expression = STR_LIT("*")};
+    assert_non_null(group_find(bare.b->groups, G));
     consumer_register(bare.b->consumers, G, &one, &info, all, n, true);
 }
 
