@@ -115,8 +115,8 @@ static void subscribe(const char *topics)
     consumer_register(bare.b->consumers, G, &one, &info, all, n, true);
 }
 
-/* A push consumer. */
-#define join(topics) (subscribe(RETRIES " " topics), pull(RETRIES))
+/* A push consumer. It pulls first: once it has subscribed, retries can move at any moment, and this pull would take them. */
+#define join(topics) (pull(RETRIES), subscribe(RETRIES " " topics))
 
 static void leave(void)
 {
