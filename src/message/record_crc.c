@@ -30,8 +30,10 @@ static int parse(const char *p, uint64_t *crc)
 struct str msg_properties_own(struct str properties)
 {
     uint64_t crc;
-    if (properties.len >= MSG_RECORD_CRC_SIZE &&
-        parse(properties.ptr + properties.len - MSG_RECORD_CRC_SIZE, &crc) == MSG_RECORD_CRC_SIZE)
+    if (properties.len < MSG_RECORD_CRC_SIZE)
+        return properties;
+    const char *last = properties.ptr + properties.len - MSG_RECORD_CRC_SIZE;
+    if (memcmp(last, MSG_PROP_CRC32, NAME_SIZE) == 0 && parse(last, &crc) == MSG_RECORD_CRC_SIZE)
         properties.len -= MSG_RECORD_CRC_SIZE;
     return properties;
 }
@@ -71,11 +73,20 @@ void msg_record_crc_seal(uint8_t *record)
     *p = PAIR_END;
 }
 
+/* Spares most records the parsing: two damaged bytes leave one of three parts of the name intact. */
+static bool shares_a_part_of_the_name(const char *p)
+{
+    const char *name = MSG_PROP_CRC32;
+    return memcmp(p, name, 2) == 0 || memcmp(p + 2, name + 2, 2) == 0 || memcmp(p + 4, name + 4, 4) == 0;
+}
+
 enum msg_record_crc msg_record_crc(const struct msg_view *v)
 {
     uint64_t crc;
     struct str p = v->m.properties;
-    int good = p.len < MSG_RECORD_CRC_SIZE ? 0 : parse(p.ptr + p.len - MSG_RECORD_CRC_SIZE, &crc);
+    if (p.len < MSG_RECORD_CRC_SIZE || !shares_a_part_of_the_name(p.ptr + p.len - MSG_RECORD_CRC_SIZE))
+        return MSG_RECORD_CRC_NONE;
+    int good = parse(p.ptr + p.len - MSG_RECORD_CRC_SIZE, &crc);
     if (good < LIKE_ONE)
         return MSG_RECORD_CRC_NONE;
     /* The record ends with the properties. If almost all bytes match, this is a damaged CRC, not another property. */

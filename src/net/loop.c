@@ -360,7 +360,8 @@ static void run_neighbour(struct net_loop *l)
     }
     struct net_loop *own = current;
     current = l;
-    l->now_ms = clock_mono_ms();
+    l->round_ns = clock_mono_ns();
+    l->now_ms = l->round_ns / 1000000;
     /* Make this round's tasks for other loops wake those loops, instead of running their rounds on this thread too. */
     l->events = FEW_EVENTS + 1;
     run_tasks(l, &l->near);

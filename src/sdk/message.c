@@ -3,36 +3,50 @@
 #include "message/failure_reason.h"
 #include "message/multi_dispatch.h"
 #include "message/unpack.h"
+#include "sdk/blocks.h"
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { BODY_MAX = 64 * 1024 * 1024 /* largest decompressed body */ };
+enum {
+    BODY_MAX = 64 * 1024 * 1024, /* largest decompressed body */
+    PROPERTIES_ROOM = 128,       /* bytes of properties that can be added without another allocation */
+};
 
 /* ---- creating and freeing ---- */
 
-static crocket_message *new_message(struct str topic, struct str body)
+/* room: bytes for properties, in the message's own block. */
+static crocket_message *new_message(struct str topic, struct str body, size_t room)
 {
-    crocket_message *m = malloc(sizeof *m + topic.len + body.len + 2);
+    size_t block_size = sizeof(crocket_message) + room + topic.len + body.len + 2;
+    crocket_message *m = block_new(block_size);
     if (m == NULL)
         return NULL;
-    char *at = (char *)(m + 1);
-    *m = (crocket_message){.users = 1, .size = body.len, .queue_offset = -1, .physical_offset = -1};
+    *m = (crocket_message){.users = 1,
+                           .block_size = block_size,
+                           .size = body.len,
+                           .properties = {.data = (char *)(m + 1), .cap = room},
+                           .queue_offset = -1,
+                           .physical_offset = -1};
+    char *at = m->properties.data + room;
     m->topic = at;
-    if (topic.len)
-        memcpy(at, topic.ptr, topic.len);
-    at[topic.len] = '\0';
-    at += topic.len + 1;
+    str_put(&at, topic);
+    *at++ = '\0';
     m->body = at;
-    if (body.len)
-        memcpy(at, body.ptr, body.len);
-    at[body.len] = '\0';
+    str_put(&at, body);
+    *at = '\0';
     return m;
+}
+
+static void free_properties(crocket_message *m, char *data)
+{
+    if (data != (char *)(m + 1))
+        free(data);
 }
 
 crocket_message *crocket_message_new(const char *topic, const void *body, size_t size)
 {
-    return new_message(str_from(topic), str_make(body, size));
+    return new_message(str_from(topic), str_make(body, size), PROPERTIES_ROOM);
 }
 
 crocket_message *crocket_message_keep(crocket_message *m)
@@ -45,18 +59,42 @@ void crocket_message_free(crocket_message *m)
 {
     if (m == NULL || atomic_fetch_sub(&m->users, 1) > 1)
         return;
-    buf_free(&m->properties);
+    free_properties(m, m->properties.data);
     free(m->recall_handle);
     free(m->problem);
     free(m->reason);
-    free(m);
+    block_free(m, m->block_size);
 }
 
-crocket_message *message_received(const struct msg *r, struct str broker_name, bool *damaged)
+static void append_property(struct message_properties *p, struct str name, struct str value)
+{
+    char *at = p->data + p->len;
+    str_put(&at, name);
+    *at++ = '\0';
+    str_put(&at, value);
+    *at++ = '\0';
+    p->len = (size_t)(at - p->data);
+}
+
+static bool has_nul(struct str s)
+{
+    return s.len && memchr(s.ptr, '\0', s.len);
+}
+
+/* Leaves out the property `without`, and those with a NUL byte, which C strings cannot contain. */
+static void copy_properties(struct message_properties *p, struct str rest, struct str without)
+{
+    bool any_nul = has_nul(rest);
+    for (struct str name, value; msg_property_next(&rest, &name, &value);)
+        if (!str_eq(name, without) && !(any_nul && (has_nul(name) || has_nul(value))))
+            append_property(p, name, value);
+}
+
+static crocket_message *copy_record(const struct msg *r, const crocket_queue *queue, struct str without, bool *damaged)
 {
     enum inflate_result unpacking = INFLATE_OK;
     struct buf unpacked = {0};
-    struct str body = r->body, rest = r->properties, name, value;
+    struct str body = r->body;
     if (r->sys_flag & MSG_FLAG_COMPRESSED) {
         unpacking = msg_unpack(r, BODY_MAX, &unpacked);
         body = buf_str(&unpacked);
@@ -67,23 +105,16 @@ crocket_message *message_received(const struct msg *r, struct str broker_name, b
         buf_free(&unpacked);
         return NULL;
     }
-    crocket_message *m = new_message(r->topic, body);
+    /* The last property may lack its separator. */
+    crocket_message *m = queue ? new_message(r->topic, body, r->properties.len + 1 + PROPERTIES_ROOM) : NULL;
     buf_free(&unpacked);
     if (m == NULL)
         return NULL;
-    buf_reserve(&m->properties, rest.len + 1);
-    while (msg_property_next(&rest, &name, &value)) {
-        if (memchr(name.ptr, '\0', name.len) || memchr(value.ptr, '\0', value.len))
-            continue; /* skip properties with a NUL byte, which C strings cannot contain */
-        buf_add_str(&m->properties, name);
-        buf_add_byte(&m->properties, '\0');
-        buf_add_str(&m->properties, value);
-        buf_add_byte(&m->properties, '\0');
-    }
+    copy_properties(&m->properties, r->properties, without);
     m->flag = r->flag;
     m->sys_flag = r->sys_flag & ~MSG_COMPRESSION_BITS;
     m->reconsume_times = r->reconsume_times;
-    m->queue = queue_of(r->topic, broker_name, r->queue_id);
+    m->queue = queue;
     m->queue_offset = r->queue_offset;
     m->physical_offset = r->physical_offset;
     m->born_ms = r->born_time;
@@ -92,10 +123,17 @@ crocket_message *message_received(const struct msg *r, struct str broker_name, b
     m->prepared_offset = r->prepared_transaction_offset;
     m->stored_size = (int32_t)(msg_record_size(r) + r->properties.len - msg_properties_own(r->properties).len);
     msg_id_format(m->offset_id, &r->store_host, r->physical_offset);
-    if (buf_ok(&m->properties) && m->queue)
-        return m;
-    crocket_message_free(m);
-    return NULL;
+    return m;
+}
+
+crocket_message *message_received(const struct msg *r, struct str broker_name, bool *damaged)
+{
+    return copy_record(r, queue_of(r->topic, broker_name, r->queue_id), STR_LIT(""), damaged);
+}
+
+crocket_message *message_delivered(const struct msg *r, const crocket_queue *queue, bool *damaged)
+{
+    return copy_record(r, queue, STR_LIT(MSG_PROP_DELAY), damaged);
 }
 
 /* ---- properties ---- */
@@ -104,7 +142,7 @@ bool crocket_message_next(const crocket_message *m, size_t *at, const char **nam
 {
     if (*at >= m->properties.len)
         return false;
-    *name = (const char *)m->properties.data + *at;
+    *name = m->properties.data + *at;
     *value = *name + strlen(*name) + 1;
     *at += (size_t)(*value - *name) + strlen(*value) + 1;
     return true;
@@ -114,40 +152,44 @@ const char *crocket_message_get(const crocket_message *m, const char *name)
 {
     const char *one, *value;
     for (size_t at = 0; crocket_message_next(m, &at, &one, &value);)
-        if (strcmp(one, name) == 0)
+        if (*one == *name && strcmp(one, name) == 0)
             return value;
     return NULL;
 }
 
-static void drop(crocket_message *m, const char *name)
+/* Removes the property if it begins before `end`. */
+static void drop(crocket_message *m, const char *name, size_t end)
 {
     const char *one, *value;
-    for (size_t from = 0, at = 0; crocket_message_next(m, &at, &one, &value); from = at)
-        if (strcmp(one, name) == 0) {
+    for (size_t from = 0, at = 0; at < end && crocket_message_next(m, &at, &one, &value); from = at)
+        if (*one == *name && strcmp(one, name) == 0) {
             memmove(m->properties.data + from, m->properties.data + at, m->properties.len - at);
             m->properties.len -= at - from;
             return;
         }
 }
 
+/* Name and value may point into the properties, so those are moved or freed only after both are copied. */
 bool message_put(crocket_message *m, const char *name, struct str value)
 {
-    struct buf one = {0}; /* copied first, as name and value may point into the properties that are moved */
+    struct message_properties *p = &m->properties;
+    const struct message_properties before = *p;
     if (value.len == 0) {
-        drop(m, name);
+        drop(m, name, p->len);
         return true;
     }
-    buf_add(&one, name, strlen(name) + 1);
-    buf_add_str(&one, value);
-    buf_add_byte(&one, '\0');
-    bool ok = buf_ok(&one) && buf_reserve(&m->properties, one.len);
-    if (ok) {
-        drop(m, (const char *)one.data);
-        buf_add_str(&m->properties, buf_str(&one));
+    size_t needed = p->len + strlen(name) + value.len + 2;
+    if (needed > p->cap) {
+        char *larger = malloc(2 * needed);
+        if (larger == NULL)
+            return false;
+        *p = (struct message_properties){memcpy(larger, before.data, before.len), before.len, 2 * needed};
     }
-    buf_free(&one);
-    m->properties.failed = false;
-    return ok;
+    append_property(p, str_from(name), value);
+    drop(m, p->data + before.len, before.len);
+    if (p->data != before.data)
+        free_properties(m, before.data);
+    return true;
 }
 
 static bool refuse(crocket_message *m, const char *name, const char *why)

@@ -132,6 +132,7 @@ bool queue_for_one(crocket_consumer *k, crocket_message *m, const struct core_as
 /* Returns the server with broker id `id` of the queue's broker. any: if it is missing or does not answer, returns
  * another replica. Returns NULL if there is none. */
 struct server *queue_server(const struct process_queue *q, bool any, int64_t id);
+struct held_message *held_new(void); /* NULL: out of memory */
 void held_free(struct held_message *h);
 /* Removes a message from its queue. Its memory is freed once neither a handler nor the application uses it. */
 void held_drop(struct held_message *h);

@@ -124,7 +124,7 @@ static void take_back(struct core *c, void *arg)
     struct process_queue *q = process_queue_find(t->k, t->m->queue);
     if (q == NULL || q->pop || t->m->queue_offset >= first_new(q))
         return;
-    struct held_message *h = calloc(1, sizeof *h);
+    struct held_message *h = held_new();
     if (h == NULL) {
         queue_restart(q, t->m->queue_offset < offset_now(q) ? t->m->queue_offset : offset_now(q));
         return;

@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "model/logic_queue.h"
 #include "os/clock.h"
+#include "sdk/blocks.h"
 #include "wire/remoting/codes.h"
 #include "wire/remoting/headers/headers_client.h"
 
@@ -49,7 +50,7 @@ static struct str topic_of(const struct process_queue *q, const struct msg *m)
  * of memory. */
 static bool keep_original(const struct process_queue *q, struct msg m, struct held_message *h)
 {
-    struct str broker_name = str_from(q->queue->broker_name);
+    struct str broker_name = q->queue->name.broker_name;
     if (!q->k->retries || !logic_queue_is_broker(broker_name))
         return true;
     m.body = STR_LIT("");
@@ -67,11 +68,11 @@ static bool take_unreadable(struct process_queue *q, struct msg m, struct str po
                 q->k->broadcast ? "it is skipped" : "it becomes a dead letter");
     if (q->k->broadcast)
         return true;
-    struct held_message *h = calloc(1, sizeof *h);
+    struct held_message *h = held_new();
     int32_t compression = m.sys_flag & MSG_COMPRESSION_BITS;
     m.sys_flag &= ~MSG_COMPRESSION_BITS;
     if (h == NULL || (h->m = message_received(&m, str_from(q->queue->broker_name), NULL)) == NULL) {
-        free(h);
+        block_free(h, sizeof *h);
         return false;
     }
     if (q->pop)
@@ -92,23 +93,19 @@ bool pull_take_message(struct process_queue *q, const struct msg *r, struct str 
         return true;
     }
     m.topic = topic_of(q, r);
-    struct held_message *h = calloc(1, sizeof *h);
+    const crocket_queue *queue = q->pop ? queue_of(m.topic, q->queue->name.broker_name, m.queue_id) : q->queue;
+    struct held_message *h = held_new();
     bool damaged = false;
-    crocket_message *message =
-        h && keep_original(q, m, h) ? message_received(&m, str_from(q->queue->broker_name), &damaged) : NULL;
+    crocket_message *message = h && keep_original(q, m, h) ? message_delivered(&m, queue, &damaged) : NULL;
     if (message == NULL) {
         crocket_message_free(h ? h->original : NULL);
-        free(h);
+        block_free(h, sizeof *h);
         return damaged && take_unreadable(q, m, pop_handle);
     }
     if (q->pop)
         message_put(message, MSG_PROP_POP_CK, pop_handle);
-    else
-        message->queue = q->queue;
-    /* Remove the delay of this delivery, because the handler may set one for the next. */
-    message_put(message, MSG_PROP_DELAY, STR_NULL);
     h->m = message;
-    h->come_ms = clock_mono_ms();
+    h->come_ms = net_loop_now_ms(consumer_loop(q->k));
     process_queue_add(q, h);
     count_one(&q->k->counts.received);
     if (q->k->way == BY_HANDLER && !q->k->in_order)

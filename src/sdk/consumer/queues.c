@@ -8,6 +8,7 @@
 #include "sdk/consumer/consumer.h"
 
 #include "os/clock.h"
+#include "sdk/blocks.h"
 
 #include <stdlib.h>
 
@@ -21,13 +22,21 @@ enum {
 
 /* ---- messages ---- */
 
+struct held_message *held_new(void)
+{
+    struct held_message *h = block_new(sizeof *h);
+    if (h)
+        *h = (struct held_message){0};
+    return h;
+}
+
 void held_free(struct held_message *h)
 {
     net_timer_cancel(consumer_loop(h->q->k), &h->again);
     crocket_message_free(h->m);
     crocket_message_free(h->original);
     free(h->reason);
-    free(h);
+    block_free(h, sizeof *h);
 }
 
 void held_let_go(struct held_message *h)
@@ -151,11 +160,11 @@ void queue_restart_behind(struct held_message *h)
 bool queue_for_one(crocket_consumer *k, crocket_message *m, const struct core_asked *from)
 {
     struct process_queue *q = calloc(1, sizeof *q);
-    struct held_message *h = calloc(1, sizeof *h);
+    struct held_message *h = held_new();
     struct core_asked *asked = malloc(sizeof *asked);
     if (q == NULL || h == NULL || asked == NULL) {
         free(q);
-        free(h);
+        block_free(h, sizeof *h);
         free(asked);
         return false;
     }

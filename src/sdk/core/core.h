@@ -56,6 +56,8 @@ static inline int64_t core_timeout(int64_t ms)
 void core_write_servers(struct core *c, struct jw *w);
 
 struct net_loop *core_loop(const struct core *c);
+/* Returns the monotonic time at which the event loop's round began: reading the clock for each message is slow. */
+int64_t core_now_us(const struct core *c);
 struct str core_client_id(const struct core *c);
 
 /* ---- running code on the event loop, and waiting; any thread ---- */

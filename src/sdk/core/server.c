@@ -177,7 +177,7 @@ static void probe(struct net_loop *l, struct net_timer *t)
 void server_heard(struct server *s, int64_t latency_us)
 {
     if (latency_us)
-        pace_heard(&s->pace, clock_mono_ns() / 1000, latency_us);
+        pace_heard(&s->pace, core_now_us(s->core), latency_us);
     s->pace.doubt = false;
     s->pace.probes = 0;
     net_timer_cancel(s->core->loop, &s->pace.probe);

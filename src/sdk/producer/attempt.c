@@ -14,16 +14,10 @@
 
 #include "base/javahash.h"
 #include "os/clock.h"
+#include "sdk/blocks.h"
 #include "sdk/producer/order.h"
 #include "sdk/producer/runs.h"
 #include "wire/remoting/headers/headers_client.h"
-
-#include <stdlib.h>
-
-static int64_t now_us(void)
-{
-    return clock_mono_ns() / 1000;
-}
 
 /* ---- choosing the queue and the broker ---- */
 
@@ -102,7 +96,7 @@ void attempt_end(struct attempt *a)
 {
     list_del(&a->node);
     list_del(&a->watched);
-    free(a);
+    block_free(a, sizeof *a);
 }
 
 static bool is_stored(const struct rem_command *answer)
@@ -114,7 +108,7 @@ void attempt_answered(struct attempt *a, const struct rem_command *answer, enum 
 {
     struct attempt was = *a;
     struct send *s = a->send;
-    int64_t now = now_us();
+    int64_t now = core_now_us(a->server->core);
     attempt_end(a);
     if (answer)
         server_heard(was.server, now - was.sent_us);
@@ -199,8 +193,8 @@ static bool ask_with_followers(struct attempt *a)
 void attempt_make(struct send *s, const struct route_place *place, struct server *server)
 {
     const struct attempt first = {
-        .send = s, .p = s->p, .server = server, .broker = place->broker, .queue = place->queue, .sent_us = now_us()};
-    struct attempt *a = s->oneway ? NULL : malloc(sizeof *a);
+        .send = s, .p = s->p, .server = server, .broker = place->broker, .queue = place->queue, .sent_us = core_now_us(server->core)};
+    struct attempt *a = s->oneway ? NULL : block_new(sizeof *a);
     s->retry.tries++;
     s->last = server;
     if (s->oneway) {
@@ -272,7 +266,7 @@ static void watch(struct net_loop *l, struct net_timer *t)
 {
     struct server *server = LIST_ENTRY(t, struct server, pace.watch);
     struct server_pace *pace = &server->pace;
-    int64_t now = now_us(), next = PACE_LOOK_MS;
+    int64_t now = core_now_us(server->core), next = PACE_LOOK_MS;
     for (struct list *n = pace->unanswered.next, *after; n != &pace->unanswered; n = after) {
         struct attempt *a = LIST_ENTRY(n, struct attempt, watched);
         int64_t age = (now - a->sent_us) / 1000;

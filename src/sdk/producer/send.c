@@ -184,7 +184,7 @@ static void count(struct send *s)
         atomic_fetch_add_explicit(&p->counts.unsure, s->unsure, memory_order_relaxed);
     } else {
         atomic_fetch_add_explicit(&p->counts.sent, 1, memory_order_relaxed);
-        spread_add(&p->counts.latency, clock_mono_ns() / 1000 - s->begun_us, 1);
+        spread_add(&p->counts.latency, core_now_us(p->part.core) - s->begun_us, 1);
     }
     if (s->retry.tries > 1)
         atomic_fetch_add_explicit(&p->counts.retried, s->retry.tries - 1, memory_order_relaxed);
@@ -338,7 +338,7 @@ void send_try(struct send *s)
 static void start(struct net_loop *l, struct net_task *t)
 {
     struct send *s = LIST_ENTRY(t, struct send, task);
-    s->begun_us = clock_mono_ns() / 1000;
+    s->begun_us = core_now_us(s->p->part.core);
     if (!s->fixed || order_enter(s))
         send_try(s);
 }

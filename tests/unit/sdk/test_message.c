@@ -8,6 +8,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/resource.h>
 
@@ -90,11 +91,45 @@ static void a_body_that_does_not_fit_into_memory_is_not_damaged(void **state)
 #endif
 }
 
+static void properties_outgrow_the_message(void **state)
+{
+    crocket_message *m = crocket_message_new("T", NULL, 0);
+    char name[16];
+    assert_string_equal(crocket_message_body(m, NULL), "");
+    assert_true(crocket_message_set(m, "p0", "the value that each property takes from the one before it"));
+    for (int i = 1; i < 100; i++) {
+        snprintf(name, sizeof name, "p%d", i - 1);
+        const char *value = crocket_message_get(m, name);
+        snprintf(name, sizeof name, "p%d", i);
+        assert_true(crocket_message_set(m, name, value));
+    }
+    assert_string_equal(crocket_message_get(m, "p99"), crocket_message_get(m, "p0"));
+    assert_string_equal(crocket_message_topic(m), "T");
+    crocket_message_free(m);
+}
+
+static void a_delivery_leaves_out_its_delay_and_what_has_a_nul(void **state)
+{
+    const struct msg r = {.topic = STR_LIT("T"),
+                          .body = STR_LIT("hello"),
+                          .properties = STR_LIT("DELAY\0013\002bad\001a\000b\002last\001z")};
+    crocket_message *m = message_delivered(&r, crocket_queue_of("T", "b", 1), NULL);
+    const char *name, *value;
+    size_t at = 0;
+    assert_true(crocket_message_next(m, &at, &name, &value));
+    assert_string_equal(name, "last");
+    assert_string_equal(value, "z");
+    assert_false(crocket_message_next(m, &at, &name, &value));
+    crocket_message_free(m);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_property_may_come_from_the_message_itself),
         cmocka_unit_test(properties_have_kinds),
+        cmocka_unit_test(properties_outgrow_the_message),
+        cmocka_unit_test(a_delivery_leaves_out_its_delay_and_what_has_a_nul),
         cmocka_unit_test(a_received_message_knows_its_record),
         cmocka_unit_test(a_body_that_does_not_fit_into_memory_is_not_damaged),
     };
