@@ -229,6 +229,12 @@ typedef void crocket_done_fn(void *arg, crocket_message *message, const crocket_
  * were passed to this function after it and before its `done` is called. */
 CROCKET_API bool crocket_send_async(crocket_producer *producer, crocket_message *message, crocket_done_fn *done,
                                     void *arg, const crocket_error **err);
+/* For bindings to languages with a global lock, in which each wait and each callback is costly. The same as
+ * crocket_send_async, but it never waits, and successful sends are reported many at a time, to `stored` instead of
+ * `failed`. If it returns false, nothing is sent: crocket_send_async then waits, or says what is wrong. */
+typedef void crocket_stored_fn(void *const *args, size_t count);
+CROCKET_API bool crocket_try_send(crocket_producer *producer, crocket_message *message, crocket_stored_fn *stored,
+                                  crocket_done_fn *failed, void *arg);
 /* Sends a message without waiting for an answer, so it may be lost. */
 CROCKET_API bool crocket_send_oneway(crocket_producer *producer, crocket_message *message, const crocket_error **err);
 /* Waits until all messages of the producer are sent. Returns false if that takes longer than timeout_ms. */

@@ -107,10 +107,7 @@ class Sends:
         if entry.is_oneway:
             entry.send.begin(self._producer._producer, lib.crocket_send_oneway)
             return
-        if entry.timeout_ms is None:
-            self._producer._begin(entry.send, partial(self._end, entry), lib.crocket_send_async)
-        else:
-            self._producer._begin(entry.send, partial(self._end, entry), lib.crocket_request_async, entry.timeout_ms)
+        self._producer._begin(entry.send, partial(self._end, entry), entry.timeout_ms)
         self._in_flight += 1
 
     def _end(self, entry: _Entry, handle: int | None, error: Error | None) -> None:

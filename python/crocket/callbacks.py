@@ -10,6 +10,7 @@ import ctypes
 import inspect
 import itertools
 from collections.abc import AsyncGenerator, Generator
+from contextlib import suppress
 from functools import partial
 from typing import Any
 
@@ -84,6 +85,15 @@ def _done(number: int, message: int | None, error: int | None) -> None:
     _targets.pop(number)(message, error_of(error) if error else None)
 
 
+def _stored(numbers: Any, count: int) -> None:
+    for number in numbers[:count]:
+        try:
+            _targets.pop(number)(None, None)
+        except BaseException:  # noqa: PERF203 - the other sends still need their results
+            with suppress(BaseException):  # a logging handler has failed too
+                log.exception("the callback of a send has failed")
+
+
 def _ask(failure: int, text: str, number: int, message: int) -> int:
     """Call a target. No exception may get through: ctypes would return an arbitrary number, perhaps success."""
     try:
@@ -99,5 +109,6 @@ def _ask(failure: int, text: str, number: int, message: int) -> int:
 
 _Asking = ctypes.CFUNCTYPE(ctypes.c_int, ctypes.c_void_p, ctypes.c_void_p)
 DONE = ctypes.CFUNCTYPE(None, ctypes.c_void_p, ctypes.c_void_p, ctypes.c_void_p)(_done)
+STORED = ctypes.CFUNCTYPE(None, ctypes.POINTER(ctypes.c_void_p), ctypes.c_size_t)(_stored)
 CONSUME = _Asking(partial(_ask, LATER, NOT_CONSUMED))
 CHECK = _Asking(partial(_ask, UNKNOWN, NOT_CHECKED))

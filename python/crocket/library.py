@@ -1,7 +1,7 @@
 """The functions of libcrocket, as its header declares them: `lib.crocket_send(producer, message)`.
 
 A function whose last parameter is `err` raises Error instead. `quick` has the same functions, but keeps the GIL: it is
-for those of messages and queues, which never wait, and take less time than handing the GIL over.
+for those that never wait, such as those of messages, and take less time than handing the GIL over.
 """
 
 from __future__ import annotations

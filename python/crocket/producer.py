@@ -84,16 +84,19 @@ class Producer(Client):
         send = Send(message)
         future = Submitted(send, self._seen)
         try:
-            self._begin(send, future.end, lib.crocket_send_async)
+            self._begin(send, future.end)
         except Error:
             send.end(failed=True)
             raise
         return future
 
-    def _begin(self, send: Send, done: Callable[..., None], function: Callable[..., Any], *more: int) -> None:
+    def _begin(self, send: Send, done: Callable[..., None], request_ms: int | None = None) -> None:
         number = callbacks.remember(done)
         try:
-            send.begin(self._producer, function, *more, callbacks.DONE, number)
+            if request_ms is not None:
+                send.begin(self._producer, lib.crocket_request_async, request_ms, callbacks.DONE, number)
+            elif not send.try_to_begin(self._producer, number):
+                send.begin(self._producer, lib.crocket_send_async, callbacks.DONE, number)
         except Error:  # after a KeyboardInterrupt the message may be in flight
             callbacks.forget(number)
             raise

@@ -7,6 +7,7 @@ import ctypes
 from concurrent.futures import Future
 from typing import TYPE_CHECKING, Any, Callable
 
+from crocket.callbacks import DONE, STORED
 from crocket.library import Error, expect, lib, quick
 from crocket.message import RESERVED, SHARDING_KEY, Message, Native, Receipt, kind_of, needed, queue_handle
 
@@ -16,6 +17,8 @@ if TYPE_CHECKING:
     from crocket.library import Handle
 
 UNREAD_BYTES = 4096  # an unread receipt keeps a second copy of the body
+SMALL_BYTES = 16384  # compressing a larger body would keep other threads waiting
+_try_send = getattr(quick, "crocket_try_send", None)  # a system's library may be older
 
 
 class Send:
@@ -65,6 +68,16 @@ class Send:
     def begin(self, producer: Handle, function: Callable[..., Any], *arguments: Any) -> Any:
         """Pass it to the library. An error does not end it, so it can begin again."""
         return producer.call(function, self.native.handle, *arguments)
+
+    def try_to_begin(self, producer: Handle, number: int) -> bool:
+        """Pass it to the library without releasing the GIL, if that is quick. number: of its callback.
+
+        Handing the GIL to the thread of callbacks and back costs more than a send. This way results come in groups.
+        """
+        if _try_send is None or len(self._message.body) > SMALL_BYTES:
+            return False
+        is_begun: bool = producer.call(_try_send, self.native.handle, STORED, DONE, number)
+        return is_begun
 
     def end(self, *, failed: bool) -> None:
         """Fill in the receipt."""

@@ -44,6 +44,16 @@ static struct core_callback *take_callback(struct callbacks *c)
     return cb;
 }
 
+struct core_callback *core_next_callback(struct core *core, bool (*suits)(struct core_callback *next, void *arg),
+                                         void *arg)
+{
+    struct callbacks *c = &core->callbacks;
+    pthread_mutex_lock(&c->lock);
+    struct core_callback *cb = c->first && suits(c->first, arg) ? take_callback(c) : NULL;
+    pthread_mutex_unlock(&c->lock);
+    return cb;
+}
+
 static void run_all(void *arg)
 {
     struct callbacks *c = arg;

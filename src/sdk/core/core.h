@@ -80,6 +80,9 @@ struct core_callback {
     void (*fn)(struct core_callback *cb); /* function to call; it may free the callback */
 };
 void core_call_back(struct core *c, struct core_callback *cb);
+/* For a callback that does the work of those behind it, too. Removes and returns the next one if `suits` says so. */
+struct core_callback *core_next_callback(struct core *c, bool (*suits)(struct core_callback *next, void *arg),
+                                         void *arg);
 /* Returns whether this thread runs a callback, of any core: it must not wait for other callbacks then. */
 bool core_in_callback(void);
 

@@ -192,8 +192,12 @@ static bool ask_with_followers(struct attempt *a)
 
 void attempt_make(struct send *s, const struct route_place *place, struct server *server)
 {
-    const struct attempt first = {
-        .send = s, .p = s->p, .server = server, .broker = place->broker, .queue = place->queue, .sent_us = core_now_us(server->core)};
+    const struct attempt first = {.send = s,
+                                  .p = s->p,
+                                  .server = server,
+                                  .broker = place->broker,
+                                  .queue = place->queue,
+                                  .sent_us = core_now_us(server->core)};
     struct attempt *a = s->oneway ? NULL : block_new(sizeof *a);
     s->retry.tries++;
     s->last = server;

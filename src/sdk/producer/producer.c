@@ -9,7 +9,8 @@
 /* ---- creating and freeing ---- */
 
 enum {
-    FEW = 8, /* up to this many messages, the calling thread may run the sleeping event loop itself */
+    FEW = 8,          /* up to this many messages, the calling thread may run the sleeping event loop itself */
+    STORED_MAX = 512, /* most sends in one call of a crocket_stored_fn */
 };
 
 static const struct spread_limits latencies = SPREAD_OF_WAITS_US;
@@ -162,17 +163,48 @@ bool crocket_send(crocket_producer *p, crocket_message *m, const crocket_error *
     return producer_send(p, send_new(p, m, p->part.conf.sendMsgTimeout, err), err);
 }
 
-/* Calls the application's callback. The memory of the send is freed afterwards, as the callback may free the
- * producer. */
-static void tell(struct send *s)
+/* Call it after the application's callback, as that may free the producer. */
+static void release(struct send *s)
 {
     crocket_producer *p = s->p;
     int64_t size = (int64_t)s->m->size;
+    send_free(s);
+    producer_let_go(p, size);
+}
+
+static bool is_stored_likewise(struct core_callback *next, void *first)
+{
+    const struct send *s = send_of_callback(next), *like = first;
+    return s && s->p == like->p && s->stored == like->stored && s->why == NULL;
+}
+
+/* Reports a successful send together with those whose callbacks would follow directly, so results keep their order. */
+static void tell_stored(struct send *first)
+{
+    struct send *sends[STORED_MAX];
+    void *args[STORED_MAX];
+    size_t n = 0;
+    for (struct core_callback *cb = &first->callback; cb;) {
+        sends[n] = send_of_callback(cb);
+        args[n] = sends[n]->arg;
+        order_reported(sends[n++]);
+        cb = n < STORED_MAX ? core_next_callback(first->p->part.core, is_stored_likewise, first) : NULL;
+    }
+    first->stored(args, n);
+    for (size_t i = 0; i < n; i++)
+        release(sends[i]);
+}
+
+static void tell(struct send *s)
+{
+    if (s->stored && s->why == NULL) {
+        tell_stored(s);
+        return;
+    }
     order_reported(s);
     if (s->tell)
         s->tell(s->arg, s->m, s->why);
-    send_free(s);
-    producer_let_go(p, size);
+    release(s);
 }
 
 static bool begin_send(crocket_producer *p, struct send *s, const crocket_error **err)
@@ -180,8 +212,8 @@ static bool begin_send(crocket_producer *p, struct send *s, const crocket_error 
     const struct client_conf *conf = &p->part.conf;
     if (s == NULL)
         return false;
-    int64_t wait =
-        conf->blockWhenFull && !core_in_callback() && !core_is_driven(p->part.core) ? conf->sendMsgTimeout : 0;
+    bool may_wait = conf->blockWhenFull && !s->stored && !core_in_callback() && !core_is_driven(p->part.core);
+    int64_t wait = may_wait ? conf->sendMsgTimeout : 0;
     s->done = tell;
     s->keeps_order = s->fixed && !s->oneway;
     int64_t n = gate_enter(&p->gate, p->part.core, (int64_t)s->m->size, wait);
@@ -207,6 +239,18 @@ bool crocket_send_async(crocket_producer *p, crocket_message *m, crocket_done_fn
         s->arg = arg;
     }
     return begin_send(p, s, err);
+}
+
+bool crocket_try_send(crocket_producer *p, crocket_message *m, crocket_stored_fn *stored, crocket_done_fn *failed,
+                      void *arg)
+{
+    struct send *s = stored ? send_new(p, m, p->part.conf.sendMsgTimeout, NULL) : NULL;
+    if (s) {
+        s->stored = stored;
+        s->tell = failed;
+        s->arg = arg;
+    }
+    return begin_send(p, s, NULL);
 }
 
 bool crocket_send_oneway(crocket_producer *p, crocket_message *m, const crocket_error **err)

@@ -176,6 +176,11 @@ static void call_done(struct core_callback *cb)
     s->done(s);
 }
 
+struct send *send_of_callback(struct core_callback *cb)
+{
+    return cb->fn == call_done ? LIST_ENTRY(cb, struct send, callback) : NULL;
+}
+
 static void count(struct send *s)
 {
     crocket_producer *p = s->p;

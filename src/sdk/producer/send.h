@@ -39,6 +39,7 @@ struct send {
     void (*ended)(struct send *s); /* called on the event loop */
     void (*done)(struct send *s);  /* called on the callback thread */
     crocket_done_fn *tell;         /* callback of the application, called by `done` */
+    crocket_stored_fn *stored;     /* the same for a success, if it is set */
     void *arg;
     crocket_error *why; /* reason for a failure; NULL if the message is stored */
 
@@ -66,6 +67,7 @@ struct send *send_new(crocket_producer *p, crocket_message *m, int64_t timeout_m
 struct send *send_mark(struct send *s, const char *const (*marks)[2], const crocket_error **err);
 void send_begin(struct send *s);
 void send_free(struct send *s);
+struct send *send_of_callback(struct core_callback *cb); /* NULL: it is not that of a send */
 void sends_free_spare(crocket_producer *p);
 
 /* On the event loop: */

@@ -5,6 +5,7 @@
 
 #include <stdatomic.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 static void a_sent_message_knows_its_place(void **state)
 {
@@ -528,6 +529,70 @@ static void a_child_makes_clients_of_its_own(void **state)
     crocket_message_free(m);
 }
 
+static atomic_int stored_calls, stored_sum, failures;
+static atomic_bool may_return;
+
+static void note_stored(void *const *args, size_t n)
+{
+    atomic_fetch_add(&stored_calls, 1);
+    while (!atomic_load(&may_return))
+        usleep(1000);
+    for (size_t i = 0; i < n; i++)
+        atomic_fetch_add(&stored_sum, *(int *)args[i]);
+}
+
+static void note_failure(void *arg, crocket_message *m, const crocket_error *why)
+{
+    atomic_fetch_add(&failures, why != NULL);
+}
+
+static bool try_send(const char *body, int *number)
+{
+    crocket_message *m = crocket_message_new("T", body, strlen(body));
+    bool begun = crocket_try_send(producer, m, note_stored, note_failure, number);
+    crocket_message_free(m);
+    return begun;
+}
+
+static void sends_that_were_tried_are_reported_together(void **state)
+{
+    static int numbers[] = {1, 2, 4, 8, 16};
+    stores(at_a);
+    stores(at_b);
+    begin(b.address);
+    assert_true(crocket_set(client, "backPressureForAsyncSendNum", "4", NULL));
+    assert_true(crocket_set(client, "sendMsgTimeout", "600000", NULL));
+    make_producer();
+    assert_false(try_send("", &numbers[4]));
+    for (int i = 0; i < 4; i++)
+        assert_true(try_send("hello", &numbers[i]));
+    assert_false(try_send("no room", &numbers[4]));
+    /* The first call is held up until the other results wait behind it: a visit comes in a later round. */
+    while (strstr(crocket_stats(client), "\"sent\":4,") == NULL)
+        usleep(1000);
+    for (int i = 0; i < 2; i++)
+        crocket_producer_free(crocket_producer_new(client, "visitor", NULL));
+    atomic_store(&may_return, true);
+    assert_true(crocket_flush(producer, 60000, &err));
+    assert_int_equal(atomic_load(&stored_sum), 15);
+    assert_in_range(atomic_load(&stored_calls), 1, 2);
+    assert_int_equal(atomic_load(&failures), 0);
+}
+
+static void a_tried_send_that_fails_is_not_reported_as_stored(void **state)
+{
+    static int number = 100;
+    int before = atomic_load(&stored_sum);
+    atomic_store(&may_return, true);
+    at_a[0] = at_b[0] = (struct canned_answer){REQ_SEND_MESSAGE_V2, .response = RESP_MESSAGE_ILLEGAL};
+    begin(b.address);
+    make_producer();
+    assert_true(try_send("hello", &number));
+    assert_true(crocket_flush(producer, 60000, &err));
+    assert_int_equal(atomic_load(&failures), 1);
+    assert_int_equal(atomic_load(&stored_sum), before);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -535,6 +600,8 @@ int main(void)
         TEST(a_handle_that_its_broker_refuses_is_none),
         TEST(a_message_without_its_replicas_is_a_warning),
         TEST(a_refusal_leads_to_another_broker),
+        TEST(sends_that_were_tried_are_reported_together),
+        TEST(a_tried_send_that_fails_is_not_reported_as_stored),
         TEST(who_is_told_to_go_away_connects_again),
         TEST(an_error_says_what_to_do_about_it),
         TEST(messages_with_one_key_stay_in_one_queue),
