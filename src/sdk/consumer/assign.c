@@ -211,6 +211,7 @@ static void save_offsets(struct core *c, void *arg)
     s->left = s->busy = false;
     offsets_save(k);
     LIST_EACH(q, &k->queues, struct process_queue, node) {
+        acks_flush(q);
         s->busy |= q->saving;
         if (k->broadcast || offset_now(q) < 0 || offset_now(q) == q->saved)
             q->saved_commit = k->commits;

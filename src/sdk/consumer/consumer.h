@@ -12,6 +12,7 @@
  *   retry.c      delivering failed messages again
  *   poll.c       consuming without a handler
  *   pop.c        consuming by pop, where the broker distributes messages instead of queues
+ *   pop_acks.c   acknowledging many popped messages in one request
  *   assign.c     queues and offsets that the application chooses
  *   watch.c      detecting brokers that no longer answer
  *   questions.c  requests of operators
@@ -212,7 +213,7 @@ void poll_take_back(crocket_consumer *k, crocket_message *m);
 
 void pop(struct process_queue *q, struct server *s);
 void pop_acknowledge(const struct held_message *h);
-void pop_acknowledge_unwanted(const struct process_queue *q, struct str handle);
+void pop_acknowledge_unwanted(struct process_queue *q, struct str handle);
 void pop_give_back(const struct held_message *h);
 /* Hides a failed message longer, or makes it a dead letter; level: as in retry_send_back. */
 void pop_failed(struct held_message *h, int32_t level);

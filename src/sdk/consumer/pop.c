@@ -28,6 +28,7 @@ struct pop_source {
     const char *broker_name;
     struct str group, topic;
     int64_t timeout_ms;
+    struct process_queue *acks_of; /* the queue that waits for the response; may be NULL */
 };
 
 /* Fills in the header of a request that acknowledges a popped message or hides it longer. Returns false if the handle
@@ -68,7 +69,9 @@ static void tell_source(const struct pop_source *to, struct str handle, int64_t 
         const struct question ack = {REQ_ACK_MESSAGE, &ack_req_schema, &a, STR_NULL, to->broker_name};
         const struct question hide = {REQ_CHANGE_MESSAGE_INVISIBLETIME, &change_invisible_req_schema, &change, STR_NULL,
                                       to->broker_name};
-        call_server(NULL, to->server, hide_ms ? &hide : &ack, to->timeout_ms, ignore, NULL);
+        struct process_queue *q = to->acks_of;
+        call_server(q ? &q->acks.calls : NULL, to->server, hide_ms ? &hide : &ack, to->timeout_ms,
+                    q ? acks_answered : ignore, q);
     }
     buf_free(&real);
 }
@@ -201,11 +204,13 @@ void pop(struct process_queue *q, struct server *s)
 
 /* ---- results ---- */
 
-static void tell(const struct process_queue *q, struct str handle, struct str topic, int64_t hide_ms,
-                 const char *reason)
+static void tell(struct process_queue *q, struct str handle, struct str topic, int64_t hide_ms, const char *reason)
 {
-    const struct pop_source to = {queue_server(q, false, ROUTE_MASTER_ID), q->queue->broker_name, q->k->data.group,
-                                  topic, q->k->part.conf.mqClientApiTimeout};
+    if (hide_ms == 0 && acks_keep(q, handle))
+        return;
+    const struct pop_source to = {
+        queue_server(q, false, ROUTE_MASTER_ID), q->queue->broker_name, q->k->data.group, topic,
+        q->k->part.conf.mqClientApiTimeout,      hide_ms ? NULL : q};
     tell_source(&to, handle, hide_ms, reason);
 }
 
@@ -214,7 +219,7 @@ static struct str handle_of(const struct held_message *h)
     return str_from(crocket_message_get(h->m, MSG_PROP_POP_CK));
 }
 
-void pop_acknowledge_unwanted(const struct process_queue *q, struct str handle)
+void pop_acknowledge_unwanted(struct process_queue *q, struct str handle)
 {
     tell(q, handle, str_from(q->queue->topic), 0, NULL);
 }

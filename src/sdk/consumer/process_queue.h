@@ -10,6 +10,7 @@
 
 #include "base/list.h"
 #include "os/workers.h"
+#include "sdk/consumer/pop_acks.h"
 #include "sdk/core/core.h"
 #include "sdk/message.h"
 
@@ -72,6 +73,8 @@ struct process_queue {
     int64_t saving_commit, saved_commit;
 
     struct server *server; /* server of the last request */
+
+    struct waiting_acks acks;
 
     bool pop; /* the queue is consumed by pop.c, without offsets */
     bool pulling, full, paused, saving;

@@ -224,8 +224,10 @@ static void forget(struct process_queue *q)
             pop_give_back(LIST_ENTRY(n, struct held_message, node));
         held_free(LIST_ENTRY(n, struct held_message, node));
     }
+    acks_flush(q);
     net_timer_cancel(consumer_loop(k), &q->renew);
     calls_forget(&q->calls);
+    calls_forget(&q->acks.calls);
     list_del(&q->node);
     free(q->asked);
     free(q);

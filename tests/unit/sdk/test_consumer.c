@@ -1097,6 +1097,74 @@ static void pops_need_no_start_offsets_and_do_not_spin(void **state)
     end(NULL, client, &s, &records);
 }
 
+enum { POPPED = 12 };
+
+/* Pops the offsets 4 to 15, and acknowledges 4 and 5, then 6, 7, 9 and 15. Returns the requests. */
+static const char *acknowledge_in_two_groups(struct canned_server *s, int32_t response_to_batches)
+{
+    static struct canned_answer answers[7];
+    struct buf records = {0};
+    crocket_message *m[POPPED];
+    for (int i = 0; i < POPPED; i++)
+        write_record(&records, "popped", 4 + i);
+    const struct canned_answer rows[] = {
+        {REQ_GET_ROUTEINFO_BY_TOPIC, "topic=T", .body = route},
+        {REQ_HEART_BEAT},
+        {REQ_ACK_MESSAGE, .silent = true},
+        {REQ_BATCH_ACK_MESSAGE, .response = response_to_batches, .times = 2},
+        {REQ_POP_MESSAGE, .fields = "popTime=77 invisibleTime=600000 reviveQid=1", .raw = buf_str(&records),
+         .times = 1},
+        {REQ_POP_MESSAGE, .silent = true},
+        {REQ_QUERY_CONSUMER_OFFSET, .fields = "offset=1"},
+    };
+    memcpy(answers, rows, sizeof rows);
+    canned_start(s, answers, sizeof answers / sizeof answers[0]);
+    crocket_client *client = crocket_client_new();
+    crocket_set(client, "popConsumer", "true", NULL);
+    crocket_set(client, "namesrvAddr", s->address, NULL);
+    crocket_set(client, "mqClientApiTimeout", "600000", NULL);
+    crocket_consumer *k = crocket_consumer_new(client, "g", NULL);
+    assert_true(crocket_subscribe(k, "T", "*", NULL));
+    assert_int_equal(crocket_take_many(k, m, POPPED, 60000, NULL), POPPED);
+    crocket_ack_many(k, m, 2);
+    AWAIT(__atomic_load_n(&s->given[3], __ATOMIC_RELAXED));
+    /* Its response comes behind that to the empty batch. */
+    assert_int_equal(crocket_committed(k, crocket_queue_of("T", "b", 0), NULL), 1);
+    crocket_ack_many(k, (crocket_message *[]){m[2], m[3], m[5], m[11]}, 4);
+    assert_true(crocket_commit_offsets(k, NULL));
+    assert_int_equal(crocket_committed(k, crocket_queue_of("T", "b", 0), NULL), 1);
+    const char *asked = canned_stop(s);
+    for (int i = 0; i < POPPED; i++)
+        crocket_message_free(m[i]);
+    crocket_consumer_free(k);
+    crocket_client_free(client);
+    buf_free(&records);
+    return asked;
+}
+
+static void acknowledgements_behind_one_in_flight_share_a_request(void **state)
+{
+    struct canned_server s;
+    const char *asked = acknowledge_in_two_groups(&s, RESP_NO_MESSAGE);
+    assert_non_null(strstr(asked, "extraInfo=4 77 600000 1 0 b 0 4"));
+    assert_non_null(strstr(asked, "extraInfo=4 77 600000 1 0 b 0 5"));
+    /* The bits 2, 3, 5 and 11. */
+    assert_non_null(strstr(asked, "\"t\":\"T\",\"r\":\"0\",\"so\":4,\"q\":0,\"rq\":1,\"pt\":77,\"it\":600000,"
+                                  "\"b\":\"LAgAAAAAAAA=\"}]}"));
+    assert_null(strstr(asked, "extraInfo=4 77 600000 1 0 b 0 6"));
+    buf_free(&s.asked);
+}
+
+static void a_broker_without_batches_gets_single_acknowledgements(void **state)
+{
+    struct canned_server s;
+    const char *asked = acknowledge_in_two_groups(&s, RESP_REQUEST_CODE_NOT_SUPPORTED);
+    assert_non_null(strstr(asked, "extraInfo=4 77 600000 1 0 b 0 6"));
+    assert_non_null(strstr(asked, "extraInfo=4 77 600000 1 0 b 0 15"));
+    assert_null(strstr(asked, "\"so\""));
+    buf_free(&s.asked);
+}
+
 static void what_is_popped_after_the_consumer_has_ended_is_given_back(void **state)
 {
     struct canned_server s;
@@ -1107,7 +1175,7 @@ static void what_is_popped_after_the_consumer_has_ended_is_given_back(void **sta
         {REQ_HEART_BEAT},
         {REQ_ACK_MESSAGE},
         {REQ_UNREGISTER_CLIENT},
-        {REQ_CHANGE_MESSAGE_INVISIBLETIME},
+        {REQ_CHANGE_MESSAGE_INVISIBLETIME, .times = 1},
         {REQ_POP_MESSAGE, .fields = "popTime=77 invisibleTime=60000 reviveQid=1", .raw = buf_str(&records), .times = 1},
         {REQ_POP_MESSAGE, .fields = "popTime=88 invisibleTime=60000 reviveQid=1", .raw = buf_str(&records),
          .delay_ms = 300},
@@ -1371,6 +1439,8 @@ int main(void)
         cmocka_unit_test(offsets_are_reset_by_a_map_and_by_a_list),
         cmocka_unit_test(what_is_popped_after_the_consumer_has_ended_is_given_back),
         cmocka_unit_test(pops_need_no_start_offsets_and_do_not_spin),
+        cmocka_unit_test(acknowledgements_behind_one_in_flight_share_a_request),
+        cmocka_unit_test(a_broker_without_batches_gets_single_acknowledgements),
         cmocka_unit_test(the_first_message_of_a_queue_is_not_missed),
         cmocka_unit_test(a_group_that_waits_at_an_empty_queue_saves_that),
         cmocka_unit_test(a_broker_that_refuses_is_reported_once),
