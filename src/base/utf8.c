@@ -17,10 +17,22 @@ size_t utf8_decode(struct str s, uint32_t *cp)
     return v >= least[n] && v <= 0x10FFFF && (v < 0xD800 || v > 0xDFFF) ? n : 0;
 }
 
+/* Returns how many bytes at the beginning are ASCII, in steps of eight. */
+static size_t ascii_words(struct str s)
+{
+    size_t i = 0;
+    for (uint64_t word; s.len - i >= sizeof word; i += sizeof word) {
+        memcpy(&word, s.ptr + i, sizeof word);
+        if (word & 0x8080808080808080u)
+            break;
+    }
+    return i;
+}
+
 ptrdiff_t str_not_utf8(struct str s)
 {
     uint32_t cp;
-    for (size_t i = 0, n; i < s.len; i += n)
+    for (size_t i = ascii_words(s), n; i < s.len; i += n)
         if ((n = (unsigned char)s.ptr[i] < 0x80 ? 1 : utf8_decode(str_skip(s, i), &cp)) == 0)
             return (ptrdiff_t)i;
     return -1;

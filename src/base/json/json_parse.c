@@ -205,13 +205,31 @@ static bool check_escapes(struct json_parser *ps, const char *from, const char *
     return true;
 }
 
+enum { LONG_STRING = 64 };
+
+/* The same as find_special, for long strings, where memchr is faster. The window keeps a string with many escapes from
+ * being searched to its end for each. */
+static const char *find_special_far(const char *p, const char *end, char quote)
+{
+    enum { WINDOW = 1024 };
+    for (size_t n; p < end; p += n) {
+        n = end - p < WINDOW ? (size_t)(end - p) : WINDOW;
+        const char *closing = memchr(p, quote, n), *slash = memchr(p, '\\', closing ? (size_t)(closing - p) : n);
+        if (slash || closing)
+            return slash ? slash : closing;
+    }
+    return end;
+}
+
 /* Returns the first quote or backslash from p on, or end. Checks eight bytes at a time. */
 static const char *find_special(const char *p, const char *end, char quote)
 {
     const uint64_t ones = 0x0101010101010101u, highs = 0x8080808080808080u;
     const uint64_t quotes = ones * (unsigned char)quote, slashes = ones * (unsigned char)'\\';
-    while (end - p >= 8) {
+    for (const char *begin = p; end - p >= 8;) {
         uint64_t w;
+        if (p - begin == LONG_STRING)
+            return find_special_far(p, end, quote);
         memcpy(&w, p, 8);
         uint64_t q = w ^ quotes, s = w ^ slashes;
         if ((((q - ones) & ~q) | ((s - ones) & ~s)) & highs)

@@ -358,15 +358,27 @@ static bool is_intact(const struct get_reader *r, const struct store_range *g)
     return true;
 }
 
+/* Returns whether all ranges are in the part of the log that needs no checks, as they are for most reads. */
+static bool all_recent(const struct get_reader *r)
+{
+    int64_t oldest = INT64_MAX;
+    for (uint32_t i = 0; i < r->out->n_ranges; i++) {
+        const struct store_range *g = &r->out->ranges[i];
+        oldest = g->segment->base + g->offset < oldest ? g->segment->base + g->offset : oldest;
+    }
+    return r->out->n_ranges == 0 || store_is_recent(r->s, oldest);
+}
+
 static void read_once(struct get_reader *r, store_filter_fn filter, void *arg)
 {
     struct get_result *out = r->out;
     uint32_t mark = mapping_mark();
     bool intact = true;
     walk(r, filter, arg);
-    if (!r->may_block)
+    bool is_recent = all_recent(r);
+    if (!r->may_block && !is_recent)
         drop_cold(r);
-    for (uint32_t i = 0; i < out->n_ranges && intact; i++)
+    for (uint32_t i = 0; i < out->n_ranges && intact && !is_recent; i++)
         intact = is_intact(r, &out->ranges[i]);
     if (out->n_ranges && intact)
         out->first_store_time = store_time_in(out->ranges[0].map);

@@ -304,6 +304,28 @@ static void each_of_no_container_visits_nothing(void **state)
     arena_free(&a);
 }
 
+static void an_escape_is_found_anywhere_in_a_long_string(void **state)
+{
+    enum { LENGTH = 2200 };
+    char text[LENGTH + sizeof "\",\"b\"]"];
+    for (size_t at = 2; at + 2 <= LENGTH; at++) {
+        struct arena arena = {0};
+        memset(text, 'x', LENGTH);
+        memcpy(text, "[\"", 2);
+        memcpy(text + at, "\\\"", 2);
+        memcpy(text + LENGTH, "\",\"b\"]", sizeof text - LENGTH);
+        const struct json *list = json_parse(&arena, str_from(text), NULL);
+        size_t lengths = 0;
+        assert_non_null(list);
+        JSON_EACH(item, list) {
+            lengths += json_text(item).len;
+        }
+        assert_int_equal(lengths, LENGTH - 3 + 1);
+        assert_null(json_parse(&arena, str_make(text, LENGTH), NULL));
+        arena_free(&arena);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -315,6 +337,7 @@ int main(void)
         cmocka_unit_test(converts_values),
         cmocka_unit_test(keys_may_be_objects_or_their_text),
         cmocka_unit_test(each_of_no_container_visits_nothing),
+        cmocka_unit_test(an_escape_is_found_anywhere_in_a_long_string),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

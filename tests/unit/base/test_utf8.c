@@ -12,6 +12,7 @@ static void only_the_shortest_form_of_a_character_counts(void **state)
 {
     static const char *const wrong[] = {
         "\x80", "\xF6", "\xC0\x80", "\xE0\x9F\xBF", "\xED\xA0\x80", "\xF4\x90\x80\x80", "\xE4\xB8"};
+    assert_int_equal(str_not_utf8(STR_LIT("0123456789abcde\xC3\xA9 and \xFF more text")), 22);
     assert_true(is_utf8(STR_LIT("a\0\xC2\x80\xE0\xA0\x80\xED\x9F\xBF\xF4\x8F\xBF\xBF")));
     for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++)
         assert_int_equal(str_not_utf8(str_from(wrong[i])), 0);
