@@ -60,7 +60,7 @@ function MarkdownTable(props: { lines: string[]; page: string }): JSX.Element {
   return (
     <div class={head.length > 2 ? "scroll wide" : "scroll"} role="group" aria-label={titles.join(" ").trim() || props.page} tabIndex={0}>
       <table>
-        {named && <thead><tr>{head.map((cell) => <th scope="col">{cell}</th>)}</tr></thead>}
+        {named && <thead><tr>{head.map((cell) => (cell.join("") === "" ? <td /> : <th scope="col">{cell}</th>))}</tr></thead>}
         <tbody>{rows.map((row) => <tr>{row.map((cell, i) => <td data-title={titles[i] || undefined}>{cell}</td>)}</tr>)}</tbody>
       </table>
     </div>

@@ -94,7 +94,7 @@ async function discards(page) {
 /** @param {Page} page */
 async function looksRight(page) {
   const places = ["overview", "topics", "topic?name=orders", "groups", "group?name=billing", "group?name=billing_blue", "group?name=late", "messages?topic=orders", "dead?group=mail",
-    "discards", "trash", "brokers", "broker?name=broker-a", "scaling"];
+    "discards", "trash", "brokers", "broker?name=broker-a", "scaling", "tail?topic=orders", "help"];
   for (const [language, width, shown] of /** @type {const} */ ([["zh", 390, ["groups", "discards", "trash"]], ["en", 1366, places]])) {
     await page.setViewport({ width, height: 768 });
     await page.evaluate((chosen) => localStorage.setItem("language", chosen), language);
