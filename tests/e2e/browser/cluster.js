@@ -102,7 +102,7 @@ async function looksRight(page) {
     for (const place of shown) {
       await page.goto(`${url}/#/${place}`);
       await page.waitForNetworkIdle({ idleTime: 200 });
-      await page.waitForFunction(() => !/loading|加载中/.test(document.body.innerText));
+      await page.waitForFunction(() => !/(loading|加载中) …/.test(document.body.innerText));
       if (folder) await page.screenshot({ path: `${folder}/cluster-${width}-${place.replace(/\W+/g, "-")}.png`, fullPage: true });
       await fits(page, place);
       if (!["overview", "groups", "discards", "trash"].includes(place)) continue; // pages.js judges the others
