@@ -86,15 +86,21 @@ int admin_print_help(const struct admin_command *c)
 }
 
 /* Reports the error and returns the exit code. Unless command is NULL, the text contains "command failed", which scripts
- * look for because Java's tool always exits with 0. */
-static int fail(const char *command, bool json, const struct err *err)
+ * look for because Java's tool always exits with 0. secret: that of struct admin. */
+static int fail(const char *command, bool json, const char *secret, const struct err *err)
 {
     struct buf out = {0};
     if (json) {
         struct jw w = jw_to(&out);
-        jw_object(&w, JW("error", err->text));
+        jw_begin_object(&w);
+        jw_members(&w, JW("error", err->text));
+        if (*secret)
+            jw_members(&w, JW("secret", secret));
+        jw_end_object(&w);
         printf("%.*s\n", STR_ARG(buf_str(&out)));
         buf_free(&out);
+    } else if (*secret) {
+        printf("secret: %s\n", secret);
     }
     fflush(stdout);
     fputs("crocket: ", stderr);
@@ -102,6 +108,8 @@ static int fail(const char *command, bool json, const struct err *err)
         fprintf(stderr, "%.100s command failed: ", command);
     safe_print_lines(stderr, str_from(err->text));
     fputc('\n', stderr);
+    if (*secret)
+        fputs("crocket: brokers may have the generated secret already; name it with --secret when you go on\n", stderr);
     return err->code == ARGS_WRONG ? 2 : 1;
 }
 
@@ -109,7 +117,7 @@ static int unknown(const char *name)
 {
     struct err err;
     admin_no_command(name, &err);
-    return fail(name, false, &err);
+    return fail(name, false, "", &err);
 }
 
 /* Returns whether the value is one of the words in a text such as "put, get or delete". */
@@ -240,13 +248,13 @@ int admin_run_line(const struct admin_command *c, int argc, char **argv)
     struct err err;
     const char *failed = c->operand ? NULL : c->name;
     if (args_parse(&a.args, options, all_options(c, options), argc, argv, &err))
-        return fail(failed, args_has(&a.args, "json"), &err);
+        return fail(failed, args_has(&a.args, "json"), "", &err);
     if (args_wants_help(&a.args))
         return admin_print_help(c);
     a.command = c;
     if (args_check(&a.args, &err) || check_words(&a.args, &err) || admin_check_ignored(&a, &err) ||
         run_as_asked(&a, c, &err))
-        return fail(failed, args_has(&a.args, "json"), &err);
+        return fail(failed, args_has(&a.args, "json"), a.secret, &err);
     return 0;
 }
 

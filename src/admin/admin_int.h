@@ -13,6 +13,7 @@ struct admin {
     struct output out;
     const struct admin_command *command;
     const struct rmq_brokers *only; /* for plain commands: the masters that -c stands for; NULL: all */
+    char secret[40]; /* one that was generated and sent, and is still to be printed if the command fails */
 };
 
 typedef int admin_change_fn(struct admin *a, const struct rmq_broker *b, void *arg, struct err *err);

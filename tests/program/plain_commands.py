@@ -28,6 +28,11 @@ def refused(command, code, text, **more):
     assert done.returncode == code and text in done.stderr, done
 
 
+def warns(command, text):
+    done = crocket(command)
+    assert text in done.stderr if text else "warning" not in done.stderr, done
+
+
 def result(command):
     return printed(command)["result"]
 
@@ -81,10 +86,17 @@ def topics(brokers):
     assert "reserve.time" in crocket(f"{create} --dry-run").stdout
     expect_topic("orders")
     assert crocket(create).stdout == "created topic orders\n"
+    await_routes("orders", brokers)
     assert result(create) == result("create topic orders") == "unchanged"
     refused("create topic orders --retention 7d", 1, "720 -> 168")
     expect_topic("orders", 4, 4, True, 6, {"reserve.time": "720"})
     assert crocket("admin updateOrderConf -t orders -m get").stdout.count(":4") == brokers
+
+    assert "Retention: 30d\nOrdered: yes\n" in crocket("topic orders").stdout
+    refused("pause topic orders", 1, "crocket pause user")
+    warns("set topic orders --queues 5 --dry-run", "keys move")
+    warns("set topic orders --queues 4 --retention 31d --dry-run", None)
+    warns("set topic orders --retention default --dry-run", "consumed or not")
 
     assert printed("set topic orders --retention 90m --dry-run")["changes"][0]["kind"] == "topic"
     expect_topic("orders", 4, 4, True, 6, {"reserve.time": "720"})
@@ -94,10 +106,13 @@ def topics(brokers):
     expect_topic("orders", 4, 2, False, 6, {"reserve.time": "168", "message.type": "FIFO"})
     crocket("set topic orders --retention default --attribute message.type=default")
     assert result("set topic orders --retention default") == "unchanged"
+    assert "has these settings already" in crocket("set topic orders --retention default").stdout
+    warns("set topic orders --retention 4d --dry-run", None)
     crocket("create topic prices --compact --attribute reserve.time=2d")
     expect_topic("prices", 8, 8, False, 6, {"cleanup.policy": "COMPACTION", "reserve.time": "48"})
 
-    assert result("pause topic orders") == "paused"
+    assert "next fetch its route" in crocket("pause topic orders").stdout
+    assert "is paused" in crocket("create topic orders").stdout
     await_routes("orders", brokers, perm=4)
     refused("send orders -m early", 1, "crocket resume topic")
     assert result("resume topic orders") == "resumed"
@@ -112,6 +127,8 @@ def groups():
     assert [result(create), result(create), result("create group billing --rate 100")] == ["created", "unchanged", "unchanged"]
     refused("create group billing --retries 6", 1, "crocket set group billing")
     assert result("pause group billing") == "paused"
+    assert "is paused" in crocket(create).stdout
+    assert "Rate limit of billing: 100/s" in crocket("groups").stdout
     crocket("set group billing --window 64 --handover calm --handover-limit 1m")
     limits = {"consume.rate": "100/s", "consume.window": "64", "handover": "calm", "handover.limit": "60"}
     policy = dict(type="CUSTOMIZED", customizedRetryPolicy=dict(next=[1000, 20000]))
@@ -143,6 +160,8 @@ def resets():
     crocket("send orders -m a -m b -m c")
     crocket("reset group billing --topic orders --to end --dry-run")
     assert [moved("end"), moved("2h"), moved("now"), moved("start")] == [(0, 3), (3, 0), (0, 3), (3, 0)]
+    warns("set topic orders --retention 1h --dry-run", "billing 3")
+    refused("set group billing --lane-of fifo", 1, "has 3 unread messages")
     assert consumed("billing", 3) == ["a", "b", "c"]
 
 
@@ -153,8 +172,10 @@ def users():
     shop = keys("shop", printed(create)["secret"])
     again = printed(create)
     assert again["result"] == "unchanged" and "secret" not in again, again
-    for other in "--secret other", "--super", "--topic prices", "--from 10.0.0.0/8":
+    for other in "--secret other", "--topic prices", "--from 10.0.0.0/8":
         refused(f"{create} {other}", 1, "crocket set user shop")
+    refused("create user shop --super", 1, "differs in --super")
+    refused("create user shop --topic orders", 1, "further permission, for Group:billing")
     crocket("send orders -m d", env=shop)
     assert consumed("billing", 1, env=shop) == ["d"]
     assert not works("send prices -m no --key k", env=shop) and not works("delete topic orders", env=shop)
@@ -171,16 +192,69 @@ def users():
     assert works("send orders -m e", env=shop) and works("send orders -m f", env=keys("shop", "second"))
     third = keys("shop", printed("set user shop --new-secret")["secret"])
     assert not works("send orders -m no", env=keys("shop", "second"))
-    crocket("set user shop --super")
+    assert "no permission limits it" in crocket("set user shop --super").stdout
     assert works("send prices -m yes --key k", env=third)
-    crocket("set user shop --normal")
+    crocket(f"admin updateUser {CLUSTER} -u shop -t Normal")
     assert not works("send prices -m no --key k", env=third)
     crocket("pause user shop")
     assert not works("send orders -m no", env=third)
+    refused(create, 1, "crocket resume user shop")
     crocket("resume user shop")
     crocket("send orders -m g", env=third)
     assert "Topic:orders" in crocket("delete user shop").stdout
     assert not works("send orders -m no", env=third)
+
+
+def indispensable_users():
+    for verb in "pause", "delete":
+        refused(f"{verb} user inner", 1, "crocket admin")
+        refused(f"{verb} user admin", 1, "locked out")
+    refused("set user admin --new-secret", 1, "--keep-old")
+    crocket("set user admin --secret a-long-secret --keep-old 1h")
+
+
+def lane_with_messages(brokers):
+    crocket("create topic parcels --queues 1")
+    await_routes("parcels", brokers)
+    crocket("create group base")
+    crocket("reset group base --topic parcels --to start")
+    crocket("create group lane --lane-of base --lane-percent 100 --lane-idle 1h")
+
+    def is_open():
+        crocket("consume parcels -g lane --timeout 1s", check=False)
+        return [row["state"] for row in printed("admin laneStatus -g lane").get("lanes", ()) if row["topic"] == "parcels"] == ["open"] * brokers
+
+    until(is_open, 60, "the lane opens")
+    crocket("send parcels -m a -m b -m c")
+    crocket("consume parcels -g lane --count 1 --fail --timeout 60s", seconds=90)
+    said = printed("delete group lane")
+    assert said["result"] == "deleted" and said["waiting"] > 0, said
+    expect_group("lane")
+    seen = set()
+    until(lambda: seen.update(line.split()[-1] for line in crocket("consume parcels -g base --timeout 3s", check=False).stdout.splitlines()) or seen == set("abc"), 120, "the base group has all")
+    until(lambda: "waiting" not in printed("delete group lane"), 60, "the lane's retry topic is deleted")
+    assert not works("admin topicRoute -t %RETRY%lane")
+
+
+def retention_without_delete():
+    crocket("create topic kept --retention 60d")
+    crocket("create user operator --secret its-secret")
+    crocket(f"admin createAcl {CLUSTER} -s User:operator -r Topic:kept -a Create,Update,Get -d Allow")
+    operator = keys("operator", "its-secret")
+    assert "consumed or not" in crocket("set topic kept --retention 3d", env=operator).stderr
+    refused("set topic kept --retention 90m", 1, "", env=operator)
+    refused("set topic kept --retention 1h", 1, "the permission Delete", env=operator)
+    assert "Retention:" not in crocket("topic kept").stdout
+    assert "1 (only for tiered storage) -> 1" in crocket("set topic kept --retention 1h").stdout
+    assert "Retention: 1h" in crocket("topic kept").stdout
+
+
+def without_trash():
+    crocket(f"admin updateBrokerConfig {CLUSTER} -k deleteGraceHours -v 0")
+    for command in "delete topic kept", "delete group base":
+        done = crocket(command)
+        assert "cannot be undone" in done.stderr and "trash" not in done.stdout, done
+    crocket(f"admin updateBrokerConfig {CLUSTER} -k deleteGraceHours -v 24")
 
 
 def deletions(brokers):
@@ -211,7 +285,9 @@ def everyday(brokers):
     groups()
     resets()
     users()
+    indispensable_users()
     deletions(brokers)
+    lane_with_messages(brokers)
 
 
 def mistakes():
@@ -236,11 +312,24 @@ def mistakes():
         "create user x --topic=": "not empty",
         "create user x --from 10.0.0.1": "--topic",
         "reset group fifo --topic orders": "--to",
+        "set topic orders --retention off": "default",
+        "create topic x --attribute foo=1 --dry-run": "no attribute foo",
+        "create topic a.b --dry-run": "no name",
+        "create group x --handover-limit 5m --dry-run": "1s to 60s",
+        "create group x --lane-idle off": "default",
+        "create group x --handover fast": "calm",
+        "create group x --retries 4294967297": "--retries",
+        **{f"create group x --rate {rate} --dry-run": "20/min" for rate in ("bogus", "0", "10/m", "1k/s")},
+        "create user x --topic t --from ,": "not empty",
+        "create user x --topic t --from 10.9.9": "10.9.9",
+        "create user x --topic t --from ::1,10.0.0.0/33": "/33",
+        "create user x --super --topic t": "--super",
     }.items():
         refused(command, 2, text)
     assert "no topic x" in json.loads(crocket("delete topic x --json", check=False).stdout)["error"]
     expect_topic("x")
     expect_group("x")
+    assert printed(f"admin getUser {CLUSTER} -u x")["users"] == []
 
 
 def help_and_completion():
@@ -266,8 +355,17 @@ def start_broker(servers, name, port, **settings):
     until(lambda: f"127.0.0.1:{port}" in masters(), 60, f"{name} has registered")
 
 
+def secret_at(address, name):
+    return printed(f"admin getUser -b {address} -u {name}")["users"][0]["password"]
+
+
 def brokers_differ(servers):
+    crocket("create user early --topic t,pu,q")
     start_broker(servers, "b", 10921)
+    done = crocket("set user early --revoke-topic t --revoke-topic pu --new-secret")
+    assert done.stdout == f"changed user early\nsecret: {secret_at(A, 'early')}\nTopic:q: Allow Pub,Sub,Get\n" and "1 of 2 brokers" in done.stderr, done
+    crocket("create user early --topic q")
+    assert secret_at(A, "early") == secret_at(B, "early")
     crocket("set topic orders --queues 6")
     assert "on 1 of 2 brokers" in crocket("create topic orders").stdout
     assert topic_at(A, "orders")[:2] == (6, 6) and topic_at(B, "orders") is None
@@ -283,7 +381,15 @@ def brokers_differ(servers):
     expect_topic("late")
     refused("set topic both --retention 3d", 1, "has not reached every broker")
     assert result("create group late --skip-missing") == "created"
+    said = json.loads(crocket("set user early --new-secret --json", check=False).stdout)
+    assert "not reached" in said["error"] and said["secret"] == secret_at(A, "early"), said
+    assert crocket("set user early --new-secret", check=False).stdout.count(secret_at(A, "early")) == 1
+    refused("delete topic both", 1, "nothing was deleted")
+    crocket("delete topic both --skip-missing")
     start_broker(servers, "b", 10921)
+    warns("restore topic both", "queues of b are not pinned")
+    crocket("set topic both --ordered")
+    assert "a:8;b:8" in crocket("admin updateOrderConf -t both -m get").stdout
     assert result("create group late") == "created"
     expect_group("late", groupName="late")
 
@@ -320,6 +426,8 @@ os.environ.update(keys("admin", "a-long-secret"), NAMESRV_ADDR=NAMES)
 with Servers() as processes:
     processes.start("a", "server --data a --advertise 127.0.0.1 --remoting-port -1", brokerName="a", **USERS)
     everyday(1)
+    retention_without_delete()
+    without_trash()
     mistakes()
     help_and_completion()
     protected_context()

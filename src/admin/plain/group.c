@@ -4,9 +4,12 @@
 #include "admin/print/time_text.h"
 #include "base/time_read.h"
 #include "client/admin/group.h"
+#include "client/admin/lanes.h"
 #include "client/admin/offset.h"
 #include "client/admin/topic.h"
 #include "model/lane.h"
+
+#include <errno.h>
 
 /* "create" takes all but the last. */
 static const struct arg_option options[] = {
@@ -56,6 +59,7 @@ static int read_group(struct admin *a, const struct rmq_broker *b, void *arg, st
             plain_add_setting(p, "--retryMaxTimes", str_from(PLAIN_TEXT(a, "%d", g->retry_max_times)));
             plain_add_setting(p, "--groupRetryPolicy", group_has_retry_policy(g) ? g->retry_policy : STR_NULL);
             plain_add_setting(p, "--consumeMessageOrderly", str_from(g->consume_orderly ? "true" : "false"));
+            plain_add_setting(p, "paused", str_from(g->consume_enable ? "false" : "true"));
             break;
         }
     return 0;
@@ -84,7 +88,7 @@ static int wish_match(struct admin *a, struct wishes *w, struct err *err)
     const char *text = admin_option(a, "lane-match"), *equals = text ? strchr(text, '=') : NULL;
     if (text == NULL)
         return 0;
-    if (equals ? equals == text || equals[1] == '\0' : !wish_is_default(text))
+    if (equals ? equals == text || equals[1] == '\0' : !wish_is_off(text))
         return err_set(err, ARGS_WRONG, "--lane-match cannot be \"%s\"; write KEY=VALUE, such as env=blue, or off",
                        text);
     wish_add(w, "lane-match", LANE_PROPERTY, equals ? PLAIN_TEXT(a, "%.*s", (int)(equals - text), text) : NULL);
@@ -92,25 +96,39 @@ static int wish_match(struct admin *a, struct wishes *w, struct err *err)
     return 0;
 }
 
+static bool is_rate(struct str text)
+{
+    size_t digits = strspn(text.ptr, "0123456789");
+    int32_t n;
+    return str_to_i32(str_make(text.ptr, digits), &n) && n > 0 &&
+           (digits == text.len || str_has_item(STR_LIT("/s,/min,/h"), ',', str_skip(text, digits)));
+}
+
 /* Brokers check the values further. */
 static int read_wishes(struct admin *a, struct wishes *w, struct err *err)
 {
-    static const char *const numbers[][2] = {{"window", "consume.window"},
-                                             {"retries", "--retryMaxTimes"},
-                                             {"handover-limit", "handover.limit"},
-                                             {"lane-percent", LANE_PERCENT},
-                                             {"lane-idle", LANE_IDLE}};
+    static const struct wished_number numbers[] = {{"window", "consume.window", 1, 1000000},
+                                                   {"retries", "--retryMaxTimes", 0, INT32_MAX},
+                                                   {"handover-limit", "handover.limit", 1, 60},
+                                                   {"lane-percent", LANE_PERCENT, 0, 100},
+                                                   {"lane-idle", LANE_IDLE, 1, LANE_IDLE_MAX}};
     const char *rate = admin_option(a, "rate"), *handover = admin_option(a, "handover");
+    if (rate && !wish_is_off(rate) && !is_rate(str_from(rate)))
+        return err_set(err, ARGS_WRONG,
+                       "--rate cannot be \"%s\"; write 100/s, 20/min, 5/h or off. To stop a group: crocket pause group",
+                       rate);
+    if (handover && !wish_is_off(handover) && strcmp(handover, "calm") != 0)
+        return err_set(err, ARGS_WRONG, "--handover cannot be \"%s\"; it must be calm or off", handover);
     if (rate)
-        wish_add(w, "rate", "consume.rate", wish_is_default(rate) ? NULL : rate);
+        wish_add(w, "rate", "consume.rate", wish_is_off(rate) ? NULL : rate);
     if (handover)
-        wish_add(w, "handover", "handover", wish_is_default(handover) ? NULL : handover);
-    if (handover && wish_is_default(handover))
+        wish_add(w, "handover", "handover", wish_is_off(handover) ? NULL : handover);
+    if (handover && wish_is_off(handover))
         wish_add(w, "handover", "handover.limit", NULL);
     if (args_has(&a->args, "lane-of"))
         wish_add(w, "lane-of", LANE_OF, admin_option(a, "lane-of"));
     for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++)
-        if (wish_number(a, w, numbers[i][0], numbers[i][1], err))
+        if (wish_number(a, w, &numbers[i], err))
             return -1;
     return wish_delays(a, w, err) || wish_match(a, w, err) || wish_common(a, w, "--consumeMessageOrderly", err) ? -1
                                                                                                                 : 0;
@@ -127,12 +145,32 @@ static int create(struct admin *a, struct err *err)
     return plain_result(&p, lacking.count ? "created" : "unchanged");
 }
 
+/* A group that becomes a lane skips its backlog for good. */
+static int check_may_become_lane(struct plain *p, const struct wishes *w, struct err *err)
+{
+    const struct wish *base = wish_find(w, LANE_OF);
+    struct rmq_progress progress;
+    struct err why;
+    if (base == NULL || base->value == NULL || !plain_any_has(p, LANE_OF, ""))
+        return 0;
+    if (rmq_group_lag(&p->a->client, str_from(p->name), STR_NULL, &progress, &why) && why.code != RESP_TOPIC_NOT_EXIST)
+        plain_warn(
+            PLAIN_TEXT(p->a, "as a lane, group %s skips its backlog, which is not known: %s", p->name, why.text));
+    int64_t lag = rmq_progress_lag(&progress).messages;
+    return lag > 0
+               ? err_set(err, EBUSY,
+                         "group %s has %lld unread messages, which it would skip as a lane. Let it consume them, skip "
+                         "them with crocket reset group --to end, or create the lane under a new name",
+                         p->name, (long long)lag)
+               : 0;
+}
+
 /* Also for masters that lack the group: its first consumer there would create it without the change. */
 static int set(struct admin *a, struct err *err)
 {
     struct plain p;
     struct wishes w = {0};
-    if (read_wishes(a, &w, err) || plain_find(&p, a, read_group, false, err) ||
+    if (read_wishes(a, &w, err) || plain_find(&p, a, read_group, false, err) || check_may_become_lane(&p, &w, err) ||
         wishes_apply(&p, &w, &p.masters, "updateSubGroup", "groupName", err))
         return -1;
     return wishes_print(&p, &w);
@@ -167,6 +205,25 @@ static int64_t count_dead_letters(struct rmq_client *c, struct str group)
     return stats.stored;
 }
 
+/* Returns the messages that a deleted lane has still to give to its base group; -1 if that is not known, or if a
+ * master has the group. */
+static int64_t count_waiting(struct plain *p)
+{
+    struct plain now;
+    int64_t waiting = 0;
+    if (plain_find(&now, p->a, read_group, true, IGNORED) || now.holders.count)
+        return -1;
+    for (const struct rmq_broker *b = now.masters.items; b < now.masters.items + now.masters.count; b++) {
+        struct lane_row *rows;
+        size_t n;
+        if (rmq_lanes(&p->a->client, b->address, str_from(p->name), &rows, &n, IGNORED))
+            return -1;
+        for (size_t i = 0; i < n; i++)
+            waiting += str_eqz(rows[i].lane, p->name) ? rows[i].unfinished : 0;
+    }
+    return waiting;
+}
+
 static int delete_group(struct admin *a, struct err *err)
 {
     bool with_offsets = args_has(&a->args, "with-offsets");
@@ -179,18 +236,28 @@ static int delete_group(struct admin *a, struct err *err)
         return plain_not_found(&p, err);
     bool has_lag = rmq_group_lag(&a->client, str_from(p.name), STR_NULL, &progress, IGNORED) == 0;
     int64_t dead = count_dead_letters(&a->client, str_from(p.name));
-    if (plain_call(&p, &p.masters, "deleteSubGroup",
-                   CALL_WITH("groupName", p.name, "removeOffset", with_offsets ? "true" : "false"), err))
+    bool is_lane = kv_table_get(p.settings, STR_LIT(LANE_OF)).len, has_trash = is_lane || plain_check_trash(&p);
+    int rc = plain_call(&p, &p.masters, "deleteSubGroup",
+                        CALL_WITH("groupName", p.name, "removeOffset", with_offsets ? "true" : "false"), err);
+    /* Brokers delete a lane, but refuse to delete its retry topics until the base group has its messages. */
+    int64_t waiting = rc && err->code == RESP_ILLEGAL_OPERATION ? count_waiting(&p) : -1;
+    if (rc && waiting < 0)
         return -1;
     plain_result(&p, "deleted");
     if (has_lag)
         output_i64(&a->out, "messages that it had not consumed:", "lag", rmq_progress_lag(&progress).messages);
     if (dead >= 0)
         output_i64(&a->out, "dead letters:", "deadLetters", dead);
-    bool is_lane = kv_table_get(p.settings, STR_LIT(LANE_OF)).len;
+    if (rc) {
+        output_i64(&a->out, "messages that wait for its base group:", "waiting", waiting);
+        return output_line(
+            &a->out, "The base group gets them when it reads their topic. The lane's retry topics and offsets stay: "
+                     "repeat this when crocket admin laneStatus shows no messages.");
+    }
     return output_line(&a->out, "%s. Its offsets %s.",
-                       is_lane ? "Its base group gets what it has not finished"
-                               : "Its retries and dead letters go to the trash",
+                       is_lane     ? "Its base group gets what it has not finished"
+                       : has_trash ? "Its retries and dead letters go to the trash"
+                                   : "Its retries and dead letters are deleted",
                        with_offsets ? "are deleted" : "stay");
 }
 
@@ -241,8 +308,8 @@ static const struct admin_command commands[] = {
      OPTION_COUNT - 1, create, OF_GROUP, .notes = attributes},
     {"set group", "change the rate, retries, hand-over or lane of a group; the rest stays", OPTIONS(options), set,
      OF_GROUP, .notes = attributes},
-    {"delete group", "delete a group, and move its retries and dead letters to the trash", OPTIONS(delete_options),
-     delete_group, OF_GROUP},
+    {"delete group", "delete a group with its retries and dead letters", OPTIONS(delete_options), delete_group,
+     OF_GROUP},
     {"pause group", "deliver nothing to a group; its messages wait", OPTIONS(cluster_options), pause_or_resume, true,
      OF_GROUP},
     {"resume group", "deliver messages to a group again", OPTIONS(cluster_options), pause_or_resume, OF_GROUP},

@@ -2,6 +2,8 @@
 #include "admin/plain/plain.h"
 
 #include "admin/admin.h"
+#include "admin/print/safe_text.h"
+#include "client/admin/broker.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -77,9 +79,11 @@ int plain_begin(struct plain *p, struct admin *a, struct err *err)
     *p = (struct plain){a, kind_of(a->command), .cluster = admin_option(a, "cluster")};
     if (args->plain_count != 1 || str_blank(str_from(args->plain[0])))
         return err_set(err, ARGS_WRONG, "name one %s: crocket %s NAME", p->kind, a->command->name);
-    for (size_t i = 0; i < args->given_count; i++) /* as from a variable that is not set */
-        if (args->given[i].option->value && str_blank(str_from(args->given[i].value)))
+    for (size_t i = 0; i < args->given_count; i++) { /* as from variables that are not set: "$A" or "$A,$B" */
+        struct str rest = str_from(args->given[i].value), item;
+        if (args->given[i].option->value && !str_item(&rest, ',', &item))
             return err_set(err, ARGS_WRONG, "--%s needs a value that is not empty", args->given[i].option->name);
+    }
     p->name = need(arena_strz(&a->client.arena, str_trim(str_from(args->plain[0]))));
     if (takes(a->command, "cluster", &option)) {
         a->client.change->topic = STR_NULL; /* the --topic of a user does not choose brokers */
@@ -130,6 +134,28 @@ void plain_add_setting(struct plain *p, const char *key, struct str value)
 {
     struct kv_table *t = &p->settings[p->holders.count - 1];
     t->pairs[t->pair_count++] = (struct kv_pair){str_from(key), value};
+}
+
+bool plain_any_has(const struct plain *p, const char *key, const char *value)
+{
+    for (size_t i = 0; i < p->holders.count; i++)
+        if (str_ieq(kv_table_get(&p->settings[i], str_from(key)), str_from(value)))
+            return true;
+    return false;
+}
+
+bool plain_check_trash(struct plain *p)
+{
+    struct str config;
+    int64_t hours;
+    for (const struct rmq_broker *b = p->holders.items; b < p->holders.items + p->holders.count; b++)
+        if (rmq_broker_config(&p->a->client, b->address, &config, IGNORED) == 0 &&
+            (!str_to_i64(rmq_config_value(config, "deleteGraceHours"), &hours) || hours == 0)) {
+            plain_warn(
+                PLAIN_TEXT(p->a, "%.*s keeps no trash (deleteGraceHours), so this cannot be undone", STR_ARG(b->name)));
+            return false;
+        }
+    return true;
 }
 
 int plain_lacking(struct plain *p, struct rmq_brokers *out, struct err *err)
@@ -188,13 +214,21 @@ int plain_call(struct plain *p, const struct rmq_brokers *on, const char *comman
     return rc;
 }
 
+void plain_warn(const char *text)
+{
+    safe_print(stderr, "crocket: warning: %s\n", text);
+}
+
 int plain_result(struct plain *p, const char *result)
 {
     struct output *o = &p->a->out;
+    bool creates = str_starts(str_from(p->a->command->name), STR_LIT("create"));
     if (o->json)
         jw_members(&o->w, JW("kind", p->kind), JW("name", p->name), JW("result", result));
     else if (strcmp(result, "unchanged") == 0)
-        output_line(o, "%s %s exists already with these settings", p->kind, p->name);
+        output_line(o, "%s %s %s%s", p->kind, p->name,
+                    creates ? "exists already with these settings" : "has these settings already",
+                    plain_any_has(p, "paused", "true") ? ", and is paused" : "");
     else
         output_line(o, "%s %s %s", result, p->kind, p->name);
     return 0;

@@ -33,8 +33,12 @@ bool plain_has_route(struct plain *p, struct str topic);
 void plain_add_holder(struct plain *p, const struct rmq_broker *b, const struct kv_pair *attributes, size_t n);
 /* Adds a setting to the holder that was added last. */
 void plain_add_setting(struct plain *p, const char *key, struct str value);
+/* Returns whether a holder has this value. */
+bool plain_any_has(const struct plain *p, const char *key, const char *value);
 /* Returns the masters that are no holders. Fails if a broker that is away may be one. */
 int plain_lacking(struct plain *p, struct rmq_brokers *out, struct err *err);
+/* Call before a deletion. Returns false, with a warning, if a holder is known to keep no trash. */
+bool plain_check_trash(struct plain *p);
 
 /* Runs a command of "crocket admin" on these masters. options: long names and values, up to a NULL name. Those whose
  * value is NULL are left out. */
@@ -43,6 +47,8 @@ int plain_call(struct plain *p, const struct rmq_brokers *on, const char *comman
 #define CALL_WITH(...) ((const char *const[]){__VA_ARGS__, NULL})
 /* Prints the first line of the output, such as "created topic orders". Returns 0. */
 int plain_result(struct plain *p, const char *result);
+/* Prints to standard error, which --dry-run and --json show, too. */
+void plain_warn(const char *text);
 #define PLAIN_TEXT(a, ...) ((const char *)need(arena_printf(&(a)->client.arena, __VA_ARGS__)))
 
 /* ---- wishes.c: settings of topics and groups that the command line names ---- */
@@ -60,11 +66,17 @@ struct wishes {
 #define OPT_ATTRIBUTE                                                                                                  \
     NULL, "attribute", "KEY=VALUE", false, "set an attribute, or remove it with KEY=default; repeatable"
 
-bool wish_is_default(const char *value);
+/* For what can be turned off. Times take only "default", since "off" would read as "no limit". */
+bool wish_is_off(const char *value);
+const struct wish *wish_find(const struct wishes *w, const char *key); /* NULL: none */
 void wish_add(struct wishes *w, const char *option, const char *key, const char *value);
 /* Adds the value of an option if it is given: a whole number, or for attributes of time a length of time with its unit. */
-int wish_number(struct admin *a, struct wishes *w, const char *option, const char *key, struct err *err);
-/* Adds --ordered and --unordered as order_key, and each --attribute. */
+struct wished_number {
+    const char *option, *key;
+    int64_t min, max;
+};
+int wish_number(struct admin *a, struct wishes *w, const struct wished_number *number, struct err *err);
+/* Adds --ordered and --unordered as order_key, and each --attribute that the command's help lists. */
 int wish_common(struct admin *a, struct wishes *w, const char *order_key, struct err *err);
 /* Fails if a holder has another value than one that is wished for. */
 int wishes_check_met(struct plain *p, const struct wishes *w, struct err *err);

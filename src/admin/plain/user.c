@@ -3,7 +3,9 @@
 
 #include "base/codec/base64.h"
 #include "client/admin/access.h"
+#include "wire/remoting/signature.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <stdio.h>
 #include <sys/random.h>
@@ -13,14 +15,13 @@ enum { SECRET_BYTES = 24, SECRET_MAX = 1024, KEEP_HOURS_MAX = 168, CREATE_OPTION
 /* "create" takes the first CREATE_OPTIONS. */
 static const struct arg_option options[] = {
     {NULL, "topic", "TOPIC", false, "may send to this topic and consume it"},
-    {NULL, "produce", "TOPIC", false, "may only send to this topic"},
-    {NULL, "consume", "TOPIC", false, "may only consume this topic"},
+    {NULL, "produce", "TOPIC", false, "may send to this topic"},
+    {NULL, "consume", "TOPIC", false, "may consume this topic"},
     {NULL, "group", "GROUP", false, "may consume as a member of this group"},
     {NULL, "from", "ADDRS", false, "those permissions hold only from these addresses or ranges"},
-    {NULL, "super", NULL, false, "may do everything"},
+    {NULL, "super", NULL, false, "may do everything; only crocket admin updateUser takes that back"},
     {NULL, "secret", "SECRET", false, "its secret; - reads standard input (of a new user: a generated one)"},
     {OPT_PLAIN_CLUSTER},
-    {NULL, "normal", NULL, false, "may do only what its permissions allow"},
     {NULL, "new-secret", NULL, false, "generate a new secret, and print it"},
     {NULL, "keep-old", "HOURS", false, "the old secret counts for this time, too: up to 7d (default 0)"},
     {NULL, "revoke-topic", "TOPIC", false, "remove its permission for this topic"},
@@ -29,6 +30,7 @@ static const struct arg_option options[] = {
 
 static const char notes[] =
     "Options for permissions can be repeated, and take lists (orders,payments) and prefixes ('orders*').\n"
+    "A new permission replaces the one for the same name. Others add up: --consume pu takes nothing from --topic 'p*'.\n"
     "A consumer needs its topic and its group. crocket tail needs --group TOOLS_CONSUMER.\n";
 
 /* The permission for one resource, such as "Topic:orders". may: MAY_PUB and MAY_SUB; 0 revokes it. */
@@ -51,6 +53,24 @@ static int add_grant(struct admin *a, struct grant **list, const char *resource,
     return 0;
 }
 
+static int check_addresses(struct admin *a, struct err *err)
+{
+    for (struct str rest = admin_text(a, "from"), range; str_item(&rest, ',', &range);) {
+        char *address = need(arena_strz(&a->client.arena, range)), *slash = strchr(address, '/');
+        struct in6_addr ignored;
+        int32_t bits = 0;
+        if (slash)
+            *slash = '\0';
+        bool is_v6 = strchr(address, ':');
+        if (inet_pton(is_v6 ? AF_INET6 : AF_INET, address, &ignored) != 1 ||
+            (slash && !str_to_i32(str_from(slash + 1), &bits)) || bits < 0 || bits > (is_v6 ? 128 : 32))
+            return err_set(err, ARGS_WRONG,
+                           "--from cannot have \"%.*s\"; write addresses or ranges, such as 10.0.0.0/8",
+                           STR_ARG(range));
+    }
+    return 0;
+}
+
 static int read_grants(struct admin *a, struct grant **list, struct err *err)
 {
     static const struct {
@@ -64,9 +84,13 @@ static int read_grants(struct admin *a, struct grant **list, struct err *err)
             for (struct str rest = str_from(names), name; str_item(&rest, ',', &name);)
                 if (add_grant(a, list, PLAIN_TEXT(a, "%s:%.*s", kinds[i].kind, STR_ARG(name)), kinds[i].may, err))
                     return -1;
-    return args_has(&a->args, "from") && (*list == NULL || (*list)->may == 0)
+    bool allows = *list && (*list)->may;
+    if (args_has(&a->args, "super") && (allows || args_has(&a->args, "from")))
+        return err_set(err, ARGS_WRONG,
+                       "--super may do everything from anywhere: leave it out, or the permissions and --from");
+    return args_has(&a->args, "from") && !allows
                ? err_set(err, ARGS_WRONG, "--from limits the permissions of the same command: add --topic or --group")
-               : 0;
+               : check_addresses(a, err);
 }
 
 static const char *actions_of(const struct grant *g)
@@ -82,7 +106,11 @@ static int read_user(struct admin *a, const struct rmq_broker *b, void *arg, str
     if (rmq_user(&a->client, b->address, str_from(p->name), &user, &found, err))
         return -1;
     if (found)
-        plain_add_holder(p, b, (struct kv_pair[]){{STR_LIT("type"), user.type}, {STR_LIT("secret"), user.password}}, 2);
+        plain_add_holder(p, b,
+                         (struct kv_pair[]){{STR_LIT("type"), user.type},
+                                            {STR_LIT("secret"), user.password},
+                                            {STR_LIT("status"), user.status}},
+                         3);
     return 0;
 }
 
@@ -154,10 +182,19 @@ static int read_secret(struct admin *a, bool generates, const char **out, struct
     return 0;
 }
 
-/* A permission that is changed keeps its addresses, unless --from names others. */
+/* Call before a secret is sent. If it is a generated one, it is then printed even if the command fails. */
+static void note_secret(struct admin *a, const char *secret)
+{
+    if (secret && !args_has(&a->args, "secret") && !args_has(&a->args, "dry-run"))
+        snprintf(a->secret, sizeof a->secret, "%s", secret);
+}
+
+/* Goes on after a failure, with the first reason in err. A permission that is changed keeps its addresses, unless --from
+ * names others. */
 static int apply_grants(struct plain *p, const struct rmq_brokers *on, const struct grant *g, const struct policy *old,
                         struct err *err)
 {
+    int rc = 0;
     for (; g; g = g->next) {
         const struct policy_entry *e = entry_for(old, g);
         const char *from = admin_option(p->a, "from");
@@ -166,34 +203,44 @@ static int apply_grants(struct plain *p, const struct rmq_brokers *on, const str
         if (plain_call(p, on, g->may ? "updateAcl" : "deleteAcl",
                        CALL_WITH("subject", subject_of(p), "resources", g->resource, "actions", actions_of(g),
                                  "sourceIp", from, "decision", "Allow"),
-                       err))
-            return -1;
+                       rc ? IGNORED : err))
+            rc = -1;
     }
-    return 0;
+    return rc;
 }
 
-/* secret: printed unless the user has named it; may be NULL. */
-static int print_user(struct plain *p, const char *result, const char *secret)
+static int print_user(struct plain *p, const char *result)
 {
     struct policy now;
     plain_result(p, result);
-    if (secret && !args_has(&p->a->args, "secret"))
-        output_str(&p->a->out, "secret:", "secret", str_from(secret));
+    if (*p->a->secret)
+        output_str(&p->a->out, "secret:", "secret", str_from(p->a->secret));
+    if (!p->a->out.json) /* JSON is dropped if the change turns out to have missed a broker */
+        *p->a->secret = '\0';
     if (read_policy(p, p->holders.count ? p->holders.items : p->masters.items, &now, IGNORED) == 0)
         print_policy(p, &now);
+    if (args_has(&p->a->args, "super") || plain_any_has(p, "type", "Super"))
+        output_line(&p->a->out, "It is a super user: no permission limits it.");
     return 0;
 }
 
 /* Returns what the holder has otherwise than the command names it; NULL: nothing. */
 static const char *difference(struct plain *p, const struct kv_table *has, const struct policy *policy,
-                              const struct grant *g, const char *secret)
+                              const struct grant *grants, const char *secret)
 {
     struct str from = admin_text(p->a, "from");
     if (str_ieq(kv_table_get(has, STR_LIT("type")), STR_LIT("Super")) != args_has(&p->a->args, "super"))
         return "--super";
     if (args_has(&p->a->args, "secret") && !str_eqz(kv_table_get(has, STR_LIT("secret")), secret))
         return "its secret";
-    for (; g; g = g->next) {
+    for (const struct policy_entry *e = policy->entries; e && e < policy->entries + policy->entry_count; e++) {
+        const struct grant *g = grants;
+        while (g && !str_eqz(e->resource, g->resource))
+            g = g->next;
+        if (g == NULL && str_ieq(e->decision, STR_LIT("Allow")) && !args_has(&p->a->args, "super"))
+            return PLAIN_TEXT(p->a, "a further permission, for %.*s", STR_ARG(e->resource));
+    }
+    for (const struct grant *g = grants; g; g = g->next) {
         const struct policy_entry *e = entry_for(policy, g);
         if (e == NULL || !str_ieq(e->decision, STR_LIT("Allow")) ||
             !str_eqz(joined(p, e->actions, e->action_count), actions_of(g)) ||
@@ -213,6 +260,9 @@ static int create(struct admin *a, struct err *err)
     const char *secret, *differs;
     if (read_grants(a, &grants, err) || read_secret(a, true, &secret, err) || plain_find(&p, a, read_user, true, err))
         return -1;
+    if (plain_any_has(&p, "status", "disable"))
+        return err_set(err, EEXIST, "user %s exists, and is paused. To change that: crocket resume user %s", p.name,
+                       p.name);
     for (size_t i = 0; i < p.holders.count; i++) {
         if (read_policy(&p, &p.holders.items[i], &old, err))
             return -1;
@@ -224,7 +274,8 @@ static int create(struct admin *a, struct err *err)
     if (plain_lacking(&p, &lacking, err))
         return -1;
     if (lacking.count == 0)
-        return print_user(&p, "unchanged", NULL);
+        return print_user(&p, "unchanged");
+    note_secret(a, p.holders.count ? NULL : secret);
     if (plain_call(&p, &lacking, "createUser",
                    CALL_WITH("username", p.name, "password", secret, "userType",
                              args_has(&a->args, "super") ? "Super" : "Normal"),
@@ -235,22 +286,25 @@ static int create(struct admin *a, struct err *err)
         return err_set(err, why.code,
                        "user %s was created without all its permissions: %s. Go on with crocket set user", p.name,
                        why.text);
-    return print_user(&p, "created", p.holders.count ? NULL : secret);
+    return print_user(&p, "created");
+}
+
+static bool is_caller(const struct plain *p)
+{
+    return rem_own_signer() && str_eqz(rem_own_signer()->access_key, p->name);
 }
 
 static int check_set(struct admin *a, int32_t *hours, struct err *err)
 {
-    if (args_has(&a->args, "super") && args_has(&a->args, "normal"))
-        return err_set(err, ARGS_WRONG, "--super and --normal cannot be combined");
     if (args_has(&a->args, "secret") && args_has(&a->args, "new-secret"))
         return err_set(err, ARGS_WRONG, "--secret and --new-secret cannot be combined");
     return admin_i32(a, "keep-old", 0, KEEP_HOURS_MAX, hours, err);
 }
 
-/* The secret changes last, so that no later failure hides a generated one. */
+/* Tries every step, so that one failure leaves no other permission or old secret in force. */
 static int set(struct admin *a, struct err *err)
 {
-    const char *type = args_has(&a->args, "super") ? "Super" : args_has(&a->args, "normal") ? "Normal" : NULL, *secret;
+    const char *type = args_has(&a->args, "super") ? "Super" : NULL, *secret;
     struct plain p;
     struct grant *grants = NULL;
     struct policy old;
@@ -263,6 +317,8 @@ static int set(struct admin *a, struct err *err)
         return err_set(err, ARGS_WRONG, "name what to change; crocket set user --help lists the options");
     if (plain_find(&p, a, read_user, false, err))
         return -1;
+    if (secret && hours <= 0 && is_caller(&p))
+        return err_set(err, EPERM, "you sign as %s, and would be locked out halfway: add --keep-old 1h", p.name);
     for (const struct grant *g = grants; g; g = g->next) {
         size_t n = 0;
         for (size_t i = 0; g->may == 0 && i < p.holders.count; i++)
@@ -270,20 +326,42 @@ static int set(struct admin *a, struct err *err)
         if (g->may == 0 && n == 0)
             return err_set(err, ENOENT, "user %s has no permission for %s to revoke", p.name, g->resource);
     }
-    if (read_policy(&p, p.holders.items, &old, err) || apply_grants(&p, &p.masters, grants, &old, err) ||
-        (changes_user && plain_call(&p, &p.masters, "updateUser",
+    if (read_policy(&p, p.holders.items, &old, err))
+        return -1;
+    int rc = apply_grants(&p, &p.holders, grants, &old, err);
+    note_secret(a, secret);
+    if ((changes_user && plain_call(&p, &p.holders, "updateUser",
                                     CALL_WITH("username", p.name, "password", secret, "userType", type, "keepOld",
                                               hours < 0 ? NULL : PLAIN_TEXT(a, "%d", hours)),
-                                    err)))
+                                    rc ? IGNORED : err)) ||
+        rc)
         return -1;
-    return print_user(&p, "changed", secret);
+    if (p.holders.count < p.masters.count)
+        plain_warn(PLAIN_TEXT(
+            a, "only %zu of %zu brokers have user %s; crocket create user with its permissions adds it to the others",
+            p.holders.count, p.masters.count, p.name));
+    return print_user(&p, "changed");
+}
+
+/* Brokers do not tell which super user they sign as. instead: the command of "crocket admin" that does not refuse. */
+static int check_dispensable(const struct plain *p, const char *instead, struct err *err)
+{
+    if (is_caller(p))
+        return err_set(err, EPERM, "you sign as %s, and would be locked out halfway: sign as another user", p->name);
+    if (plain_any_has(p, "type", "Super"))
+        return err_set(
+            err, EPERM,
+            "%s is a super user. If the servers sign as it (innerClientAuthenticationCredentials), replication "
+            "would stop. If they do not: crocket admin %s -c %s -u %s",
+            p->name, instead, p->cluster, p->name);
+    return 0;
 }
 
 static int pause_or_resume(struct admin *a, struct err *err)
 {
     bool pauses = a->command->variant;
     struct plain p;
-    if (plain_find(&p, a, read_user, false, err) ||
+    if (plain_find(&p, a, read_user, false, err) || (pauses && check_dispensable(&p, "updateUser -s disable", err)) ||
         plain_call(&p, &p.holders, "updateUser",
                    CALL_WITH("username", p.name, "userStatus", pauses ? "disable" : "enable"), err))
         return -1;
@@ -294,7 +372,8 @@ static int delete_user(struct admin *a, struct err *err)
 {
     struct plain p;
     struct policy old;
-    if (plain_find(&p, a, read_user, false, err) || read_policy(&p, p.holders.items, &old, err) ||
+    if (plain_find(&p, a, read_user, false, err) || check_dispensable(&p, "deleteUser", err) ||
+        read_policy(&p, p.holders.items, &old, err) ||
         plain_call(&p, &p.holders, "deleteUser", CALL_WITH("username", p.name), err))
         return -1;
     plain_result(&p, "deleted");

@@ -4,13 +4,22 @@
 #include "base/time_read.h"
 #include "model/attribute_times.h"
 
+#include <ctype.h>
 #include <errno.h>
 
 enum { OPTIONS_MAX = 8 }; /* keys of wishes that are no attributes */
 
-bool wish_is_default(const char *value)
+bool wish_is_off(const char *value)
 {
     return strcmp(value, "default") == 0 || strcmp(value, "off") == 0;
+}
+
+const struct wish *wish_find(const struct wishes *w, const char *key)
+{
+    for (const struct wish *x = w->items; x < w->items + w->count; x++)
+        if (strcmp(x->key, key) == 0)
+            return x;
+    return NULL;
 }
 
 /* As with options, the last wish for a key counts. */
@@ -23,20 +32,42 @@ void wish_add(struct wishes *w, const char *option, const char *key, const char 
     w->items[at] = (struct wish){option, key, value};
 }
 
-int wish_number(struct admin *a, struct wishes *w, const char *option, const char *key, struct err *err)
+int wish_number(struct admin *a, struct wishes *w, const struct wished_number *number, struct err *err)
 {
-    const char *text = admin_option(a, option);
+    const char *option = number->option, *key = number->key, *text = admin_option(a, option);
     bool is_time = attribute_time_unit(str_from(key));
     int64_t n;
     if (text == NULL)
         return 0;
-    if (*key != '-' && wish_is_default(text))
+    if (*key != '-' && (is_time ? strcmp(text, "default") == 0 : wish_is_off(text)))
         wish_add(w, option, key, NULL);
-    else if (is_time ? span_read_as(str_from(text), 1000, &n) : str_to_i64(str_from(text), &n) && n >= 0)
+    else if ((is_time ? span_read_as(str_from(text), 1000, &n) : str_to_i64(str_from(text), &n)) && n >= number->min &&
+             n <= number->max)
         wish_add(w, option, key, PLAIN_TEXT(a, "%lld", (long long)n));
     else
-        return err_set(err, ARGS_WRONG, "--%s cannot be \"%s\"; it must be %s", option, text,
-                       is_time ? "a time with a unit, such as 30s or 5m" : "a whole number from 0 on");
+        return err_set(err, ARGS_WRONG, "--%s cannot be \"%s\"; it must be %s from %lld%s to %lld%s", option, text,
+                       is_time ? "default, or a time with a unit" : "a whole number", (long long)number->min,
+                       is_time ? "s" : "", (long long)number->max, is_time ? "s" : "");
+    return 0;
+}
+
+/* The first column of the help has the names. */
+static bool is_listed(const struct admin_command *c, struct str attribute)
+{
+    for (struct str rest = str_from(c->notes), line; str_item(&rest, '\n', &line);)
+        if (str_find(line, STR_LIT("  ")) > 0 &&
+            str_has_item(str_make(line.ptr, (size_t)str_find(line, STR_LIT("  "))), ',', attribute))
+            return true;
+    return false;
+}
+
+/* The pattern is that of RocketMQ. Brokers check the length. */
+static int check_new_name(struct admin *a, struct err *err)
+{
+    struct str name = str_trim(str_from(a->args.plain_count ? a->args.plain[0] : ""));
+    for (size_t i = 0; i < name.len; i++)
+        if (!isalnum((unsigned char)name.ptr[i]) && !strchr("_-%|", name.ptr[i]))
+            return err_set(err, ARGS_WRONG, "\"%.*s\" is no name: use letters, digits, _ and -", STR_ARG(name));
     return 0;
 }
 
@@ -54,14 +85,19 @@ int wish_common(struct admin *a, struct wishes *w, const char *order_key, struct
             return err_set(err, ARGS_WRONG, "--attribute cannot be \"%s\"; write KEY=VALUE or KEY=default", text);
         struct str key = str_make(text, len);
         wish_add(w, "attribute", PLAIN_TEXT(a, "%.*s", STR_ARG(key)),
-                 wish_is_default(text + len + 1)
+                 strcmp(text + len + 1, "default") == 0
                      ? NULL
                      : attribute_time_plain(&a->client.arena, key, str_from(text + len + 1)).ptr);
     }
     for (const struct wish *x = w->items; x < w->items + w->count; x++)
         if (*x->key != '-' && (strchr(x->key, ',') || (x->value && strchr(x->value, ','))))
             return err_set(err, ARGS_WRONG, "--%s cannot contain a comma", x->option);
-    if (w->count == 0 && str_starts(str_from(a->command->name), STR_LIT("set")))
+        else if (*x->key != '-' && !is_listed(a->command, str_from(x->key)))
+            return err_set(err, ARGS_WRONG, "there is no attribute %s; crocket %s --help lists them", x->key,
+                           a->command->name);
+    if (str_starts(str_from(a->command->name), STR_LIT("create")))
+        return check_new_name(a, err);
+    if (w->count == 0)
         return err_set(err, ARGS_WRONG, "name what to change; crocket %s --help lists the options", a->command->name);
     return 0;
 }

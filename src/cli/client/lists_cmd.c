@@ -72,6 +72,22 @@ static void print_topics_of(struct output *o, struct rmq_client *c, const struct
     buf_free(&json);
 }
 
+/* As the first master has them: "crocket doctor" reports brokers that differ. */
+static void print_rates(struct output *o, struct rmq_client *c)
+{
+    struct rmq_brokers masters;
+    struct group_config_wrapper all;
+    if (rmq_masters(c, NULL, &masters, IGNORED) || masters.count == 0 ||
+        rmq_group_configs(c, masters.items[0].address, &all, IGNORED))
+        return;
+    for (size_t i = 0; i < all.group_count; i++) {
+        struct str rate = group_attribute(&all.groups[i], STR_LIT("consume.rate"));
+        if (rate.len)
+            output_text(o, "Rate limit of %.*s: %.*s%s\n", STR_ARG(all.groups[i].name), STR_ARG(rate),
+                        str_find(rate, STR_LIT("/")) < 0 ? "/s" : "");
+    }
+}
+
 static int print_groups(struct output *o, struct rmq_client *c, struct err *err)
 {
     static const struct column columns[] = {
@@ -91,6 +107,8 @@ static int print_groups(struct output *o, struct rmq_client *c, struct err *err)
     output_table_end(o);
     if (n == 0)
         output_text(o, "No groups yet: a group is created when its first consumer connects.\n");
+    else if (!o->json)
+        print_rates(o, c);
     return 0;
 }
 

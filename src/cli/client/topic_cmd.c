@@ -9,6 +9,7 @@
 #include "client/admin/offset.h"
 #include "client/admin/topic.h"
 #include "client/tls_option.h"
+#include "model/topic_retention.h"
 
 enum { TIMEOUT_MS = 10000, QUEUES_SHOWN = 32 };
 
@@ -50,6 +51,19 @@ static void attributes_cell(struct output *o, const struct topic_config *t)
     buf_free(&json);
 }
 
+static void print_summary(struct output *o, const struct topic_config *t)
+{
+    static const int64_t seconds[] = {86400, 3600, 60, 1};
+    int64_t s = topic_retention_ms(t) / 1000;
+    size_t unit = 0;
+    while (s % seconds[unit])
+        unit++;
+    if (s > 0)
+        output_text(o, "Retention: %lld%c\n", (long long)(s / seconds[unit]), "dhms"[unit]);
+    if (t->order)
+        output_text(o, "Ordered: yes\n");
+}
+
 static int print_configuration(struct view *v, struct err *err)
 {
     static const struct column columns[] = {{"#Broker Name", "brokerName", -24},
@@ -60,17 +74,19 @@ static int print_configuration(struct view *v, struct err *err)
                                             {NULL, "perm", 0},
                                             {NULL, "order", 0},
                                             {"#Attributes", "attributes", -30}};
+    struct topic_config t = {0};
     output_table(&v->out, "brokers", columns, 8);
     for (size_t i = 0; i < v->brokers.count; i++) {
         const struct rmq_broker *b = &v->brokers.items[i];
-        struct topic_config t;
         if (rmq_topic_config(&v->client, b->address, v->topic, &t, err))
             return -1;
         output_cells(&v->out, CELL(b->name), CELL(b->address), CELL(t.read_queue_nums), CELL(t.write_queue_nums),
                      CELL(access_text(t.perm)), CELL(t.perm), CELL_BOOL(t.order));
         attributes_cell(&v->out, &t);
     }
-    return output_table_end(&v->out);
+    output_table_end(&v->out);
+    print_summary(&v->out, &t);
+    return 0;
 }
 
 static int print_queues(struct view *v, struct err *err)
