@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import copy
 import ctypes
-from concurrent.futures import Future
 from typing import TYPE_CHECKING, Any, Callable
 
 from crocket.callbacks import DONE, STORED
 from crocket.library import Error, expect, lib, quick
+from crocket.light_future import LightFuture
 from crocket.message import RESERVED, SHARDING_KEY, Message, Native, Receipt, kind_of, needed, queue_handle
 
 if TYPE_CHECKING:
@@ -141,7 +141,7 @@ class Batch(Send):
             send._receipt.status = self._receipt.status
 
 
-class Submitted(Future[Message]):
+class Submitted(LightFuture[Message]):
     """The future of a send. seen: called when the application has its result, or has dropped it."""
 
     _is_stored = False

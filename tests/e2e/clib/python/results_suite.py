@@ -8,11 +8,13 @@ import os
 import queue
 import signal
 import sys
+import threading
 import time
 
 import crocket
 import pytest
 from crocket import Consumer, Message, Producer, aio
+from crocket.light_future import LightFuture
 
 PATIENCE_S = 60
 
@@ -337,3 +339,16 @@ def test_a_send_does_not_pass_a_batch(topic):
                 assert message.offset == 5 + 3 * turn
 
     run(main())
+
+
+def test_the_future_of_a_send_is_like_any_other():
+    waited, never = LightFuture(), LightFuture()
+    assert set(vars(waited)) == set(vars(concurrent.futures.Future()))
+    with pytest.raises(concurrent.futures.TimeoutError):
+        never.result(0.01)
+    with concurrent.futures.ThreadPoolExecutor(3) as pool:
+        results = [pool.submit(waited.result, 60) for _ in range(2)]
+        first = pool.submit(lambda: next(concurrent.futures.as_completed([never, waited], 60)))
+        threading.Timer(0.1, waited.set_result, [7]).start()
+        assert [result.result() for result in results] == [7, 7]
+        assert first.result() is waited
