@@ -9,6 +9,7 @@ from __future__ import annotations
 import ctypes
 import re
 import threading
+from _thread import LockType, allocate_lock
 from decimal import Decimal
 from enum import Enum, IntEnum
 from numbers import Real
@@ -118,19 +119,25 @@ class Handle:
     def __init__(self, name: str, value: int, free: Callable[[int], None]) -> None:
         self._name, self._value, self._free = name, value, free
         self.lock = threading.RLock()  # a signal handler may close it
-        self._users = 1
+        # Each call holds a lock of its own. A counter would stay too high after an ill-timed KeyboardInterrupt,
+        # and close() would then not wait for messages in flight.
+        self._calls: set[LockType] = set()
         self._is_open = True
+        self._is_freed = False
 
     def call(self, function: Callable[..., Any], *arguments: Any) -> Any:
         """Call a function whose first parameter it is."""
-        with self.lock:
-            if not self._is_open:
-                raise Error(f"this {self._name} is closed", Cause.ENDED)
-            self._users += 1
+        running = allocate_lock()
         try:
-            return function(self._value, *arguments)
+            with running:
+                self._calls.add(running)
+                if not self._is_open:
+                    raise Error(f"this {self._name} is closed", Cause.ENDED)
+                return function(self._value, *arguments)
         finally:
-            self._give()
+            self._calls.discard(running)
+            if not self._is_open:
+                self._free_if_unused()
 
     def call_in_callback(self, function: Callable[..., Any], *arguments: Any) -> Any:
         """Call a function even if it is closed: the library keeps it until its callbacks have returned."""
@@ -141,19 +148,17 @@ class Handle:
         """It has not been closed."""
         return self._is_open
 
-    def _give(self) -> None:
+    def _free_if_unused(self) -> None:
         with self.lock:
-            self._users -= 1
-            is_last = self._users == 0
-        if is_last:
-            self._free(self._value)
+            if self._is_freed or any(running.locked() for running in self._calls.copy()):
+                return
+            self._is_freed = True
+        self._free(self._value)
 
     def close(self) -> None:
         """Nobody can call functions with it any more."""
-        with self.lock:
-            was_open, self._is_open = self._is_open, False
-        if was_open:
-            self._give()
+        self._is_open = False
+        self._free_if_unused()
 
 
 def _type(declaration: str) -> Any:
