@@ -1,4 +1,4 @@
-"""A Future that costs less to make and to finish. Its Condition took a quarter of a send, and few are ever waited on."""
+"""A cheaper Future. The usual Condition would take a quarter of a send, and few futures are ever waited on."""
 
 from __future__ import annotations
 

@@ -133,6 +133,10 @@ class Batch(Send):
         orders = {send.order for send in self._sends}
         return orders.pop() if len(orders) == 1 else None
 
+    def try_to_begin(self, producer: Handle, number: int) -> bool:  # noqa: ARG002
+        """Do nothing: a batch is large."""
+        return False
+
     def end(self, *, failed: bool) -> None:
         """Fill in the receipts of its messages."""
         super().end(failed=failed)
@@ -173,7 +177,7 @@ class Submitted(LightFuture[Message]):
         return error
 
     def __del__(self) -> None:
-        if self._send.stop:
+        if hasattr(self, "_seen") and self._send.stop:  # a KeyboardInterrupt may have ended __init__
             self._seen(self._send)
 
     def end(self, _: int | None, error: Error | None) -> None:

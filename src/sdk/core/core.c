@@ -22,6 +22,11 @@ struct net_loop *core_loop(const struct core *c)
     return c->loop;
 }
 
+int64_t core_now_us(const struct core *c)
+{
+    return net_loop_round_ns(c->loop) / 1000;
+}
+
 struct str core_client_id(const struct core *c)
 {
     return str_from(c->conf.client_id);
@@ -29,11 +34,6 @@ struct str core_client_id(const struct core *c)
 
 /* Posts a task. The task may lead to a callback that frees the core while this thread still checks whether the event
  * loop sleeps. So core_free waits until all calls of core_post have returned. */
-int64_t core_now_us(const struct core *c)
-{
-    return net_loop_round_ns(c->loop) / 1000;
-}
-
 void core_post(struct core *c, struct net_task *t)
 {
     atomic_fetch_add(&c->visitors, 1);

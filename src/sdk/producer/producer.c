@@ -190,9 +190,11 @@ static void tell_stored(struct send *first)
         order_reported(sends[n++]);
         cb = n < STORED_MAX ? core_next_callback(first->p->part.core, is_stored_likewise, first) : NULL;
     }
-    first->stored(args, n);
-    for (size_t i = 0; i < n; i++)
+    /* The callback may send as many again, and cannot wait for room. The first keeps crocket_flush waiting. */
+    for (size_t i = 1; i < n; i++)
         release(sends[i]);
+    first->stored(args, n);
+    release(first);
 }
 
 static void tell(struct send *s)

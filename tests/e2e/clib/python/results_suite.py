@@ -2,6 +2,7 @@
 
 import asyncio
 import concurrent.futures
+import contextlib
 import functools
 import gc
 import os
@@ -14,6 +15,7 @@ import time
 import crocket
 import pytest
 from crocket import Consumer, Message, Producer, aio
+from crocket.library import Handle
 from crocket.light_future import LightFuture
 
 PATIENCE_S = 60
@@ -352,3 +354,40 @@ def test_the_future_of_a_send_is_like_any_other():
         threading.Timer(0.1, waited.set_result, [7]).start()
         assert [result.result() for result in results] == [7, 7]
         assert first.result() is waited
+
+
+def test_a_done_callback_has_room_for_the_next_send(topic):
+    window, total = 100, 3000
+    ends, left = queue.Queue(), iter(range(total - window))
+
+    def done(future):
+        ends.put(future.exception())
+        if next(left, None) is not None:
+            try:
+                producer.submit(Message("t", "next")).add_done_callback(done)
+            except crocket.Error as error:
+                ends.put(error)
+
+    with Producer(backPressureForAsyncSendNum=window + 1, sendMsgTimeout=PATIENCE_S * 1000) as producer:
+        for future in [producer.submit(Message("t", "first")) for _ in range(window)]:
+            future.add_done_callback(done)
+        for _ in range(total):
+            assert ends.get(timeout=PATIENCE_S) is None
+
+
+def test_an_interrupted_call_does_not_keep_close_from_waiting():
+    """Raises where a signal's handler can: at the entry of a function and after a call. The profiler ends with its first exception."""
+    for place in range(12):
+        freed, events = [], iter(range(place))
+        handle = Handle("producer", 1, freed.append)
+
+        def interrupt(_frame, event, _argument, events=events):
+            if event in ("call", "c_return") and next(events, None) is None:
+                raise KeyboardInterrupt
+
+        with contextlib.suppress(KeyboardInterrupt):
+            sys.setprofile(interrupt)
+            handle.call(abs)
+            sys.setprofile(None)
+        handle.close()
+        assert freed == [1]
