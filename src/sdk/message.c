@@ -66,7 +66,7 @@ void crocket_message_free(crocket_message *m)
     block_free(m, m->block_size);
 }
 
-static void append_property(struct message_properties *p, struct str name, struct str value)
+static void append_property(struct property_list *p, struct str name, struct str value)
 {
     char *at = p->data + p->len;
     str_put(&at, name);
@@ -82,7 +82,7 @@ static bool has_nul(struct str s)
 }
 
 /* Leaves out the property `without`, and those with a NUL byte, which C strings cannot contain. */
-static void copy_properties(struct message_properties *p, struct str rest, struct str without)
+static void copy_properties(struct property_list *p, struct str rest, struct str without)
 {
     bool any_nul = has_nul(rest);
     for (struct str name, value; msg_property_next(&rest, &name, &value);)
@@ -172,8 +172,8 @@ static void drop(crocket_message *m, const char *name, size_t end)
 /* Name and value may point into the properties, so those are moved or freed only after both are copied. */
 bool message_put(crocket_message *m, const char *name, struct str value)
 {
-    struct message_properties *p = &m->properties;
-    const struct message_properties before = *p;
+    struct property_list *p = &m->properties;
+    const struct property_list before = *p;
     if (value.len == 0) {
         drop(m, name, p->len);
         return true;
@@ -183,7 +183,7 @@ bool message_put(crocket_message *m, const char *name, struct str value)
         char *larger = malloc(2 * needed);
         if (larger == NULL)
             return false;
-        *p = (struct message_properties){memcpy(larger, before.data, before.len), before.len, 2 * needed};
+        *p = (struct property_list){memcpy(larger, before.data, before.len), before.len, 2 * needed};
     }
     append_property(p, str_from(name), value);
     drop(m, p->data + before.len, before.len);

@@ -12,7 +12,7 @@
 #include "sdk/queue.h"
 #include <stdatomic.h>
 
-struct message_properties {
+struct property_list {
     char *data; /* NAME NUL VALUE NUL ... */
     size_t len, cap;
 };
@@ -22,7 +22,7 @@ struct crocket_message {
     size_t block_size;
     const char *topic, *body; /* each text is followed by a NUL byte */
     size_t size;
-    struct message_properties properties;
+    struct property_list properties;
     int32_t flag, sys_flag, reconsume_times;
     enum crocket_status status;
     bool is_batch, has_queue; /* has_queue: the application has chosen the queue */
