@@ -63,9 +63,12 @@ def commands(page: str, folder: Path) -> list[str]:
     return found
 
 
+WITH_SUBCOMMANDS = "admin|store|cert|context|create|set|delete|pause|resume|reset|purge|restore"
+
+
 def is_whole(command: str) -> bool:
     """Tell a command from the mention of one, such as `crocket admin scale`."""
-    return len(command.split()) > 2 and not re.fullmatch(r"crocket (admin|store|cert|context) \w+( --\w+)?", command)
+    return len(command.split()) > 2 and not re.fullmatch(rf"crocket ({WITH_SUBCOMMANDS}) \w+( --\w+)?", command)
 
 
 used = set()

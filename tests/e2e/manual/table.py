@@ -147,8 +147,5 @@ LEFT_OUT = {
     ("docs/replicas.md", "crocket controller -c controller.conf --take-over"): "needs Java's controllers; e2e:takeover",
     ("docs/testing.md", "crocket server --ephemeral"): NAMED,
     ("docs/testing.md", "example"): "needs pytest; e2e:clib_python runs these tests",
-    ("docs/tools.md", "crocket tail --json"): NAMED,
-    ("docs/tools.md", "crocket bench"): "PID and FOLDER are the reader's, and it measures for a minute",
-    ("docs/tools.md", "crocket plan --messages 5M --measured"): "needs the measurements above",
     ("docs/tutorial.md", "pip install"): "parts/manual.sh has installed it",
 }
