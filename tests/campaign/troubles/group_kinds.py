@@ -68,7 +68,7 @@ def one_master(cluster: Cluster) -> str:
 
 
 def change_rate_on_one_broker(cluster: Cluster) -> None:
-    set_rate(cluster)
+    cluster.tool("create", "group", "billing", "--rate", "100000/s")
     cluster.admin("updateSubGroup", "-b", one_master(cluster), "-g", "billing", "--attributes", "+consume.rate=200000")
 
 
