@@ -108,15 +108,13 @@ static int add_away(struct rmq_client *c, struct rmq_members *m, const struct go
         {gone->restarting, gone->restarting_count, RMQ_SHUT_DOWN},
         {gone->stopped, gone->stopped_count, RMQ_SHUT_DOWN},
         {gone->expected, gone->expected_count, RMQ_EXPECTED},
+        /* A replica that has returned between the two requests is in no other list. */
+        {gone->running, gone->running_count, RMQ_EXPECTED},
     };
     for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++)
         for (size_t k = 0; k < lists[i].count; k++)
             if (add_replica(c, m, &lists[i].items[k], lists[i].presence, err))
                 return -1;
-    /* A group that has returned between the two requests is in no other list. */
-    for (size_t i = 0; i < gone->running_count; i++)
-        if (!find_group(m, gone->running[i].broker_name) && add_replica(c, m, &gone->running[i], RMQ_EXPECTED, err))
-            return -1;
     return 0;
 }
 

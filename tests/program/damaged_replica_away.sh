@@ -11,11 +11,21 @@ wait "$last" "$master"
 damage 0 3 0
 damage 0 6 0
 damage 1 6 0
+python3 "$(dirname "$0")/late_response.py" 9877 9876 clusterAddrTable >logp 2>&1 &
+servers="$servers $!"
+await grep listening logp
+NAMESRV_ADDR=127.0.0.1:9877
 start 0 ASYNC_MASTER
+NAMESRV_ADDR=127.0.0.1:9876
 await says maxOffset admin topicStatus -t orders --json
 "$crocket" tail orders --from-beginning --raw >got 2>logt &
 servers="$servers $!"
 await grep 'one that may have it does not run' log0
+# The replica returns while the master is finding out which replicas there are.
+touch hold
+await grep holding logp
 start 1 SLAVE
+await says 127.0.0.1:10911 admin topicRoute -t orders
+rm hold
 await grep order-9-body got
 [ "$(cut -d- -f2 got | xargs)" = '0 1 2 3 4 5 7 8 9' ] || fail "the consumer gets $(cat got)"
