@@ -268,6 +268,19 @@ static int report_absent_brokers(struct topic_reader *r, const struct topic_rout
     return 0;
 }
 
+/* A broker that has returned since the route was fetched is neither in that route nor absent. */
+static int report_late_brokers(struct topic_reader *r, const struct topic_route *route, struct err *err)
+{
+    struct topic_route now;
+    if (rmq_route(&r->control, r->topic, &now, err))
+        return -1;
+    for (size_t i = 0; i < now.queue_count; i++)
+        if (!queue_data_is_void(&now.queues[i]) && !topic_route_has(route, now.queues[i].broker_name))
+            reader_gap(r, "broker %.*s has only just registered, and its messages were not read; repeat the command",
+                       STR_ARG(now.queues[i].broker_name));
+    return 0;
+}
+
 static int add_parts(struct topic_reader *r, struct topic_route *route, struct err *err)
 {
     struct rmq_queue *queues;
@@ -295,7 +308,9 @@ static int fix_range(struct topic_reader *r, struct err *err)
         if (r->verifies && p->offset < p->end && peek(r, &p->queue, p->end - 1, &pulled, &p->last_time_ms, err))
             return -1;
     }
-    return r->ranges.len ? 0 : report_absent_brokers(r, &route, err);
+    if (r->ranges.len)
+        return 0;
+    return report_absent_brokers(r, &route, err) || report_late_brokers(r, &route, err) ? -1 : 0;
 }
 
 int reader_open(struct topic_reader *r, const char *namesrv, struct err *err)

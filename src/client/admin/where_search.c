@@ -290,5 +290,8 @@ int rmq_where_search(struct rmq_client *c, struct str topic, struct str id_or_ke
     /* The topic, or the whole cluster, may seem to be missing because its brokers are. */
     if (search_key(&s) && (out->gap_count == 0 || (err->code != RESP_TOPIC_NOT_EXIST && err->code != ENOENT)))
         return -1;
-    return (s.n == 0 && search_offset_id(&s)) || take_found(&s) || add_dead_letters(&s) ? -1 : 0;
+    if ((s.n == 0 && search_offset_id(&s)) || take_found(&s) || add_dead_letters(&s))
+        return -1;
+    /* Again: the routes of the search lack a broker that has stopped since. */
+    return add_absent_brokers(&s);
 }

@@ -95,6 +95,19 @@ static void a_message_that_is_less_safe_than_asked_is_no_success(void **state)
     assert_int_equal(exit_code, 1);
 }
 
+static const char *run_against(const struct canned_answer *answers, size_t count, int (*command)(int, char **),
+                               const char *words)
+{
+    struct canned_server canned = {0};
+    char line[128];
+    canned_start(&canned, answers, count);
+    snprintf(line, sizeof line, "%s -n %s", words, canned.address);
+    const char *out = run(command, line);
+    canned_stop(&canned);
+    buf_free(&canned.asked);
+    return out;
+}
+
 /* A name server that has just started knows the replica of a group before its master. */
 static void a_message_waits_for_the_route_to_a_master(void **state)
 {
@@ -104,15 +117,42 @@ static void a_message_waits_for_the_route_to_a_master(void **state)
     static const struct canned_answer answers[] = {{REQ_GET_ROUTEINFO_BY_TOPIC, .body = ROUTE_TO("1"), .times = 1},
                                                    {REQ_GET_ROUTEINFO_BY_TOPIC, .body = ROUTE_TO("0")},
                                                    {REQ_SEND_MESSAGE_V2, .fields = "msgId=0A queueId=0 queueOffset=7"}};
-    struct canned_server canned = {0};
-    char line[128];
-    canned_start(&canned, answers, 3);
-    snprintf(line, sizeof line, "send T -n %s -m x", canned.address);
-    const char *out = run(cmd_send, line);
-    canned_stop(&canned);
-    buf_free(&canned.asked);
-    has(out, "SEND_OK");
+    has(run_against(answers, 3, cmd_send, "send T -m x"), "SEND_OK");
     assert_int_equal(exit_code, 0);
+}
+
+#define RUNNING(name) "{'brokerAddrs':{0:'HERE'},'brokerName':'" name "','cluster':'C'}"
+#define QUEUES(name)  "{'brokerName':'" name "','perm':6,'readQueueNums':1,'writeQueueNums':1}"
+#define BOTH_RUN                                                                                                       \
+    "{'brokerAddrTable':{'b1':" RUNNING("b1") ",'b2':" RUNNING("b2") "},'clusterAddrTable':{'C':['b1','b2']}}"
+#define ROUTE_TO_ONE "{'brokerDatas':[" RUNNING("b1") "],'queueDatas':[" QUEUES("b1") "]}"
+
+static void a_range_is_incomplete_without_a_broker_that_has_just_returned(void **state)
+{
+    static const struct canned_answer answers[] = {
+        {REQ_GET_ROUTEINFO_BY_TOPIC, .body = ROUTE_TO_ONE, .times = 1},
+        {REQ_GET_ROUTEINFO_BY_TOPIC, .body = "{'brokerDatas':[" RUNNING("b1") "," RUNNING(
+                                         "b2") "],'queueDatas':[" QUEUES("b1") "," QUEUES("b2") "]}"},
+        {REQ_GET_BROKER_CLUSTER_INFO, .body = BOTH_RUN},
+        {REQ_GET_MIN_OFFSET, .fields = "offset=0"},
+        {REQ_GET_MAX_OFFSET, .fields = "offset=0"}};
+    has(run_against(answers, 5, cmd_tail, "tail T --from-beginning --complete"), "broker b2 has only just registered");
+    assert_int_equal(exit_code, 1);
+}
+
+static void a_search_is_incomplete_without_a_broker_that_has_just_died(void **state)
+{
+    static const struct canned_answer answers[] = {
+        {REQ_GET_BROKER_CLUSTER_INFO, .body = BOTH_RUN, .times = 1},
+        {REQ_GET_BROKER_CLUSTER_INFO,
+         .body = "{'brokerAddrTable':{'b1':" RUNNING("b1") "},'clusterAddrTable':{'C':['b1']}}"},
+        {REQ_GET_GONE_BROKERS, .body = "{'brokers':[]}", .times = 1},
+        {REQ_GET_GONE_BROKERS, .body = "{'brokers':[{'brokerName':'b2','brokerAddr':'127.0.0.1:1','goneForMs':1}]}"},
+        {REQ_GET_ALL_TOPIC_LIST_FROM_NAMESERVER, .body = "{'topicList':['T']}"},
+        {REQ_GET_ROUTEINFO_BY_TOPIC, .body = ROUTE_TO_ONE},
+        {REQ_QUERY_MESSAGE, .response = RESP_QUERY_NOT_FOUND},
+        {REQ_QUERY_COMPACTED_MESSAGES, .response = RESP_REQUEST_CODE_NOT_SUPPORTED}};
+    has(run_against(answers, 8, cmd_where, "where k -t T"), "broker b2 is unreachable");
 }
 
 /* Brokers tell three rates, and topics only that of the last minute. */
@@ -471,6 +511,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_start_screen_tells_what_runs),
         cmocka_unit_test(a_message_waits_for_the_route_to_a_master),
+        cmocka_unit_test(a_range_is_incomplete_without_a_broker_that_has_just_returned),
+        cmocka_unit_test(a_search_is_incomplete_without_a_broker_that_has_just_died),
         cmocka_unit_test(the_start_screen_tells_who_can_connect),
         cmocka_unit_test(top_shows_the_same_minute_everywhere),
         cmocka_unit_test(lines_are_sent_and_followed),
