@@ -2,6 +2,20 @@
 
 #include <stdio.h>
 
+static bool legal_char(char c)
+{
+    return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || c == '%' || c == '-' ||
+           c == '_' || c == '|';
+}
+
+bool name_has_others(struct str name)
+{
+    for (size_t i = 0; i < name.len; i++)
+        if (!legal_char(name.ptr[i]))
+            return true;
+    return false;
+}
+
 enum pop_kind pop_kind_of(struct str topic)
 {
     if (!topic_is_retry(topic))

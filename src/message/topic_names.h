@@ -53,6 +53,9 @@ static inline bool topic_holds_waiting(struct str topic)
 
 enum pop_kind pop_kind_of(struct str topic);
 
+/* Returns whether the name has a character that the names of topics and groups may not have. */
+bool name_has_others(struct str name);
+
 /* ---- building ---- */
 
 /* Appends the name of the topic that holds the group's unacknowledged messages of `topic`. kind: not POP_NORMAL. */

@@ -187,6 +187,8 @@ def users():
     assert permissions("--consume pri* --from 10.0.0.0/8 --revoke-group billing") == kept | {"Topic:pri*": ("Sub,Get", "10.0.0.0/8")}
     assert permissions("--produce pri*") == kept | {"Topic:pri*": ("Pub,Get", "10.0.0.0/8")}
     refused("set user shop --revoke-topic prices", 1, "no permission for Topic:prices")
+    refused("set user shop --topic orders.eu", 2, '"orders.eu" is no name')
+    refused("set user shop --group *billing", 2, '"*billing" is no name')
 
     assert "second" not in crocket("set user shop --secret - --keep-old 1d", input="second\n").stdout
     assert works("send orders -m e", env=shop) and works("send orders -m f", env=keys("shop", "second"))

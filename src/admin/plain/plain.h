@@ -78,6 +78,8 @@ struct wished_number {
 int wish_number(struct admin *a, struct wishes *w, const struct wished_number *number, struct err *err);
 /* Adds --ordered and --unordered as order_key, and each --attribute that the command's help lists. */
 int wish_common(struct admin *a, struct wishes *w, const char *order_key, struct err *err);
+/* Fails if no topic or group can have this name. */
+int plain_check_name(struct str name, struct err *err);
 /* Fails if a holder has another value than one that is wished for. */
 int wishes_check_met(struct plain *p, const struct wishes *w, struct err *err);
 /* Runs updateTopic or updateSubGroup. name_option: its option for p->name. */

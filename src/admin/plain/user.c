@@ -81,9 +81,13 @@ static int read_grants(struct admin *a, struct grant **list, struct err *err)
     const char *names;
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++)
         for (size_t at = 0; (names = args_next(&a->args, kinds[i].option, &at));)
-            for (struct str rest = str_from(names), name; str_item(&rest, ',', &name);)
-                if (add_grant(a, list, PLAIN_TEXT(a, "%s:%.*s", kinds[i].kind, STR_ARG(name)), kinds[i].may, err))
+            for (struct str rest = str_from(names), name; str_item(&rest, ',', &name);) {
+                struct str prefix = str_make(name.ptr, name.len - str_ends(name, STR_LIT("*")));
+                /* "crocket admin" takes any name, so any can be revoked. */
+                if ((kinds[i].may && plain_check_name(prefix, err)) ||
+                    add_grant(a, list, PLAIN_TEXT(a, "%s:%.*s", kinds[i].kind, STR_ARG(name)), kinds[i].may, err))
                     return -1;
+            }
     bool allows = *list && (*list)->may;
     if (args_has(&a->args, "super") && (allows || args_has(&a->args, "from")))
         return err_set(err, ARGS_WRONG,

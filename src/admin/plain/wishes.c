@@ -2,9 +2,9 @@
 #include "admin/plain/plain.h"
 
 #include "base/time_read.h"
+#include "message/topic_names.h"
 #include "model/attribute_times.h"
 
-#include <ctype.h>
 #include <errno.h>
 
 enum { OPTIONS_MAX = 8 }; /* keys of wishes that are no attributes */
@@ -61,14 +61,12 @@ static bool is_listed(const struct admin_command *c, struct str attribute)
     return false;
 }
 
-/* The pattern is that of RocketMQ. Brokers check the length. */
-static int check_new_name(struct admin *a, struct err *err)
+/* Brokers check the length. */
+int plain_check_name(struct str name, struct err *err)
 {
-    struct str name = str_trim(str_from(a->args.plain_count ? a->args.plain[0] : ""));
-    for (size_t i = 0; i < name.len; i++)
-        if (!isalnum((unsigned char)name.ptr[i]) && !strchr("_-%|", name.ptr[i]))
-            return err_set(err, ARGS_WRONG, "\"%.*s\" is no name: use letters, digits, _ and -", STR_ARG(name));
-    return 0;
+    return name_has_others(name)
+               ? err_set(err, ARGS_WRONG, "\"%.*s\" is no name: use letters, digits, _ and -", STR_ARG(name))
+               : 0;
 }
 
 int wish_common(struct admin *a, struct wishes *w, const char *order_key, struct err *err)
@@ -96,7 +94,7 @@ int wish_common(struct admin *a, struct wishes *w, const char *order_key, struct
             return err_set(err, ARGS_WRONG, "there is no attribute %s; crocket %s --help lists them", x->key,
                            a->command->name);
     if (str_starts(str_from(a->command->name), STR_LIT("create")))
-        return check_new_name(a, err);
+        return plain_check_name(str_trim(str_from(a->args.plain_count ? a->args.plain[0] : "")), err);
     if (w->count == 0)
         return err_set(err, ARGS_WRONG, "name what to change; crocket %s --help lists the options", a->command->name);
     return 0;

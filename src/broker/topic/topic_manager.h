@@ -231,7 +231,6 @@ bool topics_full(struct topic_manager *m);
 /* Returns what is wrong with the name of a topic or group, or NULL if it is valid. The text continues Java's "The
  * specified topic ...". max: maximum length. */
 const char *name_illegal(struct str name, size_t max);
-bool name_has_others(struct str name); /* returns whether the name has illegal characters */
 bool topic_is_system(struct topic_manager *m, struct str name);
 /* returns whether clients may not send to this topic, such as SCHEDULE_TOPIC_XXXX */
 bool topic_send_forbidden(struct str name);

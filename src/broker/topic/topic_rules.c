@@ -28,20 +28,6 @@ static bool one_of(struct str name, const char *const *names, size_t n)
     return false;
 }
 
-static bool legal_char(char c)
-{
-    return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || c == '%' || c == '-' ||
-           c == '_' || c == '|';
-}
-
-bool name_has_others(struct str name)
-{
-    for (size_t i = 0; i < name.len; i++)
-        if (!legal_char(name.ptr[i]))
-            return true;
-    return false;
-}
-
 const char *name_illegal(struct str name, size_t max)
 {
     if (str_blank(name))
