@@ -194,7 +194,7 @@ static void note_group(struct end_run *e, int region, struct str topic, struct s
 
 static void keep_group(struct end_run *e, int region, struct str topic, struct str group)
 {
-    if (!rmq_is_group_topic(topic) && map_get(&e->copies[region], topic) == NULL)
+    if (!topic_is_derived(topic) && map_get(&e->copies[region], topic) == NULL)
         map_del(&e->groups[region], group);
 }
 

@@ -409,7 +409,7 @@ static int pass_groups(struct mirror_pair *p, enum mirror_end end, const struct 
     int rc = 0;
     JSON_EACH(one, offsets) {
         struct str group = one->key->text, topic;
-        if (!str_split(&group, '@', &topic) || rmq_is_group_topic(topic))
+        if (!str_split(&group, '@', &topic) || topic_is_derived(topic))
             continue;
         const struct mirror_topic *t = map_get(&p->topics, topic);
         if (t == NULL || !t->standby)
@@ -438,7 +438,7 @@ static int pass_retries_at(struct mirror_pair *p, enum mirror_end end, struct er
     if (offsets == NULL || rmq_topic_configs(b.client, b.address, &all, err))
         return -1;
     for (size_t i = 0; i < all.topic_count; i++)
-        if (rmq_is_group_topic(all.topics[i].name))
+        if (topic_is_derived(all.topics[i].name))
             need_ok(map_put(&retries, all.topics[i].name, &all.topics[i], NULL));
     int rc = pass_groups(p, end, offsets, &retries, err);
     map_free(&retries, NULL);

@@ -4,6 +4,7 @@
 #include "client/admin/scale/scale.h"
 #include "client/admin/scale/waiting.h"
 #include "client/admin/static_topic.h"
+#include "message/topic_names.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -64,9 +65,9 @@ static int find_retained(struct admin *a, const struct rmq_broker *b, struct rmq
         struct mapped_topic t = {0};
         if (r.messages == 0)
             continue;
-        if (!rmq_is_group_topic(r.topic) && rmq_mapped_topic(&a->client, b->address, r.topic, &t, err))
+        if (!topic_is_derived(r.topic) && rmq_mapped_topic(&a->client, b->address, r.topic, &t, err))
             return -1;
-        if (rmq_is_group_topic(r.topic) || t.is_static)
+        if (topic_is_derived(r.topic) || t.is_static)
             (*out)[(*count)++] = r;
     }
     return 0;

@@ -265,7 +265,7 @@ static int stats_all(struct admin *a, struct err *err)
         return -1;
     output_table(&a->out, "stats", columns, 7);
     for (size_t i = 0; i < count; i++)
-        if (!rmq_is_group_topic(topics[i]) && (str_is_null(only) || str_eq(topics[i], only)))
+        if (!topic_is_derived(topics[i]) && (str_is_null(only) || str_eq(topics[i], only)))
             topic_rows(a, topics[i], args_has(&a->args, "activeTopic"));
     return output_table_end(&a->out);
 }

@@ -3,6 +3,7 @@
 #include "admin/print/time_text.h"
 #include "client/admin/group.h"
 #include "client/admin/static_topic.h"
+#include "message/topic_names.h"
 
 #include <errno.h>
 
@@ -28,7 +29,7 @@ static int topic_list_by_cluster(struct admin *a, const struct str *topics, size
     for (size_t i = 0; i < count; i++) {
         struct str *groups = NULL, cluster;
         size_t n = 0;
-        if (rmq_is_group_topic(topics[i]))
+        if (topic_is_derived(topics[i]))
             continue;
         cluster = cluster_of_topic(a, topics[i]);
         if (rmq_topic_groups(&a->client, topics[i], &groups, &n, IGNORED))

@@ -12,6 +12,7 @@
 #include "client/admin/connection.h"
 #include "client/admin/group.h"
 #include "client/tls_option.h"
+#include "message/topic_names.h"
 #include "model/lane.h"
 #include "os/clock.h"
 #include "os/deadline.h"
@@ -214,7 +215,7 @@ static int check_members(struct rmq_client *client, const struct consuming *c, s
         return 0;
     for (size_t i = 0; i < members.subscription_count; i++) {
         const struct subscription_data *s = &members.subscriptions[i];
-        if (!rmq_is_group_topic(s->topic) && (!str_eqz(s->topic, c->topic) || !str_eqz(s->expression, c->tags)))
+        if (!topic_is_derived(s->topic) && (!str_eqz(s->topic, c->topic) || !str_eqz(s->expression, c->tags)))
             return err_set(err, EEXIST,
                            "group %s has members that consume topic %.*s with \"%.*s\", and all members need the same "
                            "topics and tags; choose another group",

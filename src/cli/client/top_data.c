@@ -19,6 +19,7 @@
 #include "client/admin/offset.h"
 #include "client/route.h"
 #include "message/pop_handle.h"
+#include "message/topic_names.h"
 #include "os/clock.h"
 
 #include <stdio.h>
@@ -99,7 +100,7 @@ static int list_topics(struct top_data *d, struct rmq_client *c, const struct to
         return -1;
     d->topics = need(arena_calloc(&d->arena, (n + 1) * sizeof *d->topics));
     for (size_t i = 0; i < n; i++) {
-        if (rmq_is_group_topic(names[i]))
+        if (topic_is_derived(names[i]))
             continue;
         const struct rmq_overview *old = before ? find_item(before->topics, before->topic_count, names[i]) : NULL;
         d->topics[d->topic_count++] =

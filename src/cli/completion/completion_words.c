@@ -16,6 +16,7 @@
 #include "client/admin/access.h"
 #include "client/admin/group.h"
 #include "client/route.h"
+#include "message/topic_names.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -58,7 +59,7 @@ static void topics(struct typed *t)
     if (rmq_topics(&t->client, &names, &n, IGNORED))
         return;
     for (size_t i = 0; i < n; i++)
-        if (!rmq_is_group_topic(names[i]))
+        if (!topic_is_derived(names[i]))
             offer(t, names[i], NULL);
 }
 

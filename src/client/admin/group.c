@@ -27,11 +27,6 @@ struct str rmq_dead_letter_topic(struct rmq_client *c, struct str group)
     return prefixed(c, STR_LIT(DEAD_LETTER_PREFIX), group);
 }
 
-bool rmq_is_group_topic(struct str topic)
-{
-    return topic_is_derived(topic);
-}
-
 int rmq_group_brokers(struct rmq_client *c, struct str group, struct rmq_brokers *out, struct err *err)
 {
     if (rmq_topic_brokers(c, rmq_retry_topic(c, group), out, err) == 0)

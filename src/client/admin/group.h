@@ -49,7 +49,6 @@ int rmq_group_brokers(struct rmq_client *c, struct str group, struct rmq_brokers
 /* Return "%RETRY%group" and "%DLQ%group". */
 struct str rmq_retry_topic(struct rmq_client *c, struct str group);
 struct str rmq_dead_letter_topic(struct rmq_client *c, struct str group);
-bool rmq_is_group_topic(struct str topic); /* returns whether the topic is a retry or dead-letter topic */
 
 /* Reports claims on consume.rate to a broker, or asks for its own (consume_rates_claims). Returns NULL with err. */
 const struct json *rmq_rate_claims(struct rmq_client *c, const char *address, struct str request, struct err *err);

@@ -2,6 +2,7 @@
 
 #include "client/admin/group.h"
 #include "client/client_int.h"
+#include "message/topic_names.h"
 
 #include <stdlib.h>
 
@@ -82,7 +83,7 @@ int rmq_group_overview(struct rmq_client *c, struct str group, struct rmq_group_
         *members = (struct rmq_consumers){0};
     for (size_t i = 0; i < members->subscription_count && !str_eqz(members->message_model, "BROADCASTING"); i++) {
         struct str topic = members->subscriptions[i].topic;
-        if (rmq_is_group_topic(topic) || has_topic(&out->progress, topic))
+        if (topic_is_derived(topic) || has_topic(&out->progress, topic))
             continue;
         if (rmq_group_progress(c, group, topic, &more, err) ? rmq_is_lost(err)
                                                             : add_progress(c, &out->progress, &more, err))
@@ -98,7 +99,7 @@ int rmq_consumed_topics(struct rmq_client *c, const struct rmq_progress *p, stru
     *topics = rmq_grow(c, NULL, 0, p->count + p->elsewhere_count, sizeof **topics, err);
     for (size_t i = 0; *topics && i < p->count + p->elsewhere_count; i++) {
         struct str topic = i < p->count ? p->queues[i].queue.topic : p->elsewhere[i - p->count];
-        if (!rmq_is_group_topic(topic) && !str_among(*topics, *count, topic))
+        if (!topic_is_derived(topic) && !str_among(*topics, *count, topic))
             (*topics)[(*count)++] = topic;
     }
     return *topics ? 0 : -1;

@@ -4,6 +4,7 @@
 #include "client/admin/broker.h"
 #include "client/admin/group.h"
 #include "client/client_int.h"
+#include "message/topic_names.h"
 #include "wire/remoting/headers/headers_admin.h"
 
 #include <stdio.h>
@@ -52,7 +53,7 @@ int rmq_retained_at(struct rmq_client *c, const char *address, int64_t least_ms,
         int rc = rmq_topic_stats(c, &(struct rmq_brokers){&broker, 1}, t->name, &stats, err);
         if (rc && err->code != RESP_TOPIC_NOT_EXIST)
             return -1;
-        if (rc == 0 && (stats.stored || !rmq_is_group_topic(t->name)))
+        if (rc == 0 && (stats.stored || !topic_is_derived(t->name)))
             (*out)[(*count)++] = (struct rmq_retained){t->name, promised_ms, stats.stored, stats.updated_ms};
     }
     return 0;

@@ -189,7 +189,7 @@ int rmq_user_topic_configs(struct rmq_client *c, const char *address, bool speci
         return -1;
     for (size_t i = 0; i < out->topic_count; i++)
         if (!str_among(system.topics, system.topic_count, out->topics[i].name) &&
-            (special || !rmq_is_group_topic(out->topics[i].name)))
+            (special || !topic_is_derived(out->topics[i].name)))
             out->topics[n++] = out->topics[i];
     out->topic_count = n;
     return 0;
@@ -209,7 +209,7 @@ int rmq_user_topics(struct rmq_client *c, struct str **topics, size_t *count, st
         rc = system_topics(c, masters.items[i].address, REQ_GET_SYSTEM_TOPIC_LIST_FROM_BROKER, &of_broker, err);
     /* The broker that was asked does not know the system topics that are named after the others. */
     for (size_t i = 0; i < *count; i++)
-        if (!rmq_is_group_topic((*topics)[i]) && !str_starts((*topics)[i], STR_LIT(SYSTEM_TOPIC_PREFIX)) &&
+        if (!topic_is_derived((*topics)[i]) && !str_starts((*topics)[i], STR_LIT(SYSTEM_TOPIC_PREFIX)) &&
             !str_among(of_namesrv.topics, of_namesrv.topic_count, (*topics)[i]) &&
             !str_among(of_broker.topics, of_broker.topic_count, (*topics)[i]))
             (*topics)[n++] = (*topics)[i];

@@ -192,7 +192,7 @@ struct rmq_where_group rmq_state_in_queue(struct rmq_client *c, const struct rmq
 {
     const struct msg *m = &f->v.m;
     struct rmq_where_group g = {group,
-                                .attempts = rmq_is_group_topic(m->topic) ? msg_retries_plus(m->reconsume_times, 1) : 1};
+                                .attempts = topic_is_derived(m->topic) ? msg_retries_plus(m->reconsume_times, 1) : 1};
     struct err why;
     const struct json *json =
         rmq_ask_json(c, f->address,
@@ -207,7 +207,7 @@ struct rmq_where_group rmq_state_in_queue(struct rmq_client *c, const struct rmq
     else
         set_unknown(&g, copy_text(c, "", &why));
     struct rmq_progress p;
-    g.failure = d.failure.len || !rmq_is_group_topic(m->topic) ? d.failure : failure_reason_of(m->properties);
+    g.failure = d.failure.len || !topic_is_derived(m->topic) ? d.failure : failure_reason_of(m->properties);
     g.held_by = g.state == STATE_UNREAD ? d.held_by : HOLD_NONE;
     if (g.state == STATE_UNREAD && g.before && rmq_progress_at(c, f->address, group, m->topic, &p, IGNORED) == 0)
         g.tps = p.tps;

@@ -1,6 +1,7 @@
 /* The list of topics, and a topic with its routes, queues and groups. */
 #include "client/admin/broker.h"
 #include "client/admin/topic.h"
+#include "message/topic_names.h"
 #include "model/retention.h"
 #include "serve/console/api/api.h"
 
@@ -35,7 +36,7 @@ static void write_retention(struct jw *w, const struct topic_config *c, const st
     if (terms.own_ms >= 0)
         jw_ki64(w, "retention", terms.own_ms);
     terms.own_ms = -1;
-    if (defaults && !topic_floor_obstacle(c) && !str_starts(c->name, STR_LIT("%RETRY%")))
+    if (defaults && !topic_floor_obstacle(c) && !topic_is_retry(c->name))
         jw_ki64(w, "defaultRetention", retention_kept_ms(terms, defaults));
 }
 
