@@ -111,7 +111,9 @@ enum get_status neighbour_read(void *arg, const struct message_place *at, struct
     peers_give(be->peers, peer, r && rmq_is_lost(&err) ? PEER_SILENT : PEER_ANSWERED);
     if (read)
         return GET_FOUND;
-    /* A slave may not have the message yet. */
-    bool later = r ? err.code != RESP_TOPIC_NOT_EXIST : found.max_offset <= at->offset;
+    /* It is gone only if the broker sends readers past it. A slave may not have it yet, and any broker may be unable to
+     * read it now. */
+    bool later =
+        r ? err.code != RESP_TOPIC_NOT_EXIST : found.max_offset <= at->offset || found.next_offset <= at->offset;
     return later ? GET_COLD : GET_OFFSET_FOUND_NULL;
 }
