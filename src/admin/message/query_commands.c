@@ -314,7 +314,7 @@ static int query_by_offset(struct admin *a, struct err *err)
         args_i64(&a->args, "offset", 0, INT64_MAX, &pull.offset, err))
         return -1;
     q.address = rmq_broker_address(&a->client, q.broker_name, err);
-    if (q.address == NULL || rmq_pull(&a->client, &q, &pull, &p, err))
+    if (q.address == NULL || rmq_pull(&a->client, &q, &pull, &p, err) || rmq_check_readable(&q, pull.offset, &p, err))
         return -1;
     if (p.code != RESP_SUCCESS || !rmq_next_message(&p.body, &m.v))
         return err_set(err, ENOENT,

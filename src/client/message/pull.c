@@ -228,6 +228,17 @@ int rmq_peek(struct rmq_client *c, struct rmq_peek *all, size_t count, struct er
     return count ? ask_each(c, all->queue->address, count, post_peek, take_peek, all, err) : 0;
 }
 
+int rmq_check_readable(const struct rmq_queue *q, int64_t offset, const struct rmq_pulled *p, struct err *err)
+{
+    if (p->code != RESP_PULL_RETRY_IMMEDIATELY || p->next_offset != offset || offset < p->min_offset ||
+        offset >= p->max_offset)
+        return 0;
+    return err_set(
+        err, EAGAIN,
+        "broker %s cannot read message %lld of topic %.*s, queue %d now. Try again later; its log has the cause",
+        q->address, (long long)offset, STR_ARG(q->topic), q->id);
+}
+
 /* ---- reading many messages ---- */
 
 int rmq_walk(struct rmq_client *c, const struct rmq_walk *w, struct err *err)
@@ -248,8 +259,8 @@ int rmq_walk(struct rmq_client *c, const struct rmq_walk *w, struct err *err)
             if (msg_tag_wanted(str_from(w->expression), v.m.properties) && !w->fn(w->arg, w, &v))
                 return 0;
         }
-        if (pulled.next_offset <= p.offset) /* no progress: the end of the queue is reached */
-            return 0;
+        if (pulled.next_offset <= p.offset)
+            return rmq_check_readable(w->queue, p.offset, &pulled, err);
         p.offset = pulled.next_offset;
     }
     return 0;

@@ -47,6 +47,8 @@ struct rmq_pulled {
 
 int rmq_pull(struct rmq_client *c, const struct rmq_queue *q, const struct rmq_pull *p, struct rmq_pulled *out,
              struct err *err);
+/* Fails with EAGAIN if the pull has found nothing because the broker cannot read the message at `offset` now. */
+int rmq_check_readable(const struct rmq_queue *q, int64_t offset, const struct rmq_pulled *p, struct err *err);
 /* Pulls on behalf of another client, with its header. Returns 0 if there is an answer, with any code. */
 int rmq_pull_for(struct rmq_client *c, const char *address, const struct pull_req *header, struct rem_command *answer,
                  struct err *err);
