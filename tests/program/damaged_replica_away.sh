@@ -5,8 +5,8 @@ set -u
 . "$(dirname "$0")/own_network"
 . "$(dirname "$0")/damaged_records"
 
-kill -9 "$last"
-kill "$master"
+# After a crash the replica would cut off its damaged message, and not have it at all.
+kill "$last" "$master"
 wait "$last" "$master"
 damage 0 3 0
 damage 0 6 0
@@ -21,6 +21,10 @@ await says maxOffset admin topicStatus -t orders --json
 "$crocket" tail orders --from-beginning --raw >got 2>logt &
 servers="$servers $!"
 await grep 'one that may have it does not run' log0
+for command in 'printMsg -t orders' 'queryMsgByOffset -t orders -b trio -i 0 -o 3'; do
+    # shellcheck disable=SC2086
+    if "$crocket" admin $command >out 2>&1 || ! grep -q 'cannot read message 3' out; then fail "$command hides the wait:"; fi
+done
 # The replica returns while the master is finding out which replicas there are.
 touch hold
 await grep holding logp

@@ -122,10 +122,13 @@ static enum read_verdict read_log(struct store *s, int64_t at, struct record_cop
     if (r == LOG_READ_OK && store_record_intact(s, view))
         return at + view->size > visible ? READ_NOT_YET : READ_FOUND;
     if (r == LOG_READ_OK && c->named) {
-        /* What looks like a damaged record may be part of a body. It is neither reported nor overwritten. */
-        enum read_verdict listed = store_lists(s, at, &view->m);
-        if (listed == READ_UNREADABLE || (listed == READ_NOT_YET && store_rebuilding(s)))
+        /* What looks like a damaged record may be part of a body. It is neither reported nor overwritten. store_lists
+         * would wait for a repair from the replica that may be the one who asks. */
+        enum read_verdict listed = view->m.queue_id < 0 ? READ_DAMAGED : store_has_entry(s, view);
+        if (listed == READ_UNREADABLE)
             return listed;
+        if (listed != READ_FOUND && store_rebuilding(s))
+            return READ_NOT_YET;
         r = listed == READ_FOUND ? r : LOG_READ_NO_RECORD;
     }
     int32_t size = r == LOG_READ_OK ? (int32_t)view->size : 0;
