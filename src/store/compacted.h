@@ -40,10 +40,11 @@ int store_compacted_export(struct cq *q, int64_t *next, size_t max_bytes, struct
 /* Where a damaged record is fetched from. */
 struct compacted_source {
     void *arg;
-    /* Appends another replica's first record at or behind the queue offset, if it has one. False: none responds. */
-    bool (*read)(void *arg, const struct cq *q, int64_t offset, struct buf *out, struct compacted_state *state);
+    /* Appends another replica's record at the queue offset. READ_EXPIRED: a compaction there has removed it; READ_DAMAGED:
+     * none has it; READ_UNREADABLE: one cannot say now. On threads that may block. */
+    enum read_verdict (*read)(void *arg, const struct cq *q, int64_t offset, struct buf *out);
 };
-/* source must exist until store_close has returned. Has no effect while store_rebuilding. */
+/* source must exist until store_close has returned. */
 void store_set_compacted_source(struct store *s, const struct compacted_source *source);
 
 struct compacted_import;

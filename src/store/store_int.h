@@ -66,6 +66,7 @@ struct store {
     pthread_mutex_t conf_lock;
     const struct fs *fs;
     struct store_events events;
+    _Atomic(const struct compacted_source *) compacted_source; /* NULL: there are no replicas */
     char *checkpoint_path, *abort_path, *lock_path;
     bool leaves_queues;     /* their memory is not freed (store_leave_queues) */
     int lock_fd, folder_fd; /* lock_fd: the file `lock`; folder_fd: the store's folder, which is locked, too */

@@ -12,6 +12,7 @@
 #include "serve/ha/broker_server.h"
 #include "serve/ha/member.h"
 #include "serve/ha/membership.h"
+#include "store/compacted.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -27,6 +28,7 @@ struct broker_server {
     struct metrics_source *metrics_source;
     struct otlp_push *push; /* sends metrics to a collector; NULL: there is none */
     struct peers *peers;
+    struct compacted_source compacted_source;
 
     struct repeater thread; /* the role thread, which makes this broker master or slave */
 
@@ -116,5 +118,7 @@ void role_leave(struct broker_server *s);
 
 /* fetch_record.c: for store_events.other_copy. */
 enum read_verdict fetch_record(void *server, int64_t offset, uint8_t *out, size_t size);
+/* For compacted_source.read. */
+enum read_verdict fetch_compacted(void *server, const struct cq *q, int64_t offset, struct buf *out);
 
 #endif

@@ -41,7 +41,6 @@ struct ha_verify {
     struct peers *peers;
     struct repeater thread;
     struct peer_log *log;
-    struct compacted_source source;
     atomic_bool due;
     /* Members used only by the thread. */
     struct compared_member members[MEMBERS];
@@ -62,8 +61,8 @@ struct addresses {
     size_t n;
 };
 
-/* Asks the name servers for the other members of the group. False: they are not known. */
-static bool find_others(const struct ha_verify *v, struct addresses *out)
+/* Asks the name servers for the other members of the group. */
+static void find_others(const struct ha_verify *v, struct addresses *out)
 {
     const struct broker_conf *conf = broker_configuration(v->broker);
     struct cluster_info info;
@@ -76,34 +75,6 @@ static bool find_others(const struct ha_verify *v, struct addresses *out)
         if (!str_eqz(group->addrs[i].addr, broker_address(v->broker)))
             snprintf(out->at[out->n++], DIGEST_ADDRESS, "%.*s", STR_ARG(group->addrs[i].addr));
     peers_give(v->peers, peer, PEER_ANSWERED);
-    return known;
-}
-
-/* Fetches a damaged record of a compaction log (struct compacted_source). On any thread that may block. */
-static bool read_compacted(void *arg, const struct cq *q, int64_t offset, struct buf *out,
-                           struct compacted_state *state)
-{
-    const struct ha_verify *v = arg;
-    const struct replica_records_req h = {cq_topic(q), cq_id(q), offset, -1, 1};
-    struct addresses others;
-    struct err err;
-    bool found = false, exact = false;
-    struct peer *peer = find_others(v, &others) && others.n ? peers_take(v->peers, "-", &err) : NULL;
-    for (size_t i = 0; peer && i < others.n && !exact; i++) {
-        struct rmq_records got;
-        struct msg_view record;
-        if (rmq_replica_records(&peer->client, others.at[i], REQ_GET_COMPACTED_RECORDS, &h, &got, &err))
-            continue;
-        exact = msg_decode((const uint8_t *)got.records.ptr, got.records.len, &record) == MSG_OK &&
-                record.m.queue_offset == offset;
-        if (exact)
-            buf_add_str(out, got.records);
-        if (exact || !found || state->doubtful)
-            *state = (struct compacted_state){got.h.from, got.h.end, got.h.compacted, got.h.doubtful};
-        found = true;
-    }
-    peers_give(v->peers, peer, PEER_ANSWERED);
-    return found;
 }
 
 static struct compared_member *member_at(struct ha_verify *v, const char *address)
@@ -274,7 +245,7 @@ static bool compare_all(struct ha_verify *v, struct rmq_client *client)
     if (!v->master)
         others.n = digest_master(v->broker, others.at[0]);
     else if (expected)
-        (void)find_others(v, &others);
+        find_others(v, &others);
     for (size_t i = 0; i < others.n && !repeater_stopping(&v->thread); i++)
         compare_with(v, client, others.at[i], &r);
     conclude(v, &r, began);
@@ -293,7 +264,6 @@ static int64_t step(void *arg)
     struct err err;
     if (store_rebuilding(v->store))
         return LOOK_MS;
-    store_set_compacted_source(v->store, &v->source);
     check_log(v);
     if (master != v->master) {
         v->master = master;
@@ -343,7 +313,6 @@ int ha_verify_start(struct ha_verify **out, struct broker *b, struct err *err)
     v->store = broker_store(b);
     v->peers = peers;
     peers_keep_to_cluster(peers, broker_cluster_id(b));
-    v->source = (struct compacted_source){v, read_compacted};
     v->pause_ms = SOON_MS;
     repeater_init(&v->thread);
     digest_on_due(b, is_due, v);

@@ -147,6 +147,8 @@ static int open_ports(struct broker_server *s, struct err *err)
     broker_face_on_change(s->face, ha_answers_hold, s->answers);
     broker_on_role_changed(s->broker, look_for_master, s);
     broker_on_damage(s->broker, fetch_record, s);
+    s->compacted_source = (struct compacted_source){s, fetch_compacted};
+    store_set_compacted_source(broker_store(s->broker), &s->compacted_source);
     acting_open(s);
     if (!life_is_slave(s))
         return 0;

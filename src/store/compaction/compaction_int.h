@@ -50,7 +50,7 @@ enum cmend {
     CMEND_LATER,    /* not known now */
     CMEND_DONE,     /* record and entry are intact: read them again */
     CMEND_OUTDATED, /* another replica's compaction has removed the record, so nobody needs it */
-    CMEND_LOST,     /* no copy is within reach */
+    CMEND_LOST,     /* no replica has it */
 };
 
 struct known_damage {
@@ -97,7 +97,6 @@ struct compaction {
     bool positions_stale; /* their file has some of deleted logs; guarded by disk_lock */
     int64_t trash;        /* number in the name of the last folder for deleted files; guarded by disk_lock */
     atomic_bool have_trash;
-    _Atomic(const struct compacted_source *) source; /* NULL: there are no replicas */
 };
 
 /* ---- compaction.c ---- */

@@ -129,8 +129,7 @@ static enum cmend fetch(struct compaction_queue *q, int64_t offset, struct buf *
 {
     struct store *s = q->c->s;
     struct cq *ordinary = atomic_load(&q->queue);
-    const struct compacted_source *other = atomic_load(&q->c->source);
-    struct compacted_state theirs;
+    const struct compacted_source *other = atomic_load(&s->compacted_source);
     struct get_result r;
     if (ordinary == NULL)
         return CMEND_LATER;
@@ -144,11 +143,12 @@ static enum cmend fetch(struct compaction_queue *q, int64_t offset, struct buf *
     if (copied && msg_decode(out->data, out->len, v) == MSG_OK && v->m.queue_offset == offset && msg_crc_ok(v))
         return CMEND_DONE;
     buf_clear(out);
-    if (other == NULL || !other->read(other->arg, ordinary, offset, out, &theirs))
-        return CMEND_LOST;
-    if (msg_decode(out->data, out->len, v) == MSG_OK && v->m.queue_offset == offset)
-        return msg_crc_ok(v) ? CMEND_DONE : CMEND_LOST;
-    return !theirs.doubtful && theirs.from <= offset && offset <= theirs.compacted ? CMEND_OUTDATED : CMEND_LOST;
+    enum read_verdict verdict = other ? other->read(other->arg, ordinary, offset, out) : READ_DAMAGED;
+    if (verdict == READ_UNREADABLE || !buf_ok(out))
+        return CMEND_LATER;
+    if (verdict == READ_FOUND && msg_decode(out->data, out->len, v) == MSG_OK && msg_crc_ok(v))
+        return CMEND_DONE;
+    return verdict == READ_EXPIRED ? CMEND_OUTDATED : CMEND_LOST;
 }
 
 static enum cmend overwrite(struct compaction_queue *q, struct cfile *f, const struct store_entry *u,
@@ -231,7 +231,5 @@ enum cmend cfile_mend(struct compaction_queue *q, struct cfile *f, uint32_t inde
 
 void store_set_compacted_source(struct store *s, const struct compacted_source *source)
 {
-    struct compaction *c = s->compaction;
-    if (c)
-        atomic_store(&c->source, source);
+    atomic_store(&s->compacted_source, source);
 }

@@ -271,21 +271,26 @@ static void damage_first_record(struct fixture *f)
     overwrite(f, "compactionLog", 90, "!", 1);
 }
 
-static bool read_other(void *other, const struct cq *q, int64_t offset, struct buf *out, struct compacted_state *state)
+/* other NULL: the replica is away. */
+static enum read_verdict read_other(void *other, const struct cq *q, int64_t offset, struct buf *out)
 {
+    struct compacted_state state;
     struct err err;
-    return store_compacted_export(queue(other), &offset, 1, out, state, &err) == 0;
+    return other && store_compacted_export(queue(other), &offset, 1, out, &state, &err) == 0 ? READ_FOUND
+                                                                                             : READ_UNREADABLE;
 }
 
 static void a_damaged_record_comes_from_a_replica(void **state)
 {
     struct test *t = *state;
-    const struct compacted_source source = {&t->b, read_other};
+    const struct compacted_source source = {&t->b, read_other}, away = {NULL, read_other};
     put(t, "a", KEYS, false);
     expire(t);
     join(t);
     import(&t->a, &t->b);
     damage_first_record(&t->a);
+    store_set_compacted_source(t->a.s, &away);
+    assert_int_equal(get(&t->a, 0).status, GET_COLD);
     store_set_compacted_source(t->a.s, &source);
     assert_int_equal(keys_of(t, &t->a, 'a'), KEYS);
     reopen(&t->a);
