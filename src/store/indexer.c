@@ -116,7 +116,7 @@ static bool add_from_log(struct store *s, int64_t *pos, int64_t limit, int64_t *
         int error;
         step = restores ? store_cursor_next(s, &c, limit, &v, &offset, &error)
                         : clog_cursor_next(&c, limit, &v, &offset, &error);
-        if (step == CLOG_BAD && restores)
+        if ((step == CLOG_BAD || step == CLOG_FAILED) && restores)
             s->indexer.restore_ms = clock_mono_ms() + RESTORE_AGAIN_MS;
         if (step == CLOG_END)
             break;

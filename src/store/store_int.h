@@ -316,7 +316,7 @@ bool store_is_resident(struct store *s, const struct log_segment *seg, int64_t a
 MUST_USE enum read_verdict store_verify(struct store *s, struct cq *q, int64_t offset, uint32_t count, bool ahead);
 /* Compares the oldest and the newest entry of the queue with their records, which end at or before log_end. */
 void store_verify_ends(struct store *s, struct cq *q, int64_t log_end);
-/* Like clog_cursor_next, but restores a record whose header is damaged. */
+/* Like clog_cursor_next, but restores a record whose header is damaged. Fails with -EAGAIN while a copy may yet come. */
 enum clog_step store_cursor_next(struct store *s, struct clog_cursor *c, int64_t limit, struct msg_view *view,
                                  int64_t *offset, int *error);
 /* Returns whether the record matches its checksums. */

@@ -39,32 +39,37 @@ static enum read_verdict copy_message(struct store *s, struct cq *q, int64_t off
     return READ_UNREADABLE;
 }
 
-static enum read_verdict take_message(struct store *s, struct cq *q, int64_t offset, struct get_result *r,
-                                      struct buf *out, struct msg_view *view)
+typedef void get_fn(struct store *s, struct cq *q, int64_t offset, uint32_t max_count, uint32_t max_bytes,
+                    store_filter_fn filter, void *filter_arg, bool may_block, struct get_result *out);
+
+/* Reads again if only the copy has shown the damage: that read restores the message, or names the gap. */
+static enum read_verdict read_with(get_fn *get, struct store *s, struct cq *q, int64_t offset, struct buf *out,
+                                   struct msg_view *view)
 {
     size_t before = out->len;
-    enum read_verdict verdict =
-        r->status == GET_FOUND ? copy_message(s, q, offset, &r->ranges[0], out, view) : why_not(r);
-    store_release(s, r);
-    if (verdict != READ_FOUND)
-        out->len = before;
-    return verdict;
+    for (int attempt = 0;; attempt++) {
+        struct get_result r;
+        get(s, q, offset, 1, 1, NULL, NULL, true, &r);
+        bool found = r.status == GET_FOUND;
+        enum read_verdict verdict = found ? copy_message(s, q, offset, &r.ranges[0], out, view) : why_not(&r);
+        store_release(s, &r);
+        if (verdict != READ_FOUND)
+            out->len = before;
+        if (!found || verdict != READ_UNREADABLE || attempt)
+            return verdict;
+    }
 }
 
 enum read_verdict store_read_message(struct store *s, struct cq *q, int64_t offset, struct buf *out,
                                      struct msg_view *view)
 {
-    struct get_result r;
-    store_get(s, q, offset, 1, 1, NULL, NULL, true, &r);
-    return take_message(s, q, offset, &r, out, view);
+    return read_with(store_get, s, q, offset, out, view);
 }
 
 enum read_verdict store_read_stored(struct store *s, struct cq *q, int64_t offset, struct buf *out,
                                     struct msg_view *view)
 {
-    struct get_result r;
-    store_get_stored(s, q, offset, 1, 1, NULL, NULL, true, &r);
-    return take_message(s, q, offset, &r, out, view);
+    return read_with(store_get_stored, s, q, offset, out, view);
 }
 
 int64_t store_place_of(struct store *s, struct cq *q, int64_t offset)

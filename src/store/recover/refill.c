@@ -18,7 +18,7 @@
 #include "store/log/cursor.h"
 #include "store/queue/front.h"
 
-enum { PIECE = 1 << 20, TRIES = 200, TRY_MS = 5 };
+enum { PIECE = 1 << 20, TRIES = 200, TRY_MS = 5, GAP_MAX = 1024 };
 
 /* Consecutive records of one queue. */
 struct record_span {
@@ -78,6 +78,21 @@ static int candidate_of(struct refill *r, struct cq *q, struct refill_queue **ou
     return c->below < 0 ? (int)c->below : 0;
 }
 
+/* Extends the span of the current file to a queue offset that is a little further, with blank entries, which readers
+ * report as damaged. Every incarnation of a queue begins at 0, so such a gap is made of records whose topic or queue is
+ * damaged, and the records in front of it still count. Returns false when out of memory. */
+static bool fill_gap(const struct refill *r, struct refill_queue *c, int64_t to)
+{
+    if (cq_is_batch(c->q) || to - c->span.to > GAP_MAX)
+        return true;
+    for (; c->span.to < to; c->span.to++) {
+        uint8_t *at = r->order->dry_run ? NULL : buf_extend(&c->entries, CQ_ENTRY_SIZE);
+        if (at)
+            cq_put_entry(at, CQ_ENTRY_SIZE, &(struct store_entry){.size = CQ_BLANK_SIZE});
+    }
+    return buf_ok(&c->entries);
+}
+
 static int take_entry(struct refill *r, struct cq *q, const struct store_entry *e, int64_t time)
 {
     struct refill_queue *c;
@@ -88,6 +103,8 @@ static int take_entry(struct refill *r, struct cq *q, const struct store_entry *
     if (first) {
         c->next_touched = r->touched;
         r->touched = c;
+    } else if (!fill_gap(r, c, e->queue_offset)) {
+        return -ENOMEM;
     }
     if (first || e->queue_offset != c->span.to) {
         c->broken = !first;
@@ -133,6 +150,9 @@ static int take_record(struct refill *r, const struct msg_view *v)
 static int join(struct refill *r, struct refill_queue *c)
 {
     struct cq_front *f = &c->front;
+    /* In front of the queue's own entries a gap is no damage: the span may be of an older incarnation. */
+    if (c->all.to && !fill_gap(r, c, c->wanted_to))
+        return -ENOMEM;
     bool fits = c->wanted_to < 0 || c->span.to == c->wanted_to;
     c->complete = !fits || c->broken || c->span.from == 0;
     if (!fits)
@@ -206,6 +226,11 @@ static int read_log(struct refill *r, struct err *err)
     clog_cursor_free(&cursor);
     if (error == -EILSEQ)
         return err_set(err, EILSEQ, "the commit log in %s is damaged at offset %" PRId64 "; run crocket store check",
+                       clog_dirs_text(log), at);
+    if (error == -EAGAIN)
+        return err_set(err, EAGAIN,
+                       "the commit log in %s is damaged at offset %" PRId64
+                       ", and a replica that may have that message does not give it now",
                        clog_dirs_text(log), at);
     return error ? err_sys(err, -error, "cannot read the commit log in %s at offset %" PRId64, clog_dirs_text(log), at)
                  : 0;

@@ -1,4 +1,5 @@
 /* Restores damaged records for those who read the log in order, and not through a queue. All functions may block. */
+#include <errno.h>
 #include <inttypes.h>
 
 #include "base/log.h"
@@ -10,7 +11,14 @@ enum clog_step store_cursor_next(struct store *s, struct clog_cursor *c, int64_t
                                  int64_t *offset, int *error)
 {
     enum clog_step step = clog_cursor_next(c, limit, view, offset, error);
-    if (step != CLOG_BAD || c->pos < clog_min(s->log) || store_restore_next(s, c->pos) != READ_FOUND)
+    if (step != CLOG_BAD || c->pos < clog_min(s->log))
+        return step;
+    enum read_verdict verdict = store_restore_next(s, c->pos);
+    if (read_must_wait(verdict)) {
+        *error = -EAGAIN;
+        return CLOG_FAILED;
+    }
+    if (verdict != READ_FOUND)
         return step;
     c->have = 0;
     return clog_cursor_next(c, limit, view, offset, error);

@@ -15,6 +15,7 @@ static struct fs fs;
 static uint8_t other[ALL]; /* the log of another replica */
 static int64_t offsets[MESSAGES];
 static int asked;
+static bool is_away;
 static atomic_bool stop;
 static struct err err;
 
@@ -22,7 +23,7 @@ static enum read_verdict give(void *arg, int64_t offset, uint8_t *out, size_t si
 {
     asked++;
     memcpy(out, other + offset, size);
-    return READ_FOUND;
+    return is_away ? READ_UNREADABLE : READ_FOUND;
 }
 
 static void flip(int n, int where)
@@ -103,6 +104,50 @@ static void a_refill_restores(void **state)
     fixture_expect(&f, "T", 0, 0, MESSAGES);
 }
 
+/* A message at offset 0 would leave no place for the earlier ones. */
+static void a_topic_takes_nothing_while_its_restore_waits_for_a_replica(void **state)
+{
+    assert_true(store_delete_topic(f.s, STR_LIT("T")));
+    assert_int_equal(store_revoke_deletion(f.s, STR_LIT("T"), &err), 0);
+    flip(VICTIM, MSG_POS_MAGIC);
+    is_away = true;
+    assert_int_equal(store_bring_back(f.s, STR_LIT("T"), NULL, 0, &err), -1);
+    assert_int_equal(fixture_put(&f, "T", 0, 0, NULL), PUT_SERVICE_NOT_AVAILABLE);
+    is_away = false;
+    assert_int_equal(store_bring_back(f.s, STR_LIT("T"), NULL, 0, &err), 0);
+    fixture_expect(&f, "T", 0, 0, MESSAGES);
+}
+
+static void a_refill_keeps_the_messages_around_a_wrong_queue_id(void **state)
+{
+    int next_file = 0;
+    while (offsets[next_file] < FIXTURE_SEGMENT)
+        next_file++;
+    flip(VICTIM, MSG_POS_QUEUE_ID + 3);
+    flip(next_file, MSG_POS_QUEUE_ID + 3);
+    struct cq *q = store_queue(f.s, STR_LIT("T"), 0, false);
+    cq_begin_again(q);
+    assert_int_equal(store_refill(f.s, &(struct refill_order){.topic = STR_LIT("T")}, &err), 0);
+    for (int n = 0; n < MESSAGES; n++) {
+        struct buf record = {0};
+        struct msg_view v;
+        assert_int_equal(store_read_message(f.s, q, n, &record, &v),
+                         n == VICTIM || n == next_file ? READ_DAMAGED : READ_FOUND);
+        buf_free(&record);
+    }
+}
+
+static void the_first_read_of_a_message_restores(void **state)
+{
+    struct buf record = {0};
+    struct msg_view v;
+    flip(VICTIM, BODY);
+    assert_int_equal(store_read_message(f.s, store_queue(f.s, STR_LIT("T"), 0, false), VICTIM, &record, &v),
+                     READ_FOUND);
+    assert_true(is_intact());
+    buf_free(&record);
+}
+
 static int count_intact(void *arg, const struct msg_view *v, const uint8_t *record, struct err *e)
 {
     *(int *)arg += v != NULL;
@@ -181,6 +226,7 @@ static int setup(void **state)
     for (int64_t at = 0; at < ALL; at += FIXTURE_SEGMENT)
         assert_true(clog_read(f.s->log, at, other + at, FIXTURE_SEGMENT) > 0);
     asked = 0;
+    is_away = false;
     return 0;
 }
 
@@ -198,6 +244,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_record_that_cannot_be_written_is_sent_from_memory, setup, teardown),
         cmocka_unit_test_setup_teardown(without_a_queue_only_the_same_message_is_taken, setup, teardown),
         cmocka_unit_test_setup_teardown(a_refill_restores, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_topic_takes_nothing_while_its_restore_waits_for_a_replica, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_refill_keeps_the_messages_around_a_wrong_queue_id, setup, teardown),
+        cmocka_unit_test_setup_teardown(the_first_read_of_a_message_restores, setup, teardown),
         cmocka_unit_test_setup_teardown(reading_a_deleted_topic_restores, setup, teardown),
         cmocka_unit_test_setup_teardown(the_indexer_restores, setup, teardown),
         cmocka_unit_test_setup_teardown(the_digest_covers_records_as_they_are_served, setup, teardown),
