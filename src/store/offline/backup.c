@@ -266,7 +266,13 @@ static int copy_log(struct backup *b, const char *from, const char *to, const ch
         return fail(b, e, from);
     if (clog_files_open(&files, b->fs, dir, b->err))
         return -1;
-    int r = copy_log_files(b, files, out);
+    /* A broker creates the folder of its log when it starts. */
+    int r =
+        clog_files_count(files) == 0 && !strchr(dir, ',') && !fs_exists(b->fs, dir)
+            ? err_set(b->err, ENOENT,
+                      "there is no commit log in %s. If storePathCommitLog is set, name its folders with --commitlog",
+                      dir)
+            : copy_log_files(b, files, out);
     clog_files_close(files);
     return r;
 }

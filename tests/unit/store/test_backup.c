@@ -237,6 +237,21 @@ static int open_while_compacting(const struct fs *fs, const char *path, int flag
     return fs_real()->open(fs_real(), path, flags);
 }
 
+static void refuses_a_store_whose_log_is_elsewhere(void **state)
+{
+    struct test *t = *state;
+    struct backup_report r;
+    struct err err = {0};
+    char log[400];
+    fill_and_stop(t);
+    write_file(t, "config/topics.json", "{}");
+    snprintf(log, sizeof log, "%s/commitlog", t->f.dir.path);
+    assert_int_equal(fs_remove_tree(fs_real(), log), 0);
+    assert_int_equal(store_backup(fs_real(), &(struct backup_options){.from = t->f.dir.path, .to = t->to}, &r, &err),
+                     -1);
+    assert_non_null(strstr(err.text, "--commitlog"));
+}
+
 static void files_of_a_compacted_queue_belong_together(void **state)
 {
     struct test *t = *state;
@@ -388,6 +403,7 @@ int main(void)
         T(the_home_of_a_former_single_server_gets_a_folder),
         T(commit_logs_elsewhere_are_copied_too),
         T(refuses_what_is_not_a_store),
+        T(refuses_a_store_whose_log_is_elsewhere),
         T(files_of_a_compacted_queue_belong_together),
         T(wheel_of_a_busy_timer_is_copied),
     };
