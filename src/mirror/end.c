@@ -11,6 +11,7 @@
 #include "client/admin/connection.h"
 #include "client/admin/group.h"
 #include "client/admin/mirror_lag.h"
+#include "client/members.h"
 #include "client/message/pull.h"
 #include "message/topic_names.h"
 #include "mirror/mirror_int.h"
@@ -79,24 +80,37 @@ static int add_pair(struct end_run *e, const struct mirror_side sides[2], bool b
     return 0;
 }
 
+static int check_runs(struct end_run *e, const struct rmq_member_group *g, const char *region)
+{
+    return g->reader
+               ? 0
+               : err_set(
+                     e->err, EHOSTDOWN,
+                     "nothing was changed, as broker %.*s of %s %s, and may have messages that the other region lacks. "
+                     "Start it, or give it up with crocket admin cleanGoneBrokers",
+                     STR_ARG(g->name), region, rmq_presence_text(g->presence));
+}
+
 static int find_pairs(struct end_run *e)
 {
     const struct mirror_conf *conf = e->args->conf;
-    struct cluster_info from, to;
+    struct rmq_members from, to;
     if (rmq_init(&e->regions[0], conf->source, MIRROR_TIMEOUT_MS, e->err) ||
         rmq_init(&e->regions[1], conf->target, MIRROR_TIMEOUT_MS, e->err) ||
-        rmq_cluster(&e->regions[0], &from, e->err) || rmq_cluster(&e->regions[1], &to, e->err))
+        rmq_members(&e->regions[0], NULL, &from, e->err) || rmq_members(&e->regions[1], NULL, &to, e->err))
         return -1;
-    for (const struct broker_data *b = from.brokers; b < from.brokers + from.broker_count; b++) {
+    for (const struct rmq_member_group *b = from.groups; b < from.groups + from.count; b++) {
         struct str name;
         int32_t first_queue;
-        if (mirror_target(conf->brokers, b->broker_name, &name, &first_queue, e->err))
+        if (mirror_target(conf->brokers, b->name, &name, &first_queue, e->err))
             return -1;
-        const struct broker_data *other = cluster_info_broker(&to, name);
+        const struct rmq_member_group *other = rmq_member_group(&to, name);
         if (other == NULL)
             continue;
-        const struct mirror_side sides[] = {{str_from(conf->source), b->cluster, b->broker_name},
-                                            {str_from(conf->target), other->cluster, other->broker_name}};
+        if (check_runs(e, b, conf->source) || check_runs(e, other, conf->target))
+            return -1;
+        const struct mirror_side sides[] = {{str_from(conf->source), b->cluster, b->name},
+                                            {str_from(conf->target), other->cluster, other->name}};
         if (add_pair(e, sides, false) || add_pair(e, sides, true))
             return -1;
     }
