@@ -16,6 +16,7 @@
 #include "os/workers.h"
 #include "store/log/commitlog.h"
 #include "store/queue/consumequeue.h"
+#include "tier/retained_int.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -222,6 +223,31 @@ static int report_damage(const struct piece *x)
     return 0;
 }
 
+/* Replaces a damaged piece of retained messages by another replica's, in memory. Returns -EAGAIN while one that may have it
+ * is away, and -EILSEQ, with this broker's intact messages, if there is no better copy. */
+static int restore_from_replica(struct tier *t, struct piece *x, struct cq *q, uint32_t from, uint8_t *at,
+                                uint32_t size)
+{
+    const struct retained *r = t->retained;
+    if (r == NULL || r->other_copy == NULL)
+        return -EILSEQ;
+    uint8_t *copy = malloc(size);
+    if (copy == NULL)
+        return -ENOMEM;
+    enum read_verdict verdict = r->other_copy(r->copy_arg, str_from(x->part->name), from, copy, size);
+    int result = verdict == READ_FOUND     ? note_entries(t, x, q, copy, size)
+                 : read_must_wait(verdict) ? -EAGAIN
+                                           : -EILSEQ;
+    if (result == 0) {
+        memcpy(at, copy, size);
+        LOG_LIMITED(LOG_WARN, "tier",
+                    "retained messages in %s are damaged, and are read from another replica: replace this disk",
+                    x->part->name);
+    }
+    free(copy);
+    return result == -EILSEQ ? note_entries(t, x, q, at, size) : result;
+}
+
 /* Fetches a piece. Returns 0 or a negative errno value, which is -ENOENT if the part has been deleted. */
 static int fetch(struct pieces *p, struct piece *x)
 {
@@ -248,6 +274,8 @@ static int fetch(struct pieces *p, struct piece *x)
         if (r == 0)
             r = note_entries(t, x, q, at, size);
     }
+    if (r == -EILSEQ)
+        r = restore_from_replica(t, x, q, from, at, size);
     return r == -EILSEQ ? report_damage(x) : r;
 }
 

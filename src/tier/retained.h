@@ -57,6 +57,10 @@ int64_t retained_digest(struct retained *r);
  * "LIVE-BYTES SIZE NAME" for each part, an empty line, and the file CATALOGUE_DELETED. */
 int retained_export(struct retained *r, struct str name, int64_t at, size_t max, struct buf *out, struct err *err);
 
+/* Reads a range of a part from any other replica, when it is damaged here. The verdict is that of store_events.other_copy. */
+typedef enum read_verdict retained_copy_fn(void *arg, struct str name, int64_t at, uint8_t *out, size_t size);
+void retained_on_damage(struct retained *r, retained_copy_fn *fn, void *arg); /* call before store_start */
+
 /* Reads exactly n bytes of another replica's part. */
 typedef int retained_read_fn(void *arg, struct str name, int64_t at, void *to, size_t n, struct err *err);
 /* Copies the listed parts that this store lacks and can no longer write itself. Returns their number, or -1 with err;

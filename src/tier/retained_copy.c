@@ -72,6 +72,12 @@ int retained_export(struct retained *r, struct str name, int64_t at, size_t max,
 
 /* ---- fetching ---- */
 
+void retained_on_damage(struct retained *r, retained_copy_fn *fn, void *arg)
+{
+    r->other_copy = fn;
+    r->copy_arg = arg;
+}
+
 bool retained_is_awaited(const struct retained *r)
 {
     return atomic_load(&r->t->incomplete);

@@ -14,6 +14,8 @@ struct retained {
     struct store_keeper keeper;
     struct store_tier_hook hook;
     _Atomic(const struct store_tier_hook *) replica;
+    retained_copy_fn *other_copy; /* NULL: there are no replicas */
+    void *copy_arg;
     atomic_bool is_active; /* the folder exists, and the store has the hook */
     _Atomic int64_t bytes;
     pthread_mutex_t changing; /* held while parts are added or removed; guards the members below */

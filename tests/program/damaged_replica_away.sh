@@ -18,8 +18,7 @@ NAMESRV_ADDR=127.0.0.1:9877
 start 0 ASYNC_MASTER
 NAMESRV_ADDR=127.0.0.1:9876
 await says maxOffset admin topicStatus -t orders --json
-"$crocket" tail orders --from-beginning --raw >got 2>logt &
-servers="$servers $!"
+follow orders
 await grep 'one that may have it does not run' log0
 for command in 'printMsg -t orders' 'queryMsgByOffset -t orders -b trio -i 0 -o 3'; do
     # shellcheck disable=SC2086
@@ -31,5 +30,4 @@ await grep holding logp
 start 1 SLAVE
 await says 127.0.0.1:10911 admin topicRoute -t orders
 rm hold
-await grep order-9-body got
-[ "$(cut -d- -f2 got | xargs)" = '0 1 2 3 4 5 7 8 9' ] || fail "the consumer gets $(cat got)"
+gets 0 1 2 3 4 5 7 8 9

@@ -120,7 +120,7 @@ bool replica_compacted(struct broker *b, const struct caller *c, struct replica_
     if (!may_read(c, p->topic, no))
         return false;
     struct cq *q = store_queue(b->store, p->topic, p->queue_id, false);
-    if (q == NULL)
+    if (q == NULL || !b->store_conf->enableCompaction)
         return no_queue(p, no);
     p->next = p->offset > 0 ? p->offset : 0;
     return store_compacted_export(q, &p->next, bytes_of(p), out, &p->state, &err) == 0 || not_now(no, err.text);

@@ -13,6 +13,7 @@
 #include "serve/ha/member.h"
 #include "serve/ha/membership.h"
 #include "store/compacted.h"
+#include "tier/retained.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -120,5 +121,6 @@ void role_leave(struct broker_server *s);
 enum read_verdict fetch_record(void *server, int64_t offset, uint8_t *out, size_t size);
 /* For compacted_source.read. */
 enum read_verdict fetch_compacted(void *server, const struct cq *q, int64_t offset, struct buf *out);
+retained_copy_fn fetch_retained;
 
 #endif

@@ -9,6 +9,7 @@
 
 /* Java's brokers, too, have no code of their own for this. */
 #define NOT_FOUND_REMARK "can not find message by the offset"
+#define NO_PART_REMARK   "no such part"
 
 /* Asks one replica. READ_DAMAGED: it lacks the message; READ_UNREADABLE with err: it cannot say. */
 typedef enum read_verdict ask_fn(struct rmq_client *c, const char *address, void *wanted, struct err *err);
@@ -24,15 +25,21 @@ static bool lists_self(const struct broker_server *s, const struct rmq_member_gr
     return false;
 }
 
-/* asked: how many other replicas were asked; listed_away: whether the name server remembers more. */
-static bool any_is_away(const struct broker_server *s, int64_t asked, bool listed_away)
+/* Returns why there may be a replica that was not asked; NULL: there is none. listed_away: the name server remembers one. */
+static const char *who_else(const struct broker_server *s, const struct rmq_member_group *g, int64_t asked,
+                            bool listed_away)
 {
     struct replicas *replicas = broker_replicas(s->broker);
-    if (!broker_is_master(s->broker))
-        return listed_away;
+    bool is_master = broker_is_master(s->broker);
+    if (!lists_self(s, g))
+        return "the name server does not know this broker's replicas yet";
+    if (!is_master && asked == 0)
+        return "no master runs. Start it, or make this broker the master";
     /* Controllers know better than name servers, which also remember former addresses. They tell only the master. */
-    int64_t known = s->control ? replicas_known(replicas) : 0;
-    return known ? asked + 1 < known : listed_away || asked + 1 < replicas_in_sync(replicas);
+    int64_t known = is_master && s->control ? replicas_known(replicas) : 0;
+    bool away = known ? asked + 1 < known : listed_away || (is_master && asked + 1 < replicas_in_sync(replicas));
+    return away ? "one that may have it does not run. Start it, or give it up with crocket admin cleanGoneBrokers"
+                : NULL;
 }
 
 /* Whom to ask and who is away come from one list: with two, a replica that returns in between is in neither. */
@@ -65,11 +72,7 @@ static enum read_verdict ask_members(struct rmq_client *c, const struct broker_s
     }
     if (unreadable)
         return READ_UNREADABLE;
-    const char *doubt =
-        !lists_self(s, group) ? "the name server does not know this broker's replicas yet"
-        : any_is_away(s, asked, listed_away)
-            ? "one that may have it does not run. Start it, or give it up with crocket admin cleanGoneBrokers"
-            : NULL;
+    const char *doubt = who_else(s, group, asked, listed_away);
     err_fill(err, ENOENT, "%s", doubt ? doubt : "none has it");
     return doubt ? READ_UNREADABLE : READ_DAMAGED;
 }
@@ -132,9 +135,7 @@ static enum read_verdict ask_for_compacted(struct rmq_client *c, const char *add
     struct rmq_records got;
     struct msg_view record;
     if (rmq_replica_records(c, address, REQ_GET_COMPACTED_RECORDS, &h, &got, err)) {
-        /* Older brokers with users refuse a request that they do not know as forbidden. */
-        bool lacks = err->code == RESP_TOPIC_NOT_EXIST || err->code == RESP_REQUEST_CODE_NOT_SUPPORTED ||
-                     err->code == RESP_NO_PERMISSION;
+        bool lacks = err->code == RESP_TOPIC_NOT_EXIST || err->code == RESP_REQUEST_CODE_NOT_SUPPORTED;
         return lacks ? READ_DAMAGED : READ_UNREADABLE;
     }
     if (msg_decode((const uint8_t *)got.records.ptr, got.records.len, &record) == MSG_OK &&
@@ -156,5 +157,39 @@ enum read_verdict fetch_compacted(void *server, const struct cq *q, int64_t offs
     if (verdict != READ_FOUND && err.text[0])
         LOG_LIMITED(LOG_WARN, "ha", "no other replica gives message %lld of topic %.*s, queue %d: %s",
                     (long long)offset, STR_ARG(cq_topic(q)), cq_id(q), err.text);
+    return verdict;
+}
+
+/* ---- retained messages ---- */
+
+struct wanted_part {
+    struct str name;
+    int64_t at;
+    uint8_t *out;
+    size_t size;
+};
+
+static enum read_verdict ask_for_part(struct rmq_client *c, const char *address, void *wanted, struct err *err)
+{
+    const struct wanted_part *w = wanted;
+    struct str bytes;
+    for (size_t have = 0; have < w->size; have += bytes.len) {
+        if (rmq_retained(c, address, &(struct retained_req){w->name, w->at + (int64_t)have}, &bytes, err))
+            return err->code == RESP_REQUEST_CODE_NOT_SUPPORTED || strstr(err->text, NO_PART_REMARK) ? READ_DAMAGED
+                                                                                                     : READ_UNREADABLE;
+        if (bytes.len == 0)
+            return READ_DAMAGED;
+        memcpy(w->out + have, bytes.ptr, bytes.len < w->size - have ? bytes.len : w->size - have);
+    }
+    return READ_FOUND;
+}
+
+enum read_verdict fetch_retained(void *server, struct str name, int64_t at, uint8_t *out, size_t size)
+{
+    struct err err = {0};
+    enum read_verdict verdict = ask_replicas(server, ask_for_part, &(struct wanted_part){name, at, out, size}, &err);
+    if (verdict != READ_FOUND && err.text[0])
+        LOG_LIMITED(LOG_WARN, "ha", "no other replica gives the retained messages in %.*s: %s", STR_ARG(name),
+                    err.text);
     return verdict;
 }

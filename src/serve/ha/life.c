@@ -13,6 +13,7 @@
 #include "base/log.h"
 #include "broker/access/configured.h"
 #include "broker/access/local_users.h"
+#include "broker/ha/long_lived.h"
 #include "broker/ha/replicas.h"
 #include "broker/pop/pop_cut.h"
 #include "os/clock.h"
@@ -149,6 +150,8 @@ static int open_ports(struct broker_server *s, struct err *err)
     broker_on_damage(s->broker, fetch_record, s);
     s->compacted_source = (struct compacted_source){s, fetch_compacted};
     store_set_compacted_source(broker_store(s->broker), &s->compacted_source);
+    if (long_lived_parts(s->broker))
+        retained_on_damage(long_lived_parts(s->broker), fetch_retained, s);
     acting_open(s);
     if (!life_is_slave(s))
         return 0;

@@ -37,7 +37,8 @@ static void a_message_is_gone_only_if_readers_are_sent_past_it(void **state)
         canned_start(&server, answers, 2);
         conf.namesrvAddr = server.address;
         struct backend be = {.conf = &conf, .peers = peers_new(60000)};
-        enum get_status status = neighbour_read(&be, &(struct message_place){STR_LIT("a"), STR_LIT("T"), 0, 3}, &record);
+        enum get_status status =
+            neighbour_read(&be, &(struct message_place){STR_LIT("a"), STR_LIT("T"), 0, 3}, &record);
         peers_free(be.peers);
         assert_non_null(strstr(canned_stop(&server), "queueOffset=3"));
         buf_free(&server.asked);
