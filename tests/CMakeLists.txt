@@ -203,7 +203,7 @@ if(RAFT_FITS AND NOT CROCKET_TSAN)
   foreach(NAME clock_gettime nanosleep usleep _exit poll epoll_wait epoll_ctl eventfd recv send sendfile read write shutdown close pthread_mutex_lock
                pthread_mutex_unlock pthread_rwlock_rdlock
                pthread_rwlock_wrlock pthread_rwlock_unlock pthread_cond_wait pthread_cond_timedwait pthread_cond_signal
-               pthread_cond_broadcast rmq_broker_config rmq_table rmq_table_changes rmq_ha_status rmq_cluster
+               pthread_cond_broadcast rmq_broker_config rmq_table rmq_table_changes rmq_ha_status rmq_cluster rmq_members
                rmq_advance rmq_merge_discards rmq_written_offset rmq_return_table replica_sets_apply raft_group_is_sure
                replicas_await_members rmq_oldest_waiting rmq_record_at timers_open)
     target_link_options(group PRIVATE -Wl,--wrap=${NAME})

@@ -21,6 +21,7 @@
 #include "broker/offset/logic_offset.h"
 #include "broker/offset/offsets.h"
 #include "client/admin/broker.h"
+#include "client/members.h"
 #include "client/message/pull.h"
 #include "client/route.h"
 #include "model/cluster_id.h"
@@ -415,5 +416,19 @@ int __wrap_rmq_cluster(struct rmq_client *c, struct cluster_info *out, struct er
             group->addrs[group->addr_count++] =
                 (struct broker_addr){m->conf.brokerId, copy_of(str_from(broker_address(m->broker)))};
     *out = (struct cluster_info){group, 1};
+    return 0;
+}
+
+/* The same, and those that are away. */
+int __wrap_rmq_members(struct rmq_client *c, const char *cluster, struct rmq_members *out, struct err *err)
+{
+    struct rmq_member_group *group = calloc(1, sizeof *group);
+    *group = (struct rmq_member_group){STR_LIT("broker-a"), .replicas = calloc(BROKERS, sizeof *group->replicas)};
+    for (const struct machine *m = world.machines + CONTROLLERS; m < world.machines + MACHINES; m++) {
+        const char *address = m->broker ? strdup(broker_address(m->broker)) : "";
+        group->replicas[group->replica_count++] =
+            (struct rmq_member){address, m->conf.brokerId, m->broker ? RMQ_PRESENT : RMQ_DEAD};
+    }
+    *out = (struct rmq_members){group, 1, true};
     return 0;
 }
