@@ -59,6 +59,7 @@ static void apply(struct store *s, const struct store_deletion *d, bool logged, 
         if (!emptied)
             store_each_queue_of(s, d->name, empty_older, &e);
     }
+    s->deletions->revocations += d->kind == DELETION_REVOKED;
     if (d->kind == DELETION_REVOKED && s->older)
         s->older->forget(s->older->arg, d);
     if (d->kind == DELETION_LITE_PARENT)

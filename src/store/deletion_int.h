@@ -33,14 +33,15 @@ struct deletions {
     struct map topics, groups; /* name -> its newest struct deletion_entry */
     struct map returning; /* names of topics that this broker has revoked the deletion of, and not yet brought back */
     _Atomic size_t n_returning;
-    _Atomic int64_t newest; /* no entry has a greater offset; -1: there never was one */
-    _Atomic int64_t last;   /* log offset of the newest record that was applied; -1: none */
-    _Atomic int64_t taking; /* store_take has yet to apply the records from offset taking - 1 on; 0: none */
-    int64_t last_time;      /* its store time */
-    int64_t pruned_at;      /* start of the log when old entries were last removed */
-    atomic_bool dirty;      /* the file lacks changes */
-    bool cut_off;           /* at the start: the log has lost the record of a deletion that was applied */
-    bool cut_by_recovery;   /* the same, but recovery itself has cut the record off */
+    _Atomic uint64_t revocations; /* how many were applied since the start */
+    _Atomic int64_t newest;       /* no entry has a greater offset; -1: there never was one */
+    _Atomic int64_t last;         /* log offset of the newest record that was applied; -1: none */
+    _Atomic int64_t taking;       /* store_take has yet to apply the records from offset taking - 1 on; 0: none */
+    int64_t last_time;            /* its store time */
+    int64_t pruned_at;            /* start of the log when old entries were last removed */
+    atomic_bool dirty;            /* the file lacks changes */
+    bool cut_off;                 /* at the start: the log has lost the record of a deletion that was applied */
+    bool cut_by_recovery;         /* the same, but recovery itself has cut the record off */
 };
 
 /* ---- deletion_table.c ---- */

@@ -37,6 +37,9 @@ struct refill_queue {
     struct record_span span;
     struct buf entries;
     bool broken; /* there are records in front of `span` that do not lead to it */
+    /* A record that does not continue `span`, until the next one shows whether it belongs to the queue; size 0: none. */
+    struct store_entry doubted;
+    int64_t doubted_time;
     struct refill_queue *next_touched;
 };
 
@@ -48,6 +51,9 @@ struct refill {
     char dir[FS_PATH_SIZE];
     int fd;
     int64_t written;
+    uint64_t revocations; /* their number before the log was read */
+    /* A revocation was applied since. It may hide a deletion that has emptied a queue of newer messages than were read. */
+    bool outdated;
 };
 
 static void candidate_free(void *arg)
@@ -93,12 +99,8 @@ static bool fill_gap(const struct refill *r, struct refill_queue *c, int64_t to)
     return buf_ok(&c->entries);
 }
 
-static int take_entry(struct refill *r, struct cq *q, const struct store_entry *e, int64_t time)
+static int add_entry(struct refill *r, struct refill_queue *c, const struct store_entry *e, int64_t time)
 {
-    struct refill_queue *c;
-    int error = q ? candidate_of(r, q, &c) : -ENOMEM;
-    if (error || c->complete || e->physical_offset < c->above || e->physical_offset >= c->below || !cq_entry_valid(e))
-        return error;
     bool first = c->span.to == 0;
     if (first) {
         c->next_touched = r->touched;
@@ -116,10 +118,38 @@ static int take_entry(struct refill *r, struct cq *q, const struct store_entry *
     c->span.last_time = time;
     if (r->order->dry_run)
         return 0;
-    uint8_t *at = buf_extend(&c->entries, (size_t)cq_entry_size(q));
+    uint8_t *at = buf_extend(&c->entries, (size_t)cq_entry_size(c->q));
     if (at)
-        cq_put_entry(at, cq_entry_size(q), e);
+        cq_put_entry(at, cq_entry_size(c->q), e);
     return at ? 0 : -ENOMEM;
+}
+
+/* Adds the doubted record if the queue goes on from it. Otherwise its queue or offset is damaged, which no checksum shows.
+ * next: queue offset of the record behind it; -1: there is none in this file. */
+static int settle_doubt(struct refill *r, struct refill_queue *c, int64_t next)
+{
+    const struct store_entry e = c->doubted;
+    c->doubted.size = 0;
+    bool ahead = e.queue_offset > c->span.to, is_zero = e.queue_offset == 0;
+    bool belongs = next <= 0 ? ahead || is_zero
+                   : ahead   ? next > e.queue_offset
+                             : next == e.queue_offset + e.messages && (is_zero || next != c->span.to);
+    return e.size && belongs ? add_entry(r, c, &e, c->doubted_time) : 0;
+}
+
+static int take_entry(struct refill *r, struct cq *q, const struct store_entry *e, int64_t time)
+{
+    struct refill_queue *c;
+    int error = q ? candidate_of(r, q, &c) : -ENOMEM;
+    if (error || c->complete || e->physical_offset < c->above || e->physical_offset >= c->below || !cq_entry_valid(e))
+        return error;
+    if ((error = settle_doubt(r, c, e->queue_offset)) != 0)
+        return error;
+    if (c->span.to == 0 || e->queue_offset == c->span.to)
+        return add_entry(r, c, e, time);
+    c->doubted = *e;
+    c->doubted_time = time;
+    return 0;
 }
 
 static int take_record(struct refill *r, const struct msg_view *v)
@@ -175,7 +205,8 @@ static int join_touched(struct refill *r)
 {
     int error = 0;
     for (struct refill_queue *c; error == 0 && (c = r->touched); r->touched = c->next_touched) {
-        error = join(r, c);
+        if ((error = settle_doubt(r, c, -1)) == 0)
+            error = join(r, c);
         c->span = (struct record_span){0};
         buf_free(&c->entries);
     }
@@ -258,7 +289,8 @@ static int prepend(struct refill *r, struct refill_queue *c)
     *f = (struct cq_front){r->fd, f->runs, f->n_runs, c->all.from, c->all.to, c->all.log_at, c->all.log_end};
     pthread_mutex_lock(&s->deletions->changing);
     cq_set_hold(set);
-    int error = store_deleted_at(s, cq_topic(c->q)) > f->log_at ? -ESTALE : 0;
+    r->outdated = s->deletions->revocations != r->revocations;
+    int error = r->outdated || store_deleted_at(s, cq_topic(c->q)) > f->log_at ? -ESTALE : 0;
     /* The next record that a replica takes continues these entries. On a master it would begin a new incarnation. */
     if (error == 0 && (atomic_load(&s->flags) & STORE_FENCED) && cq_next(c->q) == 0 && !cq_is_batch(c->q))
         store_queue_begins(s, c->q, f->to);
@@ -300,6 +332,8 @@ static int finish(struct refill *r, struct err *err)
     for (struct map_slot *slot = NULL; (slot = map_next(&r->queues, slot));) {
         struct refill_queue *c = slot->value;
         int result = c->all.to == 0 ? 1 : o->dry_run ? 0 : install(r, c, err);
+        if (r->outdated)
+            return 0;
         if (result < 0 || (!o->dry_run && compaction_import_front(r->s, c->q, err)))
             return -1;
         if (result == 0 && o->found)
@@ -327,18 +361,21 @@ static int refill(struct refill *r, struct err *err)
 
 int store_refill(struct store *s, const struct refill_order *order, struct err *err)
 {
-    struct refill r = {.s = s, .order = order, .fd = -1};
+    struct refill r;
     int result;
     if (store_rebuilding(s))
         return err_set(err, EAGAIN, "all consume queues are being rebuilt; try again when that is done");
-    if (order->dry_run) {
-        result = read_log(&r, err) ? -1 : finish(&r, err);
-    } else {
-        pthread_mutex_lock(&s->refill.lock);
-        result = refill(&r, err);
-        pthread_mutex_unlock(&s->refill.lock);
-        store_floors_outdate();
-    }
-    map_free(&r.queues, candidate_free);
+    do {
+        r = (struct refill){.s = s, .order = order, .fd = -1, .revocations = s->deletions->revocations};
+        if (order->dry_run) {
+            result = read_log(&r, err) ? -1 : finish(&r, err);
+        } else {
+            pthread_mutex_lock(&s->refill.lock);
+            result = refill(&r, err);
+            pthread_mutex_unlock(&s->refill.lock);
+            store_floors_outdate();
+        }
+        map_free(&r.queues, candidate_free);
+    } while (result == 0 && r.outdated);
     return result;
 }

@@ -137,6 +137,41 @@ static void a_refill_keeps_the_messages_around_a_wrong_queue_id(void **state)
     }
 }
 
+static void a_refill_passes_over_a_wrong_queue_offset(void **state)
+{
+    const int lower = 65, higher = 130; /* flipping a bit makes them 64 and 386 */
+    flip(lower, MSG_POS_QUEUE_OFFSET + 7);
+    flip(higher, MSG_POS_QUEUE_OFFSET + 6);
+    cq_begin_again(store_queue(f.s, STR_LIT("T"), 0, false));
+    assert_int_equal(store_refill(f.s, &(struct refill_order){.topic = STR_LIT("T")}, &err), 0);
+    fixture_expect(&f, "T", 0, 0, lower);
+    fixture_expect(&f, "T", 0, lower + 1, higher);
+    fixture_expect(&f, "T", 0, higher + 1, MESSAGES);
+}
+
+/* What a new replica applies while it reads its log for an earlier restore. */
+static bool restore_again(void *done)
+{
+    if (!*(bool *)done) {
+        *(bool *)done = true;
+        store_queue_begins(f.s, store_queue(f.s, STR_LIT("T"), 0, false), MESSAGES);
+        assert_int_equal(fixture_put(&f, "T", 0, MESSAGES, NULL), PUT_OK);
+        assert_true(store_delete_topic(f.s, STR_LIT("T")));
+        assert_int_equal(store_revoke_deletion(f.s, STR_LIT("T"), &err), 0);
+    }
+    return true;
+}
+
+static void a_refill_sees_a_deletion_that_was_revoked_meanwhile(void **state)
+{
+    bool done = false;
+    cq_begin_again(store_queue(f.s, STR_LIT("T"), 0, false));
+    const struct refill_order order = {.topic = STR_LIT("T"), .arg = &done, .go_on = restore_again};
+    assert_int_equal(store_refill(f.s, &order, &err), 0);
+    assert_int_equal(store_bring_back(f.s, STR_LIT("T"), NULL, 0, &err), 0);
+    fixture_expect(&f, "T", 0, 0, MESSAGES + 1);
+}
+
 static void the_first_read_of_a_message_restores(void **state)
 {
     struct buf record = {0};
@@ -244,6 +279,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_record_that_cannot_be_written_is_sent_from_memory, setup, teardown),
         cmocka_unit_test_setup_teardown(without_a_queue_only_the_same_message_is_taken, setup, teardown),
         cmocka_unit_test_setup_teardown(a_refill_restores, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_refill_passes_over_a_wrong_queue_offset, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_refill_sees_a_deletion_that_was_revoked_meanwhile, setup, teardown),
         cmocka_unit_test_setup_teardown(a_topic_takes_nothing_while_its_restore_waits_for_a_replica, setup, teardown),
         cmocka_unit_test_setup_teardown(a_refill_keeps_the_messages_around_a_wrong_queue_id, setup, teardown),
         cmocka_unit_test_setup_teardown(the_first_read_of_a_message_restores, setup, teardown),
