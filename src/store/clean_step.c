@@ -12,6 +12,7 @@
 #include "model/disk_limits.h"
 #include "os/clock.h"
 #include "store/clean.h"
+#include "store/deletion_int.h"
 #include "store/store_int.h"
 #include "store/trash.h"
 
@@ -293,12 +294,16 @@ static bool empty_trash(struct store *s)
     struct trash t = trash_of(&s->conf, s->fs);
     struct trash_item *items;
     size_t n, i = 0;
-    int64_t now;
+    int64_t now, kept_since = INT64_MAX;
     bool ages = store_age_now(s, &now), full = trash_lacks_room(&t, 0) || is_short_of_room(s), was_full = full;
     if (!full && !(ages && now - s->cleaner.trash_oldest >= t.grace_ms))
         return false;
     int r = trash_list(&t, &items, &n);
     for (; r == 0 && i < n && (full || (ages && now - items[i].label.time_ms >= t.grace_ms)); i++) {
+        if (!full && deletions_is_returning(s->deletions, str_from(items[i].label.topic))) {
+            kept_since = items[i].label.time_ms < kept_since ? items[i].label.time_ms : kept_since;
+            continue; /* its restore has begun in time, and needs it */
+        }
         if ((r = trash_remove(&t, items[i].id)) == 0)
             LOG(LOG_INFO, "store", "removed %s from the trash: %s", items[i].id,
                 full ? "the disk is nearly full" : "its grace period is over");
@@ -306,6 +311,8 @@ static bool empty_trash(struct store *s)
     }
     if (r)
         LOG_LIMITED(LOG_ERROR, "store", "cannot empty the trash in %s: %s", t.root, strerror(-r));
+    else if (kept_since != INT64_MAX)
+        s->cleaner.trash_oldest = kept_since;
     else
         s->cleaner.trash_oldest = i < n && items[i].label.time_ms < now ? items[i].label.time_ms : now;
     free(items);

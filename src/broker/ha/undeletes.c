@@ -30,11 +30,13 @@ enum { FILE_MAX = 256 << 20, RETRY_MS = 2000, MEMORY_MS = 100, IDLE_MS = 3600 * 
 struct undelete {
     struct undelete *next;
     bool has_messages; /* the store has done its part */
+    bool has_failed;   /* so the command that began it has given up */
     char topic[];
 };
 
 struct undeletes {
     struct broker *b;
+    undeletes_waiting_fn *restore_waiting;
     pthread_mutex_t working; /* held by undeletes_finish; taken before the locks of the store */
     pthread_mutex_t lock;    /* guards the members below; no other lock is taken while it is held */
     struct undelete *pending;
@@ -339,6 +341,11 @@ static int bring_back(struct broker *b, struct undelete *p, const struct trash_i
         if (restore_lite_offsets(b, item, a, err) || restore_topic(b, a, &config, kept, err))
             return -1;
     }
+    int64_t missing = item && p->has_failed && broker_is_master(b) ? b->undeletes->restore_waiting(b, &item->label) : 0;
+    if (missing)
+        LOG(LOG_ERROR, "broker",
+            "%lld messages that came due while topic %s was deleted are not back; see listDiscards", (long long)missing,
+            p->topic);
     r = item ? trash_remove(&t, item->id) : 0;
     return r ? err_sys(err, -r, "cannot remove %s from the trash", item->id) : 0;
 }
@@ -382,6 +389,7 @@ int undeletes_finish(struct undeletes *u, struct err *err)
         all = p->next;
         int r = listed ? -1 : bring_back_all(u->b, p, items, n, err);
         result = r < 0 ? -1 : result;
+        p->has_failed |= r < 0;
         if (r)
             put_back(u, p);
         else
@@ -529,12 +537,13 @@ void undeletes_stop(struct undeletes *u)
         repeater_stop(&u->thread);
 }
 
-struct undeletes *undeletes_new(struct broker *b)
+struct undeletes *undeletes_new(struct broker *b, undeletes_waiting_fn *restore_waiting)
 {
     struct undeletes *u = calloc(1, sizeof *u);
     if (u == NULL)
         return NULL;
     u->b = b;
+    u->restore_waiting = restore_waiting;
     pthread_mutex_init(&u->working, NULL);
     pthread_mutex_init(&u->lock, NULL);
     trash_needs_init(&u->needs);

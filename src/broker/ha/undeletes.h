@@ -16,7 +16,10 @@
 
 struct broker;
 
-struct undeletes *undeletes_new(struct broker *b);
+/* trash_restore_waiting, for a topic that comes back only after its command has given up. */
+typedef int64_t undeletes_waiting_fn(struct broker *b, const struct trash_label *label);
+
+struct undeletes *undeletes_new(struct broker *b, undeletes_waiting_fn *restore_waiting);
 void undeletes_free(struct undeletes *u);
 /* Finds the topics that were coming back when the broker stopped. */
 void undeletes_load(struct undeletes *u);

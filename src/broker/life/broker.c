@@ -10,6 +10,7 @@
 #include "broker/admin/emptied_queues.h"
 #include "broker/admin/mirror_audits.h"
 #include "broker/admin/new_queues.h"
+#include "broker/admin/trash_waiting.h"
 #include "broker/client/clients.h"
 #include "broker/client/consumer_manager.h"
 #include "broker/client/lock_manager.h"
@@ -243,7 +244,7 @@ void broker_conn_closed(struct broker *b, struct net_ref conn)
     TABLE(own_troubles, own_troubles_new(), own_troubles_free)                                                         \
     TABLE(mirror_audits, mirror_audits_new(), mirror_audits_free)                                                      \
     TABLE(discards, discards_new(b), discards_free)                                                                    \
-    TABLE(undeletes, undeletes_new(b), undeletes_free)                                                                 \
+    TABLE(undeletes, undeletes_new(b, trash_restore_waiting), undeletes_free)                                          \
     TABLE(emptied, emptied_queues_new(b), emptied_queues_free)                                                         \
     TABLE(floors, floors_new(b), floors_free)                                                                          \
     TABLE(oldest_waiting, oldest_waiting_new(), oldest_waiting_free)                                                   \

@@ -14,7 +14,7 @@ enum clog_step store_cursor_next(struct store *s, struct clog_cursor *c, int64_t
     if (step != CLOG_BAD || c->pos < clog_min(s->log))
         return step;
     enum read_verdict verdict = store_restore_next(s, c->pos);
-    if (read_must_wait(verdict)) {
+    if (read_must_wait(store_note_read(s, NULL, c->pos, verdict))) {
         *error = -EAGAIN;
         return CLOG_FAILED;
     }
