@@ -251,6 +251,22 @@ static int copy_log_files(struct backup *b, const struct clog_files *files, cons
     return 0;
 }
 
+/* Returns whether a store without log files cannot be a new one. A broker creates the folder of its log when it starts. */
+static bool has_had_messages(const struct fs *fs, const char *store, const char *log_dirs)
+{
+    static const char *const queues[] = {"consumequeue", "batchconsumequeue", "sharedqueues"};
+    bool has = !strchr(log_dirs, ',') && !fs_exists(fs, log_dirs);
+    for (size_t i = 0; !has && i < sizeof queues / sizeof queues[0]; i++) {
+        char path[FS_PATH_SIZE], **names;
+        size_t n;
+        if (fs_path(path, "%s/%s", store, queues[i]) || fs_list_sorted(fs, path, i < 2, &names, &n))
+            continue;
+        has = n > 0;
+        fs_names_free(names, n);
+    }
+    return has;
+}
+
 /* Copies the commit log of the store called `name`; ".": of the store in the directory itself. */
 static int copy_log(struct backup *b, const char *from, const char *to, const char *name)
 {
@@ -266,9 +282,8 @@ static int copy_log(struct backup *b, const char *from, const char *to, const ch
         return fail(b, e, from);
     if (clog_files_open(&files, b->fs, dir, b->err))
         return -1;
-    /* A broker creates the folder of its log when it starts. */
     int r =
-        clog_files_count(files) == 0 && !strchr(dir, ',') && !fs_exists(b->fs, dir)
+        clog_files_count(files) == 0 && has_had_messages(b->fs, from, dir)
             ? err_set(b->err, ENOENT,
                       "there is no commit log in %s. If storePathCommitLog is set, name its folders with --commitlog",
                       dir)

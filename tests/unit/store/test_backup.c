@@ -250,6 +250,10 @@ static void refuses_a_store_whose_log_is_elsewhere(void **state)
     assert_int_equal(store_backup(fs_real(), &(struct backup_options){.from = t->f.dir.path, .to = t->to}, &r, &err),
                      -1);
     assert_non_null(strstr(err.text, "--commitlog"));
+    assert_int_equal(fs_mkdirs(fs_real(), log), 0);
+    assert_int_equal(store_backup(fs_real(), &(struct backup_options){.from = t->f.dir.path, .to = t->to}, &r, &err),
+                     -1);
+    assert_non_null(strstr(err.text, "--commitlog"));
 }
 
 static void files_of_a_compacted_queue_belong_together(void **state)
