@@ -87,8 +87,8 @@ static int check_runs(struct end_run *e, const struct rmq_member_group *g, const
                : err_set(
                      e->err, EHOSTDOWN,
                      "nothing was changed, as broker %.*s of %s %s, and may have messages that the other region lacks. "
-                     "Start it, or give it up with crocket admin cleanGoneBrokers",
-                     STR_ARG(g->name), region, rmq_presence_text(g->presence));
+                     "Start it, or give it up with crocket admin cleanGoneBrokers -n %s",
+                     STR_ARG(g->name), region, rmq_presence_text(g->presence), region);
 }
 
 static int find_pairs(struct end_run *e)

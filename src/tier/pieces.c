@@ -296,7 +296,7 @@ static struct piece *fetch_new(struct pieces *p, const struct row *row, uint32_t
     pthread_mutex_lock(&p->lock);
     pthread_cond_broadcast(&p->changed);
     if (*r) {
-        if (*r != -ENOENT)
+        if (*r != -ENOENT && *r != -EAGAIN) /* these say nothing about other pieces */
             pieces_failed(p);
         remove_piece(p, x);
         return NULL;

@@ -33,7 +33,7 @@ static const char *who_else(const struct broker_server *s, const struct rmq_memb
     bool is_master = broker_is_master(s->broker);
     if (!lists_self(s, g))
         return "the name server does not know this broker's replicas yet";
-    if (!is_master && asked == 0)
+    if (!is_master && (g->master == NULL || asked == 0))
         return "no master runs. Start it, or make this broker the master";
     /* Controllers know better than name servers, which also remember former addresses. They tell only the master. */
     int64_t known = is_master && s->control ? replicas_known(replicas) : 0;
