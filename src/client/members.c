@@ -42,10 +42,10 @@ const struct rmq_member_group *rmq_member_group(const struct rmq_members *m, str
 
 const struct rmq_member_group *rmq_member_group_at(const struct rmq_members *m, struct str address)
 {
-    for (const struct rmq_member_group *g = m->groups; g < m->groups + m->count; g++)
-        for (size_t i = 0; i < g->replica_count; i++)
-            if (str_eqz(address, g->replicas[i].address))
-                return g;
+    for (size_t k = 0; k < m->count; k++)
+        for (size_t i = 0; i < m->groups[k].replica_count; i++)
+            if (str_eqz(address, m->groups[k].replicas[i].address))
+                return &m->groups[k];
     return NULL;
 }
 

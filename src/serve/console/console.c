@@ -11,6 +11,7 @@
 #include "base/log.h"
 
 #include "client/failover.h"
+#include "client/members.h"
 #include "client/peers.h"
 #include "client/sync_client.h"
 #include "os/thread.h"
@@ -47,7 +48,7 @@ struct api_handler {
 
 struct own_region {
     struct api *api;
-    struct cluster_info cluster; /* without brokers: not asked yet */
+    struct rmq_members members; /* also those that are away: a broker unregisters when it changes its role */
 };
 
 /* A standby's name servers answer with the brokers of the home, which the console of this region must not change. */
@@ -55,12 +56,11 @@ static int only_own_region(void *arg, struct rmq_client *c, const char *address,
                            struct err *err)
 {
     struct own_region *own = arg;
-    bool is_own = address == NULL || str_has_item(str_from(c->namesrv), ';', str_from(address));
-    if (!is_own && own->cluster.broker_count == 0 && rmq_cluster(c, &own->cluster, err))
+    bool is_own = address == NULL || str_has_item(str_from(c->namesrv), ';', str_from(address)) ||
+                  rmq_member_group_at(&own->members, str_from(address));
+    if (!is_own && rmq_members(c, NULL, &own->members, err))
         return -1;
-    for (size_t i = 0; !is_own && i < own->cluster.broker_count; i++)
-        for (size_t j = 0; j < own->cluster.brokers[i].addr_count; j++)
-            is_own |= str_eqz(own->cluster.brokers[i].addrs[j].addr, address);
+    is_own = is_own || rmq_member_group_at(&own->members, str_from(address));
     if (!is_own)
         return err_set(
             err, EINVAL,
