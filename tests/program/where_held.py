@@ -9,6 +9,7 @@ from local_servers import NAMES, Servers, crocket
 
 QUEUE = dict(consumerGroup="billing", topic="orders", queueId=0)
 HELD = re.compile(r"not consumed yet: \d+ messages? (is|are) in front of it; held back by the group's handover")
+GET_HANDOVER = 7700130
 given = [0]  # offsets; more than one if the hand-over is slow to begin
 
 
@@ -16,6 +17,12 @@ def pull(offset):
     """Returns whether a message came."""
     how = dict(queueOffset=offset, maxMsgNums=1, sysFlag=4, commitOffset=0, suspendTimeoutMillis=0, subVersion=0)
     return first.at(broker, PULL, dict(QUEUE, **how, subscription="*", expressionType="TAG"), good=(0, NOT_FOUND))[0] == 0
+
+
+def has_list():
+    """Members that join before the broker has made the group's first list are all in it, without a hand-over."""
+    state = json.loads(first.at(broker, GET_HANDOVER, dict(consumerGroup="billing"))[2])
+    return any(member["listed"] for member in state["members"])
 
 
 def send_next():
@@ -41,6 +48,7 @@ with Servers() as servers:
     first.at(broker, COMMIT, dict(QUEUE, commitOffset=0))
     first.send("orders", "in work")
     until(lambda: pull(0), 30, "the first member gets a message")
+    until(has_list, 30, "the first member has the queue")
     second.join("orders", "billing")
     send_next()
     until(lambda: bool(HELD.search(where())), 30, "where tells of the hand-over")
