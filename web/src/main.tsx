@@ -62,6 +62,7 @@ function useHash(): string {
   useEffect(() => {
     const changed = (): void => setHash(location.hash);
     window.addEventListener("hashchange", changed);
+    changed(); // effects run after the first paint, and the address may have changed since the render
     return () => window.removeEventListener("hashchange", changed);
   }, []);
   return hash;
