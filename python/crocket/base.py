@@ -11,7 +11,7 @@ import ctypes
 import json
 import os
 import weakref
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from numbers import Number
 from typing import TYPE_CHECKING, Any, Callable, Union, overload
 
@@ -34,9 +34,10 @@ _open: weakref.WeakSet[Client] = weakref.WeakSet()
 @atexit.register
 def _close_all() -> None:
     """No callback may come when Python has ended."""
-    for client in list(_open):
-        client.close()
-    logs.disconnect()
+    with ExitStack() as stack:  # after a KeyboardInterrupt in one close(), the others still wait for their messages
+        stack.callback(logs.disconnect)
+        for client in list(_open):
+            stack.callback(client.close)
 
 
 def _text_of(name: str, value: Any) -> str:
@@ -84,10 +85,10 @@ class Client:
     def __reduce__(self) -> tuple[Any, ...]:
         raise TypeError(f"a {type(self).__name__} cannot be copied or pickled: make another with the same settings")
 
-    def _own(self, value: int | None, free: Callable[[int], None]) -> Handle:
+    def _own(self, value: int | None, free: Callable[[int], None], kind: type[Handle] = Handle) -> Handle:
         if not value:
             raise Error(f"out of memory for a {type(self).__name__}", Cause.NO_MEMORY, is_temporary=True)
-        self._handles.append(Handle(type(self).__name__, value, free))
+        self._handles.append(kind(type(self).__name__, value, free))
         return self._handles[-1]
 
     def _target(self, target: Any) -> int:
@@ -96,12 +97,15 @@ class Client:
 
     def close(self) -> None:
         """End it. Producers wait for messages in flight, consumers for handlers that run."""
-        handles, self._handles = self._handles, []  # a handler may do the same now
-        for handle in reversed(handles):
+        # Handles stay until they are freed, for another close() or the exit: this call may be interrupted, or run in a
+        # callback or a daemon thread.
+        for handle in reversed(self._handles):
             handle.close()
+        self._handles = [handle for handle in self._handles if not handle.is_freed]
         for number in self._numbers:
             callbacks.forget(number)
-        _open.discard(self)
+        if not self._handles:
+            _open.discard(self)
 
     def __enter__(self) -> Self:
         return self

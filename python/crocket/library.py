@@ -10,6 +10,7 @@ import ctypes
 import re
 import threading
 from _thread import LockType, allocate_lock
+from contextlib import suppress
 from decimal import Decimal
 from enum import Enum, IntEnum
 from numbers import Real
@@ -18,6 +19,7 @@ from types import SimpleNamespace
 from typing import Any, Callable
 
 FOLDER = Path(__file__).parent
+FLUSH_MS = 3_600_000  # of one wait in close(), which then waits again
 
 
 class NamedNumber(IntEnum):
@@ -148,6 +150,11 @@ class Handle:
         """It has not been closed."""
         return self._is_open
 
+    @property
+    def is_freed(self) -> bool:
+        """Nothing is left for close() to do."""
+        return self._is_freed
+
     def _free_if_unused(self) -> None:
         with self.lock:
             if self._is_freed or any(running.locked() for running in self._calls.copy()):
@@ -159,6 +166,43 @@ class Handle:
         """Nobody can call functions with it any more."""
         self._is_open = False
         self._free_if_unused()
+
+
+class ProducerHandle(Handle):
+    """Each close() waits for messages in flight itself: the thread that frees it may be a daemon thread."""
+
+    _is_flushed = False
+
+    def close(self) -> None:
+        """Refuse new calls, and wait for messages in flight. A callback cannot wait, so it leaves that to a thread."""
+        self._is_open = False
+        if not self._flush_and_free():
+            with suppress(RuntimeError):  # Python is ending, and closes it again
+                threading.Thread(target=self._flush_and_free, name="crocket-close", daemon=False).start()
+
+    def _flush_and_free(self) -> bool:
+        """Return False in a callback."""
+        running = allocate_lock()
+        try:
+            with running:
+                self._calls.add(running)
+                while not self._is_flushed:
+                    try:
+                        lib.crocket_flush(self._value, FLUSH_MS)
+                    except Error as error:
+                        if error.cause == Cause.TIMED_OUT:
+                            continue
+                        if error.cause == Cause.INVALID:
+                            return False
+                    self._is_flushed = True  # also in a forked child: the messages are the parent's
+            return True
+        finally:
+            self._calls.discard(running)
+            self._free_if_unused()
+
+    def _free_if_unused(self) -> None:
+        if self._is_flushed:
+            super()._free_if_unused()
 
 
 def _type(declaration: str) -> Any:

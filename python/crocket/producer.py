@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, Callable, Union, overload
 from crocket import callbacks
 from crocket.base import Client, is_true, milliseconds
 from crocket.callbacks import COMMIT, ROLLBACK, UNKNOWN
-from crocket.library import Cause, Error, c_text, expect, lib, quick
+from crocket.library import Cause, Error, ProducerHandle, c_text, expect, lib, quick
 from crocket.logs import log
 from crocket.message import Message, Native, body_bytes, needed
 from crocket.sending import Batch, Send, Submitted
@@ -45,9 +45,8 @@ class Producer(Client):
             callbacks.expect_function("check", check, may_be_async=False)
         self._stops_until_flush = is_true("stopUntilFlush", settings.get("stopUntilFlush"), default=False)
         super().__init__(**{**settings, "stopUntilFlush": True})  # the library cannot know when a failure is seen
-        self._producer = self._own(
-            self._client.call(lib.crocket_producer_new, c_text(group, "group")), lib.crocket_producer_free
-        )
+        producer = self._client.call(lib.crocket_producer_new, c_text(group, "group"))
+        self._producer = self._own(producer, lib.crocket_producer_free, ProducerHandle)
         self._checks = False
         if check is not None:
             self._on_check(lambda message: callbacks.check_result(check(message)))

@@ -391,3 +391,80 @@ def test_an_interrupted_call_does_not_keep_close_from_waiting():
             sys.setprofile(None)
         handle.close()
         assert freed == [1]
+
+
+def submit_to_a_paused_server(server, producer):
+    """Returns the future of a message that stays in flight for half a second."""
+    server._process.send_signal(signal.SIGSTOP)
+    os.waitpid(server._process.pid, os.WUNTRACED)
+    threading.Timer(0.5, server._process.send_signal, [signal.SIGCONT]).start()
+    return producer.submit(Message("t", "last"))
+
+
+@contextlib.contextmanager
+def in_another_thread(hold):
+    """hold: gets a function, which it has to call, and which returns at the end of the `with`."""
+    entered, may_leave = threading.Event(), threading.Event()
+    thread = threading.Thread(target=hold, args=[lambda *_: (entered.set(), may_leave.wait(PATIENCE_S))])
+    thread.start()
+    assert entered.wait(PATIENCE_S)
+    try:
+        yield
+    finally:
+        may_leave.set()
+        thread.join()
+
+
+def test_close_waits_while_another_thread_is_in_the_producer(crocket_server, topic):
+    producer = Producer(sendMsgTimeout=PATIENCE_S * 1000)
+    with in_another_thread(producer._producer.call):
+        future = submit_to_a_paused_server(crocket_server, producer)
+        producer.close()
+        assert future.exception(0) is None
+    assert producer._producer.is_freed
+
+
+def test_a_second_close_waits_too(crocket_server, topic):
+    producer = Producer(sendMsgTimeout=PATIENCE_S * 1000)
+    future = submit_to_a_paused_server(crocket_server, producer)
+    threading.Thread(target=producer.close, daemon=True).start()
+    while producer._producer.is_open:
+        time.sleep(0.001)
+    with pytest.raises(crocket.Error, match="closed"):
+        producer.submit(Message("t", "late"))
+    producer.close()
+    assert future.exception(0) is None
+
+
+@pytest.mark.parametrize("closes_again", [True, False])
+def test_a_producer_that_a_callback_has_closed_still_sends(crocket_server, topic, closes_again):
+    producer, last = Producer(sendMsgTimeout=PATIENCE_S * 1000), queue.SimpleQueue()
+
+    def close(_):
+        future = submit_to_a_paused_server(crocket_server, producer)
+        producer.close()
+        last.put(future)
+
+    submit_to_a_paused_server(crocket_server, producer).add_done_callback(close)
+    future, end = last.get(timeout=PATIENCE_S), time.monotonic() + PATIENCE_S
+    if closes_again:
+        producer.close()
+    while not (closes_again or producer._producer.is_freed):
+        assert time.monotonic() < end
+        time.sleep(0.01)
+    assert future.exception(0) is None
+
+
+def test_the_exit_waits_after_an_interrupted_close(crocket_server, topic):
+    def interrupt(frame, event, _argument):
+        if event == "call" and isinstance(frame.f_locals.get("self"), Handle):
+            raise KeyboardInterrupt
+
+    producer = Producer(sendMsgTimeout=PATIENCE_S * 1000)
+    future = submit_to_a_paused_server(crocket_server, producer)
+    with pytest.raises(KeyboardInterrupt):
+        sys.setprofile(interrupt)
+        producer.close()
+    assert not future.done()
+    crocket.base._close_all()
+    assert future.exception(0) is None
