@@ -10,6 +10,7 @@ import atexit
 import ctypes
 import json
 import os
+import threading
 import weakref
 from contextlib import ExitStack, suppress
 from numbers import Number
@@ -38,6 +39,14 @@ def _close_all() -> None:
         stack.callback(logs.disconnect)
         for client in list(_open):
             stack.callback(client.close)
+
+
+def _renew_all_locks() -> None:
+    for client in list(_open):
+        client._renew_locks()
+
+
+os.register_at_fork(after_in_child=_renew_all_locks)
 
 
 def _text_of(name: str, value: Any) -> str:
@@ -94,6 +103,11 @@ class Client:
     def _target(self, target: Any) -> int:
         self._numbers.append(callbacks.remember(target))
         return self._numbers[-1]
+
+    def _renew_locks(self) -> None:
+        """Replace those that close() takes. In a forked child, no thread releases what the parent's threads held."""
+        for handle in self._handles:
+            handle.lock = threading.RLock()
 
     def close(self) -> None:
         """End it. Producers wait for messages in flight, consumers for handlers that run."""

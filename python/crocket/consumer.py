@@ -62,13 +62,20 @@ class Consumer(Client):
         for topic in topics:
             self.subscribe(topic)
 
+    def _renew_locks(self) -> None:
+        super()._renew_locks()
+        inherited, self._ended = self._ended, threading.Event()
+        if inherited.is_set():
+            self._ended.set()
+
     def close(self) -> None:
         """Wait for handlers that run, save the offsets, then end."""
         if self._began and not self._ended.is_set() and time.monotonic() - self._began < SOON_S:
             with suppress(Error):
                 if not self.assignment():
                     log.warning("a consumer was closed before its handler got anything: call wait() after consume()")
-        self._ended.set()
+        if not self._ended.is_set():  # a forked child does not renew the locks of a closed consumer
+            self._ended.set()
         super().close()
 
     def subscribe(self, topic: str, tags: str = "*", *, sql: str = "") -> None:

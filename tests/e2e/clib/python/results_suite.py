@@ -468,3 +468,21 @@ def test_the_exit_waits_after_an_interrupted_close(crocket_server, topic):
     assert not future.done()
     crocket.base._close_all()
     assert future.exception(0) is None
+
+
+@pytest.mark.filterwarnings("ignore:.*fork:DeprecationWarning")
+def test_a_forked_child_exits_although_a_thread_held_locks(topic):
+    def hold(wait):
+        with consumer._consumer.lock, consumer._ended._cond, producer._producer.lock:
+            wait()
+
+    with Consumer("g", "t") as consumer, Producer() as producer, in_another_thread(hold):
+        child = os.fork()
+        if not child:
+            try:
+                signal.alarm(PATIENCE_S // 4)
+                crocket.base._close_all()
+                os._exit(0)
+            finally:
+                os._exit(1)
+        assert os.waitpid(child, 0)[1] == 0
