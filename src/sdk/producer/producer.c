@@ -192,8 +192,10 @@ static void tell_stored(struct send *first)
     }
     /* The callback may send as many again, and cannot wait for room. The first keeps crocket_flush waiting. */
     for (size_t i = 1; i < n; i++)
-        release(sends[i]);
+        gate_leave(&first->p->gate, (int64_t)sends[i]->m->size);
     first->stored(args, n);
+    for (size_t i = 1; i < n; i++) /* only now: an argument may be the message, which its sender has freed */
+        send_free(sends[i]);
     release(first);
 }
 

@@ -1,5 +1,6 @@
 /* Producers against servers with canned answers, of which some refuse, hang or are away. */
 #include "message/transaction.h"
+#include "sdk/message.h"
 #include "unit/outcome.h"
 #include "unit/sdk/two_brokers.h"
 
@@ -579,6 +580,43 @@ static void sends_that_were_tried_are_reported_together(void **state)
     assert_int_equal(atomic_load(&failures), 0);
 }
 
+static atomic_int unreferenced, reported;
+
+/* The test keeps a reference too, so that a message which the send has let go of can still be examined. */
+static void count_unreferenced(void *const *messages, size_t n)
+{
+    AWAIT(atomic_load(&may_return));
+    for (size_t i = 0; i < n; i++)
+        atomic_fetch_add(&unreferenced, ((crocket_message *)messages[i])->users < 2);
+    atomic_fetch_add(&reported, (int)n);
+}
+
+static void a_tried_message_lives_until_it_is_reported(void **state)
+{
+    crocket_message *m[4];
+    atomic_store(&may_return, false);
+    stores(at_a);
+    stores(at_b);
+    begin(b.address);
+    assert_true(crocket_set(client, "sendMsgTimeout", "600000", NULL));
+    make_producer();
+    for (int i = 0; i < 4; i++) {
+        m[i] = crocket_message_new("T", "hello", 5);
+        assert_true(crocket_try_send(producer, m[i], count_unreferenced, note_failure, m[i]));
+    }
+    AWAIT(strstr(crocket_stats(client), "\"sent\":4,"));
+    for (int i = 0; i < 2; i++) /* as above: now the other results wait behind the first call */
+        crocket_producer_free(crocket_producer_new(client, "visitor", NULL));
+    atomic_store(&may_return, true);
+    assert_true(crocket_flush(producer, 60000, &err));
+    assert_int_equal(atomic_load(&reported), 4);
+    assert_int_equal(atomic_load(&unreferenced), 0);
+    for (int i = 0; i < 4; i++) {
+        assert_int_equal(m[i]->users, 1);
+        crocket_message_free(m[i]);
+    }
+}
+
 static void a_tried_send_that_fails_is_not_reported_as_stored(void **state)
 {
     static int number = 100;
@@ -601,6 +639,7 @@ int main(void)
         TEST(a_message_without_its_replicas_is_a_warning),
         TEST(a_refusal_leads_to_another_broker),
         TEST(sends_that_were_tried_are_reported_together),
+        TEST(a_tried_message_lives_until_it_is_reported),
         TEST(a_tried_send_that_fails_is_not_reported_as_stored),
         TEST(who_is_told_to_go_away_connects_again),
         TEST(an_error_says_what_to_do_about_it),
