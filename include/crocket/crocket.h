@@ -349,7 +349,8 @@ CROCKET_API size_t crocket_take_many(crocket_consumer *consumer, crocket_message
  * until that has returned none. It belongs to the consumer: only wait for it. Returns -1 with err if it fails. */
 CROCKET_API int crocket_poll_fd(crocket_consumer *consumer, const crocket_error **err);
 /* Saves the offsets of all messages that crocket_poll has returned so far; with explicitAck=true, of those that are
- * acknowledged. */
+ * acknowledged. For popped messages it waits until the brokers have the acknowledgements, and fails if one has failed
+ * since the previous call. That one is not sent again: its message is delivered again. */
 CROCKET_API bool crocket_commit_offsets(crocket_consumer *consumer, const crocket_error **err);
 
 /* Makes crocket_poll read exactly these queues, whatever queues other members of the group have. */

@@ -195,28 +195,62 @@ enum { TRIES = 3 };
 struct saving {
     crocket_consumer *k;
     struct list node;
-    int64_t number;  /* among the consumer's commits; 0 before the first try */
-    bool left, busy; /* left: some offsets are not saved yet; busy: requests that save offsets have no answer yet */
+    int64_t number;        /* among the consumer's commits; 0 before the first try */
+    bool left, busy;       /* left: some offsets are not saved yet; busy: requests have no answer yet */
+    int64_t acks_reported; /* the consumer's, when this commit began */
+    bool acks_failed;
     sem_t woken;
 };
+
+/* Returns whether acknowledgements from before the commit are in flight. Later ones do not count: they may never end. */
+static bool waits_for_acks(const struct saving *s, const struct list *queues)
+{
+    for (struct list *n = queues->next; n != queues; n = n->next)
+        if (calls_have_mark(&LIST_ENTRY(n, struct process_queue, node)->acks.calls, s->number))
+            return true;
+    return false;
+}
+
+/* Returns false while the commit has to wait for acknowledgements. A failed one is not sent again, so only the commits
+ * that run now report it. */
+static bool collect_acks(struct saving *s)
+{
+    crocket_consumer *k = s->k;
+    if (waits_for_acks(s, &k->queues) || waits_for_acks(s, &k->leaving))
+        return false;
+    s->acks_failed = k->acks_failed != s->acks_reported;
+    k->acks_reported = k->acks_failed;
+    return true;
+}
+
+static void begin_commit(struct saving *s)
+{
+    crocket_consumer *k = s->k;
+    s->number = ++k->commits;
+    s->acks_reported = k->acks_reported;
+    poll_consumed(k);
+    LIST_EACH(q, &k->queues, struct process_queue, node) {
+        acks_flush(q);
+        calls_mark(&q->acks.calls, s->number);
+    }
+}
 
 static void save_offsets(struct core *c, void *arg)
 {
     struct saving *s = arg;
     crocket_consumer *k = s->k;
-    if (s->number == 0) {
-        s->number = ++k->commits;
-        poll_consumed(k);
-    }
+    if (s->number == 0)
+        begin_commit(s);
     s->left = s->busy = false;
     offsets_save(k);
     LIST_EACH(q, &k->queues, struct process_queue, node) {
-        acks_flush(q);
         s->busy |= q->saving;
         if (k->broadcast || offset_now(q) < 0 || offset_now(q) == q->saved)
             q->saved_commit = k->commits;
         s->left |= q->saved_commit < s->number; /* what other threads have acknowledged since does not count */
     }
+    if (!collect_acks(s))
+        s->busy = true;
     if (s->busy)
         list_add_tail(&k->savers, &s->node);
 }
@@ -226,8 +260,12 @@ void savers_wake(crocket_consumer *k)
     for (struct list *n = k->queues.next; n != &k->queues; n = n->next)
         if (LIST_ENTRY(n, struct process_queue, node)->saving)
             return;
-    for (struct list *n; (n = list_pop(&k->savers));)
-        sem_post(&LIST_ENTRY(n, struct saving, node)->woken);
+    LIST_EACH_SAFE(s, &k->savers, struct saving, node) {
+        if (!collect_acks(s))
+            continue;
+        list_del(&s->node);
+        sem_post(&s->woken);
+    }
 }
 
 bool crocket_commit_offsets(crocket_consumer *k, const crocket_error **err)
@@ -243,6 +281,9 @@ bool crocket_commit_offsets(crocket_consumer *k, const crocket_error **err)
             core_wait(k->part.core, &s.woken);
     }
     sem_destroy(&s.woken);
+    if (s.acks_failed)
+        return fail(err, CROCKET_TIMED_OUT, TEMPORARY,
+                    "acknowledgements of group %s have failed: their messages may be delivered again", k->part.group);
     return !s.left ? error_give(err, NULL)
                    : fail(err, CROCKET_TIMED_OUT, TEMPORARY,
                           "offsets of group %s could not be saved: its messages may be delivered again", k->part.group);

@@ -8,6 +8,7 @@ struct consumer_call {
     void *arg;
     call_fn *late;
     void *late_arg;
+    int64_t mark; /* of calls_mark; 0: none */
 };
 
 static void answered(void *arg, const struct rem_command *answer, enum rem_lost lost, const char *why)
@@ -42,6 +43,22 @@ void call_server_or(struct list *owner, struct server *s, const struct question 
     if (owner)
         list_add_tail(owner, &c->node);
     server_ask(s, q, timeout_ms, answered, c);
+}
+
+void calls_mark(struct list *owner, int64_t mark)
+{
+    LIST_EACH(c, owner, struct consumer_call, node) {
+        if (c->mark == 0)
+            c->mark = mark;
+    }
+}
+
+bool calls_have_mark(const struct list *owner, int64_t most)
+{
+    if (list_empty(owner))
+        return false;
+    int64_t oldest = LIST_ENTRY(owner->next, struct consumer_call, node)->mark;
+    return oldest != 0 && oldest <= most;
 }
 
 void calls_forget(struct list *owner)

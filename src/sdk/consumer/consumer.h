@@ -59,6 +59,9 @@ struct crocket_consumer {
     int turn;             /* number of calls of consumer_watch() so far */
     int64_t from_time_ms; /* start time for CONSUME_FROM_TIMESTAMP */
 
+    /* Requests that have failed to acknowledge popped messages, and how many of them a commit has reported: */
+    int64_t acks_failed, acks_reported;
+
     struct list topics;          /* subscriptions: struct consumer_subscription */
     struct list queues, leaving; /* queues of this member, and queues that it is giving up: struct process_queue */
     struct net_timer balance, save, look;
@@ -222,7 +225,7 @@ void pop_expire(struct process_queue *q, int64_t now_ms);
 
 /* ---- calls of the application about offsets (assign.c) ---- */
 
-/* Wakes calls of crocket_commit_offsets if no request that saves an offset is open any more. */
+/* Wakes calls of crocket_commit_offsets whose requests for offsets and acknowledgements have all ended. */
 void savers_wake(crocket_consumer *k);
 
 /* Returns the offset at which crocket_poll continues; -1 if it is unknown, or if this consumer does not have the queue.
@@ -288,6 +291,9 @@ void call_server(struct list *owner, struct server *s, const struct question *q,
 /* The same, but if the call is cancelled, `late` gets the response, unless late_arg is NULL. That is freed in any case. */
 void call_server_or(struct list *owner, struct server *s, const struct question *q, int64_t timeout_ms, call_fn *fn,
                     void *arg, call_fn *late, void *late_arg);
+/* Marks the open requests that have no mark yet, so that a caller can wait for just those. Marks are positive, and rise. */
+void calls_mark(struct list *owner, int64_t mark);
+bool calls_have_mark(const struct list *owner, int64_t most); /* whether a request with a mark up to `most` is open */
 void calls_forget(struct list *owner);
 
 #endif

@@ -52,10 +52,24 @@ void acks_flush(struct process_queue *q)
 void acks_answered(void *queue, const struct rem_command *answer, const char *why)
 {
     struct process_queue *q = queue;
+    bool failed = answer == NULL || answer->code != RESP_SUCCESS;
+    if (failed)
+        q->k->acks_failed++;
     acks_flush(q);
-    /* The queue may have another master now. */
-    if ((answer == NULL || answer->code != RESP_SUCCESS) && q->acks.batches == BATCHES_WORK)
+    if (failed && q->acks.batches == BATCHES_WORK) /* the queue may have another master now */
         q->acks.batches = BATCHES_UNKNOWN;
+    if (!list_empty(&q->k->savers))
+        savers_wake(q->k);
+}
+
+void acks_forget(struct process_queue *q)
+{
+    bool is_awaited = calls_have_mark(&q->acks.calls, INT64_MAX);
+    calls_forget(&q->acks.calls);
+    if (is_awaited) {
+        q->k->acks_failed++;
+        savers_wake(q->k);
+    }
 }
 
 /* A broker that knows the request says that an empty one has no message. */
@@ -66,6 +80,7 @@ static void empty_batch_answered(void *queue, const struct rem_command *answer, 
         q->acks.batches = BATCHES_UNKNOWN;
     else
         q->acks.batches = answer->code == RESP_NO_MESSAGE ? BATCHES_WORK : BATCHES_REFUSED;
+    savers_wake(q->k);
 }
 
 /* ---- collecting ---- */

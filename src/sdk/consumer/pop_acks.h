@@ -37,5 +37,7 @@ bool acks_keep(struct process_queue *q, struct str handle);
 void acks_answered(void *queue, const struct rem_command *answer, const char *why);
 /* Sends those that wait. */
 void acks_flush(struct process_queue *q);
+/* Cancels the requests in flight. A commit that waits for one of them fails, as it cannot learn the result. */
+void acks_forget(struct process_queue *q);
 
 #endif

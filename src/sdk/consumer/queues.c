@@ -227,7 +227,7 @@ static void forget(struct process_queue *q)
     acks_flush(q);
     net_timer_cancel(consumer_loop(k), &q->renew);
     calls_forget(&q->calls);
-    calls_forget(&q->acks.calls);
+    acks_forget(q);
     list_del(&q->node);
     free(q->asked);
     free(q);

@@ -1099,6 +1099,11 @@ static void pops_need_no_start_offsets_and_do_not_spin(void **state)
 
 enum { POPPED = 12 };
 
+static void commit_in_vain(void *consumer)
+{
+    assert_false(crocket_commit_offsets(consumer, NULL));
+}
+
 /* Pops the offsets 4 to 15, and acknowledges 4 and 5, then 6, 7, 9 and 15. Returns the requests. */
 static const char *acknowledge_in_two_groups(struct canned_server *s, int32_t response_to_batches)
 {
@@ -1110,7 +1115,7 @@ static const char *acknowledge_in_two_groups(struct canned_server *s, int32_t re
     const struct canned_answer rows[] = {
         {REQ_GET_ROUTEINFO_BY_TOPIC, "topic=T", .body = route},
         {REQ_HEART_BEAT},
-        {REQ_ACK_MESSAGE, .silent = true},
+        {REQ_ACK_MESSAGE, .silent = true, .times = POPPED},
         {REQ_BATCH_ACK_MESSAGE, .response = response_to_batches, .times = 2},
         {REQ_POP_MESSAGE, .fields = "popTime=77 invisibleTime=600000 reviveQid=1", .raw = buf_str(&records),
          .times = 1},
@@ -1131,9 +1136,12 @@ static const char *acknowledge_in_two_groups(struct canned_server *s, int32_t re
     /* Its response comes behind that to the empty batch. */
     assert_int_equal(crocket_committed(k, crocket_queue_of("T", "b", 0), NULL), 1);
     crocket_ack_many(k, (crocket_message *[]){m[2], m[3], m[5], m[11]}, 4);
-    assert_true(crocket_commit_offsets(k, NULL));
-    assert_int_equal(crocket_committed(k, crocket_queue_of("T", "b", 0), NULL), 1);
+    /* The commit sends those that wait, and then waits for responses until the connection closes. */
+    struct thread committer = {0};
+    assert_int_equal(thread_start(&committer, "committer", commit_in_vain, k), 0);
+    AWAIT(__atomic_load_n(&s->given[3], __ATOMIC_RELAXED) == 2 || __atomic_load_n(&s->given[2], __ATOMIC_RELAXED) == 6);
     const char *asked = canned_stop(s);
+    thread_join(&committer);
     for (int i = 0; i < POPPED; i++)
         crocket_message_free(m[i]);
     crocket_consumer_free(k);
@@ -1153,6 +1161,55 @@ static void acknowledgements_behind_one_in_flight_share_a_request(void **state)
                                   "\"b\":\"LAgAAAAAAAA=\"}]}"));
     assert_null(strstr(asked, "extraInfo=4 77 600000 1 0 b 0 6"));
     buf_free(&s.asked);
+}
+
+static void a_commit_reports_a_failed_acknowledgement_once(void **state)
+{
+    struct canned_server s;
+    struct buf records = {0};
+    const crocket_error *err;
+    crocket_message *m[3];
+    for (int i = 0; i < 3; i++)
+        write_record(&records, "popped", 4 + i);
+    const struct canned_answer answers[] = {
+        {REQ_GET_ROUTEINFO_BY_TOPIC, "topic=T", .body = route},
+        {REQ_HEART_BEAT},
+        {REQ_ACK_MESSAGE, .response = RESP_SYSTEM_ERROR, .times = 2, .delay_ms = 50},
+        {REQ_ACK_MESSAGE, .times = 1},
+        {REQ_POP_MESSAGE, .fields = "popTime=77 invisibleTime=600000 reviveQid=1", .raw = buf_str(&records),
+         .times = 1},
+        {REQ_POP_MESSAGE, .silent = true},
+        {REQ_QUERY_CONSUMER_OFFSET, .fields = "offset=1"},
+    };
+    canned_start(&s, answers, sizeof answers / sizeof answers[0]);
+    crocket_client *client = crocket_client_new();
+    crocket_set(client, "popConsumer", "true", NULL);
+    crocket_set(client, "namesrvAddr", s.address, NULL);
+    crocket_set(client, "mqClientApiTimeout", "600000", NULL);
+    crocket_consumer *k = crocket_consumer_new(client, "g", NULL);
+    assert_true(crocket_subscribe(k, "T", "*", NULL));
+    assert_int_equal(crocket_take_many(k, m, 3, 60000, NULL), 3);
+
+    crocket_ack_many(k, &m[0], 1); /* fails during the commit */
+    assert_false(crocket_commit_offsets(k, &err));
+    assert_true(crocket_error_is_temporary(err));
+    assert_true(crocket_commit_offsets(k, NULL));
+
+    crocket_ack_many(k, &m[1], 1); /* fails before the commit: the query is answered behind it */
+    AWAIT(__atomic_load_n(&s.given[2], __ATOMIC_RELAXED) == 2);
+    assert_int_equal(crocket_committed(k, crocket_queue_of("T", "b", 0), NULL), 1);
+    assert_false(crocket_commit_offsets(k, NULL));
+
+    crocket_ack_many(k, &m[2], 1);
+    assert_true(crocket_commit_offsets(k, NULL));
+    assert_int_equal(__atomic_load_n(&s.given[3], __ATOMIC_RELAXED), 1);
+    for (int i = 0; i < 3; i++)
+        crocket_message_free(m[i]);
+    crocket_consumer_free(k);
+    crocket_client_free(client);
+    canned_stop(&s);
+    buf_free(&s.asked);
+    buf_free(&records);
 }
 
 static void a_broker_without_batches_gets_single_acknowledgements(void **state)
@@ -1438,6 +1495,7 @@ int main(void)
         cmocka_unit_test(an_offset_below_zero_does_not_stop_a_queue),
         cmocka_unit_test(offsets_are_reset_by_a_map_and_by_a_list),
         cmocka_unit_test(what_is_popped_after_the_consumer_has_ended_is_given_back),
+        cmocka_unit_test(a_commit_reports_a_failed_acknowledgement_once),
         cmocka_unit_test(pops_need_no_start_offsets_and_do_not_spin),
         cmocka_unit_test(acknowledgements_behind_one_in_flight_share_a_request),
         cmocka_unit_test(a_broker_without_batches_gets_single_acknowledgements),
