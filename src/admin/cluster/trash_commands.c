@@ -127,6 +127,11 @@ static void print_restored(void *admin, const struct rmq_restore_step *step)
     if (step->unpinned.text[0])
         output_line(&a->out, "%s: its queues are not pinned everywhere: %s. Run updateTopic -o true", at,
                     step->unpinned.text);
+    if (step->earlier.len)
+        output_line(&a->out,
+                    "%s: the messages of an earlier deletion are not back. To copy them before they expire: "
+                    "crocket admin restoreTrash -b %s --id %.*s --as NAME",
+                    at, at, STR_ARG(step->earlier));
     if (r.unconfigured)
         output_line(&a->out, "%s: the configuration of the topic is not known: create it with updateTopic", at);
     if (r.skipped)

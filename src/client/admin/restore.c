@@ -54,11 +54,14 @@ static int check_no_replica_has_more(struct rmq_client *c, struct rmq_brokers al
 }
 
 static int restore_topic(struct rmq_client *c, const struct rmq_restore *r, const struct rmq_broker *b,
-                         const struct rmq_trash_item *item, struct err *err)
+                         const struct rmq_trash *trash, const struct rmq_trash_item *item, struct err *err)
 {
     struct rmq_restore_step step = {*b, item};
     struct topic_config t;
     struct err why;
+    for (const struct rmq_trash_item *i = trash->items; i < trash->items + trash->count; i++)
+        if (i != item && str_eq(i->topic, item->topic))
+            step.earlier = i->id;
     if (rmq_restore_topic(c, b->address, item->id, r->as, &step.counts, err))
         return -1;
     /* The deletion has removed the pinned queues from the name servers. A repetition finds nothing in the trash, so a
@@ -157,14 +160,34 @@ static const char *drop_silent_replicas(struct rmq_brokers *all, struct rmq_brok
     return silent;
 }
 
+/* A master that was copied after the topic's log files had expired lacks the item, and would be passed over. One that has
+ * the topic has restored it already. listed: the topic that each broker has in its trash, if any. */
+static int check_masters_list_it(struct rmq_client *c, const struct rmq_restore *r, const struct rmq_brokers *all,
+                                 const enum trash_response *responses, const struct str *listed, struct err *err)
+{
+    for (size_t m = 0; m < all->count; m++) {
+        const struct rmq_broker *master = &all->items[m];
+        for (size_t i = 0; responses[m] == AS_MASTER && listed[m].len == 0 && i < all->count; i++)
+            if (listed[i].len && str_eq(all->items[i].name, master->name) &&
+                (r->as.len ||
+                 rmq_topic_config(c, master->address, listed[i], &(struct topic_config){0}, &(struct err){0})))
+                return err_set(err, EAGAIN,
+                               "nothing was restored: the master %s lacks topic %.*s in its trash, but %s has it. Make "
+                               "that one master (switchMaster) and repeat this, or give it up with --skip-missing",
+                               master->address, STR_ARG(listed[i]), all->items[i].address);
+    }
+    return 0;
+}
+
 /* A topic that comes back at some brokers only can end up under two names. Without any item of a topic, the restore itself
  * reports the brokers that cannot be asked. */
 static int check_all(struct rmq_client *c, const struct rmq_restore *r, struct rmq_brokers *all, struct err *err)
 {
     enum trash_response *responses = arena_calloc(&c->arena, all->count * sizeof *responses);
     struct rmq_brokers kept = {arena_calloc(&c->arena, all->count * sizeof *all->items)};
+    struct str *listed = arena_calloc(&c->arena, all->count * sizeof *listed);
     bool has_topic = false;
-    if (responses == NULL || kept.items == NULL)
+    if (responses == NULL || kept.items == NULL || listed == NULL)
         return rmq_no_memory(err);
     for (size_t i = 0; i < all->count; i++) {
         struct rmq_trash trash;
@@ -172,12 +195,16 @@ static int check_all(struct rmq_client *c, const struct rmq_restore *r, struct r
         if (item_at(c, r, &all->items[i], &trash, &item, &(struct err){0}))
             continue;
         responses[i] = trash.is_master ? AS_MASTER : AS_REPLICA;
+        if (trash.count && str_eqz(trash.items[0].kind, "topic"))
+            listed[i] = trash.items[0].topic;
         if (item == NULL || !str_eqz(item->kind, "topic"))
             continue;
         has_topic = true;
         if (check_topic(c, r, *all, &all->items[i], item, err))
             return -1;
     }
+    if (!r->skips_missing && check_masters_list_it(c, r, all, responses, listed, err))
+        return -1;
     const char *silent = has_topic ? drop_silent_replicas(all, &kept, responses) : NULL;
     if (silent && !r->skips_missing)
         return err_set(err, EHOSTDOWN,
@@ -200,7 +227,7 @@ static int restore_at(struct rmq_client *c, const struct rmq_restore *r, const s
         return 0;
     *found = true;
     if (str_eqz(item->kind, "topic"))
-        return restore_topic(c, r, b, item, err);
+        return restore_topic(c, r, b, &trash, item, err);
     if (r->as.len)
         return err_set(err, ARGS_WRONG, "--as is only for deleted topics");
     return str_eqz(item->kind, "cut")

@@ -13,6 +13,7 @@ struct rmq_restore_step {
     struct rmq_broker master;
     const struct rmq_trash_item *item;
     struct rmq_restored counts;
+    struct str earlier;  /* the id of an earlier deletion of the topic, which stays in the trash; empty: none */
     struct err unpinned; /* why the queues of an ordered topic are not pinned everywhere; empty text: they are */
 };
 
