@@ -91,6 +91,9 @@ def topics(brokers):
     refused("create topic orders --retention 7d", 1, "720 -> 168")
     expect_topic("orders", 4, 4, True, 6, {"reserve.time": "720"})
     assert crocket("admin updateOrderConf -t orders -m get").stdout.count(":4") == brokers
+    crocket("admin updateOrderConf -t orders -m delete")  # as after a creation that has failed halfway
+    crocket(create)
+    assert crocket("admin updateOrderConf -t orders -m get").stdout.count(":4") == brokers
 
     assert "Retention: 30d\nOrdered: yes\n" in crocket("topic orders").stdout
     refused("pause topic orders", 1, "crocket pause user")
@@ -114,6 +117,7 @@ def topics(brokers):
     assert "next fetch its route" in crocket("pause topic orders").stdout
     assert "is paused" in crocket("create topic orders").stdout
     await_routes("orders", brokers, perm=4)
+    refused("set topic orders --ordered", 1, "crocket resume topic")
     refused("send orders -m early", 1, "crocket resume topic")
     assert result("resume topic orders") == "resumed"
     expect_topic("orders", 4, 2, False, 6, {})
@@ -128,7 +132,7 @@ def groups():
     refused("create group billing --retries 6", 1, "crocket set group billing")
     assert result("pause group billing") == "paused"
     assert "is paused" in crocket(create).stdout
-    assert "Rate limit of billing: 100/s" in crocket("groups").stdout
+    assert "Rate limit of billing: 100/s\nPaused: billing" in crocket("groups").stdout
     crocket("set group billing --window 64 --handover calm --handover-limit 1m")
     limits = {"consume.rate": "100/s", "consume.window": "64", "handover": "calm", "handover.limit": "60"}
     policy = dict(type="CUSTOMIZED", customizedRetryPolicy=dict(next=[1000, 20000]))
@@ -212,6 +216,7 @@ def indispensable_users():
         refused(f"{verb} user inner", 1, "crocket admin")
         refused(f"{verb} user admin", 1, "locked out")
     refused("set user admin --new-secret", 1, "--keep-old")
+    refused("set user inner --new-secret --keep-old 0", 1, "replication would stop")
     crocket("set user admin --secret a-long-secret --keep-old 1h")
 
 
@@ -282,6 +287,47 @@ def deletions(brokers):
     assert crocket("tail orders --from-beginning --end").stdout == ""
 
 
+def group_with_a_member():
+    crocket("create group busy --rate 2/s")
+    with subprocess.Popen([CROCKET, *"consume prices -g busy --timeout 120s".split()], stdout=subprocess.DEVNULL) as member:
+        until(lambda: any(row["group"] == "busy" and row["clientCount"] for row in printed("groups")["groups"]), 60, "the member has joined")
+        refused("delete group busy", 1, "Stop them first")
+        member.terminate()
+    until(lambda: works("delete group busy"), 60, "the group is deleted")
+
+
+def two_deletions():
+    for body in "first", "second":
+        crocket("create topic twice --queues 1")
+        await_routes("twice", 1)
+        crocket(f"send twice -m {body}")
+        crocket("delete topic twice")
+    advice = re.search(r"crocket (admin restoreTrash .*) NAME", crocket("restore topic twice").stdout)
+    crocket(f"{advice[1]} earlier")
+    for topic, body in ("twice", "second"), ("earlier", "first"):
+        await_routes(topic, 1)
+        assert crocket(f"tail {topic} --from-beginning --end --format %s").stdout == body
+
+
+def only_replicas_have_the_deleted_topic():
+    crocket("create topic partly --queues 1")
+    await_routes("partly", 3)
+    crocket("send partly -m a -m b -m c")
+    crocket("delete topic partly")
+    until(lambda: len(printed("admin listTrash -t partly")["trash"]) == 9, 60, "all replicas have it in their trash")
+    crocket(f"admin emptyTrash -b {masters()[0]} -t partly")
+    refused("restore topic partly", 1, "switchMaster")
+    expect_topic("partly")
+    assert crocket("restore topic partly --skip-missing").stdout.count("topic partly has") == 2
+
+
+def without_users(servers):
+    servers.start("open", "server --data open --advertise 127.0.0.1 --remoting-port -1")
+    until(masters, 60, "the broker has registered")
+    warns("create user shop --topic orders", "authorizationEnabled=false")
+    warns("pause user shop", "authenticationEnabled=false")
+
+
 def everyday(brokers):
     topics(brokers)
     groups()
@@ -325,6 +371,7 @@ def mistakes():
         "create user x --topic t --from ,": "not empty",
         "create user x --topic t --from 10.9.9": "10.9.9",
         "create user x --topic t --from ::1,10.0.0.0/33": "/33",
+        "create user x --topic t --from ::1 --from ::2": "one list",
         "create user x --super --topic t": "--super",
     }.items():
         refused(command, 2, text)
@@ -389,11 +436,14 @@ def brokers_differ(servers):
     refused("delete topic both", 1, "nothing was deleted")
     crocket("delete topic both --skip-missing")
     start_broker(servers, "b", 10921)
+    assert result("create group late") == "created"
+    expect_group("late", groupName="late")
+    crocket(f"admin updateSubGroup -b {A} -g uneven -r 3 -s false --attributes +consume.rate=5/s")
+    crocket("create group uneven")
+    expect_group("uneven", retryMaxTimes=3, consumeEnable=False, attributes={"consume.rate": "5/s"})
     warns("restore topic both", "queues of b are not pinned")
     crocket("set topic both --ordered")
     assert "a:8;b:8" in crocket("admin updateOrderConf -t both -m get").stdout
-    assert result("create group late") == "created"
-    expect_group("late", groupName="late")
 
     start_broker(servers, "c", 10931, brokerClusterName="Other")
     refused("create topic far", 2, "(DefaultCluster, Other): choose one with --cluster")
@@ -428,6 +478,8 @@ os.environ.update(keys("admin", "a-long-secret"), NAMESRV_ADDR=NAMES)
 with Servers() as processes:
     processes.start("a", "server --data a --advertise 127.0.0.1 --remoting-port -1", brokerName="a", **USERS)
     everyday(1)
+    group_with_a_member()
+    two_deletions()
     retention_without_delete()
     without_trash()
     mistakes()
@@ -437,4 +489,8 @@ with Servers() as processes:
 with Servers() as processes:
     start_peers(processes)
     everyday(3)
+    only_replicas_have_the_deleted_topic()
     machine_dies(processes)
+with Servers() as processes:
+    os.environ["NAMESRV_ADDR"] = NAMES
+    without_users(processes)

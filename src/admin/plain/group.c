@@ -3,6 +3,8 @@
 
 #include "admin/print/time_text.h"
 #include "base/time_read.h"
+#include "client/admin/connection.h"
+#include "client/admin/copy.h"
 #include "client/admin/group.h"
 #include "client/admin/lanes.h"
 #include "client/admin/offset.h"
@@ -134,13 +136,36 @@ static int read_wishes(struct admin *a, struct wishes *w, struct err *err)
                                                                                                                 : 0;
 }
 
+/* With only the options of the command, the group would lack its pause and limits there. */
+static int copy_to(struct plain *p, const struct rmq_brokers *lacking, struct err *err)
+{
+    struct group_config_wrapper all;
+    if (rmq_group_configs(&p->a->client, p->holders.items[0].address, &all, err))
+        return -1;
+    const struct group_config *g = all.groups;
+    while (g < all.groups + all.group_count && !str_eqz(g->name, p->name))
+        g++;
+    if (g == all.groups + all.group_count)
+        return plain_not_found(p, err);
+    struct group_config copy = *g;
+    if (rmq_group_as_copy(&p->a->client, &copy, NULL, err))
+        return -1;
+    for (const struct rmq_broker *b = lacking->items; b < lacking->items + lacking->count; b++)
+        if (rmq_copy_groups(&p->a->client, b->address, &copy, 1, err))
+            return -1;
+    return 0;
+}
+
 static int create(struct admin *a, struct err *err)
 {
     struct plain p;
     struct wishes w = {0};
     struct rmq_brokers lacking;
     if (read_wishes(a, &w, err) || plain_find(&p, a, read_group, true, err) || wishes_check_met(&p, &w, err) ||
-        plain_lacking(&p, &lacking, err) || wishes_apply(&p, &w, &lacking, "updateSubGroup", "groupName", err))
+        plain_lacking(&p, &lacking, err))
+        return -1;
+    if (p.holders.count ? copy_to(&p, &lacking, err)
+                        : wishes_apply(&p, &w, &lacking, "updateSubGroup", "groupName", err))
         return -1;
     return plain_result(&p, lacking.count ? "created" : "unchanged");
 }
@@ -224,6 +249,18 @@ static int64_t count_waiting(struct plain *p)
     return waiting;
 }
 
+/* Brokers refuse the members of a deleted lane, but those of any other group create it again. */
+static int check_no_members(struct plain *p, struct err *err)
+{
+    struct rmq_consumers members;
+    return rmq_consumers(&p->a->client, NULL, str_from(p->name), &members, IGNORED) == 0 && members.clients.count
+               ? err_set(err, EBUSY,
+                         "group %s has running consumers, which would create it again, without its pause and limits. "
+                         "Stop them first",
+                         p->name)
+               : 0;
+}
+
 static int delete_group(struct admin *a, struct err *err)
 {
     bool with_offsets = args_has(&a->args, "with-offsets");
@@ -234,9 +271,12 @@ static int delete_group(struct admin *a, struct err *err)
     if (p.holders.count == 0 && !plain_has_route(&p, rmq_retry_topic(&a->client, str_from(p.name))) &&
         !plain_has_route(&p, rmq_dead_letter_topic(&a->client, str_from(p.name))))
         return plain_not_found(&p, err);
+    bool is_lane = kv_table_get(p.settings, STR_LIT(LANE_OF)).len;
+    if (!is_lane && p.holders.count && check_no_members(&p, err))
+        return -1;
     bool has_lag = rmq_group_lag(&a->client, str_from(p.name), STR_NULL, &progress, IGNORED) == 0;
     int64_t dead = count_dead_letters(&a->client, str_from(p.name));
-    bool is_lane = kv_table_get(p.settings, STR_LIT(LANE_OF)).len, has_trash = is_lane || plain_check_trash(&p);
+    bool has_trash = is_lane || plain_check_trash(&p);
     int rc = plain_call(&p, &p.masters, "deleteSubGroup",
                         CALL_WITH("groupName", p.name, "removeOffset", with_offsets ? "true" : "false"), err);
     /* Brokers delete a lane, but refuse to delete its retry topics until the base group has its messages. */
@@ -254,11 +294,13 @@ static int delete_group(struct admin *a, struct err *err)
             &a->out, "The base group gets them when it reads their topic. The lane's retry topics and offsets stay: "
                      "repeat this when crocket admin laneStatus shows no messages.");
     }
-    return output_line(&a->out, "%s. Its offsets %s.",
-                       is_lane     ? "Its base group gets what it has not finished"
-                       : has_trash ? "Its retries and dead letters go to the trash"
-                                   : "Its retries and dead letters are deleted",
-                       with_offsets ? "are deleted" : "stay");
+    return output_line(
+        &a->out, "%s. Its offsets %s.",
+        is_lane
+            ? "Its base group gets what it has not finished. If no consumer of that group runs, look into its dead letters, too"
+        : has_trash ? "Its retries and dead letters go to the trash"
+                    : "Its retries and dead letters are deleted",
+        with_offsets ? "are deleted" : "stay");
 }
 
 static const struct arg_option reset_options[] = {

@@ -191,6 +191,18 @@ static int check_applied(struct plain *p, const struct wishes *w, const struct r
     return 0;
 }
 
+/* Pinning is the last step of a creation, so one that has failed may have left it out, at some name servers or at all. */
+static int finish_pinning(struct plain *p, struct err *err)
+{
+    struct rmq_client *c = &p->a->client;
+    struct str list;
+    if (rmq_pinned(c, str_from(p->name), &list, err))
+        return -1;
+    return str_blank(list)
+               ? plain_call(p, &p->holders, "updateTopic", CALL_WITH("topic", p->name, "order", "true"), err)
+               : rmq_set_order_conf(c, str_from(p->name), PLAIN_TEXT(p->a, "%.*s", STR_ARG(list)), err);
+}
+
 /* A topic that exists stays on its brokers: it may have been drained from the others. */
 static int create(struct admin *a, struct err *err)
 {
@@ -200,6 +212,8 @@ static int create(struct admin *a, struct err *err)
     if (read_wishes(a, &w, err) || plain_find(&p, a, read_topic, true, err) || wishes_check_met(&p, &w, err))
         return -1;
     if (p.holders.count) {
+        if (args_has(&a->args, "ordered") && finish_pinning(&p, err))
+            return -1;
         plain_result(&p, "unchanged");
         if (p.holders.count < p.masters.count)
             output_line(&a->out, "It is on %zu of %zu brokers; crocket admin scale adds others.", p.holders.count,
@@ -248,6 +262,11 @@ static int set(struct admin *a, struct err *err)
     if (read_wishes(a, &w, err) || plain_find(&p, a, read_topic, false, err) ||
         (args_has(&a->args, "queues") && check_not_moved(&p, "its queues", err)))
         return -1;
+    if (args_has(&a->args, "ordered") && plain_any_has(&p, "paused", "true"))
+        return err_set(
+            err, EINVAL,
+            "topic %s is paused, but producers would send to its pinned queues. First: crocket resume topic %s", p.name,
+            p.name);
     bool reads_more = wish_read_queues(&p, &w);
     warn_if_shorter(&p, &w);
     warn_if_keys_move(&p, &w);

@@ -3,6 +3,7 @@
 
 #include "base/codec/base64.h"
 #include "client/admin/access.h"
+#include "client/admin/broker.h"
 #include "wire/remoting/signature.h"
 
 #include <arpa/inet.h>
@@ -23,7 +24,8 @@ static const struct arg_option options[] = {
     {NULL, "secret", "SECRET", false, "its secret; - reads standard input (of a new user: a generated one)"},
     {OPT_PLAIN_CLUSTER},
     {NULL, "new-secret", NULL, false, "generate a new secret, and print it"},
-    {NULL, "keep-old", "HOURS", false, "the old secret counts for this time, too: up to 7d (default 0)"},
+    {NULL, "keep-old", "HOURS", false,
+     "the old secret counts for this time, too: up to 7d (default 0; for the user of the servers 7d)"},
     {NULL, "revoke-topic", "TOPIC", false, "remove its permission for this topic"},
     {NULL, "revoke-group", "GROUP", false, "remove its permission for this group"},
 };
@@ -55,6 +57,9 @@ static int add_grant(struct admin *a, struct grant **list, const char *resource,
 
 static int check_addresses(struct admin *a, struct err *err)
 {
+    size_t at = 0;
+    if (args_next(&a->args, "from", &at) && args_next(&a->args, "from", &at))
+        return err_set(err, ARGS_WRONG, "--from cannot be repeated; write one list, such as 10.0.0.0/8,::1");
     for (struct str rest = admin_text(a, "from"), range; str_item(&rest, ',', &range);) {
         char *address = need(arena_strz(&a->client.arena, range)), *slash = strchr(address, '/');
         struct in6_addr ignored;
@@ -213,9 +218,21 @@ static int apply_grants(struct plain *p, const struct rmq_brokers *on, const str
     return rc;
 }
 
+/* Brokers store users and permissions even while they do not check them. key: the setting that makes them. */
+static void warn_unless_enabled(struct plain *p, const char *key)
+{
+    struct str config;
+    const struct rmq_broker *b = p->masters.items;
+    if (p->masters.count && rmq_broker_config(&p->a->client, b->address, &config, IGNORED) == 0 &&
+        str_eqz(rmq_config_value(config, key), "false"))
+        plain_warn(PLAIN_TEXT(p->a, "this limits nobody while %.*s has %s=false; see crocket help access",
+                              STR_ARG(b->name), key));
+}
+
 static int print_user(struct plain *p, const char *result)
 {
     struct policy now;
+    warn_unless_enabled(p, "authorizationEnabled");
     plain_result(p, result);
     if (*p->a->secret)
         output_str(&p->a->out, "secret:", "secret", str_from(p->a->secret));
@@ -323,6 +340,10 @@ static int set(struct admin *a, struct err *err)
         return -1;
     if (secret && hours <= 0 && is_caller(&p))
         return err_set(err, EPERM, "you sign as %s, and would be locked out halfway: add --keep-old 1h", p.name);
+    if (secret && hours == 0 && plain_any_has(&p, "type", "Super"))
+        return err_set(err, EPERM,
+                       "%s is a super user. If the servers sign as it, replication would stop: leave --keep-old out",
+                       p.name);
     for (const struct grant *g = grants; g; g = g->next) {
         size_t n = 0;
         for (size_t i = 0; g->may == 0 && i < p.holders.count; i++)
@@ -369,6 +390,8 @@ static int pause_or_resume(struct admin *a, struct err *err)
         plain_call(&p, &p.holders, "updateUser",
                    CALL_WITH("username", p.name, "userStatus", pauses ? "disable" : "enable"), err))
         return -1;
+    if (pauses)
+        warn_unless_enabled(&p, "authenticationEnabled");
     return plain_result(&p, pauses ? "paused" : "resumed");
 }
 

@@ -73,7 +73,7 @@ static void print_topics_of(struct output *o, struct rmq_client *c, const struct
 }
 
 /* As the first master has them: "crocket doctor" reports brokers that differ. */
-static void print_rates(struct output *o, struct rmq_client *c)
+static void print_limits(struct output *o, struct rmq_client *c)
 {
     struct rmq_brokers masters;
     struct group_config_wrapper all;
@@ -85,6 +85,8 @@ static void print_rates(struct output *o, struct rmq_client *c)
         if (rate.len)
             output_text(o, "Rate limit of %.*s: %.*s%s\n", STR_ARG(all.groups[i].name), STR_ARG(rate),
                         str_find(rate, STR_LIT("/")) < 0 ? "/s" : "");
+        if (!all.groups[i].consume_enable)
+            output_text(o, "Paused: %.*s\n", STR_ARG(all.groups[i].name));
     }
 }
 
@@ -108,7 +110,7 @@ static int print_groups(struct output *o, struct rmq_client *c, struct err *err)
     if (n == 0)
         output_text(o, "No groups yet: a group is created when its first consumer connects.\n");
     else if (!o->json)
-        print_rates(o, c);
+        print_limits(o, c);
     return 0;
 }
 
