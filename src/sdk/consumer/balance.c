@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "model/assignment.h"
 #include "model/json_fields.h"
+#include "model/logic_queue.h"
 #include "model/message_queue.h"
 #include "os/clock.h"
 #include "os/host.h"
@@ -277,6 +278,12 @@ static void ask_members(struct consumer_subscription *s)
 
 /* ---- queues of the topic ---- */
 
+/* What pulling members have sent back is pulled. So is a static topic: brokers do not map its queues for pops. */
+static bool can_pop(const struct consumer_subscription *s)
+{
+    return !s->is_retry && !logic_queue_is_broker(str_from(s->route->from[0].queue->broker_name));
+}
+
 static void route_came(struct route_wait *w, struct route *r, const crocket_error *why)
 {
     struct consumer_subscription *s = LIST_ENTRY(w, struct consumer_subscription, wait);
@@ -293,7 +300,7 @@ static void route_came(struct route_wait *w, struct route *r, const crocket_erro
     s->route = route_keep(r);
     if (s->k->broadcast)
         share(s, 1, 0);
-    else if (s->k->pops && !s->is_retry) /* what pulling members have sent back is pulled */
+    else if (s->k->pops && can_pop(s))
         pop_everywhere(s);
     else
         ask_members(s);

@@ -911,6 +911,28 @@ static void offsets_of_a_static_topic_are_those_of_the_whole_queue(void **state)
     end(k, client, &s, &records);
 }
 
+static void a_popping_consumer_shares_the_queues_of_a_static_topic(void **state)
+{
+    struct canned_server s;
+    struct buf records = {0};
+    const struct canned_answer answers[] = {
+        {REQ_GET_ROUTEINFO_BY_TOPIC, "topic=T", .body = static_route},
+        {REQ_HEART_BEAT},
+        {REQ_GET_CONSUMER_LIST_BY_GROUP, .silent = true, .times = 1},
+    };
+    crocket_message *none;
+    canned_start(&s, answers, sizeof answers / sizeof answers[0]);
+    crocket_client *client = crocket_client_new();
+    crocket_set(client, "popConsumer", "true", NULL);
+    crocket_consumer *k = new_consumer(client, &s);
+    assert_true(crocket_subscribe(k, "T", "*", NULL));
+    assert_int_equal(crocket_poll(k, &none, 1, 0, NULL), 0);
+    AWAIT(__atomic_load_n(&s.given[2], __ATOMIC_RELAXED));
+    assert_int_equal(crocket_assignment(k, NULL, 0), 0);
+    canned_stop(&s);
+    end(k, client, &s, &records);
+}
+
 /* Gives one message of a static topic to a handler; NULL: polls and fails it. Checks that its retry is a copy with the delay level. */
 static void expect_retry_as_copy(crocket_consume_fn *handler, const char *level)
 {
@@ -1490,6 +1512,7 @@ int main(void)
         cmocka_unit_test(a_body_that_cannot_be_decompressed_becomes_a_dead_letter),
         cmocka_unit_test(what_fails_while_its_consumer_ends_is_sent_back),
         cmocka_unit_test(offsets_of_a_static_topic_are_those_of_the_whole_queue),
+        cmocka_unit_test(a_popping_consumer_shares_the_queues_of_a_static_topic),
         cmocka_unit_test(a_message_of_a_static_topic_is_not_sent_back_by_its_offset),
         cmocka_unit_test(what_cannot_be_read_is_pulled_again),
         cmocka_unit_test(an_offset_below_zero_does_not_stop_a_queue),
