@@ -27,6 +27,19 @@ class _LazyCondition(_RLock):  # type: ignore[misc]
             self._condition.notify_all()
 
 
+class _Sleeper:
+    """A thread that waits for a future, among its waiters like those of concurrent.futures.wait."""
+
+    def __init__(self) -> None:
+        self.lock = _thread.allocate_lock()
+        self.lock.acquire()
+
+    def add_result(self, _: object) -> None:
+        self.lock.release()
+
+    add_exception = add_result
+
+
 class LightFuture(Future[_T]):
     """Behaves as a Future, also for concurrent.futures.wait and asyncio.wrap_future."""
 
@@ -38,3 +51,18 @@ class LightFuture(Future[_T]):
         members._condition, members._state = _LazyCondition(), "PENDING"
         members._result = members._exception = None
         members._waiters, members._done_callbacks = [], []
+
+    def _wait_unlocked(self, timeout: float | None) -> float | None:
+        """Wait for its end, and return the timeout that is left. Not for a future that can be cancelled.
+
+        A signal handler may run at any point, and close() there waits for the thread that needs the lock to end this.
+        """
+        if not _IS_AS_KNOWN or (timeout is not None and timeout <= 0):
+            return timeout
+        members: Any = self
+        sleeper = _Sleeper()
+        members._waiters.append(sleeper)  # the state changes before the waiters are told, so one of the two is seen
+        if members._state == "PENDING" and not sleeper.lock.acquire(timeout=-1 if timeout is None else timeout):
+            with members._condition:
+                members._waiters.remove(sleeper)
+        return 0

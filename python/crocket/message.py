@@ -76,7 +76,10 @@ class Native:
         self.handle = handle
 
     def __del__(self) -> None:
-        self._free(self.handle)
+        try:  # noqa: SIM105 - suppress() would cost time for each message
+            self._free(self.handle)
+        except AttributeError:  # a KeyboardInterrupt has ended __init__
+            pass
 
     def properties(self) -> dict[bytes, bytes]:
         """Read its properties."""

@@ -171,6 +171,8 @@ class Submitted(LightFuture[Message]):
 
     def exception(self, timeout: float | None = None) -> BaseException | None:
         """Wait until the send has ended, and return its error."""
+        if self._state == "PENDING":
+            timeout = self._wait_unlocked(timeout)
         error = super().exception(timeout)
         if self._send.stop:
             self._seen(self._send)

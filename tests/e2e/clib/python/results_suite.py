@@ -17,6 +17,7 @@ import pytest
 from crocket import Consumer, Message, Producer, aio
 from crocket.library import Handle
 from crocket.light_future import LightFuture
+from crocket.message import Native
 
 PATIENCE_S = 60
 
@@ -486,3 +487,29 @@ def test_a_forked_child_exits_although_a_thread_held_locks(topic):
             finally:
                 os._exit(1)
         assert os.waitpid(child, 0)[1] == 0
+
+
+@pytest.mark.parametrize("timeout", [None, PATIENCE_S])
+def test_result_leaves_the_lock_of_a_pending_future_to_its_send(crocket_server, topic, timeout):
+    """Otherwise close() in a signal handler would wait forever. The profiler runs where such a handler can."""
+    held = []
+
+    def look(frame, _event, _argument):
+        if future._state == "PENDING" and future._condition._is_owned():
+            held.append(frame.f_code.co_name)
+
+    with Producer(sendMsgTimeout=PATIENCE_S * 1000) as producer:
+        future = submit_to_a_paused_server(crocket_server, producer)
+        with pytest.raises(concurrent.futures.TimeoutError):
+            future.result(0.001)
+        assert not future._waiters
+        sys.setprofile(look)
+        try:
+            future.result(timeout)
+        finally:
+            sys.setprofile(None)
+    assert not held
+
+
+def test_a_message_whose_constructor_was_interrupted_ends_quietly():
+    Native.__new__(Native).__del__()
