@@ -13,25 +13,24 @@
 #include "message/message.h"
 #include "os/mapping.h"
 #include "tier/part_build.h"
+#include "tier/piece_check.h"
 
 #include <errno.h>
 
 static int copy_queue(struct tier *t, const struct part *p, const struct part_queue *q, int fd, int64_t *to,
                       struct err *err)
 {
-    char name[FS_PATH_SIZE];
     struct buf piece = {0};
     int r = 0;
-    tier_name(t, TIER_PARTS, p->name, name);
     for (uint32_t i = 0; r == 0 && i < q->n_marks; i++) {
-        size_t size = part_piece_end(q, i) - q->marks[i].at;
-        buf_clear(&piece);
-        uint8_t *at = buf_extend(&piece, size);
-        r = at ? bucket_get(t->bucket, name, q->marks[i].at, at, size, err) : err_set(err, ENOMEM, "out of memory");
-        int e = r ? 0 : fs_write_all(t->fs, fd, at, size, *to);
+        const struct piece_id id = {str_from(p->name), &p->footer, q, i};
+        r = piece_read(t, &id, &piece, err);
+        if (r == 0 && !piece_is_intact(&id, piece.data)) /* the new footer would be built from wrong headers */
+            r = err_set(err, EILSEQ, "%s is damaged and cannot be rewritten", p->name);
+        int e = r ? 0 : fs_write_all(t->fs, fd, piece.data, piece.len, *to);
         if (e)
             r = err_sys(err, -e, "cannot rewrite a part in %s", t->dir);
-        *to += (int64_t)size;
+        *to += (int64_t)piece.len;
     }
     buf_free(&piece);
     return r;

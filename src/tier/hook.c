@@ -33,6 +33,7 @@ static enum older_found unknown(bool may_wait)
     return OLDER_FAR;
 }
 
+/* Returns OLDER_DAMAGED if the messages from the offset on were saved, but none of them is intact. */
 static enum older_found find_piece(void *arg, struct cq *q, int64_t offset, bool may_wait, struct store_piece *out)
 {
     struct tier *t = arg;
@@ -40,6 +41,7 @@ static enum older_found find_piece(void *arg, struct cq *q, int64_t offset, bool
     struct part *gone = NULL;
     enum older_found found = OLDER_NONE;
     bool knows_all = atomic_load(&t->knows_all);
+    bool passed_damage = false;
     while (catalogue_find(t->catalogue, cq_topic(q), cq_id(q), offset, &r)) {
         if (!knows_all && r.queue->first > offset) {
             part_release(r.part);
@@ -58,13 +60,18 @@ static enum older_found find_piece(void *arg, struct cq *q, int64_t offset, bool
             break;
         pieces_release(t->pieces, out);
         found = OLDER_NONE;
+        passed_damage = true;
         offset = end;
         part_release(gone);
         gone = NULL;
     }
     if (gone)
         part_release(gone);
-    return found == OLDER_NONE && !knows_all ? unknown(may_wait) : found;
+    if (found == OLDER_FOUND && passed_damage)
+        out->expired_below = 0;
+    if (found != OLDER_NONE)
+        return found;
+    return !knows_all ? unknown(may_wait) : passed_damage ? OLDER_DAMAGED : OLDER_NONE;
 }
 
 static void release(void *arg, struct store_piece *p)

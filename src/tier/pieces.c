@@ -16,7 +16,8 @@
 #include "os/workers.h"
 #include "store/log/commitlog.h"
 #include "store/queue/consumequeue.h"
-#include "tier/retained_int.h"
+#include "tier/piece_check.h"
+#include "tier/tier_int.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -177,26 +178,21 @@ static bool add_entry(struct piece *x, size_t *cap, const struct store_entry *e)
 
 /* Creates the entries of the records in a piece. Damaged records are left out, as in the log. Returns -EILSEQ if
  * any are. */
-static int note_entries(const struct tier *t, struct piece *x, struct cq *q, const uint8_t *at, size_t size)
+static int note_entries(const struct tier *t, struct piece *x, struct cq *q, const struct piece_id *id)
 {
+    struct piece_cursor c = {id, x->segment->map};
     size_t cap = 0;
-    struct msg_view v;
-    int r = 0;
     x->n = 0;
-    for (size_t i = 0; i < size; i += v.size) {
+    while (piece_next(&c)) {
         struct store_entry e;
-        if (msg_decode(at + i, size - i, &v) != MSG_OK)
-            return -EILSEQ;
-        if (!msg_crc_ok(&v) || !store_entry_of(t->store, q, &v, &e)) {
-            r = -EILSEQ;
+        if (!store_entry_of(t->store, q, &c.v, &e))
             continue;
-        }
-        e.physical_offset = (int64_t)i;
-        e.store_time = v.m.store_time;
+        e.physical_offset = (int64_t)c.at;
+        e.store_time = c.v.m.store_time;
         if (!add_entry(x, &cap, &e))
             return -ENOMEM;
     }
-    return r;
+    return c.damaged ? -EILSEQ : 0;
 }
 
 /* Gets a range of the part. Returns 0 or a negative errno value. */
@@ -223,29 +219,15 @@ static int report_damage(const struct piece *x)
     return 0;
 }
 
-/* Replaces a damaged piece of retained messages by another replica's, in memory. Returns -EAGAIN while one that may have it
- * is away, and -EILSEQ, with this broker's intact messages, if there is no better copy. */
-static int restore_from_replica(struct tier *t, struct piece *x, struct cq *q, uint32_t from, uint8_t *at,
-                                uint32_t size)
+/* Returns as piece_restore does; with -EILSEQ the piece has the messages that are intact on any replica. */
+static int restore_from_replicas(struct tier *t, struct piece *x, struct cq *q, const struct piece_id *id, uint8_t *at)
 {
-    const struct retained *r = t->retained;
-    if (r == NULL || r->other_copy == NULL)
-        return -EILSEQ;
-    uint8_t *copy = malloc(size);
-    if (copy == NULL)
-        return -ENOMEM;
-    enum read_verdict verdict = r->other_copy(r->copy_arg, str_from(x->part->name), from, copy, size);
-    int result = verdict == READ_FOUND     ? note_entries(t, x, q, copy, size)
-                 : read_must_wait(verdict) ? -EAGAIN
-                                           : -EILSEQ;
-    if (result == 0) {
-        memcpy(at, copy, size);
+    int r = piece_restore(t, id, at);
+    if (r == 0)
         LOG_LIMITED(LOG_WARN, "tier",
                     "retained messages in %s are damaged, and are read from another replica: replace this disk",
                     x->part->name);
-    }
-    free(copy);
-    return result == -EILSEQ ? note_entries(t, x, q, at, size) : result;
+    return r == 0 || r == -EILSEQ ? note_entries(t, x, q, id) : r;
 }
 
 /* Fetches a piece. Returns 0 or a negative errno value, which is -ENOENT if the part has been deleted. */
@@ -253,7 +235,8 @@ static int fetch(struct pieces *p, struct piece *x)
 {
     struct tier *t = p->t;
     const struct part_queue *row = &x->part->footer.queues[x->queue];
-    uint32_t from = row->marks[x->number].at, size = part_piece_end(row, x->number) - from;
+    const struct piece_id id = {str_from(x->part->name), &x->part->footer, row, x->number};
+    uint32_t from = piece_begin(&id), size = piece_size(&id);
     uint8_t *at;
     struct cq *q = store_queue(t->store, row->topic, row->id, true);
     /* A larger size is damage: the last message of a piece is not longer than a commit log file. */
@@ -269,13 +252,13 @@ static int fetch(struct pieces *p, struct piece *x)
     x->bytes = x->segment->size > p->memory / PIECES_MAX ? x->segment->size : p->memory / PIECES_MAX;
     int r = get(t, x, from, at, size);
     /* The data may have been damaged only during the transfer: try again. */
-    if (r == 0 && (r = note_entries(t, x, q, at, size)) == -EILSEQ) {
+    if (r == 0 && (r = note_entries(t, x, q, &id)) == -EILSEQ) {
         r = get(t, x, from, at, size);
         if (r == 0)
-            r = note_entries(t, x, q, at, size);
+            r = note_entries(t, x, q, &id);
     }
     if (r == -EILSEQ)
-        r = restore_from_replica(t, x, q, from, at, size);
+        r = restore_from_replicas(t, x, q, &id, at);
     return r == -EILSEQ ? report_damage(x) : r;
 }
 

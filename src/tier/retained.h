@@ -57,8 +57,19 @@ int64_t retained_digest(struct retained *r);
  * "LIVE-BYTES SIZE NAME" for each part, an empty line, and the file CATALOGUE_DELETED. */
 int retained_export(struct retained *r, struct str name, int64_t at, size_t max, struct buf *out, struct err *err);
 
-/* Reads a range of a part from any other replica, when it is damaged here. The verdict is that of store_events.other_copy. */
-typedef enum read_verdict retained_copy_fn(void *arg, struct str name, int64_t at, uint8_t *out, size_t size);
+/* A range of a part that is damaged here. */
+struct retained_range {
+    struct str name;
+    int64_t at;
+    size_t size;
+    uint8_t *copy;                                /* room for a replica's bytes */
+    bool (*take)(void *arg, const uint8_t *copy); /* uses them; false: some damage is left */
+    void *arg;
+};
+
+/* Reads the range from one replica after the other, until no damage is left. The verdict is that of
+ * store_events.other_copy. */
+typedef enum read_verdict retained_copy_fn(void *arg, const struct retained_range *range);
 void retained_on_damage(struct retained *r, retained_copy_fn *fn, void *arg); /* call before store_start */
 
 /* Reads exactly n bytes of another replica's part. */

@@ -1,5 +1,6 @@
 #include "tier/topic_records.h"
 
+#include "tier/piece_check.h"
 #include "tier/tier_int.h"
 
 #include <errno.h>
@@ -12,31 +13,26 @@ struct record_walk {
     struct buf piece;
 };
 
-static int pass_piece(const struct record_walk *w, const uint8_t *bytes, size_t size, struct err *err)
+static int pass_piece(const struct record_walk *w, const struct piece_id *id, struct err *err)
 {
-    struct msg_view v;
+    struct piece_cursor c = {id, w->piece.data};
     int r = 0;
-    for (size_t at = 0; r == 0 && at < size; at += v.size) {
-        if (msg_decode(bytes + at, size - at, &v) != MSG_OK)
-            return w->fn(w->arg, NULL, NULL, err);
-        if (v.m.physical_offset >= w->from && v.m.physical_offset < w->to)
-            r = msg_crc_ok(&v) ? w->fn(w->arg, &v, bytes + at, err) : w->fn(w->arg, NULL, NULL, err);
+    for (bool more = true; r == 0 && more; c.damaged = false) {
+        more = piece_next(&c);
+        if (c.damaged)
+            r = w->fn(w->arg, NULL, NULL, err);
+        if (r == 0 && more && c.v.m.physical_offset >= w->from && c.v.m.physical_offset < w->to)
+            r = w->fn(w->arg, &c.v, c.bytes + c.at, err);
     }
     return r;
 }
 
 static int read_queue(struct record_walk *w, const struct part *p, const struct part_queue *q, struct err *err)
 {
-    char name[FS_PATH_SIZE];
     int r = 0;
-    tier_name(w->t, TIER_PARTS, p->name, name);
     for (uint32_t i = 0; r == 0 && i < q->n_marks; i++) {
-        size_t size = part_piece_end(q, i) - q->marks[i].at;
-        buf_clear(&w->piece);
-        uint8_t *bytes = buf_extend(&w->piece, size);
-        if (bytes == NULL)
-            return err_set(err, ENOMEM, "out of memory for the messages in %s", p->name);
-        r = bucket_get(w->t->bucket, name, q->marks[i].at, bytes, size, err) ? -1 : pass_piece(w, bytes, size, err);
+        const struct piece_id id = {str_from(p->name), &p->footer, q, i};
+        r = piece_read(w->t, &id, &w->piece, err) ? -1 : pass_piece(w, &id, err);
     }
     return r;
 }

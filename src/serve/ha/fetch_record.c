@@ -162,16 +162,9 @@ enum read_verdict fetch_compacted(void *server, const struct cq *q, int64_t offs
 
 /* ---- retained messages ---- */
 
-struct wanted_part {
-    struct str name;
-    int64_t at;
-    uint8_t *out;
-    size_t size;
-};
-
 static enum read_verdict ask_for_part(struct rmq_client *c, const char *address, void *wanted, struct err *err)
 {
-    const struct wanted_part *w = wanted;
+    const struct retained_range *w = wanted;
     struct str bytes;
     for (size_t have = 0; have < w->size; have += bytes.len) {
         if (rmq_retained(c, address, &(struct retained_req){w->name, w->at + (int64_t)have}, &bytes, err))
@@ -179,17 +172,18 @@ static enum read_verdict ask_for_part(struct rmq_client *c, const char *address,
                                                                                                      : READ_UNREADABLE;
         if (bytes.len == 0)
             return READ_DAMAGED;
-        memcpy(w->out + have, bytes.ptr, bytes.len < w->size - have ? bytes.len : w->size - have);
+        memcpy(w->copy + have, bytes.ptr, bytes.len < w->size - have ? bytes.len : w->size - have);
     }
-    return READ_FOUND;
+    return w->take(w->arg, w->copy) ? READ_FOUND : READ_DAMAGED;
 }
 
-enum read_verdict fetch_retained(void *server, struct str name, int64_t at, uint8_t *out, size_t size)
+enum read_verdict fetch_retained(void *server, const struct retained_range *range)
 {
+    struct retained_range wanted = *range;
     struct err err = {0};
-    enum read_verdict verdict = ask_replicas(server, ask_for_part, &(struct wanted_part){name, at, out, size}, &err);
+    enum read_verdict verdict = ask_replicas(server, ask_for_part, &wanted, &err);
     if (verdict != READ_FOUND && err.text[0])
-        LOG_LIMITED(LOG_WARN, "ha", "no other replica gives the retained messages in %.*s: %s", STR_ARG(name),
+        LOG_LIMITED(LOG_WARN, "ha", "no other replica gives the retained messages in %.*s: %s", STR_ARG(range->name),
                     err.text);
     return verdict;
 }

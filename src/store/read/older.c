@@ -91,6 +91,7 @@ struct older_reader {
     store_filter_fn filter;
     void *arg;
     int64_t offset; /* the requested queue offset */
+    int64_t end;    /* queue offset from which on the log has the messages */
     int64_t left;   /* number of entries that this read may still examine */
 };
 
@@ -123,6 +124,16 @@ static uint32_t first_entry(const struct store_piece *p, int64_t offset)
     return at;
 }
 
+/* Ends the read before missing messages; the piece goes on at `next`. The gap has one reason, and leaves what the log
+ * has to the log. */
+static void stop_at_gap(const struct older_reader *r, const struct store_piece *p, int64_t next)
+{
+    int64_t from = r->out->next_offset, to = next < r->end ? next : r->end;
+    if (from < p->expired_below && p->expired_below < to)
+        to = p->expired_below;
+    store_name_gap(r->out, r->offset, why_missing(r->q, p, from), to, -1);
+}
+
 /* Adds messages to the result from a piece, which is a part of the queue that was fetched from tiered storage. False:
  * the read is complete. */
 static bool walk(struct older_reader *r, const struct store_piece *p)
@@ -131,7 +142,7 @@ static bool walk(struct older_reader *r, const struct store_piece *p)
     for (uint32_t i = first_entry(p, out->next_offset); i < p->n; i++) {
         const struct store_entry *e = &p->entries[i];
         if (e->queue_offset > out->next_offset) {
-            store_name_gap(out, r->offset, why_missing(r->q, p, out->next_offset), e->queue_offset, -1);
+            stop_at_gap(r, p, e->queue_offset);
             return false;
         }
         /* The fetched messages are in memory, so Java's higher limit for messages in memory applies. */
@@ -150,8 +161,8 @@ void older_get(struct store *s, struct cq *q, int64_t offset, uint32_t max_count
                store_filter_fn filter, void *filter_arg, bool may_block, int64_t end, struct get_result *out)
 {
     const struct store_tier_hook *o = s->older;
-    struct older_reader r = {
-        s, q, out, max_count, max_bytes, filter, filter_arg, offset, store_pull_entries(s, q, max_count)};
+    struct older_reader r = {s,      q,          out,    max_count, max_bytes,
+                             filter, filter_arg, offset, end,       store_pull_entries(s, q, max_count)};
     struct store_piece p;
     int64_t min = cq_older_min(q);
     out->next_offset = offset;
@@ -173,6 +184,8 @@ void older_get(struct store *s, struct cq *q, int64_t offset, uint32_t max_count
             out->far = true;
         } else if (found == OLDER_NONE) { /* the messages have expired meanwhile */
             store_name_gap(out, offset, READ_EXPIRED, end, -1);
+        } else if (found == OLDER_DAMAGED) {
+            store_name_gap(out, offset, READ_DAMAGED, end, -1);
         }
         break;
     }

@@ -240,7 +240,7 @@ static void new_messages_are_not_skipped_after_a_lost_disk(void **state)
     store_release(x->f.s, &r);
 }
 
-/* Makes the messages of the part's object unreadable. */
+/* Makes the first message of each queue in the part's object unreadable. */
 static void damage(struct tiered *x, const struct part *p)
 {
     static const char rubbish[64];
@@ -448,7 +448,7 @@ static void consumers_get_past_damaged_messages(void **state)
     struct cq *q = queue(x, "T", 0);
     store_get(x->f.s, q, 0, 1, 1 << 20, NULL, NULL, true, &r);
     assert_int_equal(r.gap.why, READ_DAMAGED);
-    assert_true(r.gap.from == 0 && r.gap.to > 10 && r.gap.to < MESSAGES / 2);
+    assert_true(r.gap.from == 0 && r.gap.to == 1);
     store_get(x->f.s, q, r.gap.to, 1, 1 << 20, NULL, NULL, true, &r);
     assert_int_equal(r.status, GET_FOUND);
     store_release(x->f.s, &r);
