@@ -11,6 +11,7 @@
 #include "store/deletion.h"
 #include "store/queue/bounds.h"
 #include "store/queue/consumequeue.h"
+#include "store/read/listed.h"
 #include "store/replica.h"
 #include "tier/part_build.h"
 
@@ -78,21 +79,45 @@ static void choose_deleted(void *arg, struct str topic, int64_t from, int64_t to
         *d = (struct deleted_topic){d->to && d->from < from ? d->from : from, d->to > to ? d->to : to};
 }
 
-/* store_read restores a damaged record if there is a copy. Only one that is beyond help is left out. */
-static enum read_verdict add_record(struct file_saving *v, int64_t offset)
+/* Adds the record that a read has put into v->copy. Reads restore a damaged record if there is a copy, so only one that
+ * is beyond help is left out. */
+static enum read_verdict add_read(struct file_saving *v, int64_t offset, enum read_verdict verdict)
 {
     struct msg_view m;
-    buf_clear(&v->copy);
-    enum read_verdict verdict = store_read(v->store, offset, &v->copy, &m);
     if (verdict != READ_FOUND)
         return read_must_wait(verdict) ? verdict : READ_FOUND;
     size_t at = (size_t)(offset - v->file);
-    if (at + m.size > v->mapped.len || memcmp(v->mapped.map + at, v->copy.data, m.size) != 0 ||
-        msg_decode(v->mapped.map + at, m.size, &m) != MSG_OK ||
+    if (at + v->copy.len > v->mapped.len || memcmp(v->mapped.map + at, v->copy.data, v->copy.len) != 0 ||
+        msg_decode(v->mapped.map + at, v->copy.len, &m) != MSG_OK ||
         part_build_add(v->part, v->mapped.map + at, &m) != PART_ADDED)
         return READ_UNREADABLE;
     v->bytes += m.size;
     return READ_FOUND;
+}
+
+static enum read_verdict add_record(struct file_saving *v, int64_t offset)
+{
+    struct msg_view m;
+    buf_clear(&v->copy);
+    return add_read(v, offset, store_read(v->store, offset, &v->copy, &m));
+}
+
+static bool is_in(const struct log_range *range, int64_t offset)
+{
+    return offset >= range->begin && offset < range->end;
+}
+
+/* Adds the entry's record if that is in the range. The part is built from headers, so they must agree with the entries.
+ * The read may correct *e. */
+static enum read_verdict add_entry(struct file_saving *v, struct cq *q, struct store_entry *e,
+                                   const struct log_range *range)
+{
+    struct msg_view m;
+    if (e->physical_offset >= 0 && !is_in(range, e->physical_offset))
+        return READ_FOUND;
+    enum read_verdict verdict = store_read_entry(v->store, q, e, &v->copy, &m);
+    return verdict == READ_FOUND && !is_in(range, e->physical_offset) ? verdict
+                                                                      : add_read(v, e->physical_offset, verdict);
 }
 
 /* Adds the queue's records up to the end of the range. store_entries checks and repairs the entries; a search by log
@@ -110,10 +135,9 @@ static enum read_verdict add_queue(struct file_saving *v, struct saved_queue *s,
             break;
         verdict = store_entries(v->store, s->q, s->next, e, want, &n);
         for (size_t i = 0; verdict == READ_FOUND && i < n; i++) {
-            if (e[i].physical_offset >= range->end)
+            verdict = add_entry(v, s->q, &e[i], range);
+            if (verdict == READ_FOUND && e[i].physical_offset >= range->end)
                 return READ_FOUND;
-            if (e[i].physical_offset >= range->begin)
-                verdict = add_record(v, e[i].physical_offset);
             s->next = e[i].queue_offset + e[i].messages;
         }
     }

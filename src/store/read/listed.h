@@ -14,5 +14,10 @@ bool store_lists_now(struct store *s, int64_t physical_offset, const struct msg 
 /* Like store_read, for an offset that a client has named: a wrong CRC counts as damage only if a queue has the record. */
 MUST_USE enum read_verdict store_read_named(struct store *s, int64_t physical_offset, struct buf *out,
                                             struct msg_view *view);
+/* Like store_read, for the record of an entry from store_entries. No checksum covers a header, so a record that names
+ * another topic, queue or offset than the entry is damaged, and is restored. Also tries that for an entry that is marked
+ * as damaged, and corrects a wrong entry: *e is then the new one. Empties `out` first. */
+MUST_USE enum read_verdict store_read_entry(struct store *s, struct cq *q, struct store_entry *e, struct buf *out,
+                                            struct msg_view *view);
 
 #endif
