@@ -15,6 +15,9 @@
 
 #include <stdatomic.h>
 
+/* Ends the names of files in a folder that are no objects yet: bucket_list leaves them out, bucket_tidy removes them. */
+#define BUCKET_UNFINISHED ".unfinished"
+
 struct bucket;
 
 /* Data of an object to put. Any range can be requested, even repeatedly. */

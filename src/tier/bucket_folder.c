@@ -5,8 +5,6 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#define UNFINISHED ".unfinished"
-
 enum { PIECE = 1 << 20 };
 
 struct bucket_folder {
@@ -37,7 +35,7 @@ static int folder_put(struct bucket *b, const char *name, const struct bucket_so
     char path[FS_PATH_SIZE], unfinished[FS_PATH_SIZE];
     int r = fs_path(path, "%s/%s", f->path, name);
     if (r == 0)
-        r = fs_path(unfinished, "%s" UNFINISHED, path);
+        r = fs_path(unfinished, "%s" BUCKET_UNFINISHED, path);
     if (r == 0 && !from->existing)
         r = fs_make_parent(f->fs, path);
     if (r == 0)
@@ -80,7 +78,7 @@ static int list_name(void *arg, const char *name, bool is_dir)
     int r = fs_path(below, "%s/%s", l->folder, name);
     if (r == 0 && is_dir)
         return list_below(l, below);
-    bool unfinished = str_ends(str_from(name), STR_LIT(UNFINISHED));
+    bool unfinished = str_ends(str_from(name), STR_LIT(BUCKET_UNFINISHED));
     if (r || unfinished != (l->fn == NULL))
         return r;
     r = fs_path(path, "%s/%s", l->f->path, below);

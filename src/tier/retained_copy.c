@@ -3,6 +3,7 @@
 
 #include "base/log.h"
 #include "store/trash.h"
+#include "tier/piece_check.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -109,6 +110,7 @@ struct fetching {
     void *arg;
     struct str name;
     struct err why; /* code 0: no read has failed */
+    bool postponed; /* the part is damaged, and a replica that may repair it is away */
 };
 
 static bool read_piece(void *arg, uint64_t at, void *to, size_t n)
@@ -117,13 +119,106 @@ static bool read_piece(void *arg, uint64_t at, void *to, size_t n)
     return f->read(f->arg, f->name, (int64_t)at, to, n, &f->why) == 0;
 }
 
+/* Repairs a piece in the file of a copy. Returns 0, also if no replica can repair it, or a negative errno value. */
+static int repair_piece(struct tier *t, int fd, const struct piece_id *id, struct buf *room)
+{
+    buf_clear(room);
+    uint8_t *bytes = buf_extend(room, piece_size(id));
+    int e = bytes ? fs_read_all(t->fs, fd, bytes, piece_size(id), piece_begin(id)) : -ENOMEM;
+    if (e || piece_is_intact(id, bytes))
+        return e;
+    e = piece_restore(t, id, bytes);
+    if (e && e != -EILSEQ)
+        return e;
+    LOG_LIMITED(e ? LOG_ERROR : LOG_WARN, "tier",
+                "another replica's messages of queue %.*s/%" PRId32 " in %.*s are damaged; %s", STR_ARG(id->row->topic),
+                id->row->id, STR_ARG(id->part),
+                e ? "no replica has an intact copy" : "this one has got an intact copy");
+    e = fs_write_all(t->fs, fd, bytes, piece_size(id), piece_begin(id));
+    return e ? e : t->fs->datasync(t->fs, fd);
+}
+
+static int repair_file(struct tier *t, const char *path, struct str name, const struct part_footer *footer)
+{
+    struct buf room = {0};
+    int e = 0, fd = t->fs->open(t->fs, path, FS_WRITE);
+    if (fd < 0)
+        return fd;
+    for (const struct part_queue *row = footer->queues; row < footer->queues + footer->n_queues; row++)
+        for (uint32_t i = 0; e == 0 && i < row->n_marks; i++)
+            e = repair_piece(t, fd, &(struct piece_id){name, footer, row, i}, &room);
+    t->fs->close(t->fs, fd);
+    buf_free(&room);
+    return e;
+}
+
+/* The copy may outlive all others, so it must not inherit damage that another replica can repair. */
+static int check_copy(struct tier *t, struct fetching *f, const char *path, struct str footer_bytes, struct err *err)
+{
+    struct part_footer footer;
+    if (part_footer_read(&footer, footer_bytes, err))
+        return -1;
+    int e = repair_file(t, path, f->name, &footer);
+    part_footer_free(&footer);
+    f->postponed = e == -EAGAIN;
+    if (f->postponed)
+        return err_set(err, EILSEQ, "%.*s is damaged there, and a replica that may have an intact copy is away",
+                       STR_ARG(f->name));
+    return e ? err_sys(err, -e, "cannot check %s", path) : 0;
+}
+
+/* Copies the part under the name `draft`, and reads its footer. */
+static int download(struct tier *t, struct fetching *f, const char *draft, int64_t size, struct buf *footer,
+                    struct err *err)
+{
+    char name[FS_PATH_SIZE];
+    tier_name(t, TIER_PARTS, draft, name);
+    if (bucket_put(t->bucket, name, &(struct bucket_source){f, (uint64_t)size, read_piece, true}, err))
+        return f->why.code ? err_set(err, f->why.code, "%s", f->why.text) : -1;
+    return tier_fetch_footer(t, draft, size, footer, err);
+}
+
+/* Gives the checked copy at `draft_path` the part's name, and adds it to the catalogue. */
+static int publish(struct retained *r, const char *draft_path, const char *part, struct str footer, struct err *err)
+{
+    struct tier *t = r->t;
+    char path[FS_PATH_SIZE];
+    struct err ignored;
+    pthread_mutex_lock(&r->changing);
+    int e = fs_path(path, "%s/" TIER_PARTS "/%s", t->dir, part);
+    if (e || (e = t->fs->rename(t->fs, draft_path, path)) || (e = fs_sync_name(t->fs, path)))
+        err_sys(err, -e, "cannot rename %s", draft_path);
+    bool ok = e == 0 && catalogue_add(t->catalogue, str_from(part), footer, err) >= 0;
+    t->expired_ms = 0; /* the next round of cleaning tells queues that are created meanwhile */
+    if (!ok)
+        (void)tier_remove_part(t, str_from(part), &ignored);
+    pthread_mutex_unlock(&r->changing);
+    return ok ? 0 : -1;
+}
+
+/* Until it is checked, the copy has a name that lists leave out, and that a start removes. */
+static int copy_part(struct retained *r, struct fetching *f, const char *part, int64_t size, struct err *err)
+{
+    struct tier *t = r->t;
+    char draft[PART_NAME + sizeof BUCKET_UNFINISHED], path[FS_PATH_SIZE];
+    struct buf footer = {0};
+    snprintf(draft, sizeof draft, "%s" BUCKET_UNFINISHED, part);
+    if (fs_path(path, "%s/" TIER_PARTS "/%s", t->dir, draft))
+        return err_sys(err, ENAMETOOLONG, "cannot write to %s", t->dir);
+    bool ok = download(t, f, draft, size, &footer, err) == 0 && check_copy(t, f, path, buf_str(&footer), err) == 0 &&
+              publish(r, path, part, buf_str(&footer), err) == 0;
+    if (!ok)
+        (void)t->fs->unlink(t->fs, path);
+    buf_free(&footer);
+    return ok ? 0 : -1;
+}
+
 /* Returns 1 if it has fetched the part, 0 if that is not needed, or -1 with err. */
 static int fetch_part(struct retained *r, struct fetching *f, int64_t live, int64_t size, struct err *err)
 {
     struct tier *t = r->t;
     const struct trash trash = trash_of(t->conf.store, t->fs);
-    char part[PART_NAME], path[FS_PATH_SIZE];
-    struct buf footer = {0};
+    char part[PART_NAME];
     int64_t from, to;
     int32_t generation;
     if (!part_name_read(f->name, &from, &to, &generation) || size <= PART_TAIL)
@@ -136,25 +231,35 @@ static int fetch_part(struct retained *r, struct fetching *f, int64_t live, int6
     memcpy(part + strlen(part) - 8, f->name.ptr + f->name.len - 8, 8); /* the CRC of the footer */
     if (strchr(part, '/'))
         return err_set(err, EPROTO, "its list of parts cannot be read");
-    tier_name(t, TIER_PARTS, part, path);
     set_awaited(r, true);
-    if (bucket_put(t->bucket, path, &(struct bucket_source){f, (uint64_t)size, read_piece, true}, err))
-        return f->why.code ? err_set(err, f->why.code, "%s", f->why.text) : -1;
-    pthread_mutex_lock(&r->changing);
-    bool ok = tier_fetch_footer(t, part, size, &footer, err) == 0 &&
-              catalogue_add(t->catalogue, str_from(part), buf_str(&footer), err) >= 0;
-    t->expired_ms = 0; /* the next round of cleaning tells queues that are created meanwhile */
-    if (!ok)
-        (void)tier_remove_part(t, str_from(part), &f->why);
-    pthread_mutex_unlock(&r->changing);
-    buf_free(&footer);
-    return ok ? 1 : -1;
+    return copy_part(r, f, part, size, err) ? -1 : 1;
+}
+
+/* Returns the number of parts fetched, or -1 with err. A postponed part does not hold up the others. */
+static int fetch_listed(struct retained *r, struct str list, retained_read_fn *read, void *arg, struct err *err)
+{
+    struct err postponed = {0};
+    int fetched = 0;
+    for (struct str line, live, size; str_split(&list, '\n', &line) && line.len;) {
+        int64_t live_bytes, bytes;
+        if (!str_split(&line, ' ', &live) || !str_to_i64(live, &live_bytes) || !str_split(&line, ' ', &size) ||
+            !str_to_i64(size, &bytes))
+            return err_set(err, EPROTO, "its list of parts cannot be read");
+        struct fetching f = {read, arg, line};
+        int result = fetch_part(r, &f, live_bytes, bytes, err);
+        if (f.postponed)
+            postponed = *err;
+        else if (result < 0)
+            return -1;
+        fetched += result > 0;
+    }
+    return postponed.code ? err_set(err, postponed.code, "%s", postponed.text) : fetched;
 }
 
 int retained_fetch(struct retained *r, struct str list, retained_read_fn *read, void *arg, struct err *err)
 {
-    struct str deleted = list, line, live, size;
-    int fetched = 0, result = 0;
+    struct str deleted = list, line;
+    int result = 0;
     while (str_split(&deleted, '\n', &line) && line.len)
         continue;
     bool has_parts = list.len && list.ptr[0] != '\n';
@@ -168,15 +273,8 @@ int retained_fetch(struct retained *r, struct str list, retained_read_fn *read, 
     catalogue_forget_all(r->t->catalogue, deleted);
     if (!tier_save_deleted(r->t))
         return err_set(err, EAGAIN, "the deletion of a topic is not confirmed yet");
-    while (result >= 0 && str_split(&list, '\n', &line) && line.len) {
-        int64_t live_bytes, bytes;
-        result = str_split(&line, ' ', &live) && str_to_i64(live, &live_bytes) && str_split(&line, ' ', &size) &&
-                         str_to_i64(size, &bytes)
-                     ? fetch_part(r, &(struct fetching){read, arg, line}, live_bytes, bytes, err)
-                     : err_set(err, EPROTO, "its list of parts cannot be read");
-        fetched += result > 0;
-    }
-    if (result < 0 ? err->code == ENOSPC : fetched > 0) /* without room the wait would not end */
+    int fetched = fetch_listed(r, list, read, arg, err);
+    if (fetched < 0 ? err->code == ENOSPC : fetched > 0) /* without room the wait would not end */
         set_awaited(r, false);
-    return result < 0 ? -1 : fetched;
+    return fetched;
 }

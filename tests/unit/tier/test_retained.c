@@ -19,6 +19,7 @@ struct kept {
     struct retained *r;
     int64_t keep_ms; /* of L; 0: it goes with the log */
     bool is_silent;
+    struct kept *others[2]; /* the replicas that are asked for damaged messages */
     int forced;
     char problem[512];
 };
@@ -508,6 +509,244 @@ static void parts_of_another_log_are_not_served(void **state)
     end(&k);
 }
 
+/* ---- damage ---- */
+
+enum { KEPT = 100 };
+
+/* One flipped bit in the record with this queue offset. */
+struct flip {
+    int64_t offset;
+    int at;
+    uint8_t mask;
+};
+
+static const struct flip flips[] = {
+    {10, MSG_POS_QUEUE_OFFSET + 6, 8},  /* behind the end of the queue */
+    {10, MSG_POS_QUEUE_OFFSET + 7, 32}, /* that of a later message */
+    {10, MSG_POS_QUEUE_OFFSET + 7, 1},  /* that of the next one */
+    {11, MSG_POS_QUEUE_OFFSET + 7, 1},  /* that of the one before */
+    {98, MSG_POS_QUEUE_OFFSET, 128},    /* negative */
+    {10, MSG_POS_QUEUE_ID + 3, 1},
+    {10, MSG_POS_MAGIC + 1, 2},
+    {10, 2, 4},            /* the size */
+    {10, MSG_FIXED_V4, 1}, /* the body */
+};
+enum { FLIPS = sizeof flips / sizeof flips[0] };
+
+/* at: the position of the first record of L in the file. */
+static void flip_in(struct kept *k, const char *path, size_t at, struct flip flip)
+{
+    char *bytes;
+    size_t n;
+    assert_int_equal(fs_load(k->f.fs, path, 1 << 20, &bytes, &n), 0);
+    for (int64_t i = 0; i < flip.offset; i++)
+        at += get_be32(bytes + at);
+    at += (size_t)flip.at;
+    bytes[at] = (char)(bytes[at] ^ flip.mask);
+    int fd = k->f.fs->open(k->f.fs, path, FS_WRITE);
+    assert_int_equal(fs_write_all(k->f.fs, fd, bytes + at, 1, (int64_t)at), 0);
+    assert_int_equal(k->f.fs->datasync(k->f.fs, fd), 0);
+    k->f.fs->close(k->f.fs, fd);
+    free(bytes);
+}
+
+static void flip_in_part(struct kept *k, struct flip flip)
+{
+    char path[FS_PATH_SIZE];
+    struct row r;
+    path_of_oldest(k, path);
+    assert_true(catalogue_find(k->r->t->catalogue, STR_LIT("L"), 0, 0, &r));
+    flip_in(k, path, r.queue->at, flip);
+    part_release(r.part);
+}
+
+static enum read_verdict ask_others(void *arg, const struct retained_range *range)
+{
+    struct kept *k = arg;
+    enum read_verdict verdict = READ_DAMAGED;
+    struct err err;
+    for (int i = 0; i < 2 && k->others[i]; i++)
+        if (read_other(k->others[i], range->name, range->at, range->copy, range->size, &err))
+            verdict = READ_UNREADABLE;
+        else if (range->take(range->arg, range->copy))
+            return READ_FOUND;
+    return verdict;
+}
+
+static void connect_to(struct kept *k, struct kept *first, struct kept *second)
+{
+    k->others[0] = first;
+    k->others[1] = second;
+    retained_on_damage(k->r, ask_others, k);
+}
+
+static void make_retaining(struct kept *k)
+{
+    make(k, 1);
+    retain(k, 0, KEPT);
+}
+
+static void expect_damaged(struct kept *k, int64_t offset)
+{
+    struct read_gap gap = get(k, offset).gap;
+    assert_int_equal(gap.why, READ_DAMAGED);
+    assert_int_equal(gap.to, offset + 1);
+}
+
+static void expect_all_but(struct kept *k, int64_t offset)
+{
+    fixture_expect(&k->f, "L", 0, 0, offset);
+    expect_damaged(k, offset);
+    fixture_expect(&k->f, "L", 0, offset + 1, KEPT);
+}
+
+static void damage_in_a_part_costs_one_message(void **state)
+{
+    for (int i = 0; i < FLIPS; i++) {
+        struct kept k;
+        make_retaining(&k);
+        flip_in_part(&k, flips[i]);
+        expect_all_but(&k, flips[i].offset);
+        end(&k);
+    }
+}
+
+static void damage_at_the_ends_of_a_part_is_no_expiry(void **state)
+{
+    for (int has_later_part = 0; has_later_part < 2; has_later_part++) {
+        struct kept k;
+        make_retaining(&k);
+        retain(&k, KEPT, KEPT + 10 * has_later_part);
+        flip_in_part(&k, (struct flip){KEPT - 1, MSG_POS_MAGIC, 1});
+        flip_in_part(&k, (struct flip){0, MSG_POS_MAGIC, 1});
+        expect_damaged(&k, 0);
+        expect_damaged(&k, KEPT - 1);
+        end(&k);
+    }
+}
+
+static void each_replica_gives_what_it_has_intact(void **state)
+{
+    for (int i = 0; i < FLIPS; i++) {
+        struct kept k, a, b;
+        make_retaining(&k);
+        make_retaining(&a);
+        make_retaining(&b);
+        connect_to(&k, &a, &b);
+        flip_in_part(&k, (struct flip){5, MSG_POS_MAGIC, 1});
+        flip_in_part(&b, (struct flip){5, MSG_POS_MAGIC, 1});
+        flip_in_part(&a, flips[i]);
+        flip_in_part(&k, flips[i]);
+        fixture_expect(&k.f, "L", 0, 0, KEPT);
+        end(&b);
+        end(&a);
+        end(&k);
+    }
+}
+
+static void a_rewrite_does_not_trust_a_damaged_offset(void **state)
+{
+    struct kept k;
+    make(&k, 1);
+    put(&k, "L", 0, KEPT);
+    put(&k, "Lost", 0, KEPT + 10);
+    retain(&k, 0, 0);
+    flip_in_part(&k, flips[0]);
+    assert_true(store_delete_topic(k.f.s, STR_LIT("Lost")));
+    clean(&k);
+    expect_all_but(&k, flips[0].offset);
+    end(&k);
+}
+
+static enum read_verdict record_of_other(void *arg, int64_t offset, uint8_t *out, size_t size)
+{
+    struct kept *other = arg;
+    if (other->is_silent)
+        return READ_UNREADABLE;
+    return clog_read(other->f.s->log, offset, out, size) == (ssize_t)size ? READ_FOUND : READ_DAMAGED;
+}
+
+/* restarts: the entries are compared with their records before the file is saved. */
+static void make_damaged_log(struct kept *k, struct flip flip, bool restarts)
+{
+    make(k, 1);
+    put(k, "L", 0, KEPT);
+    fill(k);
+    if (restarts) {
+        close_kept(k);
+        open_kept(k);
+    }
+    flip_in(k, "/store/commitlog/00000000000000000000", 0, flip);
+}
+
+static void saving_restores_a_record_that_contradicts_its_entry(void **state)
+{
+    for (int i = 0; i < 2 * FLIPS; i++) {
+        struct kept k, other;
+        make_damaged_log(&k, flips[i / 2], i % 2);
+        make_damaged_log(&other, (struct flip){0}, false);
+        k.f.s->events.other_copy = record_of_other;
+        k.f.s->events.arg = &other;
+        other.is_silent = true;
+        clean(&k);
+        assert_int_equal(clog_min(k.f.s->log), 0);
+        other.is_silent = false;
+        clean(&k);
+        assert_int_equal(cq_log_min(queue(&k, "L")), KEPT);
+        fixture_expect(&k.f, "L", 0, 0, KEPT);
+        end(&other);
+        end(&k);
+    }
+}
+
+static void saving_leaves_out_only_the_record_without_a_copy(void **state)
+{
+    for (int i = 0; i < 2 * FLIPS; i++) {
+        struct kept k;
+        make_damaged_log(&k, flips[i / 2], i % 2);
+        clean(&k);
+        assert_int_equal(cq_log_min(queue(&k, "L")), KEPT);
+        expect_all_but(&k, flips[i / 2].offset);
+        end(&k);
+    }
+}
+
+static void make_replacement(struct kept *k, struct kept *master, struct kept *third)
+{
+    struct err err;
+    make(k, 2);
+    close_kept(k);
+    assert_int_equal(store_begin_at(&k->f.conf, k->f.fs, clog_min(master->f.s->log), &err), 0);
+    open_kept(k);
+    store_queue_begins(k->f.s, queue(k, "L"), KEPT);
+    connect_to(k, master, third);
+}
+
+static void a_copy_does_not_inherit_damage(void **state)
+{
+    for (int i = 0; i < FLIPS; i++) {
+        struct kept k, master, third;
+        make_retaining(&master);
+        make_retaining(&third);
+        flip_in_part(&master, flips[i]);
+        make_replacement(&k, &master, &third);
+        third.is_silent = true;
+        assert_int_equal(fetch(&k, &master), -1);
+        assert_int_equal(get(&k, 0).status, GET_COLD);
+        third.is_silent = false;
+        assert_int_equal(fetch(&k, &master), 1);
+        connect_to(&k, NULL, NULL);
+        fixture_expect(&k.f, "L", 0, 0, KEPT);
+        end(&k);
+        make_replacement(&k, &master, NULL); /* no intact copy is left */
+        assert_int_equal(fetch(&k, &master), 1);
+        expect_all_but(&k, flips[i].offset);
+        end(&k);
+        end(&third);
+        end(&master);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -522,6 +761,13 @@ int main(void)
         cmocka_unit_test(parts_count_towards_the_share_of_a_disk),
         cmocka_unit_test(a_full_disk_takes_the_log_first),
         cmocka_unit_test(an_empty_replica_copies_the_parts),
+        cmocka_unit_test(damage_in_a_part_costs_one_message),
+        cmocka_unit_test(damage_at_the_ends_of_a_part_is_no_expiry),
+        cmocka_unit_test(each_replica_gives_what_it_has_intact),
+        cmocka_unit_test(a_rewrite_does_not_trust_a_damaged_offset),
+        cmocka_unit_test(saving_restores_a_record_that_contradicts_its_entry),
+        cmocka_unit_test(saving_leaves_out_only_the_record_without_a_copy),
+        cmocka_unit_test(a_copy_does_not_inherit_damage),
         cmocka_unit_test(a_backup_has_files_that_expire_meanwhile),
         cmocka_unit_test(parts_of_another_log_are_not_served),
     };
