@@ -1,5 +1,6 @@
 #include "tier/retained_files.h"
 
+#include "tier/piece_check.h"
 #include "tier/retained.h"
 #include "tier/tier_int.h"
 
@@ -156,29 +157,63 @@ static void found(struct parts_check *c, bool is_problem, int64_t offset, const 
     c->o->finding(c->o->arg, &(struct store_finding){is_problem, "retained messages", c->path, offset, text});
 }
 
-static void check_message(void *arg, const struct msg_view *v, int64_t offset)
+static void found_damage(struct parts_check *c)
 {
-    struct parts_check *c = arg;
-    if (msg_crc_ok(v))
-        c->intact++;
-    else
-        found(c, true, offset, "the body of this message is damaged");
+    found(c, true, -1, "the file is damaged. Restore it, or delete it to give its messages up");
 }
 
-static void note_damage(void *arg, const char *file, int64_t offset, int64_t bytes)
+/* Reports bytes between intact records. */
+static void explain_damage(struct parts_check *c, const uint8_t *bytes, size_t size)
 {
-    found(arg, true, -1, "the file is damaged. Restore it, or delete it to give its messages up");
+    struct msg_view v;
+    for (size_t at = 0; at < size; at += v.size) {
+        if (msg_decode(bytes + at, size - at, &v) != MSG_OK) {
+            found_damage(c);
+            return;
+        }
+        found(c, true, v.m.physical_offset,
+              msg_crc_ok(&v) ? "the header of this message is damaged" : "the body of this message is damaged");
+    }
+}
+
+static void check_piece(struct parts_check *c, const struct piece_id *id, const uint8_t *bytes)
+{
+    size_t checked = 0;
+    for (struct piece_cursor cursor = {id, bytes}; piece_next(&cursor); checked = cursor.end) {
+        explain_damage(c, bytes + checked, cursor.at - checked);
+        c->intact++;
+    }
+    explain_damage(c, bytes + checked, piece_size(id) - checked);
+}
+
+static void check_file(struct parts_check *c, const struct fs *fs, const struct retained_file *f)
+{
+    struct part_footer footer;
+    struct err why;
+    uint8_t *records = NULL;
+    c->path = f->path;
+    if (retained_file_read(fs, f, &footer, &records, &why)) {
+        if (why.code == EILSEQ)
+            found_damage(c);
+        else
+            found(c, !c->report->live || why.code != ENOENT, -1, why.text);
+        return;
+    }
+    for (uint32_t k = 0; k < footer.n_queues; k++)
+        for (uint32_t i = 0; i < footer.queues[k].n_marks; i++) {
+            const struct piece_id id = {.footer = &footer, .row = &footer.queues[k], .number = i};
+            check_piece(c, &id, records + piece_begin(&id));
+        }
+    part_footer_free(&footer);
+    free(records);
 }
 
 int64_t retained_check(const struct fs *fs, const struct store_check_options *o, struct store_report *report,
                        struct err *err)
 {
-    const struct store_dump_filter all = {
-        .queue_id = -1, .to = INT64_MAX, .since = INT64_MIN, .until = INT64_MAX, .count = -1};
     struct parts_check c = {o, report};
     struct retained_file *footers, *parts = NULL;
     size_t n_footers, n_parts = 0;
-    struct err why;
     int r = list(fs, o->dir, RETAINED_FOLDER, &footers, &n_footers, err) ||
             retained_files_list(fs, o->dir, &parts, &n_parts, err);
     /* A running broker deletes and replaces parts meanwhile. */
@@ -189,11 +224,8 @@ int64_t retained_check(const struct fs *fs, const struct store_check_options *o,
         if (at == n_parts || parts[at].from != footers[i].from)
             found(&c, !report->live, -1, "the file of this name in the folder " TIER_PARTS " is missing");
     }
-    for (size_t i = 0; r == 0 && i < n_parts; i++) {
-        c.path = parts[i].path;
-        if (dump_file(fs, &parts[i], &all, &(struct store_dump_sink){&c, check_message, note_damage}, &why) < 0)
-            found(&c, !report->live || why.code != ENOENT, -1, why.text);
-    }
+    for (size_t i = 0; r == 0 && i < n_parts; i++)
+        check_file(&c, fs, &parts[i]);
     free(footers);
     free(parts);
     return r ? -1 : c.intact;

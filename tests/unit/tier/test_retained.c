@@ -7,6 +7,7 @@
 #include "store/offline/backup.h"
 #include "store/replica.h"
 #include "store/undelete.h"
+#include "tier/retained_files.h"
 #include "tier/retained_int.h"
 #include "unit/store/store_fixture.h"
 
@@ -611,6 +612,25 @@ static void damage_in_a_part_costs_one_message(void **state)
     }
 }
 
+static void ignore_finding(void *arg, const struct store_finding *finding)
+{
+}
+
+static void a_check_finds_damage_in_a_part(void **state)
+{
+    const struct store_check_options options = {.dir = "/store", .finding = ignore_finding};
+    for (int i = 0; i < FLIPS; i++) {
+        struct kept k;
+        struct store_report report = {0};
+        struct err err;
+        make_retaining(&k);
+        flip_in_part(&k, flips[i]);
+        assert_int_equal(retained_check(k.f.fs, &options, &report, &err), KEPT - 1);
+        assert_int_equal(report.problems, 1);
+        end(&k);
+    }
+}
+
 static void damage_at_the_ends_of_a_part_is_no_expiry(void **state)
 {
     for (int has_later_part = 0; has_later_part < 2; has_later_part++) {
@@ -762,6 +782,7 @@ int main(void)
         cmocka_unit_test(a_full_disk_takes_the_log_first),
         cmocka_unit_test(an_empty_replica_copies_the_parts),
         cmocka_unit_test(damage_in_a_part_costs_one_message),
+        cmocka_unit_test(a_check_finds_damage_in_a_part),
         cmocka_unit_test(damage_at_the_ends_of_a_part_is_no_expiry),
         cmocka_unit_test(each_replica_gives_what_it_has_intact),
         cmocka_unit_test(a_rewrite_does_not_trust_a_damaged_offset),
