@@ -149,7 +149,7 @@ static int bring_back(struct store *s, struct str topic, const struct trash_item
     for (int32_t id = 0; id < batch_queues; id++)
         if (store_queue(s, topic, id, false) == NULL && cq_get(s->batches, topic, id, true) == NULL)
             return err_set(err, ENOMEM, "out of memory for the queues of %.*s", STR_ARG(topic));
-    if (store_refill(s, &(struct refill_order){.topic = topic}, err))
+    if (store_refill(s, &(struct refill_order){.topic = topic, .was_deleted = true}, err))
         return -1;
     if (item && s->compaction &&
         each_kept(s, item, TRASH_COMPACTION_LOG, bring_back_log, &(struct kept_log){s, item}, err))
@@ -197,7 +197,9 @@ static int read_kept_log(void *arg, int32_t queue_id, const char *dir, struct er
 
 static bool is_unread(const struct deleted_reader *r, const struct msg *m)
 {
-    return m->queue_id >= 0 && m->queue_id < QUEUES_MAX && m->queue_offset >= r->ends[m->queue_id];
+    if (m->queue_id < 0 || m->queue_id >= QUEUES_MAX)
+        return false;
+    return m->queue_offset < 0 || m->queue_offset >= r->ends[m->queue_id]; /* negative: only the offset is damaged */
 }
 
 static int pass_older(void *arg, const struct msg_view *v, const uint8_t *record, struct err *err)
@@ -226,12 +228,25 @@ static int pass_damaged(const struct deleted_reader *r, int64_t offset, struct e
     return result;
 }
 
+/* Restores the records whose topic or queue is damaged, and passes on as damaged those that no copy has. */
+static int pass_missing(const struct deleted_reader *r, struct str topic, int64_t from, int64_t deleted_at,
+                        struct err *err)
+{
+    int64_t missing = store_repair_deleted(r->s, topic, from, deleted_at, err);
+    if (missing < 0) /* read_log meets lasting damage, too, but only behind the messages in front of it */
+        return err->code == EILSEQ ? 0 : -1;
+    int result = 0;
+    while (result == 0 && missing-- > 0)
+        result = r->fn(r->arg, NULL, NULL, err);
+    return result;
+}
+
 static int read_log(struct deleted_reader *r, struct str topic, int64_t from, int64_t deleted_at, struct err *err)
 {
     struct clog_cursor c;
     int64_t offset;
-    int result = 0;
-    if (from < clog_min(r->s->log))
+    int result = pass_missing(r, topic, from, deleted_at, err);
+    if (result == 0 && from < clog_min(r->s->log))
         return err_set(err, EAGAIN, "a commit log file has expired meanwhile");
     clog_cursor_init(&c, r->s->log, from);
     while (result == 0) {

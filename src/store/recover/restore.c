@@ -11,6 +11,7 @@
 #include "store/queue/consumequeue_int.h"
 #include "store/read/older_int.h"
 #include "store/read/read_int.h"
+#include "store/recover/spans.h"
 #include "store/replica.h"
 
 enum { ORIGIN_SIZE = 40 }; /* from the system flags to the store time, also with an IPv6 address between them */
@@ -25,7 +26,7 @@ static bool is_copy(const struct store *s, int64_t offset, const struct buf *rec
            v.m.physical_offset == offset && store_record_intact(s, &v);
 }
 
-static enum read_verdict from_replica(struct store *s, int64_t offset, int64_t size, struct buf *record)
+enum read_verdict store_replica_copy(struct store *s, int64_t offset, int64_t size, struct buf *record)
 {
     uint8_t head[4];
     enum read_verdict verdict;
@@ -174,7 +175,7 @@ static bool lacks_descriptors(const struct store *s)
 static enum read_verdict restore(struct store *s, int64_t offset, int32_t size, enum offset_source source,
                                  struct buf *record)
 {
-    enum read_verdict replica = from_replica(s, offset, size, record);
+    enum read_verdict replica = store_replica_copy(s, offset, size, record);
     enum read_verdict copy = replica == READ_FOUND ? replica : from_tier(s, offset, record);
     bool waits = source != FROM_CLIENT && (replica == READ_UNREADABLE || copy == READ_UNREADABLE);
     if (copy != READ_FOUND)

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "store/deletion.h"
 #include "store/read/read_int.h"
+#include "store/recover/spans.h"
 #include "store/replica.h"
 
 enum clog_step store_cursor_next(struct store *s, struct clog_cursor *c, int64_t limit, struct msg_view *view,
@@ -40,8 +41,7 @@ enum log_read store_pass_blank(struct store *s, struct store_window *w, int64_t 
     return LOG_READ_OK;
 }
 
-/* Returns whether the record's topic, queue or queue offset is wrong, which its CRC does not show. */
-static bool is_misplaced(struct store *s, const struct msg_view *v)
+bool store_is_misplaced(struct store *s, const struct msg_view *v)
 {
     int64_t at = v->m.physical_offset;
     if (!store_is_queued(v->m.sys_flag) || at + v->size > store_visible_end(s) || at < store_deleted_at(s, v->m.topic))
@@ -59,7 +59,7 @@ static enum read_verdict pass_record(struct store *s, struct store_window *w, in
     if (r == LOG_READ_FAILED)
         return READ_UNREADABLE;
     bool intact = r == LOG_READ_OK && store_record_intact(s, &v);
-    if (!intact || (thorough && is_misplaced(s, &v))) {
+    if (!intact || (thorough && store_is_misplaced(s, &v))) {
         enum read_verdict verdict = intact ? store_restore(s, *at, 0) : store_restore_next(s, *at);
         if (verdict != READ_FOUND)
             return verdict;

@@ -26,13 +26,18 @@ static enum read_verdict give(void *arg, int64_t offset, uint8_t *out, size_t si
     return is_away ? READ_UNREADABLE : READ_FOUND;
 }
 
-static void flip(int n, int where)
+static void flip_bits(int n, int where, uint8_t bits)
 {
     int64_t at = offsets[n] + where;
-    uint8_t byte = other[at] ^ 1;
+    uint8_t byte = other[at] ^ bits;
     struct log_segment *seg = clog_pin(f.s->log, at, true, NULL);
     assert_int_equal(fs_write_all(f.fs, seg->fd, &byte, 1, at - seg->base), 0);
     seg_release(seg);
+}
+
+static void flip(int n, int where)
+{
+    flip_bits(n, where, 1);
 }
 
 /* Returns whether a replica would get the right bytes. */
@@ -201,6 +206,197 @@ static void reading_a_deleted_topic_restores(void **state)
     assert_int_equal(count, MESSAGES);
 }
 
+/* ---- damage that no checksum shows ---- */
+
+enum { POS_TOPIC = -1 };
+
+struct damage {
+    int where;
+    uint8_t bits;
+};
+
+static const struct damage damages[] = {
+    {MSG_POS_QUEUE_OFFSET + 7, 1}, {MSG_POS_QUEUE_OFFSET + 7, 2}, {MSG_POS_QUEUE_OFFSET + 7, 64},
+    {MSG_POS_QUEUE_OFFSET + 6, 1}, {MSG_POS_QUEUE_OFFSET + 6, 8}, {MSG_POS_QUEUE_OFFSET, 128},
+    {MSG_POS_QUEUE_ID, 128},       {MSG_POS_QUEUE_ID + 3, 1},     {POS_TOPIC, 1},
+};
+
+static int position_of(int n, struct damage d)
+{
+    struct msg_view v;
+    assert_int_equal(msg_decode(other + offsets[n], (size_t)(ALL - offsets[n]), &v), MSG_OK);
+    return d.where == POS_TOPIC ? (int)((const uint8_t *)v.m.topic.ptr - other - offsets[n]) : d.where;
+}
+
+/* Calls fn with each kind of damage, at the ends of the queue and of the log's files, and in between. */
+static void sweep(void (*fn)(int n, struct damage d))
+{
+    int next_file = 0;
+    while (offsets[next_file] < FIXTURE_SEGMENT)
+        next_file++;
+    const int victims[] = {0, 1, 2, 64, next_file - 1, next_file, next_file + 1, MESSAGES - 2, MESSAGES - 1};
+    for (size_t i = 0; i < sizeof victims / sizeof victims[0]; i++)
+        for (size_t k = 0; k < sizeof damages / sizeof damages[0]; k++) {
+            int where = position_of(victims[i], damages[k]);
+            flip_bits(victims[i], where, damages[k].bits);
+            fn(victims[i], damages[k]);
+            flip_bits(victims[i], where, 0);
+        }
+}
+
+static int delete_and_bring_back(void)
+{
+    assert_true(store_delete_topic(f.s, STR_LIT("T")));
+    assert_int_equal(store_revoke_deletion(f.s, STR_LIT("T"), &err), 0);
+    flusher_step(f.s);
+    return store_bring_back(f.s, STR_LIT("T"), NULL, 0, &err);
+}
+
+static void expect_all_back(int n, struct damage d)
+{
+    assert_int_equal(delete_and_bring_back(), 0);
+    struct cq *q = store_queue(f.s, STR_LIT("T"), 0, false);
+    if (cq_min(q) != 0 || cq_next(q) != MESSAGES)
+        fail_msg("message %d, byte %d, bits %d: [%" PRId64 ", %" PRId64 ")", n, d.where, d.bits, cq_min(q), cq_next(q));
+    fixture_expect(&f, "T", 0, 0, MESSAGES);
+}
+
+static void a_topic_comes_back_whole_wherever_a_record_is_misplaced(void **state)
+{
+    sweep(expect_all_back);
+}
+
+static void expect_others_back(int n, struct damage d)
+{
+    assert_int_equal(delete_and_bring_back(), 0);
+    struct cq *q = store_queue(f.s, STR_LIT("T"), 0, false);
+    /* As the only record of another queue it looks intact. */
+    bool ends_early = n == MESSAGES - 1 && d.where == MSG_POS_QUEUE_ID + 3;
+    if (cq_min(q) > (n == 0) || cq_next(q) != MESSAGES - ends_early)
+        fail_msg("message %d, byte %d, bits %d: [%" PRId64 ", %" PRId64 ")", n, d.where, d.bits, cq_min(q), cq_next(q));
+    for (int i = 0; i < MESSAGES; i++) {
+        struct buf record = {0};
+        struct msg_view v;
+        if (i != n && (store_read_message(f.s, q, i, &record, &v) != READ_FOUND || v.m.physical_offset != offsets[i]))
+            fail_msg("message %d, byte %d, bits %d: %d is lost", n, d.where, d.bits, i);
+        buf_free(&record);
+    }
+}
+
+static void without_a_copy_a_misplaced_record_costs_no_other(void **state)
+{
+    f.s->events.other_copy = NULL;
+    sweep(expect_others_back);
+}
+
+static void the_same_damage_on_the_replica_ends_the_restore(void **state)
+{
+    other[offsets[MESSAGES - 1] + MSG_POS_QUEUE_OFFSET + 6] ^= 8;
+    flip_bits(MESSAGES - 1, MSG_POS_QUEUE_OFFSET + 6, 0);
+    expect_others_back(MESSAGES - 1, (struct damage){MSG_POS_QUEUE_OFFSET + 6, 8});
+    struct buf record = {0};
+    struct msg_view v;
+    struct cq *q = store_queue(f.s, STR_LIT("T"), 0, false);
+    assert_int_equal(store_read_message(f.s, q, MESSAGES - 1, &record, &v), READ_DAMAGED);
+    buf_free(&record);
+}
+
+static void only_a_restore_with_damage_waits_for_a_replica(void **state)
+{
+    is_away = true;
+    assert_int_equal(delete_and_bring_back(), 0);
+    assert_int_equal(asked, 0);
+    flip(MESSAGES - 1, position_of(MESSAGES - 1, (struct damage){POS_TOPIC}));
+    assert_int_equal(delete_and_bring_back(), -1);
+    assert_int_equal(err.code, EAGAIN);
+    is_away = false;
+    assert_int_equal(store_bring_back(f.s, STR_LIT("T"), NULL, 0, &err), 0);
+    fixture_expect(&f, "T", 0, 0, MESSAGES);
+}
+
+/* Appends a message, also to the other replica's log. It takes the place of message n in `offsets`. */
+static void put_as(int n, const char *topic, int32_t queue, int64_t queue_offset)
+{
+    struct put_result r;
+    assert_int_equal(fixture_put(&f, topic, queue, queue_offset, &r), PUT_OK);
+    assert_true(r.end_offset <= ALL);
+    offsets[n] = r.end_offset - r.bytes;
+    assert_int_equal(clog_read(f.s->log, offsets[n], other + offsets[n], (size_t)r.bytes), r.bytes);
+}
+
+/* Queues that are written in turn have the same offsets, so a record of one continues another. */
+static void a_record_goes_back_to_its_own_queue(void **state)
+{
+    enum { ROUNDS = 6, QUEUES = 4 };
+    for (int n = 0; n < ROUNDS * QUEUES; n++)
+        put_as(n, n % QUEUES < 2 ? "A" : "C", n % 2, n / QUEUES);
+    for (int n = 0; n < ROUNDS * QUEUES; n++)
+        for (int field = 0; field < 2; field++) {
+            int where = field ? position_of(n, (struct damage){POS_TOPIC}) : MSG_POS_QUEUE_ID + 3;
+            flip_bits(n, where, field ? 'A' ^ 'C' : 1);
+            assert_true(store_delete_topic(f.s, STR_LIT("A")));
+            assert_int_equal(store_revoke_deletion(f.s, STR_LIT("A"), &err), 0);
+            flusher_step(f.s);
+            assert_int_equal(store_bring_back(f.s, STR_LIT("A"), NULL, 0, &err), 0);
+            for (int32_t id = 0; id < 2; id++) {
+                assert_int_equal(cq_next(store_queue(f.s, STR_LIT("A"), id, false)), ROUNDS);
+                fixture_expect(&f, "A", id, 0, ROUNDS);
+            }
+            flip_bits(n, where, 0);
+        }
+}
+
+static void the_first_record_of_another_queue_begins_no_incarnation(void **state)
+{
+    put_as(0, "T", 1, 0);
+    for (int copies = 1; copies >= 0; copies--) {
+        f.s->events.other_copy = copies ? give : NULL;
+        flip(0, MSG_POS_QUEUE_ID + 3);
+        assert_int_equal(delete_and_bring_back(), 0);
+        for (int n = 0; n < MESSAGES; n++) {
+            struct buf record = {0};
+            struct msg_view v;
+            assert_int_equal(store_read_message(f.s, store_queue(f.s, STR_LIT("T"), 0, false), n, &record, &v),
+                             READ_FOUND);
+            buf_free(&record);
+        }
+        assert_int_equal(cq_next(store_queue(f.s, STR_LIT("T"), 1, true)), copies);
+    }
+}
+
+struct tally {
+    int intact, skipped;
+};
+
+static int add_to_tally(void *arg, const struct msg_view *v, const uint8_t *record, struct err *e)
+{
+    struct tally *t = arg;
+    t->intact += v != NULL;
+    t->skipped += v == NULL;
+    return 0;
+}
+
+static void expect_copied_or_skipped(int n, struct damage d)
+{
+    struct tally t = {0};
+    struct trash_item item = {.label = {TRASH_TOPIC, "T", store_deleted_at(f.s, STR_LIT("T"))}};
+    trash_id(&item.label, item.id);
+    assert_int_equal(store_each_deleted(f.s, &item, add_to_tally, &t, &err), 0);
+    bool is_whole = t.intact == MESSAGES && t.skipped == 0;
+    bool is_reported = t.intact >= MESSAGES - 1 && t.skipped == 1;
+    if (!is_whole && (f.s->events.other_copy || !is_reported))
+        fail_msg("message %d, byte %d, bits %d: %d copied, %d skipped", n, d.where, d.bits, t.intact, t.skipped);
+}
+
+static void a_copy_of_a_deleted_topic_omits_nothing_silently(void **state)
+{
+    assert_true(store_delete_topic(f.s, STR_LIT("T")));
+    flusher_step(f.s);
+    sweep(expect_copied_or_skipped);
+    f.s->events.other_copy = NULL;
+    sweep(expect_copied_or_skipped);
+}
+
 static void the_indexer_restores(void **state)
 {
     char path[FS_PATH_SIZE];
@@ -285,6 +481,13 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_refill_keeps_the_messages_around_a_wrong_queue_id, setup, teardown),
         cmocka_unit_test_setup_teardown(the_first_read_of_a_message_restores, setup, teardown),
         cmocka_unit_test_setup_teardown(reading_a_deleted_topic_restores, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_topic_comes_back_whole_wherever_a_record_is_misplaced, setup, teardown),
+        cmocka_unit_test_setup_teardown(without_a_copy_a_misplaced_record_costs_no_other, setup, teardown),
+        cmocka_unit_test_setup_teardown(the_same_damage_on_the_replica_ends_the_restore, setup, teardown),
+        cmocka_unit_test_setup_teardown(only_a_restore_with_damage_waits_for_a_replica, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_copy_of_a_deleted_topic_omits_nothing_silently, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_record_goes_back_to_its_own_queue, setup, teardown),
+        cmocka_unit_test_setup_teardown(the_first_record_of_another_queue_begins_no_incarnation, setup, teardown),
         cmocka_unit_test_setup_teardown(the_indexer_restores, setup, teardown),
         cmocka_unit_test_setup_teardown(the_digest_covers_records_as_they_are_served, setup, teardown),
         cmocka_unit_test_setup_teardown(the_digest_reads_a_bounded_piece, setup, teardown),
