@@ -71,7 +71,7 @@ const struct record_span *spans_lost_end(struct store *s, const struct queue_spa
 
 /* ---- comparing with a replica ---- */
 
-struct repair {
+struct span_repair {
     struct store *s;
     struct str topic;
     struct queue_spans *const *queues;
@@ -95,7 +95,7 @@ static bool fits_queue(const struct queue_spans *q, const struct msg *m)
 }
 
 /* The damage may as well be the replica's. is_surplus: the own record has no place in its queue. */
-static bool is_better(const struct repair *r, const struct msg *own, const struct msg *copy, bool is_surplus)
+static bool is_better(const struct span_repair *r, const struct msg *own, const struct msg *copy, bool is_surplus)
 {
     bool same_queue = str_eq(own->topic, copy->topic) && own->queue_id == copy->queue_id;
     if (is_surplus && !same_queue)
@@ -109,7 +109,7 @@ static bool is_better(const struct repair *r, const struct msg *own, const struc
 }
 
 /* Restores the record if a replica has a better copy. Returns whether a replica has it in the same place. */
-static bool compare(struct repair *r, int64_t offset, bool is_surplus)
+static bool compare(struct span_repair *r, int64_t offset, bool is_surplus)
 {
     struct store_window w = {0};
     struct buf record = {0};
@@ -140,7 +140,7 @@ static bool overlaps(const struct queue_spans *q, size_t i)
     return i + 1 < q->n && q->at[i + 1].reach > q->at[i].from;
 }
 
-static void compare_ends(struct repair *r, struct queue_spans *q, size_t i)
+static void compare_ends(struct span_repair *r, struct queue_spans *q, size_t i)
 {
     struct record_span *span = &q->at[i];
     bool overlaps_newer = i > 0 ? overlaps(q, i - 1) : q->wanted_to >= 0 && span->reach > q->wanted_to;
@@ -156,7 +156,7 @@ static void compare_ends(struct repair *r, struct queue_spans *q, size_t i)
 }
 
 /* Returns whether the queue has a break that no new incarnation explains, or has lost its first or last record. */
-static bool shows_damage(const struct repair *r, const struct queue_spans *q)
+static bool shows_damage(const struct span_repair *r, const struct queue_spans *q)
 {
     for (size_t i = 0; i < q->n; i++) {
         if (breaks_behind(q, i) && (i == 0 || q->at[i - 1].from > 0 || is_lone(q, i - 1)))
@@ -172,7 +172,7 @@ static bool shows_damage(const struct repair *r, const struct queue_spans *q)
 
 int64_t spans_repair(struct store *s, struct str topic, struct queue_spans *const *queues, size_t n)
 {
-    struct repair r = {s, topic, queues, n};
+    struct span_repair r = {s, topic, queues, n};
     for (size_t k = 0; k < n; k++)
         for (size_t i = 0; i < queues[k]->n; i++)
             compare_ends(&r, queues[k], i);
