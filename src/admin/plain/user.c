@@ -57,8 +57,10 @@ static int add_grant(struct admin *a, struct grant **list, const char *resource,
 
 static int check_addresses(struct admin *a, struct err *err)
 {
-    size_t at = 0;
-    if (args_next(&a->args, "from", &at) && args_next(&a->args, "from", &at))
+    size_t given = 0;
+    for (size_t at = 0; args_next(&a->args, "from", &at);)
+        given++;
+    if (given > 1)
         return err_set(err, ARGS_WRONG, "--from cannot be repeated; write one list, such as 10.0.0.0/8,::1");
     for (struct str rest = admin_text(a, "from"), range; str_item(&rest, ',', &range);) {
         char *address = need(arena_strz(&a->client.arena, range)), *slash = strchr(address, '/');
