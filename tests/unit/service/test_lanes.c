@@ -1057,19 +1057,39 @@ static void a_base_group_that_is_created_again_gets_all(void **state)
     expect_other_lane("base", 0, "");
 }
 
-static void a_topic_may_be_created_again(void **state)
+static void delete_the_topic_of_a_lane(void)
 {
     leave_one_unread();
     consume("blue");
     assert_true(remove_topic("T"));
     settle();
+}
+
+/* The lane may open between the creation of the topic and its first message. Returns whether it has. */
+static bool expect_new_topic_divided(void)
+{
     send_one("c", BLUE);
-    consume("blue");
+    bool lane_has_first = strcmp(consume("blue"), "c ") == 0;
     settle();
     send_one("d", BLUE);
-    assert_string_equal(pull_from("base", "T", 0, "*"), "c ");
+    assert_string_equal(pull_from("base", "T", 0, "*"), lane_has_first ? "" : "c ");
     pass_seconds(61);
     assert_string_equal(handed_over(), "d ");
+    return lane_has_first;
+}
+
+static void a_topic_may_be_created_again(void **state)
+{
+    delete_the_topic_of_a_lane();
+    expect_new_topic_divided();
+}
+
+static void a_lane_opens_for_a_topic_that_is_created_again(void **state)
+{
+    delete_the_topic_of_a_lane();
+    bare_topic("T");
+    settle();
+    assert_true(expect_new_topic_divided());
 }
 
 static void a_base_group_that_reads_no_retries_gets_all(void **state)
@@ -1286,6 +1306,7 @@ int main(void)
         TEST(deleting_a_lane_repeats_none_of_its_retries),
         TEST(a_base_group_that_is_created_again_gets_all),
         TEST(a_topic_may_be_created_again),
+        TEST(a_lane_opens_for_a_topic_that_is_created_again),
         TEST(a_base_group_that_reads_no_retries_gets_all),
         TEST(what_cannot_work_is_refused),
         TEST(the_tools_tell_who_has_a_message),
