@@ -163,6 +163,29 @@ static int look_at_groups(struct rmq_client *c, struct rmq_scale *s, struct err 
     return 0;
 }
 
+/* Returns whether the broker would take messages if it had the write permission. */
+static bool has_write_queues(const struct rmq_carrier *b)
+{
+    return b->has_topic && b->leaving_ms == 0 && b->config.write_queue_nums > 0;
+}
+
+/* Only the route has the permission of a broker that is away. */
+static bool is_paused(const struct rmq_scale *s, const struct topic_route *route)
+{
+    bool could_write = false;
+    for (const struct queue_data *q = route->queues; q < route->queues + route->queue_count; q++) {
+        const struct rmq_carrier *b = rmq_scale_broker(s, q->broker_name);
+        if (b && b->away && (q->perm & TOPIC_PERM_WRITE))
+            return false;
+    }
+    for (const struct rmq_carrier *b = s->brokers; b < s->brokers + s->count; b++) {
+        if (b->has_topic && (b->config.perm & TOPIC_PERM_WRITE))
+            return false;
+        could_write |= has_write_queues(b);
+    }
+    return could_write;
+}
+
 int rmq_scale_look(struct rmq_client *c, struct str topic, struct rmq_scale *out, struct err *err)
 {
     struct cluster_info info;
@@ -198,6 +221,7 @@ int rmq_scale_look(struct rmq_client *c, struct str topic, struct rmq_scale *out
         out->order_conf = STR_NULL;
     }
     out->ordered |= !str_blank(out->order_conf);
+    out->paused = !out->is_static && is_paused(out, &route);
     if (out->ordered && !out->is_static) {
         if (out->placed ? places_join(c, out, err) : places_begin(c, out, err))
             return -1;
@@ -311,9 +335,26 @@ static void spread(struct rmq_scale *s)
         s->brokers[i].next = s->brokers[i].next < 0 ? 0 : s->brokers[i].next;
 }
 
+/* Plans with the queues and permissions that the topic will have when it is resumed. scale_update withholds the write
+ * permission from the brokers. */
+static int plan_as_resumed(struct rmq_scale *s, struct err *err)
+{
+    if (s->ordered) /* "resume topic" refuses one that has moved */
+        return err_set(err, EINVAL, "topic %.*s is ordered and paused, so its queues cannot move: resume it first",
+                       STR_ARG(s->topic));
+    for (struct rmq_carrier *b = s->brokers; b < s->brokers + s->count; b++)
+        if (has_write_queues(b)) {
+            b->config.perm |= TOPIC_PERM_WRITE;
+            b->queues = b->config.write_queue_nums;
+        }
+    return 0;
+}
+
 int rmq_scale_to(struct rmq_scale *s, struct str brokers, struct err *err)
 {
     struct str rest = brokers, one;
+    if (s->paused && plan_as_resumed(s, err))
+        return -1;
     int32_t queues = usual(s);
     size_t n = 0;
     for (size_t i = 0; i < s->count; i++)

@@ -45,6 +45,7 @@ struct rmq_carrier {
 struct rmq_scale {
     struct str topic;
     bool ordered, is_static, compacted;
+    bool paused;          /* no broker takes messages, though the topic is not leaving all of them */
     bool has_lite_groups; /* groups read its lite topics, and the brokers count what is left for them */
     struct str order_conf;
     struct rmq_carrier *brokers; /* all masters, sorted by name */
@@ -73,7 +74,8 @@ struct rmq_carrier *rmq_scale_broker(const struct rmq_scale *s, struct str name)
 void rmq_scale_give_up(struct rmq_scale *s);
 /* Gives up what the topic's retention promises on brokers that it leaves. Groups still get their messages first. */
 void rmq_scale_discard_retained(struct rmq_scale *s);
-/* Plans to spread the topic over exactly these brokers: "a,b,c". */
+/* Plans to spread the topic over exactly these brokers: "a,b,c". A paused topic stays paused; one that is also ordered
+ * is refused. */
 int rmq_scale_to(struct rmq_scale *s, struct str brokers, struct err *err);
 /* Plans to remove the topic from these brokers: "a,b". The other brokers that have the topic take over; brokers without
  * it only if there are no others. Changes nothing if the named brokers do not have the topic. */
@@ -95,8 +97,8 @@ int rmq_scale_switch(struct rmq_client *c, struct rmq_scale *s, struct err *err)
 
 /* Returns whether the broker has the topic only for messages that are not consumed yet. */
 bool rmq_scale_is_leaving(const struct rmq_scale *s, const struct rmq_carrier *b);
-/* Returns whether rmq_scale_clean will delete the topic from the broker when it has no messages left. A topic without
- * write permission on any broker is never deleted. */
+/* Returns whether rmq_scale_clean will delete the topic from the broker when it has no messages left. Only
+ * rmq_scale_to takes a paused topic from a broker. */
 bool rmq_scale_goes(const struct rmq_scale *s, const struct rmq_carrier *b);
 /* Returns the number of messages on brokers that the topic leaves, if no group reads the topic: they only expire. */
 int64_t rmq_scale_unread(const struct rmq_scale *s);

@@ -52,6 +52,8 @@ int scale_update(struct rmq_client *c, struct rmq_scale *s, struct rmq_carrier *
 {
     struct buf attributes = {0};
     struct rmq_topic_change change = {.config = b->config};
+    if (s->paused)
+        change.config.perm &= ~TOPIC_PERM_WRITE;
     if (!b->has_topic)
         attributes_write_copy(&attributes, b->config.attributes, b->config.attribute_count);
     if (places) {
@@ -228,7 +230,8 @@ static int switch_queues(struct rmq_client *c, struct rmq_scale *s, bool gains, 
         struct rmq_carrier *b = &s->brokers[i];
         if (b->next == b->queues || (b->next > b->queues) != gains)
             continue;
-        if (b->next)
+        /* In a pause no broker has the write permission, so only the queues tell which of Java's the topic has left. */
+        if (b->next || s->paused)
             b->config.write_queue_nums = b->next;
         b->config.perm = b->next ? b->config.perm | TOPIC_PERM_WRITE : b->config.perm & ~TOPIC_PERM_WRITE;
         if (scale_update(c, s, b, NULL, err))
