@@ -12,6 +12,7 @@ static int64_t hours_in_ms(int64_t hours)
     return hours < 0 || hours > RETENTION_FOR_EVER / HOUR_MS ? RETENTION_FOR_EVER : hours * HOUR_MS;
 }
 
+/* The prefix is DEAD_LETTER_PREFIX of message/topic_names.h, which the model may not include. */
 struct retention_terms retention_terms_of(const struct topic_config *c)
 {
     return (struct retention_terms){topic_retention_ms(c), topic_reserve_hours(c),
