@@ -92,7 +92,7 @@ def topics(brokers):
     expect_topic("orders", 4, 4, True, 6, {"reserve.time": "720"})
     assert crocket("admin updateOrderConf -t orders -m get").stdout.count(":4") == brokers
     crocket("admin updateOrderConf -t orders -m delete")  # as after a creation that has failed halfway
-    crocket(create)
+    assert result(create) == "changed"
     assert crocket("admin updateOrderConf -t orders -m get").stdout.count(":4") == brokers
 
     assert "Retention: 30d\nOrdered: yes\n" in crocket("topic orders").stdout
@@ -287,11 +287,20 @@ def deletions(brokers):
     assert crocket("tail orders --from-beginning --end").stdout == ""
 
 
+def members_are_unknown():
+    crocket("create user remover --secret its-secret")
+    for resource, actions in ("Cluster:*", "All"), ("Topic:*", "All"), ("Group:*", "List,Delete"):
+        crocket(f"admin createAcl {CLUSTER} -s User:remover -r {resource} -a {actions} -d Allow")
+    refused("delete group busy", 1, "whether the group has consumers", env=keys("remover", "its-secret"))
+    expect_group("busy", attributes={"consume.rate": "2/s"})
+
+
 def group_with_a_member():
     crocket("create group busy --rate 2/s")
     with subprocess.Popen([CROCKET, *"consume prices -g busy --timeout 120s".split()], stdout=subprocess.DEVNULL) as member:
         until(lambda: any(row["group"] == "busy" and row["clientCount"] for row in printed("groups")["groups"]), 60, "the member has joined")
         refused("delete group busy", 1, "Stop them first")
+        members_are_unknown()
         member.terminate()
     until(lambda: works("delete group busy"), 60, "the group is deleted")
 
@@ -408,6 +417,69 @@ def secret_at(address, name):
     return printed(f"admin getUser -b {address} -u {name}")["users"][0]["password"]
 
 
+def a_master_lacks_the_group():
+    limits = {"consume.rate": "5/s", "consume.window": "9"}
+    changes = {
+        "set group {} --retries 4": dict(retryMaxTimes=4),
+        "set group {} --rate off": dict(attributes={"consume.window": "9"}),
+        "pause group {}": {},
+        "resume group {}": dict(consumeEnable=True),
+        "create group {} --handover off": {},
+        f"admin updateSubGroup {CLUSTER} -g {{}} --attributes -consume.rate": dict(attributes={"consume.window": "9"}),
+    }
+    for number, (command, changed) in enumerate(changes.items()):
+        for side, (holder, other) in enumerate([(A, B), (B, A)]):  # the holder is changed before the other, or after it
+            name = f"half-{number}-{side}"
+            crocket(f"admin updateSubGroup -b {holder} -g {name} -r 3 -s false --attributes +consume.rate=5/s,+consume.window=9")
+            crocket(f"{command.format(name)} --dry-run")
+            assert name not in table_at(other, "-g", "subscriptionGroupTable")
+            crocket(command.format(name))
+            expect_group(name, **dict(retryMaxTimes=3, consumeEnable=False, attributes=limits) | changed)
+
+
+def a_pause_survives_scaling():
+    def writes(address):
+        return topic_at(address, "held")[1:4:2]
+
+    crocket(f"admin updateTopic -b {A} -t held -r 3 -w 3")
+    crocket("pause topic held")
+    await_routes("held", 1, perm=4)
+    for _ in "first", "repeated":
+        crocket("admin scale held --brokers a,b -w 0")
+        assert [writes(A), writes(B)] == [(3, 4), (3, 4)]
+    crocket("admin scale held --brokers b -w 0")
+    assert [writes(A), writes(B)] == [(0, 4), (3, 4)]
+    crocket("resume topic held")
+    assert [writes(A), writes(B)] == [(0, 4), (3, 6)]
+    crocket("pause topic held")
+    crocket("admin scale held --brokers a,b -w 0")
+    assert [writes(A), writes(B)] == [(3, 4), (3, 4)]
+    crocket("resume topic held")
+    assert [writes(A), writes(B)] == [(3, 6), (3, 6)]
+
+    crocket("create topic held-fifo --type fifo")
+    crocket("pause topic held-fifo")
+    refused("admin scale held-fifo --brokers b -w 0", 1, "resume it first")
+    expect_topic("held-fifo", 8, 8, False, 4, {"message.type": "FIFO"})
+
+
+def name_servers_differ(servers):
+    other = "127.0.0.1:9886"
+    create = f"create topic keyed --ordered -n {NAMES};{other}"
+
+    def lists():
+        return [re.search(r"a:\d+;b:\d+", crocket(f"admin updateOrderConf -n {names} -t keyed -m get").stdout)[0] for names in (NAMES, other)]
+
+    crocket("create topic keyed --ordered")
+    servers.start("other", "namesrv --data other --namesrv-port 9886 --console-port -1")
+    assert [result(create), result(create)] == ["changed", "unchanged"] and lists() == ["a:8;b:8"] * 2
+    crocket(f"admin updateOrderConf -n {other} -t keyed -m put -v a:2;b:2")
+    warns(create, "differ in the pinned queues")
+    assert lists() == ["a:8;b:8", "a:2;b:2"]
+    crocket("admin updateOrderConf -t keyed -m delete")
+    assert result(create) == "changed" and lists() == ["a:2;b:2"] * 2
+
+
 def brokers_differ(servers):
     crocket("create user early --topic t,pu,q")
     start_broker(servers, "b", 10921)
@@ -423,6 +495,9 @@ def brokers_differ(servers):
     refused("create topic both --retention 60s", 1, "expire.after")
     crocket("set topic both --retention 2d")
     expect_topic("both", 8, 8, True, 6, {"reserve.time": "48"})
+    a_master_lacks_the_group()
+    a_pause_survives_scaling()
+    name_servers_differ(servers)
 
     servers["b"].terminate()
     servers["b"].wait()

@@ -1,5 +1,6 @@
 /* Commands for subscription groups. */
 #include "admin/admin_int.h"
+#include "admin/print/safe_text.h"
 #include "base/need.h"
 #include "client/admin/copy.h"
 #include "client/admin/lanes.h"
@@ -110,25 +111,52 @@ static void print_config(struct admin *a, const struct group_config *g)
     buf_free(&text);
 }
 
-/* Finds a group on a broker; *found is NULL if it does not exist. Requests all groups, as a Java broker creates a group
- * that is requested by name. */
-static int find_group(struct admin *a, const char *address, struct str group, const struct group_config **found,
-                      struct err *err)
+struct group_update {
+    /* fresh: configuration for a group that no broker has; last: the one that was last sent to a broker */
+    struct group_config fresh, last;
+    struct rmq_brokers masters;      /* where to search for `like` */
+    const struct group_config *like; /* the group on another master; NULL: none is known */
+    bool has_searched;
+};
+
+/* Prefers settings that an operator has chosen to the defaults with which a consumer creates its group. */
+static void find_like(struct admin *a, struct group_update *u, const char *lacking)
 {
-    struct group_config_wrapper all;
-    *found = NULL;
-    if (rmq_group_configs(&a->client, address, &all, err))
-        return -1;
-    for (size_t i = 0; i < all.group_count; i++)
-        if (str_eq(all.groups[i].name, group))
-            *found = &all.groups[i];
-    return 0;
+    for (const struct rmq_broker *b = u->masters.items; b < u->masters.items + u->masters.count; b++) {
+        const struct group_config *g;
+        if (strcmp(b->address, lacking) == 0 || rmq_find_group(&a->client, b->address, u->fresh.name, &g, IGNORED) ||
+            g == NULL)
+            continue;
+        u->like = g;
+        if (!g->consume_enable || !group_config_is_default(g))
+            break;
+    }
+    u->has_searched = true;
 }
 
-struct group_update {
-    /* fresh: configuration for brokers without the group; last: the one that was last sent to a broker */
-    struct group_config fresh, last;
-};
+/* Gives a master the group as another has it: with only the options, it would lack its pause and limits there. *there
+ * stays NULL if there is nothing to copy. */
+static int copy_group(struct admin *a, struct group_update *u, const char *to, const struct group_config **there,
+                      struct err *err)
+{
+    if (!u->has_searched)
+        find_like(a, u, to);
+    if (u->like == NULL)
+        return 0;
+    struct group_config copy = *u->like;
+    if (rmq_group_as_copy(&a->client, &copy, NULL, err))
+        return -1;
+    if (rmq_copy_groups(&a->client, to, &copy, 1, err) == 0) {
+        *there = u->like;
+        return 0;
+    }
+    if (a->only || rmq_is_unanswered(err))
+        return -1;
+    /* Scripts count on updateSubGroup to create the group, as Java's does. */
+    safe_print(stderr, "crocket: warning: %s does not get the settings that the group has on other brokers: %s\n", to,
+               err->text);
+    return 0;
+}
 
 /* Changes only the settings in the options. Java resets all others to the defaults of a new group, so that "-r 3" would
  * let a paused group consume. */
@@ -137,8 +165,10 @@ static int update_group_on(struct admin *a, const struct rmq_broker *b, void *ar
     struct group_update *u = arg;
     const struct group_config *there;
     struct group_config g = u->fresh;
-    if (find_group(a, b->address, g.name, &there, err) && err->code != RESP_NO_PERMISSION &&
-        err->code != RESP_REQUEST_CODE_NOT_SUPPORTED)
+    bool is_known = rmq_find_group(&a->client, b->address, g.name, &there, err) == 0;
+    if (!is_known && err->code != RESP_NO_PERMISSION && err->code != RESP_REQUEST_CODE_NOT_SUPPORTED)
+        return -1;
+    if (is_known && there == NULL && copy_group(a, u, b->address, &there, err))
         return -1;
     if (there) {
         g = *there;
@@ -161,7 +191,7 @@ static void warn_of_missing_base(struct admin *a, const struct rmq_brokers *brok
         if (!str_eqz(p->key, "+" LANE_OF))
             continue;
         for (size_t i = 0; i < brokers->count; i++)
-            if (find_group(a, brokers->items[i].address, p->value, &base, &(struct err){0}) || base)
+            if (rmq_find_group(&a->client, brokers->items[i].address, p->value, &base, &(struct err){0}) || base)
                 return;
         fprintf(stderr, "crocket: warning: the base group %.*s does not exist. The lane stays closed until it does\n",
                 STR_ARG(p->value));
@@ -172,8 +202,13 @@ static int update_group(struct admin *a, struct err *err)
 {
     struct rmq_brokers brokers;
     struct group_update u = {.fresh = GROUP_CONFIG_DEFAULT(admin_text(a, "groupName"))};
-    if (admin_brokers(a, false, &brokers, err) || apply_options(a, &u.fresh, err) ||
-        admin_change_each(a, &brokers, update_group_on, &u, err))
+    if (admin_brokers(a, false, &brokers, err) || apply_options(a, &u.fresh, err))
+        return -1;
+    u.masters = brokers;
+    /* A plain command may be changing only the masters that lack the group. */
+    if (a->only && rmq_masters(&a->client, admin_option(a, "clusterName"), &u.masters, err))
+        return -1;
+    if (admin_change_each(a, &brokers, update_group_on, &u, err))
         return -1;
     print_config(a, &u.last);
     warn_of_missing_base(a, &brokers, &u.fresh);
@@ -359,7 +394,7 @@ static int get_consumer_config(struct admin *a, struct err *err)
         const struct json *typed;
         struct str group = admin_text(a, "groupName");
         const struct group_config *found;
-        int rc = find_group(a, brokers.items[i].address, group, &found, err);
+        int rc = rmq_find_group(&a->client, brokers.items[i].address, group, &found, err);
         if (rc == 0 && found == NULL)
             continue;
         if (rc || rmq_group_config(&a->client, brokers.items[i].address, group, &config, &typed, err)) {

@@ -4,7 +4,6 @@
 #include "admin/print/time_text.h"
 #include "base/time_read.h"
 #include "client/admin/connection.h"
-#include "client/admin/copy.h"
 #include "client/admin/group.h"
 #include "client/admin/lanes.h"
 #include "client/admin/offset.h"
@@ -48,22 +47,19 @@ static const char attributes[] =
     "  lite.sub.client.max.event.cnt      notifications that may wait for one client\n"
     "  lite.sub.wildcard                  true: the group reads all lite topics of its topic\n";
 
-/* Asks for all groups, as a Java broker creates a group that is requested by name. */
 static int read_group(struct admin *a, const struct rmq_broker *b, void *arg, struct err *err)
 {
     struct plain *p = arg;
-    struct group_config_wrapper all;
-    if (rmq_group_configs(&a->client, b->address, &all, err))
+    const struct group_config *g;
+    if (rmq_find_group(&a->client, b->address, str_from(p->name), &g, err))
         return -1;
-    for (const struct group_config *g = all.groups; g < all.groups + all.group_count; g++)
-        if (str_eqz(g->name, p->name)) {
-            plain_add_holder(p, b, g->attributes, g->attribute_count);
-            plain_add_setting(p, "--retryMaxTimes", str_from(PLAIN_TEXT(a, "%d", g->retry_max_times)));
-            plain_add_setting(p, "--groupRetryPolicy", group_has_retry_policy(g) ? g->retry_policy : STR_NULL);
-            plain_add_setting(p, "--consumeMessageOrderly", str_from(g->consume_orderly ? "true" : "false"));
-            plain_add_setting(p, "paused", str_from(g->consume_enable ? "false" : "true"));
-            break;
-        }
+    if (g == NULL)
+        return 0;
+    plain_add_holder(p, b, g->attributes, g->attribute_count);
+    plain_add_setting(p, "--retryMaxTimes", str_from(PLAIN_TEXT(a, "%d", g->retry_max_times)));
+    plain_add_setting(p, "--groupRetryPolicy", group_has_retry_policy(g) ? g->retry_policy : STR_NULL);
+    plain_add_setting(p, "--consumeMessageOrderly", str_from(g->consume_orderly ? "true" : "false"));
+    plain_add_setting(p, "paused", str_from(g->consume_enable ? "false" : "true"));
     return 0;
 }
 
@@ -136,36 +132,13 @@ static int read_wishes(struct admin *a, struct wishes *w, struct err *err)
                                                                                                                 : 0;
 }
 
-/* With only the options of the command, the group would lack its pause and limits there. */
-static int copy_to(struct plain *p, const struct rmq_brokers *lacking, struct err *err)
-{
-    struct group_config_wrapper all;
-    if (rmq_group_configs(&p->a->client, p->holders.items[0].address, &all, err))
-        return -1;
-    const struct group_config *g = all.groups;
-    while (g < all.groups + all.group_count && !str_eqz(g->name, p->name))
-        g++;
-    if (g == all.groups + all.group_count)
-        return plain_not_found(p, err);
-    struct group_config copy = *g;
-    if (rmq_group_as_copy(&p->a->client, &copy, NULL, err))
-        return -1;
-    for (const struct rmq_broker *b = lacking->items; b < lacking->items + lacking->count; b++)
-        if (rmq_copy_groups(&p->a->client, b->address, &copy, 1, err))
-            return -1;
-    return 0;
-}
-
 static int create(struct admin *a, struct err *err)
 {
     struct plain p;
     struct wishes w = {0};
     struct rmq_brokers lacking;
     if (read_wishes(a, &w, err) || plain_find(&p, a, read_group, true, err) || wishes_check_met(&p, &w, err) ||
-        plain_lacking(&p, &lacking, err))
-        return -1;
-    if (p.holders.count ? copy_to(&p, &lacking, err)
-                        : wishes_apply(&p, &w, &lacking, "updateSubGroup", "groupName", err))
+        plain_lacking(&p, &lacking, err) || wishes_apply(&p, &w, &lacking, "updateSubGroup", "groupName", err))
         return -1;
     return plain_result(&p, lacking.count ? "created" : "unchanged");
 }
@@ -252,13 +225,23 @@ static int64_t count_waiting(struct plain *p)
 /* Brokers refuse the members of a deleted lane, but those of any other group create it again. */
 static int check_no_members(struct plain *p, struct err *err)
 {
-    struct rmq_consumers members;
-    return rmq_consumers(&p->a->client, NULL, str_from(p->name), &members, IGNORED) == 0 && members.clients.count
-               ? err_set(err, EBUSY,
-                         "group %s has running consumers, which would create it again, without its pause and limits. "
-                         "Stop them first",
-                         p->name)
-               : 0;
+    struct rmq_client *c = &p->a->client;
+    struct rmq_tally t = {.outcome = "brokers could not be asked"};
+    struct err why;
+    for (const struct rmq_broker *b = p->masters.items; b < p->masters.items + p->masters.count; b++) {
+        struct rmq_consumers members;
+        int rc = rmq_consumers(c, b->address, str_from(p->name), &members, &t.why);
+        if (rc == 0 && members.clients.count)
+            return err_set(err, EBUSY,
+                           "group %s has running consumers, which would create it again, without its pause and limits. "
+                           "Stop them first",
+                           p->name);
+        rmq_tally(c, &t, b, rc && t.why.code != RESP_CONSUMER_NOT_ONLINE ? -1 : 0);
+    }
+    if (rmq_tally_end(&t, &why))
+        return err_set(err, why.code, "nothing was deleted, as it is not known whether the group has consumers: %s",
+                       why.text);
+    return 0;
 }
 
 static int delete_group(struct admin *a, struct err *err)

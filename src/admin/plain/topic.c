@@ -191,16 +191,54 @@ static int check_applied(struct plain *p, const struct wishes *w, const struct r
     return 0;
 }
 
-/* Pinning is the last step of a creation, so one that has failed may have left it out, at some name servers or at all. */
-static int finish_pinning(struct plain *p, struct err *err)
+/* What the name servers have of a topic's pinned queues. */
+struct pins {
+    struct str list;     /* of the first that has one; null: none has */
+    struct str *lacking; /* addresses of those without */
+    size_t lacking_count;
+    bool differ;
+};
+
+static int read_pins(struct plain *p, struct pins *out, struct err *err)
 {
     struct rmq_client *c = &p->a->client;
-    struct str list;
-    if (rmq_pinned(c, str_from(p->name), &list, err))
+    struct rmq_tally t = {"name servers could not be asked, so nothing was changed", .spreads = true};
+    struct str rest = str_from(c->namesrv);
+    *out = (struct pins){.lacking = need(arena_calloc(&c->arena, (rest.len + 1) * sizeof *out->lacking))};
+    for (const char *address; (address = rmq_next_namesrv(c, &rest));) {
+        struct kv_table all;
+        if (!rmq_tally(c, &t, &(struct rmq_broker){address}, rmq_all_pinned(c, address, &all, &t.why)))
+            continue;
+        struct str list = kv_table_get(&all, str_from(p->name));
+        if (str_blank(list))
+            out->lacking[out->lacking_count++] = str_from(PLAIN_TEXT(p->a, "%s", address));
+        else if (str_is_null(out->list))
+            out->list = list;
+        else
+            out->differ |= !str_eq(list, out->list);
+    }
+    return rmq_tally_end(&t, err);
+}
+
+/* Pinning is the last step of a creation, so one that has failed may have left it out, at some name servers or at all.
+ * A list that exists stays: another one would move keys. */
+static int finish_pinning(struct plain *p, bool *has_pinned, struct err *err)
+{
+    struct rmq_client *c = &p->a->client;
+    struct rmq_tally t = {RMQ_NAMESRVS_UNCHANGED, .spreads = true};
+    struct pins pins;
+    if (read_pins(p, &pins, err))
         return -1;
-    return str_blank(list)
-               ? plain_call(p, &p->holders, "updateTopic", CALL_WITH("topic", p->name, "order", "true"), err)
-               : rmq_set_order_conf(c, str_from(p->name), PLAIN_TEXT(p->a, "%.*s", STR_ARG(list)), err);
+    if (pins.differ)
+        plain_warn(PLAIN_TEXT(
+            p->a, "the name servers differ in the pinned queues of topic %s; crocket doctor shows how", p->name));
+    *has_pinned = pins.lacking_count > 0;
+    if (str_is_null(pins.list))
+        return plain_call(p, &p->holders, "updateTopic", CALL_WITH("topic", p->name, "order", "true"), err);
+    for (const struct str *at = pins.lacking; at < pins.lacking + pins.lacking_count; at++)
+        rmq_tally(c, &t, &(struct rmq_broker){at->ptr},
+                  rmq_set_pinned_at(c, at->ptr, str_from(p->name), pins.list, &t.why));
+    return rmq_tally_end(&t, err);
 }
 
 /* A topic that exists stays on its brokers: it may have been drained from the others. */
@@ -212,9 +250,12 @@ static int create(struct admin *a, struct err *err)
     if (read_wishes(a, &w, err) || plain_find(&p, a, read_topic, true, err) || wishes_check_met(&p, &w, err))
         return -1;
     if (p.holders.count) {
-        if (args_has(&a->args, "ordered") && finish_pinning(&p, err))
+        bool has_pinned = false;
+        if (args_has(&a->args, "ordered") && finish_pinning(&p, &has_pinned, err))
             return -1;
-        plain_result(&p, "unchanged");
+        plain_result(&p, has_pinned ? "changed" : "unchanged");
+        if (has_pinned)
+            output_line(&a->out, "It existed, but not all name servers had its pinned queues.");
         if (p.holders.count < p.masters.count)
             output_line(&a->out, "It is on %zu of %zu brokers; crocket admin scale adds others.", p.holders.count,
                         p.masters.count);

@@ -143,17 +143,26 @@ int wishes_print(struct plain *p, const struct wishes *w)
     return 0;
 }
 
-/* Returns "+a=1,-b" for one broker, which refuses to remove an attribute that it does not have. */
+static bool any_holder_has(const struct plain *p, const char *key)
+{
+    for (size_t i = 0; i < p->holders.count; i++)
+        if (kv_table_get(&p->settings[i], str_from(key)).len)
+            return true;
+    return false;
+}
+
+/* Returns "+a=1,-b" for one broker, which refuses to remove an attribute that it does not have. One that is no
+ * holder begins with a copy from a holder. */
 static struct str attributes_at(struct plain *p, const struct wishes *w, const struct rmq_broker *b)
 {
-    const struct kv_table *has = &(struct kv_table){0};
+    const struct kv_table *has = NULL;
     struct buf list = {0};
     for (size_t i = 0; i < p->holders.count; i++)
         has = str_eq(p->holders.items[i].name, b->name) ? &p->settings[i] : has;
     for (const struct wish *x = w->items; x < w->items + w->count; x++)
         if (*x->key != '-' && x->value)
             buf_printf(&list, ",+%s=%s", x->key, x->value);
-        else if (*x->key != '-' && kv_table_get(has, str_from(x->key)).len)
+        else if (*x->key != '-' && (has ? kv_table_get(has, str_from(x->key)).len > 0 : any_holder_has(p, x->key)))
             buf_printf(&list, ",-%s", x->key);
     const char *text = PLAIN_TEXT(p->a, "%.*s", STR_ARG(need_text(&list)));
     buf_free(&list);

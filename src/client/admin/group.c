@@ -272,6 +272,20 @@ int rmq_group_configs(struct rmq_client *c, const char *address, struct group_co
     return 0;
 }
 
+/* Requests all groups, as a Java broker creates a group that is requested by name. */
+int rmq_find_group(struct rmq_client *c, const char *address, struct str group, const struct group_config **out,
+                   struct err *err)
+{
+    struct group_config_wrapper all;
+    *out = NULL;
+    if (rmq_group_configs(c, address, &all, err))
+        return -1;
+    for (size_t i = 0; i < all.group_count; i++)
+        if (str_eq(all.groups[i].name, group))
+            *out = &all.groups[i];
+    return 0;
+}
+
 /* Returns the position after the string that begins with the quote at `at`, or `end` if the string is not closed. */
 static const char *behind_string(const char *at, const char *end)
 {

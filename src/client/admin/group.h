@@ -20,6 +20,9 @@ int rmq_group_config(struct rmq_client *c, const char *address, struct str group
 
 /* Returns the configurations of all groups of a broker. */
 int rmq_group_configs(struct rmq_client *c, const char *address, struct group_config_wrapper *out, struct err *err);
+/* Sets *out to NULL if the broker lacks the group, or on a failure. Never creates it. */
+int rmq_find_group(struct rmq_client *c, const char *address, struct str group, const struct group_config **out,
+                   struct err *err);
 /* Returns only the names of the groups, unsorted. */
 int rmq_group_names(struct rmq_client *c, const char *address, struct str **out, size_t *count, struct err *err);
 /* Returns the sorted names of all groups except system groups, from all masters that answer. */
