@@ -399,8 +399,6 @@ void net_loop_post_behind_near(struct net_loop *l, struct net_task *t)
 /* Takes the n events of epoll_wait, which began at done_ns and returns `most` events at most. */
 static void begin_turns(struct net_loop *l, int64_t done_ns, int n, int most)
 {
-    int64_t last_ns = l->looked_ns;
-    l->looked_ns = l->round_ns;
     net_waited_round(l, done_ns, n < most);
     l->ready_next = 0;
     l->ready_count = n < 0 ? 0 : n;
@@ -408,8 +406,6 @@ static void begin_turns(struct net_loop *l, int64_t done_ns, int n, int most)
     list_take(&l->turns, &l->unfinished);
     if (n == 0 && list_empty(&l->turns))
         net_put_off_idle(l);
-    if (!list_empty(&l->put_off))
-        net_put_off_late(l, last_ns);
 }
 
 static void give_turns(struct net_loop *l)
@@ -442,12 +438,15 @@ void net_loop_round(struct net_loop *l, bool wait)
     struct net_loop *outer = current;
     current = l;
     atomic_store_explicit(&l->sleeping, false, memory_order_relaxed);
+    int64_t last_ns = l->round_ns;
     l->round_ns = clock_mono_ns();
     l->now_ms = l->round_ns / 1000000;
     l->again = false;
     net_round_begin(l, l->round_ns - done_ns);
     if (looks)
         begin_turns(l, done_ns, n, most);
+    if (!list_empty(&l->put_off))
+        net_put_off_late(l, last_ns);
     give_turns(l);
     run_inbox(l);
     run_timers(l);

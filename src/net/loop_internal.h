@@ -55,8 +55,7 @@ struct net_loop {
     atomic_bool running; /* net_loop_run is running */
     bool again;
     int64_t now_ms;
-    int64_t round_ns;  /* monotonic time when the round began */
-    int64_t looked_ns; /* the same of the last round that began with epoll_wait */
+    int64_t round_ns; /* monotonic time when the round began */
     struct net_rounds rounds;
     atomic_uint ended; /* number of rounds that have ended */
     struct epoll_event

@@ -126,6 +126,13 @@ static void read_late(struct net_conn *c)
         net_conn_ready(c->loop, &c->source, EPOLLIN);
 }
 
+/* Returns how long the loop has worked between two times that are at most a round apart. What exceeds a round is time in
+ * which the process did not run, as under a limit on its processor time. */
+static int64_t worked_ns(int64_t from, int64_t to)
+{
+    return to - from < NET_ROUND_NS ? to - from : NET_ROUND_NS;
+}
+
 void net_put_off_late(struct net_loop *l, int64_t last_round_ns)
 {
     struct net_conn *c = find_late(l);
@@ -133,13 +140,13 @@ void net_put_off_late(struct net_loop *l, int64_t last_round_ns)
         return;
     int64_t waited_ms = l->now_ms - c->since_ms, ms = waited_ms < MOST_MS ? waited_ms : MOST_MS, from = l->round_ns;
     l->late_left_ns = l->late_left_ns < 0 ? l->late_left_ns : 0; /* time that was not used in the last round is lost */
-    /* This order of operations does not overflow, even if the process stood still for days. */
-    l->late_left_ns += (from - last_round_ns) / ALL_MS * ms / ALL_MS * ms;
+    l->late_left_ns += worked_ns(last_round_ns, from) / ALL_MS * ms / ALL_MS * ms;
     l->reads_late = true;
-    for (; l->late_left_ns > 0 && c; c = find_late(l)) {
+    /* Requests that are read after the round is over are handled in later turns, which this budget does not count. */
+    for (; l->late_left_ns > 0 && c && !net_round_is_over(l); c = find_late(l)) {
         read_late(c);
         int64_t now = clock_mono_ns();
-        l->late_left_ns -= now - from;
+        l->late_left_ns -= worked_ns(from, now);
         from = now;
     }
     l->reads_late = false;

@@ -354,6 +354,42 @@ static void all_that_are_put_off_are_read_before_clients_time_out(void **state)
     end_driven(&d);
 }
 
+/* "7" takes a millisecond. */
+static ptrdiff_t note_slowly(struct net_conn *c, uint8_t *data, size_t len, size_t *want)
+{
+    clock_forward(data[0] == '7');
+    return note(c, data, len, want);
+}
+
+/* A limit on processor time stops the process again and again, and that is no time of which they get a share. */
+static void those_that_are_put_off_get_a_quarter_of_the_time_that_the_loop_runs(void **state)
+{
+    enum { MANY = 50, ROUNDS = 80, STOPPED_MS = 8 };
+    static const struct net_protocol slow = {.data = note_slowly, .closed = on_closed};
+    struct driven d = drive();
+    int fds[MANY];
+    size_t late = 0;
+    for (int i = 0; i < MANY; i++) {
+        fds[i] = connect_with(d.loop, "C", &slow);
+        write_all(fds[i], "6", 1);
+    }
+    next_round(&d);
+    for (int i = 0; i < MANY; i++)
+        write_all(fds[i], "7", 1);
+    clock_forward(100);
+    for (int i = 0; i < ROUNDS; i++) {
+        write_all(d.b, "x", 1); /* it always has something else to do */
+        clock_forward(STOPPED_MS);
+        const char *first = strchr(next_round(&d), 'C');
+        assert_ptr_equal(first, strrchr(read_now, 'C')); /* one fills a round */
+        late += first != NULL;
+    }
+    assert_in_range(late, ROUNDS / 8, ROUNDS / 3);
+    for (int i = 0; i < MANY; i++)
+        close(fds[i]);
+    end_driven(&d);
+}
+
 /* ---- one event that concerns many connections ---- */
 
 enum { TOLD = 150, TOLD_BYTES = 150000 };
@@ -427,7 +463,7 @@ static void those_with_much_are_read_in_turns(void **state)
     assert_string_equal(next_round(&d), "B");
     fill(d.a);
     fill(d.b);
-    usleep(100000);
+    clock_forward(100);
     write_all(busy, "x", 1);
     next_round(&d);
     assert_memory_equal(read_now, "ABAB", 4);
@@ -1139,8 +1175,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(who_is_put_off_is_read_when_nothing_else_is_to_do, hold_clock, release_clock),
         cmocka_unit_test_setup_teardown(who_is_put_off_is_read_after_that_time, hold_clock, release_clock),
         cmocka_unit_test(all_that_are_put_off_are_read_before_clients_time_out),
+        cmocka_unit_test_setup_teardown(those_that_are_put_off_get_a_quarter_of_the_time_that_the_loop_runs, hold_clock,
+                                        release_clock),
         cmocka_unit_test(news_for_many_go_out_in_several_rounds),
-        cmocka_unit_test(those_with_much_are_read_in_turns),
+        cmocka_unit_test_setup_teardown(those_with_much_are_read_in_turns, hold_clock, release_clock),
         cmocka_unit_test(timers_fire_in_time_and_not_when_cancelled),
         cmocka_unit_test(a_closed_connection_has_no_events_while_its_socket_has_a_copy),
         cmocka_unit_test(timers_of_a_stopped_pool_may_be_freed_in_any_order),
