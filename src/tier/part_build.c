@@ -3,6 +3,7 @@
  * determine their positions in the object.
  *
  * If a topic was deleted and created again, its queue offsets begin at 0 again. Only the newer messages are then kept.
+ * A damaged header looks the same, so callers check the records first (header_check.h, piece_check.h).
  */
 #include "tier/part_build.h"
 
@@ -79,6 +80,17 @@ void part_build_free(struct part_build *b)
 
 /* ---- adding records ---- */
 
+struct offset_span part_offsets_of(const struct msg *m)
+{
+    int64_t from = m->queue_offset;
+    int32_t messages = 1;
+    if (m->sys_flag & MSG_FLAG_INNER_BATCH)
+        (void)msg_inner_batch(m->properties, &from, &messages);
+    if (from > INT64_MAX - messages) /* only after damage */
+        from = INT64_MAX - messages;
+    return (struct offset_span){from, from + messages};
+}
+
 /* Returns the queue for a record with this offset, or NULL when out of memory. */
 static struct built_queue *queue_for(struct part_build *b, const struct msg *m, int64_t offset)
 {
@@ -139,20 +151,17 @@ static bool add_keys(struct part_build *b, const struct msg *m, uint32_t log)
 
 enum part_added part_build_add(struct part_build *b, const uint8_t *record, const struct msg_view *v)
 {
-    int64_t offset = v->m.queue_offset;
-    int32_t messages = 1;
+    const struct offset_span own = part_offsets_of(&v->m);
     uint32_t log = (uint32_t)(v->m.physical_offset - b->footer.from);
-    if (v->m.sys_flag & MSG_FLAG_INNER_BATCH)
-        (void)msg_inner_batch(v->m.properties, &offset, &messages);
     if (b->n == PART_RECORDS || b->total + v->size > UINT32_MAX)
         return PART_FULL;
-    struct built_queue *q = queue_for(b, &v->m, offset);
-    if (q == NULL || !add_mark(q, offset, v->m.store_time) || !add_keys(b, &v->m, log) ||
+    struct built_queue *q = queue_for(b, &v->m, own.from);
+    if (q == NULL || !add_mark(q, own.from, v->m.store_time) || !add_keys(b, &v->m, log) ||
         !ARRAY_ROOM(b->records, &b->cap, b->n + 1))
         return PART_NO_MEMORY;
     b->records[b->n++] = (struct built_record){(uint32_t)(record - b->bytes), v->size, log, (uint32_t)b->last};
     b->total += v->size;
-    q->row.next = offset + (messages > 1 ? messages : 1);
+    q->row.next = own.to;
     q->row.last_time = v->m.store_time;
     q->row.records++;
     q->row.size += v->size;

@@ -18,6 +18,13 @@
 
 struct part_build;
 
+/* Queue offsets [from, to). */
+struct offset_span {
+    int64_t from, to;
+};
+
+struct offset_span part_offsets_of(const struct msg *m); /* returns those that a record takes in a part */
+
 /* Begins a part. first_time: store time of the record at log offset `from`. Returns NULL when out of memory. */
 struct part_build *part_build_new(const uint8_t *bytes, int64_t from, int64_t first_time);
 enum part_added { PART_ADDED, PART_FULL /* the part has to end before this record */, PART_NO_MEMORY };

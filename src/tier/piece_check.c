@@ -1,7 +1,7 @@
 /* Checks the records of a piece against their places, and restores damaged ones from other replicas. */
 #include "tier/piece_check.h"
 
-#include "message/multi_dispatch.h"
+#include "tier/part_build.h"
 #include "tier/retained_int.h"
 
 #include <errno.h>
@@ -10,28 +10,17 @@
 
 /* ---- checking ---- */
 
-/* Queue offsets [from, to). */
-struct offset_span {
-    int64_t from, to;
-};
-
 static struct offset_span span_of_piece(const struct piece_id *id)
 {
     const struct part_mark *mark = &id->row->marks[id->number];
     return (struct offset_span){mark->offset, id->number + 1 < id->row->n_marks ? mark[1].offset : id->row->next};
 }
 
-/* Finds the offsets of a record as part_build_add does. False: they are not all in `room`. */
+/* Finds the offsets of a record. False: they are not all in `room`. */
 static bool lies_in(const struct msg_view *v, struct offset_span room, struct offset_span *own)
 {
-    int32_t messages = 1;
-    own->from = v->m.queue_offset;
-    if (v->m.sys_flag & MSG_FLAG_INNER_BATCH)
-        (void)msg_inner_batch(v->m.properties, &own->from, &messages);
-    if (own->from < room.from || own->from > room.to - messages)
-        return false;
-    own->to = own->from + messages;
-    return true;
+    *own = part_offsets_of(&v->m);
+    return own->from >= room.from && own->to <= room.to;
 }
 
 static bool is_of_row(const struct piece_id *id, const struct msg *m)

@@ -11,6 +11,7 @@
 #include "store/queue/floor.h"
 #include "store/replica.h"
 #include "tier/part_build.h"
+#include "tier/piece_check.h"
 #include "tier/retained_files.h"
 
 #include <errno.h>
@@ -31,7 +32,19 @@ static bool find_gap(struct tier *t, int64_t *from, int64_t *to)
     return *from < *to;
 }
 
-/* Puts the file's records of the log range [from, to) into the bucket. */
+static bool is_intact(const struct part_footer *footer, const uint8_t *records)
+{
+    for (uint32_t k = 0; k < footer->n_queues; k++)
+        for (uint32_t i = 0; i < footer->queues[k].n_marks; i++) {
+            const struct piece_id id = {.footer = footer, .row = &footer->queues[k], .number = i};
+            if (!piece_is_intact(&id, records + piece_begin(&id)))
+                return false;
+        }
+    return true;
+}
+
+/* Puts the file's records of the log range [from, to) into the bucket. Refuses a damaged file: the new part is built from
+ * its headers, and then the replicas delete their copies, which may be intact. */
 static int fill_gap(struct tier *t, const struct retained_file *f, int64_t from, int64_t to, struct err *err)
 {
     struct part_footer footer;
@@ -42,9 +55,10 @@ static int fill_gap(struct tier *t, const struct retained_file *f, int64_t from,
         return -1;
     struct part_build *b = part_build_new(records, from, footer.first_time);
     bool fits = b != NULL;
+    bool intact = is_intact(&footer, records);
     int r = 0;
     for (uint32_t at = 0; fits && at < footer.bytes; at += v.size) {
-        if (msg_decode(records + at, footer.bytes - at, &v) != MSG_OK) {
+        if (!intact || msg_decode(records + at, footer.bytes - at, &v) != MSG_OK) {
             r = err_set(err, EILSEQ, "%s is damaged. Restore it, or delete it to give its messages up", f->path);
             break;
         }

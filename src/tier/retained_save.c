@@ -13,6 +13,7 @@
 #include "store/queue/consumequeue.h"
 #include "store/read/listed.h"
 #include "store/replica.h"
+#include "tier/header_check.h"
 #include "tier/part_build.h"
 
 #include <errno.h>
@@ -42,8 +43,9 @@ struct file_saving {
     int64_t file, end; /* log offsets at which the file begins and ends */
     struct saved_queue *queues;
     size_t n, cap;
-    struct map deleted; /* name -> struct deleted_topic */
-    int64_t searched;   /* log offset of the next record that the search looks at */
+    struct map deleted;         /* name -> struct deleted_topic */
+    int64_t searched;           /* log offset of the next record that the search looks at */
+    struct misplaced misplaced; /* the records that it has to pass over */
     bool no_memory;
     struct store_range mapped; /* the file */
     struct buf copy;
@@ -166,7 +168,7 @@ static int add_deleted(struct file_saving *v, const struct log_range *range, str
 {
     for (struct msg_view m; search_next(v, range->end, &m); v->searched += m.size) {
         struct deleted_topic *d = store_is_queued(m.m.sys_flag) ? map_get(&v->deleted, m.m.topic) : NULL;
-        if (d == NULL || v->searched < d->from)
+        if (d == NULL || v->searched < d->from || misplaced_has(&v->misplaced, v->searched))
             continue;
         bool has_some = d->saved > range->begin;
         if (has_some && store_deleted_before(v->store, m.m.topic, v->searched) >= d->saved)
@@ -209,12 +211,20 @@ static int save_range(struct file_saving *v, const struct log_range *range, stru
     return r;
 }
 
+/* The search goes by the headers. Records that a queue leads to are compared with their entries instead. */
+static int check_headers(struct file_saving *v, struct err *err)
+{
+    uint32_t mark = mapping_mark();
+    int r = headers_check(v->store, &v->mapped, v->file, &v->misplaced, err);
+    return mapping_intact(mark) ? r : err_set(err, EIO, "the commit log cannot be read at offset %" PRId64, v->file);
+}
+
 static int save_file(struct file_saving *v, struct err *err)
 {
-    int r = 0;
     if (store_copy(v->store, v->file, (uint32_t)(v->end - v->file), true, &v->mapped) != COPY_FOUND)
         return err_set(err, EIO, "the commit log cannot be read at offset %" PRId64, v->file);
     store_trim_queues(v->store);
+    int r = v->deleted.count ? check_headers(v, err) : 0;
     for (int64_t at = v->file; r == 0 && at < v->end; at += RANGE)
         r = save_range(v, &(struct log_range){at, v->end - at < RANGE ? v->end : at + RANGE}, err);
     store_range_release(&v->mapped);
@@ -246,6 +256,7 @@ int retained_save(struct retained *r, int64_t from, int64_t to, bool forced, str
     if (result == 0 && !forced && lost_a_queue(&v, last_deletion))
         result = err_set(err, EAGAIN, "a topic with messages in it has just been deleted");
     free(v.queues);
+    free(v.misplaced.at);
     map_free(&v.deleted, free);
     buf_free(&v.copy);
     return result;

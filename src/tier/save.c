@@ -15,10 +15,12 @@
 #include "os/mapping.h"
 #include "store/log/commitlog.h"
 #include "store/replica.h"
+#include "tier/header_check.h"
 #include "tier/part_build.h"
 
 #include <errno.h>
 #include <inttypes.h>
+#include <stdlib.h>
 
 static bool read_part(void *arg, uint64_t at, void *to, size_t n)
 {
@@ -90,8 +92,8 @@ static int fail_at_bad_header(struct tier *t, int64_t offset, struct err *err)
 
 /* Adds the records of a log range, which lies in one file, to the part being built. *to: log offset at which the part
  * ends. */
-static int add_records(struct tier *t, struct part_build *b, const struct store_range *r, int64_t from, int64_t *to,
-                       struct err *err)
+static int add_records(struct tier *t, struct part_build *b, const struct store_range *r, int64_t from,
+                       const struct misplaced *misplaced, int64_t *to, struct err *err)
 {
     struct msg_view v;
     size_t at = 0;
@@ -107,7 +109,7 @@ static int add_records(struct tier *t, struct part_build *b, const struct store_
             break;
         if (st != MSG_OK || v.m.physical_offset != from + (int64_t)at)
             return fail_at_bad_header(t, from + (int64_t)at, err);
-        int wanted = store_is_queued(v.m.sys_flag);
+        int wanted = store_is_queued(v.m.sys_flag) && !misplaced_has(misplaced, v.m.physical_offset);
         if (wanted && !msg_crc_ok(&v) && (wanted = mend(t, r->map + at, r->len - at, &v, err)) < 0)
             return -1;
         if (wanted)
@@ -129,10 +131,12 @@ static int save_range(struct tier *t, int64_t from, int64_t end, int32_t generat
 {
     struct store_range r;
     struct msg_view v;
-    int64_t to;
+    struct misplaced misplaced = {0};
+    int64_t to = from;
     if (store_copy(t->store, from, (uint32_t)(end - from), true, &r) != COPY_FOUND)
         return err_set(err, EIO, "the commit log cannot be read at offset %" PRId64, from);
     uint32_t mark = mapping_mark();
+    int result = headers_check(t->store, &r, from, &misplaced, err);
     bool begins = msg_decode(r.map, r.len, &v) == MSG_OK;
     struct part_build *b = part_build_new(r.map, from, begins ? v.m.store_time : 0);
     struct part *before = generation ? catalogue_find_log(t->catalogue, from) : catalogue_newest(t->catalogue, 0);
@@ -140,14 +144,16 @@ static int save_range(struct tier *t, int64_t from, int64_t end, int32_t generat
         part_build_last(b, before->footer.last);
     if (before)
         part_release(before);
-    int result =
-        b ? add_records(t, b, &r, from, &to, err) : err_set(err, ENOMEM, "out of memory for a part of the log");
+    if (result == 0)
+        result = b ? add_records(t, b, &r, from, &misplaced, &to, err)
+                   : err_set(err, ENOMEM, "out of memory for a part of the log");
     if (!mapping_intact(mark)) /* what looked like damage, or like the end, was not read at all */
         result = err_set(err, EIO, "the disk cannot read the commit log behind offset %" PRId64, from);
     if (result == 0 && to > from)
         result = part_build_end(b, to) ? tier_put_part(t, b, from, to, generation, err)
                                        : err_set(err, ENOMEM, "out of memory for a part of the log");
     part_build_free(b);
+    free(misplaced.at);
     store_range_release(&r);
     return result;
 }
@@ -215,6 +221,8 @@ static int save_again(struct tier *t, struct err *err)
 int tier_save_log(struct tier *t, struct err *err)
 {
     struct next n;
+    if (store_rebuilding(t->store)) /* headers are compared with the queues */
+        return 0;
     if (t->save_again >= 0 && save_again(t, err))
         return -1;
     if (!find_next(t, &n))

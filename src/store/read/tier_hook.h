@@ -27,7 +27,9 @@ enum older_found {
      * at the moment. */
     OLDER_FAR,
     OLDER_NONE,
-    OLDER_DAMAGED, /* only from find_record: the record was saved, but cannot be used */
+    /* From find: messages from that offset on were saved, but none is intact. From find_record: the record was saved,
+     * but cannot be used. */
+    OLDER_DAMAGED,
 };
 
 /* Gets an intact record; both are NULL for something damaged. Returns 0; 1 to stop; or -1 with err. */

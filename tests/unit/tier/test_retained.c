@@ -9,7 +9,7 @@
 #include "store/undelete.h"
 #include "tier/retained_files.h"
 #include "tier/retained_int.h"
-#include "unit/store/store_fixture.h"
+#include "unit/tier/tier_fixture.h"
 
 enum { HOUR = 3600 * 1000 };
 static const int64_t START = 1700000000000;
@@ -19,6 +19,7 @@ struct kept {
     struct fs_sim *disk;
     struct retained *r;
     int64_t keep_ms; /* of L; 0: it goes with the log */
+    int64_t trashed; /* log offset of the deletion of L, while that is in the trash; 0: it is not */
     bool is_silent;
     struct kept *others[2]; /* the replicas that are asked for damaged messages */
     int forced;
@@ -37,6 +38,9 @@ static bool outlives_log(void *arg, struct str topic)
 
 static void each_deleted(void *arg, retained_deleted_fn *fn, void *fn_arg)
 {
+    const struct kept *k = arg;
+    if (k->trashed)
+        fn(fn_arg, STR_LIT("L"), 0, k->trashed);
 }
 
 static void forced_out(void *arg, int64_t from, int64_t to)
@@ -152,7 +156,7 @@ static struct get_result get(struct kept *k, int64_t offset)
 static void path_of_oldest(struct kept *k, char path[FS_PATH_SIZE])
 {
     struct part *p = catalogue_newest(k->r->t->catalogue, catalogue_count(k->r->t->catalogue) - 1);
-    assert_int_equal(fs_path(path, "/store/retained/log/%s", p->name), 0);
+    assert_int_equal(fs_path(path, "%s/retained/log/%s", k->f.conf.storePathRootDir, p->name), 0);
     part_release(p);
 }
 
@@ -731,6 +735,92 @@ static void saving_leaves_out_only_the_record_without_a_copy(void **state)
     }
 }
 
+static void make_damaged_trash(struct kept *k, struct flip flip)
+{
+    make(k, 1);
+    k->f.s->conf.deleteGraceHours = k->f.conf.deleteGraceHours = 1;
+    put(k, "L", 0, KEPT);
+    assert_true(store_delete_topic(k->f.s, STR_LIT("L")));
+    k->trashed = store_deleted_at(k->f.s, STR_LIT("L"));
+    fill(k);
+    flip_in(k, "/store/commitlog/00000000000000000000", 0, flip);
+}
+
+static void retain_and_bring_back(struct kept *k)
+{
+    struct err err;
+    clean(k);
+    assert_string_equal(k->problem, "");
+    assert_true(clog_min(k->f.s->log) > k->trashed);
+    assert_int_equal(store_revoke_deletion(k->f.s, STR_LIT("L"), &err), 0);
+    assert_int_equal(store_bring_back(k->f.s, STR_LIT("L"), NULL, 0, &err), 0);
+}
+
+static void saving_restores_a_record_of_a_deleted_topic(void **state)
+{
+    for (int i = 0; i < FLIPS; i++) {
+        struct kept k, other;
+        make_damaged_trash(&k, flips[i]);
+        make_damaged_trash(&other, (struct flip){0});
+        k.f.s->events.other_copy = record_of_other;
+        k.f.s->events.arg = &other;
+        other.is_silent = true;
+        clean(&k);
+        assert_int_equal(clog_min(k.f.s->log), 0);
+        other.is_silent = false;
+        retain_and_bring_back(&k);
+        fixture_expect(&k.f, "L", 0, 0, KEPT);
+        end(&other);
+        end(&k);
+    }
+}
+
+static void damage_in_a_deleted_topic_costs_one_message(void **state)
+{
+    for (int i = 0; i < FLIPS; i++) {
+        struct kept k;
+        make_damaged_trash(&k, flips[i]);
+        retain_and_bring_back(&k);
+        expect_all_but(&k, flips[i].offset);
+        end(&k);
+    }
+}
+
+static int adopt(struct tiered *x, struct err *err)
+{
+    int r;
+    while ((r = tier_adopt_retained(x->t, true, err)) > 0)
+        continue;
+    return r;
+}
+
+/* The replicas delete their intact files as soon as the bucket has the part. */
+static void a_damaged_part_is_not_moved_to_a_bucket(void **state)
+{
+    for (int i = 0; i < FLIPS; i++) {
+        struct kept k;
+        struct err err;
+        char path[FS_PATH_SIZE];
+        make_on_real_disk(&k);
+        retain(&k, 0, KEPT);
+        path_of_oldest(&k, path);
+        flip_in_part(&k, flips[i]);
+        close_kept(&k);
+        struct tiered x = {.f = k.f, .keep_ms = -1};
+        tmpdir_make(&x.place);
+        tiered_open(&x);
+        tiered_put(&x, 0, 1);
+        tiered_save(&x);
+        assert_int_equal(adopt(&x, &err), -1);
+        assert_int_equal(err.code, EILSEQ);
+        flip_in(&k, path, 0, flips[i]); /* the operator restores the file */
+        assert_int_equal(adopt(&x, &err), 0);
+        assert_false(fs_exists(x.f.fs, path));
+        fixture_expect(&x.f, "L", 0, 0, KEPT);
+        tiered_free(&x);
+    }
+}
+
 static void make_replacement(struct kept *k, struct kept *master, struct kept *third)
 {
     struct err err;
@@ -788,6 +878,9 @@ int main(void)
         cmocka_unit_test(a_rewrite_does_not_trust_a_damaged_offset),
         cmocka_unit_test(saving_restores_a_record_that_contradicts_its_entry),
         cmocka_unit_test(saving_leaves_out_only_the_record_without_a_copy),
+        cmocka_unit_test(saving_restores_a_record_of_a_deleted_topic),
+        cmocka_unit_test(damage_in_a_deleted_topic_costs_one_message),
+        cmocka_unit_test(a_damaged_part_is_not_moved_to_a_bucket),
         cmocka_unit_test(a_copy_does_not_inherit_damage),
         cmocka_unit_test(a_backup_has_files_that_expire_meanwhile),
         cmocka_unit_test(parts_of_another_log_are_not_served),

@@ -6,6 +6,7 @@
 #include "store/deletion.h"
 #include "store/queue/consumequeue.h"
 #include "store/replica.h"
+#include "store/undelete.h"
 #include "tier/snapshots.h"
 #include "unit/moving_clock.h"
 #include "unit/store/compaction_fixture.h"
@@ -464,6 +465,193 @@ static void a_batch_topic_is_restored(void **state)
     store_release(x->f.s, &r);
 }
 
+/* ---- damaged headers in the log ---- */
+
+enum { SAVED = 200 /* of each queue, before the damage */, IN_TOPIC = -1 };
+
+/* One flipped bit in the record of T/0 with this queue offset. */
+struct flip {
+    int64_t offset;
+    int at;
+    uint8_t mask;
+};
+
+static const struct flip flips[] = {
+    {300, MSG_POS_QUEUE_OFFSET + 6, 8},                                     /* behind the end of the queue */
+    {300, MSG_POS_QUEUE_OFFSET + 7, 1},                                     /* that of the next message */
+    {301, MSG_POS_QUEUE_OFFSET + 7, 1},                                     /* that of the one before */
+    {256, MSG_POS_QUEUE_OFFSET + 6, 1},                                     /* 0, as in a new topic */
+    {SAVED, MSG_POS_QUEUE_OFFSET + 7, 8}, {300, MSG_POS_QUEUE_OFFSET, 128}, /* negative */
+    {300, MSG_POS_QUEUE_ID + 3, 1},                                         /* it continues T/1 */
+    {300, MSG_POS_QUEUE_ID + 3, 4},       {300, IN_TOPIC, 1},
+};
+enum { FLIPS = sizeof flips / sizeof flips[0] };
+
+/* Has the intact record. */
+struct replica {
+    struct buf record;
+    int64_t at;
+    bool is_away;
+    struct store *master;
+};
+
+static enum read_verdict copy_of_replica(void *arg, int64_t offset, uint8_t *out, size_t size)
+{
+    const struct replica *r = arg;
+    if (r->is_away)
+        return READ_UNREADABLE;
+    if (offset != r->at)
+        return clog_read(r->master->log, offset, out, size) == (ssize_t)size ? READ_FOUND : READ_DAMAGED;
+    memcpy(out, r->record.data, size);
+    return READ_FOUND;
+}
+
+static struct replica flip_in_log(struct tiered *x, const char *topic, struct flip flip)
+{
+    struct replica r = {.master = x->f.s};
+    struct msg_view v;
+    char path[FS_PATH_SIZE];
+    assert_int_equal(store_read_message(x->f.s, queue(x, topic), flip.offset, &r.record, &v), READ_FOUND);
+    r.at = v.m.physical_offset;
+    long at = flip.at == IN_TOPIC ? (const uint8_t *)v.m.topic.ptr - r.record.data : flip.at;
+    uint8_t flipped = r.record.data[at] ^ flip.mask;
+    clog_file_path(x->f.s->log, r.at, path, sizeof path);
+    file_patch(path, r.at % FIXTURE_SEGMENT + at, &flipped, 1);
+    return r;
+}
+
+static struct replica make_damaged(struct tiered *x, struct flip flip, bool is_deleted)
+{
+    tiered_make(x);
+    tiered_put(x, 0, SAVED);
+    tiered_save(x);
+    tiered_put(x, SAVED, MESSAGES);
+    struct replica r = flip_in_log(x, "T", flip);
+    if (is_deleted)
+        OK(store_delete(x->f.s, DELETION_TOPIC, &STR_LIT("T"), 1, &err));
+    return r;
+}
+
+/* Saving must stop in front of the damage while the replica is away. */
+static void wait_for_replica(struct tiered *x, struct replica *r)
+{
+    struct err err;
+    x->f.s->events.other_copy = copy_of_replica;
+    x->f.s->events.arg = r;
+    r->is_away = true;
+    while (tier_save_log(x->t, &err) > 0)
+        continue;
+    assert_true(catalogue_end(x->t->catalogue) <= r->at);
+    r->is_away = false;
+}
+
+static void save_and_clean(struct tiered *x, bool is_deleted)
+{
+    tiered_save(x);
+    assert_true(tiered_clean(x) > 3);
+    if (!is_deleted)
+        return;
+    OK(store_revoke_deletion(x->f.s, STR_LIT("T"), &err));
+    OK(store_bring_back(x->f.s, STR_LIT("T"), NULL, 0, &err));
+}
+
+static void a_damaged_header_is_restored_before_it_is_saved(void **state)
+{
+    for (int i = 0; i < 2 * FLIPS; i++) {
+        struct tiered x;
+        struct replica r = make_damaged(&x, flips[i / 2], i % 2);
+        wait_for_replica(&x, &r);
+        save_and_clean(&x, i % 2);
+        tiered_expect(&x, 0, MESSAGES);
+        tiered_free(&x);
+        buf_free(&r.record);
+    }
+}
+
+static int readable(struct tiered *x, const char *topic, int32_t id)
+{
+    struct buf record = {0};
+    struct msg_view v;
+    int n = 0;
+    for (int64_t i = 0; i < MESSAGES; i++, buf_clear(&record))
+        n += store_read_message(x->f.s, store_queue(x->f.s, str_from(topic), id, true), i, &record, &v) == READ_FOUND;
+    buf_free(&record);
+    return n;
+}
+
+static void a_damaged_header_without_a_copy_costs_one_message(void **state)
+{
+    for (int i = 0; i < 2 * FLIPS; i++) {
+        struct tiered x;
+        struct replica r = make_damaged(&x, flips[i / 2], i % 2);
+        save_and_clean(&x, i % 2);
+        assert_int_equal(readable(&x, "T", 0) + readable(&x, "T", 1), 2 * MESSAGES - 1);
+        tiered_free(&x);
+        buf_free(&r.record);
+    }
+}
+
+/* No neighbour in the part shows the damage, which would hide the earlier parts. */
+static void the_only_record_of_a_queue_in_a_part_is_checked(void **state)
+{
+    struct tiered *x = *state;
+    for (int64_t i = 0; i < 20; i++)
+        assert_int_equal(fixture_put(&x->f, "Idle", 0, i, NULL), PUT_OK);
+    fill(x);
+    assert_int_equal(fixture_put(&x->f, "Idle", 0, 20, NULL), PUT_OK);
+    tiered_put(x, MESSAGES, 2 * MESSAGES);
+    struct replica r = flip_in_log(x, "Idle", (struct flip){20, MSG_POS_QUEUE_OFFSET + 7, 4});
+    wait_for_replica(x, &r);
+    save_and_clean(x, false);
+    fixture_expect(&x->f, "Idle", 0, 0, 21);
+    buf_free(&r.record);
+}
+
+static void flags_that_hide_a_message_are_restored(void **state)
+{
+    struct tiered *x = *state;
+    tiered_put(x, 0, MESSAGES);
+    struct replica r = flip_in_log(x, "T", (struct flip){300, MSG_POS_SYS_FLAG + 3, MSG_FLAG_TRANSACTION_PREPARED});
+    wait_for_replica(x, &r);
+    save_and_clean(x, false);
+    tiered_expect(x, 0, MESSAGES);
+    buf_free(&r.record);
+}
+
+/* No gap shows that it is missing. */
+static void the_last_record_of_a_deleted_queue_is_restored(void **state)
+{
+    struct tiered *x = *state;
+    for (int64_t i = 0; i < 20; i++)
+        assert_int_equal(fixture_put(&x->f, "Idle", 0, i, NULL), PUT_OK);
+    struct replica r = flip_in_log(x, "Idle", (struct flip){19, IN_TOPIC, 1});
+    OK(store_delete(x->f.s, DELETION_TOPIC, &STR_LIT("Idle"), 1, &err));
+    tiered_put(x, 0, MESSAGES);
+    wait_for_replica(x, &r);
+    save_and_clean(x, false);
+    OK(store_revoke_deletion(x->f.s, STR_LIT("Idle"), &err));
+    OK(store_bring_back(x->f.s, STR_LIT("Idle"), NULL, 0, &err));
+    fixture_expect(&x->f, "Idle", 0, 0, 20);
+    buf_free(&r.record);
+}
+
+/* Their queues are empty, but that is no sign of damage. */
+static void messages_are_saved_while_their_topic_comes_back(void **state)
+{
+    struct tiered *x = *state;
+    struct replica away = {.is_away = true};
+    assert_int_equal(fixture_put(&x->f, "T", 2, 0, NULL), PUT_OK);
+    tiered_put(x, 0, MESSAGES);
+    OK(store_delete(x->f.s, DELETION_TOPIC, &STR_LIT("T"), 1, &err));
+    OK(store_revoke_deletion(x->f.s, STR_LIT("T"), &err));
+    x->f.s->events.other_copy = copy_of_replica;
+    x->f.s->events.arg = &away;
+    save_and_clean(x, false);
+    OK(store_bring_back(x->f.s, STR_LIT("T"), NULL, 0, &err));
+    tiered_expect(x, 0, MESSAGES);
+    fixture_expect(&x->f, "T", 2, 0, 1);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -485,6 +673,12 @@ int main(void)
         TEST(a_compaction_topic_is_restored_after_its_parts_expired),
         TEST(the_keys_of_a_deleted_topic_are_not_restored),
         TEST(a_batch_topic_is_restored),
+        cmocka_unit_test(a_damaged_header_is_restored_before_it_is_saved),
+        cmocka_unit_test(a_damaged_header_without_a_copy_costs_one_message),
+        TEST(the_only_record_of_a_queue_in_a_part_is_checked),
+        TEST(flags_that_hide_a_message_are_restored),
+        TEST(the_last_record_of_a_deleted_queue_is_restored),
+        TEST(messages_are_saved_while_their_topic_comes_back),
         TEST(expired_parts_stay_for_the_grace_period),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
