@@ -116,17 +116,75 @@ bool store_topic_holds_messages(struct store *s, struct str topic)
            fs_exists(s->fs, path);
 }
 
+/* A replica applies records after it has appended them. */
+static void wait_until_applied(struct store *s, int64_t offset)
+{
+    for (int64_t from; (from = atomic_load(&s->deletions->taking)) > 0 && from <= offset;)
+        thread_sleep_ms(1);
+}
+
 void store_follow_deletion(struct store *s, enum deletion_kind kind, struct str topic, int64_t offset)
 {
     /* A record in front of the offset may be this very deletion. Noted twice, it would outlast its revocation. */
-    for (int64_t from; (from = atomic_load(&s->deletions->taking)) > 0 && from <= offset;)
-        thread_sleep_ms(1);
+    wait_until_applied(s, offset);
     pthread_mutex_lock(&s->deletions->changing);
     bool repeats =
         store_deleted_at(s, topic) >= 0 && !store_topic_has_newer(s, topic, 0) && !store_topic_holds_messages(s, topic);
     if (store_topic_ok(topic) && !repeats && !store_topic_has_newer(s, topic, offset))
         apply(s, &(struct store_deletion){kind, topic, offset, store_last_time(s)}, false, false);
     pthread_mutex_unlock(&s->deletions->changing);
+}
+
+/* ---- deletions in front of a replica's log ---- */
+
+bool store_find_deletion(struct store *s, struct store_deletion *d, int64_t *known_to)
+{
+    struct deletions *t = s->deletions;
+    *known_to = clog_max(s->log);
+    wait_until_applied(s, *known_to);
+    pthread_mutex_lock(&t->changing);
+    pthread_rwlock_rdlock(&t->lock);
+    const struct deletion_entry *e = map_get(&t->topics, d->name);
+    while (e && e->offset != d->offset)
+        e = e->earlier;
+    bool found = e && e->logged && e->revoked_at < 0;
+    if (found)
+        *d = (struct store_deletion){e->kind, d->name, e->offset, e->time};
+    pthread_rwlock_unlock(&t->lock);
+    pthread_mutex_unlock(&t->changing);
+    return found;
+}
+
+bool store_may_adopt_deletion(struct store *s, const struct store_deletion *d, int64_t known_to)
+{
+    struct deletions *t = s->deletions;
+    int64_t log_min = clog_min(s->log);
+    if (!store_topic_ok(d->name) || d->offset < 0 || d->offset >= log_min || known_to < log_min)
+        return false;
+    pthread_rwlock_rdlock(&t->lock);
+    /* An entry without a record may be this very deletion, at another offset. */
+    const struct deletion_entry *e = map_get(&t->topics, d->name);
+    while (e && e->logged && e->offset != d->offset)
+        e = e->earlier;
+    /* A revocation that the other replica had not seen may be of this deletion, and will not come again. */
+    bool may = e == NULL && t->last_revocation < known_to;
+    pthread_rwlock_unlock(&t->lock);
+    return may;
+}
+
+bool store_adopt_deletion(struct store *s, const struct store_deletion *d, int64_t known_to)
+{
+    struct deletions *t = s->deletions;
+    pthread_mutex_lock(&t->changing);
+    bool adopted = store_may_adopt_deletion(s, d, known_to) && deletions_note(t, d, true, true);
+    if (adopted && s->older)
+        s->older->forget(s->older->arg, d);
+    if (adopted && t->last < d->offset) { /* or each start after a crash would doubt the offsets of a new incarnation */
+        t->last_time = d->time;
+        t->last = d->offset;
+    }
+    pthread_mutex_unlock(&t->changing);
+    return adopted;
 }
 
 /* ---- appending ---- */

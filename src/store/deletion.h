@@ -51,6 +51,15 @@ int store_revoke_deletion(struct store *s, struct str topic, struct err *err);
  * end of this log at a time when that master had deleted all messages of the topic. */
 void store_follow_deletion(struct store *s, enum deletion_kind kind, struct str topic, int64_t offset);
 
+/* Finds the deletion of d->name that has a record at d->offset and is in effect, and sets its kind and time. *known_to: the
+ * log has no revocation of it in front of this offset. May block. */
+bool store_find_deletion(struct store *s, struct store_deletion *d, int64_t *known_to);
+/* Returns whether store_adopt_deletion would take this deletion now. May block. */
+bool store_may_adopt_deletion(struct store *s, const struct store_deletion *d, int64_t known_to);
+/* Notes what store_find_deletion has found on another replica, if the record lies in front of this log, so that it can be
+ * revoked here. Queues and offsets stay as they are: they belong to a later incarnation. Returns whether it did. */
+bool store_adopt_deletion(struct store *s, const struct store_deletion *d, int64_t known_to);
+
 /* These return the log offset of the last deletion, or -1. A lite topic is also deleted with its parent. Deletions are
  * known at least as long as the log has messages in front of them. No I/O. */
 int64_t store_deleted_at(struct store *s, struct str topic);

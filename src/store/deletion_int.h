@@ -38,6 +38,7 @@ struct deletions {
     _Atomic int64_t last;         /* log offset of the newest record that was applied; -1: none */
     _Atomic int64_t taking;       /* store_take has yet to apply the records from offset taking - 1 on; 0: none */
     int64_t last_time;            /* its store time */
+    int64_t last_revocation;      /* no revocation that was applied has a greater offset; under `lock` */
     int64_t pruned_at;            /* start of the log when old entries were last removed */
     atomic_bool dirty;            /* the file lacks changes */
     bool cut_off;                 /* at the start: the log has lost the record of a deletion that was applied */

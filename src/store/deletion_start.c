@@ -114,6 +114,7 @@ int deletions_open(struct store *s, struct err *err)
         t->last = -1;
         t->dirty = true;
     }
+    t->last_revocation = t->last; /* the file has no trace of a revocation whose deletion it lacks */
     return reader_end(&r, err);
 }
 

@@ -23,7 +23,7 @@ struct deletions *deletions_new(void)
     pthread_mutex_init(&t->saving, NULL);
     pthread_mutex_init(&t->changing, NULL);
     rwlock_init(&t->lock);
-    t->newest = t->last = -1;
+    t->newest = t->last = t->last_revocation = -1;
     return t;
 }
 
@@ -79,6 +79,8 @@ static void revoke(struct deletions *t, const struct store_deletion *d)
         e = e->earlier;
     if (e)
         e->revoked_at = d->offset;
+    if (d->offset > t->last_revocation)
+        t->last_revocation = d->offset;
 }
 
 bool deletions_note(struct deletions *t, const struct store_deletion *d, bool logged, bool applied)

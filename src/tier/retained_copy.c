@@ -2,6 +2,7 @@
 #include "tier/retained_int.h"
 
 #include "base/log.h"
+#include "base/map_value.h"
 #include "store/trash.h"
 #include "tier/piece_check.h"
 
@@ -10,15 +11,48 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+/* The deleted topics that may still come back. */
+struct restorable {
+    struct map ends; /* topic -> int64_t: the log offset of its last deletion that is in the trash */
+    bool no_memory;
+};
+
+static void add_restorable(void *arg, struct str topic, int64_t from, int64_t to)
+{
+    struct restorable *all = arg;
+    int64_t *end = map_value(&all->ends, topic, sizeof *end);
+    all->no_memory |= end == NULL;
+    if (end && *end < to)
+        *end = to;
+}
+
+/* Returns the bytes of a part that each replica must have. Other unused ones do not count: their grace period begins anew
+ * on each replica, so they would be copied back and forth for ever. */
+static uint64_t needed_bytes(struct catalogue *c, const struct part *p, const struct restorable *all)
+{
+    uint64_t bytes = catalogue_live_bytes(c, p);
+    for (uint32_t i = 0; all->ends.count && i < p->footer.n_queues; i++) {
+        const struct part_queue *row = &p->footer.queues[i];
+        const int64_t *end = map_get(&all->ends, row->topic);
+        if (end && p->from < *end && row->last_time <= catalogue_deleted_at(c, row->topic))
+            bytes += row->size;
+    }
+    return bytes < p->footer.bytes ? bytes : p->footer.bytes; /* a row counts twice if it is deleted meanwhile */
+}
+
 int64_t retained_digest(struct retained *r)
 {
     struct tier *t = r->t;
+    struct restorable restorable = {0};
     struct part *p;
     int64_t sum = atomic_load(&r->is_active);
+    if (sum)
+        r->host.each_deleted(r->host.arg, add_restorable, &restorable);
     for (size_t i = 0; (p = catalogue_newest(t->catalogue, i)) != NULL; i++) {
-        sum += (int64_t)catalogue_live_bytes(t->catalogue, p);
+        sum += (int64_t)needed_bytes(t->catalogue, p, &restorable);
         part_release(p);
     }
+    map_free(&restorable.ends, free);
     pthread_mutex_lock(&t->lock);
     sum = t->lacks.code ? -sum : sum; /* a part is missing */
     pthread_mutex_unlock(&t->lock);
@@ -32,16 +66,19 @@ static int list_parts(struct retained *r, struct buf *out, struct err *err)
     struct tier *t = r->t;
     char path[FS_PATH_SIZE], *deleted = NULL;
     struct part *p;
+    struct restorable restorable = {0};
     size_t n = 0;
+    r->host.each_deleted(r->host.arg, add_restorable, &restorable);
     pthread_mutex_lock(&r->changing);
     for (size_t i = 0; (p = catalogue_newest(t->catalogue, i)) != NULL; i++) {
-        uint64_t live = catalogue_live_bytes(t->catalogue, p);
+        uint64_t live = needed_bytes(t->catalogue, p, &restorable);
         int64_t size = live ? retained_size_of(r, p) : -1;
         if (size >= 0)
             buf_printf(out, "%" PRIu64 " %" PRId64 " %s\n", live, size, p->name);
         part_release(p);
     }
     pthread_mutex_unlock(&r->changing);
+    map_free(&restorable.ends, free);
     (void)tier_save_deleted(t); /* what is not confirmed yet reaches the other replica with the log */
     int e = fs_path(path, "%s/" CATALOGUE_DELETED, t->dir);
     if (e == 0)
@@ -49,7 +86,7 @@ static int list_parts(struct retained *r, struct buf *out, struct err *err)
     buf_add_byte(out, '\n');
     buf_add_str(out, str_make(deleted, n));
     free(deleted);
-    e = e == -ENOENT || e == 0 ? buf_ok(out) ? 0 : -ENOMEM : e;
+    e = e == -ENOENT || e == 0 ? buf_ok(out) && !restorable.no_memory ? 0 : -ENOMEM : e;
     return e ? err_sys(err, -e, "cannot list the parts in %s", t->dir) : 0;
 }
 
@@ -274,6 +311,8 @@ int retained_fetch(struct retained *r, struct str list, retained_read_fn *read, 
     if (!tier_save_deleted(r->t))
         return err_set(err, EAGAIN, "the deletion of a topic is not confirmed yet");
     int fetched = fetch_listed(r, list, read, arg, err);
+    if (fetched) /* the catalogue drops a deletion while it has only newer parts */
+        tier_repeat_deletions(r->t);
     if (fetched < 0 ? err->code == ENOSPC : fetched > 0) /* without room the wait would not end */
         set_awaited(r, false);
     return fetched;

@@ -4,11 +4,11 @@
 #include "broker/ha/log_identity.h"
 #include "broker/ha/record_head.h"
 #include "broker/ha/replicas.h"
+#include "broker/ha/trash_copies.h"
 #include "os/mapping.h"
 #include "store/floor.h"
 #include "store/queue/consumequeue.h"
 #include "store/read/listed.h"
-#include "tier/retained.h"
 
 enum { PIECE_BYTES = 1 << 20, PIECE_MESSAGES = 1024 };
 
@@ -182,6 +182,6 @@ bool replica_retained(struct broker *b, const struct caller *c, struct str part,
     struct err err;
     if (!may_read(c, STR_NULL, no) || !caller_may(c, MAY_GET, RESOURCE_TOPIC, STR_NULL, no))
         return false;
-    return b->retained == NULL || retained_export(b->retained, part, offset, PIECE_BYTES, out, &err) == 0 ||
+    return b->retained == NULL || trash_copies_export(b, part, offset, PIECE_BYTES, out, &err) == 0 ||
            not_now(no, err.text);
 }

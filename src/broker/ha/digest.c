@@ -7,9 +7,9 @@
 #include "broker/broker_int.h"
 #include "broker/ha/long_lived.h"
 #include "broker/ha/replicas_int.h"
+#include "broker/ha/trash_copies.h"
 #include "broker/timer/timer.h"
 #include "broker/topic/topic_manager.h"
-#include "tier/retained.h"
 
 enum {
     VERSION = 1, /* raise it with any change of what is summed, such as a new field of topics */
@@ -53,7 +53,7 @@ int digest_make(struct broker *b, bool all, struct digest *d, struct err *err)
     d->follows = digest_master(b, master);
     d->sums_contents = true;
     d->promise = promise_of(b);
-    d->retained = b->retained ? retained_digest(b->retained) : 0;
+    d->retained = b->retained ? trash_copies_digest(b) : 0;
     d->dead_letters = long_lived_dead_letter_hours(b) > 0;
     if (store_digest(b->store, all, &d->store, err))
         return -1;

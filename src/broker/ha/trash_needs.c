@@ -17,6 +17,7 @@ struct trash_need {
 void trash_needs_init(struct trash_needs *n)
 {
     *n = (struct trash_needs){0};
+    pthread_mutex_init(&n->walking, NULL);
     pthread_mutex_init(&n->lock, NULL);
 }
 
@@ -31,6 +32,7 @@ void trash_needs_free(struct trash_needs *n)
     for (struct trash_need *need; (need = n->all); free_need(need))
         n->all = need->next;
     map_free(&n->groups, free);
+    pthread_mutex_destroy(&n->walking);
     pthread_mutex_destroy(&n->lock);
 }
 
@@ -100,6 +102,7 @@ void trash_needs_each(struct trash_needs *n, struct store *s,
 {
     const struct trash t = store_trash(s);
     bool any_gone = false;
+    pthread_mutex_lock(&n->walking);
     pthread_mutex_lock(&n->lock);
     struct trash_need *first = n->all; /* other threads only add in front of it */
     pthread_mutex_unlock(&n->lock);
@@ -114,4 +117,5 @@ void trash_needs_each(struct trash_needs *n, struct store *s,
     }
     if (any_gone)
         drop_gone(n);
+    pthread_mutex_unlock(&n->walking);
 }

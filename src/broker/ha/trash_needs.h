@@ -16,7 +16,8 @@
 struct store;
 
 struct trash_needs {
-    pthread_mutex_t lock; /* no other lock is taken while it is held */
+    pthread_mutex_t walking; /* held by trash_needs_each; taken before the locks of the store */
+    pthread_mutex_t lock;    /* no other lock is taken while it is held */
     struct trash_need *all;
     struct map groups; /* group -> int64_t: the longest time of its deleted topics */
 };
@@ -28,7 +29,7 @@ bool trash_needs_add(struct trash_needs *n, const struct trash_item *item, int64
 /* Returns for how long the deleted topics of a group keep their messages; 0: it has none. Does not block. */
 int64_t trash_needs_of_group(struct trash_needs *n, struct str group);
 /* Forgets the items that have left the trash, and calls fn for the others with the log range that has the messages of
- * their topic. One thread at a time; may block. */
+ * their topic. May block. */
 void trash_needs_each(struct trash_needs *n, struct store *s,
                       void (*fn)(void *arg, struct str topic, int64_t from, int64_t to), void *arg);
 

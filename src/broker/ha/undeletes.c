@@ -18,9 +18,6 @@
 #include "os/thread.h"
 #include "store/undelete.h"
 
-/* In an item: {"config":{TopicConfig},"mapping":{TopicQueueMappingDetail},"offsets":{"GROUP":{"0":7}},"starts":{"GROUP":MS},
- * "keptMs":long_lived_ms} */
-#define TOPIC_FILE "topic.json"
 /* In the item of a lite parent: [{"queue":"%LMQ%...","offsets":{"GROUP":{"0":7}}}] */
 #define LITE_FILE "lite.json"
 
@@ -37,7 +34,7 @@ struct undelete {
 struct undeletes {
     struct broker *b;
     undeletes_waiting_fn *restore_waiting;
-    pthread_mutex_t working; /* held by undeletes_finish; taken before the locks of the store */
+    pthread_mutex_t working; /* held while items are restored or adopted; taken before the locks of the store */
     pthread_mutex_t lock;    /* guards the members below; no other lock is taken while it is held */
     struct undelete *pending;
     struct map left; /* topic -> text of its TOPIC_FILE, if it has left the table before its deletion was applied */
@@ -226,6 +223,73 @@ static void keep_config(struct undeletes *u, const struct store_deletion *d)
         LOG_LIMITED(LOG_WARN, "broker", "cannot keep the offsets in the lite topics of %.*s in the trash: %s",
                     STR_ARG(d->name), strerror(-r));
     free(text);
+}
+
+/* ---- items of other replicas ---- */
+
+/* The grace period counts from the deletion, not from the copy. */
+static struct trash_item item_for(const struct trash *t, const struct store_deletion *d)
+{
+    struct trash_item item = {.label = trash_label(t, TRASH_TOPIC, d->name, d->offset)};
+    item.label.time_ms = d->time;
+    trash_id(&item.label, item.id);
+    return item;
+}
+
+/* A replica that has read the record after the topic had left the table has an item without a configuration. */
+static bool lacks_config(struct broker *b, const struct store_deletion *d)
+{
+    const struct trash t = store_trash(b->store);
+    const struct trash_item item = item_for(&t, d);
+    struct store_deletion own = *d;
+    char path[FS_PATH_SIZE];
+    int64_t known_to;
+    if (!store_find_deletion(b->store, &own, &known_to) || own.time != d->time)
+        return false;
+    if (trash_path(&t, item.id, "label", path) || !fs_exists(t.fs, path))
+        return false;
+    struct arena a = {0};
+    const struct json *kept;
+    bool lacks = read_kept(b, &item, TOPIC_FILE, &a, &kept) == 0 && json_get(kept, "config") == NULL;
+    arena_free(&a);
+    return lacks;
+}
+
+bool undeletes_lack_item(struct broker *b, const struct store_deletion *d, int64_t known_to)
+{
+    const struct trash t = store_trash(b->store);
+    if (t.grace_ms == 0 || trash_lacks_room(&t, 0))
+        return false;
+    return store_may_adopt_deletion(b->store, d, known_to) || lacks_config(b, d);
+}
+
+/* The item comes first: a replica that knows the deletion does not ask for it again. */
+static int adopt_item(struct broker *b, const struct store_deletion *d, int64_t known_to, struct str text)
+{
+    const struct trash t = store_trash(b->store);
+    const struct trash_item item = item_for(&t, d);
+    bool is_new = store_may_adopt_deletion(b->store, d, known_to);
+    if (!is_new && !lacks_config(b, d))
+        return 0;
+    int r = trash_write(&t, &item.label, text, TOPIC_FILE);
+    if (r == 0)
+        r = trash_sync(&t, &item.label);
+    if (is_new && (r || !store_adopt_deletion(b->store, d, known_to))) {
+        (void)trash_remove(&t, item.id);
+        return r ? r : -EAGAIN;
+    }
+    if (r == 0)
+        note_needs(b->undeletes, &item);
+    return r;
+}
+
+int undeletes_adopt_item(struct broker *b, const struct store_deletion *d, int64_t known_to, struct str text,
+                         struct err *err)
+{
+    pthread_mutex_lock(&b->undeletes->working); /* a restore must not remove the item meanwhile */
+    int r = adopt_item(b, d, known_to, text);
+    pthread_mutex_unlock(&b->undeletes->working);
+    return r ? err_sys(err, -r, "cannot put the deleted topic %.*s into the trash", STR_ARG(d->name)) : 0;
 }
 
 /* ---- bringing topics back ---- */

@@ -14,6 +14,10 @@
 #include "store/deletion.h"
 #include "store/trash.h"
 
+/* In an item: {"config":{TopicConfig},"mapping":{TopicQueueMappingDetail},"offsets":{"GROUP":{"0":7}},"starts":{"GROUP":MS},
+ * "keptMs":long_lived_ms} */
+#define TOPIC_FILE "topic.json"
+
 struct broker;
 
 /* trash_restore_waiting, for a topic that comes back only after its command has given up. */
@@ -44,5 +48,12 @@ void undeletes_caught_up(struct broker *b);
 struct trash_needs *undeletes_needs(struct undeletes *u);
 /* Gets the configuration that the topic of an item had. False: the item has none. */
 bool undeletes_config(struct broker *b, const struct trash_item *item, struct arena *a, struct topic_config *out);
+
+/* Returns whether this replica lacks the item of a deletion that another one knows (store_find_deletion), or has only what
+ * the log told it. An item that has left the trash here is not lacked. */
+bool undeletes_lack_item(struct broker *b, const struct store_deletion *d, int64_t known_to);
+/* Makes that item from the other replica's TOPIC_FILE, if it is still lacked. */
+int undeletes_adopt_item(struct broker *b, const struct store_deletion *d, int64_t known_to, struct str text,
+                         struct err *err);
 
 #endif

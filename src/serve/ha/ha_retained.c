@@ -1,12 +1,12 @@
-/* Fetches retained messages (tier/retained.h) from another member of the group. */
+/* Fetches retained messages (tier/retained.h), and the trash items of their topics, from another member of the group. */
 #include <errno.h>
 #include <stdio.h>
 
 #include "base/log.h"
 #include "broker/ha/long_lived.h"
+#include "broker/ha/trash_copies.h"
 #include "client/admin/replica_data.h"
 #include "serve/ha/ha_compare.h"
-#include "tier/retained.h"
 
 static int read_part(void *arg, struct str name, int64_t at, void *to, size_t n, struct err *err)
 {
@@ -30,17 +30,16 @@ static int read_part(void *arg, struct str name, int64_t at, void *to, size_t n,
 
 int ha_fetch_retained(struct comparison *c, struct err *err)
 {
-    struct retained *r = long_lived_parts(c->broker);
     const struct comparison before = *c;
     struct buf list = {0};
     struct str got;
-    if (r == NULL)
+    if (long_lived_parts(c->broker) == NULL)
         return 0;
     if (rmq_retained(c->client, c->member->address, &(struct retained_req){STR_NULL}, &got, err))
         return -1;
     buf_add_str(&list, got);
-    int n =
-        buf_ok(&list) ? retained_fetch(r, buf_str(&list), read_part, c, err) : err_set(err, ENOMEM, "out of memory");
+    int n = buf_ok(&list) ? trash_copies_fetch(c->broker, buf_str(&list), read_part, c, err)
+                          : err_set(err, ENOMEM, "out of memory");
     buf_free(&list);
     rmq_forget(c->client);
     *c = before;

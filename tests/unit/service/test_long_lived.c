@@ -1,11 +1,16 @@
 /* Which topics of a broker outlive its log, and what becomes of them when tiered storage is switched on. */
 #include "broker/ha/long_lived.h"
 
+#include <errno.h>
+
+#include "broker/admin/replica_data.h"
 #include "broker/admin/topic_admin.h"
 #include "broker/admin/topic_deletion.h"
 #include "broker/admin/trash_admin.h"
 #include "broker/broker_int.h"
+#include "broker/ha/trash_copies.h"
 #include "broker/offset/consumer_offset.h"
+#include "store/deletion.h"
 #include "store/queue/consumequeue.h"
 #include "store/replica.h"
 #include "store/undelete.h"
@@ -301,6 +306,171 @@ static void a_file_with_both_topics_waits_for_the_trash(void **state)
     assert_true(has_expired(end));
 }
 
+/* What a replica has sent to a new one. */
+static struct former {
+    struct buf list, files[8];
+    char names[8][FS_PATH_SIZE];
+    size_t n;
+    int64_t digest;
+} former;
+
+static void clear_former(void)
+{
+    buf_free(&former.list);
+    for (size_t i = 0; i < former.n; i++)
+        buf_free(&former.files[i]);
+    former = (struct former){0};
+}
+
+static void export(struct str name, struct buf *out)
+{
+    struct refusal no;
+    if (!replica_retained(bare.b, &bare_caller, name, 0, out, &no))
+        fail_msg("%s", no.text);
+}
+
+static void export_file(struct str name)
+{
+    assert_int_equal(fs_path(former.names[former.n], "%.*s", STR_ARG(name)), 0);
+    export(name, &former.files[former.n++]);
+}
+
+static void export_all(const char *topic)
+{
+    const struct trash_item item = item_of(topic);
+    clear_former();
+    former.digest = trash_copies_digest(bare.b);
+    export(STR_NULL, &former.list);
+    for (struct str rest = buf_str(&former.list), line, word; str_split(&rest, '\n', &line) && line.len;)
+        if (str_split(&line, ' ', &word) && str_split(&line, ' ', &word))
+            export_file(line);
+    export_file(str_from(item.id));
+}
+
+static int read_former(void *arg, struct str name, int64_t at, void *to, size_t n, struct err *err)
+{
+    for (size_t i = 0; i < former.n; i++)
+        if (str_eqz(name, former.names[i]) && (size_t)at + n <= former.files[i].len) {
+            memcpy(to, former.files[i].data + at, n);
+            return 0;
+        }
+    return err_set(err, ENOENT, "there is no %.*s", STR_ARG(name));
+}
+
+static void fetch_all(void)
+{
+    struct err err;
+    if (trash_copies_fetch(bare.b, buf_str(&former.list), read_former, NULL, &err) < 0)
+        fail_msg("%s", err.text);
+}
+
+/* Leaves the log and the tables, which is all that replication brings. */
+static void become_new_replica(void)
+{
+    static const char *const lost[] = {TRASH_FOLDER, RETAINED_FOLDER, "config/deletions", "consumequeue"};
+    char path[FS_PATH_SIZE];
+    long_lived_save(bare.b);
+    bare_close();
+    for (size_t i = 0; i < sizeof lost / sizeof lost[0]; i++)
+        assert_true(fs_path(path, "%s/%s", bare.dir.path, lost[i]) == 0 && fs_remove_tree(fs_real(), path) == 0);
+    bare_open();
+}
+
+static int forget_former(void **state)
+{
+    clear_former();
+    return bare_teardown(state);
+}
+
+static void fill_audit(void)
+{
+    make_topic("Audit", "100", "100");
+    put("Audit");
+    offset_commit(bare.b->offsets, STR_LIT("pulls"), STR_LIT("Audit"), 0, 2);
+}
+
+static void expect_audit_comes_back(void)
+{
+    assert_int_equal(readable("Audit"), 0);
+    restore("Audit", "");
+    assert_int_equal(readable("Audit"), MESSAGES);
+    assert_int_equal(long_lived_ms(bare.b, STR_LIT("Audit")), 100L * HOUR_MS);
+    assert_int_equal(offset_query(bare.b->offsets, STR_LIT("pulls"), STR_LIT("Audit"), 0), 2);
+}
+
+static void a_new_replica_gets_a_deleted_topic_whose_record_has_expired(void **state)
+{
+    fill_audit();
+    delete_topic("Audit");
+    expire_log();
+    for (int machine = 0; machine < 2; machine++) {
+        export_all("Audit");
+        become_new_replica();
+        assert_int_not_equal(trash_copies_digest(bare.b), former.digest);
+        fetch_all();
+        restart();
+        assert_int_equal(trash_copies_digest(bare.b), former.digest);
+    }
+    expect_audit_comes_back();
+    fetch_all(); /* from a replica that is behind */
+    restart();
+    assert_int_equal(readable("Audit"), MESSAGES);
+}
+
+/* As a replica reads it: when the table no longer has the topic. */
+static void a_new_replica_completes_the_item_of_a_record(void **state)
+{
+    fill_audit();
+    expire_log();
+    delete_topic("Audit");
+    const struct trash_item item = item_of("Audit");
+    export_all("Audit");
+    become_new_replica();
+    const struct trash trash = store_trash(bare.b->store);
+    assert_int_equal(trash_write(&trash, &item.label, STR_LIT("{}"), "topic.json"), 0);
+    fetch_all();
+    expect_audit_comes_back();
+}
+
+static void a_copied_item_leaves_a_new_topic_of_its_name_alone(void **state)
+{
+    fill_audit();
+    delete_topic("Audit");
+    fill();
+    fill_audit();
+    put("Audit");
+    expire_log();
+    export_all("Audit");
+    become_new_replica();
+    offset_commit(bare.b->offsets, STR_LIT("pulls"), STR_LIT("Audit"), 0, 2); /* as from the master */
+    fetch_all();
+    assert_int_equal(offset_query(bare.b->offsets, STR_LIT("pulls"), STR_LIT("Audit"), 0), 2);
+    restart();
+    assert_int_equal(readable("Audit"), 2 * MESSAGES);
+    assert_int_equal(offset_query(bare.b->offsets, STR_LIT("pulls"), STR_LIT("Audit"), 0), 2);
+    restore("Audit", "Copy");
+    assert_int_equal(readable("Copy"), MESSAGES);
+}
+
+static void a_revoked_or_emptied_item_is_not_copied(void **state)
+{
+    const struct trash trash = store_trash(bare.b->store);
+    fill_audit();
+    delete_topic("Audit");
+    expire_log();
+    export_all("Audit");
+    const struct trash_item item = item_of("Audit");
+    assert_int_equal(trash_remove(&trash, item.id), 0);
+    fetch_all();
+    assert_string_equal(item_of("Audit").id, "");
+    struct err err;
+    assert_int_equal(store_revoke_deletion(bare.b->store, STR_LIT("Audit"), &err), 0);
+    become_new_replica();
+    fetch_all();
+    assert_string_equal(item_of("Audit").id, "");
+    assert_int_equal(store_deleted_at(bare.b->store, STR_LIT("Audit")), -1);
+}
+
 /* The disk of the trash has room, but the log is above its share. */
 static void a_full_log_does_not_wait_for_the_trash(void **state)
 {
@@ -451,6 +621,11 @@ int main(void)
         cmocka_unit_test_setup_teardown(nothing_is_saved_for_an_emptied_trash, setup, bare_teardown),
         cmocka_unit_test_setup_teardown(a_name_that_is_used_again_has_both_topics, setup, bare_teardown),
         cmocka_unit_test_setup_teardown(a_file_with_both_topics_waits_for_the_trash, setup, bare_teardown),
+        cmocka_unit_test_setup_teardown(a_new_replica_gets_a_deleted_topic_whose_record_has_expired, setup,
+                                        forget_former),
+        cmocka_unit_test_setup_teardown(a_new_replica_completes_the_item_of_a_record, setup, forget_former),
+        cmocka_unit_test_setup_teardown(a_copied_item_leaves_a_new_topic_of_its_name_alone, setup, forget_former),
+        cmocka_unit_test_setup_teardown(a_revoked_or_emptied_item_is_not_copied, setup, forget_former),
         cmocka_unit_test_setup_teardown(a_full_log_does_not_wait_for_the_trash, setup, bare_teardown),
         cmocka_unit_test_setup_teardown(a_copy_from_the_trash_has_retained_messages, setup, bare_teardown),
         cmocka_unit_test_setup(a_copy_from_the_trash_has_tiered_messages, setup),
