@@ -75,6 +75,14 @@ says 'success' "$crocket" admin deleteTopic -c DefaultCluster -t junk
 until_says "$SLAVE .* junk" "$crocket" admin listTrash
 says "$SLAVE: removed 1 item," "$crocket" admin emptyTrash -t junk
 says 'not in the trash' "$crocket" admin restoreTrash -t junk
+# A master that lacks the item is not passed over, also if the name is in use again there.
+says 'success' "$crocket" admin updateTopic -c DefaultCluster -t junk -r 1 -w 1
+says 'success' "$crocket" admin deleteTopic -c DefaultCluster -t junk
+until_says "$SLAVE .* junk" "$crocket" admin listTrash
+says 'removed 1 item,' "$crocket" admin emptyTrash -t junk -b 127.0.0.1:10911
+says 'success' "$crocket" admin updateTopic -c DefaultCluster -t junk -r 1 -w 1
+says "lacks topic junk in its trash, but $SLAVE has it" "$crocket" admin restoreTrash -t junk
+says "$SLAVE: removed 1 item," "$crocket" admin emptyTrash -t junk
 says 'needs a value' "$crocket" admin emptyTrash -t ''
 # A master that was copied after the deletion has an item without a configuration.
 item=$(dirname "$(grep -l '"orders"' master/trash/topic-*/topic.json)")

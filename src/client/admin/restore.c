@@ -160,21 +160,40 @@ static const char *drop_silent_replicas(struct rmq_brokers *all, struct rmq_brok
     return silent;
 }
 
-/* A master that was copied after the topic's log files had expired lacks the item, and would be passed over. One that has
- * the topic has restored it already. listed: the topic that each broker has in its trash, if any. */
+/* Returns the last deletion of a topic in a trash; NULL: it has none. */
+static const struct rmq_trash_item *last_deletion(const struct rmq_trash *trash)
+{
+    const struct rmq_trash_item *last = NULL;
+    for (const struct rmq_trash_item *i = trash->items; i < trash->items + trash->count; i++)
+        if (str_eqz(i->kind, "topic") && (last == NULL || i->log_offset > last->log_offset))
+            last = i;
+    return last;
+}
+
+/* That the master has the topic proves nothing: a send may have created it again. The replica knows from its log whether the
+ * deletion was revoked. */
+static bool master_has_restored(struct rmq_client *c, const struct rmq_broker *master,
+                                const struct rmq_trash_item *of_replica)
+{
+    return str_eqz(of_replica->obstacle, "the topic is coming back") &&
+           rmq_topic_config(c, master->address, of_replica->topic, &(struct topic_config){0}, &(struct err){0}) == 0;
+}
+
+/* A master that was copied after the topic's log files had expired may lack the item, and would be passed over. listed: the
+ * item that each broker has, if any. */
 static int check_masters_list_it(struct rmq_client *c, const struct rmq_restore *r, const struct rmq_brokers *all,
-                                 const enum trash_response *responses, const struct str *listed, struct err *err)
+                                 const enum trash_response *responses, const struct rmq_trash_item *const *listed,
+                                 struct err *err)
 {
     for (size_t m = 0; m < all->count; m++) {
         const struct rmq_broker *master = &all->items[m];
-        for (size_t i = 0; responses[m] == AS_MASTER && listed[m].len == 0 && i < all->count; i++)
-            if (listed[i].len && str_eq(all->items[i].name, master->name) &&
-                (r->as.len ||
-                 rmq_topic_config(c, master->address, listed[i], &(struct topic_config){0}, &(struct err){0})))
+        for (size_t i = 0; responses[m] == AS_MASTER && listed[m] == NULL && i < all->count; i++)
+            if (listed[i] && str_eq(all->items[i].name, master->name) &&
+                (r->as.len || !master_has_restored(c, master, listed[i])))
                 return err_set(err, EAGAIN,
                                "nothing was restored: the master %s lacks topic %.*s in its trash, but %s has it. Make "
                                "that one master (switchMaster) and repeat this, or give it up with --skip-missing",
-                               master->address, STR_ARG(listed[i]), all->items[i].address);
+                               master->address, STR_ARG(listed[i]->topic), all->items[i].address);
     }
     return 0;
 }
@@ -185,7 +204,7 @@ static int check_all(struct rmq_client *c, const struct rmq_restore *r, struct r
 {
     enum trash_response *responses = arena_calloc(&c->arena, all->count * sizeof *responses);
     struct rmq_brokers kept = {arena_calloc(&c->arena, all->count * sizeof *all->items)};
-    struct str *listed = arena_calloc(&c->arena, all->count * sizeof *listed);
+    const struct rmq_trash_item **listed = arena_calloc(&c->arena, all->count * sizeof *listed);
     bool has_topic = false;
     if (responses == NULL || kept.items == NULL || listed == NULL)
         return rmq_no_memory(err);
@@ -195,8 +214,7 @@ static int check_all(struct rmq_client *c, const struct rmq_restore *r, struct r
         if (item_at(c, r, &all->items[i], &trash, &item, &(struct err){0}))
             continue;
         responses[i] = trash.is_master ? AS_MASTER : AS_REPLICA;
-        if (trash.count && str_eqz(trash.items[0].kind, "topic"))
-            listed[i] = trash.items[0].topic;
+        listed[i] = last_deletion(&trash);
         if (item == NULL || !str_eqz(item->kind, "topic"))
             continue;
         has_topic = true;
