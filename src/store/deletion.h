@@ -73,7 +73,8 @@ bool store_topic_holds_messages(struct store *s, struct str topic);
 int64_t store_last_deletion(struct store *s);
 /* Calls fn for the last deletion of each name, in no order. fn must not delete or revoke. May block. */
 void store_each_deletion(struct store *s, void (*fn)(void *arg, const struct store_deletion *d), void *arg);
-/* Likewise, for the deletions of topics that were taken back. */
-void store_each_revoked(struct store *s, void (*fn)(void *arg, const struct store_deletion *d), void *arg);
+/* Likewise, for all deletions of topics that were taken back, or for all that were not. */
+void store_each_topic_deletion(struct store *s, bool revoked, void (*fn)(void *arg, const struct store_deletion *d),
+                               void *arg);
 
 #endif

@@ -238,13 +238,14 @@ void store_each_deletion(struct store *s, void (*fn)(void *arg, const struct sto
     pthread_mutex_unlock(&t->changing);
 }
 
-void store_each_revoked(struct store *s, void (*fn)(void *arg, const struct store_deletion *d), void *arg)
+void store_each_topic_deletion(struct store *s, bool revoked, void (*fn)(void *arg, const struct store_deletion *d),
+                               void *arg)
 {
     struct deletions *t = s->deletions;
     pthread_mutex_lock(&t->changing);
     for (struct map_slot *slot = NULL; (slot = map_next(&t->topics, slot));)
         for (const struct deletion_entry *e = slot->value; e; e = e->earlier)
-            if (e->revoked_at >= 0)
+            if ((e->revoked_at >= 0) == revoked)
                 fn(arg, &(struct store_deletion){e->kind, slot->key, e->offset, e->time});
     pthread_mutex_unlock(&t->changing);
 }

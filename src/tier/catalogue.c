@@ -458,9 +458,9 @@ void catalogue_forget(struct catalogue *c, struct str topic, int64_t time)
 {
     pthread_rwlock_wrlock(&c->lock);
     int64_t before = deleted_topics_time(&c->deleted, topic);
-    deleted_topics_add(&c->deleted, topic, time);
-    bool changed = deleted_topics_time(&c->deleted, topic) != before;
-    for (struct map_slot *s = NULL; changed && (s = map_next(&c->queues, s));)
+    bool changed = deleted_topics_add(&c->deleted, topic, time);
+    bool last_changed = deleted_topics_time(&c->deleted, topic) != before;
+    for (struct map_slot *s = NULL; last_changed && (s = map_next(&c->queues, s));)
         if (str_eq(str_skip(s->key, 4), topic))
             judge(c, s->value, 0);
     pthread_rwlock_unlock(&c->lock);

@@ -10,11 +10,12 @@ struct topic_deletions {
     int64_t last, before, revoked;
 };
 
-void deleted_topics_add(struct map *m, struct str topic, int64_t time)
+bool deleted_topics_add(struct map *m, struct str topic, int64_t time)
 {
     struct topic_deletions *d = time == INT64_MIN ? NULL : map_value(m, topic, sizeof *d);
     if (d == NULL || time == d->revoked || time == d->last)
-        return;
+        return false;
+    const struct topic_deletions old = *d;
     if (time < 0) {
         d->revoked = -time > d->revoked ? -time : d->revoked;
         if (d->before == -time)
@@ -27,6 +28,7 @@ void deleted_topics_add(struct map *m, struct str topic, int64_t time)
     } else if (time > d->before) {
         d->before = time;
     }
+    return d->last != old.last || d->before != old.before;
 }
 
 int64_t deleted_topics_time(const struct map *m, struct str topic)

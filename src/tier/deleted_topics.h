@@ -8,8 +8,9 @@
 #include "base/buf.h"
 #include "base/map.h"
 
-/* Records a deletion at this time (ms). A negative time takes back the deletion at that time. */
-void deleted_topics_add(struct map *m, struct str topic, int64_t time);
+/* Records a deletion at this time (ms). A negative time takes back the deletion at that time. Returns whether the
+ * topic's deletions have changed. */
+bool deleted_topics_add(struct map *m, struct str topic, int64_t time);
 /* Returns the time of the last deletion that was not taken back; -1: none. */
 int64_t deleted_topics_time(const struct map *m, struct str topic);
 /* Adds the lines "TIME TOPIC" of a text. */

@@ -418,8 +418,9 @@ static void repeat_revocation(void *arg, const struct store_deletion *d)
 
 void tier_repeat_deletions(struct tier *t)
 {
-    store_each_revoked(t->store, repeat_revocation, t);
-    store_each_deletion(t->store, t->older.forget, t);
+    store_each_topic_deletion(t->store, true, repeat_revocation, t);
+    /* Not only the last one of a name: the one before it counts again when that is taken back. */
+    store_each_topic_deletion(t->store, false, t->older.forget, t);
 }
 
 void tier_attach(struct tier *t, struct store *s)

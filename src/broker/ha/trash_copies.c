@@ -46,7 +46,8 @@ struct item_list {
     struct buf *out;
 };
 
-/* Only items that need nothing but TOPIC_FILE: a restore takes one with a configuration for complete. */
+/* Only items that need nothing but TOPIC_FILE: a restore takes one with a configuration for complete. And only the last
+ * deletion of a name: a replica that knew just an earlier one would apply the revocation of the last one to it. */
 static void list_item(void *arg, struct str topic, int64_t from, int64_t to)
 {
     const struct item_list *l = arg;
@@ -55,7 +56,8 @@ static void list_item(void *arg, struct str topic, int64_t from, int64_t to)
     char id[TRASH_ID_SIZE], path[FS_PATH_SIZE];
     struct fs_stat st;
     int64_t known_to;
-    if (!store_find_deletion(l->store, &d, &known_to) || d.kind != DELETION_TOPIC)
+    if (store_deleted_at(l->store, topic) != to || !store_find_deletion(l->store, &d, &known_to) ||
+        d.kind != DELETION_TOPIC)
         return;
     id_of(&t, &d, id);
     if (trash_path(&t, id, TRASH_COMPACTION_LOG, path) || fs_exists(t.fs, path))

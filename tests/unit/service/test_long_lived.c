@@ -164,6 +164,7 @@ static void delete_topic(const char *topic)
     assert_true(topics_delete(bare.b, &name, 1, &no));
 }
 
+/* Returns that of the last deletion. */
 static struct trash_item item_of(const char *topic)
 {
     const struct trash trash = store_trash(bare.b->store);
@@ -171,7 +172,7 @@ static struct trash_item item_of(const char *topic)
     size_t n;
     assert_int_equal(trash_list(&trash, &items, &n), 0);
     for (size_t i = 0; i < n; i++)
-        if (strcmp(items[i].label.topic, topic) == 0)
+        if (strcmp(items[i].label.topic, topic) == 0 && items[i].label.log_offset >= found.label.log_offset)
             found = items[i];
     free(items);
     return found;
@@ -452,6 +453,38 @@ static void a_copied_item_leaves_a_new_topic_of_its_name_alone(void **state)
     assert_int_equal(readable("Copy"), MESSAGES);
 }
 
+/* The second topic of the name does not outlive the log. */
+static void delete_audit_twice(void)
+{
+    fill_audit();
+    delete_topic("Audit");
+    fill();
+    make_topic("Audit", "-1", "-1");
+    put("Audit");
+    delete_topic("Audit");
+    expire_log();
+}
+
+static void a_restore_leaves_an_earlier_deletion_in_effect(void **state)
+{
+    delete_audit_twice();
+    restore("Audit", "");
+    assert_int_equal(readable("Audit"), 0);
+    restart();
+    assert_int_equal(readable("Audit"), 0);
+    restore("Audit", "Copy");
+    assert_int_equal(readable("Copy"), MESSAGES);
+}
+
+static void an_earlier_deletion_of_a_name_is_not_copied(void **state)
+{
+    delete_audit_twice();
+    export_all("Audit");
+    become_new_replica();
+    fetch_all();
+    assert_int_equal(store_deleted_at(bare.b->store, STR_LIT("Audit")), -1);
+}
+
 static void a_revoked_or_emptied_item_is_not_copied(void **state)
 {
     const struct trash trash = store_trash(bare.b->store);
@@ -625,6 +658,8 @@ int main(void)
                                         forget_former),
         cmocka_unit_test_setup_teardown(a_new_replica_completes_the_item_of_a_record, setup, forget_former),
         cmocka_unit_test_setup_teardown(a_copied_item_leaves_a_new_topic_of_its_name_alone, setup, forget_former),
+        cmocka_unit_test_setup_teardown(a_restore_leaves_an_earlier_deletion_in_effect, setup, forget_former),
+        cmocka_unit_test_setup_teardown(an_earlier_deletion_of_a_name_is_not_copied, setup, forget_former),
         cmocka_unit_test_setup_teardown(a_revoked_or_emptied_item_is_not_copied, setup, forget_former),
         cmocka_unit_test_setup_teardown(a_full_log_does_not_wait_for_the_trash, setup, bare_teardown),
         cmocka_unit_test_setup_teardown(a_copy_from_the_trash_has_retained_messages, setup, bare_teardown),
