@@ -18,10 +18,11 @@ enum { DELETION_NAME_MAX = 255 };
 struct deletion_entry {
     struct deletion_entry *earlier; /* of the same name */
     int64_t offset, time;
-    int64_t revoked_at; /* log offset of the record that has taken it back; -1: none */
-    uint8_t kind;       /* enum deletion_kind */
-    bool logged;        /* false: there is no record at its offset */
-    bool applied;       /* false: recovery has met the record, and has yet to remove the compaction logs */
+    /* Log offset of the record that has taken it back; -1: none; `offset`: another replica has read that record. */
+    int64_t revoked_at;
+    uint8_t kind; /* enum deletion_kind */
+    bool logged;  /* false: there is no record at its offset */
+    bool applied; /* false: recovery has met the record, and has yet to remove the compaction logs */
 };
 
 struct deletions {
@@ -51,6 +52,8 @@ struct deletions *deletions_new(void); /* NULL: out of memory */
 void deletions_free(struct deletions *t);
 /* Adds a deletion or a revocation, unless the table has it. Returns false if out of memory. */
 bool deletions_note(struct deletions *t, const struct store_deletion *d, bool logged, bool applied);
+/* Takes the deletion back without a record of the revocation. */
+void deletions_revoke_unseen(struct deletions *t, const struct store_deletion *d);
 int64_t deletions_offset_of(struct deletions *t, struct str topic); /* as store_deleted_at */
 /* Marks a topic as coming back, or ends that. Returns false if out of memory. */
 bool deletions_set_returning(struct deletions *t, struct str topic, bool returning);

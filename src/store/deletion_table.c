@@ -75,7 +75,7 @@ static bool insert(struct deletions *t, struct str name, struct deletion_entry e
 static void revoke(struct deletions *t, const struct store_deletion *d)
 {
     struct deletion_entry *e = map_get(&t->topics, d->name);
-    while (e && (e->offset > d->offset || (e->revoked_at >= 0 && e->revoked_at < d->offset)))
+    while (e && (e->offset > d->offset || (e->revoked_at > e->offset && e->revoked_at < d->offset)))
         e = e->earlier;
     if (e)
         e->revoked_at = d->offset;
@@ -94,6 +94,16 @@ bool deletions_note(struct deletions *t, const struct store_deletion *d, bool lo
     pthread_rwlock_unlock(&t->lock);
     t->dirty = true;
     return ok;
+}
+
+void deletions_revoke_unseen(struct deletions *t, const struct store_deletion *d)
+{
+    pthread_rwlock_wrlock(&t->lock);
+    for (struct deletion_entry *e = map_get(&t->topics, d->name); e; e = e->earlier)
+        if (e->offset == d->offset && e->revoked_at < 0)
+            e->revoked_at = e->offset;
+    pthread_rwlock_unlock(&t->lock);
+    t->dirty = true;
 }
 
 static bool drop_from(struct map *m, bool (*drop)(void *arg, struct str name, struct deletion_entry *e), void *arg)

@@ -28,13 +28,19 @@ bool deleted_topics_add(struct map *m, struct str topic, int64_t time)
     } else if (time > d->before) {
         d->before = time;
     }
-    return d->last != old.last || d->before != old.before;
+    return d->last != old.last || d->before != old.before || d->revoked != old.revoked;
 }
 
 int64_t deleted_topics_time(const struct map *m, struct str topic)
 {
     const struct topic_deletions *d = map_get(m, topic);
     return d && d->last ? d->last : -1;
+}
+
+int64_t deleted_topics_revoked(const struct map *m, struct str topic)
+{
+    const struct topic_deletions *d = map_get(m, topic);
+    return d && d->revoked ? d->revoked : -1;
 }
 
 void deleted_topics_read(struct map *m, struct str text)

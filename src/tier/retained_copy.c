@@ -307,7 +307,8 @@ int retained_fetch(struct retained *r, struct str list, retained_read_fn *read, 
     if (result || !atomic_load(&r->is_active))
         return result;
     /* Topics were deleted before this log begins. That must be known before their messages are here. */
-    catalogue_forget_all(r->t->catalogue, deleted);
+    if ((result = tier_take_deleted(r->t, deleted, err)) != 0) /* the queues of deleted topics were not compared */
+        return result < 0 ? -1 : err_set(err, EAGAIN, "a deleted topic has come back");
     if (!tier_save_deleted(r->t))
         return err_set(err, EAGAIN, "the deletion of a topic is not confirmed yet");
     int fetched = fetch_listed(r, list, read, arg, err);

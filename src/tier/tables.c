@@ -301,7 +301,7 @@ int tier_learn_deleted(struct tier *t, struct err *err)
     int r = fetch(t, &all, &files, err);
     while (r == 0 && next_file(&files, &name, &data))
         if (str_eqz(name, "tier/" CATALOGUE_DELETED))
-            catalogue_forget_all(t->catalogue, data);
+            r = tier_take_deleted(t, data, err) < 0 ? -1 : 0;
     buf_free(&all);
     if (r == 0 || err->code != EILSEQ)
         return r;

@@ -416,9 +416,14 @@ static void repeat_revocation(void *arg, const struct store_deletion *d)
     catalogue_forget(((struct tier *)arg)->catalogue, d->name, -d->time);
 }
 
-void tier_repeat_deletions(struct tier *t)
+void tier_repeat_revocations(struct tier *t)
 {
     store_each_topic_deletion(t->store, true, repeat_revocation, t);
+}
+
+void tier_repeat_deletions(struct tier *t)
+{
+    tier_repeat_revocations(t);
     /* Not only the last one of a name: the one before it counts again when that is taken back. */
     store_each_topic_deletion(t->store, false, t->older.forget, t);
 }

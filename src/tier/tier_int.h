@@ -73,7 +73,11 @@ struct tier {
 /* Creates a tier without reading anything. retained: NULL for tiered storage. */
 struct tier *tier_make(const struct tier_conf *conf, const struct tier_host *host, const struct fs *fs,
                        struct retained *retained, struct err *err);
-void tier_repeat_deletions(struct tier *t); /* tells the catalogue of all deletions that the store knows */
+void tier_repeat_deletions(struct tier *t);   /* tells the catalogue of all deletions that the store knows */
+void tier_repeat_revocations(struct tier *t); /* only of those that were taken back */
+/* Takes the text of another broker's CATALOGUE_DELETED, and brings back the topics whose revocation this one has missed.
+ * Returns 1 if there were any, else 0; or -1 with err. */
+int tier_take_deleted(struct tier *t, struct str deleted, struct err *err);
 struct store_tier_hook tier_hook(struct tier *t);
 
 /* Builds the name of an object: PREFIX/FOLDER/NAME. */

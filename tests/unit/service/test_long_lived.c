@@ -345,7 +345,8 @@ static void export_all(const char *topic)
     for (struct str rest = buf_str(&former.list), line, word; str_split(&rest, '\n', &line) && line.len;)
         if (str_split(&line, ' ', &word) && str_split(&line, ' ', &word))
             export_file(line);
-    export_file(str_from(item.id));
+    if (item.id[0])
+        export_file(str_from(item.id));
 }
 
 static int read_former(void *arg, struct str name, int64_t at, void *to, size_t n, struct err *err)
@@ -451,6 +452,70 @@ static void a_copied_item_leaves_a_new_topic_of_its_name_alone(void **state)
     assert_int_equal(offset_query(bare.b->offsets, STR_LIT("pulls"), STR_LIT("Audit"), 0), 2);
     restore("Audit", "Copy");
     assert_int_equal(readable("Copy"), MESSAGES);
+}
+
+static void copy_folder(const char *from, const char *to)
+{
+    char command[4 * FS_PATH_SIZE];
+    snprintf(command, sizeof command, "rm -rf %s && cp -a %s %s", to, from, to);
+    assert_int_equal(system(command), 0);
+}
+
+/* The replica is away from before the restores until their records have expired. */
+static void miss_restores(int times)
+{
+    static const char *const stale[] = {TRASH_FOLDER, RETAINED_FOLDER, "config/deletions"};
+    char own[FS_PATH_SIZE], kept[FS_PATH_SIZE];
+    struct tmpdir away;
+    struct err err;
+    tmpdir_make(&away);
+    fill_audit();
+    delete_topic("Audit");
+    expire_log();
+    restart();
+    for (int back = 0; back < 2; back++) {
+        bare_close();
+        for (size_t i = 0; i < sizeof stale / sizeof stale[0]; i++) {
+            assert_true(fs_path(own, "%s/%s", bare.dir.path, stale[i]) == 0 &&
+                        fs_path(kept, "%s/%zu", away.path, i) == 0);
+            copy_folder(back ? kept : own, back ? own : kept);
+        }
+        if (back)
+            break;
+        bare_open();
+        restore("Audit", "");
+        for (int i = 1; i < times; i++) {
+            usleep(2000); /* deletions differ by their times */
+            delete_topic("Audit");
+            restore("Audit", "");
+        }
+        expire_log();
+        export_all("Audit");
+    }
+    assert_true(fs_path(own, "%s/consumequeue/Audit", bare.dir.path) == 0 && fs_remove_tree(fs_real(), own) == 0);
+    tmpdir_remove(&away);
+    bare_open();
+    assert_true(store_deleted_at(bare.b->store, STR_LIT("Audit")) >= 0);
+    assert_int_equal(trash_copies_fetch(bare.b, buf_str(&former.list), read_former, NULL, &err), -1);
+    assert_int_equal(err.code, EAGAIN); /* so its queues are compared again before it counts as complete */
+    fetch_all();
+    TURN_UNTIL(item_of("Audit").id[0] == 0);
+    assert_string_equal(item_of("Audit").id, "");
+    assert_int_equal(readable("Audit"), MESSAGES);
+    delete_topic("Audit");
+    restore("Audit", "");
+    restart();
+    assert_int_equal(readable("Audit"), MESSAGES);
+}
+
+static void a_replica_learns_of_a_restore_that_it_has_missed(void **state)
+{
+    miss_restores(1);
+}
+
+static void a_replica_learns_of_two_restores_that_it_has_missed(void **state)
+{
+    miss_restores(2);
 }
 
 /* The second topic of the name does not outlive the log. */
@@ -660,6 +725,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_copied_item_leaves_a_new_topic_of_its_name_alone, setup, forget_former),
         cmocka_unit_test_setup_teardown(a_restore_leaves_an_earlier_deletion_in_effect, setup, forget_former),
         cmocka_unit_test_setup_teardown(an_earlier_deletion_of_a_name_is_not_copied, setup, forget_former),
+        cmocka_unit_test_setup_teardown(a_replica_learns_of_a_restore_that_it_has_missed, setup, forget_former),
+        cmocka_unit_test_setup_teardown(a_replica_learns_of_two_restores_that_it_has_missed, setup, forget_former),
         cmocka_unit_test_setup_teardown(a_revoked_or_emptied_item_is_not_copied, setup, forget_former),
         cmocka_unit_test_setup_teardown(a_full_log_does_not_wait_for_the_trash, setup, bare_teardown),
         cmocka_unit_test_setup_teardown(a_copy_from_the_trash_has_retained_messages, setup, bare_teardown),
