@@ -137,7 +137,7 @@ void store_follow_deletion(struct store *s, enum deletion_kind kind, struct str 
 
 /* ---- deletions in front of a replica's log ---- */
 
-void store_follow_revocation(struct store *s, const struct store_deletion *d)
+void store_follow_revocation(struct store *s, const struct store_deletion *d, bool deleted_again)
 {
     struct deletions *t = s->deletions;
     pthread_mutex_lock(&t->changing);
@@ -146,7 +146,7 @@ void store_follow_revocation(struct store *s, const struct store_deletion *d)
     pthread_mutex_unlock(&t->changing);
     (void)deletions_save(s); /* no record would repeat it after a crash */
     pthread_mutex_lock(&t->changing);
-    if (store_deleted_at(s, d->name) < d->offset)
+    if (!deleted_again && store_deleted_at(s, d->name) < d->offset)
         tell(s, &(struct store_deletion){DELETION_REVOKED, d->name, d->offset, d->time});
     pthread_mutex_unlock(&t->changing);
 }

@@ -52,8 +52,8 @@ int store_revoke_deletion(struct store *s, struct str topic, struct err *err);
 void store_follow_deletion(struct store *s, enum deletion_kind kind, struct str topic, int64_t offset);
 
 /* Takes back a deletion in front of this log, since another replica has read its revocation. The caller tells tiered storage
- * and retained messages first. May block. */
-void store_follow_revocation(struct store *s, const struct store_deletion *d);
+ * and retained messages first. deleted_again: they know of a later deletion, so the topic does not come back. May block. */
+void store_follow_revocation(struct store *s, const struct store_deletion *d, bool deleted_again);
 /* Finds the deletion of d->name that has a record at d->offset and is in effect, and sets its kind and time. *known_to: the
  * log has no revocation of it in front of this offset. May block. */
 bool store_find_deletion(struct store *s, struct store_deletion *d, int64_t *known_to);

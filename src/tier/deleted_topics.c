@@ -43,6 +43,12 @@ int64_t deleted_topics_revoked(const struct map *m, struct str topic)
     return d && d->revoked ? d->revoked : -1;
 }
 
+bool deleted_topics_has(const struct map *m, struct str topic, int64_t time)
+{
+    const struct topic_deletions *d = map_get(m, topic);
+    return d && (d->last == time || d->before == time);
+}
+
 void deleted_topics_read(struct map *m, struct str text)
 {
     struct str line, time;

@@ -15,6 +15,8 @@ bool deleted_topics_add(struct map *m, struct str topic, int64_t time);
 int64_t deleted_topics_time(const struct map *m, struct str topic);
 /* Returns the time of the last deletion that was taken back; -1: none. */
 int64_t deleted_topics_revoked(const struct map *m, struct str topic);
+/* Returns whether the deletion at this time is one of the last two that were not taken back. */
+bool deleted_topics_has(const struct map *m, struct str topic, int64_t time);
 /* Adds the lines "TIME TOPIC" of a text. */
 void deleted_topics_read(struct map *m, struct str text);
 /* Removes the topics whose deletions are all before `first`, and writes the others as lines. */

@@ -21,13 +21,21 @@ struct missed_revocations {
     bool no_memory;
 };
 
-/* The list has only a topic's last revocation. A deletion before that was revoked, too, if none since is in effect. */
+/* The list has only a topic's last revocation, and its last two deletions in effect. One before those hides no more than
+ * they do, so it may pass for revoked. */
 static bool was_revoked(const struct missed_revocations *m, const struct store_deletion *d)
 {
     int64_t revoked = deleted_topics_revoked(&m->theirs, d->name);
     if (revoked == d->time)
         return true;
-    return m->theirs_are_complete && revoked > d->time && deleted_topics_time(&m->theirs, d->name) < d->time;
+    return m->theirs_are_complete && revoked > d->time && !deleted_topics_has(&m->theirs, d->name, d->time);
+}
+
+static void follow(struct tier *t, const struct store_deletion *d)
+{
+    LOG(LOG_INFO, "tier", "topic %.*s was restored while this broker was away", STR_ARG(d->name));
+    catalogue_forget(t->catalogue, d->name, -d->time);
+    store_follow_revocation(t->store, d, catalogue_deleted_at(t->catalogue, d->name) > d->time);
 }
 
 static void note_if_missed(void *arg, const struct store_deletion *d)
@@ -49,13 +57,10 @@ int tier_take_deleted(struct tier *t, struct str deleted, struct err *err)
     deleted_topics_read(&m.theirs, deleted);
     store_each_topic_deletion(t->store, false, note_if_missed, &m);
     bool whole = !m.no_memory && arena_ok(&m.names);
-    for (size_t i = 0; whole && i < m.n; i++) {
-        LOG(LOG_INFO, "tier", "topic %.*s was restored while this broker was away", STR_ARG(m.all[i].name));
-        catalogue_forget(t->catalogue, m.all[i].name, -m.all[i].time);
-        store_follow_revocation(t->store, &m.all[i]);
-    }
     if (whole) {
         catalogue_forget_all(t->catalogue, deleted);
+        for (size_t i = 0; i < m.n; i++)
+            follow(t, &m.all[i]);
         tier_repeat_revocations(t); /* the other broker may have missed one, too */
     }
     map_free(&m.theirs, free);

@@ -462,7 +462,7 @@ static void copy_folder(const char *from, const char *to)
 }
 
 /* The replica is away from before the restores until their records have expired. */
-static void miss_restores(int times)
+static void miss_restores(int times, bool ends_deleted)
 {
     static const char *const stale[] = {TRASH_FOLDER, RETAINED_FOLDER, "config/deletions"};
     char own[FS_PATH_SIZE], kept[FS_PATH_SIZE];
@@ -489,6 +489,9 @@ static void miss_restores(int times)
             delete_topic("Audit");
             restore("Audit", "");
         }
+        usleep(2000);
+        if (ends_deleted)
+            delete_topic("Audit");
         expire_log();
         export_all("Audit");
     }
@@ -499,6 +502,8 @@ static void miss_restores(int times)
     assert_int_equal(trash_copies_fetch(bare.b, buf_str(&former.list), read_former, NULL, &err), -1);
     assert_int_equal(err.code, EAGAIN); /* so its queues are compared again before it counts as complete */
     fetch_all();
+    if (ends_deleted)
+        restore("Audit", "");
     TURN_UNTIL(item_of("Audit").id[0] == 0);
     assert_string_equal(item_of("Audit").id, "");
     assert_int_equal(readable("Audit"), MESSAGES);
@@ -510,12 +515,17 @@ static void miss_restores(int times)
 
 static void a_replica_learns_of_a_restore_that_it_has_missed(void **state)
 {
-    miss_restores(1);
+    miss_restores(1, false);
 }
 
 static void a_replica_learns_of_two_restores_that_it_has_missed(void **state)
 {
-    miss_restores(2);
+    miss_restores(2, false);
+}
+
+static void a_replica_learns_of_restores_before_a_later_deletion(void **state)
+{
+    miss_restores(2, true);
 }
 
 /* The second topic of the name does not outlive the log. */
@@ -727,6 +737,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(an_earlier_deletion_of_a_name_is_not_copied, setup, forget_former),
         cmocka_unit_test_setup_teardown(a_replica_learns_of_a_restore_that_it_has_missed, setup, forget_former),
         cmocka_unit_test_setup_teardown(a_replica_learns_of_two_restores_that_it_has_missed, setup, forget_former),
+        cmocka_unit_test_setup_teardown(a_replica_learns_of_restores_before_a_later_deletion, setup, forget_former),
         cmocka_unit_test_setup_teardown(a_revoked_or_emptied_item_is_not_copied, setup, forget_former),
         cmocka_unit_test_setup_teardown(a_full_log_does_not_wait_for_the_trash, setup, bare_teardown),
         cmocka_unit_test_setup_teardown(a_copy_from_the_trash_has_retained_messages, setup, bare_teardown),
