@@ -291,6 +291,8 @@ void cq_delete_held(struct cq *q)
     atomic_store_explicit(&q->from_disk, 0, memory_order_relaxed);
     q->purge = cq_has_files(q);
     atomic_fetch_or(&q->flags, CQ_DELETED);
+    atomic_fetch_add(&q->set->emptied,
+                     1); /* after `persisted`: a reader that has the new count reads no old position */
     cq_mark_dirty(q);
 }
 
@@ -455,14 +457,14 @@ void cq_wait(struct cq *q, unsigned loop)
     atomic_fetch_or(&q->waiters, (uint64_t)1 << loop);
 }
 
-/* Returns how many of the n entries read from a file are valid. If the queue was deleted and used again during the
- * read, its new file has zeros up to `max`, the old end of the queue. */
-static int count_written(const struct cq *q, int64_t max, const struct store_entry *e, int n)
+/* If the queue is deleted and used again during the read, its new file has zeros where the entries were. */
+static int read_written(struct cq *q, int64_t position, struct store_entry *e, int n, bool may_block)
 {
-    int written = 0;
-    if (atomic_load_explicit(&q->max, memory_order_acquire) == max)
-        return n;
-    while (written < n && e[written].size != 0)
+    uint64_t emptied = atomic_load(&q->set->emptied);
+    int got = cq_file_read(q, position, e, n, may_block), written = 0;
+    if (got <= 0 || atomic_load(&q->set->emptied) == emptied)
+        return got;
+    while (written < got && e[written].size != 0)
         written++;
     return written;
 }
@@ -477,10 +479,8 @@ int cq_read(struct cq *q, int64_t position, struct store_entry *out, int n, bool
     int done = 0;
     while (done < n) {
         int got = cq_tail_read(q, position + done, out + done, n - done, true);
-        if (got < 0) {
-            got = cq_file_read(q, position + done, out + done, n - done, may_block);
-            got = got > 0 ? count_written(q, max, out + done, got) : got;
-        }
+        if (got < 0)
+            got = read_written(q, position + done, out + done, n - done, may_block);
         if (cq_error_is_temporary(got) && done == 0)
             return -1;
         if (got <= 0)

@@ -175,6 +175,7 @@ struct cq_set {
      * members below, and those of a queue that background work writes. */
     pthread_mutex_t io;
     _Atomic(struct cq *) dirty;
+    _Atomic uint64_t emptied; /* how often a queue was deleted; readers of files compare it without the lock */
     /* Queues to visit again in the next round of background work: they have entries to write, or entries in memory to
      * free once the queue is idle. */
     struct cq **watched;
