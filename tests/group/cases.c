@@ -812,6 +812,7 @@ const struct group_case group_cases[] = {
     {"replica_that_was_away_founds_the_group_again", false, 2, replica_that_was_away_founds_the_group_again},
     {"locks_are_granted_at_once_after_a_clean_stop", false, 2, locks_are_granted_at_once_after_a_clean_stop},
     {"stale_broker_meets_one_that_has_left_the_set", true, 2, stale_broker_meets_one_that_has_left_the_set},
+    {"master_dies_while_a_stale_broker_catches_up", true, 2, master_dies_while_a_stale_broker_catches_up},
     {"operator_chooses_a_stale_broker", true, 2, operator_chooses_a_stale_broker},
     {"broker_with_a_damaged_end_restarts_twice", true, 2, broker_with_a_damaged_end_restarts_twice},
     {"master_has_a_stale_disk", false, 2, master_has_a_stale_disk},

@@ -2,6 +2,7 @@
 
 #include "broker/access/rebuilding.h"
 #include "broker/ha/record_head.h"
+#include "operators.h"
 #include "steps.h"
 #include "store/replica.h"
 
@@ -101,6 +102,45 @@ void stale_broker_meets_one_that_has_left_the_set(void)
     machine_start(m);
     pass(5000);
     CHECK(!leads(m), "a broker is elected at once beside one with a longer log");
+}
+
+static struct {
+    struct machine *stale, *complete;
+    int64_t log_end;
+} catching_up;
+
+static void kill_master_when_log_is_copied(void *unused)
+{
+    struct broker *b = catching_up.stale->broker;
+    if (b == NULL || store_log_end(broker_store(b)) < catching_up.log_end)
+        sim_after(MS / 10, kill_master_when_log_is_copied, NULL);
+    else
+        machine_kill(catching_up.complete);
+}
+
+/* Its log then passes every check, so it has to have what operators have changed, too. */
+void master_dies_while_a_stale_broker_catches_up(void)
+{
+    struct machine *m = healthy_master(), *left = other_broker(m, 1), *complete = other_broker(m, 2);
+    operators_start();
+    machine_kill(left);
+    pass(2000);
+    struct fs_sim *snapshot = fs_sim_clone(m->disk);
+    pass(2000);
+    operators_stop();
+    pass(7000); /* until the offsets are saved */
+    catching_up.stale = m;
+    catching_up.complete = complete;
+    catching_up.log_end = store_log_end(broker_store(complete->broker));
+    machine_swap_disk(m, snapshot);
+    becomes_master(complete);
+    machine_start(m);
+    kill_master_when_log_is_copied(NULL);
+    for (int i = 0; complete->running; i++, pass(100))
+        CHECK(i < 300, "a broker with a stale disk does not copy the log");
+    machine_start(left);
+    becomes_master(m);
+    sends_succeed_within(30000);
 }
 
 void operator_chooses_a_stale_broker(void)

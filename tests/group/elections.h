@@ -11,6 +11,7 @@ void master_has_a_damaged_record_head(void);
 void replica_that_was_away_founds_the_group_again(void);
 void locks_are_granted_at_once_after_a_clean_stop(void);
 void stale_broker_meets_one_that_has_left_the_set(void);
+void master_dies_while_a_stale_broker_catches_up(void);
 void operator_chooses_a_stale_broker(void);
 void broker_with_a_damaged_end_restarts_twice(void);
 void master_has_a_stale_disk(void);

@@ -29,6 +29,7 @@
 #include "os/repeater.h"
 #include "serve/ha/copy_trouble.h"
 #include "serve/ha/ha_tables.h"
+#include "serve/ha/table_copy.h"
 #include "store/replica.h"
 #include "wire/ha/ha_input.h"
 #include "wire/remoting/signature.h"
@@ -84,6 +85,7 @@ struct stream {
     bool caught_up;  /* this log has reached master_end */
     bool busy;       /* the last read has brought a part of the log */
     uint64_t copy;   /* number of the running copy, from ha_tables_copy_soon */
+    struct prefetched_offsets offsets;
 };
 
 /* ---- reports to the master ---- */
@@ -215,6 +217,8 @@ static bool take_pieces(struct ha_replica *r, struct stream *s, struct err *err)
     if (ha_input_is_ready(&s->in) && !take_log(r, s, err))
         return false;
     int64_t end = store_log_end(r->store);
+    if (s->offsets.log_end && end >= s->offsets.log_end)
+        ha_tables_take_prefetched(r->tables, &s->offsets);
     if (r->epochs) {
         store_confirm(r->store, s->confirmed < end ? s->confirmed : end);
         if (end >= s->master_end)
@@ -383,12 +387,18 @@ static void break_connection(struct ha_replica *r)
 }
 
 /* Starts copying the master's tables. This has to wait until the master accepts this replica, because a newly elected
- * master first takes over the tables of its predecessor. */
-static void begin_tables(struct ha_replica *r)
+ * master first takes over the tables of its predecessor.
+ *
+ * Elections compare only logs, and a restarted broker may have an old disk. So it gets the tables before the log: once
+ * that is complete, it can be elected without another response of this master. */
+static bool begin_tables(struct ha_replica *r, struct stream *s, struct err *err)
 {
     char master[128];
     master_address(r, master);
     ha_tables_master(r->tables, str_from(master));
+    if (s->at >= s->master_end || !replicas_may_have_more(broker_replicas(r->broker)))
+        return true;
+    return ha_tables_prefetch(r->tables, &s->offsets, err) == 0;
 }
 
 /* Has this replica's data compared with the master's (ha_verify.c) once it has caught up. */
@@ -460,8 +470,8 @@ static void follow(struct ha_replica *r, const char *address)
     if (began && r->events.copies)
         r->events.copies(r->events.arg);
     if (began && r->epochs) {
-        begin_tables(r);
         broker_register_soon(r->broker);
+        going = begin_tables(r, &s, &err);
     }
     /* `moved` has to be checked because a former master that is silent does not close the connection. */
     while (going && !repeater_stopping(&r->thread) && !atomic_load(&r->moved)) {
@@ -486,6 +496,7 @@ static void follow(struct ha_replica *r, const char *address)
     set_connection(r, -1);
     net_stream_close(&s.net);
     ha_input_free(&s.in);
+    buf_free(&s.offsets.pages);
 }
 
 /* ---- connecting to the master ---- */

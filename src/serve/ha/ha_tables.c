@@ -50,19 +50,47 @@ static bool address_of(struct ha_tables *t, char out[128])
     return out[0] != '\0';
 }
 
+/* Begins a copy on another thread than ha-tables. Ends a running one that waits for the log, so that it releases
+ * `copying`. */
+static void begin_at_once(struct ha_tables *t)
+{
+    atomic_store(&t->copy.hurried, true);
+    pthread_mutex_lock(&t->copying);
+    atomic_store(&t->copy.hurried, false);
+}
+
+static void end_at_once(struct ha_tables *t)
+{
+    rmq_forget(&t->peer->client);
+    pthread_mutex_unlock(&t->copying);
+}
+
 int ha_tables_copy_now(struct ha_tables *t, struct err *err)
 {
     char master[128];
     if (!address_of(t, master))
         return err_set(err, ENOENT, "the master's address is not known");
-    atomic_store(&t->copy.hurried,
-                 true); /* ends a running copy that waits for the log, so that it releases `copying` */
-    pthread_mutex_lock(&t->copying);
-    atomic_store(&t->copy.hurried, false);
+    begin_at_once(t);
     int r = table_copy_settings(&t->copy, &t->peer->client, master, err);
-    rmq_forget(&t->peer->client);
-    pthread_mutex_unlock(&t->copying);
+    end_at_once(t);
     return r;
+}
+
+int ha_tables_prefetch(struct ha_tables *t, struct prefetched_offsets *out, struct err *err)
+{
+    char master[128];
+    if (!address_of(t, master))
+        return 0;
+    begin_at_once(t);
+    bool failed = table_copy_settings(&t->copy, &t->peer->client, master, err) || broker_keep_tables(t->broker, err) ||
+                  table_copy_prefetch(&t->copy, &t->peer->client, master, out, err);
+    end_at_once(t);
+    return failed && rmq_is_lost(err) ? -1 : 0;
+}
+
+void ha_tables_take_prefetched(struct ha_tables *t, struct prefetched_offsets *o)
+{
+    table_copy_take_prefetched(&t->copy, o);
 }
 
 int ha_tables_check_master(struct ha_tables *t, struct err *err)
@@ -70,12 +98,9 @@ int ha_tables_check_master(struct ha_tables *t, struct err *err)
     char master[128];
     if (!address_of(t, master))
         return 0;
-    atomic_store(&t->copy.hurried, true);
-    pthread_mutex_lock(&t->copying);
-    atomic_store(&t->copy.hurried, false);
+    begin_at_once(t);
     int r = table_copy_check(&t->copy, &t->peer->client, master, err);
-    rmq_forget(&t->peer->client);
-    pthread_mutex_unlock(&t->copying);
+    end_at_once(t);
     return r && ha_tables_foreign(t) ? -1 : 0;
 }
 

@@ -14,6 +14,7 @@
 
 struct ha_tables;
 struct peers;
+struct prefetched_offsets;
 
 struct ha_tables *ha_tables_new(struct broker *b, struct peers *peers, struct err *err);
 /* Stops copying, without waiting for a master that does not answer. ha_tables_free waits. */
@@ -33,6 +34,10 @@ int64_t ha_tables_ahead(const struct ha_tables *t);
 bool ha_tables_have_versions(const struct ha_tables *t);
 /* Copies topics and groups from the master at once. Blocks. */
 int ha_tables_copy_now(struct ha_tables *t, struct err *err);
+/* Does the same and saves them, and reads the consumer offsets, which ha_tables_take_prefetched takes over (table_copy.h).
+ * Fails only if the master does not respond: a table that cannot be copied must not stop the log. */
+int ha_tables_prefetch(struct ha_tables *t, struct prefetched_offsets *out, struct err *err);
+void ha_tables_take_prefetched(struct ha_tables *t, struct prefetched_offsets *o);
 
 /*
  * Copies the master's history to its slave, once a minute. If the master's machine is lost, its history still exists,

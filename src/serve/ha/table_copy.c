@@ -159,6 +159,7 @@ int copying_take_page(struct copying *y, enum copied_table table, const struct r
         if (whole && !page->more)
             c->at[table].took_ms = clock_mono_ms() - c->at[table].begun_ms;
         c->at[table].whole = whole && page->more;
+        c->at[table].taken++;
         snprintf(c->at[table].next, CHANGE_PLACES_TEXT, "%.*s", STR_ARG(page->next));
     }
     if (r == 0 && !c->at[table].whole)

@@ -29,6 +29,7 @@ struct table_copy {
         bool whole;
         int64_t begun_ms, took_ms; /* time when the last copy of the whole table began, and how long it took */
         int64_t return_ms;         /* earliest time to try again to return the table to the master */
+        uint64_t taken;            /* number of pages that were taken over */
     } at[COPIED_TABLES];
     atomic_bool by_pages;      /* the master serves pages */
     atomic_bool versions;      /* it reports versions of its tables */
@@ -45,6 +46,13 @@ struct table_copy {
         int64_t until_ms;       /* how long the wheel is waited for */
         struct timer_goal timer;
     } expiry;
+};
+
+/* Consumer offsets that were read from the master, and wait for the log that they refer to. */
+struct prefetched_offsets {
+    struct buf pages; /* each ends with a 0 byte */
+    int64_t log_end;  /* of the master, when they were read; 0: there are none */
+    uint64_t taken;   /* table_copy.at[].taken at that time */
 };
 
 void table_copy_init(struct table_copy *c, struct broker *b);
@@ -67,6 +75,12 @@ int table_copy_deletions(struct table_copy *c, struct rmq_client *client, const 
  * master's. */
 int table_copy_progress(struct table_copy *c, struct rmq_client *client, const char *master, bool *whole,
                         struct err *err);
+/* Reads consumer offsets without taking them over, for a second at most. Only masters that serve pages are asked. */
+int table_copy_prefetch(struct table_copy *c, struct rmq_client *client, const char *master,
+                        struct prefetched_offsets *out, struct err *err);
+/* Takes them over, unless newer ones have come, and frees them. Call when the log has reached their log_end. Needs no
+ * master, and may run beside a copy. */
+void table_copy_take_prefetched(struct table_copy *c, struct prefetched_offsets *o);
 /* Lets retention delete the expired log files that the master no longer needs. whole: of the table_copy_progress just before. */
 int table_copy_retention(struct table_copy *c, struct rmq_client *client, const char *master, bool whole,
                          struct err *err);

@@ -18,6 +18,7 @@
 
 enum {
     CATCH_UP_MS = 5000, /* longest time that a copy waits until this slave's log has caught up */
+    PREFETCH_MS = 1000, /* replication waits meanwhile */
     LOOK_MS = 2,
 };
 
@@ -147,6 +148,45 @@ int copying_last_progress(struct copying *y, struct err *err)
     if (copy_progress(y, &whole, err))
         return -1;
     return whole ? 0 : err_set(err, ESTALE, "the log of the former master does not end where this broker's does");
+}
+
+int table_copy_prefetch(struct table_copy *c, struct rmq_client *client, const char *master,
+                        struct prefetched_offsets *out, struct err *err)
+{
+    int64_t until = clock_mono_ms() + PREFETCH_MS;
+    char since[CHANGE_PLACES_TEXT] = "";
+    pthread_mutex_lock(&c->taking);
+    out->taken = c->at[COPY_CONSUMER_OFFSETS].taken;
+    pthread_mutex_unlock(&c->taking);
+    for (struct rmq_changes page = {.more = atomic_load(&c->by_pages)}; page.more && clock_mono_ms() < until;) {
+        rmq_forget(client);
+        if (rmq_table_changes(client, master, REQ_GET_OFFSET_CHANGES, since[0] ? str_from(since) : STR_NULL, &page,
+                              err))
+            return -1;
+        buf_add(&out->pages, page.items.ptr, page.items.len);
+        buf_add(&out->pages, "", 1);
+        if (!buf_ok(&out->pages))
+            return err_set(err, ENOMEM, "out of memory for the master's consumer offsets");
+        out->log_end = page.log_end;
+        snprintf(since, sizeof since, "%.*s", STR_ARG(page.next));
+    }
+    return 0;
+}
+
+void table_copy_take_prefetched(struct table_copy *c, struct prefetched_offsets *o)
+{
+    struct str rest = buf_str(&o->pages);
+    struct copied_page page = {0};
+    struct err err;
+    pthread_mutex_lock(&c->taking);
+    bool newest = !c->stopped && c->at[COPY_CONSUMER_OFFSETS].taken == o->taken &&
+                  store_last_deletion(broker_store(c->broker)) < o->log_end;
+    /* The next copy repeats these pages, and reports a failure. */
+    while (newest && str_split(&rest, '\0', &page.text) && page.text.len)
+        newest = broker_copy_page(c->broker, COPY_CONSUMER_OFFSETS, &page, &err) == 0;
+    pthread_mutex_unlock(&c->taking);
+    buf_free(&o->pages);
+    *o = (struct prefetched_offsets){0};
 }
 
 int table_copy_leases(struct table_copy *c, struct rmq_client *client, const char *master, int64_t timeout_ms,
