@@ -67,7 +67,7 @@ struct ha_replica {
     pthread_mutex_t lock; /* guards the members below */
     int fd;               /* socket of the connection; -1: none */
     char ha_address[128], address[128];
-    bool complained;
+    bool complained, prefetch_was_slow;
     int64_t failing_ms; /* monotonic time since when this replica does not copy; 0: it copies */
 };
 
@@ -204,6 +204,12 @@ static bool begin_piece(struct ha_replica *r, struct stream *s, const struct ha_
     return true;
 }
 
+static void take_offsets(struct ha_replica *r, struct stream *s)
+{
+    if (s->offsets.log_end && s->at >= s->offsets.log_end)
+        ha_tables_take_prefetched(r->tables, &s->offsets);
+}
+
 static bool take_pieces(struct ha_replica *r, struct stream *s, struct err *err)
 {
     struct ha_chunk c;
@@ -217,8 +223,7 @@ static bool take_pieces(struct ha_replica *r, struct stream *s, struct err *err)
     if (ha_input_is_ready(&s->in) && !take_log(r, s, err))
         return false;
     int64_t end = store_log_end(r->store);
-    if (s->offsets.log_end && end >= s->offsets.log_end)
-        ha_tables_take_prefetched(r->tables, &s->offsets);
+    take_offsets(r, s);
     if (r->epochs) {
         store_confirm(r->store, s->confirmed < end ? s->confirmed : end);
         if (end >= s->master_end)
@@ -386,19 +391,22 @@ static void break_connection(struct ha_replica *r)
     pthread_mutex_unlock(&r->lock);
 }
 
-/* Starts copying the master's tables. This has to wait until the master accepts this replica, because a newly elected
- * master first takes over the tables of its predecessor.
+/* Starts copying the master's tables. This has to wait for the master's epochs, because a newly elected master first
+ * takes over the tables of its predecessor.
  *
- * Elections compare only logs, and a restarted broker may have an old disk. So it gets the tables before the log: once
- * that is complete, it can be elected without another response of this master. */
-static bool begin_tables(struct ha_replica *r, struct stream *s, struct err *err)
+ * Elections compare only logs, and a restarted broker may have an old disk. So it gets the tables before it asks for the
+ * log: once that is complete, it can be elected without another response of this master. If the master does not wait
+ * that long for the first report, the next connection begins with the log. */
+static void begin_tables(struct ha_replica *r, struct stream *s)
 {
     char master[128];
+    int64_t began = clock_mono_ms();
     master_address(r, master);
     ha_tables_master(r->tables, str_from(master));
-    if (s->at >= s->master_end || !replicas_may_have_more(broker_replicas(r->broker)))
-        return true;
-    return ha_tables_prefetch(r->tables, &s->offsets, err) == 0;
+    if (replicas_may_have_more(broker_replicas(r->broker)) && !r->prefetch_was_slow)
+        ha_tables_prefetch(r->tables, &s->offsets);
+    r->prefetch_was_slow = clock_mono_ms() - began > r->conf->haHousekeepingInterval / 2;
+    take_offsets(r, s);
 }
 
 /* Has this replica's data compared with the master's (ha_verify.c) once it has caught up. */
@@ -460,19 +468,19 @@ static void follow(struct ha_replica *r, const char *address)
     if (going) {
         net_socket_watch_peer(s.net.fd, NET_LOST_MS);
         LOG(LOG_INFO, "ha", "copying the log of %s from offset %" PRId64 " on", address, s.at);
-        going = show_ticket(r, &s, &err) &&
-                (r->epochs ? agree(r, &s, &err) : ha_tables_check_master(r->tables, &err) == 0) &&
-                report_end(r, &s, &err) && net_stream_block(&s.net, LOOK_MS, &err) == 0;
+        going =
+            show_ticket(r, &s, &err) && (r->epochs ? agree(r, &s, &err) : ha_tables_check_master(r->tables, &err) == 0);
+        if (going && r->epochs)
+            begin_tables(r, &s);
+        going = going && report_end(r, &s, &err) && net_stream_block(&s.net, LOOK_MS, &err) == 0;
         r->complained &= !going;
         began = going ? clock_mono_ms() : 0;
         atomic_store(&r->copies, going);
     }
     if (began && r->events.copies)
         r->events.copies(r->events.arg);
-    if (began && r->epochs) {
+    if (began && r->epochs)
         broker_register_soon(r->broker);
-        going = begin_tables(r, &s, &err);
-    }
     /* `moved` has to be checked because a former master that is silent does not close the connection. */
     while (going && !repeater_stopping(&r->thread) && !atomic_load(&r->moved)) {
         note_caught_up(r, &s);

@@ -76,16 +76,18 @@ int ha_tables_copy_now(struct ha_tables *t, struct err *err)
     return r;
 }
 
-int ha_tables_prefetch(struct ha_tables *t, struct prefetched_offsets *out, struct err *err)
+void ha_tables_prefetch(struct ha_tables *t, struct prefetched_offsets *out)
 {
     char master[128];
+    struct err err;
     if (!address_of(t, master))
-        return 0;
+        return;
     begin_at_once(t);
-    bool failed = table_copy_settings(&t->copy, &t->peer->client, master, err) || broker_keep_tables(t->broker, err) ||
-                  table_copy_prefetch(&t->copy, &t->peer->client, master, out, err);
+    if (table_copy_settings(&t->copy, &t->peer->client, master, &err) || broker_keep_tables(t->broker, &err) ||
+        table_copy_prefetch(&t->copy, &t->peer->client, master, out, &err))
+        LOG_LIMITED(LOG_INFO, "ha", "cannot copy topics, groups and offsets of %s before its log: %s", master,
+                    err.text);
     end_at_once(t);
-    return failed && rmq_is_lost(err) ? -1 : 0;
 }
 
 void ha_tables_take_prefetched(struct ha_tables *t, struct prefetched_offsets *o)
