@@ -167,6 +167,12 @@ static bool settings_durable(struct store *s)
     return false;
 }
 
+static int64_t confirmed_offset(const struct store *s)
+{
+    int64_t confirmed = atomic_load(&s->confirmed);
+    return confirmed == INT64_MAX ? 0 : confirmed;
+}
+
 void flusher_step(struct store *s)
 {
     assert(store_on_thread(s, STORE_FLUSHER));
@@ -175,8 +181,11 @@ void flusher_step(struct store *s)
     pthread_mutex_lock(&s->append.lock);
     int64_t target = clog_max(s->log), time = s->append.last_time;
     pthread_mutex_unlock(&s->append.lock);
-    if (target <= clog_flushed(s->log) && !clog_sync_failed(s->log))
+    if (target <= clog_flushed(s->log) && !clog_sync_failed(s->log)) {
+        if (confirmed_offset(s) > s->sync_mark.confirmed)
+            sync_mark_set(&s->sync_mark, s->fs, s->sync_mark.offset, confirmed_offset(s));
         return;
+    }
     /* Until topics and groups are durable the log is not synced, so sends wait. A store that is closing syncs it
      * anyway, since it answers no sends. */
     if (s->sync_flush && !settings_durable(s) && !store_stopping(s))
@@ -195,5 +204,6 @@ void flusher_step(struct store *s)
     s->flushed_time = time;
     pthread_mutex_unlock(&s->ckpt_lock);
     store_publish(s);
-    sync_mark_set(&s->sync_mark, s->fs, target); /* last, so that the sends of this sync do not wait for it */
+    /* Last, so that the sends of this sync do not wait for it. */
+    sync_mark_set(&s->sync_mark, s->fs, target, confirmed_offset(s));
 }

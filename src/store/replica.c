@@ -376,6 +376,12 @@ int64_t store_confirmed(const struct store *s)
     return atomic_load(&s->confirmed);
 }
 
+int64_t store_confirmed_before_kill(const struct store *s)
+{
+    int64_t confirmed = s->lost_power ? 0 : s->confirmed_before_crash, end = store_log_end(s);
+    return confirmed < end ? confirmed : end;
+}
+
 void store_confirm(struct store *s, int64_t offset)
 {
     int64_t before = atomic_load_explicit(&s->confirmed, memory_order_relaxed);

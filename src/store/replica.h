@@ -71,5 +71,8 @@ int store_keep_log_end(struct commitlog *log, const struct trash *t, int64_t off
 void store_confirm(struct store *s, int64_t offset);
 /* Returns the offset last passed to store_confirm; INT64_MAX: it was never called. */
 int64_t store_confirmed(const struct store *s);
+/* Returns what that was shortly before the last process was killed, and no more than the end of the log. 0: unknown, as
+ * after a clean stop or a power failure. Call before the log grows. */
+int64_t store_confirmed_before_kill(const struct store *s);
 
 #endif

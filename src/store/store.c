@@ -193,6 +193,7 @@ static int read_abort(struct store *s, struct err *err)
     s->sync_mark.offset = sync_mark_parse(found);
     s->is_copy = str_eqz(found, STORE_ABORT_COPY);
     s->lost_power = s->abort_file == ABORT_NOT_CLEAN && !s->is_copy && str_find(found, str_from(boot)) < 0;
+    s->confirmed_before_crash = sync_mark_parse_confirmed(found);
     free(text);
     return 0;
 }

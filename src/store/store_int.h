@@ -74,11 +74,12 @@ struct store {
     struct delay_levels delays;
 
     /* State left behind by the last run. */
-    bool after_crash;            /* the last run did not end with store_close */
-    enum store_abort abort_file; /* content of the abort file when the store was opened */
-    bool opens_as_slave;         /* as it always does under controllers */
-    atomic_bool lost_synced;     /* recovery has cut the log below the sync mark */
-    bool lost_power;             /* the last run ended with a power failure */
+    bool after_crash;               /* the last run did not end with store_close */
+    enum store_abort abort_file;    /* content of the abort file when the store was opened */
+    bool opens_as_slave;            /* as it always does under controllers */
+    atomic_bool lost_synced;        /* recovery has cut the log below the sync mark */
+    int64_t confirmed_before_crash; /* from the abort file */
+    bool lost_power;                /* the last run ended with a power failure */
     /* This is the first start of a backup that was made while a broker was running. */
     bool is_copy;
     /* Log offset where recovery began if, after a crash, the checkpoint had only times and no offsets; otherwise -1. */

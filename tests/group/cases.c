@@ -816,6 +816,8 @@ const struct group_case group_cases[] = {
     {"operator_chooses_a_stale_broker", true, 2, operator_chooses_a_stale_broker},
     {"broker_with_a_damaged_end_restarts_twice", true, 2, broker_with_a_damaged_end_restarts_twice},
     {"master_has_a_stale_disk", false, 2, master_has_a_stale_disk},
+    {"master_has_a_stale_disk_and_the_others_were_killed", false, 2,
+     master_has_a_stale_disk_and_the_others_were_killed},
     {"last_broker_in_sync_loses_its_disk", false, 2, last_broker_in_sync_loses_its_disk},
     {"last_broker_in_sync_may_acknowledge_alone", false, 2, last_broker_in_sync_may_acknowledge_alone},
     {"master_does_not_go_back_to_a_closed_port", false, 2, master_does_not_go_back_to_a_closed_port},

@@ -219,7 +219,16 @@ static void cut_log(void *offset)
     CHECK(store_cut(&sim_here()->store_conf, fs_real(), *(int64_t *)offset, &err) == 0, "%s", err.text);
 }
 
-/* An operator elects it. The others would cut their logs to fit it. */
+/* The others would cut their logs to fit it. */
+static void operator_elects_stale(struct machine *m)
+{
+    starts_first(m);
+    make_master(m->conf.brokerId);
+    becomes_master(m);
+    start_missing();
+    sends_succeed_within(30000);
+}
+
 void master_has_a_stale_disk(void)
 {
     struct machine *m = healthy_master();
@@ -230,11 +239,18 @@ void master_has_a_stale_disk(void)
     stop_all(0);
     fibre_start(m, "restore", cut_log, &snapshot);
     pass(500);
-    starts_first(m);
-    make_master(m->conf.brokerId);
-    becomes_master(m);
-    start_missing();
-    sends_succeed_within(30000);
+    operator_elects_stale(m);
+}
+
+/* What they have saved for a power failure is older than that disk. */
+void master_has_a_stale_disk_and_the_others_were_killed(void)
+{
+    struct machine *m = healthy_master();
+    struct fs_sim *snapshot = fs_sim_clone(m->disk);
+    pass(2000);
+    all_crash();
+    machine_swap_disk(m, snapshot);
+    operator_elects_stale(m);
 }
 
 /* ---- elections ---- */

@@ -15,6 +15,7 @@ void master_dies_while_a_stale_broker_catches_up(void);
 void operator_chooses_a_stale_broker(void);
 void broker_with_a_damaged_end_restarts_twice(void);
 void master_has_a_stale_disk(void);
+void master_has_a_stale_disk_and_the_others_were_killed(void);
 void last_broker_in_sync_loses_its_disk(void);
 void last_broker_in_sync_may_acknowledge_alone(void);
 void master_does_not_go_back_to_a_closed_port(void);

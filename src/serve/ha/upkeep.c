@@ -6,6 +6,7 @@
 #include "os/clock.h"
 #include "serve/ha/broker_server_int.h"
 #include "serve/ha/ha_control.h"
+#include "store/replica.h"
 #include "store/store.h"
 #include <errno.h>
 #include <stdio.h>
@@ -90,6 +91,9 @@ int upkeep_start(struct broker_server *s, struct err *err)
     s->acknowledged = 0;
     member_check_store(&s->member, store);
     save_lacks(s);
+    /* The saved offset lags, as the other replicas may lose power together with this one. It has not lost power. */
+    if (broker_store_configuration(s->broker)->minInSyncReplicas > 1)
+        save_acknowledged(s, store_confirmed_before_kill(store));
     if (membership_fit_to_log(&s->membership, store_log_begin(store), store_log_end(store), err))
         return -1;
     return repeater_start(&s->upkeep, "ha-upkeep", step, s, err);

@@ -269,6 +269,37 @@ static void a_damaged_mark_proves_nothing(void **state)
     free(text);
 }
 
+/* The replicas report after the last sync. */
+static void confirm_and_kill(void)
+{
+    start();
+    store_confirm(f.s, 0);
+    put(0, MESSAGES);
+    flusher_step(f.s);
+    store_confirm(f.s, offsets[VICTIM]);
+    flusher_step(f.s);
+    kill_store();
+}
+
+static void the_confirmed_offset_survives_a_kill(void **state)
+{
+    confirm_and_kill();
+    start();
+    assert_int_equal(store_confirmed_before_kill(f.s), offsets[VICTIM]);
+}
+
+static void the_confirmed_offset_of_another_boot_does_not_count(void **state)
+{
+    static const char other_boot[] = "........................";
+    confirm_and_kill();
+    int fd = f.fs->open(f.fs, ABORT, FS_WRITE);
+    assert_int_equal(fs_write_all(f.fs, fd, other_boot, sizeof other_boot - 1, 0), 0);
+    f.fs->close(f.fs, fd);
+    start();
+    assert_true(store_lost_power(f.s));
+    assert_int_equal(store_confirmed_before_kill(f.s), 0);
+}
+
 static void a_start_on_a_full_disk_does_not_look_like_a_power_failure(void **state)
 {
     run_and_kill(MESSAGES);
@@ -338,6 +369,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_synced_last_record_is_a_loss, setup, teardown),
         cmocka_unit_test_setup_teardown(a_cut_on_purpose_is_no_loss, setup, teardown),
         cmocka_unit_test_setup_teardown(a_damaged_mark_proves_nothing, setup, teardown),
+        cmocka_unit_test_setup_teardown(the_confirmed_offset_survives_a_kill, setup, teardown),
+        cmocka_unit_test_setup_teardown(the_confirmed_offset_of_another_boot_does_not_count, setup, teardown),
         cmocka_unit_test_setup_teardown(a_start_on_a_full_disk_does_not_look_like_a_power_failure, setup, teardown),
         cmocka_unit_test_setup_teardown(a_first_line_that_a_full_disk_refused_is_written_later, setup, teardown),
         cmocka_unit_test_setup_teardown(memory_for_records_is_not_closed_through_the_disk, setup, teardown),
