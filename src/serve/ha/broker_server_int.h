@@ -60,14 +60,15 @@ struct broker_server {
     struct ha_control *control;
     struct member member;
     struct membership membership;
-    struct repeater upkeep; /* runs while the broker is open (upkeep.c) */
-    int64_t acknowledged;   /* offset that it saves next */
-    int64_t save_ms;        /* monotonic time for that */
-    int64_t id;             /* id of this broker; NOTHING while it is unknown */
-    int32_t epoch;          /* master epoch for which this broker has its role */
-    int32_t resigned_epoch; /* in which its lease has ended, so that it needs a new election */
-    int64_t master;         /* id of the master in that epoch; NOTHING: there was none yet */
-    int failures;           /* how often in a row the master has not said where its replication port is */
+    _Atomic int64_t acknowledged_before_kill; /* guards the log also while a full disk keeps it out of `membership` */
+    struct repeater upkeep;                   /* runs while the broker is open (upkeep.c) */
+    int64_t acknowledged;                     /* offset that it saves next */
+    int64_t save_ms;                          /* monotonic time for that */
+    int64_t id;                               /* id of this broker; NOTHING while it is unknown */
+    int32_t epoch;                            /* master epoch for which this broker has its role */
+    int32_t resigned_epoch;                   /* in which its lease has ended, so that it needs a new election */
+    int64_t master;                           /* id of the master in that epoch; NOTHING: there was none yet */
+    int failures;   /* how often in a row the master has not said where its replication port is */
     int claim;      /* file descriptor that locks the store until the broker is opened (store_claim); -1: none */
     char *own_name; /* configured brokerName, if the controllers use another name for the DLedger group */
 };

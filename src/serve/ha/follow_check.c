@@ -27,6 +27,8 @@ static int check_cut(struct broker_server *s, int64_t offset, struct err *err)
     char master[HA_ADDRESS];
     int64_t saved = s->membership.acknowledged, now = acknowledged_end(s->broker);
     int64_t acknowledged = saved > now ? saved : now;
+    if (s->acknowledged_before_kill > acknowledged)
+        acknowledged = s->acknowledged_before_kill;
     if (s->membership.unverified)
         return err_set(err, EEXIST, FOREIGN ", from log offset %" PRId64 " on" KEEPS, offset);
     ha_control_state(s->control, &state, master);

@@ -78,6 +78,7 @@ static int64_t step(void *server)
         s->acknowledged = acknowledged_and_flushed(s->broker);
         s->save_ms = clock_mono_ms() + SAVE_MS;
     }
+    save_acknowledged(s, s->acknowledged_before_kill);
     save_lacks(s);
     s->member.unreachable_id = probe_home(s);
     return STEP_MS;
@@ -92,8 +93,9 @@ int upkeep_start(struct broker_server *s, struct err *err)
     member_check_store(&s->member, store);
     save_lacks(s);
     /* The saved offset lags, as the other replicas may lose power together with this one. It has not lost power. */
-    if (broker_store_configuration(s->broker)->minInSyncReplicas > 1)
-        save_acknowledged(s, store_confirmed_before_kill(store));
+    bool counts = broker_store_configuration(s->broker)->minInSyncReplicas > 1;
+    s->acknowledged_before_kill = counts ? store_confirmed_before_kill(store) : 0;
+    save_acknowledged(s, s->acknowledged_before_kill);
     if (membership_fit_to_log(&s->membership, store_log_begin(store), store_log_end(store), err))
         return -1;
     return repeater_start(&s->upkeep, "ha-upkeep", step, s, err);
