@@ -391,22 +391,27 @@ static void break_connection(struct ha_replica *r)
     pthread_mutex_unlock(&r->lock);
 }
 
-/* Starts copying the master's tables. This has to wait for the master's epochs, because a newly elected master first
- * takes over the tables of its predecessor.
- *
- * Elections compare only logs, and a restarted broker may have an old disk. So it gets the tables before it asks for the
+/* Elections compare only logs, and a restarted broker may have an old disk. So it gets the tables before it asks for the
  * log: once that is complete, it can be elected without another response of this master. If the master does not wait
  * that long for the first report, the next connection begins with the log. */
-static void begin_tables(struct ha_replica *r, struct stream *s)
+static void prefetch_tables(struct ha_replica *r, struct stream *s)
 {
     char master[128];
     int64_t began = clock_mono_ms();
     master_address(r, master);
-    ha_tables_master(r->tables, str_from(master));
     if (replicas_may_have_more(broker_replicas(r->broker)) && !r->prefetch_was_slow)
-        ha_tables_prefetch(r->tables, &s->offsets);
+        ha_tables_prefetch(r->tables, master, &s->offsets);
     r->prefetch_was_slow = clock_mono_ms() - began > r->conf->haHousekeepingInterval / 2;
     take_offsets(r, s);
+}
+
+/* Starts copying the master's tables. This has to wait until the master accepts this replica, because a newly elected
+ * master first takes over the tables of its predecessor. */
+static void begin_tables(struct ha_replica *r)
+{
+    char master[128];
+    master_address(r, master);
+    ha_tables_master(r->tables, str_from(master));
 }
 
 /* Has this replica's data compared with the master's (ha_verify.c) once it has caught up. */
@@ -471,7 +476,7 @@ static void follow(struct ha_replica *r, const char *address)
         going =
             show_ticket(r, &s, &err) && (r->epochs ? agree(r, &s, &err) : ha_tables_check_master(r->tables, &err) == 0);
         if (going && r->epochs)
-            begin_tables(r, &s);
+            prefetch_tables(r, &s);
         going = going && report_end(r, &s, &err) && net_stream_block(&s.net, LOOK_MS, &err) == 0;
         r->complained &= !going;
         began = going ? clock_mono_ms() : 0;
@@ -479,8 +484,10 @@ static void follow(struct ha_replica *r, const char *address)
     }
     if (began && r->events.copies)
         r->events.copies(r->events.arg);
-    if (began && r->epochs)
+    if (began && r->epochs) {
+        begin_tables(r);
         broker_register_soon(r->broker);
+    }
     /* `moved` has to be checked because a former master that is silent does not close the connection. */
     while (going && !repeater_stopping(&r->thread) && !atomic_load(&r->moved)) {
         note_caught_up(r, &s);

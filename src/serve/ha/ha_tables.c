@@ -76,12 +76,10 @@ int ha_tables_copy_now(struct ha_tables *t, struct err *err)
     return r;
 }
 
-void ha_tables_prefetch(struct ha_tables *t, struct prefetched_offsets *out)
+void ha_tables_prefetch(struct ha_tables *t, const char *master, struct prefetched_offsets *out)
 {
-    char master[128];
     struct err err;
-    if (!address_of(t, master))
-        return;
+    ha_tables_master(t, STR_LIT("")); /* otherwise both threads would wait in turn for a master that hangs */
     begin_at_once(t);
     if (table_copy_settings(&t->copy, &t->peer->client, master, &err) || broker_keep_tables(t->broker, &err) ||
         table_copy_prefetch(&t->copy, &t->peer->client, master, out, &err))

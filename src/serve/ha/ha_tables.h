@@ -35,8 +35,8 @@ bool ha_tables_have_versions(const struct ha_tables *t);
 /* Copies topics and groups from the master at once. Blocks. */
 int ha_tables_copy_now(struct ha_tables *t, struct err *err);
 /* Does the same and saves them, and reads the consumer offsets, which ha_tables_take_prefetched takes over (table_copy.h).
- * A failure must not stop the log; the next copy reports it if it lasts. */
-void ha_tables_prefetch(struct ha_tables *t, struct prefetched_offsets *out);
+ * A failure must not stop the log; the next copy reports it if it lasts. No other copy starts until ha_tables_master. */
+void ha_tables_prefetch(struct ha_tables *t, const char *master, struct prefetched_offsets *out);
 void ha_tables_take_prefetched(struct ha_tables *t, struct prefetched_offsets *o);
 
 /*

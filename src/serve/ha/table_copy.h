@@ -50,9 +50,9 @@ struct table_copy {
 
 /* Consumer offsets that were read from the master, and wait for the log that they refer to. */
 struct prefetched_offsets {
-    struct buf pages; /* each ends with a 0 byte */
-    int64_t log_end;  /* of the master, when they were read; 0: there are none */
-    uint64_t taken;   /* table_copy.at[].taken at that time */
+    struct buf pages;               /* each ends with a 0 byte */
+    int64_t first_log_end, log_end; /* of the master, at the first page and at the last; 0: there are none */
+    uint64_t taken;                 /* table_copy.at[].taken at that time */
 };
 
 void table_copy_init(struct table_copy *c, struct broker *b);

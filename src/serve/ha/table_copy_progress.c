@@ -167,6 +167,7 @@ int table_copy_prefetch(struct table_copy *c, struct rmq_client *client, const c
         buf_add(&out->pages, "", 1);
         if (!buf_ok(&out->pages))
             return err_set(err, ENOMEM, "out of memory for the master's consumer offsets");
+        out->first_log_end = since[0] ? out->first_log_end : page.log_end;
         out->log_end = page.log_end;
         snprintf(since, sizeof since, "%.*s", STR_ARG(page.next));
     }
@@ -180,7 +181,7 @@ void table_copy_take_prefetched(struct table_copy *c, struct prefetched_offsets 
     struct err err;
     pthread_mutex_lock(&c->taking);
     bool newest = !c->stopped && c->at[COPY_CONSUMER_OFFSETS].taken == o->taken &&
-                  store_last_deletion(broker_store(c->broker)) < o->log_end;
+                  store_last_deletion(broker_store(c->broker)) < o->first_log_end;
     /* The next copy repeats these pages, and reports a failure. */
     while (newest && str_split(&rest, '\0', &page.text) && page.text.len)
         newest = broker_copy_page(c->broker, COPY_CONSUMER_OFFSETS, &page, &err) == 0;
