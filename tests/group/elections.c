@@ -294,9 +294,10 @@ void master_does_not_go_back_to_a_closed_port(void)
     int32_t epoch = group_state()->master_epoch;
     home->port_is_closed = true;
     machine_start(home);
-    pass(15000);
+    pass(30000); /* it is due after 20 s in sync, and the controllers look every 5 s */
     CHECK(is_waited_for(home) && group_state()->master_epoch == epoch, "the master moves to a closed port");
     home->port_is_closed = false;
+    pass(5000); /* until the master's next probe */
     becomes_master(home);
 }
 
