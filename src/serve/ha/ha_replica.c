@@ -67,7 +67,7 @@ struct ha_replica {
     pthread_mutex_t lock; /* guards the members below */
     int fd;               /* socket of the connection; -1: none */
     char ha_address[128], address[128];
-    bool complained, prefetch_was_slow;
+    bool complained;
     int64_t failing_ms; /* monotonic time since when this replica does not copy; 0: it copies */
 };
 
@@ -391,27 +391,26 @@ static void break_connection(struct ha_replica *r)
     pthread_mutex_unlock(&r->lock);
 }
 
-/* Elections compare only logs, and a restarted broker may have an old disk. So it gets the tables before it asks for the
- * log: once that is complete, it can be elected without another response of this master. If the master does not wait
- * that long for the first report, the next connection begins with the log. */
-static void prefetch_tables(struct ha_replica *r, struct stream *s)
+/* Starts copying the master's tables. This has to wait for the master's epochs, because a newly elected master first
+ * takes over the tables of its predecessor.
+ *
+ * Elections compare only logs, and a restarted broker may have an old disk. So it gets the tables before it asks for the
+ * log: once that is complete, it can be elected without another response of this master. The master does not wait long
+ * for the first report, so on a slow link the log comes first after all. */
+static void begin_tables(struct ha_replica *r, struct stream *s)
 {
     char master[128];
-    int64_t began = clock_mono_ms();
+    int64_t until = clock_mono_ms() + r->conf->haHousekeepingInterval / 2;
     master_address(r, master);
-    if (replicas_may_have_more(broker_replicas(r->broker)) && !r->prefetch_was_slow)
-        ha_tables_prefetch(r->tables, master, &s->offsets);
-    r->prefetch_was_slow = clock_mono_ms() - began > r->conf->haHousekeepingInterval / 2;
+    if (master[0] == '\0' || !replicas_may_have_more(broker_replicas(r->broker))) {
+        ha_tables_master(r->tables, str_from(master));
+        return;
+    }
+    ha_tables_prefetch(r->tables, str_from(master));
+    while (!ha_tables_prefetched(r->tables, &s->offsets) && clock_mono_ms() < until && !repeater_stopping(&r->thread) &&
+           !atomic_load(&r->moved))
+        thread_sleep_ms(TABLES_MS);
     take_offsets(r, s);
-}
-
-/* Starts copying the master's tables. This has to wait until the master accepts this replica, because a newly elected
- * master first takes over the tables of its predecessor. */
-static void begin_tables(struct ha_replica *r)
-{
-    char master[128];
-    master_address(r, master);
-    ha_tables_master(r->tables, str_from(master));
 }
 
 /* Has this replica's data compared with the master's (ha_verify.c) once it has caught up. */
@@ -476,7 +475,7 @@ static void follow(struct ha_replica *r, const char *address)
         going =
             show_ticket(r, &s, &err) && (r->epochs ? agree(r, &s, &err) : ha_tables_check_master(r->tables, &err) == 0);
         if (going && r->epochs)
-            prefetch_tables(r, &s);
+            begin_tables(r, &s);
         going = going && report_end(r, &s, &err) && net_stream_block(&s.net, LOOK_MS, &err) == 0;
         r->complained &= !going;
         began = going ? clock_mono_ms() : 0;
@@ -484,10 +483,8 @@ static void follow(struct ha_replica *r, const char *address)
     }
     if (began && r->events.copies)
         r->events.copies(r->events.arg);
-    if (began && r->epochs) {
-        begin_tables(r);
+    if (began && r->epochs)
         broker_register_soon(r->broker);
-    }
     /* `moved` has to be checked because a former master that is silent does not close the connection. */
     while (going && !repeater_stopping(&r->thread) && !atomic_load(&r->moved)) {
         note_caught_up(r, &s);

@@ -38,8 +38,12 @@ struct ha_tables {
     struct ha_history *history;
     bool complained;
     int64_t failing_ms;   /* monotonic time of the first failure since a copy succeeded; 0: none */
-    pthread_mutex_t lock; /* guards `address`, and reports of troubles */
+    pthread_mutex_t lock; /* guards `address`, `prefetch`, and reports of troubles */
     char address[128];
+    struct {
+        uint64_t asked, ended; /* number of the last one that was requested, and of the last that has ended */
+        struct prefetched_offsets offsets;
+    } prefetch;
 };
 
 static bool address_of(struct ha_tables *t, char out[128])
@@ -74,18 +78,6 @@ int ha_tables_copy_now(struct ha_tables *t, struct err *err)
     int r = table_copy_settings(&t->copy, &t->peer->client, master, err);
     end_at_once(t);
     return r;
-}
-
-void ha_tables_prefetch(struct ha_tables *t, const char *master, struct prefetched_offsets *out)
-{
-    struct err err;
-    ha_tables_master(t, STR_LIT("")); /* otherwise both threads would wait in turn for a master that hangs */
-    begin_at_once(t);
-    if (table_copy_settings(&t->copy, &t->peer->client, master, &err) || broker_keep_tables(t->broker, &err) ||
-        table_copy_prefetch(&t->copy, &t->peer->client, master, out, &err))
-        LOG_LIMITED(LOG_INFO, "ha", "cannot copy topics, groups and offsets of %s before its log: %s", master,
-                    err.text);
-    end_at_once(t);
 }
 
 void ha_tables_take_prefetched(struct ha_tables *t, struct prefetched_offsets *o)
@@ -153,6 +145,35 @@ static void copy_all(struct ha_tables *t, const char *master, uint64_t number)
         atomic_store(&t->copied, number);
 }
 
+/* Returns whether one was requested. A failure is reported by the copy that follows. */
+static bool prefetch_if_asked(struct ha_tables *t)
+{
+    struct rmq_client *client = &t->peer->client;
+    struct prefetched_offsets offsets = {0};
+    struct err err;
+    char master[128];
+    pthread_mutex_lock(&t->lock);
+    uint64_t number = t->prefetch.asked;
+    bool asked = number != t->prefetch.ended;
+    if (asked)
+        atomic_store(&t->copy.hurried, false);
+    memcpy(master, t->address, sizeof master);
+    pthread_mutex_unlock(&t->lock);
+    if (!asked)
+        return false;
+    pthread_mutex_lock(&t->copying);
+    if (table_copy_settings(&t->copy, client, master, &err) == 0 && broker_keep_tables(t->broker, &err) == 0)
+        (void)table_copy_prefetch(&t->copy, client, master, &offsets, &err);
+    rmq_forget(client);
+    pthread_mutex_unlock(&t->copying);
+    pthread_mutex_lock(&t->lock);
+    buf_free(&t->prefetch.offsets.pages);
+    t->prefetch.offsets = offsets;
+    t->prefetch.ended = number;
+    pthread_mutex_unlock(&t->lock);
+    return true;
+}
+
 static bool is_due(const struct ha_tables *t, int64_t now)
 {
     return now >= atomic_load(&t->next_ms) || ha_tables_copied(t) < atomic_load(&t->asked) ||
@@ -176,6 +197,8 @@ static int64_t copy_again(void *arg)
     struct ha_tables *t = arg;
     char master[128];
     int64_t began = clock_mono_ms();
+    if (prefetch_if_asked(t))
+        return 0;
     if (!is_due(t, began))
         return SOON_MS;
     /* Set before the master's address is read: if the address changes after that, ha_tables_master resets the time to
@@ -276,17 +299,44 @@ void ha_tables_free(struct ha_tables *t)
     peers_give(t->peers, t->peer, PEER_SILENT);
     pthread_mutex_destroy(&t->copying);
     table_copy_end(&t->copy);
+    buf_free(&t->prefetch.offsets.pages);
     pthread_mutex_destroy(&t->lock);
     free(t);
 }
 
-void ha_tables_master(struct ha_tables *t, struct str address)
+static void set_master(struct ha_tables *t, struct str address, bool prefetches)
 {
     pthread_mutex_lock(&t->lock);
     table_copy_begin(&t->copy);
     snprintf(t->address, sizeof t->address, "%.*s", STR_ARG(address));
     ha_history_master(t->history, t->address);
     atomic_store(&t->next_ms, 0);
+    if (prefetches) {
+        t->prefetch.asked++;
+        atomic_store(&t->copy.hurried, true); /* a copy of the last connection may still wait for the log */
+    }
     pthread_mutex_unlock(&t->lock);
     repeater_wake(&t->thread);
+}
+
+void ha_tables_master(struct ha_tables *t, struct str address)
+{
+    set_master(t, address, false);
+}
+
+void ha_tables_prefetch(struct ha_tables *t, struct str address)
+{
+    set_master(t, address, true);
+}
+
+bool ha_tables_prefetched(struct ha_tables *t, struct prefetched_offsets *out)
+{
+    pthread_mutex_lock(&t->lock);
+    bool ended = t->prefetch.ended == t->prefetch.asked;
+    if (ended) {
+        *out = t->prefetch.offsets;
+        t->prefetch.offsets = (struct prefetched_offsets){0};
+    }
+    pthread_mutex_unlock(&t->lock);
+    return ended;
 }

@@ -34,9 +34,11 @@ int64_t ha_tables_ahead(const struct ha_tables *t);
 bool ha_tables_have_versions(const struct ha_tables *t);
 /* Copies topics and groups from the master at once. Blocks. */
 int ha_tables_copy_now(struct ha_tables *t, struct err *err);
-/* Does the same and saves them, and reads the consumer offsets, which ha_tables_take_prefetched takes over (table_copy.h).
- * A failure must not stop the log; the next copy reports it if it lasts. No other copy starts until ha_tables_master. */
-void ha_tables_prefetch(struct ha_tables *t, const char *master, struct prefetched_offsets *out);
+/* As ha_tables_master, but the first copy does not wait for the log: it saves topics and groups, and only reads the
+ * consumer offsets (table_copy.h). ha_tables_prefetched returns whether it has ended, even with a failure, and then hands
+ * them to the caller. */
+void ha_tables_prefetch(struct ha_tables *t, struct str address);
+bool ha_tables_prefetched(struct ha_tables *t, struct prefetched_offsets *out);
 void ha_tables_take_prefetched(struct ha_tables *t, struct prefetched_offsets *o);
 
 /*
