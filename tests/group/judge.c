@@ -150,9 +150,10 @@ void everything_is_there(void)
     if (world.delivers)
         kinds_finish();
     sim_run(CALM_MS * MS);
-    /* Some may not have heard yet of what has changed. */
+    /* Some may not have heard yet of what has changed. Disks stay slow, and a slow replica that leaves the in-sync set gets
+     * no log for a while (REPLICA_RESTS). That may happen to one after the other. */
     for (int i = 0, whole = 0; whole < 3; i++) {
-        CHECK(i < CALM_TURNS, "the replicas do not become alike");
+        CHECK(i < BROKERS * CALM_TURNS, "the replicas do not become alike");
         start_missing();
         sim_run(CALM_MS * MS);
         whole = is_whole() ? whole + 1 : 0;
