@@ -62,6 +62,7 @@ struct controller {
     int64_t next_scan_ms;
     struct waiting_request *open; /* the request whose change waits for its commit */
     struct list queue;            /* waiting requests: struct waiting_request */
+    struct list deferred;         /* those that wait for a heartbeat (decision.awaits_heartbeat) */
 };
 
 /* ---- queries ---- */
@@ -229,6 +230,10 @@ static void handle(struct controller *c, struct waiting_request *w)
         return;
     }
     decide(&v, &w->rq, &d);
+    if (d.awaits_heartbeat) {
+        list_add_tail(&c->deferred, &w->node);
+        return;
+    }
     if (!d.changes) {
         finish_request(c, w, d.no.code ? &d.no : &fine);
         return;
@@ -248,6 +253,17 @@ static void next(struct controller *c)
     struct list *node;
     while (c->open == NULL && (node = list_pop(&c->queue)))
         handle(c, LIST_ENTRY(node, struct waiting_request, node));
+}
+
+/* Decides the deferred requests again. name, id: the broker that has just sent a heartbeat, if any. */
+static void resume(struct controller *c, struct str name, int64_t id)
+{
+    LIST_POP_EACH(w, &c->deferred, struct waiting_request, node)
+    {
+        w->rq.has_heard = w->rq.id == id && str_eq(w->rq.name, name);
+        list_add_tail(&c->queue, &w->node);
+    }
+    next(c);
 }
 
 /* Returns whether the broker with this id lives at another address: the one that registers is a copy of it. Its heartbeats
@@ -510,6 +526,7 @@ int32_t controller_heartbeat(struct controller *c, struct str name, int64_t id, 
     if (heard.slow && s->master == id)
         step_aside(c, s);
     check_replication(c, s);
+    resume(c, name, id);
     return s && s->master == id && controller_leads(c) ? s->master_epoch : 0;
 }
 
@@ -556,6 +573,7 @@ void controller_tick(struct controller *c)
     if (c->id_is_unsaved)
         save_cluster_id(c);
     bool lost = live_lost(&c->live, NULL, now) > 0;
+    resume(c, STR_NULL, NO_BROKER);
     if (!lost && (!c->leads || now < c->next_scan_ms))
         return;
     /* A leader that is not confirmed yet elects no master, so it has to check again soon. */
@@ -658,6 +676,7 @@ struct controller *controller_create(const struct controller_conf *conf, const s
         return NULL;
     }
     list_init(&c->queue);
+    list_init(&c->deferred);
     c->link = *link;
     c->live.since_ms = clock_mono_ms();
     if (conf_copy(&controller_conf_table, &c->conf, conf, err) < 0 || peers_read(&c->peers, &c->conf, err) < 0 ||
@@ -683,6 +702,8 @@ void controller_free(struct controller *c)
         finish_request(c, c->open, &stopping);
     LIST_POP_EACH(waiting, &c->queue, struct waiting_request, node)
     finish_request(c, waiting, &stopping);
+    LIST_POP_EACH(deferred, &c->deferred, struct waiting_request, node)
+    finish_request(c, deferred, &stopping);
     replica_sets_free(&c->replicas);
     live_free(&c->live);
     map_free(&c->calm, free);

@@ -6,7 +6,7 @@
  *
  * A broker counts as living until its heartbeat is overdue, so the elected one may be lost already, with its disk. An
  * election therefore keeps the others in the in-sync set (first_in_sync), and one that has nobody to keep waits for a
- * request of the broker itself (has_to_ask).
+ * request of the broker itself (has_to_ask), or for its next heartbeat if an operator has chosen it.
  */
 #include "controller/decide.h"
 
@@ -319,6 +319,8 @@ static void elect(const struct controller_view *v, const struct replica_set *s, 
         REFUSE(out, BROKER_NEED_TO_BE_REGISTERED, "no broker %.*s is registered", STR_ARG(rq->name));
     } else if (found != NO_BROKER && found == s->master) {
         REFUSE(out, MASTER_STILL_EXIST, "broker %lld of %.*s stays master", (long long)found, STR_ARG(s->name));
+    } else if (found != NO_BROKER && rq->designated && !rq->has_heard && has_to_ask(v, s, found)) {
+        out->awaits_heartbeat = true;
     } else if (found != NO_BROKER && (found == rq->id || !has_to_ask(v, s, found))) {
         propose_master(out, v, s, found);
         out->event.by_hand = rq->designated;
@@ -587,7 +589,7 @@ void decide(const struct controller_view *v, const struct controller_request *rq
         [WISH_CLEAN] = clean,         [WISH_CLUSTER_ID] = set_cluster_id,
         [WISH_UNSTALL] = unstall,     [WISH_COMPLETE] = update_complete,
     };
-    out->changes = false;
+    out->changes = out->awaits_heartbeat = false;
     out->no.code = REFUSED_NOT;
     wishes[rq->wish](v, replica_sets_get(v->replicas, rq->name), rq, out);
 }

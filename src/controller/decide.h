@@ -37,6 +37,7 @@ struct controller_request {
     struct id_set ids;
     bool joins;      /* WISH_LOOK, WISH_APPLY_ID: the broker is a member of a DLedger group */
     bool designated; /* WISH_ELECT: an operator has chosen `id` as the new master */
+    bool has_heard;  /* WISH_ELECT: a heartbeat of the designated broker has come since the request */
     bool living;     /* WISH_CLEAN: removes all brokers, also living ones */
     struct net_ref conn;
     int64_t process; /* WISH_REGISTER: random number of the broker's process */
@@ -53,6 +54,7 @@ enum { EVENT_IDS_MAX = 64 };
 
 struct decision {
     bool changes;
+    bool awaits_heartbeat; /* of the designated broker; the request is to be decided again then, or when that is gone */
     struct replica_event event; /* its strings point into the request and the state */
     struct refusal no; /* refusal; together with an event if no master could be elected, which the log has to record */
     int64_t ids[EVENT_IDS_MAX], complete[EVENT_IDS_MAX]; /* memory for the ids of the event */

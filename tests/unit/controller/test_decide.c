@@ -522,6 +522,21 @@ static void who_would_be_alone_has_to_ask(void **state)
     free_group(&g);
 }
 
+static void an_operators_choice_waits_for_a_heartbeat(void **state)
+{
+    struct group g = three_in_sync(false);
+    g.now += 1001;
+    assert_int_equal(designate(&g, 3), REFUSED_NOT);
+    assert_true(g.d.awaits_heartbeat);
+    assert_false(g.d.changes);
+    const struct controller_request heard = {.wish = WISH_ELECT, .id = 3, .designated = true, .has_heard = true};
+    assert_int_equal(wish(&g, heard), REFUSED_NOT);
+    assert_false(g.d.awaits_heartbeat);
+    assert_int_equal(set(&g)->master, 3);
+    assert_true(set(&g)->by_hand);
+    free_group(&g);
+}
+
 /* While allAckInSyncStateSet is being turned on, replicas first, they may lack what the master has acknowledged. */
 static void the_longest_log_wins_after_a_time_without_master(void **state)
 {
@@ -839,6 +854,7 @@ int main(void)
         cmocka_unit_test(who_was_alone_and_lost_its_power_gives_way),
         cmocka_unit_test(an_election_keeps_those_that_have_all_messages),
         cmocka_unit_test(who_would_be_alone_has_to_ask),
+        cmocka_unit_test(an_operators_choice_waits_for_a_heartbeat),
         cmocka_unit_test(the_longest_log_wins_after_a_time_without_master),
         cmocka_unit_test(a_master_goes_back_after_a_failure),
         cmocka_unit_test(a_master_that_starts_again_has_to_be_elected),
