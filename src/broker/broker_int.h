@@ -112,6 +112,7 @@ struct broker {
     bool (*find_queues)(void *arg, struct arena *a, struct str topic, struct queue_data **queues, size_t *n);
     void *find_queues_arg;
     struct group_starts *starts;
+    struct start_records *start_records;
     struct new_topics *new_topics;
     /* This slave has acted, and its master may not know yet how far it has come: it copies no positions from the master. */
     atomic_bool ahead;

@@ -391,6 +391,20 @@ static void all_die_after_a_replica_lost_its_disk(void)
     becomes_master(m);
 }
 
+/* It still counts as alive, and would be the only candidate from then on. */
+static void operator_chooses_a_replica_that_lost_its_disk(void)
+{
+    struct machine *m = best_replica_loses_its_disk();
+    machine_kill(other_broker(m, 2));
+    pass(20);
+    machine_kill(m);
+    pass(20);
+    make_master(other_broker(m, 1)->conf.brokerId);
+    pass(3000);
+    machine_start(m);
+    becomes_master(m);
+}
+
 static void master_is_moved_to_a_replica_that_lost_its_disk(void)
 {
     struct machine *m = best_replica_loses_its_disk();
@@ -634,9 +648,9 @@ static bool count_popped(const struct msg *m, unsigned response)
 
 static const struct reading late_pop = {READ_POP, "D", "doomed", .invisible_ms = 60000, .received = count_popped};
 
-static void pop_late(void *arg)
+static void read_once(void *reading)
 {
-    request_read(&late_pop);
+    request_read(reading);
 }
 
 static void lines_are_back(void *arg)
@@ -654,7 +668,7 @@ static void delete_behind_a_pop(void *done)
     for (size_t i = 1; i < BROKERS; i++)
         world.cut[m->number][other_broker(m, i)->number] = true;
     sim_after(1000 * MS, lines_are_back, NULL);
-    fibre_start(NULL, "consumer", pop_late, NULL);
+    fibre_start(NULL, "consumer", read_once, (void *)(uintptr_t)&late_pop);
     pause_ms(100);
     request_delete_topic(late_pop.topic); /* not repeated if the replicas are late: that would remove the offset */
     while (!request_topic(late_pop.topic, &plain) || !request_send(late_pop.topic, STR_LIT("new"), "", false, &sent))
@@ -669,6 +683,48 @@ static void delete_behind_a_pop(void *done)
 static void topic_is_deleted_while_a_pop_waits(void)
 {
     run_client(delete_behind_a_pop);
+}
+
+/* After a failover the group was new again, and began at a later end of the queue. */
+static void read_before_replicas_have_the_start(const struct reading *r)
+{
+    const struct topic_settings settings = {r->reader == READ_LITE ? "+message.type" : NULL, "LITE"};
+    const char *properties = r->reader == READ_LITE ? "__LITE_TOPIC\1" LITE_NAME "\2" : "";
+    struct sent sent;
+    while (!request_topic(r->topic, &settings) || !request_group(r->group, r->reader == READ_LITE) ||
+           !request_send(r->topic, STR_LIT("new"), properties, false, &sent))
+        pause_ms(100);
+    pause_ms(1000);
+    const struct machine *m = requests_master();
+    for (size_t i = 1; i < BROKERS; i++)
+        world.cut[m->number][other_broker(m, i)->number] = true;
+    popped = 0;
+    fibre_start(NULL, "consumer", read_once, (void *)(uintptr_t)r);
+    pause_ms(1000);
+    CHECK(popped == 0, "group %s reads before a replica has its first offset", r->group);
+    mend_lines();
+    for (int i = 0; popped == 0; i++, pause_ms(100)) {
+        CHECK(i < 50, "group %s does not begin", r->group);
+        request_read(r);
+    }
+    pause_ms(3000);
+}
+
+static void begin_groups(void *done)
+{
+    static const struct reading all[] = {
+        {READ_POP, "pops", "pops", .invisible_ms = 60000, .is_default = true, .received = count_popped},
+        {READ_ORDERED, "order", "order", .invisible_ms = 60000, .is_default = true, .received = count_popped},
+        {READ_LITE, "lites", "lites", .invisible_ms = 60000, .received = count_popped},
+        {READ_PULL, "pulls", "pulls", .is_default = true, .received = count_popped},
+    };
+    read_before_replicas_have_the_start(&all[world.seed % (sizeof all / sizeof all[0])]);
+    *(bool *)done = true;
+}
+
+static void group_begins_while_replicas_hear_nothing(void)
+{
+    run_client(begin_groups);
 }
 
 /* To write down a vote took longer than an election: nobody could win. */
@@ -776,6 +832,7 @@ const struct group_case group_cases[] = {
     {"master_stops_after_a_replica_lost_its_disk_and_one_copy_is_enough", true, 1,
      master_stops_after_a_replica_lost_its_disk},
     {"all_die_after_a_replica_lost_its_disk", true, 1, all_die_after_a_replica_lost_its_disk},
+    {"operator_chooses_a_replica_that_lost_its_disk", true, 1, operator_chooses_a_replica_that_lost_its_disk},
     {"master_is_moved_to_a_replica_that_lost_its_disk", false, 2, master_is_moved_to_a_replica_that_lost_its_disk},
     {"master_stands_still_and_is_replaced", false, 2, master_stands_still_and_is_replaced},
     {"first_master_is_lost_with_its_messages", false, 2, first_master_is_lost_with_its_messages},
@@ -787,6 +844,8 @@ const struct group_case group_cases[] = {
     {"topic_is_deleted_while_a_pop_is_revived", false, 2, topic_is_deleted_while_a_pop_is_revived, .every_kind = true},
     {"master_changes_while_a_recall_waits", false, 2, master_changes_while_a_recall_waits, .every_kind = true},
     {"topic_is_deleted_while_a_pop_waits", true, 2, topic_is_deleted_while_a_pop_waits, .every_kind = true},
+    {"group_begins_while_replicas_hear_nothing", false, 2, group_begins_while_replicas_hear_nothing,
+     .every_kind = true},
     {"controllers_have_slow_disks", false, 2, controllers_have_slow_disks},
     {"controllers_had_slow_disks", false, 2, controllers_had_slow_disks},
     {"slow_master_steps_aside", true, 2, slow_master_steps_aside},

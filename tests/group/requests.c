@@ -396,6 +396,8 @@ static bool start_pull(struct request *r, struct broker_loop *bl, struct refusal
                                 .topic = r->topic,
                                 .queue.id = r->reading.queue,
                                 .offset = r->number,
+                                .commit = r->reading.is_default,
+                                .commit_offset = r->number,
                                 .max_count = 32,
                                 .has_expression = true,
                                 .expression = STR_LIT("*")};
@@ -486,7 +488,7 @@ static bool start_pop(struct request *r, struct broker_loop *bl, struct refusal 
                                .max_count = 32,
                                .order = r->reading.reader == READ_ORDERED,
                                .invisible_ms = r->reading.invisible_ms,
-                               .init_mode = POP_FROM_MIN,
+                               .init_mode = r->reading.is_default ? POP_FROM_MAX : POP_FROM_MIN,
                                .client_id = STR_LIT("c")};
     r->op.pop.face = &pops;
     return (r->reading.reader == READ_LITE ? lite_pop_start : pop_start)(bl, &client, &a, &r->op.pop, no);

@@ -43,7 +43,8 @@ struct reading {
     int32_t queue;        /* of a pull */
     int key;              /* of a look-up */
     int64_t invisible_ms; /* of a pop */
-    struct machine *at;   /* NULL: a master */
+    bool is_default;    /* as Java's consumers: a pop asks for the end of a queue, a pull carries an offset to commit */
+    struct machine *at; /* NULL: a master */
     /* Gets each message, on the broker's machine, with the number of the response. True: acknowledge it. */
     bool (*received)(const struct msg *m, unsigned response);
 };

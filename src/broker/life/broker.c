@@ -46,6 +46,7 @@
 #include "broker/loop/put.h"
 #include "broker/loop/queue_read.h"
 #include "broker/loop/queue_turns.h"
+#include "broker/loop/start_records.h"
 #include "broker/loop/stranded.h"
 #include "broker/loop/wait_list.h"
 #include "broker/metrics/lags.h"
@@ -233,6 +234,7 @@ void broker_conn_closed(struct broker *b, struct net_ref conn)
     TABLE(locks, lock_manager_new(LOCK_LIVE_MS), lock_manager_free)                                                    \
     TABLE(leases, leases_new(), leases_free)                                                                           \
     TABLE(starts, group_starts_new(), group_starts_free)                                                               \
+    TABLE(start_records, start_records_new(), start_records_free)                                                      \
     TABLE(new_topics, new_topics_new(), new_topics_free)                                                               \
     TABLE(turns, queue_turns_new(), queue_turns_free)                                                                  \
     TABLE(rates, consume_rates_new(), consume_rates_free)                                                              \

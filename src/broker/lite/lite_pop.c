@@ -14,6 +14,7 @@
 #include "broker/group/consume_check.h"
 #include "broker/group/subscription_group.h"
 #include "broker/loop/read_hold.h"
+#include "broker/loop/start_records.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/offset/queue_offset.h"
 #include "broker/pop_records/pop_log.h"
@@ -21,7 +22,10 @@
 #include "os/clock.h"
 #include "os/mapping.h"
 
-enum { TOO_LATE_MS = 500 };
+enum {
+    TOO_LATE_MS = 500,
+    STARTS_MAX = 128, /* lite topics that one run passes while the group's first offset in them is not safe */
+};
 
 static void end_found(struct pop_op *p)
 {
@@ -57,7 +61,7 @@ static int64_t begin_of(struct lite *l, const struct pop_op *p, struct lite_topi
         lite_flight_end(l, f);
     if (offset >= 0 && reset < 0)
         return offset;
-    offset = reset >= 0 ? reset : pop_first_offset(p->bl, p->group_name, q, queue_last_offset(p->bl->broker, q));
+    offset = reset >= 0 ? reset : pop_first_offset(p->bl, p->read.group, q, queue_last_offset(p->bl->broker, q));
     offset_commit(offsets, p->group_name, t->queue, MSG_LMQ_QUEUE_ID, offset);
     return offset;
 }
@@ -114,14 +118,11 @@ static void read_topic(struct pop_op *p, struct cq *q, int64_t offset, struct ge
     queue_read_pass(&p->read, p->group_name, q, r);
 }
 
-static void pop_topic(struct lite *l, struct pop_op *p, struct lite_topic *t)
+static void pop_from(struct lite *l, struct pop_op *p, struct lite_topic *t, struct cq *q, int64_t offset)
 {
     struct broker *b = l->b;
-    struct cq *q = store_queue(b->store, t->queue, MSG_LMQ_QUEUE_ID, false);
     struct get_result r;
-    if (q == NULL)
-        return;
-    int64_t offset = begin_of(l, p, t, q), until;
+    int64_t until;
     struct lite_flight *f = lite_flight_of(l, t, p->group_name);
     if (f && pop_order_blocked(&f->order, pop_attempt(p), p->invisible_ms, p->pop_time, &until))
         return;
@@ -141,20 +142,40 @@ static void pop_topic(struct lite *l, struct pop_op *p, struct lite_topic *t)
     store_release(b->store, &r);
 }
 
+/* Returns false if the group cannot begin there yet. */
+static bool pop_topic(struct lite *l, struct pop_op *p, struct lite_topic *t)
+{
+    struct cq *q = store_queue(l->b->store, t->queue, MSG_LMQ_QUEUE_ID, false);
+    if (q == NULL)
+        return true;
+    int64_t offset = begin_of(l, p, t, q);
+    if (start_record_is_pending(l->b, p->read.group, q))
+        return false;
+    pop_from(l, p, t, q, offset);
+    return true;
+}
+
 /* ---- a run ---- */
 
 /* Pops from the lite topics that may have messages for the client. A lite topic stays in the client's list of these if
- * its messages have to be read from the disk, or do not fit into the answer. */
+ * its messages have to be read from the disk, do not fit into the answer, or the group cannot begin there yet. */
 static void look_at_client(struct lite *l, struct pop_op *p, struct lite_client *c)
 {
-    while (p->count < p->max_count && !p->read.is_cold && !p->is_full && !list_empty(&c->ready)) {
+    struct lite_link *starting[STARTS_MAX];
+    size_t n = 0;
+    while (p->count < p->max_count && !p->read.is_cold && !p->is_full && n < STARTS_MAX && !list_empty(&c->ready)) {
         struct lite_link *k = LIST_ENTRY(list_pop(&c->ready), struct lite_link, ready);
-        pop_topic(l, p, k->topic);
-        if (read_is_held(&p->read)) /* it keeps its turn */
+        if (!pop_topic(l, p, k->topic))
+            starting[n++] = k;
+        else if (read_is_held(&p->read)) /* it keeps its turn */
             list_add_tail(c->ready.next, &k->ready);
         else if (p->read.is_cold || p->is_full)
             list_add_tail(&c->ready, &k->ready);
     }
+    if (n && !p->read.is_cold)
+        queue_read_pause_at(&p->read, NULL, 0);
+    while (n)
+        list_add_tail(c->ready.next, &starting[--n]->ready);
 }
 
 static bool leave(struct queue_read *q)

@@ -109,8 +109,8 @@ struct workers *cold_readers_new(unsigned threads, struct err *err)
     return workers_new("cold-read", threads, UINT_MAX, err);
 }
 
-/* Has the read repeated after a pause. A pop then looks at all its queues again, so only this one is held up. */
-static void pause_at(struct queue_read *q, struct cq *from, int64_t offset)
+/* A pop looks at all its queues again, so only this one is held up. */
+void queue_read_pause_at(struct queue_read *q, struct cq *from, int64_t offset)
 {
     if (q->is_cold && !q->is_paused && q->queue != from) /* a pop that has to wait for another queue, too */
         return;
@@ -126,7 +126,7 @@ static void note_cold(struct queue_read *q, struct cq *from, int64_t offset, con
      * again. */
     int64_t cold = out->next_offset > offset ? out->next_offset : offset;
     if (out->unreadable) {
-        pause_at(q, from, cold);
+        queue_read_pause_at(q, from, cold);
         return;
     }
     if (q->queue != from || q->offset != cold)
@@ -174,7 +174,7 @@ void queue_read_pass(struct queue_read *q, struct str group, struct cq *from, st
         return;
     r->status = GET_COLD;
     r->next_offset = r->gap.from;
-    pause_at(q, from, r->gap.from);
+    queue_read_pause_at(q, from, r->gap.from);
 }
 
 void queue_read_note(const struct queue_read *q, struct str group, const struct cq *from, int64_t offset,

@@ -89,6 +89,8 @@ void queue_read_pass(struct queue_read *q, struct str group, struct cq *from, st
 /* Remembers which messages a read from `offset` has given to a group, or has filtered out (offset/offset_reads.h). */
 void queue_read_note(const struct queue_read *q, struct str group, const struct cq *from, int64_t offset,
                      const struct get_result *r);
+/* Has queue_read_later repeat the read after a pause. */
+void queue_read_pause_at(struct queue_read *q, struct cq *from, int64_t offset);
 /* Brings the messages into memory that queue_read did not find there, or pauses, then runs it again. wait_ms: how long
  * the client waits. Returns false if tiered storage or the discard journal has not answered within that time. */
 bool queue_read_later(struct queue_read *q, int64_t wait_ms);

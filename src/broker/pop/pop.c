@@ -7,6 +7,7 @@
 #include "broker/lane_records/lane_read.h"
 #include "broker/loop/put_batch.h"
 #include "broker/loop/queue_turns.h"
+#include "broker/loop/start_records.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/offset/group_start.h"
 #include "broker/offset/queue_offset.h"
@@ -91,7 +92,7 @@ static int64_t first_offset(struct broker *b, const struct pop_op *p, const stru
         return cq_min(q);
     offset = queue_last_offset(b, q);
     int64_t owed = offset > cq_min(q) ? group_start_of_pop(b, g->group, q, p->pop_time) : offset;
-    return owed == START_PENDING ? owed : pop_first_offset(p->bl, g->group, q, owed < offset ? owed : offset);
+    return owed == START_PENDING ? owed : pop_first_offset(p->bl, p->read.group, q, owed < offset ? owed : offset);
 }
 
 /* Returns the offset where the pop begins; -1: the queue cannot be popped on this broker, or not yet. */
@@ -109,6 +110,11 @@ static int64_t start_offset(struct broker *b, struct pop_op *p, struct pop_group
             return -1;
         }
         begin_at(b, pq, offset);
+    }
+    if (start_record_is_pending(b, p->read.group, q)) {
+        p->awaits_start = true;
+        pop_again_soon(p);
+        return -1;
     }
     if (offset_any_reset(b->offsets)) {
         int64_t reset = offset_take_reset(b->offsets, g->group, g->topic, pq->id, offset).offset;

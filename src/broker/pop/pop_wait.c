@@ -7,7 +7,7 @@
  *   when another loop has finished with a queue that this pop found busy;
  *   when the messages that block an ordered queue are acknowledged or visible again;
  *   after POP_AGAIN_MS, if there were messages that it could not take;
- *   soon, if other brokers are being asked where its group begins;
+ *   soon, if other brokers are being asked where its group begins, or replicas have yet to copy that;
  *   shortly before its consumer stops waiting.
  */
 #include "broker/lite/lite.h"

@@ -1,5 +1,6 @@
 #include "broker/pop_records/pop_log.h"
 
+#include "broker/loop/start_records.h"
 #include "broker/offset/offset_reads.h"
 #include "broker/pop_records/pop_record.h"
 #include "broker/topic/topic_manager.h"
@@ -20,11 +21,6 @@ bool pop_log_record(struct broker *b, int32_t revive_queue, const struct msg *m,
     return out->queue != NULL;
 }
 
-/* The read does not depend on the record, which matters only until the offset is saved and replicated. */
-static void ignore_result(struct broker_loop *bl, struct loop_put *put, const struct put_result *r)
-{
-}
-
 static struct pop_key first_key(const struct broker *b, struct str group, const struct cq *q, int64_t offset)
 {
     return (struct pop_key){.topic = cq_topic(q),
@@ -36,35 +32,34 @@ static struct pop_key first_key(const struct broker *b, struct str group, const 
 }
 
 /* m: encoded in the loop's buffers. */
-static void add_first(struct broker_loop *bl, const struct msg *m)
+static void add_first(struct broker_loop *bl, struct group *g, const struct cq *q, bool is_pop, const struct msg *m)
 {
     struct pop_loop *pl = pop_loop_of(bl);
     struct store_msg put;
-    pl->first_offset.done = ignore_result;
     if (buf_ok(&pl->body) && buf_ok(&pl->properties) && pop_log_record(bl->broker, 0, m, &put))
-        (void)store_batch_add(bl->batch, &put, &pl->first_offset);
+        start_record_add(bl, g, q, is_pop, &put);
 }
 
-int64_t pop_first_offset(struct broker_loop *bl, struct str group, struct cq *q, int64_t offset)
+int64_t pop_first_offset(struct broker_loop *bl, struct group *g, struct cq *q, int64_t offset)
 {
     struct pop_loop *pl = pop_loop_of(bl);
     struct msg m;
     if (broker_is_slave(bl->broker))
         return offset;
-    offset_note_begin(bl->broker->offsets, group, q, offset);
-    const struct pop_checkpoint c = {.key = first_key(bl->broker, group, q, offset)};
+    offset_note_begin(bl->broker->offsets, g->name, q, offset);
+    const struct pop_checkpoint c = {.key = first_key(bl->broker, g->name, q, offset)};
     pop_checkpoint_record(&c, c.key.pop_time, &pl->body, &pl->properties, &m);
-    add_first(bl, &m);
+    add_first(bl, g, q, true, &m);
     return offset;
 }
 
-void pop_log_first_pull(struct broker_loop *bl, struct str group, struct cq *q, int64_t offset)
+void pop_log_first_pull(struct broker_loop *bl, struct group *g, struct cq *q, int64_t offset)
 {
     struct pop_loop *pl = pop_loop_of(bl);
     struct msg m;
     if (broker_is_slave(bl->broker))
         return;
-    const struct pop_acks none = {.key = first_key(bl->broker, group, q, offset)};
+    const struct pop_acks none = {.key = first_key(bl->broker, g->name, q, offset)};
     pop_acks_record(&none, true, none.key.pop_time, &pl->body, &pl->properties, &m);
-    add_first(bl, &m);
+    add_first(bl, g, q, false, &m);
 }

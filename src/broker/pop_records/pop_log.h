@@ -5,6 +5,8 @@
 #include "broker/loop/broker_loop.h"
 #include <stdatomic.h>
 
+struct group;
+
 /* State shared by all pops of a broker. */
 struct pop_state {
     struct pop_table *table;
@@ -20,8 +22,7 @@ struct pop_state {
 
 /* State of the pops on one event loop. */
 struct pop_loop {
-    struct buf body, properties;  /* buffers for the checkpoint or acknowledgement being encoded */
-    struct loop_put first_offset; /* stands for all records of first offsets in the batch */
+    struct buf body, properties; /* buffers for the checkpoint or acknowledgement being encoded */
 };
 
 struct pop_loop *pop_loop_of(struct broker_loop *bl);
@@ -29,9 +30,9 @@ struct pop_loop *pop_loop_of(struct broker_loop *bl);
 bool pop_log_record(struct broker *b, int32_t revive_queue, const struct msg *m, struct store_msg *out);
 /* Notes and returns the first offset of a group that does not ask for the first message. Offsets are saved and replicated
  * only after some time, and a group that had lost this one would begin at a later end of the queue. So it also goes into
- * the revive log (pop_record.h). Call on the loop. */
-int64_t pop_first_offset(struct broker_loop *bl, struct str group, struct cq *q, int64_t offset);
+ * the revive log (pop_record.h), and reads wait for it (start_records.h). Call on the loop. */
+int64_t pop_first_offset(struct broker_loop *bl, struct group *g, struct cq *q, int64_t offset);
 /* Logs the first offset of a group that pulls, for the same reason. */
-void pop_log_first_pull(struct broker_loop *bl, struct str group, struct cq *q, int64_t offset);
+void pop_log_first_pull(struct broker_loop *bl, struct group *g, struct cq *q, int64_t offset);
 
 #endif

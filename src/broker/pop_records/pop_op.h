@@ -116,7 +116,7 @@ struct pop_op {
     int64_t pop_time, rest;
     int64_t free_at;   /* when to run again even if nothing arrives; INT64_MAX: never */
     bool advanced;     /* the group's offset has moved because its filter refuses messages */
-    bool awaits_start; /* it is not known yet where the group begins in a queue */
+    bool awaits_start; /* where the group begins in a queue is not known or not safe yet */
     int32_t revive_queue;
     uint32_t count, part_count, done;
     enum put_status failure;

@@ -4,6 +4,7 @@
  * have changed:
  *
  *   state     waits for
+ *   start     the disk or the replicas to have its group's first offset (loop/start_records.c)
  *   barrier   its group to consume earlier messages on another broker (loop/queue_turns.c)
  *   held      a rule of its group, such as consume.rate (loop/read_hold.c). When its time is up, it has found nothing
  *   behind    time of the event loop, if the pull is far from the queue's end (loop/catch_up.c)
@@ -23,6 +24,7 @@
 #include "broker/lane_records/lane_read.h"
 #include "broker/loop/queue_turns.h"
 #include "broker/loop/read_hold.h"
+#include "broker/loop/start_records.h"
 #include "broker/loop/wait_list.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/offset/offset_reads.h"
@@ -229,9 +231,22 @@ static bool waits_for_barrier(struct pull_op *op)
     return true;
 }
 
+static bool waits_for_start_record(struct pull_op *op)
+{
+    if (!start_record_is_pending(op->read.bl->broker, op->group, op->queue) || op->peeks)
+        return false;
+    op->read.is_cold = false;
+    queue_read_pause_at(&op->read, op->queue, op->offset);
+    if (!queue_read_later(&op->read, 0))
+        pull_tell_to_repeat(op);
+    return true;
+}
+
 static void run_pull(struct pull_op *op)
 {
     struct broker_loop *bl = op->read.bl;
+    if (waits_for_start_record(op))
+        return;
     if (__builtin_expect(atomic_load_explicit(&op->group->in_lanes, memory_order_relaxed), 0))
         op->read.lane = lane_note(bl->broker, &(struct lane_request){op->group, op->topic, &op->read.filter,
                                                                      .peeks = op->peeks, .wait_ms = op->hold_ms});

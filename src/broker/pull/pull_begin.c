@@ -60,7 +60,7 @@ void pull_commit(const struct pull_op *op, int64_t offset)
         return;
     bool was_first = offset_commit(bl->broker->offsets, op->group->name, op->topic->name, cq_id(op->queue), offset);
     if (was_first && offset_has_start_time(op->topic->name) && !group_is_system(op->group->name))
-        pop_log_first_pull(bl, op->group->name, op->queue, offset);
+        pop_log_first_pull(bl, op->read.group, op->queue, offset);
 }
 
 /* Otherwise a consumer that takes over the queue before the group's first commit would begin at the end again, and miss

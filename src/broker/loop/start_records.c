@@ -1,0 +1,155 @@
+#include "broker/loop/start_records.h"
+
+#include "base/log.h"
+#include "broker/ha/replicas.h"
+#include "broker/loop/broker_loop.h"
+#include "model/refusal.h"
+#include <stdlib.h>
+
+enum { IN_BATCH = -1, FORGET_AT_ONCE = 8 };
+
+struct start_key {
+    const struct group *group;
+    const struct cq *queue; /* only compared */
+};
+
+struct start_record {
+    struct loop_put put;
+    struct list node;
+    struct start_key key;
+    struct group *group;
+    bool is_pop;
+    int64_t master_since_ms;
+    _Atomic int64_t end; /* in the log, or IN_BATCH; 0: it was not stored */
+};
+
+struct start_records {
+    pthread_mutex_t lock;
+    struct map latest; /* by start_key: a group may be deleted and begin again */
+    struct list all;   /* owns them; the oldest first */
+};
+
+struct start_records *start_records_new(void)
+{
+    struct start_records *s = calloc(1, sizeof *s);
+    if (s == NULL)
+        return NULL;
+    pthread_mutex_init(&s->lock, NULL);
+    list_init(&s->all);
+    return s;
+}
+
+void start_records_free(struct start_records *s)
+{
+    if (s == NULL)
+        return;
+    map_free(&s->latest, NULL);
+    LIST_POP_EACH(r, &s->all, struct start_record, node)
+    free(r);
+    pthread_mutex_destroy(&s->lock);
+    free(s);
+}
+
+static struct str key_of(const struct start_key *k)
+{
+    return str_make(k, sizeof *k);
+}
+
+/* While replicas are missing, the master's backlog stays readable. Only a pop waits even then, if controllers can elect
+ * another master: its consumer does not know the offset. */
+static bool is_pending(const struct broker *b, const struct start_record *r)
+{
+    struct refusal no;
+    int64_t end = atomic_load(&r->end);
+    if (end == IN_BATCH)
+        return true;
+    if (end == 0 || broker_safe_end(b) >= end || broker_is_slave(b) ||
+        r->master_since_ms != atomic_load(&b->master_since_ms))
+        return false;
+    if (replicas_have(b->replicas) >= 0 && replicas_enough(b->replicas, &no))
+        return true;
+    if (!r->is_pop || b->epochs == NULL)
+        return store_sync_flush(b->store) && store_flushed(b->store) < end;
+    LOG_LIMITED(LOG_WARN, "broker",
+                "group %.*s begins a queue once minInSyncReplicas replicas are in sync to keep its first offset",
+                STR_ARG(r->group->name));
+    return true;
+}
+
+/* ---- call with the lock held ---- */
+
+static void forget(struct start_records *s, struct start_record *r)
+{
+    if (map_get(&s->latest, key_of(&r->key)) == r)
+        map_del(&s->latest, key_of(&r->key));
+    list_del(&r->node);
+    atomic_fetch_sub(&r->group->start_records, 1);
+    free(r);
+}
+
+/* A group may never read that queue again. */
+static void forget_oldest(struct broker *b)
+{
+    struct start_records *s = b->start_records;
+    unsigned left = FORGET_AT_ONCE;
+    LIST_EACH_SAFE(r, &s->all, struct start_record, node) {
+        if (left-- == 0 || is_pending(b, r))
+            break;
+        forget(s, r);
+    }
+}
+
+/* ---- requests ---- */
+
+static void appended(struct broker_loop *bl, struct loop_put *put, const struct put_result *r)
+{
+    atomic_store(&LIST_ENTRY(put, struct start_record, put)->end, r->status == PUT_OK ? r->end_offset : 0);
+}
+
+static void ignore_result(struct broker_loop *bl, struct loop_put *put, const struct put_result *r)
+{
+}
+
+/* Returns NULL when out of memory. */
+static struct start_record *remember(struct broker *b, struct group *g, const struct cq *q, bool is_pop)
+{
+    struct start_records *s = b->start_records;
+    struct start_record *r = malloc(sizeof *r);
+    if (r == NULL)
+        return NULL;
+    *r = (struct start_record){.put.done = appended,
+                               .key = {g, q},
+                               .group = g,
+                               .is_pop = is_pop,
+                               .master_since_ms = atomic_load(&b->master_since_ms),
+                               .end = IN_BATCH};
+    pthread_mutex_lock(&s->lock);
+    forget_oldest(b);
+    (void)map_put(&s->latest, key_of(&r->key), r, NULL);
+    list_add_tail(&s->all, &r->node);
+    atomic_fetch_add(&g->start_records, 1);
+    pthread_mutex_unlock(&s->lock);
+    return r;
+}
+
+void start_record_add(struct broker_loop *bl, struct group *g, const struct cq *q, bool is_pop,
+                      const struct store_msg *record)
+{
+    static struct loop_put unawaited = {.done = ignore_result};
+    struct start_record *r = broker_safe_end(bl->broker) == INT64_MAX ? NULL : remember(bl->broker, g, q, is_pop);
+    if (store_batch_add(bl->batch, record, r ? &r->put : &unawaited) != PUT_OK && r)
+        atomic_store(&r->end, 0);
+}
+
+bool start_record_lookup(struct broker *b, const struct group *g, const struct cq *q)
+{
+    struct start_records *s = b->start_records;
+    pthread_mutex_lock(&s->lock);
+    forget_oldest(b);
+    struct start_record *r = map_get(&s->latest, key_of(&(struct start_key){g, q}));
+    bool pending = r && is_pending(b, r);
+    if (r && !pending)
+        forget(s, r);
+    pthread_mutex_unlock(&s->lock);
+    return pending;
+}
