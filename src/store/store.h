@@ -299,6 +299,9 @@ int64_t store_earliest_time(struct store *s);
  * one that compaction has removed is READ_EXPIRED. May block. */
 MUST_USE enum read_verdict store_read_message(struct store *s, struct cq *q, int64_t offset, struct buf *out,
                                               struct msg_view *view);
+/* Reads a message of an ordinary queue between cq_max and cq_next, which a failover may still remove. May block. */
+MUST_USE enum read_verdict store_read_unconfirmed(struct store *s, struct cq *q, int64_t offset, struct store_window *w,
+                                                  struct msg_view *view);
 /* Returns the log offset of the message at this queue offset; -1: the commit log does not have it. May block. */
 int64_t store_place_of(struct store *s, struct cq *q, int64_t offset);
 /* Copies up to n entries, beginning with the one that holds the queue offset. *count: their number, which is 0 unless

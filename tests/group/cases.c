@@ -1,6 +1,7 @@
 /* Days that once ended badly, here or elsewhere: each is lived through with some seeds. */
 #include "days.h"
 #include "elections.h"
+#include "first_reads.h"
 #include "losses.h"
 #include "operators.h"
 #include "requests.h"
@@ -591,20 +592,6 @@ static void delete_when_due(void *done)
     *(bool *)done = true;
 }
 
-static void run_client(void (*client)(void *done))
-{
-    bool done = false;
-    lines_are_good();
-    start_all();
-    clients_start();
-    pass(5000);
-    all_are_in_sync();
-    fibre_start(NULL, "client", client, &done);
-    for (int i = 0; i < 120 && !done; i++)
-        pass(1000);
-    CHECK(done, "the requests of a client do not succeed");
-}
-
 static void topic_is_deleted_while_a_pop_is_revived(void)
 {
     run_client(delete_when_due);
@@ -648,9 +635,9 @@ static bool count_popped(const struct msg *m, unsigned response)
 
 static const struct reading late_pop = {READ_POP, "D", "doomed", .invisible_ms = 60000, .received = count_popped};
 
-static void read_once(void *reading)
+static void pop_late(void *arg)
 {
-    request_read(reading);
+    request_read(&late_pop);
 }
 
 static void lines_are_back(void *arg)
@@ -668,7 +655,7 @@ static void delete_behind_a_pop(void *done)
     for (size_t i = 1; i < BROKERS; i++)
         world.cut[m->number][other_broker(m, i)->number] = true;
     sim_after(1000 * MS, lines_are_back, NULL);
-    fibre_start(NULL, "consumer", read_once, (void *)(uintptr_t)&late_pop);
+    fibre_start(NULL, "consumer", pop_late, NULL);
     pause_ms(100);
     request_delete_topic(late_pop.topic); /* not repeated if the replicas are late: that would remove the offset */
     while (!request_topic(late_pop.topic, &plain) || !request_send(late_pop.topic, STR_LIT("new"), "", false, &sent))
@@ -683,48 +670,6 @@ static void delete_behind_a_pop(void *done)
 static void topic_is_deleted_while_a_pop_waits(void)
 {
     run_client(delete_behind_a_pop);
-}
-
-/* After a failover the group was new again, and began at a later end of the queue. */
-static void read_before_replicas_have_the_start(const struct reading *r)
-{
-    const struct topic_settings settings = {r->reader == READ_LITE ? "+message.type" : NULL, "LITE"};
-    const char *properties = r->reader == READ_LITE ? "__LITE_TOPIC\1" LITE_NAME "\2" : "";
-    struct sent sent;
-    while (!request_topic(r->topic, &settings) || !request_group(r->group, r->reader == READ_LITE) ||
-           !request_send(r->topic, STR_LIT("new"), properties, false, &sent))
-        pause_ms(100);
-    pause_ms(1000);
-    const struct machine *m = requests_master();
-    for (size_t i = 1; i < BROKERS; i++)
-        world.cut[m->number][other_broker(m, i)->number] = true;
-    popped = 0;
-    fibre_start(NULL, "consumer", read_once, (void *)(uintptr_t)r);
-    pause_ms(1000);
-    CHECK(popped == 0, "group %s reads before a replica has its first offset", r->group);
-    mend_lines();
-    for (int i = 0; popped == 0; i++, pause_ms(100)) {
-        CHECK(i < 50, "group %s does not begin", r->group);
-        request_read(r);
-    }
-    pause_ms(3000);
-}
-
-static void begin_groups(void *done)
-{
-    static const struct reading all[] = {
-        {READ_POP, "pops", "pops", .invisible_ms = 60000, .is_default = true, .received = count_popped},
-        {READ_ORDERED, "order", "order", .invisible_ms = 60000, .is_default = true, .received = count_popped},
-        {READ_LITE, "lites", "lites", .invisible_ms = 60000, .received = count_popped},
-        {READ_PULL, "pulls", "pulls", .is_default = true, .received = count_popped},
-    };
-    read_before_replicas_have_the_start(&all[world.seed % (sizeof all / sizeof all[0])]);
-    *(bool *)done = true;
-}
-
-static void group_begins_while_replicas_hear_nothing(void)
-{
-    run_client(begin_groups);
 }
 
 /* To write down a vote took longer than an election: nobody could win. */
@@ -846,6 +791,8 @@ const struct group_case group_cases[] = {
     {"topic_is_deleted_while_a_pop_waits", true, 2, topic_is_deleted_while_a_pop_waits, .every_kind = true},
     {"group_begins_while_replicas_hear_nothing", false, 2, group_begins_while_replicas_hear_nothing,
      .every_kind = true},
+    {"group_begins_while_replicas_are_away", false, 2, group_begins_while_replicas_are_away, .every_kind = true},
+    {"master_dies_after_a_group_has_begun", false, 2, master_dies_after_a_group_has_begun, .every_kind = true},
     {"controllers_have_slow_disks", false, 2, controllers_have_slow_disks},
     {"controllers_had_slow_disks", false, 2, controllers_had_slow_disks},
     {"slow_master_steps_aside", true, 2, slow_master_steps_aside},

@@ -105,6 +105,8 @@ static struct request *request(const char *group, const char *topic)
     return r;
 }
 
+static const struct refusal ended = {.text = "the broker ends"};
+
 static void respond(struct request *r, const struct refusal *no)
 {
     if (no)
@@ -369,7 +371,6 @@ static uint64_t receive(const struct request *r, const void *records, size_t len
 
 static void pull_done(struct broker_loop *bl, struct pull_op *op, const struct pull_result *result)
 {
-    static const struct refusal ended = {.text = "the broker ends"};
     struct request *r = LIST_ENTRY(op, struct request, op.pull);
     const struct offset_place place = {r->group, r->topic, 0};
     struct refusal no;
@@ -471,7 +472,8 @@ static void pop_done(struct broker_loop *bl, struct pop_op *op, const struct pop
             if (taken >> k & 1)
                 last = last->acks = ack_of(r, result, f, k);
     }
-    respond(r, NULL);
+    const struct refusal *no = result ? result->refusal : &ended;
+    respond(r, no && no->code != REFUSED_POLLING_TIMEOUT ? no : NULL);
 }
 
 static bool pop_alive(struct pop_op *op)

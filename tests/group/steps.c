@@ -83,3 +83,17 @@ void becomes_master(const struct machine *m)
     for (int i = 0; !leads(m); i++, pass(100))
         CHECK(i < 100, "broker %zu has all acknowledged messages, and does not become master", m->number);
 }
+
+void run_client(void (*client)(void *done))
+{
+    bool done = false;
+    lines_are_good();
+    start_all();
+    clients_start();
+    pass(5000);
+    all_are_in_sync();
+    fibre_start(NULL, "client", client, &done);
+    for (int i = 0; i < 120 && !done; i++)
+        pass(1000);
+    CHECK(done, "the requests of a client do not succeed");
+}

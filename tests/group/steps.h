@@ -16,5 +16,6 @@ bool is_waited_for(const struct machine *m);
 void all_are_in_sync(void);
 void cut_off_two(const struct machine *a, const struct machine *b);
 void becomes_master(const struct machine *m);
+void run_client(void (*client)(void *done)); /* beside a healthy group; it sets the bool when it has finished */
 
 #endif

@@ -126,8 +126,9 @@ static int64_t promised(struct replicas *rs)
     assert(mutex_is_locked(&rs->lock));
     int64_t have = atomic_load(&rs->b->copied), end = store_log_end(rs->b->store);
     have = have < end ? have : end;
-    rs->promised = have > rs->promised ? have : rs->promised;
-    return rs->promised;
+    if (have > atomic_load_explicit(&rs->promised, memory_order_relaxed))
+        atomic_store_explicit(&rs->promised, have, memory_order_release);
+    return atomic_load_explicit(&rs->promised, memory_order_relaxed);
 }
 
 void replicas_count_locked(struct replicas *rs)
@@ -155,6 +156,11 @@ void replicas_recount(struct replicas *rs)
 int64_t replicas_have(const struct replicas *rs)
 {
     return atomic_load(&rs->b->copied);
+}
+
+bool replicas_have_had(const struct replicas *rs, int64_t offset)
+{
+    return replicas_have(rs) >= offset || atomic_load(&rs->promised) >= offset;
 }
 
 bool replicas_await(struct replicas *rs, int64_t offset)

@@ -25,6 +25,7 @@
 enum {
     TOO_LATE_MS = 500,
     STARTS_MAX = 128, /* lite topics that one run passes while the group's first offset in them is not safe */
+    START_TURN_MS = 100,
 };
 
 static void end_found(struct pop_op *p)
@@ -149,7 +150,7 @@ static bool pop_topic(struct lite *l, struct pop_op *p, struct lite_topic *t)
     if (q == NULL)
         return true;
     int64_t offset = begin_of(l, p, t, q);
-    if (start_record_is_pending(l->b, p->read.group, q))
+    if (start_record_is_pending(l->b, &p->read, q))
         return false;
     pop_from(l, p, t, q, offset);
     return true;
@@ -174,8 +175,12 @@ static void look_at_client(struct lite *l, struct pop_op *p, struct lite_client 
     }
     if (n && !p->read.is_cold)
         queue_read_pause_at(&p->read, NULL, 0);
-    while (n)
-        list_add_tail(c->ready.next, &starting[--n]->ready);
+    p->start_is_unsafe = n > 0;
+    /* They keep their turn, but not for long: the group may have begun those behind them. */
+    bool is_late = p->read.paused_ms && net_loop_now_ms(p->bl->loop) - p->read.paused_ms > START_TURN_MS;
+    struct list *before = is_late ? &c->ready : c->ready.next;
+    for (size_t i = 0; i < n; i++)
+        list_add_tail(before, &starting[i]->ready);
 }
 
 static bool leave(struct queue_read *q)
@@ -199,7 +204,7 @@ static void run_pop(struct pop_op *p)
     bool ready = false;
     p->pop_time = clock_wall_ms();
     p->count = 0;
-    p->read.is_cold = p->is_full = false;
+    p->read.is_cold = p->is_full = p->start_is_unsafe = false;
     buf_clear(&p->body);
     pthread_mutex_lock(&l->lock);
     struct lite_client *c = lite_client_get(l, p->group_name, pop_client(p), p->topic->name);

@@ -1,6 +1,5 @@
 #include "broker/loop/start_records.h"
 
-#include "base/log.h"
 #include "broker/ha/replicas.h"
 #include "broker/loop/broker_loop.h"
 #include "model/refusal.h"
@@ -18,7 +17,6 @@ struct start_record {
     struct list node;
     struct start_key key;
     struct group *group;
-    bool is_pop;
     int64_t master_since_ms;
     _Atomic int64_t end; /* in the log, or IN_BATCH; 0: it was not stored */
 };
@@ -55,25 +53,27 @@ static struct str key_of(const struct start_key *k)
     return str_make(k, sizeof *k);
 }
 
-/* While replicas are missing, the master's backlog stays readable. Only a pop waits even then, if controllers can elect
- * another master: its consumer does not know the offset. */
-static bool is_pending(const struct broker *b, const struct start_record *r)
+enum record_state {
+    RECORD_DONE,        /* it is safe, or waiting for it is of no use */
+    RECORD_AWAITED,     /* a send would wait now */
+    RECORD_NO_REPLICAS, /* a send would be refused, and controllers may elect a replica that is away */
+};
+
+static enum record_state state_of(const struct broker *b, const struct start_record *r)
 {
     struct refusal no;
     int64_t end = atomic_load(&r->end);
     if (end == IN_BATCH)
-        return true;
-    if (end == 0 || broker_safe_end(b) >= end || broker_is_slave(b) ||
-        r->master_since_ms != atomic_load(&b->master_since_ms))
-        return false;
+        return RECORD_AWAITED;
+    if (end == 0 || broker_is_slave(b) || r->master_since_ms != atomic_load(&b->master_since_ms))
+        return RECORD_DONE;
+    if (store_sync_flush(b->store) && store_flushed(b->store) < end)
+        return RECORD_AWAITED;
+    if (replicas_have_had(b->replicas, end))
+        return RECORD_DONE;
     if (replicas_have(b->replicas) >= 0 && replicas_enough(b->replicas, &no))
-        return true;
-    if (!r->is_pop || b->epochs == NULL)
-        return store_sync_flush(b->store) && store_flushed(b->store) < end;
-    LOG_LIMITED(LOG_WARN, "broker",
-                "group %.*s begins a queue once minInSyncReplicas replicas are in sync to keep its first offset",
-                STR_ARG(r->group->name));
-    return true;
+        return RECORD_AWAITED;
+    return b->epochs ? RECORD_NO_REPLICAS : RECORD_DONE;
 }
 
 /* ---- call with the lock held ---- */
@@ -93,7 +93,7 @@ static void forget_oldest(struct broker *b)
     struct start_records *s = b->start_records;
     unsigned left = FORGET_AT_ONCE;
     LIST_EACH_SAFE(r, &s->all, struct start_record, node) {
-        if (left-- == 0 || is_pending(b, r))
+        if (left-- == 0 || state_of(b, r) != RECORD_DONE)
             break;
         forget(s, r);
     }
@@ -111,7 +111,7 @@ static void ignore_result(struct broker_loop *bl, struct loop_put *put, const st
 }
 
 /* Returns NULL when out of memory. */
-static struct start_record *remember(struct broker *b, struct group *g, const struct cq *q, bool is_pop)
+static struct start_record *remember(struct broker *b, struct group *g, const struct cq *q)
 {
     struct start_records *s = b->start_records;
     struct start_record *r = malloc(sizeof *r);
@@ -120,7 +120,6 @@ static struct start_record *remember(struct broker *b, struct group *g, const st
     *r = (struct start_record){.put.done = appended,
                                .key = {g, q},
                                .group = g,
-                               .is_pop = is_pop,
                                .master_since_ms = atomic_load(&b->master_since_ms),
                                .end = IN_BATCH};
     pthread_mutex_lock(&s->lock);
@@ -132,24 +131,24 @@ static struct start_record *remember(struct broker *b, struct group *g, const st
     return r;
 }
 
-void start_record_add(struct broker_loop *bl, struct group *g, const struct cq *q, bool is_pop,
-                      const struct store_msg *record)
+void start_record_add(struct broker_loop *bl, struct group *g, const struct cq *q, const struct store_msg *record)
 {
     static struct loop_put unawaited = {.done = ignore_result};
-    struct start_record *r = broker_safe_end(bl->broker) == INT64_MAX ? NULL : remember(bl->broker, g, q, is_pop);
+    struct start_record *r = broker_safe_end(bl->broker) == INT64_MAX ? NULL : remember(bl->broker, g, q);
     if (store_batch_add(bl->batch, record, r ? &r->put : &unawaited) != PUT_OK && r)
         atomic_store(&r->end, 0);
 }
 
-bool start_record_lookup(struct broker *b, const struct group *g, const struct cq *q)
+/* A consumer that pulls knows its offset, so it can read the backlog of a master that has no replicas. */
+bool start_record_lookup(struct broker *b, const struct queue_read *read, const struct cq *q)
 {
     struct start_records *s = b->start_records;
     pthread_mutex_lock(&s->lock);
     forget_oldest(b);
-    struct start_record *r = map_get(&s->latest, key_of(&(struct start_key){g, q}));
-    bool pending = r && is_pending(b, r);
-    if (r && !pending)
+    struct start_record *r = map_get(&s->latest, key_of(&(struct start_key){read->group, q}));
+    enum record_state state = r ? state_of(b, r) : RECORD_DONE;
+    if (r && state == RECORD_DONE)
         forget(s, r);
     pthread_mutex_unlock(&s->lock);
-    return pending;
+    return state == RECORD_AWAITED || (state == RECORD_NO_REPLICAS && !read->is_pull);
 }

@@ -10,18 +10,18 @@
 
 #include "broker/group/subscription_group.h"
 #include "broker/loop/loop_put.h"
+#include "broker/loop/queue_read.h"
 
 struct start_records *start_records_new(void);
 void start_records_free(struct start_records *s);
 
 /* Adds the record to the loop's batch. If it cannot be stored, reads do not wait: a full disk must not stop consumers. */
-void start_record_add(struct broker_loop *bl, struct group *g, const struct cq *q, bool is_pop,
-                      const struct store_msg *record);
+void start_record_add(struct broker_loop *bl, struct group *g, const struct cq *q, const struct store_msg *record);
 
-bool start_record_lookup(struct broker *b, const struct group *g, const struct cq *q);
-static inline bool start_record_is_pending(struct broker *b, const struct group *g, const struct cq *q)
+bool start_record_lookup(struct broker *b, const struct queue_read *read, const struct cq *q);
+static inline bool start_record_is_pending(struct broker *b, const struct queue_read *read, const struct cq *q)
 {
-    return __builtin_expect(atomic_load(&g->start_records) != 0, 0) && start_record_lookup(b, g, q);
+    return __builtin_expect(atomic_load(&read->group->start_records) != 0, 0) && start_record_lookup(b, read, q);
 }
 
 #endif

@@ -111,8 +111,8 @@ static int64_t start_offset(struct broker *b, struct pop_op *p, struct pop_group
         }
         begin_at(b, pq, offset);
     }
-    if (start_record_is_pending(b, p->read.group, q)) {
-        p->awaits_start = true;
+    if (start_record_is_pending(b, &p->read, q)) {
+        p->awaits_start = p->start_is_unsafe = true;
         pop_again_soon(p);
         return -1;
     }
@@ -489,7 +489,7 @@ static void begin_pop(struct pop_op *p)
     p->pop_time = clock_wall_ms();
     p->rest = 0;
     p->free_at = INT64_MAX;
-    p->read.is_cold = p->advanced = p->awaits_start = false;
+    p->read.is_cold = p->advanced = p->awaits_start = p->start_is_unsafe = false;
     p->count = p->part_count = p->done = 0;
     p->failure = PUT_OK;
     p->log_end = 0;

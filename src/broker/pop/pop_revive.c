@@ -98,6 +98,18 @@ static void restore_offset(struct pop_revive *r, const struct pop_checkpoint *c,
         offset_commit(offsets, k->group, k->topic, k->queue_id, end);
 }
 
+/* Restores the offset if the record is that of a group's first one, from before this broker began to lead. */
+static void restore_first(struct pop_revive *r, enum pop_record_type type, const struct pop_record *record,
+                          const struct msg *m)
+{
+    if (m->physical_offset >= r->loaded_end)
+        return;
+    if (type == POP_RECORD_CHECKPOINT && record->checkpoint.count == 0)
+        restore_offset(r, &record->checkpoint, m);
+    if (type == POP_RECORD_ACKS && record->acks.count == 0)
+        restore_offset(r, &(struct pop_checkpoint){.key = record->acks.key}, m);
+}
+
 static void count_read(const struct pop_revive *r, const struct pop_key *k, int32_t id, const char *type, int64_t n)
 {
     char number[24];
@@ -160,19 +172,19 @@ static bool take_record(struct pop_revive *r, int32_t id, const struct msg_view 
     struct pop_record record;
     struct discard d;
     arena_reset(&r->arena);
-    switch (pop_record_read(&v->m, &r->arena, str_from(r->b->conf->brokerName), &record)) {
+    enum pop_record_type type = pop_record_read(&v->m, &r->arena, str_from(r->b->conf->brokerName), &record);
+    restore_first(r, type, &record, &v->m);
+    switch (type) {
     case POP_RECORD_CHECKPOINT:
         if (record.checkpoint.count)
             count_read(r, &record.checkpoint.key, id, "CK", 1);
-        if (r->loading)
+        if (r->loading && record.checkpoint.count)
             restore_offset(r, &record.checkpoint, &v->m);
         r->failed |= !open_checkpoints_add(&r->open, &record.checkpoint, id, &v->m);
         break;
     case POP_RECORD_ACKS:
         if (record.acks.count)
             count_read(r, &record.acks.key, id, "ACK", (int64_t)record.acks.count);
-        else if (r->loading)
-            restore_offset(r, &(struct pop_checkpoint){.key = record.acks.key}, &v->m);
         take_acks(r, &record.acks, str_is_null(msg_property(v->m.properties, STR_LIT(PROP_REVIVED))));
         break;
     case POP_RECORD_COPY:
@@ -362,6 +374,23 @@ static bool load_offset(struct pop_revive *r, int32_t id)
     return saved > last;
 }
 
+/* A replica learns only with later records that earlier ones are confirmed. The former master has responded to those
+ * reads, and their groups must not begin again before the new replicas have confirmed them. */
+static void restore_unconfirmed_firsts(struct pop_revive *r)
+{
+    const struct revive_queue *q = &r->queues[FIRST_OFFSETS_QUEUE];
+    struct store_window window = {0};
+    for (int64_t at = q->next; at < cq_next(q->queue); at++) {
+        struct pop_record record;
+        struct msg_view v;
+        arena_reset(&r->arena);
+        if (store_read_unconfirmed(r->b->store, q->queue, at, &window, &v) == READ_FOUND)
+            restore_first(r, pop_record_read(&v.m, &r->arena, str_from(r->b->conf->brokerName), &record), &record,
+                          &v.m);
+    }
+    store_window_free(&window);
+}
+
 static int load(struct pop_revive *r, struct err *err)
 {
     struct broker *b = r->b;
@@ -394,6 +423,7 @@ static int load(struct pop_revive *r, struct err *err)
     r->loading = true;
     while (revive_follow(r))
         ;
+    restore_unconfirmed_firsts(r);
     r->loading = false;
     pop_table_each(b->pop->table, begin_with_logged, NULL);
     if (r->failed)

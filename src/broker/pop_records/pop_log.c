@@ -32,12 +32,12 @@ static struct pop_key first_key(const struct broker *b, struct str group, const 
 }
 
 /* m: encoded in the loop's buffers. */
-static void add_first(struct broker_loop *bl, struct group *g, const struct cq *q, bool is_pop, const struct msg *m)
+static void add_first(struct broker_loop *bl, struct group *g, const struct cq *q, const struct msg *m)
 {
     struct pop_loop *pl = pop_loop_of(bl);
     struct store_msg put;
-    if (buf_ok(&pl->body) && buf_ok(&pl->properties) && pop_log_record(bl->broker, 0, m, &put))
-        start_record_add(bl, g, q, is_pop, &put);
+    if (buf_ok(&pl->body) && buf_ok(&pl->properties) && pop_log_record(bl->broker, FIRST_OFFSETS_QUEUE, m, &put))
+        start_record_add(bl, g, q, &put);
 }
 
 int64_t pop_first_offset(struct broker_loop *bl, struct group *g, struct cq *q, int64_t offset)
@@ -49,7 +49,7 @@ int64_t pop_first_offset(struct broker_loop *bl, struct group *g, struct cq *q, 
     offset_note_begin(bl->broker->offsets, g->name, q, offset);
     const struct pop_checkpoint c = {.key = first_key(bl->broker, g->name, q, offset)};
     pop_checkpoint_record(&c, c.key.pop_time, &pl->body, &pl->properties, &m);
-    add_first(bl, g, q, true, &m);
+    add_first(bl, g, q, &m);
     return offset;
 }
 
@@ -61,5 +61,5 @@ void pop_log_first_pull(struct broker_loop *bl, struct group *g, struct cq *q, i
         return;
     const struct pop_acks none = {.key = first_key(bl->broker, g->name, q, offset)};
     pop_acks_record(&none, true, none.key.pop_time, &pl->body, &pl->properties, &m);
-    add_first(bl, g, q, false, &m);
+    add_first(bl, g, q, &m);
 }

@@ -7,6 +7,8 @@
 
 struct group;
 
+enum { FIRST_OFFSETS_QUEUE = 0 }; /* of the revive log */
+
 /* State shared by all pops of a broker. */
 struct pop_state {
     struct pop_table *table;

@@ -146,7 +146,13 @@ void pop_end_empty(struct pop_op *p, enum refusal_code why)
 {
     struct pop_result r = pop_result_of(p);
     struct refusal no;
-    refuse(&no, why, NULL);
+    if (p->start_is_unsafe)
+        refuse(&no, REFUSED_SYSTEM_BUSY,
+               "group %.*s cannot begin topic %.*s on %s until the disk and the replicas have its first offset: try "
+               "again. If this lasts, start the missing replicas",
+               STR_ARG(p->read.group->name), STR_ARG(p->topic->name), p->bl->broker->conf->brokerName);
+    else
+        refuse(&no, why, NULL);
     r.refusal = &no;
     pop_end(p, &r);
 }

@@ -114,9 +114,10 @@ struct pop_op {
     uint32_t random;
     uint64_t rewinds; /* offset_rewinds() before the first offset was read */
     int64_t pop_time, rest;
-    int64_t free_at;   /* when to run again even if nothing arrives; INT64_MAX: never */
-    bool advanced;     /* the group's offset has moved because its filter refuses messages */
-    bool awaits_start; /* where the group begins in a queue is not known or not safe yet */
+    int64_t free_at;      /* when to run again even if nothing arrives; INT64_MAX: never */
+    bool advanced;        /* the group's offset has moved because its filter refuses messages */
+    bool awaits_start;    /* where the group begins in a queue is not known or not safe yet */
+    bool start_is_unsafe; /* it has passed a queue because of start_records.h */
     int32_t revive_queue;
     uint32_t count, part_count, done;
     enum put_status failure;
@@ -158,7 +159,8 @@ read_leave_fn pop_leave;
 struct pop_result pop_result_of(const struct pop_op *p);
 /* Ends the pop by calling face->done, which usually frees p. r is NULL if the client no longer waits for the result. */
 void pop_end(struct pop_op *p, const struct pop_result *r);
-/* Ends a pop that has found no messages and does not wait any longer. why: POLLING_TIMEOUT or POLLING_FULL. */
+/* Ends a pop that has found no messages and does not wait any longer. why: POLLING_TIMEOUT or POLLING_FULL. If the
+ * group could not begin a queue, it is refused instead: its consumer would rely on getting what is sent from now on. */
 void pop_end_empty(struct pop_op *p, enum refusal_code why);
 
 #endif

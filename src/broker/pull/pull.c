@@ -233,7 +233,7 @@ static bool waits_for_barrier(struct pull_op *op)
 
 static bool waits_for_start_record(struct pull_op *op)
 {
-    if (!start_record_is_pending(op->read.bl->broker, op->group, op->queue) || op->peeks)
+    if (!start_record_is_pending(op->read.bl->broker, &op->read, op->queue) || op->peeks)
         return false;
     op->read.is_cold = false;
     queue_read_pause_at(&op->read, op->queue, op->offset);

@@ -417,9 +417,14 @@ int64_t cq_last_end(const struct cq *q)
     return atomic_load_explicit(&q->last_end, memory_order_relaxed);
 }
 
+bool cq_any_entry(struct cq *q, int64_t position, struct store_entry *out)
+{
+    return position >= cq_first(q) && position < cq_end(q) && cq_peek(q, position, out, 1) == 1;
+}
+
 bool cq_last_entry(struct cq *q, struct store_entry *out)
 {
-    return cq_end(q) > cq_first(q) && cq_peek(q, cq_end(q) - 1, out, 1) == 1;
+    return cq_any_entry(q, cq_end(q) - 1, out);
 }
 
 bool cq_has_files(const struct cq *q)

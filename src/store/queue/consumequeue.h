@@ -158,7 +158,8 @@ int cq_mend(struct cq *q, int64_t position, const struct store_entry *e, int64_t
 void cq_expire_before(struct cq *q, int64_t position);
 /* Returns the end of the newest entry's record in the log; 0 if there has never been an entry. */
 int64_t cq_last_end(const struct cq *q);
-/* Reads the newest entry, visible or not. False: there is none, or it cannot be read. May block. */
+/* Read an entry, or the newest one, visible or not. False: there is none, or it cannot be read. May block. */
+bool cq_any_entry(struct cq *q, int64_t position, struct store_entry *out);
 bool cq_last_entry(struct cq *q, struct store_entry *out);
 bool cq_has_files(const struct cq *q); /* returns whether the queue has entries in files; call only during recovery */
 /* Writes the path of the entry's file and the position in it as text, for the log and for error texts. */

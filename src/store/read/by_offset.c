@@ -72,6 +72,16 @@ enum read_verdict store_read_stored(struct store *s, struct cq *q, int64_t offse
     return read_with(store_get_stored, s, q, offset, out, view);
 }
 
+enum read_verdict store_read_unconfirmed(struct store *s, struct cq *q, int64_t offset, struct store_window *w,
+                                         struct msg_view *view)
+{
+    struct store_entry e;
+    bool found = cq_any_entry(q, offset, &e) && cq_entry_valid(&e) &&
+                 store_fetch(s, e.physical_offset, e.size, w, view) == LOG_READ_OK && store_record_intact(s, view) &&
+                 view->m.queue_offset == offset && str_eq(view->m.topic, cq_topic(q));
+    return found ? READ_FOUND : READ_UNREADABLE;
+}
+
 int64_t store_place_of(struct store *s, struct cq *q, int64_t offset)
 {
     struct store_entry e;
