@@ -72,6 +72,7 @@ void queue_read_init(struct queue_read *q, const struct read_ops *ops)
 void queue_read_wait(struct queue_read *q, struct list *before, int64_t ms, read_leave_fn *leave)
 {
     q->leave = leave;
+    q->paused_ms = 0;
     list_add_tail(before, &q->waiter.node);
     net_timer_set(q->bl->loop, &q->timer, ms);
 }

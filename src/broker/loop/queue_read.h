@@ -72,7 +72,7 @@ struct queue_read {
     unsigned tries;       /* number of attempts to bring the messages into memory */
     int64_t far_until_ms; /* time until which to wait for tiered storage; 0: it was not needed yet */
     bool is_paused;       /* the last read cannot go on yet, and has to be repeated after a pause */
-    int64_t paused_ms;    /* time of the first pause; 0: there was none */
+    int64_t paused_ms;    /* time of the first pause since queue_read_wait; 0: there was none */
     struct work work;     /* brings the messages into memory on another thread */
     struct net_task task; /* continues the read on its event loop */
 };

@@ -619,6 +619,52 @@ static void expired_messages_are_passed_through_the_journal(void **state)
     buf_free(&queue);
 }
 
+/* Both pause for the first offset in "a". The one that gets nothing waits on, and later pauses for that in "b". */
+static void a_long_poll_may_wait_for_several_first_offsets(void **state)
+{
+    struct popper p[] = {popper("one", PATIENCE_MS * 10, 5000), popper("one", PATIENCE_MS * 10, 5000)};
+    prepare();
+    subscribe("one", LITE_ADD, "a b");
+    send_to("a", "a0");
+    atomic_store(&bare.b->copied, store_log_end(bare.b->store));
+    on_loop(start, &p[0]);
+    on_loop(start, &p[1]);
+    assert_int_equal(p[0].done + p[1].done, 0);
+    atomic_store(&bare.b->copied, INT64_MAX - 1);
+    TURN_UNTIL(p[0].done || p[1].done);
+    struct popper *second = p[0].done ? &p[1] : &p[0];
+    TURN_UNTIL(second->op.among_all != NULL);
+    passed += 3000;
+    send_to("b", "b0");
+    TURN_UNTIL(second->done);
+    assert_string_equal(second->bodies, "b0 ");
+}
+
+static void lite_topics_that_wait_for_replicas_hold_up_no_other(void **state)
+{
+    struct buf names = {0};
+    prepare();
+    bare.conf.maxLiteSubscriptionCount = -1;
+    subscribe("one", LITE_ADD, "old");
+    send_to("old", "first");
+    struct popper p = pop_for("one", PATIENCE_MS * 10, 0);
+    expect_acked(&p, "old", 0);
+    expect("one", "");
+    for (int i = 0; i < 200; i++) {
+        char name[16];
+        snprintf(name, sizeof name, "new%d", i);
+        buf_printf(&names, "%s%s", i ? " " : "", name);
+        send_to(name, "new");
+    }
+    buf_add_byte(&names, 0);
+    subscribe("one", LITE_ADD, (const char *)names.data);
+    send_to("old", "second");
+    atomic_store(&bare.b->copied, store_log_end(bare.b->store));
+    expect("one", "second ");
+    assert_int_equal(pop_for("one", PATIENCE_MS * 10, 0).refused, REFUSED_SYSTEM_BUSY);
+    buf_free(&names);
+}
+
 static void the_end_of_the_broker_drops_what_waits(void **state)
 {
     setup(NULL);
@@ -963,6 +1009,8 @@ int main(void)
         TEST(expired_messages_are_passed_through_the_journal),
         TEST(the_lag_is_that_of_the_parent),
         cmocka_unit_test(a_pop_takes_no_more_than_an_answer_can_hold),
+        TEST(a_long_poll_may_wait_for_several_first_offsets),
+        TEST(lite_topics_that_wait_for_replicas_hold_up_no_other),
         cmocka_unit_test(the_end_of_the_broker_drops_what_waits),
         TEST(a_notification_takes_nothing),
         TEST(a_master_that_resigns_ends_the_pops_that_wait),

@@ -96,7 +96,9 @@ static void lite_pop_done(struct broker_loop *bl, struct pop_op *op, const struc
 {
     struct rem_pop *p = LIST_ENTRY(op, struct rem_pop, op);
     struct rem_frame f;
-    if (r && rem_token_begin(&p->token, &f, r->refusal ? code_of_refusal(r->refusal->code) : RESP_SUCCESS)) {
+    if (r && r->refusal && !is_empty(r->refusal)) {
+        face_refuse_later(&p->token, r->refusal);
+    } else if (r && rem_token_begin(&p->token, &f, r->refusal ? code_of_refusal(r->refusal->code) : RESP_SUCCESS)) {
         rem_frame_i64(&f, "popTime", r->pop_time);
         rem_frame_i64(&f, "invisibleTime", r->invisible_ms);
         rem_frame_i64(&f, "reviveQid", r->revive_queue);
