@@ -142,7 +142,9 @@ struct broker {
     struct table_origins *origins;
     struct log_identity *log_identity;
     _Atomic int64_t copied; /* offset up to which enough replicas have the log (replicas_have) */
-    struct epochs *epochs;  /* NULL: no controller */
+    _Atomic int64_t
+        promised; /* result of replicas_promised at the last change of `copied`, which falls when replicas leave */
+    struct epochs *epochs; /* NULL: no controller */
     const _Atomic int64_t *cluster_id;
     struct master_lease *lease; /* NULL without a controller */
     int64_t recovered;          /* end of the log when the store was opened; only with a controller */

@@ -120,15 +120,15 @@ static int64_t count_members(struct replicas *rs)
     return c->allAckInSyncStateSet || n == 0 ? all : nth(has, n, (size_t)c->inSyncReplicas - 1);
 }
 
-/* Updates and returns rs->promised. Call with the lock held, like the functions below. */
+/* Updates and returns broker.promised. Call with the lock held, like the functions below. */
 static int64_t promised(struct replicas *rs)
 {
     assert(mutex_is_locked(&rs->lock));
     int64_t have = atomic_load(&rs->b->copied), end = store_log_end(rs->b->store);
     have = have < end ? have : end;
-    if (have > atomic_load_explicit(&rs->promised, memory_order_relaxed))
-        atomic_store_explicit(&rs->promised, have, memory_order_release);
-    return atomic_load_explicit(&rs->promised, memory_order_relaxed);
+    if (have > atomic_load_explicit(&rs->b->promised, memory_order_relaxed))
+        atomic_store_explicit(&rs->b->promised, have, memory_order_release);
+    return atomic_load_explicit(&rs->b->promised, memory_order_relaxed);
 }
 
 void replicas_count_locked(struct replicas *rs)
@@ -156,11 +156,6 @@ void replicas_recount(struct replicas *rs)
 int64_t replicas_have(const struct replicas *rs)
 {
     return atomic_load(&rs->b->copied);
-}
-
-bool replicas_have_had(const struct replicas *rs, int64_t offset)
-{
-    return replicas_have(rs) >= offset || atomic_load(&rs->promised) >= offset;
 }
 
 bool replicas_await(struct replicas *rs, int64_t offset)

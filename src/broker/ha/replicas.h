@@ -85,8 +85,6 @@ void replicas_recount(struct replicas *rs);
 /* Returns the offset up to which enough replicas have the log. INT64_MAX: no replica has to have it; -1: there are too
  * few replicas. Cheap. */
 int64_t replicas_have(const struct replicas *rs);
-/* Returns whether replicas_have has ever reached the offset: it falls when replicas leave. Takes no lock. */
-bool replicas_have_had(const struct replicas *rs, int64_t offset);
 /* Waits until the log up to this offset is as safe as a send has to be. False: that took longer than slaveTimeout. Not on
  * an event loop. */
 bool replicas_await(struct replicas *rs, int64_t offset);

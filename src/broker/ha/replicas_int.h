@@ -16,11 +16,10 @@ struct replicas {
     pthread_cond_t counted; /* signalled when broker.copied has changed */
     struct replica *first;
     atomic_uint count;
-    _Atomic int64_t promised; /* result of replicas_promised at the last change of broker.copied */
-    atomic_uint in_sync;      /* number of replicas in sync, including this broker */
-    _Atomic int64_t tables;   /* current version of the topics, groups and users that slaves copy (replicas_tables) */
-    int64_t self;             /* this broker's own id in the group */
-    int64_t former;           /* id of the master before this one, or REPLICA_NO_ID */
+    atomic_uint in_sync;    /* number of replicas in sync, including this broker */
+    _Atomic int64_t tables; /* current version of the topics, groups and users that slaves copy (replicas_tables) */
+    int64_t self;           /* this broker's own id in the group */
+    int64_t former;         /* id of the master before this one, or REPLICA_NO_ID */
     int64_t members[REPLICAS_MAX];
     size_t n_members; /* 0: no controller */
     /* Number of `members` that are certain to be in the controller's in-sync set, too. */

@@ -1,8 +1,6 @@
 #include "broker/loop/start_records.h"
 
-#include "broker/ha/replicas.h"
 #include "broker/loop/broker_loop.h"
-#include "model/refusal.h"
 #include <stdlib.h>
 
 enum { IN_BATCH = -1, FORGET_AT_ONCE = 8 };
@@ -55,13 +53,12 @@ static struct str key_of(const struct start_key *k)
 
 enum record_state {
     RECORD_DONE,        /* it is safe, or waiting for it is of no use */
-    RECORD_AWAITED,     /* a send would wait now */
-    RECORD_NO_REPLICAS, /* a send would be refused, and controllers may elect a replica that is away */
+    RECORD_AWAITED,     /* the disk or connected replicas have yet to confirm it */
+    RECORD_NO_REPLICAS, /* replicas are missing, and controllers may elect one of them */
 };
 
 static enum record_state state_of(const struct broker *b, const struct start_record *r)
 {
-    struct refusal no;
     int64_t end = atomic_load(&r->end);
     if (end == IN_BATCH)
         return RECORD_AWAITED;
@@ -69,11 +66,13 @@ static enum record_state state_of(const struct broker *b, const struct start_rec
         return RECORD_DONE;
     if (store_sync_flush(b->store) && store_flushed(b->store) < end)
         return RECORD_AWAITED;
-    if (replicas_have_had(b->replicas, end))
+    int64_t copied = atomic_load(&b->copied);
+    if (copied >= end || atomic_load(&b->promised) >= end)
         return RECORD_DONE;
-    if (replicas_have(b->replicas) >= 0 && replicas_enough(b->replicas, &no))
-        return RECORD_AWAITED;
-    return b->epochs ? RECORD_NO_REPLICAS : RECORD_DONE;
+    /* A missing replica makes `copied` 0 under controllers, and -1 without them. */
+    if (b->epochs)
+        return copied > 0 ? RECORD_AWAITED : RECORD_NO_REPLICAS;
+    return copied >= 0 ? RECORD_AWAITED : RECORD_DONE;
 }
 
 /* ---- call with the lock held ---- */
