@@ -385,7 +385,7 @@ static void all_die_after_a_replica_lost_its_disk(void)
 {
     struct machine *m = best_replica_loses_its_disk();
     machine_kill(other_broker(m, 2));
-    pass(20);
+    pass(150); /* until the controllers know, or they would keep it in sync in the master's place */
     machine_kill(m);
     pass(3000);
     machine_start(m);
@@ -397,7 +397,7 @@ static void operator_chooses_a_replica_that_lost_its_disk(void)
 {
     struct machine *m = best_replica_loses_its_disk();
     machine_kill(other_broker(m, 2));
-    pass(20);
+    pass(150); /* until the controllers know, or they would keep it in sync in the master's place */
     machine_kill(m);
     pass(20);
     make_master(other_broker(m, 1)->conf.brokerId);
