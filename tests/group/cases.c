@@ -380,13 +380,20 @@ static void master_stops_after_a_replica_lost_its_disk(void)
     becomes_master(other_broker(m, 2));
 }
 
-/* No other replica runs, so the messages are only on disks. */
-static void all_die_after_a_replica_lost_its_disk(void)
+/* Returns the former master. */
+static struct machine *others_die_after_a_disk_is_lost(void)
 {
     struct machine *m = best_replica_loses_its_disk();
     machine_kill(other_broker(m, 2));
     pass(150); /* until the controllers know, or they would keep it in sync in the master's place */
     machine_kill(m);
+    return m;
+}
+
+/* No other replica runs, so the messages are only on disks. */
+static void all_die_after_a_replica_lost_its_disk(void)
+{
+    struct machine *m = others_die_after_a_disk_is_lost();
     pass(3000);
     machine_start(m);
     becomes_master(m);
@@ -395,10 +402,7 @@ static void all_die_after_a_replica_lost_its_disk(void)
 /* It still counts as alive, and would be the only candidate from then on. */
 static void operator_chooses_a_replica_that_lost_its_disk(void)
 {
-    struct machine *m = best_replica_loses_its_disk();
-    machine_kill(other_broker(m, 2));
-    pass(150); /* until the controllers know, or they would keep it in sync in the master's place */
-    machine_kill(m);
+    struct machine *m = others_die_after_a_disk_is_lost();
     pass(20);
     make_master(other_broker(m, 1)->conf.brokerId);
     pass(3000);
