@@ -36,6 +36,10 @@ size_t net_conn_unsent(const struct net_conn *c)
     return c->out.len - c->out_pos + c->file_unsent;
 }
 
+#ifndef SO_BUF_LOCK /* the headers of RHEL 9 may lack it */
+#define SO_BUF_LOCK 72
+#endif
+
 void net_conn_yield(struct net_conn *c, bool yields)
 {
     const int least = 0, most = INT_MAX / 2, grows = 0;

@@ -32,7 +32,8 @@ enum {
     TIME_SLACK_MS = 3000,
 };
 
-static const char own_magic[8] = "CROCKET3", old_magic[8] = "CROCKET2";
+static const char own_magic[8] = {'C', 'R', 'O', 'C', 'K', 'E', 'T', '3'};
+static const char old_magic[8] = {'C', 'R', 'O', 'C', 'K', 'E', 'T', '2'};
 
 int checkpoint_read(struct checkpoint *c, const struct fs *fs, const char *path, struct err *err)
 {

@@ -10,7 +10,7 @@
 
 enum { VERSION = 1, HEAD = 64, QUEUE_FIXED = 44, MARK = 20 };
 
-static const char magic[8] = "CrocketP";
+static const char magic[8] = {'C', 'r', 'o', 'c', 'k', 'e', 't', 'P'};
 
 uint32_t part_tail_read(const uint8_t tail[PART_TAIL])
 {

@@ -28,7 +28,7 @@ enum { TRIES = 20, END = 12, FILE_MAX = 1 << 30 };
 #define REPLACED ".before-restore" /* ending of a file that a restore has replaced */
 #define KEPT     "kept"            /* folder of former tables */
 
-static const char magic[8] = "CrocketT";
+static const char magic[8] = {'C', 'r', 'o', 'c', 'k', 'e', 't', 'T'};
 
 /* Returns whether to save a configuration file. Backups of earlier states are left out. */
 static bool is_wanted(struct str name)

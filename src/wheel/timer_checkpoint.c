@@ -53,7 +53,7 @@ enum {
     MARKS_SIZE = (TCHECK_MARKS - 1) * MARK_SIZE,
 };
 
-static const char own_magic[8] = "CROCKET1";
+static const char own_magic[8] = {'C', 'R', 'O', 'C', 'K', 'E', 'T', '1'};
 
 void tcheck_encode(const struct tcheck_java *c, uint8_t out[TCHECK_JAVA_SIZE])
 {

@@ -30,7 +30,7 @@ static uint32_t digits_of(int64_t n)
 /* Adds a placeholder for a queue offset to the properties: as many zeros as the offset is expected to have digits. */
 static enum put_status add_number(struct store_batch *b, struct cq *q, bool entry)
 {
-    static const char zeros[BATCH_NUMBER_MAX] = "00000000000000000000";
+    static const char zeros[BATCH_NUMBER_MAX + 1] = "00000000000000000000";
     bool ok = ARRAY_ROOM(b->numbers, &b->cap_numbers, b->n_numbers + 1) &&
               ARRAY_ROOM(b->queues, &b->cap_queues, b->n_queues + 1);
     int32_t queue = ok ? batch_queue_index(b, q) : BATCH_NO_QUEUE;

@@ -20,7 +20,7 @@ enum {
     SUMMARY_NAME_SIZE = INDEX_NAME_SIZE + 8,
 };
 
-static const char magic[8] = "CROCKIS1";
+static const char magic[8] = {'C', 'R', 'O', 'C', 'K', 'I', 'S', '1'};
 
 struct index_summary {
     const struct fs *fs;

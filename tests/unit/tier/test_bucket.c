@@ -124,11 +124,12 @@ static void long_lists_come_in_pages_and_chunks(void **state)
     if (bucket_list(s.bucket, "C/b&c/log", note_name, &names, &err))
         fail_msg("%s", err.text);
     buf_add_byte(&names, 0);
-    assert_string_equal(names.data, "C/b&c/log/1=12 C/2=7 ");
+    assert_string_equal((char *)names.data, "C/b&c/log/1=12 C/2=7 ");
     buf_add_byte(&s.asked, 0);
-    assert_string_equal(s.asked.data, "GET /messages/?list-type=2&prefix=C%2Fb%26c%2Flog%2F HTTP/1.1\n"
-                                      "GET /messages/?continuation-token=a%2Fb&list-type=2&prefix=C%2Fb%26c%2Flog%2F "
-                                      "HTTP/1.1\n");
+    assert_string_equal((char *)s.asked.data,
+                        "GET /messages/?list-type=2&prefix=C%2Fb%26c%2Flog%2F HTTP/1.1\n"
+                        "GET /messages/?continuation-token=a%2Fb&list-type=2&prefix=C%2Fb%26c%2Flog%2F "
+                        "HTTP/1.1\n");
     buf_free(&names);
     end(&s);
 }
