@@ -20,7 +20,7 @@ static void make_record(struct str values, struct buf *out)
     buf_add_be64(out, 0); /* size and CRC */
     buf_add_be64(out, 90 * HISTORY_MINUTE_MS);
     buf_add_byte(out, 1);
-    must(deflate(DEFLATE_ZLIB, 1, values, out));
+    must(deflate_as(DEFLATE_ZLIB, 1, values, out));
     put_be32(out->data + 4, (uint32_t)out->len);
     put_be32(out->data + 8, crc32_ieee(out->data + 12, out->len - 12));
 }

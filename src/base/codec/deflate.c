@@ -122,7 +122,7 @@ static bool append(struct way way, int level, struct str bytes, struct buf *out)
     return n > 0;
 }
 
-bool deflate(enum deflate_format format, int level, struct str bytes, struct buf *out)
+bool deflate_as(enum deflate_format format, int level, struct str bytes, struct buf *out)
 {
     return deflate_can(format) && append(formats[format], level, bytes, out);
 }

@@ -15,8 +15,8 @@ bool deflate_can(enum deflate_format format);
 void deflate_after_fork(void);
 /* Appends the compressed bytes. level: from 1 (fast) to 12 (small). Returns false when out of memory, or if the format
  * was not built in. */
-bool deflate(enum deflate_format format, int level, struct str bytes, struct buf *out);
-/* Compresses as deflate does, but only to zlib. Programs that need no other format are half a megabyte smaller with
+bool deflate_as(enum deflate_format format, int level, struct str bytes, struct buf *out);
+/* Compresses as deflate_as does, but only to zlib. Programs that need no other format are half a megabyte smaller with
  * it. */
 bool deflate_zlib(int level, struct str bytes, struct buf *out);
 

@@ -57,7 +57,7 @@ static void compress(struct send *s)
     const struct client_conf *conf = &s->p->part.conf;
     int type = conf->compressType;
     if (s->m->is_batch || s->body.len < (size_t)conf->compressMsgBodyOverHowmuch ||
-        !deflate(how[type].format, conf->compressLevel, s->body, &s->compressed) || s->compressed.len >= s->body.len)
+        !deflate_as(how[type].format, conf->compressLevel, s->body, &s->compressed) || s->compressed.len >= s->body.len)
         return;
     s->body = buf_str(&s->compressed);
     s->sys_flag |= MSG_FLAG_COMPRESSED | how[type].bits << 8;

@@ -70,7 +70,7 @@ static void a_body_that_does_not_fit_into_memory_is_not_damaged(void **state)
     char *body = calloc(1, SIZE);
     struct rlimit before, none;
     bool damaged = true;
-    assert_true(deflate(DEFLATE_ZLIB, 1, str_make(body, SIZE), &packed));
+    assert_true(deflate_as(DEFLATE_ZLIB, 1, str_make(body, SIZE), &packed));
     struct msg r = {.topic = STR_LIT("T"), .body = buf_str(&packed), .sys_flag = MSG_FLAG_COMPRESSED};
     free(body);
     assert_int_equal(getrlimit(RLIMIT_AS, &before), 0);
