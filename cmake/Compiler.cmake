@@ -63,6 +63,21 @@ if(CROCKET_COVERAGE)
   list(APPEND CROCKET_LINK_OPTIONS --coverage)
 endif()
 
+# A missing symbol must fail the link, not the program that loads the library. clang leaves the symbols of its sanitizers to that program.
+set(CROCKET_LIBRARY_OPTIONS "")
+if(NOT (CMAKE_C_COMPILER_ID MATCHES Clang AND "${CMAKE_C_FLAGS};${CROCKET_COMPILE_OPTIONS}" MATCHES -fsanitize=))
+  set(CROCKET_LIBRARY_OPTIONS -Wl,-z,defs)
+endif()
+
+find_program(CCACHE ccache NO_CACHE)
+if(CROCKET_CCACHE AND CCACHE)
+  # With relative paths one cache serves all checkouts. The map keeps the names of files in the program as they are without ccache.
+  set(CMAKE_C_COMPILER_LAUNCHER env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} ${CCACHE})
+  file(RELATIVE_PATH TO_SOURCES ${CMAKE_BINARY_DIR} ${CMAKE_SOURCE_DIR}/src)
+  string(REGEX REPLACE "src$" "" TO_SOURCES ${TO_SOURCES})
+  list(APPEND CROCKET_COMPILE_OPTIONS -ffile-prefix-map=${TO_SOURCES}=)
+endif()
+
 function(crocket_target NAME)
   target_compile_options(${NAME} PRIVATE ${CROCKET_COMPILE_OPTIONS})
   target_link_options(${NAME} PRIVATE ${CROCKET_LINK_OPTIONS})

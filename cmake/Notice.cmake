@@ -1,5 +1,5 @@
 # ${NOTICE}: NOTICE, and with libraft in the executable its licence, which has to go with every copy. Its text comes from where libraft
-# came from: the source package in build/raft, or the documentation of the package libraft-dev.
+# came from: the source archive in build/raft, or the documentation of the package libraft-dev.
 set(NOTICE ${CMAKE_BINARY_DIR}/generated/NOTICE)
 configure_file(NOTICE ${NOTICE} COPYONLY)
 
@@ -17,9 +17,11 @@ if(RAFT_FITS)
   elseif(EXISTS /usr/share/doc/libraft-dev/copyright AND EXISTS ${COMMON}/LGPL-3)
     set(RAFT_LICENCE /usr/share/doc/libraft-dev/copyright ${COMMON}/LGPL-3)
   endif()
-  if(RAFT_LICENCE AND EXISTS ${COMMON}/GPL-3)
+  # Systems without a folder of common licences have the text with each program that is under it.
+  find_file(GPL NAMES GPL-3 spdx/GPL-3.0-only.txt bash/COPYING PATHS ${COMMON} /usr/share/licenses NO_DEFAULT_PATH NO_CMAKE_FIND_ROOT_PATH NO_CACHE)
+  if(RAFT_LICENCE AND GPL)
     file(APPEND ${NOTICE} "\nThe licence of libraft, and the GNU General Public License, to which it refers\n")
-    foreach(TEXT ${RAFT_LICENCE} ${COMMON}/GPL-3)
+    foreach(TEXT ${RAFT_LICENCE} ${GPL})
       add_text(${TEXT})
     endforeach()
   else()

@@ -11,7 +11,7 @@ add_library(rocketmq_shared SHARED ${ROCKETMQ_SOURCES} $<TARGET_OBJECTS:crocket_
 crocket_target(rocketmq_shared)
 target_include_directories(rocketmq_shared PRIVATE ${CMAKE_SOURCE_DIR}/include)
 # Its threads and handlers stay, so it cannot be unloaded.
-target_link_options(rocketmq_shared PRIVATE -Wl,--version-script=${ROCKETMQ_EXPORTS} -Wl,-z,nodelete)
+target_link_options(rocketmq_shared PRIVATE -Wl,--version-script=${ROCKETMQ_EXPORTS} -Wl,-z,nodelete ${CROCKET_LIBRARY_OPTIONS})
 target_link_libraries(rocketmq_shared PRIVATE crocket_client)
 set_target_properties(rocketmq_shared PROPERTIES OUTPUT_NAME rocketmq LINKER_LANGUAGE C LINK_DEPENDS ${ROCKETMQ_EXPORTS})
 install(TARGETS rocketmq_shared LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR})

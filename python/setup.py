@@ -33,6 +33,11 @@ def installed_library() -> "str | None":
 
 def build_library(folder: Path) -> Path:
     """Build it without what only servers need. CMake says what is missing."""
+    if not shutil.which("cmake"):
+        raise SystemExit(
+            'libcrocket cannot be built without CMake: run "./dev prepare" in a checkout of Crocket, '
+            "or set CROCKET_LIBRARY to a libcrocket.so"
+        )
     options = ["-DCROCKET_CONTROLLER=OFF", "-DCROCKET_CONSOLE=OFF", "-DCMAKE_SHARED_LINKER_FLAGS=-s"]
     subprocess.run(["cmake", "-S", TOP, "-B", folder, *options], check=True)
     jobs = os.environ.get("CMAKE_BUILD_PARALLEL_LEVEL") or str(min(len(os.sched_getaffinity(0)), MOST_JOBS))

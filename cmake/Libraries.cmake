@@ -1,0 +1,96 @@
+# The system's libraries. Each is linked statically where that works, so that the executable needs nothing but the C library. What an archive
+# needs differs between systems and their releases, so pkg-config is asked, and a trial link checks its answer before anything is compiled.
+find_package(PkgConfig QUIET)
+include(CheckCSourceCompiles)
+
+# static_files(OUT FOLDERS NAME...): a file for each name of a -l option, its archive if there is one. Empty if one of them is missing.
+function(static_files OUT FOLDERS)
+  set(${OUT} "" PARENT_SCOPE)
+  set(FILES "")
+  foreach(NAME ${ARGN})
+    string(REGEX REPLACE "^:" "" NAME ${NAME}) # -l:libNAME.a
+    unset(FILE)
+    if(NAME MATCHES "^(m|dl|pthread|rt|atomic)$") # parts of the C library and the compiler
+      set(FILE ${NAME})
+    else()
+      find_library(FILE NAMES lib${NAME}.a ${NAME} HINTS ${FOLDERS} NO_CACHE)
+    endif()
+    if(NOT FILE)
+      return()
+    endif()
+    list(APPEND FILES ${FILE})
+  endforeach()
+  set(${OUT} ${FILES} PARENT_SCOPE)
+endfunction()
+
+# try_link(OUT SYMBOL INTO_LIBRARY FILE...): an archive may also have been compiled for executables only.
+function(try_link OUT SYMBOL INTO_LIBRARY)
+  set(CMAKE_REQUIRED_QUIET ON)
+  set(CMAKE_REQUIRED_LIBRARIES ${ARGN} m)
+  set(CMAKE_REQUIRED_LINK_OPTIONS -Wl,-u,${SYMBOL})
+  if(INTO_LIBRARY)
+    set(CMAKE_REQUIRED_FLAGS -fPIC)
+    list(APPEND CMAKE_REQUIRED_LINK_OPTIONS -shared -Wl,-z,defs -Wl,--exclude-libs,ALL)
+  endif()
+  string(MD5 KEY "${ARGN}") # CMake keeps the result
+  check_c_source_compiles("int main(void) { return 0; }" LINKS_${KEY})
+  set(${OUT} ${LINKS_${KEY}} PARENT_SCOPE)
+endfunction()
+
+# system_library(ID HEADER SYMBOL [CLIENT] NAMES name... MODULES module...): makes the target system::ID, if the library is there.
+# SYMBOL is one of its functions, MODULES are its names for pkg-config. CLIENT: it goes into libcrocket.so too.
+# Sets ID_LINK_NAMES to the names for a static link, and adds what it brings along to INDIRECT_ARCHIVES.
+function(system_library ID HEADER SYMBOL)
+  cmake_parse_arguments(PARSE_ARGV 3 ARG CLIENT "" "NAMES;MODULES")
+  if(PKG_CONFIG_FOUND)
+    unset(PC_${ID}_FOUND CACHE) # the system may have been upgraded
+    pkg_search_module(PC_${ID} QUIET ${ARG_MODULES})
+  endif()
+  find_path(INCLUDE ${HEADER} HINTS ${PC_${ID}_INCLUDE_DIRS} PATH_SUFFIXES ${ARG_NAMES} NO_CACHE)
+  find_library(LINKED NAMES ${ARG_NAMES} HINTS ${PC_${ID}_LIBRARY_DIRS} NO_CACHE)
+  if(NOT INCLUDE OR NOT LINKED)
+    return()
+  endif()
+  set(NAMES ${PC_${ID}_STATIC_LIBRARIES})
+  if(NOT NAMES)
+    list(GET ARG_NAMES 0 NAMES)
+  endif()
+  set(${ID}_LINK_NAMES ${NAMES} PARENT_SCOPE)
+
+  if(NOT CROCKET_SHARED_LIBS)
+    static_files(FILES "${PC_${ID}_STATIC_LIBRARY_DIRS}" ${NAMES})
+    set(WORKS OFF)
+    if(FILES MATCHES "^[^;]*\\.a(;|$)")
+      try_link(WORKS ${SYMBOL} ${ARG_CLIENT} ${FILES})
+    endif()
+    if(WORKS)
+      set(LINKED ${FILES})
+      list(POP_FRONT FILES)
+      list(FILTER FILES INCLUDE REGEX "\\.a$")
+      set(INDIRECT_ARCHIVES ${INDIRECT_ARCHIVES} ${FILES} PARENT_SCOPE)
+    else()
+      list(JOIN NAMES " -l" NAMES)
+      message(STATUS "Using ${LINKED}: -l${NAMES} cannot be linked statically here")
+    endif()
+  endif()
+  add_library(system::${ID} INTERFACE IMPORTED)
+  set_target_properties(system::${ID} PROPERTIES INTERFACE_INCLUDE_DIRECTORIES ${INCLUDE} INTERFACE_LINK_LIBRARIES "${LINKED}")
+endfunction()
+
+set(INDIRECT_ARCHIVES "")
+system_library(crypto openssl/core.h EVP_MD_fetch CLIENT NAMES crypto MODULES libcrypto)
+system_library(ssl openssl/ssl.h SSL_CTX_new CLIENT NAMES ssl MODULES libssl)
+system_library(deflate libdeflate.h libdeflate_zlib_decompress CLIENT NAMES deflate MODULES libdeflate)
+system_library(zstd zstd.h ZSTD_decompress CLIENT NAMES zstd MODULES libzstd)
+system_library(lz4 lz4frame.h LZ4F_decompress CLIENT NAMES lz4 MODULES liblz4)
+system_library(nghttp2 nghttp2/nghttp2.h nghttp2_session_server_new NAMES nghttp2 MODULES libnghttp2)
+system_library(yaml yaml.h yaml_parser_load NAMES yaml MODULES yaml-0.1)
+system_library(lua lua.h luaL_openlibs NAMES lua5.4 lua-5.4 lua MODULES lua5.4 lua-5.4 lua54 lua)
+set(CROCKET_INDIRECT_ARCHIVES "${INDIRECT_ARCHIVES}" CACHE INTERNAL "For packaging/bill: no header of these is compiled in")
+
+# Only its header is used.
+find_path(XXHASH_INCLUDE xxhash.h)
+if(XXHASH_INCLUDE)
+  add_library(system::xxhash INTERFACE IMPORTED)
+  set_target_properties(system::xxhash PROPERTIES INTERFACE_INCLUDE_DIRECTORIES ${XXHASH_INCLUDE})
+endif()
