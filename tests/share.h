@@ -5,12 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#if defined(__has_feature)
-#if __has_feature(thread_sanitizer)
-#define __SANITIZE_THREAD__ 1
-#endif
-#endif
-
 /* Returns n for every n-th repetition: 1 with CROCKET_TEST_ALL=yes in the environment, as "./dev test --all" sets it.
  * ThreadSanitizer makes programs twenty times slower, and finds in the first repetitions what it finds at all. */
 static inline unsigned test_share(void)

@@ -15,6 +15,15 @@ int host_open_files(void)
     return getrlimit(RLIMIT_NOFILE, &files) || files.rlim_cur > INT_MAX ? INT_MAX : (int)files.rlim_cur;
 }
 
+void host_raise_open_files(void)
+{
+    struct rlimit files;
+    if (getrlimit(RLIMIT_NOFILE, &files) == 0 && files.rlim_cur < files.rlim_max) {
+        files.rlim_cur = files.rlim_max;
+        setrlimit(RLIMIT_NOFILE, &files);
+    }
+}
+
 static int64_t smaller(int64_t a, int64_t b)
 {
     return b > 0 && b < a ? b : a;

@@ -8,6 +8,8 @@
 
 /* Returns how many files this process may have open at a time. */
 int host_open_files(void);
+/* Raises that number to the hard limit. A login shell gives only 1024. */
+void host_raise_open_files(void);
 /* Returns the bytes of memory this process may use: the machine's, limited by its control group and by ulimit -d. */
 int64_t host_memory(void);
 /* Returns the number of processors this process may use: its affinity, limited by the quota of its control group; at

@@ -3,14 +3,14 @@
 #ifndef CROCKET_TESTS_UNIT_SILENT_H
 #define CROCKET_TESTS_UNIT_SILENT_H
 
-#include <linux/filter.h>
+#include <netinet/in.h>
 #include <sys/socket.h>
 
 static inline void fall_silent(int fd)
 {
-    struct sock_filter drop = {.code = BPF_RET | BPF_K, .k = 0};
-    struct sock_fprog all = {1, &drop};
-    assert_int_equal(setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &all, sizeof all), 0);
+    /* Packets start with a lower TTL, so all are dropped. A filter on a TCP socket needs root on new kernels. */
+    const int ttl = 255;
+    assert_int_equal(setsockopt(fd, IPPROTO_IP, IP_MINTTL, &ttl, sizeof ttl), 0);
 }
 
 #endif

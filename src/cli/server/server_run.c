@@ -21,27 +21,17 @@
 #include "net/tls/tls.h"
 #include "os/clock.h"
 #include "os/host.h"
+#include "os/limits.h"
 #include "os/thread.h"
 #include "wire/remoting/signature.h"
 
 #include <pthread.h>
 #include <signal.h>
-#include <sys/resource.h>
 
 #define SAME_SIGNAL_NS 1000000000
 
 /* stack size of threads, for nested expressions and JSON; the limit of ulimit -s may be smaller */
 enum { STACK = 2 << 20 };
-
-/* Raises the limit of open files, as each connection and each file of the store needs a descriptor. */
-static void raise_file_limit(void)
-{
-    struct rlimit r;
-    if (getrlimit(RLIMIT_NOFILE, &r) == 0 && r.rlim_cur < r.rlim_max) {
-        r.rlim_cur = r.rlim_max;
-        setrlimit(RLIMIT_NOFILE, &r);
-    }
-}
 
 /* Ends the process immediately after a second signal, like kill -9. A signal within a second of the first one is
  * ignored, as some programs signal a process and then its group. */
@@ -134,7 +124,7 @@ int server_run(struct server_conf *c, struct err *err)
     pthread_sigmask(SIG_BLOCK, &ends, NULL);
     signal(SIGPIPE, SIG_IGN);
     signal(SIGHUP, SIG_IGN); /* continue when the terminal is closed */
-    raise_file_limit();
+    host_raise_open_files(); /* each connection and each file of the store needs a descriptor */
 
     if (taken_ports_check(c, err))
         return -1;

@@ -284,11 +284,14 @@ def own_hosts() -> None:
     """Starts this program again where the names of the buckets lead to this machine."""
     if os.environ.get("BUCKETS_INSIDE"):
         return
+    unshare = ["unshare", "-m", *(["-r"] if os.getuid() else [])]
+    if subprocess.run([*unshare, "true"], check=False).returncode:
+        sys.exit(77)
     with tempfile.NamedTemporaryFile("w", prefix="hosts-", delete=False) as hosts:
         hosts.write(HOSTS)
     os.chmod(hosts.name, 0o644)
     script = 'mount --bind "$1" /etc/hosts || exit 77; rm "$1"; shift; exec "$@"'
-    command = ["unshare", "-m", "sh", "-c", script, "sh", hosts.name, sys.executable, *sys.argv]
+    command = [*unshare, "sh", "-c", script, "sh", hosts.name, sys.executable, *sys.argv]
     done = subprocess.run(command, env={**os.environ, "BUCKETS_INSIDE": "yes"}, check=False)
     pathlib.Path(hosts.name).unlink(missing_ok=True)
     sys.exit(done.returncode if done.returncode in (0, 1, 2) else 77)

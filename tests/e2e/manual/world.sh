@@ -20,10 +20,11 @@ ip link set lo up
 for address in 10.0.0.5 192.0.2.10 192.0.2.11; do ip address add $address/32 dev lo; done
 printf '127.0.0.1 localhost NAMESRV HOST BROKER mq.example.com broker-a.example.com\n' >"$root/etc/hosts"
 mkdir -p "$root/etc/crocket"
-grep -q ^crocket: "$root/etc/passwd" || {
-    echo 'crocket:x:980:980::/var/lib/crocket:/usr/sbin/nologin' >>"$root/etc/passwd"
-    echo 'crocket:x:980:' >>"$root/etc/group"
-}
+# The namespace of a user who is not root has only one id.
+id=$(awk 'NR == 1 { print ($3 > 980 ? 980 : 0) }' /proc/self/uid_map)
+sed -i '/^crocket:/d' "$root/etc/passwd" "$root/etc/group"
+echo "crocket:x:$id:$id::/var/lib/crocket:/usr/sbin/nologin" >>"$root/etc/passwd"
+echo "crocket:x:$id:" >>"$root/etc/group"
 ln -s "$checkout/packaging" "$root/home/user/packaging"
 exec chroot "$root" env -i HOME=/home/user LANG=C.UTF-8 CROCKET="$CROCKET" PYTHONPATH=/home/user/python:"${PYTHON_PACKAGES:-}" \
     PATH="$checkout/tests/e2e/manual/bin:$python/bin:$checkout/bin:/usr/bin:/usr/sbin" bash "$script"

@@ -4,11 +4,11 @@
 #include "client/route.h"
 #include "client/sync_client.h"
 #include "os/clock.h"
+#include "os/limits.h"
 #include "unit/cli/own_server.h"
 #include "wire/remoting/codes.h"
 
 #include <libdeflate.h>
-#include <sys/resource.h>
 
 enum { IDLE = 3000, SLOW = 300, LIARS = 50, BOMB = 128 << 20, DEEP = 1 << 20, SENDS = 300, RSS_MAX_MB = 256 };
 
@@ -112,12 +112,9 @@ static void blow_up(void)
 
 static void test_others_are_served(void **state)
 {
-    struct rlimit files;
     size_t n = 0, count;
-    getrlimit(RLIMIT_NOFILE, &files);
-    files.rlim_cur = files.rlim_max;
-    setrlimit(RLIMIT_NOFILE, &files);
-    size_t idle = files.rlim_max < IDLE + SLOW + 100 ? 500 : IDLE;
+    host_raise_open_files();
+    size_t idle = host_open_files() < IDLE + SLOW + 100 ? 500 : IDLE;
     assert_int_equal(rmq_init(&client, namesrv, PATIENCE_MS, &err), 0);
     if (rmq_queues_to_send(&client, STR_LIT("pressed"), false, &queues, &count, &err))
         fail_msg("%s", err.text);

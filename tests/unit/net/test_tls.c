@@ -321,7 +321,7 @@ static void *write_much(void *stream)
 /* As applications have them, on whose threads clients send. */
 static void a_small_stack_is_enough_to_send(void **state)
 {
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__) || defined(__has_feature)
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
     skip_because("sanitizers need a larger stack");
 #endif
     struct server s;

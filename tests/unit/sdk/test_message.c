@@ -62,7 +62,7 @@ static void a_received_message_knows_its_record(void **state)
 /* Who lacks the memory for a message may get it again, who cannot read it never will. */
 static void a_body_that_does_not_fit_into_memory_is_not_damaged(void **state)
 {
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__) || defined(__has_feature)
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
     skip_because("sanitizers end a process that lacks memory");
 #else
     enum { SIZE = 32 << 20 };

@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "base/log.h"
+#include "os/limits.h"
 #include "store/store_int.h"
 #include "unit/store/tmpdir.h"
 
@@ -37,6 +38,7 @@ static inline void fixture_conf(struct store_conf *conf, const char *dir)
 static inline void fixture_make(struct fixture *f)
 {
     log_set_level(LOG_ERROR);
+    host_raise_open_files(); /* as a server does */
     memset(f, 0, sizeof *f);
     tmpdir_make(&f->dir);
     f->fs = fs_real();

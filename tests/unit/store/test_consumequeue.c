@@ -1158,7 +1158,7 @@ static void test_model(void **state)
 
 static void test_memory_of_idle_queues(void **state)
 {
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__) || defined(__has_feature)
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
     (void)state;
     skip_because("sanitizers replace the allocator that it measures");
 #else

@@ -982,7 +982,7 @@ static void test_crashes(void **state)
 /* The files are made for the first message, while the server runs. */
 static void test_no_memory_for_the_first_message(void **state)
 {
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__) || defined(__has_feature)
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
     skip_because("sanitizers end a process that lacks memory");
 #else
     const struct timer_entry e = {.deliver_ms = T0 + 5 * STEP, .physical_offset = 1, .size = SIZE, .topic_hash = 7};
