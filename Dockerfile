@@ -1,9 +1,11 @@
 # Builds Crocket, then an image that takes the place of apache/rocketmq. "./dev image" makes the same without Docker.
 FROM debian:12-slim AS build
-RUN apt-get update && apt-get install -y --no-install-recommends gcc cmake ninja-build libc6-dev libdeflate-dev libnghttp2-dev libssl-dev libyaml-dev libxxhash-dev libzstd-dev liblz4-dev liblua5.4-dev nodejs npm busybox-static ca-certificates tzdata
-COPY . /src
-RUN cd /src && sh -c 'say() { echo "$*"; }; . tools/packages.sh; . tools/web.sh; want_libraft; want_web'
-RUN cmake -G Ninja -S /src -B /build && ninja -C /build && /src/packaging/image/tree /build/crocket /build/generated/NOTICE /image
+WORKDIR /src
+# The packages have a layer of their own, which outlasts changes of the sources.
+COPY tools/packages.sh tools/
+RUN . tools/packages.sh && need $BUILD_NEEDS make zlib curl ca node busybox tzdata
+COPY . .
+RUN ./dev build && packaging/image/tree build/crocket build/release/generated/NOTICE /image
 # COPY gives all to root unless told otherwise.
 RUN mkdir -p /owned/var/lib && mv /image/home /owned/ && mv /image/var/lib/crocket /owned/var/lib/
 

@@ -16,7 +16,9 @@ cmd_package() {
         esac
         shift
     done
-    need dpkg rpm busybox
+    # shellcheck disable=SC2046
+    need $(build_needs) dpkg rpm busybox bash tzdata python ${RELEASE_KEY:+gpg} ${foreign:+arm64}
+    prepare
     python_tools setuptools==80.9.0 || die 'setuptools, which makes the wheel, was not installed'
     build_executable release
     builds=build/release
@@ -27,13 +29,20 @@ cmd_package() {
     # shellcheck disable=SC2086
     RELEASE_PYTHON=$root/build/python/bin/python packaging/release "$package_folder" $builds $foreign || die 'the packages were not made'
     ls -l "$package_folder"
-    warn_of_old_openssl # last, where it is seen
+    # Last, where they are seen.
+    warn_of_shared_libraries
+    warn_of_old_openssl
+}
+
+warn_of_shared_libraries() {
+    loaded=$(readelf -d build/release/crocket | sed -n 's/.*(NEEDED).*\[\(.*\)\]/\1/p' | grep -v '^lib[cm]\.\|^ld-' | paste -sd ' ' -)
+    [ -z "$loaded" ] || say "warning: the tarball, the RPM and the wheel need libraries that this system cannot link statically: $loaded"
 }
 
 # warn_of_old_openssl: the tarball, the image and the wheel contain this machine's OpenSSL, and get no fixes of it later.
 warn_of_old_openssl() {
     [ "$(distribution)" = debian ] || return 0
-    apt-get update >/dev/null 2>&1 || say 'warning: "apt-get update" has failed, so a newer OpenSSL of Debian may go unnoticed'
+    { apt-get update || sudo -n apt-get update; } >/dev/null 2>&1 || say 'warning: "apt-get update" has failed, so a newer OpenSSL of Debian may go unnoticed'
     linked=$(dpkg-query -W -f '${Version}' libssl-dev 2>/dev/null) || return 0
     newest=$(LC_ALL=C apt-cache policy libssl-dev | sed -n 's/^ *Candidate: //p')
     if [ -n "$linked" ] && [ -n "$newest" ] && dpkg --compare-versions "$linked" lt "$newest"; then
@@ -60,34 +69,28 @@ distribution_build() {
     shift 2
     packaged_build "$folder" -DCROCKET_SHARED_LIBS=ON -DCMAKE_INSTALL_PREFIX=/usr "$@"
 }
-debian_build() { distribution_build build/package-debian build/release -DCROCKET_WERROR=ON; }
+debian_build() { distribution_build build/package-debian build/release -DCROCKET_CCACHE=ON; }
 
 # arm64_builds: both builds once more. The libraries are those of Debian, unpacked; libraft is compiled.
 arm64_builds() {
     [ "$(distribution)" = debian ] || die '--arm64 needs a Debian system; on others build on the machine itself'
-    need arm64
     system=$root/build/arm64/system raft=$root/build/arm64/raft
-    if [ ! -e "$system/usr/include/raft.h" ]; then
-        packages=$(for name in libdeflate xxhash zstd lz4 lua openssl yaml nghttp2 busybox bash ca; do packages_table | grep "^$name|" | cut -d'|' -f3; done)
+    if [ ! -e "$raft/libraft.a" ]; then
+        packages=$(packages_of libdeflate xxhash zstd lz4 lua openssl zlib yaml nghttp2 busybox bash ca)
         # shellcheck disable=SC2086
         packaging/cross/system arm64 "$system" libc6-dev tzdata $packages >build/arm64.log 2>&1 || die 'the libraries could not be had; all output is in build/arm64.log'
-        mkdir -p "$raft"
-        (
-            # This machine may have libraft from a package, and no sources.
-            cd "$raft" && { cp "$root"/build/raft/raft_* . || libraft_fetch; } || exit
-            cc() { aarch64-linux-gnu-gcc --sysroot="$system" "$@"; }
-            ar() { aarch64-linux-gnu-ar "$@"; }
-            rm -rf source objects
-            libraft_compile && cp libraft.a "$system/usr/lib/" && cp raft.h "$system/usr/include/"
-        ) >>build/arm64.log 2>&1 || die 'libraft could not be built; all output is in build/arm64.log'
+        mkdir -p "$raft" && cp -f "build/raft/$LIBRAFT_FILE" "$raft" &&
+            libraft_compile "$raft" "aarch64-linux-gnu-gcc --sysroot=$system" aarch64-linux-gnu-ar >>build/arm64.log 2>&1 ||
+            die 'libraft could not be built; all output is in build/arm64.log'
     fi
-    set -- "-DCMAKE_TOOLCHAIN_FILE=$root/packaging/cross/arm64.cmake" "-DCROCKET_SYSTEM=$system" "-DRAFT_INCLUDE=$raft" "-DLIBRAFT=$system/usr/lib/libraft.a"
+    set -- "-DCMAKE_TOOLCHAIN_FILE=$root/packaging/cross/arm64.cmake" "-DCROCKET_SYSTEM=$system" "-DRAFT_INCLUDE=$raft" "-DLIBRAFT=$raft/libraft.a"
     packaged_build build/arm64/static "$@"
     distribution_build build/arm64/shared build/arm64/static "$@"
 }
 
 cmd_image() {
-    need busybox python
+    # shellcheck disable=SC2046
+    need $(build_needs) busybox bash tzdata python
     build_executable release
     packaging/image/tree build/crocket build/release/generated/NOTICE build/image && packaging/image/oci build/image build/image.tar ||
         die 'the image was not made'

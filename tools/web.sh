@@ -1,32 +1,33 @@
 # Bundles the console's pages (web/) into build/web/dist, which CMake takes into the executable. Sourced by ./dev after packages.sh, POSIX shell.
 
+# web_bundler: the package with esbuild's own program. That runs without Node.js, but npm leaves it out below Node.js 18 (Ubuntu 22.04, RHEL 9),
+# unless it is named.
+web_bundler() { say "@esbuild/linux-$(node -p process.arch)"; }
+
 # web_install: the libraries of web/package.json, beside a copy of the sources.
 web_install() {
     mkdir -p build/web && rm -rf build/web/src && cp -R web/. build/web && cp src/model/history.def src/model/troubles.def build/web/src/ || return 1
     if [ ! build/web/installed -nt web/package.json ]; then
-        (cd build/web && npm install --no-package-lock --no-audit --no-fund --ignore-scripts) && touch build/web/installed || return 1
+        version=$(sed -n 's/^ *"esbuild": "\(.*\)".*/\1/p' web/package.json)
+        (cd build/web && npm install --no-package-lock --no-save --no-audit --no-fund --ignore-scripts "$(web_bundler)@$version") &&
+            touch build/web/installed || return 1
     fi
 }
 
 web_bundle() {
     web_install || return 1
+    esbuild=node_modules/$(web_bundler)/bin/esbuild
     rm -rf build/web/new && mkdir build/web/new || return 1
-    (cd build/web && node_modules/.bin/esbuild src/main.tsx --bundle --minify --format=esm --target=es2022 --jsx=automatic \
+    (cd build/web && "$esbuild" src/main.tsx --bundle --minify --format=esm --target=es2022 --jsx=automatic \
         --jsx-import-source=preact --loader:.def=text --legal-comments=inline --outfile=new/console.js &&
-        node_modules/.bin/esbuild console.css --minify --outfile=new/console.css && cp index.html new/ && gzip -9n new/*) || return 1
+        "$esbuild" console.css --minify --outfile=new/console.css && cp index.html new/ && gzip -9n new/*) || return 1
     rm -rf build/web/dist && mv build/web/new build/web/dist
 }
 
-# want_web: it needs Node.js and the network. Where they are missing CMake says how to build without the console.
+# want_web: it needs Node.js and the network.
 want_web() {
     if [ -d build/web/dist ] && [ -z "$(find web src/model/history.def src/model/troubles.def -newer build/web/dist -type f | head -n 1)" ]; then return 0; fi
-    if [ -n "$(absent node)" ]; then
-        say "missing: node - installing nodejs and npm for the console's pages"
-        if ! install_packages nodejs npm || [ -n "$(absent node)" ]; then
-            say "the console's pages need Node.js 18 and npm"
-            return 1
-        fi
-    fi
+    provide node || return 1
     mkdir -p build
     if ! web_bundle >build/web.log 2>&1; then
         rm -rf build/web

@@ -5,9 +5,9 @@
 
 struct raft_group *raft_group_open(const struct raft_group_conf *conf, int64_t now_ms, struct err *err)
 {
-    err_set(
-        err, ENOTSUP,
-        "this executable was built without a controller (CROCKET_CONTROLLER=OFF): build it again without that option");
+    err_set(err, ENOTSUP,
+            "this executable was built without a controller, which needs libraft: build it again with \"./dev build\", "
+            "and without CROCKET_CONTROLLER=OFF");
     return NULL;
 }
 

@@ -20,6 +20,7 @@ from pathlib import Path
 RUN = Path(__file__).with_name("run.sh")
 BUILD = Path(os.environ.get("CROCKET_E2E_BUILD", RUN.parents[2] / "build" / "e2e"))
 SHARE = os.environ.get("CROCKET_TEST_SHARE", "")
+CHOSEN = os.environ.get("CROCKET_E2E_PARTS", "").split()
 # Each part has a thousand ports, all of them below those that the kernel gives to clients.
 FIRST_PORT = int(os.environ.get("CROCKET_E2E_PORT_BASE", "30000")) + 1000
 SETTLING_S = 3
@@ -200,6 +201,8 @@ def main() -> int:
     BUILD.mkdir(parents=True, exist_ok=True)
     parts = Parts(sys.argv[1])
     every = read_costs()
+    if CHOSEN:
+        every = [part for part in every if part.name in CHOSEN]
     if SHARE:
         every = share_of(every, SHARE)
     try:

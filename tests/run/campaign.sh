@@ -32,9 +32,8 @@ prepare_scenario() {
     fi
     # shellcheck disable=SC2046
     configure_and_build "$2" stepped_clock $(say "$needs" | cut -d'|' -f2)
-    want ip nft
     # shellcheck disable=SC2046
-    need setarch $(say "$needs" | cut -d'|' -f3)
+    need ip nft setarch $(say "$needs" | cut -d'|' -f3)
     for step in $(say "$needs" | cut -d'|' -f4); do $step; done
 }
 

@@ -1,17 +1,17 @@
 # The part e2e of "./dev test". Sourced by ./dev, whose functions it uses.
 # shellcheck shell=sh disable=SC2034,SC2154
 
+E2E_NEEDS='bash jdk maven go python node make curl git ca pkgconf dpkg procps'
+E2E_WANTS='ip nft arping busybox tzdata umoci nginx chromium'
+
 # test_e2e PRESET [SUITE...]
 test_e2e() {
     preset=$1
     shift
     kind=crocket
-    if ! (need bash jdk maven go python node make curl git ca pkgconf dpkg); then
-        skip e2e 'it needs a JDK, Maven, Go, Node and other programs that could not be installed'
-        return
-    fi
-    want ip nft arping busybox umoci nginx
-    want chromium
+    # shellcheck disable=SC2086
+    can_run e2e $E2E_NEEDS || return 0
+    for tool in $E2E_WANTS; do want "$tool"; done # one that cannot be had must not cost the others
     (want_prometheus) && want_prometheus && PATH=$PATH:$(dirname "$prometheus") # for its promtool
     [ $CROCKET_TEST_ALL = yes ] || [ $# -gt 0 ] || export CROCKET_E2E_QUICK=yes
     if [ "${ORACLE:-}" = java ]; then

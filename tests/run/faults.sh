@@ -64,6 +64,7 @@ scenario_test() {
 }
 
 test_cluster() {
+    can_run cluster python ip nft setarch || return 0
     configure_and_build "$1" crocket
     CROCKET=$root/build/$1/crocket
     programs=$1 # the clients of this scenario have the sanitizer, too

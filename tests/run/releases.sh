@@ -4,19 +4,29 @@
 # released_commit [VERSION]: the newest one, or the newest of that version.
 released_commit() { awk -v version="${1:-}" '/^[0-9a-f]/ && (version == "" || $2 == version) { print $1; exit }' tests/releases/commits.txt; }
 
-# build_release COMMIT FOLDER: without optimisation and debug information, which take most of a compiler's time. It borrows this tree's libraft
-# and pages of the console. A newer compiler may warn where that of its day did not.
+# build_release TREE FOLDER: puts the executable and the client library into that folder. It builds without optimisation and debug information, which
+# take most of a compiler's time, and with shared libraries, as these commits link statically only on Debian 12. It borrows this tree's libraft
+# and pages of the console.
 build_release() {
-    rm -rf "$2" && mkdir -p "$2/build" && git archive -o "$2/build/sources.tar" "$1" && tar -xf "$2/build/sources.tar" -C "$2" || return
-    rm "$2/build/sources.tar" && ln -s ../../../raft ../../../web "$2/build/" || return
-    # shellcheck disable=SC2086
-    cmake -S "$2" -B "$2/build/dev" -G Ninja -DCMAKE_BUILD_TYPE=None ${BUILD_OPTIONS:-} || return
-    # The first releases have no client library.
-    # shellcheck disable=SC2046
-    cmake --build "$2/build/dev" --target crocket $([ ! -d "$2/include" ] || echo crocket_shared)
+    ln -s ../../../raft ../../../web "$1/build/" || return
+    cmake -S "$1" -B "$1/build/new" -G Ninja -DCMAKE_BUILD_TYPE=None -DCROCKET_SHARED_LIBS=ON || return
+    cmake --build "$1/build/new" --target crocket crocket_shared || return
+    rm -rf "$2.new" && mkdir "$2.new" && cp -P "$1"/build/new/crocket "$1"/build/new/libcrocket.so* "$2.new" && mv "$2.new" "$2" && rm -rf "$1/build/new"
 }
 
-# want_release COMMIT: sets $release to its executable, which is built once. Returns 1 with $no_release if the history lacks the commit.
+# unpack_release COMMIT TREE KEPT: its sources, and in build/dev below them what is kept of its build.
+unpack_release() {
+    rm -rf "$2" && mkdir -p "$2/build" && git archive -o "$2/build/sources.tar" "$1" && tar -xf "$2/build/sources.tar" -C "$2" || return
+    rm "$2/build/sources.tar"
+    if [ ! -d "$3" ]; then
+        prepare
+        say "building the released commit ${2##*/}; all output is in $2.log"
+        build_release "$2" "$3" >"$2.log" 2>&1 || { tail -n 40 "$2.log" && return 1; }
+    fi
+    cp -RP "$3" "$2/build/dev"
+}
+
+# want_release COMMIT: sets $release to its executable, which is built once for all checkouts. Returns 1 with $no_release if the history lacks the commit.
 want_release() {
     release_tree=$root/build/releases/$(printf %.8s "$1")
     release=$release_tree/build/dev/crocket
@@ -25,28 +35,18 @@ want_release() {
         no_release="the git history lacks the released commit ${release_tree##*/}"
         return 1
     fi
-    prepare
-    mkdir -p build/releases
-    say "building the released commit ${release_tree##*/}; all output is in build/releases/${release_tree##*/}.log"
+    kept=$cache/releases/$(os_release ID)-$(os_release VERSION_ID)-$(uname -m)/$1
+    mkdir -p "${kept%/*}" || exit 1
     # The mark is written last, so an interrupted build starts over. A second run waits for the first.
-    if ! (flock 9 && { [ -e "$release_tree/built" ] || { build_release "$1" "$release_tree" >"$release_tree.log" 2>&1 && : >"$release_tree/built"; }; }) \
-        9>"$release_tree.lock"; then
-        tail -n 40 "$release_tree.log"
-        die "the build of the released commit failed; all of its output is in $release_tree.log"
-    fi
+    (flock 9 && { [ -e "$release_tree/built" ] || { unpack_release "$1" "$release_tree" "$kept" && : >"$release_tree/built"; }; }) 9>"$kept.lock" ||
+        die "the released commit ${release_tree##*/} could not be built"
 }
 
-# Exports the executables that are not set yet: CROCKET_OLDER of the newest release, and CROCKET_0_1_0 for the tests of what only 0.1.0 does.
-want_older_release() {
-    if [ -z "${CROCKET_OLDER:-}" ]; then
-        want_release "$(released_commit)" || return
-        export CROCKET_OLDER="$release"
-    fi
-    if [ -z "${CROCKET_0_1_0:-}" ]; then
-        want_release "$(released_commit 0.1.0)" || return
-        export CROCKET_0_1_0="$release"
-    fi
-}
+# export_release VARIABLE [VERSION]: unless it is set.
+export_release() { [ -n "$(printenv "$1")" ] || { want_release "$(released_commit "${2:-}")" && export "$1=$release"; }; }
+
+# The newest release, and two more for the tests of what only they do.
+want_older_release() { export_release CROCKET_OLDER && export_release CROCKET_0_2_0 0.2.0 && export_release CROCKET_0_1_0 0.1.0; }
 
 # test_releases PRESET [JOB...]: only the cluster has the executable of the preset. The release's own tests load libcrocket into Python, and
 # some of them cannot with a sanitizer. JOB: only those of tests/releases with this in their names.
@@ -55,10 +55,8 @@ test_releases() {
         skip releases "$no_release"
         return
     fi
-    if ! (need bash jdk maven go python node make curl git ca pkgconf ip nft nginx); then
-        skip releases 'it needs a JDK, Maven, Go, Node and other programs that could not be installed'
-        return
-    fi
+    # shellcheck disable=SC2086
+    can_run releases $E2E_NEEDS ip nft nginx || return 0
     configure_and_build "$1" crocket
     CROCKET=$root/build/$1/crocket programs=dev
     shift

@@ -21,6 +21,16 @@ count() {
 # skip NAME REASON
 skip() { say "skipped: $1: $2" | tee -a "$notes"; }
 
+# can_run PART NAME...: whether these rows of tools/packages.sh can be had. If not, the part has failed: a skip would let the run pass without it.
+can_run() {
+    left_out=$1
+    shift
+    provide "$@" && return
+    say "FAIL  $left_out was left out: it needs $(absent "$@" | paste -sd ' ' -)" >>"$failures"
+    count 0 1 "$left_out"
+    return 1
+}
+
 # again PATTERN LOG: keeps the lines that show a failure.
 again() { grep -aE "$1" "$2" | tail -n 60 >>"$failures"; }
 
@@ -76,6 +86,10 @@ results_end() {
     if [ -n "${CI:-}" ] && unexpected_skips >/dev/null; then
         unexpected_skips | sed 's/^/FAIL  CI may skip only what tests\/run\/expected_skips.txt lists, not /'
         failed=$((failed + $(unexpected_skips | wc -l)))
+    fi
+    if advice=$(failed_installs); then
+        say "FAIL  $advice"
+        failed=$((failed + 1))
     fi
     say "took $(($(date +%s) - began)) s, $retried retried"
     say "$passed passed, $failed failed, $skipped skipped"

@@ -6,16 +6,15 @@ test_unit() {
     preset=$1
     shift
     need python
-    want pyyaml ip
     if [ $# -gt 0 ]; then
         unit_named "$@"
         return
     fi
     configure_and_build "$preset"
     unit_in_memory
-    # Many tests wait, so three run on each processor. ctest lists each; cmocka's own lines show when one fails.
+    # ctest lists each; cmocka's own lines show when one fails.
     unit_log=build/$preset-unit.log
-    set -- -j $(($(getconf _NPROCESSORS_ONLN) * 3))
+    set -- -j "$(unit_jobs)"
     [ "$CROCKET_TEST_ALL" = yes ] || set -- "$@" -LE patient
     unit_run "$@"
     if [ -n "$unit_folder" ]; then
@@ -23,6 +22,9 @@ test_unit() {
         unset TMPDIR
     fi
 }
+
+# Many tests wait, so three run on each processor.
+unit_jobs() { say $(($(getconf _NPROCESSORS_ONLN) * 3)); }
 
 # unit_in_memory: the quick run does not wait for disks where there is room in memory. All tests together take less than 1 GB of it.
 unit_in_memory() {

@@ -12,7 +12,7 @@ mkdir -p tests/e2e/parts build/dev cases tries
 cp -r "$tests/run" tests && cp "$tests"/e2e/*.sh "$tests/e2e/all_parts.py" tests/e2e
 echo 'expected: for a known reason' >tests/run/expected_skips.txt
 export CROCKET="$1" CROCKET_E2E_BUILD="$root/build/e2e" CROCKET_E2E_BUSY=1000
-say() { printf '%s\n' "$*"; }
+. "$tests/../tools/packages.sh"
 steady() { "$@"; }
 . tests/run/results.sh
 . tests/run/unit.sh
@@ -43,6 +43,7 @@ broken cannot 'echo "skipped: no namespaces"; exit 77'
 broken no_reason 'exit 77'
 broken expected 'echo "skipped: for a known reason"; exit 77'
 broken case_without_reason 'echo "[  SKIPPED ] a_case"'
+broken case_with_reason 'echo "skipped: a_case: no root"; printf "[  SKIPPED ] %s\n" a_case "tests: 1 test(s), listed below:" a_case'
 
 by_ctest() {
     for name; do
@@ -97,6 +98,7 @@ for runner in by_ctest one_by_one as_parts; do
     unset CI
 done
 ends 1 '0 passed, 1 failed, 0 skipped' by_ctest case_without_reason
+ends 0 '1 passed, 0 failed, 1 skipped' by_ctest case_with_reason
 
 printf '#!/bin/sh\n%s\n' "$MISS" >cases/slow
 for runner in by_ctest one_by_one as_parts; do ends 1 '0 passed, 1 failed, 0 skipped' $runner slow; done

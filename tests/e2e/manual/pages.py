@@ -1,6 +1,6 @@
 """Types the commands of the manual as they stand there, page by page, each page on a machine of its own (world.sh).
 
-pages.py WORK [--list quick|all] [PAGE...]
+pages.py WORK [--list quick|long|all] [PAGE...]
 
 A command is what stands in a block for the shell, indented by four, or in text as `crocket ...` with an argument. An example in Python is a
 program of its own; if it begins with `# NAME.py`, it is only saved under that name. table.py says what a page needs first, and what cannot run here.
@@ -108,7 +108,7 @@ def run(page: str, work: Path) -> bool:
 def pages(which: str) -> list[str]:
     """List those of the manual that have something to run."""
     found = [str(p.relative_to(TOP)) for p in [TOP / "README.md", *sorted((TOP / "docs").glob("*.md"))]]
-    return [p for p in found if p not in PAGES_LEFT_OUT and (which == "all" or p in QUICK)]
+    return [p for p in found if p not in PAGES_LEFT_OUT and which in ("all", "quick" if p in QUICK else "long")]
 
 
 if __name__ == "__main__":

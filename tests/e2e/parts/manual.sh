@@ -9,7 +9,7 @@ manual_pages() {
     step 'manual: pytest is installed' python_install "$E2E_BUILD/manual" "$E2E_DIR/manual/requirements.txt" || return
     CROCKET=$(realpath "$CROCKET") PYTHON_PACKAGES=$(realpath "$E2E_BUILD"/manual/lib/python*/site-packages)
     export CROCKET PYTHON_PACKAGES
-    for page in $(python3 "$E2E_DIR/manual/pages.py" --list "$2"); do
+    for page in ${CROCKET_E2E_PAGES:-$(python3 "$E2E_DIR/manual/pages.py" --list "$2")}; do
         step "manual: $page" python3 "$E2E_DIR/manual/pages.py" "$E2E_WORK/manual" "$page"
     done
 }

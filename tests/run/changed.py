@@ -1,0 +1,66 @@
+"""Reads the names of changed files, and prints the long tests that belong to them, for "./dev test --changed".
+
+A line is "part NAME" for an end-to-end part, "page FILE" for a page of the manual, or "script NAME" for a test of ctest.
+A change of src belongs to all of them, and so selects none: the quick tests and the shares cover it.
+"""
+
+import re
+import sys
+from fnmatch import fnmatch
+from pathlib import Path
+
+TOP = Path(__file__).resolve().parents[2]
+
+# Files that their part does not name by their path.
+OWNERS = {
+    "README.md": "readme",
+    "dev": "readme",
+    "tests/systems/steps.sh": "readme",
+    "CMakeLists.txt": "install",
+    "cmake/*": "install",
+    "packaging/release": "install",
+    "packaging/debian/*": "install",
+    "packaging/image/*": "image",
+    "packaging/gateway/*": "gateway",
+    "compose.yaml": "image",
+    "examples/*": "examples",
+    "python/*": "clib_python",
+    "web/*": "console",
+    "tests/e2e/java/src/test/*": "java",
+    "tests/e2e/sdk/*": "sdk",
+    "tests/e2e/go/*": "go",
+}
+
+
+def naming(pattern: str, files: str) -> list[Path]:
+    return [file for file in TOP.glob(files) if re.search(rf"(?<!\w){pattern}\b", file.read_text())]
+
+
+def parts_of(file: Path) -> set[str]:
+    parts = {part for pattern, part in OWNERS.items() if fnmatch(str(file), pattern)}
+    if file.parts[:2] != ("tests", "e2e"):
+        return parts
+    folder = file.parts[2]
+    if folder == "parts":
+        return {file.stem}
+    if (TOP / f"tests/e2e/parts/{folder}.sh").exists() and folder != "java":
+        parts.add(folder)
+    # Most parts use the folders of the clients, but each only some programs there.
+    name = re.escape(file.stem if file.suffix == ".java" else file.name)
+    pattern = name if folder in ("java", "sdk", "go") else f'E2E_DIR"?/{re.escape(folder)}'
+    return parts | {part.stem for part in naming(pattern, "tests/e2e/parts/*.sh")}
+
+
+def tests_of(file: Path) -> set[str]:
+    found = {f"part {part}" for part in parts_of(file)}
+    if file.suffix == ".md" and str(file.parent) in (".", "docs"):
+        found.add(f"page {file}")
+    if str(file.parent) in ("tests/program", "tests/tools"):
+        scripts = [file] if file.suffix == ".sh" else naming(re.escape(file.name), f"{file.parent}/*.sh")
+        found |= {f"script {file.parent.name}/{script.stem}" for script in scripts}
+    return found
+
+
+if __name__ == "__main__":
+    for line in sorted({test for name in sys.stdin.read().splitlines() for test in tests_of(Path(name))}):
+        print(line)
