@@ -1,0 +1,44 @@
+#!/bin/sh
+# CI goes on after a failed step, and chooses its long tests by the commit alone.
+set -u
+unset CHANGED_SINCE
+top=$(cd "$(dirname "$0")/../.." && pwd)
+. "$top/tools/packages.sh"
+. "$top/tools/changes.sh"
+dir=$(mktemp -d)
+trap 'rm -rf "$dir"' EXIT
+cd "$dir" || exit 2
+
+cp -r "$top/.ci" .
+cat >dev <<'END'
+#!/bin/sh
+echo "$* with $BUILD_OPTIONS" >>"steps-$FAILS"
+[ "$1" != "$FAILS" ]
+END
+chmod +x dev
+FAILS=none .ci/run >out || die "CI fails without a reason: $(cat out)"
+! FAILS=check .ci/run >out || die 'CI passes with a failed step'
+cmp steps-none steps-check && grep -q '^test with .*-DCROCKET_WERROR=ON' steps-check || die "CI has run: $(cat steps-check)"
+grep -qE '^FAILED +[0-9]+ s  ./dev check programs$' out && grep -qE '^good +[0-9]+ s  ./dev test$' out || die "CI has printed: $(cat out)"
+
+# chooses FILE TEST
+chooses() { say "$1" | python3 -B "$top/tests/run/changed.py" | grep -qx "$2" || die "$1 does not choose $2"; }
+chooses docs/cluster.md 'page docs/cluster.md'
+chooses README.md 'part readme'
+chooses tests/e2e/parts/tier.sh 'part tier'
+chooses tests/e2e/http/run.py 'part http'
+chooses tests/e2e/growing.sh 'part machines'
+chooses tests/program/five_machines.sh 'script program/five_machines'
+chooses tests/program/changes_reach.py 'script program/changes_reach_peers'
+
+git init -q
+for day in 01T00 02T00 03T00 03T12; do
+    : >$day && git add $day
+    GIT_COMMITTER_DATE=2020-01-$day:00:00Z git -c user.name=test -c user.email=test@localhost -c commit.gpgsign=false commit -q -m $day
+done
+changed() { [ "$(changed_files . | xargs)" = "$1" ] || die "changed: $(changed_files . | xargs), not $1"; }
+released_commit() { git rev-parse "$newest"; }
+git update-ref refs/remotes/origin/main HEAD
+newest=HEAD~3 && changed '03T00 03T12'
+newest=HEAD~1 && changed 03T12
+git update-ref refs/remotes/origin/main HEAD~3 && changed '02T00 03T00 03T12'
