@@ -6,7 +6,7 @@ metadata:
   labels:
     app.kubernetes.io/name: crocket
     app.kubernetes.io/instance: rocketmq
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
 spec:
   maxUnavailable: 1
   selector:
@@ -22,7 +22,7 @@ metadata:
   labels:
     app.kubernetes.io/name: crocket
     app.kubernetes.io/instance: rocketmq
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
 data:
   broker.conf: |
     brokerClusterName=DefaultCluster
@@ -79,7 +79,7 @@ metadata:
   labels:
     app.kubernetes.io/name: crocket
     app.kubernetes.io/instance: rocketmq
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -98,7 +98,7 @@ metadata:
   labels:
     app.kubernetes.io/name: crocket
     app.kubernetes.io/instance: rocketmq
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
 spec:
   selector:
     app.kubernetes.io/name: crocket
@@ -115,7 +115,7 @@ metadata:
   labels:
     app.kubernetes.io/name: crocket
     app.kubernetes.io/instance: rocketmq
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
 spec:
   replicas: 3
   serviceName: rocketmq
@@ -130,7 +130,7 @@ spec:
       labels:
         app.kubernetes.io/name: crocket
         app.kubernetes.io/instance: rocketmq
-        app.kubernetes.io/version: "0.3.0"
+        app.kubernetes.io/version: "0.4.0"
         app.kubernetes.io/component: machine
       annotations:
         checksum/config: 50cca130212502162f4ca1b9a364f926db05a1768e3502e22626a0c90c183ba6

@@ -4,4 +4,4 @@
 set -u
 tests=$(cd "$(dirname "$0")/.." && pwd) || exit 2
 . "$(dirname "$0")/own_network"
-PYTHONPATH=$tests python3 -B "$tests/program/wide_cluster.py" "$crocket" "${CROCKET_OLDER:-}"
+PYTHONPATH=$tests python3 -B "$tests/program/wide_cluster.py" "$crocket" "${CROCKET_0_2_0:-}"

@@ -34,6 +34,15 @@ LINES = (
     Line("bench consume -t orders --count 1", without="--pop --orderly --duration --warmup --sql --topic -t"),
     Line("bench produce -t sent --count 1", without="--duration --warmup"),
     Line("server --check-config"),
+    Line("history"),
+    Line("replay orders --from-beginning --to sent --dry-run"),
+    Line("create topic created --dry-run"),
+    Line("create group created --dry-run"),
+    Line("set topic sent --retention 12h --dry-run"),
+    Line("set group shop --retries 3 --dry-run"),
+    *(Line(f"{verb} {what} --dry-run") for verb in ("pause", "resume", "delete") for what in ("topic sent", "group shop")),
+    Line("reset group shop -t orders --to start --dry-run"),
+    Line("purge topic sent --dry-run"),
     Line("admin clusterList", without="-i"),
     Line("admin topicList"),
     Line("admin topicRoute -t orders"),
@@ -70,6 +79,8 @@ OTHERS = (
         for i, one in enumerate(ATTRIBUTES)
         for k, other in enumerate(ATTRIBUTES[:i])
     ),
+    *(f"{verb} topic plain" for verb in ("create", "pause", "resume", "purge", "delete", "restore")),
+    *(f"{verb} {kind} plain" for kind in ("group", "user") for verb in ("create", "pause", "resume", "delete")),
     "version",
     "nonsense",
     "admin nonsense",
@@ -89,6 +100,7 @@ OTHERS = (
     "store check missing",
 )
 
+WITH_SUBCOMMANDS = ("admin", "create", "set", "delete", "pause", "resume", "reset", "purge", "restore")
 NEVER = "--help --watch --context --tls --tls-config"
 
 # Two values for an option, by its name or else by the word that --help has for its value.

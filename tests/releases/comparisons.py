@@ -19,7 +19,7 @@ from harness.isolation import isolated
 from harness.machines import run, until
 
 from . import Build, Check
-from .command_table import BEFORE, LINES, NEVER, OTHER_VALUES, OTHERS, STORE_LINES, VALUES, Line
+from .command_table import BEFORE, LINES, NEVER, OTHER_VALUES, OTHERS, STORE_LINES, VALUES, WITH_SUBCOMMANDS, Line
 
 OPTION = re.compile(r"^  (?:(-\w+), |    )(--[\w-]+)(?: ([A-Z]\S*))?", re.M)
 SETTINGS = ("brokerName=broker-a", "mappedFileSizeCommitLog=16777216", "enablePropertyFilter=true")
@@ -57,7 +57,7 @@ def with_both(observe: Callable[..., Any], old: Build, new: Build, work: Path, *
 def variants(release: Build, line: Line) -> list[str]:
     """Returns the line, and the line with each option once and twice, and under its short name."""
     words = line.text.split()
-    help_text = run(release.crocket, *words[: 2 if words[0] == "admin" else 1], "--help").stdout
+    help_text = run(release.crocket, *words[: 2 if words[0] in WITH_SUBCOMMANDS else 1], "--help").stdout
     left_out, once, more = f"{NEVER} {line.without}".split(), [], []
     for short, name, kind in OPTION.findall(help_text):
         if short not in left_out and name not in left_out:

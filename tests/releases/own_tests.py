@@ -20,9 +20,6 @@ from harness.machines import run
 from . import Build, Check
 
 INSTALLED = ("python", "include", "bin", "packaging", "CMakeLists.txt")  # the last has the package's version
-HERE = Path(__file__).resolve().parent
-# That of 0.2.0 takes the log of Go's client for the output of an example, and so fails now and then, also with 0.2.0.
-EXAMPLES_RUNNER = "e2e/examples.sh"
 PASSED_ON = ("CROCKET_E2E_PORT_BASE", "CROCKET_CRASH_LOG")
 RESULT = re.compile(r"^(pass|FAIL)  (.*?)(?:  \((.*)\))?$((?:\n      \| .*)*)", re.M)
 FAILED_TEST = re.compile(r"^(?:FAILED|ERROR) \S+?::(.+?)(?: - .*)?$|^(?:FAIL|ERROR): (\w+) ", re.M)  # of pytest, of unittest
@@ -32,7 +29,6 @@ CRASH = re.compile(r"Fatal Python error|Segmentation fault|Aborted|(?:status|wit
 def copy_tree(old: Build, installed: Path, tree: Path) -> None:
     shutil.copytree(old.sources, tree, symlinks=True, ignore=lambda folder, _: ("build", *INSTALLED) if Path(folder) == old.sources else ())
     run("cp", "-a", *(str(installed / name) for name in INSTALLED), str(tree))
-    shutil.copy(HERE.parent / EXAMPLES_RUNNER, tree / "tests" / EXAMPLES_RUNNER)
     git = ("git", "-C", str(tree), "-c", "user.name=test", "-c", "user.email=test@localhost", "-c", "commit.gpgsign=false")
     for command in ("init",), ("add", *INSTALLED, "LICENSE", "NOTICE"), ("commit", "-m", "For the test that installs from a git URL"):
         run(*git, *command, seconds=300)
