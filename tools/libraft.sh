@@ -2,7 +2,7 @@
 #
 # It is this release on every system: earlier ones lose entries, and later commits change who frees memory.
 LIBRAFT_VERSION=0.22.1
-LIBRAFT_URL=${LIBRAFT_URL:-https://github.com/cowsql/raft/archive/refs/tags/v$LIBRAFT_VERSION.tar.gz}
+LIBRAFT_UPSTREAM=https://github.com/cowsql/raft/archive/refs/tags/v$LIBRAFT_VERSION.tar.gz
 # Of the makers' archive, and of Debian's, which has packed the same files again.
 LIBRAFT_SHA256='385f91a0b542ebe8b81c8f8500310dcd575fd028ea0cd2ede8807fa920dcf604
 7e45b6f24f3671c9bfd5b146814493f87cb2e560712bd469c1f5969a4b94291a'
@@ -23,15 +23,16 @@ libraft_apt_urls() {
         sed -nE "s,^($(os_release VERSION_CODENAME)|[a-z]*stable|testing|sid) (.*/(main|universe))\$,\2/r/raft/$LIBRAFT_FILE,p" | sort -u
 }
 
-# libraft_download FILE: apt's own program uses apt's proxies and mirrors.
+# libraft_download FILE: from LIBRAFT_URL if that is set. apt's own program uses apt's proxies and mirrors.
 libraft_download() {
-    for url in $(libraft_apt_urls); do
+    for url in $([ -n "${LIBRAFT_URL:-}" ] || libraft_apt_urls); do
         /usr/lib/apt/apt-helper -qq -o "APT::Sandbox::User=$(id -un)" -o Acquire::Retries=1 -o Acquire::http::Timeout=20 download-file "$url" "$1" &&
             libraft_verify "$1" "$url" && return
         rm -f "$1"
     done
-    say "downloading $LIBRAFT_URL"
-    curl -fsSL --connect-timeout 20 --max-time 300 -o "$1" "$LIBRAFT_URL" && libraft_verify "$1" "$LIBRAFT_URL"
+    url=${LIBRAFT_URL:-$LIBRAFT_UPSTREAM}
+    say "downloading $url"
+    curl -fsSL --connect-timeout 20 --max-time 300 -o "$1" "$url" && libraft_verify "$1" "$url"
 }
 
 # libraft_get FILE: from LIBRAFT_ARCHIVE if that is set, else from the cache, apt's sources or its makers.

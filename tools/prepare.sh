@@ -15,7 +15,7 @@ build_needs() {
 lack() {
     part_options="$part_options -DCROCKET_$1=OFF"
     lacks="${lacks:+$lacks
-}$2"
+}$2. BUILD_OPTIONS=-DCROCKET_$1=OFF builds without"
 }
 
 # prepare_available: a server runs without controller and console. Sets $lacks to a text on those that cannot be had, and $part_options for CMake.
@@ -26,7 +26,7 @@ prepare_available() {
     # shellcheck disable=SC2086
     need $BUILD_NEEDS
     is_left_out CONTROLLER || want_libraft ||
-        lack CONTROLLER "libraft is missing, which a cluster with automatic failover (--peers, controllers) needs. Download $LIBRAFT_URL, and run this command again with LIBRAFT_ARCHIVE=FILE"
+        lack CONTROLLER "libraft is missing, which a cluster with automatic failover (--peers, controllers) needs. Download $LIBRAFT_UPSTREAM, and run this command again with LIBRAFT_ARCHIVE=FILE"
     is_left_out CONSOLE || want_web ||
         lack CONSOLE "the console's pages are missing. Install Node.js and npm, let npm reach its registry, and run this command again"
 }

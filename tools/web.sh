@@ -9,8 +9,9 @@ web_install() {
     mkdir -p build/web && rm -rf build/web/src && cp -R web/. build/web && cp src/model/history.def src/model/troubles.def build/web/src/ || return 1
     if [ ! build/web/installed -nt web/package.json ]; then
         version=$(sed -n 's/^ *"esbuild": "\(.*\)".*/\1/p' web/package.json)
-        (cd build/web && npm install --no-package-lock --no-save --no-audit --no-fund --ignore-scripts "$(web_bundler)@$version") &&
-            touch build/web/installed || return 1
+        # By default npm tries for five minutes on a machine without a network.
+        (cd build/web && npm install --no-package-lock --no-save --no-audit --no-fund --ignore-scripts --fetch-retries=1 --fetch-retry-mintimeout=1000 \
+            --fetch-timeout=60000 "$(web_bundler)@$version") && touch build/web/installed || return 1
     fi
 }
 
@@ -29,6 +30,7 @@ want_web() {
     if [ -d build/web/dist ] && [ -z "$(find web src/model/history.def src/model/troubles.def -newer build/web/dist -type f | head -n 1)" ]; then return 0; fi
     provide node || return 1
     mkdir -p build
+    say "bundling the console's pages in build/web"
     if ! web_bundle >build/web.log 2>&1; then
         rm -rf build/web
         say "the console's pages could not be made; all output is in build/web.log"

@@ -2,7 +2,7 @@
 # Each way to get libraft's archive, from a server on loopback, and what a build does without it.
 # shellcheck disable=SC2034,SC2154
 set -u
-unset LIBRAFT_ARCHIVE BUILD_OPTIONS http_proxy all_proxy ALL_PROXY
+unset LIBRAFT_ARCHIVE LIBRAFT_URL BUILD_OPTIONS http_proxy all_proxy ALL_PROXY
 top=$(cd "$(dirname "$0")/../.." && pwd)
 . "$top/tools/packages.sh"
 . "$top/tools/libraft.sh"
@@ -24,12 +24,14 @@ cache=$dir/cache
 gets() { libraft_get "$dir/got" >out 2>&1 && cmp got "$good" && rm got || die "no archive $1: $(cat out)"; }
 refuses() { ! libraft_get "$dir/got" >out 2>&1 && grep -q "$1" out && [ ! -e "$cache" ] || die "no refusal with \"$1\": $(cat out)"; }
 
-LIBRAFT_URL=${site}missing && refuses 404
-LIBRAFT_URL=${site}cut.tar.gz && refuses 'cut.tar.gz is not the archive'
-LIBRAFT_URL=${site}makers.tar.gz && gets 'from its makers'
+LIBRAFT_UPSTREAM=${site}missing && refuses 404
+LIBRAFT_UPSTREAM=${site}cut.tar.gz && refuses 'cut.tar.gz is not the archive'
+LIBRAFT_UPSTREAM=${site}makers.tar.gz && gets 'from its makers'
 : >"$cache/$LIBRAFT_FILE" && gets 'in place of a damaged one in the cache'
-LIBRAFT_URL=${site}missing && gets 'from the cache'
+LIBRAFT_UPSTREAM=${site}missing && gets 'from the cache'
 rm -r "$cache"
+LIBRAFT_URL=${site}makers.tar.gz && gets 'from a mirror'
+rm -r "$cache" && LIBRAFT_URL=
 LIBRAFT_ARCHIVE=site/cut.tar.gz && refuses 'cut.tar.gz is not the archive'
 LIBRAFT_ARCHIVE=nowhere && refuses nowhere
 cp "$good" 'raft (1).tar.gz' && LIBRAFT_ARCHIVE='raft (1).tar.gz' && gets 'from a file'
@@ -47,5 +49,5 @@ prepare_available >out
 [ "${part_options##* }" = -DCROCKET_CONTROLLER=OFF ] && say "$lacks" | grep -q 'cluster.*LIBRAFT_ARCHIVE' || die "a server is not built without it: $lacks"
 ! (prepare) >out 2>&1 || die 'other builds go on without it'
 (BUILD_OPTIONS=-DCROCKET_CONTROLLER=OFF && prepare) || die 'a build without the controller needs it'
-LIBRAFT_URL=${site}makers.tar.gz && prepare
+LIBRAFT_UPSTREAM=${site}makers.tar.gz && prepare
 nm build/raft/libraft.a | grep -q ' T raft_step$' && ! say "$part_options" | grep OFF || die 'it is not used once it can be had'

@@ -43,7 +43,7 @@ void page_index(void *role, const struct http_request *r, struct http_answer *ou
 {
     buf_add_lit(
         &out->body,
-        "This build has no console pages, because Node.js or npm was missing: rebuild it with ./dev build. The API "
+        "This build has no console pages, which need npm and its registry: rebuild it with ./dev build. The API "
         "works: /api/cluster, /api/topics, /api/groups, /api/messages?topic=NAME\n");
 }
 
