@@ -12,7 +12,12 @@ test_e2e() {
     # shellcheck disable=SC2086
     can_run e2e $E2E_NEEDS || return 0
     for tool in $E2E_WANTS; do want "$tool"; done # one that cannot be had must not cost the others
-    (want_prometheus) && want_prometheus && PATH=$PATH:$(dirname "$prometheus") # for its promtool
+    if (want_prometheus); then
+        want_prometheus && PATH=$PATH:$(dirname "$prometheus") # for its promtool
+    elif [ "$(distribution)" = debian ]; then
+        say 'FAIL  prometheus could not be downloaded; see build/prometheus.log' >>"$failures"
+        count 0 1 prometheus
+    fi
     [ $CROCKET_TEST_ALL = yes ] || [ $# -gt 0 ] || export CROCKET_E2E_QUICK=yes
     if [ "${ORACLE:-}" = java ]; then
         kind=oracle

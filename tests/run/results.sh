@@ -87,7 +87,8 @@ results_end() {
         unexpected_skips | sed 's/^/FAIL  CI may skip only what tests\/run\/expected_skips.txt lists, not /'
         failed=$((failed + $(unexpected_skips | wc -l)))
     fi
-    if advice=$(failed_installs); then
+    # A package that none of the chosen tests has missed does not count.
+    if [ $((skipped + failed)) -gt 0 ] && advice=$(failed_installs); then
         say "FAIL  $advice"
         failed=$((failed + 1))
     fi

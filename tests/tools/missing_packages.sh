@@ -51,10 +51,12 @@ on debian 13 '' no no 'want cmake node jdk; need cmake'
 once out 'apt-get install' ' cmake default-jdk-headless nodejs npm$' 'exit 1'
 [ ! -s commands ] || die 'a user without sudo ran a command as root'
 
-for part in 'test_e2e dev' 'test_cluster dev' 'want chromium'; do
+for part in 'test_e2e dev' 'test_cluster dev' 'want chromium; skip console "no browser"'; do
     on debian 13 '' yes no "results_begin; count 1 0 unit; $part; results_end"
     once out '^1 passed, [12] failed' 'apt-get install' 'exit 1'
 done
 # No install has failed if the system has no such package: the checks that need it skip.
-on ubuntu 24.04 debian yes no 'results_begin; count 1 0 unit; want chromium; results_end'
+on ubuntu 24.04 debian yes no 'results_begin; count 1 0 unit; want chromium; skip console "no browser"; results_end'
+once out 'exit 0'
+on debian 13 '' no no 'results_begin; want nft; count 1 0 unit; results_end'
 once out 'exit 0'
