@@ -4,12 +4,16 @@
 # released_commit [VERSION]: the newest one, or the newest of that version.
 released_commit() { awk -v version="${1:-}" '/^[0-9a-f]/ && (version == "" || $2 == version) { print $1; exit }' tests/releases/commits.txt; }
 
+# parts_left_out: the options for what this tree's build does without.
+parts_left_out() { for part in CONTROLLER CONSOLE ZSTD LZ4; do ! is_left_out $part || say "-DCROCKET_$part=OFF"; done; }
+
 # build_release TREE FOLDER: puts the executable and the client library into that folder. It builds without optimisation and debug information, which
 # take most of a compiler's time, and with shared libraries, as these commits link statically only on Debian 12. It borrows this tree's libraft
 # and pages of the console.
 build_release() {
     ln -s ../../../raft ../../../web "$1/build/" || return
-    cmake -S "$1" -B "$1/build/new" -G Ninja -DCMAKE_BUILD_TYPE=None -DCROCKET_SHARED_LIBS=ON || return
+    # shellcheck disable=SC2046
+    cmake -S "$1" -B "$1/build/new" -G Ninja -DCMAKE_BUILD_TYPE=None -DCROCKET_SHARED_LIBS=ON $(parts_left_out) || return
     cmake --build "$1/build/new" --target crocket crocket_shared || return
     rm -rf "$2.new" && mkdir "$2.new" && cp -P "$1"/build/new/crocket "$1"/build/new/libcrocket.so* "$2.new" && mv "$2.new" "$2" && rm -rf "$1/build/new"
 }
@@ -35,7 +39,7 @@ want_release() {
         no_release="the git history lacks the released commit ${release_tree##*/}"
         return 1
     fi
-    kept=$cache/releases/$(os_release ID)-$(os_release VERSION_ID)-$(uname -m)/$1
+    kept=$cache/releases/$(os_release ID)-$(os_release VERSION_ID)-$(uname -m)$(parts_left_out | tr -d '\n')/$1
     mkdir -p "${kept%/*}" || exit 1
     # The mark is written last, so an interrupted build starts over. A second run waits for the first.
     (flock 9 && { [ -e "$release_tree/built" ] || { unpack_release "$1" "$release_tree" "$kept" && : >"$release_tree/built"; }; }) 9>"$kept.lock" ||
