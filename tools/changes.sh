@@ -16,4 +16,4 @@ changes_base() {
 }
 
 # changed_files PATTERN
-changed_files() { git diff --name-only --diff-filter=d "$(changes_base)" -- "$1"; }
+changed_files() { git diff --name-only --diff-filter=d "$(changes_base)" -- "$1" && git ls-files --others --exclude-standard -- "$1"; }

@@ -82,10 +82,12 @@ check_python() {
 # check_tidy [changed]: the analyzer takes ten times as long as all other checks, so changed files are read without it.
 check_tidy() {
     python_tools $CLANG_TIDY || return
+    # The command of that package needs pkg_resources, which Python 3.12 and later lack.
+    tidy=$(ls build/python/lib/*/site-packages/clang_tidy/data/bin/clang-tidy) || return
     configure_and_build dev
     sed -n 's/^ *"file": "\(.*\)",*$/\1/p' build/dev/compile_commands.json | sort -u >build/tidy.known
     if [ $# -eq 0 ]; then find src -name '*.c'; else changed_files '*.c'; fi | sed "s|^|$root/|" | sort | comm -12 - build/tidy.known |
-        xargs -r -P "$(getconf _NPROCESSORS_ONLN)" -n 8 build/python/bin/clang-tidy -p build/dev --quiet --warnings-as-errors='*' \
+        xargs -r -P "$(getconf _NPROCESSORS_ONLN)" -n 8 "$tidy" -p build/dev --quiet --warnings-as-errors='*' \
             ${1:+'--checks=-clang-analyzer-*'} 2>build/tidy.err
 }
 
@@ -174,6 +176,7 @@ cmd_check() {
     esac
     if [ "${1:-}" = --changed ]; then
         changed=changed
+        changes_base >/dev/null || die 'CHANGED_SINCE is not a commit'
         shift
         [ $# -gt 0 ] || set -- format includes code links web python shell tidy
     fi

@@ -1,7 +1,7 @@
 """Reads the names of changed files, and prints the long tests that belong to them, for "./dev test --changed".
 
 A line is "part NAME" for an end-to-end part, "page FILE" for a page of the manual, or "script NAME" for a test of ctest.
-A change of src belongs to all of them, and so selects none: the quick tests and the shares cover it.
+A change of src or of the harness belongs to all of them, and so selects none: the quick tests and the shares cover it.
 """
 
 import re
@@ -61,6 +61,15 @@ def tests_of(file: Path) -> set[str]:
     return found
 
 
+def tests_through_users(file: Path) -> set[str]:
+    """A helper that no test names itself belongs to the tests of the files beside it that use it."""
+    if file.parts[:2] not in (("tests", "e2e"), ("tests", "program")) or file.suffix not in (".sh", ".py", ".java"):
+        return set()
+    users = naming(re.escape(file.name if file.suffix == ".sh" else file.stem), f"{file.parent}/*{file.suffix}")
+    return {test for user in users for test in tests_of(user.relative_to(TOP))}
+
+
 if __name__ == "__main__":
-    for line in sorted({test for name in sys.stdin.read().splitlines() for test in tests_of(Path(name))}):
+    changed = map(Path, sys.stdin.read().splitlines())
+    for line in sorted({test for file in changed for test in tests_of(file) or tests_through_users(file)}):
         print(line)

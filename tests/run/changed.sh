@@ -11,12 +11,14 @@ test_changed() {
     # shellcheck disable=SC2046,SC2086
     want $(build_needs) $TEST_NEEDS $E2E_NEEDS $E2E_WANTS
     need python git
-    since=$(changes_base) && changed_files . | python3 -B tests/run/changed.py >build/changed.tests || die 'the changed files are not known'
     configure "$preset"
-    set -- -L patient -R "^($(chosen script | tr ' ' '|'))\$"
-    patient=$(ctest --test-dir "build/$preset" -N "$@" | sed -n 's/^ *Test *#[0-9]*: //p' | paste -sd ' ' -)
+    # No pipes: a failure must not read as "nothing has changed".
+    since=$(changes_base) && changed_files . >build/changed.files && python3 -B tests/run/changed.py <build/changed.files >build/changed.tests &&
+        set -- -L patient -R "^($(chosen script | tr ' ' '|'))\$" && patient=$(ctest --test-dir "build/$preset" -N "$@") &&
+        pages=$(python3 -B tests/e2e/manual/pages.py --list long) || die 'the tests of the changed files could not be listed'
+    patient=$(say "$patient" | sed -n 's/^ *Test *#[0-9]*: //p' | xargs)
+    pages=$(for page in $pages; do ! grep -qxF "page $page" build/changed.tests || say "$page"; done | xargs)
     parts=$(chosen part)
-    pages=$(python3 -B tests/e2e/manual/pages.py --list long | tr ' ' '\n' | sed 's/^/page /' | grep -xFf build/changed.tests | cut -d' ' -f2 | paste -sd ' ' -)
     case " $parts " in
     *' manual '*) ;;
     *) [ -z "$pages" ] || { parts="$parts manual" && export CROCKET_E2E_PAGES="$pages"; } ;;

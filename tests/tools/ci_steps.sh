@@ -22,16 +22,18 @@ cmp steps-none steps-check && grep -q '^test with .*-DCROCKET_WERROR=ON' steps-c
 grep -qE '^FAILED +[0-9]+ s  ./dev check programs$' out && grep -qE '^good +[0-9]+ s  ./dev test$' out || die "CI has printed: $(cat out)"
 
 # chooses FILE TEST
-chooses() { say "$1" | python3 -B "$top/tests/run/changed.py" | grep -qx "$2" || die "$1 does not choose $2"; }
+chooses() { say "$1" | python3 -B "$top/tests/run/changed.py" | grep -x "$2" || die "$1 does not choose $2"; }
 chooses docs/cluster.md 'page docs/cluster.md'
 chooses README.md 'part readme'
 chooses tests/e2e/parts/tier.sh 'part tier'
 chooses tests/e2e/http/run.py 'part http'
 chooses tests/e2e/growing.sh 'part machines'
+chooses tests/e2e/hosts.sh 'part address'
+chooses tests/program/change_table.py 'script program/changes_reach_peers'
 chooses tests/program/five_machines.sh 'script program/five_machines'
 chooses tests/program/changes_reach.py 'script program/changes_reach_peers'
 
-git init -q
+mkdir history && cd history && git init -q || exit 2
 for day in 01T00 02T00 03T00 03T12; do
     : >$day && git add $day
     GIT_COMMITTER_DATE=2020-01-$day:00:00Z git -c user.name=test -c user.email=test@localhost -c commit.gpgsign=false commit -q -m $day
