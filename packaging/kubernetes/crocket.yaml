@@ -133,7 +133,7 @@ spec:
         app.kubernetes.io/version: "0.4.0"
         app.kubernetes.io/component: machine
       annotations:
-        checksum/config: 50cca130212502162f4ca1b9a364f926db05a1768e3502e22626a0c90c183ba6
+        checksum/config: 3c64d70d07c1a37e1bf8eedd8760dbc8bb45638da8f3017e8c870cc4cb27b29d
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
