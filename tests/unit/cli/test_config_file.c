@@ -13,8 +13,9 @@ static const char *said;
 /* Loads a broker's file of these bytes; what goes to stderr is in said. */
 static int load(struct str text)
 {
-    char *argv[] = {(char[]){"broker"}, (char[]){"-c"},     file,
-                    (char[]){"--data"}, (char[]){"/tmp/x"}, (char[]){"--check-config"}};
+    char *argv[] = {
+        (char[]){"broker"},        (char[]){"-c"}, file, (char[]){"--data"}, (char[]){"/tmp/crocket-absent"},
+        (char[]){"--check-config"}};
     FILE *f = fopen(file, "w");
     assert_non_null(f);
     fwrite(text.ptr, 1, text.len, f);
@@ -72,7 +73,8 @@ static void lines_have_the_effect_they_have_in_java(void **state)
         {"brokerRole=SYNC_MASTER", "\nbrokerRole=SYNC_MASTER\n", NULL},
         {"maxMessageSize=33554432", "\nmaxMessageSize=16711680\n",
          "line 1: maxMessageSize=33554432 counts as 16711680"},
-        {"storePathRootDir=/srv/y", "\nstorePathRootDir=/tmp/x\n", "--data overrides storePathRootDir=/srv/y"},
+        {"storePathRootDir=/srv/y", "\nstorePathRootDir=/tmp/crocket-absent\n",
+         "--data overrides storePathRootDir=/srv/y"},
         {"sendMessageThreadPoolNums=16\npriorityOrderAsc=false", "\npriorityOrderAsc=false\n", NULL},
     };
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {

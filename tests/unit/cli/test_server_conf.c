@@ -101,15 +101,15 @@ static void a_commit_log_that_is_gone_stops_the_start(void **state)
 
 static void all_in_one_keeps_to_the_loopback(void **state)
 {
-    assert_int_equal(load(BOTH, true, "--data /tmp/x"), 0);
+    assert_int_equal(load(BOTH, true, "--data /tmp/crocket-absent"), 0);
     assert_string_equal(conf.listen, "127.0.0.1");
     assert_string_equal(conf.broker.brokerIP1, "127.0.0.1");
     server_conf_namesrv_listens(&conf, 4711);
     assert_string_equal(conf.broker.namesrvAddr, "127.0.0.1:4711");
     assert_int_equal(conf.broker.listenPort, 10911);
     assert_int_equal(conf.store.haListenPort, 10912);
-    assert_string_equal(conf.store.storePathRootDir, "/tmp/x");
-    assert_string_equal(conf.namesrv.kvConfigPath, "/tmp/x/namesrv/kvConfig.json");
+    assert_string_equal(conf.store.storePathRootDir, "/tmp/crocket-absent");
+    assert_string_equal(conf.namesrv.kvConfigPath, "/tmp/crocket-absent/namesrv/kvConfig.json");
 }
 
 static void one_role_listens_everywhere(void **state)
@@ -126,7 +126,7 @@ static void one_role_listens_everywhere(void **state)
 static void a_broker_takes_name_servers_from_the_environment_unless_told(void **state)
 {
     setenv("NAMESRV_ADDR", "env:1", 1);
-    assert_int_equal(load(SERVER_BROKER, false, "--data /tmp/x"), 0);
+    assert_int_equal(load(SERVER_BROKER, false, "--data /tmp/crocket-absent"), 0);
     assert_string_equal(conf.broker.namesrvAddr, "env:1");
     server_conf_free(&conf);
     assert_int_equal(load(SERVER_BROKER, false, "-n told:1;told:2"), 0);
@@ -256,7 +256,7 @@ static void what_is_printed_can_be_read_again(void **state)
 {
     struct buf out = {0};
     assert_int_equal(load(SERVER_BROKER, false,
-                          "--set brokerClusterName=C7 --data /tmp/x --set enableDLegerCommitLog=true "
+                          "--set brokerClusterName=C7 --data /tmp/crocket-absent --set enableDLegerCommitLog=true "
                           "--set dLegerPeers=n0-127.0.0.1:40911 --set dLegerSelfId=n0"),
                      0);
     server_conf_print(&conf, &out);
@@ -266,7 +266,7 @@ static void what_is_printed_can_be_read_again(void **state)
     server_conf_free(&conf);
     assert_int_equal(load(SERVER_BROKER, false, "-c FILE"), 0);
     assert_string_equal(conf.broker.brokerClusterName, "C7");
-    assert_string_equal(conf.data, "/tmp/x");
+    assert_string_equal(conf.data, "/tmp/crocket-absent");
     assert_int_equal(conf.unknown_keys, 0);
     buf_free(&out);
 }
@@ -277,7 +277,7 @@ static void what_is_printed_can_be_read_again(void **state)
 /* Each member is a broker of the group, and one of its controllers. */
 static void a_dledger_group_chooses_its_master_itself(void **state)
 {
-    assert_int_equal(load(SERVER_BROKER, false, GROUP " --set dLegerSelfId=n1 --data /tmp/x"), 0);
+    assert_int_equal(load(SERVER_BROKER, false, GROUP " --set dLegerSelfId=n1 --data /tmp/crocket-absent"), 0);
     assert_int_equal(conf.roles, SERVER_BROKER | SERVER_CONTROLLER);
     assert_string_equal(conf.broker.brokerName, "RaftNode00");
     assert_true(conf.broker.enableControllerMode);
