@@ -106,7 +106,7 @@ print_costs() {
     local name
     for name in $(parts); do
         printf '%s\n' "$E2E_COSTS" | awk -v name="$name" -v quick="${CROCKET_E2E_QUICK:-no}" '
-            $1 == name { found = 1; at = quick == "yes" && $4 + 0 ? 4 : 2; print name, $at, $(at + 1), $NF == "alone" ? "alone" : "" }
+            $1 == name { found = 1; at = quick == "yes" && $4 + 0 ? 4 : 2; print name, $at, $(at + 1), at == 2 && $NF == "alone" ? "alone" : "" }
             END { if (!found) print name, 100, 90 }'
     done
 }
