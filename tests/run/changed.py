@@ -66,6 +66,8 @@ def tests_through_users(file: Path) -> set[str]:
     if file.parts[:2] not in (("tests", "e2e"), ("tests", "program")) or file.suffix not in (".sh", ".py", ".java"):
         return set()
     users = naming(re.escape(file.name if file.suffix == ".sh" else file.stem), f"{file.parent}/*{file.suffix}")
+    if TOP / "tests/e2e/run.sh" in users:  # the harness of all parts
+        return set()
     return {test for user in users for test in tests_of(user.relative_to(TOP))}
 
 
