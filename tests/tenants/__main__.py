@@ -45,6 +45,9 @@ def main(crocket):
     servers = Servers(crocket)
     try:
         count, failures = test(servers)
+    except Exception:
+        print(servers.log("controller")[-3000:])  # it says why, if the master has changed
+        raise
     finally:
         servers.stop()
     print(f"{count} requests, {failures} failures")
