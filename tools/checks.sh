@@ -37,6 +37,8 @@ python_tools() {
 }
 
 cmd_coverage() {
+    # shellcheck disable=SC2046,SC2086
+    want $(build_needs) $TEST_NEEDS
     python_tools gcovr==8.9 || return
     CROCKET_TEST_ALL=no
     results_begin
