@@ -1,14 +1,4 @@
-# Only a test that hangs takes so long, however busy the machine and whatever the sanitizer.
-set(TEST_SECONDS 900 CACHE STRING "After this long a unit test is ended")
-
-# judged_test(NAME PROGRAM ARGUMENT...): a unit test. run/judge tells failures from skips and missed measurements.
-function(judged_test NAME PROGRAM)
-  if(TARGET ${PROGRAM})
-    set(PROGRAM $<TARGET_FILE:${PROGRAM}>)
-  endif()
-  add_test(NAME ${NAME} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run/judge ${NAME} ${PROGRAM} ${ARGN})
-  set_tests_properties(${NAME} PROPERTIES LABELS unit TIMEOUT ${TEST_SECONDS} SKIP_RETURN_CODE 77)
-endfunction()
+include(run/schedule.cmake)
 
 # tests/simdisk: a disk in memory that loses, fails and runs full.
 file(GLOB SIMDISK_SOURCES CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/simdisk/*.c)
@@ -99,19 +89,6 @@ judged_test(check-translations ${CMAKE_SOURCE_DIR}/tools/check-translations)
 judged_test(check-role ${CMAKE_SOURCE_DIR}/tools/check-role)
 judged_test(check-troubles ${CMAKE_SOURCE_DIR}/tools/check-troubles)
 judged_test(check-mistakes ${CMAKE_CURRENT_SOURCE_DIR}/mutants/run.py --places)
-
-# tests/program/X.sh becomes the test program/X: what is seen from outside of the real executable, in seconds. It gets its path.
-# tests/tools/X.sh tests the scripts in tools.
-file(GLOB PROGRAM_TESTS CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/program/*.sh ${CMAKE_CURRENT_SOURCE_DIR}/tools/*.sh)
-foreach(SCRIPT ${PROGRAM_TESTS})
-  get_filename_component(DIR ${SCRIPT} DIRECTORY)
-  get_filename_component(DIR ${DIR} NAME)
-  get_filename_component(TEST ${SCRIPT} NAME_WE)
-  judged_test(${DIR}/${TEST} sh ${SCRIPT} $<TARGET_FILE:crocket>)
-endforeach()
-
-# Their point is a long wait. The quick run leaves them out.
-set_tests_properties(program/change_of_mode program/changes_in_failover program/changes_reach_peers program/cut_off_machine program/five_machines program/health_call program/long_lived program/lost_client program/masterless_group program/purge_regions program/regions_acting program/regions_ending program/regions_expired program/regions_forced program/regions_killed_switch program/regions_many program/regions_older program/regions_older_retries program/regions_retention program/regions_upgrade program/restore_whole program/retention_promise program/shared_settings program/shared_settings_upgrade program/silent_machine tools/interrupted_run PROPERTIES LABELS "unit;patient")
 
 # tests/fuzz/fuzz_X.c: with CROCKET_FUZZ a libFuzzer program, otherwise a test that replays the seeds of tests/fuzz/corpus/X.
 file(GLOB FUZZ_TARGETS CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/fuzz_*.c)
@@ -211,8 +188,7 @@ if(RAFT_FITS AND NOT CROCKET_TSAN)
   judged_test(group/days group --share 30)
   judged_test(group/cases group --share --cases 2)
   foreach(WHAT none kill stop power failover handover)
-    judged_test(group/failures-${WHAT} group --failures --places --share ${WHAT})
-    set_tests_properties(group/failures-${WHAT} PROPERTIES TIMEOUT 3600)
+    judged_test(group/failures-${WHAT} group --failures --places --share ${WHAT} PROPERTIES TIMEOUT 3600)
   endforeach()
 endif()
 
@@ -257,21 +233,4 @@ judged_test(cluster/results python3 -B -m doctest ${CMAKE_CURRENT_SOURCE_DIR}/ca
 judged_test(cluster/troubles-tried python3 -B -c "from campaign.troubles import KINDS, page\nexit(page.missing(KINDS.values()) or 0)")
 set_tests_properties(cluster/troubles-tried PROPERTIES ENVIRONMENT PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}:${CMAKE_SOURCE_DIR}/tools)
 
-# ./dev starts three tests for each processor, as most of them wait. These compute: there are never more of them at work than processors.
-set(BUSY_TESTS store/test_damage store/test_crash_sim store/test_compaction_sim store/test_consumequeue store/test_compaction store/test_index_summary
-               model/0 model/1 model/2 model/3 deliveries/seeds)
-if(NOT CROCKET_FUZZ)
-  list(APPEND BUSY_TESTS fuzz/compaction fuzz/answers)
-endif()
-if(TARGET group)
-  list(APPEND BUSY_TESTS group/days group/cases)
-endif()
-cmake_host_system_information(RESULT PROCESSORS QUERY NUMBER_OF_LOGICAL_CORES)
-set(NEXT 0)
-foreach(TEST ${BUSY_TESTS})
-  math(EXPR NEXT "(${NEXT} + 1) % ${PROCESSORS}")
-  set_tests_properties(${TEST} PROPERTIES RESOURCE_LOCK processor-${NEXT} COST 200)
-endforeach()
-# These wait longest.
-set_tests_properties(broker/test_clock broker/test_forward broker/test_pop cli/test_dledger_group net/test_limit_rates sdk/test_ends
-                     serve/test_controller serve/test_proxy_metadata tools/interrupted_run PROPERTIES COST 100)
+include(run/with_servers.cmake)

@@ -42,7 +42,9 @@ cmd_coverage() {
     python_tools gcovr==8.9 || return
     CROCKET_TEST_ALL=no
     results_begin
-    test_unit coverage
+    preset=coverage && configure coverage
+    chosen=$(listed -L 'unit|program' -LE patient)
+    test_chosen
     build/python/bin/gcovr --root . --filter src/ --object-directory build/coverage --html-details build/coverage/index.html --print-summary
 }
 
@@ -61,6 +63,7 @@ check_programs() {
     need python
     need ip procps
     want pyyaml
+    configure dev
     tools/check-programs
 }
 
@@ -78,7 +81,8 @@ check_python() {
     done
     MYPYPATH=tools:tests:python build/python/bin/mypy --strict --follow-imports=silent --allow-untyped-calls tests/campaign/troubles tests/counts \
         tests/campaign/scenarios/troubles.py tests/campaign/scenarios/healthy.py tests/campaign/scenarios/regions.py \
-        tests/harness/cluster.py tests/harness/disks.py tests/harness/far_line.py tests/harness/isolation.py tests/harness/machines.py
+        tests/harness/cluster.py tests/harness/disks.py tests/harness/far_line.py tests/harness/isolation.py tests/harness/machines.py \
+        tests/harness/peers.py tests/harness/regions.py tests/harness/servers.py tests/harness/users.py
 }
 
 # check_tidy [changed]: the analyzer takes ten times as long as all other checks, so changed files are read without it.

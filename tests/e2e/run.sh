@@ -1,10 +1,10 @@
 #!/bin/sh
 # End-to-end tests with real, unmodified clients.
 #
-#   tests/e2e/run.sh [oracle|crocket] [PART...]
+#   tests/e2e/run.sh [oracle|crocket] PART...
 #
 # The first argument is the server under test: crocket (default; executable in CROCKET or build/crocket) or oracle, Apache RocketMQ (ROCKETMQ_VERSION,
-# 5.3.3 unless set) from its Maven artifacts, which shows that the expectations themselves are right. Parts, all of them if none is named:
+# 5.3.3 unless set) from its Maven artifacts, which shows that the expectations themselves are right. Parts:
 #
 #   java      JUnit suite of the Java client and admin API, also with binary headers
 #   newest    what came with the newest release: priority, lite topics, query by tag
@@ -74,9 +74,9 @@
 #
 # Needs a JDK 11 or later, Maven and Go; downloads only through them. Everything it makes is under build/e2e.
 # CROCKET_E2E_QUICK=yes: each part in its short form, if it has one. CROCKET_E2E_TEST=Class#method runs only that of the JUnit suites.
-# CROCKET_E2E_PORT_BASE moves the ports. CROCKET_E2E_RUNS: how many parts run at a time at most, if none is named; 6 unless set. CROCKET_E2E_PART_SECONDS:
+# CROCKET_E2E_PORT_BASE moves the ports. CROCKET_E2E_PART_SECONDS:
 # the most a part may take, 1400 unless set. CROCKET_E2E_KILL_CYCLES: see parts/kill.sh. CROCKET_E2E_KEEP=yes leaves the store directories behind.
-# CROCKET_E2E_PARTS: only these, side by side. CROCKET_E2E_PAGES: only these pages in the part manual.
+# CROCKET_E2E_PAGES: only these pages in the part manual.
 # Exit code 75: requests timed out or measurements were off, and nothing else failed.
 set -u
 
@@ -101,17 +101,18 @@ parts() {
     done
 }
 
-# print_costs: a line for each part of this run, PART SECONDS PROCESSOR_SECONDS [alone].
+# print_costs: for ctest, a line for each part of this run: PART IS_ALONE SECONDS PROCESSOR_SECONDS
 print_costs() {
     local name
     for name in $(parts); do
         printf '%s\n' "$E2E_COSTS" | awk -v name="$name" -v quick="${CROCKET_E2E_QUICK:-no}" '
-            $1 == name { found = 1; at = quick == "yes" && $4 + 0 ? 4 : 2; print name, $at, $(at + 1), at == 2 && $NF == "alone" ? "alone" : "" }
-            END { if (!found) print name, 100, 90 }'
+            $1 == name { found = 1; at = quick == "yes" && $4 + 0 ? 4 : 2; print name, (at == 2 && $NF == "alone"), $at, $(at + 1) }
+            END { if (!found) print name, 0, 100, 50 }'
     done
 }
 
 kind=crocket
+[ "${ORACLE:-}" != java ] || kind=oracle
 case ${1:-} in
 --costs)
     print_costs
@@ -228,7 +229,11 @@ run_part() {
     say "part $1: $took s, $used s of processor time"
 }
 
-[ $# -gt 0 ] || exec python3 "$E2E_DIR/all_parts.py" "$kind"
+[ $# -gt 0 ] || die 'name a part, or run all of them with ./dev test e2e'
+if [ -n "${CTEST_RESOURCE_GROUP_0_PORTS:-}" ]; then # "id:FIRST,slots:1"
+    CROCKET_E2E_PORT_BASE=$(say "${CTEST_RESOURCE_GROUP_0_PORTS%,*}" | cut -d: -f2)
+    export CROCKET_E2E_PORT_BASE
+fi
 E2E_PARTS=$(parts | paste -sd ' ' -)
 for part; do
     case " $E2E_PARTS " in

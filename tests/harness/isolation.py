@@ -11,7 +11,7 @@ import tempfile
 import traceback
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any, NoReturn, TypeVar
 
 ALONE: tuple[str, ...] = ("setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc")
 ALONE += ("--map-root-user",) if os.geteuid() else ()  # who is not root may be it in a user namespace
@@ -26,6 +26,11 @@ class Aborted(Exception):
 
 class SanitizerReport(Aborted):
     """A sanitizer has found something in a program that the function has started."""
+
+
+def skip(reason: str) -> NoReturn:
+    print(f"skipped: {reason}")
+    sys.exit(CANNOT)
 
 
 def can_isolate() -> bool:

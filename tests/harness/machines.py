@@ -31,12 +31,12 @@ def run(*command: str, check: bool = True, seconds: float = 30, **more: Any) -> 
     return done
 
 
-def until(condition: Callable[[], bool], seconds: float, what: str) -> None:
+def until(condition: Callable[[], bool], seconds: float, what: str, every: float = 0.3) -> None:
     end = time.monotonic() + seconds
     while not condition():
         if time.monotonic() > end:
             raise TimeoutError(f"{what}: not within {seconds:.0f} s")
-        time.sleep(0.3)
+        time.sleep(every)
 
 
 def suspend(process: subprocess.Popen[Any]) -> None:

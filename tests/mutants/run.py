@@ -25,7 +25,7 @@ ROOT = Path(__file__).resolve().parents[2]
 TABLE = ROOT / "tests" / "mutants" / "table.txt"
 COPY = ROOT / "build" / "mistakes"
 LOG = ROOT / "build" / "mistakes.log"
-CTEST = "ctest --test-dir build/dev --output-on-failure --no-tests=error"
+CTEST = "ctest --test-dir build/dev --output-on-failure --no-tests=error -L 'unit|program'"
 
 
 class Undecided(Exception):
@@ -160,7 +160,7 @@ def unit(folders: str, _: Wishes) -> Iterator[Run]:
     for targets, choice in (" ".join(f"{folder}_tests" for folder in folders.split()), f"-R {own}"), ("all", f"-E {own}'|^check-mistakes'"):
         build(targets)
         for stop in "--stop-on-failure", "":
-            code, output = run(f"{CTEST} {stop} -j {3 * (os.cpu_count() or 1)} {choice}")
+            code, output = run(f"{CTEST} {stop} -j {15 * (os.cpu_count() or 1)} {choice}")
             if code == 0:
                 break
             for name in re.findall(r"^\s*\d+ - (\S+) \(", output, re.MULTILINE):

@@ -1,4 +1,4 @@
-"""Asks the Admin service of a broker and of proxies."""
+"""The Admin service has the keys of RocketMQ, and gives the same answers on each machine."""
 
 import hmac
 import json
@@ -9,8 +9,9 @@ import time
 from pathlib import Path
 
 from harness.machines import suspend, until
+from harness.protocols.admin_service import OK, ask_admin, connect_consumer, repeated
 from harness.protocols.http2 import DATA, encode, field
-from local_servers import NAMES, OK, Servers, ask_admin, connect_consumer, crocket, repeated
+from harness.servers import NAMES, crocket, servers
 
 BROKER, FIRST, SECOND = 8088, 18100, 18200  # Admin ports; the gRPC port of a proxy is the next one
 BROKER_KEYS = dict(grpcAdminServerEnable="true", mappedFileSizeCommitLog=1 << 20)
@@ -18,7 +19,7 @@ NOT_FOUND = 40400
 GROUP, TOPIC = {2: "billing"}, {2: "orders"}
 
 
-def start_proxy(servers, port, **keys):
+def start_proxy(port, **keys):
     Path("proxy.json").write_text(json.dumps(dict(namesrvAddr=NAMES, grpcServerPort=port + 1, remotingListenPort=port + 2) | keys))
     servers.start(str(port), "proxy -pc proxy.json")
 
@@ -32,18 +33,18 @@ def serves(port):
     return field(ask_admin(port, "GetTopicRoute", {2: TOPIC}) or b"", 1, 1) == OK
 
 
-def keys(servers):
-    start_proxy(servers, FIRST, grpcAdminServerEnable=True, grpcAdminServerPort=FIRST)
-    start_proxy(servers, SECOND, adminGrpcPort=SECOND)
+def keys():
+    start_proxy(FIRST, grpcAdminServerEnable=True, grpcAdminServerPort=FIRST)
+    start_proxy(SECOND, adminGrpcPort=SECOND)
     assert all(serves(port) for port in (BROKER, FIRST, SECOND))
-    start_proxy(servers, 18300, grpcAdminServerPort=18300)
-    start_proxy(servers, 18400, adminGrpcPort=18400, proxyAdminEnabled=False)
+    start_proxy(18300, grpcAdminServerPort=18300)
+    start_proxy(18400, adminGrpcPort=18400, proxyAdminEnabled=False)
     assert not is_open(18300) and not is_open(18400)
-    start_proxy(servers, 18500, grpcAdminServerEnable=True, grpcAdminServerPort=18500, grpcAdminServerAuthEnable=True)
+    start_proxy(18500, grpcAdminServerEnable=True, grpcAdminServerPort=18500, grpcAdminServerAuthEnable=True)
     assert not serves(18500)
 
 
-def without_permissions(servers):
+def without_permissions():
     """A server that checks users, but not their permissions, is enough only for the older key."""
     secret, now = "a-long-secret-of-the-test", time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
     signature = hmac.new(secret.encode(), now.encode(), "sha1").hexdigest().upper()
@@ -96,7 +97,7 @@ def listed(port):
     return [(field(client, 1), field(client, 4)) for client in repeated(response, 2)] if field(response, 1, 1) == OK else None
 
 
-def clients_of_all_proxies(servers):
+def clients_of_all_proxies():
     """The proxy of the last client has no Admin port."""
     ports = {"b": FIRST, "a": SECOND, "c": 18300}
     sdks = {name: connect_consumer(port + 1, name, "billing", "orders", {1: 1, 2: "5.2.0", 4: f"host-{name}"}) for name, port in ports.items()}
@@ -121,11 +122,10 @@ def clients_of_all_proxies(servers):
     until(lambda: listed(FIRST) == wanted[:2], 10, "the clients of a dead proxy are gone")
 
 
-with Servers() as all_servers:
-    all_servers.start("broker", "server --data data", **BROKER_KEYS)
-    crocket("admin updateTopic -c DefaultCluster -t orders")
-    crocket("admin updateSubGroup -c DefaultCluster -g billing")
-    keys(all_servers)
-    without_permissions(all_servers)
-    tags_and_keys()
-    clients_of_all_proxies(all_servers)
+servers.start("broker", "server --data data", **BROKER_KEYS)
+crocket("admin updateTopic -c DefaultCluster -t orders")
+crocket("admin updateSubGroup -c DefaultCluster -g billing")
+keys()
+without_permissions()
+tags_and_keys()
+clients_of_all_proxies()

@@ -1,25 +1,17 @@
-"""Three machines, of which each is the master for some of the messages."""
+"""A group whose workers change between HTTP and pulls gets what the former ones have left, also after a failover. Tools lock no worker out."""
+# label: patient
 
-import os
-import subprocess
 
 from harness.machines import until
+from harness.peers import name_servers, start_cluster
 from harness.protocols.http_api import Http
 from harness.protocols.remoting import Remoting
-from local_servers import CROCKET, Servers, crocket
+from harness.servers import crocket, servers
 
-NAMES = [f"127.0.0.{i + 1}:{9976 + i * 100}" for i in range(3)]
-KEYS = dict(mappedFileSizeCommitLog=1 << 20, maxHashSlotNum=1000, maxIndexNum=100000, enableRetryTopicV2="true")
+NAMES = name_servers()
+KEYS = dict(maxHashSlotNum=1000, maxIndexNum=100000, enableRetryTopicV2="true")
 BODIES = {f"order-{i}" for i in range(12)}
-os.environ["NAMESRV_ADDR"] = ";".join(NAMES)
 http = Http(lambda: ["127.0.0.3:8282"])
-
-
-def start(i):
-    ports = f"--namesrv-port {9976 + i * 100} --broker-port {11011 + i * 100} --http-port {8082 + i * 100} --grpc-port -1 --console-port -1"
-    settings = [word for key, value in KEYS.items() for word in ("--set", f"{key}={value}")]
-    command = [CROCKET, *f"server --peers {','.join(NAMES)} {ports} --data peer{i}".split(), *settings]
-    servers[i] = subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
 
 
 def create(topic):
@@ -66,8 +58,8 @@ def nothing_is_stranded_by_a_change_and_a_failover():
     create("pulled")
     crocket("admin setConsumeMode -c DefaultCluster -t pulled -g pulled -m PULL")
     crocket(f"consume pulled -g pulled --fail --delay-level 3 --count {len(BODIES)}")
-    servers[0].kill()
-    until(lambda: ":11011" not in crocket("admin topicRoute -t popped").stdout and len(Remoting(NAMES[2]).masters()) == 3, 60, "failover")
+    servers[1].kill()
+    until(lambda: "127.0.0.1:" not in crocket("admin topicRoute -t popped").stdout and len(Remoting(NAMES[2]).masters()) == 3, 60, "failover")
     puller = Remoting(NAMES[2])
     puller.join("popped", "popped")
     until(lambda: len(puller.brokers("%RETRY%popped")) == 3, 30, "the retry topic has its route")
@@ -75,12 +67,8 @@ def nothing_is_stranded_by_a_change_and_a_failover():
     await_all(lambda: http.consume("pulled", "pulled"), "receives get the retries of pulls")
 
 
-with Servers() as servers:
-    for number in range(3):
-        start(number)
-    crocket("health --wait")
-    sync_state = "admin getSyncStateSet -a 127.0.0.1:9978 -c DefaultCluster"
-    until(lambda: crocket(sync_state, check=False).stdout.count("\nInSync") == 9, 90, "all replicas are in sync")
-    the_tool_joins_workers_that_pop()
-    dead_letters_return_to_workers_that_are_not_connected()
-    nothing_is_stranded_by_a_change_and_a_failover()
+start_cluster(**KEYS, httpPort=8282)
+crocket("health --wait")
+the_tool_joins_workers_that_pop()
+dead_letters_return_to_workers_that_are_not_connected()
+nothing_is_stranded_by_a_change_and_a_failover()

@@ -1,5 +1,9 @@
 """Runs each row of change_table.py while servers are away. Afterwards all servers have the change, or the command has
 failed with the name of the missing one, doctor has a finding, and repeating the command completes it."""
+# Each changing command reaches all servers or fails with a name, while a replica group and a name server are away.
+# test changes_reach_all: fixed
+# Each changing command reaches all servers or fails with a name, while a cluster of --peers has a failover, and loses, replaces and adds a machine.
+# test changes_reach_peers, patient: peers
 
 import json
 import os
@@ -12,10 +16,11 @@ from contextlib import closing, suppress
 from http.client import HTTPConnection
 from pathlib import Path
 
-from change_table import ONLY_JAVA, OTHERS, ROWS, SEND, Server
+from harness import peers
 from harness.machines import until
 from harness.protocols import Refused, now_ms
-from local_servers import CROCKET, Servers, crocket
+from harness.servers import CROCKET, crocket, servers
+from program.support.change_table import ONLY_JAVA, OTHERS, ROWS, SEND, Server
 
 CLUSTER_INFO, SEND_MESSAGE = 106, 310
 WAIT_S = 120
@@ -140,11 +145,11 @@ CONSOLE_CALLS = {
 }
 
 
-def start_namesrv(servers, port):
+def start_namesrv(port):
     servers.start(port, f"namesrv --data {port} --namesrv-port {port} --console-port -1")
 
 
-def start_broker(servers, letter, **keys):
+def start_broker(letter, **keys):
     port = 10911 + 10 * "abcx".index(letter)
     ports = f"--broker-port {port} --grpc-port -1 --console-port {8080 if letter == 'a' else -1}"
     command = f"broker --data {letter} --advertise 127.0.0.1 -n {os.environ['NAMESRV_ADDR']} {ports}"
@@ -165,14 +170,14 @@ def misses(name, reached):
     return check
 
 
-def a_replica_group_is_away(servers, cases):
+def a_replica_group_is_away(cases):
     for line in "updateTopic -t page", "updateSubGroup -g page", "updateSubGroup -g page-old":
         admin(f"{line} -c DefaultCluster")
     admin("updateTopic -b 127.0.0.1:10921 -t only-b")
     stop(servers["b"])
     await_brokers(2)
     stop(servers[9876])  # which remembers it over a restart
-    start_namesrv(servers, 9876)
+    start_namesrv(9876)
     await_brokers(2)
     each(misses("broker-b is stopped", brokers()), cases)
     assert "broker-b" in admin("updateTopic -c DefaultCluster -t only-b -a +reserve.time=720", check=False).stderr
@@ -185,18 +190,18 @@ def a_replica_group_is_away(servers, cases):
         assert status == 502 and "broker-b" in text, (path, status, text)
     status, text = console("user/delete", name="nobody", skipMissing=True)
     assert status == 200 and "broker-b" in json.loads(text)["missed"], text
-    start_broker(servers, "b")
+    start_broker("b")
     await_brokers(3)
     for path, body in CONSOLE_CALLS.items():
         status, text = console(path, **body)
         assert status == 200 and '"error"' not in text, (path, status, text)
 
 
-def a_name_server_is_away(servers, cases):
+def a_name_server_is_away(cases):
     stop(servers[9876])
     each(misses("127.0.0.1:9876", namesrvs()[1:]), cases)
     assert "127.0.0.1:9876" in admin("deleteTopic -c DefaultCluster -t page --skip-missing").stderr
-    start_namesrv(servers, 9876)
+    start_namesrv(9876)
     await_brokers(3)
 
 
@@ -215,8 +220,8 @@ def doctor_names_what_differs(cases):
     assert not left, f"doctor misses {[str(case) for case in left.values()]}: {doctor()}"
 
 
-def only_members_are_missed(servers):
-    start_broker(servers, "x", brokerClusterName="Other")
+def only_members_are_missed():
+    start_broker("x", brokerClusterName="Other")
     await_brokers(4)
     stop(servers["x"])
     await_brokers(3)
@@ -229,94 +234,85 @@ def only_members_are_missed(servers):
     assert admin("purgeTopic -t last").stderr == ""
 
 
-def fixed(servers):
+def fixed():
     each_command_has_a_row()
     os.environ["NAMESRV_ADDR"] = "127.0.0.1:9876;127.0.0.1:9886"
-    each(lambda port: start_namesrv(servers, port), (9876, 9886))
-    each(lambda letter: start_broker(servers, letter), "abc")
+    each(lambda port: start_namesrv(port), (9876, 9886))
+    each(lambda letter: start_broker(letter), "abc")
     await_brokers(3)
     cases = prepared("away", 720, [row for row in ROWS if row.needs != "controllers"])
-    a_replica_group_is_away(servers, [case for case in cases if case.row.needs != "namesrvs"])
-    a_name_server_is_away(servers, [case for case in cases if case.row.needs == "namesrvs"])
+    a_replica_group_is_away([case for case in cases if case.row.needs != "namesrvs"])
+    a_name_server_is_away([case for case in cases if case.row.needs == "namesrvs"])
     doctor_names_what_differs(cases)
     each(Case.complete, cases)
-    only_members_are_missed(servers)
+    only_members_are_missed()
 
 
 # ---- --peers ----
 
 
-def machines(count):
-    return [f"127.0.0.{i}:{9870 + i}" for i in range(1, count + 1)]
-
-
-def start_machine(servers, i, count=3):
-    line = f"server --peers {','.join(machines(count))} --namesrv-port {9870 + i} --data data{i} --set mappedFileSizeCommitLog={1 << 20}"
-    with open(f"{i}.log", "a") as log:
-        servers[i] = subprocess.Popen([CROCKET, *line.split(), "--set", "slowMasterStepsAside=false"], stdout=log, stderr=log)
+def start_machine(i, count=3):
+    peers.start_machine(i, count, slowMasterStepsAside="false")
 
 
 def await_in_sync(count=9):
-    eventually(lambda: admin("getSyncStateSet -a 127.0.0.1:9873 -c DefaultCluster", check=False).stdout.count("\nInSync") == count, "replicas in sync")
+    peers.await_in_sync(count)
     await_brokers(count)
 
 
-def a_machine_dies(servers, situation, value, awaits_masters):
+def a_machine_dies(situation, value, awaits_masters):
     def has_master():
         return any(b.address.startswith("127.0.0.2:") for b in brokers(True))
 
     eventually(lambda: has_master() or admin("switchMaster -b broker-b", check=False) and has_master(), "a master to kill")
     await_in_sync()
     cases = prepared(situation, value)
-    servers[2].kill()
-    servers[2].wait()
+    servers[2].crash()
     eventually(lambda: len(brokers()) == 6, "the name server loses the machine")
     if awaits_masters:
         eventually(lambda: len(brokers(True)) == 3, "new masters")
     each(Case.run, cases, len(cases))
     each(lambda case: case.expect(0) if case.row.converges else case.expect(1, "127.0.0.2"), cases)
     assert "127.0.0.2" in doctor()
-    start_machine(servers, 2)
+    start_machine(2)
     await_in_sync()
     each(Case.complete, cases)
 
 
-def change_machines(servers, command, count):
+def change_machines(command, count):
     """Does what the command asks of an operator."""
-    arguments = f"admin {command} -m {machines(4)[3]} -w 0 -n {machines(1)[0]}"
-    servers[command] = subprocess.Popen([CROCKET, *arguments.split()], stdout=subprocess.PIPE, text=True)
-    for line in servers[command].stdout:
+    arguments = f"admin {command} -m {peers.name_servers(4)[3]} -w 0 -n {peers.name_servers(1)[0]}"
+    process = subprocess.Popen([CROCKET, *arguments.split()], stdout=subprocess.PIPE, text=True)
+    for line in process.stdout:
         if asked := re.match(r"127.0.0.(\d): (\w+) its server now", line):
             if asked[2] != "start":
                 stop(servers[int(asked[1])])
             if asked[2] != "stop":
-                start_machine(servers, int(asked[1]), count)
-    assert servers[command].wait() == 0, command
-    os.environ["NAMESRV_ADDR"] = ";".join(machines(count))
+                start_machine(int(asked[1]), count)
+    assert process.wait() == 0, command
+    os.environ["NAMESRV_ADDR"] = ";".join(peers.name_servers(count))
     await_brokers(count * count)
 
 
-def peers(servers):
-    os.environ["NAMESRV_ADDR"] = ";".join(machines(3))
+def with_peers():
+    os.environ["NAMESRV_ADDR"] = ";".join(peers.name_servers(3))
     for i in 1, 2, 3:
-        start_machine(servers, i)
+        start_machine(i)
     await_in_sync()
-    a_machine_dies(servers, "failover", 721, False)
-    a_machine_dies(servers, "down", 722, True)
+    a_machine_dies("failover", 721, False)
+    a_machine_dies("down", 722, True)
     cases = prepared("before", 723)
     each(lambda case: case.run() or case.expect(0), cases)
     stop(servers[3])
     shutil.rmtree("data3")
-    start_machine(servers, 3)
+    start_machine(3)
     await_in_sync()
     each(Case.complete, cases)
-    change_machines(servers, "addMachine", 4)
+    change_machines("addMachine", 4)
     each(Case.complete, cases)
-    change_machines(servers, "removeMachine", 3)
-    for namesrv in machines(3):
+    change_machines("removeMachine", 3)
+    for namesrv in peers.name_servers(3):
         assert admin(f"resumeRetention -n {namesrv}").stderr == "", "the brokers of a removed machine are not missed"
 
 
-os.environ["TMPDIR"] = os.getcwd()  # for the mappings of static topics
-with Servers() as processes:
-    dict(fixed=fixed, peers=peers)[sys.argv[2]](processes)
+dict(fixed=fixed, peers=with_peers)[sys.argv[1]]()

@@ -1,11 +1,11 @@
-"""Two histories with the same names, epochs and record sizes meet."""
+"""Controllers lose their state, and a new broker founds the group again. The broker with the old messages is refused, and keeps them."""
 
 import shutil
 from pathlib import Path
 
 from harness.machines import until
 from harness.protocols.remoting import Remoting
-from local_servers import NAMES, Servers, crocket
+from harness.servers import NAMES, crocket, servers
 
 CONTROLLER, OLD, NEW = "127.0.0.1:9878", 10911, 10921
 GET_TOPICS, INVALID_REQUEST = 21, 2005
@@ -18,8 +18,7 @@ def start(name, port):
 
 def stop(*names):
     for name in names:
-        servers[name].terminate()
-        servers[name].wait()
+        servers[name].end()
 
 
 def found_cluster(name, port):
@@ -39,32 +38,31 @@ def send(body, count):
 
 def old_is_refused(*words):
     start("old", OLD)
-    until(lambda: all(word in Path("old.log").read_text() for word in words), 60, f"the old broker logs {words}")
+    until(lambda: all(word in servers["old"].log() for word in words), 60, f"the old broker logs {words}")
     assert crocket(f"admin getSyncStateSet -a {CONTROLLER} -b broker-a").stdout.count("\nInSync") == 1
     stop("old")
 
 
-with Servers() as servers:
-    servers.start("names", "namesrv --data names")
-    old_id = found_cluster("old", OLD)
-    send("old", 10)
-    until(Path("old/logid").exists, 30, "the log has an id")
-    stop("old", "controller")
-    new_id = found_cluster("new", NEW)
+servers.start("names", "namesrv --data names")
+old_id = found_cluster("old", OLD)
+send("old", 10)
+until(Path("old/logid").exists, 30, "the log has an id")
+stop("old", "controller")
+new_id = found_cluster("new", NEW)
 
-    old_is_refused(f"cluster id {new_id}, the sender {old_id}")
-    Remoting(NAMES).ask(f"127.0.0.1:{NEW}", GET_TOPICS, dict(clusterId=old_id), good=(INVALID_REQUEST,))
-    Remoting(NAMES).ask(f"127.0.0.1:{NEW}", GET_TOPICS, dict(clusterId=new_id))
+old_is_refused(f"cluster id {new_id}, the sender {old_id}")
+Remoting(NAMES).ask(f"127.0.0.1:{NEW}", GET_TOPICS, dict(clusterId=old_id), good=(INVALID_REQUEST,))
+Remoting(NAMES).ask(f"127.0.0.1:{NEW}", GET_TOPICS, dict(clusterId=new_id))
 
-    # As a new member it meets a master whose log is empty, shorter and longer.
-    Path("old/brokerIdentity").unlink()
-    old_is_refused("never had, from log offset 0 on")
-    for count in (5, 15):
-        send("new", count)
-        old_is_refused("never had: the records at log offset", "(log id ")
+# As a new member it meets a master whose log is empty, shorter and longer.
+Path("old/brokerIdentity").unlink()
+old_is_refused("never had, from log offset 0 on")
+for count in (5, 15):
+    send("new", count)
+    old_is_refused("never had: the records at log offset", "(log id ")
 
-    # The manual's way back to the old messages.
-    stop("new", "controller")
-    Path("old/brokerIdentity").unlink()
-    found_cluster("old", OLD)
-    assert crocket("tail orders --from-beginning --end --raw").stdout.split() == ["old"] * 10
+# The manual's way back to the old messages.
+stop("new", "controller")
+Path("old/brokerIdentity").unlink()
+found_cluster("old", OLD)
+assert crocket("tail orders --from-beginning --end --raw").stdout.split() == ["old"] * 10

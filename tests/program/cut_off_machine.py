@@ -1,13 +1,12 @@
-"""Three machines with --peers, of which one is cut off."""
+"""A machine loses its links to the other two, and clients still reach all. Its master steps down, and clients leave its name server."""
+# label: patient
 
 import json
-import subprocess
-from pathlib import Path
 
 from harness.machines import Host, make_bridge, until
 from harness.protocols import Refused, frames, now_ms
 from harness.protocols.remoting import LOCK, POP, PULL, ROUTE, Remoting
-from local_servers import CROCKET, Servers, crocket
+from harness.servers import crocket, servers
 
 REGISTER, SEND = 103, 310
 BUSY, SLAVE_NOT_AVAILABLE, SLAVE_TIMEOUT, INVALID_REQUEST = 2, 11, 12, 2005
@@ -70,45 +69,43 @@ def names(*machines):
 crocket("--version")
 make_bridge()
 hosts = [Host(number) for number in (1, 2, 3)]
-with Servers() as servers:
-    for host in hosts:
-        options = f"server --peers {names(*hosts).replace(';', ',')} --data {host.number} --set mappedFileSizeCommitLog=1048576"
-        with open(f"{host.number}.log", "w") as log:
-            servers[host] = subprocess.Popen([*host.inside, CROCKET, *options.split()], stdout=log, stderr=log)
-    until(all_are_in_sync, 90, "the cluster starts")
-    crocket(f"health --wait -n {names(*hosts)}", seconds=90)
-    master = Remoting(names(*hosts)).masters()["broker-a"]
-    [alone] = [host for host in hosts if master.startswith(f"{host.address}:")]
-    others = [host for host in hosts if host is not alone]
-    crocket(f"admin updateTopic -b {master} -t orders -r 1 -w 1 -n {names(*hosts)}")
-    until(lambda: succeeds(Remoting(names(alone)).send, "orders", "old"), 30, "the master takes a message")
-    until(all_are_in_sync, 60, "all replicas are in sync")
+for host in hosts:
+    options = f"server --peers {names(*hosts).replace(';', ',')} --data {host.number} --set mappedFileSizeCommitLog=1048576"
+    servers.spawn(host.number, options, inside=host.inside)
+until(all_are_in_sync, 90, "the cluster starts")
+crocket(f"health --wait -n {names(*hosts)}", seconds=90)
+master = Remoting(names(*hosts)).masters()["broker-a"]
+[alone] = [host for host in hosts if master.startswith(f"{host.address}:")]
+others = [host for host in hosts if host is not alone]
+crocket(f"admin updateTopic -b {master} -t orders -r 1 -w 1 -n {names(*hosts)}")
+until(lambda: succeeds(Remoting(names(alone)).send, "orders", "old"), 30, "the master takes a message")
+until(all_are_in_sync, 60, "all replicas are in sync")
 
-    route_between("add", alone, others)
-    send_without_waiting(alone.address)
-    until(lambda: succeeds(Remoting(names(*others)).send, "orders", "new"), 60, "another master takes a message")
-    until(lambda: not succeeds(lock, alone.address, "first"), 60, "the lease ends")
-    ordered_pop_is_refused(alone.address)
-    until(lambda: succeeds(lock, others[0].address, "second"), 60, "the new master grants a lock")
-    assert not succeeds(lock, alone.address, "first")
-    until(lambda: "not master of broker-a any more: neither" in Path(f"{alone.number}.log").read_text(), 60, "the master steps down")
-    until(lambda: "broker-a" not in Remoting(names(alone)).masters(), 60, "its name server has no master")
-    until(lambda: succeeds(pull, alone.address), 60, "it is readable as a replica")
-    until(lambda: tail(alone)[0] == 1, 60, "tail says that the end may be stale")
-    lock(alone.address, "first", good=(BUSY,))
-    assert tail(alone, *others) == (0, {"old", "new"})
-    crocket(f"send orders -m new -n {names(alone, *others)}")
+route_between("add", alone, others)
+send_without_waiting(alone.address)
+until(lambda: succeeds(Remoting(names(*others)).send, "orders", "new"), 60, "another master takes a message")
+until(lambda: not succeeds(lock, alone.address, "first"), 60, "the lease ends")
+ordered_pop_is_refused(alone.address)
+until(lambda: succeeds(lock, others[0].address, "second"), 60, "the new master grants a lock")
+assert not succeeds(lock, alone.address, "first")
+until(lambda: "not master of broker-a any more: neither" in servers[alone.number].log(), 60, "the master steps down")
+until(lambda: "broker-a" not in Remoting(names(alone)).masters(), 60, "its name server has no master")
+until(lambda: succeeds(pull, alone.address), 60, "it is readable as a replica")
+until(lambda: tail(alone)[0] == 1, 60, "tail says that the end may be stale")
+lock(alone.address, "first", good=(BUSY,))
+assert tail(alone, *others) == (0, {"old", "new"})
+crocket(f"send orders -m new -n {names(alone, *others)}")
 
-    java = frames.Connection(names(alone), 30)
-    java.ask(ROUTE, dict(topic="orders"))
-    assert java.socket.recv(1) == b"", "the connection of a Java client ends, so that it takes the next name server"
+java = frames.Connection(names(alone), 30)
+java.ask(ROUTE, dict(topic="orders"))
+assert java.socket.recv(1) == b"", "the connection of a Java client ends, so that it takes the next name server"
 
-    route_between("del", alone, others)
-    until(all_are_in_sync, 90, "the machine joins again")
-    until(lambda: tail(alone) == (0, {"old", "new"}), 60, "its name server knows the master again")
-    discards = f"admin listDiscards -n {names(*others)}"
-    until(lambda: "cut off in a failover" in crocket(discards, check=False).stdout, 60, "the journal has the message that was cut")
+route_between("del", alone, others)
+until(all_are_in_sync, 90, "the machine joins again")
+until(lambda: tail(alone) == (0, {"old", "new"}), 60, "its name server knows the master again")
+discards = f"admin listDiscards -n {names(*others)}"
+until(lambda: "cut off in a failover" in crocket(discards, check=False).stdout, 60, "the journal has the message that was cut")
 
-    # Another cluster may share the name server, but not the names of its replica groups.
-    register("broker-a", good=(INVALID_REQUEST,))
-    register("other-a", good=(0,))
+# Another cluster may share the name server, but not the names of its replica groups.
+register("broker-a", good=(INVALID_REQUEST,))
+register("other-a", good=(0,))

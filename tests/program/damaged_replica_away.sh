@@ -11,7 +11,7 @@ wait "$last" "$master"
 damage 0 3 0
 damage 0 6 0
 damage 1 6 0
-python3 "$(dirname "$0")/late_response.py" 9877 9876 clusterAddrTable >logp 2>&1 &
+python3 "$(dirname "$0")/support/late_response.py" 9877 9876 clusterAddrTable >logp 2>&1 &
 servers="$servers $!"
 await grep listening logp
 NAMESRV_ADDR=127.0.0.1:9877

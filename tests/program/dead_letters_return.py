@@ -1,4 +1,4 @@
-"""Resends dead letters after a restart, when the broker has seen no consumer, and with --purge. Also shows what unshare and a purge count."""
+"""Dead letters return to groups of every protocol, also when no consumer runs and the topic has moved."""
 
 import re
 from pathlib import Path
@@ -7,7 +7,7 @@ from harness.machines import until
 from harness.protocols.grpc import Grpc
 from harness.protocols.http_api import Http
 from harness.protocols.remoting import SEND, Remoting
-from local_servers import NAMES, Servers, crocket, printed
+from harness.servers import NAMES, crocket, printed, servers
 
 A, DELETE_TOPIC = "127.0.0.1:10911", 215
 SERVER = "server --data a --advertise 127.0.0.1 --remoting-port -1 --http-port 8070"
@@ -38,50 +38,47 @@ def comes_again(name):
     return name in [message["body"] for message in http.take(name, name, order=True)]
 
 
-with Servers() as servers:
-    servers.start("a", SERVER, brokerName="broker-a", sharedQueuesFrom=0)
-    servers.start("b", f"broker -n {NAMES} --data b --advertise 127.0.0.1 --broker-port 10921 --grpc-port 8091", brokerName="broker-b")
-    remoting, grpc, http = connect()
-    for name, order in GROUPS.items():
-        crocket(f"admin updateTopic -b {A} -t {name} -r 1 -w 1")
-        crocket(f"admin updateSubGroup -c DefaultCluster -g {name} -r 0 {order}")
-        until(lambda name=name: len(remoting.masters()) == 2 and bool(remoting.brokers(name)), 30, f"{name} has a route")
-        fails(name)
-        remoting.send(name, name)
-    for name in GROUPS:
-        until(lambda name=name: fails(name), 30, f"{name} has a dead letter")
-    crocket("admin scale moved --brokers broker-b -w 0")
-    remoting.ask(A, DELETE_TOPIC, dict(topic="moved"))  # what --finish does 35 s later
+servers.start("a", SERVER, brokerName="broker-a", sharedQueuesFrom=0)
+servers.start("b", f"broker -n {NAMES} --data b --advertise 127.0.0.1 --broker-port 10921 --grpc-port 8091", brokerName="broker-b")
+remoting, grpc, http = connect()
+for name, order in GROUPS.items():
+    crocket(f"admin updateTopic -b {A} -t {name} -r 1 -w 1")
+    crocket(f"admin updateSubGroup -c DefaultCluster -g {name} -r 0 {order}")
+    until(lambda name=name: len(remoting.masters()) == 2 and bool(remoting.brokers(name)), 30, f"{name} has a route")
+    fails(name)
+    remoting.send(name, name)
+for name in GROUPS:
+    until(lambda name=name: fails(name), 30, f"{name} has a dead letter")
+crocket("admin scale moved --brokers broker-b -w 0")
+remoting.ask(A, DELETE_TOPIC, dict(topic="moved"))  # what --finish does 35 s later
 
-    servers["a"].terminate()
-    servers["a"].wait()
-    refused = crocket("store unshare a", check=False)
-    assert refused.returncode == 1 and "has dead letters" in refused.stderr, refused
-    assert Path("a/sharedqueues").exists(), "the refusal has changed the store"
-    servers.start("a", SERVER, brokerName="broker-a")
-    remoting, grpc, http = connect()
-    until(lambda: len(remoting.masters()) == 2 and len(remoting.brokers("moved")) == 1, 60, "both brokers have registered")
-    remoting.lock("pulls", "pulls", "crashed")  # what an ordered consumer leaves behind
-    for name in GROUPS:
-        assert "1 sent back and purged" in crocket(f"admin resendDeadLetters -g {name} --purge").stdout
-    for name in GROUPS:
-        until(lambda name=name: comes_again(name), 30, f"{name} gets its dead letter")
-    unlimited = dict(a="CLIENT_INNER_PRODUCER", b="%RETRY%pulls", c="TBW102", d=1, e=0, f=0, g=1, h=0, i="", j=0, l=2**31 - 1)
-    remoting.lock("pulls", "pulls", "crashed")
-    remoting.ask(A, SEND, unlimited, b"overtaken")
-    until(lambda: "overtaken" in crocket("tail %DLQ%pulls --from-beginning --end").stdout, 30, "a client's retry without a limit is a dead letter")
+servers["a"].end()
+refused = crocket("store unshare a", check=False)
+assert refused.returncode == 1 and "has dead letters" in refused.stderr, refused
+assert Path("a/sharedqueues").exists(), "the refusal has changed the store"
+servers.start("a", SERVER, brokerName="broker-a")
+remoting, grpc, http = connect()
+until(lambda: len(remoting.masters()) == 2 and len(remoting.brokers("moved")) == 1, 60, "both brokers have registered")
+remoting.lock("pulls", "pulls", "crashed")  # what an ordered consumer leaves behind
+for name in GROUPS:
+    assert "1 sent back and purged" in crocket(f"admin resendDeadLetters -g {name} --purge").stdout
+for name in GROUPS:
+    until(lambda name=name: comes_again(name), 30, f"{name} gets its dead letter")
+unlimited = dict(a="CLIENT_INNER_PRODUCER", b="%RETRY%pulls", c="TBW102", d=1, e=0, f=0, g=1, h=0, i="", j=0, l=2**31 - 1)
+remoting.lock("pulls", "pulls", "crashed")
+remoting.ask(A, SEND, unlimited, b"overtaken")
+until(lambda: "overtaken" in crocket("tail %DLQ%pulls --from-beginning --end").stdout, 30, "a client's retry without a limit is a dead letter")
 
-    crocket(f"admin updateTopic -b {A} -t again -r 1 -w 1")
-    until(lambda: bool(remoting.brokers("again")), 30, "again has a route")
-    remoting.send("again", "purged")
-    crocket(f"admin updateSubGroup -b {A} -g again -o true")
-    until(lambda: bool(http.take("again", "again", order=True, invisible=1)), 30, "an ordered group gets the message")
-    until(lambda: printed("topic again")["consumers"][0]["groupRetries"] == 1, 30, "it is a retry")
-    assert re.search(r"retries that stay .*-> 0", crocket("admin purgeTopic -t again --dry-run").stdout)
+crocket(f"admin updateTopic -b {A} -t again -r 1 -w 1")
+until(lambda: bool(remoting.brokers("again")), 30, "again has a route")
+remoting.send("again", "purged")
+crocket(f"admin updateSubGroup -b {A} -g again -o true")
+until(lambda: bool(http.take("again", "again", order=True, invisible=1)), 30, "an ordered group gets the message")
+until(lambda: printed("topic again")["consumers"][0]["groupRetries"] == 1, 30, "it is a retry")
+assert re.search(r"retries that stay .*-> 0", crocket("admin purgeTopic -t again --dry-run").stdout)
 
-    crocket(f"admin updateSubGroup -b {A} -g blue --attributes +lane.of=billing,+lane.percent=5")
-    for name in GROUPS:  # they are given no further attempt
-        crocket(f"admin purgeTopic -t %DLQ%{name}")
-    servers["a"].terminate()
-    servers["a"].wait()
-    assert "group blue is a lane" in crocket("store unshare a").stderr
+crocket(f"admin updateSubGroup -b {A} -g blue --attributes +lane.of=billing,+lane.percent=5")
+for name in GROUPS:  # they are given no further attempt
+    crocket(f"admin purgeTopic -t %DLQ%{name}")
+servers["a"].end()
+assert "group blue is a lane" in crocket("store unshare a").stderr

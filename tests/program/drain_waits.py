@@ -1,8 +1,8 @@
-"""Drains topics with a lane's retry, with an unread message, with a deleted group, and with nothing."""
+"""`drain` says what keeps a topic on the broker that it leaves."""
 
 from harness.machines import until
 from harness.protocols.remoting import COMMIT, Remoting
-from local_servers import NAMES, Servers, crocket, printed
+from harness.servers import NAMES, crocket, printed, servers
 
 
 def drain(topic):
@@ -22,37 +22,36 @@ def lane_fails():
     return bool(messages)
 
 
-with Servers() as servers:
-    servers.start("a", "server --data a --advertise 127.0.0.1 --remoting-port -1", brokerName="broker-a")
-    servers.start("b", f"broker -n {NAMES} --data b --advertise 127.0.0.1 --broker-port 10921 --grpc-port 8091", brokerName="broker-b")
-    client = Remoting(NAMES)
-    for topic in "orders", "unread", "empty", "kept", "retried":
-        crocket(f"admin updateTopic -b 127.0.0.1:10911 -t {topic} -r 1 -w 1")
-        until(lambda topic=topic: len(client.masters()) == 2 and bool(client.brokers(topic)), 30, f"{topic} has a route")
-    crocket("admin updateSubGroup -c DefaultCluster -g billing")
-    crocket("admin updateSubGroup -c DefaultCluster -g blue --attributes +lane.of=billing,+lane.percent=100")
-    until(lane_is_open, 30, "the lane opens")
-    client.send("orders", "fails")
-    until(lane_fails, 30, "the lane gets the message")
-    client.send("unread", "waits")
+servers.start("a", "server --data a --advertise 127.0.0.1 --remoting-port -1", brokerName="broker-a")
+servers.start("b", f"broker -n {NAMES} --data b --advertise 127.0.0.1 --broker-port 10921 --grpc-port 8091", brokerName="broker-b")
+client = Remoting(NAMES)
+for topic in "orders", "unread", "empty", "kept", "retried":
+    crocket(f"admin updateTopic -b 127.0.0.1:10911 -t {topic} -r 1 -w 1")
+    until(lambda topic=topic: len(client.masters()) == 2 and bool(client.brokers(topic)), 30, f"{topic} has a route")
+crocket("admin updateSubGroup -c DefaultCluster -g billing")
+crocket("admin updateSubGroup -c DefaultCluster -g blue --attributes +lane.of=billing,+lane.percent=100")
+until(lane_is_open, 30, "the lane opens")
+client.send("orders", "fails")
+until(lane_fails, 30, "the lane gets the message")
+client.send("unread", "waits")
 
-    until(lambda: "1 messages are still to come where it leaves: retries of groups or their lanes" in drain("orders"), 20, "the retry is told")
-    assert "1 messages still wait to be consumed" in (said := drain("unread")), said
-    assert "until clients know the new route" in (said := drain("empty")), said
-    assert "0 messages" not in (said := drain("orders") + drain("empty")), said
+until(lambda: "1 messages are still to come where it leaves: retries of groups or their lanes" in drain("orders"), 20, "the retry is told")
+assert "1 messages still wait to be consumed" in (said := drain("unread")), said
+assert "until clients know the new route" in (said := drain("empty")), said
+assert "0 messages" not in (said := drain("orders") + drain("empty")), said
 
-    for group in "slow", "former":
-        crocket(f"admin updateSubGroup -b 127.0.0.1:10911 -g {group}")
-        client.at(client.writer("kept"), COMMIT, dict(consumerGroup=group, topic="kept", queueId=0, commitOffset=0))
-    client.send("kept", "waits")
-    crocket("admin deleteSubGroup -c DefaultCluster -g former --yes")
-    said = drain("kept")
-    assert "group slow has 1 messages to consume, such as of kept" in said, said
-    assert "group former was deleted, but its offsets keep 1 messages" in said, said
-    crocket(said.split("come back: crocket ")[1].splitlines()[0] + " --yes")
-    assert "former" not in (said := drain("kept")), said
+for group in "slow", "former":
+    crocket(f"admin updateSubGroup -b 127.0.0.1:10911 -g {group}")
+    client.at(client.writer("kept"), COMMIT, dict(consumerGroup=group, topic="kept", queueId=0, commitOffset=0))
+client.send("kept", "waits")
+crocket("admin deleteSubGroup -c DefaultCluster -g former --yes")
+said = drain("kept")
+assert "group slow has 1 messages to consume, such as of kept" in said, said
+assert "group former was deleted, but its offsets keep 1 messages" in said, said
+crocket(said.split("come back: crocket ")[1].splitlines()[0] + " --yes")
+assert "former" not in (said := drain("kept")), said
 
-    client.send("retried", "fails")
-    client.send_back(next(iter(client.consume("retried", "slow"))), "slow", 1)
-    client.at(client.writer("retried"), COMMIT, dict(consumerGroup="slow", topic="retried", queueId=0, commitOffset=1))
-    until(lambda: "group slow has 1 messages to consume, such as of retried" in drain("retried"), 20, "the group of a due retry is named")
+client.send("retried", "fails")
+client.send_back(next(iter(client.consume("retried", "slow"))), "slow", 1)
+client.at(client.writer("retried"), COMMIT, dict(consumerGroup="slow", topic="retried", queueId=0, commitOffset=1))
+until(lambda: "group slow has 1 messages to consume, such as of retried" in drain("retried"), 20, "the group of a due retry is named")

@@ -1,9 +1,9 @@
-"""A group that pulls, one that pops, and one that pops in order fail on a message; the server restarts between the attempts."""
+"""Why a consumer has failed on a message reaches the dead letter, and the tools show it as text."""
 
 from harness.machines import until
 from harness.protocols import frames, now_ms
 from harness.protocols.remoting import NOT_FOUND, POLLING_TIMEOUT, POP, SEND_BACK, Remoting
-from local_servers import NAMES, Servers, crocket, printed
+from harness.servers import NAMES, crocket, printed, servers
 
 CHANGE_INVISIBLE = 200053
 GIVEN, KEPT = "KeyError: 'card'\n\x1b[2J<b>é</b>", "KeyError: 'card'  [2J<b>é</b>"
@@ -44,30 +44,28 @@ def states():
     return {g["group"]: (g["state"], g.get("failure")) for g in printed("where order-17 -t orders")["messages"][0]["groups"]}
 
 
-with Servers() as servers:
-    client = start()
-    crocket("admin updateTopic -b 127.0.0.1:10911 -t orders -r 1 -w 1")
-    for name in GROUPS:
-        crocket(f"admin updateSubGroup -c DefaultCluster -g {name}")
-    until(lambda: bool(client.brokers("orders")), 30, "the topic has a route")
-    broker = client.writer("orders")
-    client.send("orders", "a lamp", key="order-17")
-    (first,) = client.consume("orders", "pulls")
-    send_back(first.handle[1], "pulls", 1, failureReason=GIVEN)
-    fail_popped("pops")
-    fail_popped("ordered")
-    until(lambda: [failure for _, failure in states().values()] == [KEPT] * 3, 30, "where tells why a retry waits")
+client = start()
+crocket("admin updateTopic -b 127.0.0.1:10911 -t orders -r 1 -w 1")
+for name in GROUPS:
+    crocket(f"admin updateSubGroup -c DefaultCluster -g {name}")
+until(lambda: bool(client.brokers("orders")), 30, "the topic has a route")
+broker = client.writer("orders")
+client.send("orders", "a lamp", key="order-17")
+(first,) = client.consume("orders", "pulls")
+send_back(first.handle[1], "pulls", 1, failureReason=GIVEN)
+fail_popped("pops")
+fail_popped("ordered")
+until(lambda: [failure for _, failure in states().values()] == [KEPT] * 3, 30, "where tells why a retry waits")
 
-    servers["a"].terminate()
-    servers["a"].wait()
-    client = start()
-    retries = []
-    until(lambda: retries.extend(client.retries("orders", "pulls")) or bool(retries), 30, "the retry comes")
-    send_back(retries[0].handle[1], "pulls", -1)  # the last attempts give no reason, as if the consumer had crashed
-    for name in ("pops", "ordered"):
-        send_back(pop(name)[0], name, -1)
-    until(lambda: states() == dict.fromkeys(GROUPS, ("deadLetter", KEPT)), 30, "where tells why they are dead letters")
-    assert crocket("where order-17 -t orders").stdout.count(f"last failure: {KEPT}\n") == 3
-    for name in GROUPS:
-        until(lambda name=name: bool(client.brokers(f"%DLQ%{name}")), 30, "the dead letters have a route")
-        assert f"failure=[{KEPT}]  a lamp" in crocket(f"tail %DLQ%{name} --from-beginning --end").stdout
+servers["a"].end()
+client = start()
+retries = []
+until(lambda: retries.extend(client.retries("orders", "pulls")) or bool(retries), 30, "the retry comes")
+send_back(retries[0].handle[1], "pulls", -1)  # the last attempts give no reason, as if the consumer had crashed
+for name in ("pops", "ordered"):
+    send_back(pop(name)[0], name, -1)
+until(lambda: states() == dict.fromkeys(GROUPS, ("deadLetter", KEPT)), 30, "where tells why they are dead letters")
+assert crocket("where order-17 -t orders").stdout.count(f"last failure: {KEPT}\n") == 3
+for name in GROUPS:
+    until(lambda name=name: bool(client.brokers(f"%DLQ%{name}")), 30, "the dead letters have a route")
+    assert f"failure=[{KEPT}]  a lamp" in crocket(f"tail %DLQ%{name} --from-beginning --end").stdout

@@ -2,6 +2,7 @@
 # GET /api/health names a broker that hangs, first of all, within 3 s; and tells the next page the same at once. It names one that died,
 # as crocket doctor does, until it is back; not one that was stopped. A user who may not look at the cluster is told so.
 # usage: health_call.sh CROCKET
+# label: patient
 set -u
 . "$(dirname "$0")/processes"
 crocket=$1

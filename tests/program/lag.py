@@ -1,14 +1,15 @@
-"""Brings groups into each situation, and asks all tools for their lag."""
+"""consumerProgress, the Admin service, metrics, the console and top report the same lag, however a group consumes."""
 
 import json
 import urllib.request
 
 from harness.machines import suspend, until
 from harness.protocols import frames, now_ms
+from harness.protocols.admin_service import OK, ask_admin, connect_consumer
 from harness.protocols.grpc import duration
 from harness.protocols.http2 import field
 from harness.protocols.remoting import ACK, COMMIT, HEARTBEAT, POP, Remoting
-from local_servers import NAMES, OK, Servers, ask_admin, connect_consumer, crocket, printed
+from harness.servers import NAMES, crocket, printed, servers
 
 ADMIN, PROXY, STORED = 8088, 18081, 10
 remoting = Remoting(NAMES)
@@ -179,7 +180,7 @@ def lite_topics():
     assert accumulation("lite", {4: "a"}, number=1) == 2
 
 
-def behind_proxy(servers):
+def behind_proxy():
     servers.start("proxy", f"proxy -n {NAMES} --grpc-port {PROXY} --remoting-port {PROXY - 1}")
     create("proxied")
     consumer, _ = connect_consumer(PROXY, "consumer", "proxied", "proxied")
@@ -188,7 +189,7 @@ def behind_proxy(servers):
     expect("proxied", "pop through a proxy", STORED, in_flight=4)
 
 
-def second_broker(servers):
+def second_broker():
     servers.start("b", f"broker -n {NAMES} --data b --broker-port 10921 --grpc-port 8091", brokerName="broker-b", **KEYS)
     until(lambda: len(remoting.masters()) == 2, 10, "the second broker is registered")
 
@@ -210,7 +211,7 @@ def added_broker():
     assert TOOLS["top"]("deleted") is None
 
 
-def lost_broker(servers):
+def lost_broker():
     create("both")
     until(lambda: len(remoting.brokers("both")) == 2, 10, "both brokers have the topic")
     for broker in remoting.brokers("both"):
@@ -228,11 +229,10 @@ def lost_broker(servers):
 
 
 KEYS = dict(enableLmq="true", enableMultiDispatch="true", mappedFileSizeCommitLog=1 << 20)
-with Servers() as all_servers:
-    all_servers.start("a", "server --data a", adminGrpcPort=ADMIN, metricsExporterNames="BOTH", messageDelayLevel="1s", **KEYS)
-    for situation in pull, unusual_queues, pop_in_flight, ordered_pop, pop_retries, lite_topics:
-        situation()
-    behind_proxy(all_servers)
-    second_broker(all_servers)
-    added_broker()
-    lost_broker(all_servers)
+servers.start("a", "server --data a", adminGrpcPort=ADMIN, metricsExporterNames="BOTH", messageDelayLevel="1s", **KEYS)
+for situation in pull, unusual_queues, pop_in_flight, ordered_pop, pop_retries, lite_topics:
+    situation()
+behind_proxy()
+second_broker()
+added_broker()
+lost_broker()

@@ -1,6 +1,7 @@
 #!/bin/sh
 # A client's machine is gone without a word: its gRPC connection ends after 15 seconds. One whose process only hangs stays.
 # Two machines in network namespaces. usage: lost_client.sh CROCKET
+# label: patient
 set -u
 if [ "${2:-}" != inside ]; then
     # Without root or a kernel that lets it there is nothing to see.

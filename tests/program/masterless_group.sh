@@ -1,6 +1,7 @@
 #!/bin/sh
 # Commands that had to leave out a replica group, because controllers could give it no master, fail and name it.
 # usage: masterless_group.sh CROCKET
+# label: patient
 set -u
 . "$(dirname "$0")/own_network"
 export NAMESRV_ADDR=127.0.0.1:9876

@@ -1,4 +1,6 @@
-"""Compares docs/http.yml with a running server.
+"""docs/http.yml is true: the server does all that it describes, and nothing else.
+
+Compares docs/http.yml with a running server.
 
 Every response of these checks has to be as described, without further members, and in the end each described response, code and member has
 to have come. What the server takes beyond the document is found by trying every word in the texts of its source files.
@@ -7,20 +9,24 @@ to have come. What the server takes beyond the document is found by trying every
 import contextlib
 import itertools
 import re
-import sys
 import time
 from pathlib import Path
 
-import yaml
-
+from harness.isolation import skip
 from harness.machines import until
 from harness.protocols import frames, now_ms
 from harness.protocols.http_api import PORT, Connection, basic, target
 from harness.protocols.remoting import PULL, SEND
-from tenants.checks import add_user, run_checks, send_fields, wait_until_ready
-from tenants.clients import PATIENCE_S, Remoting, secret_of
-from tenants.servers import USERS, Servers
+from harness.servers import servers
+from harness.users import USERS, as_admin, secret_of
+from tenants.checks import add_user, run_checks, send_fields
+from tenants.clients import PATIENCE_S, Remoting
 from tenants.tenant import CREATE_GROUP, CREATE_TOPIC, encoded
+
+try:
+    import yaml
+except ImportError:
+    skip("it needs PyYAML")
 
 ROOT = Path(__file__).resolve().parents[2]
 DOCUMENT = yaml.safe_load((ROOT / "docs/http.yml").read_text())
@@ -141,13 +147,13 @@ def good_body(operation, topic):
     return dict(body="x") if operation is send else None if operation is receive else handles(topic)
 
 
-def starts(servers):
+def starts():
     keys = dict(mappedFileSizeCommitLog=16 << 20, autoCreateTopicEnable="false", autoCreateSubscriptionGroup="false")
-    servers.spawn("server", f"server --data data --console-port -1 --http-port {PORT}", USERS | keys)
-    wait_until_ready(servers, "server")
+    servers.spawn("server", f"server --data data --console-port -1 --http-port {PORT}", **USERS | keys)
+    servers["server"].wait_until_ready()
 
 
-def examples_and_members_of_a_message_are_taken(_):
+def examples_and_members_of_a_message_are_taken():
     topic = create(ns="red")
     examples = [one["value"] for one in send.content["examples"].values()] + [dict(body="x", deliverAt=now_ms() + 600000)]
     for example in examples:
@@ -162,7 +168,7 @@ def examples_and_members_of_a_message_are_taken(_):
     expect(acknowledge.call(topic, dict(handles=[result["handle"] for result in results]), ns="red"), 204)
 
 
-def a_warning_and_a_reason_are_passed_on(_):
+def a_warning_and_a_reason_are_passed_on():
     topic = create()
     expect(send.call(topic, dict(body=dict(order=17), properties=dict(empty=""))), 201, "warning")
     expect(change.call(topic, dict(handles=[take(topic, 1)[0]["handle"]], reason="no card"), invisible=0), 200)
@@ -170,13 +176,13 @@ def a_warning_and_a_reason_are_passed_on(_):
     assert (again["body"], again["failureReason"]) == ('{"order": 17}', "no card"), again
 
 
-def health_is_as_described(_):
+def health_is_as_described():
     described = DOCUMENT["paths"]["/health"]["get"]["responses"]["200"]["content"]["application/json"]["schema"]
     assert not (wrong := mismatch(expect(request("GET", "/health", user="stranger"), 200).json(), described, "health")), wrong
     expect(request("HEAD", "/health", user="stranger"), 200)
 
 
-def parameters_have_their_limits(_):
+def parameters_have_their_limits():
     for operation in OPERATIONS.values():
         for name, parameter in operation.parameters.items():
             schema, good, bad = parameter["schema"], [], [None] * parameter.get("required", False)
@@ -192,7 +198,7 @@ def parameters_have_their_limits(_):
                 assert response.status == 400 if value in bad else response.status < 300, f"{name}={value}: {response}"
 
 
-def a_receive_has_its_defaults(_):
+def a_receive_has_its_defaults():
     defaults, topic = {name: one["schema"].get("default") for name, one in receive.parameters.items()}, create()
     expect(send.call(topic, [dict(body="x", tag="a")] * 20), 201)
     take(topic, 1)
@@ -201,7 +207,7 @@ def a_receive_has_its_defaults(_):
         assert len(messages) == defaults["max"] and before <= messages[0]["visibleAt"] - defaults["invisible"] * 1000 <= now_ms(), messages
 
 
-def lists_have_their_limits(_):
+def lists_have_their_limits():
     topic, messages = create(), send.content["schema"]["oneOf"][1]
     for operation in acknowledge, acknowledge_by_post, change:
         limits = operation.content["schema"]["properties"]["handles"]
@@ -213,7 +219,7 @@ def lists_have_their_limits(_):
         expect(send.call(topic, [dict(body="x")] * count), status)
 
 
-def no_other_parameter_or_member_is_taken(_):
+def no_other_parameter_or_member_is_taken():
     """The refusal has to be the one for a word that the server has never heard of, not one for the value."""
     topic, own = create(), "neverHeardOf"
     assert set(MESSAGE["properties"]) | set(receive.parameters) <= set(WORDS), "the words of the source files are not found"
@@ -229,7 +235,7 @@ def no_other_parameter_or_member_is_taken(_):
                 assert expect(call(word), 400).json()["error"] == refusal.replace(own, word), f"{operation.method} {operation.path} knows {word}"
 
 
-def no_other_path_or_method_is_served(_):
+def no_other_path_or_method_is_served():
     topic = create()
     paths = {text.replace("*", "{topic}") for text in LITERALS if text.startswith("/") and re.fullmatch(r"[/\w*]+", text)}
     paths |= {"/", "/topics", *(f"{path}/more" for path in paths)}
@@ -242,7 +248,7 @@ def no_other_path_or_method_is_served(_):
                 assert not (wrong := mismatch(response.json(), DOCUMENT["components"]["schemas"]["Error"], path)), wrong
 
 
-def odd_messages_are_marked(_):
+def odd_messages_are_marked():
     topic = create()
     ask(SEND, send_fields(topic, "UNIQ_KEY\1a\2") | dict(f=COMPRESSED), b"not compressed")
     with contextlib.closing(Remoting(10911, "admin")) as admin:  # the properties of a batch are in its body, so they can be any bytes
@@ -251,8 +257,8 @@ def odd_messages_are_marked(_):
     assert first["compressed"] and second["percentEncoded"] and second["tag"] == "%FF", (first, second)
 
 
-def errors_are_as_described(servers):
-    add_user(servers, "guest", secret_of("guest"))
+def errors_are_as_described():
+    add_user("guest", secret_of("guest"))
     for operation in OPERATIONS.values():
         body = good_body(operation, topic := create())
         expect(operation.call(topic, body, user="stranger"), 401)
@@ -270,7 +276,7 @@ def errors_are_as_described(servers):
     expect(acknowledge.call(topic, late), 410)
 
 
-def a_group_that_pulls_is_a_conflict(_):
+def a_group_that_pulls_is_a_conflict():
     topic = create()
     expect(send.call(topic, dict(body="x")), 201)
     ask(CREATE_GROUP, {}, encoded(dict(groupName="pulling")))
@@ -278,15 +284,15 @@ def a_group_that_pulls_is_a_conflict(_):
     expect(receive.call(topic, consumer="pulling"), 409)
 
 
-def a_closed_topic_is_unavailable(_):
+def a_closed_topic_is_unavailable():
     topic = create()
     ask(CREATE_TOPIC, dict(topic=topic, readQueueNums=1, writeQueueNums=1, perm=6, attributes="+mirror.role=closed"))
     expect(send.call(topic, dict(body="x")), 503)
 
 
-def one_of_many_messages_can_fail(servers):
+def one_of_many_messages_can_fail():
     topic = create()
-    servers.admin("updateBrokerConfig", "-b", "127.0.0.1:10911", "-k", "timerCongestNumEachSlot", "-v", "1")
+    as_admin("updateBrokerConfig", "-b", "127.0.0.1:10911", "-k", "timerCongestNumEachSlot", "-v", "1")
     messages = [dict(body="x", properties=dict(empty="")), dict(body="x", deliverAt=now_ms() + 600000)]
     got = []
     until(lambda: got.append(send.call(topic, messages)) or got[-1].status != 201, PATIENCE_S, "too many messages are due at once")
@@ -294,14 +300,14 @@ def one_of_many_messages_can_fail(servers):
     assert "id" in results[0] and "error" in results[1], results
 
 
-def a_quota_holds_with_a_connection_for_each_request(servers):
+def a_quota_holds_with_a_connection_for_each_request():
     topic = create()
-    add_user(servers, "greedy", secret_of("greedy"), "Topic:* Pub Allow")
-    servers.admin("updateBrokerConfig", "-b", "127.0.0.1:10911", "-k", "userBytesPerSecond", "-v", "100000")
+    add_user("greedy", secret_of("greedy"), "Topic:* Pub Allow")
+    as_admin("updateBrokerConfig", "-b", "127.0.0.1:10911", "-k", "userBytesPerSecond", "-v", "100000")
     expect(send.call(topic, dict(body="x" * 4000000), user="greedy"), 201)  # most of it is read before the login
     expect(send.call(topic, dict(body="x"), user="greedy"), 429, "user greedy")
     expect(send.call(topic, dict(body="x")), 201)
-    servers.admin("updateBrokerConfig", "-b", "127.0.0.1:10911", "-k", "addressRequestsPerSecond", "-v", "2")
+    as_admin("updateBrokerConfig", "-b", "127.0.0.1:10911", "-k", "addressRequestsPerSecond", "-v", "2")
     assert any(send.call(topic, dict(body="x")).status == 429 for _ in range(50))
 
 
@@ -314,7 +320,7 @@ def unseen(node, where):
         yield from unseen(inner, f"{where}.{name}" if name else where)
 
 
-def all_that_is_described_has_come(_):
+def all_that_is_described_has_come():
     responses = {id(one): (status, one) for o in OPERATIONS.values() for status, r in o.described["responses"].items() for one in [resolved(r)]}
     missing = {status for key, (status, _) in responses.items() if key not in seen}
     for _, response in responses.values():
@@ -324,7 +330,6 @@ def all_that_is_described_has_come(_):
 
 
 run_checks(
-    Servers(sys.argv[1]),
     (
         starts,
         examples_and_members_of_a_message_are_taken,

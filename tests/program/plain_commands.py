@@ -1,4 +1,4 @@
-"""Runs the plain commands, and checks what they have done with the commands that read, send and consume."""
+"""create, set, delete, pause, resume, reset, purge and restore: on one server, on brokers that differ or are away, and on three --peers."""
 
 import json
 import os
@@ -7,7 +7,8 @@ import subprocess
 from pathlib import Path
 
 from harness.machines import until
-from local_servers import CROCKET, NAMES, Servers, crocket, printed
+from harness.peers import start_cluster
+from harness.servers import CROCKET, NAMES, crocket, printed, servers
 
 SOURCES = Path(__file__).resolve().parents[2] / "src"
 CLUSTER, A, B = "-c DefaultCluster", "127.0.0.1:10911", "127.0.0.1:10921"
@@ -347,7 +348,7 @@ def only_replicas_have_the_deleted_topic():
     assert crocket("restore topic partly --skip-missing").stdout.count("topic partly has") == 2
 
 
-def without_users(servers):
+def without_users():
     servers.start("open", "server --data open --advertise 127.0.0.1 --remoting-port -1")
     until(masters, 60, "the broker has registered")
     warns("create user shop --topic orders", "authorizationEnabled=false")
@@ -425,7 +426,7 @@ def protected_context():
     expect_topic("prices")
 
 
-def start_broker(servers, name, port, **settings):
+def start_broker(name, port, **settings):
     servers.start(name, f"broker -n {NAMES} --data {name} --advertise 127.0.0.1 --broker-port {port} --grpc-port {port - 2000}", brokerName=name, **USERS, **settings)
     until(lambda: f"127.0.0.1:{port}" in masters(), 60, f"{name} has registered")
 
@@ -480,7 +481,7 @@ def a_pause_survives_scaling():
     expect_topic("held-fifo", 8, 8, False, 4, {"message.type": "FIFO"})
 
 
-def name_servers_differ(servers):
+def name_servers_differ():
     other = "127.0.0.1:9886"
     create = f"create topic keyed --ordered -n {NAMES};{other}"
 
@@ -497,9 +498,9 @@ def name_servers_differ(servers):
     assert result(create) == "changed" and lists() == ["a:2;b:2"] * 2
 
 
-def brokers_differ(servers):
+def brokers_differ():
     crocket("create user early --topic t,pu,q")
-    start_broker(servers, "b", 10921)
+    start_broker("b", 10921)
     done = crocket("set user early --revoke-topic t --revoke-topic pu --new-secret")
     assert done.stdout == f"changed user early\nsecret: {secret_at(A, 'early')}\nTopic:q: Allow Pub,Sub,Get\n" and "1 of 2 brokers" in done.stderr, done
     crocket("create user early --topic q")
@@ -514,10 +515,9 @@ def brokers_differ(servers):
     expect_topic("both", 8, 8, True, 6, {"reserve.time": "48"})
     a_master_lacks_the_group()
     a_pause_survives_scaling()
-    name_servers_differ(servers)
+    name_servers_differ()
 
-    servers["b"].terminate()
-    servers["b"].wait()
+    servers["b"].end()
     refused("create topic late", 1, "nothing was created")
     expect_topic("late")
     refused("set topic both --retention 3d", 1, "has not reached every broker")
@@ -527,7 +527,7 @@ def brokers_differ(servers):
     assert crocket("set user early --new-secret", check=False).stdout.count(secret_at(A, "early")) == 1
     refused("delete topic both", 1, "nothing was deleted")
     crocket("delete topic both --skip-missing")
-    start_broker(servers, "b", 10921)
+    start_broker("b", 10921)
     assert result("create group late") == "created"
     expect_group("late", groupName="late")
     crocket(f"admin updateSubGroup -b {A} -g uneven -r 3 -s false --attributes +consume.rate=5/s")
@@ -537,28 +537,20 @@ def brokers_differ(servers):
     crocket("set topic both --ordered")
     assert "a:8;b:8" in crocket("admin updateOrderConf -t both -m get").stdout
 
-    start_broker(servers, "c", 10931, brokerClusterName="Other")
+    start_broker("c", 10931, brokerClusterName="Other")
     refused("create topic far", 2, "(DefaultCluster, Other): choose one with --cluster")
     crocket("create topic far --cluster Other")
     assert [topic_at(address, "far") is not None for address in masters()] == [False, False, True]
 
 
-def start_peers(servers):
-    peers = [f"127.0.0.{i}:987{i}" for i in (1, 2, 3)]
-    os.environ["NAMESRV_ADDR"] = ";".join(peers)
-    settings = USERS | dict(mappedFileSizeCommitLog=1 << 20, slowMasterStepsAside="false")
-    for i in 1, 2, 3:
-        line = f"server --peers {','.join(peers)} --namesrv-port 987{i} --data peer{i} " + " ".join(f"--set {key}={value}" for key, value in settings.items())
-        with open(f"peer{i}.log", "w") as log:
-            servers[i] = subprocess.Popen([CROCKET, *line.split()], stdout=log, stderr=log)
-    until(lambda: crocket(f"admin getSyncStateSet -a 127.0.0.1:9873 {CLUSTER}", check=False).stdout.count("\nInSync") == 9, 180, "all replicas are in sync")
+def start_peers():
+    start_cluster(**USERS, slowMasterStepsAside="false")
     until(lambda: len(masters()) == 3 and works("health"), 60, "the cluster is healthy")
 
 
-def machine_dies(servers):
+def machine_dies():
     """The commands wait for the failover."""
-    servers[1].kill()
-    servers[1].wait()
+    servers[1].crash()
     crocket("set group fifo --rate 5/h", seconds=120)
     crocket("create topic later --retention 1d", seconds=120)
     until(lambda: len(masters()) == 3 and not any(address.startswith("127.0.0.1:") for address in masters()), 60, "the others are masters")
@@ -567,23 +559,22 @@ def machine_dies(servers):
 
 
 os.environ.update(keys("admin", "a-long-secret"), NAMESRV_ADDR=NAMES)
-with Servers() as processes:
-    processes.start("a", "server --data a --advertise 127.0.0.1 --remoting-port -1", brokerName="a", **USERS)
-    everyday(1)
-    group_with_a_member()
-    groups_share_a_retry_topic()
-    two_deletions()
-    retention_without_delete()
-    without_trash()
-    mistakes()
-    help_and_completion()
-    protected_context()
-    brokers_differ(processes)
-with Servers() as processes:
-    start_peers(processes)
-    everyday(3)
-    only_replicas_have_the_deleted_topic()
-    machine_dies(processes)
-with Servers() as processes:
-    os.environ["NAMESRV_ADDR"] = NAMES
-    without_users(processes)
+servers.start("a", "server --data a --advertise 127.0.0.1 --remoting-port -1", brokerName="a", **USERS)
+everyday(1)
+group_with_a_member()
+groups_share_a_retry_topic()
+two_deletions()
+retention_without_delete()
+without_trash()
+mistakes()
+help_and_completion()
+protected_context()
+brokers_differ()
+servers.stop()
+start_peers()
+everyday(3)
+only_replicas_have_the_deleted_topic()
+machine_dies()
+servers.stop()
+os.environ["NAMESRV_ADDR"] = NAMES
+without_users()

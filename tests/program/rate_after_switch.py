@@ -1,13 +1,18 @@
-"""A former master claims its share under a new id. The broker that divides must not count it under the old one too."""
+"""After switchMaster a group gets its whole rate, although its consumers still read from the former masters.
+
+A former master claims its share under a new id. The broker that divides must not count it under the old one too.
+"""
 
 import json
 import time
 
 from harness.machines import until
+from harness.peers import start_cluster
 from harness.protocols.remoting import NOT_FOUND, PULL, Remoting
-from local_servers import crocket
+from harness.servers import crocket
 
 GET_CLAIMS = 7700120
+start_cluster()
 client = Remoting("127.0.0.1:9871")
 
 

@@ -1,4 +1,5 @@
-"""For refused_brokers.sh."""
+"""Brokers with users, but without credentials of their own, cannot ask each other when a group began. A group that runs still gets
+the messages of a broker that was away, and crocket doctor names the cause."""
 
 import json
 import os
@@ -6,7 +7,7 @@ from base64 import b64encode
 from urllib.request import Request, urlopen
 
 from harness.machines import until
-from local_servers import NAMES, Servers, crocket
+from harness.servers import NAMES, crocket, servers
 
 PORTS = dict(a=10911, b=10921)
 ADMIN = dict(ROCKETMQ_ACCESS_KEY="admin", ROCKETMQ_SECRET_KEY="password")
@@ -24,8 +25,7 @@ def start(name, **keys):
 
 
 def stop(name):
-    servers[name].terminate()
-    servers[name].wait()
+    servers[name].end()
 
 
 def receive(name, wait):
@@ -39,20 +39,19 @@ def findings():
     return [finding["name"] for finding in json.loads(crocket("doctor --json", check=False).stdout)["findings"]]
 
 
-with Servers() as servers:
-    servers.start("names", "namesrv --data names")
-    start("a")
-    start("b")
-    crocket("admin updateTopic -c DefaultCluster -t orders -r 1 -w 1")
-    stop("b")
-    receive("a", 0)
-    start("b")
-    for _ in range(3):
-        crocket(f"send orders -m order --address 127.0.0.1:{PORTS['b']} --queue 0")
-    received = receive("b", 20)
-    assert received.count('"body"') == 3, received
-    assert "brokers-refuse" in findings()
-    for name in PORTS:
-        stop(name)
-        start(name, innerClientAuthenticationCredentials='{"accessKey":"inner","secretKey":"secret"}')
-    assert "brokers-refuse" not in findings()
+servers.start("names", "namesrv --data names")
+start("a")
+start("b")
+crocket("admin updateTopic -c DefaultCluster -t orders -r 1 -w 1")
+stop("b")
+receive("a", 0)
+start("b")
+for _ in range(3):
+    crocket(f"send orders -m order --address 127.0.0.1:{PORTS['b']} --queue 0")
+received = receive("b", 20)
+assert received.count('"body"') == 3, received
+assert "brokers-refuse" in findings()
+for name in PORTS:
+    stop(name)
+    start(name, innerClientAuthenticationCredentials='{"accessKey":"inner","secretKey":"secret"}')
+assert "brokers-refuse" not in findings()

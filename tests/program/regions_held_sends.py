@@ -1,23 +1,29 @@
-"""The producers of regions_held_sends.sh."""
+"""Producers that never ask for routes again send to the first region while a topic moves to the other one and back: no send fails,
+all messages arrive in order, and transactions end where their half messages are."""
 
 import json
-import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from harness.machines import run, until
+from harness.machines import until
 from harness.protocols.grpc import Grpc
 from harness.protocols.remoting import Remoting
+from harness.regions import east, mirror, status, west
+from harness.servers import crocket, will_say
 
-crocket, east, west = sys.argv[1:]
 TOPIC = "orders"
-first_broker = Remoting(east).writer(TOPIC)
+for one in east, west:
+    one.start(enableTopicMessageTypeCheck="false", transactionTimeOut=600000)
+east.topic(TOPIC)
+mirror()
+will_say("^orders +forward +0 ", status)
+first_broker = Remoting(str(east)).writer(TOPIC)
 sent = {}
 stops = False
 
 
 def with_old_route(protocol):
-    client = protocol(east)
+    client = protocol(str(east))
     getattr(client, "routes", client).writer = lambda topic: first_broker
     return client
 
@@ -32,7 +38,7 @@ def produce(protocol):
 
 
 def switch(to):
-    until(lambda: run(crocket, "mirror", "switch", "--to", to, check=False).returncode == 0, 90, f"the topic moves to {to}")
+    until(lambda: crocket(f"mirror switch --to {to}", check=False).returncode == 0, 90, f"the topic moves to {to}")
 
 
 def let_them_send(producers):
@@ -41,7 +47,7 @@ def let_them_send(producers):
 
 
 def stored(region):
-    lines = run(crocket, "tail", "-n", region, TOPIC, "--from-beginning", "--end", "--json").stdout.splitlines()
+    lines = crocket(f"tail -n {region} {TOPIC} --from-beginning --end --json").stdout.splitlines()
     return sorted((m["queueId"], m["queueOffset"], m["body"]) for m in map(json.loads, lines))
 
 

@@ -1,8 +1,33 @@
-"""What waits, and the groups, when a topic is in two regions. usage: regions_pending.py CROCKET CASE..."""
+"""What waits, and the groups, when a topic is in two regions."""
+# An acting slave in a standby delivers no copy of a timed message.
+# test regions_acting, patient: acting_slave
+# Timed messages are delivered in one region only, and "mirror end" leaves no trace.
+# test regions_ending, patient: there_and_back
+# A forced switch keeps delayed and timed messages, and skips no pop in flight.
+# test regions_forced, patient: forced lost_region_returns too_large
+# Routes of other topics stay local; settings, pauses and retries of groups follow.
+# test regions_groups: standby_groups just_before not_mirrored
+# Many timed messages are copied once, by two mirrors, and delivered once across a switch.
+# test regions_many, patient: many
+# Offsets in readable copies: rewinds, several switches, both ways.
+# test regions_offsets: copy_offsets both_ways
+# What waits in release 0.1.0 is passed on when it is due, and the audit says so.
+# test regions_older, patient: older
+# Consumers that ask the standby's name server get their retries while a broker has release 0.1.0.
+# test regions_older_retries, patient: older_home older_standby
+# After a planned switch the old home can be turned off at once: all that has waited there is in the new one.
+# test regions_planned: planned dead_letters_read retry_finished_elsewhere forwarded_half_returns twin_transactions
+# Recalls are held during the pause of a switch.
+# test regions_recalls: recalls_in_pause
+# Retention in a standby keeps the copies of timed messages, and their recalls.
+# test regions_retention, patient: expiring_standby
+# A region returns after a forced switch with queues, brokers, groups and messages that the new home has never heard of.
+# test regions_returned: unknown_to_new_home broker_added
+# What searches and lists of groups show in two regions.
+# test regions_tools: found_once lag_and_modes
 
 import contextlib
 import json
-import os
 import random
 import shutil
 import signal
@@ -18,7 +43,7 @@ from harness.machines import suspend, until
 from harness.protocols import Refused, frames, now_ms, patiently
 from harness.protocols.grpc import Grpc
 from harness.protocols.remoting import ACK, COMMIT, HALF, HEARTBEAT, NOT_FOUND, POLLING_TIMEOUT, POP, PULL, SEND, Broker, Remoting
-from local_servers import CROCKET, Servers, crocket, printed
+from harness.servers import CROCKET, crocket, output, printed, release, servers
 
 ALL_OFFSETS, TOPIC_CONFIG, ALL_GROUPS, ALL_MODES, FORBIDDEN, MAX_OFFSET, NO_TOPIC = 43, 351, 201, 402, 353, 30, 17
 DUE_QUEUE, MIRROR_LAGS, CHANGE_INVISIBLE = 65535, 7700015, 200053
@@ -32,16 +57,10 @@ KEYS = dict(
     transactionTimeOut=1000,
     messageDelayLevel="1s 8s",
 )
-servers = Servers()
 
 
 def start(name, command, keys, program=CROCKET):
-    log = Path(f"{name}.log")
-    settings = [word for key, value in keys.items() for word in ("--set", f"{key}={value}")]
-    with log.open("w") as out:
-        servers[name] = subprocess.Popen([program, *command.split(), "--data", name, *settings], stdout=out, stderr=out)
-    until(lambda: servers[name].poll() is not None or "\nready" in "\n" + log.read_text(), 60, f"{name} starts")
-    assert servers[name].poll() is None, f"{name} has ended: {log.read_text()}"
+    servers.start(name, f"{command} --data {name}", program=program, **keys)
 
 
 class Region(Remoting):
@@ -128,8 +147,7 @@ class Region(Remoting):
 
 
 def end(name, how=signal.SIGKILL):
-    servers[name].send_signal(how)
-    servers.pop(name).wait()
+    servers.pop(name).end(how)
 
 
 def options(more):
@@ -137,8 +155,7 @@ def options(more):
 
 
 def mirror(more="--standby"):
-    with open("mirror.log", "a") as out:
-        servers["mirror"] = subprocess.Popen([CROCKET, "mirror", *options(more).split()], stdout=out, stderr=out)
+    servers.spawn("mirror", "mirror " + options(more))
     until(lambda: is_calm(more), 30, "the mirror has copied all")
 
 
@@ -306,8 +323,7 @@ def many(east, west):
     due_ms = now_ms() + 20000
     wanted = [east.send("orders", str(i), at_ms=due_ms + i % 3000).body for i in range(3000)]
     east.send("other", "not mirrored", at_ms=due_ms)
-    with open("mirror.log", "a") as out:
-        servers["second"] = subprocess.Popen([CROCKET, "mirror", *options("--standby").split()], stdout=out, stderr=out)
+    servers.spawn("second", "mirror " + options("--standby"))
     mirror()
     wanted += [east.send("orders", f"later-{i}", at_ms=due_ms + i % 3000).body for i in range(3000)]
     end("second")
@@ -320,7 +336,7 @@ def many(east, west):
 
 def older(east, west):
     """What waits in release 0.1.0 is passed on when it is due, also if that is upgraded meanwhile."""
-    east.start_empty(os.environ["CROCKET_0_1_0"])
+    east.start_empty(release("CROCKET_0_1_0"))
     east.create("orders")
     mirror()
     east.send("orders", "failing")
@@ -357,7 +373,7 @@ def retries_with_older(east, west):
 
 
 def older_home(east, west):
-    east.start_empty(os.environ["CROCKET_0_1_0"])
+    east.start_empty(release("CROCKET_0_1_0"))
     retries_with_older(east, west)
 
 
@@ -366,7 +382,7 @@ def older_standby(east, west):
     west.end()
     shutil.rmtree("west")
     start("names", f"namesrv --listen {west.ip}", {})
-    west_broker(west, "west", west.ip, program=os.environ["CROCKET_0_1_0"])
+    west_broker(west, "west", west.ip, program=release("CROCKET_0_1_0"))
     retries_with_older(east, west)
 
 
@@ -395,7 +411,7 @@ def acting_slave(east, west):
     until(lambda: crocket("admin brokerStatus -b 127.0.0.4:10911").stdout.split("timerCongestNum")[1].split()[1] == "3", 9, "the slave has them")
     end("west")
     west.close()
-    until(lambda: "this slave delivers its delayed" in Path("slave.log").read_text(), 30, "the slave acts")
+    until(lambda: "this slave delivers its delayed" in servers["slave"].log(), 30, "the slave acts")
     gets(reader(west, "local"), ["local"], "a timed message of another topic")
     assert bodies(east.consume("orders", "readers")) == ["delivered"]
     west_broker(west, "west", west.ip, **acts)
@@ -800,13 +816,12 @@ def both_ways(east, west):
     assert east.attributes("orders") == west.attributes("orders") == {"message.type": "DELAY"}
 
 
-for case in sys.argv[2:]:
-    with servers:
-        try:
-            globals()[case](Region("east", "127.0.0.2"), Region("west", "127.0.0.3"))
-        except BaseException:
-            subprocess.run(["sh", "-c", f'set -f; "$0" mirror {options("--status")}; set +f; tail -n 12 *.log', CROCKET])
-            raise
-    servers.clear()
+for case in sys.argv[1:]:
+    try:
+        globals()[case](Region("east", "127.0.0.2"), Region("west", "127.0.0.3"))
+    except Exception:
+        print(output(f"mirror {options('--status')}"))
+        raise
+    servers.stop()
     for data in "east", "west", "names", "slave", "other", "east2", "west2":
         shutil.rmtree(data, ignore_errors=True)

@@ -1,4 +1,4 @@
-"""Two brokers with fixed roles. Requests to b pass a relay, which can make changes between two steps of a command."""
+"""What was removed from a broker does not come back with a copy from another one, which the removal reaches later."""
 
 import json
 import os
@@ -8,10 +8,10 @@ from contextlib import closing, suppress
 from pathlib import Path
 from threading import Thread
 
-from change_table import GROUPS, MODES, Server
 from harness.machines import until
 from harness.protocols import frames
-from local_servers import NAMES, Servers, crocket
+from harness.servers import NAMES, crocket, servers
+from program.support.change_table import GROUPS, MODES, Server
 
 A, B, RELAY = Server("127.0.0.1:10911"), Server("127.0.0.1:10931"), Server("127.0.0.2:10931")
 UPDATE_GROUP, DELETE_GROUP, DELETE_TOPIC, FORBID = 200, 207, 215, 353
@@ -81,8 +81,7 @@ def a_new_broker_takes_nothing_that_was_removed_from_it():
     for group in "new-deleted", "new-limited", "new-kept":
         A.ask(FORBID, group=group, topic="orders", readable=False)
         admin(f"setConsumeMode -b {A.address} -t orders -g {group} -m POP")
-    servers["a"].terminate()  # b asks until a has a master again
-    servers["a"].wait()
+    servers["a"].end()  # b asks until a has a master again
     start("b", "b", RELAY.address)
     add_settings(B, "new")
     remove_settings(B, "new")
@@ -90,7 +89,7 @@ def a_new_broker_takes_nothing_that_was_removed_from_it():
     admin(f"updateTopic -b {B.address} -t gone")
     B.ask(DELETE_TOPIC, topic="gone")
     start("a", "a", A.address)
-    until(lambda: "took the settings" in Path("b.log").read_text() and not is_taking(), 60, "b takes the settings")
+    until(lambda: "took the settings" in servers["b"].log() and not is_taking(), 60, "b takes the settings")
     check_b("new")
     assert set(B.json(GROUPS)["forbiddenTable"]) == {"new-kept"}
     modes = B.json(MODES)["messageRequestModeMap"]
@@ -113,10 +112,9 @@ def a_topic_brings_nothing_that_is_removed_meanwhile():
     check_b("moved")
 
 
-with Servers() as servers:
-    Thread(target=relay, args=(socket.create_server(("127.0.0.2", 10931)),), daemon=True).start()
-    servers.start("names", "namesrv --data names --console-port -1")
-    start("slave", "a", "127.0.0.1:10921", brokerId=1, brokerRole="SLAVE")
-    start("a", "a", A.address)
-    a_new_broker_takes_nothing_that_was_removed_from_it()
-    a_topic_brings_nothing_that_is_removed_meanwhile()
+Thread(target=relay, args=(socket.create_server(("127.0.0.2", 10931)),), daemon=True).start()
+servers.start("names", "namesrv --data names --console-port -1")
+start("slave", "a", "127.0.0.1:10921", brokerId=1, brokerRole="SLAVE")
+start("a", "a", A.address)
+a_new_broker_takes_nothing_that_was_removed_from_it()
+a_topic_brings_nothing_that_is_removed_meanwhile()

@@ -1,11 +1,11 @@
-"""Renames a cluster with popped messages in flight, and makes a new replica the master."""
+"""A cluster is renamed as the manual says. A replica that joins later delivers again what was popped under the old name."""
 
 from pathlib import Path
 
 from harness.machines import until
 from harness.protocols import frames, now_ms
 from harness.protocols.remoting import POP, Remoting
-from local_servers import NAMES, Servers, crocket
+from harness.servers import NAMES, crocket, servers
 
 CONTROLLER, COUNT = "127.0.0.1:9878", 5
 NOT_FOUND, POLL_TIMEOUT = 19, 210
@@ -28,28 +28,26 @@ def pop(invisible_ms):
     return len(list(frames.records(body)))
 
 
-with Servers() as servers:
-    servers.start("names", "namesrv --data names")
-    servers.start("controller", "controller --data controller")
-    start("first", 10911, "Old")
-    until_master(10911)
-    crocket("admin updateTopic -c Old -t orders -r 1 -w 1")
-    crocket("admin updateSubGroup -c Old -g billing")
-    until(lambda: Remoting(NAMES).brokers("orders"), 30, "orders has a route")
-    for _ in range(COUNT):
-        Remoting(NAMES).send("orders", "x")
-    assert pop(1000) == COUNT
+servers.start("names", "namesrv --data names")
+servers.start("controller", "controller --data controller")
+start("first", 10911, "Old")
+until_master(10911)
+crocket("admin updateTopic -c Old -t orders -r 1 -w 1")
+crocket("admin updateSubGroup -c Old -g billing")
+until(lambda: Remoting(NAMES).brokers("orders"), 30, "orders has a route")
+for _ in range(COUNT):
+    Remoting(NAMES).send("orders", "x")
+assert pop(1000) == COUNT
 
-    servers["first"].terminate()
-    servers["first"].wait()
-    identity = next(Path("first").rglob("brokerIdentity"))
-    identity.write_text(identity.read_text().replace("Old#", "New#"))
-    start("first", 10911, "New")
-    until_master(10911)
-    start("second", 10921, "New")
-    until(lambda: crocket(f"admin getSyncStateSet -a {CONTROLLER} -b broker-a").stdout.count("\nInSync") == 2, 60, "both are in sync")
+servers["first"].end()
+identity = next(Path("first").rglob("brokerIdentity"))
+identity.write_text(identity.read_text().replace("Old#", "New#"))
+start("first", 10911, "New")
+until_master(10911)
+start("second", 10921, "New")
+until(lambda: crocket(f"admin getSyncStateSet -a {CONTROLLER} -b broker-a").stdout.count("\nInSync") == 2, 60, "both are in sync")
 
-    until(lambda: pop(10000), 60, "the messages come again after the renaming")
-    crocket("admin switchMaster -b broker-a -i 2")
-    until_master(10921)
-    until(lambda: pop(10000), 60, "the messages come again at the new master")
+until(lambda: pop(10000), 60, "the messages come again after the renaming")
+crocket("admin switchMaster -b broker-a -i 2")
+until_master(10921)
+until(lambda: pop(10000), 60, "the messages come again at the new master")

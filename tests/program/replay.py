@@ -1,4 +1,7 @@
-"""Replays between topics on two brokers, with faults in between. Bodies are numbers that grow within each queue or key."""
+"""`crocket replay`, `tail --until` and `send --json` miss no message and keep the order, or say what is missing.
+
+Replays between topics on two brokers, with faults in between. Bodies are numbers that grow within each queue or key.
+"""
 
 import base64
 import json
@@ -15,12 +18,11 @@ from pathlib import Path
 from harness.machines import run, suspend, until
 from harness.protocols import frames
 from harness.protocols.remoting import Remoting
-from local_servers import CROCKET, NAMES, Servers
+from harness.servers import CROCKET, NAMES, servers
 
 KEYS = {"mappedFileSizeCommitLog": 1 << 20, "messageDelayLevel": "1s 1s 1s", "maxHashSlotNum": 1000, "maxIndexNum": 100000}
 A, B = "127.0.0.1:10911", "127.0.0.1:10921"
 SEND = 310
-servers = Servers()
 
 
 def crocket(line, code=0, **more):
@@ -75,8 +77,7 @@ def start_b():
 
 
 def kill_b():
-    servers["b"].kill()
-    servers["b"].wait()
+    servers["b"].crash()
     until(lambda: len(Remoting(NAMES).masters()) == 1, 30, "broker-b is gone")
 
 
@@ -304,8 +305,7 @@ def a_failover_in_the_middle_loses_nothing():
     cluster = f"-n '{';'.join(names)}'"
     for i in range(3):
         options = f"--peers {','.join(names)} --namesrv-port {9976 + i * 100} --broker-port {11011 + i * 100} --grpc-port -1 --console-port -1"
-        settings = " ".join(f"--set '{key}={value}'" for key, value in KEYS.items())
-        servers[i] = subprocess.Popen([CROCKET, *shlex.split(f"server {options} --data peer{i} {settings}")], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        servers.spawn(i, f"server {options} --data peer{i}", **KEYS)
     crocket(f"health --wait {cluster}")
     sync_state = f"admin getSyncStateSet -a 127.0.0.1:9978 -c DefaultCluster {cluster}"
     until(lambda: len(Remoting(names[0]).masters()) == 3 and run(CROCKET, *shlex.split(sync_state), check=False).stdout.count("\nInSync") == 9, 90, "all replicas are in sync")
@@ -360,29 +360,28 @@ def expired_messages_are_reported():
     assert replay("old --from-beginning --to old3")["sent"] == len(read("old"))
 
 
-with servers:
-    servers.start("a", "server --data a --advertise 127.0.0.1 --grpc-port -1 --console-port -1", brokerName="broker-a", **KEYS)
-    start_b()
-    for case in (
-        a_range_of_time_keeps_each_queue_in_order,
-        filters_are_combined,
-        every_kind_of_message_arrives_at_once_and_unchanged,
-        other_lines_stay_bodies_with_json,
-        a_batch_topic_gives_single_messages,
-        queues_that_moved_keep_their_order,
-        dead_letters_become_ordinary_messages,
-        the_group_of_a_replay_loses_nothing,
-        the_source_as_target_does_not_feed_itself,
-        an_export_ends_where_the_log_ended,
-        ctrl_c_tells_how_to_continue,
-        a_broker_that_restarts_is_waited_for,
-        a_broker_that_stays_down_is_reported,
-        queues_that_cannot_be_read_are_reported,
-        damaged_messages_are_reported,
-        expired_messages_are_reported,
-        a_failover_in_the_middle_loses_nothing,
-        a_user_needs_only_to_consume_and_to_send,
-    ):
-        if os.environ.get("ONLY", "") in case.__name__:
-            print(case.__name__, flush=True)
-            case()
+servers.start("a", "server --data a --advertise 127.0.0.1 --grpc-port -1 --console-port -1", brokerName="broker-a", **KEYS)
+start_b()
+for case in (
+    a_range_of_time_keeps_each_queue_in_order,
+    filters_are_combined,
+    every_kind_of_message_arrives_at_once_and_unchanged,
+    other_lines_stay_bodies_with_json,
+    a_batch_topic_gives_single_messages,
+    queues_that_moved_keep_their_order,
+    dead_letters_become_ordinary_messages,
+    the_group_of_a_replay_loses_nothing,
+    the_source_as_target_does_not_feed_itself,
+    an_export_ends_where_the_log_ended,
+    ctrl_c_tells_how_to_continue,
+    a_broker_that_restarts_is_waited_for,
+    a_broker_that_stays_down_is_reported,
+    queues_that_cannot_be_read_are_reported,
+    damaged_messages_are_reported,
+    expired_messages_are_reported,
+    a_failover_in_the_middle_loses_nothing,
+    a_user_needs_only_to_consume_and_to_send,
+):
+    if os.environ.get("ONLY", "") in case.__name__:
+        print(case.__name__, flush=True)
+        case()

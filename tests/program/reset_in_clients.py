@@ -1,11 +1,11 @@
-"""Resets the offsets of a group whose consumers are written in three languages."""
+"""With useServerSideResetOffset=false each consumer is told its new offsets in the format that its library reads."""
 
 import json
 import struct
 
 from harness.protocols import frames
 from harness.protocols.remoting import COMMIT, HEARTBEAT
-from local_servers import Servers, crocket
+from harness.servers import crocket, servers
 
 RESET = 220
 
@@ -30,11 +30,10 @@ class Consumer(frames.Connection):
                 return "list" if body.startswith(b'{"offsetTable":[') else "map"
 
 
-with Servers() as servers:
-    servers.start("broker", "server --data data", useServerSideResetOffset="false", mappedFileSizeCommitLog=1 << 20)
-    crocket("admin updateTopic -c DefaultCluster -t orders -r 1 -w 1")
-    consumers = [Consumer(language) for language in ("JAVA", "CPP", "PYTHON")]
-    for option, wanted in ("", ["map", "list", "map"]), ("--cplus", ["map", "list", "list"]):
-        crocket(f"admin resetOffsetByTime -g billing -t orders -s now {option}")
-        got = [consumer.told() for consumer in consumers]
-        assert got == wanted, (option, got)
+servers.start("broker", "server --data data", useServerSideResetOffset="false", mappedFileSizeCommitLog=1 << 20)
+crocket("admin updateTopic -c DefaultCluster -t orders -r 1 -w 1")
+consumers = [Consumer(language) for language in ("JAVA", "CPP", "PYTHON")]
+for option, wanted in ("", ["map", "list", "map"]), ("--cplus", ["map", "list", "list"]):
+    crocket(f"admin resetOffsetByTime -g billing -t orders -s now {option}")
+    got = [consumer.told() for consumer in consumers]
+    assert got == wanted, (option, got)

@@ -1,4 +1,5 @@
-"""Restores topics after a commit, the end of a timer's stage and a resend, and while brokers hang."""
+"""What producers, timers and operators do while a topic is deleted does not spoil its restore."""
+# label: patient
 
 import signal
 import time
@@ -7,7 +8,7 @@ from harness.machines import until
 from harness.protocols import Refused
 from harness.protocols.http_api import Http
 from harness.protocols.remoting import Remoting
-from local_servers import NAMES, Servers, crocket, printed
+from harness.servers import NAMES, crocket, printed, servers
 
 A, SLAVE = "127.0.0.1:10911", "127.0.0.1:10931"
 TIMERS = dict(recallMessageEnable="true", timerRollWindowSlot=3, transactionCheckInterval=300, transactionTimeOut=300)
@@ -88,12 +89,11 @@ def only_masters_have_to_respond():
     assert crocket("admin restoreTrash -t wide", seconds=120).stdout.count("topic wide has") == 2
 
 
-with Servers() as servers:
-    servers.start("a", "server --data a --advertise 127.0.0.1 --remoting-port -1 --http-port 8070", brokerName="broker-a", **TIMERS)
-    client, http = Remoting(NAMES), Http(lambda: ["127.0.0.1:8070"])
-    in_time = a_recall_outlasts_the_deletion()
-    a_commit_waits_for_the_restore()
-    a_resend_leaves_the_retries_in_the_trash()
-    until(lambda: "wanted" in stored("timed"), 60, "the timed message comes")
-    assert stored("timed") == ["wanted"] or not in_time
-    only_masters_have_to_respond()
+servers.start("a", "server --data a --advertise 127.0.0.1 --remoting-port -1 --http-port 8070", brokerName="broker-a", **TIMERS)
+client, http = Remoting(NAMES), Http(lambda: ["127.0.0.1:8070"])
+in_time = a_recall_outlasts_the_deletion()
+a_commit_waits_for_the_restore()
+a_resend_leaves_the_retries_in_the_trash()
+until(lambda: "wanted" in stored("timed"), 60, "the timed message comes")
+assert stored("timed") == ["wanted"] or not in_time
+only_masters_have_to_respond()

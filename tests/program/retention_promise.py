@@ -1,4 +1,5 @@
-"""Moves a consumed topic with a long retention, drains a broker with a dead letter, and goes back to Apache RocketMQ."""
+"""Moving, draining and going back keep what retention promises, unless --discard-retained gives it up."""
+# label: patient
 
 import json
 import subprocess
@@ -7,7 +8,7 @@ from pathlib import Path
 from harness.machines import until
 from harness.protocols import Refused
 from harness.protocols.remoting import COMMIT, Remoting
-from local_servers import CROCKET, NAMES, Servers, crocket, printed
+from harness.servers import CROCKET, NAMES, crocket, printed, servers
 
 A, B, DELETE_TOPIC, OPTION = "127.0.0.1:10911", "127.0.0.1:10921", 215, "--discard-retained"
 
@@ -107,26 +108,24 @@ def going_back_keeps_the_promise():
     assert given_up("audit") == 5 and stored("audit") == 2
 
 
-with Servers() as servers:
-    servers.start("a", "server --data a --advertise 127.0.0.1 --remoting-port -1", brokerName="broker-a")
-    small = dict(mappedFileSizeCommitLog=1 << 20, maxMessageSize=200000, deleteCommitLogFilesInterval=0)
-    servers.start("b", f"broker -n {NAMES} --data b --advertise 127.0.0.1 --broker-port 10921 --grpc-port 8091", brokerName="broker-b", **small)
-    client = Remoting(NAMES)
-    create("audit", A, "-a +reserve.time=8760")
-    create("unread", A)
-    for body in "abc":
-        client.send("audit", body)
-    client.send("unread", "waits")
-    client.send_back(list(client.consume("audit", "reader"))[0], "reader", -1)
-    client.at(client.writer("audit"), COMMIT, dict(consumerGroup="reader", topic="audit", queueId=0, commitOffset=3))
-    moves_keep_the_promise()
-    ordered_and_static_topics_keep_it_too()
-    drain_ends_with_a_deleted_topic_and_keeps_dead_letters()
-    going_back_keeps_the_promise()
+servers.start("a", "server --data a --advertise 127.0.0.1 --remoting-port -1", brokerName="broker-a")
+small = dict(mappedFileSizeCommitLog=1 << 20, maxMessageSize=200000, deleteCommitLogFilesInterval=0)
+servers.start("b", f"broker -n {NAMES} --data b --advertise 127.0.0.1 --broker-port 10921 --grpc-port 8091", brokerName="broker-b", **small)
+client = Remoting(NAMES)
+create("audit", A, "-a +reserve.time=8760")
+create("unread", A)
+for body in "abc":
+    client.send("audit", body)
+client.send("unread", "waits")
+client.send_back(list(client.consume("audit", "reader"))[0], "reader", -1)
+client.at(client.writer("audit"), COMMIT, dict(consumerGroup="reader", topic="audit", queueId=0, commitOffset=3))
+moves_keep_the_promise()
+ordered_and_static_topics_keep_it_too()
+drain_ends_with_a_deleted_topic_and_keeps_dead_letters()
+going_back_keeps_the_promise()
 
-    servers["b"].terminate()
-    servers["b"].wait()
-    assert "retained messages whose log file is gone" in said("store unshare b", 1)
-    said(f"store unshare b {OPTION}")
-    Path("b/retained").rename("retained")
-    assert "topic audit retains messages" in said("store unshare b", 1)
+servers["b"].end()
+assert "retained messages whose log file is gone" in said("store unshare b", 1)
+said(f"store unshare b {OPTION}")
+Path("b/retained").rename("retained")
+assert "topic audit retains messages" in said("store unshare b", 1)

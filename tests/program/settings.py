@@ -1,4 +1,4 @@
-"""Two name servers, and brokers with fixed roles."""
+"""A topic comes to a broker with its settings. doctor finds each kind of setting that differs, and syncSettings repairs it."""
 
 import json
 import os
@@ -8,7 +8,7 @@ from pathlib import Path
 
 from harness.machines import until
 from harness.protocols.remoting import Remoting
-from local_servers import CROCKET, NAMES, Servers, crocket, printed
+from harness.servers import CROCKET, NAMES, crocket, printed, servers
 
 OTHER_NAMES = "127.0.0.1:9877"
 PORTS = dict(a=10911, b=10921, c=10931, foreign=10941)
@@ -219,19 +219,18 @@ def a_dead_broker_of_another_cluster_fails_only_what_concerns_it():
     assert missed.returncode == 1 and "c does not run" in missed.stderr and "foreign" not in missed.stderr, missed
 
 
-with Servers() as servers:
-    servers.start("names", "namesrv --data names")
-    servers.start("other-names", "namesrv --data other-names --namesrv-port 9877")
-    start("a")
-    a_new_broker_takes_the_settings_of_groups()
-    an_attribute_creates_no_queue()
-    a_topic_brings_its_settings()
-    a_send_brings_the_consume_modes()
-    a_new_broker_takes_the_permission_of_a_writable_one()
-    lite_topics_do_not_begin_to_expire_unasked()
-    pinned_queues_change_only_with_queues()
-    settings_go_and_return_with_their_topic()
-    each_kind_is_found_and_repaired()
-    nothing_is_removed_or_shortened_unasked()
-    named_attributes_count_more_than_inherited_ones()
-    a_dead_broker_of_another_cluster_fails_only_what_concerns_it()
+servers.start("names", "namesrv --data names")
+servers.start("other-names", "namesrv --data other-names --namesrv-port 9877")
+start("a")
+a_new_broker_takes_the_settings_of_groups()
+an_attribute_creates_no_queue()
+a_topic_brings_its_settings()
+a_send_brings_the_consume_modes()
+a_new_broker_takes_the_permission_of_a_writable_one()
+lite_topics_do_not_begin_to_expire_unasked()
+pinned_queues_change_only_with_queues()
+settings_go_and_return_with_their_topic()
+each_kind_is_found_and_repaired()
+nothing_is_removed_or_shortened_unasked()
+named_attributes_count_more_than_inherited_ones()
+a_dead_broker_of_another_cluster_fails_only_what_concerns_it()

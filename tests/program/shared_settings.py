@@ -1,15 +1,18 @@
-"""Three machines with --peers and users. With a second argument, the executable of an older release, they upgrade."""
+"""Three machines with --peers and users."""
+# Machines of --peers that were down, cut off or replaced get the settings that commands have made, and none of another cluster.
+# test shared_settings, patient: converge
+# Settings from before an upgrade from the release in CROCKET_0_2_0, and from during a downgrade, reach a replaced machine.
+# test shared_settings_upgrade, patient: upgrade
 
 import json
 import os
 import shutil
-import subprocess
 import sys
 from pathlib import Path
 
 from harness.machines import Host, make_bridge, until
 from harness.protocols import frames
-from local_servers import CROCKET, Servers, crocket
+from harness.servers import CROCKET, crocket, release, servers
 
 GET_KV, SHARED_SETTINGS, SETTINGS_STATE, NO_PERMISSION, NOT_FOUND = 101, 7700107, 7700108, 16, 22
 ALL, PORTS = (0, 1, 2), (10911, 10921, 10931)
@@ -27,18 +30,13 @@ def names(*machines):
 
 def start(*machines, executable=CROCKET):
     for i in machines:
-        log = Path(f"{i}.log")
         options = f"server -c broker.conf --peers {names(*ALL).replace(';', ',')} --data {i} --set fileReservedTime=48"
-        with log.open("w") as out:
-            servers[i] = subprocess.Popen([*hosts[i].inside, executable, *options.split()], stdout=out, stderr=out)
-        until(lambda i=i, log=log: servers[i].poll() is not None or "\nready" in log.read_text(), 60, f"machine {i} starts")
-        assert servers[i].poll() is None, log.read_text()
+        servers.spawn(i, options, executable, hosts[i].inside).wait_until_ready()
 
 
 def kill(*machines):
     for i in machines:
-        servers[i].kill()
-        servers[i].wait()
+        servers[i].crash()
 
 
 def replace(i):
@@ -150,8 +148,7 @@ def converge():
 
 def upgrade(older):
     def restart(i, executable):
-        servers[i].terminate()
-        servers[i].wait()
+        servers[i].end()
         start(i, executable=executable)
         await_whole()
 
@@ -174,8 +171,7 @@ os.environ.update(ROCKETMQ_ACCESS_KEY="admin", ROCKETMQ_SECRET_KEY="a long secre
 Path("broker.conf").write_text(CONFIGURATION)
 make_bridge()
 hosts = [Host(i + 1) for i in ALL]
-with Servers() as servers:
-    if sys.argv[2:]:
-        upgrade(sys.argv[2])
-    else:
-        converge()
+if sys.argv[1] == "upgrade":
+    upgrade(release("CROCKET_0_2_0"))
+else:
+    converge()

@@ -1,6 +1,7 @@
 #!/bin/sh
 # A name server and a broker that hang, the first ones in each list, cost a tool less than 2 s in all; twice that is allowed here, beside other tests.
 # usage: silent_machine.sh CROCKET
+# label: patient
 set -u
 . "$(dirname "$0")/processes"
 crocket=$1

@@ -5,7 +5,7 @@
 # scale keeps the messages for groups that only a missing broker may know.
 # usage: stopped_groups.sh CROCKET
 set -u
-pulls=$(dirname "$(realpath "$0")")/stopped_groups.py
+pulls=$(dirname "$(realpath "$0")")/support/stopped_groups.py
 . "$(dirname "$0")/own_network"
 a=127.0.0.1:10911 b=127.0.0.1:10921
 

@@ -1,11 +1,11 @@
-"""Gives times as people write them, and changes a topic whose brokers differ in their queues."""
+"""Times with units in attributes and options, numbers that are dates, and the warning of unread queues."""
 
 import json
 import time
 
 from harness.machines import until
 from harness.protocols.remoting import Remoting
-from local_servers import NAMES, Servers, crocket, printed
+from harness.servers import NAMES, crocket, printed, servers
 
 A, B, UPDATE_TOPIC, TOPIC_CONFIG, GROUP_CONFIG = "127.0.0.1:10911", "127.0.0.1:10921", 17, 351, 352
 
@@ -48,11 +48,10 @@ def only_queues_of_the_same_broker_are_unread():
         assert "queues 2 to 3 wait" in crocket(f"admin updateTopic -c DefaultCluster -t {topic} -r 2").stdout
 
 
-with Servers() as servers:
-    servers.start("a", "server --data a --advertise 127.0.0.1 --remoting-port -1", brokerName="broker-a")
-    servers.start("b", f"broker -n {NAMES} --data b --advertise 127.0.0.1 --broker-port 10921 --grpc-port 8091", brokerName="broker-b")
-    client = Remoting(NAMES)
-    until(lambda: len(client.masters()) == 2, 30, "both brokers have registered")
-    attributes_take_units()
-    options_take_units_and_dates()
-    only_queues_of_the_same_broker_are_unread()
+servers.start("a", "server --data a --advertise 127.0.0.1 --remoting-port -1", brokerName="broker-a")
+servers.start("b", f"broker -n {NAMES} --data b --advertise 127.0.0.1 --broker-port 10921 --grpc-port 8091", brokerName="broker-b")
+client = Remoting(NAMES)
+until(lambda: len(client.masters()) == 2, 30, "both brokers have registered")
+attributes_take_units()
+options_take_units_and_dates()
+only_queues_of_the_same_broker_are_unread()

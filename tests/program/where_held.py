@@ -1,11 +1,11 @@
-"""A member has a message that it does not commit, so the hand-over to a second member lasts, and a later message waits."""
+"""`crocket where` says that a calm hand-over holds a message back."""
 
 import json
 import re
 
 from harness.machines import until
 from harness.protocols.remoting import COMMIT, NOT_FOUND, PULL, Remoting
-from local_servers import NAMES, Servers, crocket
+from harness.servers import NAMES, crocket, servers
 
 QUEUE = dict(consumerGroup="billing", topic="orders", queueId=0)
 HELD = re.compile(r"not consumed yet: \d+ messages? (is|are) in front of it; held back by the group's handover")
@@ -37,20 +37,19 @@ def where(options=""):
     return crocket(f"where later{len(given)} -t orders {options}").stdout
 
 
-with Servers() as servers:
-    servers.start("a", "server --data a --advertise 127.0.0.1 --remoting-port -1")
-    first, second = Remoting(NAMES), Remoting(NAMES)
-    crocket("admin updateTopic -b 127.0.0.1:10911 -t orders -r 1 -w 1")
-    crocket("admin updateSubGroup -c DefaultCluster -g billing --attributes +handover=calm,+handover.limit=60")
-    until(lambda: bool(first.brokers("orders")), 30, "the topic has a route")
-    broker = first.writer("orders")
-    first.join("orders", "billing")
-    first.at(broker, COMMIT, dict(QUEUE, commitOffset=0))
-    first.send("orders", "in work")
-    until(lambda: pull(0), 30, "the first member gets a message")
-    until(has_list, 30, "the first member has the queue")
-    second.join("orders", "billing")
-    send_next()
-    until(lambda: bool(HELD.search(where())), 30, "where tells of the hand-over")
-    until(lambda: '"heldBy": "handover"' in json.dumps(json.loads(where("--json"))), 30, "its JSON does, too")
-    assert not pull(len(given)), "the group gets a message during the hand-over"
+servers.start("a", "server --data a --advertise 127.0.0.1 --remoting-port -1")
+first, second = Remoting(NAMES), Remoting(NAMES)
+crocket("admin updateTopic -b 127.0.0.1:10911 -t orders -r 1 -w 1")
+crocket("admin updateSubGroup -c DefaultCluster -g billing --attributes +handover=calm,+handover.limit=60")
+until(lambda: bool(first.brokers("orders")), 30, "the topic has a route")
+broker = first.writer("orders")
+first.join("orders", "billing")
+first.at(broker, COMMIT, dict(QUEUE, commitOffset=0))
+first.send("orders", "in work")
+until(lambda: pull(0), 30, "the first member gets a message")
+until(has_list, 30, "the first member has the queue")
+second.join("orders", "billing")
+send_next()
+until(lambda: bool(HELD.search(where())), 30, "where tells of the hand-over")
+until(lambda: '"heldBy": "handover"' in json.dumps(json.loads(where("--json"))), 30, "its JSON does, too")
+assert not pull(len(given)), "the group gets a message during the hand-over"

@@ -1,11 +1,11 @@
-"""Two groups pass a message of a topic that outlives the log. One has failed on it, and its dead letter expires."""
+"""`crocket where` asks only for the dead letters of the topic's groups, and does not call a message consumed whose failure has expired or was deleted."""
 
 import re
 from urllib.request import urlopen
 
 from harness.machines import until
 from harness.protocols.remoting import Remoting
-from local_servers import NAMES, Servers, crocket, printed
+from harness.servers import NAMES, crocket, printed, servers
 
 BROKER, CREATE_TOPIC = "127.0.0.1:10911", 17
 
@@ -54,25 +54,24 @@ def take_copies_away():
     assert found == dict(done="consumed", dead="unknown", retried="unknown", waiting="unknown", skipping="discarded"), found
 
 
-with Servers() as servers:
-    short_log = dict(mappedFileSizeCommitLog=1 << 20, fileReservedTime=0, maxMessageSize=65536, diskMaxUsedSpaceRatio=95)
-    servers.start("a", "server --data a --advertise 127.0.0.1 --remoting-port -1", metricsExporterType="PROM", **short_log)
-    client = Remoting(NAMES)
-    take_copies_away()
-    crocket(f"admin updateTopic -b {BROKER} -t orders -r 1 -w 1 -a +reserve.time=720")
-    until(lambda: bool(client.brokers("orders")), 30, "the topic has a route")
-    client.send("orders", "body", key="order-1")
-    until(lambda: bool(list(client.consume("orders", "shipping"))), 30, "one group consumes it")
-    until(lambda: bool(list(client.fail("orders", "billing", dead=True))), 30, "the other fails on it")
-    until(lambda: states() == dict(shipping="consumed", billing="deadLetter"), 30, "where tells both")
-    until(lambda: bool(client.brokers("%DLQ%billing")), 30, "the dead letters have a route")
+short_log = dict(mappedFileSizeCommitLog=1 << 20, fileReservedTime=0, maxMessageSize=65536, diskMaxUsedSpaceRatio=95)
+servers.start("a", "server --data a --advertise 127.0.0.1 --remoting-port -1", metricsExporterType="PROM", **short_log)
+client = Remoting(NAMES)
+take_copies_away()
+crocket(f"admin updateTopic -b {BROKER} -t orders -r 1 -w 1 -a +reserve.time=720")
+until(lambda: bool(client.brokers("orders")), 30, "the topic has a route")
+client.send("orders", "body", key="order-1")
+until(lambda: bool(list(client.consume("orders", "shipping"))), 30, "one group consumes it")
+until(lambda: bool(list(client.fail("orders", "billing", dead=True))), 30, "the other fails on it")
+until(lambda: states() == dict(shipping="consumed", billing="deadLetter"), 30, "where tells both")
+until(lambda: bool(client.brokers("%DLQ%billing")), 30, "the dead letters have a route")
 
-    for i in range(50):
-        client.ask(BROKER, CREATE_TOPIC, dict(topic=f"%DLQ%other{i}", readQueueNums=1, writeQueueNums=1, perm=6))
-    until(lambda: crocket("admin topicList").stdout.count("%DLQ%other") == 50, 30, "other groups have dead letters")
-    assert 0 < (queries := queries_of_where()) < 50, queries
+for i in range(50):
+    client.ask(BROKER, CREATE_TOPIC, dict(topic=f"%DLQ%other{i}", readQueueNums=1, writeQueueNums=1, perm=6))
+until(lambda: crocket("admin topicList").stdout.count("%DLQ%other") == 50, 30, "other groups have dead letters")
+assert 0 < (queries := queries_of_where()) < 50, queries
 
-    crocket("admin purgeTopic -t %DLQ%billing")
-    crocket("send filler -q", input=("x" * 4000 + "\n") * 600)
-    until(log_has_expired, 90, "the log expires")
-    until(lambda: states() == dict(shipping="consumed", billing="unknown"), 30, "where does not call it consumed")
+crocket("admin purgeTopic -t %DLQ%billing")
+crocket("send filler -q", input=("x" * 4000 + "\n") * 600)
+until(log_has_expired, 90, "the log expires")
+until(lambda: states() == dict(shipping="consumed", billing="unknown"), 30, "where does not call it consumed")

@@ -1,16 +1,15 @@
-"""Brokers a to d of one cluster, a slave of b, and a broker of another cluster. With a released executable, broker 0 is of that release."""
+"""Rates, hand-overs and HTTP receives among several brokers: whom they involve, and what a broker that hangs or is older costs."""
 
 import json
+import os
 import re
 import subprocess
-import sys
 import urllib.request
 
-import local_servers
 from harness.machines import suspend, until
 from harness.protocols import frames
 from harness.protocols.remoting import COMMIT, HEARTBEAT, NOT_FOUND, PULL, SEND, Remoting
-from local_servers import CROCKET, NAMES, Servers, crocket
+from harness.servers import CROCKET, NAMES, crocket, servers
 
 GET_CLAIMS, GET_HANDOVER, MEMBERS, ALL_GROUPS = 7700120, 7700130, 38, 201
 PORTS = {name: 11000 + 10 * number for number, name in enumerate(("0", "a", "b", "c", "d", "slave", "other"))}
@@ -76,9 +75,7 @@ def lose_the_broker_that_divides():
 
 
 def divide_with_an_older_broker(older):
-    local_servers.CROCKET = older
-    start("0")
-    local_servers.CROCKET = CROCKET
+    start("0", program=older)
     create("mixed", "0bc")
     crocket("admin updateSubGroup -c DefaultCluster -g mixed --attributes +consume.rate=10")
     topics = dict.fromkeys("0bc", "mixed")
@@ -156,20 +153,19 @@ def receive_beside_a_hanging_broker():
     until(receive, 30, "the messages of other brokers arrive")
 
 
-with Servers() as servers:
-    servers.start("names", "namesrv --data names")
-    for broker in "abcd":
-        start(broker)
-    start("slave", brokerName="b", brokerId=1, brokerRole="SLAVE")
-    start("other", brokerClusterName="Other")
-    create("left", "a")
-    create("right", "bc")
-    for broker in "bc":
-        send(broker, "right")
-    retire_through_a_slave()
-    retire_before_a_heartbeat()
-    divide_a_rate()
-    if sys.argv[2]:
-        divide_with_an_older_broker(sys.argv[2])
-    lose_the_broker_that_divides()
-    receive_beside_a_hanging_broker()
+servers.start("names", "namesrv --data names")
+for broker in "abcd":
+    start(broker)
+start("slave", brokerName="b", brokerId=1, brokerRole="SLAVE")
+start("other", brokerClusterName="Other")
+create("left", "a")
+create("right", "bc")
+for broker in "bc":
+    send(broker, "right")
+retire_through_a_slave()
+retire_before_a_heartbeat()
+divide_a_rate()
+if older := os.environ.get("CROCKET_0_2_0"):
+    divide_with_an_older_broker(older)
+lose_the_broker_that_divides()
+receive_beside_a_hanging_broker()

@@ -4,9 +4,11 @@ import re
 import time
 from collections import Counter
 
+from harness.servers import servers
+
 from . import codes
 from .clients import BALLAST, CLIENT_HOST, SERVED_BY_PROXY, Refused
-from .servers import Cluster
+from .deployment import Cluster
 
 
 def label(name):
@@ -117,9 +119,9 @@ def prepare(cluster, condition, operations):
         operation.client.broker = "first"
 
 
-def run(crocket, number, condition_class, rows):
+def run(number, condition_class, rows):
     """Returns the cells, with their faults."""
-    cluster = Cluster(crocket, number)
+    cluster = Cluster(number)
     condition = condition_class(cluster)
     cases = [(kind, protocol, outcome) for kind, outcome in rows.items() for protocol in outcome.protocols if protocol in kind.protocols]
     cells = [Cell(condition, kind(cluster, protocol, f"{kind.__name__}-{i}"), outcome) for i, (kind, protocol, outcome) in enumerate(cases)]
@@ -134,5 +136,5 @@ def run(crocket, number, condition_class, rows):
             cell.attempt(cell.check_effect)
         assert all(server.runs() for server in running), "a server has ended"
     finally:
-        cluster.stop()
+        servers.stop()
     return cells

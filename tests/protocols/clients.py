@@ -15,7 +15,8 @@ from harness.protocols import frames, grpc, http2, http_api, now_ms
 from harness.protocols.grpc import duration
 from harness.protocols.http2 import field
 from harness.protocols.remoting import COMMITS, HALF, PROPERTIES
-from tenants.clients import PATIENCE_S, digest, secret_of
+from harness.users import secret_of
+from tenants.clients import PATIENCE_S, digest
 
 from . import codes
 

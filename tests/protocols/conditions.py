@@ -5,15 +5,14 @@ end() runs before the test looks where the operations have had an effect.
 
 import contextlib
 import shutil
-import signal
 from concurrent.futures import ThreadPoolExecutor
 
 from harness.protocols import frames
-from tenants.servers import USERS
+from harness.users import USERS
 
 from .clients import BALLAST, GUEST, SERVED_BY_PROXY, SHOP, Keys, Refused
+from .deployment import ALL_GROUPS, ALL_OFFSETS, ALL_TOPICS, until
 from .operations import ReadOffset, SendBurst
-from .servers import ALL_GROUPS, ALL_OFFSETS, ALL_TOPICS, until
 
 
 class Condition:
@@ -111,7 +110,7 @@ class FixedSlave(Condition):
 class MasterDead(FixedSlave):
     def begin(self, operations):
         super().begin(operations)
-        self.servers["master"].end()
+        self.servers["master"].process.crash()
         self.cluster.stores = ["first"]
         for one in operations:
             if isinstance(one, ReadOffset):
@@ -133,13 +132,13 @@ class Drained(Condition):
         port = f"{int(other.remoting.split(':')[1]):08X}"
         for one in operations:
             until(lambda one=one: first.send(one.topic, "x")["msgId"][8:16] == port, f"{one.topic} is forwarded")
-        self.servers["names"].end()  # so the proxy keeps its old routes, however long the test takes
+        self.servers["names"].process.crash()  # so the proxy keeps its old routes, however long the test takes
 
 
 class DrainedToDeadBroker(Drained):
     def begin(self, operations):
         super().begin(operations)
-        self.servers["other"].end()
+        self.servers["other"].process.crash()
         self.cluster.stores.remove("other")
 
 
@@ -231,10 +230,9 @@ class Rebuild(Condition):
 
     def begin(self, operations):
         broker = self.servers["first"]
-        broker.end(signal.SIGTERM)
+        broker.process.end()
         shutil.rmtree(next(broker.folder.glob("**/consumequeue")))
         broker.start(rebuildInBackgroundFrom=1, rebuildMaxBytesPerSecond=1)
-        broker.wait_until_ready()
         for one in operations:
             one.client.close()
             self.cluster.wait_for_route(one.topic)

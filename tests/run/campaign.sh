@@ -23,7 +23,7 @@ want_java_programs() {
 
 want_failover_producers() { [ "${CLIENT:-java}" = c ] || want_java_programs; }
 
-# prepare_scenario NAME PRESET: builds and installs what it needs, and the release unless $CROCKET is set.
+# prepare_scenario NAME: builds and installs what it needs, and the release unless $CROCKET is set.
 prepare_scenario() {
     needs=$(scenario_table | grep "^$1|") || die "there is no scenario \"$1\"; there are $(scenario_table | cut -d'|' -f1 | xargs)"
     if [ -z "${CROCKET:-}" ]; then
@@ -31,13 +31,13 @@ prepare_scenario() {
         CROCKET=$root/build/crocket
     fi
     # shellcheck disable=SC2046
-    configure_and_build "$2" stepped_clock $(say "$needs" | cut -d'|' -f2)
+    configure_and_build dev stepped_clock $(say "$needs" | cut -d'|' -f2)
     # shellcheck disable=SC2046
     need ip nft setarch $(say "$needs" | cut -d'|' -f3)
     for step in $(say "$needs" | cut -d'|' -f4); do $step; done
 }
 
-# cmd_campaign NAME [OPTION...]: becomes the driver, so that signals reach it. CROCKET_PROGRAMS: the preset of the tests' own programs.
+# cmd_campaign NAME [OPTION...]: becomes the driver, so that signals reach it.
 cmd_campaign() {
     if [ "${1:-} ${2:-}" = 'troubles --healthy' ]; then
         shift 2
@@ -50,9 +50,8 @@ cmd_campaign() {
     *)
         scenario=$1
         shift
-        programs=${CROCKET_PROGRAMS:-dev}
-        prepare_scenario "$scenario" "$programs"
-        set -- "$scenario" --crocket "$CROCKET" --built "build/$programs" "$@"
+        prepare_scenario "$scenario"
+        set -- "$scenario" --crocket "$CROCKET" --built build/dev "$@"
         ;;
     esac
     PROMETHEUS=${prometheus:-} PYTHONPATH=$root/tests:$root/tools exec python3 -B -m campaign "$@"

@@ -1,6 +1,6 @@
 """Reads the names of changed files, and prints the long tests that belong to them, for "./dev test --changed".
 
-A line is "part NAME" for an end-to-end part, "page FILE" for a page of the manual, or "script NAME" for a test of ctest.
+A line is the name of a test, or the file of a page of the manual.
 A change of src or of the harness belongs to all of them, and so selects none: the quick tests and the shares cover it.
 """
 
@@ -52,18 +52,20 @@ def parts_of(file: Path) -> set[str]:
 
 
 def tests_of(file: Path) -> set[str]:
-    found = {f"part {part}" for part in parts_of(file)}
+    found = {f"e2e-long/{part}" for part in parts_of(file)}
     if file.suffix == ".md" and str(file.parent) in (".", "docs"):
-        found.add(f"page {file}")
+        found.add(str(file))
     if str(file.parent) in ("tests/program", "tests/tools"):
-        scripts = [file] if file.suffix == ".sh" else naming(re.escape(file.name), f"{file.parent}/*.sh")
-        found |= {f"script {file.parent.name}/{script.stem}" for script in scripts}
+        names = re.findall(r"^# test (\w+)", (TOP / file).read_text(), re.MULTILINE) or [file.stem]
+        found |= {f"{file.parent.name}/{name}" for name in names}
+    if str(file.parent) == "tests/program/support":
+        found |= {test for user in naming(file.stem, "tests/program/*.*") for test in tests_of(user.relative_to(TOP))}
     return found
 
 
 def tests_through_users(file: Path) -> set[str]:
     """A helper that no test names itself belongs to the tests of the files beside it that use it."""
-    if file.parts[:2] not in (("tests", "e2e"), ("tests", "program")) or file.suffix not in (".sh", ".py", ".java"):
+    if file.parts[:2] != ("tests", "e2e") or file.suffix not in (".sh", ".py", ".java"):
         return set()
     users = naming(re.escape(file.name if file.suffix == ".sh" else file.stem), f"{file.parent}/*{file.suffix}")
     if TOP / "tests/e2e/run.sh" in users:  # the harness of all parts

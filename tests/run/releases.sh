@@ -62,24 +62,13 @@ test_releases() {
     # shellcheck disable=SC2086
     can_run releases $E2E_NEEDS ip nft nginx || return 0
     configure_and_build "$1" crocket
-    CROCKET=$root/build/$1/crocket programs=dev
+    CROCKET=$root/build/$1/crocket
     shift
-    [ $# -gt 0 ] || scenario_test 'releases, upgrade and back' matrix --older "$release" --at-once 4 upgrade downgrade
+    [ $# -gt 0 ] || count_test 'releases, upgrade and back' build/releases-upgrade.log \
+        env CROCKET="$CROCKET" ./dev campaign matrix --older "$release" --at-once 4 upgrade downgrade
     configure_and_build dev crocket crocket_shared crocket_archive rocketmq_shared crocket_man crocket_bill # all that is installed
     want_java_programs
     java=$(E2E_DIR=$root/tests/e2e && . "$E2E_DIR/lib.sh" && say "$E2E_JAVA/lib")
-    log=build/releases.log
-    run_test releases "$log" env PYTHONPATH=tests python3 -B -m releases --release "$release_tree" --built build/dev --java "$java" \
+    count_test releases build/releases.log env PYTHONPATH=tests python3 -B -m releases --release "$release_tree" --built build/dev --java "$java" \
         --work build/releases/run "$@"
-    code=$?
-    good=$(awk '/^[0-9]+ passed, [0-9]+ failed$/ { n = $1 } END { print n + 0 }' "$log")
-    bad=$(awk '/^[0-9]+ passed, [0-9]+ failed$/ { n = $3 } END { print n + 0 }' "$log")
-    case $code in
-    0) count "$good" 0 releases ;;
-    77) ;;
-    *)
-        count "$good" $((bad > 0 ? bad : 1)) releases
-        again '^FAIL|^judge: ' "$log"
-        ;;
-    esac
 }

@@ -4,11 +4,11 @@
 MOST_RETRIED=3
 
 # results_begin: $failures is a file with lines to repeat at the end, where people look first. $notes has a line "skipped: NAME: REASON" or
-# "retried: NAME: WHAT" for each such test, whichever runner it belongs to.
+# "retried: NAME: WHAT" for each such test, and $ended those lines of judge.
 results_begin() {
     passed=0 failed=0 began=$(date +%s)
-    failures=$root/build/failures.log notes=$root/build/notes.log
-    mkdir -p "$root/build" && : >"$failures" && : >"$notes"
+    failures=$root/build/failures.log notes=$root/build/notes.log ended=$root/build/ended.log
+    mkdir -p "$root/build" && : >"$failures" && : >"$notes" && : >"$ended"
 }
 
 # count PASSED FAILED NAME
@@ -53,6 +53,7 @@ noting() {
     noted_code=$?
     unset CROCKET_TEST_NOTES
     grep -a '^skipped: ' "$notes.new" >>"$notes"
+    sed -n 's/^ended: //p' "$notes.new" >>"$ended"
     missed=$(sed -n 's/^missed: \([^:]*\): .*/\1/p' "$notes.new" | sort -u)
     return $noted_code
 }
@@ -69,6 +70,18 @@ run_test() {
     [ $test_code -eq 75 ] || return $test_code
     note_retries
     noting logged "$test_log" steady tests/run/judge "$test_name" "$@"
+}
+
+# count_test NAME LOG COMMAND...: runs and counts a test that is not one of ctest.
+count_test() {
+    run_test "$@"
+    case $? in
+    0 | 77) count "$(awk 'END { print $(NF - 2) }' "$ended")" 0 "$1" ;;
+    *)
+        count 0 1 "$1"
+        again '^FAIL|WRONG|^(dev|e2e|missed|judge): | ends by SIG' "$2"
+        ;;
+    esac
 }
 
 # unexpected_skips: those that tests/run/expected_skips.txt does not have.

@@ -6,10 +6,11 @@ import time
 from harness.machines import until
 from harness.protocols import frames, http2, now_ms
 from harness.protocols.remoting import ACK, END_TRANSACTION, HEARTBEAT, POP, PULL, RECALL, ROLLS_BACK, SEND, SEND_BACK
+from harness.users import secret_of
 
-from .clients import Grpc, Remoting, secret_of
+from .clients import Grpc, Remoting
+from .deployment import PORTS
 from .judge import MAX_OFFSET
-from .servers import PORTS
 from .tenant import CREATE_ACL, CREATE_GROUP, CREATE_USER, encoded, heartbeat, log_offset, record, settings
 
 VIEW, CHANGE_INVISIBLE, REPLY, CLONE, LITE_GROUP_INFO, COPY = 33, 200053, 325, 314, 200078, 7700013

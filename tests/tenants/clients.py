@@ -11,13 +11,10 @@ import time
 import urllib.parse
 
 from harness.protocols import frames, http2, is_readable
+from harness.users import secret_of
 
 PATIENCE_S = 40
 SERVICES = {"grpc": "MessagingService", "admin": "Admin"}
-
-
-def secret_of(user):
-    return f"{user}-has-a-long-one"
 
 
 def digest(user, text):

@@ -7,11 +7,12 @@ import re
 from harness.machines import until
 from harness.protocols import frames, now_ms
 from harness.protocols.remoting import HEARTBEAT, POP, PULL, SEND
+from harness.users import secret_of
 
 from . import tables
-from .clients import Console, Grpc, Remoting, secret_of
+from .clients import Console, Grpc, Remoting
+from .deployment import CONSOLE, PORTS
 from .judge import GROUP_CONFIG, TOPIC_CONFIG
-from .servers import CONSOLE, PORTS
 from .sweep import nested
 from .tenant import CREATE_ACL, CREATE_GROUP, CREATE_TOPIC, CREATE_USER, GROUPS, TOPICS, encoded, heartbeat
 

@@ -5,9 +5,10 @@ import struct
 from xml.sax.saxutils import escape
 
 from harness.protocols.http_api import XML, Connection, target
+from harness.users import secret_of
 
-from .clients import PATIENCE_S, secret_of
-from .servers import HTTP_PORTS
+from .clients import PATIENCE_S
+from .deployment import HTTP_PORTS
 from .tables import Field, Row
 from .tenant import MARKS
 

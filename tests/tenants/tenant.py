@@ -6,8 +6,9 @@ import zlib
 
 from harness.protocols import frames, now_ms
 from harness.protocols.remoting import HALF, HEARTBEAT, LOCK, POP, PULL, SEND, SEND_BACK, SUBSCRIBE_LITE
+from harness.users import secret_of
 
-from .clients import Remoting, secret_of
+from .clients import Remoting
 
 HOUR_MS = 3600000
 CREATE_TOPIC, CREATE_GROUP, CREATE_USER, CREATE_ACL = 17, 200, 3001, 3006

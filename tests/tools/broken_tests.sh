@@ -3,20 +3,19 @@
 # usage: broken_tests.sh CROCKET
 # shellcheck disable=SC2016,SC2034
 set -u
-unset CROCKET_TEST_SHARE CROCKET_E2E_QUICK CI
+unset CROCKET_E2E_QUICK CI
 tests=$(cd "$(dirname "$0")/.." && pwd)
 root=$(mktemp -d)
 trap 'rm -rf "$root"' EXIT
 cd "$root" || exit 2
 mkdir -p tests/e2e/parts build/dev cases tries
-cp -r "$tests/run" tests && cp "$tests"/e2e/*.sh "$tests/e2e/all_parts.py" tests/e2e
-echo 'expected: for a known reason' >tests/run/expected_skips.txt
-export CROCKET="$1" CROCKET_E2E_BUILD="$root/build/e2e" CROCKET_E2E_BUSY=1000
+cp -r "$tests/run" tests && cp "$tests"/e2e/*.sh tests/e2e
+printf '%s: for a known reason\n' expected 'expected: expected' >tests/run/expected_skips.txt
+export CROCKET="$1" CROCKET_E2E_BUILD="$root/build/e2e"
 . "$tests/../tools/packages.sh"
 steady() { "$@"; }
 . tests/run/results.sh
-. tests/run/unit.sh
-. tests/run/e2e.sh
+. tests/run/ctest.sh
 
 # broken NAME COMMANDS: a test that does this at its first try, and passes at its second.
 broken() {
@@ -40,30 +39,24 @@ broken server_segfault "$(server_gets SEGV); $MISS"
 broken server_asserts "$(server_gets ABRT)"
 broken sanitizer 'echo "==1==ERROR: AddressSanitizer: heap-use-after-free" >"${ASAN_OPTIONS##*log_path=}.1"; '"$MISS"
 broken cannot 'echo "skipped: no namespaces"; exit 77'
+broken three_checks 'echo "3 passed, 0 failed"'
+broken ends_judge 'kill -9 $PPID'
 broken no_reason 'exit 77'
 broken expected 'echo "skipped: for a known reason"; exit 77'
 broken case_without_reason 'echo "[  SKIPPED ] a_case"'
 broken case_with_reason 'echo "skipped: a_case: no root"; printf "[  SKIPPED ] %s\n" a_case "tests: 1 test(s), listed below:" a_case'
 
 by_ctest() {
-    for name; do
-        echo "add_test($name $root/tests/run/judge $name $root/cases/$name)"
-        echo "set_tests_properties($name PROPERTIES SKIP_RETURN_CODE 77)"
-    done >build/dev/CTestTestfile.cmake
-    preset=dev unit_log=build/unit.log
-    unit_run
+    for name; do echo "add_test($name $root/tests/run/judge $name ${command:-$root/cases/}$name)"; done >build/dev/CTestTestfile.cmake
+    preset=dev && chosen=$(listed)
+    run_and_count
 }
-one_by_one() {
-    for name; do
-        run_test "$name" build/one.log "cases/$name"
-        case $? in 0) count 1 0 "$name" ;; 77) ;; *) count 0 1 "$name" ;; esac
-    done
-}
+one_by_one() { for name; do count_test "$name" build/one.log "cases/$name"; done; }
 as_parts() {
-    rm -f tests/e2e/parts/*
-    for name; do echo "part_$name() { step $name '$root/cases/$name'; }; costs $name 1 1" >"tests/e2e/parts/$name.sh"; done
-    CROCKET_E2E_RUNS=1 logged build/e2e.log tests/e2e/run.sh crocket
-    e2e_count $? build/e2e.log
+    for name; do echo "part_$name() { step $name '$root/cases/$name'; }" >"tests/e2e/parts/$name.sh"; done
+    command="$root/tests/e2e/run.sh crocket " CTEST_PARALLEL_LEVEL=1
+    by_ctest "$@"
+    unset command
 }
 
 # ends CODE LAST_LINE RUNNER TEST...: leaves the last lines in the file "end".
@@ -89,7 +82,7 @@ for runner in by_ctest one_by_one as_parts; do
         [ "$(wc -l <tries/$broken_test)" -eq 1 ] || wrong "$broken_test was tried again"
     done
     ends 0 '2 passed, 0 failed, 2 skipped' $runner good slow cannot expected
-    for line in 'retried: slow: .*too slow' 'skipped: cannot: no namespaces' 'took .* s, 1 retried'; do
+    for line in 'retried: slow: .*too slow' 'skipped: cannot: .*no namespaces' 'took .* s, 1 retried'; do
         grep -qx "$line" end || wrong "the last lines lack \"$line\""
     done
     CI=true
@@ -99,6 +92,7 @@ for runner in by_ctest one_by_one as_parts; do
 done
 ends 1 '0 passed, 1 failed, 0 skipped' by_ctest case_without_reason
 ends 0 '1 passed, 0 failed, 1 skipped' by_ctest case_with_reason
+ends 1 '4 passed, 1 failed, 0 skipped' by_ctest good three_checks ends_judge
 
 printf '#!/bin/sh\n%s\n' "$MISS" >cases/slow
 for runner in by_ctest one_by_one as_parts; do ends 1 '0 passed, 1 failed, 0 skipped' $runner slow; done

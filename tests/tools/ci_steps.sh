@@ -23,15 +23,15 @@ grep -qE '^FAILED +[0-9]+ s  ./dev check programs$' out && grep -qE '^good +[0-9
 
 # chooses FILE TEST
 chooses() { say "$1" | python3 -B "$top/tests/run/changed.py" | grep -x "$2" || die "$1 does not choose $2"; }
-chooses docs/cluster.md 'page docs/cluster.md'
-chooses README.md 'part readme'
-chooses tests/e2e/parts/tier.sh 'part tier'
-chooses tests/e2e/http/run.py 'part http'
-chooses tests/e2e/growing.sh 'part machines'
-chooses tests/e2e/hosts.sh 'part address'
-chooses tests/program/change_table.py 'script program/changes_reach_peers'
-chooses tests/program/five_machines.sh 'script program/five_machines'
-chooses tests/program/changes_reach.py 'script program/changes_reach_peers'
+chooses docs/cluster.md 'docs/cluster.md'
+chooses README.md 'e2e-long/readme'
+chooses tests/e2e/parts/tier.sh 'e2e-long/tier'
+chooses tests/e2e/http/run.py 'e2e-long/http'
+chooses tests/e2e/growing.sh 'e2e-long/machines'
+chooses tests/e2e/hosts.sh 'e2e-long/address'
+chooses tests/program/support/change_table.py 'program/changes_reach_peers'
+chooses tests/program/five_machines.py 'program/five_machines'
+chooses tests/program/changes_reach.py 'program/changes_reach_peers'
 
 mkdir history && cd history && git init -q || exit 2
 for day in 01T00 02T00 03T00 03T12; do

@@ -1,21 +1,19 @@
 #!/bin/sh
 # Ctrl-C of the end-to-end tests ends all that they have started, also what ignores signals and has lost its parent, and nothing else.
+# label: patient
 set -u
-# All parts below run, whichever share of the tests this one belongs to, and at the same time, however busy the machine is.
-unset CROCKET_TEST_SHARE
-export CROCKET_E2E_BUSY=1000
 root=$(mktemp -d)
 mkdir -p "$root/tests/run" "$root/tests/e2e/parts"
-cp "$(dirname "$0")"/../e2e/*.sh "$(dirname "$0")"/../e2e/all_parts.py "$root/tests/e2e"
-cp "$(dirname "$0")"/../run/crashes.sh "$root/tests/run"
+cp "$(dirname "$0")"/../e2e/*.sh "$root/tests/e2e"
+cp "$(dirname "$0")"/../run/crashes.sh "$(dirname "$0")"/../run/judge "$root/tests/run"
 for part in one two; do
     cat >"$root/tests/e2e/parts/$part.sh" <<END
 part_$part() {
     sh -c 'trap "" INT TERM HUP; echo \$\$ >>"\$CROCKET_E2E_BUILD/started"; while :; do sleep 1; done' &
     wait
 }
-costs $part 100 1
 END
+    echo "add_test($part $root/tests/run/judge $part env CROCKET_E2E_RUN=$part $root/tests/e2e/run.sh $part)" >>"$root/CTestTestfile.cmake"
 done
 export CROCKET=/bin/true CROCKET_E2E_BUILD="$root/build"
 sleep 300 &
@@ -26,7 +24,7 @@ bad=0
 is_there() { ps -o stat= -p "$1" | grep -qv '^Z'; }
 started() { [ "$(cat "$CROCKET_E2E_BUILD/started" 2>/dev/null | wc -l)" -eq "$1" ]; }
 
-# interrupt PROGRAMS ARGS...: once so many programs run
+# interrupt PROGRAMS COMMAND...: once so many programs run
 interrupt() {
     programs=$1
     shift
@@ -34,18 +32,20 @@ interrupt() {
     rm -f "$CROCKET_E2E_BUILD/started"
     # As a shell starts it in a terminal: in a process group of its own.
     : >"$root/out"
-    perl -e 'setpgrp; $SIG{INT} = "DEFAULT"; exec @ARGV' "$root/tests/e2e/run.sh" "$@" >"$root/out" 2>&1 &
+    perl -e 'setpgrp; $SIG{INT} = "DEFAULT"; exec @ARGV' "$@" >"$root/out" 2>&1 &
     run=$!
     tries=600
     until started "$programs" || [ $((tries -= 1)) -eq 0 ]; do sleep 0.1; done
-    started "$programs" || { echo "run.sh $*: its programs do not start"; cat "$root/out"; bad=1; }
+    started "$programs" || { echo "$*: its programs do not start"; cat "$root/out"; bad=1; }
     kill -INT -$run
     wait $run
     for pid in $(cat "$CROCKET_E2E_BUILD/started"); do
-        is_there "$pid" && { echo "run.sh $*: a program goes on"; kill -KILL "$pid"; bad=1; }
+        tries=600 # ctest does not wait for its tests
+        while is_there "$pid" && [ $((tries -= 1)) -gt 0 ]; do sleep 0.1; done
+        is_there "$pid" && { echo "$*: a program goes on"; kill -KILL "$pid"; bad=1; }
     done
 }
-interrupt 1 crocket one
-interrupt 2
+interrupt 1 "$root/tests/e2e/run.sh" crocket one
+interrupt 2 ctest --test-dir "$root" -j 2
 is_there $other || { echo "a program of somebody else has ended"; bad=1; }
 exit $bad

@@ -9,8 +9,7 @@ trap 'rm -rf "$root"' EXIT
 cd "$root" || exit 2
 . "$top/tools/packages.sh"
 . "$top/tests/run/results.sh"
-. "$top/tests/run/e2e.sh"
-. "$top/tests/run/faults.sh"
+. "$top/tests/run/ctest.sh"
 
 os_release() { eval "say \"\${$1:-}\""; }
 has() { [ -e installed ]; }
@@ -51,7 +50,7 @@ on debian 13 '' no no 'want cmake node jdk; need cmake'
 once out 'apt-get install' ' cmake default-jdk-headless nodejs npm$' 'exit 1'
 [ ! -s commands ] || die 'a user without sudo ran a command as root'
 
-for part in 'test_e2e dev' 'test_cluster dev' 'want chromium; skip console "no browser"'; do
+for part in 'chosen=e2e/java; test_chosen' 'chosen=campaign/matrix; test_chosen' 'want chromium; skip console "no browser"'; do
     on debian 13 '' yes no "results_begin; count 1 0 unit; $part; results_end"
     once out '^1 passed, [12] failed' 'apt-get install' 'exit 1'
 done

@@ -21,9 +21,10 @@ tool() {
 run_tool() {
     local out=$1 try
     shift
-    for try in 1 2 3 4 5; do
+    for try in 1 2; do
         mqadmin "$@" -n "$NAMESRV" >"$out" 2>&1
         grep -Eq 'RemotingTimeoutException|RemotingTooMuchRequestException' "$out" || return 0
+        say "mqadmin $1 has timed out in try $try of 2"
     done
 }
 

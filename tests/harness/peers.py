@@ -1,0 +1,37 @@
+"""A cluster of --peers on loopback addresses. Machine N is 127.0.0.N and servers[N]; the port of its name server tells it which one it is."""
+
+import os
+from typing import Any
+
+from .machines import until
+from .servers import START_S, Server, output, servers
+
+
+def name_servers(count: int = 3) -> list[str]:
+    return [f"127.0.0.{number}:{9870 + number}" for number in range(1, count + 1)]
+
+
+def start_machine(number: int, count: int = 3, **keys: Any) -> Server:
+    command = f"server --peers {','.join(name_servers(count))} --namesrv-port {9870 + number} --data data{number}"
+    return servers.spawn(number, command, **{"mappedFileSizeCommitLog": 1 << 20, **keys})
+
+
+def in_sync(which: str = "-c DefaultCluster", asked: int = 1) -> int:
+    return output(f"admin getSyncStateSet -a 127.0.0.{asked}:{9872 + asked} {which}").count("\nInSync")
+
+
+def await_in_sync(replicas: int = 9) -> None:
+    """The cluster is healthy earlier, with two replicas of each group."""
+    until(lambda: in_sync() == replicas, START_S, "all replicas are in sync")
+
+
+def start_cluster(count: int = 3, **keys: Any) -> None:
+    """Commands go to it from now on."""
+    os.environ["NAMESRV_ADDR"] = ";".join(name_servers(count))
+    for machine in [start_machine(number, count, **keys) for number in range(1, count + 1)]:
+        machine.wait_until_ready()
+    await_in_sync(count * count)
+
+
+def master_of(group: str) -> str:
+    return next(row[3] for row in map(str.split, output("admin clusterList").splitlines()) if row[1:3] == [group, "0"])

@@ -1,0 +1,40 @@
+"""Messages expire in the home before they are mirrored, and in the copy before they are consumed. A server deletes nothing in its first minute."""
+# label: patient
+
+
+from harness.regions import await_copied, east, mirror, status, west
+from harness.servers import lines, says, servers, will_say
+
+east.start()
+west.start(fileReservedTime=0, cleanResourceInterval=1000, mappedFileSizeCommitLog=1 << 20, deleteWhen=";".join(lines(0, 23, 2).split()))
+west.send(1, 20, "ord_hole")
+west.send(1, 20, "ord_gone")
+east.send(1, 20)
+east.gets(1, 20)
+mirror()
+await_copied("ord_hole", "back")
+await_copied("ord_gone", "back")
+east.send(1, 800, width=4000)
+await_copied()
+servers["mirror"].end()
+
+# A reset moves the mirror's group forward as expiry does, but the messages are still there.
+east.send(1, 8, "resets")
+east.admin("resetOffsetByTime -g CID_RMQ_SYS_MIRROR_TO_DefaultCluster -t resets -s now")
+mirror("--topics resets")  # without --standby, which would send the reader to east
+will_say("^8 different, 8 in all", west.stored("resets"))
+servers["mirror"].end()
+
+west.send(101, 120, "ord_gone")  # all of these expire, so no later message leads the mirror past them
+west.send(1, 800, "ord_hole", width=4000)
+will_say("^hole:ord_hole: the copy lacks [0-9]+ messages", status)
+will_say("^hole:ord_gone: the copy lacks 20 messages", status)
+will_say("^unread:orders: broker west has deleted the copies of [0-9]+ messages that group readers", status)
+says("nothing was changed.*--accept unread:orders", f"mirror switch --to {west} --topics orders")
+mirror()
+will_say("^ord_hole +back +0 +0.0 +0 +the copy lacks", status)
+says("nothing was changed.*--accept hole:ord_hole", f"mirror switch --to {east} --topics ord_hole --accept hole:orders,unread:ord_hole")
+says("is the primary region of 2 topics", f"mirror switch --to {east} --accept hole:ord_hole,hole:ord_gone")
+east.send(21, 24, "ord_gone")
+says("^24 different, 24 in all", east.stored("ord_gone"))
+await_copied("ord_gone")
