@@ -28,7 +28,8 @@ struct transaction_end {
     bool oneway;           /* the producer expects no response */
 };
 
-/* Commits or rolls back a transaction; TRANSACTION_UNDECIDED changes nothing. The first decision stands: repeating it
+/* Commits or rolls back a transaction; TRANSACTION_UNDECIDED changes nothing. But for a check's rollback, the
+ * first decision stands: repeating it
  * succeeds without an effect, and the opposite one is refused with ILLEGAL_OPERATION. Blocks until the decision is as safe
  * as a sent message; if it is one-way, until it is stored. */
 bool transaction_end(struct broker *b, const struct caller *c, const struct transaction_end *e, struct refusal *no);

@@ -120,8 +120,11 @@ void transaction_settle(struct transactions *t, uint64_t number, struct transact
     pthread_mutex_lock(&d->lock);
     struct recent_decision *e = entry_of(bucket_of(d, number), number);
     assert(e && state_of(e) == TRANSACTION_UNSURE);
-    *e =
-        transaction_is_decided(o) ? (struct recent_decision){number | o.state, o.log_end} : (struct recent_decision){0};
+    *e = (struct recent_decision){0};
+    if (o.state == TRANSACTION_ROLLED_BACK_BY_CHECK)
+        forget_below(bucket_of(d, number), o.log_end);
+    else if (transaction_is_decided(o))
+        *e = (struct recent_decision){number | o.state, o.log_end};
     pthread_mutex_unlock(&d->lock);
 }
 
@@ -146,8 +149,13 @@ static struct str real_topic(const struct msg *m)
     return msg_property(m->properties, STR_LIT(MSG_PROP_REAL_TOPIC));
 }
 
-enum read_verdict transaction_find_record(struct broker *b, const struct msg *half, struct str topic, int32_t type,
-                                          struct buf *record, struct msg_view *v)
+static bool is_by_check(const struct msg *m)
+{
+    return str_eqz(m->topic, TRANSACTION_OP_TOPIC) && msg_property(m->properties, STR_LIT(TRANSACTION_BY_CHECK)).len;
+}
+
+static enum read_verdict find_record(struct broker *b, const struct msg *half, struct str topic, int32_t type,
+                                     bool by_check, struct buf *record, struct msg_view *v)
 {
     int64_t offsets[SAME_ID_MAX];
     struct str id = msg_property(half->properties, STR_LIT(MSG_PROP_UNIQ_KEY));
@@ -161,10 +169,16 @@ enum read_verdict transaction_find_record(struct broker *b, const struct msg *ha
         if (read == READ_FOUND && (v->m.sys_flag & MSG_FLAG_TRANSACTION_MASK) == type &&
             v->m.born_time == half->born_time && (is_own_topic || str_eq(real_topic(&v->m), real_topic(half))) &&
             str_eq(msg_property(v->m.properties, STR_LIT(MSG_PROP_UNIQ_KEY)), id) &&
-            str_eq(serial_of(&v->m), serial_of(half)))
+            str_eq(serial_of(&v->m), serial_of(half)) && is_by_check(&v->m) == by_check)
             return READ_FOUND;
     }
     return unreadable ? READ_UNREADABLE : READ_EXPIRED;
+}
+
+enum read_verdict transaction_find_record(struct broker *b, const struct msg *half, struct str topic, int32_t type,
+                                          struct buf *record, struct msg_view *v)
+{
+    return find_record(b, half, topic, type, false, record, v);
 }
 
 /* Returns whether to go by what the index has: it has the log up to log_end, or has been behind for so long that a message
@@ -212,17 +226,23 @@ struct transaction_outcome transaction_find(struct transactions *t, const struct
         struct str topic;
         int32_t type;
         enum transaction_state state;
+        bool if_delayed;
     } records[] = {
         {real_topic(half), MSG_FLAG_TRANSACTION_COMMIT, TRANSACTION_COMMITTED},
         {STR_LIT(TRANSACTION_OP_TOPIC), 0, TRANSACTION_ROLLED_BACK},
-        {STR_LIT(SCHEDULE_TOPIC), MSG_FLAG_TRANSACTION_COMMIT, TRANSACTION_COMMITTED},
-        {STR_LIT(TIMER_TOPIC), MSG_FLAG_TRANSACTION_COMMIT, TRANSACTION_COMMITTED},
+        {STR_LIT(SCHEDULE_TOPIC), MSG_FLAG_TRANSACTION_COMMIT, TRANSACTION_COMMITTED, true},
+        {STR_LIT(TIMER_TOPIC), MSG_FLAG_TRANSACTION_COMMIT, TRANSACTION_COMMITTED, true},
+        {STR_LIT(TRANSACTION_OP_TOPIC), 0, TRANSACTION_ROLLED_BACK_BY_CHECK},
     };
     struct transaction_outcome o = {index_will_do(t, log_end, caller) ? TRANSACTION_OPEN : TRANSACTION_UNSURE};
     struct buf record = {0};
     struct msg_view v;
-    for (size_t i = 0, n = may_be_delayed(half) ? 4 : 2; i < n && !transaction_is_decided(o); i++) {
-        enum read_verdict found = transaction_find_record(t->b, half, records[i].topic, records[i].type, &record, &v);
+    for (size_t i = 0; i < sizeof records / sizeof records[0] && !transaction_is_decided(o); i++) {
+        bool by_check = records[i].state == TRANSACTION_ROLLED_BACK_BY_CHECK;
+        /* A check's rollback counts only if it is certain that nothing has overridden it. */
+        if ((records[i].if_delayed && !may_be_delayed(half)) || (by_check && o.state == TRANSACTION_UNSURE))
+            continue;
+        enum read_verdict found = find_record(t->b, half, records[i].topic, records[i].type, by_check, &record, &v);
         if (found == READ_FOUND)
             o = (struct transaction_outcome){records[i].state, v.m.physical_offset + v.size};
         else if (read_must_wait(found))

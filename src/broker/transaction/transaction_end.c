@@ -121,23 +121,31 @@ static bool final_message(struct broker *b, const struct msg_view *half, struct 
 struct deciding {
     struct loop_put put;
     struct topic *topic; /* topic in which the record is stored; NULL if the table lacks it */
-    bool commits;
+    enum transaction_state state;
+    bool overrides; /* a check has rolled the transaction back */
     uint64_t number;
     int64_t half_offset, born_ms;
     struct str real_topic;
 };
 
+static enum transaction_state state_after(const struct transaction_end *e)
+{
+    if (e->decision == TRANSACTION_COMMIT)
+        return TRANSACTION_COMMITTED;
+    return e->from_check ? TRANSACTION_ROLLED_BACK_BY_CHECK : TRANSACTION_ROLLED_BACK;
+}
+
 /* Builds the record, which refers to `text`. */
 static bool prepare(struct broker *b, const struct transaction_end *e, const struct msg_view *half, struct deciding *d,
                     struct store_msg *put, struct buf *text)
 {
-    d->commits = e->decision == TRANSACTION_COMMIT;
+    d->state = state_after(e);
     d->half_offset = half->m.queue_offset;
     d->born_ms = half->m.born_time;
     d->real_topic = real_topic(half);
-    if (d->commits)
+    if (d->state == TRANSACTION_COMMITTED)
         return final_message(b, half, put, &d->topic, text);
-    d->topic = transaction_op_rollback(b, &half->m, put, text);
+    d->topic = transaction_op_rollback(b, &half->m, e->from_check, put, text);
     return d->topic != NULL;
 }
 
@@ -146,12 +154,15 @@ static struct transaction_outcome decided(struct broker *b, const struct decidin
 {
     if (d->topic)
         topic_count_put(b->stats, d->topic, r->count, r->bytes);
-    count_value(b->counts, d->commits ? COUNT_COMMITTED : COUNT_ROLLED_BACK, (clock_wall_ms() - d->born_ms) / 1000, 1,
-                d->real_topic);
-    if (d->commits)
+    bool commits = d->state == TRANSACTION_COMMITTED;
+    if (commits || !d->overrides)
+        count_value(b->counts, commits ? COUNT_COMMITTED : COUNT_ROLLED_BACK, (clock_wall_ms() - d->born_ms) / 1000, 1,
+                    d->real_topic);
+    if (commits)
         transaction_op_add(b->transactions, d->half_offset);
-    topic_counts_add(b->transactions->half, d->real_topic, -1);
-    return (struct transaction_outcome){d->commits ? TRANSACTION_COMMITTED : TRANSACTION_ROLLED_BACK, r->end_offset};
+    if (!d->overrides)
+        topic_counts_add(b->transactions->half, d->real_topic, -1);
+    return (struct transaction_outcome){d->state, r->end_offset};
 }
 
 /* ---- ending a transaction on a thread that may block ---- */
@@ -182,15 +193,15 @@ static enum read_verdict read_half(struct broker *b, const struct caller *c, con
     return found;
 }
 
-/* Stores the first decision. Sets *o if it does. */
+/* Stores a decision. Sets *o if it does. */
 static bool store_decision(struct broker *b, const struct transaction_end *e, const struct msg_view *half,
                            struct transaction_outcome *o, struct refusal *no)
 {
     struct buf text = {0};
-    struct deciding d = {0};
+    struct deciding d = {.overrides = o->state == TRANSACTION_ROLLED_BACK_BY_CHECK};
     struct store_msg put;
     struct put_result r;
-    if (immunity_is_over(b, e, &half->m))
+    if (!d.overrides && immunity_is_over(b, e, &half->m))
         return refuse(no, REFUSED_ILLEGAL_OPERATION, NULL);
     if (commits_to_deleted(b, e, half))
         return refuse(
@@ -215,29 +226,50 @@ static void recover_if_given_up(struct broker *b, const struct msg_view *half)
     buf_free(&record);
 }
 
-/* Gets the first decision about the transaction. If there is none yet, e becomes it. */
-static bool first_decision(struct broker *b, const struct transaction_end *e, const struct msg_view *half,
-                           struct transaction_outcome *o, struct refusal *no)
+/* The work is done and its message never comes, and a one-way producer does not learn of it. */
+static void note_late_commit(struct broker *b, const struct transaction_end *e, const struct msg_view *half)
+{
+    char detail[400];
+    snprintf(detail, sizeof detail, "producer group %.*s", STR_ARG(e->producer_group));
+    struct discard d = {.reason = DISCARD_LATE_COMMIT,
+                        .kind = DISCARD_HALF,
+                        .topic = STR_LIT(TRANSACTION_HALF_TOPIC),
+                        .from = half->m.queue_offset,
+                        .to = half->m.queue_offset + 1,
+                        .detail = str_from(detail)};
+    undelivered_describe(&d, half);
+    discard_note(b, &d);
+}
+
+/* Gets the decision that stands. If there is none yet, or only a check's rollback, e becomes it. */
+static bool standing_decision(struct broker *b, const struct transaction_end *e, const struct msg_view *half,
+                              struct transaction_outcome *o, struct refusal *no)
 {
     struct transactions *t = b->transactions;
     uint64_t number = transaction_number(&half->m);
+    bool refused = false;
     for (int left = CLAIM_MS; (*o = transaction_claim(t, number)).state == TRANSACTION_UNSURE && left; left--)
         thread_sleep_ms(1);
     if (o->state == TRANSACTION_OPEN) {
         bool is_old = needs_log(e, &half->m, *o);
         if (is_old)
             *o = transaction_find(t, &half->m, o->log_end, NULL);
-        if (o->state == TRANSACTION_OPEN && has_expired(b, half->m.physical_offset)) /* since it was read */
+        bool is_first = o->state == TRANSACTION_OPEN;
+        bool counts = is_first || (o->state == TRANSACTION_ROLLED_BACK_BY_CHECK && state_after(e) != o->state);
+        if (counts && has_expired(b, half->m.physical_offset)) /* since it was read */
             o->state = TRANSACTION_UNSURE;
-        bool stored = o->state == TRANSACTION_OPEN && store_decision(b, e, half, o, no);
+        else if (counts && !store_decision(b, e, half, o, no))
+            refused = true;
         transaction_settle(t, number, *o);
-        if (stored && is_old)
+        if (is_first && is_old && transaction_is_decided(*o))
             recover_if_given_up(b, half);
     }
+    if (refused && o->state == TRANSACTION_ROLLED_BACK_BY_CHECK && e->decision == TRANSACTION_COMMIT)
+        note_late_commit(b, e, half); /* nobody will ask again */
     if (o->state == TRANSACTION_UNSURE)
         return refuse(no, REFUSED_SYSTEM_BUSY,
                       "the broker cannot tell now whether the transaction is decided; try again");
-    return transaction_is_decided(*o);
+    return !refused;
 }
 
 static bool await_safe(struct broker *b, int64_t log_end, struct refusal *no)
@@ -250,31 +282,20 @@ static bool await_safe(struct broker *b, int64_t log_end, struct refusal *no)
                   "the replicas have not confirmed the decision; repeat it, or a producer is asked if it gets lost");
 }
 
-/* Refuses a commit after a rollback. The work is done and its message never comes, and a one-way producer does not learn
- * of it. */
+/* Refuses a commit after the owner's own rollback. */
 static bool refuse_late_commit(struct broker *b, const struct transaction_end *e, const struct msg_view *half,
                                struct refusal *no)
 {
-    char detail[400];
-    snprintf(detail, sizeof detail, "producer group %.*s", STR_ARG(e->producer_group));
-    struct discard d = {.reason = DISCARD_LATE_COMMIT,
-                        .kind = DISCARD_HALF,
-                        .topic = STR_LIT(TRANSACTION_HALF_TOPIC),
-                        .from = half->m.queue_offset,
-                        .to = half->m.queue_offset + 1,
-                        .detail = str_from(detail)};
-    undelivered_describe(&d, half);
-    discard_note(b, &d);
-    return refuse(
-        no, REFUSED_ILLEGAL_OPERATION,
-        "the transaction was rolled back before this commit, and " TRANSACTION_DECIDED_BEFORE
-        ": its message is not delivered. Send it again; a check must not roll back work that can still succeed");
+    note_late_commit(b, e, half);
+    return refuse(no, REFUSED_ILLEGAL_OPERATION,
+                  "the transaction was rolled back before this commit, and " TRANSACTION_DECIDED_BEFORE
+                  ": its message is not delivered. Send it again");
 }
 
 static bool decide(struct broker *b, const struct transaction_end *e, const struct msg_view *half, struct refusal *no)
 {
     struct transaction_outcome first;
-    if (!first_decision(b, e, half, &first, no))
+    if (!standing_decision(b, e, half, &first, no))
         return false;
     if (e->decision == TRANSACTION_COMMIT && first.state == TRANSACTION_ROLLED_BACK)
         return refuse_late_commit(b, e, half, no);

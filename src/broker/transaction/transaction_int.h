@@ -16,6 +16,8 @@
 #define TRANSACTION_OP_TAG "d"
 /* property of a half message that was stored again: store time of its first copy */
 #define TRANSACTION_FIRST_STORED "TRAN_FIRST_STORE_TIME"
+/* property of the op message of a rollback that a check has decided */
+#define TRANSACTION_BY_CHECK "TRAN_BY_CHECK"
 
 /* ---- transaction_op.c: op messages, and commits that none names yet ---- */
 
@@ -33,7 +35,7 @@ struct transaction_ops {
 };
 
 /* Builds the op message that rolls a half message back; it refers to `text`. Returns its topic, or NULL if it cannot. */
-struct topic *transaction_op_rollback(struct broker *b, const struct msg *half, struct store_msg *put,
+struct topic *transaction_op_rollback(struct broker *b, const struct msg *half, bool by_check, struct store_msg *put,
                                       struct buf *text);
 /* Records that the half message at this queue offset needs no more checks. Any thread; does not wait for the disk. */
 void transaction_op_add(struct transactions *t, int64_t half_offset);
@@ -80,6 +82,8 @@ enum transaction_state {
     TRANSACTION_UNSURE, /* a decision is being stored, or the log cannot be searched now */
     TRANSACTION_COMMITTED,
     TRANSACTION_ROLLED_BACK,
+    /* Not final: the owner may still be at work. The table never has this state, as another master may override it. */
+    TRANSACTION_ROLLED_BACK_BY_CHECK,
 };
 
 struct transaction_outcome {

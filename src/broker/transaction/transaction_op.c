@@ -110,7 +110,8 @@ static struct store_msg op_message(const struct broker *b, struct topic *topic, 
 }
 
 /* Id, topic, born time and serial number are those of the half message, for transaction_find. */
-struct topic *transaction_op_rollback(struct broker *b, const struct msg *half, struct store_msg *put, struct buf *text)
+struct topic *transaction_op_rollback(struct broker *b, const struct msg *half, bool by_check, struct store_msg *put,
+                                      struct buf *text)
 {
     static const char *const kept[] = {MSG_PROP_UNIQ_KEY, MSG_PROP_REAL_TOPIC, TRANSACTION_SERIAL};
     struct topic *topic = topic_find(b->topics, STR_LIT(TRANSACTION_OP_TOPIC));
@@ -123,6 +124,8 @@ struct topic *transaction_op_rollback(struct broker *b, const struct msg *half, 
         if (value.len)
             msg_property_add(text, str_from(kept[i]), value);
     }
+    if (by_check)
+        msg_property_add(text, STR_LIT(TRANSACTION_BY_CHECK), STR_LIT("true"));
     if (topic == NULL || !buf_ok(text))
         return NULL;
     *put = op_message(b, topic, str_make(text->data, body_len));

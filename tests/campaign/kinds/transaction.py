@@ -2,12 +2,14 @@
 
 import contextlib
 
-from harness.protocols import FAILURES
+from harness.protocols import FAILURES, Message, patiently
 
 from ..ledger import Must
 from . import ALL_BUT_HTTP, Kind
 
 OUTCOMES = {"committed": Must.COME, "rolled back": Must.STAY_AWAY}
+# Operations after which the half message is still where its producer expects it.
+KEEP_THE_LOG = "full_stop", "rolling_restart", "switch_master", "partition", "hang", "all_die", "replace_machines", "rebuild_queues"
 
 
 class Case(Kind):
@@ -15,6 +17,7 @@ class Case(Kind):
     others = "HTTP has no transactions"
     attributes = "+message.type=TRANSACTION"
     begun = False
+    guessed = None  # a check has rolled it back, and its owner commits after the operation
 
     def begin(self):
         for outcome, must in OUTCOMES.items():
@@ -27,12 +30,22 @@ class Case(Kind):
                 self.send(body, must, half=True)
                 self.ledger.promise(body, must, undecided=True)
         self.begun = True
+        if self.protocol == "remoting" and all(type(one).__module__.rpartition(".")[2] in KEEP_THE_LOG for one in self.trial.operations):
+            self.guessed = self.send(f"{self.topic} overridden 0", half=True)
+            self.client.end_transaction(self.guessed, False, fromTransactionCheck=True)
+
+    def commit_late(self):
+        former, *rest = self.guessed.handle
+        [master] = [broker for broker in self.client.brokers(self.topic) if broker.name == former.name] or [former]
+        self.client.end_transaction(Message(self.topic, self.guessed.body, handle=(master, *rest)), True)
 
     def end(self):
         """A commit after a rollback must deliver nothing. Older releases do not keep to that."""
         if not any(operation.needs_older for operation in self.trial.operations):
             with contextlib.suppress(*FAILURES):
                 self.client.end_transaction(self.rolled_back, True)
+        if self.guessed:
+            patiently(self.commit_late)
 
     def send_meanwhile(self, body):
         sent = self.send(body := body.replace("meanwhile", "committed meanwhile"), seconds=0, half=True)

@@ -196,15 +196,34 @@ static void search(void)
 
 static void an_answer_stands_for_the_first_copy(void **state)
 {
-    for (int first = TRANSACTION_COMMIT; first <= TRANSACTION_ROLLBACK; first++) {
-        struct transaction_end own = begin(first == TRANSACTION_COMMIT ? "yes" : "never", "");
+    struct transaction_end own = begin("yes", "");
+    search();
+    assert_int_equal(questions, 1);
+    assert_true(end(answer, TRANSACTION_COMMIT));
+    crash();
+    expect_stands(own, TRANSACTION_COMMIT);
+    assert_int_equal(bare_count("T", 0), 1);
+}
+
+static void the_owner_overrides_a_rollback_of_a_check(void **state)
+{
+    void (*const events[])(void) = {nothing, crash};
+    for (int i = 0; i < 12; i++) {
+        const char id[] = {(char)('a' + i), 0};
+        int decision = i < 8 ? TRANSACTION_COMMIT : TRANSACTION_ROLLBACK;
+        struct transaction_end own = begin(id, i / 4 == 1 ? "DELAY\00118\2" : "");
         search();
         assert_int_equal(questions, 1);
-        assert_true(end(answer, first));
-        crash();
-        expect_stands(own, first);
+        assert_true(end(answer, TRANSACTION_ROLLBACK) && end(answer, TRANSACTION_ROLLBACK));
+        events[i % 2]();
+        assert_true(end(own, decision));
+        events[i / 2 % 2]();
+        if (decision == TRANSACTION_COMMIT)
+            assert_int_equal(lost(DISCARD_LATE_COMMIT), 0);
+        expect_stands(own, decision);
+        expect_stands(answer, decision);
     }
-    assert_int_equal(bare_count("T", 0), 1);
+    assert_int_equal(bare_count("T", 0), 4);
 }
 
 static void a_decision_stands_for_later_copies(void **state)
@@ -319,6 +338,7 @@ int main(void)
         TEST(a_decision_succeeds_once_the_replicas_have_it),
         TEST(a_decision_about_another_id_is_refused),
         TEST(an_answer_stands_for_the_first_copy),
+        TEST(the_owner_overrides_a_rollback_of_a_check),
         TEST(a_decision_stands_for_later_copies),
         TEST(retention_keeps_no_copy_of_a_decided_one),
         TEST(a_decision_takes_back_that_it_was_given_up),

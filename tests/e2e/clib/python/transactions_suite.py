@@ -150,14 +150,11 @@ def hasty(crocket_server):
         worker.communicate()
 
 
-def test_a_commit_after_a_rollback_is_an_error_and_a_discard(hasty):
-    with Producer("shop", check=lambda _: None) as producer, pytest.raises(crocket.Error, match="rolled back before this commit") as raised:
-        with producer.transaction(Message("t", "a lamp", keys="order-18")) as message:
-            hasty(False)
-    assert not raised.value.is_temporary and not raised.value.is_unsure and stored("t") == 0
-    assert message.id in tool("admin", "listDiscards", "--findings")
-    assert {found["discarded"] for found in json.loads(tool("where", "order-18", "--json"))["messages"]} == {"late_commit"}
-    until(lambda: "had rolled back transactions that a producer then committed" in tool("doctor"))
+def test_a_commit_overrides_the_rollback_of_a_check(hasty):
+    with Producer("shop", check=lambda _: None) as producer, producer.transaction(Message("t", "a lamp", keys="order-18")) as message:
+        hasty(False)
+    assert stored("t") == 1 and message.id not in tool("admin", "listDiscards", "--findings")
+    assert not any(found.get("discarded") for found in json.loads(tool("where", "order-18", "--json"))["messages"])
 
 
 def test_a_rollback_after_a_commit_is_an_error(hasty):
