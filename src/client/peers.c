@@ -24,7 +24,7 @@ struct peers {
     pthread_mutex_t lock;
     struct peer *idle;
     size_t idle_count;
-    atomic_size_t lent;
+    atomic_size_t lent, first_namesrv;
 };
 
 struct peers *peers_new(int64_t timeout_ms)
@@ -104,6 +104,7 @@ static struct peer *take_peer(struct peers *p, const char *namesrv, const struct
     peer->client.cluster_id = p->cluster_id;
     rmq_wait_for(&peer->client, p->timeout_ms);
     sync_client_sign_as(peer->client.connections, rem_own_signer());
+    sync_client_share_start(peer->client.connections, &p->first_namesrv);
     peer->broker = broker;
     peer->at = at;
     peer->address = at ? at->address.ptr : NULL;

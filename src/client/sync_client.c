@@ -44,6 +44,7 @@ struct sync_client {
     struct sync_conn *conns;
     const struct rem_signer *signer;
     char relay[REM_RELAY_ADDRESS];
+    atomic_size_t own_start, *start; /* the position in its list at which sync_call_any begins */
 };
 
 struct sync_client *sync_client_new(int64_t timeout_ms)
@@ -52,8 +53,14 @@ struct sync_client *sync_client_new(int64_t timeout_ms)
     if (c) {
         c->timeout_ms = timeout_ms;
         c->signer = rem_own_signer();
+        c->start = &c->own_start;
     }
     return c;
+}
+
+void sync_client_share_start(struct sync_client *c, atomic_size_t *start)
+{
+    c->start = start;
 }
 
 void sync_client_wait_for(struct sync_client *c, int64_t timeout_ms)
@@ -474,20 +481,41 @@ static enum worth worth_of(const struct rem_command *answer, bool is_denied)
     return answer->code == RESP_SUCCESS || !is_denied ? WORTH_FINAL : WORTH_LAST_CHOICE;
 }
 
+static size_t count_items(struct str list)
+{
+    size_t n = 0;
+    for (struct str one; str_item(&list, ';', &one);)
+        n++;
+    return n;
+}
+
+static struct str item_at(struct str list, size_t at)
+{
+    struct str one = STR_NULL;
+    while (str_item(&list, ';', &one) && at > 0)
+        at--;
+    return one;
+}
+
 int sync_call_any(struct sync_client *c, const char *addresses, struct rem_frame *f, struct str body,
                   struct rem_command *answer, struct err *err)
 {
     enum { AFTER_DENIAL_MS = 1000 /* a name server that hangs must not delay each new topic for long */ };
     const int64_t timeout_ms = c->timeout_ms;
-    struct str rest = str_from(addresses), one, chosen = STR_NULL;
+    const size_t count = count_items(str_from(addresses)), start = atomic_load(c->start);
+    struct str chosen = STR_NULL;
     enum worth last = WORTH_NOTHING, best = WORTH_NOTHING;
     bool is_denied = false;
     struct buf copy = {0};
     int rc = err_set(err, EINVAL, "no name server given; write host:port;host:port");
     buf_add(&copy, c->out.data, c->out.len);
     const struct str unsent = buf_ok(&c->out) && buf_ok(&copy) ? buf_str(&copy) : STR_NULL;
-    while (best < WORTH_FINAL && str_item(&rest, ';', &one)) {
+    for (size_t at = start; best < WORTH_FINAL && at < start + count; at++) {
+        struct str one = item_at(str_from(addresses), at % count);
         rc = call_copy(c, one, *f, unsent, body, answer, err);
+        /* Otherwise a machine that is off or hangs would delay every call by the timeout. */
+        if (rc && best == WORTH_NOTHING && count > 1 && err->code != ECONNREFUSED)
+            atomic_store(c->start, (at + 1) % count);
         last = rc ? WORTH_NOTHING : worth_of(answer, is_denied);
         if (last >= best) {
             best = last;

@@ -12,6 +12,8 @@
 #include "base/err.h"
 #include "wire/remoting/command.h"
 
+#include <stdatomic.h>
+
 struct rem_signer;
 struct sync_client;
 
@@ -41,9 +43,12 @@ int sync_call(struct sync_client *c, const char *address, struct rem_frame *f, s
 int sync_call_ok(struct sync_client *c, const char *address, struct rem_frame *f, struct str body,
                  struct rem_command *answer, struct err *err);
 /* Tries the addresses of a list "a:1;b:2" in turn until one answers. One that says REM_CUT_OFF may be outdated. A topic
- * does not exist only if no other one knows it: a name server that has started without its data knows none yet. */
+ * does not exist only if no other one knows it: a name server that has started without its data knows none yet.
+ * After an address was silent, later calls begin behind it. */
 int sync_call_any(struct sync_client *c, const char *addresses, struct rem_frame *f, struct str body,
                   struct rem_command *answer, struct err *err);
+/* Lets several clients learn from each other where to begin. */
+void sync_client_share_start(struct sync_client *c, atomic_size_t *start);
 
 /* Send several requests before their answers arrive: sync_post sends one, sync_take waits for the next answer to any of
  * them. */

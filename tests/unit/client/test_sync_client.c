@@ -249,6 +249,32 @@ static void the_next_address_of_a_list_is_tried(void **state)
     assert_int_equal(peer.request.n_ext, 1);
 }
 
+static void a_silent_address_delays_one_call(void **state)
+{
+    struct sockaddr_in at = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    int silent = socket(AF_INET, SOCK_STREAM, 0);
+    atomic_size_t start = 0;
+    char address[64], list[160];
+    assert_int_equal(bind(silent, (struct sockaddr *)&at, sizeof at), 0);
+    assert_int_equal(listen(silent, 4), 0);
+    assert_int_equal(getsockname(silent, (struct sockaddr *)&at, &(socklen_t){sizeof at}), 0);
+    snprintf(address, sizeof address, "127.0.0.1:%d", ntohs(at.sin_port));
+    for (int i = 0; i < 2; i++) {
+        struct sync_client *c = sync_client_new(2000);
+        struct rem_frame f;
+        struct rem_command answer;
+        peer_start(answer_in_pieces);
+        snprintf(list, sizeof list, "%s;%s", address, peer.address);
+        sync_client_share_start(c, &start);
+        sync_begin(c, &f, 106);
+        assert_int_equal(sync_call_any(c, list, &f, STR_NULL, &answer, IGNORED), 0);
+        assert_int_equal(sync_client_is_connected(c, address), i == 0);
+        sync_client_free(c);
+        peer_end();
+    }
+    close(silent);
+}
+
 static void answer_backwards(struct peer *p)
 {
     int32_t opaque[3];
@@ -407,6 +433,7 @@ int main(void)
         cmocka_unit_test(silence_ends_in_time),
         cmocka_unit_test(nonsense_is_no_answer),
         cmocka_unit_test(the_next_address_of_a_list_is_tried),
+        cmocka_unit_test(a_silent_address_delays_one_call),
         cmocka_unit_test(several_may_be_under_way),
         cmocka_unit_test(a_late_answer_is_not_that_to_the_next_change),
         cmocka_unit_test(a_closed_connection_is_opened_again),
