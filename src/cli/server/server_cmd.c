@@ -88,7 +88,7 @@ static const struct server_command commands[] = {
     {
         .name = "mqproxy",
         .usage = "mqproxy [-n ADDRS] [-pc FILE] [-pm local -bc FILE] [OPTIONS]",
-        .about = "RocketMQ's proxy program, run by Crocket. With -pm local it runs a broker, which needs no proxy."
+        .about = "RocketMQ's proxy program, run by Crocket. In local mode it runs a broker, which needs no proxy."
                  "\n\nLog files are in ~/logs/rocketmqlogs.",
         .roles = SERVER_PROXY,
         .log = "proxy",
@@ -203,23 +203,28 @@ int cmd_server(int argc, char **argv)
     return run_command(argv[0], argc, argv);
 }
 
-/* Runs mqproxy. With -pm local it becomes a broker with --enable-proxy, and -bc FILE becomes -c FILE. Otherwise it is a
+/* Runs mqproxy. In local mode it becomes a broker with --enable-proxy, and -bc FILE becomes -c FILE. Otherwise it is a
  * proxy, and -bc is ignored. */
 int cmd_mqproxy(int argc, char **argv)
 {
     static char config[] = "-c", proxy[] = "--enable-proxy";
     char *kept[64];
     int n = 0, broker_file = 0;
-    bool local = false;
+    const char *mode = NULL, *file = NULL;
     for (int i = 0; i < argc && n < 60; i++) {
         bool has_value = i + 1 < argc;
         if (has_value && (strcmp(argv[i], "-bc") == 0 || strcmp(argv[i], "--brokerConfigPath") == 0))
             broker_file = ++i;
         else if (has_value && (strcmp(argv[i], "-pm") == 0 || strcmp(argv[i], "--proxyMode") == 0))
-            local = str_ieq(str_from(argv[++i]), STR_LIT("local"));
+            mode = argv[++i];
         else
             kept[n++] = argv[i];
     }
+    static struct args args;
+    struct err later;
+    if (args_parse(&args, server_options, server_option_count, n, kept, &later) == 0)
+        file = args_get(&args, "proxyConfigPath");
+    bool local = mode ? str_ieq(str_from(mode), STR_LIT("local")) : proxy_file_is_local(file);
     if (local)
         kept[n++] = proxy;
     if (local && broker_file) {

@@ -38,7 +38,7 @@ static const struct {
 
 /* Returns the value of an option -Dname=value, or a null string if it is not given. If it is repeated, the last one
  * counts, as in Java. */
-static struct str option(const char *name)
+struct str java_option(const char *name)
 {
     static const char *const places[] = {"JAVA_OPT", "JAVA_OPT_EXT"};
     struct str found = STR_NULL, word, key;
@@ -51,7 +51,7 @@ static struct str option(const char *name)
 
 static int set_key(struct server_conf *c, const char *name, const char *key, bool is_ratio, struct err *err)
 {
-    struct str value = option(name);
+    struct str value = java_option(name);
     char text[32], *end;
     struct err why;
     if (str_is_null(value))
@@ -121,15 +121,20 @@ static void use_zone(struct str zone)
 
 int java_options_before(struct server_conf *c, struct err *err)
 {
-    use_zone(option("user.timezone"));
+    use_zone(java_option("user.timezone"));
     for (size_t i = 0; i < sizeof variables / sizeof variables[0]; i++) {
-        struct str value = option(variables[i].name);
+        struct str value = java_option(variables[i].name);
         if (value.len == 0)
             continue;
         char *text = str_dupz(value);
         c->no_memory |= text == NULL || setenv(variables[i].variable, text, 1);
         free(text);
     }
+    struct str accounts = java_option("rocketmq.acl.plain.file");
+    if (accounts.len)
+        fprintf(stderr,
+                "crocket: -Drocketmq.acl.plain.file in JAVA_OPT has no effect: move %.*s to conf/plain_acl.yml\n",
+                STR_ARG(accounts));
     return set_keys(c, false, err);
 }
 
@@ -156,7 +161,7 @@ static int use_commas(struct server_conf *c, char **folders, struct str splitter
 
 int java_options_after(struct server_conf *c, struct err *err)
 {
-    struct str splitter = option(SPLITTER);
+    struct str splitter = java_option(SPLITTER);
     if (splitter.len && !str_eqz(splitter, ",") &&
         (use_commas(c, &c->store.storePathCommitLog, splitter, err) ||
          use_commas(c, &c->store.readOnlyCommitLogStorePaths, splitter, err)))

@@ -140,6 +140,8 @@ static int default_broker_name(struct server_conf *c, struct err *err)
     int r = c->roles & SERVER_BROKER ? saved_name_load(c->store.storePathRootDir, &saved, err) : 0;
     if (saved.len)
         snprintf(host, sizeof host, "%.*s", STR_ARG(buf_str(&saved)));
+    else if (!is_empty(c->first_name))
+        snprintf(host, sizeof host, "%s", c->first_name);
     else if (gethostname(host, sizeof host - 1) || host[0] == '\0')
         snprintf(host, sizeof host, "broker-a");
     server_conf_text(c, &c->broker.brokerName, host);

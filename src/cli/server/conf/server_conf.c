@@ -314,6 +314,7 @@ void server_conf_free(struct server_conf *c)
     map_free(&c->chosen, NULL);
     map_free(&c->fixed, NULL);
     free(c->listen);
+    free(c->first_name);
     free(c->data);
     free(c->file);
     free(c->console_secret_file);

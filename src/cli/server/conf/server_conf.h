@@ -60,6 +60,7 @@ struct server_conf {
     conf_i32 console_port; /* port of the console; -1: no console */
     bool console_port_set;
     char *console_secret_file; /* --console-secret-file; NULL: none */
+    char *first_name;          /* of a broker whose store has none; empty or NULL: the host name */
     bool with_proxy;           /* --enable-proxy: the broker is a proxy, too */
     conf_i32 remoting_port;    /* port of a proxy for Remoting clients; -1: none */
     bool remoting_port_set;
@@ -87,6 +88,8 @@ void server_conf_namesrv_listens(struct server_conf *c, uint16_t port);
 void server_conf_free(struct server_conf *c);
 /* Returns whether the configuration file, --set or another option set the key. */
 bool server_conf_was_set(const struct server_conf *c, const char *key);
+/* Returns whether rmq-proxy.json has proxyMode=local. named NULL: the file where RocketMQ looks. */
+bool proxy_file_is_local(const char *named);
 /* Returns whether a broker, of any release or Java's, has used this store. */
 bool server_conf_store_has_run(const struct store_conf *s);
 /* Replaces *at by a copy of `text`. Returns false if out of memory, which text NULL stands for, too. */

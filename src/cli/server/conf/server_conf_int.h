@@ -2,6 +2,7 @@
 #ifndef CROCKET_CLI_SERVER_SERVER_CONF_INT_H
 #define CROCKET_CLI_SERVER_SERVER_CONF_INT_H
 
+#include "base/json/json.h"
 #include "cli/server/conf/server_conf.h"
 
 /* files in the data directory with the keys that updateNamesrvConfig and updateControllerConfig changed */
@@ -39,10 +40,18 @@ int config_file_fail(const char *path, int code, struct err *err);
 
 /* ---- proxy_file.c, first_user.c, java_options.c: other sources of configuration keys ---- */
 
-/* Reads rmq-proxy.json, the configuration file of RocketMQ's proxy. Sets the keys that Crocket supports; the others
- * tune Java's threads and caches. Returns -1 if the file cannot be read, or asks for a feature that Crocket's proxy
- * does not have. */
-int proxy_file_read(const char *path, config_set *set, void *arg, struct err *err);
+/* rmq-proxy.json, the configuration file of RocketMQ's proxy. The caller zeroes it, and frees the arena. */
+struct proxy_file {
+    struct arena arena;
+    struct str home;
+    const char *path;
+    const struct json *doc; /* NULL: there is no file */
+    bool no_memory;
+};
+int proxy_file_open(struct proxy_file *f, const char *named, struct err *err); /* named NULL: where RocketMQ looks */
+const char *proxy_file_of_broker(struct proxy_file *f); /* returns the broker's file in local mode; NULL: none */
+int proxy_file_apply(struct proxy_file *f, struct server_conf *c, struct err *err);
+struct str java_option(const char *name);
 /* Creates the first user for a container from the environment variable CROCKET_ADMIN=NAME:SECRET. Calls `set` for each
  * configuration key that follows from it. */
 int first_user_read(config_set *set, void *arg, struct err *err);

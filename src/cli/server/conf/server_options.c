@@ -44,7 +44,7 @@ const struct arg_option server_options[] = {
     {"m", "printImportantConfig", NULL, false, "same as -p"},
     {NULL, "enable-proxy", NULL, false, "as for mqbroker: also serve the SDKs of RocketMQ 5"},
     {"pc", "proxyConfigPath", "FILE", false,
-     "rmq-proxy.json, the configuration file of RocketMQ's proxy; a broker does not read it"},
+     "file of RocketMQ's proxy, also for --enable-proxy (default $ROCKETMQ_HOME/conf/rmq-proxy.json)"},
     {NULL, "config-reference", NULL, false, "print the reference of all configuration keys as Markdown, then exit"},
     {NULL, "client-reference", NULL, false, "print that of the settings of libcrocket, then exit"},
 };
@@ -136,6 +136,26 @@ static int read_ports(struct server_conf *c, const struct args *args, struct err
     return 0;
 }
 
+static int read_files(struct server_conf *c, const struct args *args, struct proxy_file *proxy, struct err *err)
+{
+    const char *file = args_get(args, "configFile"), *named = args_get(args, "proxyConfigPath");
+    bool is_proxy = (c->roles & SERVER_PROXY) || (c->with_proxy && (c->roles & SERVER_BROKER));
+    if (named && !is_proxy && (c->roles & SERVER_BROKER))
+        fprintf(stderr, "crocket: %s has no effect without --enable-proxy\n", named);
+    if ((is_proxy && proxy_file_open(proxy, named, err)) || (file && server_conf_file(c, file, err)))
+        return -1;
+    /* Unlike that of -c, this file is not written: the data directory keeps what commands change. */
+    if (file == NULL && c->with_proxy && strncmp(args->command, "mq", 2) == 0 && (file = proxy_file_of_broker(proxy))) {
+        fprintf(stderr, "crocket: reading %s, as RocketMQ's proxy does in local mode; -c names another file\n", file);
+        if (config_file_read(file, server_conf_set, c, &c->unknown_keys, err))
+            return -1;
+        /* A store that was written without the file keeps its name. */
+        server_conf_text(c, &c->first_name, c->broker.brokerName ? c->broker.brokerName : "");
+        server_conf_text(c, &c->broker.brokerName, "");
+    }
+    return proxy_file_apply(proxy, c, err);
+}
+
 int server_options_read(struct server_conf *c, const struct args *args, struct err *err)
 {
     const char *text;
@@ -143,11 +163,12 @@ int server_options_read(struct server_conf *c, const struct args *args, struct e
     c->remoting_port = PROXY_PORT;
     if (first_user_read(server_conf_set, c, err))
         return -1;
-    if ((text = args_get(args, "configFile")) && server_conf_file(c, text, err))
-        return -1;
-    /* A broker with --enable-proxy has the proxy's settings in a file of their own, rmq-proxy.json. */
-    if ((c->roles & SERVER_PROXY) && (text = args_get(args, "proxyConfigPath")) &&
-        proxy_file_read(text, server_conf_set, c, err))
+    struct proxy_file proxy = {0};
+    c->with_proxy = args_has(args, "enable-proxy");
+    int rc = read_files(c, args, &proxy, err);
+    c->no_memory |= proxy.no_memory;
+    arena_free(&proxy.arena);
+    if (rc)
         return -1;
     while ((text = args_next(args, "set", &at)))
         if (server_conf_pair(c, text, err))
@@ -169,7 +190,6 @@ int server_options_read(struct server_conf *c, const struct args *args, struct e
     }
     if ((text = args_get(args, "console-secret-file")))
         server_conf_text(c, &c->console_secret_file, text);
-    c->with_proxy = args_has(args, "enable-proxy");
     c->console_port = c->all_in_one ? CONSOLE_PORT : -1;
     return move_ports(c, args, err) || read_ports(c, args, err) ? -1 : 0;
 }
