@@ -23,6 +23,11 @@ struct store;
 struct topic_manager;
 struct group_manager;
 
+struct majority {
+    int64_t (*lost_ms)(void *arg); /* for how long this machine has been cut off from it; 0: it is not. May be NULL */
+    void *arg;
+};
+
 struct broker_options {
     struct broker_conf *conf;      /* changed by admin commands; the caller frees it after broker_free */
     struct store_conf *store_conf; /* changed by admin commands; the caller frees it after broker_free */
@@ -37,6 +42,7 @@ struct broker_options {
     /* The process ends after broker_free, unless it opens the broker again. The memory of the queues is then not freed,
      * as that takes seconds for a million of them. */
     bool leaves_memory;
+    struct majority majority; /* of the machines of --peers */
     bool has_home; /* the replica group (--peers) has a member with brokerElectionPriority=0, which founds the group */
     struct settings_target
         *settings; /* the broker in the table of its machine (settings/settings.h); NULL without --peers */

@@ -1,6 +1,7 @@
 #include "model/attribute_copy.h"
 
 #include "model/queue_places.h"
+#include "model/route.h"
 #include "model/topic_retention.h"
 
 static bool begins_with_one_of(struct str name, const char *const *prefixes)
@@ -23,8 +24,8 @@ bool attribute_is_shared(struct str name)
 
 bool attribute_is_extension(struct str name)
 {
-    static const char *const names[] = {EXPIRE_AFTER, RESERVE_APPLIED, "consume.", "retry.policy.",
-                                        "handover",   "lane.",         NULL};
+    static const char *const names[] = {EXPIRE_AFTER, RESERVE_APPLIED, "consume.", "retry.",
+                                        KEY_HASH,     "handover",      "lane.",    NULL};
     return begins_with_one_of(name, names);
 }
 

@@ -136,7 +136,8 @@ static bool read_mapping(struct arena *arena, const struct json *json, void *map
 
 bool topic_route_read(struct arena *arena, const struct json *json, struct topic_route *out)
 {
-    *out = (struct topic_route){.order_topic_conf = json_str(json, "orderTopicConf")};
+    *out = (struct topic_route){.order_topic_conf = json_str(json, "orderTopicConf"),
+                                .has_key_hash = str_eqz(json_str(json, "keyHash"), KEY_HASH_JAVA)};
     const struct json *mappings = body_get_map(json, "topicQueueMappingByBroker");
     out->has_mappings = mappings != NULL;
     return body_is_object(json) &&
@@ -164,6 +165,8 @@ void topic_route_write(struct jw *w, const struct topic_route *r, bool strict)
         jw_end_array(w);
     }
     jw_end_object(w);
+    if (r->has_key_hash)
+        jw_kstr(w, "keyHash", STR_LIT(KEY_HASH_JAVA));
     jw_kstr(w, "orderTopicConf", r->order_topic_conf);
     jw_karray(w, "queueDatas");
     for (size_t i = 0; i < r->queue_count; i++)

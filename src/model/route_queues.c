@@ -155,3 +155,9 @@ bool route_lite_queue(struct queue_data *brokers, size_t count, struct str lite_
     *broker_name = brokers->broker_name;
     return true;
 }
+
+int32_t route_key_queue(struct str key, int32_t count)
+{
+    int32_t at = java_hash(key) % count;
+    return at < 0 ? -at : at;
+}

@@ -7,6 +7,7 @@
 #include "base/map_value.h"
 #include "namesrv/routes_int.h"
 
+#include "base/javahash.h"
 #include "os/clock.h"
 #include "os/thread.h"
 #include <assert.h>
@@ -230,7 +231,18 @@ static struct route_topic *topic_of(struct routes *r, struct str name)
 static bool same_queues(const struct route_queues *a, const struct route_queues *b)
 {
     return a->read_queue_nums == b->read_queue_nums && a->write_queue_nums == b->write_queue_nums &&
-           a->perm == b->perm && a->topic_sys_flag == b->topic_sys_flag && a->is_from_slave == b->is_from_slave;
+           a->perm == b->perm && a->topic_sys_flag == b->topic_sys_flag && a->is_from_slave == b->is_from_slave &&
+           a->has_key_hash == b->has_key_hash;
+}
+
+/* Go's client finds the queue of a key by the order of the route. That of Java's name server is the order of a HashMap, which
+ * has 16 buckets for up to 12 brokers. */
+static bool comes_before(const struct route_broker *a, const struct route_broker *b)
+{
+    uint32_t x = (uint32_t)java_hash(str_from(a->name)), y = (uint32_t)java_hash(str_from(b->name));
+    x = (x ^ x >> 16) % 16;
+    y = (y ^ y >> 16) % 16;
+    return x != y ? x < y : str_cmp(str_from(a->name), str_from(b->name)) < 0;
 }
 
 bool route_topic_put(struct routes *r, struct str topic, const struct route_queues *q)
@@ -250,7 +262,8 @@ bool route_topic_put(struct routes *r, struct str topic, const struct route_queu
             return false;
         }
         t->queues = more;
-        known = &more[t->queue_count++];
+        for (known = &more[t->queue_count++]; known > more && comes_before(q->broker, known[-1].broker); known--)
+            known[0] = known[-1];
     }
     *known = *q;
     route_topic_forget_answers(t);

@@ -72,6 +72,7 @@ static bool collect_route(const struct routes *r, struct arena *arena, const str
     for (uint32_t i = 0; i < t->queue_count; i++) {
         const struct route_queues *q = &t->queues[i];
         struct broker_data d = route_broker_data(q->broker);
+        out->has_key_hash |= q->has_key_hash;
         if (acting && !act_as_master(arena, q, &d))
             return false;
         if (!str_is_null(zone) && !in_zone(&d, zone))
@@ -82,7 +83,7 @@ static bool collect_route(const struct routes *r, struct arena *arena, const str
         if (!add_filter_servers(r, arena, &d, out))
             return false;
     }
-    if (r->conf->orderMessageEnable)
+    if (r->conf->orderMessageEnable || out->has_key_hash)
         out->order_topic_conf = kv_config_value(r->kv, arena, KV_NAMESPACE_ORDER, t->name);
     return collect_mappings(r, arena, t->name, out);
 }

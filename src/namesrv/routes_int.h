@@ -45,7 +45,7 @@ struct route_queues {
     int32_t write_queue_nums;
     int32_t perm;
     int32_t topic_sys_flag;
-    bool is_from_slave;
+    bool is_from_slave, has_key_hash;
 };
 
 /* An encoded route, kept until the topic or any broker changes. */

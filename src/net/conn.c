@@ -399,6 +399,14 @@ static void on_opened(struct net_conn *c)
         c->protocol->opened(c);
 }
 
+void net_conn_set_service(struct net_conn *c, struct net_service to)
+{
+    c->protocol = to.protocol;
+    c->user = to.user;
+    tune(c);
+    on_opened(c);
+}
+
 static void finish_lookup(struct net_conn *c)
 {
     (void)net_lookup_done(c->lookup, c->to);

@@ -126,6 +126,13 @@ struct net_loop *net_conn_loop(const struct net_conn *c);
 void *net_conn_user(const struct net_conn *c);
 void net_conn_set_user(struct net_conn *c, void *user);
 void **net_conn_state(struct net_conn *c); /* returns a pointer for the protocol's own state, besides net_conn_user */
+/* A protocol, with the net_conn_user of its connections. */
+struct net_service {
+    const struct net_protocol *protocol;
+    void *user;
+};
+/* Hands an open connection over, before its protocol has used a byte. Both must have the same quotas. */
+void net_conn_set_service(struct net_conn *c, struct net_service to);
 const struct net_address *net_conn_peer(const struct net_conn *c);
 bool net_conn_is_encrypted(const struct net_conn *c);
 struct net_ref net_conn_ref(const struct net_conn *c);

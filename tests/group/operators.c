@@ -86,7 +86,7 @@ static bool set_position(struct broker *b, struct str group, int32_t offset)
 static int64_t get_group(struct broker *b, struct str name, struct arena *a)
 {
     const struct group *g = group_known(b->groups, name);
-    return g ? group_retries(g) : 0;
+    return g ? group_retries(g, -1) : 0;
 }
 
 static bool set_group(struct broker *b, struct str name, int32_t retries)

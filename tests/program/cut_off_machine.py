@@ -96,6 +96,9 @@ lock(alone.address, "first", good=(BUSY,))
 assert tail(alone, *others) == (0, {"old", "new"})
 crocket(f"send orders -m new -n {names(alone, *others)}")
 
+go = frames.Connection(names(alone), 30)
+go.language = "GO"
+assert not succeeds(go.ask, ROUTE, dict(topic="orders")), "Go would believe a route without masters"
 java = frames.Connection(names(alone), 30)
 java.ask(ROUTE, dict(topic="orders"))
 assert java.socket.recv(1) == b"", "the connection of a Java client ends, so that it takes the next name server"

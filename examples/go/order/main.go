@@ -22,7 +22,7 @@ func must(err error) {
 
 func main() {
 	rlog.SetLogLevel("error")
-	p, err := rocketmq.NewProducer(producer.WithNameServer(server), producer.WithQueueSelector(producer.NewHashQueueSelector()))
+	p, err := rocketmq.NewProducer(producer.WithNameServer(server), producer.WithQueueSelector(byKey(8)))
 	must(err)
 	must(p.Start())
 	for _, step := range []string{"created", "paid", "shipped"} {

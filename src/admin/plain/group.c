@@ -8,7 +8,9 @@
 #include "client/admin/lanes.h"
 #include "client/admin/offset.h"
 #include "client/admin/topic.h"
+#include "client/admin/versions.h"
 #include "model/lane.h"
+#include "model/retry_rule.h"
 
 #include <errno.h>
 
@@ -38,6 +40,8 @@ static const char attributes[] =
     "  lane.of, lane.percent, lane.idle   --lane-of, --lane-percent, --lane-idle\n"
     "  lane.property, lane.value          --lane-match\n"
     "  retry.policy.applied               true or false: the delays of retries count for consumers that pull, too\n"
+    "  retry.bound.times                  set by --retries: while it equals that number, it beats the defaults of clients\n"
+    "  retry.bound.delays                 the same for --retry-delays, in ms: 1000/20000\n"
     "  priority.factor                    percentage of pops that go by priority (default 100)\n"
     "  lite.bind.topic                    the topic whose lite topics the group reads\n"
     "  lite.sub.model                     Shared, or Exclusive: a lite topic has one client at a time\n"
@@ -63,17 +67,27 @@ static int read_group(struct admin *a, const struct rmq_broker *b, void *arg, st
     return 0;
 }
 
-static int wish_delays(struct admin *a, struct wishes *w, struct err *err)
+/* Reads --retry-delays as numbers of ms. */
+static int read_delays(struct admin *a, struct str **out, size_t *n, struct err *err)
 {
-    struct str *delays;
-    size_t n = arena_items(&a->client.arena, admin_text(a, "retry-delays"), ',', &delays);
+    *n = arena_items(&a->client.arena, admin_text(a, "retry-delays"), ',', out);
+    struct str *delays = *out;
     int64_t ms;
-    for (size_t i = 0; i < n; i++) {
+    for (size_t i = 0; i < *n; i++) {
         if (!span_read(delays[i], &ms))
             return err_set(err, ARGS_WRONG, "--retry-delays cannot have \"%.*s\"; write times such as 1s,20s,5m",
                            STR_ARG(delays[i]));
         delays[i] = str_from(PLAIN_TEXT(a, "%lld", (long long)ms));
     }
+    return 0;
+}
+
+static int wish_delays(struct admin *a, struct wishes *w, struct err *err)
+{
+    struct str *delays;
+    size_t n;
+    if (read_delays(a, &delays, &n, err))
+        return -1;
     if (n)
         wish_add(w, "retry-delays", "--groupRetryPolicy",
                  PLAIN_TEXT(a, "{\"type\":\"CUSTOMIZED\",\"customizedRetryPolicy\":{\"next\":[%.*s]}}",
@@ -132,13 +146,68 @@ static int read_wishes(struct admin *a, struct wishes *w, struct err *err)
                                                                                                                 : 0;
 }
 
+/* Returns the connected consumers whose library repeats a failed message by itself, as text. */
+static const char *unbound_consumers(struct plain *p)
+{
+    enum { ASKED_MAX = 20 };
+    struct rmq_client *c = &p->a->client;
+    struct rmq_consumers all;
+    struct rmq_consumer_info info;
+    const char *names = "";
+    if (p->holders.count == 0 || rmq_consumers(c, NULL, str_from(p->name), &all, IGNORED))
+        return names;
+    for (size_t i = 0; i < all.clients.count && i < ASKED_MAX; i++) {
+        struct str id = all.clients.items[i].client_id;
+        if (rmq_consumer_info(c, NULL, str_from(p->name), id, false, &info, IGNORED))
+            continue;
+        const struct json *told = json_parse(&c->arena, info.json, NULL), *has = json_get(told, "properties");
+        const struct json *pops = json_get(told, "mqPopTable");
+        if (str_is_null(json_str(has, "PROP_CLIENT_LANGUAGE")) &&
+            (json_bool(has, "PROP_CONSUMEORDERLY", false) || (pops && pops->count)))
+            names = PLAIN_TEXT(p->a, "%s%s%.*s", names, *names ? ", " : ". Connected: ", STR_ARG(id));
+    }
+    return names;
+}
+
+/* Adds the attributes by which --retries and --retry-delays beat the defaults of clients. */
+static void wish_binding(struct plain *p, struct wishes *w)
+{
+    const struct wish *times = wish_find(w, "--retryMaxTimes");
+    struct str *delays;
+    size_t n;
+    if (read_delays(p->a, &delays, &n, IGNORED) || (times == NULL && n == 0))
+        return;
+    const char *older = rmq_older_broker(&p->a->client, p->cluster, "0.4");
+    if (older) {
+        plain_warn(PLAIN_TEXT(
+            p->a,
+            "%s does not report Crocket 0.4.0 or later, so some clients keep their own defaults for retries. Set it again after the upgrade",
+            older));
+        return;
+    }
+    if (n && wish_find(w, RETRY_BOUND_DELAYS) == NULL)
+        wish_add(w, "retry-delays", RETRY_BOUND_DELAYS,
+                 PLAIN_TEXT(p->a, "%.*s", STR_ARG(need_str(arena_join(&p->a->client.arena, "/", delays, n)))));
+    if (times && wish_find(w, RETRY_BOUND_TIMES) == NULL) {
+        wish_add(w, "retries", RETRY_BOUND_TIMES, times->value);
+        plain_warn("after the last retry, ordered consumers go on with the next message");
+    }
+    plain_warn(PLAIN_TEXT(
+        p->a, "Remoting consumers of Java and Go that are ordered or pop keep their own settings for retries%s",
+        unbound_consumers(p)));
+}
+
 static int create(struct admin *a, struct err *err)
 {
     struct plain p;
     struct wishes w = {0};
     struct rmq_brokers lacking;
     if (read_wishes(a, &w, err) || plain_find(&p, a, read_group, true, err) || wishes_check_met(&p, &w, err) ||
-        plain_lacking(&p, &lacking, err) || wishes_apply(&p, &w, &lacking, "updateSubGroup", "groupName", err))
+        plain_lacking(&p, &lacking, err))
+        return -1;
+    if (p.holders.count == 0) /* a script that has created the group earlier must not change it */
+        wish_binding(&p, &w);
+    if (wishes_apply(&p, &w, &lacking, "updateSubGroup", "groupName", err))
         return -1;
     return plain_result(&p, lacking.count ? "created" : "unchanged");
 }
@@ -168,8 +237,10 @@ static int set(struct admin *a, struct err *err)
 {
     struct plain p;
     struct wishes w = {0};
-    if (read_wishes(a, &w, err) || plain_find(&p, a, read_group, false, err) || check_may_become_lane(&p, &w, err) ||
-        wishes_apply(&p, &w, &p.masters, "updateSubGroup", "groupName", err))
+    if (read_wishes(a, &w, err) || plain_find(&p, a, read_group, false, err) || check_may_become_lane(&p, &w, err))
+        return -1;
+    wish_binding(&p, &w);
+    if (wishes_apply(&p, &w, &p.masters, "updateSubGroup", "groupName", err))
         return -1;
     return wishes_print(&p, &w);
 }

@@ -7,6 +7,7 @@
 #include "client/admin/offset.h"
 #include "client/admin/pinned.h"
 #include "client/admin/topic.h"
+#include "client/admin/versions.h"
 #include "message/topic_names.h"
 #include "model/queue_places.h"
 #include "model/retention.h"
@@ -20,7 +21,9 @@ static const struct arg_option options[] = {
     {NULL, "compact", NULL, false, "keep the last message of each key for ever"},
     {NULL, "queues", "N", false, "queues on each broker (of a new topic 8)"},
     {NULL, "retention", "TIME", false, "keep messages for this time: 15m, 12h, 30d, or default (the broker's time)"},
-    {NULL, "ordered", NULL, false, "pin the queues, so that keys keep theirs while a broker is down"},
+    {NULL, "ordered", NULL, false, "each key keeps its queue, also while a broker is down"},
+    {NULL, "key-hash", "java|default", false,
+     "java: all protocols choose the same queue for a key, as in new ordered topics"},
     {NULL, "type", "TYPE", false, "for gRPC clients: normal, fifo, delay, transaction, priority, lite or mixed"},
     {OPT_ATTRIBUTE},
     {OPT_PLAIN_CLUSTER},
@@ -32,6 +35,7 @@ static const char attributes[] =
     "attributes:\n"
     "  reserve.time           --retention in hours; 0 keeps the topic out of tiered storage\n"
     "  expire.after           --retention in seconds; the shorter of the two counts\n"
+    "  key.hash               --key-hash\n"
     "  message.type           --type, in capitals\n"
     "  cleanup.policy         DELETE, or COMPACTION for --compact; cannot be changed\n"
     "  queue.type             SimpleCQ, or BatchCQ for batches; cannot be changed\n"
@@ -90,6 +94,11 @@ static int read_wishes(struct admin *a, struct wishes *w, struct err *err)
         wish_add(w, "type", "message.type", *type);
     else if (args_has(&a->args, "type"))
         return err_set(err, ARGS_WRONG, "--type must be normal, fifo, delay, transaction, priority, lite or mixed");
+    const char *hash = admin_option(a, "key-hash");
+    if (hash && strcmp(hash, KEY_HASH_JAVA) != 0 && !wish_is_off(hash))
+        return err_set(err, ARGS_WRONG, "--key-hash cannot be \"%s\"; it must be java or default", hash);
+    if (hash)
+        wish_add(w, "key-hash", KEY_HASH, wish_is_off(hash) ? NULL : hash);
     if (args_has(&a->args, "compact"))
         wish_add(w, "compact", "cleanup.policy", "COMPACTION");
     return wish_retention(a, w, err) || wish_common(a, w, "--order", err) ? -1 : 0;
@@ -110,9 +119,33 @@ static bool wish_read_queues(struct plain *p, struct wishes *w)
     return queues > named;
 }
 
-static void warn_if_not_pinned(struct plain *p)
+/* New ordered topics get KEY_HASH, but only if all servers apply it. */
+static int wish_key_hash(struct plain *p, struct wishes *w, struct err *err)
 {
+    const struct wish *named = wish_find(w, KEY_HASH);
+    if (named ? named->value == NULL : p->holders.count || !args_has(&p->a->args, "ordered"))
+        return 0;
+    const char *older = rmq_older_broker(&p->a->client, p->cluster, "0.4");
+    older = older ? older : rmq_older_namesrv(&p->a->client, "0.4");
+    if (older && named)
+        return err_set(err, ENOTSUP, "--key-hash needs Crocket 0.4.0 on all servers; upgrade %s", older);
+    if (older)
+        plain_warn(PLAIN_TEXT(
+            p->a,
+            "%s does not report Crocket 0.4.0 or later, so the queue of a key depends on the producer's protocol. "
+            "After the upgrade: crocket set topic %s --key-hash java",
+            older, p->name));
+    else
+        wish_add(w, "key-hash", KEY_HASH, KEY_HASH_JAVA);
+    return 0;
+}
+
+static void warn_if_not_pinned(struct plain *p, const struct wishes *w)
+{
+    const struct wish *hash = wish_find(w, KEY_HASH);
     struct str config;
+    if (hash ? hash->value != NULL : plain_any_has(p, KEY_HASH, KEY_HASH_JAVA))
+        return;
     if (args_has(&p->a->args, "ordered") && p->masters.count > 1 &&
         rmq_namesrv_config(&p->a->client, NULL, &config, IGNORED) == 0 &&
         !str_eqz(rmq_config_value(config, "orderMessageEnable"), "true"))
@@ -262,10 +295,10 @@ static int create(struct admin *a, struct err *err)
         return 0;
     }
     wish_read_queues(&p, &w);
-    if (plain_lacking(&p, &lacking, err) || wishes_apply(&p, &w, &lacking, "updateTopic", "topic", err) ||
-        check_applied(&p, &w, &lacking, err))
+    if (plain_lacking(&p, &lacking, err) || wish_key_hash(&p, &w, err) ||
+        wishes_apply(&p, &w, &lacking, "updateTopic", "topic", err) || check_applied(&p, &w, &lacking, err))
         return -1;
-    warn_if_not_pinned(&p);
+    warn_if_not_pinned(&p, &w);
     return plain_result(&p, "created");
 }
 
@@ -294,13 +327,18 @@ static void warn_if_keys_move(struct plain *p, const struct wishes *w)
     if (differs && is_pinned(p))
         plain_warn(
             "with another number of queues, keys move to other queues: new messages can overtake unread ones of their key");
+    const struct wish *hash = wish_find(w, KEY_HASH);
+    if (hash && plain_any_has(p, KEY_HASH, hash->value ? "" : KEY_HASH_JAVA))
+        plain_warn(
+            "the keys of gRPC and HTTP producers move to other queues. That keeps their order only if these producers are "
+            "stopped, and all groups have read the topic to its end (crocket groups). Start them again after 30 s");
 }
 
 static int set(struct admin *a, struct err *err)
 {
     struct plain p;
     struct wishes w = {0};
-    if (read_wishes(a, &w, err) || plain_find(&p, a, read_topic, false, err) ||
+    if (read_wishes(a, &w, err) || plain_find(&p, a, read_topic, false, err) || wish_key_hash(&p, &w, err) ||
         (args_has(&a->args, "queues") && check_not_moved(&p, "its queues", err)))
         return -1;
     if (args_has(&a->args, "ordered") && plain_any_has(&p, "paused", "true"))
@@ -313,7 +351,7 @@ static int set(struct admin *a, struct err *err)
     warn_if_keys_move(&p, &w);
     if (wishes_apply(&p, &w, &p.holders, "updateTopic", "topic", err) || check_applied(&p, &w, &p.holders, err))
         return -1;
-    warn_if_not_pinned(&p);
+    warn_if_not_pinned(&p, &w);
     wishes_print(&p, &w);
     return reads_more ? output_line(&a->out, "Consumers still read the other queues, so that no message stays behind.")
                       : 0;

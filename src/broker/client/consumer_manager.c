@@ -487,7 +487,8 @@ struct str consumer_same_id(struct consumer_manager *m, struct str group, struct
     size_t n = g && g->info.model == MODEL_CLUSTERING && g->info.type == CONSUME_PASSIVELY ? g->clients.count : 0;
     for (size_t i = 0; i < n && str_is_null(same); i++) {
         const struct consumer_client *c = &g->clients.clients[i], *other = map_get(&ids, c->client_id);
-        if (other && live_together(c, other))
+        /* SDKs do not divide queues, and are connected through two replicas while their route changes. */
+        if (other && live_together(c, other) && (c->face == NULL || c->face->consumer_ids_changed))
             same = arena_str(a, c->client_id);
         else if (!map_put(&ids, c->client_id, (void *)(uintptr_t)c, NULL))
             break;

@@ -3,6 +3,7 @@
 #include "broker/group/subscription_group_int.h"
 #include "broker/topic/attributes.h"
 #include "model/lane.h"
+#include <stdlib.h>
 
 enum { PRIORITY_ALWAYS = 100, LITE_EVENTS_MIN = 10, LITE_QUOTA = 2000, WINDOW_MAX = 1000000 };
 enum { HANDOVER_S = 20, HANDOVER_MAX_S = 60 };
@@ -28,6 +29,8 @@ static const struct attribute_rule known[] = {
     {.name = "handover.limit", .kind = ATTRIBUTE_NUMBER, .min = 1, .max = HANDOVER_MAX_S},
     {.name = "consume.rate", .kind = ATTRIBUTE_TEXT}, /* checked in admin/group_limits.c */
     {.name = "consume.window", .kind = ATTRIBUTE_NUMBER, .min = 1, .max = WINDOW_MAX},
+    {.name = RETRY_BOUND_TIMES, .kind = ATTRIBUTE_NUMBER, .max = INT32_MAX},
+    {.name = RETRY_BOUND_DELAYS, .kind = ATTRIBUTE_TEXT},
     {.name = "retry.policy.applied", .kind = ATTRIBUTE_BOOLEAN},
 };
 static const struct attribute_rules rules = {"subscription group", known, sizeof known / sizeof known[0]};
@@ -100,10 +103,45 @@ static void take_limits(struct group *g, const struct group_config *c)
     arena_free(&arena);
 }
 
+static bool has_delays(const struct group_config *c, struct str delays)
+{
+    struct arena arena = {0};
+    const struct json *policy = delays.len ? retry_policy_of(&arena, c) : NULL;
+    bool has = policy != NULL;
+    int64_t ms = 0;
+    int32_t attempt = 1;
+    for (struct str one; has && str_split(&delays, '/', &one); attempt++)
+        has = str_to_i64(one, &ms) && ms == retry_policy_delay_ms(policy, attempt);
+    has = has && ms == retry_policy_delay_ms(policy, attempt); /* the last one repeats */
+    arena_free(&arena);
+    return has;
+}
+
+/* Out of memory, the former rule stays. */
+static void take_retry_rule(struct group *g, const struct group_config *c)
+{
+    struct str delays = attribute_of(attributes_of(c), RETRY_BOUND_DELAYS);
+    int32_t times = number(attributes_of(c), RETRY_BOUND_TIMES, -1) == c->retry_max_times ? c->retry_max_times : -1;
+    struct buf text = {0};
+    if (has_delays(c, delays))
+        buf_printf(&text, "%d/%.*s", times, STR_ARG(delays));
+    else if (times >= 0)
+        buf_add_i64(&text, times);
+    bool differs = buf_ok(&text) && !str_eq(buf_str(&text), group_retry_rule(g));
+    struct kept_retry_rule *r = differs ? calloc(1, sizeof *r + text.len + 1) : NULL;
+    if (r) {
+        (void)str_put(&(char *){r->text}, buf_str(&text));
+        r->former = atomic_load(&g->retry_rule);
+        atomic_store(&g->retry_rule, r);
+    }
+    buf_free(&text);
+}
+
 void group_take_attributes(struct group *g, const struct group_config *c)
 {
     struct attributes a = attributes_of(c);
     take_limits(g, c);
+    take_retry_rule(g, c);
     atomic_store(&g->priority_factor, number(a, "priority.factor", PRIORITY_ALWAYS));
     atomic_store(&g->lite_exclusive, str_eqz(attribute_of(a, "lite.sub.model"), "Exclusive"));
     atomic_store(&g->lite_reset_exclusive, is_true(a, "lite.sub.reset.offset.exclusive"));

@@ -60,6 +60,10 @@ struct group_manager *group_manager_new(const char *config_dir, const struct bro
 void group_entry_free(void *value)
 {
     struct group_entry *e = value;
+    for (struct kept_retry_rule *r = e->g.retry_rule, *former; r; r = former) {
+        former = r->former;
+        free(r);
+    }
     free(e->config);
     free(e);
 }

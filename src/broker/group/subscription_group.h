@@ -8,10 +8,17 @@
 #include "base/err.h"
 #include "model/group_config.h"
 #include "model/hold.h"
+#include "model/retry_rule.h"
 #include <stdatomic.h>
 
 /* GROUP_NAME_NEW_MAX: limit for groups created by administrators, since Java's brokers refuse longer names. */
 enum { GROUP_NAME_MAX = 255, GROUP_NAME_NEW_MAX = 120 };
+
+/* Readers take no lock, so former rules are freed only with the group. */
+struct kept_retry_rule {
+    struct kept_retry_rule *former;
+    char text[];
+};
 
 struct group {
     struct str name;
@@ -35,6 +42,7 @@ struct group {
     atomic_uint start_records;             /* number of its entries in loop/start_records.c */
     /* Its retry policy counts for consumers that pull; or does not, because it was set before that was so. */
     atomic_bool policy_for_pulls, policy_is_old;
+    _Atomic(struct kept_retry_rule *) retry_rule;
     atomic_int handover_limit_ms;        /* 0: handover=calm is not set */
     _Atomic(struct handover *) handover; /* belongs to loop/handover.c; may be NULL */
     /* is_lane stays when the lane is deleted, until an administrator creates the group again. in_lanes: it is or was a lane or
@@ -52,9 +60,18 @@ static inline void group_set_hold(struct group *g, enum hold_reason reason, bool
 
 double group_rate_of(struct str text); /* returns the messages per second of a value of consume.rate; 0: invalid */
 
-/* Returns the maximum number of retries of a message; -1 in the configuration means no limit. */
-static inline int group_retries(const struct group *g)
+/* Returns the text for RETRY_RULE_FIELD, which stays valid; null: nothing binds. g may be NULL. */
+static inline struct str group_retry_rule(const struct group *g)
 {
+    const struct kept_retry_rule *r = g ? atomic_load(&g->retry_rule) : NULL;
+    return r && r->text[0] ? str_from(r->text) : STR_NULL;
+}
+
+/* Returns the maximum number of retries of a message; -1 in the configuration means no limit. of_client: negative for none. */
+static inline int group_retries(const struct group *g, int of_client)
+{
+    if (of_client >= 0 && (of_client != RETRIES_OF_CLIENTS || retry_rule_times(group_retry_rule(g)) < 0))
+        return of_client;
     int max = atomic_load_explicit(&g->retry_max_times, memory_order_relaxed);
     return max < 0 ? INT32_MAX : max;
 }

@@ -107,7 +107,7 @@ static struct msg for_base(const struct lane_rest *h, const struct msg *m)
 {
     const struct group *base = group_known(h->l->b->groups, h->base);
     struct msg copy = *m;
-    if (is_dead_letter(m) || (base && m->reconsume_times > group_retries(base)))
+    if (is_dead_letter(m) || (base && m->reconsume_times > group_retries(base, -1)))
         copy.reconsume_times = 0;
     return copy;
 }

@@ -191,3 +191,8 @@ bool logic_offset_answer(struct broker *b, const struct caller *c, const struct 
         return at_an_end(&a, answer, no);
     }
 }
+
+bool broker_group_reads(struct broker *b, struct str group, struct str topic)
+{
+    return offset_query(b->offsets, group, topic, 0) >= 0;
+}

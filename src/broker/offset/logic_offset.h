@@ -45,4 +45,7 @@ bool logic_offset_answer(struct broker *b, const struct caller *c, const struct 
                          const struct offset_question *q, offset_ask_fn *ask, void *arg, int64_t *answer,
                          struct refusal *no);
 
+/* Returns whether the group has an offset in the first queue of the topic. Does not block. */
+bool broker_group_reads(struct broker *b, struct str group, struct str topic);
+
 #endif

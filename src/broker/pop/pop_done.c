@@ -4,6 +4,7 @@
  * checkpoints: pop_order.h records their messages in flight.
  */
 #include "broker/counts/stats.h"
+#include "broker/group/subscription_group.h"
 #include "broker/loop/put.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/pop/pop_int.h"
@@ -26,6 +27,7 @@ static void end_found(struct pop_op *p)
     struct broker_loop *bl = p->bl;
     struct pop_group *g = p->group;
     struct pop_result r = pop_result_of(p);
+    r.retry_rule = group_retry_rule(atomic_load(&g->config));
     struct pop_found found[POP_MAX_MESSAGES];
     uint32_t count = 0;
     for (uint32_t i = 0; i < p->part_count; i++) {

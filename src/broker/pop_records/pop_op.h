@@ -64,6 +64,7 @@ struct pop_result {
     bool order;
     const struct pop_found *found; /* NULL for a notification, which takes no messages */
     uint32_t found_count;
+    struct str retry_rule; /* group_retry_rule, if there are messages */
 };
 
 struct pop_op;

@@ -57,6 +57,7 @@ struct pull_result {
     /* Where the messages are in memory. Call store_range_retain for ranges that are needed after done(). */
     const struct store_range *ranges;
     uint32_t range_count;
+    struct str retry_rule; /* group_retry_rule */
 };
 
 /* What is forbidden, in refusal.detail of a refusal with NO_PERMISSION. The numbers are Java's. */

@@ -47,6 +47,7 @@ static struct pull_result result_of(const struct pull_op *op, enum pull_status s
         .suggest_broker = suggest_broker(op, r),
         .topic_sys_flag = atomic_load_explicit(&op->topic->sys_flag, memory_order_relaxed),
         .group_sys_flag = op->group_sys_flag,
+        .retry_rule = group_retry_rule(op->group),
     };
 }
 

@@ -67,9 +67,7 @@ static struct topic *group_topic(struct broker *b, struct str name, int32_t queu
 
 static int max_attempts(const struct caller *c, const struct send_back_args *a, const struct group *g)
 {
-    if (c->version >= VERSION_SENDS_MAX && a->max_reconsume_times >= 0)
-        return a->max_reconsume_times;
-    return group_retries(g);
+    return group_retries(g, c->version >= VERSION_SENDS_MAX ? a->max_reconsume_times : -1);
 }
 
 /* Builds the properties of the message for its next delivery. level: delay level; 0: no delay. */

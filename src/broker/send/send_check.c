@@ -179,9 +179,7 @@ bool send_check_retry(struct broker *b, const struct caller *c, const struct sen
     if (g == NULL)
         return refuse(no, REFUSED_SUBSCRIPTION_GROUP_NOT_EXIST, "subscription group not exist, %.*s " FAQ,
                       STR_ARG(group));
-    int max = group_retries(g);
-    if (c->version >= CLIENT_SENDS_MAX_RECONSUME && a->max_reconsume_times >= 0)
-        max = a->max_reconsume_times;
+    int max = group_retries(g, c->version >= CLIENT_SENDS_MAX_RECONSUME ? a->max_reconsume_times : -1);
     /* A group that holds queue locks consumes in order. A retry would break the order, so the message becomes a dead
      * letter at once, unless it has not failed: an operator sends it. */
     if (a->is_resent || (a->reconsume_times <= max && !lock_any_held(b->locks, group)))

@@ -3,6 +3,7 @@
 #include "broker/topic/topic_manager_int.h"
 
 #include "base/log.h"
+#include "model/route.h"
 #include "model/topic_retention.h"
 #include <errno.h>
 #include <stdio.h>
@@ -16,7 +17,10 @@ static const char *const policies[] = {"DELETE", "COMPACTION", NULL};
 static const char *const message_types[] = {"NORMAL", "FIFO",  "DELAY",       "TRANSACTION", "PRIORITY",
                                             "LITE",   "MIXED", "UNSPECIFIED", NULL};
 
+static const char *const key_hashes[] = {KEY_HASH_JAVA, NULL};
+
 static const struct attribute_rule known[] = {
+    {.name = KEY_HASH, .values = key_hashes},
     {.name = "queue.type", .values = queue_types, .fixed = true},
     {.name = "cleanup.policy", .values = policies, .fixed = true},
     {.name = "message.type", .values = message_types},
@@ -61,7 +65,7 @@ enum topic_messages topic_messages_of(const struct topic_config *c)
     for (int i = 0; message_types[i]; i++)
         if (str_eqz(type, message_types[i]))
             return (enum topic_messages)i;
-    return TOPIC_NORMAL;
+    return attribute_of(attributes_of(c), KEY_HASH).len ? TOPIC_MIXED : TOPIC_NORMAL;
 }
 
 int32_t topic_lite_minutes(const struct topic_config *c)

@@ -41,9 +41,14 @@ static int64_t id_of_group(void *process, struct str broker_name)
     return cluster_has_group(s->conf, broker_name) ? controller_face_cluster_id(s->controller) : 0;
 }
 
+static int64_t cut_off_ms(void *process)
+{
+    return controller_face_cut_off_ms(((const struct server_process *)process)->controller);
+}
+
 static bool is_cut_off(void *process)
 {
-    return controller_face_is_cut_off(((const struct server_process *)process)->controller);
+    return cut_off_ms(process) > 0;
 }
 
 static int make_groups(struct server_process *s, struct err *err)
@@ -150,6 +155,7 @@ static int start_groups(struct server_process *s, struct err *err)
                                          .accounts_beside = c->file,
                                          .wants_grpc = c->grpc_port_set,
                                          .leaves_memory = LEAVES_MEMORY,
+                                         .majority = {cut_off_ms, s},
                                          .has_home = true,
                                          .settings = b->settings};
         config_take_settings(&options, NULL);

@@ -1,6 +1,5 @@
 #include "client/message/draft.h"
 
-#include "base/javahash.h"
 #include "base/time_read.h"
 #include "client/client_int.h"
 #include "message/message.h"
@@ -147,8 +146,7 @@ const struct rmq_queue *rmq_draft_queue(const struct rmq_draft *d, const struct 
     assert(count > 0);
     if (str_is_null(d->set[RMQ_ORDER]))
         return &queues[turn % count];
-    int32_t at = java_hash(d->set[RMQ_ORDER]) % (int32_t)count;
-    return &queues[at < 0 ? -at : at];
+    return &queues[route_key_queue(d->set[RMQ_ORDER], (int32_t)count)];
 }
 
 bool rmq_draft_is_plain(const struct rmq_draft *d)

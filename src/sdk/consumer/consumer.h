@@ -27,6 +27,7 @@
 #include "base/buf.h"
 #include "base/list.h"
 #include "message/topic_names.h"
+#include "model/retry_rule.h"
 #include "sdk/client.h"
 #include "sdk/consumer/process_queue.h"
 #include "sdk/consumer/subscription.h"
@@ -67,6 +68,7 @@ struct crocket_consumer {
     struct net_timer balance, save, look;
     struct list polls, savers; /* calls of the application that wait for messages or for saved offsets */
     int ready_fd;              /* eventfd for crocket_poll_fd; -1: nobody has asked for it */
+    char retry_rule[512];      /* RETRY_RULE_FIELD of the last response */
 
     /* Members for handlers: */
     crocket_consume_fn *fn;
@@ -295,5 +297,12 @@ void call_server_or(struct list *owner, struct server *s, const struct question 
 void calls_mark(struct list *owner, int64_t mark);
 bool calls_have_mark(const struct list *owner, int64_t most); /* whether a request with a mark up to `most` is open */
 void calls_forget(struct list *owner);
+
+/* ---- retry.c: what the group has set for the retries that this library makes itself ---- */
+
+void retry_rule_take(crocket_consumer *k, const struct rem_command *response);
+/* Returns whether the message has had its last attempt. usual: the retries if neither application nor group has set them. */
+bool retry_is_over(const struct held_message *h, int32_t usual);
+int64_t retry_delay_ms(const struct held_message *h, int64_t usual);
 
 #endif

@@ -227,12 +227,14 @@ static void suspend(struct held_message *h, int32_t level)
     const struct client_conf *conf = &h->q->k->part.conf;
     if (level >= 0)
         keep_order(h);
-    if (level < 0 || (conf->maxReconsumeTimes >= 0 && h->m->reconsume_times >= conf->maxReconsumeTimes)) {
+    if (level < 0 || retry_is_over(h, -1)) {
         retry_bury(h);
         return;
     }
+    enum { DEFAULT_MS = 1000 };
+    int64_t ms = conf->suspendCurrentQueueTimeMillis;
+    handle_in(h, ms == DEFAULT_MS ? retry_delay_ms(h, ms) : ms);
     h->m->reconsume_times = msg_retries_plus(h->m->reconsume_times, 1);
-    handle_in(h, conf->suspendCurrentQueueTimeMillis);
 }
 
 static void failed(struct held_message *h)

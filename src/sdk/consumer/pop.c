@@ -147,6 +147,8 @@ static void popped(void *arg, const struct rem_command *answer, const char *why)
         return;
     }
     pull_answered(q, answer->code == RESP_SUCCESS);
+    if (answer->code == RESP_SUCCESS)
+        retry_rule_take(q->k, answer);
     struct str body = answer->code == RESP_SUCCESS ? answer->body : STR_NULL;
     while (body.len && msg_decode((const uint8_t *)body.ptr, body.len, &v) == MSG_OK) {
         body = str_skip(body, v.size);
@@ -237,14 +239,12 @@ void pop_give_back(const struct held_message *h)
 void pop_failed(struct held_message *h, int32_t level)
 {
     enum { FIRST_LEVEL = 3 };
-    int32_t most = h->q->k->part.conf.maxReconsumeTimes, times = h->m->reconsume_times;
-    if (level < 0 || times >= (most < 0 ? ATTEMPTS : most)) {
+    if (level < 0 || retry_is_over(h, ATTEMPTS)) {
         retry_send_back(h, -1);
         return;
     }
-    if (level == 0)
-        level = FIRST_LEVEL + times;
-    tell(h->q, handle_of(h), str_from(h->m->topic), delay_level_default_ms(level), h->reason);
+    int64_t ms = delay_level_default_ms(level ? level : msg_retries_plus(h->m->reconsume_times, FIRST_LEVEL));
+    tell(h->q, handle_of(h), str_from(h->m->topic), level ? ms : retry_delay_ms(h, ms), h->reason);
     process_queue_remove(h->q, h);
     h->stale = true;
     handle_ended(h, false);

@@ -232,6 +232,7 @@ static void pulled(void *arg, const struct rem_command *answer, const char *why)
         moved(q, place.next_begin_offset);
         return;
     }
+    retry_rule_take(q->k, answer);
     bool progress = place.next_begin_offset != q->next_offset;
     const char *trouble = answer->code == RESP_SUCCESS ? take_messages(q, answer) : NULL;
     if (trouble) {

@@ -30,6 +30,44 @@ static void end(struct held_message *h, bool taken)
         handle_in(h, HERE_MS);
 }
 
+/* Returns the message whose properties a retry gets. */
+static const crocket_message *source_of(const struct held_message *h)
+{
+    return h->original ? h->original : h->m;
+}
+
+/* ---- the number and the delays of retries ---- */
+
+void retry_rule_take(crocket_consumer *k, const struct rem_command *response)
+{
+    struct str rule = rem_ext(response, RETRY_RULE_FIELD);
+    if (rule.len >= sizeof k->retry_rule) /* the last delay that fits repeats */
+        for (rule.len = sizeof k->retry_rule - 1; rule.len && rule.ptr[rule.len] != '/';)
+            rule.len--;
+    k->retry_rule[str_put(&(char *){k->retry_rule}, rule).len] = '\0';
+}
+
+bool retry_is_over(const struct held_message *h, int32_t usual)
+{
+    int32_t most = h->q->k->part.conf.maxReconsumeTimes;
+    most = most < 0 ? retry_rule_times(str_from(h->q->k->retry_rule)) : most;
+    most = most < 0 ? usual : most;
+    return most >= 0 && h->m->reconsume_times >= most;
+}
+
+int64_t retry_delay_ms(const struct held_message *h, int64_t usual)
+{
+    int64_t ms = retry_rule_delay_ms(str_from(h->q->k->retry_rule), msg_retries_plus(h->m->reconsume_times, 1));
+    return ms < 0 ? usual : ms ? ms : 1;
+}
+
+/* A broker takes RETRIES_OF_CLIENTS for a default, so it gets another number with the same effect. */
+static int32_t retries_for_broker(const struct held_message *h)
+{
+    int32_t most = h->q->k->part.conf.maxReconsumeTimes;
+    return most != RETRIES_OF_CLIENTS ? most : source_of(h)->reconsume_times >= most ? most - 1 : most + 1;
+}
+
 /* ---- sending to any broker ---- */
 
 /* Returns whether the group's offset may pass the message. */
@@ -54,12 +92,6 @@ static void sent(void *arg, const struct rem_command *answer, const char *why)
     h->state = HELD_WAITING; /* the timer keeps it from the application */
     h->again.fn = bury_again;
     net_timer_set(consumer_loop(h->q->k), &h->again, HERE_MS);
-}
-
-/* Returns the message whose properties a retry gets. */
-static const crocket_message *source_of(const struct held_message *h)
-{
-    return h->original ? h->original : h->m;
 }
 
 /* Returns the id that the message had when it was received: a handler that sends it again gives it a new one. */
@@ -107,7 +139,7 @@ static void send_anywhere(struct held_message *h, call_fn *fn)
 {
     const crocket_consumer *k = h->q->k;
     const crocket_message *m = source_of(h);
-    int32_t times = msg_retries_plus(m->reconsume_times, 1), most = h->level < 0 ? 0 : k->part.conf.maxReconsumeTimes;
+    int32_t times = msg_retries_plus(m->reconsume_times, 1), most = h->level < 0 ? 0 : retries_for_broker(h);
     struct buf topic = {0}, properties = {0};
     buf_add_lit(&topic, RETRY_PREFIX);
     buf_add_str(&topic, k->data.group);
@@ -161,8 +193,7 @@ static void ask_back(struct held_message *h, const char *id, call_fn *fn)
     call_server(NULL, queue_server(h->q, false, ROUTE_MASTER_ID),
                 QUESTION_OF(h->q->queue, REQ_CONSUMER_SEND_MSG_BACK, send_back_req, .offset = h->m->physical_offset,
                             .group = k->data.group, .delay_level = h->level, .origin_msg_id = str_from(id),
-                            .origin_topic = str_from(h->m->topic),
-                            .max_reconsume_times = k->part.conf.maxReconsumeTimes,
+                            .origin_topic = str_from(h->m->topic), .max_reconsume_times = retries_for_broker(h),
                             .failure_reason = str_from(h->reason)),
                 ANSWER_MS, fn, h);
 }

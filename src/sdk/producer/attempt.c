@@ -32,10 +32,10 @@ static bool choose_fixed(struct send *s, const struct route *r, struct route_pla
     int32_t count = (int32_t)whole->by_key_count;
     if (count == 0)
         return false;
-    /* A key goes where Java's SelectMessageQueueByHash sends it, and a lite topic where RocketMQ's proxy does. */
-    int32_t at = key ? java_hash(str_from(key)) % count
+    /* A lite topic goes where RocketMQ's proxy sends it. */
+    int32_t at = key ? route_key_queue(str_from(key), count)
                      : java_consistent_hash(java_hash(str_from(crocket_message_get(s->m, CROCKET_LITE_TOPIC))), count);
-    *place = whole->by_key[at < 0 ? -at : at];
+    *place = whole->by_key[at];
     return whole == r || route_has_broker(r, place->broker);
 }
 

@@ -10,6 +10,7 @@
 #include "broker/pop/pop_revive.h"
 #include "client/admin/topic.h"
 #include "client/peers.h"
+#include "serve/backend/needs.h"
 #include "wire/latency.h"
 #include "wire/remoting/signature.h"
 #include <errno.h>
@@ -20,11 +21,17 @@
 bool backend_heartbeat(struct backend *be, const struct caller *c, const struct heartbeat *h, struct refusal *no)
 {
     bool again;
-    return be->broker ? client_heartbeat(be->broker, c, h, &again, no) : proxy_heartbeat(be->producers, c, h, no);
+    if (be->broker == NULL)
+        return proxy_heartbeat(be->producers, c, h, no);
+    if (!client_heartbeat(be->broker, c, h, &again, no))
+        return false;
+    relayed_sdks_put(be, c, h);
+    return true;
 }
 
 void backend_client_gone(struct backend *be, struct net_ref conn)
 {
+    relayed_sdks_put(be, &(struct caller){.conn = conn}, NULL);
     if (be->broker)
         broker_conn_closed(be->broker, conn);
     else
@@ -55,7 +62,17 @@ struct topic *backend_topic(const struct backend *be, struct net_loop *loop, str
 
 struct str backend_reading(const struct backend *be, struct str topic, struct str asked)
 {
-    return be->broker ? str_from(be->conf->brokerName) : metadata_reading(be->metadata, topic, asked);
+    bool forwards = be->broker == NULL || (backend_is_balanced(be) && has_name_servers(be));
+    if (be->broker && forwards && backend_knows_broker(be, asked))
+        return asked;
+    struct str name = forwards ? metadata_reading(be->metadata, topic, asked) : STR_NULL;
+    return be->broker && str_is_null(name) ? str_from(be->conf->brokerName) : name;
+}
+
+bool backend_topic_may_span(const struct backend *be, struct str topic)
+{
+    return has_name_servers(be) && (topic_find(be->topics, topic) || backend_is_balanced(be)) &&
+           metadata_may_span(be->metadata, topic);
 }
 
 const struct group *backend_group_of(const struct backend *be, struct str topic, struct str group)
@@ -141,8 +158,10 @@ static bool add_parts(struct backend *be)
     be->moved_pops = moved_pops_new();
     be->held = held_sends_new();
     be->receives = receives_new();
-    be->lite_sends = lite_sends_new(be->pool->count);
-    return be->latencies && be->forwarder && be->halves && be->moved_pops && be->held && be->receives && be->lite_sends;
+    be->routed_sends = routed_sends_new(be->pool->count);
+    be->relayed_sdks = calloc(NET_MAX_LOOPS, sizeof *be->relayed_sdks);
+    return be->relayed_sdks && be->latencies && be->forwarder && be->halves && be->moved_pops && be->held &&
+           be->receives && be->routed_sends;
 }
 
 struct backend *backend_of_broker(struct broker *b)
@@ -211,7 +230,8 @@ void backend_close(struct backend *be)
     if (be == NULL)
         return;
     atomic_store(&be->closed, true);
-    lite_sends_close(be);
+    routed_sends_close(be);
+    relayed_sdks_close(be);
     receives_close(be->receives);
     forwarder_close(be->forwarder);
     moved_pops_close(be->moved_pops);
@@ -235,10 +255,11 @@ void backend_free(struct backend *be)
         return;
     new_broker_stop(be->new_broker);
     forwarder_free(be->forwarder);
+    free(be->relayed_sdks);
     free(be->held);
     free(be->moved_pops);
     halves_free(be->halves);
-    free(be->lite_sends);
+    free(be->routed_sends);
     receives_free(be->receives);
     queue_threads_free(be->queues);
     proxy_producers_free(be->producers);

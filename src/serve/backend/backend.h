@@ -14,6 +14,7 @@
 
 #include "base/arena.h"
 #include "broker/broker.h"
+#include "broker/broker_conf.h"
 #include "broker/lite/lite_subscription.h"
 #include "broker/offset/logic_offset.h"
 #include "broker/pop/pop.h"
@@ -54,12 +55,14 @@ struct backend {
     void (*unsubscribe_lite)(void *arg, struct str client_id, struct str group, struct str lite_topic);
     void *unsubscribe_arg;
     struct sdk_port sdks; /* set likewise */
+    struct majority majority;
     /* Frontends do not use the members below. */
     struct forwarder *forwarder;
     struct forwarded_halves *halves;
     struct list *moved_pops;                       /* one for each event loop */
     struct held_sends *held;                       /* one for each event loop */
-    struct lite_sends *lite_sends;                 /* one for each event loop */
+    struct routed_sends *routed_sends;             /* one for each event loop */
+    struct map *relayed_sdks;                      /* one for each event loop */
     struct new_broker *new_broker;                 /* NULL in a proxy */
     _Atomic int64_t silent_until_ms[SILENT_SLOTS]; /* of servers, by the hash of their names (group_starts.c) */
     struct receives *receives;                     /* one for each event loop */
@@ -100,17 +103,25 @@ bool backend_refuses_forwarded(const struct backend *be, enum rem_forwarded kind
 
 /* ---- producers ---- */
 
+/* Returns whether SDKs know only one address, which leads to any broker. */
+static inline bool backend_is_balanced(const struct backend *be)
+{
+    return be->broker && be->conf->grpcBehindBalancer;
+}
+/* Returns which of so many queues has a key, unless the route decides. t may be NULL. -1: any. */
+int32_t backend_key_queue(const struct topic *t, struct str key, int32_t queues);
 /* Returns NULL if the topic does not exist. */
 struct topic *backend_topic(const struct backend *be, struct net_loop *loop, struct str name);
 /* Returns among how many queues of this broker the messages of a topic are spread, also if they go to another region. */
 int32_t backend_write_queues(const struct backend *be, const struct topic *t);
 bool backend_send(struct backend *be, struct net_loop *loop, const struct caller *c, const struct send_args *a,
                   struct send_op *op, struct refusal *no);
-/* The same for a client that leaves it to the server to keep the messages of a lite topic on one broker. */
-bool backend_send_lite(struct backend *be, struct net_loop *loop, const struct caller *c, const struct send_args *a,
-                       struct str lite_topic, struct send_op *op, struct refusal *no);
-/* The same for a client that knows no routes. Messages with the same key go to the same queue, the one that a proxy chooses
- * for that message group; those without are spread over the topic's brokers. Ignores a->queue and the default topic. */
+/* The same for a client that leaves it to the server to choose the broker. a->queue counts if there is no name server. */
+struct queue_choice;
+bool backend_send_routed(struct backend *be, struct net_loop *loop, const struct caller *c, const struct send_args *a,
+                         const struct queue_choice *choice, struct send_op *op, struct refusal *no);
+/* The same for a client that knows no routes. Messages with the same key go to the same queue;
+ * those without are spread over the topic's brokers. Ignores a->queue and the default topic. */
 bool backend_send_anywhere(struct backend *be, struct net_loop *loop, const struct caller *c, const struct send_args *a,
                            struct str key, struct send_op *op, struct refusal *no);
 /* Returns whether another broker has the timed messages whose recall handles have this broker name. */
@@ -137,8 +148,12 @@ struct str backend_half_is_at(struct backend *be, struct str id, int64_t log_off
 
 /* ---- consumers ---- */
 
+/* Returns the settings of a group that reads the topic; NULL if there are none. */
+const struct group *backend_group_of(const struct backend *be, struct str topic, struct str group);
 /* Returns the name of the broker from which a consumer of the topic gets messages. asked: its own choice, or empty. */
 struct str backend_reading(const struct backend *be, struct str topic, struct str asked);
+/* Returns whether a topic of this server may be on other brokers, too. */
+bool backend_topic_may_span(const struct backend *be, struct str topic);
 /* Pops from the queues of a topic or, if the arguments have a client_id, from the lite topics of that client. */
 bool backend_pop(struct backend *be, struct net_loop *loop, const struct caller *c, struct str broker_name,
                  const struct pop_args *a, struct pop_op *op, struct refusal *no);

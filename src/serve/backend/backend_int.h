@@ -30,8 +30,6 @@ static inline bool fetches_groups(const struct backend *be, struct str topic)
 {
     return be->broker == NULL || (topic_find(be->topics, topic) == NULL && has_name_servers(be));
 }
-/* Returns the settings of a group that reads the topic; NULL if there are none. In backend.c. */
-const struct group *backend_group_of(const struct backend *be, struct str topic, struct str group);
 
 /* ---- remote.c: requests of a service at another broker ---- */
 
@@ -82,6 +80,7 @@ const struct place *remote_master(struct backend *be, struct str broker, struct 
 struct forwarder *forwarder_new(struct backend *be);
 /* Returns whether sends of this loop are on their way to the master. */
 bool forwarder_has_sends(const struct forwarder *fw, const struct net_loop *loop);
+const struct place *forwarder_master(const struct forwarder *fw); /* NULL unless it follows an elected one */
 void forwarder_close(struct forwarder *fw);
 void forwarder_free(struct forwarder *fw);
 
@@ -118,10 +117,10 @@ bool region_reopens(struct backend *be, struct str topic);
  * of this one. NULL: there is none, or it is not found. May block. */
 const struct place *region_recaller(struct backend *be, const struct recall_args *args, struct arena *a);
 
-/* ---- send_lite.c ---- */
+/* ---- routed_sends.c ---- */
 
-struct lite_sends *lite_sends_new(unsigned loops); /* to be freed with free() */
-void lite_sends_close(struct backend *be);
+struct routed_sends *routed_sends_new(unsigned loops); /* to be freed with free() */
+void routed_sends_close(struct backend *be);
 
 /* ---- pop.c, receive.c ---- */
 
@@ -156,6 +155,16 @@ bool proxy_heartbeat(struct proxy_producers *p, const struct caller *c, const st
 void proxy_client_gone(struct proxy_producers *p, struct net_ref conn);
 /* Passes a broker's question about a half message to a producer. */
 void proxy_check_transaction(const struct proxy_producers *p, const struct rem_command *request);
+/* Reads such a question. q->half refers to *half, and that to the request. */
+struct transaction_question;
+bool transaction_question_read(const struct rem_command *request, struct msg_view *half,
+                               struct transaction_question *q);
+
+/* ---- relayed_sdks.c ---- */
+
+/* Registers an SDK of this broker with the masters to which it forwards. h NULL: the client has left. Any thread. */
+void relayed_sdks_put(struct backend *be, const struct caller *c, const struct heartbeat *h);
+void relayed_sdks_close(struct backend *be);
 
 /* ---- proxy_consumers.c ---- */
 

@@ -85,7 +85,7 @@ static void send_to(struct escaping *l, struct str broker)
         .sys_flag = m->sys_flag & ~(MSG_FLAG_BORNHOST_V6 | MSG_FLAG_STOREHOST_V6),
         .reconsume_times = m->reconsume_times,
         /* The group's limit was applied when the message was first stored for a retry. */
-        .max_reconsume_times = msg_retries_plus(m->reconsume_times, 1),
+        .max_reconsume_times = INT32_MAX,
         .born_time = m->born_time,
     };
     struct refusal why, no;

@@ -197,7 +197,7 @@ static void report(void *arg, const struct rem_command *response, enum rem_lost 
     struct forwarded *f = arg;
     struct refusal no;
     if (response == NULL) {
-        if (f->to)
+        if (f->to && f->over == NULL)
             metadata_suspect(f->backend->metadata, f->to);
         fail(f, lost == REM_TIMED_OUT ? FORWARD_TIMED_OUT : FORWARD_LOST, why);
         return;
@@ -549,8 +549,9 @@ static void begin(struct net_loop *loop, struct net_task *t)
     f->since_ms = net_loop_now_ms(loop);
     if (f->to == NULL)
         join(f);
-    else if (!transmit(channel_to(be, &be->forwarder->channels[net_loop_id(loop)], loop, f->to, f->user), f, STR_NULL,
-                       report))
+    else if (!transmit(f->over ? f->over
+                               : channel_to(be, &be->forwarder->channels[net_loop_id(loop)], loop, f->to, f->user),
+                       f, STR_NULL, report))
         report(f, NULL, REM_CLOSED, "cannot connect");
 }
 
@@ -595,6 +596,12 @@ void backend_stop_awaiting(struct backend *be)
 bool forwarder_has_sends(const struct forwarder *fw, const struct net_loop *loop)
 {
     return fw->master_sends[net_loop_id(loop)] > 0;
+}
+
+const struct place *forwarder_master(const struct forwarder *fw)
+{
+    const struct place *at = atomic_load(&fw->following) == FOLLOWS_ELECTED ? atomic_load(&fw->master) : NULL;
+    return at && !str_eqz(at->address, broker_address(fw->backend->broker)) ? at : NULL;
 }
 
 void backend_follow_fixed(struct backend *be, const char *master)

@@ -23,6 +23,9 @@ enum {
  * the other one the master. The remark has a note:   ADDRESS[ QUEUE][\nTYPE\nEXPRESSION] */
 enum { FORWARDED_FLAG = 1 << 8, OTHER_REGION_FLAG = 1 << 9 /* in addition: it has come from another region */ };
 
+/* Field of a heartbeat that a broker sends for one of its SDKs: the code of its language. */
+#define RELAYED_SDK "relayedSdk"
+
 struct forward_note {
     struct msg_host client;      /* written as a message id */
     int32_t queue_id;            /* for a send: queue on the receiving broker, or FORWARD_SAME_QUEUE */
@@ -52,6 +55,7 @@ struct forwarded {
     /* An address that gets the request at once, as from a client. NULL: the request is marked as forwarded, and waits in
      * order until `broker` is ready. */
     const struct place *to;
+    struct rem_channel *over; /* the caller's own connection to it; NULL: a shared one */
     struct str broker; /* in `arena`; null: the master of this replica group. Follows the queue if it has moved again */
     struct forward_note note;
     struct refusal *if_unknown; /* in `arena`: the result if the name servers do not know `broker`; may be NULL */

@@ -209,6 +209,15 @@ void metadata_renew(struct cluster_metadata *m, enum metadata_kind kind, struct 
         metadata_fetch(m, kind, name);
 }
 
+bool metadata_is_absent(struct cluster_metadata *m, struct str topic)
+{
+    pthread_rwlock_rdlock(&m->lock);
+    const struct metadata_entry *f = map_get(&m->entries[METADATA_TOPIC], topic);
+    bool is = f && is_absent(f);
+    pthread_rwlock_unlock(&m->lock);
+    return is;
+}
+
 const struct group *metadata_group(const struct cluster_metadata *m, struct str group)
 {
     return group_known(m->groups, group);

@@ -36,6 +36,8 @@ bool metadata_ready(struct cluster_metadata *m, enum metadata_kind kind, struct 
 void metadata_renew(struct cluster_metadata *m, enum metadata_kind kind, struct str name);
 /* Fetches a topic, group or user, even if its cache entry is fresh. */
 void metadata_fetch(struct cluster_metadata *m, enum metadata_kind kind, struct str name);
+/* Returns whether the name servers have said that there is no such topic. */
+bool metadata_is_absent(struct cluster_metadata *m, struct str topic);
 /* Returns the settings of a group as they were fetched; NULL if they were not. */
 const struct group *metadata_group(const struct cluster_metadata *m, struct str group);
 /* Returns false and sets *no if no broker has said yet which settings the group has, or that there is no such group. */
@@ -96,9 +98,22 @@ void metadata_suspect_broker(struct cluster_metadata *m, struct str name);
  * metadata_free. */
 enum lookup metadata_other_writer(struct cluster_metadata *m, struct str topic, bool of_own_cluster, struct str *broker,
                                   int32_t *queues);
-/* Finds the queue of a lite topic, which is the one that route_lite_queue and a proxy choose. owner->broker is null unless
- * it is found. */
-enum lookup metadata_lite_owner(struct cluster_metadata *m, struct str topic, struct str lite_topic,
-                                struct queue_holder *owner);
+/* How the queue of a message is chosen among those of all brokers. */
+struct queue_choice {
+    enum {
+        CHOOSE_ANY,
+        CHOOSE_BY_KEY_HASH, /* route_key_queue; it replaces the next two if the route has KEY_HASH */
+        CHOOSE_AS_HTTP,
+        CHOOSE_AS_SDK,  /* sdk_queue chooses the broker, and that one of its queues */
+        CHOOSE_AS_LITE, /* as route_lite_queue and a proxy do */
+    } rule;
+    struct str key;
+    int32_t (*sdk_queue)(struct str key, int32_t count);
+};
+/* owner->broker is null unless it is found. *no says why it is unknown. */
+enum lookup metadata_owner(struct cluster_metadata *m, struct str topic, const struct queue_choice *choice,
+                           struct queue_holder *owner, struct refusal *no);
+/* Returns whether consumers of the topic may have to ask several brokers. */
+bool metadata_may_span(struct cluster_metadata *m, struct str topic);
 
 #endif

@@ -38,6 +38,7 @@ static int take_pinned(struct cluster_metadata *m, struct arena *a, const struct
 {
     struct route_queue *all;
     size_t n;
+    f->has_key_hash = r->has_key_hash;
     if (str_blank(r->order_topic_conf))
         return 0;
     if (topic_route_key_queues(a, r, &all, &n, &f->err))

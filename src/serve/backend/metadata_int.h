@@ -34,6 +34,7 @@ struct metadata_entry {
     size_t member_count;
     struct pinned_queue *pinned; /* those of the order configuration, also of brokers that are down */
     size_t pinned_count;
+    bool has_key_hash;
 };
 
 struct cluster_metadata {
@@ -70,5 +71,21 @@ int metadata_list_brokers(const struct cluster_metadata *m, struct rmq_client *c
 /* Fills in a new entry. Returns -1 with f->err if that fails. */
 int metadata_fill(struct cluster_metadata *m, struct rmq_client *c, enum metadata_kind kind, struct str name,
                   struct metadata_entry *f);
+
+static inline bool takes_messages(const struct broker_queues *m)
+{
+    return m->writable > 0 && atomic_load(&m->broker->master);
+}
+
+/* ---- choose_queue.c; the caller holds the lock ---- */
+
+/* Chooses one of the brokers that accept messages, each in turn. Skips those that did not answer lately, if there is another. */
+const struct known_broker *entry_next_writer(const struct metadata_entry *f, unsigned next);
+/* Finds a queue by its number among the queues of all brokers. Returns its broker, and sets *queue_id to its id there.
+ * Returns NULL if the topic has fewer queues now. */
+const struct known_broker *entry_with_queue(const struct metadata_entry *f, int32_t *queue_id);
+/* The broker of the result is null with *no if no queue can take the message. */
+struct queue_holder entry_choose(struct cluster_metadata *m, const struct metadata_entry *f, struct str topic,
+                                 const struct queue_choice *choice, struct refusal *no);
 
 #endif

@@ -115,23 +115,32 @@ void proxy_client_gone(struct proxy_producers *k, struct net_ref conn)
 
 /* ---- questions of brokers about half messages ---- */
 
-void proxy_check_transaction(const struct proxy_producers *k, const struct rem_command *request)
+bool transaction_question_read(const struct rem_command *request, struct msg_view *half, struct transaction_question *q)
 {
     struct check_transaction_req h;
-    struct client_ref to;
-    struct msg_view half;
     const char *bad;
     if (!rem_schema_decode(&check_transaction_req_schema, request, &h, &bad) ||
-        msg_decode((const uint8_t *)request->body.ptr, request->body.len, &half) != MSG_OK)
-        return;
+        msg_decode((const uint8_t *)request->body.ptr, request->body.len, half) != MSG_OK)
+        return false;
     /* If the half message was stored again, the transaction can be ended only with its newest offsets. */
-    half.m.physical_offset = h.commit_log_offset;
-    half.m.queue_offset = h.tran_state_table_offset;
+    half->m.physical_offset = h.commit_log_offset;
+    half->m.queue_offset = h.tran_state_table_offset;
+    *q = (struct transaction_question){&half->m, h.bname};
+    return true;
+}
+
+void proxy_check_transaction(const struct proxy_producers *k, const struct rem_command *request)
+{
+    struct transaction_question q;
+    struct client_ref to;
+    struct msg_view half;
+    if (!transaction_question_read(request, &half, &q))
+        return;
     struct str group = msg_property(half.m.properties, STR_LIT(MSG_PROP_PGROUP));
     /* The groups here are topics. A producer of the older protocol may have given its group the name of a foreign one. */
     bool of_topic = str_eq(group, msg_property(half.m.properties, STR_LIT(MSG_PROP_REAL_TOPIC)));
     if (of_topic && producer_pick(k->clients, group, NULL, &to) && to.face)
-        to.face->check_transaction(to.conn, &(struct transaction_question){&half.m, h.bname});
+        to.face->check_transaction(to.conn, &q);
 }
 
 /* ---- creating and freeing ---- */

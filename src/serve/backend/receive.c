@@ -91,12 +91,13 @@ static struct pop_args args_of(const struct receive_op *r, int64_t poll_ms)
         .queue_id = -1,
         .order = r->order,
         .poll_ms = poll_ms,
-        .expression = r->to.tags,
-        .expression_type = STR_LIT("TAG"),
+        .attempt = r->attempt,
+        .expression = r->sql.len ? r->sql : r->to.tags,
+        .expression_type = r->sql.len ? STR_LIT("SQL92") : STR_LIT("TAG"),
         .max_count = r->max_count,
         .invisible_ms = r->invisible_ms,
         .init_mode = POP_FROM_MAX,
-        .unless_pulled = true,
+        .unless_pulled = !r->beside_pulls,
     };
 }
 
@@ -241,7 +242,8 @@ static void review(struct net_loop *loop, struct net_timer *t)
 static struct receive_watch *watch_of(const struct receive_op *r)
 {
     struct map *all = &r->to.backend->receives[net_loop_id(r->to.loop)].watches;
-    const struct str parts[] = {r->to.topic, r->to.group, str_from(r->order ? "order" : ""), r->to.tags};
+    const struct str parts[] = {r->to.topic, r->to.group, str_from(r->order ? "order" : ""),
+                                str_from(r->sql.len ? "sql" : "tags"), r->sql.len ? r->sql : r->to.tags};
     struct str key = arena_join(r->arena, " ", parts, sizeof parts / sizeof parts[0]);
     struct receive_watch *w = key.len ? map_get(all, key) : NULL;
     if (w || key.len == 0 || (w = malloc(sizeof *w + key.len)) == NULL)
@@ -402,6 +404,8 @@ static size_t choose_first(const struct receive_op *r, struct receives *all)
 {
     size_t i = (size_t)(str_hash(str_make(&all->next_first, sizeof all->next_first)) % r->broker_count);
     all->next_first++;
+    for (size_t k = 0; r->to.broker_name.len && k < r->broker_count; k++)
+        i = str_eq(r->brokers[k], r->to.broker_name) ? k : i;
     for (size_t n = 0;
          n < r->broker_count && (map_get(&all->late, r->brokers[i]) || group_is_avoided(r->to.backend, r->brokers[i]));
          n++)

@@ -19,11 +19,13 @@
 
 struct receive_op {
     /* Set by the caller; all other members are zero. */
-    struct recipient to; /* with a caller, but without broker_name */
+    struct recipient to; /* with a caller. broker_name: where to begin; null: anywhere */
     struct arena *arena;
     int32_t max_count;
     int64_t invisible_ms, wait_ms;
-    bool order; /* also if the group does not say so */
+    bool order;              /* also if the group does not say so */
+    bool beside_pulls;       /* also if the group has members that pull */
+    struct str sql, attempt; /* a filter in place of to.tags, and the id of an ordered pop; null: none */
     /* Called once, after to.take for each message, possibly within backend_receive. no: NULL also if there were none. */
     void (*done)(struct receive_op *op, const struct refusal *no);
     /* For receive.c only: */

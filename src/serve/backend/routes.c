@@ -4,7 +4,6 @@
  */
 #include "serve/backend/metadata_int.h"
 
-#include "base/javahash.h"
 #include "base/log.h"
 #include "client/route.h"
 #include "os/clock.h"
@@ -47,40 +46,6 @@ int metadata_route(struct cluster_metadata *m, struct str topic, struct arena *a
     return json && topic_route_read(a, json, out) ? 0 : err_set(err, ENOMEM, "out of memory for a route");
 }
 
-static bool takes_messages(const struct broker_queues *m)
-{
-    return m->writable > 0 && atomic_load(&m->broker->master);
-}
-
-/* Chooses one of the brokers that accept messages of a topic, each in turn. Skips brokers that did not answer lately,
- * if there is another one. */
-static const struct known_broker *round_robin(const struct metadata_entry *f, unsigned next)
-{
-    const struct known_broker *any = NULL;
-    for (size_t i = 0; i < f->member_count; i++) {
-        const struct broker_queues *m = &f->members[(next + i) % f->member_count];
-        if (!takes_messages(m))
-            continue;
-        if (!place_is_avoided(atomic_load(&m->broker->master)))
-            return m->broker;
-        any = any ? any : m->broker;
-    }
-    return any;
-}
-
-/* Finds a queue by its number among the queues of all brokers. Returns its broker, and sets *queue_id to its id there.
- * Returns NULL if the topic has fewer queues now. */
-static const struct known_broker *with_queue(const struct metadata_entry *f, int32_t *queue_id)
-{
-    for (size_t i = 0; i < f->member_count; i++) {
-        if (*queue_id < f->members[i].writable)
-            return f->members[i].broker;
-        *queue_id -= f->members[i].writable;
-    }
-    *queue_id = -1;
-    return NULL;
-}
-
 const struct known_broker *metadata_choose(struct cluster_metadata *m, struct str topic, int32_t *queue_id,
                                            struct refusal *no)
 {
@@ -90,9 +55,9 @@ const struct known_broker *metadata_choose(struct cluster_metadata *m, struct st
     const struct metadata_entry *f = metadata_topic(m, topic, &err);
     bool known = f != NULL;
     if (f && *queue_id >= 0)
-        b = with_queue(f, queue_id);
+        b = entry_with_queue(f, queue_id);
     if (f && b == NULL)
-        b = round_robin(f, atomic_fetch_add(&m->next, 1));
+        b = entry_next_writer(f, atomic_fetch_add(&m->next, 1));
     pthread_rwlock_unlock(&m->lock);
     if (b && atomic_load(&b->master))
         return b;
@@ -328,11 +293,23 @@ enum lookup metadata_other_writer(struct cluster_metadata *m, struct str topic, 
     return q ? LOOKUP_FOUND : is_wanted ? LOOKUP_PENDING : LOOKUP_UNKNOWN;
 }
 
-enum lookup metadata_lite_owner(struct cluster_metadata *m, struct str topic, struct str lite_topic,
-                                struct queue_holder *owner)
+static const struct metadata_entry *route_if_known(const struct cluster_metadata *m, const struct metadata_entry *f,
+                                                   struct str topic, struct refusal *no)
+{
+    if (f && f->err.code == 0)
+        return f;
+    if (f ? is_absent(f) : str_blank(metadata_namesrv(m)))
+        refuse(no, REFUSED_TOPIC_NOT_EXIST, "there is no topic %.*s", STR_ARG(topic));
+    else
+        refuse(no, REFUSED_SYSTEM_ERROR, "the route of topic %.*s is not known: %s", STR_ARG(topic),
+               f ? f->err.text : "try again");
+    return NULL;
+}
+
+enum lookup metadata_owner(struct cluster_metadata *m, struct str topic, const struct queue_choice *choice,
+                           struct queue_holder *owner, struct refusal *no)
 {
     int64_t now = clock_mono_ms();
-    int32_t queues = 0;
     pthread_rwlock_rdlock(&m->lock);
     struct metadata_entry *f = map_get(&m->entries[METADATA_TOPIC], topic);
     int64_t unwanted_ms = f ? now - atomic_load(&f->wanted_ms) : INT64_MAX;
@@ -341,15 +318,13 @@ enum lookup metadata_lite_owner(struct cluster_metadata *m, struct str topic, st
     if (f && unwanted_ms >= REFRESH_MS)
         atomic_store(&f->wanted_ms, now);
     bool pending = f == NULL || now < atomic_load(&f->renewing_until_ms);
-    for (size_t i = 0; !pending && f->err.code == 0 && i < f->member_count; i++)
-        queues += f->members[i].writable;
-    *owner = (struct queue_holder){STR_NULL, queues > 0 ? java_consistent_hash(java_hash(lite_topic), queues) : -1};
-    const struct known_broker *b = queues > 0 ? with_queue(f, &owner->queue_id) : NULL;
+    *owner = (struct queue_holder){STR_NULL, -1};
+    if (route_if_known(m, pending ? NULL : f, topic, no))
+        *owner = entry_choose(m, f, topic, choice, no);
     pthread_rwlock_unlock(&m->lock);
-    owner->broker = b ? b->name : STR_NULL;
     if (unwanted_ms >= REFRESH_MS && !want_topic(m, topic))
         pending = false;
-    return pending ? LOOKUP_PENDING : b ? LOOKUP_FOUND : LOOKUP_UNKNOWN;
+    return pending ? LOOKUP_PENDING : owner->broker.len ? LOOKUP_FOUND : LOOKUP_UNKNOWN;
 }
 
 /* ---- clients without routes ---- */
@@ -373,43 +348,27 @@ static const struct metadata_entry *lock_route(struct cluster_metadata *m, struc
         atomic_store(&f->wanted_ms, now);
         (void)want_topic(m, topic);
     }
-    if (f && f->err.code == 0)
-        return f;
-    if (f ? is_absent(f) : str_blank(metadata_namesrv(m)))
-        refuse(no, REFUSED_TOPIC_NOT_EXIST, "there is no topic %.*s", STR_ARG(topic));
-    else
-        refuse(no, REFUSED_SYSTEM_ERROR, "the route of topic %.*s is not known: %s", STR_ARG(topic),
-               f ? f->err.text : "try again");
-    return NULL;
+    return route_if_known(m, f, topic, no);
 }
 
 struct str metadata_writer(struct cluster_metadata *m, struct str topic, struct str key, int32_t *queue_id,
                            struct refusal *no)
 {
     const struct metadata_entry *f = lock_route(m, topic, no);
-    const struct known_broker *b = NULL;
-    int32_t queues = 0;
-    for (size_t i = 0; f && i < f->member_count; i++)
-        queues += f->members[i].writable;
-    *queue_id = key.len && queues > 0 ? java_consistent_hash(java_hash(key), queues) : -1;
-    if (queues > 0 && key.len && f->pinned_count) {
-        const struct pinned_queue *q = &f->pinned[java_consistent_hash(java_hash(key), (int32_t)f->pinned_count)];
-        *queue_id = q->id;
-        if ((b = q->broker) == NULL)
-            refuse(no, REFUSED_SERVICE_NOT_AVAILABLE,
-                   "the order configuration of topic %.*s has this key at a broker that does not run", STR_ARG(topic));
-    } else if (queues > 0 && key.len) {
-        b = with_queue(f, queue_id);
-    } else if (queues > 0) {
-        /* Not in turn: a client that alternates between topics would send each to the same broker. */
-        unsigned turn = atomic_fetch_add(&m->next, 1);
-        b = round_robin(f, (unsigned)str_hash(str_make(&turn, sizeof turn)));
-        b = b ? b : with_queue(f, &(int32_t){0}); /* it may be about to have a master */
-    } else if (f) {
-        refuse(no, REFUSED_NO_PERMISSION, "no broker takes messages of topic %.*s", STR_ARG(topic));
-    }
+    const struct queue_choice choice = {key.len ? CHOOSE_AS_HTTP : CHOOSE_ANY, key};
+    struct queue_holder chosen = f ? entry_choose(m, f, topic, &choice, no) : (struct queue_holder){STR_NULL, -1};
     pthread_rwlock_unlock(&m->lock);
-    return b ? b->name : STR_NULL;
+    *queue_id = chosen.queue_id;
+    return chosen.broker;
+}
+
+bool metadata_may_span(struct cluster_metadata *m, struct str topic)
+{
+    struct refusal no;
+    const struct metadata_entry *f = lock_route(m, topic, &no);
+    bool is_new = f == NULL && map_get(&m->entries[METADATA_TOPIC], topic) == NULL, spans = f && f->member_count > 1;
+    pthread_rwlock_unlock(&m->lock);
+    return spans || (is_new && want_topic(m, topic));
 }
 
 struct str *metadata_readers(struct cluster_metadata *m, struct str topic, struct arena *a, size_t *n,

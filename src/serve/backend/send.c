@@ -180,6 +180,14 @@ enum {
     ANYWHERE_MS = 8000, /* the other broker may wait for a new master, and then for its replicas */
 };
 
+int32_t backend_key_queue(const struct topic *t, struct str key, int32_t queues)
+{
+    if (key.len == 0 || queues <= 0)
+        return -1;
+    return t && atomic_load(&t->has_key_hash) ? route_key_queue(key, queues)
+                                              : java_consistent_hash(java_hash(key), queues);
+}
+
 /* For a topic without a route, which this broker may create. */
 static bool send_unrouted(struct backend *be, struct net_loop *loop, const struct caller *c, struct send_args *a,
                           struct str key, struct send_op *op, struct refusal *no)
@@ -193,7 +201,7 @@ static bool send_unrouted(struct backend *be, struct net_loop *loop, const struc
     int32_t queues = like ? backend_write_queues(be, like) : 0;
     queues = t || queues < NEW_TOPIC_QUEUES ? queues : NEW_TOPIC_QUEUES;
     a->default_topic = STR_LIT(TOPIC_DEFAULT);
-    a->queue.id = key.len && queues > 0 ? java_consistent_hash(java_hash(key), queues) : -1;
+    a->queue.id = backend_key_queue(t, key, queues);
     return backend_send(be, loop, c, a, op, no);
 }
 

@@ -34,6 +34,7 @@ struct grpc_face {
     struct clients *clients;
     struct refused_settings *refused;
     struct renewal *renewal;
+    atomic_bool knows_brokers;            /* it has asked the name servers for them */
     struct grpc_admin *admin;             /* admin/admin.h; NULL: there is no such port */
     struct buf properties[NET_MAX_LOOPS]; /* for each event loop: properties of the message that it is about to store */
     _Atomic uint64_t
@@ -97,6 +98,15 @@ void reply_ok(const struct grpc_call *c);
 /* Returns the name of a topic or group; "" if there is none. With a namespace this is "NAMESPACE%NAME", allocated in
  * the arena, as in Remoting. */
 struct str resource_name(struct arena *a, const struct pb_resource *r);
+/* Adds the namespace of the call's header to its topics and group, where that is meant (namespace.c).
+ * Returns whether it has. A proxy needs namespace_fetch first, which blocks. */
+bool namespace_complete(const struct grpc_call *c, const void *request);
+void namespace_fetch(const struct grpc_call *c, const void *request);
+/* Returns the resource in the namespace of the call's header; NULL if that does not apply. */
+const struct pb_resource *namespace_added(const struct grpc_call *c, const struct pb_resource *r);
+/* Returns where the SDK of the call finds a replica (endpoints.c); NULL if out of memory. Not in a proxy. */
+const struct pb_endpoints *endpoints_of(const struct grpc_call *c, const struct broker_data *b,
+                                        const struct broker_addr *addr);
 bool check_topic(const struct grpc_call *c, const struct pb_resource *topic, struct answer_status *s);
 bool check_group(const struct pb_resource *group, struct answer_status *s);
 bool check_lite_topic(struct str name, struct answer_status *s);
@@ -132,9 +142,11 @@ void grpc_logout(struct grpc_call *c); /* callback grpc_server_conf.handled */
  *   OFFSET_MESSAGE_ID.QUEUE_OFFSET                stored by the replica group that the client has sent it to
  *   OFFSET_MESSAGE_ID.QUEUE_OFFSET.BROKER_NAME    by another one, or through a proxy: the broker's address may change before
  *                                                 the transaction ends
+ *
+ * In a check QUEUE_OFFSET has a leading zero, because Go's SDK does not say that its decision comes from one.
  */
-void transaction_id_write(struct buf *out, struct str offset_id, int64_t queue_offset, struct str broker_name);
-bool transaction_id_read(struct str id, struct half_message *out); /* the strings of *out point into `id` */
+void transaction_id_write(struct buf *out, struct str offset_id, int64_t queue_offset, struct str broker_name,
+                          bool for_check);
 
 /* ---- converting messages of producers to the stored form, on an event loop ---- */
 
@@ -142,6 +154,22 @@ bool transaction_id_read(struct str id, struct half_message *out); /* the string
  * the reason in *s. */
 bool message_properties(const struct grpc_call *c, const struct pb_message *m, struct buf *out,
                         struct answer_status *s);
+struct sdk {
+    const char *language;
+    int32_t (*queue_of_group)(struct str group, int32_t count);
+    /* What it does with several addresses of a broker. It uses the first that takes a connection, until that breaks. */
+    enum sdk_lists {
+        LISTS_NONE, /* it is not known to skip one that is down */
+        LISTS_ANY,
+        LISTS_SORTED,
+        LISTS_SHUFFLED,
+        LISTS_AS_TARGET, /* it joins them to a target of gRPC, without the scheme that a list needs */
+    } lists;
+    bool is_hashed_after_move; /* otherwise the queue id in its message counts */
+    bool misses_settings;      /* its start waits for them, and ignores those that come before its last route */
+    bool omits_namespace;      /* most of its calls have that only in a header */
+};
+const struct sdk *sdk_of(struct str language);
 struct queue_places;
 /* Returns which of all queues of a moved topic an SDK has chosen. queue_id: as in the message. */
 int32_t sdk_queue_of_group(const struct queue_places *p, struct str language, int32_t queue_id, struct str group);

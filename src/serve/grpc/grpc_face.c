@@ -17,6 +17,7 @@ enum {
     WORKERS = 4,
     WAITING_MAX = 10000,
     IDLE_MS = 120000,
+    LEAVING_MS = 45000,    /* SDKs use each connection at least every 30 s */
     OVERHEAD = 128 * 1024, /* bytes that a request may have in addition to the message body */
     SDK_VERSION = 413,     /* library version 5.0.0, which RocketMQ's proxy reports for every SDK */
 };
@@ -29,8 +30,8 @@ static uint8_t language_code(struct str name)
     static const struct {
         const char *name;
         uint8_t code;
-    } codes[] = {{"JAVA", 0},   {"CPP", 1},  {"DOTNET", 2}, {"DOT_NET", 2}, {"PYTHON", 3},
-                 {"GOLANG", 9}, {"PHP", 10}, {"RUST", 12},  {"NODE_JS", 13}};
+    } codes[] = {{"JAVA", 0}, {"CPP", 1},    {"DOTNET", 2}, {"DOT_NET", 2}, {"PYTHON", 3},
+                 {"GO", 9},   {"GOLANG", 9}, {"PHP", 10},   {"RUST", 12},   {"NODE_JS", 13}};
     for (size_t i = 0; i < sizeof codes / sizeof codes[0]; i++)
         if (str_ieq(name, str_from(codes[i].name)))
             return codes[i].code;
@@ -63,6 +64,15 @@ static size_t gather_methods(const struct grpc_face *f, struct grpc_method *out)
     return n;
 }
 
+/* An SDK changes its address only when the connection ends. Later it may come back to read, as this machine may be the last that
+ * runs. A load balancer would then send clients of a healthy cluster here. */
+static bool is_cut_off(void *face)
+{
+    const struct backend *be = ((const struct grpc_face *)face)->backend;
+    int64_t ms = be->majority.lost_ms(be->majority.arg);
+    return ms > 0 && (ms < LEAVING_MS || backend_is_balanced(be)) && !broker_leads(be->broker);
+}
+
 static int start_server(struct grpc_face *f, const char *balancers, struct err *err)
 {
     const struct grpc_server_conf conf = {
@@ -78,8 +88,9 @@ static int start_server(struct grpc_face *f, const char *balancers, struct err *
         .workers = WORKERS,
         .admit = grpc_login,
         .handled = grpc_logout,
-        .ready = f->backend->broker ? NULL : prefetch_ready,
-        .prepare = prefetch,
+        .is_unavailable = f->backend->majority.lost_ms ? is_cut_off : NULL,
+        .ready = f->backend->broker ? prefetch_ready_at_broker : prefetch_ready,
+        .prepare = f->backend->broker ? prefetch_at_broker : prefetch,
         .closed = telemetry_closed,
     };
     if (trusted_read(&f->balancers, "proxyProtocolAddresses", balancers, err))
@@ -101,9 +112,9 @@ int grpc_face_open(struct grpc_face **out, struct backend *be, const char *balan
     if (f->clients == NULL || f->refused == NULL || f->renewal == NULL)
         err_fill(err, ENOMEM, "out of memory for the gRPC port");
     else if ((f->workers = workers_new("grpc-letters", 1, WAITING_MAX, err)) && start_server(f, balancers, err) == 0 &&
-             net_listen(&f->listener, f->backend->pool, str_from(listen_host), port, grpc_server_protocol(f->server),
-                        f->server, err) == 0 &&
-             grpc_admin_open(&f->admin, f, listen_host, err) == 0) {
+             (listen_host == NULL || (net_listen(&f->listener, f->backend->pool, str_from(listen_host), port,
+                                                 grpc_server_protocol(f->server), f->server, err) == 0 &&
+                                      grpc_admin_open(&f->admin, f, listen_host, err) == 0))) {
         renewal_start(f->renewal);
         be->unsubscribe_lite = grpc_unsubscribe_lite;
         be->unsubscribe_arg = f;
@@ -116,6 +127,11 @@ int grpc_face_open(struct grpc_face **out, struct backend *be, const char *balan
     return -1;
 }
 
+struct net_service grpc_face_service(const struct grpc_face *f)
+{
+    return (struct net_service){grpc_server_protocol(f->server), f->server};
+}
+
 uint16_t grpc_face_port(const struct grpc_face *f)
 {
     return f->listener ? net_listener_port(f->listener) : 0;
@@ -125,7 +141,8 @@ void grpc_face_drain(struct grpc_face *f)
 {
     if (f == NULL)
         return;
-    net_listener_stop(f->listener);
+    if (f->listener)
+        net_listener_stop(f->listener);
     grpc_admin_drain(f->admin);
     grpc_server_drain(f->server, f->backend->pool);
 }

@@ -1,5 +1,6 @@
 /*
- * In a proxy: fetches the topics, groups and user of a call before its handler runs, as that must not block on a loop. The
+ * Fetches the topics, groups and user of a call in a proxy, and what a broker needs to forward it, before
+ * its handler runs, as that must not block on a loop. The
  * handler checks permissions with the user's policies, as at a broker; brokers check again, as they get each request with
  * the user's signature and address.
  */
@@ -9,8 +10,7 @@
 #include "serve/grpc/face_int.h"
 
 struct resource_visit {
-    struct arena *arena;
-    bool (*fn)(void *arg, enum metadata_kind kind, struct str name);
+    resource_fn *fn;
     void *arg;
 };
 
@@ -22,8 +22,7 @@ static bool visit_field(const struct pb_field *f, const void *message, const str
     if (f->type != &pb_resource_type)
         return visit(f->type, message, v);
     const struct pb_resource *r = message;
-    return r->name.len == 0 || v->fn(v->arg, str_eqz(str_from(f->name), "group") ? METADATA_GROUP : METADATA_TOPIC,
-                                     resource_name(v->arena, r));
+    return r->name.len == 0 || v->fn(v->arg, str_eqz(str_from(f->name), "group") ? METADATA_GROUP : METADATA_TOPIC, r);
 }
 
 static bool visit(const struct pb_type *t, const void *message, const struct resource_visit *v)
@@ -48,11 +47,27 @@ static bool visit(const struct pb_type *t, const void *message, const struct res
     return true;
 }
 
+bool visit_resources(const struct pb_type *t, const void *message, resource_fn *fn, void *arg)
+{
+    return visit(t, message, &(struct resource_visit){fn, arg});
+}
+
+struct name_visit {
+    struct arena *arena;
+    bool (*fn)(void *arg, enum metadata_kind kind, struct str name);
+    void *arg;
+};
+
+static bool visit_name(void *arg, enum metadata_kind kind, const struct pb_resource *r)
+{
+    const struct name_visit *v = arg;
+    return v->fn(v->arg, kind, resource_name(v->arena, r));
+}
+
 bool each_resource(const struct pb_type *t, const void *message, struct arena *a,
                    bool (*fn)(void *arg, enum metadata_kind kind, struct str name), void *arg)
 {
-    const struct resource_visit v = {a, fn, arg};
-    return visit(t, message, &v);
+    return visit_resources(t, message, visit_name, &(struct name_visit){a, fn, arg});
 }
 
 /* ---- what a call needs ---- */
@@ -81,6 +96,7 @@ bool prefetch_ready(struct grpc_call *c, const void *request)
 {
     const struct backend *p = backend_of(c);
     struct str name = sender(c);
+    (void)namespace_complete(c, request);
     if (name.len && !metadata_ready(p->metadata, METADATA_USER, name))
         return false;
     struct needs n = needs_of(c, request, name.len ? access_find(p->access, name) : NULL);
@@ -112,4 +128,52 @@ void prefetch(struct grpc_call *c, const void *request)
     if (!each_for_user(c, request, needs_allowed))
         metadata_fetch(m, METADATA_USER, user);
     (void)each_for_user(c, request, needs_renew);
+    namespace_fetch(c, request);
+    if (namespace_complete(c, request))
+        (void)each_for_user(c, request, needs_renew);
+}
+
+/* ---- at a broker ---- */
+
+/* A client may come here with a receipt handle, or behind a load balancer with a queue, of a broker that is not known yet. */
+static bool lacks_brokers(const struct grpc_call *c)
+{
+    const struct pb_type *t = c->method->request;
+    return !atomic_load(&face_of(c)->knows_brokers) && !str_blank(metadata_namesrv(backend_of(c)->metadata)) &&
+           (t == &pb_ack_message_request_type || t == &pb_change_invisible_duration_request_type ||
+            (t == &pb_receive_message_request_type && backend_is_balanced(backend_of(c))));
+}
+
+/* Behind a load balancer, consumers also ask for topics that this broker does not have. */
+static bool reads_foreign_topic(const struct grpc_call *c, const void *request, struct request_needs *out)
+{
+    const struct pb_receive_message_request *rq = request;
+    if (!backend_is_balanced(backend_of(c)) || c->method->request != &pb_receive_message_request_type ||
+        rq->message_queue == NULL)
+        return false;
+    *out = (struct request_needs){needs_of(c, request, c->sender),
+                                  .topic = resource_name(c->arena, rq->message_queue->topic),
+                                  .group = resource_name(c->arena, rq->group)};
+    return topic_find(backend_of(c)->topics, out->topic) == NULL;
+}
+
+bool prefetch_ready_at_broker(struct grpc_call *c, const void *request)
+{
+    struct request_needs n;
+    (void)namespace_complete(c, request);
+    return !lacks_brokers(c) && (!reads_foreign_topic(c, request, &n) || request_is_ready(&n));
+}
+
+void prefetch_at_broker(struct grpc_call *c, const void *request)
+{
+    struct request_needs n;
+    struct refusal no;
+    struct err err;
+    if (lacks_brokers(c)) {
+        (void)metadata_find_brokers(backend_of(c)->metadata, &err);
+        atomic_store(&face_of(c)->knows_brokers, true);
+    }
+    if (grpc_authenticate(c, &no) && reads_foreign_topic(c, request, &n))
+        request_prepare(&n);
+    grpc_logout(c);
 }

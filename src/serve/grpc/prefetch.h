@@ -13,4 +13,11 @@ void prefetch(struct grpc_call *c, const void *request);
 bool each_resource(const struct pb_type *t, const void *message, struct arena *a,
                    bool (*fn)(void *arg, enum metadata_kind kind, struct str name), void *arg);
 
+struct pb_resource;
+typedef bool resource_fn(void *arg, enum metadata_kind kind, const struct pb_resource *r);
+bool visit_resources(const struct pb_type *t, const void *message, resource_fn *fn, void *arg); /* as each_resource */
+
+bool prefetch_ready_at_broker(struct grpc_call *c, const void *request);
+void prefetch_at_broker(struct grpc_call *c, const void *request);
+
 #endif

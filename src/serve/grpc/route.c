@@ -6,7 +6,6 @@
 #include "serve/grpc/clients/clients.h"
 #include "serve/grpc/face_int.h"
 #include "wire/remoting/codes.h"
-#include <arpa/inet.h>
 #include <stdlib.h>
 
 /* ---- finding the route of a topic ---- */
@@ -33,37 +32,6 @@ static bool find_route(const struct grpc_call *c, struct str topic, struct topic
 
 /* ---- addresses of brokers ---- */
 
-static int32_t scheme_of(struct str host)
-{
-    struct in6_addr ip;
-    char text[256];
-    size_t n = host.len < sizeof text ? host.len : sizeof text - 1;
-    memcpy(text, host.ptr, n);
-    text[n] = '\0';
-    return inet_pton(AF_INET, text, &ip) == 1    ? PB_SCHEME_IPV4
-           : inet_pton(AF_INET6, text, &ip) == 1 ? PB_SCHEME_IPV6
-                                                 : PB_SCHEME_DOMAIN_NAME;
-}
-
-/* Returns the gRPC endpoint of the broker at HOST:PORT. All brokers must have the same difference between their
- * Remoting port and gRPC port. */
-static const struct pb_endpoints *endpoints_of(const struct grpc_face *f, struct str address, struct arena *a)
-{
-    struct {
-        struct pb_endpoints all;
-        struct pb_address one;
-    } *e = arena_calloc(a, sizeof *e);
-    struct str host;
-    int32_t port;
-    if (e == NULL || !net_address_split(address, &host, &port))
-        return NULL;
-    e->one = (struct pb_address){host, grpc_face_port(f) + port - broker_port(f->backend->broker)};
-    e->all.scheme = scheme_of(host);
-    e->all.addresses.n = 1;
-    e->all.addresses.at = &e->one;
-    return &e->all;
-}
-
 struct route_question {
     const struct pb_resource *topic;
     const struct pb_endpoints *endpoints; /* address that the client has used to connect */
@@ -88,12 +56,12 @@ static bool may_be_other_region(struct grpc_face *f, struct str topic, const str
 {
     const struct topic *t = topic_find(f->backend->topics, topic);
     uint64_t hash = hash_of(e);
-    return f->backend->broker && t && atomic_load(&t->mirror_role) != MIRROR_NONE &&
+    return f->backend->broker && !backend_is_balanced(f->backend) && t && atomic_load(&t->mirror_role) != MIRROR_NONE &&
            atomic_load(&f->own_endpoints[hash % GRPC_OWN_ENDPOINTS]) != hash;
 }
 
-/* Returns a broker with the address that clients should use. For a proxy or a single broker, this is the address that
- * the client has used to connect. */
+/* Returns a broker with the address that clients should use. For a proxy, a load balancer or a single broker, this is
+ * the address that the client has used to connect. */
 static const struct pb_broker *broker_of(const struct grpc_call *c, const struct route_question *asked,
                                          const struct topic_route *r, const struct broker_data *b,
                                          const struct broker_addr *addr)
@@ -101,12 +69,12 @@ static const struct pb_broker *broker_of(const struct grpc_call *c, const struct
     const struct grpc_face *f = face_of(c);
     struct pb_broker *out = arena_alloc(c->arena, sizeof *out);
     const struct broker *own = f->backend->broker;
-    bool here =
-        own == NULL || (r->broker_count == 1 && b->addr_count == 1 && str_eqz(addr->addr, broker_address(own)) &&
-                        asked->endpoints && asked->endpoints->addresses.n == 1);
+    bool here = own == NULL || (backend_is_balanced(f->backend) && asked->endpoints) ||
+                (r->broker_count == 1 && b->addr_count == 1 && str_eqz(addr->addr, broker_address(own)) &&
+                 asked->endpoints && asked->endpoints->addresses.n == 1);
     if (out)
-        *out = (struct pb_broker){b->broker_name, (int32_t)addr->id,
-                                  here ? asked->endpoints : endpoints_of(f, addr->addr, c->arena)};
+        *out =
+            (struct pb_broker){b->broker_name, (int32_t)addr->id, here ? asked->endpoints : endpoints_of(c, b, addr)};
     return out;
 }
 
@@ -185,32 +153,43 @@ static bool all_queues(const struct grpc_call *c, const struct route_question *a
     return true;
 }
 
+static bool find_permitted(const struct grpc_call *c, const struct pb_resource *r, struct topic_route *out,
+                           struct answer_status *s)
+{
+    struct str topic = resource_name(c->arena, r);
+    struct refusal no;
+    if (caller_may(CALLER(c), MAY_PUB | MAY_SUB, RESOURCE_TOPIC, topic, &no))
+        return find_route(c, topic, out, s);
+    status_refused(s, &no);
+    return false;
+}
+
 static void handle_route(struct grpc_call *c, const void *request)
 {
     const struct pb_query_route_request *rq = request;
-    const struct route_question asked = {rq->topic, rq->endpoints};
-    struct str topic = resource_name(c->arena, rq->topic);
+    struct route_question asked = {rq->topic, rq->endpoints};
     struct topic_route route;
     struct answer_status s;
-    struct refusal no;
     struct queues q;
     if (!check_topic(c, rq->topic, &s) ||
         refused_settings_find(face_of(c)->refused, c->metadata.client_id, clock_mono_ms(), &s)) {
         reply(c, &s.pb);
         return;
     }
-    if (!caller_may(CALLER(c), MAY_PUB | MAY_SUB, RESOURCE_TOPIC, topic, &no)) {
-        reply_refused(c, &no);
-        return;
-    }
-    note_endpoint(face_of(c), rq->endpoints);
-    if (!find_route(c, topic, &route, &s))
+    const struct pb_resource *in_namespace = namespace_added(c, rq->topic);
+    bool found = find_permitted(c, rq->topic, &route, &s);
+    if (!found && in_namespace)
+        found = find_permitted(c, asked.topic = in_namespace, &route, &s);
+    if (found)
+        note_endpoint(face_of(c), rq->endpoints);
+    if (!found)
         reply(c, &s.pb);
     else if (!all_queues(c, &asked, &route, &q))
         reply_status(c, PB_INTERNAL_SERVER_ERROR, "out of memory for the route");
     else
         grpc_reply(c->stream, &pb_query_route_response_type,
                    &(struct pb_query_route_response){&status_ok, {q.n, q.at}});
+    client_repeat_settings(c);
 }
 
 /* ---- QueryAssignment ---- */

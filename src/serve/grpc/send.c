@@ -1,7 +1,7 @@
 /* Handles the gRPC calls SendMessage and RecallMessage. */
-#include "base/javahash.h"
 #include "base/list.h"
 #include "model/queue_places.h"
+#include "serve/backend/metadata.h"
 #include "serve/grpc/face_int.h"
 #include <stdlib.h>
 
@@ -84,7 +84,7 @@ static void send_done(struct broker_loop *bl, struct send_op *op, const struct s
         one->entry->offset = r->queue_offset;
         one->entry->message_id = keep_text(one->message_id, r->transaction_id);
         if (one->is_half) {
-            transaction_id_write(&one->transaction_id, r->message_ids, r->queue_offset, r->broker);
+            transaction_id_write(&one->transaction_id, r->message_ids, r->queue_offset, r->broker, false);
             one->entry->transaction_id = buf_str(&one->transaction_id);
         }
         if (r->recall_handle.len && (one->recall_handle = str_dupz(r->recall_handle)))
@@ -93,20 +93,33 @@ static void send_done(struct broker_loop *bl, struct send_op *op, const struct s
     one_less(one->all);
 }
 
-/* Chooses the queue. All messages of a message group or lite topic use the same one, which RocketMQ's proxy would
- * choose too. */
+/* Chooses among the queues of this server. All messages of a message group or lite topic use the same one. */
 static struct queue_ref queue_of(const struct grpc_call *c, const struct topic *t, const struct pb_system_properties *p)
 {
-    int32_t queues = t ? backend_write_queues(backend_of(c), t) : 0;
-    struct str key = p->message_group.len ? p->message_group : p->lite_topic;
     const struct queue_places *places = t ? atomic_load(&t->places) : NULL;
-    if (places && p->message_group.len) {
+    struct str key = p->message_group.len ? p->message_group : p->lite_topic;
+    if (t == NULL || key.len == 0)
+        return (struct queue_ref){-1};
+    if (places && p->message_group.len && !atomic_load(&t->has_key_hash)) {
         int32_t chosen = sdk_queue_of_group(places, c->metadata.language, p->queue_id, key);
         return (struct queue_ref){queue_of_message_group(places, chosen, key), QUEUE_OF_TOPIC};
     }
-    if (places && key.len)
-        return (struct queue_ref){java_consistent_hash(java_hash(key), (int32_t)places->count), QUEUE_OF_TOPIC};
-    return (struct queue_ref){key.len && queues > 0 ? java_consistent_hash(java_hash(key), queues) : -1};
+    int32_t queues = places ? (int32_t)places->count : backend_write_queues(backend_of(c), t);
+    struct queue_ref chosen = {backend_key_queue(p->message_group.len ? t : NULL, key, queues)};
+    return places ? (struct queue_ref){chosen.id, QUEUE_OF_TOPIC} : chosen;
+}
+
+/* Returns false if the client has chosen the broker. */
+static bool choose_by_route(const struct grpc_call *c, const struct topic *t, const struct pb_system_properties *p,
+                            struct queue_choice *out)
+{
+    if (p->message_group.len == 0)
+        *out = (struct queue_choice){p->lite_topic.len ? CHOOSE_AS_LITE : CHOOSE_ANY, p->lite_topic};
+    else if (t && atomic_load(&t->has_key_hash))
+        *out = (struct queue_choice){CHOOSE_BY_KEY_HASH, p->message_group};
+    else
+        *out = (struct queue_choice){CHOOSE_AS_SDK, p->message_group, sdk_of(c->metadata.language)->queue_of_group};
+    return out->rule == CHOOSE_AS_LITE || out->rule == CHOOSE_BY_KEY_HASH || backend_is_balanced(backend_of(c));
 }
 
 static struct buf *properties_of(const struct grpc_call *c)
@@ -136,8 +149,9 @@ static bool check_request(const struct grpc_call *c, const struct pb_send_messag
     for (size_t i = 0; i < rq->messages.n; i++)
         if (!prepare(c, &rq->messages.at[i], topic, s))
             return false;
-    return !limits_of(c)->enableTopicMessageTypeCheck ||
-           topic_takes(topic_of(c, topic), message_type_of(rq->messages.at[0].system_properties), s);
+    const struct topic *t = topic_of(c, topic);
+    return !limits_of(c)->enableTopicMessageTypeCheck || (t == NULL && backend_is_balanced(backend_of(c))) ||
+           topic_takes(t, message_type_of(rq->messages.at[0].system_properties), s);
 }
 
 /* Starts to send one message of a request. If the request fails, the client repeats all messages. So an overloaded broker
@@ -146,13 +160,16 @@ static void start(const struct grpc_call *c, struct one_send *one, const struct 
 {
     const struct pb_system_properties *p = m->system_properties;
     struct refusal no;
+    struct queue_choice choice;
+    struct str topic = resource_name(c->arena, m->topic);
+    const struct topic *t = topic_of(c, topic);
     const struct send_args args = {
-        .topic = resource_name(c->arena, m->topic),
+        .topic = topic,
         .default_topic = STR_LIT(TOPIC_DEFAULT),
         .default_topic_queue_nums = 4,
         .properties = buf_str(properties_of(c)),
         .body = m->body,
-        .queue = queue_of(c, topic_of(c, resource_name(c->arena, m->topic)), p),
+        .queue = queue_of(c, t, p),
         .sys_flag = (p->body_encoding == PB_GZIP ? MSG_FLAG_COMPRESSED : 0) |
                     (p->message_type == PB_TYPE_TRANSACTION ? MSG_FLAG_TRANSACTION_PREPARED : 0),
         .born_time = pb_time_ms(p->born_timestamp),
@@ -160,8 +177,8 @@ static void start(const struct grpc_call *c, struct one_send *one, const struct 
     };
     one->op.done = send_done;
     one->is_half = p->message_type == PB_TYPE_TRANSACTION;
-    if (p->lite_topic.len && p->message_group.len == 0
-            ? backend_send_lite(backend_of(c), c->stream.loop, CALLER(c), &args, p->lite_topic, &one->op, &no)
+    if (choose_by_route(c, t, p, &choice)
+            ? backend_send_routed(backend_of(c), c->stream.loop, CALLER(c), &args, &choice, &one->op, &no)
             : backend_send(backend_of(c), c->stream.loop, CALLER(c), &args, &one->op, &no))
         return;
     refused(one, &no);

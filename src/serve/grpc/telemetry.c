@@ -51,6 +51,34 @@ static bool register_client(const struct grpc_call *c, struct net_ref stream, co
     return backend_heartbeat(backend_of(c), &caller, &h, no);
 }
 
+/* After a restart or a failover the SDKs for Go and Python send their settings only minutes later. */
+void client_learn(const struct grpc_call *c, const struct pb_receive_message_request *rq, bool lite)
+{
+    static const int32_t types[2][2] = {{PB_SIMPLE_CONSUMER, PB_PUSH_CONSUMER},
+                                        {PB_LITE_SIMPLE_CONSUMER, PB_LITE_PUSH_CONSUMER}};
+    struct grpc_face *f = face_of(c);
+    struct net_ref stream = c->stream;
+    bool away;
+    const struct pb_settings *known = clients_get(f->clients, c->metadata.client_id, c->arena, &stream, &away);
+    if (known && (known->subscription == NULL || !str_eq(known->subscription->group->name, rq->group->name)))
+        return;
+    size_t n = known ? known->subscription->subscriptions.n : 0;
+    struct pb_subscription_entry *topics = arena_alloc(c->arena, (n + 1) * sizeof *topics);
+    if (topics == NULL)
+        return;
+    for (size_t i = 0; i < n; i++) {
+        topics[i] = known->subscription->subscriptions.at[i];
+        if (str_eq(topics[i].topic->name, rq->message_queue->topic->name))
+            return;
+    }
+    topics[n] = (struct pb_subscription_entry){rq->message_queue->topic, rq->filter_expression};
+    const struct pb_settings s = {.client_type = {.has = true, .value = types[lite][rq->auto_renew]},
+                                  .subscription = &(struct pb_subscription){rq->group, {n + 1, topics}}};
+    /* The broker learns of it with its next heartbeat, when all its topics are known. */
+    if (caller_has(CALLER(c), MAY_SUB, RESOURCE_GROUP, resource_name(c->arena, rq->group)))
+        (void)clients_put(f->clients, c->metadata.client_id, access_holder(c->sender), stream, c->peer, &s, false);
+}
+
 /* ---- commands on telemetry streams ---- */
 
 static void fail(const struct grpc_call *c, const struct answer_status *s)
@@ -74,6 +102,13 @@ static bool check_settings(const struct grpc_call *c, const struct pb_settings *
         if (!check_topic(c, &s->publishing->topics.at[i], status))
             return false;
     return true;
+}
+
+static void send_settings(const struct grpc_call *c, struct net_ref to, const struct pb_settings *asked)
+{
+    grpc_write(
+        to, &pb_telemetry_command_type,
+        &(struct pb_telemetry_command){.status = &status_ok, .settings = settings_for(face_of(c), asked, c->arena)});
 }
 
 static void take_settings(const struct grpc_call *c, const struct pb_settings *s)
@@ -100,14 +135,29 @@ static void take_settings(const struct grpc_call *c, const struct pb_settings *s
         return;
     }
     refused_settings_forget(f->refused, c->metadata.client_id);
+    struct net_ref old;
+    bool away;
+    if (clients_get(f->clients, c->metadata.client_id, c->arena, &old, &away) && away)
+        backend_client_gone(f->backend, old);
     if (clients_come_back(f->clients, c->metadata.client_id, c->stream, &at))
         renewal_client_away(f->renewal, c->metadata.client_id, &at);
-    if (!clients_put(f->clients, c->metadata.client_id, access_holder(c->sender), c->stream, c->peer, s)) {
+    if (!clients_put(f->clients, c->metadata.client_id, access_holder(c->sender), c->stream, c->peer, s, true)) {
         grpc_end(c->stream, GRPC_RESOURCE_EXHAUSTED, "out of memory for the settings");
         return;
     }
-    grpc_write(c->stream, &pb_telemetry_command_type,
-               &(struct pb_telemetry_command){.status = &status_ok, .settings = settings_for(f, s, c->arena)});
+    send_settings(c, c->stream, s);
+}
+
+void client_repeat_settings(struct grpc_call *c)
+{
+    struct net_ref stream;
+    bool away;
+    if (!sdk_of(c->metadata.language)->misses_settings)
+        return;
+    clients_use_own_id(c);
+    const struct pb_settings *s = clients_get(face_of(c)->clients, c->metadata.client_id, c->arena, &stream, &away);
+    if (s && clients_is_new(face_of(c)->clients, c->metadata.client_id))
+        send_settings(c, stream, s);
 }
 
 static void handle_telemetry(struct grpc_call *c, const void *request)
@@ -151,12 +201,13 @@ static void handle_heartbeat(struct grpc_call *c, const void *request)
     bool away = false;
     clients_use_own_id(c);
     clients_heard(all, c->metadata.client_id);
+    client_repeat_settings(c);
     const struct pb_settings *s = clients_get(all, c->metadata.client_id, c->arena, &stream, &away);
     if (s == NULL)
         reply_unknown(c);
     else if (s->subscription && !check_group(rq->group, &status))
         reply(c, &status.pb);
-    else if (away || register_client(c, stream, s, &no))
+    else if ((away && s->publishing) || register_client(c, stream, s, &no))
         reply_ok(c);
     else
         reply_refused(c, &no);

@@ -3,10 +3,13 @@
 
 #include "message/transaction.h"
 
-void transaction_id_write(struct buf *out, struct str offset_id, int64_t queue_offset, struct str broker_name)
+void transaction_id_write(struct buf *out, struct str offset_id, int64_t queue_offset, struct str broker_name,
+                          bool for_check)
 {
     buf_add_str(out, offset_id);
     buf_add_byte(out, '.');
+    if (for_check)
+        buf_add_byte(out, '0');
     buf_add_i64(out, queue_offset);
     if (broker_name.len == 0)
         return;
@@ -14,12 +17,14 @@ void transaction_id_write(struct buf *out, struct str offset_id, int64_t queue_o
     buf_add_str(out, broker_name);
 }
 
-bool transaction_id_read(struct str id, struct half_message *out)
+/* The strings of *out point into `id`. */
+static bool transaction_id_read(struct str id, struct half_message *out, bool *from_check)
 {
     struct str offset_id, queue_offset;
     bool ok = str_split(&id, '.', &offset_id) && msg_id_parse(offset_id, &out->stored_at, &out->physical_offset) &&
               str_split(&id, '.', &queue_offset) && str_to_i64(queue_offset, &out->queue_offset);
     out->broker_name = id;
+    *from_check |= ok && queue_offset.len > 1 && queue_offset.ptr[0] == '0';
     return ok;
 }
 
@@ -53,7 +58,7 @@ static void handle_end(struct grpc_call *c, const void *request)
         reply(c, &s.pb);
     else if (str_blank(rq->transaction_id))
         reply_status(c, PB_INVALID_TRANSACTION_ID, "transaction id cannot be empty");
-    else if (!transaction_id_read(rq->transaction_id, &half))
+    else if (!transaction_id_read(rq->transaction_id, &half, &e.from_check))
         reply_status(c, PB_INTERNAL_SERVER_ERROR, "cannot found transaction data");
     else
         end_transaction(c, &e, &half);

@@ -141,6 +141,7 @@ static int open_ports(struct broker_server *s, struct err *err)
 {
     if ((s->backend = backend_of_broker(s->broker)) == NULL)
         return err_set(err, ENOMEM, "out of memory for the broker");
+    s->backend->majority = s->options.majority;
     if (broker_face_open(&s->face, s->backend, s->listen_host, err) || open_ha_port(s, err) ||
         ha_answers_start(&s->answers, s->broker, err) || ha_verify_start(&s->verify, s->broker, err) ||
         open_grpc_port(s, err) || http_face_open(&s->http, s->backend, s->listen_host, err) || open_metrics(s, err))

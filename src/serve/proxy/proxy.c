@@ -23,8 +23,9 @@ struct proxy {
 
 static int open_remoting(struct proxy *p, const struct proxy_options *o, struct err *err)
 {
-    if (o->remoting_port < 0 || remoting_port_open(&p->remoting_port, p->backend->metadata, &p->pool, o->listen_host,
-                                                   (uint16_t)o->remoting_port, o->host, err) == 0)
+    if (o->remoting_port < 0 ||
+        remoting_port_open(&p->remoting_port, p->backend->metadata, &p->pool, o->listen_host,
+                           (uint16_t)o->remoting_port, o->host, grpc_face_service(p->face), err) == 0)
         return 0;
     if (o->needs_remoting)
         return -1;
@@ -43,8 +44,8 @@ int proxy_open(struct proxy **out, const struct proxy_options *o, struct err *er
         return -1;
     }
     if ((p->backend = backend_of_proxy(&p->pool, o->namesrv, o->limits, o->conf, err)) &&
-        (o->port < 0 ||
-         grpc_face_open(&p->face, p->backend, o->balancers, o->listen_host, (uint16_t)o->port, err) == 0) &&
+        grpc_face_open(&p->face, p->backend, o->balancers, o->port < 0 ? NULL : o->listen_host, (uint16_t)o->port,
+                       err) == 0 &&
         (!o->serves_http || http_face_open(&p->http, p->backend, o->listen_host, err) == 0) &&
         open_remoting(p, o, err) == 0 && net_pool_start(&p->pool, err) == 0) {
         *out = p;
@@ -56,7 +57,7 @@ int proxy_open(struct proxy **out, const struct proxy_options *o, struct err *er
 
 uint16_t proxy_port(const struct proxy *p)
 {
-    return p->face ? grpc_face_port(p->face) : 0;
+    return grpc_face_port(p->face);
 }
 
 uint16_t proxy_remoting_port(const struct proxy *p)

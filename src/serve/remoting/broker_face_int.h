@@ -104,7 +104,7 @@ FACE_TABLES(FACE_TABLE)
 #undef FACE_TABLE
 
 /* Functions with which the broker sends requests to Remoting clients. They may be called on any thread. */
-extern const struct client_face remoting_client_face;
+extern const struct client_face remoting_client_face, relayed_sdk_face;
 /* Writes a header field whose name comes from another machine. Leaves the field out if its name would need escapes in
  * JSON. */
 void face_write_field(struct rem_frame *f, const struct client_field *field);

@@ -452,7 +452,7 @@ static ptrdiff_t refuse_stranger(struct net_conn *c, const uint8_t *data, size_t
 static ptrdiff_t on_data(struct net_conn *conn, uint8_t *data, size_t len, size_t *want)
 {
     struct grpc_conn *c = *net_conn_state(conn);
-    if (c == NULL)
+    if (c == NULL || (c->server->conf.is_unavailable && c->server->conf.is_unavailable(c->server->conf.role)))
         return -1;
     if (!c->begun) {
         size_t n = len < sizeof PREFACE - 1 ? len : sizeof PREFACE - 1;

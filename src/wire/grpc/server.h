@@ -43,6 +43,7 @@ enum { GRPC_PEER_LOST_MS = 15000 };
     F(client_id, "x-mq-client-id")                                                                                     \
     F(language, "x-mq-language")                                                                                       \
     F(version, "x-mq-client-version")                                                                                  \
+    F(space, "x-mq-namespace")                                                                                         \
     F(date_time, "x-mq-date-time")                                                                                     \
     F(authorization, "authorization")                                                                                  \
     F(timeout, "grpc-timeout")                                                                                         \
@@ -102,6 +103,7 @@ struct grpc_server_conf {
      * called afterwards. */
     bool (*admit)(struct grpc_call *c);
     void (*handled)(struct grpc_call *c);
+    bool (*is_unavailable)(void *role); /* connections are closed, so that clients take another server. May be NULL */
     /* Set if handlers need data that may have to be fetched first; otherwise NULL. If `ready` returns false,
      * `prepare` is called on a worker, where it may block; then the handler runs on its usual thread. `ready` may be
      * called several times. */

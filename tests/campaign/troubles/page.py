@@ -47,7 +47,7 @@ NOT_TRIED = {
     "discarded-damaged": "takes a message that is damaged on all replicas (`tests/program/discards.sh`)",
     "discarded-forced": "takes a full disk with several files of the log",
     "discarded-given-up": "takes a producer that answers 15 checks without a decision",
-    "discarded-late-commit": "takes a producer whose check rolls back what it then commits; e2e:clib_python has one",
+    "discarded-late-commit": "takes a producer that commits what it has rolled back (`tests/campaign/kinds/transaction.py`)",
     "discarded-refused": "takes a waiting message whose properties cannot be stored again",
     "discards-stuck": "told beside a failing disk or missing replicas, while a consumer is in front of expired messages",
     "offset-ahead": "left by lost messages; brokers refuse to set such an offset",

@@ -97,13 +97,13 @@ class Remoting:
         broker, fields, _ = message.handle
         self.at(broker, RECALL, dict(topic=message.topic, producerGroup=message.topic, recallHandle=fields["recallHandle"]))
 
-    def decide(self, broker, topic, offsets, message_id, commit):
+    def decide(self, broker, topic, offsets, message_id, commit, **more):
         fields = dict(topic=topic, producerGroup=topic, tranStateTableOffset=offsets[0], commitLogOffset=offsets[1], msgId=message_id)
-        self.at(broker, END_TRANSACTION, dict(fields, commitOrRollback=COMMITS if commit else ROLLS_BACK))
+        self.at(broker, END_TRANSACTION, dict(fields, **more, commitOrRollback=COMMITS if commit else ROLLS_BACK))
 
-    def end_transaction(self, message, commit):
+    def end_transaction(self, message, commit, **more):
         broker, fields, message_id = message.handle
-        self.decide(broker, message.topic, (fields["queueOffset"], int(fields["msgId"][-16:], 16)), message_id, commit)
+        self.decide(broker, message.topic, (fields["queueOffset"], int(fields["msgId"][-16:], 16)), message_id, commit, **more)
 
     def answer_checks(self, topic, commits):
         """Is a producer of the topic at all its brokers, and tells them how transactions have ended."""
@@ -114,7 +114,7 @@ class Remoting:
                 for half in frames.records(body) if code == CHECK else ():
                     offsets = fields["tranStateTableOffset"], fields["commitLogOffset"]
                     asker = broker._replace(name=fields.get("bname", broker.name))  # a proxy has one connection for all brokers
-                    self.decide(asker, topic, offsets, fields["msgId"], commits(half["body"]))
+                    self.decide(asker, topic, offsets, fields["msgId"], commits(half["body"]), fromTransactionCheck=True)
 
     # ---- consumers ----
 

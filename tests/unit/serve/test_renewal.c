@@ -8,6 +8,7 @@
 
 #include "broker/group/subscription_group.h"
 #include "os/clock.h"
+#include "serve/backend/backend_int.h"
 #include "serve/grpc/clients/clients.h"
 #include "serve/grpc/consume/renewal.h"
 
@@ -91,7 +92,7 @@ static void sign_on(uint32_t generation)
     struct client_break at;
     if (clients_come_back(t.face.clients, CLIENT, stream_of(generation), &at))
         renewal_client_away(t.face.renewal, CLIENT, &at);
-    assert_true(clients_put(t.face.clients, CLIENT, STR_NULL, stream_of(generation), NULL, &settings));
+    assert_true(clients_put(t.face.clients, CLIENT, STR_NULL, stream_of(generation), NULL, &settings, true));
 }
 
 /* Its connection ends, seconds after it has asked for messages last. silent: the server notices that later. */
@@ -117,6 +118,7 @@ static int setup(void **state)
     memset(&t, 0, sizeof t);
     assert_int_equal(net_pool_init(&t.pool, 1, &err), 0);
     t.backend = (struct backend){.pool = &t.pool, .groups = group_manager_new(NULL, NULL)};
+    t.backend.producers = proxy_producers_new(&t.backend);
     t.face.backend = &t.backend;
     t.face.clients = clients_new();
     t.face.renewal = renewal_new(&t.face);
@@ -129,6 +131,7 @@ static int teardown(void **state)
 {
     renewal_free(t.face.renewal);
     clients_free(t.face.clients);
+    proxy_producers_free(t.backend.producers);
     group_manager_free(t.backend.groups);
     net_pool_free(&t.pool);
     return 0;

@@ -24,7 +24,7 @@ struct client_session {
     /* Monotonic times. asked_*: last request for messages, over the stream's connection and over others. left_ms: end
      * of the stream. gone_ms: when the session expires if the client stays silent; 0 while it has a stream. */
     int64_t asked_ms, asked_elsewhere_ms;
-    int64_t left_ms, gone_ms;
+    int64_t begun_ms, left_ms, gone_ms;
     struct str id;    /* client id, the key in `sessions` */
     struct str user;  /* who has sent the settings; empty: nobody with a name */
     struct str group; /* of a consumer; null for a producer */
@@ -144,8 +144,17 @@ void clients_use_own_id(struct grpc_call *c)
     c->metadata.client_id = id;
 }
 
+/* The caller holds the lock. */
+static void set_away(struct clients *cs, struct client_session *s, int64_t ms)
+{
+    s->left_ms = clock_mono_ms();
+    s->gone_ms = s->left_ms + ms;
+    list_add_tail(&cs->away, &s->node);
+    atomic_fetch_add(&cs->away_count, 1);
+}
+
 bool clients_put(struct clients *cs, struct str id, struct str user, struct net_ref stream,
-                 const struct net_address *peer, const struct pb_settings *settings)
+                 const struct net_address *peer, const struct pb_settings *settings, bool has_stream)
 {
     struct arena a = {0};
     struct str group = settings->subscription ? resource_name(&a, settings->subscription->group) : STR_NULL;
@@ -165,10 +174,13 @@ bool clients_put(struct clients *cs, struct str id, struct str user, struct net_
     if (peer)
         s->peer = *peer;
     s->stream = stream;
+    s->begun_ms = clock_mono_ms();
     s->type = (int32_t)settings->client_type.value;
     pb_write(&pb_settings_type, settings, &s->settings);
     pthread_mutex_lock(&cs->lock);
-    bool ok = buf_ok(&s->settings) && map_put(&cs->sessions, id, s, &old);
+    const struct client_session *known = map_get(&cs->sessions, id);
+    bool ok =
+        (has_stream || known == NULL || known->gone_ms) && buf_ok(&s->settings) && map_put(&cs->sessions, id, s, &old);
     if (old)
         remove_session(cs, old);
     if (ok && (!map_put(&cs->streams, key_of(&stream), s, NULL) || (!str_is_null(s->group) && !join_group(cs, s)))) {
@@ -176,6 +188,8 @@ bool clients_put(struct clients *cs, struct str id, struct str user, struct net_
         map_del(&cs->sessions, id);
         ok = false;
     }
+    if (ok && !has_stream)
+        set_away(cs, s, CLIENT_SILENT_MS);
     pthread_mutex_unlock(&cs->lock);
     if (!ok)
         free_session(s);
@@ -191,6 +205,15 @@ int32_t clients_type(struct clients *cs, struct str id, struct net_ref *stream)
         *stream = s->stream;
     pthread_mutex_unlock(&cs->lock);
     return type;
+}
+
+bool clients_is_new(struct clients *cs, struct str id)
+{
+    pthread_mutex_lock(&cs->lock);
+    const struct client_session *s = map_get(&cs->sessions, id);
+    bool is = s && s->gone_ms == 0 && clock_mono_ms() - s->begun_ms < CLIENT_SILENT_MS;
+    pthread_mutex_unlock(&cs->lock);
+    return is;
 }
 
 const struct pb_settings *clients_get(struct clients *cs, struct str id, struct arena *a, struct net_ref *stream,
@@ -265,14 +288,16 @@ void clients_heard(struct clients *cs, struct str id)
     pthread_mutex_unlock(&cs->lock);
 }
 
-void clients_ask(struct clients *cs, struct str id, struct net_ref stream)
+bool clients_ask(struct clients *cs, struct str id, struct net_ref stream)
 {
     pthread_mutex_lock(&cs->lock);
     struct client_session *s = map_get(&cs->sessions, id);
     hear(s);
     if (s)
         *(net_ref_same_conn(s->stream, stream) ? &s->asked_ms : &s->asked_elsewhere_ms) = clock_mono_ms();
+    bool has_stream = s && s->gone_ms == 0;
     pthread_mutex_unlock(&cs->lock);
+    return has_stream;
 }
 
 bool clients_may_have_missed(struct clients *cs, struct str id, int64_t sent_ms)
@@ -302,10 +327,7 @@ struct str clients_leave(struct clients *cs, struct net_ref stream, struct arena
     if (s && s->gone_ms == 0) {
         id = arena_str(a, s->id);
         *out = break_of(s);
-        s->left_ms = clock_mono_ms();
-        s->gone_ms = s->left_ms + CLIENT_AWAY_MS;
-        list_add_tail(&cs->away, &s->node);
-        atomic_fetch_add(&cs->away_count, 1);
+        set_away(cs, s, CLIENT_AWAY_MS);
     }
     pthread_mutex_unlock(&cs->lock);
     return id;
@@ -330,7 +352,7 @@ static void forget(struct clients *cs, struct client_session *s)
     remove_session(cs, forgotten);
 }
 
-struct str clients_take_gone(struct clients *cs, struct arena *a)
+struct str clients_take_gone(struct clients *cs, struct arena *a, struct net_ref *stream)
 {
     struct str id = STR_NULL;
     int64_t now = clock_mono_ms();
@@ -341,6 +363,7 @@ struct str clients_take_gone(struct clients *cs, struct arena *a)
         if (now < s->gone_ms)
             continue;
         id = arena_str(a, s->id);
+        *stream = s->stream;
         forget(cs, s);
     }
     pthread_mutex_unlock(&cs->lock);

@@ -41,12 +41,14 @@ void clients_free(struct clients *cs);
 /* Clients choose their ids. If the id of the call is that of another user's client, this replaces it by ID@USER, so that
  * the call cannot end, replace or use that client's registration. Handlers call it before they look a client up. */
 void clients_use_own_id(struct grpc_call *c);
-/* Stores the settings that a client has sent on its telemetry stream. user: its name; null: none. Returns false when out of memory. */
+/* Stores the settings that a client has sent on its telemetry stream. user: its name; null: none. Returns false when out of memory.
+ * Without has_stream the client is away, `stream` only identifies it, and settings that came on an open stream stay. */
 bool clients_put(struct clients *cs, struct str id, struct str user, struct net_ref stream,
-                 const struct net_address *peer, const struct pb_settings *s);
+                 const struct net_address *peer, const struct pb_settings *s, bool has_stream);
 /* Returns the client's type (enum pb_client_type), and sets *stream to its telemetry stream. Returns
  * PB_CLIENT_UNSPECIFIED if the client is unknown. */
 int32_t clients_type(struct clients *cs, struct str id, struct net_ref *stream);
+bool clients_is_new(struct clients *cs, struct str id); /* its settings have come within CLIENT_SILENT_MS */
 /* A client for lists. */
 struct client_listed {
     struct str id;
@@ -65,8 +67,8 @@ const struct pb_settings *clients_get(struct clients *cs, struct str id, struct 
 /* Records a sign of life: any request from the client. */
 void clients_heard(struct clients *cs, struct str id);
 /* Records that the client requests messages on the connection of `stream`. This shows that it has received all earlier
- * answers there. */
-void clients_ask(struct clients *cs, struct str id, struct net_ref stream);
+ * answers there. Returns whether it has a telemetry stream. */
+bool clients_ask(struct clients *cs, struct str id, struct net_ref stream);
 /* Returns whether an answer sent at `sent_ms` may be lost: the client had no telemetry stream, whose end would have
  * shown that the connection broke, and has not requested messages since. */
 bool clients_may_have_missed(struct clients *cs, struct str id, int64_t sent_ms);
@@ -78,7 +80,7 @@ struct str clients_leave(struct clients *cs, struct net_ref stream, struct arena
  * connection is broken, and *out describes it. */
 bool clients_come_back(struct clients *cs, struct str id, struct net_ref stream, struct client_break *out);
 /* Removes one client that has been away for too long. Returns its id in the arena, or null if there is none. */
-struct str clients_take_gone(struct clients *cs, struct arena *a);
+struct str clients_take_gone(struct clients *cs, struct arena *a, struct net_ref *stream);
 /* Removes a client that has called NotifyClientTermination, and sets *stream to its telemetry stream. Returns false if
  * the client is unknown. */
 bool clients_sign_off(struct clients *cs, struct str id, struct net_ref *stream);
@@ -95,6 +97,10 @@ void client_has_answered(struct grpc_face *f, const struct pb_telemetry_command 
 /* Ends the commands that wait for an answer on a stream that has closed. On the stream's loop. */
 void client_cannot_answer(struct grpc_face *f, struct net_ref stream);
 
+/* Registers a consumer without a telemetry stream by what it asks for. */
+void client_learn(const struct grpc_call *c, const struct pb_receive_message_request *rq, bool lite);
+/* Sends the settings again if the client may have missed them. */
+void client_repeat_settings(struct grpc_call *c);
 void telemetry_closed(void *face, struct net_ref stream, bool lost); /* callback grpc_server_conf.closed */
 
 /* Functions with which the broker sends commands to SDK clients; grpc_namespace_face is for producers with a

@@ -30,7 +30,7 @@ static void ask_for_decision(struct net_ref to, const struct transaction_questio
     struct buf transaction_id = {0};
     char id[MSG_ID_MAX];
     transaction_id_write(&transaction_id, str_make(id, msg_id_format(id, &half->store_host, half->physical_offset)),
-                         half->queue_offset, q->broker_name);
+                         half->queue_offset, q->broker_name, true);
     const struct pb_recover_orphaned_transaction command = {
         .message = message_out(&a, &view, &d),
         .transaction_id = buf_str(&transaction_id),

@@ -2,6 +2,7 @@
 #include "serve/grpc/consume/receive.h"
 
 #include "os/clock.h"
+#include "serve/backend/receive.h"
 #include "serve/grpc/clients/clients.h"
 #include "serve/grpc/consume/renewal.h"
 #include "serve/grpc/face_int.h"
@@ -65,7 +66,7 @@ void receive_nothing(struct net_ref to, const struct refusal *no)
 
 /* State of an answer to which messages are being written. */
 struct delivery {
-    struct recipient recipient;
+    struct receive_op op; /* after a single pop only op.to counts */
     struct receiver *to;
     struct arena arena;
     uint32_t written;
@@ -73,12 +74,12 @@ struct delivery {
 
 static bool waits(struct recipient *to)
 {
-    return grpc_alive(LIST_ENTRY(to, struct delivery, recipient)->to->to);
+    return grpc_alive(LIST_ENTRY(to, struct delivery, op.to)->to->to);
 }
 
 static void deliver(struct recipient *to, const struct receipt *receipt, int32_t attempt, const struct msg_view *m)
 {
-    struct delivery *d = LIST_ENTRY(to, struct delivery, recipient);
+    struct delivery *d = LIST_ENTRY(to, struct delivery, op.to);
     struct receiver *r = d->to;
     const struct message_delivery delivery = {
         .topic = r->topic_name,
@@ -100,13 +101,65 @@ static void deliver(struct recipient *to, const struct receipt *receipt, int32_t
 void deliver_all(struct receiver *r, const struct pop_result *result, struct str tags, bool lite)
 {
     struct delivery d = {
-        {r->face->backend, r->to.loop, r->face->workers, NULL, r->topic, r->group, r->broker_name, tags, lite, waits,
-         deliver},
+        .op.to = {r->face->backend, r->to.loop, r->face->workers, NULL, r->topic, r->group, r->broker_name, tags, lite,
+                  waits, deliver},
         .to = r,
     };
-    (void)delivery_each(&d.recipient, result);
+    (void)delivery_each(&d.op.to, result);
     arena_free(&d.arena);
     if (d.written == 0)
         receive_status(r->to, PB_MESSAGE_NOT_FOUND, STR_LIT("no match message"));
     receive_end(r->to);
+}
+
+/* ---- receiving from all brokers ---- */
+
+struct wide_receive {
+    struct delivery delivery;
+    struct receiver by;
+    struct caller caller;
+    struct net_address peer;
+    struct arena arena;
+};
+
+static void wide_done(struct receive_op *op, const struct refusal *no)
+{
+    struct wide_receive *w = LIST_ENTRY(op, struct wide_receive, delivery.op);
+    if (w->delivery.written)
+        receive_end(w->by.to);
+    else
+        receive_nothing(w->by.to, no);
+    access_release(w->caller.user);
+    receiver_free(&w->by);
+    arena_free(&w->delivery.arena);
+    arena_free(&w->arena);
+    free(w);
+}
+
+bool deliver_from_any(const struct grpc_call *c, const struct receiver *r, const struct pop_args *a)
+{
+    struct wide_receive *w = malloc(sizeof *w + a->expression.len + a->attempt.len);
+    if (w == NULL)
+        return false;
+    char *at = (char *)(w + 1);
+    struct str filter = str_put(&at, a->expression);
+    bool is_sql = str_eqz(a->expression_type, "SQL92");
+    *w = (struct wide_receive){.delivery.to = &w->by, .by = *r, .caller = caller_of(c), .peer = *c->peer};
+    w->caller.peer = &w->peer;
+    w->caller.user = access_keep(c->sender);
+    w->caller.knows_no_routes = true;
+    w->delivery.op = (struct receive_op){
+        .to = {r->face->backend, r->to.loop, r->face->workers, &w->caller, r->topic, r->group, r->broker_name,
+               is_sql ? STR_NULL : filter, false, waits, deliver},
+        .arena = &w->arena,
+        .max_count = a->max_count,
+        .invisible_ms = a->invisible_ms,
+        .wait_ms = a->poll_ms,
+        .beside_pulls = true,
+        .sql = is_sql ? filter : STR_NULL,
+        .attempt = str_put(&at, a->attempt),
+        .done = wide_done,
+    };
+    backend_receive(&w->delivery.op);
+    return true;
 }

@@ -124,7 +124,7 @@ static void receive(struct grpc_call *c, const struct receive_args *ra)
         refuse_receive(c->stream, &s);
         return;
     }
-    const struct group *g = group_find(backend_of(c)->groups, ra->group);
+    const struct group *g = backend_group_of(backend_of(c), ra->topic, ra->group);
     r->op.face = &face;
     r->lite = lite;
     const struct pop_args args = {
@@ -141,7 +141,15 @@ static void receive(struct grpc_call *c, const struct receive_args *ra)
         .init_mode = POP_FROM_MAX,
         .client_id = lite ? c->metadata.client_id : STR_NULL,
     };
-    if (backend_pop(backend_of(c), c->stream.loop, CALLER(c), r->by.broker_name, &args, &r->op, &no))
+    /* A simple consumer has one call at a time, and would wait here while another broker has its message. */
+    if (!r->by.renew && !lite && backend_topic_may_span(backend_of(c), ra->topic) &&
+        deliver_from_any(c, &r->by, &args)) {
+        free(r);
+        return;
+    }
+    struct caller caller = caller_of(c);
+    caller.knows_no_routes = backend_is_balanced(backend_of(c));
+    if (backend_pop(backend_of(c), c->stream.loop, &caller, r->by.broker_name, &args, &r->op, &no))
         return;
     free_receive(r);
     if (no.code == REFUSED_SUBSCRIPTION_PARSE_FAILED && !sql) {
@@ -168,7 +176,8 @@ static void handle_receive(struct grpc_call *c, const void *request)
     args.group = resource_name(c->arena, rq->group);
     args.broker_name = backend_reading(g, args.topic, q->broker ? q->broker->name : STR_NULL);
     clients_use_own_id(c);
-    clients_ask(face_of(c)->clients, c->metadata.client_id, c->stream);
+    if (!clients_ask(face_of(c)->clients, c->metadata.client_id, c->stream))
+        client_learn(c, rq, reads_lite_topics(c, &args));
     receive(c, &args);
 }
 

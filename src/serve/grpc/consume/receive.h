@@ -30,6 +30,8 @@ void receiver_free(struct receiver *r);
 
 /* Answers a ReceiveMessage call with the messages of a pop. tags: those that the consumer wants; null: all. */
 void deliver_all(struct receiver *r, const struct pop_result *result, struct str tags, bool lite);
+/* Answers it with the messages of any broker of the topic, and takes *r over. Returns false if out of memory. */
+bool deliver_from_any(const struct grpc_call *c, const struct receiver *r, const struct pop_args *a);
 
 /* Answers a ReceiveMessage call with a status and no messages. */
 void receive_status(struct net_ref to, int32_t code, struct str text);

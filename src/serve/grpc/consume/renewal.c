@@ -296,7 +296,7 @@ static void changed(struct broker_loop *bl, struct pop_ack_op *op, const struct 
 static void change(struct renewal *r, struct renewed_message *e)
 {
     const struct net_address nobody = {0};
-    const struct caller self = {.peer = &nobody};
+    const struct caller self = {.peer = &nobody, .knows_no_routes = r->face->backend->broker != NULL};
     const struct popped_message m = receipt_message(&e->arena, &e->receipt);
     struct backend *g = r->face->backend;
     struct refusal no;
@@ -338,8 +338,11 @@ static void forget_visible(struct renewal *r, int64_t now_ms)
 static void release_gone(struct renewal *r)
 {
     struct arena a = {0};
-    for (struct str id; !str_is_null(id = clients_take_gone(r->face->clients, &a));)
+    struct net_ref stream;
+    for (struct str id; !str_is_null(id = clients_take_gone(r->face->clients, &a, &stream));) {
+        backend_client_gone(r->face->backend, stream);
         renewal_client_gone(r, id);
+    }
     arena_free(&a);
 }
 

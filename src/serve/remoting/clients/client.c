@@ -3,6 +3,7 @@
 #include "broker/client/consumer_manager.h"
 #include "broker/filter/filter_servers.h"
 #include "broker/loop/handover.h"
+#include "serve/backend/forward.h"
 #include "serve/remoting/broker_face_int.h"
 #include "serve/remoting/relay.h"
 #include "wire/remoting/headers/headers_client.h"
@@ -26,6 +27,11 @@ static void handle_heartbeat(struct rem_request *rq, const void *header)
     if (!heartbeat_read(rq->arena, body, &h)) {
         rem_reply(rq, RESP_SYSTEM_ERROR, "cannot read the heartbeat: not a JSON object, or out of memory");
         return;
+    }
+    int32_t language;
+    if (str_to_i32(rem_ext(rq->cmd, RELAYED_SDK), &language)) {
+        c.face = &relayed_sdk_face;
+        c.language = (uint8_t)language;
     }
     if (face_refused(rq, client_heartbeat(face_of(rq)->broker, &c, &h, &again, &no), &no))
         return;

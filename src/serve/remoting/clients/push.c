@@ -375,3 +375,14 @@ const struct client_face remoting_client_face = {
     .consume_directly = consume_directly,
     .consumer_status = consumer_status,
 };
+
+const struct client_face relayed_sdk_face = {
+    .protocol = "grpc_v2",
+    .check_transaction = check_transaction,
+    .reset_offsets = reset_offsets,
+    .unsubscribe_lite = unsubscribe_lite,
+    .push_reply = push_reply,
+    .running_info = running_info,
+    .consume_directly = consume_directly,
+    .consumer_status = consumer_status,
+};

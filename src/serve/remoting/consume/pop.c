@@ -2,6 +2,7 @@
 #include "broker/pop/pop.h"
 
 #include "broker/lite/lite_pop.h"
+#include "model/retry_rule.h"
 #include "serve/remoting/broker_face_int.h"
 #include "serve/remoting/consume/pop_ack_body.h"
 #include "wire/remoting/headers/headers_client.h"
@@ -40,6 +41,8 @@ static void write_result(struct rem_frame *f, const struct pop_result *r)
             pop_info_counts(&counts, q->kind, q->queue_id, q->offset, q->consumed, q->count);
     }
     write_header(f, r->pop_time, r->invisible_ms, r->revive_queue, r->rest);
+    if (r->retry_rule.len)
+        rem_frame_str(f, RETRY_RULE_FIELD, r->retry_rule);
     rem_frame_str(f, "startOffsetInfo", buf_str(&starts));
     rem_frame_str(f, "msgOffsetInfo", buf_str(&offsets));
     if (r->order)

@@ -9,6 +9,7 @@
 #include "broker/topic/queue_owner.h"
 #include "client/message/pull.h"
 #include "client/peers.h"
+#include "model/retry_rule.h"
 #include "serve/remoting/broker_face_int.h"
 #include "serve/remoting/relay.h"
 #include "wire/remoting/codes.h"
@@ -92,6 +93,8 @@ static void write_fields(struct rem_frame *f, const struct pull_result *r)
     rem_frame_i64(f, "maxOffset", r->max_offset);
     if (r->status == PULL_OFFSET_RESET)
         return;
+    if (r->retry_rule.len)
+        rem_frame_str(f, RETRY_RULE_FIELD, r->retry_rule);
     rem_frame_i64(f, "topicSysFlag", r->topic_sys_flag);
     rem_frame_i64(f, "groupSysFlag", r->group_sys_flag);
     if (__builtin_expect(r->offset_delta != 0, 0))

@@ -175,9 +175,10 @@ int64_t controller_face_cluster_id(const struct controller_face *f)
     return controller_cluster_id(f->port.controller);
 }
 
-bool controller_face_is_cut_off(const struct controller_face *f)
+int64_t controller_face_cut_off_ms(const struct controller_face *f)
 {
-    return f->role == 0 && clock_mono_ms() - f->led_ms > CUT_OFF_MS;
+    int64_t ms = f->role == 0 ? clock_mono_ms() - f->led_ms - CUT_OFF_MS : 0;
+    return ms > 0 ? ms : 0;
 }
 
 int controller_face_role(const struct controller_face *f)

@@ -22,8 +22,8 @@ const struct controller_peers *controller_face_peers(const struct controller_fac
  * one is. Thread-safe. */
 int controller_face_role(const struct controller_face *f);
 int64_t controller_face_cluster_id(const struct controller_face *f); /* 0: none yet. Any thread */
-/* Returns whether this controller has known no leader for some seconds. Any thread. */
-bool controller_face_is_cut_off(const struct controller_face *f);
+/* Returns for how long this controller has known no leader, beyond the time of an election; or 0. Any thread. */
+int64_t controller_face_cut_off_ms(const struct controller_face *f);
 void controller_face_stop(struct controller_face *f); /* accepts NULL, like controller_face_close */
 void controller_face_close(struct controller_face *f);
 

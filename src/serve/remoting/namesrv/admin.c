@@ -39,10 +39,19 @@ static bool list_kv(struct rem_request *rq, const void *header, struct jw *w, st
 
 /* ---- reading and changing the configuration ---- */
 
-static bool get_config(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
+static void get_config(struct rem_request *rq, const void *header)
 {
-    namesrv_print_config(namesrv_of(rq), w->out);
-    return true;
+    struct buf text = {0};
+    struct rem_frame f;
+    namesrv_print_config(namesrv_of(rq), &text);
+    if (buf_ok(&text)) {
+        rem_reply_begin(rq, &f, RESP_SUCCESS);
+        rem_frame_str(&f, "crocketVersion", STR_LIT(CROCKET_VERSION));
+        rem_reply_end(rq, &f, STR_NULL, buf_str(&text));
+    } else {
+        rem_reply(rq, RESP_SYSTEM_ERROR, "out of memory for the configuration");
+    }
+    buf_free(&text);
 }
 
 static void update_config(struct rem_request *rq, const void *header)
@@ -93,7 +102,7 @@ const struct rem_op namesrv_admin_rows[] = {
     {REM_CODE(DELETE_KV_CONFIG), FACE_WRITE(delete_kv), .lane = REM_LANE_WORKER},
     {REM_CODE(GET_KVLIST_BY_NAMESPACE), FACE_WRITE(list_kv)},
     {REM_CODE(UPDATE_NAMESRV_CONFIG), .fn = update_config, .lane = REM_LANE_WORKER},
-    {REM_CODE(GET_NAMESRV_CONFIG), FACE_WRITE(get_config), .lane = REM_LANE_WORKER},
+    {REM_CODE(GET_NAMESRV_CONFIG), .fn = get_config, .lane = REM_LANE_WORKER},
     {REM_CODE(GET_SHARED_SETTINGS), FACE_WRITE(shared_settings), .lane = REM_LANE_WORKER},
     {REM_CODE(GET_SETTINGS_STATE), FACE_WRITE(settings_state), .lane = REM_LANE_WORKER},
 };

@@ -45,6 +45,12 @@ static void get_route(struct rem_request *rq, const void *header)
     bool strict = str_is_null(zone) && (cmd->version >= VERSION_STRICT_JSON || h->accept_standard_json_only);
     const struct route_form *form = strict ? &namesrv_port_of(rq)->strict_json : &namesrv_port_of(rq)->fastjson;
     struct refusal no;
+    /* Go's client asks its name servers in turn, believes any response, and tries the next only after a call without one. */
+    if (rq->is_cut_off && cmd->language == REM_LANG_GO && rq->conn) {
+        rem_no_answer(rq);
+        net_conn_close(rq->conn, "this name server is cut off");
+        return;
+    }
     if (away_takes(namesrv_face_of(rq)->away, rq, h->topic, form) ||
         early_requests_take(namesrv_face_of(rq)->early, rq, h->topic, zone, form))
         return;

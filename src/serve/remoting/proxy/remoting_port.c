@@ -24,6 +24,7 @@ struct remoting_port {
     struct cluster_metadata *metadata;
     struct relayed_clients *clients;
     struct rem_server *server;
+    struct net_service grpc;
     struct net_listener *listener;
     char address[128]; /* address of this port for clients, in routes */
     struct repeater thread;
@@ -184,8 +185,27 @@ static int64_t look_for_brokers(void *arg)
     return SOON_MS;
 }
 
+/* HTTP/2 begins with "PRI", which would be a frame of more than a gigabyte. */
+static ptrdiff_t choose_protocol(struct net_conn *c, uint8_t *data, size_t len, size_t *want)
+{
+    const struct remoting_port *r = net_conn_user(c);
+    if (len == 0)
+        return 0;
+    struct net_service to = data[0] == 'P' ? r->grpc : (struct net_service){rem_server_protocol(r->server), r->server};
+    net_conn_set_service(c, to);
+    return to.protocol->data(c, data, len, want);
+}
+
+static void closed_unused(struct net_conn *c, const char *why)
+{
+}
+
+static const struct net_protocol either = {
+    .data = choose_protocol, .closed = closed_unused, .idle_timeout_ms = IDLE_MS, .speaks = "h2"};
+
 int remoting_port_open(struct remoting_port **out, struct cluster_metadata *m, struct net_pool *pool,
-                       const char *listen_host, uint16_t port, const char *host, struct err *err)
+                       const char *listen_host, uint16_t port, const char *host, struct net_service grpc,
+                       struct err *err)
 {
     struct remoting_port *r = calloc(1, sizeof *r);
     if (r == NULL || (r->clients = relayed_clients_new(m)) == NULL) {
@@ -199,10 +219,10 @@ int remoting_port_open(struct remoting_port **out, struct cluster_metadata *m, s
                                          .admit = admit,
                                          .closed = client_gone};
     r->metadata = m;
+    r->grpc = grpc;
     repeater_init(&r->thread);
     r->server = rem_server_new(&conf, rows, sizeof rows / sizeof rows[0], err);
-    if (r->server == NULL || net_listen(&r->listener, pool, str_from(listen_host), port, rem_server_protocol(r->server),
-                                        r->server, err) < 0) {
+    if (r->server == NULL || net_listen(&r->listener, pool, str_from(listen_host), port, &either, r, err) < 0) {
         remoting_port_close(r);
         return -1;
     }

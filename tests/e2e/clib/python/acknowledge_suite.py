@@ -2,7 +2,9 @@
 
 import asyncio
 import itertools
+import os
 import pickle
+import subprocess
 import sys
 import threading
 import time
@@ -624,3 +626,18 @@ def test_the_exception_of_a_handler_is_the_reason(topic, way, is_async):
             consumer.consume(handle)
             letter = first_of("%DLQ%g")
     assert (letter.body, letter[REASON]) == (b"b", "OSError: connection lost")
+
+
+def test_the_retries_of_the_group_hold_for_an_ordered_consumer(crocket_server):
+    subprocess.run([os.environ["CROCKET"], *"create group ledger --retries 1 --retry-delays 50ms".split()], check=True)
+    with Producer() as producer:
+        for body in "bad", "good":
+            producer.send(Message("accounts", body, sharding_key="one"))
+    bodies = []
+    with Consumer("ledger", "accounts", orderly=True) as consumer:
+        for message in consumer:
+            bodies.append(message.body)
+            if len(bodies) == 3:
+                break
+            consumer.retry(message)
+    assert bodies == [b"bad", b"bad", b"good"]

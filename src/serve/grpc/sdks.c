@@ -1,6 +1,6 @@
 /*
- * Finds out which queue of the route an SDK has chosen for a message group. That matters once an ordered topic has moved: one
- * broker may then stand in the route for several that were there before, and each SDK has a hash of its own.
+ * How the SDKs differ: in the lists of addresses that they take, and in the queue that they choose for a message group. That choice
+ * counts in topics without KEY_HASH, and has to be repeated where one server stands in the route for several brokers.
  */
 #include "model/queue_places.h"
 #include "serve/grpc/face_int.h"
@@ -27,10 +27,9 @@ static void mix(uint64_t v[4], int rounds)
     }
 }
 
-/* Hashes a text with SipHash-2-4 and the keys of Java's SDK. */
-static uint64_t sip_hash(struct str text)
+/* Hashes a text with SipHash-2-4. */
+static uint64_t sip_hash(struct str text, uint64_t k0, uint64_t k1)
 {
-    const uint64_t k0 = 0x0706050403020100, k1 = 0x0f0e0d0c0b0a0908;
     uint64_t v[4] = {k0 ^ 0x736f6d6570736575, k1 ^ 0x646f72616e646f6d, k0 ^ 0x6c7967656e657261,
                      k1 ^ 0x7465646279746573};
     for (size_t at = 0; at <= text.len; at += 8) {
@@ -47,9 +46,11 @@ static uint64_t sip_hash(struct str text)
     return v[0] ^ v[1] ^ v[2] ^ v[3];
 }
 
+static const uint64_t K0 = 0x0706050403020100, K1 = 0x0f0e0d0c0b0a0908;
+
 static int32_t choice_of_java(struct str group, int32_t count)
 {
-    int64_t at = (int64_t)sip_hash(group) % count;
+    int64_t at = (int64_t)sip_hash(group, K0, K1) % count;
     return (int32_t)(at < 0 ? at + count : at);
 }
 
@@ -63,12 +64,37 @@ static int32_t choice_of_python(struct str group, int32_t count)
     return (int32_t)rest;
 }
 
+static int32_t choice_of_node(struct str group, int32_t count)
+{
+    return (int32_t)(__builtin_bswap64(sip_hash(group, K0, K1)) % (uint64_t)count);
+}
+
+static int32_t choice_of_rust(struct str group, int32_t count)
+{
+    return (int32_t)(sip_hash(group, 0, 0) % (uint64_t)count);
+}
+
+const struct sdk *sdk_of(struct str language)
+{
+    static const struct sdk all[] = {
+        {"JAVA", choice_of_java, LISTS_ANY, .is_hashed_after_move = true},
+        {"PYTHON", choice_of_python, LISTS_SORTED, .is_hashed_after_move = true},
+        {"GO", choice_of_java, LISTS_SHUFFLED},
+        {"HTTP", choice_of_node, LISTS_AS_TARGET, .misses_settings = true,
+         .omits_namespace = true}, /* as that for Node.js calls itself */
+        {"RUST", choice_of_rust, LISTS_NONE},
+        {NULL, choice_of_java, LISTS_NONE},
+    };
+    const struct sdk *s = all;
+    while (s->language && !str_ieq(language, str_from(s->language)))
+        s++;
+    return s;
+}
+
 int32_t sdk_queue_of_group(const struct queue_places *p, struct str language, int32_t queue_id, struct str group)
 {
     int32_t count = (int32_t)p->count;
-    if (str_ieq(language, STR_LIT("JAVA")))
-        return choice_of_java(group, count);
-    if (str_ieq(language, STR_LIT("PYTHON"))) /* it does not send the id of its queue */
-        return choice_of_python(group, count);
+    if (sdk_of(language)->is_hashed_after_move)
+        return sdk_of(language)->queue_of_group(group, count);
     return (int32_t)(((int64_t)p->first + (queue_id > 0 ? queue_id : 0)) % count);
 }

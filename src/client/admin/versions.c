@@ -1,0 +1,48 @@
+#include "client/admin/versions.h"
+
+#include "client/admin/broker.h"
+#include "client/admin/namesrv.h"
+#include "client/client_int.h"
+#include "client/route.h"
+
+static bool is_older(struct rmq_client *c, struct str has, const char *version)
+{
+    const char *text = has.len ? arena_strz(&c->arena, has) : NULL;
+    return text == NULL || strverscmp(text, version) < 0;
+}
+
+/* A server that is down counts like the others, or a failover would change what a command creates. */
+static bool is_older_broker(struct rmq_client *c, const char *address, const char *version)
+{
+    struct kv_table info;
+    struct err err;
+    return rmq_runtime_info(c, address, &info, &err)
+               ? !rmq_is_lost(&err)
+               : is_older(c, kv_table_get(&info, STR_LIT("crocketVersion")), version);
+}
+
+const char *rmq_older_broker(struct rmq_client *c, const char *cluster, const char *version)
+{
+    struct cluster_info all;
+    if (rmq_cluster(c, &all, IGNORED))
+        return c->namesrv;
+    for (const struct broker_data *b = all.brokers; b < all.brokers + all.broker_count; b++)
+        for (size_t i = 0; i < b->addr_count && (cluster == NULL || str_eqz(b->cluster, cluster)); i++) {
+            const char *address = arena_strz(&c->arena, b->addrs[i].addr);
+            if (address == NULL || is_older_broker(c, address, version))
+                return address ? address : c->namesrv;
+        }
+    return NULL;
+}
+
+const char *rmq_older_namesrv(struct rmq_client *c, const char *version)
+{
+    struct str rest = str_from(c->namesrv);
+    struct rem_command response;
+    const char *address;
+    while ((address = rmq_next_namesrv(c, &rest)))
+        if (rmq_ask(c, address, REQUEST_BODY(REQ_GET_NAMESRV_CONFIG, STR_NULL), &response, IGNORED) == 0 &&
+            is_older(c, rem_ext(&response, "crocketVersion"), version))
+            break;
+    return address;
+}

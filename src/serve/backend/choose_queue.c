@@ -1,0 +1,69 @@
+/* Chooses the queue of a message by a cached route. */
+#include "serve/backend/metadata_int.h"
+
+#include "base/javahash.h"
+
+const struct known_broker *entry_next_writer(const struct metadata_entry *f, unsigned next)
+{
+    const struct known_broker *any = NULL;
+    for (size_t i = 0; i < f->member_count; i++) {
+        const struct broker_queues *m = &f->members[(next + i) % f->member_count];
+        if (!takes_messages(m))
+            continue;
+        if (!place_is_avoided(atomic_load(&m->broker->master)))
+            return m->broker;
+        any = any ? any : m->broker;
+    }
+    return any;
+}
+
+const struct known_broker *entry_with_queue(const struct metadata_entry *f, int32_t *queue_id)
+{
+    for (size_t i = 0; i < f->member_count; i++) {
+        if (*queue_id < f->members[i].writable)
+            return f->members[i].broker;
+        *queue_id -= f->members[i].writable;
+    }
+    *queue_id = -1;
+    return NULL;
+}
+
+/* Returns the number of the queue among all. */
+static int32_t queue_of_sdk(const struct metadata_entry *f, const struct queue_choice *c, int32_t count)
+{
+    int32_t at = c->sdk_queue(c->key, count), first = 0;
+    const struct broker_queues *q = f->members;
+    for (; at >= first + q->writable; q++)
+        first += q->writable;
+    return first + java_consistent_hash(java_hash(c->key), q->writable);
+}
+
+struct queue_holder entry_choose(struct cluster_metadata *m, const struct metadata_entry *f, struct str topic,
+                                 const struct queue_choice *c, struct refusal *no)
+{
+    const struct known_broker *b = NULL;
+    int32_t queues = 0, id = -1;
+    for (size_t i = 0; i < f->member_count; i++)
+        queues += f->members[i].writable;
+    bool by_hash = c->rule == CHOOSE_BY_KEY_HASH || (f->has_key_hash && c->rule != CHOOSE_AS_LITE);
+    bool is_pinned = f->pinned_count && (by_hash || c->rule == CHOOSE_AS_HTTP);
+    int32_t count = is_pinned ? (int32_t)f->pinned_count : queues;
+    if (queues == 0 && !(is_pinned && c->rule == CHOOSE_BY_KEY_HASH)) {
+        refuse(no, REFUSED_NO_PERMISSION, "no broker takes messages of topic %.*s", STR_ARG(topic));
+    } else if (c->rule == CHOOSE_ANY) {
+        /* Not in turn: a client that alternates between topics would send each to the same broker. */
+        unsigned turn = atomic_fetch_add(&m->next, 1);
+        b = entry_next_writer(f, (unsigned)str_hash(str_make(&turn, sizeof turn)));
+        b = b ? b : entry_with_queue(f, &(int32_t){0}); /* it may be about to have a master */
+    } else {
+        id = by_hash                    ? route_key_queue(c->key, count)
+             : c->rule == CHOOSE_AS_SDK ? queue_of_sdk(f, c, count)
+                                        : java_consistent_hash(java_hash(c->key), count);
+        b = is_pinned ? f->pinned[id].broker : entry_with_queue(f, &id);
+        id = is_pinned ? f->pinned[id].id : id;
+        if (b == NULL)
+            refuse(no, REFUSED_SERVICE_NOT_AVAILABLE,
+                   "the order configuration of topic %.*s has this key at a broker that does not run", STR_ARG(topic));
+    }
+    return (struct queue_holder){b ? b->name : STR_NULL, id};
+}

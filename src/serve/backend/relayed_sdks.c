@@ -1,0 +1,232 @@
+/*
+ * An SDK may be connected only to a replica, or behind a load balancer to another group. The masters still have to know it: they
+ * check transactions with producers, and tools ask them for consumers. Brokers know clients by their connections, so each SDK gets
+ * one to each of these masters, with heartbeats in its own name.
+ */
+#include "serve/backend/backend_int.h"
+
+#include "base/map_value.h"
+#include "broker/client/client_face.h"
+#include <stdlib.h>
+
+enum {
+    TICK_MS = 2000,
+    /* A consumer without heartbeats has moved to another address. A producer counts while its stream is open: Go's opens the next
+     * one only minutes later. */
+    SILENT_MS = 25000,
+    BEAT_MS = 20000,
+};
+
+struct sdk_heartbeat {
+    struct forwarded sender; /* never started: it keeps the caller, and has the arena */
+    struct client_ref client;
+    uint8_t language;
+    struct str body; /* null: the client has left */
+    struct str *topics;
+    size_t topic_count;
+    bool consumes;
+};
+
+struct master_link {
+    struct master_link *next;
+    const struct place *to;
+    struct rem_channel *channel;
+    int64_t next_ms;
+    bool is_wanted;
+};
+
+struct relayed_sdk {
+    struct sdk_heartbeat *last;
+    struct master_link *links;
+    struct net_timer timer;
+    int64_t heard_ms;
+};
+
+/* ---- connections to masters ---- */
+
+static void master_asks(void *sdk, struct net_conn *c, struct rem_command *request, const uint8_t *frame, size_t len)
+{
+    const struct sdk_heartbeat *h = ((struct relayed_sdk *)sdk)->last;
+    struct transaction_question q;
+    struct msg_view half;
+    struct rem_frame f;
+    if (request->code == REQ_CHECK_TRANSACTION_STATE && transaction_question_read(request, &half, &q))
+        h->client.face->check_transaction(h->client.conn, &q);
+    if (request->flag & REM_FLAG_ONEWAY)
+        return;
+    rem_frame_begin(&f, net_conn_out(c), RESP_SYSTEM_ERROR);
+    rem_frame_header_end(&f, REM_FLAG_RESPONSE, request->opaque,
+                         STR_LIT("this SDK is connected to another broker or replica: ask there"));
+    rem_frame_finish(&f, 0);
+    net_conn_written(c);
+}
+
+static void link_closed(void *link)
+{
+    ((struct master_link *)link)->next_ms = 0;
+}
+
+static void ignore_result(struct forwarded *f, const struct forward_result *r)
+{
+}
+
+static void send_heartbeat(const struct sdk_heartbeat *h, const struct master_link *l)
+{
+    const struct caller c = {.peer = &h->sender.peer, .user = h->sender.user};
+    struct forwarded *f = forward_new(h->sender.backend, sizeof *f, &c);
+    struct rem_frame frame;
+    if (f == NULL)
+        return;
+    f->done = ignore_result;
+    f->to = l->to;
+    f->over = l->channel;
+    f->oneway = true;
+    rem_copy_begin(&f->request, &frame, REQ_HEART_BEAT);
+    rem_frame_i64(&frame, RELAYED_SDK, h->language);
+    if (rem_copy_end(&f->request, h->body))
+        forward_start(f, h->client.conn.loop);
+    else
+        forward_free(f);
+}
+
+/* Out of memory, a master is left for the next tick. */
+static void register_at(struct relayed_sdk *s, struct net_loop *loop, const struct place *to)
+{
+    struct master_link *l = s->links;
+    while (l && l->to != to)
+        l = l->next;
+    if (l == NULL && to && (l = malloc(sizeof *l))) {
+        *l = (struct master_link){s->links, to, rem_channel_new(loop, to->address, &rem_message_protocol)};
+        s->links = l;
+    }
+    if (l == NULL || l->channel == NULL)
+        return;
+    l->is_wanted = true;
+    if (net_loop_now_ms(loop) < l->next_ms)
+        return;
+    l->next_ms = net_loop_now_ms(loop) + BEAT_MS;
+    rem_channel_on_request(l->channel, master_asks, s);
+    rem_channel_on_closed(l->channel, link_closed, l);
+    send_heartbeat(s->last, l);
+}
+
+static void close_unwanted(struct relayed_sdk *s)
+{
+    for (struct master_link **at = &s->links, *l; (l = *at);) {
+        if (l->is_wanted) {
+            l->is_wanted = false;
+            at = &l->next;
+            continue;
+        }
+        *at = l->next;
+        rem_channel_free(l->channel);
+        free(l);
+    }
+}
+
+static void register_at_other_groups(struct relayed_sdk *s, struct net_loop *loop, struct str topic)
+{
+    struct backend *be = s->last->sender.backend;
+    struct arena a = {0};
+    struct refusal no;
+    size_t n;
+    (void)backend_topic_may_span(be, topic); /* has its route fetched */
+    const struct str *brokers = metadata_readers(be->metadata, topic, &a, &n, &no);
+    for (size_t i = 0; i < n; i++)
+        if (!is_own_group(be, brokers[i]))
+            register_at(s, loop, metadata_master(be->metadata, brokers[i], &no));
+    arena_free(&a);
+}
+
+/* ---- the table of a loop ---- */
+
+static struct map *table_of(const struct sdk_heartbeat *h)
+{
+    return &h->sender.backend->relayed_sdks[net_loop_id(h->client.conn.loop)];
+}
+
+static struct str key_of(const struct sdk_heartbeat *h)
+{
+    return str_make(&h->client.conn, sizeof h->client.conn);
+}
+
+static void free_sdk(void *sdk)
+{
+    struct relayed_sdk *s = sdk;
+    net_timer_cancel(s->last->client.conn.loop, &s->timer);
+    close_unwanted(s);
+    forward_free(&s->last->sender);
+    free(s);
+}
+
+static void tick(struct net_loop *loop, struct net_timer *t)
+{
+    struct relayed_sdk *s = LIST_ENTRY(t, struct relayed_sdk, timer);
+    const struct sdk_heartbeat *h = s->last;
+    if (str_is_null(h->body) ||
+        (h->consumes ? net_loop_now_ms(loop) - s->heard_ms > SILENT_MS : net_ref_get(h->client.conn) == NULL)) {
+        (void)map_del(table_of(h), key_of(h));
+        free_sdk(s);
+        return;
+    }
+    register_at(s, loop, forwarder_master(h->sender.backend->forwarder));
+    for (size_t i = 0; i < h->topic_count && backend_is_balanced(h->sender.backend); i++)
+        register_at_other_groups(s, loop, h->topics[i]);
+    close_unwanted(s);
+    net_timer_set(loop, t, TICK_MS);
+}
+
+static void take_heartbeat(struct net_loop *loop, struct net_task *t)
+{
+    struct sdk_heartbeat *h = LIST_ENTRY(t, struct sdk_heartbeat, sender.begin);
+    struct relayed_sdk *s = net_loop_current() ? map_value(table_of(h), key_of(h), sizeof *s) : NULL;
+    if (s == NULL) {
+        forward_free(&h->sender);
+        return;
+    }
+    for (struct master_link *l = s->links; l && !str_eq(h->body, s->last->body); l = l->next)
+        l->next_ms = 0;
+    if (s->last)
+        forward_free(&s->last->sender);
+    s->last = h;
+    s->heard_ms = net_loop_now_ms(loop);
+    s->timer.fn = tick;
+    tick(loop, &s->timer);
+}
+
+/* The groups of an SDK's producer are its topics. */
+static void copy_heartbeat(struct sdk_heartbeat *to, const struct heartbeat *h)
+{
+    struct arena *a = &to->sender.arena;
+    struct buf body = {0};
+    struct jw w = jw_to(&body);
+    heartbeat_write(&w, h);
+    to->body = buf_ok(&body) ? arena_str(a, buf_str(&body)) : STR_NULL;
+    buf_free(&body);
+    to->consumes = h->consumer_count > 0;
+    size_t n = to->consumes ? h->consumers->sub_count : h->producer_count;
+    to->topics = arena_alloc(a, (n + 1) * sizeof *to->topics);
+    for (size_t i = 0; to->topics && i < n; i++)
+        to->topics[to->topic_count++] = arena_str(a, to->consumes ? h->consumers->subs[i].topic : h->producers[i]);
+}
+
+void relayed_sdks_put(struct backend *be, const struct caller *c, const struct heartbeat *h)
+{
+    bool forwards =
+        be->broker && (be->conf->enableControllerMode || backend_is_balanced(be)) && !atomic_load(&be->closed);
+    struct sdk_heartbeat *copy = forwards ? forward_new(be, sizeof *copy, c) : NULL;
+    if (copy == NULL)
+        return;
+    copy->client = (struct client_ref){c->conn, c->face};
+    copy->language = c->language;
+    if (h)
+        copy_heartbeat(copy, h);
+    copy->sender.begin.fn = take_heartbeat;
+    net_loop_post(c->conn.loop, &copy->sender.begin);
+}
+
+void relayed_sdks_close(struct backend *be)
+{
+    for (size_t i = 0; i < NET_MAX_LOOPS; i++)
+        map_free(&be->relayed_sdks[i], free_sdk);
+}

@@ -1,0 +1,119 @@
+"""An SDK that is connected only to a replica, or to another group behind a load balancer, is served like one at the masters."""
+# test sdk_at_replica: false
+# test sdk_behind_balancer: true
+
+import sys
+import time
+
+from harness.machines import until
+from harness.peers import master_of, name_servers, start_cluster
+from harness.protocols import patiently
+from harness.protocols.admin_service import repeated
+from harness.protocols.grpc import OK, PRODUCER, Grpc, duration
+from harness.protocols.http2 import Channel, field
+from harness.servers import crocket, output, servers, will_say
+
+IS_BALANCED, REPLICA = sys.argv[1] == "true", "127.0.0.3:8081"
+
+
+def sdk(name, **headers):
+    channel = Channel(REPLICA, name)
+    channel.headers |= {f"x-mq-{key.replace('_', '-')}": value for key, value in headers.items()}
+    channel.socket.settimeout(60)
+    return channel
+
+
+def hosts(language, version="5.1.0", broker=b"broker-b"):
+    [route] = sdk("asks", language=language, client_version=version).call("QueryRoute", {1: {2: "orders"}, 2: {1: 3, 2: {1: "mq", 2: 8081}}})
+    queue = next(queue for queue in repeated(route, 2) if field(queue, 4, 1) == broker)
+    return ",".join(field(address, 1).decode().replace("127.0.0.", "") for address in repeated(field(queue, 4, 3), 2))
+
+
+def receive(channel, group, topic="orders", broker="broker-a", renews=False, wait_ms=20000):
+    queue = {1: {2: topic}, 2: -1, 4: {1: broker}}
+    return channel.begin("ReceiveMessage", {1: {2: group}, 2: queue, 3: {1: 1, 2: "*"}, 4: 8, 5: duration(60000), 6: int(renews), 7: duration(wait_ms)})
+
+
+def received(channel, stream):
+    while stream in channel.open:
+        channel.read()
+    return {field(m, 4).decode(): field(m, 3, 12) for response in channel.responses(stream) if (m := field(response, 2))}
+
+
+def routes_outlive_a_master():
+    wanted = {("JAVA",): "2,1,3", ("GO",): "1,2,3", ("PYTHON",): "2,3", ("HTTP", "1.0.8"): "ipv4:2,1,3", ("HTTP", "1.0.9"): "2", ("RUST",): "2"}
+    for client, text in (wanted | {("PYTHON", "5", b"broker-c"): "2,3"}).items():
+        until(lambda client=client, text=text: hosts(*client) == ("mq" if IS_BALANCED else text), 30, f"{client} gets {text}")
+
+
+def a_message_on_any_broker_wakes_a_receive():
+    channel = sdk("simple")
+    assert not received(channel, receive(channel, "simple", wait_ms=100))
+    for broker in "broker-b", "broker-c", "broker-a":
+        stream = receive(channel, "simple")
+        time.sleep(0.2)
+        crocket(f"send --address {master_of(broker)} orders -m {broker}")
+        handle = received(channel, stream)[broker]
+        assert field(channel.call("AckMessage", {1: {2: "simple"}, 2: {2: "orders"}, 3: {1: "id", 2: handle}})[0], 1, 1) == OK
+    will_say(r"^simple +\d+ +0 ", "groups")
+
+
+def a_consumer_is_known_from_its_first_call():
+    channel, broker = sdk("pushed"), "broker-b" if IS_BALANCED else "broker-a"
+    assert list(received(channel, receive(channel, "push", broker=broker, renews=True))) == [broker]
+    assert field(channel.call("Heartbeat", {1: {2: "push"}})[0], 1, 1) == OK
+    members = f"admin consumerConnection -g push -b {master_of(broker)}"
+    will_say("pushed", members)
+    channel.call("NotifyClientTermination", {1: {2: "push"}})
+    until(lambda: "pushed" not in output(members), 20, "the master forgets it")
+    # Only a message that is renewed comes back before its minute is over.
+    assert list(received(other := sdk("other"), receive(other, "push", broker=broker, renews=True))) == [broker]
+
+
+def the_namespace_of_node_counts():
+    for topic in "red%orders", "red%only":
+        crocket(f"create topic {topic} --queues 1")
+        crocket(f"send --address {master_of('broker-a')} {topic} -m red")
+    crocket(f"send --address {master_of('broker-a')} orders -m outside")
+    node = sdk("node", language="HTTP", namespace="red")
+    assert field(node.call("QueryRoute", {1: {2: "only"}})[0], 1, 1) == OK
+    assert list(received(node, receive(node, "fresh"))) == ["red"]
+    assert list(received(node, receive(node, "simple"))) == ["outside"], "it has read that topic before"
+    crocket("create group red%simple")
+    assert list(received(node, receive(node, "simple"))) == ["red"]
+
+
+def a_commit_overrides_a_check_across_a_failover():
+    """As Go's SDK, this one does not say that a decision comes from a check."""
+    producer, checker, checks = Grpc(name_servers()[2], REPLICA), sdk("checker"), {}
+    stream = checker.begin("Telemetry", {2: {1: PRODUCER, 5: {1: {2: "payments"}}}}, ends=False)
+    halves = [producer.send("payments", str(number), half=True) for number in range(8)]
+
+    def all_are_checked():
+        checks.update({field(check, 1, 3, 3): field(check, 2) for command in checker.responses(stream) if (check := field(command, 5))})
+        return len(checks) == len(halves)
+
+    until(all_are_checked, 60, "the checks reach the producer")
+    for ids in checks.items():
+        producer.decide(halves[0].handle[0], "payments", *ids, False)
+    servers[1].crash()
+    for half in halves * 2:
+        patiently(lambda half=half: producer.end_transaction(half, True))
+    will_say("^01234567$", lambda: "".join(sorted(crocket("tail payments --from-beginning --end --raw", check=False).stdout.split())))
+
+
+start_cluster(
+    grpcBehindBalancer=sys.argv[1],
+    slowMasterStepsAside="false",
+    transactionTimeOut=100,
+    transactionCheckInterval=1000,
+    transactionCheckMax=1000,
+    grpcClientConsumerMinLongPollingTimeoutMillis=0,
+)
+crocket("create topic orders --queues 1")
+crocket("create topic payments --type transaction")
+routes_outlive_a_master()
+a_message_on_any_broker_wakes_a_receive()
+a_consumer_is_known_from_its_first_call()
+the_namespace_of_node_counts()
+a_commit_overrides_a_check_across_a_failover()
