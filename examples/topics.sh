@@ -9,6 +9,8 @@ for language in go java; do
     topic $language-request NORMAL
     topic $language-batch NORMAL
 done
+topic java-checked TRANSACTION
+"$crocket" create topic spring-order --ordered || exit
 topic %RETRY%go-retry-readers NORMAL # the Go client would find it only after 30 s
 
 for language in python java node go; do

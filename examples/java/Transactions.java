@@ -11,7 +11,7 @@ public class Transactions {
         ClientServiceProvider provider = ClientServiceProvider.loadService();
         ClientConfiguration server = ClientConfiguration.newBuilder().setEndpoints("127.0.0.1:8081").enableSsl(false).build();
         /* The checker is called if the broker does not hear how a transaction ended.
-         * The work may still be going on, so "not in the database" is no reason to roll back: see ../python/transaction.py. */
+         * The work may still be going on, so "not in the database" is no reason to roll back: see Checked.java. */
         try (Producer producer = provider.newProducerBuilder().setClientConfiguration(server).setTopics("java-transaction")
             .setTransactionChecker(message -> TransactionResolution.UNKNOWN).build()) {
             for (String order : new String[] {"order-1", "order-2"}) {

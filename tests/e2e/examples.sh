@@ -10,7 +10,7 @@ shift 2
 cd "$(dirname "$0")/../../examples" || exit 2
 ip link set lo up || exit 2
 mkdir -p "$work" || exit 2
-"$crocket" server --data "$work/data" --console-port -1 --set mappedFileSizeCommitLog=67108864 --set enableLmq=true \
+"$crocket" server --data "$work/data" --set mappedFileSizeCommitLog=67108864 --set enableLmq=true \
     --set enableMultiDispatch=true >"$work/server.log" 2>&1 &
 server=$!
 trap 'kill $server; wait' EXIT
@@ -20,13 +20,16 @@ until grep -qx ready "$work/server.log"; do
     [ $left -gt 0 ] || { cat "$work/server.log"; exit 2; }
     sleep 0.05
 done
-PATH=$(dirname "$crocket"):$PATH sh topics.sh >"$work/topics.log" 2>&1 || { cat "$work/topics.log"; exit 2; }
+PATH=$(dirname "$crocket"):$PATH
+sh topics.sh >"$work/topics.log" 2>&1 || { cat "$work/topics.log"; exit 2; }
 
 # purpose NAME: what a program with this name prints when its feature works, with spaces between the lines. Standard error does not count:
 # Go's client logs there when its own Shutdown closes a connection that a request of its rebalancing still uses.
 purpose() {
     case $1 in
-    order) echo 'order-1 created.* order-1 paid.* order-1 shipped.*' ;;
+    checked) echo 'saved order-1 COMMIT_MESSAGE' ;;
+    tested) echo 'SEND_OK received a lamp' ;;
+    order | shop) echo 'order-1 created.* order-1 paid.* order-1 shipped.*' ;;
     delay) echo 'received after [2-9][.][0-9] s: remind me' ;;
     transaction | transactions) echo 'rolled back order-1 committed order-2 received order-2' ;;
     retry) echo 'attempt 1 failed attempt 2 failed dead letter: unreadable' ;;
@@ -57,11 +60,15 @@ run_java() {
     [ -d "$work/classes" ] || javac -nowarn -cp "$EXAMPLES_JAVA/*" -d "$work/classes" java/*.java || return
     timeout 90 java -cp "$work/classes:$EXAMPLES_JAVA/*" "$(basename "$1" .java)"
 }
+run_spring() {
+    javac -nowarn -cp "$EXAMPLES_JAVA-spring/*" -d "$work/spring" "$1" &&
+        NAMESRV_ADDR=127.0.0.1:9876 timeout 180 java -XX:TieredStopAtLevel=1 -cp "$work/spring:spring/src/main/resources:$EXAMPLES_JAVA-spring/*" shop.Shop
+}
 run_go() { timeout 90 "$EXAMPLES_GO/$2"; } # built before, since that needs the network
 run_node() { timeout 90 node "$1"; }
 
 try_language() {
-    for file in "$1"/*.c "$1"/*.py "$1"/*.java "$1"/*/main.go "$1"/*.js; do
+    for file in "$1"/*.c "$1"/*.py "$1"/*.java "$1"/src/main/java/*/*.java "$1"/*/main.go "$1"/*.js; do
         [ -f "$file" ] || continue
         name=$(basename "${file%/main.go}" | tr '[:upper:]' '[:lower:]')
         name=${name%.*}

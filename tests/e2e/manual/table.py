@@ -13,6 +13,7 @@ QUICK = {
     "docs/grpc.md",
     "docs/http.md",
     "docs/install.md",
+    "docs/java.md",
     "docs/security.md",
     "docs/testing.md",
     "docs/tutorial.md",

@@ -20,10 +20,12 @@ examples_run() {
     done <"$log"
 }
 
-examples_java() { make_once "$E2E_BUILD/examples-java" "$CHECKOUT/examples/java/pom.xml" examples_java_now; }
-examples_java_now() {
-    mvn -B -q -ntp -f "$CHECKOUT/examples/java/pom.xml" dependency:copy-dependencies -DoutputDirectory="$E2E_BUILD/examples-java"
+# examples_jars FOLDER NAME: the libraries of its pom.xml
+examples_jars() {
+    local pom=$CHECKOUT/examples/$1/pom.xml
+    make_once "$E2E_BUILD/$2" "$pom" mvn -B -q -ntp -f "$pom" dependency:copy-dependencies -DoutputDirectory="$E2E_BUILD/$2"
 }
+examples_java() { examples_jars java examples-java; }
 
 examples_go() { mkdir -p "$E2E_WORK/go" && (cd "$CHECKOUT/examples/go" && go build -o "$E2E_WORK/go/" ./...); }
 
@@ -34,6 +36,7 @@ part_examples() {
     step 'examples: the SDKs for Java are installed' examples_java || return
     step 'examples: those in Go are built' examples_go || return
     examples_run c python python-sdk java go node
+    step 'examples: Spring Boot is installed' examples_jars spring examples-java-spring && examples_run spring
 }
 
 quick_examples() { examples_run c python; }
