@@ -26,7 +26,7 @@ part_needs() {
 
 install_for_chosen() {
     part_needs cluster ^campaign python ip nft setarch
-    part_needs e2e '^(e2e|campaign-long)' $E2E_NEEDS || return 0
+    part_needs e2e '^(e2e|campaign-long|campaign/clients)' $E2E_NEEDS || return 0
     for tool in $E2E_WANTS; do want "$tool"; done # one that cannot be had must not cost the others
     if (want_prometheus); then
         want_prometheus && export PROMETHEUS="$prometheus" PATH="$PATH:${prometheus%/*}" # for its promtool

@@ -1,0 +1,29 @@
+import java.io.BufferedReader;
+import java.io.InputStreamReader;
+import java.util.concurrent.Executors;
+
+/** The input and output of an application (harness/applications.py). */
+class Lines {
+    static final String USER = System.getenv("ROCKETMQ_ACCESS_KEY"), SECRET = System.getenv("ROCKETMQ_SECRET_KEY");
+
+    interface Sender {
+        void send(String body, String key) throws Exception;
+    }
+
+    static void got(String group, Object body) {
+        System.out.println("@ got " + body + " " + group);
+    }
+
+    static void serve(Sender sender) {
+        var threads = Executors.newCachedThreadPool();
+        System.out.println("@ ready");
+        new BufferedReader(new InputStreamReader(System.in)).lines().map(line -> line.split(" ")).forEach(words -> threads.execute(() -> {
+            try {
+                sender.send(words[0], words.length > 1 ? words[1] : null);
+                System.out.println("@ sent " + words[0]);
+            } catch (Exception e) {
+                System.out.println("@ failed " + words[0] + " " + e);
+            }
+        }));
+    }
+}

@@ -1,0 +1,62 @@
+// The application with Go's Remoting client (harness/applications.py).
+package main
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/apache/rocketmq-client-go/v2"
+	"github.com/apache/rocketmq-client-go/v2/consumer"
+	"github.com/apache/rocketmq-client-go/v2/primitive"
+	"github.com/apache/rocketmq-client-go/v2/producer"
+	"github.com/apache/rocketmq-client-go/v2/rlog"
+)
+
+func main() {
+	rlog.SetLogLevel("warn")
+	names, topics := strings.Split(os.Args[1], ";"), os.Args[2:4]
+	user := primitive.Credentials{AccessKey: os.Getenv("ROCKETMQ_ACCESS_KEY"), SecretKey: os.Getenv("ROCKETMQ_SECRET_KEY")}
+	var producers []rocketmq.Producer
+	for i, selector := range []producer.QueueSelector{producer.NewRoundRobinQueueSelector(), byKey(24)} {
+		topic := topics[i]
+		c, err := rocketmq.NewPushConsumer(consumer.WithNameServer(names), consumer.WithGroupName(topic), consumer.WithCredentials(user), consumer.WithConsumerOrder(i == 1))
+		must(err)
+		must(c.Subscribe(topic, consumer.MessageSelector{}, func(_ context.Context, messages ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
+			fmt.Println("@ got", string(messages[0].Body), topic)
+			return consumer.ConsumeSuccess, nil
+		}))
+		must(c.Start())
+		p, err := rocketmq.NewProducer(producer.WithNameServer(names), producer.WithGroupName(topic), producer.WithCredentials(user), producer.WithQueueSelector(selector))
+		must(err)
+		must(p.Start())
+		producers = append(producers, p)
+	}
+	send := func(words []string) error {
+		i := len(words) - 1
+		result, err := producers[i].SendSync(context.Background(), primitive.NewMessage(topics[i], []byte(words[0])).WithShardingKey(words[i]))
+		if err == nil && result.Status != primitive.SendOK {
+			return errors.New(result.String())
+		}
+		return err
+	}
+	fmt.Println("@ ready")
+	for in := bufio.NewScanner(os.Stdin); in.Scan(); {
+		go func(words []string) {
+			if err := send(words); err != nil {
+				fmt.Println("@ failed", words[0], err)
+			} else {
+				fmt.Println("@ sent", words[0])
+			}
+		}(strings.Fields(in.Text()))
+	}
+}
+
+func must(err error) {
+	if err != nil {
+		panic(err)
+	}
+}

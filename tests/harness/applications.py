@@ -1,0 +1,94 @@
+"""One small application for each unmodified client, with its default settings (tests/e2e/clients).
+
+APPLICATION ADDRESS PLAIN ORDERED SIMPLE consumes the first two topics in groups of the same names, and with an SDK's simple consumer
+PLAIN in the group SIMPLE. It sends each line "BODY" of its input to PLAIN, and "BODY KEY" to ORDERED.
+It prints "@ ready", "@ sent BODY", "@ failed BODY REASON" and "@ got BODY GROUP".
+"""
+
+import os
+import queue
+import subprocess
+import sys
+import threading
+import time
+from collections import defaultdict
+from typing import NamedTuple
+
+from .cluster import ROOT
+from .isolation import CANNOT
+from .protocols.libraries import BUILT
+
+SOURCES = f"{ROOT}/tests/e2e/clients"
+NAMES, GRPC, HTTP = 9876, 8081, 8090
+
+
+class Client(NamedTuple):
+    port: int
+    command: tuple[str, ...]
+    has_simple: bool = False
+    takes_list: bool = True
+
+
+def java(row, program):
+    return "java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Duser.home=.", "-cp", f"{BUILT}/clients/{row}:{BUILT}/clients/{row}/lib/*", program
+
+
+CLIENTS = {
+    "java4": Client(NAMES, java("java4", "RemotingClient")),
+    "java5": Client(NAMES, java("java5", "RemotingClient")),
+    "spring": Client(NAMES, java("spring", "SpringClient")),
+    "go": Client(NAMES, (f"{BUILT}/clients/go",)),
+    "java-sdk": Client(GRPC, java("java-sdk", "SdkClient"), True),
+    "go-sdk": Client(GRPC, (f"{BUILT}/clients/go-sdk",), True),
+    "python-sdk": Client(GRPC, (f"{BUILT}/sdk-python/bin/python", f"{SOURCES}/client.py", "sdk"), True),
+    "node": Client(GRPC, ("node", f"{SOURCES}/client.js"), True, takes_list=False),
+    "rust": Client(GRPC, (f"{BUILT}/sdk-rust/target/debug/client",), takes_list=False),
+    "python": Client(NAMES, (sys.executable, "-B", f"{SOURCES}/client.py", "crocket")),
+    "http": Client(HTTP, (sys.executable, "-B", f"{SOURCES}/client.py", "http")),
+}
+
+
+def build(row):
+    """Needs the network, so it comes before the namespaces. Returns whether the row can run."""
+    code = subprocess.run([f"{SOURCES}/build.sh", row]).returncode
+    assert code in (0, CANNOT), f"{row} does not build"
+    return code == 0
+
+
+class Application:
+    def __init__(self, row, hosts, folder, environment):
+        client = CLIENTS[row]
+        self.plain, self.ordered, self.simple = (f"{row}-{kind}" for kind in ("plain", "ordered", "simple"))
+        self.groups = {self.plain: self.plain, self.ordered: self.ordered} | ({self.simple: self.plain} if client.has_simple else {})
+        self.is_ready, self.results, self.got = False, defaultdict(queue.SimpleQueue), defaultdict(list)
+        address = ";".join(f"{host}:{client.port}" for host in hosts[: None if client.takes_list else 1])
+        environment = {name: value for name, value in environment.items() if not name.lower().endswith("_proxy")}
+        os.makedirs(folder)
+        self.process = subprocess.Popen(
+            [*client.command, address, self.plain, self.ordered, self.simple],
+            env=environment | {"HOME": folder, "user.home": folder, "NODE_PATH": f"{BUILT}/sdk-node/node_modules"},
+            cwd=folder,
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            errors="replace",
+            start_new_session=True,  # a busy kernel shares the processors between sessions
+        )
+        threading.Thread(target=self.read, args=[f"{folder}/log"], daemon=True).start()
+
+    def read(self, path):
+        with open(path, "w", buffering=1) as log:
+            for line in self.process.stdout:
+                log.write(f"{time.strftime('%X')} {line}")
+                mark, what, body, group, *_ = *line.split(), "", "", "", ""
+                self.is_ready |= (mark, what) == ("@", "ready")
+                if (mark, what) == ("@", "got"):
+                    self.got[group].append((int(body), time.monotonic()))
+                elif mark == "@" and what in ("sent", "failed"):
+                    self.results[int(body)].put(what == "sent")
+
+    def send(self, number, key=""):
+        """Returns whether it was acknowledged."""
+        result = self.results[number]
+        os.write(self.process.stdin.fileno(), f"{number} {key}".strip().encode() + b"\n")
+        return result.get()
