@@ -28,12 +28,27 @@ const struct known_broker *entry_with_queue(const struct metadata_entry *f, int3
     return NULL;
 }
 
-/* Returns the number of the queue among all. */
-static int32_t queue_of_sdk(const struct metadata_entry *f, const struct queue_choice *c, int32_t count)
+static unsigned member_with_queue(const struct metadata_entry *f, int32_t queue_id)
 {
-    int32_t at = c->sdk_queue(c->key, count), first = 0;
+    unsigned at = 0;
+    while ((queue_id -= f->members[at].writable) >= 0)
+        at++;
+    return at;
+}
+
+static int32_t seen_by_sdk(const struct broker_queues *q, const struct queue_choice *c)
+{
+    return c->sdk_counts_brokers ? q->writable > 0 : q->writable;
+}
+
+/* Returns the number of the queue among all. */
+static int32_t queue_of_sdk(const struct metadata_entry *f, const struct queue_choice *c)
+{
     const struct broker_queues *q = f->members;
-    for (; at >= first + q->writable; q++)
+    int32_t count = 0, first = 0;
+    for (size_t i = 0; i < f->member_count; i++)
+        count += seen_by_sdk(&q[i], c);
+    for (int32_t at = c->sdk_queue(c->key, count); (at -= seen_by_sdk(q, c)) >= 0; q++)
         first += q->writable;
     return first + java_consistent_hash(java_hash(c->key), q->writable);
 }
@@ -53,11 +68,12 @@ struct queue_holder entry_choose(struct cluster_metadata *m, const struct metada
     } else if (c->rule == CHOOSE_ANY) {
         /* Not in turn: a client that alternates between topics would send each to the same broker. */
         unsigned turn = atomic_fetch_add(&m->next, 1);
-        b = entry_next_writer(f, (unsigned)str_hash(str_make(&turn, sizeof turn)));
+        b = entry_next_writer(
+            f, member_with_queue(f, (int32_t)(str_hash(str_make(&turn, sizeof turn)) % (uint64_t)queues)));
         b = b ? b : entry_with_queue(f, &(int32_t){0}); /* it may be about to have a master */
     } else {
         id = by_hash                    ? route_key_queue(c->key, count)
-             : c->rule == CHOOSE_AS_SDK ? queue_of_sdk(f, c, count)
+             : c->rule == CHOOSE_AS_SDK ? queue_of_sdk(f, c)
                                         : java_consistent_hash(java_hash(c->key), count);
         b = is_pinned ? f->pinned[id].broker : entry_with_queue(f, &id);
         id = is_pinned ? f->pinned[id].id : id;

@@ -109,6 +109,7 @@ struct queue_choice {
     } rule;
     struct str key;
     int32_t (*sdk_queue)(struct str key, int32_t count);
+    bool sdk_counts_brokers; /* it uses only the first queue of each */
 };
 /* owner->broker is null unless it is found. *no says why it is unknown. */
 enum lookup metadata_owner(struct cluster_metadata *m, struct str topic, const struct queue_choice *choice,

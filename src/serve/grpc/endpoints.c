@@ -54,7 +54,7 @@ static size_t arrange(struct str *all, size_t n, struct str master, enum sdk_lis
         memmove(all, all + at, (n - at) * sizeof *all);
         return n - at;
     }
-    if (lists != LISTS_SHUFFLED) {
+    if (lists == LISTS_AS_TARGET) {
         all[at] = all[0];
         all[0] = master;
     }

@@ -99,8 +99,9 @@ void reply_ok(const struct grpc_call *c);
  * the arena, as in Remoting. */
 struct str resource_name(struct arena *a, const struct pb_resource *r);
 /* Adds the namespace of the call's header to its topics and group, where that is meant (namespace.c).
- * Returns whether it has. A proxy needs namespace_fetch first, which blocks. */
+ * Returns whether it has. Unless it is ready, it needs namespace_fetch first, which blocks. */
 bool namespace_complete(const struct grpc_call *c, const void *request);
+bool namespace_is_ready(const struct grpc_call *c, const void *request);
 void namespace_fetch(const struct grpc_call *c, const void *request);
 /* Returns the resource in the namespace of the call's header; NULL if that does not apply. */
 const struct pb_resource *namespace_added(const struct grpc_call *c, const struct pb_resource *r);
@@ -160,12 +161,12 @@ struct sdk {
     /* What it does with several addresses of a broker. It uses the first that takes a connection, until that breaks. */
     enum sdk_lists {
         LISTS_NONE, /* it is not known to skip one that is down */
-        LISTS_ANY,
         LISTS_SORTED,
         LISTS_SHUFFLED,
         LISTS_AS_TARGET, /* it joins them to a target of gRPC, without the scheme that a list needs */
     } lists;
     bool is_hashed_after_move; /* otherwise the queue id in its message counts */
+    bool counts_brokers;       /* instead of queues, for queue_of_group */
     bool misses_settings;      /* its start waits for them, and ignores those that come before its last route */
     bool omits_namespace;      /* most of its calls have that only in a header */
 };

@@ -77,10 +77,10 @@ static int32_t choice_of_rust(struct str group, int32_t count)
 const struct sdk *sdk_of(struct str language)
 {
     static const struct sdk all[] = {
-        {"JAVA", choice_of_java, LISTS_ANY, .is_hashed_after_move = true},
+        {"JAVA", choice_of_java, LISTS_SHUFFLED, .is_hashed_after_move = true},
         {"PYTHON", choice_of_python, LISTS_SORTED, .is_hashed_after_move = true},
         {"GO", choice_of_java, LISTS_SHUFFLED},
-        {"HTTP", choice_of_node, LISTS_AS_TARGET, .misses_settings = true,
+        {"HTTP", choice_of_node, LISTS_AS_TARGET, .counts_brokers = true, .misses_settings = true,
          .omits_namespace = true}, /* as that for Node.js calls itself */
         {"RUST", choice_of_rust, LISTS_NONE},
         {NULL, choice_of_java, LISTS_NONE},

@@ -113,12 +113,13 @@ static struct queue_ref queue_of(const struct grpc_call *c, const struct topic *
 static bool choose_by_route(const struct grpc_call *c, const struct topic *t, const struct pb_system_properties *p,
                             struct queue_choice *out)
 {
-    if (p->message_group.len == 0)
+    const struct sdk *sdk = p->message_group.len ? sdk_of(c->metadata.language) : NULL;
+    if (sdk == NULL)
         *out = (struct queue_choice){p->lite_topic.len ? CHOOSE_AS_LITE : CHOOSE_ANY, p->lite_topic};
     else if (t && atomic_load(&t->has_key_hash))
         *out = (struct queue_choice){CHOOSE_BY_KEY_HASH, p->message_group};
     else
-        *out = (struct queue_choice){CHOOSE_AS_SDK, p->message_group, sdk_of(c->metadata.language)->queue_of_group};
+        *out = (struct queue_choice){CHOOSE_AS_SDK, p->message_group, sdk->queue_of_group, sdk->counts_brokers};
     return out->rule == CHOOSE_AS_LITE || out->rule == CHOOSE_BY_KEY_HASH || backend_is_balanced(backend_of(c));
 }
 

@@ -19,9 +19,9 @@ static void each_sdk_has_its_own_hash(void **state)
         {"PYTHON", "a", 0, 1},                   /* SHA-256 as a number, modulo 7 */
         {"PYTHON", "key", 0, 4},
         {"HTTP", "key", 3, 5}, /* Node's SDK */
-        {"GOLANG", "key", 0, 2},
-        {"GOLANG", "key", INT32_MAX, (int32_t)((2 + (int64_t)INT32_MAX) % 7)},
-        {"GOLANG", "key", -5, 2},
+        {"GO", "key", 0, 2},
+        {"GO", "key", INT32_MAX, (int32_t)((2 + (int64_t)INT32_MAX) % 7)},
+        {"GO", "key", -5, 2},
     };
     const struct queue_places p = {.first = 2, .count = 7};
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
