@@ -2,8 +2,10 @@
 # test sdk_at_replica: false
 # test sdk_behind_balancer: true
 
+import json
 import sys
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from harness.machines import until
 from harness.peers import master_of, name_servers, start_cluster
@@ -13,6 +15,7 @@ from harness.protocols.grpc import OK, PRODUCER, Grpc, duration
 from harness.protocols.http2 import Channel, field
 from harness.servers import crocket, output, servers, will_say
 
+PUSH_CONSUMER = 2
 IS_BALANCED, REPLICA = sys.argv[1] == "true", "127.0.0.3:8081"
 
 
@@ -41,9 +44,35 @@ def received(channel, stream):
 
 
 def routes_outlive_a_master():
-    wanted = {("JAVA",): "2,1,3", ("GO",): "1,2,3", ("PYTHON",): "2,3", ("HTTP", "1.0.8"): "ipv4:2,1,3", ("HTTP", "1.0.9"): "2", ("RUST",): "2"}
+    wanted = {("JAVA",): "1,2,3", ("GO",): "1,2,3", ("PYTHON",): "2,3", ("HTTP", "1.0.8"): "ipv4:2,1,3", ("HTTP", "1.0.9"): "2", ("RUST",): "2"}
     for client, text in (wanted | {("PYTHON", "5", b"broker-c"): "2,3"}).items():
         until(lambda client=client, text=text: hosts(*client) == ("mq" if IS_BALANCED else text), 30, f"{client} gets {text}")
+
+
+def keys_of_an_older_topic_keep_their_brokers():
+    """These are the brokers to which the real SDKs send key-0 to key-7 without a load balancer."""
+    wanted = dict(JAVA="ccaacaca", GO="ccaacaca", PYTHON="caaaaaba", HTTP="bbbabbcb", RUST="abaabaac")
+    crocket("admin updateTopic -c DefaultCluster -t older -a +message.type=FIFO")
+    for address in name_servers():
+        for broker in "broker-a", "broker-b", "broker-c":
+            will_say(broker, f"admin topicRoute -t older -n {address}")
+    for language in wanted:
+        for key in range(8):
+            message = {1: {2: "older"}, 3: {3: f"{language}{key}", 6: 2, 17: f"key-{key}"}, 4: f"{language}{key}"}
+            assert field(sdk("keys", language=language).call("SendMessage", {1: message})[0], 1, 1) == OK
+    stored = {m["body"]: m["brokerName"][-1] for m in map(json.loads, crocket("tail older --from-beginning --end --json").stdout.splitlines())}
+    assert {language: "".join(stored[f"{language}{key}"] for key in range(8)) for language in wanted} == wanted
+
+
+def queues_are_the_weights_of_brokers():
+    for broker, queues in ("broker-b", 1), ("broker-c", 99):
+        crocket(f"admin updateTopic -b {master_of(broker)} -t uneven -r {queues} -w {queues}")
+        for address in name_servers():
+            will_say(broker, f"admin topicRoute -t uneven -n {address}")
+    channel = sdk("plain")
+    for number in range(60):
+        assert field(channel.call("SendMessage", {1: {1: {2: "uneven"}, 3: {3: str(number), 6: 1}, 4: "m"}})[0], 1, 1) == OK
+    assert crocket("tail uneven --from-beginning --end --json").stdout.count('"broker-c"') > 48
 
 
 def a_message_on_any_broker_wakes_a_receive():
@@ -83,6 +112,37 @@ def the_namespace_of_node_counts():
     assert list(received(node, receive(node, "simple"))) == ["red"]
 
 
+def the_namespace_counts_for_topics_of_other_brokers():
+    for topic in "far", "red%far", "red%new":
+        crocket(f"admin updateTopic -b {master_of('broker-b')} -t {topic} -r 1 -w 1")
+        crocket(f"send --address {master_of('broker-b')} {topic} -m {topic}")
+        for address in name_servers():
+            will_say("broker-b", f"admin topicRoute -t {topic} -n {address}")
+    node = sdk("node", language="HTTP", namespace="red")
+    for topic, body in ("far", "far"), ("new", "red%new"):
+        assert list(received(node, receive(node, topic, topic, "broker-b", renews=True))) == [body]
+
+
+def operators_reach_a_consumer():
+    channel = sdk("asked")
+    stream = channel.begin("Telemetry", {2: {1: PUSH_CONSUMER, 6: {1: {2: "asked"}, 2: {1: {2: "orders"}}}}}, ends=False)
+
+    def command(*path):
+        channel.call("Heartbeat", {1: {2: "asked"}})
+        return [value for response in channel.responses(stream) if (value := field(response, *path))]
+
+    crocket("create group asked")
+    crocket("set group asked --retries 2")
+    until(lambda: 3 in command(2, 3, 1), 30, "it gets the new number of attempts")
+    will_say("asked", f"admin consumerConnection -g asked -b {master_of('broker-a')}")
+    with ThreadPoolExecutor() as pool:
+        status = pool.submit(output, f"admin consumerStatus -g asked -i asked -s -b {master_of('broker-a')}")
+        while not status.done():
+            for nonce in command(6, 1):
+                channel.begin("Telemetry", {3: {1: nonce, 2: "its stack"}}, ends=False)
+        assert "its stack" in status.result(), status.result()
+
+
 def a_commit_overrides_a_check_across_a_failover():
     """As Go's SDK, this one does not say that a decision comes from a check."""
     producer, checker, checks = Grpc(name_servers()[2], REPLICA), sdk("checker"), {}
@@ -113,7 +173,12 @@ start_cluster(
 crocket("create topic orders --queues 1")
 crocket("create topic payments --type transaction")
 routes_outlive_a_master()
+if IS_BALANCED:
+    keys_of_an_older_topic_keep_their_brokers()
+    queues_are_the_weights_of_brokers()
+    the_namespace_counts_for_topics_of_other_brokers()
 a_message_on_any_broker_wakes_a_receive()
 a_consumer_is_known_from_its_first_call()
 the_namespace_of_node_counts()
+operators_reach_a_consumer()
 a_commit_overrides_a_check_across_a_failover()

@@ -42,24 +42,62 @@ struct relayed_sdk {
     int64_t heard_ms;
 };
 
-/* ---- connections to masters ---- */
+/* ---- requests of masters ---- */
 
+struct sdk_response {
+    struct net_task task;
+    struct net_ref master;
+    int32_t opaque;
+    struct buf frame;
+};
+
+static void write_response(struct net_loop *loop, struct net_task *t)
+{
+    struct sdk_response *r = LIST_ENTRY(t, struct sdk_response, task);
+    struct net_conn *c = net_loop_current() && buf_ok(&r->frame) ? net_ref_get(r->master) : NULL;
+    if (c) {
+        buf_add_str(net_conn_out(c), buf_str(&r->frame));
+        net_conn_written(c);
+    }
+    buf_free(&r->frame);
+    free(r);
+}
+
+static void sdk_responded(void *response, const struct client_answer *a)
+{
+    struct sdk_response *r = response;
+    struct rem_frame f;
+    rem_frame_begin(&f, &r->frame, a->outcome == CLIENT_ANSWERED ? RESP_SUCCESS : RESP_SYSTEM_ERROR);
+    rem_frame_header_end(&f, REM_FLAG_RESPONSE, r->opaque, a->text);
+    buf_add_str(&r->frame, a->extra.body);
+    rem_frame_finish(&f, 0);
+    net_loop_post(r->master.loop, &r->task);
+}
+
+/* Out of memory, the master's request times out. */
 static void master_asks(void *sdk, struct net_conn *c, struct rem_command *request, const uint8_t *frame, size_t len)
 {
-    const struct sdk_heartbeat *h = ((struct relayed_sdk *)sdk)->last;
+    const struct client_ref to = ((struct relayed_sdk *)sdk)->last->client;
     struct transaction_question q;
     struct msg_view half;
-    struct rem_frame f;
     if (request->code == REQ_CHECK_TRANSACTION_STATE && transaction_question_read(request, &half, &q))
-        h->client.face->check_transaction(h->client.conn, &q);
-    if (request->flag & REM_FLAG_ONEWAY)
+        to.face->check_transaction(to.conn, &q);
+    struct sdk_response *r = request->flag & REM_FLAG_ONEWAY ? NULL : malloc(sizeof *r);
+    if (r == NULL)
         return;
-    rem_frame_begin(&f, net_conn_out(c), RESP_SYSTEM_ERROR);
-    rem_frame_header_end(&f, REM_FLAG_RESPONSE, request->opaque,
-                         STR_LIT("this SDK is connected to another broker or replica: ask there"));
-    rem_frame_finish(&f, 0);
-    net_conn_written(c);
+    *r = (struct sdk_response){.task.fn = write_response, .master = net_conn_ref(c), .opaque = request->opaque};
+    if (request->code == REQ_GET_CONSUMER_RUNNING_INFO)
+        to.face->running_info(to.conn, &(struct running_info_question){0}, sdk_responded, r);
+    else if (request->code == REQ_CONSUME_MESSAGE_DIRECTLY)
+        to.face->consume_directly(
+            to.conn, &(struct consume_question){.topic = rem_ext(request, "topic"), .record = request->body},
+            sdk_responded, r);
+    else
+        sdk_responded(r,
+                      &(struct client_answer){CLIENT_LOST, .text = STR_LIT("SDKs that use gRPC do not support this")});
 }
+
+/* ---- connections to masters ---- */
 
 static void link_closed(void *link)
 {

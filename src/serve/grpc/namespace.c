@@ -28,15 +28,33 @@ const struct pb_resource *namespace_added(const struct grpc_call *c, const struc
     return whole;
 }
 
-/* A proxy does not know offsets, so there it is enough that the topic exists. */
+/* Behind a load balancer, consumers also ask for topics that this broker does not have. */
+static bool needs_route(const struct backend *be, struct str topic)
+{
+    return be->broker == NULL || (backend_is_balanced(be) && topic_find(be->topics, topic) == NULL &&
+                                  !str_blank(metadata_namesrv(be->metadata)));
+}
+
+static bool exists(const struct grpc_call *c, struct str topic)
+{
+    const struct backend *be = backend_of(c);
+    struct topic_route route;
+    struct err err;
+    return topic_find(be->topics, topic) ||
+           (needs_route(be, topic) && metadata_route(be->metadata, topic, c->arena, &route, &err) == 0);
+}
+
+/* Offsets on other servers are not known, so for their topics it is enough that they may exist. */
 static bool reads_outside(const struct grpc_call *c, struct str topic, const struct pb_resource *group)
 {
     const struct backend *be = backend_of(c);
     struct str inside = resource_name(c->arena, namespace_added(c, group));
-    if (be->broker == NULL && !metadata_is_absent(be->metadata, topic) && topic_find(be->topics, topic) == NULL)
-        return true; /* not fetched yet */
-    if ((be->broker ? topic_find(be->topics, topic) == NULL : metadata_is_absent(be->metadata, topic)) ||
-        (be->broker && (group_known(be->groups, inside) || !broker_group_reads(be->broker, group->name, topic))))
+    bool is_remote = needs_route(be, topic);
+    if ((be->broker && group_known(be->groups, inside)) || (is_remote && metadata_is_absent(be->metadata, topic)))
+        return false;
+    if (!exists(c, topic))
+        return is_remote;
+    if (!is_remote && !broker_group_reads(be->broker, group->name, topic))
         return false;
     LOG_LIMITED(
         LOG_WARN, "grpc",
@@ -64,8 +82,7 @@ static bool complete_topic(void *arg, enum metadata_kind kind, const struct pb_r
     struct completion *k = arg;
     const struct grpc_call *c = k->call;
     const struct pb_resource *inside = kind == METADATA_TOPIC ? namespace_added(c, r) : NULL;
-    if (inside && topic_find(backend_of(c)->topics, resource_name(c->arena, inside)) &&
-        !reads_outside(c, r->name, k->group)) {
+    if (inside && exists(c, resource_name(c->arena, inside)) && !reads_outside(c, r->name, k->group)) {
         add_namespace(c, r);
         k->any = true;
     }
@@ -84,17 +101,35 @@ bool namespace_complete(const struct grpc_call *c, const void *request)
     return k.any;
 }
 
-static bool fetch_topic(void *arg, enum metadata_kind kind, const struct pb_resource *r)
+struct route_check {
+    const struct grpc_call *call;
+    bool fetches;
+};
+
+static bool has_route(const struct route_check *k, struct str topic)
 {
-    const struct grpc_call *c = ((struct completion *)arg)->call;
-    const struct pb_resource *inside = kind == METADATA_TOPIC ? namespace_added(c, r) : NULL;
-    if (inside)
-        metadata_renew(backend_of(c)->metadata, kind, resource_name(c->arena, inside));
-    return true;
+    const struct backend *be = backend_of(k->call);
+    if (!needs_route(be, topic))
+        return true;
+    if (k->fetches)
+        metadata_renew(be->metadata, METADATA_TOPIC, topic);
+    return k->fetches || metadata_ready(be->metadata, METADATA_TOPIC, topic);
+}
+
+static bool has_routes(void *arg, enum metadata_kind kind, const struct pb_resource *r)
+{
+    const struct route_check *k = arg;
+    const struct pb_resource *inside = kind == METADATA_TOPIC ? namespace_added(k->call, r) : NULL;
+    return inside == NULL || (has_route(k, r->name) && has_route(k, resource_name(k->call->arena, inside)));
+}
+
+bool namespace_is_ready(const struct grpc_call *c, const void *request)
+{
+    return !applies(c) || visit_resources(c->method->request, request, has_routes, &(struct route_check){c});
 }
 
 void namespace_fetch(const struct grpc_call *c, const void *request)
 {
     if (applies(c))
-        (void)visit_resources(c->method->request, request, fetch_topic, &(struct completion){c});
+        (void)visit_resources(c->method->request, request, has_routes, &(struct route_check){c, .fetches = true});
 }

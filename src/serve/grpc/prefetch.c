@@ -160,6 +160,8 @@ static bool reads_foreign_topic(const struct grpc_call *c, const void *request, 
 bool prefetch_ready_at_broker(struct grpc_call *c, const void *request)
 {
     struct request_needs n;
+    if (!namespace_is_ready(c, request))
+        return false;
     (void)namespace_complete(c, request);
     return !lacks_brokers(c) && (!reads_foreign_topic(c, request, &n) || request_is_ready(&n));
 }
@@ -173,7 +175,11 @@ void prefetch_at_broker(struct grpc_call *c, const void *request)
         (void)metadata_find_brokers(backend_of(c)->metadata, &err);
         atomic_store(&face_of(c)->knows_brokers, true);
     }
-    if (grpc_authenticate(c, &no) && reads_foreign_topic(c, request, &n))
+    if (!grpc_authenticate(c, &no))
+        return;
+    namespace_fetch(c, request);
+    (void)namespace_complete(c, request);
+    if (reads_foreign_topic(c, request, &n))
         request_prepare(&n);
     grpc_logout(c);
 }

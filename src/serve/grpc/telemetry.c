@@ -1,5 +1,6 @@
 /* The calls Telemetry, Heartbeat and NotifyClientTermination, with which a client registers, stays registered and
  * leaves. */
+#include "broker/group/subscription_group.h"
 #include "os/clock.h"
 #include "serve/grpc/clients/clients.h"
 #include "serve/grpc/consume/renewal.h"
@@ -111,6 +112,14 @@ static void send_settings(const struct grpc_call *c, struct net_ref to, const st
         &(struct pb_telemetry_command){.status = &status_ok, .settings = settings_for(face_of(c), asked, c->arena)});
 }
 
+/* SDKs retry by their settings, and ask for them only every 5 minutes. */
+static bool note_retry_rule(const struct grpc_call *c, const struct pb_settings *s)
+{
+    const struct group *g =
+        s->subscription ? group_find(backend_of(c)->groups, resource_name(c->arena, s->subscription->group)) : NULL;
+    return g && clients_note_rule(face_of(c)->clients, c->metadata.client_id, group_retry_rule(g));
+}
+
 static void take_settings(const struct grpc_call *c, const struct pb_settings *s)
 {
     struct grpc_face *f = face_of(c);
@@ -145,6 +154,7 @@ static void take_settings(const struct grpc_call *c, const struct pb_settings *s
         grpc_end(c->stream, GRPC_RESOURCE_EXHAUSTED, "out of memory for the settings");
         return;
     }
+    (void)note_retry_rule(c, s);
     send_settings(c, c->stream, s);
 }
 
@@ -203,6 +213,8 @@ static void handle_heartbeat(struct grpc_call *c, const void *request)
     clients_heard(all, c->metadata.client_id);
     client_repeat_settings(c);
     const struct pb_settings *s = clients_get(all, c->metadata.client_id, c->arena, &stream, &away);
+    if (s && !away && note_retry_rule(c, s))
+        send_settings(c, stream, s);
     if (s == NULL)
         reply_unknown(c);
     else if (s->subscription && !check_group(rq->group, &status))

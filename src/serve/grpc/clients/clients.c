@@ -25,9 +25,10 @@ struct client_session {
      * of the stream. gone_ms: when the session expires if the client stays silent; 0 while it has a stream. */
     int64_t asked_ms, asked_elsewhere_ms;
     int64_t begun_ms, left_ms, gone_ms;
-    struct str id;    /* client id, the key in `sessions` */
-    struct str user;  /* who has sent the settings; empty: nobody with a name */
-    struct str group; /* of a consumer; null for a producer */
+    uint64_t rule_hash; /* see clients_note_rule */
+    struct str id;      /* client id, the key in `sessions` */
+    struct str user;    /* who has sent the settings; empty: nobody with a name */
+    struct str group;   /* of a consumer; null for a producer */
     struct list same_group;
     struct net_address peer;
     struct buf settings; /* encoded settings, as the client sent them */
@@ -214,6 +215,18 @@ bool clients_is_new(struct clients *cs, struct str id)
     bool is = s && s->gone_ms == 0 && clock_mono_ms() - s->begun_ms < CLIENT_SILENT_MS;
     pthread_mutex_unlock(&cs->lock);
     return is;
+}
+
+bool clients_note_rule(struct clients *cs, struct str id, struct str rule)
+{
+    uint64_t hash = rule.len ? str_hash(rule) : 0;
+    pthread_mutex_lock(&cs->lock);
+    struct client_session *s = map_get(&cs->sessions, id);
+    bool differs = s && s->rule_hash != hash;
+    if (differs)
+        s->rule_hash = hash;
+    pthread_mutex_unlock(&cs->lock);
+    return differs;
 }
 
 const struct pb_settings *clients_get(struct clients *cs, struct str id, struct arena *a, struct net_ref *stream,

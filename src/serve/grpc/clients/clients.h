@@ -49,6 +49,8 @@ bool clients_put(struct clients *cs, struct str id, struct str user, struct net_
  * PB_CLIENT_UNSPECIFIED if the client is unknown. */
 int32_t clients_type(struct clients *cs, struct str id, struct net_ref *stream);
 bool clients_is_new(struct clients *cs, struct str id); /* its settings have come within CLIENT_SILENT_MS */
+/* Notes the retry rule of the settings that the client is about to get. Returns whether its last ones had another. */
+bool clients_note_rule(struct clients *cs, struct str id, struct str rule);
 /* A client for lists. */
 struct client_listed {
     struct str id;
