@@ -154,11 +154,13 @@ static const char *unbound_consumers(struct plain *p)
     struct rmq_consumers all;
     struct rmq_consumer_info info;
     const char *names = "";
-    if (p->holders.count == 0 || rmq_consumers(c, NULL, str_from(p->name), &all, IGNORED))
-        return names;
-    for (size_t i = 0; i < all.clients.count && i < ASKED_MAX; i++) {
+    const char *broker = NULL;
+    for (size_t i = 0; broker == NULL && i < p->holders.count; i++)
+        if (rmq_consumers(c, p->holders.items[i].address, str_from(p->name), &all, IGNORED) == 0)
+            broker = p->holders.items[i].address;
+    for (size_t i = 0; broker && i < all.clients.count && i < ASKED_MAX; i++) {
         struct str id = all.clients.items[i].client_id;
-        if (rmq_consumer_info(c, NULL, str_from(p->name), id, false, &info, IGNORED))
+        if (rmq_consumer_info(c, broker, str_from(p->name), id, false, &info, IGNORED))
             continue;
         const struct json *told = json_parse(&c->arena, info.json, NULL), *has = json_get(told, "properties");
         const struct json *pops = json_get(told, "mqPopTable");

@@ -140,13 +140,20 @@ static int wish_key_hash(struct plain *p, struct wishes *w, struct err *err)
     return 0;
 }
 
+static bool is_pinned(struct plain *p)
+{
+    struct str list;
+    return plain_any_has(p, "--order", "true") ||
+           (rmq_pinned(&p->a->client, str_from(p->name), &list, IGNORED) == 0 && list.len);
+}
+
 static void warn_if_not_pinned(struct plain *p, const struct wishes *w)
 {
     const struct wish *hash = wish_find(w, KEY_HASH);
     struct str config;
     if (hash ? hash->value != NULL : plain_any_has(p, KEY_HASH, KEY_HASH_JAVA))
         return;
-    if (args_has(&p->a->args, "ordered") && p->masters.count > 1 &&
+    if ((args_has(&p->a->args, "ordered") || (hash && is_pinned(p))) && p->masters.count > 1 &&
         rmq_namesrv_config(&p->a->client, NULL, &config, IGNORED) == 0 &&
         !str_eqz(rmq_config_value(config, "orderMessageEnable"), "true"))
         plain_warn("producers learn of pinned queues only after: "
@@ -311,13 +318,6 @@ static int check_not_moved(const struct plain *p, const char *what, struct err *
     return 0;
 }
 
-static bool is_pinned(struct plain *p)
-{
-    struct str list;
-    return plain_any_has(p, "--order", "true") ||
-           (rmq_pinned(&p->a->client, str_from(p->name), &list, IGNORED) == 0 && list.len);
-}
-
 static void warn_if_keys_move(struct plain *p, const struct wishes *w)
 {
     const struct wish *queues = wish_find(w, "--writeQueueNums");
@@ -332,6 +332,9 @@ static void warn_if_keys_move(struct plain *p, const struct wishes *w)
         plain_warn(
             "the keys of gRPC and HTTP producers move to other queues. That keeps their order only if these producers are "
             "stopped, and all groups have read the topic to its end (crocket groups). Start them again after 30 s");
+    if (hash && hash->value == NULL && plain_any_has(p, KEY_HASH, KEY_HASH_JAVA) &&
+        plain_any_has(p, "message.type", "") && !wish_find(w, "message.type"))
+        plain_warn("the topic now refuses the message groups of SDKs; --type mixed or fifo allows them");
 }
 
 static int set(struct admin *a, struct err *err)

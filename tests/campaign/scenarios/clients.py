@@ -186,6 +186,9 @@ def measure(options, column, folder):
         ]
         if max(sends) > allowed_pause_s(row, column, options.balancer) or column == "idle" and max(waits) > 1:
             missed.append(f"{column}, {row}: a send took {max(sends):.0f} s, and a delivery {max(waits):.0f} s")
+    for row in {"java4", "java5", "spring"} & set(rows):
+        if "Connected: " not in (said := cluster.tool("set", "group", f"{row}-ordered", "--retries", "3", "-n", f"{cluster[3].address}:{NAMES}").stderr):
+            wrong[row].append(f"--retries does not name its ordered consumer: {said}")
     for machine in cluster.machines.values():
         machine.check()
     return wrong, missed
