@@ -1,7 +1,6 @@
 /* Handles the gRPC calls AckMessage, ChangeInvisibleDuration and ForwardMessageToDeadLetterQueue. */
 #include "base/list.h"
 #include "broker/group/consume_check.h"
-#include "serve/backend/needs.h"
 #include "serve/grpc/clients/clients.h"
 #include "serve/grpc/consume/renewal.h"
 #include <stdlib.h>
@@ -25,14 +24,14 @@ static bool read_receipt(const struct grpc_call *c, struct str handle, struct st
     return true;
 }
 
-/* A receive may have got the message from another broker. An unknown name is one that this broker had before. */
-static struct caller holder_of(const struct grpc_call *c, struct str broker)
+/* A receive may have got the message from another broker. One that is unknown is refused: here its handle could skip a message. */
+static struct caller holder_of(const struct grpc_call *c)
 {
     struct caller holder = caller_of(c);
-    holder.knows_no_routes = backend_of(c)->broker && backend_knows_broker(backend_of(c), broker);
+    holder.knows_no_routes = backend_of(c)->broker != NULL;
     return holder;
 }
-#define HOLDER(c, broker) ((const struct caller[]){holder_of(c, broker)})
+#define HOLDER(c) ((const struct caller[]){holder_of(c)})
 
 static bool check_expiry(const struct receipt *r, struct answer_status *s)
 {
@@ -101,7 +100,7 @@ static void start_ack(const struct grpc_call *c, struct one_ack *one, struct str
         check_expiry(&one->receipt, &one->status)) {
         const struct popped_message m = receipt_message(&all->arena, &one->receipt);
         one->op.done = acked;
-        if (backend_ack(backend_of(c), c->stream.loop, HOLDER(c, m.key.broker_name), &m, &one->op, &no))
+        if (backend_ack(backend_of(c), c->stream.loop, HOLDER(c), &m, &one->op, &no))
             return;
         status_refused(&one->status, &no);
     }
@@ -213,7 +212,7 @@ static void handle_change(struct grpc_call *c, const void *request)
         return;
     }
     const struct popped_message m = receipt_message(&ch->arena, &ch->receipt);
-    if (!backend_change_invisible(backend_of(c), c->stream.loop, HOLDER(c, m.key.broker_name), &m, ms,
+    if (!backend_change_invisible(backend_of(c), c->stream.loop, HOLDER(c), &m, ms,
                                   rq->suspend.has && rq->suspend.value, &ch->op, &no))
         refuse_change(ch, &no);
 }
@@ -241,7 +240,7 @@ static void handle_forward(struct grpc_call *c, const void *request)
         reply(c, &s.pb);
     else if (r.physical_offset < 0)
         reply_status(c, PB_INVALID_RECEIPT_HANDLE, "commit log offset is empty");
-    else if (!delivery_to_dead_letters(backend_of(c), face_of(c)->workers, HOLDER(c, r.pop.broker_name), &r,
+    else if (!delivery_to_dead_letters(backend_of(c), face_of(c)->workers, HOLDER(c), &r,
                                        &(struct letter_report){forwarded, face_of(c), c->stream}))
         reply_status(c, PB_TOO_MANY_REQUESTS, "too many messages wait for the dead letter queue: try again later");
 }
