@@ -3,7 +3,6 @@
  * proxy ignore. It counts if the topic exists in the namespace, unless the group already reads the topic outside of it.
  */
 #include "base/log.h"
-#include "broker/group/subscription_group.h"
 #include "broker/offset/logic_offset.h"
 #include "serve/grpc/face_int.h"
 #include "serve/grpc/prefetch.h"
@@ -45,12 +44,14 @@ static bool exists(const struct grpc_call *c, struct str topic)
 }
 
 /* Offsets on other servers are not known, so for their topics it is enough that they may exist. */
-static bool reads_outside(const struct grpc_call *c, struct str topic, const struct pb_resource *group)
+static bool reads_outside(const struct grpc_call *c, struct str topic, struct str topic_inside,
+                          const struct pb_resource *group)
 {
     const struct backend *be = backend_of(c);
     struct str inside = resource_name(c->arena, namespace_added(c, group));
     bool is_remote = needs_route(be, topic);
-    if ((be->broker && group_known(be->groups, inside)) || (is_remote && metadata_is_absent(be->metadata, topic)))
+    if ((be->broker && broker_group_reads(be->broker, inside, topic_inside)) ||
+        (is_remote && metadata_is_absent(be->metadata, topic)))
         return false;
     if (!exists(c, topic))
         return is_remote;
@@ -59,8 +60,8 @@ static bool reads_outside(const struct grpc_call *c, struct str topic, const str
     LOG_LIMITED(
         LOG_WARN, "grpc",
         "a consumer of Node.js reads topic %.*s outside of its namespace. To change that, delete that topic or, without a proxy, "
-        "create the group %.*s",
-        STR_ARG(topic), STR_ARG(inside));
+        "create the group %.*s and reset it in topic %.*s",
+        STR_ARG(topic), STR_ARG(inside), STR_ARG(topic_inside));
     return true;
 }
 
@@ -82,7 +83,8 @@ static bool complete_topic(void *arg, enum metadata_kind kind, const struct pb_r
     struct completion *k = arg;
     const struct grpc_call *c = k->call;
     const struct pb_resource *inside = kind == METADATA_TOPIC ? namespace_added(c, r) : NULL;
-    if (inside && exists(c, resource_name(c->arena, inside)) && !reads_outside(c, r->name, k->group)) {
+    if (inside && exists(c, resource_name(c->arena, inside)) &&
+        !reads_outside(c, r->name, resource_name(c->arena, inside), k->group)) {
         add_namespace(c, r);
         k->any = true;
     }
