@@ -46,6 +46,7 @@ bool broker_data_read(struct arena *arena, const struct json *json, struct broke
         .broker_name = json_str(json, "brokerName"),
         .zone_name = json_str(json, "zoneName"),
         .enable_acting_master = json_bool(json, "enableActingMaster", false),
+        .relays_sdks = json_bool(json, RELAYS_SDKS, false),
     };
     return body_is_object(json) && read_addrs(arena, json_get(json, "brokerAddrs"), out);
 }
@@ -66,6 +67,8 @@ void broker_data_write(struct jw *w, const struct broker_data *b, bool strict)
     write_addrs(w, b, strict);
     jw_members(w, JW("brokerName", b->broker_name), JW("cluster", b->cluster),
                JW_BOOL("enableActingMaster", b->enable_acting_master), JW("zoneName", b->zone_name));
+    if (b->relays_sdks)
+        jw_members(w, JW_BOOL(RELAYS_SDKS, true));
     jw_end_object(w);
 }
 

@@ -102,7 +102,7 @@ struct routes_registration {
     struct str zone;
     int64_t heartbeat_timeout_ms; /* negative if the broker does not send it */
     bool new_version;             /* 5.0 or later: the registration has enable_acting_master */
-    bool enable_acting_master;
+    bool enable_acting_master, relays_sdks;
     const struct topic_config_wrapper *topics;
     bool has_filter_servers; /* false: the filter servers of the last registration stay */
     const struct str *filter_servers;

@@ -323,6 +323,9 @@ static bool put_live(struct routes *r, const struct routes_registration *in, str
     if (out->new_connection)
         live->former_conn = live->conn;
     live->conn = in->conn;
+    if (live->relays_sdks != in->relays_sdks)
+        routes_forget_answers(r);
+    live->relays_sdks = in->relays_sdks;
     return set_filter_servers(r, live, in);
 }
 

@@ -11,11 +11,12 @@ from harness.machines import until
 from harness.peers import master_of, name_servers, start_cluster
 from harness.protocols import patiently
 from harness.protocols.admin_service import repeated
+from harness.protocols.frames import Connection
 from harness.protocols.grpc import OK, PRODUCER, Grpc, duration
 from harness.protocols.http2 import Channel, field
 from harness.servers import crocket, output, servers, will_say
 
-PUSH_CONSUMER = 2
+PUSH_CONSUMER, REGISTER_BROKER = 2, 103
 IS_BALANCED, REPLICA = sys.argv[1] == "true", "127.0.0.3:8081"
 
 
@@ -47,6 +48,17 @@ def routes_outlive_a_master():
     wanted = {("JAVA",): "1,2,3", ("GO",): "1,2,3", ("PYTHON",): "2,3", ("HTTP", "1.0.8"): "ipv4:2,1,3", ("HTTP", "1.0.9"): "2", ("RUST",): "2"}
     for client, text in (wanted | {("PYTHON", "5", b"broker-c"): "2,3"}).items():
         until(lambda client=client, text=text: hosts(*client) == ("mq" if IS_BALANCED else text), 30, f"{client} gets {text}")
+
+
+def a_group_with_an_older_replica_has_no_list():
+    older = dict(clusterName="DefaultCluster", brokerName="broker-b", brokerId=9, brokerAddr="127.0.0.9:10921", haServerAddr="", compressed="false", bodyCrc32=0)
+    connections = [Connection(address, 30) for address in name_servers()]
+    for connection in connections:
+        connection.ask(REGISTER_BROKER, older)
+    until(lambda: hosts("JAVA") == "2", 30, "Java gets only the master")
+    for connection in connections:
+        connection.socket.close()
+    until(lambda: hosts("JAVA") == "1,2,3", 30, "Java gets the list again")
 
 
 def keys_of_an_older_topic_keep_their_brokers():
@@ -83,7 +95,9 @@ def a_message_on_any_broker_wakes_a_receive():
         time.sleep(0.2)
         crocket(f"send --address {master_of(broker)} orders -m {broker}")
         handle = received(channel, stream)[broker]
-        assert field(channel.call("AckMessage", {1: {2: "simple"}, 2: {2: "orders"}, 3: {1: "id", 2: handle}})[0], 1, 1) == OK
+        for one in handle.replace(broker.encode(), b"unknown"), handle:
+            code = field(channel.call("AckMessage", {1: {2: "simple"}, 2: {2: "orders"}, 3: {1: "id", 2: one}})[0], 1, 1)
+            assert (code == OK) == (one == handle), (one, code)
     will_say(r"^simple +\d+ +0 ", "groups")
 
 
@@ -107,9 +121,10 @@ def the_namespace_of_node_counts():
     node = sdk("node", language="HTTP", namespace="red")
     assert field(node.call("QueryRoute", {1: {2: "only"}})[0], 1, 1) == OK
     assert list(received(node, receive(node, "fresh"))) == ["red"]
+    crocket("create group red%simple")  # as another subscription would
     assert list(received(node, receive(node, "simple"))) == ["outside"], "it has read that topic before"
-    crocket("create group red%simple")
-    assert list(received(node, receive(node, "simple"))) == ["red"]
+    crocket("reset group red%simple --topic red%orders --to start")
+    until(lambda: list(received(node, receive(node, "simple", wait_ms=500))) == ["red"], 30, "the replica has the offsets")
 
 
 def the_namespace_counts_for_topics_of_other_brokers():
@@ -177,6 +192,8 @@ if IS_BALANCED:
     keys_of_an_older_topic_keep_their_brokers()
     queues_are_the_weights_of_brokers()
     the_namespace_counts_for_topics_of_other_brokers()
+else:
+    a_group_with_an_older_replica_has_no_list()
 a_message_on_any_broker_wakes_a_receive()
 a_consumer_is_known_from_its_first_call()
 the_namespace_of_node_counts()

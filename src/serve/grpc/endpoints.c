@@ -33,7 +33,7 @@ static bool address_of(const struct grpc_face *f, struct str remoting, struct pb
 /* A later release for Node.js may add the scheme itself, and would then not connect at all. */
 static enum sdk_lists lists_of(const struct grpc_call *c)
 {
-    enum sdk_lists lists = limits_of(c)->enableControllerMode ? sdk_of(c->metadata.language)->lists : LISTS_NONE;
+    enum sdk_lists lists = sdk_of(c->metadata.language)->lists;
     struct str version = c->metadata.version;
     int32_t patch;
     bool is_known = str_starts(version, STR_LIT("1.0.")) && str_to_i32(str_skip(version, 4), &patch) &&
@@ -67,7 +67,7 @@ const struct pb_endpoints *endpoints_of(const struct grpc_call *c, const struct 
     struct pb_endpoints *e = arena_alloc(c->arena, sizeof *e);
     struct pb_address *list = arena_alloc(c->arena, b->addr_count * sizeof *list);
     struct str *replicas = arena_alloc(c->arena, b->addr_count * sizeof *replicas);
-    enum sdk_lists lists = lists_of(c);
+    enum sdk_lists lists = b->relays_sdks ? lists_of(c) : LISTS_NONE;
     size_t n = 0;
     if (e == NULL || list == NULL || replicas == NULL || !address_of(face_of(c), addr->addr, list))
         return NULL;

@@ -46,6 +46,7 @@ static void apply_registration(struct rem_request *rq, const struct register_bro
         .heartbeat_timeout_ms = h->heartbeat_timeout_millis,
         .new_version = !str_is_null(h->enable_acting_master),
         .enable_acting_master = str_ieq(h->enable_acting_master, STR_LIT("true")),
+        .relays_sdks = rem_ext(rq->cmd, RELAYS_SDKS).len > 0,
         .topics = &body->topics,
         .has_filter_servers = body->has_filter_servers,
         .filter_servers = body->filter_servers,

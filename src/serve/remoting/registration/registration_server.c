@@ -14,6 +14,7 @@
 #include "broker/counts/own_troubles.h"
 #include "broker/filter/filter_servers.h"
 #include "model/cluster_id.h"
+#include "model/route.h"
 #include "model/topic_list.h"
 #include "os/clock.h"
 #include "serve/remoting/registration/registration_int.h"
@@ -235,6 +236,8 @@ static bool send_topics(struct reg_server *s, struct topic_config *topics, size_
             .body_crc32 = (int32_t)crc32_message(text.data, text.len),
         };
         rem_schema_write(&register_broker_req_schema, &header, &call.frame);
+        if (conf->enableControllerMode && conf->grpcServerPort >= 0)
+            rem_frame_str(&call.frame, RELAYS_SDKS, STR_LIT("true"));
         s->in_flight++;
         s->last_version = *version;
         s->last_name = header.broker_name;
