@@ -83,6 +83,7 @@ def consumed(group, count, **more):
 
 
 def topics(brokers):
+    key_hash = {"key.hash": "java"}
     create = "create topic orders --queues 4 --retention 30d --ordered"
     assert "reserve.time" in crocket(f"{create} --dry-run").stdout
     expect_topic("orders")
@@ -90,7 +91,7 @@ def topics(brokers):
     await_routes("orders", brokers)
     assert result(create) == result("create topic orders") == "unchanged"
     refused("create topic orders --retention 7d", 1, "720 -> 168")
-    expect_topic("orders", 4, 4, True, 6, {"reserve.time": "720"})
+    expect_topic("orders", 4, 4, True, 6, key_hash | {"reserve.time": "720"})
     assert crocket("admin updateOrderConf -t orders -m get").stdout.count(":4") == brokers
     crocket("admin updateOrderConf -t orders -m delete")  # as after a creation that has failed halfway
     assert result(create) == "changed"
@@ -103,11 +104,11 @@ def topics(brokers):
     warns("set topic orders --retention default --dry-run", "consumed or not")
 
     assert printed("set topic orders --retention 90m --dry-run")["changes"][0]["kind"] == "topic"
-    expect_topic("orders", 4, 4, True, 6, {"reserve.time": "720"})
+    expect_topic("orders", 4, 4, True, 6, key_hash | {"reserve.time": "720"})
     assert result("set topic orders --retention 90m --type fifo") == "changed"
-    expect_topic("orders", 4, 4, True, 6, {"expire.after": "5400", "message.type": "FIFO"})
+    expect_topic("orders", 4, 4, True, 6, key_hash | {"expire.after": "5400", "message.type": "FIFO"})
     assert "no message stays behind" in crocket("set topic orders --queues 2 --retention 1w --unordered").stdout
-    expect_topic("orders", 4, 2, False, 6, {"reserve.time": "168", "message.type": "FIFO"})
+    expect_topic("orders", 4, 2, False, 6, key_hash | {"reserve.time": "168", "message.type": "FIFO"})
     crocket("set topic orders --retention default --attribute message.type=default")
     assert result("set topic orders --retention default") == "unchanged"
     assert "has these settings already" in crocket("set topic orders --retention default").stdout
@@ -121,7 +122,7 @@ def topics(brokers):
     refused("set topic orders --ordered", 1, "crocket resume topic")
     refused("send orders -m early", 1, "crocket resume topic")
     assert result("resume topic orders") == "resumed"
-    expect_topic("orders", 4, 2, False, 6, {})
+    expect_topic("orders", 4, 2, False, 6, key_hash)
     await_routes("orders", brokers)
 
 
@@ -136,11 +137,12 @@ def groups():
     assert "Rate limit of billing: 100/s\nPaused: billing" in crocket("groups").stdout
     crocket("set group billing --window 64 --handover calm --handover-limit 1m")
     limits = {"consume.rate": "100/s", "consume.window": "64", "handover": "calm", "handover.limit": "60"}
+    bound = {"retry.bound.times": "5", "retry.bound.delays": "1000/20000"}
     policy = dict(type="CUSTOMIZED", customizedRetryPolicy=dict(next=[1000, 20000]))
-    expect_group("billing", attributes=limits, retryMaxTimes=5, groupRetryPolicy=policy, consumeEnable=False)
+    expect_group("billing", attributes=limits | bound, retryMaxTimes=5, groupRetryPolicy=policy, consumeEnable=False)
     crocket("set group billing --rate off --window off --handover off")
     assert result("resume group billing") == "resumed"
-    expect_group("billing", attributes={}, retryMaxTimes=5, groupRetryPolicy=policy, consumeEnable=True)
+    expect_group("billing", attributes=bound, retryMaxTimes=5, groupRetryPolicy=policy, consumeEnable=True)
 
     crocket("create group blue --lane-of billing --lane-match env=blue --lane-idle 2m")
     expect_group("blue", attributes={"lane.of": "billing", "lane.property": "env", "lane.value": "blue", "lane.idle": "120"})
@@ -438,7 +440,7 @@ def secret_at(address, name):
 def a_master_lacks_the_group():
     limits = {"consume.rate": "5/s", "consume.window": "9"}
     changes = {
-        "set group {} --retries 4": dict(retryMaxTimes=4),
+        "set group {} --retries 4": dict(retryMaxTimes=4, attributes=limits | {"retry.bound.times": "4"}),
         "set group {} --rate off": dict(attributes={"consume.window": "9"}),
         "pause group {}": {},
         "resume group {}": dict(consumeEnable=True),
@@ -508,7 +510,9 @@ def brokers_differ():
     crocket("set topic orders --queues 6")
     assert "on 1 of 2 brokers" in crocket("create topic orders").stdout
     assert topic_at(A, "orders")[:2] == (6, 6) and topic_at(B, "orders") is None
-    assert "orderMessageEnable" in crocket("create topic both --ordered").stderr
+    assert "orderMessageEnable" not in crocket("create topic both --ordered").stderr
+    said = crocket("set topic both --key-hash default").stderr
+    assert "orderMessageEnable" in said and "message groups" in said, said
     crocket(f"admin updateTopic -b {B} -t both -a +expire.after=60")
     refused("create topic both --retention 60s", 1, "expire.after")
     crocket("set topic both --retention 2d")

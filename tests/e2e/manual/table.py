@@ -140,6 +140,7 @@ LEFT_OUT = {
     ("docs/upgrades.md", "sudo apt"): PACKAGES,
     ("docs/upgrades.md", "zones="): AWS,
     ("docs/upgrades.md", "aws"): AWS,
+    ("docs/java.md", "crocket server --ephemeral"): "e2e:examples, in Tested.java",
     ("docs/kubernetes.md", "docker"): KUBERNETES,
     ("docs/kubernetes.md", "for number"): KUBERNETES,
     ("docs/kubernetes.md", "helm"): KUBERNETES,
