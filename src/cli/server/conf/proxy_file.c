@@ -253,7 +253,8 @@ int proxy_file_apply(struct proxy_file *f, struct server_conf *c, struct err *er
         if (ours && set(f, c, ours, json_text(member), err))
             return -1;
         if (!is_read && (strcasestr(name, "auth") || strcasestr(name, "acl") || strcasestr(name, "tls")))
-            warn(f, key, "has no effect here; docs/access.md and docs/security.md describe users and TLS");
+            warn(f, key,
+                 "has no effect here; \"crocket help access\" and \"crocket help security\" describe users and TLS");
         else if (!is_read)
             idle = kept(f, arena_printf(&f->arena, "%s%s%s", idle, *idle ? ", " : "", name));
     }
