@@ -216,6 +216,7 @@ class Overload(Condition):
         self.servers["first"].set("waitTimeMillsInSendQueue", 1)
         for one in operations:
             one.client.send("x", BALLAST)  # so that a proxy knows the topic
+            one.client.close()  # on a busy machine its turn comes after the servers have closed idle connections
             one.client.burst = 0 if isinstance(one, SendBurst) else 500
 
 
