@@ -87,6 +87,12 @@ count_test() {
 # unexpected_skips: those that tests/run/expected_skips.txt does not have.
 unexpected_skips() { sed -n 's/^skipped: //p' "$notes" | grep -vxFf tests/run/expected_skips.txt; }
 
+# full_disks: brokers refuse messages there, so that tests fail for what seem to be many causes.
+full_disks() {
+    df -P "$root/build" /tmp | awk 'NR > 1 && $5 + 0 >= 85 && !seen[$1]++ {
+        print "the disk of " $6 " is " $5 + 0 " % full; from 90 % on brokers refuse messages, so free some space before you look for other causes" }'
+}
+
 results_end() {
     sort -u -o "$notes" "$notes"
     skipped=$(grep -c '^skipped: ' "$notes")
@@ -105,6 +111,7 @@ results_end() {
         say "FAIL  $advice"
         failed=$((failed + 1))
     fi
+    [ $failed -eq 0 ] || full_disks
     say "took $(($(date +%s) - began)) s, $retried retried"
     say "$passed passed, $failed failed, $skipped skipped"
     [ $failed -eq 0 ] && [ $((passed + skipped)) -gt 0 ]

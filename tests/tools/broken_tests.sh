@@ -96,4 +96,9 @@ ends 1 '4 passed, 1 failed, 0 skipped' by_ctest good three_checks ends_judge
 
 printf '#!/bin/sh\n%s\n' "$MISS" >cases/slow
 for runner in by_ctest one_by_one as_parts; do ends 1 '0 passed, 1 failed, 0 skipped' $runner slow; done
+
+# shellcheck disable=SC2317
+df() { printf '%s\n' head '/dev/a 100 94 6 94% /' '/dev/a 100 94 6 94% /'; }
+ends 1 '0 passed, 1 failed, 0 skipped' one_by_one loses
+[ "$(grep -c 'the disk of / is 94 % full' end)" = 1 ] || wrong 'the last lines do not name the full disk once'
 exit $is_wrong
