@@ -195,6 +195,23 @@ bool str_has_item(struct str list, char sep, struct str item)
     return false;
 }
 
+size_t str_item_count(struct str list, char sep)
+{
+    size_t count = 0;
+    for (struct str one; str_item(&list, sep, &one);)
+        count++;
+    return count;
+}
+
+struct str str_item_in_turn(struct str list, char sep, size_t turn)
+{
+    struct str one = STR_NULL;
+    size_t count = str_item_count(list, sep);
+    for (size_t i = 0; count && i <= turn % count; i++)
+        str_item(&list, sep, &one);
+    return one;
+}
+
 struct str str_put(char **at, struct str s)
 {
     struct str copy = str_is_null(s) ? s : str_make(*at, s.len);

@@ -90,6 +90,9 @@ bool str_split(struct str *rest, char sep, struct str *piece);
  * are skipped. */
 bool str_item(struct str *rest, char sep, struct str *item);
 bool str_has_item(struct str list, char sep, struct str item);
+size_t str_item_count(struct str list, char sep);
+/* The first item follows the last, so any turn has one. Returns the null string for a list without items. */
+struct str str_item_in_turn(struct str list, char sep, size_t turn);
 /* Takes the next word from the front of *rest; white space separates words. Returns the null string after the last
  * word. */
 struct str str_word(struct str *rest);

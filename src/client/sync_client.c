@@ -481,28 +481,12 @@ static enum worth worth_of(const struct rem_command *answer, bool is_denied)
     return answer->code == RESP_SUCCESS || !is_denied ? WORTH_FINAL : WORTH_LAST_CHOICE;
 }
 
-static size_t count_items(struct str list)
-{
-    size_t n = 0;
-    for (struct str one; str_item(&list, ';', &one);)
-        n++;
-    return n;
-}
-
-static struct str item_at(struct str list, size_t at)
-{
-    struct str one = STR_NULL;
-    while (str_item(&list, ';', &one) && at > 0)
-        at--;
-    return one;
-}
-
 int sync_call_any(struct sync_client *c, const char *addresses, struct rem_frame *f, struct str body,
                   struct rem_command *answer, struct err *err)
 {
     enum { AFTER_DENIAL_MS = 1000 /* a name server that hangs must not delay each new topic for long */ };
     const int64_t timeout_ms = c->timeout_ms;
-    const size_t count = count_items(str_from(addresses)), start = atomic_load(c->start);
+    const size_t count = str_item_count(str_from(addresses), ';'), start = atomic_load(c->start);
     struct str chosen = STR_NULL;
     enum worth last = WORTH_NOTHING, best = WORTH_NOTHING;
     bool is_denied = false;
@@ -511,7 +495,7 @@ int sync_call_any(struct sync_client *c, const char *addresses, struct rem_frame
     buf_add(&copy, c->out.data, c->out.len);
     const struct str unsent = buf_ok(&c->out) && buf_ok(&copy) ? buf_str(&copy) : STR_NULL;
     for (size_t at = start; best < WORTH_FINAL && at < start + count; at++) {
-        struct str one = item_at(str_from(addresses), at % count);
+        struct str one = str_item_in_turn(str_from(addresses), ';', at);
         rc = call_copy(c, one, *f, unsent, body, answer, err);
         /* Otherwise a machine that is off or hangs would delay every call by the timeout. */
         if (rc && best == WORTH_NOTHING && count > 1 && err->code != ECONNREFUSED)

@@ -87,6 +87,9 @@ static void finds_the_items_of_a_list(void **state)
     assert_true(str_has_item(STR_LIT("a, b c,"), ',', STR_LIT("b c")));
     assert_false(str_has_item(STR_LIT("a, b c,"), ',', STR_LIT("b")));
     assert_false(str_has_item(STR_NULL, ',', STR_LIT("")));
+    assert_int_equal(str_item_count(STR_LIT("a; ;b;"), ';'), 2);
+    assert_true(str_eqz(str_item_in_turn(STR_LIT("a; ;b;"), ';', 3), "b"));
+    assert_true(str_is_null(str_item_in_turn(STR_LIT(" ;"), ';', 3)));
     struct arena a = {0};
     struct str *items;
     assert_int_equal(arena_items(&a, STR_LIT("a, ,b"), ',', &items), 2);

@@ -125,17 +125,6 @@ static void answered(void *arg, const struct rem_command *response, enum rem_los
 }
 
 /* Returns the address whose turn it is. */
-static struct str address_at(struct str list, size_t turn)
-{
-    struct str rest = list, one = STR_NULL;
-    size_t count = 0;
-    while (str_item(&rest, ';', &one))
-        count++;
-    for (size_t i = 0; count && i <= turn % count; i++)
-        str_item(&list, ';', &one);
-    return one;
-}
-
 static void ask(struct away_question *q)
 {
     struct away *a = q->away;
@@ -143,7 +132,7 @@ static void ask(struct away_question *q)
     q->turn = a->turn;
     q->attempts++;
     struct rem_channel *ch =
-        rem_channel_to(&a->channels, a->loop, address_at(q->namesrv, q->turn), &rem_channel_protocol);
+        rem_channel_to(&a->channels, a->loop, str_item_in_turn(q->namesrv, ';', q->turn), &rem_channel_protocol);
     if (ch == NULL || !rem_channel_begin(ch, &call, REQ_GET_ROUTEINFO_BY_TOPIC, false)) {
         a->turn++;
         give_up(q, "cannot connect");
