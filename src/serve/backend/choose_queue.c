@@ -17,23 +17,22 @@ const struct known_broker *entry_next_writer(const struct metadata_entry *f, uns
     return any;
 }
 
-const struct known_broker *entry_with_queue(const struct metadata_entry *f, int32_t *queue_id)
-{
-    for (size_t i = 0; i < f->member_count; i++) {
-        if (*queue_id < f->members[i].writable)
-            return f->members[i].broker;
-        *queue_id -= f->members[i].writable;
-    }
-    *queue_id = -1;
-    return NULL;
-}
-
-static unsigned member_with_queue(const struct metadata_entry *f, int32_t queue_id)
+/* Turns the number of a queue among all into its id at the member that is returned; member_count: there are fewer queues. */
+static unsigned member_with_queue(const struct metadata_entry *f, int32_t *queue_id)
 {
     unsigned at = 0;
-    while ((queue_id -= f->members[at].writable) >= 0)
-        at++;
+    for (; at < f->member_count && *queue_id >= f->members[at].writable; at++)
+        *queue_id -= f->members[at].writable;
     return at;
+}
+
+const struct known_broker *entry_with_queue(const struct metadata_entry *f, int32_t *queue_id)
+{
+    unsigned at = member_with_queue(f, queue_id);
+    if (at < f->member_count)
+        return f->members[at].broker;
+    *queue_id = -1;
+    return NULL;
 }
 
 static int32_t seen_by_sdk(const struct broker_queues *q, const struct queue_choice *c)
@@ -68,8 +67,8 @@ struct queue_holder entry_choose(struct cluster_metadata *m, const struct metada
     } else if (c->rule == CHOOSE_ANY) {
         /* Not in turn: a client that alternates between topics would send each to the same broker. */
         unsigned turn = atomic_fetch_add(&m->next, 1);
-        b = entry_next_writer(
-            f, member_with_queue(f, (int32_t)(str_hash(str_make(&turn, sizeof turn)) % (uint64_t)queues)));
+        int32_t any = (int32_t)(str_hash(str_make(&turn, sizeof turn)) % (uint64_t)queues);
+        b = entry_next_writer(f, member_with_queue(f, &any));
         b = b ? b : entry_with_queue(f, &(int32_t){0}); /* it may be about to have a master */
     } else {
         id = by_hash                    ? route_key_queue(c->key, count)
