@@ -1,6 +1,7 @@
 #include "model/route.h"
 
 #include "model/json_fields.h"
+#include "model/topic_config.h"
 #include <stdlib.h>
 
 /* ---- QueueData ---- */

@@ -130,9 +130,6 @@ size_t cluster_info_count(const struct cluster_info *c); /* returns the number o
 /* Writes GetBrokerMemberGroupResponseBody, which has neither zone name nor acting master. */
 void broker_member_group_write(struct jw *w, const struct broker_data *group);
 
-/* Attribute of topics. Without it gRPC and HTTP have rules of their own for the queue of a key. */
-#define KEY_HASH      "key.hash"
-#define KEY_HASH_JAVA "java"
 /* Returns which of the queues of topic_route_key_queues has a key, as Java's SelectMessageQueueByHash does. count > 0. */
 int32_t route_key_queue(struct str key, int32_t count);
 

@@ -40,6 +40,10 @@ const char *topic_filter_type_name(enum topic_filter_type type);
 enum topic_filter_type topic_filter_type_parse(struct str name); /* returns SINGLE_TAG if the name is unknown */
 /* Returns a null string if the attribute is absent. */
 struct str topic_attribute_get(const struct topic_config *c, struct str key);
+/* An attribute. Without it gRPC and HTTP have rules of their own for the queue of a key, in place of route_key_queue. */
+#define KEY_HASH      "key.hash"
+#define KEY_HASH_JAVA "java"
+bool topic_has_key_hash(const struct topic_config *c);
 bool topic_config_eq(const struct topic_config *a,
                      const struct topic_config *b); /* compares all members; the order of attributes does not matter */
 /* Makes a deep copy in one malloc'd block: free() it. Returns NULL when out of memory. */

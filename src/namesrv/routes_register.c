@@ -258,7 +258,7 @@ static bool put_topics(struct routes *r, struct route_broker *b, const struct ro
                                  read_only ? c->perm & ~TOPIC_PERM_WRITE : c->perm,
                                  c->topic_sys_flag,
                                  in->broker_id != ROUTE_MASTER_ID,
-                                 topic_attribute_get(c, STR_LIT(KEY_HASH)).len > 0};
+                                 topic_has_key_hash(c)};
         if (!route_topic_put(r, c->name, &q) || !route_away_put(r, c))
             return false;
     }

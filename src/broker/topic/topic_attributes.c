@@ -3,7 +3,6 @@
 #include "broker/topic/topic_manager_int.h"
 
 #include "base/log.h"
-#include "model/route.h"
 #include "model/topic_retention.h"
 #include <errno.h>
 #include <stdio.h>
@@ -65,7 +64,7 @@ enum topic_messages topic_messages_of(const struct topic_config *c)
     for (int i = 0; message_types[i]; i++)
         if (str_eqz(type, message_types[i]))
             return (enum topic_messages)i;
-    return attribute_of(attributes_of(c), KEY_HASH).len ? TOPIC_MIXED : TOPIC_NORMAL;
+    return topic_has_key_hash(c) ? TOPIC_MIXED : TOPIC_NORMAL;
 }
 
 int32_t topic_lite_minutes(const struct topic_config *c)

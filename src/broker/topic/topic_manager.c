@@ -266,7 +266,7 @@ struct topic_entry *topic_entry_set(struct topic_manager *m, const struct topic_
     atomic_store(&e->t.order, c->order);
     e->t.batch = topic_is_batch(c);
     atomic_store(&e->t.compacted, topic_is_compacted(c));
-    atomic_store(&e->t.has_key_hash, topic_attribute_get(c, STR_LIT(KEY_HASH)).len > 0);
+    atomic_store(&e->t.has_key_hash, topic_has_key_hash(c));
     atomic_store(&e->t.messages, topic_messages_of(c));
     atomic_store(&e->t.lite_minutes, topic_lite_minutes(c));
     atomic_store(&e->t.reserve_hours, topic_reserve_hours(c));

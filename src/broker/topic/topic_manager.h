@@ -55,7 +55,7 @@ struct topic {
     atomic_bool closed;           /* it is being deleted: sends are refused, and pops find nothing */
     atomic_bool outdated;         /* see topic_emptied */
     atomic_bool compacted;        /* cleanup.policy=COMPACTION: messages need a key */
-    atomic_bool has_key_hash;     /* KEY_HASH in model/route.h */
+    atomic_bool has_key_hash;     /* KEY_HASH in model/topic_config.h */
     atomic_int messages;          /* type of its messages: a value of enum topic_messages */
     atomic_int mirror_role;       /* a value of enum mirror_role */
     _Atomic int64_t mirror_epoch; /* its number; -1: none */
