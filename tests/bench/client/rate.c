@@ -29,7 +29,10 @@ static crocket_client *client;
 static crocket_producer *producer;
 static bool pops;
 static atomic_bool ending;
-static sem_t room;
+/* How many more requests may be in flight; -1: the sender waits. A semaphore alone would enter the kernel for each result until the
+ * sender runs, which took a fifth of the client's time. */
+static atomic_long room;
+static sem_t has_room;
 
 static bool running(void)
 {
@@ -92,13 +95,15 @@ static void send_request(void (*done)(void *, crocket_message *, const crocket_e
 static void make_room(void *begun, crocket_message *m, const crocket_error *err)
 {
     ended((int64_t)(intptr_t)begun, err);
-    sem_post(&room);
+    if (atomic_fetch_add(&room, 1) < 0)
+        sem_post(&has_room);
 }
 
 static void *send_on(void *arg)
 {
     while (running()) {
-        sem_wait(&room);
+        if (atomic_fetch_sub(&room, 1) <= 0)
+            sem_wait(&has_room);
         send_request(make_room, measure_now_ns());
     }
     return NULL;
@@ -195,7 +200,8 @@ int main(int argc, char **argv)
     rate = atol(argument(argv, "rate", "5000"));
     body = malloc(size + sizeof(int64_t));
     memset(body, 'x', size);
-    sem_init(&room, 0, (unsigned)(under > batch ? under / batch : 1));
+    room = under > batch ? under / batch : 1;
+    sem_init(&has_room, 0, 0);
     client = crocket_client_new();
     crocket_set(client, "consumeFromWhere", "CONSUME_FROM_FIRST_OFFSET", NULL);
     if (pops) {
