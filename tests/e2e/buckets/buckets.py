@@ -54,7 +54,8 @@ class Broker:
         command = [self.crocket, "server", "--data", str(self.data), "--listen", "127.0.0.1", "--namesrv-port", str(at), "--broker-port", str(at + 5)]
         command += ["--grpc-port", "-1", "--console-port", "-1"]
         metrics = ["metricsExporterType=PROM", "metricsPromExporterHost=127.0.0.1", f"metricsPromExporterPort={at + 8}"]
-        for setting in ["tieredStoreEnable=true", "tieredStoreGroupCommitTimeout=500", *metrics, *self.settings]:
+        # On a busy machine the broker would shed the load of send(), which does not try again.
+        for setting in ["tieredStoreEnable=true", "tieredStoreGroupCommitTimeout=500", "waitTimeMillsInSendQueue=5000", *metrics, *self.settings]:
             command += ["--set", setting]
         if self.etc:
             command = ["unshare", "-m", "sh", "-c", 'mount --bind "$1" /etc && shift && exec "$@"', "sh", str(self.etc), *command]
