@@ -17,7 +17,7 @@ cmd_package() {
         shift
     done
     # shellcheck disable=SC2046
-    need $(build_needs) dpkg rpm busybox bash tzdata python ${RELEASE_KEY:+gpg} ${foreign:+arm64}
+    need $(build_needs) dpkg rpm busybox bash tzdata python python-headers ${RELEASE_KEY:+gpg} ${foreign:+arm64}
     prepare
     python_tools setuptools==80.9.0 || die 'setuptools, which makes the wheel, was not installed'
     build_executable release

@@ -1,13 +1,18 @@
-"""Puts libcrocket.so and its header into the wheel.
+"""Puts libcrocket.so, its header and the extension into the wheel.
 
 The library is the one that CROCKET_LIBRARY names, or the installed one if it fits the header. Else CMake builds it.
+The extension is left out if it cannot be compiled. It is optional when the package runs, too, so the wheel still fits
+every Python.
 """
 
 import ctypes
 import os
 import re
+import shlex
 import shutil
 import subprocess
+import sys
+import sysconfig
 import tempfile
 from pathlib import Path
 
@@ -45,14 +50,29 @@ def build_library(folder: Path) -> Path:
     return folder / "libcrocket.so"
 
 
+def build_extension(package: Path) -> None:
+    """Compile it with CC and CFLAGS. It finds the functions of libcrocket when it is loaded, and links nothing."""
+    command = [*shlex.split(os.environ.get("CC") or "cc"), "-shared", "-fPIC", "-O2", "-pthread", "-fvisibility=hidden"]
+    command += [f"-I{TOP / 'include'}", "-isystem", sysconfig.get_path("include"), "-DNDEBUG"]
+    command += [*shlex.split(os.environ.get("CFLAGS", "-s")), "-o", str(package / "_fast.abi3.so")]
+    try:
+        subprocess.run([*command, *sorted(TOP.glob("python/extension/*.c"))], check=True)
+    except (OSError, subprocess.CalledProcessError):
+        sys.stderr.write(
+            "warning: the extension of crocket was not compiled, so the package is several times slower: "
+            "install a C compiler and the headers of Python (python3-dev), and then the package again\n"
+        )
+
+
 class BuildWithLibrary(build_py):
-    """Adds the two files to the package."""
+    """Adds the three files to the package."""
 
     def run(self) -> None:
         """Copy what is written in Python, and then the rest."""
         super().run()
         package = Path(self.build_lib, "crocket")
         shutil.copy(TOP / "include/crocket/crocket.h", package)
+        build_extension(package)
         with tempfile.TemporaryDirectory() as folder:
             library = os.environ.get("CROCKET_LIBRARY") or installed_library() or build_library(Path(folder))
             shutil.copy(library, package / "libcrocket.so")

@@ -44,6 +44,7 @@ jdk|cmd:javac|default-jdk-headless|java-devel|openjdk17-jdk|jdk-openjdk
 maven|cmd:mvn|maven|maven|maven|maven
 go|cmd:go|golang-go|golang|go|go
 python|cmd:python3 py:ensurepip|python3-venv|python3|python3|python
+python-headers|pyh:Python.h|python3-dev|python3-devel|python3-dev|python
 pyyaml|py:yaml|python3-yaml|python3-pyyaml|py3-yaml|python-yaml
 curl|cmd:curl|curl|curl|curl|curl
 git|cmd:git|git|git|git|git
@@ -87,6 +88,7 @@ has() {
     hdr:*) echo "#include <${1#hdr:}>" | ${CC:-cc} -E -xc - >/dev/null 2>&1 ;;
     any:*) any_file "${1#any:}" ;;
     py:*) python3 -c "import ${1#py:}" >/dev/null 2>&1 ;;
+    pyh:*) [ -e "$(python3 -c 'import sysconfig; print(sysconfig.get_path("include"))' 2>/dev/null)/${1#pyh:}" ] ;;
     rt:*) ls "$(clang -print-resource-dir 2>/dev/null)"/lib/*/"${1#rt:}"* >/dev/null 2>&1 ;;
     esac
 }

@@ -22,8 +22,8 @@ from crocket import callbacks
 from crocket.aio_sends import Sends
 from crocket.base import milliseconds
 from crocket.callbacks import LATER, NOT_CONSUMED, PENDING, UNKNOWN
-from crocket.delivery import CANCELLED, LEFT_S, Result
-from crocket.library import Error, expect, lib
+from crocket.delivery import ACKNOWLEDGED, CANCELLED, LEFT_S, Result
+from crocket.library import Error, expect, fast, lib
 from crocket.logs import log
 from crocket.message import needed
 from crocket.sending import Batch, Send
@@ -471,9 +471,14 @@ class _Iterator:
     async def _next(self, caller: object) -> Message:
         consumer, caller = self._consumer, caller or asyncio.current_task()
         previous, self._fetch = self._fetch, None
-        with suppress(Error):  # it is closed
-            consumer._sync._fetches.before_fetch(caller, previous)
-        await asyncio.sleep(0)  # or a backlog would keep other tasks from running
+        if previous and fast and consumer._sync._fetches.is_alone(caller, previous):
+            message = await self._advance(previous)
+            if message is not None:
+                return message
+        else:
+            with suppress(Error):  # it is closed
+                consumer._sync._fetches.before_fetch(caller, previous)
+            await asyncio.sleep(0)  # or a backlog would keep other tasks from running
         while not consumer._closing:
             message, fetch = consumer._sync._next(caller, 0)
             if message is not None:
@@ -481,6 +486,22 @@ class _Iterator:
                 return message
             await consumer._wait_for_message(LEFT_S)
         raise StopAsyncIteration
+
+    async def _advance(self, fetch: Fetch) -> Message | None:
+        """Do the same with the loop's last fetch, which ends if the library has no message now."""
+        message = None
+        try:
+            previous: Any = fetch.messages.pop()
+            with suppress(Error):
+                previous._native.settle(previous, ACKNOWLEDGED)
+            await asyncio.sleep(0)
+            message = None if self._consumer._closing else fetch.advance(fetch.messages)
+        finally:
+            if message is None:
+                self._consumer._sync._fetches.remove(fetch)
+            else:
+                self._fetch = fetch
+        return message
 
     async def aclose(self) -> None:
         self._leave()

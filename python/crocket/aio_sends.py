@@ -112,7 +112,10 @@ class Sends:
 
     def _end(self, entry: _Entry, handle: int | None, error: Error | None) -> None:
         """Take a result, on the library's thread."""
-        entry.send.end(failed=error is not None)
+        if error or entry.timeout_ms is not None:
+            entry.send.end(failed=error is not None)
+        else:
+            entry.send.end_unread()
         self._ended.append((entry, kept(handle) if handle and entry.timeout_ms is not None else None, error))
         if not self._is_woken:
             self._is_woken = True

@@ -17,7 +17,7 @@ from numbers import Number
 from typing import TYPE_CHECKING, Any, Callable, Union, overload
 
 from crocket import callbacks, logs
-from crocket.library import Cause, Error, Handle, c_text, expect, lib, real_number, whole_number
+from crocket.library import WHY_SLOW, Cause, Error, Handle, c_text, expect, lib, real_number, whole_number
 from crocket.message import Queue, queue_handle, queue_of
 
 if TYPE_CHECKING:
@@ -82,6 +82,8 @@ class Client:
         self._handles: list[Handle] = []
         self._numbers: list[int] = []
         logs.connect()
+        if WHY_SLOW:
+            logs.log.info("crocket is several times slower without its extension, and %s", WHY_SLOW)
         self._client = self._own(lib.crocket_client_new(), lib.crocket_client_free)
         with suppress(Error):  # a system's library may be older than this setting
             self._client.call(lib.crocket_set, b"language", b"Python")

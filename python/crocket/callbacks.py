@@ -6,6 +6,9 @@ still call for something that has been closed.
 
 from __future__ import annotations
 
+import _thread
+import atexit
+import contextvars
 import ctypes
 import inspect
 import itertools
@@ -14,7 +17,7 @@ from contextlib import suppress
 from functools import partial
 from typing import Any
 
-from crocket.library import error_of
+from crocket.library import error_of, fast
 from crocket.logs import log
 
 CONSUMED, LATER, PENDING, NOT_HANDLED = range(4)
@@ -89,9 +92,13 @@ def _stored(numbers: Any, count: int) -> None:
     for number in numbers[:count]:
         try:
             _targets.pop(number)(None, None)
-        except BaseException:  # noqa: PERF203 - the other sends still need their results
-            with suppress(BaseException):  # a logging handler has failed too
-                log.exception("the callback of a send has failed")
+        except BaseException as error:  # noqa: PERF203 - the other sends still need their results
+            _log_failure(error)
+
+
+def _log_failure(error: BaseException) -> None:
+    with suppress(BaseException):  # a logging handler has failed too
+        log.error("the callback of a send has failed", exc_info=error)
 
 
 def _ask(failure: int, text: str, number: int, message: int) -> int:
@@ -110,5 +117,10 @@ def _ask(failure: int, text: str, number: int, message: int) -> int:
 _Asking = ctypes.CFUNCTYPE(ctypes.c_int, ctypes.c_void_p, ctypes.c_void_p)
 DONE = ctypes.CFUNCTYPE(None, ctypes.c_void_p, ctypes.c_void_p, ctypes.c_void_p)(_done)
 STORED = ctypes.CFUNCTYPE(None, ctypes.POINTER(ctypes.c_void_p), ctypes.c_size_t)(_stored)
-CONSUME = _Asking(partial(_ask, LATER, NOT_CONSUMED))
+_ask_handler = partial(_ask, LATER, NOT_CONSUMED)
+CONSUME = _Asking(_ask_handler)
 CHECK = _Asking(partial(_ask, UNKNOWN, NOT_CHECKED))
+if fast:
+    fast.adopt(Context=contextvars.Context, ask_handler=_ask_handler, log_failure=_log_failure)
+    CONSUME = fast.handler_function(_thread._local) or CONSUME
+    atexit.register(fast.before_exit)

@@ -12,8 +12,19 @@ from typing import TYPE_CHECKING, Any, Callable, overload
 from crocket import callbacks
 from crocket.base import Client, is_true, milliseconds
 from crocket.callbacks import CONSUMED, LATER, NOT_CONSUMED, NOT_HANDLED, PENDING
-from crocket.delivery import ACKNOWLEDGED, FAILED, Delivery, Fetch, Fetches, HandlerDelivery, Polled, Result, Source
-from crocket.library import Cause, Error, c_text, expect, lib, quick, whole_number
+from crocket.delivery import (
+    ACKNOWLEDGED,
+    FAILED,
+    Delivery,
+    Fetch,
+    Fetches,
+    HandlerDelivery,
+    Polled,
+    Result,
+    Source,
+    for_handler,
+)
+from crocket.library import Cause, Error, c_text, expect, fast, lib, quick, whole_number
 from crocket.logs import log
 from crocket.message import Message, Queue, queue_handle, queue_of
 
@@ -101,8 +112,8 @@ class Consumer(Client):
         source = Source(self._consumer)
 
         def deliver(handle: int) -> int:
-            delivery = HandlerDelivery(quick.crocket_message_keep(handle), source)
-            return take(delivery, Message._received(delivery))
+            message: Any = for_handler(handle, source)
+            return take(message._native, message)
 
         self._consumer.call(lib.crocket_consume, callbacks.CONSUME, self._target(deliver))
 
@@ -120,7 +131,7 @@ class Consumer(Client):
 
     def _outcome(self, returned: object) -> Result | None:
         """Tell what a handler's return means. None: nothing yet."""
-        if callbacks.handler_result(returned) == LATER:
+        if returned is not None and callbacks.handler_result(returned) == LATER:
             return FAILED
         return None if self._is_explicit else ACKNOWLEDGED
 
@@ -179,7 +190,8 @@ class Consumer(Client):
         )
 
     def _delivery_of(self, message: Message) -> Delivery:
-        expect("message", message, Message)
+        if type(message) is not Message:
+            expect("message", message, Message)
         delivery = message._native
         if not isinstance(delivery, Delivery) or delivery.source.consumer is not self._consumer:
             raise ValueError("this consumer has not received the message; a pickled copy does not count")
@@ -206,7 +218,7 @@ class Consumer(Client):
         handles: Any = (ctypes.c_void_p * most)()
         if not self._auto_commits:
             count = self._take(lib.crocket_poll, handles, timeout_ms)
-            messages = [Message._received(Delivery(handle, self._source)) for handle in handles[:count]]
+            messages = self._source.delivered(handles, count)
             if self._is_orderly and not self._is_explicit:
                 self._last_offsets.update((message.queue, message.offset) for message in messages)
             return messages
@@ -243,8 +255,12 @@ class Consumer(Client):
                     if self._consumer.is_open:
                         raise
                     return
-                if message is not None:
+                while message is not None:
                     yield message
+                    if fast and fetch and self._fetches.is_alone(threading.current_thread(), fetch):
+                        message = fetch.advance(fetch.messages)
+                    else:
+                        message = self._source.advance([]) if fast and self._is_explicit else None
         finally:
             if fetch:
                 fetch.leave()

@@ -7,14 +7,15 @@ loop, a thread, a task or a `with` is no evidence, and the message comes again.
 
 from __future__ import annotations
 
+import ctypes
 import math
 import threading
 import time
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any, Callable, NamedTuple
 
 from crocket.callbacks import CONSUMED, LATER, NOT_CONSUMED, NOT_HANDLED, PENDING
-from crocket.library import Handle, lib, quick
+from crocket.library import Error, Handle, fast, lib, quick
 from crocket.logs import log
 from crocket.message import Message, Native
 
@@ -49,18 +50,35 @@ def _reason_text(reason: str | BaseException | None) -> bytes | None:
 class Source:
     """Where messages have come from: a consumer's handler, or its fetches."""
 
-    is_open = True
-    """Its messages can still get a result of their own."""
-    has_results = False
+    __slots__ = ("consumer", "has_results", "is_open")
 
     def __init__(self, consumer: Handle) -> None:
-        self.consumer = consumer
+        self.consumer, self.has_results = consumer, False
+        self.is_open = True
+        """Its messages can still get a result of their own."""
+
+    def delivered(self, handles: Any, count: int) -> list[Message]:
+        """Make the messages for the first handles of an array."""
+        if fast:
+            messages: list[Message] = fast.delivered(ctypes.addressof(handles), count, self)
+            return messages
+        return [Message._received(Delivery(handle, self)) for handle in handles[:count]]
+
+    def advance(self, messages: list[Any]) -> Message | None:
+        """Acknowledge the message in the list, and replace it by one that the library has now. Needs the extension."""
+        try:
+            return fast.advance(self, messages)  # type: ignore[no-any-return]
+        except BaseException:  # the handler of a signal raises when the library returns
+            for message in messages:
+                with suppress(Error):  # it is closed, so the message comes again
+                    message._native.settle(message, UNSEEN)
+            raise
 
 
 class Delivery(Native):
     """A message that a consumer has given to the application."""
 
-    __slots__ = ("result", "source")
+    __slots__ = ("is_settling", "result", "source")
 
     def __init__(self, handle: int, source: Source) -> None:
         self.handle = handle
@@ -70,6 +88,7 @@ class Delivery(Native):
     def settle(self, message: Message, result: Result) -> bool:
         """Give it a result, unless it has one. Any thread may call this."""
         source = self.source
+        self.is_settling = True  # the extension takes no lock, so it must leave this message to us
         with source.consumer.lock:
             if self.result or not source.is_open:
                 return False
@@ -117,8 +136,18 @@ class HandlerDelivery(Delivery):
             result = self.result or outcome
             if result and outcome and not result.reason:
                 result = result._replace(reason=outcome.reason) if outcome.reason else result
-            self.result = result and Result(result.code)  # an exception refers to this message, by its traceback
+            # An exception refers to this message, by its traceback.
+            self.result = Result(result.code) if result and result.reason is not None else result
         return self._prepare(message, result) if result else PENDING
+
+
+def _for_handler(handle: int, source: Source) -> Message:
+    return Message._received(HandlerDelivery(quick.crocket_message_keep(handle), source))
+
+
+for_handler: Callable[[int, Source], Message] = fast.for_handler if fast else _for_handler
+if fast:
+    fast.adopt(Source=Source, Delivery=Delivery, HandlerDelivery=HandlerDelivery, ACKNOWLEDGED=ACKNOWLEDGED)
 
 
 class Polled(list[Message]):
@@ -149,8 +178,9 @@ class Fetch(Source):
     was_left_by_owner = False
 
     def __init__(self, consumer: Handle, owner: Any, handles: Any, count: int) -> None:
-        self.consumer, self.owner, self._handles = consumer, owner, handles
-        self.messages = [Message._received(Delivery(handle, self)) for handle in handles[:count]]
+        super().__init__(consumer)
+        self.owner, self._handles = owner, handles
+        self.messages = self.delivered(handles, count)
         self.deadline = math.inf
         """From then on, a fetch of another thread or task makes its messages come again."""
 
@@ -224,6 +254,14 @@ class Fetches:
                     self._end(fetch, failure)
                 elif polled is not None:  # another thread may continue a loop over the consumer, but not a poll
                     fetch.leave()
+
+    def is_alone(self, caller: object, previous: Fetch) -> bool:
+        """Tell whether before_fetch would only acknowledge the message of this loop. Its fetch can then advance."""
+        return previous.owner is caller and previous.is_open and len(self._open) == 1
+
+    def remove(self, fetch: Fetch) -> None:
+        """Forget one whose messages have their results."""
+        self._end(fetch, ABANDONED)
 
     def commit(self, caller: object) -> None:
         """Acknowledge all but what another thread or task may still be handling in a loop, or has failed on."""

@@ -18,6 +18,8 @@ from pathlib import Path
 from types import SimpleNamespace
 from typing import Any, Callable
 
+from crocket import extension
+
 FOLDER = Path(__file__).parent
 FLUSH_MS = 3_600_000  # of one wait in close(), which then waits again
 
@@ -118,12 +120,15 @@ def c_text(text: str, what: str = "a name") -> bytes:
 class Handle:
     """Something of the library. Once it was closed, the last one who still uses it frees it."""
 
+    __slots__ = ("__dict__", "_is_open", "_running", "_value", "lock")
+
     def __init__(self, name: str, value: int, free: Callable[[int], None]) -> None:
         self._name, self._value, self._free = name, value, free
         self.lock = threading.RLock()  # a signal handler may close it
         # Each call holds a lock of its own. A counter would stay too high after an ill-timed KeyboardInterrupt,
         # and close() would then not wait for messages in flight.
         self._calls: set[LockType] = set()
+        self._running = 0  # calls of the extension, which no KeyboardInterrupt can cut short
         self._is_open = True
         self._is_freed = False
 
@@ -157,7 +162,7 @@ class Handle:
 
     def _free_if_unused(self) -> None:
         with self.lock:
-            if self._is_freed or any(running.locked() for running in self._calls.copy()):
+            if self._is_freed or self._running or any(running.locked() for running in self._calls.copy()):
                 return
             self._is_freed = True
         self._free(self._value)
@@ -229,9 +234,12 @@ def _raising(function: Callable[..., Any]) -> Callable[..., Any]:
     return call
 
 
-def _load(kind: type[ctypes.CDLL]) -> Any:
+def _open(kind: type[ctypes.CDLL]) -> ctypes.CDLL:
     own = FOLDER / "libcrocket.so"
-    library = kind(str(own) if own.exists() else "libcrocket.so.1")
+    return kind(str(own) if own.exists() else "libcrocket.so.1")
+
+
+def _load(library: ctypes.CDLL) -> Any:
     header = re.sub(r"/\*.*?\*/", "", (FOLDER / "crocket.h").read_text(), flags=re.DOTALL)
     functions = SimpleNamespace()
     for result, name, text in re.findall(
@@ -248,8 +256,21 @@ def _load(kind: type[ctypes.CDLL]) -> Any:
     return functions
 
 
-lib: Any = _load(ctypes.CDLL)
-quick: Any = _load(ctypes.PyDLL)
+def _use_getters(functions: SimpleNamespace) -> None:
+    """Let the extension call those that only read a message."""
+    codes = {ctypes.c_char_p: "s", ctypes.c_void_p: "P", ctypes.c_int: "i", ctypes.c_int64: "q"}
+    for name, function in list(vars(functions).items()):
+        has_one_pointer = getattr(function, "argtypes", None) == [ctypes.c_void_p]
+        if name.startswith("crocket_message_") and has_one_pointer and function.restype in codes:
+            setattr(functions, name, fast.getter(codes[function.restype], extension.address_of(function)))
+
+
+lib: Any = _load(_open(ctypes.CDLL))
+quick: Any = _load(_open(ctypes.PyDLL))
+fast, WHY_SLOW = extension.load(_open(ctypes.CDLL))
+if fast:
+    fast.adopt(Handle=Handle)
+    _use_getters(quick)
 
 
 def version() -> str:

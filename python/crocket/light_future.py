@@ -5,12 +5,12 @@ from __future__ import annotations
 import _thread
 import threading
 from concurrent.futures import Future
-from typing import Any, TypeVar
+from typing import Any, Callable, TypeVar
 
 _T = TypeVar("_T")
 _RLock: Any = _thread.RLock  # type: ignore[attr-defined, unused-ignore]
 _MEMBERS = {"_condition", "_state", "_result", "_exception", "_waiters", "_done_callbacks"}
-_IS_AS_KNOWN = set(vars(Future())) == _MEMBERS  # so it is from Python 3.9 to 3.13
+IS_AS_KNOWN = set(vars(Future())) == _MEMBERS  # so it is from Python 3.9 to 3.13
 
 
 class _LazyCondition(_RLock):  # type: ignore[misc]
@@ -40,11 +40,27 @@ class _Sleeper:
     add_exception = add_result
 
 
+class _OnDemand:
+    """A member that the extension leaves out of a future. It ends one without a lock unless _is_watched is set."""
+
+    def __init__(self, name: str, make: Callable[[], object]) -> None:
+        self._name, self._make = name, make
+
+    def __get__(self, future: Any, _: object = None) -> Any:
+        if future is None:
+            return self
+        future._is_watched = True
+        return vars(future).setdefault(self._name, self._make())  # another thread may be faster
+
+
 class LightFuture(Future[_T]):
     """Behaves as a Future, also for concurrent.futures.wait and asyncio.wrap_future."""
 
+    _condition: Any = _OnDemand("_condition", _LazyCondition)
+    _waiters: Any = _OnDemand("_waiters", list)
+
     def __init__(self) -> None:
-        if not _IS_AS_KNOWN:
+        if not IS_AS_KNOWN:
             super().__init__()
             return
         members: Any = self
@@ -57,7 +73,7 @@ class LightFuture(Future[_T]):
 
         A signal handler may run at any point, and close() there waits for the thread that needs the lock to end this.
         """
-        if not _IS_AS_KNOWN or (timeout is not None and timeout <= 0):
+        if not IS_AS_KNOWN or (timeout is not None and timeout <= 0):
             return timeout
         members: Any = self
         sleeper = _Sleeper()

@@ -11,7 +11,7 @@ from datetime import datetime, timedelta, timezone
 from functools import lru_cache
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar, overload
 
-from crocket.library import Cause, Error, NamedNumber, c_text, expect, quick, real_number, whole_number
+from crocket.library import Cause, Error, NamedNumber, c_text, expect, fast, quick, real_number, whole_number
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
@@ -66,20 +66,31 @@ def needed(result: _T | None) -> _T:
     return result
 
 
-class Native:
-    """Owns a reference to a message of the library."""
+class Reference:
+    """Frees a message of the library at its own end."""
 
     __slots__ = ("handle",)
+    handle: int
     _free = staticmethod(quick.crocket_message_free)  # globals may be gone when the last messages are freed
-
-    def __init__(self, handle: int) -> None:
-        self.handle = handle
 
     def __del__(self) -> None:
         try:  # noqa: SIM105 - suppress() would cost time for each message
             self._free(self.handle)
         except AttributeError:  # a KeyboardInterrupt has ended __init__
             pass
+
+
+if fast and not TYPE_CHECKING:
+    Reference = fast.Reference
+
+
+class Native(Reference):
+    """Owns a reference to a message of the library."""
+
+    __slots__ = ()
+
+    def __init__(self, handle: int) -> None:
+        self.handle = handle
 
     def properties(self) -> dict[bytes, bytes]:
         """Read its properties."""
@@ -94,6 +105,7 @@ class Native:
 class Receipt:
     """What one send or one delivery has told about a message. The defaults are the class's, so making one is cheap."""
 
+    __slots__ = ("__dict__", "in_flight", "unread")
     id: bytes | None = None
     queue: Queue | None = None
     offset: int = -1
@@ -105,10 +117,20 @@ class Receipt:
     recall_handle: bytes | None = None
     failed: list[Native] | None = None
     """The library's message if the send has failed. The next send takes it, so that a duplicate has the same id."""
-    unread: Native | None = None
-    """The library's message if the send has succeeded, until somebody asks for the members above."""
-    in_flight: Native | None = None
-    """The library's message while it is being sent. Only its id may be read."""
+
+    def __init__(self) -> None:
+        self.unread: Native | None = None
+        """The library's message if the send has succeeded, until somebody asks for the members above."""
+        self.in_flight: Native | None = None
+        """The library's message while it is being sent. Only its id may be read."""
+
+    def __getstate__(self) -> dict[str, Any]:
+        """Leave out the library's messages."""
+        return {**vars(self), "failed": None, "unread": None, "in_flight": None}
+
+    def __setstate__(self, state: dict[str, Any]) -> None:
+        for name, value in state.items():
+            setattr(self, name, value)
 
     def take_failed(self) -> Native | None:
         """Return the message of a failed send, to one caller only."""
@@ -217,6 +239,9 @@ class Message:
         delay: deliver it so many seconds later. deliver_at: or at that time.
         priority: in topics with priorities.
         """
+        is_usual = queue is None and delay is None and deliver_at is None and priority is None
+        if is_usual and fast and fast.fill(self, topic, body, tag, keys, sharding_key, properties):
+            return
         self._read_topic: bytes | None = c_text(topic, "topic")
         self._read_body: bytes | None = body if type(body) is bytes else body_bytes(body)
         self._read_properties: dict[bytes, bytes] | None = {}
@@ -234,6 +259,12 @@ class Message:
             self._set(b"KEYS", b" ".join(c_text(word, "a key") for word in words))
         if sharding_key is not None:
             self._set(SHARDING_KEY, c_text(sharding_key, "sharding_key"))
+        self._set_delivery(delay, deliver_at, priority)
+        for name, value in () if properties is None else {**properties}.items():
+            if value is not None:
+                self[name] = value
+
+    def _set_delivery(self, delay: Any, deliver_at: datetime | None, priority: Any) -> None:
         if delay is not None:
             seconds = delay.total_seconds() if isinstance(delay, timedelta) else real_number("delay", delay)
             self._set(b"TIMER_DELAY_MS", b"%d" % round(seconds * 1000))
@@ -241,9 +272,6 @@ class Message:
             self._set(b"TIMER_DELIVER_MS", b"%d" % _ms("deliver_at", deliver_at))
         if priority is not None:
             self._set(b"_SYS_MSG_PRIORITY_", b"%d" % _priority(priority))
-        for name, value in () if properties is None else {**properties}.items():
-            if value is not None:
-                self[name] = value
 
     @classmethod
     def _received(cls, native: Native) -> Message:
@@ -329,7 +357,6 @@ class Message:
     def __getstate__(self) -> dict[str, Any]:
         """Leave out pointers, which mean nothing in another process."""
         receipt = copy.copy(self._receipt)
-        receipt.failed = receipt.unread = receipt.in_flight = None
         own_hash = hash(self) if receipt.id is None else self._hash  # a copy stands for the same message in a set
         return {**getattr(self, "__dict__", {}), **self._read_all(), "_receipt": receipt, "_hash": own_hash}
 
@@ -518,3 +545,7 @@ class Message:
     def stored(self) -> datetime | None:
         """When its broker stored it."""
         return _time(self._receipt.store_ms)
+
+
+if fast:
+    fast.adopt(Native=Native, Receipt=Receipt, Message=Message)

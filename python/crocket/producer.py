@@ -8,10 +8,10 @@ from typing import TYPE_CHECKING, Any, Callable, Union, overload
 from crocket import callbacks
 from crocket.base import Client, is_true, milliseconds
 from crocket.callbacks import COMMIT, ROLLBACK, UNKNOWN
-from crocket.library import Cause, Error, ProducerHandle, c_text, expect, lib, quick
+from crocket.library import Cause, Error, ProducerHandle, c_text, expect, fast, lib, quick
 from crocket.logs import log
 from crocket.message import Message, Native, body_bytes, needed
-from crocket.sending import Batch, Send, Submitted
+from crocket.sending import Batch, Send, submitted
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -80,12 +80,13 @@ class Producer(Client):
 
         The message may be changed and submitted again at once. Each future tells about its own send.
         """
-        send = Send(message)
-        future = Submitted(send, self._seen)
+        future = submitted(message, self)
+        if fast and fast.try_send(self._producer, future):
+            return future
         try:
-            self._begin(send, future.end)
+            self._begin(future._send, future.end)
         except Error:
-            send.end(failed=True)
+            future._send.end(failed=True)
             raise
         return future
 

@@ -7,14 +7,15 @@ import ctypes
 from typing import TYPE_CHECKING, Any, Callable
 
 from crocket.callbacks import DONE, STORED
-from crocket.library import Error, expect, lib, quick
-from crocket.light_future import LightFuture
+from crocket.library import Error, error_of, expect, fast, lib, quick
+from crocket.light_future import IS_AS_KNOWN, LightFuture
 from crocket.message import RESERVED, SHARDING_KEY, Message, Native, Receipt, kind_of, needed, queue_handle
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from crocket.library import Handle
+    from crocket.producer import Producer
 
 UNREAD_BYTES = 4096  # an unread receipt keeps a second copy of the body
 SMALL_BYTES = 16384  # compressing a larger body would keep other threads waiting
@@ -144,15 +145,39 @@ class Batch(Send):
             send.end(failed=False)  # the library gives a message of a batch a new id in any case
             send._receipt.status = self._receipt.status
 
+    def end_unread(self) -> None:
+        """Fill them in now: they belong to other messages of the library."""
+        self.end(failed=False)
+
+
+class _Unseen:
+    """Belongs to the future of a send with a stop. If the application drops that, it will never look."""
+
+    def __init__(self, send: Send, producer: Producer) -> None:
+        self._send, self._producer = send, producer
+
+    def __del__(self) -> None:
+        self._producer._seen(self._send)
+
 
 class Submitted(LightFuture[Message]):
-    """The future of a send. seen: called when the application has its result, or has dropped it."""
+    """The future of a send. It tells its producer when the application has its result, or has dropped it."""
 
-    _is_stored = False
+    __slots__ = (
+        "_done_callbacks",
+        "_exception",
+        "_is_stored",
+        "_is_watched",
+        "_producer",
+        "_result",
+        "_send",
+        "_state",
+    )
 
-    def __init__(self, send: Send, seen: Callable[[Send], None]) -> None:
+    def __init__(self, send: Send, producer: Producer) -> None:
         super().__init__()
-        self._send, self._seen = send, seen
+        self._send, self._producer = send, producer
+        self._is_stored, self._is_watched = False, True
 
     def cancel(self) -> bool:
         """Do nothing: a send cannot be cancelled."""
@@ -175,19 +200,39 @@ class Submitted(LightFuture[Message]):
             timeout = self._wait_unlocked(timeout)
         error = super().exception(timeout)
         if self._send.stop:
-            self._seen(self._send)
+            self._producer._seen(self._send)
         return error
-
-    def __del__(self) -> None:
-        if hasattr(self, "_seen") and self._send.stop:  # a KeyboardInterrupt may have ended __init__
-            self._seen(self._send)
 
     def end(self, _: int | None, error: Error | None) -> None:
         """Take the library's result."""
         if error:
             self._send.end(failed=True)
+            self._note_stop()
             self.set_exception(error)
         else:
             self._send.end_unread()
-            self.set_result(self._send.message())
-            self._is_stored = True
+            self.succeed()
+
+    def fail(self, error: int) -> None:
+        """Take an error of the library from the extension."""
+        self.end(None, error_of(error))
+
+    def succeed(self) -> None:
+        """Tell the application that the send has ended well."""
+        self._note_stop()
+        self.set_result(self._send.message())
+        self._is_stored = True
+
+    def _note_stop(self) -> None:
+        if self._send.stop:
+            self._unseen = _Unseen(self._send, self._producer)
+
+
+def _submitted(message: Message, producer: Producer) -> Submitted:
+    return Submitted(Send(message), producer)
+
+
+submitted = fast.submitted if fast and IS_AS_KNOWN else _submitted
+if fast:
+    fast.adopt(Send=Send, SMALL_BYTES=SMALL_BYTES, UNREAD_BYTES=UNREAD_BYTES)
+    fast.adopt(Submitted=Submitted, PENDING="PENDING", FINISHED="FINISHED")

@@ -2,8 +2,10 @@
 
 import argparse
 import os
+import shutil
 import subprocess
 import sys
+import sysconfig
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -48,6 +50,12 @@ def build_programs(programs: Path, library: Path) -> None:
     if library.exists():
         linked = [f"-I{ROOT}/include", str(library), f"-Wl,-rpath,{library.parent}"]
         subprocess.run([*cc, "-o", programs / "client", HERE / "client.c", *linked], check=True)
+        package = shutil.copytree(ROOT / "python/crocket", programs / "crocket")
+        for file in library, ROOT / "include/crocket/crocket.h":
+            shutil.copy(file, package)
+        shutil.copy(HERE / "client.py", programs)
+        extension = [f"-I{ROOT}/include", f"-I{sysconfig.get_path('include')}", *map(str, ROOT.glob("python/extension/*.c"))]
+        subprocess.run([*cc, "-shared", "-fPIC", "-fvisibility=hidden", "-o", package / "_fast.abi3.so", *extension], check=True)
     (programs / "memory").mkdir()
 
 

@@ -89,13 +89,13 @@ def replication(machine: Machine, crocket: Path) -> Setup:
     return Setup(loads.send(master), {"-master": master.process, "-replica": replica.process})
 
 
-def library_sending(machine: Machine, crocket: Path, tls: bool = False) -> Setup:
+def library_sending(machine: Machine, crocket: Path, tls: bool = False, in_python: bool = False) -> Setup:
     server = one_server(machine, crocket, counted=tls)
-    client, load = loads.application(machine, "send", 128, *["tls.enable=true"] * tls)
+    client, load = loads.application(machine, "send", 128, *["tls.enable=true"] * tls, in_python=in_python)
     return Setup(load, {"-client": client, "-server": server.process} if tls else {"": client})
 
 
-def library_consuming(work: str, *settings: str) -> Callable[[Machine, Path], Setup]:
+def library_consuming(work: str, *settings: str, in_python: bool = False) -> Callable[[Machine, Path], Setup]:
     def set_up(machine: Machine, crocket: Path) -> Setup:
         def fill(messages: int) -> None:
             client.held = True  # until the count begins
@@ -106,7 +106,7 @@ def library_consuming(work: str, *settings: str) -> Callable[[Machine, Path], Se
             load(messages)
 
         server = one_server(machine, crocket, counted=False)
-        client, load = loads.application(machine, work, WINDOW, *settings)
+        client, load = loads.application(machine, work, WINDOW, *settings, in_python=in_python)
         return Setup(consume, {"": client}, prepare=fill)
 
     return set_up
@@ -130,6 +130,10 @@ CASES = {
     "libcrocket-consume": Case(library_consuming("consume"), needs_library=True),
     "libcrocket-poll": Case(library_consuming("poll"), needs_library=True),
     "libcrocket-pop": Case(library_consuming("consume", "popConsumer=true"), needs_library=True),
+    "python-send": Case(partial(library_sending, in_python=True), 1024, needs_library=True),
+    "python-consume": Case(library_consuming("consume", in_python=True), 1024, needs_library=True),
+    "python-poll": Case(library_consuming("poll", in_python=True), 1024, needs_library=True),
+    "python-loop": Case(library_consuming("loop", in_python=True), 1024, needs_library=True),
     "tls-send": Case(partial(library_sending, tls=True), needs_library=True),
 }
 

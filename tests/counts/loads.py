@@ -3,6 +3,7 @@
 import itertools
 import json
 import socket
+import sys
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -213,7 +214,7 @@ def http_receive(server: Server) -> Load:
 # ---- libcrocket ----
 
 
-def application(machine: Machine, work: str, in_flight: int, *settings: str) -> tuple[Process, Load]:
+def application(machine: Machine, work: str, in_flight: int, *settings: str, in_python: bool = False) -> tuple[Process, Load]:
     def load(messages: int) -> None:
         assert process.child.stdin and process.child.stdout
         process.child.stdin.write(b"%d\n" % messages)
@@ -221,5 +222,6 @@ def application(machine: Machine, work: str, in_flight: int, *settings: str) -> 
         expect("output of the client", process.child.stdout.readline(), b"done\n")
 
     own = ["namesrvAddr=127.0.0.1:9876", "consumeFromWhere=CONSUME_FROM_FIRST_OFFSET", *settings]
-    process = machine.start("client", [str(machine.programs / "client"), work, TOPIC, str(in_flight), *own], counted=True)
+    program = [sys.executable, "-B", "-S", str(machine.programs / "client.py")] if in_python else [str(machine.programs / "client")]
+    process = machine.start("client", [*program, work, TOPIC, str(in_flight), *own], counted=True)
     return process, load

@@ -28,7 +28,7 @@ def toolchain() -> str:
     macros = subprocess.run(["cc", "-E", "-P", "-"], input="__clang_major__ __GNUC__", capture_output=True, text=True, check=True)
     clang, gcc = macros.stdout.split()
     compiler = f"clang {clang}" if clang.isdigit() else f"gcc {gcc}"
-    return f"{platform.machine()}{' with AVX2' * has_avx2}, {compiler}, {' '.join(platform.libc_ver())}"
+    return f"{platform.machine()}{' with AVX2' * has_avx2}, {compiler}, {' '.join(platform.libc_ver())}, Python {platform.python_version()}"
 
 
 def read(path: Path) -> tuple[str, dict[str, Counts]]:

@@ -3,7 +3,7 @@
 
 # test_counts [CASE...] [OPTION...]: builds the release, unless an option names an executable.
 test_counts() {
-    need compiler python valgrind ip setarch
+    need compiler python python-headers valgrind ip setarch
     case " $* " in
     *' --help '* | *' -h '*)
         PYTHONPATH=tests python3 -B -m counts --help

@@ -2,7 +2,7 @@
 # shellcheck shell=sh disable=SC2034,SC2154,SC2046,SC2086
 
 TEST_NEEDS='cmocka python pyyaml bash git curl ip nft procps setarch c++ certificates mkfs'
-E2E_NEEDS='bash jdk maven go python node make curl git ca pkgconf dpkg procps'
+E2E_NEEDS='bash jdk maven go python python-headers node make curl git ca pkgconf dpkg procps'
 E2E_WANTS='ip nft arping busybox tzdata umoci nginx chromium'
 
 # listed [OPTION...]: names of tests, one in each line, as $chosen has them.

@@ -6,9 +6,14 @@ costs clib_python 150 85
 clib_python_home=$E2E_BUILD/clib-python
 clib_python_files=$E2E_DIR/clib/python
 
-clib_python_pip() { CROCKET_LIBRARY=$(clib_library)/libcrocket.so "$clib_python_home/bin/pip" "$@" -q --no-deps --no-build-isolation; }
+clib_python_pip() {
+    CROCKET_LIBRARY=$(clib_library)/libcrocket.so CFLAGS="-g -Wall -Wextra -Wno-unused-parameter -Werror ${CLIB_CFLAGS:-}" \
+        "$clib_python_home/bin/pip" "$@" -q --no-deps --no-build-isolation
+}
+# Into python, and without its extension into python-plain.
 clib_python_wheel() {
-    clib_python_pip wheel "$CHECKOUT/python" -w "$E2E_WORK/wheel" && clib_python_pip install "$E2E_WORK"/wheel/*.whl --target "$E2E_WORK/python"
+    clib_python_pip wheel "$CHECKOUT/python" -w "$E2E_WORK/wheel" && clib_python_pip install "$E2E_WORK"/wheel/*.whl --target "$E2E_WORK/python" &&
+        cp -r "$E2E_WORK/python" "$E2E_WORK/python-plain" && rm "$E2E_WORK/python-plain/crocket/_fast.abi3.so"
 }
 # As it was committed, with the library that the loader finds. There is no compiler.
 clib_python_git() {
@@ -34,7 +39,12 @@ clib_python_fixture() {
     clib_python_pytest "$E2E_WORK/test_manual.py" "$clib_python_files/fixture_suite.py"
 }
 clib_python_pytest() {
-    CROCKET=$(realpath "$CROCKET") clib_python_run "$E2E_WORK/python" -B -m pytest -q -p no:cacheprovider --strict-markers "$@"
+    CROCKET=$(realpath "$CROCKET") clib_python_run "$E2E_WORK/${clib_python_package:-python}" -B -m pytest -q -p no:cacheprovider --strict-markers "$@"
+}
+# clib_python_plain SUITE...: without the extension.
+clib_python_plain() {
+    local clib_python_package=python-plain suite
+    for suite; do clib_python_pytest "$clib_python_files/${suite}_suite.py" || return; done
 }
 
 # clib_python_version VERSION: the tests of acknowledging with another interpreter, from conda-forge.
@@ -125,6 +135,9 @@ part_clib_python() {
     clib_python_begin 'clib_python: transactions with slow work and several workers' clib_python_pytest "$clib_python_files/transactions_suite.py"
     clib_python_begin 'clib_python: only evidence acknowledges' clib_python_pytest "$clib_python_files/acknowledge_suite.py"
     clib_python_begin 'clib_python: generated programs lose nothing' clib_python_pytest "$clib_python_files/generated_suite.py"
+    clib_python_begin 'clib_python: the extension changes no result and leaks nothing' clib_python_pytest "$clib_python_files/extension_suite.py"
+    clib_python_begin 'clib_python: sending and handlers without the extension' clib_python_plain values results transactions
+    clib_python_begin 'clib_python: acknowledging without the extension' clib_python_plain acknowledge generated
     if has_programs 'clib_python: Python 3.9 and 3.13' micromamba; then
         clib_python_begin 'clib_python: both with Python 3.9' clib_python_version 3.9
         clib_python_begin 'clib_python: both with Python 3.13' clib_python_version 3.13

@@ -1,0 +1,237 @@
+/* For delivery.py: messages that a consumer gives to the application. When they are acknowledged is decided there. */
+#include "extension.h"
+
+#include <pthread.h>
+#include <stdatomic.h>
+
+/* ---- making them ---- */
+
+/* Returns a Message with a Delivery that has no message of the library yet. */
+static PyObject *new_delivered(PyObject *class, PyObject *source)
+{
+    PyObject *delivery = allocate(class);
+    if (delivery == NULL)
+        return NULL;
+    replace(&SLOT(delivery, Delivery, source), source);
+    replace(&SLOT(delivery, Delivery, result), Py_None);
+    if (class == package.HandlerDelivery)
+        replace(&SLOT(delivery, HandlerDelivery, _is_running), Py_True);
+    PyObject *message = message_received(delivery);
+    Py_DECREF(delivery);
+    return message;
+}
+
+/* delivered(address, count, source): returns the Messages for an array of the library's, whose references it takes. */
+static PyObject *delivered(PyObject *module, PyObject *arguments)
+{
+    PyObject *address, *source;
+    Py_ssize_t count;
+    if (!PyArg_ParseTuple(arguments, "O!nO", &PyLong_Type, &address, &count, &source))
+        return NULL;
+    crocket_message **handles = PyLong_AsVoidPtr(address);
+    PyObject *list = PyList_New(0);
+    for (Py_ssize_t i = 0; i < count; i++) {
+        PyObject *message = list ? new_delivered(package.Delivery, source) : NULL;
+        if (message)
+            HANDLE_OF(SLOT(message, Message, _native)) = handles[i];
+        else
+            lib.message_free(handles[i]);
+        if (message == NULL || PyList_Append(list, message) < 0)
+            Py_CLEAR(list);
+        Py_XDECREF(message);
+    }
+    return list;
+}
+
+/* ---- Delivery.settle, for an acknowledgement that is the first result ---- */
+
+/* Returns whether it has done the work of settle(). The caller has entered the consumer's Handle. */
+static bool acknowledge(crocket_consumer *consumer, PyObject *delivery)
+{
+    PyObject *source = SLOT(delivery, Delivery, source);
+    if (SLOT(delivery, Delivery, result) != Py_None || SLOT(delivery, Delivery, is_settling) == Py_True ||
+        SLOT(source, Source, is_open) != Py_True)
+        return false;
+    replace(&SLOT(delivery, Delivery, result), package.ACKNOWLEDGED);
+    replace(&SLOT(source, Source, has_results), Py_True);
+    lib.ack(consumer, HANDLE_OF(delivery));
+    return true;
+}
+
+static PyObject *original_settle;
+
+static PyObject *settle(PyObject *delivery, PyObject *arguments)
+{
+    PyObject *handle = SLOT(SLOT(delivery, Delivery, source), Source, consumer);
+    bool is_ack = PyTuple_Size(arguments) == 2 && PyTuple_GetItem(arguments, 1) == package.ACKNOWLEDGED;
+    crocket_consumer *consumer = is_ack ? handle_enter(handle) : NULL;
+    if (consumer == NULL)
+        return call_original(original_settle, delivery, arguments, NULL);
+    if (acknowledge(consumer, delivery))
+        return handle_leave(handle, ref(Py_True));
+    return handle_leave(handle, call_original(original_settle, delivery, arguments, NULL));
+}
+
+/* ---- the next message of a loop ---- */
+
+/* Acknowledges the message in the list, if there is one, and removes it. Returns false for an exception. */
+static bool end_previous(crocket_consumer *consumer, PyObject *messages)
+{
+    if (PyList_Size(messages) == 0)
+        return true;
+    PyObject *message = PyList_GetItem(messages, 0), *delivery = SLOT(message, Message, _native);
+    if (!is_instance(delivery, package.Delivery) ||
+        (SLOT(delivery, Delivery, result) == Py_None && !acknowledge(consumer, delivery))) {
+        PyObject *settled = PyObject_CallMethod(delivery, "settle", "OO", message, package.ACKNOWLEDGED);
+        if (settled == NULL)
+            return false;
+        Py_DECREF(settled);
+    }
+    return PyList_SetSlice(messages, 0, 1, NULL) == 0;
+}
+
+static PyObject *take_next(crocket_consumer *consumer, PyObject *source, PyObject *messages)
+{
+    PyObject *message = new_delivered(package.Delivery, source);
+    if (message == NULL)
+        return NULL;
+    crocket_message *m = NULL;
+    if (SLOT(source, Source, is_open) == Py_True) {
+        PyThreadState *thread = PyEval_SaveThread();
+        lib.take_many(consumer, &m, 1, 0, NULL);
+        PyEval_RestoreThread(thread);
+    }
+    HANDLE_OF(SLOT(message, Message, _native)) = m;
+    if (m && PyList_Append(messages, message) == 0)
+        return message;
+    Py_DECREF(message);
+    return m ? NULL : ref(Py_None);
+}
+
+/* advance(source, messages): for Source.advance, which needs the new message in the list after an exception. */
+static PyObject *advance(PyObject *module, PyObject *arguments)
+{
+    PyObject *source, *messages;
+    if (!PyArg_UnpackTuple(arguments, "advance", 2, 2, &source, &messages))
+        return NULL;
+    if (!is_instance(source, package.Source) || !PyList_Check(messages))
+        return PyErr_Format(PyExc_TypeError, "advance needs a Source and a list");
+    PyObject *handle = SLOT(source, Source, consumer);
+    crocket_consumer *consumer = handle_enter(handle);
+    if (consumer == NULL)
+        return ref(Py_None);
+    return handle_leave(handle, end_previous(consumer, messages) ? take_next(consumer, source, messages) : NULL);
+}
+
+struct shortcut delivery_shortcuts[] = {
+    {&package.Delivery, {"settle", settle, METH_VARARGS, NULL}, &original_settle, false},
+    {0},
+};
+
+/* ---- handlers, on the library's threads ---- */
+
+/* for_handler(handle, source): returns the Message for a handler, with a reference of its own. */
+static PyObject *for_handler(PyObject *module, PyObject *arguments)
+{
+    PyObject *handle, *source;
+    if (!PyArg_UnpackTuple(arguments, "for_handler", 2, 2, &handle, &source))
+        return NULL;
+    crocket_message *m = PyLong_AsVoidPtr(handle);
+    PyObject *message = m ? new_delivered(package.HandlerDelivery, source) : NULL;
+    if (message)
+        HANDLE_OF(SLOT(message, Message, _native)) = lib.message_keep(m);
+    return message;
+}
+
+/*
+ * Python makes a thread state for each callback, and maps and unmaps memory for its stack, which costs more than all
+ * the rest. So a thread keeps its state, and what a handler has left in threading.local and contextvars is dropped
+ * instead.
+ */
+static pthread_key_t kept_state;
+static atomic_int dropping; /* threads in drop_state */
+static atomic_bool is_exiting;
+
+/* At the end of a thread, without the GIL. */
+static void drop_state(void *state)
+{
+    dropping++;
+    if (!is_exiting) {
+        PyEval_RestoreThread(state);
+        PyThreadState_Clear(state);
+        PyEval_SaveThread();
+        PyThreadState_Delete(state);
+    }
+    dropping--;
+}
+
+/* For atexit. Python then frees the states itself, while the threads of a consumer that a handler has closed may end. */
+static PyObject *before_exit(PyObject *module, PyObject *unused)
+{
+    is_exiting = true;
+    PyThreadState *thread = PyEval_SaveThread();
+    while (dropping)
+        sched_yield();
+    PyEval_RestoreThread(thread);
+    return ref(Py_None);
+}
+
+static void after_fork(void)
+{
+    dropping = 0;
+}
+
+static enum crocket_result ask_handler(void *number, crocket_message *m)
+{
+    static PyObject *run;
+    if (run == NULL)
+        run = PyUnicode_InternFromString("run");
+    PyObject *context = run ? PyObject_CallObject(package.Context, NULL) : NULL;
+    PyObject *target = context ? PyLong_FromVoidPtr(number) : NULL, *handle = target ? PyLong_FromVoidPtr(m) : NULL;
+    PyObject *code =
+        handle ? PyObject_CallMethodObjArgs(context, run, package.ask_handler, target, handle, NULL) : NULL;
+    enum crocket_result result = CROCKET_RECONSUME_LATER;
+    if (code)
+        result = (enum crocket_result)PyLong_AsLong(code);
+    else
+        PyErr_WriteUnraisable(package.ask_handler);
+    Py_XDECREF(code);
+    Py_XDECREF(handle);
+    Py_XDECREF(target);
+    Py_XDECREF(context);
+    return result;
+}
+
+static enum crocket_result on_message(void *number, crocket_message *m)
+{
+    PyGILState_STATE gil = PyGILState_Ensure();
+    if (pthread_getspecific(kept_state) == NULL && pthread_setspecific(kept_state, PyThreadState_Get()) == 0)
+        PyGILState_Ensure(); /* without a release, so the state stays */
+    enum crocket_result result = ask_handler(number, m);
+    PyObject *locals = PyThreadState_GetDict();
+    if (locals)
+        PyDict_Clear(locals);
+    PyGILState_Release(gil);
+    return result;
+}
+
+/* handler_function(local): returns the address of a crocket_consume_fn. local: the class threading.local.
+ * None: this Python keeps the values of that class where they cannot be dropped. */
+static PyObject *handler_function(PyObject *module, PyObject *local)
+{
+    PyObject *locals = PyThreadState_GetDict();
+    Py_ssize_t before = locals ? PyDict_Size(locals) : 0;
+    PyObject *probe = PyObject_CallObject(local, NULL);
+    if (probe == NULL)
+        return NULL;
+    bool can_drop = locals && PyDict_Size(locals) > before;
+    Py_DECREF(probe);
+    if (!can_drop || pthread_atfork(NULL, NULL, after_fork) != 0 || pthread_key_create(&kept_state, drop_state) != 0)
+        return ref(Py_None);
+    return PyLong_FromVoidPtr((void *)on_message);
+}
+
+PyMethodDef delivery_functions[] = {
+    {"delivered", delivered, METH_VARARGS, NULL},         {"advance", advance, METH_VARARGS, NULL},
+    {"for_handler", for_handler, METH_VARARGS, NULL},     {"before_exit", before_exit, METH_NOARGS, NULL},
+    {"handler_function", handler_function, METH_O, NULL}, {0}};
