@@ -35,6 +35,15 @@ static struct buf handle_of(const struct popped_message *m)
     return text;
 }
 
+/* A receive may have got the message from another broker, so a handle goes to the broker that it names, whoever sends it.
+ * One that is unknown is refused: here its handle could skip a message. A proxy has no messages, and always forwards. */
+static struct caller holder_of(const struct backend *be, const struct caller *c)
+{
+    struct caller holder = *c;
+    holder.knows_no_routes |= be->broker != NULL;
+    return holder;
+}
+
 static bool start(struct backend *be, struct net_loop *loop, const struct popped_message *m,
                   const struct remote_call *call, struct pop_ack_op *op, struct refusal *no)
 {
@@ -52,11 +61,12 @@ static bool start(struct backend *be, struct net_loop *loop, const struct popped
 bool backend_ack(struct backend *be, struct net_loop *loop, const struct caller *c, const struct popped_message *m,
                  struct pop_ack_op *op, struct refusal *no)
 {
-    if (!is_remote(be, REQ_ACK_MESSAGE) && !is_for_others(be, c, m->key.broker_name))
+    const struct caller holder = holder_of(be, c);
+    if (!is_remote(be, REQ_ACK_MESSAGE) && !is_for_others(be, &holder, m->key.broker_name))
         return pop_ack(local_loop(be, loop), c, m, op, no);
     struct buf handle = handle_of(m);
     bool ok = start(be, loop, m,
-                    REMOTE_CALL(m->key.broker_name, c, REQ_ACK_MESSAGE, ack_req, .consumer_group = m->key.group,
+                    REMOTE_CALL(m->key.broker_name, &holder, REQ_ACK_MESSAGE, ack_req, .consumer_group = m->key.group,
                                 .topic = m->key.topic, .queue_id = m->key.queue_id, .extra_info = buf_str(&handle),
                                 .offset = m->offset, .lite_topic = m->lite_topic),
                     op, no);
@@ -68,13 +78,15 @@ bool backend_change_invisible(struct backend *be, struct net_loop *loop, const s
                               const struct popped_message *m, int64_t invisible_ms, bool suspend, struct pop_ack_op *op,
                               struct refusal *no)
 {
-    if (!is_remote(be, REQ_CHANGE_MESSAGE_INVISIBLETIME) && !is_for_others(be, c, m->key.broker_name))
+    const struct caller holder = holder_of(be, c);
+    if (!is_remote(be, REQ_CHANGE_MESSAGE_INVISIBLETIME) && !is_for_others(be, &holder, m->key.broker_name))
         return pop_change_invisible(local_loop(be, loop), c, m, invisible_ms, suspend, op, no);
     struct buf handle = handle_of(m);
-    struct remote_call *call = REMOTE_CALL(
-        m->key.broker_name, c, REQ_CHANGE_MESSAGE_INVISIBLETIME, change_invisible_req, .consumer_group = m->key.group,
-        .topic = m->key.topic, .queue_id = m->key.queue_id, .extra_info = buf_str(&handle), .offset = m->offset,
-        .lite_topic = m->lite_topic, .invisible_time = invisible_ms, .suspend = suspend, .failure_reason = m->reason);
+    struct remote_call *call =
+        REMOTE_CALL(m->key.broker_name, &holder, REQ_CHANGE_MESSAGE_INVISIBLETIME, change_invisible_req,
+                    .consumer_group = m->key.group, .topic = m->key.topic, .queue_id = m->key.queue_id,
+                    .extra_info = buf_str(&handle), .offset = m->offset, .lite_topic = m->lite_topic,
+                    .invisible_time = invisible_ms, .suspend = suspend, .failure_reason = m->reason);
     call->wait_ms = CHANGE_MS;
     bool ok = start(be, loop, m, call, op, no);
     buf_free(&handle);
@@ -84,11 +96,12 @@ bool backend_change_invisible(struct backend *be, struct net_loop *loop, const s
 bool backend_send_back(struct backend *be, const struct caller *c, struct str broker_name,
                        const struct send_back_args *a, struct refusal *no)
 {
+    const struct caller holder = holder_of(be, c);
     const struct remote_call *call = REMOTE_CALL(
-        broker_name, c, REQ_CONSUMER_SEND_MSG_BACK, send_back_req, .offset = a->physical_offset, .group = a->group,
-        .delay_level = a->delay_level, .origin_topic = a->stored_in, .unit_mode = a->unit_mode,
+        broker_name, &holder, REQ_CONSUMER_SEND_MSG_BACK, send_back_req, .offset = a->physical_offset,
+        .group = a->group, .delay_level = a->delay_level, .origin_topic = a->stored_in, .unit_mode = a->unit_mode,
         .max_reconsume_times = a->max_reconsume_times ? a->max_reconsume_times : -1, .failure_reason = a->reason);
-    if (is_remote(be, call->code) || is_for_others(be, c, broker_name))
+    if (is_remote(be, call->code) || is_for_others(be, &holder, broker_name))
         return remote_wait(be, call, NULL, NULL, NULL, no);
     return send_back(be->broker, c, a, no) ||
            (became_remote(be, call->code) && remote_wait(be, call, NULL, NULL, NULL, no));

@@ -33,9 +33,8 @@ static struct dead_letter *new_letter(struct backend *be, const struct caller *c
     if (l == NULL)
         return NULL;
     l->backend = be;
-    l->by = (struct caller){.peer = &l->peer,
-                            .user = c ? access_keep(c->user) : NULL,
-                            .knows_no_routes = c ? c->knows_no_routes : be->broker != NULL};
+    l->by = (struct caller){
+        .peer = &l->peer, .user = c ? access_keep(c->user) : NULL, .knows_no_routes = c && c->knows_no_routes};
     if (c)
         l->peer = *c->peer;
     l->receipt = receipt_copy(&l->arena, r);

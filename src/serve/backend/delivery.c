@@ -27,7 +27,7 @@ static void returned(struct broker_loop *bl, struct pop_ack_op *op, const struct
 void delivery_give_back(const struct recipient *r, const struct receipt *receipt)
 {
     static const struct net_address nobody;
-    const struct caller self = {.peer = &nobody, .knows_no_routes = r->backend->broker != NULL};
+    const struct caller self = {.peer = &nobody};
     /* While the server stops, nothing can be stored: the message comes again when its invisible time ends. */
     struct returning *one = net_loop_current() ? calloc(1, sizeof *one) : NULL;
     struct refusal no;

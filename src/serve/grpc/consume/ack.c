@@ -24,15 +24,6 @@ static bool read_receipt(const struct grpc_call *c, struct str handle, struct st
     return true;
 }
 
-/* A receive may have got the message from another broker. One that is unknown is refused: here its handle could skip a message. */
-static struct caller holder_of(const struct grpc_call *c)
-{
-    struct caller holder = caller_of(c);
-    holder.knows_no_routes = backend_of(c)->broker != NULL;
-    return holder;
-}
-#define HOLDER(c) ((const struct caller[]){holder_of(c)})
-
 static bool check_expiry(const struct receipt *r, struct answer_status *s)
 {
     if (!receipt_expired(r))
@@ -100,7 +91,7 @@ static void start_ack(const struct grpc_call *c, struct one_ack *one, struct str
         check_expiry(&one->receipt, &one->status)) {
         const struct popped_message m = receipt_message(&all->arena, &one->receipt);
         one->op.done = acked;
-        if (backend_ack(backend_of(c), c->stream.loop, HOLDER(c), &m, &one->op, &no))
+        if (backend_ack(backend_of(c), c->stream.loop, CALLER(c), &m, &one->op, &no))
             return;
         status_refused(&one->status, &no);
     }
@@ -212,7 +203,7 @@ static void handle_change(struct grpc_call *c, const void *request)
         return;
     }
     const struct popped_message m = receipt_message(&ch->arena, &ch->receipt);
-    if (!backend_change_invisible(backend_of(c), c->stream.loop, HOLDER(c), &m, ms,
+    if (!backend_change_invisible(backend_of(c), c->stream.loop, CALLER(c), &m, ms,
                                   rq->suspend.has && rq->suspend.value, &ch->op, &no))
         refuse_change(ch, &no);
 }
@@ -240,7 +231,7 @@ static void handle_forward(struct grpc_call *c, const void *request)
         reply(c, &s.pb);
     else if (r.physical_offset < 0)
         reply_status(c, PB_INVALID_RECEIPT_HANDLE, "commit log offset is empty");
-    else if (!delivery_to_dead_letters(backend_of(c), face_of(c)->workers, HOLDER(c), &r,
+    else if (!delivery_to_dead_letters(backend_of(c), face_of(c)->workers, CALLER(c), &r,
                                        &(struct letter_report){forwarded, face_of(c), c->stream}))
         reply_status(c, PB_TOO_MANY_REQUESTS, "too many messages wait for the dead letter queue: try again later");
 }

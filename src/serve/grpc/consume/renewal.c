@@ -296,7 +296,7 @@ static void changed(struct broker_loop *bl, struct pop_ack_op *op, const struct 
 static void change(struct renewal *r, struct renewed_message *e)
 {
     const struct net_address nobody = {0};
-    const struct caller self = {.peer = &nobody, .knows_no_routes = r->face->backend->broker != NULL};
+    const struct caller self = {.peer = &nobody};
     const struct popped_message m = receipt_message(&e->arena, &e->receipt);
     struct backend *g = r->face->backend;
     struct refusal no;
