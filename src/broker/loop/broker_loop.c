@@ -22,12 +22,22 @@ static void put_done(void *arg, void *user, const struct put_result *r)
     p->done(arg, p, r);
 }
 
+/* Returns whether the batch has anything to commit. */
+static bool complete_batch(struct broker_loop *bl)
+{
+    while (!list_empty(&bl->acks)) {
+        struct loop_waiter *w = LIST_ENTRY(list_pop(&bl->acks), struct loop_waiter, node);
+        w->wake(bl, w);
+    }
+    return store_batch_count(bl->batch) > 0;
+}
+
 /* Commits the loop's batch. The callbacks of a commit run any code of the protocols, which may store further messages,
  * such as one that a consumer has to give back. Those go to the other batch, and are committed next. */
 static void end_of_round(struct net_loop *loop, struct net_hook *hook)
 {
     struct broker_loop *bl = LIST_ENTRY(hook, struct broker_loop, hook);
-    while (store_batch_count(bl->batch)) {
+    while (complete_batch(bl)) {
         struct store_batch *full = bl->batch, *next = bl->next_batch;
         catch_up_new(bl);
         bl->answered_ns = 0;
@@ -193,6 +203,7 @@ struct broker_loop *broker_loop_new(struct broker *b, struct net_loop *loop)
     bl->park_timer.fn = park_timeout;
     bl->parked_last = &bl->parked_first;
     list_init(&bl->away);
+    list_init(&bl->acks);
     list_init(&bl->paused);
     bl->pause_timer.fn = end_pause;
     catch_up_init(bl);
@@ -213,6 +224,14 @@ struct broker_loop *broker_loop_new(struct broker *b, struct net_loop *loop)
     return bl;
 }
 
+static void drop_all(struct list *waiters)
+{
+    while (!list_empty(waiters)) {
+        struct loop_waiter *w = LIST_ENTRY(list_pop(waiters), struct loop_waiter, node);
+        w->drop(w);
+    }
+}
+
 void broker_loop_free(struct broker_loop *bl)
 {
     if (bl == NULL)
@@ -225,10 +244,8 @@ void broker_loop_free(struct broker_loop *bl)
         p->durable(bl, p, false);
     }
     net_timer_cancel(bl->loop, &bl->pause_timer);
-    while (!list_empty(&bl->paused)) {
-        struct loop_waiter *w = LIST_ENTRY(list_pop(&bl->paused), struct loop_waiter, node);
-        w->drop(w);
-    }
+    drop_all(&bl->acks);
+    drop_all(&bl->paused);
     catch_up_free(bl);
     free(bl->overload);
     free(bl->sends);

@@ -1,14 +1,15 @@
 /*
- * Acknowledgements of popped messages, and changes of their invisible time. An acknowledgement becomes a record in the
- * revive log. op->records is the number of the request's records that are not stored yet, plus one while records are
- * being added, so that done() is called once, after the last record. With synchronous flush done() is called only after
- * the records are on the disk. Changing the invisible time of a message takes two records: first a checkpoint for this
+ * Acknowledgements of popped messages, and changes of their invisible time. An acknowledgement goes into a record of the
+ * revive log, which it may share with others (ack_record.h). op->records is the number of the request's records that are
+ * not stored yet, plus one while records are being added, so that done() is called once, after the last record. With
+ * synchronous flush done() is called only after the records are on the disk. Changing the invisible time of a message takes two records: first a checkpoint for this
  * message alone, then its acknowledgement in the old checkpoint, so that there is always a checkpoint for the message.
  *
  * Ordered pops write nothing to the log: the acknowledgement is recorded in the queue's pop_order, the group's offset
  * moves, and pops that wait for the queue are woken.
  *
- * If a record cannot be added or appended, the request fails. In a batch the other acknowledgements are still valid.
+ * If a record cannot be added or appended, every request in it fails. In a batch the other acknowledgements are still
+ * valid.
  */
 #include "broker/pop/pop_ack.h"
 
@@ -17,8 +18,8 @@
 #include "broker/lite/lite_pop.h"
 #include "broker/loop/put.h"
 #include "broker/offset/consumer_offset.h"
+#include "broker/pop/ack_record.h"
 #include "broker/pop/pop_int.h"
-#include "broker/pop/pop_revive.h"
 #include "message/failure_reason.h"
 #include "model/times.h"
 #include "os/clock.h"
@@ -76,42 +77,34 @@ static void begin_ack(struct pop_ack_op *op)
     op->result = (struct pop_ack_result){0};
 }
 
-static void add_record(struct broker_loop *bl, struct pop_ack_op *op, int32_t revive_queue, const struct pop_key *k,
-                       int64_t due_ms, const struct msg *m)
+static void add_checkpoint(struct broker_loop *bl, struct pop_ack_op *op, int32_t revive_queue,
+                           const struct pop_checkpoint *c)
 {
-    const struct pop_loop *pl = pop_loop_of(bl);
+    struct pop_loop *pl = pop_loop_of(bl);
     enum put_status status = PUT_UNKNOWN_ERROR;
+    struct msg m;
+    pop_checkpoint_record(c, c->key.pop_time, &pl->body, &pl->properties, &m);
     if (buf_ok(&pl->body) && buf_ok(&pl->properties))
-        status = pop_log_add(bl, revive_queue, k, due_ms, m, &op->put);
+        status = pop_log_add(bl, revive_queue, &c->key, pop_checkpoint_due(c), &m, &op->put);
     if (status == PUT_OK)
         op->records++;
     else
         op->failure = status;
 }
 
-static void add_acks(struct broker_loop *bl, struct pop_ack_op *op, int32_t revive_queue, const struct pop_acks *acks,
-                     bool batch)
+static void add_acks(struct broker_loop *bl, struct pop_ack_op *op, const struct popped_messages *m)
 {
-    struct broker *b = bl->broker;
-    struct pop_loop *pl = pop_loop_of(bl);
-    struct msg m;
-    pop_acks_record(acks, batch, clock_wall_ms(), &pl->body, &pl->properties, &m);
-    add_record(bl, op, revive_queue, &acks->key, acks->key.pop_time + acks->key.invisible_ms, &m);
-    if (broker_acts(b)) /* the checkpoint may be in the log of the dead master */
-        pop_revive_acked(b->revive, acks);
-    struct pop_queue *q = pop_table_queue(b->pop->table, acks->key.topic, acks->key.group, acks->key.queue_id);
-    stats_add(b->pop->acks, (int64_t)acks->count);
-    if (q == NULL)
-        return;
-    pop_count(b, q->group, POP_ACK_NUMS, (int64_t)acks->count);
-    atomic_fetch_sub_explicit(&q->inflight, (int64_t)acks->count, memory_order_relaxed);
+    if (ack_record_add(bl, m, &op->put))
+        op->records++;
+    else
+        op->failure = PUT_UNKNOWN_ERROR;
 }
 
-static struct pop_acks one_ack(const struct popped_message *m)
+static void add_ack(struct broker_loop *bl, struct pop_ack_op *op, const struct popped_message *m)
 {
-    struct pop_acks acks = {.key = m->key, .count = 1, .offset = {m->offset}};
-    acks.key.invisible_ms = m->invisible_ms;
-    return acks;
+    struct popped_messages one = {m->key, m->revive_queue, &m->offset, 1};
+    one.key.invisible_ms = m->invisible_ms;
+    add_acks(bl, op, &one);
 }
 
 /* ---- ordered pops ---- */
@@ -205,10 +198,8 @@ bool pop_ack(struct broker_loop *bl, const struct caller *c, const struct popped
     if (ordered && !ack_ordered(bl->broker, &m->key, m->offset))
         return refuse(no, REFUSED_MESSAGE_ILLEGAL, "offset is illegal, commit:%lld", (long long)m->offset);
     begin_ack(op);
-    if (!ordered) {
-        const struct pop_acks acks = one_ack(m);
-        add_acks(bl, op, m->revive_queue, &acks, false);
-    }
+    if (!ordered)
+        add_ack(bl, op, m);
     record_done(bl, op);
     return true;
 }
@@ -223,7 +214,8 @@ static bool ack_messages(struct broker_loop *bl, struct pop_ack_op *op, const st
     struct cq *q = t && m->key.queue_id >= 0 && m->key.queue_id < TOPIC_MAX_QUEUES
                        ? store_queue(b->store, t->name, m->key.queue_id, false)
                        : NULL;
-    struct pop_acks acks = {.key = m->key};
+    int64_t offsets[POP_MAX_MESSAGES];
+    struct popped_messages valid = {m->key, m->revive_queue, offsets, 0};
     bool ordered = m->revive_queue == POP_ORDER_QUEUE, ok = true;
     if (q == NULL || !is_revive_queue(b, m->revive_queue))
         return true;
@@ -234,10 +226,10 @@ static bool ack_messages(struct broker_loop *bl, struct pop_ack_op *op, const st
         if (ordered)
             ok &= ack_ordered(b, &m->key, offset);
         else
-            acks.offset[acks.count++] = offset;
+            offsets[valid.count++] = offset;
     }
-    if (acks.count > 0)
-        add_acks(bl, op, m->revive_queue, &acks, true);
+    if (valid.count > 0)
+        add_acks(bl, op, &valid);
     return ok;
 }
 
@@ -287,11 +279,9 @@ static void change_ordered(struct broker *b, const struct popped_message *m, int
 static void change(struct broker_loop *bl, const struct popped_message *m, int64_t invisible_ms, bool suspend,
                    struct pop_ack_op *op)
 {
-    struct pop_loop *pl = pop_loop_of(bl);
     int64_t now = clock_wall_ms();
     struct pop_checkpoint c = {
         .key = m->key, .invisible_ms = invisible_ms, .suspended = suspend, .again = true, .count = 1};
-    struct msg record;
     char reason[FAILURE_REASON_MAX];
     c.reason = failure_reason_text(m->reason, reason);
     /* The new checkpoint needs another pop time than the old one: with the same key, the acknowledgement would close
@@ -305,16 +295,14 @@ static void change(struct broker_loop *bl, const struct popped_message *m, int64
         .invisible_ms = invisible_ms,
         .revive_queue = m->revive_queue,
     };
-    pop_checkpoint_record(&c, now, &pl->body, &pl->properties, &record);
-    add_record(bl, op, m->revive_queue, &c.key, pop_checkpoint_due(&c), &record);
+    add_checkpoint(bl, op, m->revive_queue, &c);
     if (op->failure != PUT_OK)
         return;
-    const struct pop_acks acks = one_ack(m);
     struct pop_queue *q = pop_table_queue(bl->broker->pop->table, m->key.topic, m->key.group, m->key.queue_id);
     if (q) /* the message stays in flight: its acknowledgement below is only that of the old checkpoint */
         atomic_fetch_add_explicit(&q->inflight, 1, memory_order_relaxed);
     stats_add(bl->broker->pop->checkpoints, 1);
-    add_acks(bl, op, m->revive_queue, &acks, false);
+    add_ack(bl, op, m);
 }
 
 bool pop_change_invisible(struct broker_loop *bl, const struct caller *c, const struct popped_message *m,

@@ -16,6 +16,7 @@
 #include "broker/loop/put_batch.h"
 #include "broker/loop/undelivered.h"
 #include "broker/offset/consumer_offset.h"
+#include "broker/pop/ack_record.h"
 #include "broker/pop/pop_int.h"
 #include "broker/saved/confirmed.h"
 #include "broker/topic/topic_manager.h"
@@ -165,14 +166,21 @@ static bool pass(struct pop_revive *r, struct revive_queue *q, struct discard *d
     return true;
 }
 
+static enum pop_record_type read_record(struct pop_revive *r, const struct msg *m, struct pop_record *out)
+{
+    arena_reset(&r->arena);
+    if (written_acks_take(r->b->pop->written, m, &r->arena, &out->acks))
+        return out->type = POP_RECORD_ACKS;
+    return pop_record_read(m, &r->arena, str_from(r->b->conf->brokerName), out);
+}
+
 /* Returns false if the record has to be read again later. */
 static bool take_record(struct pop_revive *r, int32_t id, const struct msg_view *v)
 {
     struct revive_queue *q = &r->queues[id];
     struct pop_record record;
     struct discard d;
-    arena_reset(&r->arena);
-    enum pop_record_type type = pop_record_read(&v->m, &r->arena, str_from(r->b->conf->brokerName), &record);
+    enum pop_record_type type = read_record(r, &v->m, &record);
     restore_first(r, type, &record, &v->m);
     switch (type) {
     case POP_RECORD_CHECKPOINT:
@@ -383,10 +391,8 @@ static void restore_unconfirmed_firsts(struct pop_revive *r)
     for (int64_t at = q->next; at < cq_next(q->queue); at++) {
         struct pop_record record;
         struct msg_view v;
-        arena_reset(&r->arena);
         if (store_read_unconfirmed(r->b->store, q->queue, at, &window, &v) == READ_FOUND)
-            restore_first(r, pop_record_read(&v.m, &r->arena, str_from(r->b->conf->brokerName), &record), &record,
-                          &v.m);
+            restore_first(r, read_record(r, &v.m, &record), &record, &v.m);
     }
     store_window_free(&window);
 }
@@ -404,6 +410,7 @@ static int load(struct pop_revive *r, struct err *err)
     r->failed = false;
     /* Forgets the checkpoints known from an earlier time as master: their messages may have been acknowledged since. */
     open_checkpoints_free(&r->open);
+    written_acks_clear(b->pop->written);
     open_none(r);
     pop_table_each(b->pop->table, forget_logged, NULL);
     for (r->count = REVIVE_QUEUES_MAX; r->count > b->conf->reviveQueueNum; r->count--)

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "broker/counts/stats.h"
 #include "broker/offset/consumer_offset.h"
+#include "broker/pop/ack_record.h"
 #include "broker/pop/open_checkpoints.h"
 #include "broker/saved/saved_file.h"
 #include "broker/topic/topic_manager.h"
@@ -112,10 +113,11 @@ int pop_state_new(struct broker *b, struct err *err)
     pop_state_find_log(b);
     s->table = pop_table_new(b);
     s->loops = calloc(b->pool->count, sizeof *s->loops);
+    s->written = written_acks_new();
     s->checkpoints = stats_item(b->stats, STATS_BROKER_CK_NUMS, str_from(b->conf->brokerClusterName));
     s->acks = stats_item(b->stats, STATS_BROKER_ACK_NUMS, str_from(b->conf->brokerClusterName));
     s->order_path = saved_file_path(b->config_dir, "consumerOrderInfo.json");
-    if (s->table == NULL || s->loops == NULL || s->order_path == NULL)
+    if (s->table == NULL || s->loops == NULL || s->written == NULL || s->order_path == NULL)
         return err_set(err, ENOMEM, "out of memory for the state of pops");
     return load(s, store_log_end(b->store), err);
 }
@@ -129,6 +131,7 @@ void pop_state_free(struct broker *b)
         buf_free(&s->loops[i].body);
         buf_free(&s->loops[i].properties);
     }
+    written_acks_free(s->written);
     pop_table_free(s->table);
     free(s->loops);
     free(s->order_path);

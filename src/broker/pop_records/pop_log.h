@@ -16,7 +16,8 @@ struct pop_state {
     atomic_uint next_revive_queue;
     atomic_int waiting; /* number of waiting pops and notifications */
     struct stats_item *checkpoints, *acks;
-    struct pop_loop *loops; /* one struct for each event loop */
+    struct pop_loop *loops;       /* one struct for each event loop */
+    struct written_acks *written; /* pop/ack_record.h */
     _Atomic uint64_t order_changes;
     uint64_t order_saved; /* order_changes when consumerOrderInfo.json was last saved */
     char *order_path;

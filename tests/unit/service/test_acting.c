@@ -2,6 +2,7 @@
 #include "broker/counts/own_troubles.h"
 #include "broker/loop/put_batch.h"
 #include "broker/loop/stranded.h"
+#include "broker/pop/pop_ack.h"
 
 #include "unit/service/bare_send.h"
 
@@ -203,6 +204,34 @@ static void undecided_transactions_leave_as_half_messages(void **state)
     act(false);
 }
 
+static enum refusal_code change_result;
+
+static void changed(struct broker_loop *bl, struct pop_ack_op *op, const struct pop_ack_result *r)
+{
+    change_result = r->refusal ? r->refusal->code : REFUSED_NOT;
+}
+
+static void change_then_act(struct broker_loop *bl, void *op)
+{
+    const struct popped_message m = {
+        .key = {STR_LIT("T"), STR_LIT("G"), str_from(bare.conf.brokerName), .pop_time = 1}};
+    struct refusal no;
+    assert_true(pop_change_invisible(bl, &bare_caller, &m, 1000, false, op, &no));
+    broker_role_set(bare.b, BROKER_ACTING);
+}
+
+/* The slave cannot store the new checkpoint. If the old one were closed, the message would never come again. */
+static void a_change_that_fails_in_the_round_of_the_takeover_acknowledges_nothing(void **state)
+{
+    struct pop_ack_op op = {.done = changed};
+    bare_put(bare_topic("T"), "one", "");
+    lose_master();
+    on_loop(change_then_act, &op);
+    broker_role_set(bare.b, BROKER_SLAVE);
+    assert_int_equal(change_result, REFUSED_SERVICE_NOT_AVAILABLE);
+    assert_int_equal(other.count, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -211,6 +240,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(other_topics_pass_a_message_that_cannot_leave, setup, bare_teardown),
         cmocka_unit_test_setup_teardown(stranded_messages_reach_the_master_after_a_restart, setup, bare_teardown),
         cmocka_unit_test_setup_teardown(undecided_transactions_leave_as_half_messages, setup, bare_teardown),
+        cmocka_unit_test_setup_teardown(a_change_that_fails_in_the_round_of_the_takeover_acknowledges_nothing, setup,
+                                        bare_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

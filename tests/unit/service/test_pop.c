@@ -6,11 +6,14 @@
 #include "broker/loop/put.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/offset/queue_offset.h"
+#include "broker/pop/ack_record.h"
 #include "broker/pop/pop.h"
 #include "broker/pop/pop_ack.h"
 #include "broker/pop/pop_queue.h"
+#include "broker/pop/pop_revive.h"
 #include "broker/pop_records/pop_log.h"
 #include "broker/topic/topic_manager.h"
+#include "store/replica.h"
 
 #include "unit/broker/pretend_role.h"
 #include "unit/service/bare_hand_over.h"
@@ -1018,6 +1021,211 @@ static void bad_requests_are_refused(void **state)
     expect_refused(&other, REFUSED_MESSAGE_ILLEGAL, "queueId[7] is illegal");
 }
 
+/* ---- the acknowledgements of one round ---- */
+
+struct ack_round {
+    struct acker acks[POP_MAX_MESSAGES + 8];
+    size_t count;
+};
+
+static struct acker *add_ack(struct ack_round *r, const struct popper *p, int64_t offset)
+{
+    r->acks[r->count] = acker(p, offset);
+    return &r->acks[r->count++];
+}
+
+static void ack_all(struct broker_loop *bl, void *arg)
+{
+    struct ack_round *r = arg;
+    for (size_t i = 0; i < r->count; i++) {
+        ack(bl, &r->acks[i]);
+        assert_true(r->acks[i].started && !r->acks[i].done);
+    }
+}
+
+static void expect_round(struct ack_round *r, enum refusal_code code)
+{
+    on_loop(ack_all, r);
+    for (size_t i = 0; i < r->count; i++) {
+        TURN_UNTIL(r->acks[i].done);
+        assert_int_equal(r->acks[i].done, 1);
+        assert_int_equal(r->acks[i].refused, code);
+    }
+}
+
+static struct cq *revive_queue(const struct popper *p)
+{
+    return topic_queue(bare.b->topics, bare.b->pop->revive_topic, p->revive_queue);
+}
+
+static void put_letters(const char *letters)
+{
+    for (; *letters; letters++)
+        bare_put(bare_topic("T"), (char[]){*letters, 0}, "");
+}
+
+/* The next start has only the log. */
+static void a_round_has_one_record_for_each_pop(void **state)
+{
+    struct ack_round r = {0};
+    put_letters("abcdefgh");
+    const struct popper first = pop_now(4, PATIENCE_MS * 10), second = pop_now(4, PATIENCE_MS * 10);
+    int64_t before[] = {cq_next(revive_queue(&first)), cq_next(revive_queue(&second))};
+    for (int i = 3; i > 0; i--) {
+        add_ack(&r, &first, i);
+        add_ack(&r, &second, 7 - i);
+    }
+    expect_round(&r, REFUSED_NOT);
+    assert_int_equal(cq_next(revive_queue(&first)), before[0] + 1);
+    assert_int_equal(cq_next(revive_queue(&second)), before[1] + 1);
+    expect_in_flight(2, 0);
+    bare_close();
+    bare_open();
+    expect_in_flight(2, 0);
+    clock_forward(PATIENCE_MS * 10);
+    struct popper again = pop_later(), more = again.count == 2 ? popper(0, 0, 0) : pop_later();
+    strncat(again.bodies, more.bodies, 8);
+    assert_true(strcmp(again.bodies, "a h ") == 0 || strcmp(again.bodies, "h a ") == 0);
+}
+
+static void a_handle_that_differs_acknowledges_nothing_beside_a_valid_one(void **state)
+{
+    struct ack_round r = {0};
+    struct err err;
+    put_letters("abcdefg");
+    struct topic *other = topic_ensure(bare.b->topics, STR_LIT("U"), 1, PERM_READ | PERM_WRITE, 0, &err);
+    for (int i = 0; i < 7; i++)
+        bare_put(other, "x", "");
+    const struct popper p = pop_now(7, PATIENCE_MS * 10);
+    add_ack(&r, &p, 0);
+    add_ack(&r, &p, 1)->m.key.pop_time++;
+    add_ack(&r, &p, 2)->m.key.start_offset++;
+    add_ack(&r, &p, 3)->m.key.group = STR_LIT("H");
+    add_ack(&r, &p, 4)->m.key.topic = STR_LIT("U");
+    add_ack(&r, &p, 5)->m.key.broker_name = STR_LIT("another");
+    add_ack(&r, &p, 6);
+    expect_round(&r, REFUSED_NOT);
+    clock_forward(PATIENCE_MS * 10);
+    char bodies[400] = "";
+    for (uint32_t n = 0; n < 5;) {
+        const struct popper again = pop_later();
+        strncat(bodies, again.bodies, 20);
+        n += again.count;
+    }
+    assert_string_equal(bodies, "b c d e f ");
+}
+
+/* Readers take no more than POP_MAX_MESSAGES offsets from a record. */
+static void repeated_acknowledgements_displace_none(void **state)
+{
+    struct ack_round r = {0};
+    put_letters("abc");
+    const struct popper p = pop_now(3, PATIENCE_MS * 10);
+    while (r.count < POP_MAX_MESSAGES + 2)
+        add_ack(&r, &p, 0);
+    add_ack(&r, &p, 2);
+    expect_round(&r, REFUSED_NOT);
+    bare_close();
+    bare_open();
+    expect_in_flight(1, 0);
+}
+
+static void a_failed_write_fails_each_acknowledgement(void **state)
+{
+    static char too_long[MSG_PROPERTIES_MAX + 1];
+    struct ack_round refused = {0}, not_added = {0};
+    put_letters("abc");
+    const struct popper p = pop_now(3, PATIENCE_MS * 10);
+    memset(too_long, 'x', sizeof too_long);
+    for (int i = 0; i < 3; i++) {
+        add_ack(&refused, &p, i);
+        add_ack(&not_added, &p, i)->m.key.broker_name = str_make(too_long, sizeof too_long);
+    }
+    expect_round(&not_added, REFUSED_MESSAGE_ILLEGAL);
+    store_refuse_sends(bare.b->store);
+    expect_round(&refused, REFUSED_SERVICE_NOT_AVAILABLE);
+    bare_close();
+    bare_open();
+    expect_in_flight(3, 0);
+}
+
+static void acked_on_disk(struct broker_loop *bl, struct pop_ack_op *op, const struct pop_ack_result *r)
+{
+    assert_int_equal(store_flushed(bare.b->store), store_log_end(bare.b->store));
+    acked(bl, op, r);
+}
+
+static void ack_all_on_disk(struct broker_loop *bl, void *arg)
+{
+    struct ack_round *r = arg;
+    ack_all(bl, r);
+    for (size_t i = 0; i < r->count; i++)
+        r->acks[i].op.done = acked_on_disk;
+}
+
+static void each_acknowledgement_waits_for_a_synchronous_flush(void **state)
+{
+    struct ack_round r = {0};
+    bare_start((const char *const[]){"flushDiskType", "SYNC_FLUSH", "syncFlushTimeout", "600000", NULL});
+    put_letters("abc");
+    TURN_UNTIL(queue_max_offset(bare.b, STR_LIT("T"), 0) == 3);
+    const struct popper p = pop_now(3, PATIENCE_MS * 10);
+    for (int i = 0; i < 3; i++)
+        add_ack(&r, &p, i);
+    on_loop(ack_all_on_disk, &r);
+    for (int i = 0; i < 3; i++) {
+        TURN_UNTIL(r.acks[i].done);
+        assert_true(r.acks[i].done == 1 && r.acks[i].refused == REFUSED_NOT);
+    }
+    bare_stop();
+}
+
+/* Acknowledges a message, and returns its record. */
+static struct msg ack_and_read(const struct popper *p, int64_t offset, struct buf *record)
+{
+    struct acker a = acker(p, offset);
+    struct msg_view v;
+    expect_done(&a, ack);
+    buf_clear(record);
+    assert_int_equal(store_read_message(bare.b->store, revive_queue(p), cq_next(revive_queue(p)) - 1, record, &v),
+                     READ_FOUND);
+    return v.m;
+}
+
+static void the_revive_thread_need_not_parse_what_was_just_written(void **state)
+{
+    struct written_acks *written = bare.b->pop->written;
+    struct arena a = {0};
+    struct buf record = {0};
+    struct pop_record parsed;
+    struct pop_acks got;
+    put_letters("abc");
+    const struct popper p = pop_now(3, PATIENCE_MS * 10);
+    pop_revive_stop(bare.b->revive);
+    struct msg m = ack_and_read(&p, 1, &record);
+    assert_int_equal(pop_record_read(&m, &a, STR_LIT("unused"), &parsed), POP_RECORD_ACKS);
+    assert_true(written_acks_take(written, &m, &a, &got));
+    const struct pop_key *k = &parsed.acks.key;
+    assert_true(got.count == 1 && got.offset[0] == 1 && got.key.queue_id == k->queue_id &&
+                got.key.start_offset == k->start_offset && got.key.pop_time == k->pop_time);
+    assert_true(str_eq(got.key.topic, k->topic) && str_eq(got.key.group, k->group) &&
+                str_eq(got.key.broker_name, k->broker_name));
+
+    /* Another record in the same place of the queue, as after a cut of the log. */
+    m = ack_and_read(&p, 0, &record);
+    m.physical_offset++;
+    assert_false(written_acks_take(written, &m, &a, &got));
+
+    m = ack_and_read(&p, 2, &record);
+    struct err err;
+    assert_int_equal(pop_revive_start(bare.b->revive, &err), 0);
+    AWAIT(offset_query(bare.b->offsets, STR_LIT(REVIVE_GROUP), m.topic, m.queue_id) == m.queue_offset);
+    assert_int_equal(offset_query(bare.b->offsets, STR_LIT(REVIVE_GROUP), m.topic, m.queue_id), m.queue_offset);
+    assert_false(written_acks_take(written, &m, &a, &got));
+    buf_free(&record);
+    arena_free(&a);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, bare_setup, bare_teardown)
 
 int main(void)
@@ -1065,6 +1273,12 @@ int main(void)
         TEST(priorities_hold_for_a_backlog_on_disk),
         TEST(urgent_messages_come_first),
         TEST(bad_requests_are_refused),
+        TEST(a_round_has_one_record_for_each_pop),
+        TEST(a_handle_that_differs_acknowledges_nothing_beside_a_valid_one),
+        TEST(repeated_acknowledgements_displace_none),
+        TEST(a_failed_write_fails_each_acknowledgement),
+        cmocka_unit_test(each_acknowledgement_waits_for_a_synchronous_flush),
+        TEST(the_revive_thread_need_not_parse_what_was_just_written),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
