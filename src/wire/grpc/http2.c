@@ -94,7 +94,7 @@ static void stream_free(struct grpc_stream *s)
         if (s->values[i])
             nghttp2_rcbuf_decref(s->values[i]);
     free(s->text);
-    free(s);
+    block_pool_free(s, s->conn->pool);
 }
 
 static int on_stream_close(nghttp2_session *session, int32_t id, uint32_t error, void *arg)
@@ -113,10 +113,11 @@ static int on_begin_headers(nghttp2_session *session, const nghttp2_frame *frame
 {
     if (frame->hd.type != NGHTTP2_HEADERS || frame->headers.cat != NGHTTP2_HCAT_REQUEST)
         return 0;
-    struct grpc_stream *s = malloc(sizeof *s); /* calloc passes by the thread's cache */
+    struct grpc_conn *c = arg;
+    struct grpc_stream *s = block_pool_malloc(sizeof *s, c->pool);
     if (s == NULL)
         return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
-    *s = (struct grpc_stream){.conn = arg, .id = frame->hd.stream_id, .deadline_ms = INT64_MAX};
+    *s = (struct grpc_stream){.conn = c, .id = frame->hd.stream_id, .deadline_ms = INT64_MAX};
     s->conn->newest = s;
     list_init(&s->turn);
     list_add_tail(&s->conn->streams, &s->node);
@@ -410,7 +411,8 @@ static int begin_session(struct grpc_conn *c)
         {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, GRPC_HEADERS_MAX},
         {NO_PRIORITIES, 1},
     };
-    if (nghttp2_session_server_new2(&c->session, c->server->callbacks, c, c->server->options))
+    nghttp2_mem memory = {c->pool, block_pool_malloc, block_pool_free, block_pool_calloc, block_pool_realloc};
+    if (nghttp2_session_server_new3(&c->session, c->server->callbacks, c, c->server->options, &memory))
         return -1;
     return nghttp2_submit_settings(c->session, 0, settings, sizeof settings / sizeof settings[0]) ||
                    nghttp2_session_set_local_window_size(c->session, 0, 0, CONN_WINDOW)
@@ -480,6 +482,7 @@ static void on_opened(struct net_conn *conn)
     if (c) {
         c->server = net_conn_user(conn);
         c->conn = conn;
+        c->pool = &c->server->pools[net_loop_id(net_conn_loop(conn))];
         list_init(&c->streams);
         list_init(&c->long_answers);
         list_init(&c->node);

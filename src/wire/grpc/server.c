@@ -436,8 +436,10 @@ void grpc_server_free(struct grpc_server *s)
     if (s == NULL)
         return;
     workers_free(s->workers);
-    for (unsigned i = 0; i < NET_MAX_LOOPS; i++)
+    for (unsigned i = 0; i < NET_MAX_LOOPS; i++) {
         arena_free(&s->arenas[i]);
+        block_pool_clear(&s->pools[i]);
+    }
     nghttp2_session_callbacks_del(s->callbacks);
     nghttp2_option_del(s->options);
     free(s);

@@ -3,6 +3,7 @@
 #ifndef CROCKET_WIRE_GRPC_SERVER_INT_H
 #define CROCKET_WIRE_GRPC_SERVER_INT_H
 
+#include "wire/grpc/block_pool.h"
 #include "wire/grpc/server.h"
 #include <nghttp2/nghttp2.h>
 #include <stdatomic.h>
@@ -20,6 +21,7 @@ struct grpc_server {
     nghttp2_option *options;
     struct workers *workers;
     struct arena arenas[NET_MAX_LOOPS];
+    struct block_pool pools[NET_MAX_LOOPS];
     _Atomic int64_t held; /* bytes of incomplete requests */
     struct list conns[NET_MAX_LOOPS];
     atomic_int unanswered; /* calls that do not wait for messages and have no answer yet */
@@ -30,11 +32,12 @@ struct grpc_conn {
     struct grpc_server *server;
     struct net_conn *conn;
     nghttp2_session *session;
-    bool begun;  /* the first bytes were checked */
-    bool ending; /* the connection is closed once everything is sent */
-    bool lost;   /* the client's machine no longer answers */
-    bool busy;   /* nghttp2 is running: output is written after it has returned */
-    bool again;  /* output has to be written when nghttp2 returns */
+    struct block_pool *pool; /* that of its loop: for the session and the streams */
+    bool begun;              /* the first bytes were checked */
+    bool ending;             /* the connection is closed once everything is sent */
+    bool lost;               /* the client's machine no longer answers */
+    bool busy;               /* nghttp2 is running: output is written after it has returned */
+    bool again;              /* output has to be written when nghttp2 returns */
     struct list streams;
     struct grpc_stream *newest; /* most frames are for it; NULL: it has ended */
     int64_t held;
