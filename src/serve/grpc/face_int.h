@@ -169,6 +169,7 @@ struct sdk {
     bool counts_brokers;       /* instead of queues, for queue_of_group */
     bool misses_settings;      /* its start waits for them, and ignores those that come before its last route */
     bool omits_namespace;      /* most of its calls have that only in a header */
+    bool takes_crc32; /* as a digest, in eight upper-case hex digits; only if its suite in tests/e2e/sdk shows it */
 };
 const struct sdk *sdk_of(struct str language);
 struct queue_places;
@@ -191,6 +192,7 @@ struct message_delivery {
     struct str handle; /* receipt handle; null if there is none */
     int64_t offset;    /* offset in the requested queue */
     int32_t attempt;   /* number of the delivery attempt, counted from 1 */
+    bool takes_crc32;  /* the client does, see struct sdk */
 };
 
 /* Converts a stored message to apache.rocketmq.v2. The result is allocated in the arena, but its strings may point into

@@ -6,6 +6,7 @@
  */
 #include "serve/grpc/face_int.h"
 
+#include "base/codec/crc.h"
 #include "serve/backend/delivery.h"
 
 static void take_user_properties(struct arena *a, struct str properties, struct pb_message *out)
@@ -46,14 +47,24 @@ static struct str body_of(struct arena *a, const struct msg *m, int32_t *encodin
     return str_is_null(body) ? m->body : body;
 }
 
-/* MD5, as from RocketMQ's proxy. CRC32 would be cheaper, but the protocol does not say how its digits are written. */
-static const struct pb_digest *digest_of(struct arena *a, struct str body)
+/* MD5, as from RocketMQ's proxy, takes a seventh of a delivery. CRC32 costs next to nothing, but the protocol does not say how
+ * its digits are written, and a consumer discards a message whose digest it writes otherwise. Java's SDK omits leading zeros
+ * and Python's keeps them, so a CRC32 that has one is never sent. */
+static const struct pb_digest *digest_of(struct arena *a, struct str body, bool takes_crc32)
 {
-    struct pb_digest *d = arena_alloc(a, sizeof *d);
-    char *text = arena_alloc(a, MD5_TEXT);
-    if (d == NULL || text == NULL || !body_md5(body, text))
+    enum { CRC_TEXT = 8 };
+    struct pb_digest *d = arena_alloc(a, sizeof *d + MD5_TEXT);
+    if (d == NULL)
         return NULL;
-    *d = (struct pb_digest){PB_DIGEST_MD5, str_make(text, MD5_TEXT)};
+    char *text = (char *)(d + 1);
+    uint32_t crc = takes_crc32 ? crc32_ieee(body.ptr, body.len) : 0;
+    if (crc >> 28 == 0) {
+        *d = (struct pb_digest){PB_DIGEST_MD5, str_make(text, MD5_TEXT)};
+        return body_md5(body, text) ? d : NULL;
+    }
+    for (size_t i = CRC_TEXT; i-- > 0; crc >>= 4)
+        text[i] = "0123456789ABCDEF"[crc & 15];
+    *d = (struct pb_digest){PB_DIGEST_CRC32, str_make(text, CRC_TEXT)};
     return d;
 }
 
@@ -132,7 +143,7 @@ const struct pb_message *message_out(struct arena *a, const struct msg_view *v, 
     p->tag = f.tags;
     take_keys(a, f.keys, p);
     p->message_id = f.id.len ? f.id : str_make(out->id, msg_id_format(out->id, &m->store_host, m->physical_offset));
-    p->body_digest = digest_of(a, out->message.body);
+    p->body_digest = digest_of(a, out->message.body, d->takes_crc32);
     p->message_type = type_of(&f);
     p->born_timestamp = pb_time_new(a, m->born_time);
     p->born_host = f.born_host.len ? f.born_host : host_of(a, &m->born_host);

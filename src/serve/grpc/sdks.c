@@ -1,5 +1,5 @@
 /*
- * How the SDKs differ: in the lists of addresses that they take, and in the queue that they choose for a message group. That choice
+ * How the SDKs differ: in the digests and the lists of addresses that they take, and in the queue that they choose for a message group. That choice
  * counts in topics without KEY_HASH, and has to be repeated where one server stands in the route for several brokers.
  */
 #include "model/queue_places.h"
@@ -77,8 +77,8 @@ static int32_t choice_of_rust(struct str group, int32_t count)
 const struct sdk *sdk_of(struct str language)
 {
     static const struct sdk all[] = {
-        {"JAVA", choice_of_java, LISTS_SHUFFLED, .is_hashed_after_move = true},
-        {"PYTHON", choice_of_python, LISTS_SORTED, .is_hashed_after_move = true},
+        {"JAVA", choice_of_java, LISTS_SHUFFLED, .is_hashed_after_move = true, .takes_crc32 = true},
+        {"PYTHON", choice_of_python, LISTS_SORTED, .is_hashed_after_move = true, .takes_crc32 = true},
         {"GO", choice_of_java, LISTS_SHUFFLED},
         {"HTTP", choice_of_node, LISTS_AS_TARGET, .counts_brokers = true, .misses_settings = true,
          .omits_namespace = true}, /* as that for Node.js calls itself */

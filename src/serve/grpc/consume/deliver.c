@@ -18,6 +18,7 @@ struct receiver receiver_new(const struct grpc_call *c, const struct receive_arg
         .face = face_of(c),
         .to = c->stream,
         .renew = a->request->auto_renew,
+        .takes_crc32 = sdk_of(c->metadata.language)->takes_crc32,
     };
     char *at = r.text = malloc(a->topic.len + a->group.len + id.len + a->broker_name.len + topic->name.len + 1);
     if (at == NULL)
@@ -86,6 +87,7 @@ static void deliver(struct recipient *to, const struct receipt *receipt, int32_t
         .handle = receipt_write(&d->arena, receipt),
         .offset = receipt->pop.offset,
         .attempt = attempt,
+        .takes_crc32 = r->takes_crc32,
     };
     const struct pb_message *out = message_out(&d->arena, m, &delivery);
     if (out == NULL)

@@ -19,7 +19,7 @@ struct receive_args {
 struct receiver {
     struct grpc_face *face;
     struct net_ref to;
-    bool renew;
+    bool renew, takes_crc32;
     struct str topic, group, client_id, broker_name;
     struct str topic_name; /* name that the client uses, without the namespace */
     char *text;            /* memory of the strings above; NULL: out of memory */

@@ -135,10 +135,13 @@ class AnswersTest {
         Message got = answers.get(1).getMessage();
         Message.Builder known = got.toBuilder();
         known.getSystemPropertiesBuilder().clearMessageId().clearReceiptHandle().clearBornTimestamp().clearStoreTimestamp().clearStoreHost()
-            .clearQueueId();
+            .clearQueueId().clearBodyDigest();
+        // RocketMQ's proxy sends the first; Java's SDK takes both.
+        assertTrue(List.of("type: MD5 checksum: \"841A2D689AD86BD1611447453C22C6FC\"", "type: CRC32 checksum: \"DBA80BB2\"")
+            .contains(text(got.getSystemProperties().getBodyDigest())));
         assertEquals("topic { name: \"raw_trip_normal\" } user_properties { key: \"TRACE_CONTEXT\" value: \"trace\" } "
             + "user_properties { key: \"colour\" value: \"green\" } system_properties { tag: \"tag\" keys: \"one\" keys: \"two\" "
-            + "body_digest { type: MD5 checksum: \"841A2D689AD86BD1611447453C22C6FC\" } body_encoding: IDENTITY message_type: NORMAL born_host: \"host\" "
+            + "body_encoding: IDENTITY message_type: NORMAL born_host: \"host\" "
             + "queue_offset: 0 delivery_attempt: 1 trace_context: \"trace\" } body: \"body\"", text(known));
         assertEquals(entry.getMessageId(), got.getSystemProperties().getMessageId());
         String handle = got.getSystemProperties().getReceiptHandle();
