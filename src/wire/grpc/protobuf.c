@@ -4,7 +4,8 @@
  * skipped.
  *
  * Writing follows the table and leaves out default values. Nested messages are preceded by their length, so a message
- * is written from its end to its beginning, into room of the size that pb_size has computed.
+ * is written from its end to its beginning. Bytes that do not fit into the room are only counted: so a short message takes
+ * one pass, into room on the stack, and for a long one that pass gives the size.
  */
 #include "wire/grpc/protobuf.h"
 
@@ -236,205 +237,142 @@ bool pb_read(const struct pb_type *t, struct str bytes, struct arena *a, void *o
 
 /* ---- writing ---- */
 
-static size_t varint_size(uint64_t v)
+enum { SHORT_MESSAGE = 4096 };
+
+struct pb_room {
+    uint8_t *end;
+    size_t size;
+};
+
+/* These functions write before the last `len` bytes of the room, and return the new length. */
+
+static size_t write_bytes(struct pb_room room, size_t len, const void *bytes, size_t n)
 {
-    return (size_t)(9 * (63 - __builtin_clzll(v | 1)) + 73) / 64;
+    len += n;
+    if (n && len <= room.size)
+        memcpy(room.end - len, bytes, n);
+    return len;
 }
 
-/* Gets the value of a number. Returns false if the field is left out. */
-static bool get_number(const struct pb_field *f, const void *member, uint64_t *v)
+static size_t write_long_varint(struct pb_room room, size_t len, uint64_t v)
+{
+    len += (size_t)(9 * (63 - __builtin_clzll(v)) + 73) / 64;
+    if (len > room.size)
+        return len;
+    uint8_t *at = room.end - len;
+    for (; v >= 0x80; v >>= 7)
+        *at++ = (uint8_t)(v | 0x80);
+    *at = (uint8_t)v;
+    return len;
+}
+
+static inline size_t write_varint(struct pb_room room, size_t len, uint64_t v)
+{
+    if (v >= 0x80)
+        return write_long_varint(room, len, v);
+    if (++len <= room.size)
+        *(room.end - len) = (uint8_t)v;
+    return len;
+}
+
+static inline size_t write_key(struct pb_room room, size_t len, const struct pb_field *f, unsigned wire)
+{
+    return write_varint(room, len, (uint64_t)f->number << 3 | wire);
+}
+
+static size_t write_number(struct pb_room room, size_t len, const struct pb_field *f, int64_t v)
+{
+    return write_key(room, write_varint(room, len, (uint64_t)v), f, VARINT);
+}
+
+/* Writes key and length before a value that has been written. behind: the length before that. */
+static inline size_t write_head(struct pb_room room, size_t len, const struct pb_field *f, size_t behind)
+{
+    return write_key(room, write_varint(room, len, len - behind), f, BYTES);
+}
+
+static size_t write_text(struct pb_room room, size_t len, const struct pb_field *f, struct str text)
+{
+    return write_head(room, write_bytes(room, len, text.ptr, text.len), f, len);
+}
+
+static size_t write_message(struct pb_room room, size_t len, const struct pb_type *t, const void *message);
+
+static size_t write_list(struct pb_room room, size_t len, const struct pb_field *f, const void *member)
+{
+    size_t behind = len;
+    struct any_list l;
+    memcpy(&l, member, sizeof l);
+    for (size_t i = l.n; i-- > 0;) {
+        if (f->kind == PB_ENUMS)
+            len = write_varint(room, len, (uint64_t)(int64_t)((const int32_t *)l.at)[i]);
+        else if (f->kind == PB_STRS)
+            len = write_text(room, len, f, ((const struct str *)l.at)[i]);
+        else
+            len = write_head(room, write_message(room, len, f->type, (const char *)l.at + i * f->type->size), f, len);
+    }
+    return f->kind == PB_ENUMS && l.n ? write_head(room, len, f, behind) : len;
+}
+
+static inline size_t write_field(struct pb_room room, size_t len, const struct pb_field *f, const void *member)
 {
     const struct pb_number *optional = member;
+    const struct str *text = member;
+    const void *message;
     switch ((enum pb_kind)f->kind) {
-    case PB_I64:
-        *v = (uint64_t) * (const int64_t *)member;
-        return *v != 0;
-    case PB_BOOL:
-        *v = *(const bool *)member;
-        return *v != 0;
+    case PB_STR:
+    case PB_BYTES:
+        return text->len ? write_text(room, len, f, *text) : len;
+    case PB_OPT_STR:
+        return text->ptr ? write_text(room, len, f, *text) : len;
     case PB_I32:
     case PB_ENUM:
-        *v = (uint64_t)(int64_t) * (const int32_t *)member;
-        return *v != 0;
-    default:
-        *v = (uint64_t)optional->value;
-        return optional->has;
-    }
-}
-
-static size_t with_length(size_t len)
-{
-    return varint_size(len) + len;
-}
-
-static size_t enums_size(const struct any_list *l)
-{
-    size_t size = 0;
-    for (size_t i = 0; i < l->n; i++)
-        size += varint_size((uint64_t)(int64_t)((const int32_t *)l->at)[i]);
-    return size;
-}
-
-/* Returns the texts of a field: a single one, or those of a list. */
-static size_t texts_of(const struct pb_field *f, const void *member, const struct str **texts)
-{
-    struct any_list l;
-    if (f->kind == PB_STRS) {
-        memcpy(&l, member, sizeof l);
-        *texts = l.at;
-        return l.n;
-    }
-    *texts = member;
-    return f->kind == PB_OPT_STR ? (*texts)->ptr != NULL : (*texts)->len > 0;
-}
-
-/* Returns the messages of a field: a single one, or those of a list. */
-static size_t messages_of(const struct pb_field *f, const void *member, const char **messages)
-{
-    struct any_list l;
-    if (f->kind != PB_MSG) {
-        memcpy(&l, member, sizeof l);
-        *messages = l.at;
-        return l.n;
-    }
-    memcpy(messages, member, sizeof *messages);
-    return *messages != NULL;
-}
-
-static size_t field_size(const struct pb_field *f, const void *member)
-{
-    size_t key = varint_size((uint64_t)f->number << 3), size = 0, n;
-    struct any_list l;
-    const struct str *texts;
-    const char *messages;
-    uint64_t number;
-    float real;
-    double precise;
-    switch ((enum pb_kind)f->kind) {
+        return *(const int32_t *)member ? write_number(room, len, f, *(const int32_t *)member) : len;
+    case PB_I64:
+        return *(const int64_t *)member ? write_number(room, len, f, *(const int64_t *)member) : len;
+    case PB_BOOL:
+        return *(const bool *)member ? write_number(room, len, f, 1) : len;
     case PB_FLOAT:
-        memcpy(&real, member, sizeof real);
-        return real != 0 ? key + 4 : 0;
+        return *(const float *)member != 0 ? write_key(room, write_bytes(room, len, member, 4), f, FIXED32) : len;
     case PB_DOUBLE:
-        memcpy(&precise, member, sizeof precise);
-        return precise != 0 ? key + 8 : 0;
-    case PB_STR:
-    case PB_OPT_STR:
-    case PB_BYTES:
-    case PB_STRS:
-        n = texts_of(f, member, &texts);
-        for (size_t i = 0; i < n; i++)
-            size += key + with_length(texts[i].len);
-        return size;
-    case PB_ENUMS:
-        memcpy(&l, member, sizeof l);
-        return l.n ? key + with_length(enums_size(&l)) : 0;
+        return *(const double *)member != 0 ? write_key(room, write_bytes(room, len, member, 8), f, FIXED64) : len;
+    case PB_OPT_I32:
+    case PB_OPT_I64:
+    case PB_OPT_BOOL:
+    case PB_OPT_ENUM:
+        return optional->has ? write_number(room, len, f, optional->value) : len;
     case PB_MSG:
-    case PB_MSGS:
-    case PB_MAP:
-        n = messages_of(f, member, &messages);
-        for (size_t i = 0; i < n; i++)
-            size += key + with_length(pb_size(f->type, messages + i * f->type->size));
-        return size;
+        memcpy(&message, member, sizeof message);
+        return message ? write_head(room, write_message(room, len, f->type, message), f, len) : len;
     default:
-        return get_number(f, member, &number) ? key + varint_size(number) : 0;
+        return write_list(room, len, f, member);
     }
+}
+
+static size_t write_message(struct pb_room room, size_t len, const struct pb_type *t, const void *message)
+{
+    for (size_t i = t->count; i-- > 0;)
+        len = write_field(room, len, &t->fields[i], (const char *)message + t->fields[i].offset);
+    return len;
 }
 
 size_t pb_size(const struct pb_type *t, const void *message)
 {
-    size_t size = 0;
-    for (size_t i = 0; i < t->count; i++)
-        size += field_size(&t->fields[i], (const char *)message + t->fields[i].offset);
-    return size;
-}
-
-/* These functions write so that their bytes end at `end`, and return where they begin. */
-
-static uint8_t *write_bytes(uint8_t *end, const void *bytes, size_t len)
-{
-    return len ? memcpy(end - len, bytes, len) : end;
-}
-
-static uint8_t *write_varint(uint8_t *end, uint64_t v)
-{
-    uint8_t *begin = end - varint_size(v), *at = begin;
-    for (; v >= 0x80; v >>= 7)
-        *at++ = (uint8_t)(v | 0x80);
-    *at = (uint8_t)v;
-    return begin;
-}
-
-static uint8_t *write_key(uint8_t *end, const struct pb_field *f, unsigned wire)
-{
-    return write_varint(end, (uint64_t)f->number << 3 | wire);
-}
-
-/* Writes key and length before a value that has been written. */
-static uint8_t *write_head(uint8_t *value, const uint8_t *value_end, const struct pb_field *f)
-{
-    return write_key(write_varint(value, (uint64_t)(value_end - value)), f, BYTES);
-}
-
-static uint8_t *write_enums(uint8_t *end, const struct pb_field *f, const struct any_list *l)
-{
-    uint8_t *at = end;
-    for (size_t i = l->n; i-- > 0;)
-        at = write_varint(at, (uint64_t)(int64_t)((const int32_t *)l->at)[i]);
-    return l->n ? write_head(at, end, f) : end;
-}
-
-static uint8_t *write_message(uint8_t *end, const struct pb_type *t, const void *message);
-
-static uint8_t *write_field(uint8_t *end, const struct pb_field *f, const void *member)
-{
-    struct any_list l;
-    const struct str *texts;
-    const char *messages;
-    uint64_t number;
-    float real;
-    double precise;
-    switch ((enum pb_kind)f->kind) {
-    case PB_FLOAT:
-        memcpy(&real, member, sizeof real);
-        return real != 0 ? write_key(write_bytes(end, &real, 4), f, FIXED32) : end;
-    case PB_DOUBLE:
-        memcpy(&precise, member, sizeof precise);
-        return precise != 0 ? write_key(write_bytes(end, &precise, 8), f, FIXED64) : end;
-    case PB_STR:
-    case PB_OPT_STR:
-    case PB_BYTES:
-    case PB_STRS:
-        for (size_t i = texts_of(f, member, &texts); i-- > 0;)
-            end = write_head(write_bytes(end, texts[i].ptr, texts[i].len), end, f);
-        return end;
-    case PB_ENUMS:
-        memcpy(&l, member, sizeof l);
-        return write_enums(end, f, &l);
-    case PB_MSG:
-    case PB_MSGS:
-    case PB_MAP:
-        for (size_t i = messages_of(f, member, &messages); i-- > 0;)
-            end = write_head(write_message(end, f->type, messages + i * f->type->size), end, f);
-        return end;
-    default:
-        return get_number(f, member, &number) ? write_key(write_varint(end, number), f, VARINT) : end;
-    }
-}
-
-static uint8_t *write_message(uint8_t *end, const struct pb_type *t, const void *message)
-{
-    for (size_t i = t->count; i-- > 0;)
-        end = write_field(end, &t->fields[i], (const char *)message + t->fields[i].offset);
-    return end;
+    return write_message((struct pb_room){0}, 0, t, message);
 }
 
 void pb_write(const struct pb_type *t, const void *message, struct buf *out)
 {
-    size_t size = pb_size(t, message);
-    uint8_t *room = size ? buf_extend(out, size) : NULL;
+    uint8_t stack[SHORT_MESSAGE];
+    size_t size = write_message((struct pb_room){stack + sizeof stack, sizeof stack}, 0, t, message);
+    if (size <= sizeof stack) {
+        buf_add(out, stack + sizeof stack - size, size);
+        return;
+    }
+    uint8_t *room = buf_extend(out, size);
     if (room == NULL)
         return;
-    const uint8_t *begin = write_message(room + size, t, message);
-    assert(begin == room);
-    (void)begin;
+    size_t written = write_message((struct pb_room){room + size, size}, 0, t, message);
+    assert(written == size);
+    (void)written;
 }

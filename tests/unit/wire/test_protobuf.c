@@ -114,6 +114,31 @@ static void numbers_may_have_fractions(void **state)
     buf_free(&out);
 }
 
+/* Lengths take one to three bytes, and the room for short messages ends within each field in turn. */
+static void messages_of_every_length_are_read_back(void **state)
+{
+    static char body[17000];
+    struct arena a = {0};
+    struct buf out = {0};
+    const struct pb_resource topic = {.name = STR_LIT("orders")};
+    const struct pb_system_properties p = {.message_id = STR_LIT("id"), .queue_id = -7};
+    struct pb_receive_message_response got;
+    for (size_t i = 0; i < sizeof body; i++)
+        body[i] = (char)(i % 251);
+    for (size_t len = 0; len <= sizeof body; len++) {
+        const struct pb_message m = {.topic = &topic, .system_properties = &p, .body = str_make(body, len)};
+        const struct pb_receive_message_response response = {.message = &m};
+        const struct pb_type *t = &pb_receive_message_response_type;
+        assert_true(pb_read(t, written(&out, t, &response), &a, &got));
+        assert_true(str_eq(got.message->body, m.body));
+        assert_text(got.message->topic->name, "orders");
+        assert_int_equal(got.message->system_properties->queue_id, -7);
+        arena_reset(&a);
+    }
+    arena_free(&a);
+    buf_free(&out);
+}
+
 static void test_codes(void **state)
 {
     assert_text(pb_code_name(PB_MESSAGE_NOT_FOUND), "MESSAGE_NOT_FOUND");
@@ -125,7 +150,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_message), cmocka_unit_test(test_bytes_of_others),
         cmocka_unit_test(test_enums),   cmocka_unit_test(numbers_may_have_fractions),
-        cmocka_unit_test(test_codes),
+        cmocka_unit_test(test_codes),   cmocka_unit_test(messages_of_every_length_are_read_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
