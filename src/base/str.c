@@ -52,7 +52,7 @@ bool str_blank(struct str s)
     return str_trim(s).len == 0;
 }
 
-bool str_to_i64(struct str s, int64_t *out)
+static bool any_to_i64(struct str s, int64_t *out)
 {
     size_t i = 0;
     bool negative = false;
@@ -64,13 +64,6 @@ bool str_to_i64(struct str s, int64_t *out)
         return false;
     uint64_t limit = negative ? (uint64_t)INT64_MAX + 1 : (uint64_t)INT64_MAX;
     uint64_t v = 0;
-    size_t safe = i + 18 < s.len ? i + 18 : s.len; /* 18 digits cannot overflow */
-    for (; i < safe; i++) {
-        unsigned digit = (unsigned char)s.ptr[i] - (unsigned)'0';
-        if (digit > 9)
-            return false;
-        v = v * 10 + digit;
-    }
     for (; i < s.len; i++) {
         unsigned digit = (unsigned char)s.ptr[i] - (unsigned)'0';
         if (digit > 9 || v > (limit - digit) / 10)
@@ -81,10 +74,31 @@ bool str_to_i64(struct str s, int64_t *out)
     return true;
 }
 
+/* Most numbers have no sign, and 18 digits cannot overflow. */
+static inline bool to_i64(struct str s, int64_t *out)
+{
+    int64_t v = 0;
+    if (s.len == 0 || s.len > 18)
+        return any_to_i64(s, out);
+    for (size_t i = 0; i < s.len; i++) {
+        unsigned digit = (unsigned char)s.ptr[i] - (unsigned)'0';
+        if (digit > 9)
+            return any_to_i64(s, out);
+        v = v * 10 + digit;
+    }
+    *out = v;
+    return true;
+}
+
+bool str_to_i64(struct str s, int64_t *out)
+{
+    return to_i64(s, out);
+}
+
 bool str_to_i32(struct str s, int32_t *out)
 {
     int64_t v;
-    if (!str_to_i64(s, &v) || v < INT32_MIN || v > INT32_MAX)
+    if (!to_i64(s, &v) || v < INT32_MIN || v > INT32_MAX)
         return false;
     *out = (int32_t)v;
     return true;
@@ -255,24 +269,29 @@ void str_hash128(struct str s, uint64_t seed, uint64_t out[2])
     out[1] = h.high64;
 }
 
+static size_t count_digits(uint64_t u)
+{
+    size_t n = 1;
+    for (; u >= 10000; u /= 10000)
+        n += 4;
+    return n + (u >= 10) + (u >= 100) + (u >= 1000);
+}
+
 size_t fmt_i64(char *out, int64_t v)
 {
-    char tmp[20];
-    size_t at = sizeof tmp;
+    static const char pairs[] = "00010203040506070809101112131415161718192021222324252627282930313233343536373839"
+                                "40414243444546474849505152535455565758596061626364656667686970717273747576777879"
+                                "8081828384858687888990919293949596979899";
     uint64_t u = v < 0 ? 0 - (uint64_t)v : (uint64_t)v;
-    for (; u >= 100; u /= 100) {
-        unsigned two = (unsigned)(u % 100);
-        tmp[--at] = (char)('0' + two % 10);
-        tmp[--at] = (char)('0' + two / 10);
-    }
-    if (u >= 10) {
-        tmp[--at] = (char)('0' + u % 10);
-        u /= 10;
-    }
-    tmp[--at] = (char)('0' + u);
-    size_t sign = v < 0;
-    if (sign)
+    size_t len = (v < 0) + count_digits(u);
+    char *at = out + len;
+    for (; u >= 100; u /= 100)
+        memcpy(at -= 2, pairs + u % 100 * 2, 2);
+    if (u >= 10)
+        memcpy(at - 2, pairs + u * 2, 2);
+    else
+        at[-1] = (char)('0' + u);
+    if (v < 0)
         out[0] = '-';
-    memcpy(out + sign, tmp + at, sizeof tmp - at);
-    return sign + sizeof tmp - at;
+    return len;
 }

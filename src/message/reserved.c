@@ -2,8 +2,10 @@
 #include "message/message.h"
 #include "message/transaction.h"
 
-/* Names set by brokers and clients. */
+/* Names set by brokers and clients, first those that nearly all messages have. */
 static const char *const of_rocketmq[] = {
+    "UNIQ_KEY",
+    "CLUSTER",
     "TRACE_ON",
     "MSG_REGION",
     "RETRY_TOPIC",
@@ -19,7 +21,6 @@ static const char *const of_rocketmq[] = {
     "CORRECTION_FLAG",
     "MQ2_FLAG",
     "RECONSUME_TIME",
-    "UNIQ_KEY",
     "MAX_RECONSUME_TIMES",
     "CONSUME_START_TIME",
     "POP_CK",
@@ -35,7 +36,6 @@ static const char *const of_rocketmq[] = {
     "REPLY_TO_CLIENT",
     "TTL",
     "ARRIVE_TIME",
-    "CLUSTER",
     "MSG_TYPE",
     "INNER_MULTI_QUEUE_OFFSET",
     "TIMER_OUT_MS",
@@ -69,8 +69,8 @@ static const char *const settings[] = {
 static bool has(const char *const *names, size_t n, struct str name)
 {
     for (size_t i = 0; i < n; i++)
-        /* Compare the first character first, as this runs for each property of a message. */
-        if (name.len && name.ptr[0] == names[i][0] && str_eqz(name, names[i]))
+        /* Compare the first characters first, as this runs for each property of a message. */
+        if (name.len >= 2 && memcmp(name.ptr, names[i], 2) == 0 && str_eqz(name, names[i]))
             return true;
     return false;
 }
@@ -93,5 +93,5 @@ bool msg_property_may_be_packed(struct str name)
 
 bool msg_property_has_meaning(struct str name)
 {
-    return msg_property_is_reserved(name) || has(settings, sizeof settings / sizeof settings[0], name);
+    return has(settings, sizeof settings / sizeof settings[0], name) || msg_property_is_reserved(name);
 }

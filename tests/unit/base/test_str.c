@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include <stdio.h>
 #include <stdlib.h>
 
 static void tells_null_from_empty(void **state)
@@ -161,13 +162,21 @@ static void prints_numbers(void **state)
                 {100, "100"},
                 {101, "101"},
                 {-1009, "-1009"},
+                {9999, "9999"},
                 {10000, "10000"},
+                {99999999, "99999999"},
+                {100000000, "100000000"},
                 {1234567890123, "1234567890123"},
                 {INT64_MAX, "9223372036854775807"},
                 {INT64_MIN, "-9223372036854775808"}};
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         char text[20];
         assert_true(str_eqz(str_make(text, fmt_i64(text, rows[i].value)), rows[i].text));
+    }
+    for (int value = -200; value <= 200; value++) {
+        char text[20], expected[20];
+        snprintf(expected, sizeof expected, "%d", value);
+        assert_true(str_eqz(str_make(text, fmt_i64(text, value)), expected));
     }
 }
 
