@@ -3,6 +3,8 @@
 #include "model/times.h"
 #include "os/clock.h"
 
+enum { USUAL_LENGTH = 128 }; /* of a handle, with room to spare */
+
 bool receipt_read(struct str text, struct str lite_topic, struct receipt *out)
 {
     struct str rest = text, field[10];
@@ -21,6 +23,7 @@ bool receipt_read(struct str text, struct str lite_topic, struct receipt *out)
 struct str receipt_write(struct arena *a, const struct receipt *r)
 {
     struct buf text = {0};
+    (void)buf_reserve(&text, USUAL_LENGTH);
     pop_handle_write(&text, &r->pop);
     buf_add_byte(&text, ' ');
     buf_add_i64(&text, r->physical_offset);

@@ -1,6 +1,6 @@
 /*
  * Converts stored messages to messages of apache.rocketmq.v2. Tags, keys, delays and others are properties of a stored
- * message, but fields in gRPC: look() collects them in one pass over the properties. The remaining ones, which are not
+ * message, but fields in gRPC: look_at_properties collects them in one pass over the properties. The remaining ones, which are not
  * reserved, become user properties. Compressed bodies are uncompressed. If that fails, the body is delivered unchanged
  * and marked as gzip.
  */
@@ -8,22 +8,6 @@
 
 #include "base/codec/crc.h"
 #include "serve/backend/delivery.h"
-
-static void take_user_properties(struct arena *a, struct str properties, struct pb_message *out)
-{
-    struct str rest = properties, name, value;
-    size_t n = 0;
-    while (msg_property_next(&rest, &name, &value))
-        n++;
-    struct pb_pair *pairs = n ? arena_alloc(a, n * sizeof *pairs) : NULL;
-    rest = properties;
-    n = 0;
-    while (pairs && msg_property_next(&rest, &name, &value))
-        if (!msg_property_has_meaning(name))
-            pairs[n++] = (struct pb_pair){name, value};
-    out->user_properties.n = n;
-    out->user_properties.at = pairs;
-}
 
 static void take_keys(struct arena *a, struct str keys, struct pb_system_properties *out)
 {
@@ -74,13 +58,28 @@ static struct str host_of(struct arena *a, const struct msg_host *h)
     return text ? str_make(text, msg_host_format(h, text)) : STR_NULL;
 }
 
-/* System properties of a message, found in one pass. */
+/* Properties of a message, found in one pass. */
 struct message_properties {
     struct str tags, keys, id, transaction, delay, timer, timer_s, timer_ms, group, priority, lite, trace, born_host,
         dead_topic, dead_id;
+    struct pb_pair *of_user;
+    size_t user_count;
 };
 
-static void look_at_properties(struct str properties, struct message_properties *f)
+/* The list doubles when its length is a power of two. Returns false if out of memory. */
+static bool add_user_property(struct arena *a, struct pb_pair **all, size_t *n, struct pb_pair one)
+{
+    if ((*n & (*n - 1)) == 0) {
+        struct pb_pair *more = arena_alloc(a, (*n ? 2 * *n : 1) * sizeof *more);
+        if (more == NULL)
+            return false;
+        *all = *n ? memcpy(more, *all, *n * sizeof *more) : more;
+    }
+    (*all)[(*n)++] = one;
+    return true;
+}
+
+static bool look_at_properties(struct arena *a, struct str properties, struct message_properties *f)
 {
     const struct {
         struct str name;
@@ -103,10 +102,17 @@ static void look_at_properties(struct str properties, struct message_properties 
         {STR_LIT(MSG_PROP_DLQ_ORIGIN_MSG_ID), &f->dead_id},
     };
     struct str name, value;
-    while (msg_property_next(&properties, &name, &value))
+    while (msg_property_next(&properties, &name, &value)) {
         for (size_t i = 0; i < sizeof wanted / sizeof wanted[0]; i++)
-            if (str_eq(name, wanted[i].name))
+            if (str_eq(name, wanted[i].name)) {
                 *wanted[i].to = value;
+                break;
+            }
+        if (!msg_property_has_meaning(name) &&
+            !add_user_property(a, &f->of_user, &f->user_count, (struct pb_pair){name, value}))
+            return false;
+    }
+    return true;
 }
 
 static enum pb_message_type type_of(const struct message_properties *f)
@@ -131,15 +137,15 @@ const struct pb_message *message_out(struct arena *a, const struct msg_view *v, 
     const struct msg *m = &v->m;
     struct message_properties f = {0};
     int64_t number;
-    if (out == NULL)
+    if (out == NULL || !look_at_properties(a, m->properties, &f))
         return NULL;
     struct pb_system_properties *p = &out->p;
-    look_at_properties(m->properties, &f);
     out->topic = (struct pb_resource){d->space, d->topic};
     out->message.topic = &out->topic;
     out->message.system_properties = p;
     out->message.body = body_of(a, m, &p->body_encoding);
-    take_user_properties(a, m->properties, &out->message);
+    out->message.user_properties.n = f.user_count;
+    out->message.user_properties.at = f.of_user;
     p->tag = f.tags;
     take_keys(a, f.keys, p);
     p->message_id = f.id.len ? f.id : str_make(out->id, msg_id_format(out->id, &m->store_host, m->physical_offset));

@@ -10,7 +10,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { WAITING_MAX = 10000 };
+enum {
+    WAITING_MAX = 10000,
+    USUAL_ANSWER = 256,     /* bytes that most answers do not exceed */
+    GATHERED_MAX = 8 << 10, /* messages of grpc_write_more wait for others up to this size */
+};
+
+enum sequel { SEQUEL_NONE, SEQUEL_LATER, SEQUEL_AT_ONCE }; /* what follows a message of an answer */
 
 /* ---- answers ---- */
 
@@ -82,6 +88,7 @@ struct grpc_answer {
 static void frame(struct buf *out, const struct pb_type *t, const void *message)
 {
     size_t at = out->len;
+    (void)buf_reserve(out, USUAL_ANSWER);
     buf_add(out, (uint8_t[GRPC_PREFIX]){0}, GRPC_PREFIX);
     pb_write(t, message, out);
     if (buf_ok(out))
@@ -122,8 +129,9 @@ static void answer_from_afar(struct net_ref to, const struct pb_type *t, const v
     net_loop_post(to.loop, &a->task);
 }
 
-static void answer(struct net_ref to, const struct pb_type *t, const void *message, bool end)
+static void answer(struct net_ref to, const struct pb_type *t, const void *message, enum sequel sequel)
 {
+    bool end = sequel == SEQUEL_NONE;
     if (!net_on_loop(to.loop)) {
         answer_from_afar(to, t, message, end, GRPC_OK, NULL);
         return;
@@ -144,23 +152,29 @@ static void answer(struct net_ref to, const struct pb_type *t, const void *messa
     }
     s->ended = end;
     s->code = s->code ? s->code : code_of(t, message);
-    send_answer(s);
+    if (sequel != SEQUEL_AT_ONCE || s->out.len >= GATHERED_MAX)
+        send_answer(s);
 }
 
 void grpc_write(struct net_ref s, const struct pb_type *t, const void *message)
 {
-    answer(s, t, message, false);
+    answer(s, t, message, SEQUEL_LATER);
+}
+
+void grpc_write_more(struct net_ref s, const struct pb_type *t, const void *message)
+{
+    answer(s, t, message, SEQUEL_AT_ONCE);
 }
 
 void grpc_reply(struct net_ref s, const struct pb_type *t, const void *message)
 {
-    answer(s, t, message, true);
+    answer(s, t, message, SEQUEL_NONE);
 }
 
 void grpc_end(struct net_ref to, enum grpc_status status, const char *text)
 {
     if (status == GRPC_OK) {
-        answer(to, NULL, NULL, true);
+        answer(to, NULL, NULL, SEQUEL_NONE);
     } else if (!net_on_loop(to.loop)) {
         answer_from_afar(to, NULL, NULL, true, status, text);
     } else {

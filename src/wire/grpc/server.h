@@ -126,6 +126,8 @@ void grpc_server_free(struct grpc_server *s);
 
 /* Sends one message of the answer. */
 void grpc_write(struct net_ref s, const struct pb_type *t, const void *message);
+/* The same if more of the answer follows at once: the message may wait for that, so that they share a frame. */
+void grpc_write_more(struct net_ref s, const struct pb_type *t, const void *message);
 /* Sends one message of the answer that is encoded already. */
 void grpc_write_bytes(struct net_ref s, struct str message);
 /* Ends the answer. text: for status codes other than GRPC_OK. */

@@ -140,12 +140,33 @@ static void a_consumer_is_not_sent_back_to_the_other_region(void **state)
     clean(&f, grpc);
 }
 
+/* ---- stored messages ---- */
+
+static void user_properties_keep_their_order_among_the_others(void **state)
+{
+    const struct msg_view v = {
+        .m = {.body = STR_LIT("x"),
+              .properties = STR_LIT("a\0010\2TAGS\1t\2b\0011\2c\0012\2UNIQ_KEY\1K\2d\0013\2e\0014\2"),
+              .born_host.addr_len = 4,
+              .store_host.addr_len = 4}};
+    struct arena a = {0};
+    const struct pb_message *m = message_out(&a, &v, &(struct message_delivery){.topic = STR_LIT("T")});
+    assert_true(str_eqz(m->system_properties->tag, "t") && str_eqz(m->system_properties->message_id, "K"));
+    assert_int_equal(m->user_properties.n, 5);
+    for (size_t i = 0; i < 5; i++) {
+        assert_true(str_eq(m->user_properties.at[i].key, str_make(&"abcde"[i], 1)));
+        assert_true(str_eq(m->user_properties.at[i].value, str_make(&"01234"[i], 1)));
+    }
+    arena_free(&a);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_request_is_refused_as_a_whole),
         cmocka_unit_test(a_consumer_is_not_sent_back_to_the_other_region),
         cmocka_unit_test(acknowledges_nothing_after_the_end),
+        cmocka_unit_test(user_properties_keep_their_order_among_the_others),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -38,14 +38,13 @@ struct one_ack {
     struct acks *all;
     struct pb_ack_message_result_entry *entry;
     struct receipt receipt;
-    struct answer_status status;
 };
 
-/* State of an AckMessage call until it is answered. The arena holds its strings. */
+/* State of an AckMessage call until it is answered. Its strings are stored behind the entries. */
 struct acks {
     struct grpc_face *face;
     struct net_ref to;
-    struct arena arena;
+    struct arena refusals;
     size_t count, left;
     struct pb_ack_message_result_entry *entries; /* results for the client, stored behind the array `acks` */
     struct one_ack acks[];
@@ -65,38 +64,77 @@ static void one_less(struct acks *all)
     if (--all->left)
         return;
     answer_acks(all);
-    arena_free(&all->arena);
+    arena_free(&all->refusals);
     free(all);
+}
+
+static void fail_ack(struct one_ack *one, const struct pb_status *why)
+{
+    static const struct pb_status no_memory = {.code = PB_INTERNAL_SERVER_ERROR};
+    struct arena *a = &one->all->refusals;
+    struct pb_status *kept = arena_alloc(a, sizeof *kept);
+    if (kept)
+        *kept = (struct pb_status){why->code, arena_str(a, why->message)};
+    one->entry->status = kept ? kept : &no_memory;
 }
 
 static void acked(struct broker_loop *bl, struct pop_ack_op *op, const struct pop_ack_result *r)
 {
     struct one_ack *one = LIST_ENTRY(op, struct one_ack, op);
-    struct acks *all = one->all;
+    struct answer_status s;
     if (r->refusal) {
-        status_refused(&one->status, r->refusal);
-        one->entry->status = &one->status.pb;
+        status_refused(&s, r->refusal);
+        fail_ack(one, &s.pb);
     } else {
-        renewal_done(all->face->renewal, &one->receipt);
+        renewal_done(one->all->face->renewal, &one->receipt);
     }
-    one_less(all);
+    one_less(one->all);
 }
 
-static void start_ack(const struct grpc_call *c, struct one_ack *one, struct str lite_topic)
+static void start_ack(const struct grpc_call *c, struct one_ack *one)
 {
-    struct acks *all = one->all;
+    struct answer_status s;
     struct refusal no;
-    if (read_receipt(c, one->entry->receipt_handle, arena_str(&all->arena, lite_topic), true, &one->receipt,
-                     &one->status) &&
-        check_expiry(&one->receipt, &one->status)) {
-        const struct popped_message m = receipt_message(&all->arena, &one->receipt);
-        one->op.done = acked;
+    if (read_receipt(c, one->entry->receipt_handle, one->receipt.lite_topic, true, &one->receipt, &s) &&
+        check_expiry(&one->receipt, &s)) {
+        const struct popped_message m = receipt_message(c->arena, &one->receipt);
         if (backend_ack(backend_of(c), c->stream.loop, CALLER(c), &m, &one->op, &no))
             return;
-        status_refused(&one->status, &no);
+        status_refused(&s, &no);
     }
-    one->entry->status = &one->status.pb;
-    one_less(all);
+    fail_ack(one, &s.pb);
+    one_less(one->all);
+}
+
+/* One allocation, as most calls have a single entry. */
+static struct acks *new_acks(const struct grpc_call *c, const struct pb_ack_message_request *rq)
+{
+    struct str topic = resource_name(c->arena, rq->topic), group = resource_name(c->arena, rq->group);
+    const struct pb_ack_message_entry *from = rq->entries.at;
+    size_t n = rq->entries.n, text = topic.len + group.len;
+    for (size_t i = 0; i < n; i++)
+        text += from[i].message_id.len + from[i].receipt_handle.len + from[i].lite_topic.len;
+    struct acks *all = malloc(sizeof *all + n * (sizeof all->acks[0] + sizeof all->entries[0]) + text);
+    if (all == NULL)
+        return NULL;
+    *all = (struct acks){.face = face_of(c), .to = c->stream, .count = n, .left = n + 1};
+    all->entries = (struct pb_ack_message_result_entry *)(void *)(all->acks + n);
+    char *at = (char *)(all->entries + n);
+    topic = str_put(&at, topic);
+    group = str_put(&at, group);
+    for (size_t i = 0; i < n; i++) {
+        struct pb_ack_message_result_entry *e = &all->entries[i];
+        e->message_id = str_put(&at, from[i].message_id);
+        e->receipt_handle = str_put(&at, from[i].receipt_handle);
+        e->status = &status_ok;
+        all->acks[i] = (struct one_ack){
+            .op.done = acked,
+            .all = all,
+            .entry = e,
+            .receipt = {.topic = topic, .group = group, .lite_topic = str_put(&at, from[i].lite_topic)},
+        };
+    }
+    return all;
 }
 
 static void handle_ack(struct grpc_call *c, const void *request)
@@ -107,32 +145,13 @@ static void handle_ack(struct grpc_call *c, const void *request)
         reply(c, &s.pb);
         return;
     }
-    size_t n = rq->entries.n;
-    struct acks *all = calloc(1, sizeof *all + n * (sizeof all->acks[0] + sizeof all->entries[0]));
+    struct acks *all = new_acks(c, rq);
     if (all == NULL) {
         reply_status(c, PB_TOO_MANY_REQUESTS, "out of memory for an acknowledgement");
         return;
     }
-    all->face = face_of(c);
-    all->to = c->stream;
-    struct str topic = arena_str(&all->arena, resource_name(c->arena, rq->topic)),
-               group = arena_str(&all->arena, resource_name(c->arena, rq->group));
-    all->count = n;
-    all->left = n + 1;
-    all->entries = (struct pb_ack_message_result_entry *)(void *)(all->acks + n);
-    for (size_t i = 0; i < n; i++) {
-        struct one_ack *one = &all->acks[i];
-        one->all = all;
-        one->entry = &all->entries[i];
-        one->receipt = (struct receipt){.topic = topic, .group = group};
-        *one->entry = (struct pb_ack_message_result_entry){
-            arena_str(&all->arena, rq->entries.at[i].message_id),
-            arena_str(&all->arena, rq->entries.at[i].receipt_handle),
-            &status_ok,
-        };
-    }
-    for (size_t i = 0; i < n; i++)
-        start_ack(c, &all->acks[i], rq->entries.at[i].lite_topic);
+    for (size_t i = 0; i < all->count; i++)
+        start_ack(c, &all->acks[i]);
     one_less(all);
 }
 

@@ -94,7 +94,7 @@ static void deliver(struct recipient *to, const struct receipt *receipt, int32_t
         return; /* the message is delivered again when its invisible time ends */
     if (d->written++ == 0)
         receive_status(r->to, PB_OK, STR_LIT("OK"));
-    grpc_write(r->to, &pb_receive_message_response_type, &(struct pb_receive_message_response){.message = out});
+    grpc_write_more(r->to, &pb_receive_message_response_type, &(struct pb_receive_message_response){.message = out});
     if (r->renew)
         renewal_add(r->face->renewal, r->client_id, r->to, delivery.attempt, receipt);
     arena_reset(&d->arena);

@@ -18,13 +18,12 @@ typedef void (*ack_done)(struct broker_loop *bl, struct pop_ack_op *op, const st
 
 static struct rem_pop_ack *new_ack(struct rem_request *rq, ack_done done)
 {
-    struct rem_pop_ack *a = calloc(1, sizeof *a);
+    struct rem_pop_ack *a = malloc(sizeof *a); /* calloc passes by the thread's cache */
     if (a == NULL) {
         rem_reply(rq, RESP_SYSTEM_BUSY, "[OVERLOAD]system busy, out of memory for an acknowledgement");
         return NULL;
     }
-    a->op.done = done;
-    a->token = rem_later(rq);
+    *a = (struct rem_pop_ack){.op.done = done, .token = rem_later(rq)};
     return a;
 }
 
