@@ -121,6 +121,7 @@ CASES = {
     "pull-backlog": Case(backlog),
     "send-deliver": Case(producing(loads.deliver), 512),
     "pop-ack": Case(consuming(loads.pop)),
+    "pop-ack-alone": Case(consuming(partial(loads.pop, in_flight=1)), 512),
     "replication": Case(replication),
     "grpc-send": Case(producing(loads.grpc_send)),
     "grpc-receive-ack": Case(consuming(loads.grpc_receive), 1024),

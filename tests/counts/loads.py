@@ -119,7 +119,7 @@ def deliver(server: Server) -> Load:
     return load
 
 
-def pop(server: Server) -> Load:
+def pop(server: Server, in_flight: int = WINDOW) -> Load:
     def load(messages: int) -> None:
         for _ in range(messages // WINDOW):
             queue = dict(consumerGroup=GROUP, topic=TOPIC, queueId=next(server.queues), bname=BROKER)
@@ -128,7 +128,9 @@ def pop(server: Server) -> Load:
             offsets = [record["offset"] for record in frames.records(body)]
             expect("messages of a pop", len(offsets), WINDOW)
             handle = f"{offsets[0]} {got['popTime']} {got['invisibleTime']} {got['reviveQid']} 0 {BROKER} {queue['queueId']}"
-            server.ask_together([(remoting.ACK, dict(queue, offset=offset, extraInfo=f"{handle} {offset}"), b"") for offset in offsets])
+            acks = [(remoting.ACK, dict(queue, offset=offset, extraInfo=f"{handle} {offset}"), b"") for offset in offsets]
+            for first in range(0, WINDOW, in_flight):
+                server.ask_together(acks[first : first + in_flight])
 
     return load
 
@@ -139,6 +141,7 @@ def pop(server: Server) -> Load:
 class Channel:
     def __init__(self, server: Server) -> None:
         self.channel = http2.Channel("127.0.0.1:8081", "counts")
+        self.channel.headers["x-mq-language"] = "JAVA"  # each SDK names itself, and the digest of a body depends on it
         self.channel.socket = server.machine.adopt(self.channel.socket)
 
     def call_together(self, method: str, requests: list[dict[int, Any]]) -> list[bytes]:
