@@ -37,6 +37,8 @@ sdk_install_python() { python_install "$E2E_BUILD/sdk-python" "$E2E_DIR/sdk/pyth
 
 sdk_run_python() { "$E2E_BUILD/sdk-python/bin/python" "$E2E_DIR/sdk/python/suite.py"; }
 
+sdk_run_digests() { "$E2E_BUILD/sdk-python/bin/python" -B "$E2E_DIR/sdk/python/body_digests.py"; }
+
 sdk_install_node() { make_once "$E2E_BUILD/sdk-node" "$E2E_DIR/sdk/node/package.json" node_install "$E2E_BUILD/sdk-node" "$E2E_DIR/sdk/node"; }
 
 sdk_run_node() { NODE_PATH=$E2E_BUILD/sdk-node/node_modules node "$E2E_DIR/sdk/node/suite.js"; }
@@ -88,7 +90,7 @@ part_sdk() {
     # Java's proxy has no lite topics in local mode.
     if [ "$kind" = oracle ]; then sdk_java Java '!LiteTest'; else sdk_java Java; fi
     # shellcheck disable=SC2086
-    sdk_topics $languages >"$E2E_WORK/sdk-topics.log" 2>&1 || { fail 'sdk: topics are made'; show_tail "$E2E_WORK/sdk-topics.log"; }
+    sdk_topics $languages digests >"$E2E_WORK/sdk-topics.log" 2>&1 || { fail 'sdk: topics are made'; show_tail "$E2E_WORK/sdk-topics.log"; }
     for language in $languages; do
         installs=${installs# }
         if wait "${installs%% *}"; then sdk_suite "$language"; else
@@ -97,6 +99,7 @@ part_sdk() {
         fi
         installs=${installs#* }
     done
+    sdk_suite digests
     if server_stop "$kind" "$dir"; then pass "sdk: the server ends well"; else fail "sdk: the server ends well"; fi
     [ "$kind" = oracle ] || return 0
     ORACLE_PROXY_MODE=CLUSTER
@@ -108,6 +111,6 @@ quick_sdk() {
     local kind=$1 dir=$E2E_WORK/sdk
     sdk_build_java
     step 'sdk: the server starts' sdk_server "$kind" "$dir" || return
-    sdk_java Java 'MessageTypesTest,FifoTest#push*,TransactionTest,ConsumerTest#failed*,ConsumerTest#filters*,LiteTest#lite*,BothProtocolsTest'
+    sdk_java Java 'MessageTypesTest,DigestTest,FifoTest#push*,TransactionTest,ConsumerTest#failed*,ConsumerTest#filters*,LiteTest#lite*,BothProtocolsTest'
     step 'sdk: the server ends well' server_stop "$kind" "$dir"
 }

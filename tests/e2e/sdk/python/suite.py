@@ -10,7 +10,6 @@ import subprocess
 import sys
 import threading
 import time
-import zlib
 from concurrent.futures import ThreadPoolExecutor
 from typing import Callable, Optional
 
@@ -110,18 +109,6 @@ def push(producer: Producer) -> None:
     for body in sent:
         producer.send(message("python_normal", body, "push"))
     expect(sorted(sent), sorted(Collector(20).collect("python_normal", "python_push", "push")[None]))
-
-
-def digests(producer: Producer) -> None:
-    """A push consumer never sees a message whose digest the SDK writes otherwise than the server."""
-    by_digits: dict[int, list[str]] = {}
-    for body in (f"body {i}" for i in range(200000)):
-        by_digits.setdefault(len(f"{zlib.crc32(body.encode()):X}"), []).append(body)
-    sent = by_digits[8][:200] + by_digits[7][:20] + by_digits[6][:10] + by_digits[5][:5] + by_digits[4][:1]
-    begin_group("python_digests", "digests")
-    for body in sent:
-        producer.send(message("python_normal", body, "digests"))
-    expect(sorted(sent), sorted(Collector(len(sent)).collect("python_normal", "python_digests", "digests").get(None, [])))
 
 
 def fifo(producer: Producer) -> None:
@@ -282,8 +269,7 @@ def run(name: str, scenario: Callable[[Producer], None], producer: Producer) -> 
 def main() -> int:
     producer = Producer(configuration(), ["python_normal"])
     producer.startup()
-    scenarios = {"normal message, simple consumer": normal, "push consumer": push, "digests": digests,
-                 "FIFO": fifo, "delayed, recalled": delayed_and_recalled,
+    scenarios = {"normal message, simple consumer": normal, "push consumer": push, "FIFO": fifo, "delayed, recalled": delayed_and_recalled,
                  "transactions": transaction, "SQL filter": sql_filter, "a message that crashes its consumers": crashes, "a broken connection": broken_connection}
     # If a route arrives before the SDK has added its callback, that runs on the calling thread, and needs an event loop there.
     with ThreadPoolExecutor(len(scenarios), initializer=lambda: asyncio.set_event_loop(asyncio.new_event_loop())) as threads:

@@ -11,7 +11,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.zip.CRC32;
 import org.apache.rocketmq.client.apis.consumer.ConsumeResult;
 import org.apache.rocketmq.client.apis.consumer.FilterExpression;
 import org.apache.rocketmq.client.apis.consumer.FilterExpressionType;
@@ -42,28 +41,6 @@ class ConsumerTest extends SdkTest {
         eventually("all messages", () -> got.size() >= expected.size());
         assertEquals(expected.size(), got.size());
         assertEquals(expected, new TreeSet<>(got));
-    }
-
-    /** A push consumer never sees a message whose digest the SDK writes otherwise than the server. */
-    @Test
-    void digestsOfAllFormsAreAccepted() throws Exception {
-        String topic = newTopic("NORMAL", 4);
-        Set<String> expected = new TreeSet<>();
-        int[] leftByLeadingZeros = {200, 20, 10, 5, 1, 0, 0, 0, 0};
-        for (int i = 0; expected.size() < 236; i++) {
-            CRC32 crc = new CRC32();
-            crc.update(("body " + i).getBytes());
-            if (leftByLeadingZeros[Integer.numberOfLeadingZeros((int) crc.getValue()) / 4]-- > 0) {
-                expected.add("body " + i);
-            }
-        }
-        Set<String> got = ConcurrentHashMap.newKeySet();
-        pushConsumer(topic, newGroup(), message -> {
-            got.add(Sdk.text(message));
-            return ConsumeResult.SUCCESS;
-        });
-        send(topic, expected.toArray(new String[0]));
-        eventually("all messages", () -> got.containsAll(expected));
     }
 
     @Test
