@@ -1064,6 +1064,18 @@ static void put_letters(const char *letters)
         bare_put(bare_topic("T"), (char[]){*letters, 0}, "");
 }
 
+enum { BODIES_MAX = 400 };
+
+/* Waits until that many messages have come back. */
+static void pop_again(uint32_t count, char bodies[BODIES_MAX])
+{
+    for (uint32_t n = 0, len = 0; n < count;) {
+        const struct popper p = pop_later();
+        len += (uint32_t)snprintf(bodies + len, BODIES_MAX - len, "%s", p.bodies);
+        n += p.count;
+    }
+}
+
 /* The next start has only the log. */
 static void a_round_has_one_record_for_each_pop(void **state)
 {
@@ -1083,9 +1095,9 @@ static void a_round_has_one_record_for_each_pop(void **state)
     bare_open();
     expect_in_flight(2, 0);
     clock_forward(PATIENCE_MS * 10);
-    struct popper again = pop_later(), more = again.count == 2 ? popper(0, 0, 0) : pop_later();
-    strncat(again.bodies, more.bodies, 8);
-    assert_true(strcmp(again.bodies, "a h ") == 0 || strcmp(again.bodies, "h a ") == 0);
+    char bodies[BODIES_MAX];
+    pop_again(2, bodies);
+    assert_true(strcmp(bodies, "a h ") == 0 || strcmp(bodies, "h a ") == 0);
 }
 
 static void a_handle_that_differs_acknowledges_nothing_beside_a_valid_one(void **state)
@@ -1106,12 +1118,8 @@ static void a_handle_that_differs_acknowledges_nothing_beside_a_valid_one(void *
     add_ack(&r, &p, 6);
     expect_round(&r, REFUSED_NOT);
     clock_forward(PATIENCE_MS * 10);
-    char bodies[400] = "";
-    for (uint32_t n = 0; n < 5;) {
-        const struct popper again = pop_later();
-        strncat(bodies, again.bodies, 20);
-        n += again.count;
-    }
+    char bodies[BODIES_MAX];
+    pop_again(5, bodies);
     assert_string_equal(bodies, "b c d e f ");
 }
 
