@@ -19,7 +19,6 @@ struct ack_record {
     struct loop_put put;
     int32_t revive_queue;
     struct pop_queue *queue;        /* NULL: the group has not popped from it */
-    bool was_acting;                /* the broker acted for its master when the record was begun */
     int64_t log_offset, store_time; /* identify the stored record */
     size_t request_count;
     struct loop_put *requests[POP_MAX_MESSAGES];
@@ -108,15 +107,10 @@ static void store(struct broker_loop *bl, struct loop_waiter *w)
     const struct pop_key *k = &r->acks.key;
     enum put_status status = PUT_UNKNOWN_ERROR;
     struct msg m;
-    /* The new checkpoint of a changed message is in the batch, which a slave cannot append. The old one has to stay open. */
-    if (broker_acts(b) && !r->was_acting) {
-        stored(bl, &r->put, &(struct put_result){.status = PUT_SERVICE_NOT_AVAILABLE});
-        return;
-    }
     pop_acks_record(&r->acks, r->acks.count > 1, clock_wall_ms(), &pl->body, &pl->properties, &m);
     if (buf_ok(&pl->body) && buf_ok(&pl->properties))
         status = pop_log_add(bl, r->revive_queue, k, k->pop_time + k->invisible_ms, &m, &r->put);
-    if (r->was_acting && broker_acts(b)) /* the checkpoint may be in the log of the dead master */
+    if (broker_acts(b)) /* the checkpoint may be in the log of the dead master */
         pop_revive_acked(b->revive, &r->acks);
     if (status != PUT_OK)
         stored(bl, &r->put, &(struct put_result){.status = status});
@@ -158,7 +152,6 @@ static struct ack_record *new_record(struct broker_loop *bl, const struct popped
         .waiter = {.wake = store, .drop = drop},
         .put.done = stored,
         .revive_queue = m->revive_queue,
-        .was_acting = broker_acts(bl->broker),
         .queue = pop_table_queue(bl->broker->pop->table, k->topic, k->group, k->queue_id),
         .acks.key = *k,
     };

@@ -2,8 +2,9 @@
  * Acknowledgements of popped messages, and changes of their invisible time. An acknowledgement goes into a record of the
  * revive log, which it may share with others (ack_record.h). op->records is the number of the request's records that are
  * not stored yet, plus one while records are being added, so that done() is called once, after the last record. With
- * synchronous flush done() is called only after the records are on the disk. Changing the invisible time of a message takes two records: first a checkpoint for this
- * message alone, then its acknowledgement in the old checkpoint, so that there is always a checkpoint for the message.
+ * synchronous flush done() is called only after the records are on the disk. Changing the invisible time of a message
+ * takes two records: a checkpoint for this message alone and, once that is stored, its acknowledgement in the old
+ * checkpoint. So there is always a checkpoint for the message.
  *
  * Ordered pops write nothing to the log: the acknowledgement is recorded in the queue's pop_order, the group's offset
  * moves, and pops that wait for the queue are woken.
@@ -24,6 +25,7 @@
 #include "model/times.h"
 #include "os/clock.h"
 #include <assert.h>
+#include <stdlib.h>
 
 /* ---- storing records in the revive log ---- */
 
@@ -75,21 +77,6 @@ static void begin_ack(struct pop_ack_op *op)
     op->failure = PUT_OK;
     op->log_end = 0;
     op->result = (struct pop_ack_result){0};
-}
-
-static void add_checkpoint(struct broker_loop *bl, struct pop_ack_op *op, int32_t revive_queue,
-                           const struct pop_checkpoint *c)
-{
-    struct pop_loop *pl = pop_loop_of(bl);
-    enum put_status status = PUT_UNKNOWN_ERROR;
-    struct msg m;
-    pop_checkpoint_record(c, c->key.pop_time, &pl->body, &pl->properties, &m);
-    if (buf_ok(&pl->body) && buf_ok(&pl->properties))
-        status = pop_log_add(bl, revive_queue, &c->key, pop_checkpoint_due(c), &m, &op->put);
-    if (status == PUT_OK)
-        op->records++;
-    else
-        op->failure = status;
 }
 
 static void add_acks(struct broker_loop *bl, struct pop_ack_op *op, const struct popped_messages *m)
@@ -276,6 +263,63 @@ static void change_ordered(struct broker *b, const struct popped_message *m, int
     };
 }
 
+/* A change whose new checkpoint is not stored yet. */
+struct change {
+    struct loop_put put;
+    struct pop_ack_op *op;
+    struct popped_message old;
+    char names[];
+};
+
+static struct change *change_new(struct pop_ack_op *op, const struct popped_message *m)
+{
+    const struct pop_key *k = &m->key;
+    struct change *ch = malloc(sizeof *ch + k->topic.len + k->group.len + k->broker_name.len);
+    if (ch == NULL)
+        return NULL;
+    *ch = (struct change){.op = op, .old = {*k, m->revive_queue, m->invisible_ms, m->offset}};
+    char *at = ch->names;
+    ch->old.key.topic = str_put(&at, k->topic);
+    ch->old.key.group = str_put(&at, k->group);
+    ch->old.key.broker_name = str_put(&at, k->broker_name);
+    return ch;
+}
+
+static void close_old_checkpoint(struct broker_loop *bl, struct loop_put *put, const struct put_result *r)
+{
+    struct change *ch = LIST_ENTRY(put, struct change, put);
+    const struct pop_key *k = &ch->old.key;
+    if (r->status == PUT_OK) {
+        struct pop_queue *q = pop_table_queue(bl->broker->pop->table, k->topic, k->group, k->queue_id);
+        if (q) /* the message stays in flight: its acknowledgement below is only that of the old checkpoint */
+            atomic_fetch_add_explicit(&q->inflight, 1, memory_order_relaxed);
+        stats_add(bl->broker->pop->checkpoints, 1);
+        add_ack(bl, ch->op, &ch->old);
+    }
+    appended(bl, &ch->op->put, r);
+    free(ch);
+}
+
+static void add_checkpoint(struct broker_loop *bl, struct pop_ack_op *op, const struct popped_message *old,
+                           const struct pop_checkpoint *c)
+{
+    struct pop_loop *pl = pop_loop_of(bl);
+    struct change *ch = change_new(op, old);
+    enum put_status status = PUT_UNKNOWN_ERROR;
+    struct msg m;
+    pop_checkpoint_record(c, c->key.pop_time, &pl->body, &pl->properties, &m);
+    if (ch && buf_ok(&pl->body) && buf_ok(&pl->properties)) {
+        ch->put.done = close_old_checkpoint;
+        status = pop_log_add(bl, old->revive_queue, &c->key, pop_checkpoint_due(c), &m, &ch->put);
+    }
+    if (status == PUT_OK) {
+        op->records++;
+    } else {
+        op->failure = status;
+        free(ch);
+    }
+}
+
 static void change(struct broker_loop *bl, const struct popped_message *m, int64_t invisible_ms, bool suspend,
                    struct pop_ack_op *op)
 {
@@ -295,14 +339,7 @@ static void change(struct broker_loop *bl, const struct popped_message *m, int64
         .invisible_ms = invisible_ms,
         .revive_queue = m->revive_queue,
     };
-    add_checkpoint(bl, op, m->revive_queue, &c);
-    if (op->failure != PUT_OK)
-        return;
-    struct pop_queue *q = pop_table_queue(bl->broker->pop->table, m->key.topic, m->key.group, m->key.queue_id);
-    if (q) /* the message stays in flight: its acknowledgement below is only that of the old checkpoint */
-        atomic_fetch_add_explicit(&q->inflight, 1, memory_order_relaxed);
-    stats_add(bl->broker->pop->checkpoints, 1);
-    add_ack(bl, op, m);
+    add_checkpoint(bl, op, m, &c);
 }
 
 bool pop_change_invisible(struct broker_loop *bl, const struct caller *c, const struct popped_message *m,

@@ -12,6 +12,7 @@ enum { SELF = 0, MOST = 16 };
 static struct {
     const char *refuses; /* body of a message that it does not accept; NULL: none */
     const char *lacks;   /* topic that only the master of this replica group has; NULL: none */
+    bool refuses_first;
     int refused;
     size_t count;
     struct {
@@ -23,7 +24,7 @@ static struct {
 
 static void take(void *arg, struct broker_loop *bl, struct escape *e)
 {
-    if (other.refuses && str_eqz(e->m.body, other.refuses)) {
+    if ((other.refuses && str_eqz(e->m.body, other.refuses)) || (other.refuses_first && other.refused == 0)) {
         other.refused++;
         e->done(bl, e, false);
         return;
@@ -211,12 +212,17 @@ static void changed(struct broker_loop *bl, struct pop_ack_op *op, const struct 
     change_result = r->refusal ? r->refusal->code : REFUSED_NOT;
 }
 
-static void change_then_act(struct broker_loop *bl, void *op)
+static void change(struct broker_loop *bl, void *op)
 {
     const struct popped_message m = {
         .key = {STR_LIT("T"), STR_LIT("G"), str_from(bare.conf.brokerName), .pop_time = 1}};
     struct refusal no;
     assert_true(pop_change_invisible(bl, &bare_caller, &m, 1000, false, op, &no));
+}
+
+static void change_then_act(struct broker_loop *bl, void *op)
+{
+    change(bl, op);
     broker_role_set(bare.b, BROKER_ACTING);
 }
 
@@ -232,6 +238,23 @@ static void a_change_that_fails_in_the_round_of_the_takeover_acknowledges_nothin
     assert_int_equal(other.count, 0);
 }
 
+static void a_change_acknowledges_only_when_its_checkpoint_has_left(void **state)
+{
+    struct pop_ack_op op = {.done = changed};
+    bare_put(bare_topic("T"), "one", "");
+    lose_master();
+    act(true);
+    other.refuses_first = true;
+    change_result = REFUSED_NOT;
+    on_loop(change, &op);
+    TURN_UNTIL(change_result != REFUSED_NOT);
+    assert_int_equal(other.count, 0);
+    on_loop(change, &op);
+    TURN_UNTIL(change_result == REFUSED_NOT);
+    assert_int_equal(other.count, 2);
+    act(false);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -242,6 +265,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(undecided_transactions_leave_as_half_messages, setup, bare_teardown),
         cmocka_unit_test_setup_teardown(a_change_that_fails_in_the_round_of_the_takeover_acknowledges_nothing, setup,
                                         bare_teardown),
+        cmocka_unit_test_setup_teardown(a_change_acknowledges_only_when_its_checkpoint_has_left, setup, bare_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
