@@ -9,6 +9,7 @@
 #include "net/loop_internal.h"
 #include "os/clock.h"
 #include "os/deadline.h"
+#include "os/grace.h"
 #include "os/limits.h"
 #include <errno.h>
 #include <signal.h>
@@ -501,8 +502,10 @@ void net_loop_run(struct net_loop *l)
 {
     current = l;
     atomic_store(&l->running, true);
-    while (!atomic_load_explicit(&l->stopping, memory_order_relaxed))
+    while (!atomic_load_explicit(&l->stopping, memory_order_relaxed)) {
         net_loop_round(l, true);
+        grace_leave();
+    }
     /* Send the answers of the last round. */
     net_conn_flush_pending(l, true);
     atomic_store(&l->running, false);

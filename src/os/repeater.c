@@ -1,5 +1,6 @@
 #include "os/repeater.h"
 
+#include "os/grace.h"
 #include "os/limits.h"
 
 static void run_repeater(void *arg)
@@ -10,6 +11,7 @@ static void run_repeater(void *arg)
             waker_wait(&r->wake, r->rest);
         if (!atomic_load(&r->stopping))
             r->rest = r->step(r->arg);
+        grace_leave();
     }
 }
 

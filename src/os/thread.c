@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "os/deadline.h"
+#include "os/grace.h"
 #include "os/mapping.h"
 
 static _Thread_local const struct thread *current;
@@ -16,6 +17,7 @@ static void *thread_main(void *arg)
     current = t;
     pthread_setname_np(pthread_self(), t->name);
     t->fn(t->arg);
+    grace_leave();
     return NULL;
 }
 

@@ -5,6 +5,7 @@
  */
 #include "os/workers.h"
 
+#include "os/grace.h"
 #include "os/limits.h"
 #include "os/thread.h"
 #include <assert.h>
@@ -47,6 +48,7 @@ static void worker_main(void *arg)
             break;
         pthread_mutex_unlock(&ws->lock);
         w->run(w);
+        grace_leave();
         pthread_mutex_lock(&ws->lock);
     }
     pthread_mutex_unlock(&ws->lock);

@@ -122,6 +122,7 @@ void checkpointer_step(struct store *s, bool force)
     s->checkpointer.last_persist_ms = now;
     if (store_queues_are_lost(s) || !deletions_save(s))
         return;
+    queues_reclaim(s);
     if (s->compaction)
         compaction_copy(s->compaction, force);
     pthread_mutex_lock(&s->append.lock);

@@ -416,7 +416,7 @@ void store_retention_answer(struct store *s, int64_t needed_from)
 struct unwanted {
     bool (*wanted)(void *arg, struct str topic);
     void *arg;
-    struct str *topics; /* topic names; they point to memory of the queues, which live as long as the store */
+    struct str *topics; /* topic names; they point to memory of the queues */
     size_t n, cap;
 };
 

@@ -123,6 +123,6 @@ int store_continue_queue(struct store *s, const struct queue_digest *other)
     if (log_end > log_min || other->bounds.begin != other->bounds.end || !cq_entry_valid(&e) || other->id < 0 ||
         e.queue_offset > INT64_MAX / 64 || !store_topic_ok(other->topic))
         return -EEXIST;
-    struct cq *q = store_queue(s, other->topic, other->id, true);
+    struct cq *q = store_borrow_queue(s, other->topic, other->id);
     return q ? cq_continue_behind(q, &e) : -ENOMEM;
 }

@@ -119,8 +119,10 @@ static bool publish_some(struct store *s)
         if (p->end > end)
             break;
         uint64_t loops = cq_publish(p->q, p->max);
-        if (loops)
+        if (loops) {
+            cq_borrow(p->q);
             arrivals[n++] = (struct arrival){p->q, loops};
+        }
         s->append.pending_head = (s->append.pending_head + 1) & (s->append.pending_cap - 1);
         s->append.pending_count--;
         done++;

@@ -97,9 +97,10 @@ void queues_free(struct store *s)
     cq_set_free(s->batches);
 }
 
-static bool is_batch_topic(struct store *s, struct str topic)
+static struct cq *create_queue(struct store *s, struct str topic, int32_t queue_id)
 {
-    return s->events.batch_topic && s->events.batch_topic(s->events.arg, topic);
+    bool is_batch = s->events.batch_topic && s->events.batch_topic(s->events.arg, topic);
+    return cq_get(is_batch ? s->batches : s->queues, topic, queue_id, true);
 }
 
 struct cq *store_queue(struct store *s, struct str topic, int32_t queue_id, bool create)
@@ -109,9 +110,18 @@ struct cq *store_queue(struct store *s, struct str topic, int32_t queue_id, bool
     struct cq *q = cq_get(s->queues, topic, queue_id, false);
     if (q == NULL)
         q = cq_get(s->batches, topic, queue_id, false);
-    if (q == NULL && create)
-        q = cq_get(is_batch_topic(s, topic) ? s->batches : s->queues, topic, queue_id, true);
+    if (!create)
+        return q;
+    if (q == NULL)
+        q = create_queue(s, topic, queue_id);
+    cq_keep(q);
     return q;
+}
+
+struct cq *store_borrow_queue(struct store *s, struct str topic, int32_t queue_id)
+{
+    struct cq *q = store_queue(s, topic, queue_id, false);
+    return q || !store_topic_ok(topic) ? q : create_queue(s, topic, queue_id);
 }
 
 void store_queue_wait(struct cq *q, unsigned loop)
@@ -158,10 +168,10 @@ bool queues_are_lost(const struct store *s)
     uint32_t had = s->ckpt.have_marks ? s->ckpt.folders : 0;
     if (had & FOLDERS_EMPTY)
         return false;
-    return queues_count(s) == 0 || (had & ~queues_folders(s));
+    return store_queue_count(s) == 0 || (had & ~queues_folders(s));
 }
 
-size_t queues_count(const struct store *s)
+size_t store_queue_count(const struct store *s)
 {
     return cq_set_count(s->queues) + cq_set_count(s->batches);
 }
@@ -198,6 +208,18 @@ enum persist_result queues_persist(struct store *s, bool sync, int64_t log_end, 
     if (batches_to < *written_to)
         *written_to = batches_to;
     return r;
+}
+
+/* The entries that wait to become visible point to their queues, also to deleted ones. They leave in the order in which
+ * they came, so those from before the last step are gone when the first one is newer. */
+void queues_reclaim(struct store *s)
+{
+    pthread_mutex_lock(&s->append.lock);
+    bool waits =
+        s->append.pending_count && s->append.pending[s->append.pending_head].end <= s->checkpointer.reclaimed_end;
+    pthread_mutex_unlock(&s->append.lock);
+    if (!waits && cq_set_reclaim(s->queues))
+        s->checkpointer.reclaimed_end = clog_max(s->log);
 }
 
 void store_set_older_unknown(struct store *s, bool unknown)

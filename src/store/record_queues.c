@@ -114,6 +114,6 @@ bool store_multi_next(struct store *s, struct store_multi *it, struct cq **q)
     struct str name;
     if (!msg_multi_queue(&it->m, &name, &it->e.queue_offset))
         return false;
-    *q = store_queue(s, name, MSG_LMQ_QUEUE_ID, true);
+    *q = store_borrow_queue(s, name, MSG_LMQ_QUEUE_ID);
     return true;
 }

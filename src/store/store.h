@@ -3,9 +3,9 @@
  * are byte-compatible with the Java broker 5.3, both ways. src/store/README.md says what is written in which order.
  *
  * Ownership: the store owns everything behind its pointers. A struct cq stays valid until store_close, even if its
- * topic is deleted. store_get pins log segments until store_release. Threads: a batch belongs to one thread (each event
- * loop has its own); everything else from any thread. Do not call store_open, store_close or functions marked "may
- * block" on a running event loop.
+ * topic is deleted, except that of a lite topic (queue/queue.h). store_get pins log segments until store_release.
+ * Threads: a batch belongs to one thread (each event loop has its own); everything else from any thread. Do not call
+ * store_open, store_close or functions marked "may block" on a running event loop.
  */
 #ifndef CROCKET_STORE_STORE_H
 #define CROCKET_STORE_STORE_H
@@ -197,8 +197,11 @@ bool store_was_killed(const struct store *s);
 /* Returns whether the topic can be the name of a folder: not too long, without slashes. */
 bool store_topic_ok(struct str topic);
 /* Finds or creates a queue. NULL: absent, out of memory, or an invalid topic name (empty, over 255 bytes, with a /).
- * Never waits for the disk. */
+ * Never waits for the disk. With `create`, even the queue of a lite topic is never freed (cq_keep). */
 struct cq *store_queue(struct store *s, struct str topic, int32_t queue_id, bool create);
+/* Finds or creates a queue without keeping it: see queue/queue.h for how long that of a lite topic may be used. */
+struct cq *store_borrow_queue(struct store *s, struct str topic, int32_t queue_id);
+size_t store_queue_count(const struct store *s); /* includes deleted queues that are not freed */
 /* Registers event loop number `loop` as waiting for messages in q. Then read cq_max again, since a message may just
  * have arrived. events.arrived is called for the next one, and the registration ends. */
 void store_queue_wait(struct cq *q, unsigned loop);
@@ -328,7 +331,7 @@ size_t store_query_tags(struct store *s, struct str topic, struct str tags, int6
 bool store_delete_topic(struct store *s, struct str topic);
 /* Calls fn for every queue; fn must not create queues. */
 void store_each_queue(struct store *s, void (*fn)(void *arg, struct cq *q), void *arg);
-/* Calls fn for every queue, even of deleted topics. */
+/* Calls fn for every queue, even of deleted topics, unless it is freed. */
 void store_each_queue_ever(struct store *s, void (*fn)(void *arg, struct cq *q), void *arg);
 /* Calls fn for every queue that the topic has or had. */
 void store_each_queue_of(struct store *s, struct str topic, void (*fn)(void *arg, struct cq *q), void *arg);

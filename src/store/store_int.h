@@ -143,8 +143,9 @@ struct store {
         _Atomic uint64_t asked,
             done; /* numbers of calls of store_checkpoint: the last one, and the last that is served */
         int64_t last_clean_ms, cleaned_log_min;
-        int64_t kept_end;     /* end of the commit log file last reported as expired but not yet in tiered storage */
-        atomic_int clean_now; /* remaining rounds of cleaning that may delete files at any hour (store_clean_now) */
+        int64_t reclaimed_end; /* end of the log after the last step of cq_set_reclaim */
+        int64_t kept_end;      /* end of the commit log file last reported as expired but not yet in tiered storage */
+        atomic_int clean_now;  /* remaining rounds of cleaning that may delete files at any hour (store_clean_now) */
     } checkpointer;
     struct cleaner cleaner;
     struct age_clock age;
@@ -231,7 +232,7 @@ void store_die(struct store *s, const char *what, int code);
 
 int queues_open(struct store *s, struct err *err);
 void queues_free(struct store *s);
-size_t queues_count(const struct store *s);
+void queues_reclaim(struct store *s);           /* frees unused queues of lite topics, in several calls */
 uint32_t queues_folders(const struct store *s); /* returns the queue folders that exist, as bits of checkpoint_folder */
 /* Returns whether all queues are lost, or a folder that existed according to the checkpoint. */
 bool queues_are_lost(const struct store *s);

@@ -67,7 +67,7 @@ static void add_queue(struct broker *b, struct str group, struct str topic, int3
 
 static void add_topic(struct broker *b, struct str group, struct str topic, struct balance *out)
 {
-    const struct topic *t = topic_find(b->topics, topic);
+    const struct topic *t = topic_settings(b->topics, topic);
     int32_t read = t ? atomic_load(&t->read_queues) : 0, all = t ? atomic_load(&t->write_queues) : 0;
     for (int32_t id = 0; id < read || id < all || store_queue(b->store, topic, id, false); id++)
         add_queue(b, group, topic, id, id < read, out);

@@ -44,12 +44,13 @@ struct emptied_queues {
 static bool is_wanted(void *arg, struct str topic)
 {
     struct broker *b = ((struct queue_list *)arg)->b;
-    return topic_find(b->topics, topic) && !topic_is_system(b->topics, topic);
+    return topic_settings(b->topics, topic) && !topic_is_system(b->topics, topic);
 }
 
 static void add(void *arg, const struct refilled *r)
 {
     struct queue_list *l = arg;
+    cq_keep(r->q);
     if (ARRAY_ROOM(l->items, &l->cap, l->n + 1))
         l->items[l->n++] = *r;
     else

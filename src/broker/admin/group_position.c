@@ -62,7 +62,7 @@ struct group_position group_position(struct broker *b, struct str group, struct 
     int64_t min = p.queue ? most(cq_min(p.queue), 0) : 0;
     p.at = position_in(b, group, topic, offsets, p.queue ? most(cq_max(p.queue), 0) : 0);
     /* What is purged or has expired as the topic says is no lag, also when it has left the disk. */
-    const struct topic *t = min > p.at.consumed ? topic_find(b->topics, topic) : NULL;
+    const struct topic *t = min > p.at.consumed ? topic_settings(b->topics, topic) : NULL;
     int64_t floor = t == NULL ? 0 : atomic_load(&t->retention_ms) >= 0 ? min : cq_floor(p.queue);
     p.at.consumed = most(p.at.consumed, floor);
     p.at.delivered = most(p.at.delivered, floor);

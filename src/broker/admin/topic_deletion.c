@@ -22,6 +22,7 @@
 #include "broker/pop/pop_revive.h"
 #include "broker/pop/retry_owner.h"
 #include "broker/topic/topic_manager.h"
+#include "message/multi_dispatch.h"
 #include "store/deletion.h"
 #include <stdlib.h>
 
@@ -42,14 +43,17 @@ struct deletion_order {
 
 static bool add(struct deletion_order *o, struct str name)
 {
-    struct topic *t = topic_find(o->b->topics, name);
+    const struct topic *t = topic_settings(o->b->topics, name);
+    struct str parent, lite;
+    /* A lite topic that was only ever reached through its parent has no topic to close. */
+    bool is_only_lite = t && t->name.len == 0 && msg_lite_parse(name, &parent, &lite);
     if (!ARRAY_ROOM(o->topics, &o->cap, o->n + 1))
         return false;
     /* A deletion that a failover has undone may have taken the configuration, and left lite topics. */
     bool is_parent = t ? atomic_load(&t->messages) == TOPIC_LITE : o->b->lite != NULL;
     o->topics[o->n++] = (struct doomed){
         .name = name,
-        .topic = t,
+        .topic = is_only_lite ? NULL : topic_find(o->b->topics, name),
         .kind = is_parent ? DELETION_LITE_PARENT : DELETION_TOPIC,
         .queues = t ? t->read_queues : 0,
     };
@@ -123,7 +127,7 @@ static bool delete_all(struct deletion_order *o, struct refusal *no)
     set_closed(o, true);
     broker_loops_settle(b);
     for (struct doomed *t = o->topics; ok && t < o->topics + o->n; t++) {
-        if (topic_find(b->topics, t->name) || topic_has_messages(b, t->name))
+        if (topic_settings(b->topics, t->name) || topic_has_messages(b, t->name))
             ok = delete_messages(b, t, no);
         t->removed = ok && topic_delete(b->topics, t->name);
         if (!ok)
@@ -135,7 +139,7 @@ static bool delete_all(struct deletion_order *o, struct refusal *no)
     set_closed(o, false);
     broker_loops_settle(b);
     for (const struct doomed *t = o->topics; ok && t < o->topics + o->n; t++)
-        if (t->removed && topic_find(b->topics, t->name) == NULL && topic_has_messages(b, t->name)) {
+        if (t->removed && topic_settings(b->topics, t->name) == NULL && topic_has_messages(b, t->name)) {
             ok = delete_messages(b, t, no);
             tell_consumers(b, t);
         }

@@ -24,7 +24,7 @@ static int64_t most(int64_t a, int64_t b)
 
 static bool is_compacted(const struct broker *b, struct str topic)
 {
-    const struct topic *t = topic_find(b->topics, topic);
+    const struct topic *t = topic_settings(b->topics, topic);
     return t && atomic_load(&t->compacted);
 }
 
@@ -291,7 +291,7 @@ static void add_lite_topic(void *arg, struct cq *q)
 bool discard_topic_unread(struct broker *b, struct str topic, struct refusal *no)
 {
     static const char detail[] = DISCARD_TOPIC_DELETED;
-    const struct topic *t = topic_find(b->topics, topic);
+    const struct topic *t = topic_settings(b->topics, topic);
     struct lite_topics lite = {topic};
     /* The messages of a lite parent are consumed from its lite topics. */
     if (t && atomic_load(&t->messages) == TOPIC_LITE)

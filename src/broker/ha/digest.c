@@ -69,7 +69,7 @@ int digest_make(struct broker *b, bool all, struct digest *d, struct err *err)
 
 bool digest_knows_topic(struct broker *b, struct str topic)
 {
-    return topic_is_system(b->topics, topic) || topic_find(b->topics, topic) != NULL;
+    return topic_is_system(b->topics, topic) || topic_settings(b->topics, topic) != NULL;
 }
 
 void digest_repair_timers(struct broker *b)

@@ -78,7 +78,7 @@ static struct retention_terms terms_of(const struct topic *t)
 
 static int64_t kept_by_origin(const struct broker *b, struct str topic, const struct retention_defaults *d)
 {
-    const struct topic *t = topic_find(b->topics, topic);
+    const struct topic *t = topic_settings(b->topics, topic);
     return t ? retention_kept_ms(terms_of(t), d) : 0;
 }
 
@@ -104,7 +104,7 @@ static int64_t kept_by_origins(const struct broker *b, struct str retry, const s
 
 int64_t long_lived_kept_ms(const struct broker *b, struct str topic, const struct retention_defaults *d)
 {
-    const struct topic *t = topic_find(b->topics, topic);
+    const struct topic *t = topic_settings(b->topics, topic);
     if (t == NULL) /* the table may be lost, or not copied yet; the messages of a deleted topic go anyway */
         return RETENTION_FOR_EVER;
     const struct retention_terms terms = terms_of(t);
@@ -129,7 +129,7 @@ int64_t long_lived_ms_of(const struct broker *b, const struct topic_config *c)
 int64_t long_lived_ms(const struct broker *b, struct str topic)
 {
     const struct retention_defaults d = without_tier(b);
-    if (topic_find(b->topics, topic) == NULL)
+    if (topic_settings(b->topics, topic) == NULL)
         return long_lived_ms_of(b, &(struct topic_config){.name = topic});
     int64_t ms = long_lived_kept_ms(b, topic, &d);
     return ms > d.log_ms ? ms : 0;

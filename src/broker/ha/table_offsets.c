@@ -27,7 +27,7 @@ static bool may_return(const struct caller *c, struct refusal *no)
 static bool lacks(struct broker *b, const struct json *item)
 {
     struct str group = json_str(item, "name"), topic;
-    return msg_split_topic_group(group, &topic, &group) && !str_blank(group) && topic_find(b->topics, topic) &&
+    return msg_split_topic_group(group, &topic, &group) && !str_blank(group) && topic_settings(b->topics, topic) &&
            !offset_exists(b->offsets, group, topic);
 }
 

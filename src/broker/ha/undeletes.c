@@ -301,7 +301,7 @@ static void restore_offsets(struct broker *b, struct str topic, const struct jso
     JSON_EACH(group, offsets)
         JSON_EACH(queue, group) {
             int64_t id = json_int(queue->key, -1), offset = json_int(queue, -1);
-            struct cq *q = id >= 0 && id < TOPIC_MAX_QUEUES ? store_queue(b->store, topic, (int32_t)id, true) : NULL;
+            struct cq *q = id >= 0 && id < TOPIC_MAX_QUEUES ? store_borrow_queue(b->store, topic, (int32_t)id) : NULL;
             if (q && offset >= 0)
                 offset_reset(b->offsets, json_text(group->key), topic, cq_id(q),
                              offset < cq_max(q) ? offset : cq_max(q));

@@ -134,7 +134,7 @@ static int on_flushing(void *arg, struct err *err)
 static bool on_batch_topic(void *arg, struct str topic)
 {
     struct broker *b = arg;
-    const struct topic *t = topic_find(b->topics, topic);
+    const struct topic *t = topic_settings(b->topics, topic);
     return t && t->batch;
 }
 

@@ -71,7 +71,7 @@ static int64_t end_of_queue(void *arg, struct str topic, int32_t queue_id)
 {
     const struct broker *b = arg;
     const struct cq *q = store_queue(b->store, topic, queue_id, false);
-    return q ? cq_next(q) : topic_find(b->topics, topic) ? 0 : -1;
+    return q ? cq_next(q) : topic_settings(b->topics, topic) ? 0 : -1;
 }
 
 /* If a power failure cut off the end of a queue, or a backup or this former replica does not have it, groups that had

@@ -27,7 +27,7 @@ static int64_t keep_ms(void *arg, struct str topic)
 static bool is_compacted(void *arg, struct str topic)
 {
     const struct broker *b = arg;
-    const struct topic *t = topic_find(b->topics, topic);
+    const struct topic *t = topic_settings(b->topics, topic);
     return t && atomic_load(&t->compacted);
 }
 

@@ -137,6 +137,8 @@ void lite_topic_settle(struct lite *l, struct lite_topic *t)
 {
     if (!list_empty(&t->links) || !list_empty(&t->flights))
         return;
+    if (t->watched && !l->ended) /* then the store may be closed */
+        cq_release(t->watched);
     map_del(&l->topics, t->queue);
     free(t);
 }
@@ -197,7 +199,7 @@ struct lite_link *lite_link_get(struct lite *l, struct lite_client *c, struct st
     list_add_tail(&c->links, &k->of_client);
     c->count++;
     l->subscriptions += !c->wildcard;
-    lite_watch(l, queue);
+    lite_watch(l, t);
     return k;
 }
 

@@ -46,6 +46,7 @@ struct lite {
 struct lite_topic {
     struct str queue; /* NUL-terminated */
     struct list links, flights;
+    struct cq *watched; /* retained, as a new queue of that name would not report its messages; may be NULL */
 };
 
 struct lite_client {
@@ -113,7 +114,7 @@ struct lite_queue *lite_queues(struct broker *b, struct str parent, struct arena
 /* Notifies the group's subscribers that the lite topic may have messages for them. group null: all subscribers. */
 void lite_mark_ready(struct lite *l, struct lite_topic *t, struct str group);
 /* Makes the store call lite_arrived for the next message in the queue. */
-void lite_watch(struct lite *l, struct str queue);
+void lite_watch(struct lite *l, struct lite_topic *t);
 /* Wakes the waiting pops of the client if a lite topic may have messages for it. */
 void lite_wake(struct lite *l, struct lite_client *c);
 

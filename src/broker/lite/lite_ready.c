@@ -4,6 +4,7 @@
 
 #include "message/multi_dispatch.h"
 #include "os/clock.h"
+#include <assert.h>
 
 static void wake_pops(struct lite_client *c)
 {
@@ -48,11 +49,15 @@ void lite_mark_ready(struct lite *l, struct lite_topic *t, struct str group)
 
 /* ---- arrivals ---- */
 
-void lite_watch(struct lite *l, struct str queue)
+void lite_watch(struct lite *l, struct lite_topic *t)
 {
-    struct cq *q = store_queue(l->b->store, queue, MSG_LMQ_QUEUE_ID, true);
-    if (q)
-        store_queue_wait(q, LITE_LOOP);
+    struct cq *q = store_borrow_queue(l->b->store, t->queue, MSG_LMQ_QUEUE_ID);
+    if (q == NULL)
+        return;
+    if (t->watched == NULL)
+        cq_retain(t->watched = q);
+    assert(t->watched == q);
+    store_queue_wait(q, LITE_LOOP);
 }
 
 /* Subscribes the clients that want all lite topics of the parent to a new lite topic. */

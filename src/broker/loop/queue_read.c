@@ -102,6 +102,7 @@ static void warm(struct work *w)
     bool records = q->filter.data != NULL || q->lane;
     store_warm(q->bl->broker->store, q->queue, q->offset, records ? FILTER_COUNT : q->max_count,
                records ? FILTER_BYTES : q->max_bytes, q->lane ? NULL : message_filter_of(&q->filter), &q->filter);
+    cq_release(q->queue);
     queue_read_post(q);
 }
 
@@ -217,7 +218,11 @@ bool queue_read_later(struct queue_read *q, int64_t wait_ms)
         return false;
     q->tries += !q->is_far;
     q->work.run = warm;
-    return workers_add(q->is_far && b->far ? b->far : b->cold, &q->work);
+    cq_retain(q->queue);
+    if (workers_add(q->is_far && b->far ? b->far : b->cold, &q->work))
+        return true;
+    cq_release(q->queue);
+    return false;
 }
 
 void cold_readers_free(struct workers *readers)

@@ -146,7 +146,9 @@ static void note_ages(const struct lite_lags *l, struct lite_sum *s, struct aren
         if (late.behind_ms < LATE_MS)
             break;
         msg_lite_parse(cq_topic(s->oldest[i].queue), &parent, &late.name);
-        s->lag.late[s->lag.late_count++] = late;
+        late.name = arena_str(a, late.name); /* the report may outlive the queue */
+        if (!str_is_null(late.name))
+            s->lag.late[s->lag.late_count++] = late;
     }
 }
 

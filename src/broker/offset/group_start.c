@@ -236,8 +236,8 @@ static void keep(struct broker *b, struct str group, struct str topic, struct fi
 /* Returns the offset if that needs neither the disk nor other brokers. */
 static int64_t known_offset(struct broker *b, struct str group, const struct cq *q, int64_t now)
 {
-    const struct topic *t = topic_find(b->topics, cq_topic(q));
-    if (t == NULL || t->system || !offset_has_start_time(t->name))
+    const struct topic *t = topic_settings(b->topics, cq_topic(q));
+    if (t == NULL || t->system || !offset_has_start_time(cq_topic(q)))
         return START_ANYWHERE;
     if (topic_unasked_since(b->topics, t->name))
         return cq_min(q);

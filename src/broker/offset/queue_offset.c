@@ -89,7 +89,7 @@ bool queue_offset_by_time(struct broker *b, struct str topic, int32_t queue_id, 
                           int64_t *offset, struct refusal *no)
 {
     struct cq *q = store_queue(b->store, topic, queue_id, false);
-    bool has_copies = topic_has_copies(topic_find(b->topics, topic));
+    bool has_copies = topic_has_copies(topic_settings(b->topics, topic));
     *offset = 0;
     return q == NULL ||
            (has_copies ? search_copies(b, q, time_ms, last, offset)

@@ -126,21 +126,22 @@ bool send_check_lite_topic(const struct topic *t, const struct send_seen *s, str
            refuse(no, REFUSED_MESSAGE_ILLEGAL, MSG_LITE_ILLEGAL, STR_ARG(s->lite_topic), STR_ARG(t->name));
 }
 
-/* Checks the maximum number of light message queues. They are counted only if the message would create a new one. */
+/* Checks the maximum number of light message queues. They are counted only if the message would create a new one, and the
+ * store has that many queues of any kind. */
 bool send_check_lmq_quota(struct broker *b, struct str topic, struct str properties, struct refusal *no)
 {
     struct str names = msg_multi_names(topic, properties), name;
-    int64_t count = -1;
+    int64_t count = -1, added = 0, max = b->store_conf->maxLmqConsumeQueueNum;
     bool bad;
     if (!b->store_conf->enableLmq || !b->store_conf->enableMultiDispatch)
         return true;
     while (msg_multi_next(&names, &name, &bad)) {
         const struct cq *q = bad ? NULL : store_queue(b->store, name, MSG_LMQ_QUEUE_ID, false);
-        if (bad || (q && cq_max(q) > 0))
+        if (bad || (q && cq_max(q) > 0) || (int64_t)store_queue_count(b->store) + ++added <= max)
             continue;
         if (count < 0)
             count = topic_count_lmq(b->topics);
-        if (count++ >= b->store_conf->maxLmqConsumeQueueNum)
+        if (count + added > max)
             return refuse(no, REFUSED_LMQ_QUOTA_EXCEEDED,
                           "[LMQ_CONSUME_QUEUE_NUM_EXCEEDED]lmq consume queue num exceeded.");
     }

@@ -114,7 +114,10 @@ static inline void topic_sought(struct topic *t)
 {
     atomic_store_explicit(&t->sought_ms, clock_mono_ms(), memory_order_relaxed);
 }
+/* The topic of a light message queue is created by this call, and stays. Where lite topics pass, use topic_settings. */
 struct topic *topic_find(struct topic_manager *m, struct str name);
+/* Like topic_find, but creates nothing: light message queues without a topic share one whose name is empty. */
+const struct topic *topic_settings(struct topic_manager *m, struct str name);
 /* returns a number that changes when a topic is deleted, loses queues or is no longer readable */
 uint32_t topics_withdrawn(const struct topic_manager *m);
 /* Returns a consume queue of the topic, and creates it if necessary. Returns NULL if the topic has no queue with this

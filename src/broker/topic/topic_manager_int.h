@@ -51,6 +51,7 @@ struct topic_manager {
     /* name -> struct topic_entry of a light message queue, without a configuration; protected by lmq_lock */
     struct map lmqs;
     pthread_rwlock_t lmq_lock;
+    struct topic any_lmq;         /* for topic_settings */
     pthread_mutex_t listing;      /* held while all topics are listed */
     uint32_t lists;               /* number of such lists so far */
     struct map mirrored;          /* name -> struct mirrored_topic; protected by mirrored_lock */

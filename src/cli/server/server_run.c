@@ -20,6 +20,7 @@
 #include "net/legacy_servers.h"
 #include "net/tls/tls.h"
 #include "os/clock.h"
+#include "os/grace.h"
 #include "os/host.h"
 #include "os/limits.h"
 #include "os/thread.h"
@@ -140,6 +141,7 @@ int server_run(struct server_conf *c, struct err *err)
         server_screen(&s);
     if (rc == 0) {
         host_notify("READY=1");
+        grace_leave(); /* this thread has opened the store */
         const char *why = wait_for_end(c, &ends);
         host_notify("STOPPING=1");
         LOG(LOG_INFO, "server", "stopping on %s", why);

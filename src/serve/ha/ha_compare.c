@@ -93,7 +93,7 @@ static void compare_bounds(struct queue_comparison *y, const struct queue_digest
         snprintf(y->c->lack, LACK_TEXT,
                  "queue %d of topic %.*s has the offsets %" PRId64 " to %" PRId64 ", at %s %" PRId64 " to %" PRId64,
                  theirs->id, STR_ARG(theirs->topic), a->begin, a->end, y->c->member->address, b->begin, b->end);
-    add_queue(&y->refills, store_queue(y->store, theirs->topic, theirs->id, true));
+    add_queue(&y->refills, store_borrow_queue(y->store, theirs->topic, theirs->id));
 }
 
 static void compare_compacted(struct queue_comparison *y, const struct queue_digest *theirs)

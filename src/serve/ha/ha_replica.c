@@ -26,6 +26,7 @@
 #include "net/stream.h"
 #include "net/tls/tls.h"
 #include "os/clock.h"
+#include "os/grace.h"
 #include "os/repeater.h"
 #include "serve/ha/copy_trouble.h"
 #include "serve/ha/ha_tables.h"
@@ -487,6 +488,7 @@ static void follow(struct ha_replica *r, const char *address)
         broker_register_soon(r->broker);
     /* `moved` has to be checked because a former master that is silent does not close the connection. */
     while (going && !repeater_stopping(&r->thread) && !atomic_load(&r->moved)) {
+        grace_leave();
         note_caught_up(r, &s);
         going = receive(r, &s, &err);
         if (going && r->failing_ms && clock_mono_ms() - began >= AGAIN_MS)

@@ -165,6 +165,7 @@ static enum older_found find(void *arg, struct cq *q, int64_t offset, bool may_w
         put_back(f);
         return OLDER_FAR;
     }
+    cq_keep(q); /* or another queue at its address would get these records */
     f->from = offset;
     f->deleted_at = deleted_at;
     remember(l, f);

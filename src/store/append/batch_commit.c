@@ -286,6 +286,8 @@ static void tell_results(struct store_batch *b, put_done_fn done, void *arg)
 
 static void reset(struct store_batch *b)
 {
+    if (b->retains)
+        batch_release_queues(b);
     b->len = b->n_records = b->n_queues = b->n_puts = b->n_numbers = b->keys.count = 0;
     b->places = false;
     if (++b->round == 0) {

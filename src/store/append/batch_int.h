@@ -25,6 +25,7 @@ struct batch_queue {
     uint32_t count, appended;
     uint32_t last_record; /* index of the newest record with an entry in this queue, plus 1; 0: none */
     uint64_t loops;       /* bit mask of the event loops to wake for new messages */
+    bool is_retained;     /* by cq_retain, until the commit: a batch may outlast the round in which it was filled */
 };
 
 struct batch_put {
@@ -69,6 +70,7 @@ struct store_batch {
     int64_t store_time;
     const struct deletion_steps *deleting; /* only for store_put_deletion */
     bool places;                           /* one of `puts` has a queue_offset */
+    bool retains;                          /* one of `queues` is_retained */
     bool committing;
 };
 
@@ -89,6 +91,7 @@ int32_t batch_queue_index(struct store_batch *b, struct cq *q);
 enum put_status batch_numbers_prepare(struct store_batch *b, const struct store_msg *given, struct msg *m);
 /* Removes the queue offsets of refused records from b->numbers, from index `first` on. */
 void batch_numbers_forget(struct store_batch *b, size_t first);
+void batch_release_queues(struct store_batch *b); /* releases those that batch_numbers_prepare has retained */
 /* Converts the positions of a record's queue offsets (b->numbers from index `first` on) to positions in the encoded
  * record. */
 void batch_numbers_place(struct store_batch *b, size_t first, uint32_t record, size_t encoded);

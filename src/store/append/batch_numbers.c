@@ -37,6 +37,10 @@ static enum put_status add_number(struct store_batch *b, struct cq *q, bool entr
     if (queue == BATCH_NO_QUEUE)
         return PUT_UNKNOWN_ERROR;
     struct batch_queue *bq = &b->queues[queue];
+    if (entry && !bq->is_retained) {
+        cq_retain(q);
+        bq->is_retained = b->retains = true;
+    }
     uint32_t record = (uint32_t)b->n_records + 1;
     /* If a message names a queue twice, the queue gets only one entry for it. */
     bool again = entry && bq->last_record == record;
@@ -75,7 +79,7 @@ static enum put_status add_queues(struct store_batch *b, struct str names)
     struct str name;
     bool bad, more = false;
     while (msg_multi_next(&names, &name, &bad)) {
-        struct cq *q = bad ? NULL : store_queue(b->s, name, MSG_LMQ_QUEUE_ID, true);
+        struct cq *q = bad ? NULL : store_borrow_queue(b->s, name, MSG_LMQ_QUEUE_ID);
         if (bad)
             return PUT_MESSAGE_ILLEGAL;
         if (more)
@@ -97,6 +101,14 @@ void batch_numbers_forget(struct store_batch *b, size_t first)
             b->queues[n->queue].last_record = 0;
         }
     }
+}
+
+void batch_release_queues(struct store_batch *b)
+{
+    for (size_t i = 0; i < b->n_queues; i++)
+        if (b->queues[i].is_retained)
+            cq_release(b->queues[i].q);
+    b->retains = false;
 }
 
 enum put_status batch_numbers_prepare(struct store_batch *b, const struct store_msg *given, struct msg *m)

@@ -142,6 +142,13 @@ void cq_digest_free(struct cq_digest *d)
     free(d->terms);
 }
 
+static void list_at(struct cq_digest *d, size_t at, struct cq *q)
+{
+    d->changed[at] = q;
+    if (q->is_lite)
+        cq_lite_of(q)->digest_at = at;
+}
+
 void cq_digest_note(struct cq *q)
 {
     struct cq_digest *d = &q->set->digest;
@@ -150,7 +157,7 @@ void cq_digest_note(struct cq *q)
     /* Without memory, the next digest looks at all queues. */
     d->kept = q->digest_listed = ARRAY_ROOM(d->changed, &d->cap_changed, d->n_changed + 1);
     if (d->kept)
-        d->changed[d->n_changed++] = q;
+        list_at(d, d->n_changed++, q);
 }
 
 static struct cq_term *slot_of(struct cq_term *terms, size_t cap, const struct cq *q)
@@ -182,6 +189,29 @@ static int set_term(struct cq_digest *d, const struct cq *q, uint64_t value)
     d->sums[cq_bucket(q)] += value - t->value;
     *t = (struct cq_term){q, value};
     return 0;
+}
+
+/* The terms behind the free slot are put in again, as their searches would end at it. */
+static void remove_term(struct cq_digest *d, struct cq_term *t)
+{
+    d->sums[cq_bucket(t->q)] -= t->value;
+    d->n_terms--;
+    *t = (struct cq_term){0};
+    for (size_t i = (size_t)(t - d->terms); d->terms[i = (i + 1) & (d->cap_terms - 1)].q;) {
+        struct cq_term moved = d->terms[i];
+        d->terms[i] = (struct cq_term){0};
+        *slot_of(d->terms, d->cap_terms, moved.q) = moved;
+    }
+}
+
+void cq_digest_forget(struct cq *q)
+{
+    struct cq_digest *d = &q->set->digest;
+    struct cq_term *t = d->terms ? slot_of(d->terms, d->cap_terms, q) : NULL;
+    if (t && t->q)
+        remove_term(d, t);
+    if (q->digest_listed)
+        list_at(d, cq_lite_of(q)->digest_at, d->changed[--d->n_changed]);
 }
 
 struct term_count {

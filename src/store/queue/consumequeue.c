@@ -40,12 +40,11 @@ static struct cq_set *set_new(const struct fs *fs, const char *dir, int64_t file
     set->garbage_min = GARBAGE_MIN;
     set->anchor_fd = -1;
     set->dir = strdup(dir);
-    struct cq_table *t = cq_table_new();
-    atomic_init(&set->table, t);
     pthread_mutex_init(&set->create, NULL);
     pthread_mutex_init(&set->work, NULL);
     pthread_mutex_init(&set->io, NULL);
-    if (cq_files_init(&set->files) || set->dir == NULL || t == NULL || set->file_size < entry_size) {
+    if (cq_files_init(&set->files) || set->dir == NULL || !cq_tables_init(&set->lasting) ||
+        set->file_size < entry_size) {
         cq_set_free(set);
         return NULL;
     }
@@ -78,10 +77,8 @@ void cq_set_free(struct cq_set *set)
     cq_files_free(set);
     sq_free(set->blocks);
     free(set->left);
-    if (atomic_load(&set->table)) {
-        cq_table_each(set, free_queue, NULL);
-        cq_table_free(set);
-    }
+    cq_tables_free(&set->lasting, free_queue);
+    cq_lites_free(set);
     while (set->retired) {
         struct cq_chunk *c = set->retired;
         set->retired = c->retired;
@@ -130,7 +127,7 @@ int64_t cq_set_rebuild_from(const struct cq_set *set)
 
 size_t cq_set_count(const struct cq_set *set)
 {
-    return set->count;
+    return set->lasting.count + set->lites.tables.count;
 }
 
 bool cq_set_has_folder(const struct cq_set *set)
@@ -170,6 +167,16 @@ static const char *topic_name(struct cq_set *set, struct str topic, int32_t id)
     return name;
 }
 
+void cq_init(struct cq *q, struct cq_set *set, struct str topic, int32_t id)
+{
+    *q = (struct cq){.set = set, .id = id, .topic = topic.ptr, .topic_len = (uint8_t)topic.len};
+    q->min_physical = -1;
+    q->older_min = INT64_MAX;
+    q->first_file = -1;
+    q->unsynced = -1;
+    atomic_init(&q->shared, -1);
+}
+
 static struct cq *queue_alloc(struct cq_set *set, struct str topic, int32_t id)
 {
     bool batch = set->entry_size == CQ_BATCH_ENTRY_SIZE;
@@ -178,14 +185,10 @@ static struct cq *queue_alloc(struct cq_set *set, struct str topic, int32_t id)
     struct cq_batch *b = q && batch ? slab_alloc(set, sizeof *b, _Alignof(struct cq_batch)) : NULL;
     if (q == NULL || (batch && b == NULL))
         return NULL;
-    *q = (struct cq){.set = set, .id = id, .topic = name, .topic_len = (uint8_t)topic.len, .batch = b};
+    cq_init(q, set, str_make(name, topic.len), id);
+    q->batch = b;
     if (b)
         memset(b, 0, sizeof *b);
-    q->min_physical = -1;
-    q->older_min = INT64_MAX;
-    q->first_file = -1;
-    q->unsynced = -1;
-    atomic_init(&q->shared, -1);
     return q;
 }
 
@@ -196,25 +199,45 @@ static bool note_wide(struct cq_set *set, struct str topic, int32_t id)
            map_put(&set->wide, topic, (void *)(intptr_t)id, NULL);
 }
 
-static struct cq *create(struct cq_set *set, uint32_t hash, struct str topic, int32_t id)
+static struct cq *create_lasting(struct cq_set *set, uint32_t hash, struct str topic, int32_t id)
 {
-    struct cq *q = cq_table_find(set, hash, topic, id); /* another thread may have created it meanwhile */
-    if (q || !note_wide(set, topic, id) || (q = queue_alloc(set, topic, id)) == NULL)
+    struct cq *q = cq_table_find(&set->lasting, hash, topic, id); /* another thread may have created it meanwhile */
+    if (q || (q = queue_alloc(set, topic, id)) == NULL)
         return q;
     q->hash = hash;
-    return cq_table_add(set, q) ? q : NULL;
+    if (!cq_table_add(&set->lasting, q))
+        return NULL;
+    set->created++;
+    return q;
+}
+
+static bool is_deleted(const struct cq *q)
+{
+    return atomic_load_explicit(&q->flags, memory_order_relaxed) & CQ_DELETED;
+}
+
+/* The rest of cq_get, for a name that set->lasting lacks. */
+static struct cq *get_other(struct cq_set *set, uint32_t hash, struct str topic, int32_t id, bool want)
+{
+    bool is_lite = cq_is_lite_name(set, topic);
+    struct cq *q = is_lite ? cq_lite_find(set, hash, topic, id) : NULL;
+    if (q && (want || !is_deleted(q)) && cq_lite_claim(q))
+        return q;
+    if (!want || topic.len == 0 || topic.len > CQ_TOPIC_MAX)
+        return NULL;
+    pthread_mutex_lock(&set->create);
+    q = note_wide(set, topic, id) ? (is_lite ? cq_lite_create : create_lasting)(set, hash, topic, id) : NULL;
+    pthread_mutex_unlock(&set->create);
+    return q;
 }
 
 struct cq *cq_get(struct cq_set *set, struct str topic, int32_t queue_id, bool want)
 {
     uint32_t hash = cq_table_hash(topic, queue_id);
-    struct cq *q = cq_table_find(set, hash, topic, queue_id);
-    if (q == NULL && want && topic.len > 0 && topic.len <= CQ_TOPIC_MAX) {
-        pthread_mutex_lock(&set->create);
-        q = create(set, hash, topic, queue_id);
-        pthread_mutex_unlock(&set->create);
-    }
-    if (q && (atomic_load_explicit(&q->flags, memory_order_relaxed) & CQ_DELETED)) {
+    struct cq *q = cq_table_find(&set->lasting, hash, topic, queue_id);
+    if (q == NULL && (want || atomic_load(&set->lites.tables.newest)))
+        q = get_other(set, hash, topic, queue_id, want);
+    if (q && is_deleted(q)) {
         if (!want)
             return NULL;
         atomic_fetch_and(&q->flags, ~(uint32_t)CQ_DELETED);
@@ -224,7 +247,10 @@ struct cq *cq_get(struct cq_set *set, struct str topic, int32_t queue_id, bool w
 
 struct cq *cq_find(struct cq_set *set, struct str topic, int32_t queue_id)
 {
-    return cq_table_find(set, cq_table_hash(topic, queue_id), topic, queue_id);
+    uint32_t hash = cq_table_hash(topic, queue_id);
+    if (cq_is_lite_name(set, topic))
+        return cq_lite_find(set, hash, topic, queue_id);
+    return cq_table_find(&set->lasting, hash, topic, queue_id);
 }
 
 struct visit {
@@ -235,7 +261,7 @@ struct visit {
 static void visit_used(void *visit, struct cq *q)
 {
     const struct visit *v = visit;
-    if (!(atomic_load_explicit(&q->flags, memory_order_relaxed) & CQ_DELETED))
+    if (!is_deleted(q))
         v->fn(v->arg, q);
 }
 
@@ -279,6 +305,9 @@ int64_t cq_set_dispatched(const struct cq_set *set)
  * dispatched again. Background work removes the files. The caller holds set->io and the append lock. */
 void cq_delete_held(struct cq *q)
 {
+    /* Each deletion of a parent comes to its earlier lite topics again, and must not put off their freeing. */
+    if (q->is_lite && is_deleted(q) && cq_end(q) == 0 && atomic_load(&q->older_min) == INT64_MAX)
+        return;
     atomic_store(&q->max, 0);
     atomic_store(&q->min, 0);
     cq_floor_reset(q);
@@ -294,6 +323,7 @@ void cq_delete_held(struct cq *q)
     atomic_fetch_add(&q->set->emptied,
                      1); /* after `persisted`: a reader that has the new count reads no old position */
     cq_mark_dirty(q);
+    cq_lite_emptied(q);
 }
 
 void cq_set_hold(struct cq_set *set)

@@ -7,7 +7,8 @@
  * cq_set_persist writes them to the files in the background. So an idle queue costs neither mapping nor descriptor, and
  * an append is a few stores. A crash loses only entries that recovery rebuilds from the commit log.
  *
- * Ownership: the set owns the queues; they live until cq_set_free. Deleted queues are only marked and emptied.
+ * Ownership: the set owns the queues; they live until cq_set_free. Deleted queues are only marked and emptied, except
+ * that cq_set_reclaim frees those of lite topics (queue.h).
  * Threads: cq_enter and cq_publish only by the holder of the append lock; readers and cq_delete_before on any
  * thread; cq_set_persist and cq_set_truncate_front on any that may block (they wait for each other); load, truncate and
  * the settings before the store is in use.
@@ -66,6 +67,10 @@ int cq_set_truncate(struct cq_set *set, int64_t physical_end, struct err *err);
  * entries, except a queue's last file, which preserves the end of the queue. Returns the number of deleted files. */
 int64_t cq_set_truncate_front(struct cq_set *set, int64_t log_min);
 
+/* Takes the unused queues of lite topics one step towards being freed. Returns false if there are none, or if the last
+ * step's grace period is not over. Any thread that may block. */
+bool cq_set_reclaim(struct cq_set *set);
+
 /* Finds or creates a queue. Any thread; creating takes a lock and allocates. NULL: absent, out of memory, or the topic
  * is longer than 255 bytes. */
 struct cq *cq_get(struct cq_set *set, struct str topic, int32_t queue_id, bool create);
@@ -77,7 +82,7 @@ void cq_set_compacted(struct cq *q, struct compaction_queue *log);
 bool cq_begin_at(struct cq *q, int64_t queue_offset);
 /* Calls fn for every queue that is not deleted. Queues created meanwhile may be missed. */
 void cq_set_each(struct cq_set *set, void (*fn)(void *arg, struct cq *q), void *arg);
-/* Calls fn for every queue, even for deleted ones, which keep their cq_user. */
+/* Calls fn for every queue, even for deleted ones that are not freed, which keep their cq_user. */
 void cq_set_each_ever(struct cq_set *set, void (*fn)(void *arg, struct cq *q), void *arg);
 /* Does the same for the queues of one topic, without a walk over all. */
 void cq_set_each_of(struct cq_set *set, struct str topic, void (*fn)(void *arg, struct cq *q), void *arg);

@@ -71,7 +71,7 @@ struct cq {
     bool purge;         /* the queue was deleted, and background work has to remove its files */
     bool stale_files;   /* while loading: the queue's own files are invalid, since the shared files have its entries */
     uint8_t shared_n;   /* number of entries in the block at `shared` */
-    uint8_t table;      /* binary logarithm of the capacity of the table to which the queue was added */
+    bool is_lite;       /* it is the member q of a struct cq_lite */
     bool digest_listed; /* the queue is in set->digest.changed; protected by set->work */
     uint32_t hash;      /* hash of topic and id */
     /* Position of the queue's newest block in the shared files. It has the entries below `persisted`. -1: the queue has
@@ -92,6 +92,33 @@ _Static_assert(sizeof(struct cq) <= 192, "a fourth cache line would cost each of
 enum cq_flag {
     CQ_DIRTY = 1,   /* the queue is in set->dirty, for the next round of background work */
     CQ_DELETED = 2, /* deleted by cq_set_delete_topic; cleared when the queue is used again */
+};
+
+/* A hash table of queues (table.c); changed with set->create held. */
+struct cq_tables {
+    _Atomic(struct cq_table *) newest;
+    _Atomic size_t count;      /* number of queues */
+    struct cq_table *outdated; /* replaced tables that no new search can reach; protected by set->work */
+};
+
+enum lite_state { LITE_USED, LITE_IDLE, LITE_GONE };
+
+/* The queue of a lite topic (lite.c). */
+struct cq_lite {
+    struct cq q;
+    _Atomic uint64_t refs; /* lowered with set->create held */
+    struct cq_lite *next;  /* in `candidates` or `gone` */
+    size_t digest_at;      /* index in set->digest.changed, if q.digest_listed */
+    _Atomic(enum lite_state) state;
+    bool is_candidate; /* protected by set->create */
+    char name[];
+};
+
+struct cq_lites {
+    struct cq_tables tables;    /* newest NULL: the set has never had one */
+    struct cq_lite *candidates; /* protected by set->create */
+    struct cq_lite *gone;       /* protected by set->work, as `period` is */
+    uint64_t period;            /* the grace period that began after the last step */
 };
 
 struct cq_pool {
@@ -155,9 +182,10 @@ struct cq_set {
     struct map
         checked; /* address of a queue -> its ranges below from_disk that are already checked; under check_lock */
 
-    _Atomic(struct cq_table *) table;
-    _Atomic size_t count;   /* number of queues; changed with `create` held */
-    pthread_mutex_t create; /* held while a queue is added to the table */
+    struct cq_tables lasting; /* all queues but those of lite topics */
+    struct cq_lites lites;
+    _Atomic size_t created; /* number of queues, including freed ones; changed with `create` held */
+    pthread_mutex_t create; /* held while a queue is added to a table or removed; no lock is taken under it */
     struct map wide;        /* topic -> its highest queue id, for topics with many queues; protected by `create` */
     struct cq_slab *slabs;
     size_t slab_used;
@@ -192,7 +220,7 @@ struct cq_set {
 
     /* ---- members used by shared.c ---- */
     struct sq_log *blocks; /* blocks of small queues; NULL: no queue shares files */
-    /* Once there are more queues than this, new ones share files; -1: all queues get files of their own. */
+    /* Once more queues than this were created, new ones share files; -1: all queues get files of their own. */
     int32_t share_from;
     int64_t shared_live; /* bytes of the blocks in shared files that are the newest of their queue */
     int64_t garbage_min;
@@ -204,17 +232,39 @@ struct cq_set {
 
 /* ---- table.c: the hash table of queues ---- */
 
-struct cq_table *cq_table_new(void); /* returns NULL when out of memory */
+bool cq_tables_init(struct cq_tables *all); /* returns false when out of memory */
 uint32_t cq_table_hash(struct str topic, int32_t id);
-struct cq *cq_table_find(const struct cq_set *set, uint32_t hash, struct str topic, int32_t id);
+struct cq *cq_table_find(const struct cq_tables *all, uint32_t hash, struct str topic, int32_t id);
 /* Adds a queue whose hash is set. Call with set->create held. False: out of memory. */
-bool cq_table_add(struct cq_set *set, struct cq *q);
-void cq_table_go_on(struct cq_set *set); /* completes a table that has grown */
+bool cq_table_add(struct cq_tables *all, struct cq *q);
+void cq_table_remove(struct cq_tables *all, const struct cq *q); /* call with set->create held */
+void cq_table_go_on(struct cq_set *set);                         /* completes the tables that have replaced others */
 /* Calls fn for every queue, even for deleted ones. Queues added meanwhile may be missed. */
 void cq_table_each(const struct cq_set *set, void (*fn)(void *arg, struct cq *q), void *arg);
-/* Frees the tables that were replaced by larger ones; cq_table_free: all. No other thread may use the set. */
-void cq_tables_free_older(struct cq_set *set);
-void cq_table_free(struct cq_set *set);
+/* Makes replaced tables `outdated`, and replaces one that is nearly empty. Call with set->create held. */
+void cq_tables_tidy(struct cq_tables *all);
+void cq_tables_free_outdated(struct cq_tables *all);
+/* Frees the tables that were replaced; cq_tables_free: all, and their queues with fn. No other thread may use the set. */
+void cq_tables_free_older(struct cq_tables *all);
+void cq_tables_free(struct cq_tables *all, void (*fn)(void *arg, struct cq *q));
+
+/* ---- lite.c: the queues of lite topics ---- */
+
+static inline struct cq_lite *cq_lite_of(const struct cq *q)
+{
+    return (struct cq_lite *)(uintptr_t)q;
+}
+
+bool cq_is_lite_name(const struct cq_set *set, struct str topic);
+/* Lets this thread use their table (grace_enter). Returns false if there is none. */
+bool cq_lites_enter(const struct cq_set *set);
+struct cq *cq_lite_find(struct cq_set *set, uint32_t hash, struct str topic, int32_t id);
+/* Lets this thread add entries to a queue that it has found. False: too late, the queue has left the table. */
+bool cq_lite_claim(struct cq *q);
+/* Finds or creates a queue, and claims it. Call with set->create held. NULL: out of memory. */
+struct cq *cq_lite_create(struct cq_set *set, uint32_t hash, struct str topic, int32_t id);
+void cq_lite_emptied(struct cq *q); /* does nothing for other queues */
+void cq_lites_free(struct cq_set *set);
 
 /* ---- tail.c: the newest entries, in memory ---- */
 
@@ -242,7 +292,8 @@ void cq_mark_dirty(struct cq *q);
 void cq_checked_free(struct cq *q); /* frees the results of checks that cq_set_checked has stored */
 
 void cq_digest_free(struct cq_digest *d);
-void cq_digest_note(struct cq *q); /* has the next digest look at the queue (bounds.c). Call with set->work held */
+void cq_digest_note(struct cq *q);   /* has the next digest look at the queue (bounds.c). Call with set->work held */
+void cq_digest_forget(struct cq *q); /* call with set->work held before the queue of a lite topic is freed */
 
 /* ---- batch.c: bounds of batch queues, counted in messages. The functions do nothing for ordinary queues ---- */
 
@@ -300,6 +351,7 @@ int cq_shared_sync(struct cq_set *set, int64_t end);
 
 /* ---- consumequeue.c, recover.c, file.c ---- */
 
+void cq_init(struct cq *q, struct cq_set *set, struct str topic, int32_t id); /* topic is not copied */
 /* Finds a queue, even a deleted one. */
 struct cq *cq_find(struct cq_set *set, struct str topic, int32_t queue_id);
 /* Sets the bounds of a queue: the entries [min, end) are on the disk and visible (recover.c). */

@@ -94,6 +94,7 @@ static struct cq_file *evict(struct cq_files *f, int newest_fd)
             unhash(f, file);
             lru_remove(f, file);
             f->count--;
+            cq_release(file->q);
             file->hash_next = out;
             out = file;
         }
@@ -193,6 +194,7 @@ int cq_file_acquire(struct cq *q, int64_t start, bool open, bool create, struct 
             *at = file;
             lru_add(f, file);
             f->count++;
+            cq_retain(q);
         }
         pthread_mutex_unlock(&f->lock);
         close_all(q->set, closing);
@@ -222,6 +224,7 @@ static void forget(struct cq_files *f, struct cq_file *file, struct cq_file **cl
     unhash(f, file);
     lru_remove(f, file);
     f->count--;
+    cq_release(file->q);
     file->q = NULL;
     if (file->refs == 0) {
         file->hash_next = *closing;
@@ -290,8 +293,10 @@ bool cq_set_is_lost(struct cq_set *set, char path[FS_PATH_SIZE])
     while (file && !is_last(file))
         file = file->older;
     const struct cq *q = file ? file->q : NULL;
-    if (file)
+    if (file) {
         file->refs++;
+        cq_borrow(q);
+    }
     pthread_mutex_unlock(&f->lock);
     if (file == NULL)
         return false;

@@ -108,7 +108,7 @@ int cq_set_load(struct cq_set *set, struct err *err)
     int r = fs_list_sorted(set->fs, set->dir, true, &topics, &n_topics);
     if (r == -ENOENT) {
         cq_shared_end(set);
-        cq_tables_free_older(set);
+        cq_tables_free_older(&set->lasting);
         return 0;
     }
     if (r)
@@ -140,9 +140,9 @@ int cq_set_load(struct cq_set *set, struct err *err)
         r = stale.result;
     }
     cq_shared_end(set);
-    cq_tables_free_older(set);
+    cq_tables_free_older(&set->lasting);
     if (r == 0)
-        LOG(LOG_INFO, "store", "loaded %zu consume queues of %zu topics in %lld ms", set->count, n_topics,
+        LOG(LOG_INFO, "store", "loaded %zu consume queues of %zu topics in %lld ms", cq_set_count(set), n_topics,
             (long long)(clock_mono_ms() - began));
     return r;
 }

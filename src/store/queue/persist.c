@@ -29,6 +29,7 @@ int cq_note_unsynced(struct cq *q, int64_t start, bool created)
         return -ENOMEM;
     set->unsynced[set->n_unsynced++] = (struct cq_unsynced){q, start, created};
     q->unsynced = start;
+    cq_retain(q);
     return 0;
 }
 
@@ -346,6 +347,8 @@ static int sync_files(struct cq_set *set, struct cq **failed)
     int r = n >= SYNC_ALL_FROM ? sync_many(set, list, n, failed) : sync_each(set, list, n, failed);
     if (r == SYNC_LATER && !put_back(set, &list, n))
         r = -ENOMEM;
+    for (size_t i = 0; r == 0 && i < n; i++) /* else they are put back, or no sync follows */
+        cq_release(list[i].q);
     free(list);
     return r;
 }
@@ -385,7 +388,7 @@ enum persist_result cq_set_persist(struct cq_set *set, bool sync, int64_t log_en
     pthread_mutex_lock(&set->work);
     struct round round = {.least = sync ? 1 : LEAST_BYTES / set->entry_size, .written_to = log_end};
     visit_dirty(set, &round);
-    int64_t may_wait = WAITING_MAX + (int64_t)atomic_load_explicit(&set->count, memory_order_relaxed) * WAITING_EACH;
+    int64_t may_wait = WAITING_MAX + (int64_t)cq_set_count(set) * WAITING_EACH;
     if (!sync && round.error == 0 && round.waiting > may_wait) {
         round = (struct round){.least = 1, .written_to = log_end};
         visit_dirty(set, &round);

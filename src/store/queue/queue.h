@@ -4,7 +4,18 @@
 
 #include "base/str.h"
 
-struct cq; /* one queue of a topic; lives as long as the store */
+/*
+ * One queue of a topic. It lives as long as the store, unless it is that of a lite topic: these are freed when they are
+ * empty and unused (lite.c). A thread that finds one may use it until the end of its round, step or task (os/grace.h).
+ * To use it for longer, call one of the following functions before then. They do nothing for other queues.
+ */
+struct cq;
+
+void cq_retain(const struct cq *q); /* until cq_release */
+void cq_release(const struct cq *q);
+void cq_keep(const struct cq *q); /* as long as the store lives; q may be NULL */
+/* Lets this thread use a queue as if it had found it. Call while another holder cannot let go of it. */
+void cq_borrow(const struct cq *q);
 
 struct str cq_topic(const struct cq *q);
 int32_t cq_id(const struct cq *q);

@@ -119,7 +119,7 @@ bool cq_shared_wants(const struct cq *q, int64_t next)
         return false;
     int64_t min = atomic_load_explicit(&q->min, memory_order_relaxed);
     bool here = atomic_load_explicit(&q->shared, memory_order_relaxed) >= 0;
-    return (here || set->count > (size_t)set->share_from) && next - min <= SQ_ENTRIES_MAX;
+    return (here || set->created > (size_t)set->share_from) && next - min <= SQ_ENTRIES_MAX;
 }
 
 /* Reads the queue's newest block; an empty one if the queue has none. */
@@ -222,6 +222,7 @@ static bool note_left(struct cq_set *set, struct cq *q)
     if (!ARRAY_ROOM(set->left, &set->cap_left, set->n_left + 1))
         return false;
     set->left[set->n_left++] = q;
+    cq_retain(q);
     return true;
 }
 
@@ -345,7 +346,7 @@ int cq_shared_sync_begin(struct cq_set *set, int64_t *end)
         if (atomic_load_explicit(&q->shared, memory_order_relaxed) < 0)
             r = write_none(q);
         if (r == 0)
-            set->n_left--;
+            cq_release(set->left[--set->n_left]);
     }
     if (r == 0 && sq_is_used(set->blocks))
         r = compact(set);

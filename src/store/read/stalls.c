@@ -58,6 +58,7 @@ enum read_verdict store_note_read(struct store *s, const struct cq *q, int64_t o
     struct read_stall *stall = find(f, q, offset);
     if (read_must_wait(verdict)) {
         int64_t first = stall && now - stall->last_ms < ABANDONED_MS ? stall->first_ms : now;
+        cq_keep(q);
         *(stall ? stall : add(f)) = (struct read_stall){q, offset, first, now, verdict};
     } else if (stall) {
         *stall = f->stalls[--f->n_stalls];

@@ -110,7 +110,7 @@ static void empty_queue(struct recovery *r, struct cq *q)
  * from before the deletion is replaced; the new one may be of another type. */
 static struct cq *queue_behind(struct recovery *r, struct str topic, int32_t id, int64_t deleted_at)
 {
-    struct cq *q = store_queue(r->s, topic, id, true);
+    struct cq *q = store_borrow_queue(r->s, topic, id);
     if (q == NULL || deleted_at < 0 || cq_last_end(q) > deleted_at || deleted_at < clog_min(r->s->log))
         return q;
     if (r->in_pieces)
@@ -118,7 +118,7 @@ static struct cq *queue_behind(struct recovery *r, struct str topic, int32_t id,
     cq_delete_before(q, deleted_at);
     if (r->in_pieces)
         pthread_mutex_lock(&r->s->append.lock);
-    return store_queue(r->s, topic, id, true);
+    return store_borrow_queue(r->s, topic, id);
 }
 
 /* Remembers a queue with new entries, which become visible at the end of this recovery_go_on. */

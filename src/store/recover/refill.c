@@ -86,7 +86,7 @@ static bool keeps_entries(const struct refill *r, const struct refill_queue *c)
 
 static int attach_queue(struct refill *r, struct refill_queue *c)
 {
-    struct cq *q = c->q = store_queue(r->s, c->spans.topic, c->spans.id, true);
+    struct cq *q = c->q = store_borrow_queue(r->s, c->spans.topic, c->spans.id);
     if (q == NULL)
         return -ENOMEM;
     c->spans.is_batch = cq_is_batch(q);

@@ -268,6 +268,7 @@ static struct reindex *reindex_new(struct cq *q, int64_t position, const struct 
 {
     int64_t lo = cq_is_batch(q) || position - h->lo < ENTRIES_MAX ? h->lo : position;
     int64_t n = cq_is_batch(q) || h->hi - lo < ENTRIES_MAX ? h->hi - lo : ENTRIES_MAX;
+    cq_keep(q);
     struct reindex *x = calloc(1, sizeof *x + (size_t)n * sizeof x->found[0]);
     if (x)
         *x = (struct reindex){

@@ -12,11 +12,13 @@
 #include "broker/metrics/lags.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/pop/pop_ack.h"
-#include "broker/topic/topic_manager.h"
+#include "broker/topic/topic_manager_int.h"
 #include "message/multi_dispatch.h"
 #include "message/pop_handle.h"
 
-#include "store/queue/consumequeue.h"
+#include "os/grace.h"
+#include "store/queue/consumequeue_int.h"
+#include "store/store_int.h"
 #include "store/undelete.h"
 #include "unit/broker/discards.h"
 #include "unit/service/bare_hand_over.h"
@@ -984,12 +986,116 @@ static void a_notification_takes_nothing(void **state)
     expect("one", "a0 ");
 }
 
+/* ---- memory ---- */
+
+static bool has_queue(const char *name)
+{
+    bool found = cq_find(bare.b->store->queues, str_from(name), MSG_LMQ_QUEUE_ID) != NULL;
+    grace_leave();
+    return found;
+}
+
+static void expect_freed(const char *name)
+{
+    TURN_UNTIL(!has_queue(name));
+    assert_false(has_queue(name));
+}
+
+static void start_freeing_soon(void)
+{
+    bare_stop();
+    bare_start((const char *const[]){"enableLmq", "true", "enableMultiDispatch", "true", "liteTtlCheckInterval", "1",
+                                     "sharedQueuesFrom", "0", "flushIntervalConsumeQueue", "5", NULL});
+    prepare();
+}
+
+static void nothing_stays_of_expired_and_deleted_lite_topics(void **state)
+{
+    struct refusal no;
+    start_freeing_soon();
+    subscribe("one", LITE_ADD, "a");
+    send_to("a", "a0");
+    send_to("a", "a1");
+    struct popper p = pop_for("one", 60000, 0);
+    expect_acked(&p, "a", 0);
+    passed += 61 * 60000;
+    assert_false(survives_expiry());
+    expect_freed("%LMQ%$T$a");
+    subscribe("one", LITE_ADD, "a");
+    send_to("a", "new");
+    send_to("b", "b0");
+    expect("one", "new ");
+    assert_true(topics_remove(bare.b, &bare_caller, &STR_LIT("%LMQ%$T$b"), 1, &no));
+    expect_freed("%LMQ%$T$b");
+    assert_true(topics_remove(bare.b, &bare_caller, &STR_LIT("T"), 1, &no));
+    expect_freed("%LMQ%$T$a");
+    assert_int_equal(bare.b->topics->lmqs.count, 0);
+    assert_false(offset_exists(bare.b->offsets, STR_LIT("G"), STR_LIT("%LMQ%$T$a")));
+}
+
+static void an_empty_queue_stays_as_long_as_it_has_subscribers(void **state)
+{
+    struct popper p = popper("one", 60000, PATIENCE_MS * 10);
+    start_freeing_soon();
+    subscribe("one", LITE_ADD, "a b");
+    on_loop(start, &p);
+    subscribe("one", LITE_REMOVE, "b");
+    expect_freed("%LMQ%$T$b");
+    send_to("a", "a0");
+    TURN_UNTIL(p.done);
+    assert_string_equal(p.bodies, "a0 ");
+}
+
+static void a_report_of_lags_outlasts_the_deletion(void **state)
+{
+    struct refusal no;
+    start_freeing_soon();
+    subscribe("one", LITE_ADD, "a");
+    send_to("a", "a0");
+    expect("one", "a0 ");
+    passed += 61000;
+    const struct lag_report *r = measure_lag();
+    const struct str name = cq_topic(store_queue(bare.b->store, STR_LIT("%LMQ%$T$a"), MSG_LMQ_QUEUE_ID, false));
+    assert_int_equal(r->all->late_count, 1);
+    assert_ptr_not_equal(r->all->late[0].name.ptr, name.ptr + name.len - 1);
+    assert_true(topics_remove(bare.b, &bare_caller, &STR_LIT("T"), 1, &no));
+    expect_freed("%LMQ%$T$a");
+    assert_true(str_eqz(r->all->late[0].name, "a"));
+    lags_release(r);
+}
+
+static void a_read_from_the_disk_outlasts_the_deletion(void **state)
+{
+    struct popper p = popper("one", 60000, 0);
+    struct refusal no;
+    start_freeing_soon();
+    send_to("a", "a0");
+    send_to("b", "b0");
+    bare_close();
+    bare_open();
+    subscribe("one", LITE_ADD, "a");
+    workers_stop(bare.b->cold);
+    on_loop(start, &p);
+    assert_int_equal(p.done, 0);
+    assert_true(topics_remove(bare.b, &bare_caller, &STR_LIT("T"), 1, &no));
+    expect_freed("%LMQ%$T$b");
+    assert_true(has_queue("%LMQ%$T$a"));
+    assert_true(workers_step(bare.b->cold));
+    TURN_UNTIL(p.done);
+    assert_true(p.done && p.count == 0);
+    expect_freed("%LMQ%$T$a");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_client_gets_what_it_subscribes_to),
         TEST(a_new_group_has_no_acknowledgements_of_the_deleted_one),
         TEST(a_pop_waits_for_news),
+        TEST(nothing_stays_of_expired_and_deleted_lite_topics),
+        TEST(an_empty_queue_stays_as_long_as_it_has_subscribers),
+        TEST(a_report_of_lags_outlasts_the_deletion),
+        TEST(a_read_from_the_disk_outlasts_the_deletion),
         TEST(the_next_master_takes_over_subscriptions_and_messages_in_flight),
         TEST(a_clock_that_was_set_back_prolongs_no_lease),
         TEST(a_master_that_returns_forgets_what_was_acknowledged_elsewhere),
