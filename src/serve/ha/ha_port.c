@@ -25,6 +25,7 @@
 #include "net/limits/limit_rates.h"
 #include "net/tls/tls.h"
 #include "os/workers.h"
+#include "serve/ha/piece_size.h"
 #include "store/replica.h"
 #include "wire/ha/ha_frame.h"
 #include <errno.h>
@@ -33,9 +34,11 @@
 #include <stdlib.h>
 
 enum {
-    /* Parts of the log up to this size are copied to the output buffer. That is cheaper than separate system calls for
-     * the part and its header. */
-    SMALL_PIECE = 8192,
+    /* Pieces are copied to the output buffer until it has this many bytes, so that they leave in one write with their
+     * headers. For more, sendfile saves more than a second system call costs. TLS has to copy anyway; its limit keeps the
+     * connection from sending before the round ends, which would let one replica occupy the loop. */
+    COPIED_MAX = 8 * 1024 + HA_HEAD_MAX,
+    COPIED_MAX_TLS = 255 * 1024,
     /* Most bytes in the output buffer. The kernel has its own buffer, which grows with bandwidth and delay. */
     UNSENT_MAX = 2 * 1024 * 1024,
     FEW_BYTES = 1380, /* most bytes of the log in one piece for a replica that yields: with the header one packet */
@@ -53,6 +56,7 @@ struct copy {
     struct net_loop *loop;
     struct net_conn *conn; /* NULL after it was closed; see free_if_gone */
     int64_t next;          /* offset of the next byte to send; -1 before the first report */
+    struct piece_size piece;
     struct net_task grown; /* runs when the log has grown */
     atomic_bool grown_posted;
     bool admitted;
@@ -152,8 +156,10 @@ static bool send_piece(struct copy *c, const struct store_range *range)
 {
     struct buf *out = net_conn_out(c->conn);
     struct store_range r = *range;
+    size_t copied_max = net_conn_is_encrypted(c->conn) ? COPIED_MAX_TLS : COPIED_MAX;
     add_head(c, range->len);
-    if (range->len <= SMALL_PIECE && range->map) {
+    piece_size_sent(&c->piece, c->next, c->sent_ms);
+    if (range->map && net_conn_unsent(c->conn) + range->len <= copied_max) {
         net_conn_send_mapped(c->conn, range->map, range->len);
         net_conn_written(c->conn);
         store_range_release(&r);
@@ -183,7 +189,7 @@ static void warm(struct work *w)
 /* Returns how many bytes of the log may be sent in one piece. A piece must not continue into the next epoch. */
 static uint32_t piece_max(const struct copy *c)
 {
-    int64_t max = c->yields ? FEW_BYTES : c->port->conf->haTransferBatchSize, end;
+    int64_t max = c->yields ? FEW_BYTES : piece_size_max(&c->piece, c->port->conf), end;
     if (c->port->epochs) {
         epochs_at(c->port->epochs, c->next, &end);
         max = end - c->next < max ? end - c->next : max;
@@ -424,6 +430,7 @@ static bool begin_copy(struct copy *c, int64_t offset)
     /* If the messages at the replica's offset are already deleted, it gets the log from its first remaining file on. */
     c->next = offset > st.log_min ? offset : st.log_min;
     c->began = offset;
+    c->piece.has = c->next;
     c->repair.mended_before = st.mended;
     if (c->next > offset) { /* tells the replica where the log begins, even if the log is empty */
         add_head(c, 0);
@@ -509,8 +516,10 @@ static ptrdiff_t take_reports(struct copy *c, const uint8_t *bytes, size_t len, 
     if (used == 0)
         return 0;
     c->heard_ms = net_loop_now_ms(c->loop);
-    if (offset >= 0)
+    if (offset >= 0) {
+        piece_size_reported(&c->piece, offset, c->heard_ms);
         replica_has(c->port->replicas, &c->replica, offset);
+    }
     pump(c);
     return (ptrdiff_t)used;
 }

@@ -81,12 +81,14 @@ static const char *const broker_differs[][2] = {
     {"rocketmqHome", "nothing is installed there"},
     {"timerMaxDelaySec", "40 days, as the clouds allow"},
     {"maxLiteSubscriptionCount", "very many sessions have more; here the limit follows the memory"},
+    {"haTransferBatchSize", "larger pieces of the log need fewer system calls"},
     {NULL, NULL},
 };
 static const char *const controlled_differs[][2] = {
     {"rocketmqHome", "nothing is installed there"},
     {"timerMaxDelaySec", "40 days, as the clouds allow"},
     {"maxLiteSubscriptionCount", "very many sessions have more; here the limit follows the memory"},
+    {"haTransferBatchSize", "larger pieces of the log need fewer system calls"},
     {"brokerRole", "Java's broker had been made master when it was asked"},
     {NULL, NULL},
 };
@@ -95,6 +97,7 @@ static const char *const dledger_differs[][2] = {
     {"rocketmqHome", "nothing is installed there"},
     {"timerMaxDelaySec", "40 days, as the clouds allow"},
     {"maxLiteSubscriptionCount", "very many sessions have more; here the limit follows the memory"},
+    {"haTransferBatchSize", "larger pieces of the log need fewer system calls"},
     {"brokerId", "Java shows -1; either gives clients 0 for the master"},
     {"enableControllerMode", "the members have controllers of their own"},
     {"controllerAddr", "likewise"},
@@ -105,7 +108,6 @@ static const char *const dledger_differs[][2] = {
     {"haSendHeartbeatInterval", "likewise"},
     {"haHousekeepingInterval", "likewise"},
     {"haMaxTimeSlaveNotCatchup", "likewise"},
-    {"haTransferBatchSize", "larger pieces of the log need fewer system calls"},
     {"allAckInSyncStateSet", "what is acknowledged is on most members, as in Java"},
     {"minInSyncReplicas", "likewise"},
     {NULL, NULL},

@@ -1,12 +1,18 @@
 /* The port that replicas copy the log from. */
 #include "broker/ha/replicas.h"
+#include "net/stream.h"
+#include "net/tls/tls.h"
+#include "os/thread.h"
 #include "serve/ha/ha_replica.h"
+#include "serve/ha/piece_size.h"
 #include "store/replica.h"
 #include "wire/ha/ha_frame.h"
 
 #include "unit/service/bare_send.h"
+#include "unit/thread_io.h"
 
 #include <arpa/inet.h>
+#include <fcntl.h>
 #include <sys/socket.h>
 
 enum { PIECE = 100000, PIECES = 20, A_SECOND = 1000000 };
@@ -175,12 +181,105 @@ static void copying_leaves_room_on_slow_networks(void **state)
     stop(fd);
 }
 
+/* Stores a message and receives it as a replica without a controller. Returns the length of the longest piece. */
+static uint32_t copy_message(int fd, size_t size)
+{
+    static char body[PIECE + 1];
+    static uint8_t head[HA_CLASSIC_CHUNK], log[1 << 20];
+    uint32_t longest = 0;
+    memset(body, 'x', size);
+    body[size] = '\0';
+    struct sender sent = bare_send(body, "");
+    for (int64_t at = sent.log_offset; at < store_log_end(bare.b->store);) {
+        struct ha_chunk c;
+        receive(fd, head, sizeof head);
+        assert_true(ha_chunk_read(&c, head, false));
+        receive(fd, log, c.len);
+        longest = c.len > longest ? c.len : longest;
+        at = c.offset + c.len;
+    }
+    return longest;
+}
+
+static void pieces_grow_while_the_replica_keeps_up(void **state)
+{
+    bare_start((const char *const[]){"haListenPort", "0", NULL});
+    bare_topic("T");
+    int fd = connect_here();
+    report(fd, 0);
+    uint32_t longest = copy_message(fd, PIECE);
+    assert_int_equal(longest, PIECE_LEAST);
+    for (int i = 0; i < 200 && longest < PIECE; i++) {
+        report(fd, store_log_end(bare.b->store));
+        bare_turn();
+        longest = copy_message(fd, PIECE);
+    }
+    assert_true(longest >= PIECE);
+    clock_forward(10 * PIECE_MS); /* the last message took that long */
+    report(fd, store_log_end(bare.b->store));
+    TURN_UNTIL(replicas_have_all(broker_replicas(bare.b)));
+    assert_int_equal(copy_message(fd, PIECE), PIECE_LEAST);
+    stop(fd);
+}
+
+struct secure_replica {
+    struct net_stream net;
+    int64_t wanted, got; /* bytes */
+    atomic_bool done;
+};
+
+static void copy_securely(void *arg)
+{
+    static uint8_t bytes[1 << 20];
+    struct secure_replica *r = arg;
+    struct err err;
+    int64_t until = clock_mono_ms() + PATIENCE_MS;
+    bool works = net_stream_secure(&r->net, "127.0.0.1:1", NET_STREAM_AS_CONFIGURED, until, &err) == 0 &&
+                 net_stream_write(&r->net, (uint8_t[HA_CLASSIC_REPORT]){0}, HA_CLASSIC_REPORT, until) == 0;
+    while (works && r->got < r->wanted && clock_mono_ms() < until) {
+        ssize_t n = net_stream_wait(&r->net, 100) ? net_stream_receive(&r->net, bytes, sizeof bytes) : 0;
+        r->got += n > 0 ? n : 0;
+    }
+    atomic_store(&r->done, true);
+}
+
+/* A piece that is read from the file needs a write of its own for the header. */
+static void under_tls_pieces_leave_with_their_headers(void **state)
+{
+    static char body[PIECE + 1];
+    struct tls_conf conf = {0};
+    struct thread thread;
+    struct err err;
+    assert_int_equal(tls_conf_load(&conf, &err), 0);
+    conf.enable = true;
+    if (tls_use(&conf, &err))
+        fail_msg("%s", err.text);
+    bare_start((const char *const[]){"haListenPort", "0", NULL});
+    bare_topic("T");
+    bare_send(memset(body, 'x', PIECE), "");
+    struct secure_replica r = {.net.fd = connect_here(), .wanted = store_log_end(bare.b->store)};
+    assert_int_equal(fcntl(r.net.fd, F_SETFL, O_NONBLOCK), 0);
+    int64_t before = thread_io("rchar");
+    assert_int_equal(thread_start(&thread, "replica", copy_securely, &r), 0);
+    TURN_UNTIL(atomic_load(&r.done));
+    thread_join(&thread);
+    assert_non_null(r.net.tls);
+    assert_true(r.got >= r.wanted);
+    assert_in_range(thread_io("rchar") - before, 0, PIECE / 2);
+    net_stream_close(&r.net);
+    stop(-1);
+    tls_end();
+    conf_free(&tls_conf_table, &conf);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(replicas_get_no_more_a_second_than_they_may),
         cmocka_unit_test(a_replica_may_report_what_is_not_sent_yet),
         cmocka_unit_test(copying_leaves_room_on_slow_networks),
+        cmocka_unit_test(pieces_grow_while_the_replica_keeps_up),
+        cmocka_unit_test(under_tls_pieces_leave_with_their_headers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -22,7 +22,7 @@ enum { GROUP_PORTS = 10, HEARTBEAT_MS = 300, DEAD_MS = 1500, RETURN_MS = 60000, 
 /* Heartbeat and time limits between replicas of a group. They are short, as a silent replica delays all senders until
  * it leaves the in-sync set. */
 enum { COPY_BEAT_MS = 500, COPY_LATE_MS = 3000, COPY_SILENT_MS = 5000 };
-enum { COPY_PIECE = 256 * 1024 }; /* each piece costs the master two system calls */
+enum { COPY_PIECE = 256 * 1024 }; /* the default; files that Java or older releases printed have less */
 
 /* ---- addresses of the cluster's machines ---- */
 
