@@ -80,6 +80,7 @@ struct level_turn {
     struct schedule *s;
     int level;
     struct cq *q;
+    struct store_window window; /* one read covers several messages if they lie close together */
     size_t bytes;
     /* An earlier message waits for the discard journal. The others are only examined, so that their discards share its
      * sync. */
@@ -192,8 +193,7 @@ static enum added add_message(struct level_turn *t, const struct store_entry *e,
     struct broker *b = s->b;
     struct msg_view view;
     *to = NULL;
-    buf_clear(&s->record);
-    enum read_verdict found = store_read(b->store, e->physical_offset, &s->record, &view);
+    enum read_verdict found = store_read_next(b->store, e->physical_offset, &t->window, &view);
     if (found != READ_FOUND)
         return read_must_wait(found) ? LATER : pass_unread(t, offset, offset + 1, e->physical_offset, found);
     struct msg m = view.m;
@@ -289,6 +289,7 @@ static int64_t deliver_entries(struct level_turn *t, int64_t offset, const struc
         }
         break;
     }
+    store_window_free(&t->window);
     struct put_outcome put = broker_put_batch(s->batch);
     if (put.failed_at < handled) {
         LOG_LIMITED(LOG_WARN, "broker", "cannot deliver delayed messages of level %d now, trying again", t->level);
@@ -439,7 +440,6 @@ void schedule_free(struct schedule *s)
         return;
     schedule_stop(s);
     put_batch_free(s->batch);
-    buf_free(&s->record);
     buf_free(&s->props);
     buf_free(&s->timer_props);
     store_window_free(&s->window);

@@ -46,7 +46,7 @@ struct schedule {
     /* the members below are used by the delivering thread only */
     struct repeater repeater;
     struct put_batch *batch;
-    struct buf record, props, timer_props;
+    struct buf props, timer_props;
     struct topic_counts *waiting; /* waiting messages of each topic; may be read by any thread */
     /* Queue offset up to which the messages of each level are counted in `waiting`. */
     int64_t counted[DELAY_LEVELS_MAX + 1];

@@ -9,6 +9,7 @@
 #include "unit/broker/discards.h"
 #include "unit/broker/one_broker.h"
 #include "unit/store_reads.h"
+#include "unit/thread_io.h"
 
 static int setup(void **state)
 {
@@ -143,6 +144,21 @@ static void test_catch_up_after_restart(void **state)
     restart();
     usleep(200000);
     assert_int_equal(count("T", 0), MANY); /* not delivered twice */
+}
+
+static void test_one_read_covers_many_messages(void **state)
+{
+    enum { MANY = 400 };
+    make_topic(c, "T", "1");
+    schedule_hand_over(f.b->schedule); /* this thread delivers them */
+    send_many(MANY);
+    clock_forward(1200);
+    int64_t reads = thread_io("syscr");
+    atomic_store(&f.b->schedule->repeater.stopping, false);
+    schedule_step(f.b->schedule);
+    assert_in_range(thread_io("syscr") - reads, 1, MANY / 10);
+    assert_int_equal(count("T", 0), MANY);
+    expect_bodies(MANY);
 }
 
 static void test_progress_is_saved(void **state)
@@ -351,6 +367,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_levels_are_independent, setup, teardown),
         cmocka_unit_test_setup_teardown(test_store_time_ahead_of_the_clock, setup, teardown),
         cmocka_unit_test_setup_teardown(test_catch_up_after_restart, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_one_read_covers_many_messages, setup, teardown),
         cmocka_unit_test_setup_teardown(test_progress_is_saved, setup, teardown),
         cmocka_unit_test_setup_teardown(test_progress_is_clamped, setup, teardown),
         cmocka_unit_test_setup_teardown(test_copy_does_not_go_back_to_expired_messages, setup, teardown),
