@@ -248,6 +248,8 @@ int clog_append(struct commitlog *log, const void *data, size_t n, bool roll)
     }
     if (log->prewrite)
         meet_prewriter(log, seg, at + (int64_t)n + (roll ? CLOG_TAIL_RESERVE : 0));
+    else if (n >= PRELOAD_APPEND)
+        clog_want_preload(log, seg, at + (int64_t)n);
     int r = write_all(log, seg->fd, iov, n_iov, at - seg->base);
     if (r == 0 && roll)
         r = take_next(log);

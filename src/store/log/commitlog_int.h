@@ -1,6 +1,6 @@
 /*
  * Internals of the commit log, shared by commitlog.c (appending, reading, syncing), segments.c (creating, opening,
- * removing files), load.c (finding the files at the start) and prewrite.c.
+ * removing files), load.c (finding the files at the start), prewrite.c and preload.c.
  *
  * Who changes what: `written` and the last segment under the append lock; segs and count under table_lock; the preparer
  * sets `next` and the appender takes it; `dead` is a lock-free stack.
@@ -46,6 +46,10 @@ struct commitlog {
     _Atomic int64_t append_to; /* end of the current or last append */
     _Atomic int64_t zero_from; /* log offset from which zeros are being written; 0: none are being written */
 
+    int64_t measured_end, measured_ms; /* end of the log when its speed was last measured; under the append lock */
+    _Atomic int64_t preload_to;        /* log offset up to which appends want pages in memory */
+    int64_t preloaded;                 /* log offset up to which the preparer has read them */
+
     atomic_int problem;      /* error of the last append; 0: none */
     _Atomic int64_t torn_to; /* log offset up to which a failed append may have written data; 0: there is none */
 
@@ -59,10 +63,18 @@ enum {
     PREWRITE_STEP = 4 << 20,    /* bytes of zeros written between two syncs */
     /* If the flusher's syncs cover more bytes than this, each chunk of zeros is written to the disk at once. */
     PREWRITE_APART = 2 << 10,
+    PRELOAD_WINDOW = 8 << 20, /* size of the range ahead of the append position that is brought into memory */
+    PRELOAD_MS = 50,          /* that is done while appends fill half of it in this time: from 80 MiB/s on */
+    /* Smaller appends do not ask for that: they gain little, and lose if the kernel chooses very large pages. */
+    PRELOAD_APPEND = 8 << 10,
 };
 
 /* Fills the next PREWRITE_WINDOW bytes of the segment's file with zeros. used: append position in the file. */
 void clog_prewrite_segment(struct commitlog *log, struct log_segment *seg, int64_t used);
+
+/* Wakes the preparer each time that a fast log has used half of the window. end: of an append to the segment. */
+void clog_want_preload(struct commitlog *log, const struct log_segment *seg, int64_t end);
+void clog_preload(struct commitlog *log); /* reads those pages; on the preparer's thread */
 
 static inline struct log_segment *clog_tail(const struct commitlog *log)
 {

@@ -249,6 +249,7 @@ int clog_prepare(struct commitlog *log)
     /* Fill with zeros only after waking the appenders: they may wait for a new segment, but never for zeros. */
     if (r == 0 && log->prewrite)
         prewrite(log);
+    clog_preload(log);
     return r;
 }
 
