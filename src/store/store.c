@@ -532,6 +532,7 @@ void store_stats(struct store *s, struct store_stats *out)
     out->puts = atomic_load_explicit(&s->stats.puts, memory_order_relaxed);
     out->put_bytes = atomic_load_explicit(&s->stats.put_bytes, memory_order_relaxed);
     out->put_failed = atomic_load_explicit(&s->stats.put_failed, memory_order_relaxed);
+    out->put_lock_ns = atomic_load_explicit(&s->stats.put_lock_ns, memory_order_relaxed);
     out->gets_found = atomic_load_explicit(&s->stats.gets_found, memory_order_relaxed);
     out->gets_missed = atomic_load_explicit(&s->stats.gets_missed, memory_order_relaxed);
     out->got_messages = atomic_load_explicit(&s->stats.got_messages, memory_order_relaxed);

@@ -356,6 +356,7 @@ struct store_stats {
     int64_t boot_time;
     bool writable;
     int64_t put_lock_held_ms;         /* how many ms the append lock has been held; 0: it is free */
+    int64_t put_lock_ns;              /* how long batches have held the append lock, in all */
     const char *not_writable_because; /* why the store accepts no messages, as text; NULL: it accepts them */
 };
 void store_stats(struct store *s, struct store_stats *out);

@@ -180,7 +180,7 @@ struct store {
 
     struct {
         int64_t boot_time;
-        _Atomic int64_t puts, put_bytes, put_failed;
+        _Atomic int64_t puts, put_bytes, put_failed, put_lock_ns;
         _Atomic int64_t gets_found, gets_missed, got_messages;
         /* damaged: number of damaged messages that were not delivered; mended: number of damaged queue entries that
          * were corrected. */

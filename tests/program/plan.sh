@@ -50,6 +50,7 @@ printf 'currency;EUR\r\nmachine;410,50\r\n' >"$dir/prices.csv"
     >"$dir/out" || fail "the plan ended with $?"
 has 'machines, [0-9,]* in each of 3 zones, for 5,000,000 messages/s of 1 KiB'
 has 'processor time to accept a message .* measured: produce 2 x 8, 1 KiB, on '
+has 'time under the append lock .* measured: produce 2 x 8'
 has 'processor time to deliver a message .* measured: consume'
 has 'what a disk writes a second.* measured: disk'
 has 'disk of a machine .* measured: disk'

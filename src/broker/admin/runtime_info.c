@@ -122,6 +122,7 @@ static void put_store(struct jw *w, struct broker *b, const struct store_stats *
     put_info(w, "remainTransientStoreBufferNumbs", "%d", INT32_MAX);
     put_info(w, "dispatchBehindBytes", "%" PRId64, st->log_max - st->dispatched);
     put_info(w, "pageCacheLockTimeMills", "%" PRId64, st->put_lock_held_ms);
+    put_info(w, "appendLockNanosTotal", "%" PRId64, st->put_lock_ns);
     char progress[PROGRESS_TEXT];
     if (store_progress(b->store, STORE_REBUILDS_QUEUES, progress))
         put_info(w, "consumeQueueRebuild", "%s", progress);

@@ -52,6 +52,9 @@ struct bench_route {
  * error. */
 int bench_route_load(struct bench_route *r, const struct bench_options *o, bool create, struct err *err);
 void bench_route_free(struct bench_route *r);
+/* Returns how long the brokers of the route have held their append locks since they started. -1: one of them does not
+ * say, as Java's brokers, or the user may not ask. */
+int64_t bench_lock_ns(const struct bench_options *o, const struct bench_route *route);
 struct rmq_client;
 /* Sets *offset to the first offset of a queue or, if `max`, to its end offset. */
 int bench_queue_offset(struct rmq_client *c, const struct bench_broker *b, const char *topic, int queue, bool max,
@@ -94,6 +97,8 @@ struct bench_result {
     uint64_t late;             /* sends without an answer after BENCH_LATE_S; counted only with `refusals` */
     double server_cpu_seconds; /* CPU time of the server; negative: unknown */
     double own_cpu_seconds;
+    bool asks_lock;      /* set by the caller: bench_watch measures lock_seconds */
+    double lock_seconds; /* time for which the brokers held their append locks; 0: unknown */
 };
 
 /* Sleeps through warm-up and measurement while the workers run, then sets the seconds, counters and CPU times of the

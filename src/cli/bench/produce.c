@@ -73,7 +73,8 @@ int bench_produce(const struct bench_options *o)
 {
     struct bench_result result = {.work = "produce",
                                   .latency_means = o->rate ? "intended send to answer" : "send to answer",
-                                  .refusals = &f.refusals};
+                                  .refusals = &f.refusals,
+                                  .asks_lock = true};
     return run(o, true, &result);
 }
 

@@ -100,6 +100,7 @@ void bench_watch(struct bench_run *run, unsigned workers, struct bench_result *r
         atomic_store(&run->phase, BENCH_WARMUP);
         sleep_until(run, workers, clock_mono_ms() + o->warmup_ms, "warming up");
     }
+    int64_t lock = r->asks_lock ? bench_lock_ns(o, run->route) : -1;
     double server = bench_process_cpu(o->server_pid), own = own_cpu();
     int64_t from = clock_mono_ns();
     sum_counts(run, workers, &before);
@@ -111,6 +112,8 @@ void bench_watch(struct bench_run *run, unsigned workers, struct bench_result *r
     double server_end = bench_process_cpu(o->server_pid);
     r->own_cpu_seconds = own_cpu() - own;
     atomic_store(&run->phase, BENCH_STOP);
+    int64_t lock_end = lock < 0 ? -1 : bench_lock_ns(o, run->route);
+    r->lock_seconds = lock_end > lock ? (double)(lock_end - lock) / 1e9 : 0;
     r->messages -= before.messages;
     r->bytes -= before.bytes;
     r->requests -= before.requests;
@@ -204,6 +207,8 @@ static void print_json(const struct bench_options *o, const struct bench_result 
                at_percent(r->refusals, 99), r->late);
     if (r->server_cpu_seconds >= 0)
         printf(",\"server_cpu_s_per_million\":%.3f", per_million(r->server_cpu_seconds, r->messages));
+    if (r->lock_seconds > 0)
+        printf(",\"append_lock_s_per_million\":%.3f", per_million(r->lock_seconds, r->messages));
     json_place(o, r);
     printf(",\"generator_cpu_s_per_million\":%.3f}\n", per_million(r->own_cpu_seconds, r->messages));
 }
@@ -230,6 +235,9 @@ void bench_print(const struct bench_options *o, const struct bench_run *run, con
         if (r->server_cpu_seconds >= 0)
             printf("  server CPU      %.2f s, %.2f s per million messages\n", r->server_cpu_seconds,
                    per_million(r->server_cpu_seconds, r->messages));
+        if (r->lock_seconds > 0)
+            printf("  append lock     %.2f s, %.2f s per million messages\n", r->lock_seconds,
+                   per_million(r->lock_seconds, r->messages));
         printf("  generator CPU   %.2f s, %.2f s per million messages\n", r->own_cpu_seconds,
                per_million(r->own_cpu_seconds, r->messages));
     }

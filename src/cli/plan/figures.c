@@ -47,6 +47,8 @@ const struct figure_row figure_rows[FIGURES] = {
                        "above that latency grows without limit"},
     [QUEUES_MOST] = {NULL, NULL, "queuesPerMachine", "queues on one machine", AMOUNT_COUNT, 0, 0, 1e6,
                      "the most that was measured"},
+    [LOCK_TIME] = {NULL, NULL, "appendLockMicroseconds", "time under the append lock for a message",
+                   AMOUNT_MICROSECONDS, 0, 0, 1, "crocket bench produce measures it"},
 };
 
 void figure_set(struct figures *f, enum figure which, double value, enum figure_source source, const char *fmt, ...)

@@ -33,6 +33,7 @@ enum figure {
     DISK_FULL,
     ZONE_LOST_USE,
     QUEUES_MOST, /* maximum number of queues on one machine */
+    LOCK_TIME,   /* time for which a message holds the append lock of its master */
     FIGURES
 };
 

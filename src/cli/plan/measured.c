@@ -42,11 +42,16 @@ static void note_better(struct figures *f, enum figure which, double value, bool
         note(f, which, value, m);
 }
 
+static double for_planned_size(const struct figures *f, const struct measurement *m, double cost)
+{
+    return cost * fmax(1, f->all[SIZE].value / m->size);
+}
+
 static void read_cost(struct figures *f, const struct measurement *m, enum figure which)
 {
     /* Seconds per million messages are microseconds per message. */
     double cpu = json_double(m->line, "server_cpu_s_per_million", 0);
-    double cost = (cpu > 0 ? cpu : m->cores * 1e6 / m->rate) * fmax(1, f->all[SIZE].value / m->size);
+    double cost = for_planned_size(f, m, cpu > 0 ? cpu : m->cores * 1e6 / m->rate);
     if (which == SEND_COST)
         note_better(f, CORES, m->cores, false, m);
     note_better(f, which, cost, true, m);
@@ -55,9 +60,12 @@ static void read_cost(struct figures *f, const struct measurement *m, enum figur
 static void read_send(struct figures *f, const struct measurement *m)
 {
     double p50 = json_double(json_get(m->line, "latency_us"), "p50", 0);
+    double lock = json_double(m->line, "append_lock_s_per_million", 0);
     bool alone = json_i64(m->line, "connections", 1) * json_i64(m->line, "inflight", 1) <= FEW;
     if (p50 > 0 && alone)
         note_better(f, LATENCY, p50, true, m);
+    if (lock > 0)
+        note_better(f, LOCK_TIME, for_planned_size(f, m, lock), true, m);
     read_cost(f, m, SEND_COST);
 }
 

@@ -1,7 +1,7 @@
 /*
- * For each limit (CPU, network, disk, queues), the load of the whole cluster is divided by the capacity of one machine,
- * minus the requested headroom. If a zone is lost, the other machines must carry the whole load and may use that
- * headroom. Each message then has fewer replicas: lost ones are not replaced.
+ * For each limit (CPU, network, disk, queues, append lock), the load of the whole cluster is divided by the capacity of
+ * one machine, minus the requested headroom. If a zone is lost, the other machines must carry the whole load and may use
+ * that headroom. Each message then has fewer replicas: lost ones are not replaced.
  */
 #include "cli/plan/sizing.h"
 
@@ -16,6 +16,7 @@ const struct limit_row limit_rows[LIMITS] = {
     [BY_DISK_WRITES] = {"disk writes a second", "diskWrites", AMOUNT_BYTES},
     [BY_DISK_SPACE] = {"disk space", "diskSpace", AMOUNT_BYTES},
     [BY_QUEUES] = {"queues", "queues", AMOUNT_COUNT},
+    [BY_APPEND_LOCK] = {"messages/s of one log", "appendLock", AMOUNT_COUNT},
 };
 
 static double get(const struct figures *f, enum figure which)
@@ -32,6 +33,7 @@ static double limit_of(const struct figures *f, enum machine_limit l)
         [BY_DISK_WRITES] = get(f, DISK_SPEED),
         [BY_DISK_SPACE] = get(f, DISK) * get(f, DISK_FULL),
         [BY_QUEUES] = get(f, QUEUES_MOST),
+        [BY_APPEND_LOCK] = 1e6 / get(f, LOCK_TIME),
     };
     return limits[l];
 }
@@ -61,6 +63,8 @@ static double load_of(const struct figures *f, enum machine_limit l, double copi
         return messages * copies * stored;
     case BY_DISK_SPACE:
         return get(f, PER_DAY) / 86400 * get(f, RETENTION) * copies * stored;
+    case BY_APPEND_LOCK: /* each log has its own lock, so a master that moves adds nothing to the log of another one */
+        return messages * copies / get(f, COPIES);
     default:
         return get(f, QUEUES) * copies;
     }

@@ -7,7 +7,16 @@
 
 #include "cli/plan/figures.h"
 
-enum machine_limit { BY_PROCESSOR, BY_NETWORK_IN, BY_NETWORK_OUT, BY_DISK_WRITES, BY_DISK_SPACE, BY_QUEUES, LIMITS };
+enum machine_limit {
+    BY_PROCESSOR,
+    BY_NETWORK_IN,
+    BY_NETWORK_OUT,
+    BY_DISK_WRITES,
+    BY_DISK_SPACE,
+    BY_QUEUES,
+    BY_APPEND_LOCK,
+    LIMITS
+};
 
 struct sizing {
     double machines, per_zone;

@@ -223,6 +223,7 @@ static void append_all(struct store_batch *b)
         refuse_all(b, PUT_SERVICE_NOT_AVAILABLE);
         return;
     }
+    int64_t locked_ns = clock_mono_ns();
     atomic_store_explicit(&s->append.since, since, memory_order_relaxed);
     b->store_time = stamp(s);
     for (size_t i = 0; i < b->n_queues; i++)
@@ -245,7 +246,9 @@ static void append_all(struct store_batch *b)
             s->append.last_time++;
     }
     atomic_store_explicit(&s->append.since, 0, memory_order_relaxed);
+    int64_t held_ns = clock_mono_ns() - locked_ns;
     pthread_mutex_unlock(&s->append.lock);
+    stat_add(&s->stats.put_lock_ns, held_ns);
 }
 
 static void tell_arrivals(struct store_batch *b)

@@ -115,6 +115,7 @@ static void begin(struct figures *f, double copies, double zones)
     f->all[GROUPS].value = 0;
     f->all[HEADROOM].value = 0.5;
     f->all[CORES].value = f->all[NETWORK].value = f->all[DISK].value = f->all[DISK_SPEED].value = 1e18;
+    f->all[LOCK_TIME].value = 1e-9;
     figures_end(f);
 }
 
@@ -130,6 +131,7 @@ static void the_scarcest_limit_decides(void **state)
         {DISK_SPEED, 1324e6 / 3, BY_DISK_WRITES, 6},      /* 1M x (1024 + 300) bytes */
         {NETWORK, 1424e6 * 8, BY_NETWORK_IN, 2},          /* 1M x (1024 + 400) */
         {DISK, 1324e6 * 259200 / 0.75, BY_DISK_SPACE, 1}, /* which needs no headroom */
+        {LOCK_TIME, 2, BY_APPEND_LOCK, 4},                /* 500,000 a second, half used, with any number of cores */
     };
     struct figures f;
     struct sizing s;
@@ -171,6 +173,19 @@ static void without_a_zone_the_others_carry_everything(void **state)
     assert_int_equal(s.copies_left, 1);
 }
 
+static void a_lost_zone_fills_other_logs_only_without_replicas(void **state)
+{
+    struct figures f;
+    struct sizing s;
+    const struct limit_use *log = &s.limits[BY_APPEND_LOCK];
+    begin(&f, 3, 3);
+    sizing_make(&s, &f);
+    assert_true(fabs(log->used - 1e6 / 3) < 1 && fabs(log->used_lost - 1e6 / 3) < 1);
+    begin(&f, 1, 3);
+    sizing_make(&s, &f);
+    assert_true(fabs(log->used - 1e6 / 3) < 1 && fabs(log->used_lost - 1e6 / 2) < 1);
+}
+
 static void given_machines_carry_what_needs_them(void **state)
 {
     struct figures f;
@@ -191,7 +206,8 @@ static void given_machines_carry_what_needs_them(void **state)
 static const char *const one_machine =
     "warming up\n"
     "{\"work\":\"produce\",\"connections\":16,\"inflight\":32,\"size\":1024,\"messages_per_second\":400000.0,\"mib_per_second\":"
-    "390.6,\"server_cpu_s_per_million\":3.000,\"time\":\"2026-01-02T03:04:05Z\",\"host\":\"b1\",\"cores\":4}\n"
+    "390.6,\"server_cpu_s_per_million\":3.000,\"append_lock_s_per_million\":0.500,"
+    "\"time\":\"2026-01-02T03:04:05Z\",\"host\":\"b1\",\"cores\":4}\n"
     "{\"work\":\"consume\",\"connections\":4,\"inflight\":1,\"size\":1024,\"messages_per_second\":1000000.0,\"mib_per_second\":"
     "1200.0,\"cores\":4}\n"
     "{\"work\":\"disk\",\"size\":1048576,\"messages_per_second\":300.0,\"mib_per_second\":300.0,\"disk_bytes\":2000000000000}\n";
@@ -203,6 +219,7 @@ static void measurements_replace_what_is_assumed(void **state)
     figures_begin(&f);
     assert_int_equal(measured_read(&f, str_from(one_machine), "m.json", &err), 0);
     assert_true(fabs(f.all[SEND_COST].value - 3) < 1e-9);
+    assert_true(fabs(f.all[LOCK_TIME].value - 0.5) < 1e-9);
     assert_true(fabs(f.all[READ_COST].value - 4) < 1e-9); /* 4 cores were busy with 1M a second */
     assert_true(f.all[CORES].value == 4 && f.all[DISK].value == 2e12);
     assert_true(fabs(f.all[DISK_SPEED].value - 300.0 * (1 << 20)) < 1);
@@ -217,6 +234,7 @@ static void larger_messages_cost_more_and_smaller_ones_as_much(void **state)
     f.all[SIZE].value = 4096;
     measured_read(&f, str_from(one_machine), "m.json", &err);
     assert_true(fabs(f.all[SEND_COST].value - 12) < 1e-9);
+    assert_true(fabs(f.all[LOCK_TIME].value - 2) < 1e-9);
     figures_begin(&f);
     f.all[SIZE].value = 100;
     measured_read(&f, str_from(one_machine), "m.json", &err);
@@ -297,6 +315,7 @@ int main(void)
         cmocka_unit_test(the_scarcest_limit_decides),
         cmocka_unit_test(consumers_and_replicas_fill_the_way_out),
         cmocka_unit_test(without_a_zone_the_others_carry_everything),
+        cmocka_unit_test(a_lost_zone_fills_other_logs_only_without_replicas),
         cmocka_unit_test(given_machines_carry_what_needs_them),
         cmocka_unit_test(measurements_replace_what_is_assumed),
         cmocka_unit_test(larger_messages_cost_more_and_smaller_ones_as_much),

@@ -454,6 +454,7 @@ static void the_generator_measures(void **state)
     out = run(cmd_bench, "bench produce -t Load --count 1000 --batch 10 --size 64 --header binary");
     assert_int_equal(exit_code, 0);
     has(out, "produce: 1000 messages");
+    has(out, "append lock");
     out = run(cmd_bench, "bench consume -t Load --connections 2 --json");
     assert_int_equal(exit_code, 0);
     has(out, "\"messages\":3000,");
