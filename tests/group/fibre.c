@@ -1,5 +1,6 @@
 #include "fibre.h"
 
+#include "os/grace.h"
 #include "ready.h"
 
 #include <poll.h>
@@ -26,6 +27,7 @@ struct fibre {
     ucontext_t context; /* it begins there */
     jmp_buf here;       /* and goes on there */
     void *stack, *asan;
+    void *grace; /* of fibre_grace, while it waits */
     struct machine *machine;
     char name[16];
     void (*fn)(void *arg);
@@ -222,11 +224,23 @@ static void leave(void)
 {
     struct fibre *self = sim.current;
     void *local = fibre_local(NULL);
+    self->grace = fibre_grace(NULL);
     LEAVE_STACK(&self->asan, sim.stack, sim.stack_size);
     if (_setjmp(self->here) == 0)
         _longjmp(sim.scheduler, 1);
     ENTER_STACK(self->asan, &sim.stack, &sim.stack_size);
     fibre_local(local);
+    fibre_grace(self->grace);
+    self->grace = NULL;
+}
+
+/* A fibre that stayed in its grace period would keep all machines from freeing memory. */
+static void end_grace(struct fibre *f)
+{
+    void *mine = fibre_grace(f->grace);
+    grace_leave();
+    fibre_grace(mine);
+    f->grace = NULL;
 }
 
 static void begin(void)
@@ -235,6 +249,7 @@ static void begin(void)
     ENTER_STACK(NULL, &sim.stack, &sim.stack_size);
     for (;;) {
         self->fn(self->arg);
+        grace_leave();
         become(self, self->machine && !self->alone ? ENDED : FREE); /* nobody waits for one of the network either */
         fibre_wake(self, true);
         self->idle = true;
@@ -290,10 +305,14 @@ void fibre_join(struct fibre *f)
 void fibres_kill(struct machine *m)
 {
     for (size_t i = 0; i < sim.count; i++)
-        if (sim.fibres[i].machine == m)
+        if (sim.fibres[i].machine == m) {
             become(&sim.fibres[i], FREE);
-    if (sim.current && sim.current->machine == m)
+            end_grace(&sim.fibres[i]);
+        }
+    if (sim.current && sim.current->machine == m) {
+        grace_leave();
         leave();
+    }
 }
 
 void fibres_freeze(const struct machine *m, int64_t ns)
@@ -363,6 +382,7 @@ static void run(struct fibre *f)
         fprintf(stderr, "%s goes round in circles\n", f->name);
         abort();
     }
+    grace_leave(); /* the simulation itself keeps no queue */
     sim.now += SLICE_NS;
     sim.current = f;
     sim.here = f->machine;

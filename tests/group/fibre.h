@@ -48,5 +48,6 @@ void fibre_touched(void); /* some descriptor may be ready now */
 
 /* What the server keeps for each thread: changes it, and returns what it was. event_loop.c */
 void *fibre_local(void *other);
+void *fibre_grace(void *other); /* the same for its grace period */
 
 #endif
