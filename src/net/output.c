@@ -196,6 +196,7 @@ static void send_output(struct net_conn *c)
             net_conn_failed(c, "write failed");
             return;
         }
+        c->out_filed = c->out_pos; /* a later piece must not list these bytes again */
         full = n == 0;
     }
     if (c->out_pos == c->out.len)
@@ -222,7 +223,7 @@ static void flush_conn(struct net_conn *c)
     } else if (c->out_pos > OUTPUT_LOW) {
         memmove(c->out.data, c->out.data + c->out_pos, c->out.len - c->out_pos);
         c->out.len -= c->out_pos;
-        c->out_filed -= c->out_filed > c->out_pos ? c->out_pos : c->out_filed;
+        c->out_filed -= c->out_pos;
         c->out_pos = 0;
     }
     size_t unsent = net_conn_unsent(c);

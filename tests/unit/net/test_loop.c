@@ -732,6 +732,45 @@ static void files_stand_in_the_output_where_they_were_put(void **state)
     free(back);
 }
 
+enum { BEFORE_FILE = 500000 };
+static atomic_size_t unsent_before_file;
+
+/* Any request: more zeros than the socket takes at once, the file, "tail". */
+static ptrdiff_t late_file_data(struct net_conn *c, uint8_t *data, size_t len, size_t *want)
+{
+    net_conn_yield(c, true);
+    memset(buf_extend(net_conn_out(c), BEFORE_FILE), 0, BEFORE_FILE);
+    net_conn_written(c);
+    atomic_store(&unsent_before_file, net_conn_unsent(c));
+    net_conn_yield(c, false);
+    net_conn_send_file(c, file_fd, 0, 4, release, NULL);
+    buf_add_lit(net_conn_out(c), "tail");
+    return (ptrdiff_t)len;
+}
+
+static void a_file_may_follow_bytes_that_are_partly_sent(void **state)
+{
+    static const struct net_protocol protocol = {NULL, late_file_data, on_closed, 0};
+    uint8_t *back = malloc(BEFORE_FILE + 8);
+    FILE *f = tmpfile();
+    struct server s;
+    assert_non_null(f);
+    fputs("file", f);
+    fflush(f);
+    file_fd = fileno(f);
+    start(&s, 1, &protocol);
+    int fd = dial(&s);
+    write_all(fd, "x", 1);
+    AWAIT(atomic_load(&unsent_before_file));
+    assert_in_range(atomic_load(&unsent_before_file), 1, BEFORE_FILE - 1);
+    read_all(fd, back, BEFORE_FILE + 8);
+    assert_memory_equal(back + BEFORE_FILE, "filetail", 8);
+    close(fd);
+    stop(&s);
+    fclose(f);
+    free(back);
+}
+
 struct counted {
     struct net_task task;
     atomic_int *count;
@@ -1168,6 +1207,7 @@ int main(void)
         cmocka_unit_test(who_goes_on_is_not_closed),
         cmocka_unit_test(who_stops_in_the_middle_is_closed),
         cmocka_unit_test(files_stand_in_the_output_where_they_were_put),
+        cmocka_unit_test(a_file_may_follow_bytes_that_are_partly_sent),
         cmocka_unit_test(tasks_of_other_threads_all_run),
         cmocka_unit_test(near_tasks_run_in_the_loop_they_are_for),
         cmocka_unit_test(near_tasks_of_near_tasks_run_soon),
