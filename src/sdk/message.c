@@ -4,6 +4,7 @@
 #include "message/multi_dispatch.h"
 #include "message/unpack.h"
 #include "sdk/blocks.h"
+#include <endian.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -81,9 +82,46 @@ static bool has_nul(struct str s)
     return s.len && memchr(s.ptr, '\0', s.len);
 }
 
+/* Returns a word that has the top bit of each byte set that is 0, 1 or 2 in these eight, the first one lowest. */
+static uint64_t low_bytes(const char *at)
+{
+    const uint64_t ones = UINT64_C(0x0101010101010101), tops = ones << 7;
+    uint64_t word;
+    memcpy(&word, at, sizeof word);
+    word = le64toh(word);
+    return ~(((word & ~tops) + (0x80 - 3) * ones) | word) & tops;
+}
+
+/* Copies properties as a whole, and turns their separators into NUL bytes. p has room for 9 more bytes. Returns false if
+ * one of them has to be left out. */
+static bool copy_regular_properties(struct property_list *p, struct str text, struct str without)
+{
+    char *data = p->data, expected = '\x01';
+    size_t len = text.len, begin = 0;
+    memcpy(data, text.ptr, len);
+    if (data[len - 1] != '\x02')
+        data[len++] = '\x02';
+    memset(data + len, 'x', 8);
+    for (size_t word = 0; word < len; word += 8) {
+        for (uint64_t found = low_bytes(data + word); found; found &= found - 1) {
+            size_t at = word + (size_t)__builtin_ctzll(found) / 8;
+            if (data[at] != expected || at == begin ||
+                (expected == '\x01' && str_eq(str_make(data + begin, at - begin), without)))
+                return false;
+            data[at] = '\0';
+            expected ^= '\x01' ^ '\x02';
+            begin = at + 1;
+        }
+    }
+    p->len = len;
+    return true;
+}
+
 /* Leaves out the property `without`, and those with a NUL byte, which C strings cannot contain. */
 static void copy_properties(struct property_list *p, struct str rest, struct str without)
 {
+    if (rest.len == 0 || copy_regular_properties(p, rest, without))
+        return;
     bool any_nul = has_nul(rest);
     for (struct str name, value; msg_property_next(&rest, &name, &value);)
         if (!str_eq(name, without) && !(any_nul && (has_nul(name) || has_nul(value))))

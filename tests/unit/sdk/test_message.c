@@ -41,6 +41,31 @@ static void properties_have_kinds(void **state)
     assert_int_equal(crocket_property_kind("UNIQ_KEY"), CROCKET_RESERVED);
 }
 
+/* All texts of up to seven of these bytes, placed so that they cross a word. */
+static void odd_properties_are_read_as_the_broker_reads_them(void **state)
+{
+    static const char bytes[] = {0, 1, 2, 3, (char)0x81};
+    const crocket_queue *queue = crocket_queue_of("T", "b", 0);
+    char text[16] = "a\x01"
+                    "bc\x02";
+    for (size_t len = 0, texts = 1; len <= 7; len++, texts *= sizeof bytes) {
+        for (size_t n = 0; n < texts; n++) {
+            for (size_t i = 0, digits = n; i < len; i++, digits /= sizeof bytes)
+                text[5 + i] = bytes[digits % sizeof bytes];
+            const struct msg r = {.topic = STR_LIT("T"), .body = STR_LIT(""), .properties = str_make(text, 5 + len)};
+            crocket_message *m = message_delivered(&r, queue, NULL);
+            const char *got_name, *got_value;
+            size_t at = 0;
+            for (struct str rest = r.properties, name, value; msg_property_next(&rest, &name, &value);)
+                if (!memchr(name.ptr, 0, name.len) && !memchr(value.ptr, 0, value.len))
+                    assert_true(crocket_message_next(m, &at, &got_name, &got_value) && str_eqz(name, got_name) &&
+                                str_eqz(value, got_value));
+            assert_int_equal(at, m->properties.len);
+            crocket_message_free(m);
+        }
+    }
+}
+
 static void a_received_message_knows_its_record(void **state)
 {
     const struct msg r = {
@@ -108,11 +133,9 @@ static void properties_outgrow_the_message(void **state)
     crocket_message_free(m);
 }
 
-static void a_delivery_leaves_out_its_delay_and_what_has_a_nul(void **state)
+static void expect_only_last(struct str properties)
 {
-    const struct msg r = {.topic = STR_LIT("T"),
-                          .body = STR_LIT("hello"),
-                          .properties = STR_LIT("DELAY\0013\002bad\001a\000b\002last\001z")};
+    const struct msg r = {.topic = STR_LIT("T"), .body = STR_LIT("hello"), .properties = properties};
     crocket_message *m = message_delivered(&r, crocket_queue_of("T", "b", 1), NULL);
     const char *name, *value;
     size_t at = 0;
@@ -123,6 +146,12 @@ static void a_delivery_leaves_out_its_delay_and_what_has_a_nul(void **state)
     crocket_message_free(m);
 }
 
+static void a_delivery_leaves_out_its_delay_and_what_has_a_nul(void **state)
+{
+    expect_only_last(STR_LIT("DELAY\0013\002bad\001a\000b\002last\001z"));
+    expect_only_last(STR_LIT("DELAY\0013\002last\001z"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -130,6 +159,7 @@ int main(void)
         cmocka_unit_test(properties_have_kinds),
         cmocka_unit_test(properties_outgrow_the_message),
         cmocka_unit_test(a_delivery_leaves_out_its_delay_and_what_has_a_nul),
+        cmocka_unit_test(odd_properties_are_read_as_the_broker_reads_them),
         cmocka_unit_test(a_received_message_knows_its_record),
         cmocka_unit_test(a_body_that_does_not_fit_into_memory_is_not_damaged),
     };
