@@ -9,12 +9,15 @@ struct consumer_call {
     call_fn *late;
     void *late_arg;
     int64_t mark; /* of calls_mark; 0: none */
+    int *open;    /* counts this call until it ends; may be NULL */
 };
 
 static void answered(void *arg, const struct rem_command *answer, enum rem_lost lost, const char *why)
 {
     struct consumer_call *c = arg;
     list_del(&c->node);
+    if (c->open)
+        --*c->open;
     if (c->fn)
         c->fn(c->arg, answer, why);
     else if (c->late_arg)
@@ -23,26 +26,41 @@ static void answered(void *arg, const struct rem_command *answer, enum rem_lost 
     free(c);
 }
 
+static void start_call(struct list *owner, struct server *s, const struct question *q, int64_t timeout_ms,
+                       struct consumer_call call)
+{
+    struct consumer_call *c = s ? malloc(sizeof *c) : NULL;
+    if (c == NULL) {
+        free(call.late_arg);
+        call.fn(call.arg, NULL, s ? "out of memory" : "the name servers know no address of it now");
+        return;
+    }
+    *c = call;
+    list_init(&c->node);
+    if (owner)
+        list_add_tail(owner, &c->node);
+    if (c->open)
+        ++*c->open;
+    server_ask(s, q, timeout_ms, answered, c);
+}
+
 void call_server(struct list *owner, struct server *s, const struct question *q, int64_t timeout_ms, call_fn *fn,
                  void *arg)
 {
-    call_server_or(owner, s, q, timeout_ms, fn, arg, NULL, NULL);
+    start_call(owner, s, q, timeout_ms, (struct consumer_call){.fn = fn, .arg = arg});
 }
 
 void call_server_or(struct list *owner, struct server *s, const struct question *q, int64_t timeout_ms, call_fn *fn,
                     void *arg, call_fn *late, void *late_arg)
 {
-    struct consumer_call *c = s ? malloc(sizeof *c) : NULL;
-    if (c == NULL) {
-        free(late_arg);
-        fn(arg, NULL, s ? "out of memory" : "the name servers know no address of it now");
-        return;
-    }
-    *c = (struct consumer_call){.fn = fn, .arg = arg, .late = late, .late_arg = late_arg};
-    list_init(&c->node);
-    if (owner)
-        list_add_tail(owner, &c->node);
-    server_ask(s, q, timeout_ms, answered, c);
+    start_call(owner, s, q, timeout_ms,
+               (struct consumer_call){.fn = fn, .arg = arg, .late = late, .late_arg = late_arg});
+}
+
+void call_server_counted(struct list *owner, struct server *s, const struct question *q, int64_t timeout_ms,
+                         call_fn *fn, void *arg, int *open)
+{
+    start_call(owner, s, q, timeout_ms, (struct consumer_call){.fn = fn, .arg = arg, .open = open});
 }
 
 void calls_mark(struct list *owner, int64_t mark)

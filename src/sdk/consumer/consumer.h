@@ -144,6 +144,21 @@ void held_free(struct held_message *h);
 void held_drop(struct held_message *h);
 void held_let_go(struct held_message *h); /* frees a removed message, unless a handler or the application uses it */
 
+/* ---- how much a pull asks for (pull_size.c) ---- */
+
+enum {
+    PULL_USUAL = 32, /* messages */
+    /* With its header, the response fits into one read of the event loop, and so needs no copy. */
+    PULL_BYTES = 255 * 1024,
+};
+
+/* Returns how many messages the queue's next pull asks of this server. */
+int32_t pull_size(const struct process_queue *q, const struct server *s);
+/* Returns whether a queue that has been full waits for more room, so that its next pull can be large. */
+bool pull_waits_for_room(const struct process_queue *q);
+/* Returns whether the rest of a response is left for the next pull, after so many of its records were taken. */
+bool pull_has_overflowed(const struct process_queue *q, int64_t taken);
+
 /* ---- locking queues at the broker (locks.c) ---- */
 
 /* Locks the queue at the broker, and renews the lock until the queue is given up. */
@@ -293,6 +308,9 @@ void call_server(struct list *owner, struct server *s, const struct question *q,
 /* The same, but if the call is cancelled, `late` gets the response, unless late_arg is NULL. That is freed in any case. */
 void call_server_or(struct list *owner, struct server *s, const struct question *q, int64_t timeout_ms, call_fn *fn,
                     void *arg, call_fn *late, void *late_arg);
+/* Like call_server. Unless `open` is NULL, it counts the call until that has ended, even if it is cancelled. */
+void call_server_counted(struct list *owner, struct server *s, const struct question *q, int64_t timeout_ms,
+                         call_fn *fn, void *arg, int *open);
 /* Marks the open requests that have no mark yet, so that a caller can wait for just those. Marks are positive, and rise. */
 void calls_mark(struct list *owner, int64_t mark);
 bool calls_have_mark(const struct list *owner, int64_t most); /* whether a request with a mark up to `most` is open */

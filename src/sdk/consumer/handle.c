@@ -304,6 +304,8 @@ static void take_handled(struct held_message *h)
             held_let_go(h);
         if (q->leaving)
             queue_leave_on(q);
+        else if (q->full) /* the application may wait for more messages: see pull_waits_for_room */
+            pull_next(q);
         return;
     }
     if (q->asked && result != SKIPPED)

@@ -193,15 +193,16 @@ void pop(struct process_queue *q, struct server *s)
     q->pulling = true;
     q->server = s;
     q->pulled_ms = clock_mono_ms();
-    call_server_or(&q->calls, s,
-                   QUESTION_OF(q->queue, REQ_POP_MESSAGE, pop_req, .consumer_group = q->k->data.group,
-                               .topic = str_from(q->queue->topic), .queue_id = q->queue->id,
-                               .max_msg_nums = conf->pullBatchSize < BATCH_MAX ? conf->pullBatchSize : BATCH_MAX,
-                               .invisible_time = conf->popInvisibleTime, .poll_time = WAIT_MS,
-                               .born_time = clock_wall_ms(),
-                               .init_mode = conf->consumeFromWhere == CONSUME_FROM_FIRST ? 0 : 1,
-                               .exp_type = q->topic->data.type, .exp = q->topic->data.expression),
-                   ANSWER_MS, popped, q, popped_for_nobody, copy_source(q, s));
+    call_server_or(
+        &q->calls, s,
+        QUESTION_OF(q->queue, REQ_POP_MESSAGE, pop_req, .consumer_group = q->k->data.group,
+                    .topic = str_from(q->queue->topic), .queue_id = q->queue->id,
+                    .max_msg_nums =
+                        conf->pullBatchSize && conf->pullBatchSize < BATCH_MAX ? conf->pullBatchSize : BATCH_MAX,
+                    .invisible_time = conf->popInvisibleTime, .poll_time = WAIT_MS, .born_time = clock_wall_ms(),
+                    .init_mode = conf->consumeFromWhere == CONSUME_FROM_FIRST ? 0 : 1, .exp_type = q->topic->data.type,
+                    .exp = q->topic->data.expression),
+        ANSWER_MS, popped, q, popped_for_nobody, copy_source(q, s));
 }
 
 /* ---- results ---- */

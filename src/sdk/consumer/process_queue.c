@@ -48,11 +48,22 @@ void process_queue_put_back(struct process_queue *q, struct held_message *h)
     add_before(q, next, h);
 }
 
+static int64_t span_of(const struct process_queue *q)
+{
+    return q->count ? offset_of(q->held.prev) - offset_of(q->held.next) : 0;
+}
+
+int64_t process_queue_room(const struct process_queue *q, const struct queue_limits *limits)
+{
+    int64_t by_count = limits->messages - q->count, by_span = limits->span - span_of(q);
+    return limits->span && by_span < by_count ? by_span : by_count;
+}
+
 bool process_queue_is_full(const struct process_queue *q, const struct queue_limits *limits)
 {
     if (q->count > limits->messages || q->bytes > limits->bytes)
         return true;
-    return limits->span && q->count && offset_of(q->held.prev) - offset_of(q->held.next) > limits->span;
+    return limits->span && span_of(q) > limits->span;
 }
 
 int64_t process_queue_offset(const struct process_queue *q)

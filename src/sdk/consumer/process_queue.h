@@ -83,7 +83,8 @@ struct process_queue {
     int busy;          /* number of messages that are HELD_BUSY, or stale and not freed yet */
     int64_t broker_id; /* replica from which the broker wants the queue to be read */
     int64_t pulled_ms, consumed_ms, pause_ms, left_ms;
-    int idle; /* successive pulls that were answered at once, without messages */
+    bool is_slow; /* the response to the last pull took long */
+    int idle;     /* successive pulls that were answered at once, without messages */
 
     /* Members for consuming in order: */
     struct net_timer renew;
@@ -105,6 +106,8 @@ void process_queue_put_back(struct process_queue *q, struct held_message *h);
 void process_queue_remove(struct process_queue *q, struct held_message *h);
 /* Returns whether a limit is reached, so that no more messages are fetched. */
 bool process_queue_is_full(const struct process_queue *q, const struct queue_limits *limits);
+/* Returns how many more messages a queue that is not full can take within the limits on number and span. */
+int64_t process_queue_room(const struct process_queue *q, const struct queue_limits *limits);
 /* Returns the offset up to which all messages have been consumed; -1 while unknown. */
 int64_t process_queue_offset(const struct process_queue *q);
 

@@ -1,7 +1,7 @@
 /*
  * Each queue has one open pull, which waits at the broker until there are messages. After the answer the next pull
- * follows at once, unless too many fetched messages are not consumed yet. In that case pulling continues when a message
- * has been consumed.
+ * follows at once, unless too many fetched messages are not consumed yet. In that case pulling continues when
+ * there is room again (pull_size.c).
  */
 #include "sdk/consumer/consumer.h"
 
@@ -17,7 +17,7 @@
 enum {
     WAIT_MS = 15000, /* time for which a pull may wait at the broker */
     ANSWER_MS = 30000,
-    BATCH_BYTES = 256 * 1024,
+    SLOW_MS = 500, /* after a pull that took so long, the next one is not large */
     IDLE_MOST = 3, /* successive empty answers that came at once, after which the client pauses */
     IDLE_MS = 100,
     TELL_MS = 1000,        /* least time between two log lines about failed pulls */
@@ -142,8 +142,9 @@ static const char *take_batch(struct process_queue *q, const struct msg *r, int6
     return bad ? "a batch in the broker's response cannot be read" : why;
 }
 
-/* Returns NULL if all messages were taken. Otherwise the rest is not skipped, but pulled again. */
-static const char *take_messages(struct process_queue *q, const struct rem_command *answer)
+/* Takes the messages of a response, and continues at `next`. Returns NULL, or why that is not possible. What is not taken
+ * is not skipped, but pulled again. */
+static const char *take_messages(struct process_queue *q, const struct rem_command *answer, int64_t next)
 {
     enum { BATCH = MSG_FLAG_INNER_BATCH | MSG_FLAG_NEED_UNWRAP };
     struct str body = answer->body, given = rem_ext(answer, "offsetDelta");
@@ -151,12 +152,16 @@ static const char *take_messages(struct process_queue *q, const struct rem_comma
     int64_t from = q->next_offset;
     int64_t delta = 0; /* records of a static topic have the offsets of their segment, not of the whole queue */
     const char *why = given.len && !str_to_i64(given, &delta) ? "its offsetDelta is not a number" : NULL;
-    for (; why == NULL && body.len; body = str_skip(body, v.size)) {
+    for (int64_t taken = 0; why == NULL && body.len; body = str_skip(body, v.size), taken++) {
+        if (pull_has_overflowed(q, taken) && q->next_offset > from)
+            return NULL;
         if (msg_decode((const uint8_t *)body.ptr, body.len, &v) != MSG_OK ||
             __builtin_add_overflow(v.m.queue_offset, delta, &v.m.queue_offset) || v.m.queue_offset > INT64_MAX / 2)
             return "a message in the broker's response cannot be read";
         why = (v.m.sys_flag & BATCH) == BATCH ? take_batch(q, &v.m, from) : take_next(q, &v.m);
     }
+    if (why == NULL)
+        q->next_offset = next;
     return why;
 }
 
@@ -215,6 +220,7 @@ static void pulled(void *arg, const struct rem_command *answer, const char *why)
     struct pull_resp place;
     const char *bad;
     q->pulling = false;
+    q->is_slow = clock_mono_ms() - q->pulled_ms >= SLOW_MS;
     if (answer == NULL) {
         pull_failed(q, why);
         return;
@@ -234,13 +240,15 @@ static void pulled(void *arg, const struct rem_command *answer, const char *why)
     }
     retry_rule_take(q->k, answer);
     bool progress = place.next_begin_offset != q->next_offset;
-    const char *trouble = answer->code == RESP_SUCCESS ? take_messages(q, answer) : NULL;
-    if (trouble) {
-        pull_failed(q, trouble);
-    } else {
+    const char *trouble = NULL;
+    if (answer->code == RESP_SUCCESS)
+        trouble = take_messages(q, answer, place.next_begin_offset);
+    else
         q->next_offset = place.next_begin_offset;
+    if (trouble)
+        pull_failed(q, trouble);
+    else
         pull_answered(q, progress);
-    }
     pull_went_on(q);
 }
 
@@ -252,19 +260,20 @@ static void pull(struct process_queue *q, struct server *s)
     int64_t offset = offset_now(q);
     bool commit = !k->broadcast && offset > 0 && s == queue_server(q, false, ROUTE_MASTER_ID);
     bool tell = k->way != BY_HANDLER; /* the broker may not have the subscription from a heartbeat yet */
+    int32_t count = pull_size(q, s);
     q->pulling = true;
     q->server = s;
     q->pulled_ms = clock_mono_ms();
-    call_server(&q->calls, s,
-                QUESTION(REQ_PULL_MESSAGE, pull_req, .consumer_group = k->data.group,
-                         .topic = str_from(q->queue->topic), .queue_id = q->queue->id, .queue_offset = q->next_offset,
-                         .max_msg_nums = k->part.conf.pullBatchSize, .max_msg_bytes = BATCH_BYTES,
-                         .sys_flag = PULL_SUSPEND | (commit ? PULL_COMMIT : 0) | (tell ? PULL_SUBSCRIPTION : 0),
-                         .commit_offset = commit ? offset : 0, .suspend_timeout = WAIT_MS,
-                         .subscription = tell ? q->topic->data.expression : STR_NULL,
-                         .sub_version = q->topic->data.version, .expression_type = q->topic->data.type,
-                         .request_source = -1, .logical = true, .bname = str_from(q->queue->broker_name)),
-                ANSWER_MS, pulled, q);
+    call_server_counted(&q->calls, s,
+                        QUESTION(REQ_PULL_MESSAGE, pull_req, .consumer_group = k->data.group,
+                                 .topic = str_from(q->queue->topic), .queue_id = q->queue->id,
+                                 .queue_offset = q->next_offset, .max_msg_nums = count, .max_msg_bytes = PULL_BYTES,
+                                 .sys_flag = PULL_SUSPEND | (commit ? PULL_COMMIT : 0) | (tell ? PULL_SUBSCRIPTION : 0),
+                                 .commit_offset = commit ? offset : 0, .suspend_timeout = WAIT_MS,
+                                 .subscription = tell ? q->topic->data.expression : STR_NULL,
+                                 .sub_version = q->topic->data.version, .expression_type = q->topic->data.type,
+                                 .request_source = -1, .logical = true, .bname = str_from(q->queue->broker_name)),
+                        ANSWER_MS, pulled, q, count > PULL_USUAL ? &s->large_pulls : NULL);
 }
 
 void pull_next(struct process_queue *q)
@@ -280,6 +289,8 @@ void pull_next(struct process_queue *q)
         q->full = true;
         return;
     }
+    if (pull_waits_for_room(q))
+        return;
     q->full = false;
     struct server *s = queue_server(q, !q->pop, q->broker_id);
     if (s && q->pop)

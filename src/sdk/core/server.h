@@ -25,6 +25,7 @@ struct server {
     bool was_open;               /* was connected when server_close was called */
     bool given_up;               /* no route has this broker and it does not answer, so it gets no more heartbeats */
     int in_vain;                 /* successive requests that this name server has not answered */
+    int large_pulls;             /* open pulls that ask for more than usual (consumer/pull_size.c) */
     struct server_pace pace;
     /* What a broker adds to a single message, as its last response to a send has said: see producer/pack.c. */
     struct server_stamp {
