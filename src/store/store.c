@@ -308,6 +308,7 @@ static void destroy(struct store *s)
     if (!s->leaves_queues)
         queues_free(s);
     read_faults_free(&s->reads.faults);
+    free(s->reads.intact);
     if (s->log)
         clog_close(s->log);
     sync_mark_free(&s->sync_mark, s->fs);

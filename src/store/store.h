@@ -238,7 +238,13 @@ struct store_range {
     const uint8_t *map; /* first byte of the range in the read-only mapping */
 };
 
-enum { STORE_GET_RANGES = 64 };
+enum {
+    STORE_GET_RANGES = 256,
+    /* Ranges up to this size are cheaper to copy than to send with sendfile. A read maps only their pages in advance. */
+    STORE_COPY_MAX = 16 << 10,
+    /* Most messages for which a read waits for the disk one by one. It is also the size of RocketMQ's usual pull. */
+    STORE_GET_FEW = 32,
+};
 
 struct get_result {
     enum get_status status;

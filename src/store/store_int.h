@@ -167,11 +167,15 @@ struct store {
 
     /* Members for reading, used on any thread. */
     struct {
-        _Atomic int64_t ahead_from;    /* log offset of the last read-ahead */
+        _Atomic int64_t ahead_from; /* log offset of the last read-ahead */
+        /* Log offset of the last read-ahead that a backlog's reader has asked for; and the same until it begins, else 0. */
+        _Atomic int64_t ahead_asked, ahead_due;
         _Atomic int64_t resident_from; /* the log from here on was written by this process, after the last read error */
         _Atomic uint32_t faults_seen;  /* value of mapping_changes that resident_from takes into account */
         _Atomic int64_t
             reread_end; /* the log before this offset may have left memory and been read from the disk again */
+        /* Records before reread_end whose CRC has just been checked (read/intact.c); NULL until there are any. */
+        _Atomic(_Atomic uint64_t *) intact;
         struct read_faults faults;
         int64_t memory_bytes; /* size of the machine's memory */
         /* Parts of the log that were in memory when last checked (resident.c). */
@@ -305,7 +309,7 @@ void store_get_log(struct store *s, struct cq *q, int64_t offset, uint32_t max_c
 bool store_pull_is_full(const struct store *s, const struct get_result *out, uint32_t max_count, int64_t max_bytes,
                         int32_t size, uint32_t messages, int64_t behind);
 /* Returns how many entries one pull may examine, including those of messages that its filter refuses. */
-int64_t store_pull_entries(const struct store *s, const struct cq *q, uint32_t max_count);
+int64_t store_pull_entries(const struct store *s, const struct cq *q, uint32_t max_count, store_filter_fn filter);
 /* Returns whether the offset belongs to the newest part of the log, which is assumed to be in memory. */
 bool store_is_recent(struct store *s, int64_t offset);
 /* Returns whether n bytes of the pinned segment are in memory, or were a moment ago. Fast enough to be called for each

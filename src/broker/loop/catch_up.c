@@ -14,8 +14,7 @@ enum {
     NEW_FOR_MS = 100,   /* without a new message for this time, pulls of old messages may use all of the loop's time */
     PERCENT_NS = 10000, /* ns in one percent of a ms */
     OVERLOAD_SHARE = 1, /* share of the loop's time for old messages while sends are refused, in percent */
-    /* factor for the time taken by a pull: sending the messages takes about as long as finding them */
-    SEND_FACTOR = 2,
+    SENT_BYTES_PER_NS = 2, /* speed of sendfile */
 };
 
 void catch_up_init(struct broker_loop *bl)
@@ -89,6 +88,9 @@ bool catch_up_waits(struct broker_loop *bl, struct loop_waiter *w)
 
 void catch_up_spent(struct broker_loop *bl, int64_t ns, int64_t given)
 {
-    bl->catch_up.spent_ns += ns * SEND_FACTOR;
+    /* Sending comes later in the round. It takes about as long as finding the messages, and longer for large ranges,
+     * which are found at once. */
+    int64_t by_size = given / SENT_BYTES_PER_NS;
+    bl->catch_up.spent_ns += ns + (by_size > ns ? by_size : ns);
     bl->catch_up.given += given;
 }

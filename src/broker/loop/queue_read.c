@@ -162,6 +162,8 @@ static void read_lane(struct queue_read *q, struct cq *from, int64_t offset, uin
 
 void queue_read(struct queue_read *q, struct cq *from, int64_t offset, uint32_t max_count, struct get_result *out)
 {
+    if (__builtin_expect(q->tries >= COLD_TRIES, 0) && max_count > STORE_GET_FEW)
+        max_count = STORE_GET_FEW; /* the loop may have to wait for each */
     if (__builtin_expect((atomic_load_explicit(&q->group->holds, memory_order_relaxed) | (uintptr_t)q->lane) == 0, 1)) {
         read_store(q, from, offset, max_count, out);
     } else if (read_hold_check(q, from, offset, &max_count, out)) {

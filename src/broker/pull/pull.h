@@ -22,7 +22,7 @@ struct pull_args {
     struct str group, topic;
     struct queue_ref queue;
     int64_t offset;               /* offset of the first wanted message */
-    int32_t max_count, max_bytes; /* maximum number and size of the messages; 0: only the broker's own limits apply */
+    int32_t max_count, max_bytes; /* maximum number and size of the messages; 0: 32, and the broker's limit */
     bool lite;                    /* the request comes from a lite pull consumer */
     bool suspend;                 /* wait for a message if there is none */
     int64_t suspend_ms;           /* longest time to wait for a message */

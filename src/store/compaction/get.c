@@ -169,7 +169,8 @@ bool compaction_get(struct compaction_queue *q, int64_t offset, uint32_t max_cou
     int64_t end = atomic_load_explicit(&q->end, memory_order_acquire);
     if (offset >= end)
         return false;
-    int64_t limit = q->c->s->conf.maxFilterMessageSize / 20; /* the same limit as for pulls from the commit log */
+    /* Each record is checked, which takes as long as a filter's work. So the same limit applies. */
+    int64_t limit = q->c->s->conf.maxFilterMessageSize / 20;
     struct creader r = {.q = q,
                         .out = out,
                         .offset = offset > 0 ? offset : 0,
@@ -179,7 +180,7 @@ bool compaction_get(struct compaction_queue *q, int64_t offset, uint32_t max_cou
                         .may_block = may_block,
                         .filter = filter,
                         .arg = filter_arg,
-                        .limit = limit > max_count ? limit : max_count};
+                        .limit = limit > STORE_GET_FEW ? limit : STORE_GET_FEW};
     out->status = is_awaited(q, r.offset) ? GET_COLD : GET_NO_MATCHED_MESSAGE;
     out->next_offset = r.offset;
     for (bool more = out->status != GET_COLD; more && out->next_offset < end;)

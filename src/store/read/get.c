@@ -7,13 +7,23 @@
 #include "store/read/read_int.h"
 
 enum {
-    ENTRIES = 64, /* number of entries read at once */
+    ENTRIES = 64,      /* number of entries read at once */
+    ENTRIES_MAX = 256, /* the same if the request wants more messages */
     /* One call checks whether ranges are in memory if all of them lie within this many bytes of the log. */
     ASK_SPAN = 1 << 20,
     FILTER_SPAN = 64 << 10, /* bytes of log that one call checks for being in memory while a filter reads records */
-    TOUCH_MAX = 64 << 10,   /* larger ranges are sent from the file, not copied from the mapping */
+    /* Ranges that lie far apart cost an event loop a system call and a page fault each. So a read has more than
+     * SCATTERED_RANGES only within DENSE_SPAN bytes of the log. */
+    SCATTERED_RANGES = 64,
+    DENSE_SPAN = 4 << 20,
     PULL_BYTES_MAX = 128 << 20,
     PULL_BYTES_MIN = 100,
+};
+
+/* Which messages a range has. Needed to remove ranges that are not in memory. */
+struct range_messages {
+    int64_t first; /* queue offset */
+    uint32_t count;
 };
 
 /* State of one store_get. */
@@ -28,12 +38,9 @@ struct get_reader {
     uint32_t max_count;
     int64_t max_bytes;
     bool may_block;
-    bool closed;                /* the last record's segment file is not open, and may_block is false */
-    int64_t warm_from, warm_to; /* range of the log that was found in memory by the last check */
-    /* Queue offset of the first message, and number of messages, of each range. Needed to remove ranges that are not in
-     * memory. */
-    int64_t range_first[STORE_GET_RANGES];
-    uint32_t range_count[STORE_GET_RANGES];
+    bool closed;                     /* the last record's segment file is not open, and may_block is false */
+    int64_t warm_from, warm_to;      /* range of the log that was found in memory by the last check */
+    struct range_messages *in_range; /* one for each range of the result */
 };
 
 static bool is_resident(const struct get_reader *r, const struct log_segment *seg, int64_t at, size_t n)
@@ -74,6 +81,10 @@ bool store_pull_is_full(const struct store *s, const struct get_result *out, uin
 
 static bool is_full(const struct get_reader *r, const struct store_entry *e)
 {
+    const struct store_range *first = r->out->ranges;
+    if (r->out->n_ranges >= SCATTERED_RANGES &&
+        e->physical_offset - (first->segment->base + first->offset) > DENSE_SPAN)
+        return true;
     return store_pull_is_full(r->s, r->out, r->max_count, r->max_bytes, e->size, (uint32_t)e->messages,
                               clog_max(r->s->log) - e->physical_offset);
 }
@@ -85,11 +96,9 @@ static bool add_record(struct get_reader *r, const struct store_entry *e)
     uint32_t ranges = out->n_ranges;
     if (!store_add_range(out, r->seg, e->physical_offset - r->seg->base, (uint32_t)e->size))
         return false;
-    if (out->n_ranges > ranges) {
-        r->range_first[ranges] = out->next_offset;
-        r->range_count[ranges] = 0;
-    }
-    r->range_count[out->n_ranges - 1] += (uint32_t)e->messages;
+    if (out->n_ranges > ranges)
+        r->in_range[ranges] = (struct range_messages){.first = out->next_offset};
+    r->in_range[out->n_ranges - 1].count += (uint32_t)e->messages;
     out->count += (uint32_t)e->messages;
     return true;
 }
@@ -113,18 +122,6 @@ static bool record_is_resident(struct get_reader *r, const struct store_entry *e
     return true;
 }
 
-/* Returns whether the record was read from the disk again since it was written or compared, so that it needs a check. */
-static bool is_reread(const struct store *s, int64_t offset)
-{
-    return offset < atomic_load_explicit(&s->reads.reread_end, memory_order_relaxed);
-}
-
-static bool decode_intact(const struct store *s, const uint8_t *record, size_t n, int64_t offset, struct msg_view *v)
-{
-    return msg_decode(record, n, v) == MSG_OK && v->m.physical_offset == offset &&
-           (!is_reread(s, offset) || store_record_intact(s, v));
-}
-
 enum get_take { TAKEN, SKIPPED, REMOVED, SUSPECT, COLD, FULL, LATER };
 
 /* Adds an entry's record to the result if the filter wants it. */
@@ -146,7 +143,7 @@ static enum get_take take_entry(struct get_reader *r, const struct store_entry *
         int64_t at = e->physical_offset - r->seg->base;
         if (!record_is_resident(r, e))
             return COLD;
-        if (!decode_intact(r->s, r->seg->map + at, (size_t)e->size, e->physical_offset, &v))
+        if (!store_decode_intact(r->s, r->seg->map + at, (size_t)e->size, e->physical_offset, &v))
             return SUSPECT;
         if (filter(arg, e, &v) != FILTER_YES)
             return SKIPPED;
@@ -158,11 +155,11 @@ static enum get_take take_entry(struct get_reader *r, const struct store_entry *
 static void drop_ranges(struct get_reader *r, uint32_t i)
 {
     struct get_result *out = r->out;
-    out->next_offset = r->range_first[i];
+    out->next_offset = r->in_range[i].first;
     while (out->n_ranges > i) {
         struct store_range *last = &out->ranges[--out->n_ranges];
         out->bytes -= last->len;
-        out->count -= r->range_count[out->n_ranges];
+        out->count -= r->in_range[out->n_ranges].count;
         store_range_release(last);
     }
 }
@@ -272,10 +269,12 @@ static void suspect(struct get_reader *r, int64_t from, int64_t to)
     stop_cold(r);
 }
 
-int64_t store_pull_entries(const struct store *s, const struct cq *q, uint32_t max_count)
+int64_t store_pull_entries(const struct store *s, const struct cq *q, uint32_t max_count, store_filter_fn filter)
 {
     int64_t limit = s->conf.maxFilterMessageSize / cq_entry_size(q);
-    return limit < max_count ? max_count : limit;
+    /* A filter may have to read each record, so a large request must not make it search further. */
+    int64_t least = filter && max_count > STORE_GET_FEW ? STORE_GET_FEW : max_count;
+    return limit < least ? least : limit;
 }
 
 /* Adds the messages of n entries from the position on. False: the read is complete. */
@@ -283,7 +282,7 @@ static bool take_entries(struct get_reader *r, int64_t position, const struct st
                          store_filter_fn filter, void *arg)
 {
     struct get_result *out = r->out;
-    int64_t limit = store_pull_entries(r->s, r->q, r->max_count);
+    int64_t limit = store_pull_entries(r->s, r->q, r->max_count, filter);
     for (int i = 0; i < n; i++) {
         if (out->next_offset - r->offset >= limit || is_full(r, &e[i]))
             return false;
@@ -312,7 +311,7 @@ static bool take_entries(struct get_reader *r, int64_t position, const struct st
 static void walk(struct get_reader *r, store_filter_fn filter, void *arg)
 {
     struct get_result *out = r->out;
-    struct store_entry entries[ENTRIES];
+    struct store_entry entries[ENTRIES_MAX];
     out->status = GET_NO_MATCHED_MESSAGE;
     r->first = r->end = -1;
     for (bool more = true; more && out->next_offset < out->max_offset && out->count < r->max_count;) {
@@ -331,8 +330,9 @@ static void walk(struct get_reader *r, store_filter_fn filter, void *arg)
             return;
         if (r->first < 0)
             r->first = position;
-        int n = cq_read(r->q, position, entries, alike - position < ENTRIES ? (int)(alike - position) : ENTRIES,
-                        r->may_block);
+        int most = r->max_count - out->count > 2 * ENTRIES ? ENTRIES_MAX : ENTRIES;
+        int n =
+            cq_read(r->q, position, entries, alike - position < most ? (int)(alike - position) : most, r->may_block);
         if (n < 0)
             stop_cold(r);
         else if (n == 0)
@@ -344,17 +344,15 @@ static void walk(struct get_reader *r, store_filter_fn filter, void *arg)
 /* Returns whether the records of a range can be read and are intact, as far as that is in doubt. */
 static bool is_intact(const struct get_reader *r, const struct store_range *g)
 {
-    struct msg_view v;
     int64_t offset = g->segment->base + g->offset;
     if (g->segment->dir == NULL || store_is_recent(r->s, offset))
         return true;
     if (r->may_block && !store_load(r->s, offset, offset + g->len))
         return false;
-    if (g->len <= TOUCH_MAX)
+    if (!store_range_intact(r->s, g))
+        return false;
+    if (g->len <= STORE_COPY_MAX)
         mapping_touch(g->map, g->len);
-    for (uint32_t at = 0; at < g->len && is_reread(r->s, offset + at); at += v.size)
-        if (!decode_intact(r->s, g->map + at, g->len - at, offset + at, &v))
-            return false;
     return true;
 }
 
@@ -376,6 +374,10 @@ static void read_once(struct get_reader *r, store_filter_fn filter, void *arg)
     bool intact = true;
     walk(r, filter, arg);
     bool is_recent = all_recent(r);
+    if (!is_recent && store_look_ahead(r->s, out, r->may_block)) {
+        drop_ranges(r, 0);
+        out->status = GET_COLD;
+    }
     if (!r->may_block && !is_recent)
         drop_cold(r);
     for (uint32_t i = 0; i < out->n_ranges && intact && !is_recent; i++)
@@ -451,8 +453,14 @@ void store_get_log(struct store *s, struct cq *q, int64_t offset, uint32_t max_c
         out->status = GET_OFFSET_OVERFLOW_BADLY;
         out->next_offset = next_offset_for(s, offset, out->max_offset);
     } else {
-        struct get_reader r = {
-            .s = s, .q = q, .offset = offset, .out = out, .max_count = max_count, .may_block = may_block};
+        struct range_messages in_range[STORE_GET_RANGES];
+        struct get_reader r = {.in_range = in_range,
+                               .s = s,
+                               .q = q,
+                               .offset = offset,
+                               .out = out,
+                               .max_count = max_count,
+                               .may_block = may_block};
         r.max_bytes = pull_bytes(max_bytes);
         read_queue(&r, filter, filter_arg);
         if (rebuilding && out->gap.why != READ_FOUND) {

@@ -162,7 +162,7 @@ void older_get(struct store *s, struct cq *q, int64_t offset, uint32_t max_count
 {
     const struct store_tier_hook *o = s->older;
     struct older_reader r = {s,      q,          out,    max_count, max_bytes,
-                             filter, filter_arg, offset, end,       store_pull_entries(s, q, max_count)};
+                             filter, filter_arg, offset, end,       store_pull_entries(s, q, max_count, filter)};
     struct store_piece p;
     int64_t min = cq_older_min(q);
     out->next_offset = offset;

@@ -36,6 +36,28 @@ void store_name_gap(struct get_result *out, int64_t offset, enum read_verdict wh
 MUST_USE enum read_verdict store_time_entry(struct store *s, struct cq *q, int64_t offset, struct store_entry *e);
 /* Brings [from, to) of the log into memory. False: it cannot be read. */
 MUST_USE bool store_load(struct store *s, int64_t from, int64_t to);
+/* Looks at the log behind what a read has found, before that is used. Returns true if the read should be GET_COLD once, so
+ * that store_warm begins to read ahead. */
+bool store_look_ahead(struct store *s, const struct get_result *r, bool may_block);
+/* Like store_is_resident for [from, to) of the log, but also asks about its newest part. */
+bool store_is_cached(struct store *s, const struct log_segment *seg, int64_t from, int64_t to);
+
+/* ---- intact.c: records that come from the disk again ---- */
+
+/* Returns whether the record may have been read from the disk since it was written or compared. */
+static inline bool store_is_reread(const struct store *s, int64_t offset)
+{
+    return offset < atomic_load_explicit(&s->reads.reread_end, memory_order_relaxed);
+}
+/* Notes that [from, to) of the log is about to be read from the disk, so that its records need a check. */
+void store_note_reread(struct store *s, int64_t from, int64_t to);
+/* Notes that a record matches its checksums, as it is in the page cache now. */
+void store_note_intact(struct store *s, const struct msg_view *v);
+/* Decodes the record at this log offset, which has at most `size` mapped bytes. False: it must not be delivered. */
+MUST_USE bool store_decode_intact(struct store *s, const uint8_t *record, size_t size, int64_t offset,
+                                  struct msg_view *v);
+/* Returns whether all records of a range of the log may be delivered, as far as that is in doubt. */
+MUST_USE bool store_range_intact(struct store *s, const struct store_range *g);
 
 /* ---- restore.c, restore_range.c: records from other copies ---- */
 

@@ -1,7 +1,7 @@
 /* Tells whether a part of the log is in memory, so that it can be read without waiting for the disk. */
 #include "os/clock.h"
 #include "os/mapping.h"
-#include "store/store_int.h"
+#include "store/read/read_int.h"
 
 enum {
     RECENT_MAX = 256 << 20, /* bytes; the newest part of the log, up to this size, is assumed to be in memory */
@@ -33,7 +33,7 @@ bool store_is_recent(struct store *s, int64_t offset)
     int64_t recent =
         s->reads.memory_bytes / RECENT_SHARE < RECENT_MAX ? s->reads.memory_bytes / RECENT_SHARE : RECENT_MAX;
     return offset >= atomic_load_explicit(&s->reads.resident_from, memory_order_relaxed) &&
-           clog_max(s->log) - offset <= recent;
+           !store_is_reread(s, offset) && clog_max(s->log) - offset <= recent;
 }
 
 /* Returns whether [from, to) of the log is in memory. The range must not cross the end of a chunk. */
@@ -57,9 +57,11 @@ static bool chunk_is_resident(struct store *s, const struct log_segment *seg, in
 
 bool store_is_resident(struct store *s, const struct log_segment *seg, int64_t at, size_t n)
 {
-    int64_t from = seg->base + at, to = from + (int64_t)n;
-    if (store_is_recent(s, from))
-        return true;
+    return store_is_recent(s, seg->base + at) || store_is_cached(s, seg, seg->base + at, seg->base + at + (int64_t)n);
+}
+
+bool store_is_cached(struct store *s, const struct log_segment *seg, int64_t from, int64_t to)
+{
     while (from < to) {
         int64_t end = (from / CHUNK + 1) * CHUNK;
         if (end > to)

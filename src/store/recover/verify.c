@@ -123,8 +123,11 @@ static bool is_good_in_memory(struct verifier *f, int64_t position, const struct
     struct msg_view v;
     uint32_t mark = mapping_mark();
     const uint8_t *record = mapped_bytes(f, e->physical_offset, (size_t)e->size);
-    return record && msg_decode(record, (size_t)e->size, &v) == MSG_OK &&
-           store_entry_fits(f->s, f->q, position, e, &v) && store_record_intact(f->s, &v) && mapping_intact(mark);
+    bool good = record && msg_decode(record, (size_t)e->size, &v) == MSG_OK &&
+                store_entry_fits(f->s, f->q, position, e, &v) && store_record_intact(f->s, &v) && mapping_intact(mark);
+    if (good)
+        store_note_intact(f->s, &v);
+    return good;
 }
 
 /* Compares an entry that points into the log with its record. False: the entry seems to be wrong; *what then

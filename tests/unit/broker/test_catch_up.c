@@ -131,12 +131,67 @@ static void test_waits_beside_others(void **state)
     teardown(state);
 }
 
+static int pulled(const char *count)
+{
+    const char *const fields[] = {"consumerGroup",
+                                  "g",
+                                  "topic",
+                                  "Old",
+                                  "queueId",
+                                  "0",
+                                  "queueOffset",
+                                  "0",
+                                  "maxMsgNums",
+                                  count,
+                                  "sysFlag",
+                                  "4",
+                                  "commitOffset",
+                                  "0",
+                                  "suspendTimeoutMillis",
+                                  "0",
+                                  "subVersion",
+                                  "0",
+                                  "subscription",
+                                  "*",
+                                  NULL};
+    struct msg_view v;
+    int n = 0;
+    assert_int_equal(client_ask(c, REQ_PULL_MESSAGE, STR_NULL, fields), RESP_SUCCESS);
+    for (struct str body = c->answer.body; body.len; body = str_skip(body, v.size), n++)
+        assert_int_equal(msg_decode((const uint8_t *)body.ptr, body.len, &v), MSG_OK);
+    return n;
+}
+
+/* Returns how many bytes this process has written. That includes sendfile, but not send. */
+static long long bytes_written(void)
+{
+    long long read, written;
+    FILE *io = fopen("/proc/self/io", "r");
+    assert_non_null(io);
+    assert_int_equal(fscanf(io, "rchar: %lld wchar: %lld", &read, &written), 2);
+    fclose(io);
+    return written;
+}
+
+static void test_a_pull_gets_what_it_asks_for(void **state)
+{
+    start("10");
+    assert_int_equal(pulled("1000"), 1000);
+    long long before = bytes_written();
+    assert_int_equal(pulled("100"), 100); /* about 20 KiB, which are not copied */
+    assert_true(bytes_written() - before >= (long long)c->answer.body.len);
+    assert_int_equal(pulled("0"), 32);
+    f.b->store_conf->maxTransferCountOnMessageInMemory = 40;
+    assert_int_equal(pulled("1000"), 40);
+    teardown(state);
+}
+
 /* ---- the rules, on one loop whose clock stands still meanwhile ---- */
 
 struct moment {
     struct net_task task;
     bool has_new, is_overloaded, waits;
-    int64_t spent_ns;
+    int64_t spent_ns, given;
     atomic_bool done;
 };
 
@@ -156,7 +211,7 @@ static void look(struct net_loop *loop, struct net_task *t)
     if (m->has_new)
         catch_up_new(bl);
     m->waits = catch_up_waits(bl, &first);
-    catch_up_spent(bl, m->spent_ns, 0);
+    catch_up_spent(bl, m->spent_ns, m->given);
     m->waits = !m->waits && catch_up_waits(bl, &next);
     while (list_pop(&bl->catch_up.waiting))
         ;
@@ -164,15 +219,19 @@ static void look(struct net_loop *loop, struct net_task *t)
     atomic_store(&m->done, true);
 }
 
+static bool waits_at(struct moment *m)
+{
+    m->task.fn = look;
+    net_loop_post(f.pool.loops[0], &m->task);
+    AWAIT(atomic_load(&m->done));
+    assert_true(m->done);
+    return m->waits;
+}
+
 /* Whether a pull of old messages waits in a turn that has spent so long on others. */
 static bool a_pull_waits(int64_t spent_us, bool has_new, bool is_overloaded)
 {
-    struct moment m = {
-        .task.fn = look, .has_new = has_new, .is_overloaded = is_overloaded, .spent_ns = spent_us * 1000};
-    net_loop_post(f.pool.loops[0], &m.task);
-    AWAIT(atomic_load(&m.done));
-    assert_true(m.done);
-    return m.waits;
+    return waits_at(&(struct moment){.has_new = has_new, .is_overloaded = is_overloaded, .spent_ns = spent_us * 1000});
 }
 
 /* A turn lasts 10 ms, and sending takes as long again as reading. */
@@ -184,6 +243,9 @@ static void test_share_of_a_turn(void **state)
     assert_false(a_pull_waits(1100, false, false)); /* nothing is new: no reason to wait */
     assert_false(a_pull_waits(40, true, true));
     assert_true(a_pull_waits(60, true, true)); /* an overload leaves one percent */
+    /* Messages that are sent from the file take no time to read. */
+    assert_false(waits_at(&(struct moment){.has_new = true, .given = 3000000}));
+    assert_true(waits_at(&(struct moment){.has_new = true, .given = 5000000}));
     teardown(state);
     start("100");
     assert_false(a_pull_waits(20000, true, true));
@@ -194,6 +256,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_waits_beside_others),
+        cmocka_unit_test(test_a_pull_gets_what_it_asks_for),
         cmocka_unit_test(test_share_of_a_turn),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+enum { PULL_MESSAGES_MAX = 128 }; /* each is encoded anew, on the event loop */
+
 struct pull {
     struct pull_op op;
     struct net_ref to;
@@ -122,7 +124,7 @@ static void handle_pull(struct grpc_call *c, const void *request)
         .topic = topic,
         .queue = {q->id, QUEUE_OF_BROKER}, /* gRPC routes contain the queue ids of the brokers */
         .offset = rq->offset,
-        .max_count = rq->batch_size,
+        .max_count = rq->batch_size < PULL_MESSAGES_MAX ? rq->batch_size : PULL_MESSAGES_MAX,
         .suspend = wait_ms > 0,
         .suspend_ms = wait_ms < most_ms ? wait_ms : most_ms,
         .has_expression = true,

@@ -16,7 +16,7 @@
 #include "wire/remoting/headers/headers_client.h"
 #include <stdlib.h>
 
-enum { COPY_MAX = 64 * 1024 }; /* ranges of the log up to this size are copied, which is cheaper than sendfile */
+enum { TLS_COPY_MAX = 64 * 1024 }; /* replaces STORE_COPY_MAX: TLS has no sendfile, and would read the file in pieces */
 
 /* A pull that has no answer yet. */
 struct rem_pull {
@@ -68,9 +68,10 @@ void face_free_pins(struct face_loop *fl)
 static void send_ranges(struct rem_pull *p, const struct pull_result *r)
 {
     struct net_conn *c = net_ref_get(p->token.conn);
+    uint32_t copy_max = net_conn_is_encrypted(c) ? TLS_COPY_MAX : STORE_COPY_MAX;
     for (uint32_t i = 0; i < r->range_count; i++) {
         const struct store_range *range = &r->ranges[i];
-        if (range->len <= COPY_MAX && range->map) {
+        if (range->len <= copy_max && range->map) {
             net_conn_send_mapped(c, range->map, range->len);
             continue;
         }
