@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sched.h>
 #include <spawn.h>
 #include <stdio.h>
 #include <string.h>
@@ -41,7 +42,10 @@ int disk_make(struct disk *d, const char *dir, const char *kind, int64_t bytes, 
     snprintf(d->image, sizeof d->image, "%s/image", dir);
     snprintf(d->mount, sizeof d->mount, "%s/mounted", dir);
     snprintf(mkfs, sizeof mkfs, "mkfs.%s", kind);
-    umount2(d->mount, MNT_DETACH); /* of a run that ended badly */
+    /* A namespace that another program makes would copy the mount. The file system would then outlive disk_power_on's
+     * unmount, and come back as it was cut off. */
+    if (unshare(CLONE_NEWNS) || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL))
+        return err_sys(err, errno, "cannot make a namespace for mounts");
     mkdir(dir, 0755);
     mkdir(d->mount, 0755);
     unlink(d->image);

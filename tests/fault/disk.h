@@ -3,7 +3,8 @@
  * its page cache has not written back is gone then, and so is the part of its journal that was not flushed. Needs root,
  * and a kernel that can.
  *
- * Ownership: disk_free unmounts and removes it. One thread.
+ * Ownership: disk_free unmounts and removes it. One thread. Only that thread sees the mount, and the threads and
+ * processes that it starts after disk_make.
  */
 #ifndef CROCKET_FAULT_DISK_H
 #define CROCKET_FAULT_DISK_H

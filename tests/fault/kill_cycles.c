@@ -342,8 +342,8 @@ int main(int argc, char **argv)
     if (h.control)
         r = end_control(&h, r, &err);
     else if (r) {
-        fprintf(stderr, "kill_cycles: FAILED after %" PRId64 " deaths: %s\nthe directory is left as it is: %s\n",
-                h.deaths[0] + h.deaths[1] + h.deaths[2], err.text, h.data);
+        fprintf(stderr, "kill_cycles: FAILED after %" PRId64 " deaths: %s\nthe data is left as it is: %s\n",
+                h.deaths[0] + h.deaths[1] + h.deaths[2], err.text, h.power ? h.disk.image : h.data);
         server_show_log(&h.server);
         return EXIT_LOST;
     } else {
