@@ -11,7 +11,7 @@ import page_cache
 import works
 from clients import Client, Jvm, Program, figures_of
 from systems import Crocket, Floor, JetStream, Kafka, Remoting, RocketMQ, SecureCrocket, Setup, System
-from works import BACKLOG, BATCH, DISK, E2E, FILL, GROUPS, IDLE, MANY, ONE, POP, REQUESTS, START, STREAM, SYNC, Arguments, Figures, Stage, Work
+from works import BACKLOG, BATCH, DISK, E2E, FILL, GROUPS, HANDLER, IDLE, LOOP, MANY, ONE, POP, REQUESTS, START, STREAM, SYNC, Arguments, Figures, Stage, Work
 
 LEAST_FROM_DISK = 0.9  # bytes for each byte of a body
 
@@ -107,11 +107,11 @@ def comparisons(setup: Setup) -> list[list[Contender]]:
         common: tuple[Work, ...] = (START, ONE, MANY, BATCH, SYNC, BACKLOG)
         peers = [
             Contender("crocket", crocket, libcrocket, common),
-            Contender("python", crocket, python_client(setup, "crocket_rate.py"), (STREAM, BACKLOG)),
+            Contender("python", crocket, python_client(setup, "crocket_rate.py"), (STREAM, BACKLOG, LOOP, HANDLER)),
             Contender("jetstream", jetstream, jetstream.client, common),
             Contender("nats-py", jetstream, python_client(setup, "nats_rate.py"), (STREAM, BACKLOG)),
             Contender("kafka", kafka, kafka.client, common, warm_seconds=90),
-            Contender("confluent-kafka", kafka, python_client(setup, "kafka_rate.py"), (STREAM, BACKLOG), warm_seconds=4),
+            Contender("confluent-kafka", kafka, python_client(setup, "kafka_rate.py"), (STREAM, BACKLOG, LOOP, HANDLER), warm_seconds=4),
         ]
         java = [
             Contender("generator", crocket, None, (MANY, E2E, BATCH, BACKLOG)),
@@ -124,7 +124,7 @@ def comparisons(setup: Setup) -> list[list[Contender]]:
         [
             Contender("crocket", crocket, libcrocket, (*common, REQUESTS)),
             Contender("grpc", crocket, Program(setup.programs / "grpc_rate"), (REQUESTS,), arguments=crocket.grpc_address),
-            Contender("java-client", crocket, java_clients, (ONE, MANY), warm_seconds=45),
+            Contender("java-client", crocket, java_clients, (ONE, MANY, BACKLOG), warm_seconds=45),
             Contender("java-batch", crocket, java_clients, (MANY,), warm_seconds=10, arguments=lambda: {**crocket.address(), "autoBatch": "true"}),
             Contender("java-sdk", crocket, java_clients, (MANY,), warm_seconds=35, arguments=crocket.grpc_address),
             Contender("secure", SecureCrocket(setup), libcrocket, (MANY,)),

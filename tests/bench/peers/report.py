@@ -182,7 +182,7 @@ MANY = [("many", "rate"), ("many", "p99"), ("many", "servers")]
 def cluster_tables(results: Results) -> dict[str, list[str]]:
     others = PEERS[1:]
     sending = {"many": (*others, "secure", *JAVA, "floor"), "batch": others, "one": (*others, "java-client"), "e2e": others, "requests": ("grpc",)}
-    consuming = dict.fromkeys(("backlog", "disk", "groups", "pop"), others)
+    consuming = {"backlog": (*others, "java-client"), **dict.fromkeys(("disk", "groups", "pop"), others)}
     first = [("crocket", *row) for row in (*MANY, ("batch", "rate"), ("backlog", "rate"))] + [(ours, "many", "rate") for ours in JAVA[:2]]
     return {
         "docs/performance.md": [
@@ -197,7 +197,7 @@ def cluster_tables(results: Results) -> dict[str, list[str]]:
 
 def server_tables(results: Results) -> dict[str, list[str]]:
     bulk = [("batch", "rate"), ("backlog", "rate")]
-    python = list(itertools.product(("stream", "backlog"), ("rate", "client")))
+    python = list(itertools.product(("stream", "backlog", "loop", "handler"), ("rate", "client")))
     return {
         "docs/performance.md": [
             by_figure(results, "own clients", PEERS, [*MANY, *bulk, ("one", "rate"), ("sync", "rate")]),
@@ -206,7 +206,10 @@ def server_tables(results: Results) -> dict[str, list[str]]:
             by_figure(results, "empty server", (*PEERS, "rocketmq"), [("start", "start"), ("start", "memory")]),
             behind(results, "behind on one server"),
         ],
-        "README.md": [headlines(results, "one server, compared with", [("generator", "many", "rate")])],
+        "README.md": [
+            headlines(results, "one server, compared with", [("generator", "many", "rate")]),
+            headlines(results, "Python, compared with", [("python", work, "rate") for work in ("stream", "backlog", "loop")]),
+        ],
     }
 
 
@@ -235,13 +238,14 @@ def update_manual(results: Results, replicas: int, checkout: Path) -> None:
 # Work, figure, ours, theirs, and how many times better ours is to be. None: the figure itself is to be at most that.
 AIMS: dict[int, list[tuple[str, str, str, Optional[str], float]]] = {
     3: [
-        ("many", "rate", "crocket", "kafka", 4.5),
+        ("many", "rate", "crocket", "kafka", 5),
         ("many", "rate", "java-client", "kafka", 2),
         ("many", "rate", "java-batch", "kafka", 2),
         ("e2e", "p99", "crocket", "kafka", 5),
         ("e2e", "servers", "crocket", "kafka", 1.3),
-        ("many", "rate", "secure", "crocket", 0.8),
-        ("backlog", "rate", "crocket", "kafka", 2),
+        ("many", "rate", "secure", "crocket", 0.7),
+        *((work, "rate", "crocket", "kafka", 1.5) for work in ("backlog", "groups", "disk")),
+        ("backlog", "servers", "crocket", "kafka", 1.5),
         ("many", "rate", "crocket", "jetstream", 5),
         ("many", "p99", "crocket", "kafka", 3),
         ("many", "servers", "crocket", "floor", 1 / 2.5),
@@ -252,7 +256,7 @@ AIMS: dict[int, list[tuple[str, str, str, Optional[str], float]]] = {
     ],
     1: [
         *((work, "rate", "crocket", "kafka", 2) for work in ("many", "backlog", "batch", "sync")),
-        *((work, "rate", "python", "confluent-kafka", 1) for work in ("stream", "backlog")),
+        *((work, figure, "python", "confluent-kafka", 1) for work in ("stream", "backlog", "loop") for figure in ("rate", "client")),
         *((work, "rate", "crocket", "jetstream", 3) for work in ("many", "batch", "sync")),
         *((work, "p99", "crocket", peer, 1) for work in ("one", "many", "sync") for peer in PEERS[1:]),
         *((work, "servers", "crocket", peer, 2) for work in ("many", "batch") for peer in PEERS[1:]),

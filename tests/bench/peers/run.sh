@@ -30,11 +30,12 @@ rocketmq_build() { java_build rocketmq; }
 
 python_build() { python3 -m venv "$PEERS_BUILD/python" && "$PEERS_BUILD/python/bin/python" -m pip install -q -r "$PEERS_DIR/python/requirements.txt"; }
 
-# The package crocket of this checkout, with the library that is measured.
+# The package crocket of this checkout, with its extension and the library that is measured.
 python_package() {
     local home=$PEERS_BUILD/package
-    rm -rf "$home" && mkdir "$home" && cp -RL "$CHECKOUT/python/crocket" "$home" &&
-        cp "$CHECKOUT/include/crocket/crocket.h" "$(clib_library)/libcrocket.so" "$home/crocket"
+    rm -rf "$home"
+    CROCKET_LIBRARY=$(clib_library)/libcrocket.so "$PEERS_BUILD/python/bin/python" -m pip install -q --target "$home" "$CHECKOUT/python" &&
+        [ -e "$home/crocket/_fast.abi3.so" ]
 }
 
 # build_peer NAME: unless nothing has changed since the last time.
@@ -54,7 +55,7 @@ mkdir -p "$PEERS_BUILD"
     client_program "$PEERS_BUILD/rate" "$BENCH_DIR/client/rate.c" "$BENCH_DIR/client/measure.c"
     client_program "$PEERS_BUILD/grpc_rate" "$BENCH_DIR/client/grpc_rate.c" "$BENCH_DIR/client/measure.c" -lnghttp2
     client_program "$PEERS_BUILD/floor" "$PEERS_DIR/floor.c" "$BENCH_DIR/client/measure.c" -D_GNU_SOURCE
-    python_package || die 'the Python package cannot be copied'
+    python_package || die 'the Python package cannot be installed with its extension, which needs the headers of Python'
 } >&2
 export CROCKET PEERS_BUILD E2E_JAVA
 case " $* " in *' --build-only '*) exec python3 -B "$PEERS_DIR" "$@" ;; esac

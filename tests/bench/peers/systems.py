@@ -182,6 +182,11 @@ class Crocket(Remoting):
         states = (json.loads(self.tool("admin", "haStatus", "-b", master, "--json")) for master in self.masters)
         return all(f'"inSyncSlaveNum": {self.replicas - 1}' in json.dumps(state) for state in states)
 
+    def evict(self) -> None:
+        """A backlog is on the disk because it is large. This one is smaller than the memory, so the brokers are told that nothing is recent."""
+        self.tool("admin", "updateBrokerConfig", "-c", "DefaultCluster", "-k", "accessMessageInMemoryMaxRatio", "-v", "0")
+        super().evict()
+
     def grpc_address(self) -> Arguments:
         masters = (master.split(":") for master in self.masters)
         return {"address": ",".join(f"{ip}:{int(port) + self.GRPC_ABOVE_BROKER}" for ip, port in masters)}

@@ -63,7 +63,7 @@ class Ratios(unittest.TestCase):
 
 class Verdicts(unittest.TestCase):
     RESULTS = report.Results(
-        runs("crocket", "many", "rate", [90e3])
+        runs("crocket", "many", "rate", [100e3])
         + runs("java-client", "many", "rate", [15e3])
         + runs("secure", "many", "rate", [10e3])
         + runs("kafka", "many", "rate", [20e3], 5)
@@ -89,7 +89,7 @@ class Verdicts(unittest.TestCase):
 
     def test_an_aim_is_reached_at_its_value(self):
         aims = report.aims(self.RESULTS, 3)
-        self.assertIn("| libcrocket to Kafka | 4.5x | 4.5x | reached |", aims)
+        self.assertIn("| libcrocket to Kafka | 5.0x | 5x | reached |", aims)
         self.assertIn("| Java client to Kafka | 0.75x | 2x | missed |", aims)
 
     def test_a_partial_run_prints_only_what_it_measured(self):
@@ -113,7 +113,8 @@ class Manual(unittest.TestCase):
     def test_the_readme_has_the_same_ratios(self):
         cells = {where: (ours, cell.split(" (")[0]) for where, ours, cell in compared_cells()}
         units = {"lower p99 latency": "p99, ms", "less server CPU": "server CPU"}
-        for title, source in (("three replicas, compared with", "three replicas"), ("one server, compared with", "same client")):
+        sources = {"three replicas, compared with": "three replicas", "one server, compared with": "same client", "Python, compared with": "Python"}
+        for title, source in sources.items():
             head, *rows = tables_of("README.md")[title]
             for row in rows:
                 client, work, unit = re.split(", |: ", row[0])

@@ -57,11 +57,13 @@ STREAM = Work("stream", "sending", {"kind": "async"}, lingers=(5,))
 
 FILL = Work("fill", "writing the backlog", BATCH.arguments, BATCH.generator, lingers=(5,))
 BACKLOG = Work("backlog", "backlog", {"kind": "receive"}, ("consume", "--connections", "4"), stage=Stage.MEMORY)
+LOOP = Work("loop", "loop", {"kind": "loop"}, stage=Stage.MEMORY)
+HANDLER = Work("handler", "handler", {"kind": "handler"}, stage=Stage.MEMORY)
 GROUPS = Work("groups", "4 groups", BACKLOG.arguments, stage=Stage.MEMORY, groups=4)
 POP = Work("pop", "pop and acknowledge", {"kind": "pop"}, stage=Stage.MEMORY)
 DISK = Work("disk", "backlog from disk", BACKLOG.arguments, stage=Stage.DISK)
 
-WORKS = {work.name: work for work in (START, IDLE, ONE, MANY, REQUESTS, BATCH, E2E, SYNC, STREAM, BACKLOG, GROUPS, POP, DISK)}
+WORKS = {work.name: work for work in (START, IDLE, ONE, MANY, REQUESTS, BATCH, E2E, SYNC, STREAM, BACKLOG, LOOP, HANDLER, GROUPS, POP, DISK)}
 
 
 def limits(work: Work, seconds: float, replicas: int, backlog: int) -> Arguments:

@@ -1,4 +1,4 @@
-"""How fast the package crocket sends (kind=async) or receives (kind=receive). Arguments that are settings go to the client."""
+"""How fast the package crocket sends (kind=async) or receives (kind=receive, loop or handler). Arguments that are settings go to the client."""
 
 import os
 from concurrent.futures import Future
@@ -24,10 +24,25 @@ def send(counts: Counts) -> None:
         producer.submit(crocket.Message(TOPIC, BODY)).add_done_callback(done)
 
 
+def new_consumer() -> crocket.Consumer:
+    return crocket.Consumer(f"rate-{os.getpid()}", TOPIC, consumeFromWhere="CONSUME_FROM_FIRST_OFFSET", **SETTINGS)
+
+
 def receive(counts: Counts) -> None:
-    consumer = crocket.Consumer(f"rate-{os.getpid()}", TOPIC, consumeFromWhere="CONSUME_FROM_FIRST_OFFSET", **SETTINGS)
+    consumer = new_consumer()
     while True:
         counts.messages += sum(1 for message in consumer.poll(FETCHED) if message.body)
 
 
-main({"async": send, "receive": receive})
+def loop(counts: Counts) -> None:
+    for message in new_consumer():
+        counts.add(message.body, message.tag, message.id)
+
+
+def handler(counts: Counts) -> None:
+    consumer = new_consumer()
+    consumer.consume(lambda message: counts.add(message.body, message.tag, message.id))
+    consumer.wait()
+
+
+main({"async": send, "receive": receive, "loop": loop, "handler": handler})

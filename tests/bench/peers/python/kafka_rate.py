@@ -25,12 +25,27 @@ def send(counts: Counts) -> None:
             producer.poll(0.1)
 
 
-def receive(counts: Counts) -> None:
+def new_consumer() -> Consumer:
     # By default librdkafka stops fetching for a second whenever it holds 64 MiB, and that pause would be what is measured.
     consumer = Consumer({**SERVERS, "group.id": f"rate-{uuid.uuid4()}", "auto.offset.reset": "earliest", "fetch.queue.backoff.ms": 10})
     consumer.subscribe([TOPIC])
+    return consumer
+
+
+def receive(counts: Counts) -> None:
+    consumer = new_consumer()
     while True:
         counts.messages += sum(1 for message in consumer.consume(FETCHED, 1) if not message.error() and message.value())
 
 
-main({"async": send, "receive": receive})
+def loop(counts: Counts) -> None:
+    """Kafka has neither tags nor ids, so the key and the position stand for them."""
+    consumer = new_consumer()
+    while True:
+        message = consumer.poll(1)
+        if message is not None and not message.error():
+            counts.add(message.value(), message.key(), (message.partition(), message.offset()))
+
+
+# The client has no handlers: a program calls its own from the loop.
+main({"async": send, "receive": receive, "loop": loop, "handler": loop})

@@ -21,6 +21,10 @@ class Counts:
     def __init__(self) -> None:
         self.messages = self.failed = 0
 
+    def add(self, *read: object) -> None:
+        """Counts a message, and takes what a program would read of it."""
+        self.messages += 1
+
     def fail(self, why: object) -> None:
         if not self.failed:
             print(why, file=sys.stderr)
