@@ -264,20 +264,20 @@ static void change_ordered(struct broker *b, const struct popped_message *m, int
 }
 
 /* A change whose new checkpoint is not stored yet. */
-struct change {
+struct pending_change {
     struct loop_put put;
     struct pop_ack_op *op;
     struct popped_message old;
     char names[];
 };
 
-static struct change *change_new(struct pop_ack_op *op, const struct popped_message *m)
+static struct pending_change *pending_change_new(struct pop_ack_op *op, const struct popped_message *m)
 {
     const struct pop_key *k = &m->key;
-    struct change *ch = malloc(sizeof *ch + k->topic.len + k->group.len + k->broker_name.len);
+    struct pending_change *ch = malloc(sizeof *ch + k->topic.len + k->group.len + k->broker_name.len);
     if (ch == NULL)
         return NULL;
-    *ch = (struct change){.op = op, .old = {*k, m->revive_queue, m->invisible_ms, m->offset}};
+    *ch = (struct pending_change){.op = op, .old = {*k, m->revive_queue, m->invisible_ms, m->offset}};
     char *at = ch->names;
     ch->old.key.topic = str_put(&at, k->topic);
     ch->old.key.group = str_put(&at, k->group);
@@ -287,7 +287,7 @@ static struct change *change_new(struct pop_ack_op *op, const struct popped_mess
 
 static void close_old_checkpoint(struct broker_loop *bl, struct loop_put *put, const struct put_result *r)
 {
-    struct change *ch = LIST_ENTRY(put, struct change, put);
+    struct pending_change *ch = LIST_ENTRY(put, struct pending_change, put);
     const struct pop_key *k = &ch->old.key;
     if (r->status == PUT_OK) {
         struct pop_queue *q = pop_table_queue(bl->broker->pop->table, k->topic, k->group, k->queue_id);
@@ -304,7 +304,7 @@ static void add_checkpoint(struct broker_loop *bl, struct pop_ack_op *op, const 
                            const struct pop_checkpoint *c)
 {
     struct pop_loop *pl = pop_loop_of(bl);
-    struct change *ch = change_new(op, old);
+    struct pending_change *ch = pending_change_new(op, old);
     enum put_status status = PUT_UNKNOWN_ERROR;
     struct msg m;
     pop_checkpoint_record(c, c->key.pop_time, &pl->body, &pl->properties, &m);
