@@ -319,6 +319,12 @@ typedef enum crocket_result crocket_consume_fn(void *arg, crocket_message *messa
 /* Starts to consume: calls fn for each message. */
 CROCKET_API bool crocket_consume(crocket_consumer *consumer, crocket_consume_fn *fn, void *arg,
                                  const crocket_error **err);
+/* For bindings to languages with a global lock, whose threads would wake each other for each message. with_lock takes
+ * that lock, calls run(run_arg) and releases it; run calls fn for many messages. Another thread joins in whenever it gets
+ * the lock, so handlers that release it still run concurrently. A client with a crocket_fd does not call with_lock. */
+typedef void crocket_with_lock_fn(void (*run)(void *run_arg), void *run_arg);
+CROCKET_API bool crocket_consume_with_lock(crocket_consumer *consumer, crocket_consume_fn *fn, void *arg,
+                                           crocket_with_lock_fn *with_lock, const crocket_error **err);
 /* Reports the result for a pending message, or for one from crocket_take; the first result stands.
  * CROCKET_RECONSUME_LATER also fails a message from crocket_poll that has not been confirmed or sent yet; pollRetryTopic
  * says how it comes again. With orderly=true, later messages of its queue that were fetched already come again behind

@@ -118,9 +118,9 @@ _Asking = ctypes.CFUNCTYPE(ctypes.c_int, ctypes.c_void_p, ctypes.c_void_p)
 DONE = ctypes.CFUNCTYPE(None, ctypes.c_void_p, ctypes.c_void_p, ctypes.c_void_p)(_done)
 STORED = ctypes.CFUNCTYPE(None, ctypes.POINTER(ctypes.c_void_p), ctypes.c_size_t)(_stored)
 _ask_handler = partial(_ask, LATER, NOT_CONSUMED)
-CONSUME = _Asking(_ask_handler)
+CONSUME, WITH_GIL = _Asking(_ask_handler), None
 CHECK = _Asking(partial(_ask, UNKNOWN, NOT_CHECKED))
 if fast:
     fast.adopt(Context=contextvars.Context, ask_handler=_ask_handler, log_failure=_log_failure)
-    CONSUME = fast.handler_function(_thread._local) or CONSUME
+    CONSUME, WITH_GIL = fast.handler_functions(_thread._local) or (CONSUME, None)
     atexit.register(fast.before_exit)

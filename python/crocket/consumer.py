@@ -115,7 +115,11 @@ class Consumer(Client):
             message: Any = for_handler(handle, source)
             return take(message._native, message)
 
-        self._consumer.call(lib.crocket_consume, callbacks.CONSUME, self._target(deliver))
+        number = self._target(deliver)
+        if callbacks.WITH_GIL and hasattr(lib, "crocket_consume_with_lock"):  # a system's library may be older
+            self._consumer.call(lib.crocket_consume_with_lock, callbacks.CONSUME, number, callbacks.WITH_GIL)
+        else:
+            self._consumer.call(lib.crocket_consume, callbacks.CONSUME, number)
 
     def _handle(self, handler: Handler, delivery: HandlerDelivery, message: Message) -> int:
         try:

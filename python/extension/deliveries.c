@@ -149,20 +149,20 @@ static PyObject *for_handler(PyObject *module, PyObject *arguments)
  * instead.
  */
 static pthread_key_t kept_state;
-static atomic_int dropping; /* threads in drop_state */
+static atomic_int entering; /* threads that need the GIL without a message, for which no close() waits */
 static atomic_bool is_exiting;
 
 /* At the end of a thread, without the GIL. */
 static void drop_state(void *state)
 {
-    dropping++;
+    entering++;
     if (!is_exiting) {
         PyEval_RestoreThread(state);
         PyThreadState_Clear(state);
         PyEval_SaveThread();
         PyThreadState_Delete(state);
     }
-    dropping--;
+    entering--;
 }
 
 /* For atexit. Python then frees the states itself, while the threads of a consumer that a handler has closed may end. */
@@ -170,7 +170,7 @@ static PyObject *before_exit(PyObject *module, PyObject *unused)
 {
     is_exiting = true;
     PyThreadState *thread = PyEval_SaveThread();
-    while (dropping)
+    while (entering)
         sched_yield();
     PyEval_RestoreThread(thread);
     return ref(Py_None);
@@ -178,7 +178,7 @@ static PyObject *before_exit(PyObject *module, PyObject *unused)
 
 static void after_fork(void)
 {
-    dropping = 0;
+    entering = 0;
 }
 
 static enum crocket_result ask_handler(void *number, crocket_message *m)
@@ -202,11 +202,17 @@ static enum crocket_result ask_handler(void *number, crocket_message *m)
     return result;
 }
 
-static enum crocket_result on_message(void *number, crocket_message *m)
+static PyGILState_STATE take_gil(void)
 {
     PyGILState_STATE gil = PyGILState_Ensure();
     if (pthread_getspecific(kept_state) == NULL && pthread_setspecific(kept_state, PyThreadState_Get()) == 0)
         PyGILState_Ensure(); /* without a release, so the state stays */
+    return gil;
+}
+
+static enum crocket_result on_message(void *number, crocket_message *m)
+{
+    PyGILState_STATE gil = take_gil();
     enum crocket_result result = ask_handler(number, m);
     PyObject *locals = PyThreadState_GetDict();
     if (locals)
@@ -215,9 +221,20 @@ static enum crocket_result on_message(void *number, crocket_message *m)
     return result;
 }
 
-/* handler_function(local): returns the address of a crocket_consume_fn. local: the class threading.local.
+static void with_gil(void (*run)(void *), void *arg)
+{
+    entering++;
+    bool may_enter = !is_exiting;
+    PyGILState_STATE gil = may_enter ? take_gil() : PyGILState_UNLOCKED;
+    entering--;
+    run(arg);
+    if (may_enter)
+        PyGILState_Release(gil);
+}
+
+/* handler_functions(local): returns the addresses for crocket_consume_with_lock. local: the class threading.local.
  * None: this Python keeps the values of that class where they cannot be dropped. */
-static PyObject *handler_function(PyObject *module, PyObject *local)
+static PyObject *handler_functions(PyObject *module, PyObject *local)
 {
     PyObject *locals = PyThreadState_GetDict();
     Py_ssize_t before = locals ? PyDict_Size(locals) : 0;
@@ -228,10 +245,10 @@ static PyObject *handler_function(PyObject *module, PyObject *local)
     Py_DECREF(probe);
     if (!can_drop || pthread_atfork(NULL, NULL, after_fork) != 0 || pthread_key_create(&kept_state, drop_state) != 0)
         return ref(Py_None);
-    return PyLong_FromVoidPtr((void *)on_message);
+    return Py_BuildValue("NN", PyLong_FromVoidPtr((void *)on_message), PyLong_FromVoidPtr((void *)with_gil));
 }
 
 PyMethodDef delivery_functions[] = {
-    {"delivered", delivered, METH_VARARGS, NULL},         {"advance", advance, METH_VARARGS, NULL},
-    {"for_handler", for_handler, METH_VARARGS, NULL},     {"before_exit", before_exit, METH_NOARGS, NULL},
-    {"handler_function", handler_function, METH_O, NULL}, {0}};
+    {"delivered", delivered, METH_VARARGS, NULL},           {"advance", advance, METH_VARARGS, NULL},
+    {"for_handler", for_handler, METH_VARARGS, NULL},       {"before_exit", before_exit, METH_NOARGS, NULL},
+    {"handler_functions", handler_functions, METH_O, NULL}, {0}};

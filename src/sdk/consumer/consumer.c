@@ -424,6 +424,7 @@ struct beginning {
     struct consumer_subscription *retry; /* subscription to the group's retry topic; NULL once the consumer has it */
     crocket_consume_fn *fn;
     void *arg;
+    crocket_with_lock_fn *with_lock;
     struct workers *workers;
     bool ok, late; /* late: the consumer has started already */
 };
@@ -450,6 +451,7 @@ static void begin_consumer(struct core *c, void *arg)
     k->fn = b->fn;
     k->arg = b->arg;
     k->workers = b->workers;
+    k->waiting = (struct waiting_messages){.with_lock = b->with_lock, .mutex = PTHREAD_MUTEX_INITIALIZER};
     k->data.type = b->way == BY_POLL ? CONSUME_ACTIVELY : CONSUME_PASSIVELY;
     if (!k->assigned) {
         core_join(c, &k->member);
@@ -500,7 +502,13 @@ bool consumer_begin(crocket_consumer *k, enum consumer_way way, const crocket_er
 
 bool crocket_consume(crocket_consumer *k, crocket_consume_fn *fn, void *arg, const crocket_error **err)
 {
-    struct beginning b = {.k = k, .way = BY_HANDLER, .fn = fn, .arg = arg};
+    return crocket_consume_with_lock(k, fn, arg, NULL, err);
+}
+
+bool crocket_consume_with_lock(crocket_consumer *k, crocket_consume_fn *fn, void *arg, crocket_with_lock_fn *with_lock,
+                               const crocket_error **err)
+{
+    struct beginning b = {.k = k, .way = BY_HANDLER, .fn = fn, .arg = arg, .with_lock = with_lock};
     struct err no_threads;
     crocket_error e;
     if (!cores_usable(k->part.share, err))

@@ -33,11 +33,21 @@
 #include "sdk/consumer/subscription.h"
 #include "sdk/core/server.h"
 #include <crocket/crocket.h>
+#include <pthread.h>
 #include <signal.h>
 
 enum { CONSUME_FROM_LAST, CONSUME_FROM_FIRST, CONSUME_FROM_TIMESTAMP }; /* values of consumeFromWhere */
 
 enum consumer_way { NOT_YET, BY_HANDLER, BY_POLL };
+
+/* Messages for handlers that need the lock of a binding. While there is one, has_spare is true. */
+struct waiting_messages {
+    crocket_with_lock_fn *with_lock; /* NULL: messages go to the workers one by one */
+    pthread_mutex_t mutex;           /* guards the rest; nobody waits for the binding's lock while holding it */
+    struct work *first, *last;
+    struct work spare; /* task for one more thread, which takes messages once it has the binding's lock */
+    bool has_spare;    /* that task is queued, or waits for the lock */
+};
 
 struct crocket_consumer {
     struct client_part part; /* has to be the first member: write_stats casts its address */
@@ -75,6 +85,7 @@ struct crocket_consumer {
     void *arg;
     struct workers *workers; /* threads for handlers; NULL: they run on the callback thread */
     sigset_t signals;        /* signal mask for handlers: see callbacks.h */
+    struct waiting_messages waiting;
     struct net_task take;
     _Atomic(struct held_message *) finished;
 

@@ -64,13 +64,13 @@ static int run_handler(const crocket_consumer *k, crocket_message *m)
     return CROCKET_CONSUME_PENDING;
 }
 
-static void call_handler(struct held_message *h)
+static void call_handler(struct held_message *h, int64_t now_ms)
 {
     crocket_consumer *k = h->q->k;
     bool outer = inside;
     h->result = SKIPPED;
     if (!atomic_load(&h->skip)) {
-        atomic_store(&h->begun_ms, clock_mono_ms());
+        atomic_store(&h->begun_ms, now_ms);
         inside = true;
         h->result = run_handler(k, h->m);
         inside = outer;
@@ -78,18 +78,23 @@ static void call_handler(struct held_message *h)
     finished(h, h);
 }
 
+static void prepare_thread(const crocket_consumer *k)
+{
+    if (!ready)
+        pthread_sigmask(SIG_SETMASK, &k->signals, NULL);
+    ready = true;
+}
+
 static void run_work(struct work *w)
 {
     struct held_message *h = LIST_ENTRY(w, struct held_message, run.work);
-    if (!ready)
-        pthread_sigmask(SIG_SETMASK, &h->q->k->signals, NULL);
-    ready = true;
-    call_handler(h);
+    prepare_thread(h->q->k);
+    call_handler(h, clock_mono_ms());
 }
 
 static void run_callback(struct core_callback *cb)
 {
-    call_handler(LIST_ENTRY(cb, struct held_message, run.callback));
+    call_handler(LIST_ENTRY(cb, struct held_message, run.callback), clock_mono_ms());
 }
 
 void crocket_consumed(crocket_consumer *k, crocket_message *m, enum crocket_result result)
@@ -122,6 +127,65 @@ void crocket_ack_many(crocket_consumer *k, crocket_message *const *messages, siz
         finished(top, bottom);
 }
 
+/* ---- handlers that need the lock of a binding ---- */
+
+static void run_spare(struct work *w);
+
+/* Unlocks the mutex, and sees to it that a thread comes for the messages that wait. */
+static void leave_waiting(crocket_consumer *k)
+{
+    struct waiting_messages *w = &k->waiting;
+    bool needs_spare = w->first && !w->has_spare;
+    w->has_spare |= needs_spare;
+    pthread_mutex_unlock(&w->mutex);
+    if (needs_spare) {
+        w->spare.run = run_spare;
+        workers_add(k->workers, &w->spare);
+    }
+}
+
+static void add_waiting(crocket_consumer *k, struct work *message)
+{
+    struct waiting_messages *w = &k->waiting;
+    message->next = NULL;
+    pthread_mutex_lock(&w->mutex);
+    *(w->first ? &w->last->next : &w->first) = message;
+    w->last = message;
+    leave_waiting(k);
+}
+
+/* was_spare: this thread has just got the lock. Returns NULL if no message waits. */
+static struct held_message *take_waiting(crocket_consumer *k, bool was_spare)
+{
+    struct waiting_messages *w = &k->waiting;
+    pthread_mutex_lock(&w->mutex);
+    struct work *message = w->first;
+    if (message)
+        w->first = message->next;
+    if (was_spare)
+        w->has_spare = false;
+    leave_waiting(k);
+    return message ? LIST_ENTRY(message, struct held_message, run.work) : NULL;
+}
+
+/* Begins handlers for up to a millisecond: the application's other threads need the lock too. */
+static void run_waiting(void *consumer)
+{
+    int64_t now_ms = clock_mono_ms();
+    for (struct held_message *h = take_waiting(consumer, true); h; h = take_waiting(consumer, false)) {
+        call_handler(h, now_ms);
+        if (clock_mono_ms() != now_ms)
+            return;
+    }
+}
+
+static void run_spare(struct work *w)
+{
+    crocket_consumer *k = LIST_ENTRY(w, crocket_consumer, waiting.spare);
+    prepare_thread(k);
+    k->waiting.with_lock(run_waiting, k);
+}
+
 /* ---- messages before and after handling, on the event loop ---- */
 
 void handle(struct held_message *h)
@@ -132,12 +196,14 @@ void handle(struct held_message *h)
     h->m->held = h;
     atomic_store(&h->m->said, SAID_NOTHING);
     atomic_store(&h->begun_ms, 0);
-    if (k->workers) {
-        h->run.work.run = run_work;
-        workers_add(k->workers, &h->run.work);
-    } else {
+    if (k->workers == NULL) {
         h->run.callback.fn = run_callback;
         core_call_back(k->part.core, &h->run.callback);
+    } else if (k->waiting.with_lock) {
+        add_waiting(k, &h->run.work);
+    } else {
+        h->run.work.run = run_work;
+        workers_add(k->workers, &h->run.work);
     }
 }
 

@@ -1,6 +1,7 @@
 """What acknowledges a fetched message, what does not, and why a message has failed. For pytest."""
 
 import asyncio
+import contextvars
 import itertools
 import os
 import pickle
@@ -11,6 +12,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from functools import partial
+from queue import SimpleQueue
 
 import crocket
 import pytest
@@ -641,3 +643,34 @@ def test_the_retries_of_the_group_hold_for_an_ordered_consumer(crocket_server):
                 break
             consumer.retry(message)
     assert bodies == [b"bad", b"bad", b"good"]
+
+
+# ---- the threads of handlers ----
+
+
+def test_handlers_that_block_use_all_threads(topic):
+    together, threads = threading.Barrier(8), SimpleQueue()
+
+    def handle(message):
+        if message.body == b"blocks":
+            together.wait(PATIENCE_S)
+            threads.put(threading.get_ident())
+
+    with Producer() as producer:
+        for body in (["quick"] * 20 + ["blocks"]) * 24:
+            producer.submit(Message("t", body))
+    with Consumer("g", "t", consumeThreadMax=8) as consumer:
+        consumer.consume(handle)
+        assert len({threads.get(timeout=PATIENCE_S) for _ in range(24)}) == 8
+
+
+def test_a_handler_finds_nothing_of_the_one_before(topic):
+    local, variable, found = threading.local(), contextvars.ContextVar("variable"), SimpleQueue()
+
+    def handle(_):
+        found.put((getattr(local, "value", None), variable.get(None)))
+        local.value = variable.set("left")
+
+    with Consumer("g", "t", consumeThreadMax=1) as consumer:
+        consumer.consume(handle)
+        assert {found.get(timeout=PATIENCE_S) for _ in range(3)} == {(None, None)}

@@ -5,7 +5,6 @@ LEAK_MESSAGES: how many messages each way of sending and consuming moves in the 
 
 import asyncio
 import concurrent.futures
-import contextvars
 import ctypes
 import gc
 import inspect
@@ -17,6 +16,7 @@ import shutil
 import subprocess
 import sys
 import threading
+import time
 from pathlib import Path
 
 import crocket
@@ -214,16 +214,29 @@ def test_an_interrupt_in_a_loop_takes_no_message(topic, monkeypatch, settings):
         assert [(m.body, m.reconsume_times) for m in consumer.poll(1, PATIENCE_S)] == [(b"1", 0)]
 
 
-def test_a_handler_finds_nothing_of_the_one_before(topic):
-    local, variable, found = threading.local(), contextvars.ContextVar("variable"), queue.SimpleQueue()
+def test_one_thread_waits_for_the_lock_and_then_handles_many_messages(topic, monkeypatch):
+    run_type, lock, turns, handled = ctypes.CFUNCTYPE(None, ctypes.c_void_p), threading.Lock(), [], queue.SimpleQueue()
 
-    def handle(_):
-        found.put((getattr(local, "value", None), variable.get(None)))
-        local.value = variable.set("left")
+    @ctypes.CFUNCTYPE(None, run_type, ctypes.c_void_p)
+    def with_lock(run, argument):
+        turns.append(threading.get_ident())
+        with lock:
+            run(argument)
 
-    with Consumer("g", "t", consumeThreadMax=1) as consumer:
-        consumer.consume(handle)
-        assert {found.get(timeout=PATIENCE_S) for _ in range(10)} == {(None, None)}
+    assert crocket.callbacks.WITH_GIL
+    monkeypatch.setattr(crocket.callbacks, "WITH_GIL", with_lock)
+    with Producer(**PATIENT) as producer:
+        for number in range(10, 500):
+            producer.submit(Message("t", str(number), sharding_key="k"))
+    with Consumer("g", "t") as consumer:
+        with lock:
+            consumer.consume(lambda message: handled.put((message.offset, lock.locked())))
+            end = time.monotonic() + PATIENCE_S
+            while (consumer.stats()["consumers"][0]["received"] < 500 or not turns) and time.monotonic() < end:
+                time.sleep(0.01)
+            assert len(turns) == 1 and handled.empty()
+        assert [handled.get(timeout=PATIENCE_S) for _ in range(500)] == [(offset, True) for offset in range(500)]
+    assert len(turns) < 500
 
 
 def test_python_exits_while_the_threads_of_handlers_end(topic):
