@@ -6,7 +6,6 @@ still call for something that has been closed.
 
 from __future__ import annotations
 
-import _thread
 import atexit
 import contextvars
 import ctypes
@@ -17,6 +16,7 @@ from contextlib import suppress
 from functools import partial
 from typing import Any
 
+from crocket import thread_locals
 from crocket.library import error_of, fast
 from crocket.logs import log
 
@@ -122,5 +122,7 @@ CONSUME, WITH_GIL = _Asking(_ask_handler), None
 CHECK = _Asking(partial(_ask, UNKNOWN, NOT_CHECKED))
 if fast:
     fast.adopt(Context=contextvars.Context, ask_handler=_ask_handler, log_failure=_log_failure)
-    CONSUME, WITH_GIL = fast.handler_functions(_thread._local) or (CONSUME, None)
+    if thread_locals.can_drop(fast.thread_dict()):
+        fast.adopt(new_dropper=thread_locals.new_dropper)
+        CONSUME, WITH_GIL = fast.handler_functions() or (CONSUME, None)
     atexit.register(fast.before_exit)

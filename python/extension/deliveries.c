@@ -149,6 +149,7 @@ static PyObject *for_handler(PyObject *module, PyObject *arguments)
  * instead.
  */
 static pthread_key_t kept_state;
+static _Thread_local PyObject *local_dropper; /* see thread_locals.py */
 static atomic_int entering; /* threads that need the GIL without a message, for which no close() waits */
 static atomic_bool is_exiting;
 
@@ -158,6 +159,7 @@ static void drop_state(void *state)
     entering++;
     if (!is_exiting) {
         PyEval_RestoreThread(state);
+        Py_CLEAR(local_dropper);
         PyThreadState_Clear(state);
         PyEval_SaveThread();
         PyThreadState_Delete(state);
@@ -202,6 +204,19 @@ static enum crocket_result ask_handler(void *number, crocket_message *m)
     return result;
 }
 
+static void drop_locals(void)
+{
+    PyObject *locals = PyThreadState_GetDict();
+    if (locals)
+        PyDict_Clear(locals);
+    if (local_dropper == NULL)
+        local_dropper = PyObject_CallObject(package.new_dropper, NULL);
+    if (local_dropper && local_dropper != Py_None)
+        Py_XDECREF(PyObject_CallObject(local_dropper, NULL));
+    if (PyErr_Occurred())
+        PyErr_WriteUnraisable(package.new_dropper);
+}
+
 static PyGILState_STATE take_gil(void)
 {
     PyGILState_STATE gil = PyGILState_Ensure();
@@ -214,9 +229,7 @@ static enum crocket_result on_message(void *number, crocket_message *m)
 {
     PyGILState_STATE gil = take_gil();
     enum crocket_result result = ask_handler(number, m);
-    PyObject *locals = PyThreadState_GetDict();
-    if (locals)
-        PyDict_Clear(locals);
+    drop_locals();
     PyGILState_Release(gil);
     return result;
 }
@@ -232,23 +245,25 @@ static void with_gil(void (*run)(void *), void *arg)
         PyGILState_Release(gil);
 }
 
-/* handler_functions(local): returns the addresses for crocket_consume_with_lock. local: the class threading.local.
- * None: this Python keeps the values of that class where they cannot be dropped. */
-static PyObject *handler_functions(PyObject *module, PyObject *local)
+/* handler_functions(): returns the addresses for crocket_consume_with_lock, or None. */
+static PyObject *handler_functions(PyObject *module, PyObject *unused)
 {
-    PyObject *locals = PyThreadState_GetDict();
-    Py_ssize_t before = locals ? PyDict_Size(locals) : 0;
-    PyObject *probe = PyObject_CallObject(local, NULL);
-    if (probe == NULL)
-        return NULL;
-    bool can_drop = locals && PyDict_Size(locals) > before;
-    Py_DECREF(probe);
-    if (!can_drop || pthread_atfork(NULL, NULL, after_fork) != 0 || pthread_key_create(&kept_state, drop_state) != 0)
+    if (pthread_atfork(NULL, NULL, after_fork) != 0 || pthread_key_create(&kept_state, drop_state) != 0)
         return ref(Py_None);
     return Py_BuildValue("NN", PyLong_FromVoidPtr((void *)on_message), PyLong_FromVoidPtr((void *)with_gil));
 }
 
-PyMethodDef delivery_functions[] = {
-    {"delivered", delivered, METH_VARARGS, NULL},           {"advance", advance, METH_VARARGS, NULL},
-    {"for_handler", for_handler, METH_VARARGS, NULL},       {"before_exit", before_exit, METH_NOARGS, NULL},
-    {"handler_functions", handler_functions, METH_O, NULL}, {0}};
+/* thread_dict(): returns the dictionary of the thread's state, or None. */
+static PyObject *thread_dict(PyObject *module, PyObject *unused)
+{
+    PyObject *found = PyThreadState_GetDict();
+    return ref(found ? found : Py_None);
+}
+
+PyMethodDef delivery_functions[] = {{"thread_dict", thread_dict, METH_NOARGS, NULL},
+                                    {"delivered", delivered, METH_VARARGS, NULL},
+                                    {"advance", advance, METH_VARARGS, NULL},
+                                    {"for_handler", for_handler, METH_VARARGS, NULL},
+                                    {"before_exit", before_exit, METH_NOARGS, NULL},
+                                    {"handler_functions", handler_functions, METH_NOARGS, NULL},
+                                    {0}};

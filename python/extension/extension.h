@@ -35,7 +35,8 @@ extern struct library {
 // clang-format off
 #define PACKAGE_OBJECTS(X) \
     X(Handle) X(Native) X(Message) X(Receipt) X(Send) X(Submitted) X(Source) X(Delivery) X(HandlerDelivery) \
-    X(PENDING) X(FINISHED) X(SMALL_BYTES) X(UNREAD_BYTES) X(ACKNOWLEDGED) X(Context) X(ask_handler) X(log_failure)
+    X(PENDING) X(FINISHED) X(SMALL_BYTES) X(UNREAD_BYTES) X(ACKNOWLEDGED) X(Context) X(ask_handler) X(log_failure) \
+    X(new_dropper)
 // clang-format on
 
 #define OBJECT(name) PyObject *name;

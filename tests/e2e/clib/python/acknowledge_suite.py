@@ -671,6 +671,7 @@ def test_a_handler_finds_nothing_of_the_one_before(topic):
         found.put((getattr(local, "value", None), variable.get(None)))
         local.value = variable.set("left")
 
+    assert bool(crocket.callbacks.WITH_GIL) == bool(crocket.library.fast)  # threads keep their state
     with Consumer("g", "t", consumeThreadMax=1) as consumer:
         consumer.consume(handle)
         assert {found.get(timeout=PATIENCE_S) for _ in range(3)} == {(None, None)}
