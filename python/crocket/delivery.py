@@ -121,6 +121,8 @@ class HandlerDelivery(Delivery):
 
     def settle(self, message: Message, result: Result) -> bool:
         """Give it a result. A running handler may replace one failure by another."""
+        if self._is_running:
+            self.is_settling = True  # the extension must leave end() to us
         with self.source.consumer.lock:
             if self._is_running:
                 is_taken = self.result is None or self.result.code == result.code == LATER

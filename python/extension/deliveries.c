@@ -72,6 +72,20 @@ static PyObject *settle(PyObject *delivery, PyObject *arguments)
     return handle_leave(handle, call_original(original_settle, delivery, arguments, NULL));
 }
 
+/* ---- HandlerDelivery.end, for a handler that has only returned ---- */
+
+static PyObject *original_end;
+
+static PyObject *end(PyObject *delivery, PyObject *arguments)
+{
+    if (PyTuple_Size(arguments) != 2 || PyTuple_GetItem(arguments, 1) != package.ACKNOWLEDGED ||
+        SLOT(delivery, Delivery, result) != Py_None || SLOT(delivery, Delivery, is_settling) == Py_True)
+        return call_original(original_end, delivery, arguments, NULL);
+    replace(&SLOT(delivery, HandlerDelivery, _is_running), Py_False);
+    replace(&SLOT(delivery, Delivery, result), package.ACKNOWLEDGED);
+    return PyLong_FromLong(CROCKET_CONSUME_SUCCESS);
+}
+
 /* ---- the next message of a loop ---- */
 
 /* Acknowledges the message in the list, if there is one, and removes it. Returns false for an exception. */
@@ -125,6 +139,7 @@ static PyObject *advance(PyObject *module, PyObject *arguments)
 
 struct shortcut delivery_shortcuts[] = {
     {&package.Delivery, {"settle", settle, METH_VARARGS, NULL}, &original_settle, false},
+    {&package.HandlerDelivery, {"end", end, METH_VARARGS, NULL}, &original_end, false},
     {0},
 };
 

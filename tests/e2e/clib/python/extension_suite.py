@@ -78,6 +78,19 @@ def test_the_usual_cases_run_in_c(topic):
         assert "before_fetch" not in python_calls(lambda: next(loop))
 
 
+def test_a_handler_that_only_returns_ends_in_c(topic):
+    calls = queue.SimpleQueue()
+
+    def handle(message):
+        calls.put("handler")
+        sys.setprofile(lambda frame, event, _: event == "call" and calls.put(frame.f_code.co_name))
+
+    with Consumer("g", "t", consumeThreadMax=1) as consumer:
+        consumer.consume(handle)
+        names = [calls.get(timeout=PATIENCE_S) for _ in range(10)]
+    assert names.count("handler") > 1 and "end" not in names
+
+
 def test_without_it_the_package_says_how_to_get_it(without_extension):
     program = "import crocket, logging; logging.basicConfig(level='INFO'); crocket.Client()"
     assert "install a C compiler and the headers of Python" in python(program, **without_extension)
