@@ -38,25 +38,24 @@ PyObject *handle_leave(PyObject *handle, PyObject *result)
 
 static PyObject *original_call;
 
-static PyObject *handle_call(PyObject *handle, PyObject *arguments)
+static PyObject *handle_call(PyObject *handle, PyObject *const *arguments, Py_ssize_t count)
 {
-    Py_ssize_t count = PyTuple_Size(arguments);
     PyObject *passed = PyTuple_New(count);
     if (passed == NULL)
         return NULL;
     if (count == 0 || !handle_enter(handle)) {
         Py_DECREF(passed);
-        return call_original(original_call, handle, arguments, NULL);
+        return call_original(original_call, handle, arguments, count, NULL);
     }
     for (Py_ssize_t i = 0; i < count; i++)
-        PyTuple_SetItem(passed, i, ref(i ? PyTuple_GetItem(arguments, i) : SLOT(handle, Handle, _value)));
-    PyObject *result = PyObject_Call(PyTuple_GetItem(arguments, 0), passed, NULL);
+        PyTuple_SetItem(passed, i, ref(i ? arguments[i] : SLOT(handle, Handle, _value)));
+    PyObject *result = PyObject_Call(arguments[0], passed, NULL);
     Py_DECREF(passed);
     return handle_leave(handle, result);
 }
 
 struct shortcut call_shortcuts[] = {
-    {&package.Handle, {"call", handle_call, METH_VARARGS, NULL}, &original_call, false},
+    {&package.Handle, {"call", POSITIONAL(handle_call), NULL}, &original_call, false},
     {0},
 };
 

@@ -60,27 +60,27 @@ static bool acknowledge(crocket_consumer *consumer, PyObject *delivery)
 
 static PyObject *original_settle;
 
-static PyObject *settle(PyObject *delivery, PyObject *arguments)
+static PyObject *settle(PyObject *delivery, PyObject *const *arguments, Py_ssize_t count)
 {
     PyObject *handle = SLOT(SLOT(delivery, Delivery, source), Source, consumer);
-    bool is_ack = PyTuple_Size(arguments) == 2 && PyTuple_GetItem(arguments, 1) == package.ACKNOWLEDGED;
+    bool is_ack = count == 2 && arguments[1] == package.ACKNOWLEDGED;
     crocket_consumer *consumer = is_ack ? handle_enter(handle) : NULL;
     if (consumer == NULL)
-        return call_original(original_settle, delivery, arguments, NULL);
+        return call_original(original_settle, delivery, arguments, count, NULL);
     if (acknowledge(consumer, delivery))
         return handle_leave(handle, ref(Py_True));
-    return handle_leave(handle, call_original(original_settle, delivery, arguments, NULL));
+    return handle_leave(handle, call_original(original_settle, delivery, arguments, count, NULL));
 }
 
 /* ---- HandlerDelivery.end, for a handler that has only returned ---- */
 
 static PyObject *original_end;
 
-static PyObject *end(PyObject *delivery, PyObject *arguments)
+static PyObject *end(PyObject *delivery, PyObject *const *arguments, Py_ssize_t count)
 {
-    if (PyTuple_Size(arguments) != 2 || PyTuple_GetItem(arguments, 1) != package.ACKNOWLEDGED ||
-        SLOT(delivery, Delivery, result) != Py_None || SLOT(delivery, Delivery, is_settling) == Py_True)
-        return call_original(original_end, delivery, arguments, NULL);
+    if (count != 2 || arguments[1] != package.ACKNOWLEDGED || SLOT(delivery, Delivery, result) != Py_None ||
+        SLOT(delivery, Delivery, is_settling) == Py_True)
+        return call_original(original_end, delivery, arguments, count, NULL);
     replace(&SLOT(delivery, HandlerDelivery, _is_running), Py_False);
     replace(&SLOT(delivery, Delivery, result), package.ACKNOWLEDGED);
     return PyLong_FromLong(CROCKET_CONSUME_SUCCESS);
@@ -123,11 +123,11 @@ static PyObject *take_next(crocket_consumer *consumer, PyObject *source, PyObjec
 }
 
 /* advance(source, messages): for Source.advance, which needs the new message in the list after an exception. */
-static PyObject *advance(PyObject *module, PyObject *arguments)
+static PyObject *advance(PyObject *module, PyObject *const *arguments, Py_ssize_t count)
 {
-    PyObject *source, *messages;
-    if (!PyArg_UnpackTuple(arguments, "advance", 2, 2, &source, &messages))
+    if (!has_count(count, 2))
         return NULL;
+    PyObject *source = arguments[0], *messages = arguments[1];
     if (!is_instance(source, package.Source) || !PyList_Check(messages))
         return PyErr_Format(PyExc_TypeError, "advance needs a Source and a list");
     PyObject *handle = SLOT(source, Source, consumer);
@@ -138,19 +138,19 @@ static PyObject *advance(PyObject *module, PyObject *arguments)
 }
 
 struct shortcut delivery_shortcuts[] = {
-    {&package.Delivery, {"settle", settle, METH_VARARGS, NULL}, &original_settle, false},
-    {&package.HandlerDelivery, {"end", end, METH_VARARGS, NULL}, &original_end, false},
+    {&package.Delivery, {"settle", POSITIONAL(settle), NULL}, &original_settle, false},
+    {&package.HandlerDelivery, {"end", POSITIONAL(end), NULL}, &original_end, false},
     {0},
 };
 
 /* ---- handlers, on the library's threads ---- */
 
 /* for_handler(handle, source): returns the Message for a handler, with a reference of its own. */
-static PyObject *for_handler(PyObject *module, PyObject *arguments)
+static PyObject *for_handler(PyObject *module, PyObject *const *arguments, Py_ssize_t count)
 {
-    PyObject *handle, *source;
-    if (!PyArg_UnpackTuple(arguments, "for_handler", 2, 2, &handle, &source))
+    if (!has_count(count, 2))
         return NULL;
+    PyObject *handle = arguments[0], *source = arguments[1];
     crocket_message *m = PyLong_AsVoidPtr(handle);
     PyObject *message = m ? new_delivered(package.HandlerDelivery, source) : NULL;
     if (message)
@@ -277,8 +277,8 @@ static PyObject *thread_dict(PyObject *module, PyObject *unused)
 
 PyMethodDef delivery_functions[] = {{"thread_dict", thread_dict, METH_NOARGS, NULL},
                                     {"delivered", delivered, METH_VARARGS, NULL},
-                                    {"advance", advance, METH_VARARGS, NULL},
-                                    {"for_handler", for_handler, METH_VARARGS, NULL},
+                                    {"advance", POSITIONAL(advance), NULL},
+                                    {"for_handler", POSITIONAL(for_handler), NULL},
                                     {"before_exit", before_exit, METH_NOARGS, NULL},
                                     {"handler_functions", handler_functions, METH_NOARGS, NULL},
                                     {0}};

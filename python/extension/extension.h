@@ -75,9 +75,20 @@ struct shortcut {
 /* Each ends with a row of zeros. */
 extern struct shortcut call_shortcuts[], message_shortcuts[], send_shortcuts[], delivery_shortcuts[];
 extern PyMethodDef call_functions[], message_functions[], send_functions[], delivery_functions[];
-#define WITH_KEYWORDS(function) (PyCFunction)(void (*)(void))(function), METH_VARARGS | METH_KEYWORDS
 
-PyObject *call_original(PyObject *original, PyObject *self, PyObject *arguments, PyObject *keywords);
+/* Calls without a tuple. They work alike since Python 3.7, but the limited headers name the flag only since 3.10. */
+#ifndef METH_FASTCALL
+#define METH_FASTCALL 0x0080
+#endif
+#define AS_METHOD(function)     (PyCFunction)(void (*)(void))(function)
+#define POSITIONAL(function)    AS_METHOD(function), METH_FASTCALL
+#define WITH_KEYWORDS(function) AS_METHOD(function), METH_FASTCALL | METH_KEYWORDS
+
+/* Returns false with a TypeError if a function has got another number of arguments. */
+bool has_count(Py_ssize_t count, Py_ssize_t wanted);
+/* names: of the keyword arguments, whose values follow the `count` others; NULL if there are none. */
+PyObject *call_original(PyObject *original, PyObject *self, PyObject *const *arguments, Py_ssize_t count,
+                        PyObject *names);
 
 /* ---- objects ---- */
 

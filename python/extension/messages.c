@@ -126,11 +126,12 @@ static void set_members(PyObject *m, PyObject *native, PyObject *topic, PyObject
 }
 
 /* fill(message, topic, body, tag, keys, sharding_key, properties): returns whether it has done the work of __init__. */
-static PyObject *fill(PyObject *module, PyObject *arguments)
+static PyObject *fill(PyObject *module, PyObject *const *arguments, Py_ssize_t count)
 {
-    PyObject *message, *name, *contents, *tag, *keys, *sharding_key, *own;
-    if (!PyArg_UnpackTuple(arguments, "fill", 7, 7, &message, &name, &contents, &tag, &keys, &sharding_key, &own))
+    if (!has_count(count, 7))
         return NULL;
+    PyObject *message = arguments[0], *name = arguments[1], *contents = arguments[2], *tag = arguments[3],
+             *keys = arguments[4], *sharding_key = arguments[5], *own = arguments[6];
     PyObject *topic = is_instance(message, package.Message) ? plain_text(name) : NULL;
     PyObject *properties = topic ? new_properties(tag, keys, sharding_key, own) : NULL;
     PyObject *body = properties ? new_body(contents) : NULL;
@@ -254,4 +255,4 @@ struct shortcut message_shortcuts[] = {
     {0},
 };
 
-PyMethodDef message_functions[] = {{"fill", fill, METH_VARARGS, NULL}, {0}};
+PyMethodDef message_functions[] = {{"fill", POSITIONAL(fill), NULL}, {0}};

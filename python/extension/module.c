@@ -6,12 +6,25 @@ struct package package;
 struct offsets offsets;
 PyObject *zero;
 
-PyObject *call_original(PyObject *original, PyObject *self, PyObject *arguments, PyObject *keywords)
+bool has_count(Py_ssize_t count, Py_ssize_t wanted)
 {
-    PyObject *first = PyTuple_Pack(1, self), *all = first ? PySequence_Concat(first, arguments) : NULL;
-    PyObject *result = all ? PyObject_Call(original, all, keywords) : NULL;
-    Py_XDECREF(first);
+    if (count != wanted)
+        PyErr_Format(PyExc_TypeError, "the function takes %zd arguments, not %zd", wanted, count);
+    return count == wanted;
+}
+
+PyObject *call_original(PyObject *original, PyObject *self, PyObject *const *arguments, Py_ssize_t count,
+                        PyObject *names)
+{
+    PyObject *all = PyTuple_New(1 + count), *keywords = all && names ? PyDict_New() : NULL;
+    bool ok = all && (keywords || !names);
+    for (Py_ssize_t i = 0; ok && i <= count; i++)
+        PyTuple_SetItem(all, i, ref(i ? arguments[i - 1] : self));
+    for (Py_ssize_t i = 0; ok && names && i < PyTuple_Size(names); i++)
+        ok = PyDict_SetItem(keywords, PyTuple_GetItem(names, i), arguments[count + i]) == 0;
+    PyObject *result = ok ? PyObject_Call(original, all, keywords) : NULL;
     Py_XDECREF(all);
+    Py_XDECREF(keywords);
     return result;
 }
 
@@ -110,7 +123,8 @@ static PyObject *adopt(PyObject *module, PyObject *arguments, PyObject *keywords
 PyMODINIT_FUNC PyInit__fast(void);
 PyMODINIT_FUNC PyInit__fast(void)
 {
-    static PyMethodDef own[] = {{"bind", bind, METH_O, NULL}, {"adopt", WITH_KEYWORDS(adopt), NULL}, {0}};
+    static PyMethodDef own[] = {
+        {"bind", bind, METH_O, NULL}, {"adopt", AS_METHOD(adopt), METH_VARARGS | METH_KEYWORDS, NULL}, {0}};
     static PyModuleDef definition = {PyModuleDef_HEAD_INIT, .m_name = "crocket._fast", .m_size = -1, .m_methods = own};
     static PyMethodDef *const tables[] = {call_functions, message_functions, send_functions, delivery_functions};
 

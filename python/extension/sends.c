@@ -62,18 +62,13 @@ static bool fill_send(PyObject *send, PyObject *message)
     return ok;
 }
 
-static bool has_only(PyObject *arguments, Py_ssize_t count, PyObject *keywords)
-{
-    return keywords == NULL && PyTuple_Size(arguments) == count;
-}
-
 static PyObject *original_init, *original_add_callback, *original_exception, *original_result;
 
-static PyObject *send_init(PyObject *send, PyObject *arguments, PyObject *keywords)
+static PyObject *send_init(PyObject *send, PyObject *const *arguments, Py_ssize_t count, PyObject *names)
 {
-    if (has_only(arguments, 1, keywords) && fill_send(send, PyTuple_GetItem(arguments, 0)))
+    if (names == NULL && count == 1 && fill_send(send, arguments[0]))
         return ref(Py_None);
-    return call_original(original_init, send, arguments, keywords);
+    return call_original(original_init, send, arguments, count, names);
 }
 
 static bool is_larger(PyObject *native, PyObject *limit)
@@ -185,11 +180,11 @@ static PyObject *new_send(PyObject *message)
 }
 
 /* submitted(message, producer): returns Submitted(Send(message), producer), without its lock. */
-static PyObject *submitted(PyObject *module, PyObject *arguments)
+static PyObject *submitted(PyObject *module, PyObject *const *arguments, Py_ssize_t count)
 {
-    PyObject *message, *producer;
-    if (!PyArg_UnpackTuple(arguments, "submitted", 2, 2, &message, &producer))
+    if (!has_count(count, 2))
         return NULL;
+    PyObject *message = arguments[0], *producer = arguments[1];
     PyObject *send = new_send(message), *callbacks = send ? PyList_New(0) : NULL;
     PyObject *future = callbacks ? allocate(package.Submitted) : NULL;
     if (future) {
@@ -208,11 +203,11 @@ static PyObject *submitted(PyObject *module, PyObject *arguments)
 }
 
 /* try_send(producer, future): begins the send of a new Submitted. False: Producer._begin waits, or says why not. */
-static PyObject *try_send(PyObject *module, PyObject *arguments)
+static PyObject *try_send(PyObject *module, PyObject *const *arguments, Py_ssize_t count)
 {
-    PyObject *handle, *future;
-    if (!PyArg_UnpackTuple(arguments, "try_send", 2, 2, &handle, &future))
+    if (!has_count(count, 2))
         return NULL;
+    PyObject *handle = arguments[0], *future = arguments[1];
     crocket_producer *producer = is_exactly(future, package.Submitted) ? handle_enter(handle) : NULL;
     if (producer == NULL)
         return ref(Py_False);
@@ -228,35 +223,35 @@ static PyObject *try_send(PyObject *module, PyObject *arguments)
     return handle_leave(handle, PyBool_FromLong(is_begun));
 }
 
-static PyObject *add_done_callback(PyObject *future, PyObject *arguments, PyObject *keywords)
+static PyObject *add_done_callback(PyObject *future, PyObject *const *arguments, Py_ssize_t count, PyObject *names)
 {
-    if (!has_only(arguments, 1, keywords) || SLOT(future, Submitted, _is_watched) != Py_False ||
+    if (names || count != 1 || SLOT(future, Submitted, _is_watched) != Py_False ||
         SLOT(future, Submitted, _state) != package.PENDING)
-        return call_original(original_add_callback, future, arguments, keywords);
+        return call_original(original_add_callback, future, arguments, count, names);
     PyObject *callbacks = SLOT(future, Submitted, _done_callbacks);
-    return PyList_Append(callbacks, PyTuple_GetItem(arguments, 0)) < 0 ? NULL : ref(Py_None);
+    return PyList_Append(callbacks, arguments[0]) < 0 ? NULL : ref(Py_None);
 }
 
 /* Returns whether result() and exception() have neither to wait nor to end a stop. */
-static bool is_plainly_stored(PyObject *future, PyObject *arguments, PyObject *keywords)
+static bool is_plainly_stored(PyObject *future, Py_ssize_t count, PyObject *names)
 {
-    return keywords == NULL && PyTuple_Size(arguments) <= 1 && SLOT(future, Submitted, _is_stored) == Py_True &&
+    return names == NULL && count <= 1 && SLOT(future, Submitted, _is_stored) == Py_True &&
            SLOT(SLOT(future, Submitted, _send), Send, stop) == zero;
 }
 
-static PyObject *exception(PyObject *future, PyObject *arguments, PyObject *keywords)
+static PyObject *exception(PyObject *future, PyObject *const *arguments, Py_ssize_t count, PyObject *names)
 {
-    if (is_plainly_stored(future, arguments, keywords))
+    if (is_plainly_stored(future, count, names))
         return ref(Py_None);
-    return call_original(original_exception, future, arguments, keywords);
+    return call_original(original_exception, future, arguments, count, names);
 }
 
-static PyObject *result(PyObject *future, PyObject *arguments, PyObject *keywords)
+static PyObject *result(PyObject *future, PyObject *const *arguments, Py_ssize_t count, PyObject *names)
 {
     PyObject *send = SLOT(future, Submitted, _send);
-    if (is_plainly_stored(future, arguments, keywords) && is_latest(send))
+    if (is_plainly_stored(future, count, names) && is_latest(send))
         return ref(SLOT(send, Send, _message));
-    return call_original(original_result, future, arguments, keywords);
+    return call_original(original_result, future, arguments, count, names);
 }
 
 #define FUTURE_METHOD(name, parameters, original)                                                                      \
@@ -272,4 +267,4 @@ struct shortcut send_shortcuts[] = {
 };
 
 PyMethodDef send_functions[] = {
-    {"submitted", submitted, METH_VARARGS, NULL}, {"try_send", try_send, METH_VARARGS, NULL}, {0}};
+    {"submitted", POSITIONAL(submitted), NULL}, {"try_send", POSITIONAL(try_send), NULL}, {0}};

@@ -185,6 +185,18 @@ def test_an_asynchronous_loop_goes_on_after_a_cancellation(topic):
         assert consumer.committed(topic) == 3
 
 
+def test_a_future_takes_keywords_and_refuses_wrong_arguments(crocket_server):
+    ends, message = queue.SimpleQueue(), Message("t", "x")
+    with Producer(**PATIENT) as producer:
+        future = producer.submit(message)
+        future.add_done_callback(fn=ends.put)
+        assert future.result(timeout=PATIENCE_S) is message and future.exception(timeout=0) is None
+        assert ends.get(timeout=PATIENCE_S) is future
+        for wrong in future.add_done_callback, lambda: future.result(1, 2), lambda: future.result(1, timeout=2), fast.submitted:
+            with pytest.raises(TypeError):
+                wrong()
+
+
 def test_each_callback_runs_once_whoever_waits(crocket_server, caplog):
     ends = queue.SimpleQueue()
     with Producer(**PATIENT) as producer, concurrent.futures.ThreadPoolExecutor(2) as pool:
