@@ -148,8 +148,6 @@ def _for_handler(handle: int, source: Source) -> Message:
 
 
 for_handler: Callable[[int, Source], Message] = fast.for_handler if fast else _for_handler
-if fast:
-    fast.adopt(Source=Source, Delivery=Delivery, HandlerDelivery=HandlerDelivery, ACKNOWLEDGED=ACKNOWLEDGED)
 
 
 class Polled(list[Message]):
@@ -174,6 +172,7 @@ class Polled(list[Message]):
 class Fetch(Source):
     """The messages of one fetch with autoCommit. owner: the thread or task that has asked for them."""
 
+    __slots__ = ("__dict__", "owner")
     polled: Polled | None = None
     """None: it is the message of a loop over the consumer."""
     is_left = False
@@ -231,6 +230,8 @@ def _failure_of(owner: Any) -> Result | None:
 
 class Fetches:
     """The fetches of a consumer whose messages may still need a result."""
+
+    __slots__ = ("_has_warned", "_open")
 
     def __init__(self) -> None:
         self._open: set[Fetch] = set()
@@ -290,3 +291,8 @@ class Fetches:
                 "a message comes again, because its loop, thread or task has ended without acknowledging it. "
                 "If it was handled, call ack(message) before `break` or `return`"
             )
+
+
+if fast:
+    fast.adopt(Source=Source, Delivery=Delivery, HandlerDelivery=HandlerDelivery, ACKNOWLEDGED=ACKNOWLEDGED)
+    fast.adopt(Fetch=Fetch, Fetches=Fetches)

@@ -88,7 +88,7 @@ static PyObject *end(PyObject *delivery, PyObject *const *arguments, Py_ssize_t 
 
 /* ---- the next message of a loop ---- */
 
-/* Acknowledges the message in the list, if there is one, and removes it. Returns false for an exception. */
+/* Acknowledges the message in the list, if there is one. Returns false for an exception. */
 static bool end_previous(crocket_consumer *consumer, PyObject *messages)
 {
     if (PyList_Size(messages) == 0)
@@ -101,9 +101,10 @@ static bool end_previous(crocket_consumer *consumer, PyObject *messages)
             return false;
         Py_DECREF(settled);
     }
-    return PyList_SetSlice(messages, 0, 1, NULL) == 0;
+    return true;
 }
 
+/* Replaces the message in the list, which keeps its memory that way, or empties the list. */
 static PyObject *take_next(crocket_consumer *consumer, PyObject *source, PyObject *messages)
 {
     PyObject *message = new_delivered(package.Delivery, source);
@@ -116,10 +117,13 @@ static PyObject *take_next(crocket_consumer *consumer, PyObject *source, PyObjec
         PyEval_RestoreThread(thread);
     }
     HANDLE_OF(SLOT(message, Message, _native)) = m;
-    if (m && PyList_Append(messages, message) == 0)
-        return message;
-    Py_DECREF(message);
-    return m ? NULL : ref(Py_None);
+    if (m == NULL) {
+        Py_DECREF(message);
+        return PyList_SetSlice(messages, 0, 1, NULL) == 0 ? ref(Py_None) : NULL;
+    }
+    if ((PyList_Size(messages) ? PyList_SetItem(messages, 0, ref(message)) : PyList_Append(messages, message)) < 0)
+        Py_CLEAR(message);
+    return message;
 }
 
 /* advance(source, messages): for Source.advance, which needs the new message in the list after an exception. */
@@ -137,7 +141,18 @@ static PyObject *advance(PyObject *module, PyObject *const *arguments, Py_ssize_
     return handle_leave(handle, end_previous(consumer, messages) ? take_next(consumer, source, messages) : NULL);
 }
 
+static PyObject *is_alone(PyObject *fetches, PyObject *const *arguments, Py_ssize_t count)
+{
+    if (!has_count(count, 2))
+        return NULL;
+    PyObject *caller = arguments[0], *previous = arguments[1];
+    return PyBool_FromLong(is_instance(previous, package.Fetch) && SLOT(previous, Fetch, owner) == caller &&
+                           SLOT(previous, Source, is_open) == Py_True &&
+                           PySet_Size(SLOT(fetches, Fetches, _open)) == 1);
+}
+
 struct shortcut delivery_shortcuts[] = {
+    {&package.Fetches, {"is_alone", POSITIONAL(is_alone), NULL}, NULL, false},
     {&package.Delivery, {"settle", POSITIONAL(settle), NULL}, &original_settle, false},
     {&package.HandlerDelivery, {"end", POSITIONAL(end), NULL}, &original_end, false},
     {0},

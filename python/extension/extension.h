@@ -36,7 +36,7 @@ extern struct library {
 #define PACKAGE_OBJECTS(X) \
     X(Handle) X(Native) X(Message) X(Receipt) X(Send) X(Submitted) X(Source) X(Delivery) X(HandlerDelivery) \
     X(PENDING) X(FINISHED) X(SMALL_BYTES) X(UNREAD_BYTES) X(ACKNOWLEDGED) X(Context) X(ask_handler) X(log_failure) \
-    X(new_dropper)
+    X(new_dropper) X(Fetch) X(Fetches)
 // clang-format on
 
 #define OBJECT(name) PyObject *name;
@@ -53,7 +53,7 @@ extern struct package {
     X(Send, _message) X(Send, _native) X(Send, _properties) X(Send, _receipt) X(Send, stop) \
     X(Submitted, _done_callbacks) X(Submitted, _exception) X(Submitted, _is_stored) X(Submitted, _is_watched) \
     X(Submitted, _producer) X(Submitted, _result) X(Submitted, _send) X(Submitted, _state) \
-    X(Source, consumer) X(Source, has_results) X(Source, is_open) \
+    X(Source, consumer) X(Source, has_results) X(Source, is_open) X(Fetch, owner) X(Fetches, _open) \
     X(Delivery, is_settling) X(Delivery, result) X(Delivery, source) X(HandlerDelivery, _is_running)
 // clang-format on
 

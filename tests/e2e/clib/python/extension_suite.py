@@ -75,7 +75,7 @@ def test_the_usual_cases_run_in_c(topic):
         loop = iter(consumer)
         message = next(loop)
         assert not python_calls(lambda: (message.body, message.topic, message.tag, message.keys, message.id, message.offset))
-        assert "before_fetch" not in python_calls(lambda: next(loop))
+        assert python_calls(lambda: next(loop)) == ["__iter__", "advance"]
 
 
 def test_a_handler_that_only_returns_ends_in_c(topic):
