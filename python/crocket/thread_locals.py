@@ -1,8 +1,8 @@
 """Drops what a handler has left in threading.local, for the extension, whose threads keep their state.
 
-Older versions of Python keep those values in the dictionary of the state, which the extension clears. In newer ones each
-threading.local has a weak reference to a sentinel of the thread, whose callback drops the values when the thread ends.
-Neither is documented, so both are tried out first.
+Older versions of Python keep those values in the dictionary of the state, which the extension clears. In newer ones
+each threading.local has a weak reference to a sentinel of the thread, whose callback drops the values when the thread
+ends. Neither is documented, so both are tried out first.
 """
 
 from __future__ import annotations
@@ -27,9 +27,10 @@ def new_dropper() -> Callable[[], None] | None:
     probe.value = True
     references = [one for part in gc.get_referents(probe) if type(part) is set for one in part]
     for reference in references:
-        if type(reference) is weakref.ref and reference.__callback__:
+        callback = getattr(reference, "__callback__", None)
+        if callback:
             sentinel = reference()
-            reference.__callback__(reference)
+            callback(reference)
             if not hasattr(probe, "value"):
                 return partial(_drop, sentinel)
     return None
