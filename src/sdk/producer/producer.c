@@ -187,6 +187,8 @@ static void tell_stored(struct send *first)
     for (struct core_callback *cb = &first->callback; cb;) {
         sends[n] = send_of_callback(cb);
         args[n] = sends[n]->arg;
+        __builtin_prefetch(sends[n]->m, 1); /* another thread has written it, and the callback reads and frees it */
+        __builtin_prefetch(&sends[n]->m->stop);
         order_reported(sends[n++]);
         cb = n < STORED_MAX ? core_next_callback(first->p->part.core, is_stored_likewise, first) : NULL;
     }
