@@ -54,6 +54,14 @@ static inline bool message_is_received(const crocket_message *m)
 {
     return m->stored_size > 0;
 }
+/* Begins to load a message that is handled next into the processor's cache. Reading its size would wait for that, so it is
+ * taken to be as large as the one before. */
+static inline void message_prefetch(const crocket_message *next, const crocket_message *before)
+{
+    enum { CACHE_LINE = 64, MOST_BYTES = 2048 };
+    for (size_t at = 0; at < before->block_size && at < MOST_BYTES; at += CACHE_LINE)
+        __builtin_prefetch((const char *)next + at);
+}
 /* Appends the properties for sending. If a received message is sent again, the properties that RocketMQ has added are
  * left out. */
 void message_write_properties(const crocket_message *m, struct buf *out);

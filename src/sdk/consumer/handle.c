@@ -64,7 +64,7 @@ static int run_handler(const crocket_consumer *k, crocket_message *m)
     return CROCKET_CONSUME_PENDING;
 }
 
-static void call_handler(struct held_message *h, int64_t now_ms)
+static inline void call_handler(struct held_message *h, int64_t now_ms)
 {
     crocket_consumer *k = h->q->k;
     bool outer = inside;
@@ -159,13 +159,15 @@ static struct held_message *take_waiting(crocket_consumer *k, bool was_spare)
 {
     struct waiting_messages *w = &k->waiting;
     pthread_mutex_lock(&w->mutex);
-    struct work *message = w->first;
-    if (message)
-        w->first = message->next;
+    struct held_message *h = w->first ? LIST_ENTRY(w->first, struct held_message, run.work) : NULL;
+    if (h && (w->first = w->first->next)) {
+        message_prefetch(LIST_ENTRY(w->first, struct held_message, run.work)->m, h->m);
+        __builtin_prefetch(w->first->next);
+    }
     if (was_spare)
         w->has_spare = false;
     leave_waiting(k);
-    return message ? LIST_ENTRY(message, struct held_message, run.work) : NULL;
+    return h;
 }
 
 /* Begins handlers for up to a millisecond: the application's other threads need the lock too. */

@@ -51,13 +51,18 @@ static size_t take_from(struct process_queue *q, crocket_message **out, size_t m
     size_t n = 0;
     if (open && q->k->in_order)
         max = 1; /* the next one may be handled only if this one succeeds */
-    for (struct list *l = q->held.next, *next; n < max && l != &q->held; l = next) {
+    struct list *l = q->held.next;
+    for (struct list *next; n < max && l != &q->held; l = next) {
         struct held_message *h = LIST_ENTRY(l, struct held_message, node);
         next = l->next;
         if (h->state == HELD_WAITING && h->again.heap_index == 0)
             out[n++] = give(q, h, open);
         else if (q->k->in_order)
             break;
+    }
+    if (n && max == 1 && l != &q->held) { /* for an application that takes them one by one */
+        message_prefetch(LIST_ENTRY(l, struct held_message, node)->m, out[0]);
+        __builtin_prefetch(l->next);
     }
     if (n && q->full)
         pull_next(q);
