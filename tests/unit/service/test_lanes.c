@@ -914,6 +914,7 @@ static void the_thread_rests_when_nothing_is_left(void **state)
     consume("blue");
     fail_last("blue", 6); /* 2 min */
     pass_seconds(61);
+    AWAIT(lane_count_delayed(bare.b, STR_LIT("%RETRY%blue")) == 1); /* another thread counts them */
     lanes_stop(l);
     assert_in_range(lanes_step(l), 1, 1000);
     clock_forward(61000);
