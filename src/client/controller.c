@@ -186,12 +186,16 @@ int rmq_controller_heartbeat(struct rmq_client *c, const char *controller, const
         .lost_power = h->lost_power, .has_less = h->has_less, .has_acknowledged = h->has_acknowledged,
         .flush_ms = h->pace.ms[PACE_FLUSH], .copy_ms = h->pace.ms[PACE_COPY], .answer_ms = h->pace.ms[PACE_ANSWER],
         .process = self->process, .min_in_sync = h->replication.min_in_sync, .log_epoch = h->replication.log_epoch,
-        .stalled_epoch = h->replication.stalled_epoch, .unreachable_id = h->replication.unreachable_id);
+        .stalled_epoch = h->replication.stalled_epoch, .unreachable_id = h->replication.unreachable_id,
+        .health = str_from(health_name(h->health.verdict)), .disk_wait_ms = h->health.disk_wait_ms,
+        .disk_is_nearly_full = h->health.disk_is_nearly_full,
+        .disk = *h->health.disk ? str_from(h->health.disk) : STR_NULL);
     rq.body = (struct str){load, h->load};
     if (rmq_ask(c, controller, &rq, &answer, err) ||
         rmq_read(controller, &answer, &broker_heartbeat_resp_schema, &told, err))
         return -1;
     out->master_epoch = told.master_epoch;
     out->slow = str_is_null(told.slow_brokers) ? STR_NULL : arena_str(&c->arena, told.slow_brokers);
+    out->sick = str_is_null(told.sick_brokers) ? STR_NULL : arena_str(&c->arena, told.sick_brokers);
     return 0;
 }

@@ -6,6 +6,7 @@
 #define CROCKET_CLIENT_CONTROLLER_H
 
 #include "client/client.h"
+#include "model/health.h"
 #include "model/pace.h"
 #include "model/replication_report.h"
 
@@ -69,12 +70,14 @@ struct rmq_heartbeat {
     bool has_less;         /* another replica has data that this one lacks, or that is not verified yet */
     bool has_acknowledged; /* as long as the broker is in the in-sync set, it has every acknowledged message */
     struct pace pace;
+    struct health_report health;
     struct replication_report replication;
     size_t load; /* bytes to carry there and back, at most RMQ_HEARTBEAT_LOAD */
 };
 struct rmq_heartbeat_response {
-    struct str
-        slow; /* ids of slow brokers in the group, as "1;3;"; null unless Crocket's leading controller responds */
+    /* Ids of the group's brokers that are slow, and of those that cannot write, as "1;3;". Null unless Crocket's leading
+     * controller responds. */
+    struct str slow, sick;
     int32_t master_epoch; /* in which the leader confirms this broker as master; 0: it does not; -1: it cannot */
 };
 int rmq_controller_heartbeat(struct rmq_client *c, const char *controller, const struct rmq_self *self,

@@ -139,12 +139,14 @@ static const struct aside_member *find_member(const struct aside *a, int64_t id)
     return NULL;
 }
 
-void aside_explain(const struct aside *a, int64_t id, char out[ASIDE_TEXT])
+enum pace_part aside_explain(const struct aside *a, int64_t id, char out[ASIDE_TEXT])
 {
     const struct aside_member *m = find_member(a, id);
     out[0] = '\0';
-    if (m && m->slow)
-        snprintf(out, ASIDE_TEXT, "it takes %d ms %s, usual is %d ms", m->own, parts[m->part].what, m->usual);
+    if (m == NULL || !m->slow)
+        return PACE_PARTS;
+    snprintf(out, ASIDE_TEXT, "it takes %d ms %s, usual is %d ms", m->own, parts[m->part].what, m->usual);
+    return m->part;
 }
 
 /* ---- changes ---- */
@@ -154,13 +156,18 @@ static int64_t pause_after(size_t changes)
     return pauses[changes < PAUSES ? changes : PAUSES - 1];
 }
 
+void aside_sick(struct aside *a, int64_t id, bool is_sick, int64_t now_ms)
+{
+    member(a, id, now_ms)->sick = is_sick;
+}
+
 void aside_master(struct aside *a, int64_t master, int64_t now_ms)
 {
     const struct aside_member *before = find_member(a, a->master);
     if (master == a->master)
         return;
     a->master = master;
-    if (before == NULL || !before->slow)
+    if (before == NULL || !(before->slow || before->sick))
         return;
     a->changes = now_ms - a->changed_ms > 2 * HOUR_MS ? 1 : a->changes + 1;
     a->changed_ms = now_ms;

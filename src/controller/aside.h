@@ -28,7 +28,7 @@ struct aside_member {
     int64_t slow_ms; /* time that the broker was slow, minus half of the time that it was not */
     int64_t fine_ms; /* for a slow broker: time that it has been quick, minus four times the time that it has not */
     int64_t well_since_ms, pause_ms;
-    bool slow;
+    bool slow, sick;
     /* The last operation that took too long, its latency on this broker, and the usual one in the group, in ms. */
     enum pace_part part;
     int32_t own, usual;
@@ -47,10 +47,14 @@ bool aside_hear(struct aside *a, int64_t id, const struct pace *p, int64_t now_m
 /* Sets the current master; call it before aside_may_change. Each replacement of a slow master counts as a change, even
  * if it had another reason. */
 void aside_master(struct aside *a, int64_t master, int64_t now_ms);
+/* Notes whether a broker can write (model/health.h). Replacing a master that cannot also counts as a change, so that the
+ * role does not keep returning to a disk that keeps hanging. */
+void aside_sick(struct aside *a, int64_t id, bool is_sick, int64_t now_ms);
 /* Returns whether the group may have another planned change of master: a slow master may step aside, or one that has
  * recovered may take over again. */
 bool aside_may_change(const struct aside *a, int64_t now_ms);
-/* Describes why a broker is slow: "it takes 210 ms to flush, usual is 2 ms". The text is empty if it is not slow. */
-void aside_explain(const struct aside *a, int64_t id, char out[ASIDE_TEXT]);
+/* Describes why a broker is slow: "it takes 210 ms to flush, usual is 2 ms". The text is empty if it is not slow.
+ * Returns the operation that it names. */
+enum pace_part aside_explain(const struct aside *a, int64_t id, char out[ASIDE_TEXT]);
 
 #endif

@@ -1,5 +1,7 @@
 #include "controller/complete.h"
 
+#include <assert.h>
+
 /* Returns 0 if it is unknown. */
 static size_t min_in_sync(const struct controller_view *v, const struct replica_set *s, int64_t id)
 {
@@ -35,6 +37,7 @@ void complete_propose(const struct controller_view *v, const struct replica_set 
     /* After an unclean election the others have another log than the master. */
     if (out->event.complete.count < least && id_set_has(before, master))
         add_all(&out->event.complete, before);
+    assert(id_set_has(&out->event.complete, master) || out->event.ids.count > EVENT_IDS_MAX);
 }
 
 bool complete_needs_heartbeat(const struct controller_view *v, const struct replica_set *s, int64_t master)
@@ -115,6 +118,8 @@ bool election_waits(const struct controller_view *v, const struct replica_set *s
 static bool can_succeed(const struct live_broker *b, const struct live_broker *master)
 {
     if (b->replication.min_in_sync <= 1 || b->max_offset < 0 || b->max_offset < master->confirmed)
+        return false;
+    if (!health_can_write(b->health.verdict)) /* that is why it does not replicate */
         return false;
     return !b->lost_power || (is_unverified(master) && b->max_offset > master->max_offset);
 }

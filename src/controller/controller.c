@@ -1,20 +1,9 @@
 /*
- * How a request of a broker or tool is handled:
- *
- *  1. controller_ask puts it into a queue. It is handled once the previous change is committed, as each decision is
- *     based on the state after the last one.
- *  2. decide.c answers with a refusal, with "nothing changes", or with an event.
- *  3. The event goes into the log of all controllers (raft/group.h). When most of them have it, `apply` changes the
- *     state.
- *  4. The request is answered from that state. All living brokers are told of a new master, or that there is none.
- *
- * The controller itself makes requests in the same way: when a master has failed, when one is much slower than its
- * replicas (aside.h), and when a master may return to its usual broker. When another controller becomes leader, the
- * open request is refused, as it is not known whether its change was committed.
+ * Keeps the controller's state, and acts on heartbeats and on the passing of time: it notices dead, sick and slow masters,
+ * and asks for what follows from that. All requests go through request_queue.c.
  */
-#include "controller/controller.h"
+#include "controller/controller_int.h"
 
-#include "base/list.h"
 #include "base/log.h"
 #include "base/map_value.h"
 #include "controller/complete.h"
@@ -25,45 +14,13 @@
 #include "os/clock.h"
 #include "os/host.h"
 #include "os/saved_file.h"
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 
 /* LATE_MS: if controller_tick runs this late, the machine or its disk has hung, and heartbeats may be waiting to be
  * read. UNSURE_MS: interval at which a leader that is not confirmed yet looks for missing masters. */
 enum { LATE_MS = 1000, UNSURE_MS = 100 };
-
-/* A request that waits until the previous change is committed, because each decision depends on the state after it. */
-struct waiting_request {
-    struct list node;
-    struct arena arena;
-    struct controller_request rq;
-    controller_answer answer;
-    void *arg;
-    int events; /* how many have been committed for this request */
-};
-
-/* A registration may end a master's role, and then change its address. */
-enum { REGISTRATION_EVENTS_MAX = 4 };
-
-struct controller {
-    struct controller_conf conf;
-    struct administration administration;
-    struct controller_peers peers;
-    struct controller_link link;
-    struct raft_group *group;
-    char dir[FS_PATH_SIZE]; /* of its log */
-    _Atomic int64_t cluster_id;
-    bool id_is_unsaved;
-    struct replica_sets replicas;
-    struct live live;
-    struct map calm;   /* for calm_ms: since when each broker name has had the same master and in-sync set */
-    struct map asides; /* latencies of the brokers in each group: struct aside by broker name */
-    bool leads, stopping;
-    int64_t next_scan_ms;
-    struct waiting_request *open; /* the request whose change waits for its commit */
-    struct list queue;            /* waiting requests: struct waiting_request */
-    struct list deferred;         /* those that wait for a heartbeat (decision.awaits_heartbeat) */
-};
 
 /* ---- queries ---- */
 
@@ -110,7 +67,7 @@ bool controller_is_alive(const struct controller *c, const struct replica_set *s
     return id != NO_BROKER && live_state(&c->live, s->name, id, clock_mono_ms()) != LIVE_GONE;
 }
 
-static struct controller_view view(const struct controller *c)
+struct controller_view controller_view(const struct controller *c)
 {
     return (struct controller_view){&c->replicas, &c->live, clock_mono_ms(), c->conf.enableElectUncleanMaster};
 }
@@ -130,6 +87,7 @@ bool controller_admits(const struct controller *c, int64_t cluster_id, struct re
 static void save_cluster_id(struct controller *c)
 {
     struct err err;
+    assert(c->cluster_id != 0);
     c->id_is_unsaved = id_file_save(fs_real(), c->dir, c->cluster_id, &err) != 0;
     if (c->id_is_unsaved)
         LOG_LIMITED(LOG_WARN, "controller", "%s; trying again", err.text);
@@ -149,122 +107,13 @@ static void adopt_cluster_id(struct controller *c, int64_t id)
 static void propose_cluster_id(struct controller *c)
 {
     struct controller_request rq = {.wish = WISH_CLUSTER_ID, .name = STR_LIT("")};
-    if (c->cluster_id || c->open || !controller_leads(c))
+    if (c->cluster_id || c->queue.open || !controller_leads(c))
         return;
     rq.id = host_random_id();
     controller_ask(c, &rq, NULL, NULL);
 }
 
 /* ---- requests ---- */
-
-static void copy_request(struct arena *a, struct controller_request *to, const struct controller_request *from)
-{
-    *to = *from;
-    to->cluster = arena_str(a, from->cluster);
-    to->name = arena_str(a, from->name);
-    to->address = arena_str(a, from->address);
-    to->check_code = arena_str(a, from->check_code);
-    to->ids_text = arena_str(a, from->ids_text);
-    to->ids.ids = arena_alloc(a, (from->ids.count + 1) * sizeof *to->ids.ids);
-    if (to->ids.ids && from->ids.count)
-        memcpy(to->ids.ids, from->ids.ids, from->ids.count * sizeof *to->ids.ids);
-}
-
-static struct waiting_request *wait_for(const struct controller_request *rq, controller_answer answer, void *arg)
-{
-    struct waiting_request *w = calloc(1, sizeof *w);
-    if (w == NULL)
-        return NULL;
-    copy_request(&w->arena, &w->rq, rq);
-    w->answer = answer;
-    w->arg = arg;
-    return w;
-}
-
-/* Tells all living brokers of a group about its new master. */
-static void tell_all(struct controller *c, const struct replica_set *s)
-{
-    LOG(LOG_INFO, "controller", "broker %lld (%.*s) is the master of %.*s now, epoch %d", (long long)s->master,
-        STR_ARG(replica_address(s, s->master)), STR_ARG(s->name), s->master_epoch);
-    for (size_t i = 0; i < s->count && c->conf.notifyBrokerRoleChanged; i++)
-        if (live_state(&c->live, s->name, s->replicas[i].id, clock_mono_ms()) == LIVE_HERE)
-            c->link.role_changed(c->link.arg, s->replicas[i].address, s);
-}
-
-/* Tells the living brokers that their group has lost its master, so that they ask to be elected at once. Only Crocket's,
- * which have a process number, are told: Java's take the notice for the name of a master. */
-static void tell_no_master(struct controller *c, const struct replica_set *s)
-{
-    for (size_t i = 0; i < s->count && c->conf.notifyBrokerRoleChanged; i++) {
-        int64_t id = s->replicas[i].id;
-        if (live_state(&c->live, s->name, id, clock_mono_ms()) == LIVE_HERE && live_get(&c->live, s->name, id)->process)
-            c->link.role_changed(c->link.arg, s->replicas[i].address, s);
-    }
-}
-
-static void finish_request(struct controller *c, struct waiting_request *w, const struct refusal *no)
-{
-    const struct replica_set *s =
-        w->rq.joins ? replica_sets_join(&c->replicas, w->rq.name) : replica_sets_get(&c->replicas, w->rq.name);
-    bool elects =
-        w->rq.wish == WISH_ELECT || w->rq.wish == WISH_RETURN || w->rq.wish == WISH_ASIDE || w->rq.wish == WISH_UNSTALL;
-    if (elects && no->code == REFUSED_NOT && s)
-        tell_all(c, s);
-    if (w->answer)
-        w->answer(w->arg, s, no);
-    arena_free(&w->arena);
-    free(w);
-}
-
-/* Handles a request: answers it, or submits its change and stores it as c->open. */
-static void handle(struct controller *c, struct waiting_request *w)
-{
-    static const struct refusal fine = {.code = REFUSED_NOT};
-    struct decision d;
-    struct controller_view v = view(c);
-    struct buf event = {0};
-    if (!controller_leads(c)) {
-        refuse(&d.no, REFUSED_CONTROLLER_NOT_LEADER,
-               "this controller does not lead: GET_METADATA_INFO says which one leads");
-        finish_request(c, w, &d.no);
-        return;
-    }
-    decide(&v, &w->rq, &d);
-    if (d.awaits_heartbeat) {
-        list_add_tail(&c->deferred, &w->node);
-        return;
-    }
-    if (!d.changes) {
-        finish_request(c, w, d.no.code ? &d.no : &fine);
-        return;
-    }
-    replica_event_write(&event, &d.event);
-    c->open = w;
-    if (!buf_ok(&event) || !raft_group_submit(c->group, v.now_ms, buf_str(&event))) {
-        c->open = NULL;
-        refuse(&d.no, REFUSED_CONTROLLER_NOT_LEADER, "this controller does not lead any more");
-        finish_request(c, w, &d.no);
-    }
-    buf_free(&event);
-}
-
-static void next(struct controller *c)
-{
-    struct list *node;
-    while (c->open == NULL && (node = list_pop(&c->queue)))
-        handle(c, LIST_ENTRY(node, struct waiting_request, node));
-}
-
-/* Decides the deferred requests again. name, id: the broker that has just sent a heartbeat, if any. */
-static void resume(struct controller *c, struct str name, int64_t id)
-{
-    LIST_POP_EACH(w, &c->deferred, struct waiting_request, node)
-    {
-        w->rq.has_heard = w->rq.id == id && str_eq(w->rq.name, name);
-        list_add_tail(&c->queue, &w->node);
-    }
-    next(c);
-}
 
 /* Returns whether the broker with this id lives at another address: the one that registers is a copy of it. Its heartbeats
  * come much more often than they have to; one that has moved may register soon. */
@@ -305,42 +154,15 @@ void controller_ask(struct controller *c, const struct controller_request *rq, c
     struct refusal no = {.code = REFUSED_NOT};
     if (rq->wish != WISH_CLUSTER_ID)
         propose_cluster_id(c);
-    struct waiting_request *w = hear_sender(c, rq, &no) ? wait_for(rq, answer, arg) : NULL;
-    if (w == NULL) {
-        if (no.code == REFUSED_NOT)
-            refuse(&no, REFUSED_SYSTEM_ERROR, "out of memory");
-        if (answer)
-            answer(arg, NULL, &no);
+    if (hear_sender(c, rq, &no) && queue_add(c, rq, answer, arg))
         return;
-    }
-    list_add_tail(&c->queue, &w->node);
-    next(c);
+    if (no.code == REFUSED_NOT)
+        refuse(&no, REFUSED_SYSTEM_ERROR, "out of memory");
+    if (answer)
+        answer(arg, NULL, &no);
 }
 
 /* ---- committed events ---- */
-
-/* Answers the request whose change has just been committed. The event of a failed election does not contain the
- * refusal, so it is made here again. */
-static void answer_open(struct controller *c)
-{
-    struct waiting_request *w = c->open;
-    const struct replica_set *s = replica_sets_get(&c->replicas, w->rq.name);
-    struct refusal no = {.code = REFUSED_NOT};
-    c->open = NULL;
-    if (s && s->master == NO_BROKER && (w->rq.wish == WISH_ELECT || w->rq.wish == WISH_REGISTER))
-        tell_no_master(c, s);
-    if (w->rq.wish == WISH_REGISTER && ++w->events < REGISTRATION_EVENTS_MAX) {
-        handle(c, w);
-        return;
-    }
-    if (w->rq.wish == WISH_REGISTER) /* its events have no effect, and all other requests wait behind it */
-        refuse(&no, REFUSED_INVALID_PARAMETER, "the address of broker %.*s cannot be saved as it is",
-               STR_ARG(w->rq.name));
-    if (w->rq.wish == WISH_ELECT && (s == NULL || s->master == NO_BROKER))
-        refuse(&no, REFUSED_CONTROLLER_MASTER_NOT_AVAILABLE,
-               "the master of %.*s is gone, and none of those in sync is known to be alive", STR_ARG(w->rq.name));
-    finish_request(c, w, &no);
-}
 
 static void apply(void *arg, struct str entry)
 {
@@ -348,10 +170,7 @@ static void apply(void *arg, struct str entry)
     if (!replica_sets_apply(&c->replicas, entry))
         LOG(LOG_ERROR, "controller", "an entry of the log cannot be applied: %.*s", STR_ARG(entry));
     adopt_cluster_id(c, c->replicas.cluster_id);
-    if (c->open && c->leads) {
-        answer_open(c);
-        next(c);
-    }
+    queue_committed(c);
 }
 
 static void save_state(void *arg, struct buf *out)
@@ -373,18 +192,11 @@ static void send_message(void *arg, size_t peer, struct str message)
 static void role(void *arg, bool leads)
 {
     struct controller *c = arg;
-    struct waiting_request *w = c->open;
-    struct refusal no;
     c->leads = leads;
     c->next_scan_ms = 0;
     LOG(LOG_INFO, "controller", "controller %s %s", c->peers.list[c->peers.self].id,
         leads ? "leads" : "does not lead any more");
-    if (w == NULL)
-        return;
-    c->open = NULL;
-    refuse(&no, REFUSED_CONTROLLER_NOT_LEADER, "another controller leads now; whether the change was made is open");
-    finish_request(c, w, &no);
-    next(c);
+    queue_role_changed(c);
 }
 
 void controller_receive(struct controller *c, int64_t cluster_id, struct str message)
@@ -420,7 +232,7 @@ static bool may_return(struct controller *c, const struct controller_view *v, co
  * usual brokers (WISH_RETURN). */
 static void ask_where(struct controller *c, enum controller_wish wish)
 {
-    struct controller_view v = view(c);
+    struct controller_view v = controller_view(c);
     struct buf names = {0};
     struct str rest, name;
     if (!controller_leads(c))
@@ -441,7 +253,7 @@ static void ask_where(struct controller *c, enum controller_wish wish)
     buf_free(&names);
 }
 
-/* ---- slow brokers ---- */
+/* ---- slow and sick brokers ---- */
 
 static void tell_pace(const struct controller *c, const struct replica_set *s, const struct aside *a, int64_t id,
                       bool slow)
@@ -462,18 +274,40 @@ static bool is_slow(struct controller *c, const struct replica_set *s, int64_t i
     const struct live_broker *before = s ? live_get(&c->live, s->name, id) : NULL;
     if (a == NULL)
         return false;
-    aside_master(a, s->master, clock_mono_ms());
     bool slow = aside_hear(a, id, &b->pace, clock_mono_ms());
     if (before && before->slow != slow)
         tell_pace(c, s, a, id, slow);
     return slow;
 }
 
-static void step_aside(struct controller *c, const struct replica_set *s)
+static void hear_health(struct controller *c, const struct replica_set *s, int64_t id, const struct health_report *h)
+{
+    const struct live_broker *before = live_get(&c->live, s->name, id);
+    bool is_sick = !health_can_write(h->verdict), was_sick = before && !health_can_write(before->health.verdict);
+    struct aside *a = aside_of(c, s);
+    if (a) {
+        aside_master(a, s->master, clock_mono_ms());
+        aside_sick(a, id, is_sick, clock_mono_ms());
+    }
+    if (!c->leads || is_sick == was_sick)
+        return;
+    if (is_sick)
+        LOG(LOG_WARN, "controller", "broker %lld (%.*s) of %.*s cannot write to %s: %s", (long long)id,
+            STR_ARG(replica_address(s, id)), STR_ARG(s->name), h->disk, health_text(h->verdict));
+    else
+        LOG(LOG_INFO, "controller", "broker %lld (%.*s) of %.*s can write again", (long long)id,
+            STR_ARG(replica_address(s, id)), STR_ARG(s->name));
+}
+
+/* A master that cannot write serves no sends, so unlike a slow one it does not wait for the pause between two changes. */
+static void step_aside(struct controller *c, const struct replica_set *s, const struct live_broker *master)
 {
     const struct controller_request rq = {.wish = WISH_ASIDE, .name = s->name, .id = NO_BROKER};
+    const struct controller_view v = controller_view(c);
+    if (!controller_leads(c) || c->queue.open || relief_of_master(&v, s) == NO_BROKER)
+        return;
     const struct aside *a = aside_of(c, s);
-    if (controller_leads(c) && c->open == NULL && a && aside_may_change(a, clock_mono_ms()))
+    if (!health_can_write(master->health.verdict) || (a && aside_may_change(a, v.now_ms)))
         controller_ask(c, &rq, NULL, NULL);
 }
 
@@ -494,8 +328,8 @@ int64_t controller_lacks_ms(const struct controller *c, struct str name, int64_t
 /* Acts on what heartbeats say about replication. While another change is open, the next heartbeat does. */
 static void check_replication(struct controller *c, const struct replica_set *s)
 {
-    const struct controller_view v = view(c);
-    if (s == NULL || c->open || !controller_leads(c))
+    const struct controller_view v = controller_view(c);
+    if (s == NULL || c->queue.open || !controller_leads(c))
         return;
     if (complete_is_outdated(&v, s)) {
         controller_ask(c, &(struct controller_request){.wish = WISH_COMPLETE, .name = s->name}, NULL, NULL);
@@ -509,7 +343,7 @@ static void check_replication(struct controller *c, const struct replica_set *s)
 
 int64_t controller_home(const struct controller *c, const struct replica_set *s)
 {
-    const struct controller_view v = view(c);
+    const struct controller_view v = controller_view(c);
     return c->conf.masterReturnsAfter > 0 ? master_home(&v, s) : NO_BROKER;
 }
 
@@ -519,33 +353,45 @@ int32_t controller_heartbeat(struct controller *c, struct str name, int64_t id, 
     struct live_broker heard = *b;
     if (live_is_late(&c->live, name, id, b->process, b->conn))
         return 0;
+    if (s)
+        hear_health(c, s, id, &b->health);
     heard.slow = is_slow(c, s, id, b);
     heard.lacks_since_ms = lacks_since(c, s, id);
     if (!live_heard(&c->live, name, id, &heard, clock_mono_ms()))
         LOG_LIMITED(LOG_ERROR, "controller", "out of memory for the heartbeat of %.*s", STR_ARG(name));
-    if (heard.slow && s->master == id)
-        step_aside(c, s);
+    if (s && s->master == id)
+        step_aside(c, s, &heard);
     check_replication(c, s);
-    resume(c, name, id);
+    queue_resume(c, name, id);
     return s && s->master == id && controller_leads(c) ? s->master_epoch : 0;
 }
 
-void controller_why_slow(const struct controller *c, struct str name, int64_t id, char out[ASIDE_TEXT])
+enum pace_part controller_why_slow(const struct controller *c, struct str name, int64_t id, char out[ASIDE_TEXT])
 {
     const struct aside *a = map_get(&c->asides, name);
     const struct live_broker *b = live_get(&c->live, name, id);
     out[0] = '\0';
-    if (a && b && b->slow)
-        aside_explain(a, id, out);
+    return a && b && b->slow ? aside_explain(a, id, out) : PACE_PARTS;
 }
 
-bool controller_slow(const struct controller *c, struct str name, struct buf *out)
+const struct health_report *controller_health(const struct controller *c, struct str name, int64_t id)
+{
+    const struct live_broker *b = live_get(&c->live, name, id);
+    if (live_state(&c->live, name, id, clock_mono_ms()) != LIVE_HERE || b->health.verdict == HEALTH_UNKNOWN)
+        return NULL;
+    return &b->health;
+}
+
+bool controller_burdens(const struct controller *c, struct str name, struct buf *slow, struct buf *sick)
 {
     const struct replica_set *s = replica_sets_get(&c->replicas, name);
+    const struct live_broker *master = s ? live_get(&c->live, name, s->master) : NULL;
     for (size_t i = 0; s && i < s->count; i++) {
         const struct live_broker *b = live_get(&c->live, name, s->replicas[i].id);
         if (b && b->slow)
-            buf_printf(out, "%lld;", (long long)s->replicas[i].id);
+            buf_printf(slow, "%lld;", (long long)s->replicas[i].id);
+        if (b && master && health_is_burden(&b->health, &master->health))
+            buf_printf(sick, "%lld;", (long long)s->replicas[i].id);
     }
     return controller_leads(c);
 }
@@ -573,7 +419,7 @@ void controller_tick(struct controller *c)
     if (c->id_is_unsaved)
         save_cluster_id(c);
     bool lost = live_lost(&c->live, NULL, now) > 0;
-    resume(c, STR_NULL, NO_BROKER);
+    queue_resume(c, STR_NULL, NO_BROKER);
     if (!lost && (!c->leads || now < c->next_scan_ms))
         return;
     /* A leader that is not confirmed yet elects no master, so it has to check again soon. */
@@ -675,8 +521,7 @@ struct controller *controller_create(const struct controller_conf *conf, const s
         err_set(err, ENOMEM, "out of memory for the controller");
         return NULL;
     }
-    list_init(&c->queue);
-    list_init(&c->deferred);
+    queue_init(c);
     c->link = *link;
     c->live.since_ms = clock_mono_ms();
     if (conf_copy(&controller_conf_table, &c->conf, conf, err) < 0 || peers_read(&c->peers, &c->conf, err) < 0 ||
@@ -694,16 +539,10 @@ void controller_stop(struct controller *c)
 
 void controller_free(struct controller *c)
 {
-    static const struct refusal stopping = {.code = REFUSED_CONTROLLER_NOT_LEADER, .text = "the controller stops"};
     if (c == NULL)
         return;
     raft_group_close(c->group);
-    if (c->open)
-        finish_request(c, c->open, &stopping);
-    LIST_POP_EACH(waiting, &c->queue, struct waiting_request, node)
-    finish_request(c, waiting, &stopping);
-    LIST_POP_EACH(deferred, &c->deferred, struct waiting_request, node)
-    finish_request(c, deferred, &stopping);
+    queue_end(c);
     replica_sets_free(&c->replicas);
     live_free(&c->live);
     map_free(&c->calm, free);

@@ -43,9 +43,9 @@ void controller_free(struct controller *c);
 void controller_ask(struct controller *c, const struct controller_request *rq, controller_answer answer, void *arg);
 /* Returns the epoch in which this leader confirms the sender as master, or 0. */
 int32_t controller_heartbeat(struct controller *c, struct str name, int64_t id, const struct live_broker *b);
-/* Returns whether this controller leads. If so, out gets the ids of the slow brokers (aside.h) of that name, as
- * "1;3". */
-bool controller_slow(const struct controller *c, struct str name, struct buf *out);
+/* Lists the brokers of a group that should leave its in-sync set, as "1;3;": the slow ones (aside.h), and the replicas that
+ * cannot write. Returns whether this controller leads. */
+bool controller_burdens(const struct controller *c, struct str name, struct buf *slow, struct buf *sick);
 void controller_connection_lost(struct controller *c, struct net_ref conn);
 /* Checks the cluster id of whoever sends a request, a heartbeat or a message. Call it first. */
 bool controller_admits(const struct controller *c, int64_t cluster_id, struct refusal *no);
@@ -68,8 +68,10 @@ const struct replica_set *controller_look(const struct controller *c, struct str
 int64_t controller_home(const struct controller *c, const struct replica_set *s);
 /* Returns whether a broker has registered an address on this host. */
 bool controller_has_broker_at(const struct controller *c, struct str host);
-/* Explains why a broker is slow, as a text for people; empty if it is not slow. */
-void controller_why_slow(const struct controller *c, struct str name, int64_t id, char out[ASIDE_TEXT]);
+/* Explains why a broker is slow, as a text for people; empty if it is not slow. Returns what it is slow at. */
+enum pace_part controller_why_slow(const struct controller *c, struct str name, int64_t id, char out[ASIDE_TEXT]);
+/* Returns a broker's health by its last heartbeat; NULL if it is gone, or does not report it. */
+const struct health_report *controller_health(const struct controller *c, struct str name, int64_t id);
 /* Returns for how many ms a broker has not been in sync; 0 also when its heartbeats have not told that yet. */
 int64_t controller_lacks_ms(const struct controller *c, struct str name, int64_t id);
 /* Returns whether a broker is alive. A broker that has not sent a heartbeat yet counts as alive while it may still send

@@ -12,12 +12,18 @@
 
 #include "controller/complete.h"
 #include "model/gone_broker.h"
+#include <assert.h>
 
 #define REFUSE(out, cause, ...) ((void)refuse(&(out)->no, REFUSED_CONTROLLER_##cause, __VA_ARGS__))
 
 static enum live_state state_of(const struct controller_view *v, const struct replica_set *s, int64_t id)
 {
     return live_state(v->live, s->name, id, v->now_ms);
+}
+
+static bool is_sick(const struct live_broker *b)
+{
+    return b && !health_can_write(b->health.verdict);
 }
 
 static void propose(struct decision *out, const struct replica_set *s, enum replica_change change, int64_t id)
@@ -162,8 +168,8 @@ static bool has_acknowledged(const struct controller_view *v, const struct repli
 }
 
 /* Compares two living replicas. Under load, heartbeats of different moments report different ends of the same log. So
- * where both have all acknowledged messages the ends do not count: complete data decides, then the priority, and
- * then the number of masters that their machines have. */
+ * where both have all acknowledged messages the ends do not count: being able to write decides, then complete data,
+ * the priority, and the number of masters that their machines have. */
 static bool is_preferred(const struct controller_view *v, const struct replica_set *s, int64_t id, int64_t other)
 {
     const struct live_broker *a = live_get(v->live, s->name, id), *b = live_get(v->live, s->name, other);
@@ -173,6 +179,8 @@ static bool is_preferred(const struct controller_view *v, const struct replica_s
         return false;
     if (!has_acknowledged(v, s, id) || !has_acknowledged(v, s, other))
         return is_better(a, b);
+    if (is_sick(a) != is_sick(b))
+        return is_sick(b);
     if (a->has_less != b->has_less)
         return b->has_less;
     if (a->priority != b->priority)
@@ -252,12 +260,15 @@ static int64_t choose(const struct controller_view *v, const struct replica_set 
 
 /* Returns the in-sync set that a new master begins with, in the memory `ids`. It has the living brokers that can take
  * over if the new master fails at once: the former master of a planned change, and the replicas that have all
- * acknowledged messages and keep having them, because the new master waits for all members. */
+ * acknowledged messages and keep having them, because the new master waits for all members. Sends would wait for a broker
+ * that cannot write, so it stays only if the set would be too small without it. */
 static struct id_set first_in_sync(const struct controller_view *v, const struct replica_set *s, int64_t master,
                                    int64_t ids[EVENT_IDS_MAX])
 {
     struct id_set set = {ids, 1};
     bool waits_for_all = has_acknowledged(v, s, master);
+    const struct live_broker *b = live_get(v->live, s->name, master);
+    size_t least = b && b->replication.min_in_sync > 2 ? (size_t)b->replication.min_in_sync : 2;
     ids[0] = master;
     for (size_t i = 0; i < s->in_sync.count && set.count < EVENT_IDS_MAX; i++) {
         int64_t id = s->in_sync.ids[i];
@@ -265,6 +276,9 @@ static struct id_set first_in_sync(const struct controller_view *v, const struct
             (id == s->master || (waits_for_all && has_acknowledged(v, s, id))))
             ids[set.count++] = id;
     }
+    for (size_t i = set.count - 1; i > 0 && set.count > least; i--)
+        if (is_sick(live_get(v->live, s->name, ids[i])))
+            ids[i] = ids[--set.count];
     return set;
 }
 
@@ -284,8 +298,12 @@ static void propose_master(struct decision *out, const struct controller_view *v
                            int64_t id)
 {
     int64_t usual = (int64_t)s->master_epoch + 1, next = usual;
+    /* Decision 26: only a broker with all acknowledged messages becomes master, unless there are none or the operator
+     * accepts their loss. */
+    assert(id_set_has(&s->in_sync, id) || id_set_has(candidates(v, s), id) || s->in_sync.count == 0 || v->unclean);
     propose(out, s, MASTER_ELECTED, id);
     out->event.ids = first_in_sync(v, s, id, out->ids);
+    assert(id_set_has(&out->event.ids, id));
     complete_propose(v, s, id, out);
     for (size_t i = 0; i < s->count && s->in_sync.count == 0; i++) {
         const struct live_broker *b = live_get(v->live, s->name, s->replicas[i].id);
@@ -295,6 +313,7 @@ static void propose_master(struct decision *out, const struct controller_view *v
     }
     if (next > usual && next <= INT32_MAX)
         out->event.epoch = (int32_t)next;
+    assert(out->event.epoch == 0 || out->event.epoch > s->master_epoch);
 }
 
 static const char *why_nobody(const struct controller_view *v, const struct replica_set *s,
@@ -360,8 +379,9 @@ int64_t master_home(const struct controller_view *v, const struct replica_set *s
         return NO_BROKER;
     for (size_t i = 0; i < s->in_sync.count; i++) {
         const struct live_broker *b = live_get(v->live, s->name, s->in_sync.ids[i]);
-        if (b == NULL || b->slow || (b->has_less && !master->has_less) || b->priority >= least ||
-            state_of(v, s, s->in_sync.ids[i]) != LIVE_HERE)
+        if (b == NULL || b->priority >= least || state_of(v, s, s->in_sync.ids[i]) != LIVE_HERE)
+            continue;
+        if (b->slow || health_is_worse(&b->health, &master->health) || (b->has_less && !master->has_less))
             continue;
         found = s->in_sync.ids[i];
         least = b->priority;
@@ -406,20 +426,36 @@ static void unstall(const struct controller_view *v, const struct replica_set *s
     complete_propose(v, s, next, out);
 }
 
-/* ---- slow masters ---- */
+/* ---- masters that are slow, or cannot write ---- */
 
-/* Returns the healthy in-sync replica with the smallest priority value: the machines of other replicas may run masters
- * of other groups. */
-static int64_t quick_replica(const struct controller_view *v, const struct replica_set *s)
+/* A master with a hanging disk cannot hand over the end of its log, so its successor must have all that it acknowledged. */
+static bool can_relieve(const struct controller_view *v, const struct replica_set *s, int64_t id)
 {
-    const struct live_broker *found = NULL;
+    const struct live_broker *master = live_get(v->live, s->name, s->master), *b = live_get(v->live, s->name, id);
+    if (id == s->master || !can_take_over(v, s, id) || !b->measures || !is_sure(b))
+        return false;
+    if (is_sick(master))
+        return has_acknowledged(v, s, id) && health_can_replace(&b->health, &master->health);
+    return !b->slow && !health_is_worse(&b->health, &master->health);
+}
+
+/* The smaller priority value wins, as the machines of other replicas may run masters of other groups. */
+static bool relieves_better(const struct live_broker *a, const struct live_broker *b)
+{
+    if (a->slow != b->slow)
+        return b->slow;
+    return a->has_less != b->has_less ? b->has_less : a->priority < b->priority;
+}
+
+int64_t relief_of_master(const struct controller_view *v, const struct replica_set *s)
+{
+    const struct live_broker *master = live_get(v->live, s->name, s->master), *found = NULL;
     int64_t id = NO_BROKER;
+    if (master == NULL || !(master->slow || is_sick(master)))
+        return NO_BROKER;
     for (size_t i = 0; i < s->in_sync.count; i++) {
         const struct live_broker *b = live_get(v->live, s->name, s->in_sync.ids[i]);
-        if (s->in_sync.ids[i] == s->master || !can_take_over(v, s, s->in_sync.ids[i]))
-            continue;
-        if (b == NULL || !b->measures || b->slow || !is_sure(b) ||
-            (found && (b->has_less != found->has_less ? b->has_less : b->priority >= found->priority)))
+        if (!can_relieve(v, s, s->in_sync.ids[i]) || (found && !relieves_better(b, found)))
             continue;
         found = b;
         id = s->in_sync.ids[i];
@@ -430,15 +466,14 @@ static int64_t quick_replica(const struct controller_view *v, const struct repli
 static void step_aside(const struct controller_view *v, const struct replica_set *s,
                        const struct controller_request *rq, struct decision *out)
 {
-    const struct live_broker *master = s ? live_get(v->live, s->name, s->master) : NULL;
-    int64_t next = master && master->slow ? quick_replica(v, s) : NO_BROKER;
+    int64_t next = s ? relief_of_master(v, s) : NO_BROKER;
     if (next == NO_BROKER) {
-        REFUSE(out, MASTER_STILL_EXIST,
-               "the master of %.*s stays: it is not slow, or no other broker in sync is healthy", STR_ARG(rq->name));
+        REFUSE(out, MASTER_STILL_EXIST, "the master of %.*s stays: it is well, or no other broker in sync is healthy",
+               STR_ARG(rq->name));
         return;
     }
     propose_master(out, v, s, next);
-    /* If an operator chose the slow master, the usual master does not take over by itself. */
+    /* If an operator chose the former master, the usual master does not take over by itself. */
     out->event.by_hand = s->by_hand;
 }
 

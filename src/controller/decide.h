@@ -21,7 +21,7 @@ enum controller_wish {
      * itself asks. */
     WISH_ELECT,
     WISH_RETURN,     /* name: makes the broker master again that master_home returns */
-    WISH_ASIDE,      /* name: replaces a slow master */
+    WISH_ASIDE,      /* name: replaces a master that is slow, or cannot write */
     WISH_IN_SYNC,    /* name, id, master_epoch, ids, in_sync_epoch: the master reports a changed in-sync set */
     WISH_CLEAN,      /* name, and ids_text ("1;2") or living: removes brokers */
     WISH_UNSTALL,    /* name: replaces a master from which too few brokers replicate */
@@ -65,9 +65,11 @@ void decide(const struct controller_view *v, const struct controller_request *rq
 /* Returns whether the master is gone and a living broker could take its place. */
 bool needs_master(const struct controller_view *v, const struct replica_set *s);
 
-/* Returns the broker that should be master instead of the current one: it is in sync, not slow, and has a smaller
+/* Returns the broker that should be master instead of the current one: it is in sync, healthy, not slow, and has a smaller
  * election priority. NO_BROKER if there is none, or if an operator chose the master. */
 int64_t master_home(const struct controller_view *v, const struct replica_set *s);
+/* Returns the in-sync replica that should take over because the master is slow or cannot write; NO_BROKER: none. */
+int64_t relief_of_master(const struct controller_view *v, const struct replica_set *s);
 /* Returns whether the master could replicate from this broker, as far as it has reported. */
 bool is_reachable(const struct controller_view *v, const struct replica_set *s, int64_t id);
 

@@ -9,6 +9,7 @@
 
 #include "base/map.h"
 #include "controller/replicas.h"
+#include "model/health.h"
 #include "model/pace.h"
 #include "model/replication_report.h"
 #include "net/conn.h"
@@ -29,6 +30,7 @@ struct live_broker {
     bool measures; /* pace is valid; Java's brokers and older releases do not send it */
     bool slow;     /* the broker counts as slow: see aside.h */
     struct pace pace;
+    struct health_report health;
     struct replication_report replication;
     int64_t process;        /* number of the broker's process; 0 if it has none */
     struct net_ref conn;    /* connection of the last heartbeat or request */

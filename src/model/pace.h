@@ -7,8 +7,9 @@
 
 #include <stdint.h>
 
+/* The controllers send these numbers to tools. */
 enum pace_part {
-    PACE_FLUSH, /* time to sync the log to disk; only if sends wait for that */
+    PACE_FLUSH, /* time to append to the log, or to sync it if sends wait for that */
     PACE_COPY,  /* on a master: time until the quickest replica has a new message */
     /* Time until controllers answer a heartbeat, from when it was due: longer with a slow network or processor. */
     PACE_ANSWER,
@@ -17,7 +18,7 @@ enum pace_part {
 
 enum { PACE_UNKNOWN = -1 }; /* latency from brokers that do not measure: Java's and older releases */
 
-/* What a slow broker takes long for, in the texts of the controllers: "crocket doctor" recognises the cause by them. */
+/* What a slow broker takes long for, in the texts of the controllers. Those of 0.3.0 name the cause only in this way. */
 #define PACE_FLUSH_TEXT  "to flush"
 #define PACE_COPY_TEXT   "to copy messages to its quickest replica"
 #define PACE_ANSWER_TEXT "to get an answer from the controllers"

@@ -59,8 +59,7 @@ const struct spread *store_flush_times(const struct store *s)
 
 int64_t store_flushing_ms(const struct store *s)
 {
-    int64_t since = atomic_load_explicit(&s->flusher.sync_since, memory_order_relaxed);
-    return since ? clock_mono_ms() - since : 0;
+    return disk_timer_running_ms(&s->disk.sync);
 }
 
 bool store_lost_synced(const struct store *s)
@@ -193,10 +192,12 @@ void flusher_step(struct store *s)
     if (s->sync_flush && !settings_durable(s) && !store_stopping(s))
         return;
     int64_t began = clock_mono_ns();
-    atomic_store_explicit(&s->flusher.sync_since, began / 1000000, memory_order_relaxed);
+    disk_timer_begin(&s->disk.sync, began / 1000000);
     int r = clog_sync(s->log, target);
-    spread_add(&s->flusher.times, (clock_mono_ns() - began) / 1000, 1);
-    atomic_store_explicit(&s->flusher.sync_since, 0, memory_order_relaxed);
+    int64_t ended = clock_mono_ns();
+    spread_add(&s->flusher.times, (ended - began) / 1000, 1);
+    atomic_store_explicit(&s->disk.synced_ms, ended / 1000000, memory_order_relaxed);
+    disk_timer_end(&s->disk.sync, ended / 1000000);
     if (r) {
         if (!store_log_is_lost(s))
             store_die(s, "syncing the commit log failed", -r);

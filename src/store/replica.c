@@ -28,6 +28,7 @@
 #include "base/log.h"
 #include "message/message.h"
 #include "message/topic_names.h"
+#include "os/clock.h"
 #include "store/deletion_int.h"
 #include "store/trash.h"
 
@@ -247,9 +248,11 @@ static int append(struct replica_append *t, size_t to, bool roll, struct err *er
     struct store *s = t->s;
     const struct checked_run *run = t->run;
     int64_t at = clog_max(s->log);
+    disk_timer_begin(&s->disk.append, clock_mono_ms());
     int r = roll ? clog_ensure_next(s->log) : 0;
     if (r == 0)
         r = clog_append(s->log, t->data + t->used, to - t->used, roll);
+    disk_timer_end(&s->disk.append, clock_mono_ms());
     if (r)
         return err_sys(err, -r, "cannot append to the commit log in %s", clog_dirs_text(s->log));
     indexer_feed(s, &(struct index_appended){at, clog_max(s->log), run->records, run->keys.items, run->keys.count});

@@ -540,8 +540,7 @@ void store_stats(struct store *s, struct store_stats *out)
     out->damaged = atomic_load_explicit(&s->stats.damaged, memory_order_relaxed);
     out->mended = atomic_load_explicit(&s->stats.mended, memory_order_relaxed);
     out->boot_time = s->stats.boot_time;
-    int64_t since = atomic_load_explicit(&s->append.since, memory_order_relaxed);
-    out->put_lock_held_ms = since ? clock_mono_ms() - since : 0;
+    out->put_lock_held_ms = disk_timer_running_ms(&s->disk.append);
     out->not_writable_because = store_not_writable(s);
     out->writable = out->not_writable_because == NULL;
     disk_stats(s, out);

@@ -19,6 +19,7 @@
 #include "store/clean_int.h"
 #include "store/compaction/compaction.h"
 #include "store/cut_end.h"
+#include "store/disk_watch_int.h"
 #include "store/index/index.h"
 #include "store/log/commitlog.h"
 #include "store/log/cursor.h"
@@ -87,6 +88,7 @@ struct store {
     bool index_lost; /* there was no index folder: the whole log is indexed again */
     struct cut_end cut_end;
     struct sync_mark sync_mark;
+    struct disk_watch disk;
 
     struct commitlog *log;
     /* Ordinary queues, and batch queues (queue.type=BatchCQ); functions in queues.c. */
@@ -118,7 +120,6 @@ struct store {
         struct pending_publish *pending; /* ring buffer of entries that are not visible yet */
         size_t pending_cap, pending_head, pending_count;
         _Atomic uint32_t filter_round; /* raised whenever the filters of topics change */
-        _Atomic int64_t since;         /* monotonic time in ms since which `lock` is held; 0: it is free */
         struct index_feed feed;        /* keys of the newest records, which the indexer has not taken yet */
         struct checked_run *checked;   /* memory of store_take; NULL before the first call */
         pthread_mutex_t put_lock;
@@ -126,12 +127,11 @@ struct store {
     } append;
 
     struct {
-        int64_t last_ms;            /* monotonic time of the last call of flusher_step */
-        pthread_mutex_t lock;       /* mutex of the condition `done` */
-        pthread_cond_t done;        /* signalled when more of the log is durable */
-        _Atomic uint32_t waiters;   /* number of threads that wait for `done` */
-        _Atomic int64_t sync_since; /* monotonic time in ms at which the current sync began; 0: none is running */
-        struct spread times;        /* durations of syncs, in µs */
+        int64_t last_ms;          /* monotonic time of the last call of flusher_step */
+        pthread_mutex_t lock;     /* mutex of the condition `done` */
+        pthread_cond_t done;      /* signalled when more of the log is durable */
+        _Atomic uint32_t waiters; /* number of threads that wait for `done` */
+        struct spread times;      /* durations of syncs, in µs */
         /* Monotonic time in ms at which to try again to save topics and groups, after the disk was full. */
         int64_t settings_retry;
     } flusher;

@@ -23,15 +23,14 @@ static struct str format(const char *prefix, int64_t offset, char line[LINE_SIZE
 
 /* Call with the lock. A failure leaves a lower mark, or none. The first line is written again, as the disk may have been
  * full at the start: without it a crash would count as a power failure. */
-static void write_line(struct sync_mark *m, const struct fs *fs)
+static int write_line(struct sync_mark *m, const struct fs *fs)
 {
     char text[sizeof m->first_line + 2 * (size_t)LINE_SIZE], *end = text;
     str_put(&end, str_from(m->first_line));
     end += format(SYNCED, m->offset, end).len;
     if (m->confirmed)
         end += format(CONFIRMED, m->confirmed, end).len;
-    if (m->fd >= 0)
-        (void)fs_write_all(fs, m->fd, text, (size_t)(end - text), 0);
+    return m->fd >= 0 ? fs_write_all(fs, m->fd, text, (size_t)(end - text), 0) : 0;
 }
 
 void sync_mark_init(struct sync_mark *m)
@@ -57,7 +56,7 @@ int sync_mark_open(struct sync_mark *m, const struct fs *fs, const char *path, c
         fs->close(fs, m->fd);
     m->fd = fd;
     snprintf(m->first_line, sizeof m->first_line, "%s", first_line);
-    write_line(m, fs);
+    (void)write_line(m, fs);
     pthread_mutex_unlock(&m->lock);
     return 0;
 }
@@ -67,8 +66,16 @@ void sync_mark_set(struct sync_mark *m, const struct fs *fs, int64_t offset, int
     pthread_mutex_lock(&m->lock);
     m->offset = offset;
     m->confirmed = confirmed;
-    write_line(m, fs);
+    (void)write_line(m, fs);
     pthread_mutex_unlock(&m->lock);
+}
+
+int sync_mark_probe(struct sync_mark *m, const struct fs *fs)
+{
+    pthread_mutex_lock(&m->lock);
+    int fd = m->fd, r = write_line(m, fs);
+    pthread_mutex_unlock(&m->lock);
+    return r || fd < 0 ? r : fs->datasync(fs, fd);
 }
 
 static int64_t parse_line(struct str text, const char *prefix)

@@ -3,7 +3,7 @@
  * minute old, and records do not say when they were synced; without this mark, damage behind the checkpoint would look
  * like a torn end.
  *
- * It is the second line of the abort file, written after each sync of the log and never synced itself. So it may be too
+ * It is the second line of the abort file, written after each sync of the log and not synced with it. So it may be too
  * low or missing, but is never too high. Brokers that do not know it replace or remove that file.
  *
  * Under a controller a third line has store_confirmed, which is written in each round of the flusher in which it has grown.
@@ -35,6 +35,8 @@ void sync_mark_free(struct sync_mark *m, const struct fs *fs);
 /* Keeps the mark in this abort file from now on, behind its first line. */
 int sync_mark_open(struct sync_mark *m, const struct fs *fs, const char *path, const char *first_line);
 void sync_mark_set(struct sync_mark *m, const struct fs *fs, int64_t offset, int64_t confirmed);
+/* Writes the file again and syncs it, to find out whether the disk works. Not together with sync_mark_open. */
+int sync_mark_probe(struct sync_mark *m, const struct fs *fs);
 
 /* Both return the mark of an abort file; 0: it has no valid one. */
 int64_t sync_mark_parse(struct str text);

@@ -57,6 +57,7 @@ static int64_t checkpoint(void *arg)
 static int64_t prepare(void *arg)
 {
     preparer_step(arg);
+    disk_probe_step(arg);
     return RETRY_MS;
 }
 

@@ -42,7 +42,7 @@ struct call {
     /* The answer. */
     bool answered;
     enum refusal_code refused;
-    char text[1024], master[64];
+    char text[1024], sick[64], master[64];
     struct rmq_group_state state;
     int64_t number; /* leader, next id */
 };
@@ -120,7 +120,7 @@ static void answer(void *arg, const struct replica_set *s, const struct refusal 
 static void work(struct machine *m, struct job *job)
 {
     struct call *k = LIST_ENTRY(job, struct call, job);
-    struct buf slow = {0};
+    struct buf slow = {0}, sick = {0};
     struct refusal no;
     if (!controller_admits(m->controller, k->cluster_id, &no)) {
         answer(k, NULL, &no);
@@ -133,9 +133,11 @@ static void work(struct machine *m, struct job *job)
         break;
     case HEARTBEAT:
         k->state.master_epoch = controller_heartbeat(m->controller, k->rq.name, k->rq.id, &k->beat);
-        k->number = controller_slow(m->controller, k->rq.name, &slow);
+        k->number = controller_burdens(m->controller, k->rq.name, &slow, &sick);
         snprintf(k->text, sizeof k->text, "%.*s", STR_ARG(buf_str(&slow)));
+        snprintf(k->sick, sizeof k->sick, "%.*s", STR_ARG(buf_str(&sick)));
         buf_free(&slow);
+        buf_free(&sick);
         reply(k);
         break;
     case NEXT_ID:
@@ -300,12 +302,13 @@ int rmq_controller_heartbeat(struct rmq_client *c, const char *controller, const
                                    .has_acknowledged = h->has_acknowledged,
                                    .measures = true,
                                    .pace = h->pace,
+                                   .health = h->health,
                                    .replication = h->replication,
                                    .process = self->process,
                                    .conn = k->rq.conn};
     int r = wait_for(c, k, err);
     if (r == 0 && k->number)
-        *out = (struct rmq_heartbeat_response){str_from(k->text), k->state.master_epoch};
+        *out = (struct rmq_heartbeat_response){str_from(k->text), str_from(k->sick), k->state.master_epoch};
     return r;
 }
 

@@ -416,7 +416,7 @@ size_t replicas_progress(struct replicas *rs, struct replica_progress out[REPLIC
         memcpy(out[n].address, r->address, sizeof r->address);
         out[n].behind = r->has < 0 ? end : r->has < end ? end - r->has : 0;
         out[n].in_sync = rs->n_members ? replicas_is_member(rs, r->id) : replica_keeps_up(rs, r);
-        out[n].slow = replica_is_among(rs->slow, rs->n_slow, r->id);
+        out[n].slow = replica_is_among(rs->slow.ids, rs->slow.count, r->id);
     }
     pthread_mutex_unlock(&rs->lock);
     return n;

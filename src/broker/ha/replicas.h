@@ -140,6 +140,8 @@ void replicas_expect(struct replicas *rs, int64_t former);
 void replicas_follow(struct replicas *rs);
 /* Removes slow replicas from the in-sync set, as long as another replica and minInSyncReplicas copies remain. */
 void replicas_spare(struct replicas *rs, const int64_t *ids, size_t n);
+/* Removes replicas that cannot write (model/health.h) from the in-sync set, as long as minInSyncReplicas copies remain. */
+void replicas_shed(struct replicas *rs, const int64_t *ids, size_t n);
 /* Returns how long the fastest replica takes to copy a new message, without the network round trip; 0: unknown, or
  * nothing is being stored. */
 int64_t replicas_copy_ms(struct replicas *rs);

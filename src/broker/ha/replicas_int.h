@@ -9,6 +9,13 @@
 
 enum { FIRST_TABLES = 2 /* version of the tables at the start */ };
 
+/* Replicas that the leading controller has named in its last response to a heartbeat. */
+struct named_replicas {
+    int64_t ids[REPLICAS_MAX];
+    size_t count;
+    int64_t named_ms; /* monotonic time of that response */
+};
+
 struct replicas {
     struct broker *b;
     struct spread *times; /* histogram of the µs that replicas took to copy new messages */
@@ -28,9 +35,7 @@ struct replicas {
     _Atomic int64_t expect_until_ms; /* monotonic time until which missing replicas are expected to reconnect */
     /* Monotonic time until which a new replica is expected to join in place of one that leaves. */
     _Atomic int64_t join_until_ms;
-    int64_t slow[REPLICAS_MAX]; /* ids of slow replicas, given to replicas_spare */
-    size_t n_slow;
-    int64_t slow_ms; /* monotonic time of the last replicas_spare */
+    struct named_replicas slow, sick; /* given to replicas_spare, and to replicas_shed */
     atomic_bool whole_again;
     struct stalls stalls;
     struct digest_state *digest; /* has its own locks (digest.c) */

@@ -1,6 +1,7 @@
 /*
  * Keeps the in-sync set that the controller has agreed to, and says which one the master wants. Replicas join when they have
- * caught up. Each member delays all sends, so one that is slow, or silent while others copy, leaves if enough remain.
+ * caught up. Each member delays all sends, so one that is slow, silent while others copy, or unable to write leaves
+ * if enough remain.
  */
 #include "broker/ha/replicas_int.h"
 
@@ -8,6 +9,7 @@
 #include "broker/broker_int.h"
 #include "os/clock.h"
 #include "os/thread.h"
+#include "store/disk_watch.h"
 #include "store/replica.h"
 #include <assert.h>
 #include <inttypes.h>
@@ -19,7 +21,8 @@ enum {
     ALONE_MS = 200, /* time for which sends must have waited for one replica alone before it counts as stalled */
     COPY_OLD_NS = 1000000000,
     COPY_STUCK_US = 500000,
-    SLOW_OLD_MS = 10000,
+    NAMED_OLD_MS = 10000,
+    OWN_DISK_MS = 1000,   /* a wait for its disk from which on the master may itself be why its replicas are silent */
     FIRST_COPY_MS = 2000, /* time that a member of the in-sync set has for its first copy of the tables */
     FIRST_DIGEST_MS =
         30000,         /* time that a replica has for its first comparison, before it counts as one without digests */
@@ -106,7 +109,7 @@ void replicas_expect(struct replicas *rs, int64_t former)
 void replicas_follow(struct replicas *rs)
 {
     pthread_mutex_lock(&rs->lock);
-    rs->n_members = rs->n_slow = 0;
+    rs->n_members = rs->slow.count = rs->sick.count = 0;
     replicas_count_locked(rs);
     pthread_mutex_unlock(&rs->lock);
 }
@@ -124,14 +127,29 @@ bool replicas_is_member(const struct replicas *rs, int64_t id)
     return replica_is_among(rs->members, rs->n_members, id);
 }
 
-void replicas_spare(struct replicas *rs, const int64_t *ids, size_t n)
+static void set_named(struct replicas *rs, struct named_replicas *list, const int64_t *ids, size_t n)
 {
     assert(n <= REPLICAS_MAX);
     pthread_mutex_lock(&rs->lock);
-    memcpy(rs->slow, ids, n * sizeof *ids);
-    rs->n_slow = n;
-    rs->slow_ms = clock_mono_ms();
+    memcpy(list->ids, ids, n * sizeof *ids);
+    list->count = n;
+    list->named_ms = clock_mono_ms();
     pthread_mutex_unlock(&rs->lock);
+}
+
+static bool is_named(const struct named_replicas *list, int64_t id, int64_t now)
+{
+    return now - list->named_ms < NAMED_OLD_MS && replica_is_among(list->ids, list->count, id);
+}
+
+void replicas_spare(struct replicas *rs, const int64_t *ids, size_t n)
+{
+    set_named(rs, &rs->slow, ids, n);
+}
+
+void replicas_shed(struct replicas *rs, const int64_t *ids, size_t n)
+{
+    set_named(rs, &rs->sick, ids, n);
 }
 
 /* Returns 0 with a single replica: it would be unknown whether the replica or the master is slow. */
@@ -170,11 +188,6 @@ static bool holds_up(const struct replicas *rs, struct replica *r, int64_t now)
     return is_silent(r) && r->timed_alone_ms && now - r->timed_alone_ms >= ALONE_MS;
 }
 
-static bool is_slow(const struct replicas *rs, int64_t id, int64_t now)
-{
-    return now - rs->slow_ms < SLOW_OLD_MS && replica_is_among(rs->slow, rs->n_slow, id);
-}
-
 /* Returns whether the member should leave the in-sync set: it was reported as slow, delays sends now, or has done so
  * recently. */
 static bool is_burden(struct replicas *rs, int64_t id, int64_t now)
@@ -182,7 +195,7 @@ static bool is_burden(struct replicas *rs, int64_t id, int64_t now)
     struct replica *r = replica_find(rs, id);
     if (r && replicas_is_member(rs, id) && holds_up(rs, r, now))
         stalls_add(&rs->stalls, id, now);
-    return is_slow(rs, id, now) || stalls_rests(&rs->stalls, id, now);
+    return is_named(&rs->slow, id, now) || stalls_rests(&rs->stalls, id, now);
 }
 
 /* Returns how many members the in-sync set must keep when slow ones are removed. */
@@ -200,20 +213,40 @@ static bool holds_up_changes(struct replicas *rs, int64_t id, int64_t now)
     return r && replica_has_no_tables(r) && now - r->joined_ms >= FIRST_COPY_MS;
 }
 
-/* Removes slow members from the list `ids`. New members are at its end and are removed first, so that the in-sync set
- * does not change if some slow members have to remain. */
-static size_t spare(struct replicas *rs, int64_t *ids, size_t n, int64_t now)
+static bool is_slow(struct replicas *rs, int64_t id, int64_t now)
 {
-    size_t least = least_members(rs);
-    bool waits = rs->b->store_conf->allAckInSyncStateSet;
+    return holds_up_changes(rs, id, now) || (rs->b->store_conf->allAckInSyncStateSet && is_burden(rs, id, now));
+}
+
+static bool is_sick(struct replicas *rs, int64_t id, int64_t now)
+{
+    return is_named(&rs->sick, id, now);
+}
+
+/* Removes members for which `leaves` holds from the list `ids`, as long as `least` remain. New members are at its end and
+ * are removed first, so that the in-sync set does not change if some of them have to remain. */
+static size_t remove_members(struct replicas *rs, int64_t *ids, size_t n, size_t least,
+                             bool (*leaves)(struct replicas *rs, int64_t id, int64_t now), int64_t now)
+{
     for (size_t i = n; i > 0 && n > least; i--) {
-        int64_t id = ids[i - 1];
-        if (id == rs->self || !(holds_up_changes(rs, id, now) || (waits && is_burden(rs, id, now))))
+        if (ids[i - 1] == rs->self || !leaves(rs, ids[i - 1], now))
             continue;
         memmove(&ids[i - 1], &ids[i], (n - i) * sizeof *ids);
         n--;
     }
     return n;
+}
+
+/* Those that cannot write go first: a slow member only delays sends and changes, but with a sick one they fail. */
+static size_t spare(struct replicas *rs, int64_t *ids, size_t n, int64_t now)
+{
+    int32_t min_in_sync = rs->b->store_conf->minInSyncReplicas;
+    size_t least = min_in_sync < 1 ? 1 : (size_t)min_in_sync;
+    size_t kept = remove_members(rs, ids, n, least, is_sick, now);
+    kept = remove_members(rs, ids, kept, least_members(rs), is_slow, now);
+    assert(kept == n || kept >= least);
+    assert(replica_is_among(ids, kept, rs->self) || !replicas_is_member(rs, rs->self));
+    return kept;
 }
 
 /* Returns whether the replica can join the in-sync set: it is so close that sends would not wait for it for long. */
@@ -259,7 +292,7 @@ static size_t admit(struct replicas *rs, int64_t *ids, size_t n, int64_t now, in
 
 static enum replica_mode mode_of(const struct replicas *rs, const struct replica *r, int64_t now)
 {
-    if (!is_slow(rs, r->id, now) || replicas_is_member(rs, r->id) || rs->n_members < least_members(rs) ||
+    if (!is_named(&rs->slow, r->id, now) || replicas_is_member(rs, r->id) || rs->n_members < least_members(rs) ||
         now - r->in_sync_ms >= ROUTES_MS)
         return REPLICA_COPIES;
     return r->id == rs->former ? REPLICA_YIELDS : REPLICA_RESTS;
@@ -280,17 +313,30 @@ static void set_modes(struct replicas *rs, int64_t now)
     }
 }
 
-size_t replicas_wish(struct replicas *rs, int64_t ids[REPLICAS_MAX], bool *changed)
+/* Lists the members that keep up. If those are too few while the master waits for its own disk, all stay: the master may
+ * have to step aside, and needs one in the set to take over. */
+static size_t list_kept(struct replicas *rs, int64_t *ids, int64_t now, int64_t late)
 {
-    int64_t now = clock_mono_ms(), late = now - rs->b->store_conf->haMaxTimeSlaveNotCatchup;
     bool expected = now < atomic_load(&rs->expect_until_ms);
+    struct disk_facts disk;
     size_t n = 0;
-    pthread_mutex_lock(&rs->lock);
     for (size_t i = 0; i < rs->n_members; i++) {
         const struct replica *r = replica_find(rs, rs->members[i]);
         if (rs->members[i] == rs->self || expected || (r && r->caught_up_ms && r->caught_up_ms >= late))
             ids[n++] = rs->members[i];
     }
+    store_disk_facts(rs->b->store, &disk);
+    if (n >= least_members(rs) || disk.wait_ms < OWN_DISK_MS)
+        return n;
+    memcpy(ids, rs->members, rs->n_members * sizeof *ids);
+    return rs->n_members;
+}
+
+size_t replicas_wish(struct replicas *rs, int64_t ids[REPLICAS_MAX], bool *changed)
+{
+    int64_t now = clock_mono_ms(), late = now - rs->b->store_conf->haMaxTimeSlaveNotCatchup;
+    pthread_mutex_lock(&rs->lock);
+    size_t n = list_kept(rs, ids, now, late);
     n = admit(rs, ids, n, now, late);
     n = spare(rs, ids, n, now);
     *changed = n != rs->n_members;

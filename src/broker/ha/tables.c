@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "broker/access/access.h"
 #include "broker/broker_int.h"
+#include "broker/counts/health.h"
 #include "broker/group/request_mode.h"
 #include "broker/ha/deletions.h"
 #include "broker/saved/saved_table.h"
@@ -88,17 +89,28 @@ int tables_load(struct broker *b, struct err *err)
     return 0;
 }
 
+static int note_unsaved(struct broker *b, const struct err *why)
+{
+    health_note_unsaved(b, why);
+    return -1;
+}
+
 int broker_keep_tables(struct broker *b, struct err *err)
 {
     for (enum copied_table t = 0; t < COPIED_TABLES; t++)
         if (files[t].keep && files[t].keep(b, t, err))
-            return -1;
+            return note_unsaved(b, err);
     return 0;
 }
 
 int broker_keep_all(struct broker *b, struct err *err)
 {
-    return deletions_save_offsets(b, err) || broker_keep_tables(b, err) ? -1 : 0;
+    if (deletions_save_offsets(b, err))
+        return note_unsaved(b, err);
+    if (broker_keep_tables(b, err))
+        return -1;
+    health_note_unsaved(b, NULL);
+    return 0;
 }
 
 bool tables_save(struct broker *b)

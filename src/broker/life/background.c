@@ -10,10 +10,12 @@
 #include "broker/admin/mirror_lags.h"
 #include "broker/broker_int.h"
 #include "broker/client/consumer_manager.h"
+#include "broker/counts/health.h"
 #include "broker/counts/own_troubles.h"
 #include "broker/counts/stats.h"
 #include "broker/filter/consumer_filter.h"
 #include "broker/filter/filter_servers.h"
+#include "broker/ha/copying.h"
 #include "broker/ha/deletions.h"
 #include "broker/ha/log_identity.h"
 #include "broker/ha/long_lived.h"
@@ -103,9 +105,13 @@ void background_step(struct background *bg)
     store_stats(b->store, &st);
     stats_sample(b->stats, clock_wall_ms());
     stats_sample_gets(b->stats, st.gets_found, st.gets_missed, clock_wall_ms());
+    if (health_has_unsaved(b) && broker_keep_all(b, &err) < 0)
+        LOG_LIMITED(LOG_ERROR, "broker", "%s", err.text);
     if (clock_due(now, &bg->next_persist, b->conf->flushConsumerOffsetInterval)) {
-        if (deletions_save_offsets(b, &err) < 0)
+        if (deletions_save_offsets(b, &err) < 0) {
+            health_note_unsaved(b, &err);
             LOG_LIMITED(LOG_ERROR, "broker", "%s", err.text);
+        }
         if (pop_state_persist(b, &err) < 0)
             LOG_LIMITED(LOG_ERROR, "broker", "%s", err.text);
     }

@@ -48,6 +48,18 @@ static const char *leader_of(struct rmq_client *c, const char *address, struct e
     return arena_strz(&c->arena, all.leader_address);
 }
 
+static enum pace_part read_slow_part(const struct json *replica)
+{
+    int64_t part = json_i64(replica, "slowPart", -1);
+    struct str text = json_str(replica, "slow");
+    if (part >= 0 && part < PACE_PARTS)
+        return (enum pace_part)part;
+    /* The controllers of 0.3.0 send only the text. */
+    if (text.len && str_find(text, STR_LIT(PACE_COPY_TEXT)) >= 0)
+        return PACE_COPY;
+    return text.len && str_find(text, STR_LIT(PACE_FLUSH_TEXT)) >= 0 ? PACE_FLUSH : PACE_ANSWER;
+}
+
 static void add_copies(struct rmq_copies *to, const struct json *list, bool in_sync)
 {
     JSON_EACH(r, list)
@@ -57,6 +69,9 @@ static void add_copies(struct rmq_copies *to, const struct json *list, bool in_s
                                                    .alive = json_bool(r, "alive", false),
                                                    .in_sync = in_sync,
                                                    .slow = json_str(r, "slow"),
+                                                   .slow_part = read_slow_part(r),
+                                                   .health = health_by_name(json_str(r, "health")),
+                                                   .disk = json_str(r, "disk"),
                                                    .lacks_ms = json_i64(r, "lacksForMs", INT64_MAX)};
 }
 

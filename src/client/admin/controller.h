@@ -4,6 +4,8 @@
 #define CROCKET_CLIENT_ADMIN_CONTROLLER_H
 
 #include "client/client.h"
+#include "model/health.h"
+#include "model/pace.h"
 
 struct rmq_controllers {
     /* Group of the controllers and its leader; null views if there is no leader. */
@@ -23,8 +25,11 @@ struct rmq_copy {
     struct str broker_name, address;
     int64_t id;
     bool alive, in_sync;
-    struct str slow;  /* why the replica is slow; a null view if it is not */
-    int64_t lacks_ms; /* how long it has not been in sync; INT64_MAX: the controller does not say */
+    struct str slow; /* why the replica is slow; a null view if it is not */
+    enum pace_part slow_part;
+    enum health health; /* by its last heartbeat; HEALTH_UNKNOWN also if it is not alive */
+    struct str disk;    /* folders to which it cannot write; a null view if it can */
+    int64_t lacks_ms;   /* how long it has not been in sync; INT64_MAX: the controller does not say */
 };
 struct rmq_copies {
     struct str broker_name, master_address; /* master_address: null if there is no master */

@@ -33,7 +33,7 @@ struct console {
     struct console_conf conf;
     struct peers *peers;
     struct login *login;
-    struct health *health;
+    struct health_watch *health;
     struct http_server *server;
     struct net_listener *listener;
     struct net_listener *here; /* second listener on 127.0.0.1, if the server listens only on another address */

@@ -10,8 +10,8 @@
  *  4. A master compares the in-sync set with the offsets of its replicas, and asks the controller to change the set
  *     when they differ.
  *
- * Heartbeats also report how fast this broker is (model/pace.h), and the leading controller answers with the names of
- * slow brokers.
+ * Heartbeats also report how fast and how healthy this broker is (model/pace.h, model/health.h), and the leading
+ * controller responds with the ids of those that are slow or cannot write.
  *
  * If no controller answers, the broker tries again; a master then needs its replicas to keep its lease. If the answer to
  * a change of the in-sync set is lost, it is unknown whether the controller made the change: until the next answer,
@@ -37,6 +37,8 @@
 enum {
     CONTROLLERS_MAX = 16,
     AGAIN_MS = 500,
+    OUT_OF_SYNC_MS =
+        1000,   /* how often a replica that is not in sync asks whether it is now; its health depends on that */
     RANKS = 16, /* broker priorities below this are ranks: a broker waits rank * RANK_MS before it asks to be elected */
     RANK_MS = 2000,
     /* Time that a broker without messages waits for other brokers of a new group, which may have messages. */
@@ -140,13 +142,29 @@ static int32_t stalled_epoch(struct ha_control *c)
     return epoch;
 }
 
+static bool has_member(const struct rmq_group_state *s, int64_t id)
+{
+    for (size_t i = 0; i < s->n_members; i++)
+        if (s->members[i] == id)
+            return true;
+    return false;
+}
+
+static bool is_in_sync(struct ha_control *c)
+{
+    pthread_mutex_lock(&c->lock);
+    bool is_member = has_member(&c->now, c->id);
+    pthread_mutex_unlock(&c->lock);
+    return is_member;
+}
+
 static int64_t beat(void *arg)
 {
     struct beat *b = arg;
     struct ha_control *c = b->control;
     struct rmq_heartbeat h = {.timeout_ms = c->conf->controllerHeartBeatTimeoutMills,
                               .priority = c->conf->brokerElectionPriority};
-    struct rmq_heartbeat_response told = {STR_NULL};
+    struct rmq_heartbeat_response told = {.slow = STR_NULL, .sick = STR_NULL};
     struct err err;
     if (atomic_load(&c->leaving)) {
         end_beat(b); /* the controller notices that the connection is closed, and considers this broker dead */
@@ -155,6 +173,7 @@ static int64_t beat(void *arg)
     int64_t began = clock_mono_ns();
     bool is_slow = began - atomic_load(&c->slow_ns) < SLOW_OLD_NS;
     member_log(c->broker, &h);
+    member_health(c->broker, is_in_sync(c), &h.health);
     h.replication.stalled_epoch = stalled_epoch(c);
     h.pace.ms[PACE_ANSWER] = answer_ms(c);
     h.load = answer_time_load(&b->times, is_slow, began);
@@ -166,10 +185,9 @@ static int64_t beat(void *arg)
     int64_t rest =
         answer_time_record(&b->times, heard, h.load, began, clock_mono_ns(), c->conf->brokerHeartbeatInterval);
     bool called_slow = lists_id(told.slow, c->self.id);
-    if (!str_is_null(told.slow)) {
-        member_spare(c->broker, told.slow);
-        member_slow(c->broker, called_slow ? &h.pace : NULL);
-    }
+    member_spare(c->broker, &told);
+    if (!str_is_null(told.slow)) /* of a disk that hangs, the verdict says more */
+        member_slow(c->broker, called_slow && health_can_write(h.health.verdict) ? &h.pace : NULL);
     if (called_slow)
         atomic_store(&c->slow_ns, clock_mono_ns());
     if (heard)
@@ -294,14 +312,6 @@ static void take_state(struct ha_control *c, const struct rmq_group_state *s)
     waker_wake(c->news);
     if (c->now.master_id == c->self.id)
         count(c, c->now.members, c->now.n_members, c->now.n_members);
-}
-
-static bool has_member(const struct rmq_group_state *s, int64_t id)
-{
-    for (size_t i = 0; i < s->n_members; i++)
-        if (s->members[i] == id)
-            return true;
-    return false;
 }
 
 /* Returns whether the in-sync set has to change. Compares with the set in the controller's last answer, because earlier
@@ -549,6 +559,17 @@ static bool is_idle(struct ha_control *c)
     return !wants_change(c, ids, &n) && !atomic_load(&c->leaving) && clock_mono_ms() < c->next_look_ms;
 }
 
+/* settled: the controllers have responded, and the group has a master. */
+static int64_t until_next_look(struct ha_control *c, bool settled)
+{
+    int64_t usual = c->conf->syncBrokerMetadataPeriod;
+    if (atomic_load(&c->leaving))
+        return LEAVING_MS;
+    if (!settled)
+        return AGAIN_MS;
+    return has_member(&c->now, c->self.id) || usual < OUT_OF_SYNC_MS ? usual : OUT_OF_SYNC_MS;
+}
+
 static int64_t follow_group(void *arg)
 {
     struct ha_control *c = arg;
@@ -562,7 +583,7 @@ static int64_t follow_group(void *arg)
     complain(c, r ? &err : NULL);
     rmq_forget(&c->peer->client);
     bool settled = r == 0 && c->now.master_id >= 0;
-    int64_t rest = atomic_load(&c->leaving) ? LEAVING_MS : settled ? c->conf->syncBrokerMetadataPeriod : AGAIN_MS;
+    int64_t rest = until_next_look(c, settled);
     c->leads = settled && c->now.master_id == c->self.id;
     c->next_look_ms = clock_mono_ms() + rest;
     return c->leads && rest > MEMBERS_MS ? MEMBERS_MS : rest;

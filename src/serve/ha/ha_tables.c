@@ -4,6 +4,7 @@
 #include "serve/ha/ha_tables.h"
 
 #include "base/log.h"
+#include "broker/counts/health.h"
 #include "client/peers.h"
 #include "os/clock.h"
 #include "os/repeater.h"
@@ -143,6 +144,9 @@ static void copy_all(struct ha_tables *t, const char *master, uint64_t number)
         copy_works(t->broker, COPIED_SETTINGS);
     pthread_mutex_unlock(&t->lock);
     t->complained = r != 0;
+    /* With fixed roles there is no in-sync set. All offsets are taken only when the log has reached the master's. */
+    if (r == 0 && broker_epochs(t->broker) == NULL)
+        health_note_in_sync(t->broker, whole);
     if (r == 0 && whole)
         atomic_store(&t->copied, number);
 }

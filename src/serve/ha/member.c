@@ -6,12 +6,14 @@
 #include "serve/ha/member.h"
 
 #include "broker/access/rebuilding.h"
+#include "broker/counts/health.h"
 #include "broker/counts/own_troubles.h"
 #include "broker/ha/digest.h"
 #include "broker/ha/replicas.h"
 #include "model/refusal.h"
 #include "os/clock.h"
 #include "os/thread.h"
+#include "store/disk_watch.h"
 #include "store/replica.h"
 #include "wire/remoting/codes.h"
 #include <assert.h>
@@ -42,6 +44,8 @@ void member_check_store(struct member *m, const struct store *s)
 void member_init(struct member *m, const struct store_conf *conf)
 {
     pthread_mutex_init(&m->lock, NULL);
+    pthread_mutex_init(&m->health_lock, NULL);
+    m->health = (struct health_report){.verdict = HEALTH_CATCHING_UP};
     m->broker = NULL;
     m->lacks = false;
     m->conf = conf;
@@ -52,13 +56,32 @@ void member_init(struct member *m, const struct store_conf *conf)
 void member_free(struct member *m)
 {
     pthread_mutex_destroy(&m->lock);
+    pthread_mutex_destroy(&m->health_lock);
 }
 
 void member_set(struct member *m, struct broker *b)
 {
     pthread_mutex_lock(&m->lock);
+    pthread_mutex_lock(&m->health_lock);
     m->broker = b;
+    pthread_mutex_unlock(&m->health_lock);
     pthread_mutex_unlock(&m->lock);
+}
+
+/* A closed broker keeps the verdict that it cannot write: closing and opening it hang or fail for the same reason. */
+void member_health(struct member *m, bool is_member, struct health_report *out)
+{
+    pthread_mutex_lock(&m->health_lock);
+    if (m->broker) {
+        /* A restarted replica can be a member before it has compared its log with the master's. */
+        bool is_behind = broker_is_slave(m->broker) && replicas_may_have_more(broker_replicas(m->broker));
+        health_note_in_sync(m->broker, is_member && !is_behind);
+        broker_health(m->broker, &m->health);
+    } else if (health_can_write(m->health.verdict)) {
+        m->health = (struct health_report){.verdict = HEALTH_CATCHING_UP};
+    }
+    *out = m->health;
+    pthread_mutex_unlock(&m->health_lock);
 }
 
 void member_replicates(struct member *m, bool yes)
@@ -103,18 +126,26 @@ static int32_t flush_ms(struct member *m, const struct store *s)
     int64_t now = clock_mono_ms(), n = 0, sum = atomic_load(&t->sum), running = store_flushing_ms(s);
     for (int i = 0; i <= t->limits->n; i++)
         n += atomic_load(&t->counts[i]);
-    int32_t mean = m->last.pace.ms[PACE_FLUSH] > 0 ? m->last.pace.ms[PACE_FLUSH] : 0;
     if (n < m->flushes) /* the broker was opened again, and its counts start at 0 */
         m->flushes = m->flushed_us = 0;
     if (n > m->flushes) {
-        mean = (int32_t)((sum - m->flushed_us) / (n - m->flushes) / 1000);
+        m->flush_mean_ms = (int32_t)((sum - m->flushed_us) / (n - m->flushes) / 1000);
         m->flushes = n;
         m->flushed_us = sum;
         m->flushed_ms = now;
     } else if (now - m->flushed_ms > FLUSH_OLD_MS) {
-        mean = 0;
+        m->flush_mean_ms = 0;
     }
-    return running > mean ? (int32_t)running : mean;
+    return running > m->flush_mean_ms ? (int32_t)running : m->flush_mean_ms;
+}
+
+/* Returns how long sends wait for the disk: for syncs only with synchronous flush, but always for appends. */
+static int32_t disk_ms(struct member *m, const struct store *s)
+{
+    struct disk_facts disk;
+    store_disk_facts(s, &disk);
+    int32_t ms = store_sync_flush(s) ? flush_ms(m, s) : 0;
+    return disk.append_ms > ms ? (int32_t)disk.append_ms : ms;
 }
 
 /* Fills in how long flushes and copies take. If messages are acknowledged before all replicas in sync have them, both
@@ -124,7 +155,7 @@ static void look_at_pace(struct member *m, struct pace *p)
 {
     const struct store *s = broker_store(m->broker);
     bool waits = broker_store_configuration(m->broker)->allAckInSyncStateSet;
-    p->ms[PACE_FLUSH] = !waits ? PACE_UNKNOWN : store_sync_flush(s) ? flush_ms(m, s) : 0;
+    p->ms[PACE_FLUSH] = waits ? disk_ms(m, s) : PACE_UNKNOWN;
     p->ms[PACE_COPY] = waits ? (int32_t)replicas_copy_ms(broker_replicas(m->broker)) : PACE_UNKNOWN;
 }
 
@@ -172,18 +203,26 @@ size_t member_wish(struct member *m, int64_t ids[RMQ_MEMBERS_MAX], bool *changed
     return n;
 }
 
-void member_spare(struct member *m, struct str slow)
+/* Reads a list such as "1;3;". */
+static size_t read_ids(struct str list, int64_t ids[RMQ_MEMBERS_MAX])
 {
-    int64_t ids[RMQ_MEMBERS_MAX];
     size_t n = 0;
     struct str one;
-    while (n < RMQ_MEMBERS_MAX && str_split(&slow, ';', &one))
+    while (n < RMQ_MEMBERS_MAX && str_split(&list, ';', &one))
         n += str_to_i64(one, &ids[n]);
+    return n;
+}
+
+void member_spare(struct member *m, const struct rmq_heartbeat_response *told)
+{
+    int64_t ids[RMQ_MEMBERS_MAX];
     if (pthread_mutex_trylock(&m->lock))
         return;
     struct replicas *rs = replicas_of(m);
-    if (rs)
-        replicas_spare(rs, ids, n);
+    if (rs && !str_is_null(told->slow))
+        replicas_spare(rs, ids, read_ids(told->slow, ids));
+    if (rs && !str_is_null(told->sick))
+        replicas_shed(rs, ids, read_ids(told->sick, ids));
     pthread_mutex_unlock(&m->lock);
 }
 

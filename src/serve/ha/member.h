@@ -19,11 +19,16 @@ struct member {
     pthread_mutex_t lock;      /* also held while the broker changes its role */
     struct broker *broker;     /* NULL while no broker is open */
     struct rmq_heartbeat last; /* last known state of the broker's log */
+    /* A change of the role can hang with the disk, so the health has a lock of its own, which is never held for long.
+     * `broker` changes only with both. */
+    pthread_mutex_t health_lock;
+    struct health_report health; /* the last one */
     atomic_bool
         lacks; /* after a power failure or damage the log may lack messages, also when the broker is opened again */
     /* Values of the last check that found new flushes of the log: number of flushes, their total time, and time of the
      * check. */
     int64_t flushes, flushed_us, flushed_ms;
+    int32_t flush_mean_ms;
     const struct store_conf *conf;
     /* Not guarded by the lock. */
     _Atomic int64_t stalled_ms;     /* monotonic time since which the open broker does not replicate; 0: it does */
@@ -43,6 +48,9 @@ void member_set(struct member *m, struct broker *b);
  * the role. */
 void member_log(struct member *m, struct rmq_heartbeat *out);
 
+/* Returns the broker's health. is_member: it is in the in-sync set, by the controllers' last response. Never waits. */
+void member_health(struct member *m, bool is_member, struct health_report *out);
+
 /* Notes whether the broker replicates from a master. */
 void member_replicates(struct member *m, bool yes);
 
@@ -51,8 +59,8 @@ void member_replicates(struct member *m, bool yes);
 /* Lists the ids of the brokers that should be in the in-sync set, and returns their number. *changed becomes true if
  * the current set is different. */
 size_t member_wish(struct member *m, int64_t ids[RMQ_MEMBERS_MAX], bool *changed);
-/* Sets the ids of slow brokers, as "1;3;": they leave the in-sync set as long as there are enough others. */
-void member_spare(struct member *m, struct str slow);
+/* Takes the controllers' lists of slow and sick brokers: they leave the in-sync set as long as there are enough others. */
+void member_spare(struct member *m, const struct rmq_heartbeat_response *told);
 /* Sets the brokers that must have a message before it is acknowledged. The first `sure` of them are certainly in the
  * controller's in-sync set. */
 void member_count(struct member *m, int64_t self, const int64_t *ids, size_t n, size_t sure);

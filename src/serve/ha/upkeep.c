@@ -6,6 +6,7 @@
 #include "os/clock.h"
 #include "serve/ha/broker_server_int.h"
 #include "serve/ha/ha_control.h"
+#include "store/disk_watch.h"
 #include "store/replica.h"
 #include "store/store.h"
 #include <errno.h>
@@ -90,6 +91,7 @@ int upkeep_start(struct broker_server *s, struct err *err)
     if (s->control == NULL)
         return 0;
     s->acknowledged = 0;
+    store_probe_disk(store);
     member_check_store(&s->member, store);
     save_lacks(s);
     /* The saved offset lags, as the other replicas may lose power together with this one. It has not lost power. */

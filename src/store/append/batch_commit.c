@@ -224,7 +224,7 @@ static void append_all(struct store_batch *b)
         return;
     }
     int64_t locked_ns = clock_mono_ns();
-    atomic_store_explicit(&s->append.since, since, memory_order_relaxed);
+    disk_timer_begin(&s->disk.append, since);
     b->store_time = stamp(s);
     for (size_t i = 0; i < b->n_queues; i++)
         b->queues[i].base = cq_next(b->queues[i].q);
@@ -245,10 +245,10 @@ static void append_all(struct store_batch *b)
         if ((s->older || s->cleaner.keeper) && s->append.last_time - s->fs->now_ms(s->fs) < AHEAD_MS)
             s->append.last_time++;
     }
-    atomic_store_explicit(&s->append.since, 0, memory_order_relaxed);
-    int64_t held_ns = clock_mono_ns() - locked_ns;
+    int64_t ended_ns = clock_mono_ns();
+    disk_timer_end(&s->disk.append, ended_ns / 1000000);
     pthread_mutex_unlock(&s->append.lock);
-    stat_add(&s->stats.put_lock_ns, held_ns);
+    stat_add(&s->stats.put_lock_ns, ended_ns - locked_ns);
 }
 
 static void tell_arrivals(struct store_batch *b)
@@ -305,9 +305,9 @@ static void reset(struct store_batch *b)
     }
 }
 
-static bool is_overdue(const struct store *s, const _Atomic int64_t *since)
+static bool is_overdue(const struct store *s, const struct disk_timer *t)
 {
-    int64_t begun = atomic_load_explicit(since, memory_order_relaxed);
+    int64_t begun = atomic_load_explicit(&t->since, memory_order_relaxed);
     return begun && clock_mono_ms() - begun >= s->conf.osPageCacheBusyTimeOutMills;
 }
 
@@ -315,10 +315,10 @@ static bool is_overdue(const struct store *s, const _Atomic int64_t *since)
  * sync, they would wait until they time out, and event loops would wait for the append lock. */
 const char *store_busy(const struct store *s)
 {
-    if (is_overdue(s, &s->append.since))
+    if (is_overdue(s, &s->disk.append))
         return "[PC_SYNCHRONIZED]broker busy, start flow control for a while: the disk holds up an append to the "
                "commit log (osPageCacheBusyTimeOutMills)";
-    if (s->sync_flush && is_overdue(s, &s->flusher.sync_since))
+    if (s->sync_flush && is_overdue(s, &s->disk.sync))
         return "[PC_SYNCHRONIZED]broker busy, start flow control for a while: the disk holds up a sync of the "
                "commit log (osPageCacheBusyTimeOutMills)";
     return NULL;

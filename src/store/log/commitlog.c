@@ -267,15 +267,23 @@ int clog_append(struct commitlog *log, const void *data, size_t n, bool roll)
     return 0;
 }
 
+int clog_error(const struct commitlog *log)
+{
+    if (atomic_load(&log->torn_to)) {
+        int problem = atomic_load_explicit(&log->problem, memory_order_relaxed);
+        return problem ? problem : -EIO;
+    }
+    return have_next(log) || clog_room(log) > log->segment_size / 8 ? 0 : atomic_load(&log->prepare_error);
+}
+
 const char *clog_problem(const struct commitlog *log)
 {
-    if (atomic_load(&log->torn_to))
-        return atomic_load_explicit(&log->problem, memory_order_relaxed) == -ENOSPC ? "the disk is full"
-                                                                                    : "writing the commit log failed";
-    if (have_next(log) || clog_room(log) > log->segment_size / 8)
+    int error = clog_error(log);
+    if (error == 0)
         return NULL;
-    int why = atomic_load(&log->prepare_error);
-    return why == -ENOSPC ? "the disk is full" : why ? "the next commit log file cannot be created" : NULL;
+    if (error == -ENOSPC)
+        return "the disk is full";
+    return atomic_load(&log->torn_to) ? "writing the commit log failed" : "the next commit log file cannot be created";
 }
 
 void clog_on_need(struct commitlog *log, void (*fn)(void *arg), void *arg)

@@ -94,6 +94,7 @@ void clog_prewrite(struct commitlog *log);
 void clog_reclaim(struct commitlog *log);
 /* Returns why appends are refused now; NULL: they are not. */
 const char *clog_problem(const struct commitlog *log);
+int clog_error(const struct commitlog *log); /* the same as a negative errno value; 0: none */
 
 /* Makes the log below `target` durable. An error is final: the data may be lost. */
 int clog_sync(struct commitlog *log, int64_t target);

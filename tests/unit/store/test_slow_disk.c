@@ -80,7 +80,7 @@ static void a_stalled_append_refuses_the_others_early(void **state)
     struct sender stalled = {.f = &f, .n = 1};
     struct thread t = {0};
     assert_int_equal(thread_start(&t, "stalled", send_stalled, &stalled), 0);
-    while (atomic_load(&f.s->append.since) == 0)
+    while (atomic_load(&f.s->disk.append.since) == 0)
         sched_yield();
     int64_t begin = clock_mono_ms();
     /* The first one waits for a moment, those behind it do not wait at all. */

@@ -108,12 +108,8 @@ static void check_known(struct doctor *d, const struct rmq_copies *groups, size_
     }
 }
 
-static enum trouble_id why_slow(struct str text)
-{
-    return str_find(text, STR_LIT(PACE_COPY_TEXT)) >= 0    ? TROUBLE_COPIES_SLOW
-           : str_find(text, STR_LIT(PACE_FLUSH_TEXT)) >= 0 ? TROUBLE_DISK_SLOW
-                                                           : TROUBLE_BROKER_SLOW;
-}
+static const enum trouble_id why_slow[PACE_PARTS] = {
+    [PACE_FLUSH] = TROUBLE_DISK_SLOW, [PACE_COPY] = TROUBLE_COPIES_SLOW, [PACE_ANSWER] = TROUBLE_BROKER_SLOW};
 
 static bool has_said_why(const struct doctor *d, struct str address)
 {
@@ -128,7 +124,7 @@ static void check_copy(struct doctor *d, const struct rmq_copies *group, const s
     if (!r->alive || (!r->in_sync && look_among(&d->brokers, r->address) == NULL))
         check_silent(d, group, r, leader, m);
     else if (!str_is_null(r->slow))
-        doctor_finds(d, why_slow(r->slow), OF(group->broker_name), OF(r->address), OF(r->slow));
+        doctor_finds(d, why_slow[r->slow_part], OF(group->broker_name), OF(r->address), OF(r->slow));
     else if (!r->in_sync && r->lacks_ms >= LASTS_MS && group->master_id >= 0 && !has_said_why(d, r->address))
         doctor_finds(d, TROUBLE_REPLICA_LACKS, OF(group->broker_name), OF(r->address));
 }

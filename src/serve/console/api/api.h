@@ -16,7 +16,7 @@
 #include "model/json_fields.h"
 #include "wire/http/server.h"
 
-struct health;
+struct health_watch;
 struct rmq_progress;
 
 /* A call of the API. Its function writes members of the JSON answer to `out`. If it returns -1, the answer is `err`
@@ -24,7 +24,7 @@ struct rmq_progress;
 struct api {
     struct rmq_client *client;
     struct str user; /* the logged-in user; null: no login is needed */
-    struct health *health;
+    struct health_watch *health;
     const struct http_request *request;
     const struct json *given; /* JSON body of a request that changes something */
     struct jw out;
@@ -139,8 +139,8 @@ API_CALLS(API_CALL)
  *
  * Threads: the functions may be called on any thread that may block.
  */
-struct health *health_new(void);
-void health_free(struct health *h); /* accepts NULL; call it when no request is running */
+struct health_watch *health_new(void);
+void health_free(struct health_watch *h); /* accepts NULL; call it when no request is running */
 
 /* Most bytes of a message body in the API's answers: in a list of messages, and for a single message. */
 enum { API_BODY = 64 * 1024, API_BODY_WHOLE = 8 << 20 };

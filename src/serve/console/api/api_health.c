@@ -24,15 +24,15 @@ struct user_view {
     bool well;
 };
 
-struct health {
+struct health_watch {
     pthread_mutex_t lock;
     pthread_cond_t news;
     struct user_view *all;
 };
 
-struct health *health_new(void)
+struct health_watch *health_new(void)
 {
-    struct health *h = calloc(1, sizeof *h);
+    struct health_watch *h = calloc(1, sizeof *h);
     if (h == NULL)
         return NULL;
     pthread_mutex_init(&h->lock, NULL);
@@ -40,7 +40,7 @@ struct health *health_new(void)
     return h;
 }
 
-void health_free(struct health *h)
+void health_free(struct health_watch *h)
 {
     if (h == NULL)
         return;
@@ -57,7 +57,7 @@ void health_free(struct health *h)
 }
 
 /* Returns the user's entry, and adds it if necessary. Returns NULL if out of memory. The caller holds the lock. */
-static struct user_view *seen_by(struct health *h, struct str user)
+static struct user_view *seen_by(struct health_watch *h, struct str user)
 {
     for (struct user_view *s = h->all; s; s = s->next)
         if (str_eqz(user, s->user))
@@ -98,7 +98,7 @@ static bool write_findings(struct buf *out, const struct findings *found)
 
 static void look_at_cluster(struct api *a, struct user_view *s)
 {
-    struct health *h = a->health;
+    struct health_watch *h = a->health;
     struct findings found;
     struct buf text = {0};
     struct err err = {0};
@@ -130,7 +130,7 @@ static bool is_older(const struct user_view *s, int64_t ms)
 
 int api_health(struct api *a)
 {
-    struct health *h = a->health;
+    struct health_watch *h = a->health;
     pthread_mutex_lock(&h->lock);
     struct user_view *s = seen_by(h, a->user);
     while (s && s->looks && is_older(s, OLD_MS))

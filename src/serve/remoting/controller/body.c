@@ -70,22 +70,32 @@ void controller_write_elected(struct buf *out, const struct controller *c, const
     jw_end_object(&w);
 }
 
+static void write_health(struct jw *w, const struct controller *c, const struct replica_set *s, int64_t id)
+{
+    const struct health_report *health = controller_health(c, s->name, id);
+    char slow[ASIDE_TEXT];
+    enum pace_part part = controller_why_slow(c, s->name, id, slow);
+    if (*slow)
+        jw_members(w, JW("slow", str_from(slow)), JW("slowPart", (int64_t)part));
+    if (health)
+        jw_kstr(w, "health", str_from(health_name(health->verdict)));
+    if (health && *health->disk)
+        jw_kstr(w, "disk", str_from(health->disk));
+}
+
 static void write_replicas(struct jw *w, const char *key, const struct controller *c, const struct replica_set *s,
                            bool in_sync)
 {
     jw_karray(w, key);
     for (size_t i = 0; i < s->count; i++) {
         const struct set_replica *r = &s->replicas[i];
-        char slow[ASIDE_TEXT];
         if (id_set_has(&s->in_sync, r->id) != in_sync)
             continue;
-        controller_why_slow(c, s->name, r->id, slow);
         jw_begin_object(w);
         jw_members(w, JW_BOOL("alive", controller_is_alive(c, s, r->id)), JW("brokerAddress", r->address),
                    JW("brokerId", r->id), JW("brokerName", s->name));
         /* Java's controllers do not have these members. */
-        if (*slow)
-            jw_kstr(w, "slow", str_from(slow));
+        write_health(w, c, s, r->id);
         if (!in_sync)
             jw_ki64(w, "lacksForMs", controller_lacks_ms(c, s->name, r->id));
         jw_end_object(w);

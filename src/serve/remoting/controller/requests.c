@@ -249,8 +249,9 @@ static void heartbeat(struct rem_request *rq, const void *header)
         .pace = {{[PACE_FLUSH] = some_ms(h->flush_ms),
                   [PACE_COPY] = some_ms(h->copy_ms),
                   [PACE_ANSWER] = some_ms(h->answer_ms)}},
+        .health = {health_by_name(h->health), some_ms(h->disk_wait_ms), h->disk_is_nearly_full},
     };
-    struct buf slow = {0};
+    struct buf slow = {0}, sick = {0};
     struct refusal no;
     if (face_refused(rq, time_check("heartbeatTimeoutMills", b.timeout_ms, &no), &no))
         return;
@@ -260,15 +261,20 @@ static void heartbeat(struct rem_request *rq, const void *header)
     }
     if (h->cluster_name.len < sizeof b.cluster)
         snprintf(b.cluster, sizeof b.cluster, "%.*s", STR_ARG(h->cluster_name));
-    int32_t master_epoch = controller_heartbeat(controller_of(rq), h->broker_name, h->broker_id, &b);
-    bool leads = b.measures && controller_slow(controller_of(rq), h->broker_name, &slow);
+    if (h->disk.len)
+        snprintf(b.health.disk, sizeof b.health.disk, "%.*s", STR_ARG(h->disk));
+    struct broker_heartbeat_resp told = {.slow_brokers = STR_NULL, .sick_brokers = STR_NULL};
+    told.master_epoch = controller_heartbeat(controller_of(rq), h->broker_name, h->broker_id, &b);
+    if (controller_burdens(controller_of(rq), h->broker_name, &slow, &sick)) {
+        told.slow_brokers = b.measures ? buf_str(&slow) : STR_NULL;
+        told.sick_brokers = buf_str(&sick);
+    }
     if (b.measures || h->process) /* Crocket's; the body is a load, with which it measures its network */
-        rem_reply_header(rq, &broker_heartbeat_resp_schema,
-                         &(struct broker_heartbeat_resp){leads ? buf_str(&slow) : STR_NULL, master_epoch},
-                         rq->cmd->body);
+        rem_reply_header(rq, &broker_heartbeat_resp_schema, &told, rq->cmd->body);
     else
         rem_reply(rq, RESP_SUCCESS, "Heart beat success");
     buf_free(&slow);
+    buf_free(&sick);
 }
 
 static void get_metadata(struct rem_request *rq, const void *header)

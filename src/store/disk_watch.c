@@ -1,0 +1,108 @@
+/*
+ * A disk that hangs often works for an instant in between. So a long call is remembered after its end, and the memory
+ * fades at half the speed of the clock: the longer the disk has hung, the longer it takes to count as working again.
+ */
+#include <errno.h>
+
+#include "base/log.h"
+#include "model/disk_limits.h"
+#include "os/clock.h"
+#include "store/clean.h"
+#include "store/store_int.h"
+
+enum {
+    REMEMBER_MAX_MS = 10000,
+    FADING = 2,
+    /* Limit for syncs that no send waits for. Under load a working disk needs seconds for them. */
+    BACKGROUND_SYNC_MS = 5000,
+    /* Sends are refused for osPageCacheBusyTimeOutMills before the disk counts as hanging; at least for this long. */
+    REFUSED_LEAST_MS = 1000,
+    PROBE_MS = 900, /* a little less than the preparer's interval */
+};
+
+/* Less than the gap to diskSpaceCleanForciblyRatio, around which a disk stays that deletes early to make room. */
+#define NEARLY_FULL_MARGIN 0.025
+
+void disk_timer_remember(struct disk_timer *t, int64_t took_ms, int64_t now)
+{
+    int64_t forgotten = now + FADING * (took_ms < REMEMBER_MAX_MS ? took_ms : REMEMBER_MAX_MS);
+    if (forgotten > t->forgotten)
+        t->forgotten = forgotten;
+}
+
+int64_t disk_timer_running_ms(const struct disk_timer *t)
+{
+    int64_t since = atomic_load_explicit(&t->since, memory_order_acquire);
+    return since ? clock_mono_ms() - since : 0;
+}
+
+static void look_at_timer(const struct disk_timer *t, int64_t limit_ms, struct disk_facts *out)
+{
+    int64_t running = disk_timer_running_ms(t);
+    int64_t remembered = (t->forgotten - clock_mono_ms()) / FADING;
+    int64_t wait_ms = running > remembered ? running : remembered;
+    if (wait_ms > out->wait_ms)
+        out->wait_ms = wait_ms;
+    out->is_overdue |= wait_ms >= limit_ms;
+}
+
+static void look_at_error(int error, struct disk_facts *out)
+{
+    if (error == -ENOSPC || error == -EDQUOT)
+        out->is_full = true;
+    else if (error)
+        out->fails = true;
+}
+
+void store_disk_facts(const struct store *s, struct disk_facts *out)
+{
+    const struct disk_watch *w = &s->disk;
+    uint32_t flags = atomic_load(&s->flags);
+    int64_t busy_ms = s->conf.osPageCacheBusyTimeOutMills;
+    int64_t append_limit = 2 * (busy_ms > REFUSED_LEAST_MS ? busy_ms : REFUSED_LEAST_MS);
+    int64_t sync_limit = s->sync_flush || append_limit > BACKGROUND_SYNC_MS ? append_limit : BACKGROUND_SYNC_MS;
+    *out = (struct disk_facts){.append_ms = disk_timer_running_ms(&w->append),
+                               .is_full = flags & STORE_DISK_FULL,
+                               .is_nearly_full = w->is_nearly_full,
+                               .fails = (flags & (STORE_QUEUE_ERROR | STORE_INDEX_ERROR)) || atomic_load(&s->dead),
+                               .folders = clog_dirs_text(s->log)};
+    look_at_timer(&w->append, append_limit, out);
+    look_at_timer(&w->sync, sync_limit, out);
+    look_at_timer(&w->probe, sync_limit, out);
+    look_at_error(clog_error(s->log), out);
+    look_at_error(w->probe_error, out);
+}
+
+/* ---- the probe ---- */
+
+void store_probe_disk(struct store *s)
+{
+    s->disk.probes = true;
+}
+
+/* As for the cleaner, the log is as full as the emptiest of its folders. */
+static bool is_nearly_full(struct store *s)
+{
+    double limit = disk_limit_refuses(s->conf.diskSpaceWarningLevelRatio) - NEARLY_FULL_MARGIN, used;
+    bool has_room = false;
+    for (size_t i = 0; store_log_dir(s, i, &used); i++)
+        has_room |= used <= limit;
+    return !has_room || clean_disk_ratio(s->fs, s->conf.storePathRootDir) > limit;
+}
+
+void disk_probe_step(struct store *s)
+{
+    struct disk_watch *w = &s->disk;
+    if (!w->probes || atomic_load(&s->dead))
+        return;
+    w->is_nearly_full = is_nearly_full(s);
+    int64_t now = clock_mono_ms();
+    if (w->probe_error == 0 && (now - w->synced_ms < PROBE_MS || w->sync.since))
+        return;
+    disk_timer_begin(&w->probe, now);
+    int r = sync_mark_probe(&s->sync_mark, s->fs);
+    disk_timer_end(&w->probe, clock_mono_ms());
+    if (r)
+        LOG_LIMITED(LOG_ERROR, "store", "cannot write to %s: %s", s->abort_path, strerror(-r));
+    w->probe_error = r;
+}
