@@ -23,6 +23,8 @@ PATIENCE_S = 60
 BLOCKS = re.findall(r"^```python\n(.*?)^```$", (Path(__file__).parents[4] / "docs/python-client.md").read_text(), re.S | re.M)
 FILES = {block.split()[1]: block for block in BLOCKS if block.startswith("# ")}
 PROGRAMS = [block for block in BLOCKS if not block.startswith("# ")]
+# Unbuffered, print() writes each word apart, and threads mix their lines.
+WHOLE_LINES = "import sys; sys.stdout.reconfigure(line_buffering=True, write_through=False)\n"
 # For each program: the last line that it prints, and the exit code after SIGTERM if it does not end by itself.
 ENDS = [
     ("received Hello, world", None),
@@ -30,7 +32,7 @@ ENDS = [
     ("handling 17", 0),
     ("shipping 17", -15),
     ("archiving [12]", -15),
-    ("labelling.*17.*", -15),
+    ("labelling 17", -15),
     ("booking 17", -15),
     (r"received \d+", None),
 ]
@@ -45,7 +47,7 @@ def test_a_program(crocket_server, number):
     last, code = ENDS[number]
     with Producer() as producer:
         producer.send_batch([Message("orders", "no JSON"), Message("orders", "17", tag="books")])
-    command = ["timeout", "--preserve-status", str(PATIENCE_S), sys.executable, "-u", "-c", PROGRAMS[number]]
+    command = ["timeout", "--preserve-status", str(PATIENCE_S), sys.executable, "-c", WHOLE_LINES + PROGRAMS[number]]
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as program:
         assert any(re.fullmatch(last, line.strip()) for line in program.stdout)
         if code is not None:
