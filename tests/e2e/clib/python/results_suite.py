@@ -474,7 +474,7 @@ def test_the_exit_waits_after_an_interrupted_close(crocket_server, topic):
 @pytest.mark.filterwarnings("ignore:.*fork:DeprecationWarning")
 def test_a_forked_child_exits_although_a_thread_held_locks(topic):
     def hold(wait):
-        with consumer._consumer.lock, consumer._ended._cond, producer._producer.lock:
+        with consumer._consumer.lock, producer._producer.lock:
             wait()
 
     with Consumer("g", "t") as consumer, Producer() as producer, in_another_thread(hold):
@@ -509,6 +509,44 @@ def test_result_leaves_the_lock_of_a_pending_future_to_its_send(crocket_server, 
         finally:
             sys.setprofile(None)
     assert not held
+
+
+def test_wait_ends_after_a_signal_that_goes_to_the_thread_of_a_handler(topic):
+    def handle(message):
+        if message.body == b"a":
+            while sys._current_frames()[threading.main_thread().ident].f_code.co_name != "wait":
+                time.sleep(0.01)
+            signal.raise_signal(signal.SIGTERM)
+
+    before, end = signal.signal(signal.SIGTERM, lambda *_: sys.exit()), time.monotonic() + PATIENCE_S
+    try:
+        with pytest.raises(SystemExit), Consumer("g", "t") as consumer:
+            consumer.consume(handle)
+            consumer.wait(PATIENCE_S)
+    finally:
+        signal.signal(signal.SIGTERM, before)
+    assert time.monotonic() < end
+
+
+def test_a_signal_handler_can_close_a_consumer_anywhere_in_wait(crocket_server):
+    """The profiler runs where such a handler can."""
+    for place in range(12):
+        with Consumer("g") as consumer:
+            events = iter(range(place))
+            sys.setprofile(lambda *_, events=events, consumer=consumer: next(events, None) is None and consumer.close())
+            try:
+                consumer.wait(0.05)
+            finally:
+                sys.setprofile(None)
+
+
+def test_close_ends_every_wait(crocket_server):
+    with concurrent.futures.ThreadPoolExecutor(3) as pool:
+        with Consumer("g") as consumer:
+            waits = [pool.submit(consumer.wait, timeout) for timeout in (None, None, 2 * PATIENCE_S)]
+            consumer.wait(1.2)
+            assert not any(wait.done() for wait in waits)
+        assert [wait.result(PATIENCE_S) for wait in waits] == [None] * 3
 
 
 def test_a_message_whose_constructor_was_interrupted_ends_quietly():
