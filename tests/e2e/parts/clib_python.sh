@@ -110,7 +110,7 @@ clib_python_end() {
         pid=$(cat "$log.pid")
         if wait "$pid"; then pass "$(cat "$log.name")"; else
             fail "$(cat "$log.name")"
-            show_tail "$log" 40
+            show_tail "$log" 150
         fi
         forget_pid "$pid"
     done

@@ -1,5 +1,6 @@
 """The unmodified package rocketmq-client-python 2.0.0 on our librocketmq.so. NAMESRV is the name server."""
 
+import faulthandler
 import http.server
 import os
 import threading
@@ -141,4 +142,5 @@ class Cases(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    faulthandler.dump_traceback_later(900, exit=True)  # a hang shows its stacks; conftest.py is only for pytest
     unittest.main()

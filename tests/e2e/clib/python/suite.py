@@ -1,6 +1,7 @@
 """The package crocket. NAMESRV_ADDR is the name server; its broker recalls messages and checks transactions every second."""
 
 import asyncio
+import faulthandler
 import itertools
 import pickle
 import threading
@@ -260,4 +261,5 @@ class Asyncio(unittest.IsolatedAsyncioTestCase):
 
 
 if __name__ == "__main__":
+    faulthandler.dump_traceback_later(900, exit=True)  # a hang shows its stacks; conftest.py is only for pytest
     unittest.main()
