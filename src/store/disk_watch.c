@@ -62,7 +62,7 @@ void store_disk_facts(const struct store *s, struct disk_facts *out)
     int64_t append_limit = 2 * (busy_ms > REFUSED_LEAST_MS ? busy_ms : REFUSED_LEAST_MS);
     int64_t sync_limit = s->sync_flush || append_limit > BACKGROUND_SYNC_MS ? append_limit : BACKGROUND_SYNC_MS;
     *out = (struct disk_facts){.append_ms = disk_timer_running_ms(&w->append),
-                               .is_full = flags & STORE_DISK_FULL,
+                               .is_full = (flags & STORE_DISK_FULL) || w->is_full,
                                .is_nearly_full = w->is_nearly_full,
                                .fails = (flags & (STORE_QUEUE_ERROR | STORE_INDEX_ERROR)) || atomic_load(&s->dead),
                                .folders = clog_dirs_text(s->log)};
@@ -81,13 +81,13 @@ void store_probe_disk(struct store *s)
 }
 
 /* As for the cleaner, the log is as full as the emptiest of its folders. */
-static bool is_nearly_full(struct store *s)
+static double used_ratio(struct store *s)
 {
-    double limit = disk_limit_refuses(s->conf.diskSpaceWarningLevelRatio) - NEARLY_FULL_MARGIN, used;
-    bool has_room = false;
+    double log = -1, used, queues = clean_disk_ratio(s->fs, s->conf.storePathRootDir);
     for (size_t i = 0; store_log_dir(s, i, &used); i++)
-        has_room |= used <= limit;
-    return !has_room || clean_disk_ratio(s->fs, s->conf.storePathRootDir) > limit;
+        if (used >= 0 && (log < 0 || used < log))
+            log = used;
+    return log > queues ? log : queues;
 }
 
 void disk_probe_step(struct store *s)
@@ -95,7 +95,10 @@ void disk_probe_step(struct store *s)
     struct disk_watch *w = &s->disk;
     if (!w->probes || atomic_load(&s->dead))
         return;
-    w->is_nearly_full = is_nearly_full(s);
+    /* The cleaner looks only every 10 s, and not in the first minute. So a master moves before it refuses sends. */
+    double used = used_ratio(s), limit = disk_limit_refuses(s->conf.diskSpaceWarningLevelRatio);
+    w->is_nearly_full = used > limit - NEARLY_FULL_MARGIN;
+    w->is_full = used > limit;
     int64_t now = clock_mono_ms();
     if (w->probe_error == 0 && (now - w->synced_ms < PROBE_MS || w->sync.since))
         return;

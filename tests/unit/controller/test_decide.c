@@ -771,6 +771,80 @@ static void a_master_does_not_go_back_to_a_slow_machine(void **state)
     free_group(&g);
 }
 
+static void report(struct group *g, int64_t id, enum health verdict)
+{
+    const struct live_broker b = {.timeout_ms = HEARTBEAT_TIMEOUT_MS,
+                                  .epoch = 1,
+                                  .max_offset = 100,
+                                  .priority = id,
+                                  .measures = true,
+                                  .has_acknowledged = true,
+                                  .replication.min_in_sync = 2,
+                                  .health = {verdict}};
+    assert_true(live_heard(&g->live, NAME, id, &b, g->now));
+}
+
+static struct group three_healthy(void)
+{
+    struct group g = three();
+    for (int id = 1; id <= 3; id++)
+        report(&g, id, HEALTH_OK);
+    const struct controller_request all = {
+        .wish = WISH_IN_SYNC, .id = 1, .master_epoch = 1, .in_sync_epoch = 2, .ids = {(int64_t[]){1, 2, 3}, 3}};
+    assert_int_equal(wish(&g, all), REFUSED_NOT);
+    return g;
+}
+
+static void a_sick_master_yields_and_leaves_the_set(void **state)
+{
+    const struct controller_request aside = {.wish = WISH_ASIDE}, back = {.wish = WISH_RETURN};
+    struct group g = three_healthy();
+    report(&g, 1, HEALTH_DISK_FULL);
+    assert_int_equal(wish(&g, aside), REFUSED_NOT);
+    assert_int_equal(set(&g)->master, 2);
+    assert_int_equal(set(&g)->in_sync.count, 2);
+    assert_false(id_set_has(&set(&g)->in_sync, 1) || id_set_has(&set(&g)->complete, 1));
+    assert_int_equal(alter(&g, 2, 2, 4, 1, 2), REFUSED_NOT); /* as 3 has died */
+    assert_int_equal(wish(&g, back), REFUSED_CONTROLLER_MASTER_STILL_EXIST);
+    report(&g, 1, HEALTH_OK);
+    assert_int_equal(wish(&g, back), REFUSED_NOT);
+    free_group(&g);
+}
+
+static void a_sick_master_yields_only_to_a_healthy_replica_in_sync(void **state)
+{
+    const struct controller_request aside = {.wish = WISH_ASIDE};
+    struct group g = three();
+    report(&g, 1, HEALTH_TABLES_UNSAVED);
+    report(&g, 3, HEALTH_OK);
+    for (enum health h = 0; h < HEALTHS; h++) {
+        report(&g, 2, h);
+        if (h != HEALTH_OK)
+            assert_int_equal(wish(&g, aside), REFUSED_CONTROLLER_MASTER_STILL_EXIST);
+    }
+    report(&g, 2, HEALTH_OK);
+    struct live_broker master = *live_get(&g.live, NAME, 1);
+    master.has_acknowledged = false; /* its sends do not wait for all members */
+    assert_true(live_heard(&g.live, NAME, 1, &master, g.now));
+    assert_int_equal(wish(&g, aside), REFUSED_CONTROLLER_MASTER_STILL_EXIST);
+    report(&g, 1, HEALTH_TABLES_UNSAVED);
+    assert_int_equal(wish(&g, aside), REFUSED_NOT);
+    assert_int_equal(set(&g)->master, 2);
+    assert_true(id_set_has(&set(&g)->in_sync, 1)); /* the set would be too small without it */
+    free_group(&g);
+}
+
+static void an_election_prefers_a_broker_that_can_write(void **state)
+{
+    struct group g = three_healthy();
+    g.now += HEARTBEAT_TIMEOUT_MS + 1;
+    report(&g, 2, HEALTH_DISK_HANGS);
+    report(&g, 3, HEALTH_OK);
+    assert_int_equal(elect(&g, NO_BROKER), REFUSED_NOT);
+    assert_int_equal(set(&g)->master, 3);
+    free_group(&g);
+}
+
 static void a_snapshot_holds_everything(void **state)
 {
     struct group g = three();
@@ -867,6 +941,9 @@ int main(void)
         cmocka_unit_test(a_slow_master_does_not_hand_over_to_a_restarted_replica),
         cmocka_unit_test(a_longer_log_wins_although_its_broker_has_lost_power),
         cmocka_unit_test(a_master_does_not_go_back_to_a_slow_machine),
+        cmocka_unit_test(a_sick_master_yields_and_leaves_the_set),
+        cmocka_unit_test(a_sick_master_yields_only_to_a_healthy_replica_in_sync),
+        cmocka_unit_test(an_election_prefers_a_broker_that_can_write),
         cmocka_unit_test(a_new_leader_forgets_no_complete_replica),
         cmocka_unit_test(an_unclean_election_waits_for_a_complete_replica_that_opens),
         cmocka_unit_test(a_snapshot_holds_everything),

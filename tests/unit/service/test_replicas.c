@@ -445,6 +445,31 @@ static void copying_leaves_slow_machines_to_clients(void **state)
     replica_leave(rs, &four);
 }
 
+static void sick_replicas_leave_as_long_as_enough_remain(void **state)
+{
+    struct replica two, three;
+    struct replicas *rs = bare.b->replicas;
+    int64_t ids[REPLICAS_MAX], end = store_log_end(bare.b->store);
+    bool changed;
+    bare.store_conf.minInSyncReplicas = 2;
+    join(&two, 2, end);
+    join(&three, 3, end);
+    replicas_set_members(rs, 1, (const int64_t[]){1, 2, 3}, 3);
+    replicas_spare(rs, (const int64_t[]){3}, 1);
+    replicas_shed(rs, (const int64_t[]){2}, 1);
+    assert_int_equal(replicas_wish(rs, ids, &changed), 2);
+    assert_int_equal(ids[1], 3); /* a slow one is better */
+    replicas_shed(rs, (const int64_t[]){2, 3}, 2);
+    assert_int_equal(replicas_wish(rs, ids, &changed), 2);
+    bare.store_conf.minInSyncReplicas = 1;
+    assert_int_equal(replicas_wish(rs, ids, &changed), 1);
+    replicas_spare(rs, ids, 0);
+    replicas_shed(rs, ids, 0);
+    assert_int_equal(replicas_wish(rs, ids, &changed), 3);
+    replica_leave(rs, &two);
+    replica_leave(rs, &three);
+}
+
 static void a_master_steps_down_when_its_replicas_have_everything(void **state)
 {
     struct replica two;
@@ -566,6 +591,7 @@ int main(void)
         cmocka_unit_test(reports_of_tables_show_that_a_replica_keeps_up),
         cmocka_unit_test(a_new_master_expects_its_replicas),
         cmocka_unit_test(copying_leaves_slow_machines_to_clients),
+        cmocka_unit_test(sick_replicas_leave_as_long_as_enough_remain),
         cmocka_unit_test(too_few_members_are_not_enough_for_waiting_sends),
         cmocka_unit_test(a_master_steps_down_when_its_replicas_have_everything),
     };
