@@ -255,6 +255,30 @@ paths:
       responses:
         "200": {description: It does}
 
+  /ready:
+    get:
+      operationId: ready
+      summary: Check whether a load balancer should send clients to this machine
+      security: []
+      responses:
+        "200":
+          description: It is healthy, or no other machine of its cluster is healthier.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Readiness"}
+        "503":
+          description: Another machine is healthier, or may be; or the server is starting or stopping.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Readiness"}
+    head:
+      operationId: readyWithoutBody
+      summary: Check whether a load balancer should send clients to this machine
+      security: []
+      responses:
+        "200": {description: It should}
+        "503": {description: It should not}
+
 components:
   securitySchemes:
     basic: {type: http, scheme: basic, description: "A user and its secret, if the server has users. Only over TLS, or from the server's own machine."}
@@ -277,6 +301,16 @@ components:
               handles: {type: array, minItems: 1, maxItems: 256, items: {type: string}}
 
   schemas:
+    Readiness:
+      type: object
+      required: [ready, health, reason]
+      properties:
+        ready: {type: boolean}
+        health:
+          type: string
+          description: The worst verdict on a broker of this machine
+          enum: [healthy, catching-up, cut-off, tables-unsaved, disk-full, disk-unwritable, disk-hangs]
+        reason: {type: string, description: For people}
     Message:
       type: object
       description: Has either `body` or `bodyBase64`, of at least one byte, and at most one of `delay` and `deliverAt`.

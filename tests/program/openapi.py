@@ -92,7 +92,7 @@ class Operation:
         return response
 
 
-OF_TOPICS = {path: one for path, one in DOCUMENT["paths"].items() if path != "/health"}
+OF_TOPICS = {path: one for path, one in DOCUMENT["paths"].items() if path not in ("/health", "/ready")}
 OPERATIONS = {one[method]["operationId"]: Operation(path, method) for path, one in OF_TOPICS.items() for method in METHODS if method in one}
 send, plain, receive, change = (OPERATIONS[name] for name in ("send", "sendPlain", "receive", "changeInvisibleTime"))
 acknowledge, acknowledge_by_post = OPERATIONS["acknowledge"], OPERATIONS["acknowledgeByPost"]
@@ -180,6 +180,9 @@ def health_is_as_described():
     described = DOCUMENT["paths"]["/health"]["get"]["responses"]["200"]["content"]["application/json"]["schema"]
     assert not (wrong := mismatch(expect(request("GET", "/health", user="stranger"), 200).json(), described, "health")), wrong
     expect(request("HEAD", "/health", user="stranger"), 200)
+    described = DOCUMENT["paths"]["/ready"]["get"]["responses"]["200"]["content"]["application/json"]["schema"]
+    assert not (wrong := mismatch(expect(request("GET", "/ready", user="stranger"), 200).json(), described, "ready")), wrong
+    expect(request("HEAD", "/ready", user="stranger"), 200)
 
 
 def parameters_have_their_limits():

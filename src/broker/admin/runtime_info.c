@@ -6,6 +6,7 @@
 #include "broker/admin/broker_admin.h"
 
 #include "broker/broker_int.h"
+#include "broker/counts/health.h"
 #include "broker/counts/own_troubles.h"
 #include "broker/counts/stats.h"
 #include "broker/group/subscription_group.h"
@@ -131,6 +132,16 @@ static void put_store(struct jw *w, struct broker *b, const struct store_stats *
     put_info(w, "earliestMessageTimeStamp", "%" PRId64, store_earliest_time(b->store));
 }
 
+static void put_health(struct jw *w, const struct broker *b)
+{
+    struct health_report health;
+    broker_health(b, &health);
+    put_info(w, "health", "%s", health_name(health.verdict));
+    if (*health.disk)
+        jw_kstr(w, "healthDisk", str_from(health.disk));
+    put_info(w, "diskWaitMillis", "%" PRId32, health.disk_wait_ms);
+}
+
 static void put_tier(struct jw *w, const struct broker *b)
 {
     struct tier_stats st;
@@ -220,6 +231,7 @@ bool broker_runtime_info(struct broker *b, const struct caller *c, struct buf *j
     put_counts(&w, b, &st);
     put_latencies(&w);
     put_store(&w, b, &st);
+    put_health(&w, b);
     put_tier(&w, b);
     own_troubles_each(b, put_trouble, &w);
     put_old_policies(&w, b);

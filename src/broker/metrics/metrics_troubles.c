@@ -1,5 +1,6 @@
-/* The broker's own troubles, when certificates expire, and the clock: for alerts. */
+/* The broker's health and own troubles, when certificates expire, and the clock: for alerts. */
 #include "base/buf.h"
+#include "broker/counts/health.h"
 #include "broker/counts/own_troubles.h"
 #include "broker/metrics/metrics_int.h"
 #include "net/tls/tls.h"
@@ -32,8 +33,21 @@ static void certificates(const struct metrics *m)
                        {"use", server ? STR_LIT("server") : STR_LIT("client")});
 }
 
+static void health(const struct metrics *m)
+{
+    struct health_report now;
+    broker_health(m->b, &now);
+    metric_begin(m, "crocket_health", METRIC_GAUGE,
+                 "1 for the present verdict on the broker's health, 0 for the others");
+    for (enum health h = HEALTH_OK; h < HEALTHS; h++)
+        metric_put(m, h == now.verdict, {"verdict", str_from(health_name(h))});
+    metric_one(m, "crocket_disk_wait_seconds", "The longest append or sync that is running, or has ended lately",
+               (double)now.disk_wait_ms / 1000);
+}
+
 void metrics_troubles(struct metrics *m)
 {
+    health(m);
     certificates(m);
     metric_one(m, "crocket_clock_timestamp_seconds", "The time of this machine's clock, in seconds since 1970",
                (double)clock_wall_ms() / 1000);

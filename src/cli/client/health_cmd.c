@@ -3,8 +3,10 @@
 #include "cli/cmd.h"
 #include "client/admin/look.h"
 #include "client/admin/namesrv.h"
+#include "client/readiness.h"
 #include "client/route.h"
 #include "client/tls_option.h"
+#include "net/conn.h"
 #include "os/clock.h"
 
 #include <errno.h>
@@ -17,6 +19,7 @@ static const struct arg_option options[] = {
     {"n", "namesrvAddr", "ADDRS", false, "name servers (default $NAMESRV_ADDR, else 127.0.0.1:9876)"},
     {"b", "brokerAddr", "ADDR", false, "ask only the broker at this address, and no name server"},
     {NULL, "namesrv", NULL, false, "ask only the name servers, all of them"},
+    {NULL, "ready", NULL, false, "ask only whether this machine is ready, or the one whose name server -n names"},
     {NULL, "wait", NULL, false, "retry until the exit code is 0"},
     {NULL, "timeout", "SECONDS", false, "with --wait: how long (default 60)"},
     {"q", "quiet", NULL, false, "print nothing if the exit code is 0"},
@@ -86,11 +89,41 @@ static int check_groups(struct rmq_client *c, struct err *err)
     return 0;
 }
 
+/* Returns the only name server, or of several the one on this machine. */
+static const char *own_namesrv(struct rmq_client *c, struct err *err)
+{
+    struct str rest = str_from(c->namesrv);
+    bool is_only = strchr(c->namesrv, ';') == NULL;
+    for (const char *address; (address = rmq_next_namesrv(c, &rest));)
+        if (is_only || net_try_port(address_host(str_from(address)), 0, IGNORED) == 0)
+            return address;
+    err_fill(err, EINVAL, "none of the name servers %s is on this machine: name the one to ask with -n", c->namesrv);
+    return NULL;
+}
+
+static int check_ready(struct rmq_client *c, struct buf *found, struct err *err)
+{
+    struct readiness_report r;
+    struct err why;
+    char text[READINESS_TEXT];
+    const char *address = own_namesrv(c, err);
+    if (address == NULL)
+        return -1;
+    if (rmq_readiness(c, address, &r, &why))
+        return err_set(err, why.code, "the name server at %s does not say whether it is ready: %s", address, why.text);
+    if (r.readiness != READINESS_READY)
+        return err_set(err, EAGAIN, "the machine of %s is not ready: %s", address, readiness_explain(&r, text));
+    buf_printf(found, "ready        %s: %s\n", address, readiness_explain(&r, text));
+    return 0;
+}
+
 static int check_health(struct rmq_client *c, const struct args *a, struct buf *found, struct err *err)
 {
     struct rmq_brokers brokers;
     struct kv_table state;
     const char *broker = args_get(a, "brokerAddr");
+    if (args_has(a, "ready"))
+        return check_ready(c, found, err);
     if (broker)
         return check_broker(c, broker, &state, found, err);
     if (args_has(a, "namesrv"))
@@ -122,6 +155,7 @@ static int check_until(const struct args *a, int64_t seconds, struct buf *found,
 
 static const struct option_rule rules[] = {
     {"namesrv", .not_with = "--brokerAddr"},
+    {"ready", .not_with = "--brokerAddr --namesrv", .refused = true},
     {"brokerAddr", .once = true},
     {"timeout", .only = "--wait"},
     {"namesrvAddr", .not_with = "--brokerAddr"},
@@ -134,11 +168,12 @@ int cmd_health(int argc, char **argv)
     struct buf found = {0};
     struct err err;
     int64_t seconds = WAIT_SECONDS;
-    int code =
-        cmd_options(&a, "crocket health [OPTIONS]",
-                    "Asks all masters that the name servers know. Exit code 0: all accept messages; 1: one does not,\n"
-                    "a replica group has no master, or there is no broker. With -b, 0 means that the broker responds.",
-                    false, options, OPTIONS, argc, argv);
+    int code = cmd_options(
+        &a, "crocket health [OPTIONS]",
+        "Asks all masters that the name servers know. Exit code 0: all accept messages; 1: one does not,\n"
+        "a replica group has no master, or there is no broker. With -b, 0 means that the broker responds.\n"
+        "With --ready, 0 means that the machine is healthy and in sync, or that no other machine is healthier.",
+        false, options, OPTIONS, argc, argv);
     if (code != CMD_GO_ON)
         return code;
     if (option_rules_check(&a, rules, &err) || args_i64(&a, "timeout", 0, 1000000, &seconds, &err) ||

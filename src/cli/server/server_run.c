@@ -15,6 +15,7 @@
 #include "broker/access/founders.h"
 #include "cli/server/conf/server_conf_int.h"
 #include "cli/server/ephemeral.h"
+#include "cli/server/readiness_watch.h"
 #include "cli/server/server_run_int.h"
 #include "client/credentials.h"
 #include "net/legacy_servers.h"
@@ -24,6 +25,7 @@
 #include "os/host.h"
 #include "os/limits.h"
 #include "os/thread.h"
+#include "serve/backend/own_readiness.h"
 #include "wire/remoting/signature.h"
 
 #include <pthread.h>
@@ -82,6 +84,7 @@ static int start(struct server_process *s, struct err *err)
         net_pool_init(&s->pool, server_loops(c), err) || cluster_number(s->conf, err))
         return -1;
     saved_changes_begin(c);
+    own_readiness_follow(NULL, NULL);
     for (size_t i = 0; i < server_role_count; i++)
         if ((c->roles & server_roles[i].bit) && server_roles[i].create && server_roles[i].create(s, err))
             return -1;
@@ -90,13 +93,15 @@ static int start(struct server_process *s, struct err *err)
     for (size_t i = 0; i < server_role_count; i++)
         if ((c->roles & server_roles[i].bit) && server_roles[i].start && server_roles[i].start(s, err))
             return -1;
-    return 0;
+    return readiness_watch_start(s, err);
 }
 
 static void stop(struct server_process *s)
 {
+    readiness_watch_end(s->readiness);
     server_roles_drain(s);
     net_pool_stop(&s->pool);
+    readiness_watch_free(s->readiness);
     server_roles_free(s);
     net_pool_free(&s->pool);
     legacy_servers_end();

@@ -15,6 +15,7 @@
 #include "client/peers.h"
 #include "client/sync_client.h"
 #include "os/thread.h"
+#include "serve/backend/own_readiness.h"
 #include "serve/console/api/api.h"
 #include "serve/console/pages.h"
 #include "serve/console/sessions.h"
@@ -191,6 +192,12 @@ static void metrics(void *role, const struct http_request *r, struct http_answer
     arena_free(&texts);
 }
 
+static void ready(void *role, const struct http_request *r, struct http_answer *out)
+{
+    out->type = "application/json";
+    out->status = own_readiness_respond(&out->body);
+}
+
 void console_show_metrics(struct console *c, const struct metrics_page *page)
 {
     if (c == NULL)
@@ -207,6 +214,7 @@ static const struct http_row rows[] = {
     {.path = "/console.css", .fn = page_style, .open = true},
     {.path = "/manual", .fn = page_manual, .open = true},
     {.path = "/metrics", .fn = metrics},
+    {.path = "/ready", .fn = ready, .open = true, .from_anywhere = true},
     {"/api/session", visit, &(const struct login_handler){login_show}, false, .open = true},
     {"/api/login", visit, &(const struct login_handler){login_begin}, true, .open = true},
     {"/api/logout", visit, &(const struct login_handler){login_end}, true, .open = true},

@@ -5,6 +5,7 @@
 #include "serve/grpc/grpc_face.h"
 
 #include "os/workers.h"
+#include "serve/backend/own_readiness.h"
 #include "serve/grpc/admin/admin.h"
 #include "serve/grpc/clients/clients.h"
 #include "serve/grpc/consume/renewal.h"
@@ -89,6 +90,7 @@ static int start_server(struct grpc_face *f, const char *balancers, struct err *
         .admit = grpc_login,
         .handled = grpc_logout,
         .is_unavailable = f->backend->majority.lost_ms ? is_cut_off : NULL,
+        .respond_ready = own_readiness_respond,
         .ready = f->backend->broker ? prefetch_ready_at_broker : prefetch_ready,
         .prepare = f->backend->broker ? prefetch_at_broker : prefetch,
         .closed = telemetry_closed,

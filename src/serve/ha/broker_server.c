@@ -165,6 +165,11 @@ struct metrics_source *broker_server_metrics(const struct broker_server *s)
     return s->metrics_source;
 }
 
+void broker_server_health(struct broker_server *s, struct health_report *out)
+{
+    member_read_health(&s->member, out);
+}
+
 const char *broker_server_address(const struct broker_server *s)
 {
     return s->address;

@@ -11,6 +11,7 @@
 #include "broker/broker.h"
 
 struct broker_server;
+struct health_report;
 struct metrics_source;
 
 /* Opens the store, listens and registers. With enableControllerMode this may happen later, when a controller has given
@@ -19,6 +20,9 @@ int broker_server_open(struct broker_server **out, const struct broker_options *
                        unsigned loops, struct err *err);
 /* Finishes the running requests, closes the broker, and frees the server. */
 void broker_server_close(struct broker_server *s);
+
+/* Any thread; never waits. */
+void broker_server_health(struct broker_server *s, struct health_report *out);
 
 const char *broker_server_address(const struct broker_server *s); /* address for clients, host:port */
 uint16_t broker_server_port(const struct broker_server *s);

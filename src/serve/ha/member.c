@@ -84,6 +84,17 @@ void member_health(struct member *m, bool is_member, struct health_report *out)
     pthread_mutex_unlock(&m->health_lock);
 }
 
+void member_read_health(struct member *m, struct health_report *out)
+{
+    pthread_mutex_lock(&m->health_lock);
+    *out = m->health;
+    if (m->broker)
+        broker_health(m->broker, out);
+    else if (health_can_write(out->verdict))
+        out->verdict = HEALTH_CATCHING_UP;
+    pthread_mutex_unlock(&m->health_lock);
+}
+
 void member_replicates(struct member *m, bool yes)
 {
     if (yes)

@@ -151,8 +151,8 @@ static void count_latency(const struct port_call *c)
 
 static void respond(struct port_call *c)
 {
-    static const int successes[] = {
-        [HTTP_SEND] = 201, [HTTP_RECEIVE] = 200, [HTTP_ACKNOWLEDGE] = 204, [HTTP_CHANGE] = 200, [HTTP_HEALTH] = 200};
+    static const int successes[] = {[HTTP_SEND] = 201,   [HTTP_RECEIVE] = 200, [HTTP_ACKNOWLEDGE] = 204,
+                                    [HTTP_CHANGE] = 200, [HTTP_HEALTH] = 200,  [HTTP_READY] = 200};
     char text[256], *at = text;
     c->dialect->write_response(c);
     if (!buf_ok(&c->out)) { /* no status may say that a response is complete */
@@ -172,7 +172,7 @@ static void respond(struct port_call *c)
         (void)str_put(&at, STR_LIT("\r\nWWW-Authenticate: Basic realm=\"crocket\""));
     (void)str_put(&at, STR_LIT("\r\n"));
     http_respond(&c->exchange, status, str_make(text, (size_t)(at - text)), buf_str(&c->out));
-    if (c->route && c->route->action != HTTP_HEALTH)
+    if (c->route && !is_probe(c->route->action))
         count_latency(c);
 }
 

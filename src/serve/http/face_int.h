@@ -64,7 +64,13 @@ const char *failure_code(enum failure_kind kind);
 
 /* ---- a request ---- */
 
-enum http_action { HTTP_SEND, HTTP_RECEIVE, HTTP_ACKNOWLEDGE, HTTP_CHANGE, HTTP_HEALTH };
+enum http_action { HTTP_SEND, HTTP_RECEIVE, HTTP_ACKNOWLEDGE, HTTP_CHANGE, HTTP_HEALTH, HTTP_READY };
+
+/* Returns whether it is a check of a load balancer, which needs no login and is not counted. */
+static inline bool is_probe(enum http_action action)
+{
+    return action == HTTP_HEALTH || action == HTTP_READY;
+}
 
 struct http_property {
     struct str name, value;

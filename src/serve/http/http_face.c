@@ -134,7 +134,7 @@ static void serve(struct http_service *s, const struct http_exchange *x, const s
     c->request.encrypted = net_conn_is_encrypted(conn);
     call_read_headers(c);
     bool has_target = call_read_target(c);
-    if (has_target && c->route->action == HTTP_HEALTH) {
+    if (has_target && is_probe(c->route->action)) {
         call_end(c);
         return;
     }

@@ -1,4 +1,5 @@
 /* The routes of the JSON dialect, and its responses. json_requests.c reads its requests. */
+#include "serve/backend/own_readiness.h"
 #include "serve/http/face_int.h"
 
 #include "base/codec/base64.h"
@@ -67,6 +68,10 @@ static void write_result(struct jw *w, const struct port_call *c, const struct h
 static void write_response(struct port_call *c)
 {
     struct jw w = jw_to(&c->out);
+    if (!c->failure.kind && c->route->action == HTTP_READY) {
+        c->status = own_readiness_respond(&c->out);
+        return;
+    }
     if (!c->failure.kind && c->route->action == HTTP_RECEIVE)
         buf_add_str(&c->out, c->out.len ? STR_LIT("]}\n") : STR_LIT("{\"messages\":[]}\n"));
     if (!c->failure.kind && (c->route->action == HTTP_RECEIVE || c->route->action == HTTP_ACKNOWLEDGE))
@@ -101,6 +106,8 @@ static const struct http_route routes[] = {
     {"PATCH", "/topics/*/messages", HTTP_CHANGE, "consumer invisible suspend ns", json_read_handles},
     {"GET", "/health", HTTP_HEALTH},
     {"HEAD", "/health", HTTP_HEALTH},
+    {"GET", "/ready", HTTP_READY},
+    {"HEAD", "/ready", HTTP_READY},
     {0},
 };
 

@@ -227,7 +227,7 @@ bool call_read_target(struct port_call *c)
     if (!find_route(c, &topic))
         return false;
     enum http_action action = c->route->action;
-    if (action == HTTP_HEALTH)
+    if (is_probe(action))
         return true;
     if (!check_browser(c) || !read_query(c, &space))
         return false;

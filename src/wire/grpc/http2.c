@@ -432,6 +432,26 @@ static ptrdiff_t answer_http1(struct net_conn *c, size_t len)
     return (ptrdiff_t)len;
 }
 
+/* Load balancers check the port that they forward to, and few of them can do that by gRPC. */
+static ptrdiff_t answer_ready(struct net_conn *c, const struct grpc_server_conf *conf, struct str request)
+{
+    struct buf body = {0};
+    int status = conf->respond_ready(&body);
+    buf_printf(net_conn_out(c),
+               "HTTP/1.1 %d %s\r\nConnection: close\r\nContent-Type: application/json\r\nContent-Length: %zu\r\n\r\n",
+               status, status == 200 ? "OK" : "Service Unavailable", body.len);
+    if (str_starts(request, STR_LIT("GET ")))
+        buf_add_str(net_conn_out(c), buf_str(&body));
+    buf_free(&body);
+    net_conn_written(c);
+    return (ptrdiff_t)request.len;
+}
+
+static bool asks_if_ready(struct str request)
+{
+    return str_starts(request, STR_LIT("GET /ready ")) || str_starts(request, STR_LIT("HEAD /ready "));
+}
+
 static bool looks_like_http(const uint8_t *data, size_t len)
 {
     return len >= 4 && (memcmp(data, "GET ", 4) == 0 || memcmp(data, "HEAD", 4) == 0 || memcmp(data, "POST", 4) == 0);
@@ -454,6 +474,8 @@ static ptrdiff_t refuse_stranger(struct net_conn *c, const uint8_t *data, size_t
 static ptrdiff_t on_data(struct net_conn *conn, uint8_t *data, size_t len, size_t *want)
 {
     struct grpc_conn *c = *net_conn_state(conn);
+    if (c && !c->begun && c->server->conf.respond_ready && asks_if_ready(str_make(data, len)))
+        return answer_ready(conn, &c->server->conf, str_make(data, len));
     if (c == NULL || (c->server->conf.is_unavailable && c->server->conf.is_unavailable(c->server->conf.role)))
         return -1;
     if (!c->begun) {

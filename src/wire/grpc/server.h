@@ -104,6 +104,7 @@ struct grpc_server_conf {
     bool (*admit)(struct grpc_call *c);
     void (*handled)(struct grpc_call *c);
     bool (*is_unavailable)(void *role); /* connections are closed, so that clients take another server. May be NULL */
+    int (*respond_ready)(struct buf *json); /* for GET /ready in HTTP/1; returns the status. May be NULL */
     /* Set if handlers need data that may have to be fetched first; otherwise NULL. If `ready` returns false,
      * `prepare` is called on a worker, where it may block; then the handler runs on its usual thread. `ready` may be
      * called several times. */

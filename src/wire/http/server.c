@@ -298,9 +298,18 @@ static bool may_ask(struct net_conn *c, const struct http_row *row, const struct
     return false;
 }
 
+static const struct http_row *row_of(const struct http_server *s, struct str path)
+{
+    for (size_t i = 0; i < s->conf.count; i++)
+        if (str_eqz(path, s->conf.rows[i].path))
+            return &s->conf.rows[i];
+    return NULL;
+}
+
 static void take_request(struct http_server *s, struct net_conn *c, const struct http_request *r, struct str bytes)
 {
-    if (s->conf.this_machine_only && !is_for_us(c, r)) {
+    const struct http_row *row = row_of(s, r->path);
+    if (s->conf.this_machine_only && !(row && row->from_anywhere) && !is_for_us(c, r)) {
         write_error(
             c, 403,
             "this is served to browsers on this machine only, at http://localhost and its port; from elsewhere use a "
@@ -308,12 +317,11 @@ static void take_request(struct http_server *s, struct net_conn *c, const struct
             r);
         return;
     }
-    for (size_t i = 0; i < s->conf.count; i++)
-        if (str_eqz(r->path, s->conf.rows[i].path)) {
-            if (may_ask(c, &s->conf.rows[i], r))
-                start(s, c, &s->conf.rows[i], r, bytes);
-            return;
-        }
+    if (row) {
+        if (may_ask(c, row, r))
+            start(s, c, row, r, bytes);
+        return;
+    }
     write_error(c, 404, "there is no such page here", r);
 }
 

@@ -40,7 +40,8 @@ struct http_row {
     void (*fn)(void *role, const struct http_request *r, struct http_answer *out);
     const void *arg; /* passed to the handler in the request */
     bool changes;
-    bool open; /* served to anyone, without http_server_conf.admit */
+    bool open;          /* served to anyone, without http_server_conf.admit */
+    bool from_anywhere; /* in spite of http_server_conf.this_machine_only */
 };
 
 /* Has browsers save the body as a file, and never show it. The name may be any text: only its letters, digits, dots and

@@ -1,4 +1,5 @@
 /* Requests to the name server about its key-value table and its configuration. */
+#include "serve/backend/own_readiness.h"
 #include "serve/remoting/namesrv/face_int.h"
 #include "wire/remoting/headers/headers_namesrv.h"
 
@@ -96,6 +97,20 @@ static bool settings_state(struct rem_request *rq, const void *header, struct jw
     return true;
 }
 
+/* ---- readiness ---- */
+
+/* Runs on the loop: the worker writes files, and so hangs with the disk. */
+static bool get_readiness(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
+{
+    struct readiness_report r;
+    own_readiness(&r);
+    const struct health_report *health = &r.machine.report;
+    jw_object(w, JW("readiness", readiness_name(r.readiness)), JW("health", health_name(health->verdict)),
+              JW("disk", str_from(health->disk)), JW("diskWaitMillis", health->disk_wait_ms),
+              JW_BOOL("diskNearlyFull", health->disk_is_nearly_full), JW_BOOL("hasServed", r.machine.has_served));
+    return true;
+}
+
 const struct rem_op namesrv_admin_rows[] = {
     {REM_CODE(PUT_KV_CONFIG), FACE_WRITE(put_kv), .lane = REM_LANE_WORKER},
     {REM_CODE(GET_KV_CONFIG), .fn = get_kv},
@@ -105,5 +120,6 @@ const struct rem_op namesrv_admin_rows[] = {
     {REM_CODE(GET_NAMESRV_CONFIG), .fn = get_config, .lane = REM_LANE_WORKER},
     {REM_CODE(GET_SHARED_SETTINGS), FACE_WRITE(shared_settings), .lane = REM_LANE_WORKER},
     {REM_CODE(GET_SETTINGS_STATE), FACE_WRITE(settings_state), .lane = REM_LANE_WORKER},
+    {REM_CODE(GET_READINESS), FACE_WRITE(get_readiness)},
 };
 const size_t namesrv_admin_row_count = sizeof namesrv_admin_rows / sizeof namesrv_admin_rows[0];
