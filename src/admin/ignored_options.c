@@ -12,6 +12,8 @@ static const struct {
     {"consumerProgress", {{"topicName", .only = "--groupName"}, {"showClientIP", .only = "--groupName"}}},
     {"queryMsgById queryMsgByUniqueKey",
      {{"clientId", .only = "--consumerGroup"}, {"consumerGroup", .only = "--clientId"}}},
+    {"switchMaster",
+     {{"machine", .not_with = "--brokerName --brokerId", .refused = true}, {"wait", .only = "--machine"}}},
     {"updateBrokerConfig", {{"updateAllBroker", .not_with = "--brokerAddr"}}},
 };
 

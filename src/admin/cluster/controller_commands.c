@@ -1,5 +1,6 @@
 /* Commands for controllers, and for the masters that they elect. */
 #include "admin/admin_int.h"
+#include "admin/cluster/machines.h"
 #include "admin/cluster/replica_group.h"
 #include "client/admin/controller.h"
 
@@ -161,9 +162,12 @@ static int elect(struct admin *a, struct err *err)
 /* ---- switchMaster ---- */
 
 static const struct arg_option switch_options[] = {
-    {"b", "brokerName", "NAME", true, "the group"},
+    {"b", "brokerName", "NAME", false, "the group (required, unless -m is given)"},
+    {"m", "machine", "HOST", false, "instead of -b: move all masters away from this machine, before it stops"},
+    {"w", "wait", "SECONDS", false,
+     "with -m: seconds for clients to update their routes, if a master has moved (default 35)"},
     {"i", "brokerId", "ID", false,
-     "id of the new master (default: the in-sync broker with the best election priority)"},
+     "id of the new master (default: the healthy in-sync broker with the best election priority)"},
 };
 
 /* Explains why a group has no master. Controllers do not elect a broker that may lack messages; an operator can, with
@@ -187,6 +191,10 @@ static int switch_master(struct admin *a, struct err *err)
     struct str name = admin_text(a, "brokerName");
     struct replica_group g;
     int32_t id = 0;
+    if (args_has(&a->args, "machine"))
+        return machine_drain(a, err);
+    if (str_is_null(name))
+        return err_set(err, ARGS_WRONG, "option -b/--brokerName is missing (the group)");
     if (admin_i32(a, "brokerId", 1, INT32_MAX, &id, err) || replica_group_find(&a->client, name, &g, err))
         return -1;
     const struct rmq_copy *next =
@@ -196,7 +204,8 @@ static int switch_master(struct admin *a, struct err *err)
     if (next == NULL && g.set.master_id < 0)
         return no_master(&g, err);
     if (next == NULL)
-        return err_set(err, ENOENT, "no other broker of %.*s is in sync with its master: try again when one is",
+        return err_set(err, ENOENT,
+                       "no other broker of %.*s is in sync with its master, and healthy: try again when one is",
                        STR_ARG(name));
     if (next->id != g.set.master_id && replica_group_switch(&a->client, &g, next->id, err))
         return -1;

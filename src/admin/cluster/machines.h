@@ -39,6 +39,10 @@ int machines_settle(struct machines_restart *m, machines_fn *ready, struct str h
 int machines_free(struct machines_restart *m, struct str host, struct err *err);
 int machines_restart(struct machines_restart *m, struct err *err);
 
+/* ---- machine_drain.c ---- */
+
+int machine_drain(struct admin *a, struct err *err); /* implements switchMaster -m */
+
 /* ---- machine_gone.c: removes dead brokers from the tables of controllers and name servers ---- */
 
 enum forget {

@@ -98,6 +98,20 @@ int replica_group_find(struct rmq_client *c, struct str name, struct replica_gro
     return -1;
 }
 
+/* Returns whether the replica cannot take the master's work. If their disks are alike, one is as good as the other. */
+static bool is_worse_than_master(const struct replica_group *g, const struct rmq_copy *r)
+{
+    const struct rmq_copy *master = replica_group_by_id(g, g->set.master_id);
+    return !health_can_write(r->health) && master && r->health > master->health;
+}
+
+static bool is_well(const struct replica_group *g, const struct rmq_copy *r)
+{
+    if (!r->alive || !r->in_sync)
+        return false;
+    return health_can_write(r->health) ? r->health <= HEALTH_OK : !is_worse_than_master(g, r);
+}
+
 int replica_group_check(const struct replica_group *g, struct str but, struct err *err)
 {
     if (g->set.master_id < 0)
@@ -105,8 +119,11 @@ int replica_group_check(const struct replica_group *g, struct str but, struct er
     for (size_t i = 0; i < g->set.count; i++) {
         const struct rmq_copy *r = &g->set.items[i];
         struct str host = address_host(r->address);
-        if ((r->alive && r->in_sync) || str_eq(host, but) || replica_is_replaced(&g->set, r))
+        if (is_well(g, r) || str_eq(host, but) || replica_is_replaced(&g->set, r))
             continue;
+        if (r->alive && r->health > HEALTH_CATCHING_UP)
+            return err_set(err, EAGAIN, "%.*s of %.*s is not healthy: %s. See crocket doctor", STR_ARG(r->address),
+                           STR_ARG(g->name), health_text(r->health));
         if (r->alive)
             return err_set(err, EAGAIN, "%.*s of %.*s is not in sync yet", STR_ARG(r->address), STR_ARG(g->name));
         return err_set(err, EAGAIN,
@@ -134,6 +151,12 @@ static int32_t priority_of(struct rmq_client *c, const struct rmq_copy *r)
     return priority;
 }
 
+/* Orders in-sync replicas by their health. One that still reports catching up has just done so. */
+static enum health rank_of(const struct rmq_copy *r)
+{
+    return r->health > HEALTH_CATCHING_UP ? r->health : HEALTH_OK;
+}
+
 const struct rmq_copy *replica_group_best(struct rmq_client *c, const struct replica_group *g, struct str but)
 {
     const struct rmq_copy *best = NULL;
@@ -142,8 +165,10 @@ const struct rmq_copy *replica_group_best(struct rmq_client *c, const struct rep
         const struct rmq_copy *r = &g->set.items[i];
         if (!r->alive || !r->in_sync || str_eq(address_host(r->address), but) || str_eq(r->address, but))
             continue;
+        if (is_worse_than_master(g, r) || (best && rank_of(r) > rank_of(best)))
+            continue;
         int32_t priority = priority_of(c, r);
-        if (best && priority >= least)
+        if (best && rank_of(r) == rank_of(best) && priority >= least)
             continue;
         best = r;
         least = priority;
@@ -267,6 +292,7 @@ const struct rmq_copy *replica_group_leave(struct rmq_client *c, const struct re
 {
     const struct rmq_copy *next = replica_group_best(c, g, but);
     if (next == NULL)
-        err_fill(err, ENODATA, "all brokers of %.*s that are in sync are on %.*s", STR_ARG(g->name), STR_ARG(but));
+        err_fill(err, ENODATA, "all healthy brokers of %.*s that are in sync are on %.*s", STR_ARG(g->name),
+                 STR_ARG(but));
     return next && replica_group_switch(c, g, next->id, err) == 0 ? next : NULL;
 }

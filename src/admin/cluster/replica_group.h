@@ -18,12 +18,13 @@ struct replica_group {
 /* Finds a broker group by name, and its controllers. If the controllers have no leader, prints a message and waits some
  * seconds. */
 int replica_group_find(struct rmq_client *c, struct str name, struct replica_group *out, struct err *err);
-/* Returns -1 if the group has no master, or if a replica is not running or not in sync. Ignores replicas on the host
+/* Returns -1 if the group has no master, or if a replica is not running, not in sync or less healthy than the master. Ignores replicas on the host
  * `but`, unless it is a null string. */
 int replica_group_check(const struct replica_group *g, struct str but, struct err *err);
 const struct rmq_copy *replica_group_by_id(const struct replica_group *g, int64_t id); /* NULL: there is none */
 /*
- * Returns the running in-sync broker with the best election priority. Ignores brokers with the address or host `but`,
+ * Returns the healthiest running in-sync broker, and of equals that with the best election priority; never one whose disk is
+ * worse than the master's. Ignores brokers with the address or host `but`,
  * unless it is a null string. Returns NULL if there is none.
  */
 const struct rmq_copy *replica_group_best(struct rmq_client *c, const struct replica_group *g, struct str but);
