@@ -186,6 +186,7 @@ paths:
                         end: {type: integer, description: End of its log}
                         behind: {type: integer, description: Bytes missing compared with the master}
                         inSync: {type: boolean, description: Only with controllers}
+                        health: {type: string, description: 'The verdict on its health, such as "healthy" or "disk-hangs"; see monitoring.md'}
                         slow: {type: string, description: 'Why it counts as slow, if it does; only with controllers'}
                         error: {type: string}
                   controllers:

@@ -73,6 +73,16 @@ groups:
             {{ $labels.node_id }} takes no messages{{ range printf "crocket_refusing_messages{node_id='%s', instance='%s'} > 0"
             $labels.node_id $labels.instance | query }}: {{ .Labels.cause }}{{ end }}
           description: "Producers get errors until that is over. On its machine: crocket doctor"
+      # The brokers of a machine share its disk, so they are one alert. A disk that hangs may stop their metrics, too: see RocketMQBrokerAway.
+      - alert: RocketMQCannotWrite
+        expr: >-
+          max by (cluster, machine, verdict)
+          (label_replace(crocket_health{verdict=~"disk-.*|tables-unsaved"}, "machine", "$1", "instance", "(.*?)(:[0-9]+)?")) > 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "Brokers on {{ $labels.machine }} cannot write: {{ $labels.verdict }}"
+          description: "Healthy replicas take over, if there are any. crocket doctor names the disk, and says what to do"
       - alert: RocketMQMessagesMissed
         expr: >-
           sum by (cluster, consumer_group, topic, reason)

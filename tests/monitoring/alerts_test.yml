@@ -124,6 +124,21 @@ tests:
             exp_annotations:
               summary: "7 messages wait for g, which has no consumer"
               description: "Start its consumers, or delete the group if nobody needs it: crocket admin deleteSubGroup -g g"
+  - name: the brokers of a machine whose disk hangs are one alert
+    interval: 1m
+    input_series:
+      - { series: 'crocket_health{instance="a:5557", cluster="c", node_id="x", verdict="disk-hangs"}', values: "0 1 1" }
+      - { series: 'crocket_health{instance="a:5567", cluster="c", node_id="y", verdict="disk-hangs"}', values: "0 1 1" }
+      - { series: 'crocket_health{instance="b:5557", cluster="c", node_id="x", verdict="disk-hangs"}', values: "0 0 0" }
+      - { series: 'crocket_health{instance="b:5557", cluster="c", node_id="x", verdict="catching-up"}', values: "1 1 1" }
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: RocketMQCannotWrite
+        exp_alerts:
+          - exp_labels: { cluster: c, machine: a, verdict: disk-hangs, severity: critical }
+            exp_annotations:
+              summary: "Brokers on a cannot write: disk-hangs"
+              description: "Healthy replicas take over, if there are any. crocket doctor names the disk, and says what to do"
   - name: a trouble whose text changes all the time
     interval: 1m
     input_series:

@@ -17,6 +17,7 @@ export interface Broker {
   since?: number;
   oldest?: number;
   failed?: number;
+  health?: string;
 }
 
 /** A topic that is in two regions. null: it is not known. */
@@ -181,7 +182,7 @@ export interface Holders {
 export interface Replicas {
   name: string;
   cluster: string;
-  replicas: { id: number; address: string; master: boolean; end?: number; behind?: number; inSync?: boolean; slow?: string; error?: string }[];
+  replicas: { id: number; address: string; master: boolean; end?: number; behind?: number; inSync?: boolean; slow?: string; health?: string; error?: string }[];
   masterEpoch?: number;
   inSyncEpoch?: number;
   controllers: { address: string; leader?: string; error?: string }[];

@@ -1,12 +1,59 @@
-"""Disks that are full or slow, and tiered storage that fails."""
+"""Disks that are full, slow or hang, and tiered storage that fails."""
 
 import os
+from collections.abc import Callable
 
-from harness.cluster import Cluster, Setup, run
+from harness.cluster import MACHINES, Cluster, Machine, Setup, run, until
 
 from .trial import Kind
 
+HANGS_MS = 20000  # for each flush: long enough to hang, and short enough for the last one to end soon after the repair
+
+
+def small_disks(cluster: Cluster) -> None:
+    for machine in cluster.machines.values():
+        machine.disk.make_in_memory("400m")
+
+
+DEFAULTS = Setup(("slowMasterStepsAside=true",))  # which the scenario turns off for other kinds
 SMALL_DISK = Setup(prepare=lambda cluster: cluster[1].disk.make_in_memory("400m"))
+
+
+def first_advice(name: str, mend: Callable[[Machine], object]) -> Callable[[Cluster], None]:
+    """Mends the machine that the doctor's first finding names, and no other."""
+
+    def follow(cluster: Cluster) -> None:
+        found: list[dict[str, str]] = []
+
+        def is_first() -> bool:
+            found[:] = cluster.json("doctor").get("findings", [])
+            return bool(found) and found[0]["name"] == name
+
+        until(is_first, 30, f"{name} is the first finding")
+        assert [finding["name"] for finding in found].count(name) == 1, found
+        [machine] = [machine for machine in cluster.machines.values() if f"machine {machine.address} " in found[0]["text"]]
+        assert machine.data in found[0]["text"], found[0]
+        mend(machine)
+
+    return follow
+
+
+def hang_under_replicas_and_leader(cluster: Cluster) -> None:
+    machine = cluster[cluster.leader()]
+    cluster.viewer = next(number for number in MACHINES if number != machine.number)
+    cluster.admin("switchMaster", "-m", machine.address, "-w", "0")
+    machine.shift(flush_ms=HANGS_MS)
+
+
+def fill_all(cluster: Cluster) -> None:
+    cluster.wait_for_first_minute()
+    for machine in cluster.machines.values():
+        machine.disk.fill(93)
+
+
+def free_all(cluster: Cluster) -> None:
+    for machine in cluster.machines.values():
+        machine.disk.free()
 
 
 def fill(cluster: Cluster, percent: int) -> None:
@@ -49,12 +96,51 @@ KINDS = (
     Kind(
         "disk-full",
         "the disk of a machine is 93 % full",
-        ("disk-refuses",),
+        ("disk-full",),
         lambda cluster: fill(cluster, 93),
         "Free disk space",
-        free_disk,
-        also=("messages-refused", "RocketMQDiskFills"),
-        setup=SMALL_DISK,
+        first_advice("disk-full", lambda machine: machine.disk.free()),
+        also=("RocketMQDiskFills", "RocketMQReplicaMissing"),
+        setup=DEFAULTS._replace(prepare=SMALL_DISK.prepare),
+    ),
+    Kind(
+        "all-disks-full",
+        "the disks of all machines are 93 % full",
+        ("disk-refuses",),
+        fill_all,
+        "Free disk space",
+        free_all,
+        also=("disk-full", "RocketMQDiskFills", "RocketMQCannotWrite", "RocketMQReplicaMissing"),  # masters may move to the last one that fills
+        setup=DEFAULTS._replace(prepare=small_disks),
+    ),
+    Kind(
+        "disk-hangs",
+        "the disk under a master hangs",
+        ("disk-hangs",),
+        lambda cluster: cluster[1].shift(flush_ms=HANGS_MS),
+        "Repair the disk",
+        first_advice("disk-hangs", Machine.shift),
+        also=("RocketMQReplicaMissing", "RocketMQBrokerAway"),
+        setup=DEFAULTS,
+    ),
+    Kind(
+        "leader-disk-hangs",
+        "the disk under replicas and the controllers' leader hangs",
+        ("disk-hangs",),
+        hang_under_replicas_and_leader,
+        "Repair the disk",
+        first_advice("disk-hangs", Machine.shift),
+        also=("RocketMQReplicaMissing", "RocketMQBrokerAway"),
+        setup=DEFAULTS,
+    ),
+    Kind(
+        "disk-syncs-slowly",
+        "each flush to the disk under a master takes 500 ms longer",
+        ("disk-syncs-slowly",),
+        lambda cluster: cluster[1].shift(flush_ms=500),
+        "Check the disk",
+        first_advice("disk-syncs-slowly", Machine.shift),
+        setup=DEFAULTS,
     ),
     Kind(
         "disk-fills",
@@ -76,12 +162,12 @@ KINDS = (
     ),
     Kind(
         "slow-disk",
-        "each flush to the disk of a machine takes 200 ms longer",
+        "with synchronous flush, each flush to the disk of a machine takes 200 ms longer",
         ("disk-slow",),
         lambda cluster: cluster[1].shift(flush_ms=200),
         "Check its disk",
         lambda cluster: cluster[1].shift(),
-        also=("broker-slow", "replica-lacks", "RocketMQReplicaMissing"),
+        also=("broker-slow", "disk-syncs-slowly", "replica-lacks", "RocketMQReplicaMissing"),
         setup=SLOW,
     ),
     Kind(

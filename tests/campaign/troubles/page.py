@@ -35,6 +35,8 @@ NOT_TRIED = {
     "not-signed-in": "only the one who looks has it",
     "own-certificate-expired": "only the one who looks has it",
     "messages-refused": "told beside a cause that has a row of its own, or when a server gets more than it can store (`./dev flood`)",
+    "disk-unwritable": "takes a file system that fails under a running server (`tests/unit/client/test_doctor.c`)",
+    "tables-unsaved": "takes a folder that the server may not write (`tests/unit/client/test_doctor.c`)",
     "queues-behind": "takes more messages than a disk can index",
     "mirror-behind": "takes a line between two regions that is too slow for the load",
     "mirror-audit": "takes a change of topics or brokers in one of two regions (`tests/program/regions_audit.py`)",

@@ -524,6 +524,48 @@ static void a_disk_that_gets_full_is_told_by_what_the_broker_does(void **state)
     }
 }
 
+#define SICK(group, health)                                                                                            \
+    "'" group "':{'masterBrokerId':1,'masterAddress':'HERE','inSyncReplicas':[{'brokerName':'" group                   \
+    "','brokerId':1,'brokerAddress':'HERE','alive':true}],'notInSyncReplicas':[{'brokerName':'" group                  \
+    "','brokerId':2,'brokerAddress':'127.0.0.2:1','alive':true,'health':'" health "','disk':'/data/" group "/log'}]}"
+
+/* Only the controllers know of these replicas. The worst verdict of a machine counts. */
+static void a_sick_disk_is_the_only_finding_of_its_machine(void **state)
+{
+#define BOTH(a, b) "{'replicasInfoTable':{" SICK("alive", a) "," SICK("other", b) "}}"
+    static const struct {
+        const char *replicas, *says;
+    } cases[] = {
+        {BOTH("disk-hangs", "disk-full"), "1 the disk of machine 127.0.0.2 hangs: writes to /data take"},
+        {BOTH("tables-unsaved", "disk-full"),
+         "1 the disk of machine 127.0.0.2 is full: its brokers cannot write to /data: "},
+        {BOTH("disk-unwritable", "catching-up"), "1 the disk of machine 127.0.0.2 is read-only"},
+        {BOTH("tables-unsaved", "tables-unsaved"), "1 brokers of machine 127.0.0.2 cannot save"},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        const struct canned_answer answers[] = {
+            ALIVE,
+            {REQ_GET_BROKER_CONFIG, .body = "enableControllerMode=true\ncontrollerAddr=HERE\n"},
+            {REQ_CONTROLLER_GET_METADATA_INFO, .fields = "controllerLeaderAddress=HERE peers=HERE"},
+            {REQ_CONTROLLER_GET_SYNC_STATE_DATA, .body = cases[i].replicas}};
+        DOCTOR(answers);
+        assert_ptr_equal(strstr(said, cases[i].says), said);
+        assert_string_equal(strchr(said, '\n'), "\n");
+    }
+}
+
+static void the_name_server_says_why_a_single_server_hangs(void **state)
+{
+    static const struct canned_answer answers[] = {
+        {REQ_GET_READINESS, .body = "{'readiness':'ready','health':'disk-hangs','disk':'/data/commitlog'}"},
+        {REQ_GET_BROKER_RUNTIME_INFO, .silent = true},
+        ALIVE};
+    DOCTOR(answers);
+    assert_ptr_equal(strstr(said, "1 the disk of machine 127.0.0.1 hangs: writes to /data/commitlog "), said);
+    assert_non_null(strstr(said, "refuses messages: its disk hangs"));
+    assert_null(strstr(said, "does not respond"));
+}
+
 /* Without a master there are no messages of his that they could lack. */
 static void replicas_of_nobody_lack_nothing(void **state)
 {
@@ -641,6 +683,8 @@ int main(void)
         cmocka_unit_test(a_broker_without_write_permission_is_told),
         cmocka_unit_test(a_disk_that_gets_full_is_told_by_what_the_broker_does),
         cmocka_unit_test(a_closed_port_of_some_clients_is_told),
+        cmocka_unit_test(a_sick_disk_is_the_only_finding_of_its_machine),
+        cmocka_unit_test(the_name_server_says_why_a_single_server_hangs),
         cmocka_unit_test(replicas_of_nobody_lack_nothing),
         cmocka_unit_test(a_dead_replica_is_gone_from_the_first_moment),
         cmocka_unit_test(consumers_with_different_subscriptions),

@@ -12,6 +12,20 @@ function hostOf(broker: Broker): string {
   return broker.address.replace(/:\d+$/, "");
 }
 
+/** The verdict on a broker's health. One of a later release is shown by its name. */
+function Verdict(props: { name: string }): JSX.Element {
+  const texts: Record<string, string> = {
+    healthy: t("healthy"),
+    "catching-up": t("catching up"),
+    "cut-off": t("cut off"),
+    "tables-unsaved": t("cannot save its tables"),
+    "disk-full": t("disk full"),
+    "disk-unwritable": t("disk not writable"),
+    "disk-hangs": t("disk hangs"),
+  };
+  return <span class={props.name === "healthy" ? undefined : "bad"}>{texts[props.name] ?? props.name}</span>;
+}
+
 function BrokerLinks(props: { brokers: Broker[] }): JSX.Element {
   const { brokers } = props;
   return (
@@ -21,6 +35,7 @@ function BrokerLinks(props: { brokers: Broker[] }): JSX.Element {
           {i > 0 && ", "}
           <a href={link("broker", { name: b.name, id: b.id })} title={b.address}>{b.name}</a>
           {b.error !== undefined && <span class="bad"> ({t("unreachable")})</span>}
+          {b.health !== undefined && b.health !== "healthy" && <> (<Verdict name={b.health} />)</>}
         </>
       ))}
       {brokers.length === 0 && "–"}
@@ -118,6 +133,7 @@ function ReplicaTable(props: { name: string }): JSX.Element {
             columns={[
               { title: t("Address"), cell: (r) => <a href={link("broker", { name: b.name, id: r.id })}>{r.address}</a> },
               { title: t("Role"), cell: (r) => (r.master ? t("master") : `${t("replica")} ${r.id}`) },
+              { title: t("Health"), cell: (r) => (r.health === undefined ? "–" : <Verdict name={r.health} />) },
               { title: t("Lag behind master"), number: true, cell: (r) => r.error ?? bytes(r.behind) },
               { title: t("In sync"), cell: (r) => (r.inSync === undefined ? "–" : r.inSync ? t("yes") : <span class="bad wrap">{t("no")}{r.slow && `: ${r.slow}`}</span>) },
               { title: t("End of the log"), number: true, cell: (r) => count(r.end) },

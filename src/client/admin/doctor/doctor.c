@@ -1,5 +1,5 @@
 /*
- * "crocket doctor" checks in this order: 1. Name servers: each one separately, as a client asks only one of them. 2.
+ * "crocket doctor" reports disks that cannot be written, and then checks in this order: 1. Name servers: each one separately, as a client asks only one of them. 2.
  * Brokers in the longest list of a name server: connection, disk space, replicas, refused requests. 3.
  * Controllers of replicated groups: leader, equal member lists, replicas in sync. 4. Brokers that died and are missing
  * from all name servers. 5. Consumer groups that lag because they are paused or have no consumer. All servers of one
@@ -89,6 +89,8 @@ static void ask_all(struct doctor *d)
     looks_end(&d->brokers);
     looks_end(&d->ports);
     looks_end(&d->controllers);
+    if (d->info)
+        doctor_asks_leader(d);
 }
 
 int rmq_doctor_once(struct rmq_client *c, struct findings *out, struct err *err)
@@ -98,6 +100,7 @@ int rmq_doctor_once(struct rmq_client *c, struct findings *out, struct err *err)
         return -1;
     sync_client_sign_like(d.client.connections, c->connections);
     ask_all(&d);
+    doctor_checks_disks(&d);
     doctor_checks_namesrvs(&d);
     if (d.info) {
         doctor_checks_brokers(&d);
@@ -125,7 +128,7 @@ static bool may_pass(const struct findings *found)
     for (size_t i = 0; i < found->count; i++)
         if (trouble_info[found->items[i].trouble].kind != FINDING_NOTE ||
             found->items[i].trouble == TROUBLE_REPLICAS_GONE || found->items[i].trouble == TROUBLE_FAST_PORT ||
-            found->items[i].trouble == TROUBLE_REPLICAS_JOINING)
+            found->items[i].trouble == TROUBLE_REPLICAS_JOINING || found->items[i].trouble == TROUBLE_DISK_SYNCS_SLOWLY)
             return true;
     return false;
 }

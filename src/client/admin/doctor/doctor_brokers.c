@@ -1,6 +1,7 @@
 /* The checks of brokers by "crocket doctor". */
 #include "client/admin/doctor/doctor_int.h"
 #include "client/route.h"
+#include <assert.h>
 
 enum {
     WRITE = 2,                 /* bit of brokerPermission: the broker accepts messages */
@@ -19,11 +20,13 @@ static void check_disk(struct doctor *d, const struct look *l)
     static const enum trouble_id troubles[] = {
         [LOOK_DISK_EXPIRED] = TROUBLE_DISK_DELETES_EXPIRED,
         [LOOK_DISK_OLDEST] = TROUBLE_DISK_DELETES_EARLY,
-        [LOOK_DISK_REFUSES] = TROUBLE_DISK_REFUSES,
     };
     double percent, behind = kv_table_double(&l->state, "dispatchBehindBytes");
     enum look_disk disk = look_disk(l, &percent);
-    if (disk != LOOK_DISK_HAS_ROOM)
+    if (doctor_disk_is_sick(d, str_from(l->address)))
+        return;
+    assert(disk != LOOK_DISK_REFUSES || d->no_memory);
+    if (disk == LOOK_DISK_EXPIRED || disk == LOOK_DISK_OLDEST)
         doctor_finds(d, troubles[disk], OF(l->name), OF(l->address), OF((int64_t)(percent + 0.5)));
     if (behind > QUEUES_BEHIND && str_is_null(kv_table_get(&l->state, STR_LIT("consumeQueueRebuild"))))
         doctor_finds(d, TROUBLE_QUEUES_BEHIND, OF(l->name), OF(l->address), OF((int64_t)(behind / 1e6)));
@@ -56,18 +59,40 @@ static bool has_leader(const struct doctor *d)
     return false;
 }
 
+/* Returns whether the broker, or the master that it replicates from, cannot write. */
+static bool suffers_from_disk(const struct doctor *d, const struct look *l)
+{
+    const struct broker_data *group = cluster_info_broker(d->info, l->name);
+    struct str master = group ? broker_data_master(group) : STR_NULL;
+    return doctor_disk_is_sick(d, str_from(l->address)) || (master.len && doctor_disk_hangs(d, master));
+}
+
 /* Returns whether another finding is the cause of what the broker reports. */
 static bool is_told(const struct doctor *d, const struct look *l, enum trouble_id trouble)
 {
     int64_t needed, in_sync;
-    double percent;
-    return trouble == TROUBLE_CONTROLLERS_AWAY ? !has_leader(d)
-           : trouble == TROUBLE_DISK_SLOW || trouble == TROUBLE_COPIES_SLOW || trouble == TROUBLE_BROKER_SLOW
-               ? true /* by the controllers, with what is usual */
-           : trouble == TROUBLE_MASTER_UNREACHED ? !has_master(d, l->name)
-           : trouble == TROUBLE_MESSAGES_REFUSED
-               ? look_lacks_copies(l, &needed, &in_sync) || look_disk(l, &percent) == LOOK_DISK_REFUSES
-               : false;
+    switch (trouble) {
+    case TROUBLE_CONTROLLERS_AWAY:
+        return !has_leader(d) || doctor_disk_hangs(d, str_from(l->address));
+    case TROUBLE_DISK_SLOW:
+    case TROUBLE_COPIES_SLOW:
+    case TROUBLE_BROKER_SLOW:
+        return true; /* by the controllers, with what is usual */
+    case TROUBLE_MASTER_UNREACHED:
+        return !has_master(d, l->name) || suffers_from_disk(d, l);
+    case TROUBLE_MESSAGES_REFUSED:
+        return look_lacks_copies(l, &needed, &in_sync) || doctor_disk_is_sick(d, str_from(l->address));
+    case TROUBLE_REPLICA_PORT:
+    case TROUBLE_REPLICA_STUCK:
+    case TROUBLE_REPLICA_OLD_MASTER:
+    case TROUBLE_REPLICA_LACKS_SETTINGS:
+    case TROUBLE_REPLICA_DIFFERS:
+    case TROUBLE_DISCARDS_STUCK:
+    case TROUBLE_READS_WAIT:
+        return suffers_from_disk(d, l);
+    default:
+        return false;
+    }
 }
 
 /* Reports what only the broker itself can know. */

@@ -114,12 +114,14 @@ static const enum trouble_id why_slow[PACE_PARTS] = {
 static bool has_said_why(const struct doctor *d, struct str address)
 {
     const struct look *l = look_among(&d->brokers, address);
-    return l && doctor_has_own_trouble(l);
+    return (l && doctor_has_own_trouble(l)) || doctor_disk_is_sick(d, address);
 }
 
 static void check_copy(struct doctor *d, const struct rmq_copies *group, const struct rmq_copy *r, struct str leader,
                        struct lost_machines *m)
 {
+    if (doctor_disk_is_sick(d, r->address) && (r->alive || doctor_disk_hangs(d, r->address)))
+        return;
     /* A new leader assumes that all replicas are alive, so the name servers' list of brokers counts as well. */
     if (!r->alive || (!r->in_sync && look_among(&d->brokers, r->address) == NULL))
         check_silent(d, group, r, leader, m);
@@ -146,12 +148,23 @@ static bool waits_for_replicas(const struct doctor *d, const struct rmq_copies *
     return false;
 }
 
-static void check_copies(struct doctor *d, struct str leader)
+static struct str leader_address(const struct doctor *d)
 {
+    struct str leader = STR_NULL;
+    for (const struct look *l = d->controllers.items; l < d->controllers.items + d->controllers.count; l++)
+        if (l->err.code == 0 && !str_blank(l->controllers.leader_address))
+            leader = l->controllers.leader_address;
+    return leader;
+}
+
+void doctor_asks_leader(struct doctor *d)
+{
+    struct str leader = leader_address(d);
+    if (str_is_null(leader))
+        return;
     struct str *names = arena_calloc(&d->client.arena, (d->info->broker_count + 1) * sizeof *names);
     const char *address = arena_strz(&d->client.arena, leader);
     struct rmq_copies *groups;
-    struct lost_machines lost = {0};
     size_t count;
     struct err ignored; /* ignore the error of a leader that has just stopped */
     if (names == NULL || address == NULL) {
@@ -164,6 +177,15 @@ static void check_copies(struct doctor *d, struct str leader)
         return;
     d->copies = groups;
     d->copies_count = count;
+}
+
+static void check_copies(struct doctor *d, struct str leader)
+{
+    const struct rmq_copies *groups = d->copies;
+    struct lost_machines lost = {0};
+    size_t count = d->copies_count;
+    if (groups == NULL)
+        return;
     check_known(d, groups, count);
     for (size_t i = 0; i < count; i++) {
         for (size_t k = 0; k < groups[i].count; k++)
@@ -232,15 +254,13 @@ void doctor_checks_controllers(struct doctor *d)
 {
     const struct look *first = NULL;
     bool same = true;
-    struct str leader = STR_NULL;
+    struct str leader = leader_address(d);
     for (size_t i = 0; i < d->controllers.count; i++) {
         const struct look *l = &d->controllers.items[i];
         if (l->err.code) {
             tell_silent(d, l);
             continue;
         }
-        if (!str_blank(l->controllers.leader_address))
-            leader = l->controllers.leader_address;
         if (first && same)
             same = same_members(d, first, l);
         first = first ? first : l;

@@ -22,6 +22,7 @@ struct doctor {
     const struct cluster_info *info; /* cluster according to the first name server that answers, or NULL */
     const struct rmq_copies *copies; /* replica groups, from the controllers */
     size_t copies_count;
+    struct sick_disk *sick_disks; /* a list with one for each machine that cannot write */
 };
 
 /* Reports a trouble with the values of its texts: doctor_finds(d, TROUBLE_DISK_REFUSES, OF(name), OF(percent)) */
@@ -39,6 +40,7 @@ void doctor_asks_namesrvs(struct doctor *d);
 void doctor_asks_brokers(struct doctor *d);
 void doctor_asks_ports(struct doctor *d);
 void doctor_asks_controllers(struct doctor *d);
+void doctor_asks_leader(struct doctor *d); /* for `copies`; call it when the controllers have responded */
 
 /* Returns a name server on which the command wipeWritePerm removed the broker's write permission; NULL if there is
  * none. */
@@ -56,7 +58,15 @@ bool doctor_restarts(const struct doctor *d, struct str address);
 /* Returns whether the broker itself has reported a trouble. */
 bool doctor_has_own_trouble(const struct look *broker);
 
-/* Report findings. Call after all requests have ended. */
+/* Returns the health of the machine whose name server this is; NULL if it does not say. */
+const struct health_report *doctor_machine_health(const struct look *namesrv);
+/* Return whether the machine with this address cannot write to its disk, and whether that is because it hangs. That has been
+ * reported, and explains why its replicas are behind; a disk that hangs also why its servers do not respond. */
+bool doctor_disk_is_sick(const struct doctor *d, struct str address);
+bool doctor_disk_hangs(const struct doctor *d, struct str address);
+
+/* Report findings. Call after all requests have ended, and doctor_checks_disks first. */
+void doctor_checks_disks(struct doctor *d);
 void doctor_checks_namesrvs(struct doctor *d);
 void doctor_checks_brokers(struct doctor *d);
 void doctor_checks_ports(struct doctor *d);

@@ -2,6 +2,7 @@
  * brokers. */
 #include "client/admin/doctor/doctor_int.h"
 #include "client/admin/namesrv.h"
+#include "client/readiness.h"
 #include "client/route.h"
 #include "client/shared_settings.h"
 #include "message/topic_names.h"
@@ -10,6 +11,7 @@
 struct namesrv_facts {
     struct topic_route of_all; /* of a topic that every broker has and that is always writable */
     struct str settings_trouble;
+    struct readiness_report machine; /* HEALTH_UNKNOWN if it does not say */
 };
 
 /* Returns the cluster as the name server with the most brokers knows it; NULL if none has answered yet. */
@@ -23,24 +25,31 @@ static const struct cluster_info *fullest_answer(const struct doctor *d)
     return best;
 }
 
-static struct namesrv_facts *ask_facts(struct look *l)
+static void ask_facts(struct look *l, struct namesrv_facts *f)
 {
-    struct namesrv_facts *f = arena_calloc(&l->client.arena, sizeof *f);
-    if (f == NULL)
-        return NULL;
+    struct err ignored; /* Java's name servers do not support the request for dead brokers */
+    if (rmq_readiness(&l->client, l->address, &f->machine, &ignored) == 0 &&
+        f->machine.machine.report.verdict == HEALTH_DISK_HANGS)
+        return; /* the other requests would wait for its worker */
+    if (rmq_gone_brokers(&l->client, l->address, &l->gone, &ignored))
+        l->gone.count = 0;
     if (rmq_route(&l->client, STR_LIT(SELF_TEST_TOPIC), &f->of_all, IGNORED))
         f->of_all.queue_count = 0;
     f->settings_trouble = rmq_settings_trouble(&l->client, l->address);
-    return f;
 }
 
 static void look_at_namesrv_and_gone(struct look *l)
 {
-    struct err ignored; /* Java's name servers do not support the request for dead brokers */
     look_at_namesrv(l);
-    if (l->err.code || rmq_gone_brokers(&l->client, l->address, &l->gone, &ignored))
-        l->gone.count = 0;
-    l->own = l->err.code ? NULL : ask_facts(l);
+    l->own = l->err.code ? NULL : arena_calloc(&l->client.arena, sizeof(struct namesrv_facts));
+    if (l->own)
+        ask_facts(l, l->own);
+}
+
+const struct health_report *doctor_machine_health(const struct look *namesrv)
+{
+    const struct namesrv_facts *f = namesrv->own;
+    return f ? &f->machine.machine.report : NULL;
 }
 
 const char *doctor_wiped_at(const struct doctor *d, struct str broker_name)
@@ -113,6 +122,8 @@ static void check_count(struct doctor *d, const struct look *namesrv, size_t mos
 /* Returns whether brokers have just ended or started: name servers do not notice that at the same moment. */
 static bool brokers_move(const struct doctor *d)
 {
+    if (d->sick_disks) /* its brokers may be unable to register, and its name server to take registrations */
+        return true;
     for (size_t i = 0; i < d->namesrvs.count; i++)
         if (d->namesrvs.items[i].gone.restarting_count)
             return true;
@@ -130,7 +141,8 @@ void doctor_checks_namesrvs(struct doctor *d)
         const struct look *l = &d->namesrvs.items[i];
         d->namesrv_is_here |= doctor_is_here(l->address);
         const struct namesrv_facts *f = l->own;
-        if (f && f->settings_trouble.len)
+        bool is_sick = doctor_disk_is_sick(d, str_from(l->address));
+        if (f && f->settings_trouble.len && !is_sick)
             doctor_finds(d, TROUBLE_SETTINGS_BEHIND, OF(l->address), OF(f->settings_trouble));
         if (l->err.code) {
             if (!doctor_restarts(d, str_from(l->address)) &&

@@ -50,6 +50,6 @@ void doctor_asks_ports(struct doctor *d)
 void doctor_checks_ports(struct doctor *d)
 {
     for (const struct look *l = d->ports.items; l < d->ports.items + d->ports.count; l++)
-        if (l->err.code)
+        if (l->err.code && !doctor_disk_hangs(d, str_from(l->address)))
             doctor_finds(d, (enum trouble_id)l->id, OF(l->name), OF(l->address), OF(l->err.text));
 }

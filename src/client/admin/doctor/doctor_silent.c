@@ -43,6 +43,7 @@ bool doctor_finds_silent(struct doctor *d, const struct look *l, const char *ser
 {
     if (l->err.code == ECONNREFUSED)
         return false;
-    doctor_finds(d, cause(d, l), OF(server), OF(l->err.text));
+    if (l->err.code != ETIMEDOUT || !doctor_disk_hangs(d, str_from(l->address)))
+        doctor_finds(d, cause(d, l), OF(server), OF(l->err.text));
     return true;
 }

@@ -12,6 +12,7 @@ static void write_state(struct jw *w, const struct kv_table *t)
                JW("outToday", kv_table_i64(t, "msgGetTotalTodayNow") - kv_table_i64(t, "msgGetTotalTodayMorning")),
                JW_DOUBLE("disk", kv_table_double(t, "commitLogDiskRatio")),
                JW("since", kv_table_i64(t, "bootTimestamp")), JW("oldest", kv_table_i64(t, "earliestMessageTimeStamp")),
+               JW("health", kv_table_get(t, STR_LIT("health"))),
                JW("failed", kv_table_i64(t, "putMessageFailedTimes")));
 }
 

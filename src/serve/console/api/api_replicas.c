@@ -9,6 +9,7 @@ struct shown_replica {
     const struct broker_addr *at;
     const char *address;
     int64_t end; /* end of the replica's log; -1: it does not answer */
+    enum health health;
     struct err err;
 };
 
@@ -17,13 +18,14 @@ static void ask_replica(struct api *a, struct shown_replica *r)
     struct kv_table state;
     r->address = arena_strz(&a->client->arena, r->at->addr);
     r->end = rmq_runtime_info(a->client, r->address, &state, &r->err) ? -1 : kv_table_i64(&state, "commitLogMaxOffset");
+    r->health = r->end < 0 ? HEALTH_UNKNOWN : health_by_name(kv_table_get(&state, STR_LIT("health")));
 }
 
-/* Returns the controllers' entry for this address, or NULL. */
+/* Returns the controllers' present entry for this address, or NULL. */
 static const struct rmq_copy *copy_at(const struct rmq_copies *known, struct str address)
 {
     for (size_t i = 0; known && i < known->count; i++)
-        if (str_eq(known->items[i].address, address))
+        if (str_eq(known->items[i].address, address) && !replica_is_replaced(known, &known->items[i]))
             return &known->items[i];
     return NULL;
 }
@@ -58,6 +60,10 @@ static void write_replicas(struct api *a, const struct shown_replica *all, size_
             jw_ki64(w, "end", all[i].end);
         if (all[i].end >= 0 && all[0].end >= 0 && all[0].at->id == ROUTE_MASTER_ID)
             jw_ki64(w, "behind", all[0].end > all[i].end ? all[0].end - all[i].end : 0);
+        /* A broker whose disk hangs may not respond, but still sends heartbeats. */
+        enum health health = all[i].health == HEALTH_UNKNOWN && copy ? copy->health : all[i].health;
+        if (health != HEALTH_UNKNOWN)
+            jw_kstr(w, "health", str_from(health_name(health)));
         if (copy)
             jw_kbool(w, "inSync", copy->in_sync);
         if (copy && !str_is_null(copy->slow))
