@@ -26,7 +26,7 @@ services:
     volumes:
       - data:/var/lib/crocket
     healthcheck:
-      test: [CMD, crocket, health, -q]
+      test: [CMD, crocket, health, -q, --ready]
       interval: 2s
       start_period: 60s
     stop_grace_period: 1m

@@ -305,6 +305,7 @@ Resources:
             systemctl enable --now crocket
             . /etc/profile.d/crocket.sh
             crocket health --wait --timeout 900
+            crocket health --wait --timeout 900 --ready
 
 Outputs:
   Bastion:

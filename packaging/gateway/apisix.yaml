@@ -29,6 +29,12 @@ stream_routes:
     upstream:
       scheme: tcp
       type: least_conn
+      checks: # leaves out a machine that is sick, cut off or catching up. With TLS at Crocket: type https
+        active:
+          type: http
+          http_path: /ready
+          healthy: {interval: 5, successes: 1}
+          unhealthy: {interval: 5, http_failures: 2, http_statuses: [503]}
       nodes:
         "10.0.0.11:8081": 1
         "10.0.0.12:8081": 1
@@ -42,6 +48,12 @@ routes:
       type: chash # all calls of a client to the same server
       hash_on: header
       key: x-mq-client-id
+      checks:
+        active:
+          type: http
+          http_path: /ready
+          healthy: {interval: 5, successes: 1}
+          unhealthy: {interval: 5, http_failures: 2, http_statuses: [503]}
       timeout: {connect: 2, send: 3600, read: 3600} # streams may be quiet for long
       nodes:
         "10.0.0.11:8081": 1

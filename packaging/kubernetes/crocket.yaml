@@ -40,36 +40,16 @@ data:
     exec "$ROCKETMQ_HOME/bin/docker-entrypoint.sh" -c /tmp/broker.conf "$@"
   is-started: |
     #!/bin/sh
-    # Startup probe. Kubernetes restarts the next machine only when this one has all messages, its name server knows the masters, and it is master
-    # of its own group again: as "crocket admin rollingRestart" does.
-    copies=$(crocket admin getSyncStateSet -n localhost:9876 -a localhost:9878 -c "$CLUSTER") || exit 1
-    echo "$copies" | grep -q "^InSync.*'$HOSTNAME\." || exit 1
-    if echo "$copies" | grep "^NotInSync.*'$HOSTNAME\."; then exit 1; fi
-    crocket admin clusterList -n localhost:9876 | awk '
-        $2 ~ /^broker-/ { groups[$2]; if ($3 == 0) masters[$2] }
-        END { for (group in groups) if (!(group in masters)) { print "no master of " group; exit 1 } }' || exit 1
-    
-    own=broker-$(echo abcde | cut -c $((${HOSTNAME##*-} + 1)))
-    master=$(echo "$copies" | awk -v own="$own" '$1 == "#brokerName" { group = $2 } $1 == "#MasterAddr" && group == own { print $2 }')
-    case $master in
-    "$HOSTNAME".*) ;;
-    *) crocket admin switchMaster -b "$own" ;;
-    esac
+    # Startup probe. A rolling update stops the next pod only when this one is in sync, and its name server knows the masters.
+    crocket health -q --ready -n localhost:9876 && exit
+    # Exit code 2: an upgrade has given this file to a pod of 0.3.0, which lacks the option.
+    [ $? = 2 ] && exec crocket health -q -n localhost:9876
   before-stop: |
     #!/bin/sh
-    # Runs before Kubernetes stops this machine, and does what "crocket admin rollingRestart" does: other machines become masters, and clients get
-    # the time to learn it. Until then this one passes on what they send here.
-    copies() { crocket admin getSyncStateSet -a localhost:9878 -c "$CLUSTER"; }
-    
-    # Another machine may still copy messages, or be gone for good.
-    end=$(($(date +%s) + 30))
-    while copies | grep -q ^NotInSync && [ "$(date +%s)" -lt $end ]; do sleep 1; done
-    
-    moved=
-    for group in $(copies | awk -v here="$HOSTNAME." '$1 == "#brokerName" { group = $2 } $1 == "#MasterAddr" && index($2, here) == 1 { print group }'); do
-        timeout 20 crocket admin switchMaster -b "$group" && moved=yes
-    done
-    [ -z "$moved" ] || sleep 35 # clients ask for routes every 30 s
+    # Runs before Kubernetes stops this pod: other machines become masters, and clients get the time to learn it.
+    timeout 140 crocket admin switchMaster -m "$HOSTNAME" && exit
+    # Exit code 2: an upgrade has given this file to a pod of 0.3.0, which lacks the option.
+    [ $? = 2 ] && timeout 20 crocket admin switchMaster -b "broker-$(echo abcde | cut -c $((${HOSTNAME##*-} + 1)))" && sleep 35
 ---
 # The names of the machines. They need each other before they are ready.
 apiVersion: v1
@@ -133,7 +113,7 @@ spec:
         app.kubernetes.io/version: "0.4.0"
         app.kubernetes.io/component: machine
       annotations:
-        checksum/config: 3c64d70d07c1a37e1bf8eedd8760dbc8bb45638da8f3017e8c870cc4cb27b29d
+        checksum/config: 7c9443c1eab1a0638bd5583a1aa425dc675712a83122ba2f4433fe052b2df63c
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -205,7 +185,7 @@ spec:
             timeoutSeconds: 60
             failureThreshold: 43200
           readinessProbe:
-            exec: {command: [crocket, health, -q, --namesrv, -n, "localhost:9876"]}
+            exec: {command: [crocket, health, -q, --ready, -n, "localhost:9876"]}
             periodSeconds: 5
             timeoutSeconds: 10
           livenessProbe:

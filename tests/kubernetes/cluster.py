@@ -5,6 +5,7 @@ usage: cluster.py IMAGE-FOLDER WORK-FOLDER SCENARIO, in namespaces of its own (r
 
   update   users are turned on, then TLS: each time all machines restart one after the other, as a StatefulSet does it, and get other addresses
   lose     a machine is lost without a word, and starts again with another address: at once, and after some time
+  volume   a machine loses its volume, and starts with an empty one
   secure   users, only TLS, a proxy
 """
 
@@ -97,7 +98,9 @@ def start_all(cluster: pods.Cluster) -> list[pods.Pod]:
     for machine in machines:
         machine.wait_until_ready()
     check(f"{len(machines)} machines are a cluster", True, f"{time.monotonic() - began:.0f} s")
-    until(lambda: is_well(machines[0]), 15)
+    formed = machines[0].exec("crocket", "health", "--wait")  # machines that all start are ready at once
+    check("all replica groups accept messages", formed.returncode == 0, formed.stderr)
+    until(lambda: is_well(machines[0]), 30)
     check("crocket doctor finds nothing", is_well(machines[0]), machines[0].said)
     return machines
 
@@ -137,9 +140,13 @@ def update(cluster: pods.Cluster) -> None:
     said = producers.end()
     check("no send fails", producers.failed[0] == 0, said)
     check("everything acknowledged is there", stored(machines[0], "update") >= producers.count() > 0)
+    took = until(lambda: masters_are_home(machines), 120)
+    check("each machine is master of its own group again", masters_are_home(machines), f"{took:.0f} s")
+
+
+def masters_are_home(machines: list[pods.Pod]) -> bool:
     masters = machines[0].exec("crocket", "admin", "clusterList").stdout
-    home = all(re.search(rf" broker-{'abcde'[i]} +0 +rocketmq-{i}\.", masters) for i in range(len(machines)))
-    check("each machine is master of its own group again", home, "" if home else masters)
+    return all(re.search(rf" broker-{'abcde'[i]} +0 +rocketmq-{i}\.", masters) for i in range(len(machines)))
 
 
 def in_sync(machine: pods.Pod, name: str) -> int:
@@ -186,9 +193,27 @@ def lose(cluster: pods.Cluster) -> None:
     check("everything acknowledged is there", stored(machines[0], "lose") >= producers.count() > 0)
 
 
+def volume(cluster: pods.Cluster) -> None:
+    machines = start_all(cluster)
+    create_topic(machines[0], "volume")
+    producers = Producers(cluster.work, "volume")
+    machines[1].die()
+    machines[1].lose_volume()
+    machines[1] = cluster.start_machine(1)
+    machines[1].wait_until_ready()
+    check("with a new volume it is in sync as soon as it is ready", in_sync(machines[0], "rocketmq-1") == len(machines))
+    failed = producers.failed[0]
+    restart_all(cluster, machines, producers)
+    said = producers.end()
+    check("no send fails in a rolling update after that", producers.failed[0] == failed, said)
+    check("everything acknowledged is there", stored(machines[0], "volume") >= producers.count() > 0)
+
+
 def secure(cluster: pods.Cluster) -> None:
     machines = start_all(cluster)
     create_topic(machines[0], "secure")
+    keyless = ["env", "-u", "ROCKETMQ_ACCESS_KEY", "-u", "ROCKETMQ_SECRET_KEY", "crocket", "health", "--ready"]
+    check("the readiness check needs no key", machines[0].exec(*keyless).returncode == 0)
     proxy = cluster.start_pod("rocketmq-proxy-1", cluster.of_kind("Deployment")[0]["spec"]["template"])
     proxy.wait_until_ready()
     for name, through in (("a machine", "localhost:9876"), ("the proxy", "rocketmq-proxy:8080")):
@@ -214,7 +239,7 @@ def main() -> int:
         file.write(cluster.resolver)
     pods.run("mount", "--bind", work + "/resolv.conf", "/etc/resolv.conf")
     try:
-        {"update": update, "lose": lose, "secure": secure}[scenario](cluster)
+        {"update": update, "lose": lose, "volume": volume, "secure": secure}[scenario](cluster)
     finally:
         cluster.end()
     return int(results[False] > 0)

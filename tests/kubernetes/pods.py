@@ -218,6 +218,10 @@ class Pod:
         self.kill()
         self.forget()
 
+    def lose_volume(self) -> None:
+        """The next pod of this name gets an empty one. This one must have ended."""
+        shutil.rmtree(os.path.join(self.folder, "data"))
+
     def forget(self) -> None:
         del self.cluster.pods[self.name]
         self.cluster.publish()

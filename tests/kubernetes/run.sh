@@ -1,7 +1,7 @@
 #!/bin/bash
 # The chart and the manifests of packaging/kubernetes. "./dev kubernetes" runs this.
 #
-#   run.sh [PART...]   charts (helm's linter, Kubernetes' schemas), update, lose, secure (cluster.py); without a name all of them
+#   run.sh [PART...]   charts (helm's linter, Kubernetes' schemas), update, lose, volume, secure (cluster.py); without a name all of them
 #   run.sh write       writes packaging/kubernetes/crocket.yaml, which is what the chart makes of its own values
 #
 # CROCKET names the executable, else build/crocket. Needs Python with venv and Go 1.24 for helm; the containers also root, ip, nft, busybox, a JDK and Maven.
@@ -99,13 +99,13 @@ if [ "$*" = write ]; then
     plain >"$folder/crocket.yaml"
     exit
 fi
-[ $# -gt 0 ] || set -- charts update lose secure
+[ $# -gt 0 ] || set -- charts update lose volume secure
 scenarios=
 for part; do
     case $part in
     charts) charts ;;
-    update | lose | secure) scenarios="$scenarios $part" ;;
-    *) die "there is no part \"$part\": the parts are charts, update, lose and secure" ;;
+    update | lose | volume | secure) scenarios="$scenarios $part" ;;
+    *) die "there is no part \"$part\": the parts are charts, update, lose, volume and secure" ;;
     esac
 done
 # They mostly wait, so they run at the same time.

@@ -73,7 +73,7 @@ spec:
             timeoutSeconds: 60
             failureThreshold: 43200
           readinessProbe:
-            exec: {command: [crocket, health, -q, --namesrv, -n, "localhost:9876"]}
+            exec: {command: [crocket, health, -q, --ready, -n, "localhost:9876"]}
             periodSeconds: 5
             timeoutSeconds: 10
           livenessProbe:
