@@ -2,6 +2,7 @@
 #include "days.h"
 #include "elections.h"
 #include "first_reads.h"
+#include "health_cases.h"
 #include "losses.h"
 #include "operators.h"
 #include "requests.h"
@@ -837,6 +838,25 @@ const struct group_case group_cases[] = {
     {"master_is_moved_and_does_not_hear_of_it", false, 2, master_is_moved_and_does_not_hear_of_it},
     {"locks_are_granted_at_once_after_a_handover", false, 2, locks_are_granted_at_once_after_a_handover},
     {"all_controllers_are_lost", false, 2, all_controllers_are_lost},
+    {"disk_of_the_master_hangs", false, 2, disk_of_the_master_hangs},
+    {"disk_of_the_master_hangs_with_sync_flush", true, 2, disk_of_the_master_hangs},
+    {"syncs_of_the_master_hang", false, 2, syncs_of_the_master_hang},
+    {"syncs_of_the_master_hang_with_sync_flush", true, 2, syncs_of_the_master_hang},
+    {"disk_of_an_idle_master_hangs", false, 2, disk_of_an_idle_master_hangs},
+    {"disk_of_an_idle_master_hangs_with_sync_flush", true, 2, disk_of_an_idle_master_hangs},
+    {"disk_of_the_master_is_full", false, 2, disk_of_the_master_is_full},
+    {"disk_of_the_master_is_full_with_sync_flush", true, 2, disk_of_the_master_is_full},
+    {"disk_of_the_master_is_over_its_limit", false, 2, disk_of_the_master_is_over_its_limit},
+    {"disk_of_the_master_is_read_only", false, 2, disk_of_the_master_is_read_only},
+    {"disk_of_the_master_is_read_only_with_sync_flush", true, 2, disk_of_the_master_is_read_only},
+    {"disk_of_a_replica_is_sick", false, 2, disk_of_a_replica_is_sick},
+    {"disk_of_a_replica_is_sick_with_sync_flush", true, 2, disk_of_a_replica_is_sick},
+    {"two_disks_are_sick", false, 2, two_disks_are_sick},
+    {"master_is_sick_and_no_replica_is_in_sync", false, 2, master_is_sick_and_no_replica_is_in_sync},
+    {"all_disks_hang", false, 2, all_disks_hang},
+    {"all_disks_hang_with_sync_flush", true, 2, all_disks_hang},
+    {"all_disks_fill_up", false, 2, all_disks_fill_up},
+    {"disk_hangs_again_and_again", false, 2, disk_hangs_again_and_again},
     {"an_hour_of_slow_disks", true, 2, an_hour_of_slow_disks, .takes_long = true},
 };
 const size_t group_case_count = sizeof group_cases / sizeof group_cases[0];

@@ -23,7 +23,7 @@ static struct message {
     unsigned found; /* by how many replicas */
 } messages[MESSAGES];
 static int32_t sent, expired;
-static size_t acknowledged;
+static size_t acknowledged, reads;
 static struct {
     int32_t message; /* 1 + its number; 0: nobody was told */
     size_t machine;  /* by whom, and when */
@@ -32,7 +32,7 @@ static struct {
 } seen[QUEUES][MESSAGES]; /* by offset */
 static int64_t seen_end[QUEUES];
 static size_t master_of[EPOCHS]; /* 1 + the machine that acknowledged in it */
-static bool stopped;
+static bool stopped, paused;
 static uint64_t rest_ms = PAUSE_MS;
 
 static const struct net_address no_peer;
@@ -166,7 +166,7 @@ static void produce(void *arg)
         p->now = NULL;
         p->master = any_broker();
     }
-    if (p->now || stopped || sent == MESSAGES)
+    if (p->now || stopped || paused || sent == MESSAGES)
         return;
     struct sending *s = calloc(1, sizeof *s);
     s->producer = p;
@@ -229,8 +229,10 @@ static void read_records(const struct machine *m, const char *by, int32_t queue,
 static void pull_done(struct broker_loop *bl, struct pull_op *op, const struct pull_result *r)
 {
     struct pulling *p = LIST_ENTRY(op, struct pulling, op);
-    if (r && r->status == PULL_FOUND)
+    if (r && r->status == PULL_FOUND) {
         read_records(p->request.machine, "a consumer", p->queue, r->ranges, r->range_count, NULL);
+        reads++;
+    }
     CHECK(r == NULL || r->status != PULL_OFFSET_MOVED || r->next_offset == p->op.first_offset ||
               (r->next_offset > p->op.first_offset && seen[p->queue][r->next_offset - 1].message <= expired),
           "a consumer was at %" PRId64 " of queue %d, and broker %zu sends it to %" PRId64, p->op.first_offset,
@@ -296,7 +298,24 @@ void clients_stop(void)
     stopped = true;
 }
 
+void clients_pause(bool pauses)
+{
+    paused = pauses;
+}
+
+void clients_route(struct machine *master)
+{
+    for (struct producer *p = producers; p < producers + PRODUCERS; p++)
+        if (p->master != master)
+            *p = (struct producer){.master = master};
+}
+
 /* ---- the end ---- */
+
+size_t clients_reads(void)
+{
+    return reads;
+}
 
 size_t clients_acknowledged(void)
 {

@@ -1,6 +1,7 @@
 #include "calls.h"
 
 #include "broker/topic/topic_manager.h"
+#include "disk_faults.h"
 #include "operators.h"
 #include "os/clock.h"
 #include "serve/backend/backend.h"
@@ -177,6 +178,7 @@ static void give_disk(struct machine *m)
     fs->sync_dir(fs, "/");
     if (world.delivers)
         ((struct fs *)(uintptr_t)fs)->now_ms = disk_follows_clock;
+    disk_faults_attach(m);
 }
 
 void machine_make(size_t number)
@@ -204,6 +206,8 @@ struct fs_sim *machine_swap_disk(struct machine *m, struct fs_sim *disk)
     m->slow_ms = 0;
     if (disk == NULL)
         give_disk(m);
+    else
+        disk_faults_attach(m);
     return former;
 }
 

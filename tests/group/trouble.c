@@ -1,5 +1,6 @@
 /* What befalls the machines of a random day. */
 #include "days.h"
+#include "disk_faults.h"
 #include "every_kind.h"
 #include "operators.h"
 #include "steps.h"
@@ -15,6 +16,8 @@ enum {
     FLUSH_MS = 3000,
     NEAR = 2000,
     LAST_MS = 6000,
+    SICK_MS = 15000,
+    SICK_LONG_MS = 150000,
     SERVES_MS = 30000,
     HOUR_MS = 3600000
 };
@@ -86,8 +89,9 @@ static const struct replica_set *healthy_group(void)
     const struct replica_set *s = NULL;
     for (struct machine *m = world.machines; m < world.machines + MACHINES; m++) {
         s = m->controller ? controller_look(m->controller, STR_LIT("broker-a")) : s;
-        if (m->bad_disk || m->is_foreign || (is_broker(m) ? !is_well(m) : !m->controller) || !s ||
-            s->in_sync.count < BROKERS)
+        if (m->bad_disk || disk_fault_of(m) != DISK_WORKS || m->is_foreign)
+            return NULL;
+        if ((is_broker(m) ? !is_well(m) : !m->controller) || !s || s->in_sync.count < BROKERS)
             return NULL;
     }
     return s;
@@ -406,6 +410,71 @@ static void trouble_soon(void)
         sim_after((int64_t)sim_random(sim_random(2) ? 10 : 100) * MS, trouble, m);
 }
 
+/* ---- disks that hang, fill up or become read-only ---- */
+
+struct sickness {
+    uint64_t machines; /* one bit for each */
+    enum disk_fault fault;
+    int64_t ms;
+};
+
+static void set_disks(const struct sickness *s, enum disk_fault from, enum disk_fault to)
+{
+    for (struct machine *m = world.machines; m < world.machines + MACHINES; m++) {
+        if ((s->machines >> m->number & 1) == 0 || disk_fault_of(m) != from)
+            continue;
+        disk_set_fault(m, to);
+        if (m->broker && to == DISK_OVER_LIMIT) /* its own first round would come after a minute */
+            store_clean_now(broker_store(m->broker));
+    }
+}
+
+/* Disks fill up step by step. */
+static void sickness_goes_on(void *arg)
+{
+    struct sickness *s = arg;
+    bool fills = s->fault == DISK_NEARLY_FULL || (s->fault == DISK_OVER_LIMIT && sim_random(3));
+    enum disk_fault next = fills && wanted ? s->fault + 1 : DISK_WORKS;
+    set_disks(s, s->fault, next);
+    s->fault = next;
+    if (next == DISK_WORKS)
+        free(s);
+    else
+        sim_after(s->ms * MS, sickness_goes_on, s);
+}
+
+/* One, two or all brokers, the master more often than others; half of the time with their machines' controllers. */
+static uint64_t sick_machines(void)
+{
+    static const size_t counts[] = {1, 1, 1, 2, BROKERS};
+    const struct machine *first = &world.machines[CONTROLLERS + sim_random(BROKERS)];
+    uint64_t brokers = 0;
+    for (size_t i = CONTROLLERS; i < MACHINES; i++)
+        if (leads(&world.machines[i]) && sim_random(2))
+            first = &world.machines[i];
+    for (size_t n = counts[sim_random(sizeof counts / sizeof counts[0])]; n > 0; n--)
+        brokers |= UINT64_C(1) << other_broker(first, n - 1)->number;
+    return sim_random(2) ? brokers : brokers | brokers >> CONTROLLERS;
+}
+
+/* Returns for how long. */
+static int64_t sicken_disks(int64_t most_ms)
+{
+    static const enum disk_fault faults[] = {DISK_SYNCS_HANG,  DISK_SYNCS_HANG, DISK_HANGS,     DISK_HANGS,
+                                             DISK_NEARLY_FULL, DISK_FULL,       DISK_READ_ONLY, DISK_BROKEN};
+    struct sickness *s = malloc(sizeof *s);
+    int64_t ms = 1000 + (int64_t)sim_random((uint64_t)most_ms);
+    *s = (struct sickness){sick_machines(), faults[sim_random(sizeof faults / sizeof faults[0])], ms};
+    /* With asynchronous flush, failed syncs on several machines are like a loss of their power. */
+    if (s->fault == DISK_BROKEN && !world.sync)
+        s->fault = DISK_READ_ONLY;
+    if (s->fault == DISK_NEARLY_FULL)
+        s->ms /= 3;
+    set_disks(s, DISK_WORKS, s->fault);
+    sim_after(s->ms * MS, sickness_goes_on, s);
+    return ms;
+}
+
 /* ---- a day ---- */
 
 void start_missing(void)
@@ -422,6 +491,7 @@ static void mend_machines(void)
         fs_sim_fail(world.machines[i].disk, FS_SIM_WRITE, 0, 0);
         fs_sim_fail(world.machines[i].disk, FS_SIM_SYNC, 0, 0);
         make_room(world.machines[i].disk);
+        disk_set_fault(&world.machines[i], DISK_WORKS);
         world.machines[i].bad_disk = false;
     }
 }
@@ -465,6 +535,7 @@ void random_day(void)
     static void (*const disk_faults[])(struct machine * m) = {replace_one, restore_snapshot, damage_log,
                                                               reuse_addresses};
     void (*disk_fault)(struct machine * m) = disk_faults[sim_random(sizeof disk_faults / sizeof disk_faults[0])];
+    bool has_sick_disks = sim_random(3) > 0;
     if (disk_fault == reuse_addresses)
         second_cluster_found();
     for (size_t i = 0; i < MACHINES; i++) {
@@ -489,10 +560,16 @@ void random_day(void)
             disk_fault(&world.machines[CONTROLLERS + sim_random(BROKERS)]);
         if (sim_random(30) == 0 && !all_are_spared() && !world.expires)
             stop_all((int64_t)sim_random(sim_random(2) ? 120000 : 2 * HOUR_MS));
+        if (has_sick_disks && sim_random(5) == 0 && !all_are_spared())
+            sicken_disks(SICK_MS);
         trouble(NULL);
         for (size_t i = 0; i < MACHINES; i++)
             if (!world.machines[i].running)
                 sim_after((int64_t)sim_random(4000) * MS, start_again, &world.machines[i]);
+    }
+    if (has_sick_disks && sim_random(20) == 0 && !all_are_spared()) {
+        start_missing();
+        pass(sicken_disks(SICK_LONG_MS));
     }
     /* Messages are due by the clock that was furthest ahead. */
     for (size_t i = 0; i < MACHINES; i++)
