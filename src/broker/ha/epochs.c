@@ -13,6 +13,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 
 enum { FILE_MAX = 64 * 1024 * 1024 };
@@ -22,7 +23,8 @@ struct epochs {
     pthread_mutex_t lock;
     struct epoch *list; /* sorted, oldest first */
     size_t count, cap;
-    bool unsaved; /* the file lacks a change, because saving failed */
+    bool unsaved;           /* the file lacks a change, because saving failed */
+    _Atomic int32_t newest; /* number of the last epoch when the last change ended */
 };
 
 /* ---- the file ---- */
@@ -93,6 +95,11 @@ static int load_epochs(struct epochs *e, struct err *err)
     return err_sys(err, -r, "cannot read the epoch file %s", e->path);
 }
 
+static void note_newest(struct epochs *e)
+{
+    e->newest = e->count ? e->list[e->count - 1].number : 0;
+}
+
 struct epochs *epochs_open(const char *path, struct err *err)
 {
     struct epochs *e = calloc(1, sizeof *e);
@@ -102,10 +109,12 @@ struct epochs *epochs_open(const char *path, struct err *err)
         return NULL;
     }
     pthread_mutex_init(&e->lock, NULL);
-    if (load_epochs(e, err) == 0)
-        return e;
-    epochs_free(e);
-    return NULL;
+    if (load_epochs(e, err)) {
+        epochs_free(e);
+        return NULL;
+    }
+    note_newest(e);
+    return e;
 }
 
 void epochs_free(struct epochs *e)
@@ -147,6 +156,7 @@ int epochs_add(struct epochs *e, struct epoch next, struct err *err)
         r = push(e, next) ? save_epochs(e, err) : err_set(err, ENOMEM, "out of memory for the epochs in %s", e->path);
     else if (e->unsaved)
         r = save_epochs(e, err);
+    note_newest(e);
     pthread_mutex_unlock(&e->lock);
     return r;
 }
@@ -158,6 +168,7 @@ int epochs_cut(struct epochs *e, int64_t offset, struct err *err)
     while (e->count && e->list[e->count - 1].start >= offset)
         e->count--;
     int r = e->count == before && !e->unsaved ? 0 : save_epochs(e, err);
+    note_newest(e);
     pthread_mutex_unlock(&e->lock);
     return r;
 }
@@ -179,6 +190,11 @@ struct epoch epochs_last(struct epochs *e)
     struct epoch last = {0};
     epochs_copy(e, &last, 1);
     return last;
+}
+
+int32_t epochs_newest(const struct epochs *e)
+{
+    return e->newest;
 }
 
 struct epoch epochs_at(struct epochs *e, int64_t offset, int64_t *end)

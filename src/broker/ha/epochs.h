@@ -33,6 +33,8 @@ int epochs_cut(struct epochs *e, int64_t offset, struct err *err);
 /* Copies the newest epochs, at most max; returns their number. */
 size_t epochs_copy(struct epochs *e, struct epoch *out, size_t max);
 struct epoch epochs_last(struct epochs *e); /* returns {0, 0} if there are no epochs */
+/* Returns the number of that epoch. Unlike the others it does not wait while a change is written to the disk. */
+int32_t epochs_newest(const struct epochs *e);
 /* Returns the epoch of a log offset. *end: where that epoch ends, INT64_MAX for the last one. */
 struct epoch epochs_at(struct epochs *e, int64_t offset, int64_t *end);
 

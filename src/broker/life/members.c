@@ -145,7 +145,7 @@ struct epochs *broker_epochs(const struct broker *b)
 
 int32_t broker_epoch(const struct broker *b)
 {
-    return b->epochs ? epochs_last(b->epochs).number : 0;
+    return b->epochs ? epochs_newest(b->epochs) : 0;
 }
 
 uint16_t broker_port(const struct broker *b)
