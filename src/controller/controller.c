@@ -219,7 +219,7 @@ static bool may_return(struct controller *c, const struct controller_view *v, co
 {
     int64_t home = master_home(v, s), calm = calm_ms(&c->calm, s, v->now_ms);
     const struct aside *a = aside_of(c, s);
-    if (home == NO_BROKER || !is_reachable(v, s, home))
+    if (home == NO_BROKER || !can_take_over(v, s, home))
         return false;
     if (calm < c->conf.masterReturnsAfter || a == NULL || !aside_may_change(a, v->now_ms))
         return false;

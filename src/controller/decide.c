@@ -371,6 +371,14 @@ bool needs_master(const struct controller_view *v, const struct replica_set *s)
 
 /* ---- return of the master after a failure ---- */
 
+/* A member that still catches up counts: the master has to learn of it when it joins the set, to probe it in time. */
+static bool is_worse_home(const struct live_broker *b, const struct live_broker *master)
+{
+    if (b->slow || (b->has_less && !master->has_less))
+        return true;
+    return b->health.verdict != HEALTH_CATCHING_UP && health_is_worse(&b->health, &master->health);
+}
+
 int64_t master_home(const struct controller_view *v, const struct replica_set *s)
 {
     const struct live_broker *master = live_get(v->live, s->name, s->master);
@@ -381,7 +389,7 @@ int64_t master_home(const struct controller_view *v, const struct replica_set *s
         const struct live_broker *b = live_get(v->live, s->name, s->in_sync.ids[i]);
         if (b == NULL || b->priority >= least || state_of(v, s, s->in_sync.ids[i]) != LIVE_HERE)
             continue;
-        if (b->slow || health_is_worse(&b->health, &master->health) || (b->has_less && !master->has_less))
+        if (is_worse_home(b, master))
             continue;
         found = s->in_sync.ids[i];
         least = b->priority;
@@ -389,16 +397,19 @@ int64_t master_home(const struct controller_view *v, const struct replica_set *s
     return found;
 }
 
-bool is_reachable(const struct controller_view *v, const struct replica_set *s, int64_t id)
+static bool is_reachable(const struct controller_view *v, const struct replica_set *s, int64_t id)
 {
     const struct live_broker *master = live_get(v->live, s->name, s->master);
     return master == NULL || master->replication.unreachable_id != id;
 }
 
 /* A planned change does not wait for other logs as an election does, and a restarted broker may have an old disk. */
-static bool can_take_over(const struct controller_view *v, const struct replica_set *s, int64_t id)
+bool can_take_over(const struct controller_view *v, const struct replica_set *s, int64_t id)
 {
-    return state_of(v, s, id) == LIVE_HERE && is_reachable(v, s, id) && !is_unverified(live_get(v->live, s->name, id));
+    const struct live_broker *b = live_get(v->live, s->name, id);
+    if (state_of(v, s, id) != LIVE_HERE || !is_reachable(v, s, id))
+        return false;
+    return !is_unverified(b) && b->health.verdict != HEALTH_CATCHING_UP;
 }
 
 static void return_master(const struct controller_view *v, const struct replica_set *s,

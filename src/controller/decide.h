@@ -65,12 +65,12 @@ void decide(const struct controller_view *v, const struct controller_request *rq
 /* Returns whether the master is gone and a living broker could take its place. */
 bool needs_master(const struct controller_view *v, const struct replica_set *s);
 
-/* Returns the broker that should be master instead of the current one: it is in sync, healthy, not slow, and has a smaller
- * election priority. NO_BROKER if there is none, or if an operator chose the master. */
+/* Returns the broker that should be master instead of the current one: it is in sync, no worse off, not slow, and has a
+ * smaller election priority. NO_BROKER if there is none, or if an operator chose the master. */
 int64_t master_home(const struct controller_view *v, const struct replica_set *s);
 /* Returns the in-sync replica that should take over because the master is slow or cannot write; NO_BROKER: none. */
 int64_t relief_of_master(const struct controller_view *v, const struct replica_set *s);
-/* Returns whether the master could replicate from this broker, as far as it has reported. */
-bool is_reachable(const struct controller_view *v, const struct replica_set *s, int64_t id);
+/* Returns whether a planned change may choose this broker now: it has caught up, and the master could replicate from it. */
+bool can_take_over(const struct controller_view *v, const struct replica_set *s, int64_t id);
 
 #endif
