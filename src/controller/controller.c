@@ -268,12 +268,31 @@ static void tell_pace(const struct controller *c, const struct replica_set *s, c
             STR_ARG(replica_address(s, id)), STR_ARG(s->name));
 }
 
+/* Returns whether the disks of all living brokers stall together. Only the master's latencies show that, since replicas
+ * get nothing to write meanwhile. */
+static bool all_disks_stall(const struct controller *c, const struct replica_set *s, int64_t id,
+                            const struct health_report *own)
+{
+    size_t others = 0;
+    for (size_t i = 0; i < s->count; i++) {
+        int64_t other = s->replicas[i].id;
+        if (other == id || live_state(&c->live, s->name, other, clock_mono_ms()) != LIVE_HERE)
+            continue;
+        if (!health_shares_stall(own, &live_get(&c->live, s->name, other)->health))
+            return false;
+        others++;
+    }
+    return others > 0;
+}
+
 static bool is_slow(struct controller *c, const struct replica_set *s, int64_t id, const struct live_broker *b)
 {
     struct aside *a = c->conf.slowMasterStepsAside && b->measures && s ? aside_of(c, s) : NULL;
     const struct live_broker *before = s ? live_get(&c->live, s->name, id) : NULL;
     if (a == NULL)
         return false;
+    if (all_disks_stall(c, s, id, &b->health))
+        return before && before->slow;
     bool slow = aside_hear(a, id, &b->pace, clock_mono_ms());
     if (before && before->slow != slow)
         tell_pace(c, s, a, id, slow);

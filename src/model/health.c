@@ -62,6 +62,11 @@ bool health_is_burden(const struct health_report *replica, const struct health_r
     return replica->verdict != HEALTH_DISK_HANGS || is_much_slower(replica, master);
 }
 
+bool health_shares_stall(const struct health_report *own, const struct health_report *other)
+{
+    return own->disk_wait_ms >= WAIT_LEAST_MS && !is_much_slower(own, other);
+}
+
 bool health_is_worse(const struct health_report *next, const struct health_report *present)
 {
     if (next->verdict > HEALTH_OK)

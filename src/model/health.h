@@ -48,6 +48,8 @@ static inline bool health_can_write(enum health h)
 bool health_can_replace(const struct health_report *next, const struct health_report *sick);
 /* Returns whether a replica should leave the in-sync set of this master: it cannot write, and the master can. */
 bool health_is_burden(const struct health_report *replica, const struct health_report *master);
+/* Returns whether a broker waits long for its disk, and the other one's is not clearly quicker. */
+bool health_shares_stall(const struct health_report *own, const struct health_report *other);
 /* Returns whether a master that moved from `present` to `next` would be worse off. */
 bool health_is_worse(const struct health_report *next, const struct health_report *present);
 

@@ -17,7 +17,8 @@ enum {
     BACKGROUND_SYNC_MS = 5000,
     /* Sends are refused for osPageCacheBusyTimeOutMills before the disk counts as hanging; at least for this long. */
     REFUSED_LEAST_MS = 1000,
-    PROBE_MS = 900, /* a little less than the preparer's interval */
+    /* A disk that hangs along with the master's has to show that before the master counts as slow or hanging. */
+    PROBE_MS = 800,
 };
 
 /* Less than the gap to diskSpaceCleanForciblyRatio, around which a disk stays that deletes early to make room. */
@@ -36,14 +37,18 @@ int64_t disk_timer_running_ms(const struct disk_timer *t)
     return since ? clock_mono_ms() - since : 0;
 }
 
+static void look_at_wait(int64_t wait_ms, int64_t limit_ms, struct disk_facts *out)
+{
+    if (wait_ms > out->wait_ms)
+        out->wait_ms = wait_ms;
+    out->is_overdue |= wait_ms >= limit_ms;
+}
+
 static void look_at_timer(const struct disk_timer *t, int64_t limit_ms, struct disk_facts *out)
 {
     int64_t running = disk_timer_running_ms(t);
     int64_t remembered = (t->forgotten - clock_mono_ms()) / FADING;
-    int64_t wait_ms = running > remembered ? running : remembered;
-    if (wait_ms > out->wait_ms)
-        out->wait_ms = wait_ms;
-    out->is_overdue |= wait_ms >= limit_ms;
+    look_at_wait(running > remembered ? running : remembered, limit_ms, out);
 }
 
 static void look_at_error(int error, struct disk_facts *out)
@@ -69,6 +74,9 @@ void store_disk_facts(const struct store *s, struct disk_facts *out)
     look_at_timer(&w->append, append_limit, out);
     look_at_timer(&w->sync, sync_limit, out);
     look_at_timer(&w->probe, sync_limit, out);
+    /* The probe's thread may hang in other work, as when it creates the next file of the log. */
+    if (w->probes && !atomic_load(&s->dead))
+        look_at_wait(clock_mono_ms() - w->synced_ms - PROBE_MS, sync_limit, out);
     look_at_error(clog_error(s->log), out);
     look_at_error(w->probe_error, out);
 }
@@ -77,6 +85,7 @@ void store_disk_facts(const struct store *s, struct disk_facts *out)
 
 void store_probe_disk(struct store *s)
 {
+    s->disk.synced_ms = clock_mono_ms();
     s->disk.probes = true;
 }
 
@@ -90,22 +99,24 @@ static double used_ratio(struct store *s)
     return log > queues ? log : queues;
 }
 
-void disk_probe_step(struct store *s)
+int64_t disk_probe_step(struct store *s)
 {
     struct disk_watch *w = &s->disk;
     if (!w->probes || atomic_load(&s->dead))
-        return;
+        return INT64_MAX;
     /* The cleaner looks only every 10 s, and not in the first minute. So a master moves before it refuses sends. */
     double used = used_ratio(s), limit = disk_limit_refuses(s->conf.diskSpaceWarningLevelRatio);
     w->is_nearly_full = used > limit - NEARLY_FULL_MARGIN;
     w->is_full = used > limit;
-    int64_t now = clock_mono_ms();
-    if (w->probe_error == 0 && (now - w->synced_ms < PROBE_MS || w->sync.since))
-        return;
+    int64_t now = clock_mono_ms(), due_ms = w->synced_ms + PROBE_MS - now;
+    if (w->probe_error == 0 && (due_ms > 0 || w->sync.since))
+        return due_ms > 0 ? due_ms : PROBE_MS;
     disk_timer_begin(&w->probe, now);
     int r = sync_mark_probe(&s->sync_mark, s->fs);
+    w->synced_ms = clock_mono_ms();
     disk_timer_end(&w->probe, clock_mono_ms());
     if (r)
         LOG_LIMITED(LOG_ERROR, "store", "cannot write to %s: %s", s->abort_path, strerror(-r));
     w->probe_error = r;
+    return PROBE_MS;
 }

@@ -15,7 +15,7 @@ struct disk_watch {
     struct disk_timer append, sync, probe;
     atomic_bool probes, is_nearly_full, is_full;
     atomic_int probe_error;    /* of the last probe: 0 or a negative errno value */
-    _Atomic int64_t synced_ms; /* end of the last sync of the log */
+    _Atomic int64_t synced_ms; /* end of the last sync of the log, or of the last probe */
 };
 
 enum { DISK_NOTABLE_MS = 100 };
@@ -38,6 +38,7 @@ static inline void disk_timer_end(struct disk_timer *t, int64_t now)
 /* Returns how long the running call has taken; 0: none is running. */
 int64_t disk_timer_running_ms(const struct disk_timer *t);
 
-void disk_probe_step(struct store *s); /* on the preparer's thread; may block */
+/* On the preparer's thread; may block. Returns in how many ms the next probe is due. */
+int64_t disk_probe_step(struct store *s);
 
 #endif

@@ -57,8 +57,8 @@ static int64_t checkpoint(void *arg)
 static int64_t prepare(void *arg)
 {
     preparer_step(arg);
-    disk_probe_step(arg);
-    return RETRY_MS;
+    int64_t due_ms = disk_probe_step(arg);
+    return due_ms < RETRY_MS ? due_ms : RETRY_MS;
 }
 
 static int64_t compact(void *arg)
