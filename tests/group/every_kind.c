@@ -4,7 +4,7 @@
 #include "requests.h"
 
 enum {
-    MESSAGES = 2000,
+    MESSAGES = 4000,
     RETRY_MS = 100,     /* after a refusal */
     ROUND_MS = 2000,    /* longest pause of a client */
     DELETE_ONE_IN = 25, /* rounds, for a topic and for a group */

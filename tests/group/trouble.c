@@ -503,7 +503,17 @@ void trouble_ends(void)
     start_missing();
 }
 
-/* One controller stays away, and a broker too if the others must have a complete copy: each acknowledged message is on
+/* An election waits for a broker that is opening its store, however long that takes: it may have the longest log. */
+static void lose_broker(struct machine *m)
+{
+    static const enum disk_fault faults[] = {DISK_SYNCS_HANG, DISK_HANGS, DISK_FULL, DISK_READ_ONLY};
+    if (m->broker == NULL || sim_random(3) == 0)
+        cut_off(m, true, true);
+    else
+        disk_set_fault(m, faults[sim_random(sizeof faults / sizeof faults[0])]);
+}
+
+/* One controller stays away, and a broker or its disk too if the others must have a complete copy: each acknowledged message is on
  * two of the three. */
 static void majority_recovers(void)
 {
@@ -515,7 +525,7 @@ static void majority_recovers(void)
     world.lags = false;
     cut_off(&world.machines[sim_random(CONTROLLERS)], true, true);
     if (has_two_copies)
-        cut_off(&world.machines[CONTROLLERS + sim_random(BROKERS)], true, true);
+        lose_broker(&world.machines[CONTROLLERS + sim_random(BROKERS)]);
     start_missing();
     pass(late_ms); /* what is in flight arrives */
     group_serves_within(SERVES_MS);
