@@ -157,10 +157,12 @@ static int64_t save_vote(struct raft_group *g)
 
 /* Returns the election timeout for a disk on which a write has just taken from this time until now. A candidate wins
  * only after it and the others have written their votes, so on a slow disk an election needs more time. A longer
- * timeout is safe: a member that follows a leader just refuses to vote for others for longer. */
+ * timeout is safe: a member that follows a leader just refuses to vote for others for longer. It grows by steps, so that
+ * one write that has hung for minutes does not delay the next attempt for even longer. */
 static int64_t patience_for(const struct raft_group *g, int64_t began)
 {
-    int64_t need = 4 * (clock_mono_ms() - began);
+    int64_t took = clock_mono_ms() - began;
+    int64_t need = 4 * (took < g->patience_ms ? took : g->patience_ms);
     return need > g->election_ms ? need : g->election_ms;
 }
 

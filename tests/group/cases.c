@@ -857,6 +857,7 @@ const struct group_case group_cases[] = {
     {"all_disks_hang_with_sync_flush", true, 2, all_disks_hang},
     {"all_disks_fill_up", false, 2, all_disks_fill_up},
     {"disk_hangs_again_and_again", false, 2, disk_hangs_again_and_again},
+    {"disks_of_controllers_hang_while_they_vote", false, 2, disks_of_controllers_hang_while_they_vote},
     {"an_hour_of_slow_disks", true, 2, an_hour_of_slow_disks, .takes_long = true},
 };
 const size_t group_case_count = sizeof group_cases / sizeof group_cases[0];

@@ -293,3 +293,22 @@ void all_disks_fill_up(void)
     set_all_disks(DISK_FULL);
     nothing_moves_and_reads_go_on(10000);
 }
+
+/* Two have voted for themselves, and then waited four times as long as the stall before they tried again. */
+void disks_of_controllers_hang_while_they_vote(void)
+{
+    start_group();
+    struct machine *former = leader();
+    for (struct machine *m = world.machines; m < world.machines + CONTROLLERS; m++)
+        disk_set_fault(m, m == former ? DISK_WORKS : DISK_SYNCS_HANG);
+    cut_off_two(former, former);
+    pass(5000);
+    disk_set_fault(former, DISK_SYNCS_HANG);
+    mend_lines();
+    pass(20000);
+    for (struct machine *m = world.machines; m < world.machines + CONTROLLERS; m++)
+        disk_set_fault(m, DISK_WORKS);
+    cut_off_two(former, former);
+    pass(1000);
+    leader_within(15000);
+}

@@ -13,6 +13,7 @@ void two_disks_are_sick(void);
 void master_is_sick_and_no_replica_is_in_sync(void);
 void all_disks_hang(void);
 void all_disks_fill_up(void);
+void disks_of_controllers_hang_while_they_vote(void);
 void disk_hangs_again_and_again(void);
 
 #endif
