@@ -93,8 +93,7 @@ static void save_cluster_id(struct controller *c)
         LOG_LIMITED(LOG_WARN, "controller", "%s; trying again", err.text);
 }
 
-/* Takes a committed id: that of an event, or of another member. */
-static void adopt_cluster_id(struct controller *c, int64_t id)
+void adopt_cluster_id(struct controller *c, int64_t id)
 {
     if (c->cluster_id || id == 0)
         return;
@@ -201,8 +200,11 @@ static void role(void *arg, bool leads)
 
 void controller_receive(struct controller *c, int64_t cluster_id, struct str message)
 {
+    if (c->machine.is_set && (cluster_id || c->cluster_id)) /* a majority has committed it */
+        raft_group_require_majority(c->group);
     if (raft_group_receive(c->group, clock_mono_ms(), message))
         adopt_cluster_id(c, cluster_id);
+    machine_upkeep(c);
 }
 
 /* ---- which brokers live ---- */
@@ -437,6 +439,7 @@ void controller_tick(struct controller *c)
     raft_group_tick(c->group, now);
     if (c->id_is_unsaved)
         save_cluster_id(c);
+    machine_upkeep(c);
     bool lost = live_lost(&c->live, NULL, now) > 0;
     queue_resume(c, STR_NULL, NO_BROKER);
     if (!lost && (!c->leads || now < c->next_scan_ms))

@@ -4,6 +4,7 @@
 
 #include "base/list.h"
 #include "controller/controller.h"
+#include "controller/machine.h"
 #include "net/trusted.h"
 #include "os/fs.h"
 #include "raft/group.h"
@@ -12,6 +13,14 @@ struct request_queue {
     struct waiting_request *open; /* the request whose change waits for its commit */
     struct list waiting;          /* the requests behind it */
     struct list deferred;         /* those that wait for a heartbeat (decision.awaits_heartbeat) */
+};
+
+struct machine_part {
+    bool is_set; /* the controller runs with --peers */
+    struct controller_machine user;
+    int64_t heard_ms[RAFT_GROUP_MAX]; /* last message of each controller from its present address; 0: none */
+    bool is_saved;                    /* MEMBERS_FILE has the present addresses */
+    int64_t next_ms;
 };
 
 struct controller {
@@ -30,9 +39,16 @@ struct controller {
     bool leads, stopping;
     int64_t next_scan_ms;
     struct request_queue queue;
+    struct machine_part machine;
 };
 
 struct controller_view controller_view(const struct controller *c);
+/* Takes a committed id, that of an event or of another member, unless it has one. */
+void adopt_cluster_id(struct controller *c, int64_t id);
+
+/* ---- machine.c ---- */
+
+void machine_upkeep(struct controller *c); /* call after each tick and message */
 
 /* ---- request_queue.c ---- */
 

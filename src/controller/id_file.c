@@ -30,3 +30,10 @@ int id_file_save(const struct fs *fs, const char *dir, int64_t id, struct err *e
         r = fs_replace(fs, path, text, (size_t)len);
     return r ? err_sys(err, -r, "cannot save the cluster id in %s", dir) : 0;
 }
+
+void id_file_remove(const struct fs *fs, const char *dir)
+{
+    char path[FS_PATH_SIZE];
+    if (fs_path(path, "%s/clusterId", dir) == 0)
+        (void)fs->unlink(fs, path);
+}

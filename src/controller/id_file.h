@@ -10,5 +10,6 @@
 
 int id_file_load(const struct fs *fs, const char *dir, int64_t *id, struct err *err); /* *id 0: there is no file */
 int id_file_save(const struct fs *fs, const char *dir, int64_t id, struct err *err);
+void id_file_remove(const struct fs *fs, const char *dir);
 
 #endif

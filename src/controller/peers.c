@@ -65,6 +65,31 @@ int peers_read(struct controller_peers *out, const struct controller_conf *conf,
         STR_ARG(self), conf->controllerDLegerPeers);
 }
 
+int peers_find_id(const struct controller_peers *p, struct str id)
+{
+    for (size_t i = 0; i < p->count; i++)
+        if (str_eqz(id, p->list[i].id))
+            return (int)i;
+    return -1;
+}
+
+int peers_find_address(const struct controller_peers *p, struct str address)
+{
+    for (size_t i = 0; i < p->count; i++)
+        if (str_eqz(address, p->list[i].address))
+            return (int)i;
+    return -1;
+}
+
+void peers_swap_addresses(struct controller_peers *p, size_t a, size_t b)
+{
+    const struct controller_peer was = p->list[a];
+    memcpy(p->list[a].address, p->list[b].address, sizeof was.address);
+    p->list[a].port = p->list[b].port;
+    memcpy(p->list[b].address, was.address, sizeof was.address);
+    p->list[b].port = was.port;
+}
+
 /* Converts the keys of JRaft. They list each controller twice, as JRaft has a port of its own: as a member, and with
  * the address for brokers. */
 int peers_from_jraft(const struct controller_conf *conf, struct buf *peers, struct buf *self, struct err *err)

@@ -6,20 +6,22 @@
 
 #include <errno.h>
 
-/* Index of the taken-over state in the Raft log: after the first entry, which has the members of the group. So a
- * controller whose folder was not copied has a shorter log than the others, and gets the state from them. */
-enum { STATE_INDEX = 2, FIRST_TERM = 1 };
-
-static int write_one(const struct fs *fs, const char *dir, struct str state, int64_t cluster_id, struct err *err)
+/* The state comes after the first entry of the log, which has the members of the group. So a controller whose folder was not
+ * copied has a shorter log than the others, and gets the state from them. */
+int takeover_write_one(const struct fs *fs, const char *dir, const struct replica_sets *state, struct err *err)
 {
     struct journal j;
+    struct buf text = {0};
+    replica_sets_save(state, &text);
     int r = journal_open(&j, fs, dir, err);
     if (r == 0) {
-        int e = journal_set_snapshot(&j, STATE_INDEX, FIRST_TERM, state, UINT64_MAX);
+        int e = buf_ok(&text) ? journal_set_snapshot(&j, RAFT_SEED_INDEX, RAFT_SEED_TERM, buf_str(&text), UINT64_MAX)
+                              : -ENOMEM;
         r = e < 0 ? err_sys(err, -e, "cannot write the state of the controllers to %s", dir) : 0;
     }
     journal_close(&j);
-    return r == 0 && cluster_id ? id_file_save(fs, dir, cluster_id, err) : r;
+    buf_free(&text);
+    return r == 0 && state->cluster_id ? id_file_save(fs, dir, state->cluster_id, err) : r;
 }
 
 /* Checks all folders before the first one is written: otherwise a failed attempt would leave a folder that stops the
@@ -42,16 +44,11 @@ int takeover_write(const struct fs *fs, const struct controller_conf *conf, cons
                    struct err *err)
 {
     struct controller_peers peers;
-    struct buf text = {0};
     char dir[FS_PATH_SIZE];
     int r = peers_read(&peers, conf, err) || check_free(fs, conf->controllerStorePath, &peers, err) ? -1 : 0;
-    replica_sets_save(state, &text);
-    if (r == 0 && !buf_ok(&text))
-        r = err_set(err, ENOMEM, "out of memory for the state of the controllers");
     for (size_t i = 0; i < peers.count && r == 0; i++)
         r = fs_path(dir, "%s/%s", conf->controllerStorePath, peers.list[i].id)
                 ? err_set(err, ENAMETOOLONG, "controllerStorePath is too long")
-                : write_one(fs, dir, buf_str(&text), state->cluster_id, err);
-    buf_free(&text);
+                : takeover_write_one(fs, dir, state, err);
     return r;
 }

@@ -13,5 +13,6 @@
  * the same one. Returns -1 also if a controller has a state already. */
 int takeover_write(const struct fs *fs, const struct controller_conf *conf, const struct replica_sets *state,
                    struct err *err);
+int takeover_write_one(const struct fs *fs, const char *dir, const struct replica_sets *state, struct err *err);
 
 #endif

@@ -127,6 +127,14 @@ static bool has_trouble(const struct missed *m, int64_t now_ms)
     return m->trouble && now_ms - m->told_ms < GONE_TOLD_MS;
 }
 
+void gone_keep_members(struct gone *g, struct str broker_name, int64_t now_ms,
+                       bool (*is_member)(const void *arg, struct str addr), const void *arg)
+{
+    LIST_EACH_SAFE(m, &g->all, struct missed, node)
+        if (str_eq(m->broker_name, broker_name) && !has_trouble(m, now_ms) && !is_member(arg, m->addr))
+            forget(g, m);
+}
+
 static struct gone_broker *add_row(struct gone_brokers *out, const struct missed *m, int64_t now_ms)
 {
     int64_t age = now_ms - m->since_ms;

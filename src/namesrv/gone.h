@@ -44,6 +44,9 @@ void gone_depose(struct gone *g, struct str broker_name);
 void gone_forget_group(struct gone *g, struct str broker_name, int64_t most_id);
 /* Forgets the broker at this address, and the one with this name and id. */
 void gone_forget(struct gone *g, struct str broker_name, int64_t id, struct str addr);
+/* Forgets the brokers of a group whose address is not a member's, unless they have said that they run. */
+void gone_keep_members(struct gone *g, struct str broker_name, int64_t now_ms,
+                       bool (*is_member)(const void *arg, struct str addr), const void *arg);
 /* Fills all lists but `running`, oldest first; each has room for all brokers. Returns false when out of memory. */
 bool gone_list(const struct gone *g, struct arena *arena, int64_t now_ms, struct gone_brokers *out);
 

@@ -71,6 +71,9 @@ void routes_miss(struct routes *r, const struct gone_broker *b, enum gone_how ho
 /* Records why a broker that is not registered cannot open its ports. */
 void routes_tell_trouble(struct routes *r, const struct gone_broker *b);
 void routes_forget_gone(struct routes *r, struct str broker_name, int64_t id, struct str addr);
+/* Forgets the missing brokers of a group that its controllers no longer know. */
+void routes_keep_members(struct routes *r, struct str broker_name, bool (*is_member)(const void *arg, struct str addr),
+                         const void *arg);
 enum routes_topics { ROUTES_ALL, ROUTES_UNIT, ROUTES_UNIT_SUB, ROUTES_UNIT_SUB_NOT_UNIT };
 bool routes_topics(struct routes *r, struct arena *arena, enum routes_topics which, struct topic_list *out,
                    struct refusal *no);

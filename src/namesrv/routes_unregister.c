@@ -84,6 +84,14 @@ void routes_forget_gone(struct routes *r, struct str broker_name, int64_t id, st
     routes_unlock(r);
 }
 
+void routes_keep_members(struct routes *r, struct str broker_name, bool (*is_member)(const void *arg, struct str addr),
+                         const void *arg)
+{
+    routes_lock(r);
+    gone_keep_members(&r->gone, broker_name, clock_mono_ms(), is_member, arg);
+    routes_unlock(r);
+}
+
 static void clean_topic(struct routes *r, struct route_topic *t)
 {
     uint32_t kept = 0;

@@ -20,6 +20,20 @@ int64_t raft_group_due(const struct raft_group *g)
     return INT64_MAX;
 }
 
+bool raft_group_all_follow(const struct raft_group *g, int64_t now_ms)
+{
+    return false;
+}
+
+enum raft_log raft_group_log(const struct raft_group *g)
+{
+    return RAFT_LOG_EMPTY;
+}
+
+void raft_group_require_majority(struct raft_group *g)
+{
+}
+
 void raft_group_tick(struct raft_group *g, int64_t now_ms)
 {
 }

@@ -42,9 +42,11 @@ struct raft_group {
     int64_t acked[RAFT_GROUP_MAX]; /* send time of this leader's newest request that the member answered */
     int64_t taken[RAFT_GROUP_MAX]; /* send time of the newest request whose entries the member accepted */
     bool asked[RAFT_GROUP_MAX];    /* the member has requested a vote */
+    bool has_log[RAFT_GROUP_MAX];  /* by that request */
     int64_t here[RAFT_GROUP_MAX];  /* time of the last message from the member; 0: none yet */
     /* Until it has caught up with a leader, a member that began without a log may lack entries that it had confirmed. */
     bool has_caught_up;
+    bool requires_majority;
     struct raft_request_vote longest; /* of the requests for votes, that with the most recent log */
     struct buf out;
 };
@@ -128,6 +130,32 @@ bool raft_group_is_sure(const struct raft_group *g, int64_t now_ms)
         if (i != g->self && g->acked[i] && now_ms - g->acked[i] < g->election_ms * 9 / 10)
             sure++;
     return sure > g->member_count / 2;
+}
+
+bool raft_group_all_follow(const struct raft_group *g, int64_t now_ms)
+{
+    for (size_t i = 0; i < g->member_count; i++)
+        if (i != g->self && (g->acked[i] == 0 || now_ms - g->acked[i] >= HERE * g->election_ms))
+            return false;
+    return g->leads;
+}
+
+static enum raft_log log_ending_with(uint64_t index, uint64_t term)
+{
+    if (index <= 1)
+        return RAFT_LOG_EMPTY;
+    return index == RAFT_SEED_INDEX && term == RAFT_SEED_TERM ? RAFT_LOG_SEEDED : RAFT_LOG_SHARED;
+}
+
+enum raft_log raft_group_log(const struct raft_group *g)
+{
+    const struct journal_entry *last = journal_at(&g->journal, journal_last(&g->journal));
+    return log_ending_with(journal_last(&g->journal), last ? last->term : g->journal.snapshot_term);
+}
+
+void raft_group_require_majority(struct raft_group *g)
+{
+    g->requires_majority = true;
 }
 
 int raft_group_leader(struct raft_group *g)
@@ -454,6 +482,17 @@ static bool has_longer_log(const struct raft_request_vote *a, const struct raft_
                                                 : a->last_log_index > b->last_log_index;
 }
 
+static bool majority_has_lost_log(const struct raft_group *g)
+{
+    size_t with_log = raft_group_log(g) != RAFT_LOG_EMPTY;
+    if (!g->requires_majority ||
+        log_ending_with(g->longest.last_log_index, g->longest.last_log_term) == RAFT_LOG_SEEDED)
+        return false;
+    for (size_t i = 0; i < g->member_count; i++)
+        with_log += g->has_log[i];
+    return with_log <= g->member_count / 2;
+}
+
 /* Returns whether to consider the request for a vote. A member that is new, or has lost its disk, cannot tell by its own log
  * whether a candidate has all committed entries. So it votes only for the one with the most recent log, and only when all
  * members have requested votes, or the missing ones have been silent for long enough. */
@@ -464,6 +503,7 @@ static bool may_vote(struct raft_group *g, size_t from, const struct raft_reques
     if (g->has_caught_up)
         return true;
     g->asked[from] = true;
+    g->has_log[from] = v->last_log_index > 1;
     if (has_longer_log(v, &g->longest))
         g->longest = *v;
     if (has_longer_log(&g->longest, v)) {
@@ -474,6 +514,8 @@ static bool may_vote(struct raft_group *g, size_t from, const struct raft_reques
             g->members[g->self]);
         return false;
     }
+    if (majority_has_lost_log(g))
+        return false;
     for (size_t i = 0; i < g->member_count; i++) {
         known += i != g->self && g->asked[i];
         will_ask |= !g->asked[i] && g->here[i] && now - g->here[i] < HERE * g->election_ms;

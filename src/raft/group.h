@@ -64,6 +64,17 @@ bool raft_group_submit(struct raft_group *g, int64_t now_ms, struct str entry);
 bool raft_group_is_sure(const struct raft_group *g, int64_t now_ms);
 int raft_group_leader(struct raft_group *g); /* returns the leader that this member knows, or -1 */
 
+/* Returns whether this member leads, and all others have responded to it within the last few election timeouts. */
+bool raft_group_all_follow(const struct raft_group *g, int64_t now_ms);
+
+/* Index and term of a snapshot that an operator gives a group to begin with. */
+enum { RAFT_SEED_INDEX = 2, RAFT_SEED_TERM = 1 };
+enum raft_log { RAFT_LOG_EMPTY, RAFT_LOG_SEEDED /* only that snapshot */, RAFT_LOG_SHARED };
+enum raft_log raft_group_log(const struct raft_group *g);
+/* Says that a majority of the members has had a log. Without one, this member then votes only while a majority still has it,
+ * or for a seeded log: a minority may lack committed entries. */
+void raft_group_require_majority(struct raft_group *g);
+
 /* Returns the version of libraft; NULL if this program was built without it. */
 const char *raft_library_version(void);
 

@@ -71,8 +71,14 @@ static int ask_leader(struct rmq_client *c, struct replica_group *g, struct err 
 {
     int64_t since = clock_mono_ms();
     for (bool said = false; !ask_controllers(c, g, err);)
-        if (!await_leader(since, &said, err))
-            return -1;
+        if (!await_leader(since, &said, err)) {
+            const struct err why = *err;
+            if (!has_no_leader(&why))
+                return -1;
+            return err_set(err, why.code,
+                           "%s. Nothing changes without a majority of the controllers: crocket doctor says what to do",
+                           why.text);
+        }
     return 0;
 }
 

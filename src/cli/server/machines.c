@@ -1,26 +1,21 @@
-/*
- * Numbers the machines in --peers. All machines must find the same numbers, although each can have the list in a
- * different order:
- *
- *   1. If the list has the same machines as at the last start, use the numbers in the file `members`.
- *   2. Otherwise ask another running machine for its numbers.
- *   3. If none is running, use the file for the machines that it contains. Releases without this file used the order of
- *      the list.
- *   4. In a new cluster, number the machines by address.
- */
+/* Reads --peers, and collects what the disk and the other machines know about the numbers; machine_numbers.c decides. */
 #include "cli/server/machines.h"
 
 #include "base/log.h"
+#include "cli/server/machine_numbers.h"
 #include "client/admin/controller.h"
+#include "controller/id_file.h"
+#include "controller/machine.h"
 #include "net/conn.h"
-#include "os/fs.h"
+#include "os/clock.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
-enum { PORT = 9876, ASK_MS = 1000, WAIT_S = 60, FILE_MAX = 4096 };
+enum { PORT = 9876, ASK_MS = 1000, FILE_MAX = 4096 };
 
 /* ---- parsing --peers ---- */
 
@@ -98,7 +93,7 @@ int machines_read(struct machines *m, const char *list, int port, struct err *er
                        list); /* 4 machines are allowed while a cluster grows or shrinks */
     qsort(m->list, m->count, sizeof *m->list, by_address);
     for (size_t i = 0; i < m->count; i++) {
-        m->list[i].number = (int)i;
+        m->list[i].number = m->list[i].rank = (int)i;
         if (i && same(&m->list[i], &m->list[i - 1]))
             return err_set(err, EINVAL, "--peers %s: %s:%d is there twice", list, m->list[i].host, m->list[i].port);
         if (is_here(&m->list[i]) && (port == 0 || m->list[i].port == port)) {
@@ -124,6 +119,13 @@ void machines_controllers(const struct machines *m, struct buf *out)
                    m->list[i].port + CONTROLLER_ABOVE);
 }
 
+static int read_number(struct str id)
+{
+    if (id.len != 2 || id.ptr[0] != 'n' || id.ptr[1] < '0' || id.ptr[1] >= '0' + MACHINES_MAX)
+        return NO_NUMBER;
+    return id.ptr[1] - '0';
+}
+
 /* Parses "n0-host:9878;..." from the file `members`, or "n0:host:9878;..." from a controller. Skips controllers whose
  * names are not n0, n1 ..., as they were not started with --peers. */
 static void read_controllers(struct machines *out, struct str text)
@@ -132,16 +134,15 @@ static void read_controllers(struct machines *out, struct str text)
     *out = (struct machines){0};
     while (out->count < MACHINES_MAX && str_item(&text, ';', &one)) {
         struct machine *m = &out->list[out->count];
-        if (one.len < 4 || one.ptr[0] != 'n' || one.ptr[1] < '0' || one.ptr[1] >= '0' + MACHINES_MAX ||
+        if (one.len < 4 || (m->number = read_number(str_make(one.ptr, 2))) == NO_NUMBER ||
             !read_address(m, str_skip(one, 3)))
             continue;
-        m->number = one.ptr[1] - '0';
         m->port -= CONTROLLER_ABOVE;
         out->count++;
     }
 }
 
-static const struct machine *find_machine(const struct machines *in, const struct machine *m)
+const struct machine *machines_find(const struct machines *in, const struct machine *m)
 {
     for (size_t i = 0; i < in->count; i++)
         if (same(&in->list[i], m))
@@ -153,132 +154,223 @@ static size_t common(const struct machines *a, const struct machines *b)
 {
     size_t n = 0;
     for (size_t i = 0; i < a->count; i++)
-        n += find_machine(b, &a->list[i]) != NULL;
+        n += machines_find(b, &a->list[i]) != NULL;
     return n;
 }
 
-/* Asks the other machines in --peers for the numbers of all machines. Machines outside the list are not asked, as they
- * may have another list. */
-static bool ask_others(const struct machines *m, struct machines *known)
+static bool same_addresses(const struct machines *a, const struct machines *b)
 {
-    bool found = false;
+    return a->count == b->count && common(a, b) == a->count;
+}
+
+static void read_response(struct machine_response *r, const struct machine *from, const struct rmq_controllers *told)
+{
+    *r = (struct machine_response){.responds = true,
+                                   .phase = told->machine.phase,
+                                   .number = read_number(told->machine.id),
+                                   .cluster_id = told->machine.cluster_id,
+                                   .has_leader = !str_blank(told->leader_address)};
+    read_controllers(&r->table, told->peers);
+    const struct machine *itself = machines_find(&r->table, from);
+    if (r->phase == MACHINE_UNTOLD && itself)
+        r->number = itself->number;
+}
+
+/* The controllers of another cluster refuse a request with this cluster's id. */
+static void ask_others(const struct machines *m, int64_t cluster_id, struct machine_evidence *e)
+{
+    const _Atomic int64_t own = cluster_id;
     for (size_t i = 0; i < m->count; i++) {
         struct rmq_client client;
-        struct rmq_controllers answer;
-        struct machines theirs;
+        struct rmq_controllers told;
         char address[300];
         if (i == m->self || rmq_init(&client, "-", ASK_MS, IGNORED))
             continue;
+        client.cluster_id = &own;
         snprintf(address, sizeof address, "%s:%d", m->list[i].host, m->list[i].port + CONTROLLER_ABOVE);
-        if (rmq_controllers(&client, address, &answer, IGNORED) == 0) {
-            read_controllers(&theirs, answer.peers);
-            if (common(m, &theirs) < m->count || theirs.count != m->count)
-                LOG(LOG_WARN, "server",
+        if (rmq_controllers(&client, address, &told, IGNORED) == 0) {
+            read_response(&e->responses[i], &m->list[i], &told);
+            if (told.machine.phase != MACHINE_WAITS && !same_addresses(m, &e->responses[i].table))
+                LOG_LIMITED(
+                    LOG_WARN, "server",
                     "the --peers list of %s:%d names other machines than the one here: %.*s. All machines need the same "
                     "list",
-                    m->list[i].host, m->list[i].port, STR_ARG(answer.peers));
-            if (!found && common(m, &theirs)) {
-                *known = theirs;
-                found = true;
-            }
+                    m->list[i].host, m->list[i].port, STR_ARG(told.peers));
         }
         rmq_free(&client);
     }
-    return found;
 }
 
-/* Keeps the numbers of machines in `known`, and gives the others the lowest free numbers. */
-static void take_numbers(struct machines *m, const struct machines *known)
+/* ---- numbers on the disk ---- */
+
+/* The folder of a controller, DIR/nNUMBER. */
+struct log_folder {
+    char path[FS_PATH_SIZE];
+    bool exists, has_log;
+    int64_t cluster_id;
+    time_t written;
+};
+
+struct own_disk {
+    struct log_folder folders[MACHINES_MAX];
+    char members[FS_PATH_SIZE];
+};
+
+static int read_folder(struct log_folder *f, const char *dir, int number, struct err *err)
 {
-    bool used[MACHINES_MAX] = {false};
-    const struct machine *was;
-    for (size_t i = 0; i < m->count; i++)
-        if ((was = find_machine(known, &m->list[i])))
-            used[was->number] = true;
-    for (size_t i = 0; i < m->count; i++) {
-        int next = 0;
-        while ((was = find_machine(known, &m->list[i])) == NULL && used[next])
-            next++;
-        m->list[i].number = was ? was->number : next;
-        used[m->list[i].number] = true;
+    static const char *const files[] = {"log", "snapshot"};
+    char path[FS_PATH_SIZE];
+    struct stat st;
+    *f = (struct log_folder){0};
+    for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
+        if (fs_path(f->path, "%s/n%d", dir, number) || fs_path(path, "%s/%s", f->path, files[i]))
+            return err_set(err, ENAMETOOLONG, "the path %s is too long", dir);
+        if (stat(path, &st) == 0) {
+            f->has_log |= st.st_size > 0;
+            f->written = st.st_mtime > f->written ? st.st_mtime : f->written;
+        } else if (errno != ENOENT) {
+            return err_sys(err, errno, "cannot read %s", path);
+        }
     }
-    sort(m);
+    f->exists = fs_exists(fs_real(), f->path);
+    return f->has_log ? id_file_load(fs_real(), f->path, &f->cluster_id, err) : 0;
 }
 
-/* ---- file with the machines' numbers ---- */
-
-static int save_machines(const struct machines *m, const char *dir, const char *path, struct err *err)
+/* Release 0.3.0 began a second log when it changed a machine's number, often that of a new cluster. */
+static bool is_better_log(const struct log_folder *a, const struct log_folder *b, int64_t cluster_id)
 {
-    struct buf text = {0};
-    machines_controllers(m, &text);
-    buf_add_byte(&text, '\n');
-    int rc = buf_ok(&text) ? fs_mkdirs(fs_real(), dir) : -ENOMEM;
-    rc = rc ? rc : fs_replace(fs_real(), path, text.data, text.len);
-    buf_free(&text);
-    return rc ? err_sys(err, -rc, "cannot write %s", path) : 0;
+    if ((a->cluster_id == cluster_id) != (b->cluster_id == cluster_id))
+        return a->cluster_id == cluster_id;
+    return a->written > b->written;
 }
 
-static bool load(struct machines *out, const char *path)
+static int read_saved(const struct machines *m, const char *path, struct machine_evidence *e, struct err *err)
 {
     char *text = NULL;
     size_t len = 0;
-    if (fs_load(fs_real(), path, FILE_MAX, &text, &len))
-        return false;
-    read_controllers(out, str_make(text, len));
+    int rc = fs_load(fs_real(), path, FILE_MAX, &text, &len);
+    if (rc && rc != -ENOENT)
+        return err_sys(err, -rc, "cannot read %s", path);
+    if (rc == 0)
+        read_controllers(&e->saved, str_trim(str_make(text, len)));
     free(text);
-    return out->count > 0;
+    /* Releases without the file went by the order of the list. */
+    if (e->saved.count == 0 && e->number == m->list[m->self].place) {
+        e->saved = *m;
+        for (size_t i = 0; i < m->count; i++)
+            e->saved.list[i].number = m->list[i].place;
+    }
+    return 0;
 }
 
-/* Returns the number of the controller whose log is in the folder, or -1. Releases without the file `members` used the
- * index in --peers as number. */
-static int old_number(const char *dir)
+/* m is sorted by address. cluster_id: of the brokers. */
+static int collect(const struct machines *m, const char *dir, int64_t cluster_id, struct own_disk *disk,
+                   struct machine_evidence *e, struct err *err)
 {
-    char path[FS_PATH_SIZE];
-    for (int i = 0; i < MACHINES_MAX; i++)
-        if (fs_path(path, "%s/n%d", dir, i) == 0 && fs_exists(fs_real(), path))
-            return i;
+    *e = (struct machine_evidence){.number = NO_NUMBER};
+    for (int i = 0; i < MACHINES_MAX; i++) {
+        struct log_folder *f = &disk->folders[i];
+        if (read_folder(f, dir, i, err))
+            return -1;
+        if (f->has_log && (e->number == NO_NUMBER || is_better_log(f, &disk->folders[e->number], cluster_id)))
+            e->number = i;
+    }
+    if (fs_path(disk->members, "%s/" MEMBERS_FILE, dir))
+        return err_set(err, ENAMETOOLONG, "the path %s is too long", dir);
+    if (e->number != NO_NUMBER && read_saved(m, disk->members, e, err))
+        return -1;
+    ask_others(m, e->number == NO_NUMBER ? 0 : disk->folders[e->number].cluster_id, e);
+    return 0;
+}
+
+int machines_set_log_aside(const char *log, struct err *err)
+{
+    char aside[FS_PATH_SIZE];
+    int rc = fs_path(aside, "%s.former-%lld", log, (long long)clock_wall_ms());
+    if (rc || (rc = fs_real()->rename(fs_real(), log, aside)) || (rc = fs_sync_name(fs_real(), aside)))
+        return err_sys(err, -rc, "cannot rename %s", log);
+    LOG(LOG_INFO, "server", "the controller no longer uses the log that is now in %s", aside);
+    return 0;
+}
+
+/* Leaves only the folder of this number, with its log if the machine has kept the number. */
+static int tidy_disk(const struct own_disk *disk, int number, bool is_kept, struct err *err)
+{
+    for (int i = 0; i < MACHINES_MAX; i++) {
+        const struct log_folder *f = &disk->folders[i];
+        if (f->has_log && !(is_kept && i == number) && machines_set_log_aside(f->path, err))
+            return -1;
+        if (f->exists && !f->has_log && i != number)
+            (void)fs_remove_tree(fs_real(), f->path);
+        else if (f->exists && !f->has_log) /* it may be that of a cluster which a typo led to */
+            id_file_remove(fs_real(), f->path);
+    }
+    if (!is_kept)
+        (void)fs_real()->unlink(fs_real(), disk->members);
+    return 0;
+}
+
+/* ---- the whole ---- */
+
+static int explain_wait(const struct machines *m, const struct machine_evidence *e, enum numbering result,
+                        struct err *err)
+{
+    struct buf silent = {0};
+    for (size_t i = 0; i < m->count; i++)
+        if (i != m->self && !e->responses[i].responds)
+            buf_printf(&silent, "%s%s:%d", silent.len ? ", " : ". No response from ", m->list[i].host,
+                       m->list[i].port + CONTROLLER_ABOVE);
+    err_set(
+        err, MACHINE_MUST_WAIT, "this machine has not joined its cluster yet: %s%.*s",
+        result == NUMBER_WAITS_FOR_OTHERS
+            ? "it waits for the other machines, with the same --peers list"
+            : "too few of the machines that have its data are running. If they are lost for good, see \"Losing most "
+              "machines\" in crocket help cluster",
+        STR_ARG(buf_str(&silent)));
+    buf_free(&silent);
     return -1;
 }
 
-/* Waits for another machine that knows the machines' numbers. The list in --peers cannot define them, as its order has
- * changed since this machine's controller log was created. */
-static int wait_for_others(const struct machines *m, struct machines *known, int number, struct err *err)
+int machines_number(struct machines *m, const char *dir, int64_t cluster_id, struct err *err)
 {
-    LOG(LOG_WARN, "server", "--peers had another order before: waiting for another machine that knows it");
-    for (int i = 0; i < WAIT_S; i++) {
-        if (ask_others(m, known))
-            return 0;
-        sleep(1);
-    }
-    return err_set(err, EINVAL,
-                   "this machine was number %d in the --peers list, and is number %d now: write the list in its former "
-                   "order for one start, on all machines",
-                   number + 1, m->list[m->self].place + 1);
+    struct own_disk disk;
+    struct machine_evidence e;
+    struct machines numbered = *m;
+    if (collect(m, dir, cluster_id, &disk, &e, err))
+        return -1;
+    enum numbering result = machines_assign(&numbered, &e, &cluster_id);
+    m->has_met_cluster |= result == NUMBER_WAITS_FOR_MAJORITY;
+    if (result == NUMBER_WAITS_FOR_OTHERS || result == NUMBER_WAITS_FOR_MAJORITY)
+        return explain_wait(m, &e, result, err);
+    int number = numbered.list[m->self].number;
+    if (result == NUMBER_TAKEN)
+        LOG(LOG_WARN, "server", "the cluster has another machine as n%d: this one is n%d now, and keeps its messages",
+            e.number, number);
+    *m = numbered;
+    m->cluster_id = result == NUMBER_GIVEN ? cluster_id : 0;
+    sort(m);
+    return tidy_disk(&disk, number, result == NUMBER_KEPT, err);
 }
 
-int machines_number(struct machines *m, const char *dir, struct err *err)
+int machines_find_survivor(struct machines *m, const char *dir, int64_t cluster_id, char log[FS_PATH_SIZE],
+                           struct err *err)
 {
-    struct machines saved = {0}, known = {0};
-    char path[FS_PATH_SIZE];
-    if (fs_path(path, "%s/members", dir))
-        return err_set(err, ENAMETOOLONG, "the path %s is too long", dir);
-    bool has_file = load(&saved, path);
-    if (has_file && saved.count == m->count && common(m, &saved) == m->count) {
-        take_numbers(m, &saved);
-        return 0;
+    struct own_disk disk;
+    struct machine_evidence e;
+    size_t members = 1;
+    if (collect(m, dir, cluster_id, &disk, &e, err))
+        return -1;
+    if (e.number == NO_NUMBER)
+        return err_set(err, ENOENT, "%s has no log of a controller: this machine has never joined a cluster", dir);
+    for (size_t i = 0; i < m->count; i++) {
+        const struct machine_response *r = &e.responses[i];
+        members += r->responds && r->phase != MACHINE_WAITS && r->phase != MACHINE_JOINS;
+        if (r->has_leader || members > m->count / 2)
+            return err_set(err, EALREADY, "%s:%d is running, so the cluster has a majority and needs no recovery",
+                           m->list[i].host, m->list[i].port);
     }
-    int number = old_number(dir);
-    if (ask_others(m, &known)) {
-        take_numbers(m, &known);
-    } else if (has_file) {
-        take_numbers(m, &saved);
-    } else if (number >= 0) {
-        if (number == m->list[m->self].place)
-            for (known = *m, number = 0; number < (int)m->count; number++)
-                known.list[number].number = known.list[number].place;
-        else if (wait_for_others(m, &known, number, err))
-            return -1;
-        take_numbers(m, &known);
-    }
-    return save_machines(m, dir, path, err);
+    memcpy(log, disk.folders[e.number].path, FS_PATH_SIZE);
+    machines_assign(m, &e, &cluster_id);
+    sort(m);
+    return 0;
 }

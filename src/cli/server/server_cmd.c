@@ -122,6 +122,8 @@ static int check_options(const struct server_command *s, const struct args *a, s
     const char *data = args_get(a, "data");
     if (data && *data == '\0')
         return err_set(err, ARGS_WRONG, "--data is empty; give a directory (is a variable of your shell not set?)");
+    if (args_has(a, "accept-loss") && !args_has(a, "recover-cluster"))
+        return err_set(err, ARGS_WRONG, "--accept-loss belongs to --recover-cluster");
     if (args_has(a, "ephemeral") && !s->all_in_one)
         return err_set(err, ARGS_WRONG, "--ephemeral needs all roles: write crocket server --ephemeral");
     return check_container(s, a, err) || args_check(a, err) ? -1 : 0;
@@ -186,6 +188,8 @@ static int run_command(const char *name, int argc, char **argv)
         rc = 0;
     } else if (args_has(&args, "take-over")) {
         rc = controller_take_over(&conf, args_get(&args, "take-over"), &err) ? cmd_fail(&err) : 0;
+    } else if (args_has(&args, "recover-cluster")) {
+        rc = cluster_request_recovery(&conf, args_has(&args, "accept-loss"), &err) ? cmd_fail(&err) : 0;
     } else {
         if (s->log && (s->roles & SERVER_BROKER) && !args_has(&args, "enable-proxy") && !conf.grpc_port_set)
             conf.broker.grpcServerPort = -1; /* Java's broker has no gRPC port */

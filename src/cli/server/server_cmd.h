@@ -38,5 +38,9 @@ int shutdown_port(int port, struct err *err);
  * process and for this one. service: name of the service, or "" for a container. Returns false if both processes have
  * the same supervisor. */
 bool is_supervised(const char *groups, const char *own, char service[256]);
+/* Prints what a machine of --peers has and may lack. With accepts_loss, cluster_recover_if_requested makes it the first of a new
+ * cluster at its next start. */
+int cluster_request_recovery(struct server_conf *c, bool accepts_loss, struct err *err);
+int cluster_recover_if_requested(struct server_conf *c, struct err *err);
 
 #endif

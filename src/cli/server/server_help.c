@@ -48,6 +48,8 @@ static const struct {
     {"console-port", SERVER_NAMESRV | SERVER_BROKER},
     {"console-secret-file", SERVER_NAMESRV | SERVER_BROKER},
     {"take-over", SERVER_CONTROLLER},
+    {"recover-cluster", ALL_ROLES},
+    {"accept-loss", ALL_ROLES},
 };
 
 static bool is_used_by(const struct arg_option *o, unsigned roles)

@@ -83,7 +83,7 @@ static int namesrv_role_create(struct server_process *s, struct err *err)
     return server_conf_check_memory(c, err);
 }
 
-static int console_role_create(struct server_process *s, struct err *err)
+int server_console_open(struct server_process *s, struct err *err)
 {
     struct server_conf *c = s->conf;
     const struct console_conf conf = {&c->broker.namesrvAddr, c->listen, (uint16_t)c->console_port,
@@ -97,13 +97,35 @@ static int console_role_create(struct server_process *s, struct err *err)
     return 0;
 }
 
+static bool is_replica(const void *replica_set, struct str address)
+{
+    const struct replica_set *set = replica_set;
+    for (size_t i = 0; i < set->count; i++)
+        if (str_eq(set->replicas[i].address, address))
+            return true;
+    return false;
+}
+
+/* The name server would otherwise miss brokers that were replaced, or have moved, for ever. */
+static void forget_former_brokers(void *process, const struct replica_set *set)
+{
+    const struct server_process *s = process;
+    if (s->namesrv)
+        routes_keep_members(s->namesrv->routes, set->name, is_replica, set);
+}
+
 /* Opens the controller, on an event loop of its own, so that nothing delays messages between controllers. */
 static int controller_role_create(struct server_process *s, struct err *err)
 {
     const struct controller_conf *c = &s->conf->controller;
-    if (new_controller_check(c, err) || legacy_controller_store(s->conf, err))
+    bool is_machine = s->conf->machines.count > 0;
+    if ((!is_machine && new_controller_check(c, err)) || legacy_controller_store(s->conf, err) ||
+        controller_face_open(&s->controller, c, s->founders, str_from(s->conf->listen), err))
         return -1;
-    return controller_face_open(&s->controller, c, s->founders, str_from(s->conf->listen), err);
+    if (is_machine)
+        controller_face_set_machine(
+            s->controller, &(struct controller_machine){s->conf->machines.cluster_id, s, forget_former_brokers});
+    return 0;
 }
 
 static int controller_role_start(struct server_process *s, struct err *err)
@@ -323,7 +345,7 @@ static int metrics_create(struct server_process *s, struct err *err)
 
 const struct role server_roles[] = {
     {SERVER_NAMESRV, namesrv_role_create, NULL},
-    {SERVER_NAMESRV | SERVER_BROKER, console_role_create, NULL},
+    {SERVER_NAMESRV | SERVER_BROKER, server_console_open, NULL},
     {SERVER_CONTROLLER, controller_role_create, controller_role_start},
     {SERVER_CONTROLLER | SERVER_PROXY, metrics_create, NULL},
     {SERVER_PROXY, NULL, proxy_role_start},

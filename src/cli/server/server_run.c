@@ -3,7 +3,7 @@
  *
  *   1. Block signals, check the ports, and drop privileges that the server does not need (own_folders.c). Files are
  *      closed for other users of the machine (older_files.c).
- *   2. Open the ports of all roles. Start the event loops, then the roles that need them, the broker last.
+ *   2. A new machine of --peers waits for its number. Open the ports of all roles. Start the event loops, then the roles that need them, the broker last.
  *   3. Print the start screen, which ends with "ready", and wait for SIGTERM or SIGINT.
  *   4. Stop the roles in reverse order.
  *
@@ -73,7 +73,7 @@ static const char *own_user(const struct server_conf *c)
     return own;
 }
 
-static int start(struct server_process *s, struct err *err)
+static int start(struct server_process *s, const sigset_t *ends, struct err *err)
 {
     thread_stacks_at_least(STACK);
     const struct server_conf *c = s->conf;
@@ -81,10 +81,12 @@ static int start(struct server_process *s, struct err *err)
     if ((c->roles & (SERVER_NAMESRV | SERVER_CONTROLLER)) && founders_new(&s->founders, &c->broker, err))
         return -1;
     if (legacy_servers_begin(c->broker.legacyServers, err) || tls_use(&c->tls, err) || tls_watch(err) ||
-        net_pool_init(&s->pool, server_loops(c), err) || cluster_number(s->conf, err))
+        net_pool_init(&s->pool, server_loops(c), err))
         return -1;
     saved_changes_begin(c);
     own_readiness_follow(NULL, NULL);
+    if (cluster_recover_if_requested(s->conf, err) || machine_await_number(s, ends, err))
+        return -1;
     for (size_t i = 0; i < server_role_count; i++)
         if ((c->roles & server_roles[i].bit) && server_roles[i].create && server_roles[i].create(s, err))
             return -1;
@@ -96,7 +98,7 @@ static int start(struct server_process *s, struct err *err)
     return readiness_watch_start(s, err);
 }
 
-static void stop(struct server_process *s)
+void server_process_stop(struct server_process *s)
 {
     readiness_watch_end(s->readiness);
     server_roles_drain(s);
@@ -104,8 +106,6 @@ static void stop(struct server_process *s)
     readiness_watch_free(s->readiness);
     server_roles_free(s);
     net_pool_free(&s->pool);
-    legacy_servers_end();
-    tls_end();
 }
 
 /* Waits until the server has to stop, and returns why. */
@@ -139,7 +139,7 @@ int server_run(struct server_conf *c, struct err *err)
 
     int rc = rmq_credentials_take(own_user(c), err);
     if (rc == 0)
-        rc = start(&s, err);
+        rc = start(&s, &ends, err);
     if (rc == 0 && c->ephemeral)
         rc = server_screen_json(&s, err);
     else if (rc == 0)
@@ -152,7 +152,11 @@ int server_run(struct server_conf *c, struct err *err)
         LOG(LOG_INFO, "server", "stopping on %s", why);
         end_at_second_signal();
     }
-    stop(&s);
+    server_process_stop(&s);
+    legacy_servers_end();
+    tls_end();
+    if (rc && err->code == ECANCELED)
+        rc = 0;
     if (rc == 0)
         LOG(LOG_INFO, "server", "stopped cleanly");
     return rc;

@@ -4,6 +4,7 @@
 
 #include "cli/server/conf/cluster.h"
 #include "net/loop.h"
+#include <signal.h>
 
 struct server_process {
     struct server_conf *conf;
@@ -41,6 +42,8 @@ extern const size_t server_role_count;
  * server_roles_free frees the parts after the event loops have ended. */
 void server_roles_drain(struct server_process *s);
 void server_roles_free(struct server_process *s);
+void server_process_stop(struct server_process *s); /* does both, and ends the event loops between them */
+int server_console_open(struct server_process *s, struct err *err);
 
 /* Starts a broker that has a configuration of its own. leaves_memory: see struct broker_options. */
 int server_broker_open(struct broker_server **out, struct server_conf *c, bool leaves_memory, struct err *err);
@@ -55,6 +58,9 @@ void server_screen(const struct server_process *s);
 /* Prints the addresses of an ephemeral server instead, as one line of JSON. Returns -1 if nobody can read them. */
 int server_screen_json(const struct server_process *s, struct err *err);
 
+/* Finds the numbers of the machines of --peers, and waits for the others if this one is new. Fails with ECANCELED when one of
+ * the blocked signals `ends` arrives (machine_wait.c). */
+int machine_await_number(struct server_process *s, const sigset_t *ends, struct err *err);
 /* Fails if ports that the server needs are in use, with all of them in the message (taken_ports.c). */
 int taken_ports_check(const struct server_conf *c, struct err *err);
 /* Closes files for other users of the machine that older releases and Java's servers left open to them

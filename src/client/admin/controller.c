@@ -11,7 +11,8 @@ int rmq_controllers(struct rmq_client *c, const char *address, struct rmq_contro
         rmq_read(address, &answer, &controller_metadata_resp_schema, &h, err))
         return -1;
     *out = (struct rmq_controllers){arena_str(&c->arena, h.group), arena_str(&c->arena, h.controller_leader_id),
-                                    arena_str(&c->arena, h.controller_leader_address), arena_str(&c->arena, h.peers)};
+                                    arena_str(&c->arena, h.controller_leader_address), arena_str(&c->arena, h.peers),
+                                    machine_state_read(&c->arena, answer.body)};
     return 0;
 }
 
@@ -30,7 +31,7 @@ int rmq_update_controller_config(struct rmq_client *c, const char *address, cons
 bool replica_is_replaced(const struct rmq_copies *set, const struct rmq_copy *r)
 {
     for (size_t i = 0; i < set->count; i++)
-        if (set->items[i].alive && str_eq(set->items[i].address, r->address))
+        if (set->items[i].alive && set->items[i].id > r->id && str_eq(set->items[i].address, r->address))
             return !r->alive;
     return false;
 }

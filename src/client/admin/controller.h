@@ -5,12 +5,14 @@
 
 #include "client/client.h"
 #include "model/health.h"
+#include "model/machine_state.h"
 #include "model/pace.h"
 
 struct rmq_controllers {
     /* Group of the controllers and its leader; null views if there is no leader. */
     struct str group, leader_id, leader_address;
     struct str peers; /* all controllers, "n0:host:port;n1:..." */
+    struct machine_state machine;
 };
 int rmq_controllers(struct rmq_client *c, const char *address, struct rmq_controllers *out, struct err *err);
 
@@ -39,7 +41,7 @@ struct rmq_copies {
     size_t count, in_sync_count;
 };
 /* Returns whether r is the old entry of a broker that registered again with a new id, after it lost its data
- * directory. */
+ * directory. This is a guess by the address, which two disks may also have swapped. */
 bool replica_is_replaced(const struct rmq_copies *set, const struct rmq_copy *r);
 /* Returns the replica groups with these broker names. Unknown names are left out. */
 int rmq_copies(struct rmq_client *c, const char *address, const struct str *names, size_t name_count,

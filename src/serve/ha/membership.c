@@ -44,37 +44,61 @@ static int read_text(struct membership *m, struct str text)
     return r;
 }
 
-/* Reads CLUSTER#NAME#ID of the identity file into `known`, and the cluster id behind it. Java and older releases ignore
- * that. */
-static int read_identity(const struct membership *m, struct buf *known, int64_t *cluster_id)
+int identity_file_path(char out[FS_PATH_SIZE], const char *configured, const char *root)
+{
+    return configured ? fs_path(out, "%s", configured) : fs_path(out, "%s/brokerIdentity", root);
+}
+
+int identity_file_read(struct arena *arena, const char *path, struct identity_file *out)
 {
     char *text;
     size_t len;
-    int r = fs_load(fs_real(), m->identity, FILE_MAX, &text, &len);
+    struct str id = STR_NULL;
+    *out = (struct identity_file){0};
+    int r = fs_load(fs_real(), path, FILE_MAX, &text, &len);
     if (r)
         return r;
-    struct str rest = str_trim(str_make(text, len)), part;
-    for (int i = 0; i < 3 && str_split(&rest, '#', &part); i++)
-        buf_printf(known, "%s%.*s", i ? "#" : "", STR_ARG(part));
-    *cluster_id = cluster_id_read(rest);
+    struct str rest = str_trim(arena_str(arena, str_make(text, len)));
     free(text);
-    return buf_ok(known) ? 0 : -ENOMEM;
+    if (!arena_ok(arena))
+        return -ENOMEM;
+    if (!str_split(&rest, '#', &out->cluster) || !str_split(&rest, '#', &out->name) || !str_split(&rest, '#', &id) ||
+        !str_to_i64(id, &out->id))
+        return -EILSEQ;
+    out->cluster_id = cluster_id_read(rest);
+    return 0;
+}
+
+int identity_file_set_cluster(const char *path, int64_t cluster_id, struct err *err)
+{
+    struct arena arena = {0};
+    struct identity_file f;
+    int r = identity_file_read(&arena, path, &f);
+    if (r == 0) {
+        const char *text = arena_printf(&arena, "%.*s#%.*s#%lld#%lld", STR_ARG(f.cluster), STR_ARG(f.name),
+                                        (long long)f.id, (long long)cluster_id);
+        r = text ? fs_replace(fs_real(), path, text, strlen(text)) : -ENOMEM;
+    }
+    arena_free(&arena);
+    return r ? err_sys(err, -r, "cannot add the cluster id to %s", path) : 0;
 }
 
 int membership_load(struct membership *m, const char *identity, const char *root, struct err *err)
 {
     char path[FS_PATH_SIZE], *text = NULL;
-    struct buf known = {0};
-    int64_t cluster_id = 0;
+    struct arena arena = {0};
+    struct identity_file file;
     size_t len;
-    int r = identity ? fs_path(m->identity, "%s", identity) : fs_path(m->identity, "%s/brokerIdentity", root);
+    int r = identity_file_path(m->identity, identity, root);
     if (r || (r = file_path(m, path)))
         return err_sys(err, -r, "the path of the identity file cannot be used");
-    r = read_identity(m, &known, &cluster_id);
-    buf_free(&known);
+    r = identity_file_read(&arena, m->identity, &file);
+    arena_free(&arena);
+    if (r == -EILSEQ) /* broker_identity_get reports that */
+        r = 0;
     if (r && r != -ENOENT)
         return err_sys(err, -r, "cannot read the identity file %s", m->identity);
-    m->cluster_id = cluster_id;
+    m->cluster_id = file.cluster_id;
     if (r == 0)
         r = fs_load(fs_real(), path, FILE_MAX, &text, &len);
     if (r == 0)
@@ -135,15 +159,8 @@ int membership_join(struct membership *m, int64_t cluster_id, struct err *err)
 {
     if (m->cluster_id || cluster_id <= 0)
         return 0;
-    struct buf text = {0};
-    int64_t former;
-    int r = read_identity(m, &text, &former);
-    buf_printf(&text, "#%lld", (long long)cluster_id);
-    if (r == 0)
-        r = buf_ok(&text) ? fs_replace(fs_real(), m->identity, text.data, text.len) : -ENOMEM;
-    buf_free(&text);
-    if (r)
-        return err_sys(err, -r, "cannot add the cluster id to %s", m->identity);
+    if (identity_file_set_cluster(m->identity, cluster_id, err))
+        return -1;
     struct membership_file f = begin_change(m);
     f.cluster_id = cluster_id;
     return end_change(m, f, err);

@@ -8,6 +8,7 @@
 #ifndef CROCKET_SERVE_HA_MEMBERSHIP_H
 #define CROCKET_SERVE_HA_MEMBERSHIP_H
 
+#include "base/arena.h"
 #include "base/err.h"
 #include "os/fs.h"
 #include <pthread.h>
@@ -22,6 +23,16 @@ struct membership {
     atomic_bool unverified;
     atomic_bool lacks; /* member.lacks, which another restart must not clear */
 };
+
+/* The file brokerIdentity: CLUSTER#NAME#ID, and then #CLUSTER-ID, which Java and older releases ignore. */
+struct identity_file {
+    struct str cluster, name;
+    int64_t id, cluster_id;
+};
+/* These two return a negative errno value, -EILSEQ for a damaged file. configured: storePathBrokerIdentity, or NULL. */
+int identity_file_path(char out[FS_PATH_SIZE], const char *configured, const char *root);
+int identity_file_read(struct arena *arena, const char *path, struct identity_file *out);
+int identity_file_set_cluster(const char *path, int64_t cluster_id, struct err *err);
 
 void membership_init(struct membership *m);
 void membership_free(struct membership *m);

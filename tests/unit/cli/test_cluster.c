@@ -57,7 +57,9 @@ static int begin(const char *peers, const char *port, const char *setting)
     cluster = NULL;
     server_conf_free(&conf);
     if (args_parse(&args, server_options, server_option_count, argc, argv, &err) ||
-        server_conf_load(&conf, &args, SERVER_NAMESRV | SERVER_BROKER, true, &err) || cluster_number(&conf, &err))
+        server_conf_load(&conf, &args, SERVER_NAMESRV | SERVER_BROKER, true, &err))
+        return -1;
+    if (cluster_number(&conf, &err) && err.code != MACHINE_MUST_WAIT) /* as in a new cluster, then */
         return -1;
     cluster = cluster_make(&conf, &err);
     return cluster ? 0 : -1;
@@ -241,12 +243,67 @@ static void the_order_of_the_list_does_not_matter(void **state)
 static void a_machine_keeps_the_number_that_it_had(void **state)
 {
     const char *list = "127.0.0.3:9303,127.0.0.1:9301,127.0.0.2:9302";
-    write_file("controller/n2/journal", "", 0);
+    write_file("controller/n2/log", "x", 1);
     assert_int_equal(begin(list, "9302", NULL), 0);
     assert_string_equal(conf.controller.controllerDLegerSelfId, "n2");
     assert_string_equal(conf.controller.controllerDLegerPeers, "n0-127.0.0.3:9305;n1-127.0.0.1:9303;n2-127.0.0.2:9304");
     assert_int_equal(begin(PEERS, "9302", NULL), 0);
     assert_string_equal(conf.controller.controllerDLegerSelfId, "n2");
+}
+
+/* As its controller leaves it. */
+static void has_joined(const char *log, const char *members)
+{
+    write_file(log, "x", 1);
+    write_file("controller/members", members, strlen(members));
+}
+
+static bool has_file(const char *name)
+{
+    char path[FS_PATH_SIZE];
+    return fs_path(path, "%s/%s", dir, name) == 0 && fs_exists(fs_real(), path);
+}
+
+static void a_new_machine_waits_and_saves_nothing(void **state)
+{
+    write_file("controller/members", NUMBERED, strlen(NUMBERED)); /* a guess of 0.3.0 */
+    write_file("controller/n1/log", "", 0);
+    assert_int_equal(begin(PEERS, "9302", NULL), 0);
+    assert_int_equal(cluster_number(&conf, &err), -1);
+    assert_int_equal(err.code, MACHINE_MUST_WAIT);
+    assert_non_null(strstr(err.text, "No response from 127.0.0.1:9303, 127.0.0.3:9305"));
+}
+
+/* As 0.3.0 left a former single server after a change of its address. */
+static void of_two_logs_that_of_the_brokers_counts(void **state)
+{
+    static const char identity[] = "DefaultCluster#broker-a#1#77";
+    char log[1024];
+    memset(log, 1, sizeof log);
+    write_file("commitlog/00000000000000000000", log, sizeof log);
+    write_file("brokerIdentity", identity, sizeof identity - 1);
+    has_joined("controller/n0/log", NUMBERED);
+    write_file("controller/n0/clusterId", "77", 2);
+    has_joined("controller/n2/log", NUMBERED);
+    write_file("controller/n2/clusterId", "88", 2);
+    assert_int_equal(begin(PEERS, "9303", NULL), 0);
+    assert_string_equal(conf.controller.controllerDLegerSelfId, "n0");
+    assert_true(has_file("controller/n0/log") && !has_file("controller/n2"));
+}
+
+static void a_single_store_stays_with_its_group(void **state)
+{
+    static const char identity[] = "DefaultCluster#broker-a#1#77";
+    char log[1024];
+    memset(log, 1, sizeof log);
+    write_file("commitlog/00000000000000000000", log, sizeof log);
+    has_joined("controller/n2/log", NUMBERED);
+    assert_int_equal(begin(PEERS, "9303", NULL), 0);
+    assert_string_equal(cluster->brokers[2].store.storePathRootDir, dir);
+    write_file("brokerIdentity", identity, sizeof identity - 1);
+    assert_int_equal(begin(PEERS, "9303", NULL), 0);
+    assert_string_equal(cluster->brokers[0].store.storePathRootDir, dir);
+    assert_string_not_equal(cluster->brokers[2].store.storePathRootDir, dir);
 }
 
 static void groups_without_a_home_are_still_read(void **state)
@@ -256,6 +313,7 @@ static void groups_without_a_home_are_still_read(void **state)
     memset(log, 1, sizeof log);
     assert_int_equal(begin(five, "9303", NULL), 0);
     assert_int_equal(cluster->count, 5);
+    has_joined("controller/n2/log", conf.controller.controllerDLegerPeers);
     write_file("broker-b/commitlog/00000000000000000000", log, sizeof log);
     assert_int_equal(begin(left, "9303", NULL), 0);
     assert_string_equal(conf.controller.controllerDLegerPeers, "n0-127.0.0.1:9303;n2-127.0.0.3:9305;n4-127.0.0.5:9309");
@@ -271,7 +329,8 @@ static void groups_without_a_home_are_still_read(void **state)
     assert_int_equal(begin(left, "9303", setting), 0);
     assert_string_equal(cluster->brokers[2].broker.brokerName, "broker-d");
     assert_true(cluster->brokers[2].is_leftover);
-    /* A new machine takes a number that is free. */
+    /* A new machine takes the number of the one that it replaces. */
+    has_joined("controller/n2/log", conf.controller.controllerDLegerPeers);
     assert_int_equal(begin("127.0.0.5:9307,127.0.0.3:9303,127.0.0.9:9301", "9303", NULL), 0);
     assert_string_equal(conf.controller.controllerDLegerPeers, "n0-127.0.0.9:9303;n2-127.0.0.3:9305;n4-127.0.0.5:9309");
 }
@@ -288,6 +347,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_log_that_brokers_shared_is_refused, setup, teardown),
         cmocka_unit_test_setup_teardown(the_order_of_the_list_does_not_matter, setup, teardown),
         cmocka_unit_test_setup_teardown(a_machine_keeps_the_number_that_it_had, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_new_machine_waits_and_saves_nothing, setup, teardown),
+        cmocka_unit_test_setup_teardown(of_two_logs_that_of_the_brokers_counts, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_single_store_stays_with_its_group, setup, teardown),
         cmocka_unit_test_setup_teardown(groups_without_a_home_are_still_read, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

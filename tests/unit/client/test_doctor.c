@@ -457,9 +457,10 @@ static void a_replaced_disk_is_one_line(void **state)
         {REQ_CONTROLLER_GET_METADATA_INFO, .fields = "controllerLeaderAddress=HERE peers=HERE"},
         {REQ_CONTROLLER_GET_SYNC_STATE_DATA,
          .body = "{'replicasInfoTable':{" REPLACED("alive") "," REPLACED("other") "}}"}};
-    assert_string_equal(DOCTOR(answers),
-                        "2 10.0.0.2 has lost its data, and its brokers run with new ids: alive, other: "
-                        "Remove the old ids: crocket admin cleanGoneBrokers\n");
+    assert_string_equal(
+        DOCTOR(answers),
+        "2 10.0.0.2 has lost its data, and its brokers run with new ids: alive, other: "
+        "With --peers the old ids go away once all replicas are in sync. Otherwise remove them: crocket admin cleanGoneBrokers\n");
 }
 
 /* Nobody should delete it. */

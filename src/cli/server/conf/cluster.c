@@ -1,7 +1,7 @@
 /*
  * Creates the configurations of all brokers on a machine of a --peers cluster from the common one. Each broker gets its
  * own name, port, and folders `broker-a`, `broker-b` ... below the configured ones. The data of a former single server
- * becomes the data of the machine's home group.
+ * becomes the data of the machine's home group, and stays with that group.
  */
 #include "cli/server/conf/cluster.h"
 
@@ -9,6 +9,7 @@
 #include "cli/server/conf/server_conf_int.h"
 #include "net/trusted.h"
 #include "os/fs.h"
+#include "serve/ha/membership.h"
 #include "store/offline/files.h"
 
 #include <errno.h>
@@ -103,7 +104,7 @@ int cluster_number(struct server_conf *c, struct err *err)
 {
     if (c->machines.count == 0)
         return 0;
-    if (machines_number(&c->machines, c->controller.controllerStorePath, err))
+    if (machines_number(&c->machines, c->controller.controllerStorePath, cluster_id_of_brokers(c), err))
         return -1;
     take_controllers(c);
     return 0;
@@ -142,7 +143,7 @@ static void group_name(int number, char out[16])
     snprintf(out, 16, "broker-%c", (char)('a' + number));
 }
 
-static void broker_name(const struct server_conf *c, int number, char out[128])
+void cluster_broker_name(const struct server_conf *c, int number, char out[128])
 {
     char name[16];
     group_name(number, name);
@@ -153,7 +154,7 @@ bool cluster_has_group(const struct server_conf *c, struct str name)
 {
     char own[128];
     for (size_t i = 0; i < c->machines.count; i++) {
-        broker_name(c, c->machines.list[i].number, own);
+        cluster_broker_name(c, c->machines.list[i].number, own);
         if (str_eqz(name, own))
             return true;
     }
@@ -197,6 +198,53 @@ bool cluster_has_single_store(const struct server_conf *c)
     return store_log_used(fs_real(), log, 0);
 }
 
+/* group: NULL for the store of a former single server. Returns false if the file is missing or cannot be read; its broker
+ * reports that. */
+static bool read_identity(const struct server_conf *c, const char *group, struct arena *arena,
+                          struct identity_file *out)
+{
+    const char *configured = c->broker.storePathBrokerIdentity, *root = c->store.storePathRootDir;
+    char path[FS_PATH_SIZE];
+    if (group) {
+        configured = configured ? arena_printf(arena, "%s.%s", configured, group) : NULL;
+        root = arena_printf(arena, "%s/%s", c->data, group);
+    }
+    return root && identity_file_path(path, configured, root) == 0 && identity_file_read(arena, path, out) == 0;
+}
+
+int64_t cluster_id_of_brokers(const struct server_conf *c)
+{
+    struct arena arena = {0};
+    struct identity_file file;
+    char name[16];
+    int64_t id = read_identity(c, NULL, &arena, &file) ? file.cluster_id : 0;
+    for (int number = 0; id == 0 && number < MACHINES_MAX; number++) {
+        group_name(number, name);
+        id = read_identity(c, name, &arena, &file) ? file.cluster_id : 0;
+    }
+    arena_free(&arena);
+    return id;
+}
+
+/* Returns the group that the store of a former single server has joined, or else will join. NO_NUMBER: there is no such store. */
+static int group_of_single_store(const struct server_conf *c)
+{
+    struct arena arena = {0};
+    struct identity_file file;
+    char name[128];
+    if (!cluster_has_single_store(c))
+        return NO_NUMBER;
+    int group = c->machines.list[c->machines.self].number;
+    bool has_joined = read_identity(c, NULL, &arena, &file);
+    for (int number = 0; has_joined && number < MACHINES_MAX; number++) {
+        cluster_broker_name(c, number, name);
+        if (str_eqz(file.name, name))
+            group = number;
+    }
+    arena_free(&arena);
+    return group;
+}
+
 /* Returns false if out of memory. */
 static bool separate(const struct server_conf *c, struct cluster_broker *g, int number)
 {
@@ -204,7 +252,7 @@ static bool separate(const struct server_conf *c, struct cluster_broker *g, int 
     struct store_conf *s = &g->store;
     char name[16], prefixed[128], root[FS_PATH_SIZE];
     group_name(number, name);
-    broker_name(c, number, prefixed);
+    cluster_broker_name(c, number, prefixed);
     if (!server_conf_copy(&b->brokerName, prefixed))
         return false;
     own_port(&b->listenPort, number);
@@ -216,7 +264,7 @@ static bool separate(const struct server_conf *c, struct cluster_broker *g, int 
     own_port(&b->metricsPromExporterPort, number);
     own_port(&b->filterServerPort, number);
     own_port(&s->haListenPort, number);
-    if (g->is_home && cluster_has_single_store(c))
+    if (number == group_of_single_store(c))
         return true;
     return (fs_path(root, "%s/%s", c->data, name) || server_conf_copy(&s->storePathRootDir, root)) &&
            own_folders(&s->storePathCommitLog, name) && own_folders(&s->readOnlyCommitLogStorePaths, name) &&
@@ -340,22 +388,23 @@ static int check_shared_log(const struct server_conf *c, struct err *err)
     return 0;
 }
 
-static int add_all(struct cluster *p, const struct server_conf *c, struct err *err)
+static int add_all(struct cluster *p, const struct server_conf *c, bool locks, struct err *err)
 {
-    if (lock_data(p, c->data, err) || check_shared_log(c, err))
+    if ((locks && lock_data(p, c->data, err)) || check_shared_log(c, err))
         return -1;
     for (int number = 0; number < MACHINES_MAX; number++) {
         int home = -1;
         for (size_t i = 0; i < c->machines.count; i++)
             if (c->machines.list[i].number == number)
                 home = (int)i;
-        if ((home >= 0 || has_messages(c, number)) && add_broker(p, c, number, home, err))
+        if ((home >= 0 || has_messages(c, number) || number == group_of_single_store(c)) &&
+            add_broker(p, c, number, home, err))
             return -1;
     }
     return 0;
 }
 
-struct cluster *cluster_make(const struct server_conf *c, struct err *err)
+static struct cluster *make(const struct server_conf *c, bool locks, struct err *err)
 {
     struct cluster *p = calloc(1, sizeof *p);
     if (p == NULL) {
@@ -363,10 +412,29 @@ struct cluster *cluster_make(const struct server_conf *c, struct err *err)
         return NULL;
     }
     p->lock = -1;
-    if (add_all(p, c, err) == 0)
+    if (add_all(p, c, locks, err) == 0)
         return p;
     cluster_free(p);
     return NULL;
+}
+
+struct cluster *cluster_make(const struct server_conf *c, struct err *err)
+{
+    return make(c, true, err);
+}
+
+struct cluster *cluster_look(const struct server_conf *c, struct err *err)
+{
+    return make(c, false, err);
+}
+
+int cluster_check(const struct server_conf *c, struct err *err)
+{
+    struct cluster p = {.lock = -1};
+    int rc = lock_data(&p, c->data, err) || check_shared_log(c, err) ? -1 : 0;
+    if (p.lock >= 0)
+        close(p.lock);
+    return rc;
 }
 
 void cluster_free(struct cluster *p)

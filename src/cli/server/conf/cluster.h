@@ -27,10 +27,14 @@ struct cluster {
 /* Sets the configuration of the name server and the controller in c. list: the name servers of all machines,
  * HOST:PORT,HOST:PORT,HOST:PORT. Call it before the other keys get their defaults. */
 int cluster_join(struct server_conf *c, const char *list, struct err *err);
-/* Finds the number of each machine, possibly by asking the others. Call before the controller starts. */
+/* Finds the number of each machine, as machines_number does. Call before the controller starts. */
 int cluster_number(struct server_conf *c, struct err *err);
 /* Creates the configurations of the machine's brokers from the complete common configuration c. */
 struct cluster *cluster_make(const struct server_conf *c, struct err *err);
+struct cluster *cluster_look(const struct server_conf *c,
+                             struct err *err); /* the same, while a server may be running */
+/* Fails if cluster_make would refuse the data directory, whatever the numbers: another server uses it, for example. */
+int cluster_check(const struct server_conf *c, struct err *err);
 void cluster_free(struct cluster *p);
 
 /* Allows the machines of the cluster to administer each other and to copy each other's logs. list:
@@ -45,6 +49,8 @@ void cluster_group(const struct server_conf *c, struct broker_conf *b, struct st
 size_t cluster_groups_in(const struct server_conf *c, struct buf *names);
 /* Returns whether the data directory has messages of a server that ran without --peers. */
 bool cluster_has_single_store(const struct server_conf *c);
+int64_t cluster_id_of_brokers(const struct server_conf *c); /* by their identity files; 0: none */
+void cluster_broker_name(const struct server_conf *c, int number, char out[128]);
 /* Returns whether this is the brokerName of a replica group whose home is in --peers. Any thread. */
 bool cluster_has_group(const struct server_conf *c, struct str name);
 

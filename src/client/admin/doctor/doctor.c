@@ -101,12 +101,15 @@ int rmq_doctor_once(struct rmq_client *c, struct findings *out, struct err *err)
     sync_client_sign_like(d.client.connections, c->connections);
     ask_all(&d);
     doctor_checks_disks(&d);
+    doctor_checks_majority(&d);
+    doctor_checks_identities(&d);
     doctor_checks_namesrvs(&d);
     if (d.info) {
         doctor_checks_brokers(&d);
         doctor_checks_ports(&d);
         doctor_checks_controllers(&d);
         doctor_checks_gone(&d);
+        doctor_checks_redundancy(&d);
         doctor_checks_groups(&d);
         doctor_checks_settings(&d);
     }

@@ -11,15 +11,27 @@
 
 enum { SOON_MS = 200 };
 
-/* A replica that is held up leaves the in-sync set, and is back in a moment. */
-enum { LASTS_MS = 30000 };
-
-static const struct look *look_among(const struct looks *all, struct str address)
+const struct look *doctor_look_at(const struct looks *all, struct str address)
 {
     for (size_t i = 0; i < all->count; i++)
         if (str_eqz(address, all->items[i].address))
             return &all->items[i];
     return NULL;
+}
+
+/* Brokers that have started without a majority are not registered. Only a name server of --peers says that it is cut off. */
+static void add_cut_off_machines(struct doctor *d)
+{
+    for (const struct look *l = d->namesrvs.items; l < d->namesrvs.items + d->namesrvs.count; l++) {
+        struct str host;
+        int32_t port;
+        if (!atomic_load(&l->done) || !l->client.namesrv_is_cut_off ||
+            !net_address_split(str_from(l->address), &host, &port))
+            continue;
+        const char *address =
+            arena_printf(d->arena, "%.*s:%d", STR_ARG(address_host(str_from(l->address))), port + CONTROLLER_ABOVE);
+        d->no_memory |= address == NULL || looks_add(&d->controllers, str_from(address)) == NULL;
+    }
 }
 
 /* Asks all controllers that appear in any broker's configuration, so that a machine with a different list is
@@ -32,9 +44,11 @@ void doctor_asks_controllers(struct doctor *d)
         if (!atomic_load(&l->done) || !str_eqz(rmq_config_value(l->config, "enableControllerMode"), "true"))
             continue;
         for (all = rmq_config_value(l->config, "controllerAddr"); str_item(&all, ';', &one);)
-            if (look_among(&d->controllers, one) == NULL)
+            if (doctor_look_at(&d->controllers, one) == NULL)
                 d->no_memory |= looks_add(&d->controllers, one) == NULL;
     }
+    if (d->controllers.count == 0)
+        add_cut_off_machines(d);
     looks_begin(&d->controllers, &d->client, look_at_controller, DOCTOR_ANSWER_MS);
 }
 
@@ -74,7 +88,7 @@ static bool runs(const struct doctor *d, const struct rmq_copy *r)
 static void check_silent(struct doctor *d, const struct rmq_copies *group, const struct rmq_copy *r, struct str leader,
                          struct lost_machines *m)
 {
-    const struct look *there = look_among(&d->brokers, r->address);
+    const struct look *there = doctor_look_at(&d->brokers, r->address);
     if (doctor_is_closed(d, r->address) || doctor_restarts(d, r->address))
         return;
     if (replica_is_replaced(group, r))
@@ -113,7 +127,7 @@ static const enum trouble_id why_slow[PACE_PARTS] = {
 
 static bool has_said_why(const struct doctor *d, struct str address)
 {
-    const struct look *l = look_among(&d->brokers, address);
+    const struct look *l = doctor_look_at(&d->brokers, address);
     return (l && doctor_has_own_trouble(l)) || doctor_disk_is_sick(d, address);
 }
 
@@ -123,11 +137,11 @@ static void check_copy(struct doctor *d, const struct rmq_copies *group, const s
     if (doctor_disk_is_sick(d, r->address) && (r->alive || doctor_disk_hangs(d, r->address)))
         return;
     /* A new leader assumes that all replicas are alive, so the name servers' list of brokers counts as well. */
-    if (!r->alive || (!r->in_sync && look_among(&d->brokers, r->address) == NULL))
+    if (!r->alive || (!r->in_sync && doctor_look_at(&d->brokers, r->address) == NULL))
         check_silent(d, group, r, leader, m);
     else if (!str_is_null(r->slow))
         doctor_finds(d, why_slow[r->slow_part], OF(group->broker_name), OF(r->address), OF(r->slow));
-    else if (!r->in_sync && r->lacks_ms >= LASTS_MS && group->master_id >= 0 && !has_said_why(d, r->address))
+    else if (!r->in_sync && r->lacks_ms >= DOCTOR_LASTS_MS && group->master_id >= 0 && !has_said_why(d, r->address))
         doctor_finds(d, TROUBLE_REPLICA_LACKS, OF(group->broker_name), OF(r->address));
 }
 
@@ -135,7 +149,7 @@ static void check_copy(struct doctor *d, const struct rmq_copies *group, const s
  * controllers may not even know them yet. */
 static bool waits_for_replicas(const struct doctor *d, const struct rmq_copies *group)
 {
-    const struct look *master = look_among(&d->brokers, group->master_address);
+    const struct look *master = doctor_look_at(&d->brokers, group->master_address);
     int64_t needed, in_sync;
     if (group->master_id < 0 || master == NULL || master->err.code || look_lacks_copies(master, &needed, &in_sync))
         return false;
@@ -143,7 +157,7 @@ static bool waits_for_replicas(const struct doctor *d, const struct rmq_copies *
         (int64_t)group->in_sync_count < needed)
         return true;
     for (const struct rmq_copy *r = group->items; group->in_sync_count < 2 && r < group->items + group->count; r++)
-        if (!r->in_sync && r->alive && r->lacks_ms < LASTS_MS && !has_said_why(d, r->address))
+        if (!r->in_sync && r->alive && r->lacks_ms < DOCTOR_LASTS_MS && !has_said_why(d, r->address))
             return true;
     return false;
 }
@@ -261,6 +275,8 @@ void doctor_checks_controllers(struct doctor *d)
             tell_silent(d, l);
             continue;
         }
+        if (l->controllers.machine.phase == MACHINE_WAITS)
+            continue;
         if (first && same)
             same = same_members(d, first, l);
         first = first ? first : l;

@@ -9,6 +9,7 @@
 enum {
     DOCTOR_ANSWER_MS = 1300, /* more than 1 s, after which a lost packet is sent again */
     DOCTOR_START_MS = 30000, /* time in which a broker that has started reaches all other servers */
+    DOCTOR_LASTS_MS = 30000, /* a replica that is held up leaves the in-sync set, and is back earlier */
 };
 
 struct doctor {
@@ -32,6 +33,7 @@ void doctor_reports(struct doctor *d, enum trouble_id trouble, const struct jw_m
 enum { DOCTOR_AGE = 32 };
 /* Formats a time as "3 h", in the largest unit that gives at least 2. */
 const char *doctor_age(char out[DOCTOR_AGE], int64_t ms);
+const struct look *doctor_look_at(const struct looks *all, struct str address); /* NULL: it was not asked */
 bool doctor_is_here(const char *address); /* returns whether only this machine can reach the address */
 
 /* Start the requests to name servers, then brokers, then their ports and controllers: each function needs the previous
@@ -67,12 +69,15 @@ bool doctor_disk_hangs(const struct doctor *d, struct str address);
 
 /* Report findings. Call after all requests have ended, and doctor_checks_disks first. */
 void doctor_checks_disks(struct doctor *d);
+void doctor_checks_majority(struct doctor *d);
+void doctor_checks_identities(struct doctor *d);
 void doctor_checks_namesrvs(struct doctor *d);
 void doctor_checks_brokers(struct doctor *d);
 void doctor_checks_ports(struct doctor *d);
 void doctor_checks_controllers(struct doctor *d);
 /* Reports brokers that are gone. Call it after doctor_checks_controllers, to avoid reporting a broker twice. */
 void doctor_checks_gone(struct doctor *d);
+void doctor_checks_redundancy(struct doctor *d); /* call it after doctor_checks_controllers */
 void doctor_checks_groups(struct doctor *d);
 void doctor_checks_settings(struct doctor *d);
 void doctor_checks_certificates(struct doctor *d);

@@ -31,10 +31,25 @@ struct controller_face {
 
 /* ---- functions that the controller calls ---- */
 
+static void write_envelope(struct rem_frame *frame, const struct controller *c, const struct controller_peer *to)
+{
+    struct buf members = {0};
+    const struct controller_envelope e = controller_envelope(c, (size_t)(to - controller_peers(c)->list), &members);
+    rem_frame_str(frame, "group", str_from(controller_conf(c)->controllerDLegerGroup));
+    if (e.to.len) {
+        rem_frame_str(frame, "from", e.from);
+        rem_frame_str(frame, "to", e.to);
+        rem_frame_str(frame, "fromAddress", e.address);
+    }
+    if (e.members.len && buf_ok(&members))
+        rem_frame_str(frame, "members", e.members);
+    buf_free(&members);
+}
+
 /* Sends a message to a broker or another controller, without waiting for an answer. Lost messages are not repeated
  * here: brokers also ask periodically, and controllers repeat what is important. */
 static void send_to(struct controller_face *f, struct str address, int32_t code, const struct replica_role *role,
-                    struct str group, struct str body)
+                    const struct controller_peer *peer, struct str body)
 {
     struct rem_channel *ch = rem_channel_to(&f->channels, f->pool.loops[0], address, &rem_channel_protocol);
     struct rem_call call;
@@ -42,8 +57,8 @@ static void send_to(struct controller_face *f, struct str address, int32_t code,
         return;
     if (role)
         rem_schema_write(&replica_role_schema, role, &call.frame);
-    if (!str_is_null(group))
-        rem_frame_str(&call.frame, "group", group);
+    if (peer)
+        write_envelope(&call.frame, f->port.controller, peer);
     rem_frame_i64(&call.frame, CLUSTER_ID_FIELD, controller_cluster_id(f->port.controller));
     rem_call_send(&call, body, 0, NULL, NULL);
     /* The receiver reads so slowly that messages would be outdated when they arrive. */
@@ -54,8 +69,8 @@ static void send_to(struct controller_face *f, struct str address, int32_t code,
 static void send_message(void *arg, size_t peer, struct str message)
 {
     struct controller_face *f = arg;
-    send_to(f, str_from(controller_peers(f->port.controller)->list[peer].address), REQ_CROCKET_CONTROLLER_MESSAGE, NULL,
-            str_from(controller_conf(f->port.controller)->controllerDLegerGroup), message);
+    const struct controller_peer *to = &controller_peers(f->port.controller)->list[peer];
+    send_to(f, str_from(to->address), REQ_CROCKET_CONTROLLER_MESSAGE, NULL, to, message);
 }
 
 static void role_changed(void *arg, struct str broker_address, const struct replica_set *set)
@@ -65,7 +80,7 @@ static void role_changed(void *arg, struct str broker_address, const struct repl
     struct buf body = {0};
     controller_write_in_sync(&body, f->port.controller, set);
     if (buf_ok(&body))
-        send_to(f, broker_address, REQ_NOTIFY_BROKER_ROLE_CHANGED, &role, STR_NULL, buf_str(&body));
+        send_to(f, broker_address, REQ_NOTIFY_BROKER_ROLE_CHANGED, &role, NULL, buf_str(&body));
     buf_free(&body);
 }
 
@@ -146,6 +161,7 @@ int controller_face_open(struct controller_face **out, const struct controller_c
     if (f == NULL)
         return err_set(err, ENOMEM, "out of memory for the controller");
     f->led_ms = clock_mono_ms();
+    f->port.face = f;
     f->timer.fn = tick;
     f->hook.fn = set_timer;
     if (open_all(f, conf, founders, host, err) < 0) {
@@ -155,6 +171,11 @@ int controller_face_open(struct controller_face **out, const struct controller_c
     }
     *out = f;
     return 0;
+}
+
+void controller_face_set_machine(struct controller_face *f, const struct controller_machine *m)
+{
+    controller_set_machine(f->port.controller, m);
 }
 
 int controller_face_start(struct controller_face *f, struct err *err)

@@ -7,7 +7,7 @@
 #ifndef CROCKET_SERVE_REMOTING_CONTROLLER_FACE_H
 #define CROCKET_SERVE_REMOTING_CONTROLLER_FACE_H
 
-#include "controller/controller.h"
+#include "controller/machine.h"
 
 struct controller_face;
 struct founders;
@@ -15,8 +15,9 @@ struct founders;
 /* Opens the port of this controller from controllerDLegerPeers, on the address `host`. founders: NULL if no login is required; they must outlive the port. */
 int controller_face_open(struct controller_face **out, const struct controller_conf *conf,
                          const struct founders *founders, struct str host, struct err *err);
+void controller_face_set_machine(struct controller_face *f, const struct controller_machine *m); /* before the start */
 int controller_face_start(struct controller_face *f, struct err *err);
-/* Returns the list of all controllers, with this one's position in it. */
+/* Returns the list of all controllers, with this one's position in it. The addresses of the others may change. */
 const struct controller_peers *controller_face_peers(const struct controller_face *f);
 /* Returns this controller's role for metrics: 0 if no leader is known, 2 if another controller is the leader, 3 if this
  * one is. Thread-safe. */

@@ -7,6 +7,7 @@
 #include "model/cluster_id.h"
 #include "net/trusted.h"
 #include "serve/remoting/answer.h"
+#include "serve/remoting/controller/face.h"
 #include "wire/remoting/headers/headers_namesrv.h"
 
 struct founders;
@@ -14,6 +15,7 @@ struct founders;
 /* The role of the port's server. */
 struct controller_port {
     struct controller *controller;
+    const struct controller_face *face;
     const struct founders *founders; /* NULL: no login is required */
     struct trusted members;          /* after an upgrade: the other controllers and trustedAddresses */
 };

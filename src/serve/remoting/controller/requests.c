@@ -282,7 +282,10 @@ static void get_metadata(struct rem_request *rq, const void *header)
     const struct controller *c = controller_of(rq);
     const struct controller_peers *p = controller_peers(c);
     int leader = controller_leader(c);
-    struct buf list = {0};
+    const struct controller_port *port = rem_role(rq);
+    const struct machine_state machine = {controller_phase(c), str_from(p->list[p->self].id), controller_cluster_id(c),
+                                          controller_face_cut_off_ms(port->face) > 0};
+    struct buf list = {0}, body = {0};
     struct controller_metadata_resp h = {.group = str_from(controller_conf(c)->controllerDLegerGroup)};
     for (size_t i = 0; i < p->count; i++)
         buf_printf(&list, "%s:%s;", p->list[i].id, p->list[i].address);
@@ -293,7 +296,9 @@ static void get_metadata(struct rem_request *rq, const void *header)
         h.controller_leader_id = str_from(p->list[leader].id);
         h.controller_leader_address = str_from(p->list[leader].address);
     }
-    rem_reply_header(rq, &controller_metadata_resp_schema, &h, STR_NULL);
+    machine_state_write(&body, &machine);
+    rem_reply_header(rq, &controller_metadata_resp_schema, &h, body.len ? buf_str(&body) : STR_NULL);
+    buf_free(&body);
     buf_free(&list);
 }
 
@@ -301,12 +306,14 @@ static void take_message(struct rem_request *rq, const void *header)
 {
     struct controller *c = controller_of(rq);
     struct str group = rem_ext(rq->cmd, "group"), own = str_from(controller_conf(c)->controllerDLegerGroup);
+    const struct controller_envelope e = {rem_ext(rq->cmd, "from"), rem_ext(rq->cmd, "to"),
+                                          rem_ext(rq->cmd, "fromAddress"), rem_ext(rq->cmd, "members")};
     rem_no_answer(rq); /* even if the sender has not marked it as one-way */
-    if (str_eq(group, own))
-        controller_receive(c, face_cluster_id(rq), rq->cmd->body);
-    else
+    if (!str_eq(group, own))
         LOG_LIMITED(LOG_WARN, "controller", "a controller of the group \"%.*s\" is refused: this one is of \"%.*s\"",
                     STR_ARG(group), STR_ARG(own));
+    else if (controller_check_envelope(c, &e))
+        controller_receive(c, face_cluster_id(rq), rq->cmd->body);
 }
 
 /* ---- reading and changing the configuration ---- */

@@ -1,0 +1,51 @@
+"""Two of three machines are lost. Empty ones wait, doctor advises --recover-cluster, and that says what may be missing before it changes
+anything. A lost machine that comes back is refused."""
+
+import json
+import re
+from pathlib import Path
+
+from harness.peers import await_replicas, disk_command, start_cluster, start_disk
+from harness.servers import crocket, lines, says, servers, will_say
+
+NEW = (3, 4, 5)
+ADVICE = "on 127.0.0.3 with --recover-cluster"
+
+
+def first_advice():
+    return json.loads(crocket("doctor --json", check=False).stdout or "{}").get("findings", [])[:1]
+
+
+start_cluster()
+crocket("create topic orders")
+crocket("send orders", input=lines(1, 30))
+recover = f"{disk_command(3, 3, (1, 2, 3))} --recover-cluster"
+says("the cluster has a majority", f"{recover} --accept-loss")
+former_id = Path("data3/controller/n2/clusterId").read_text()
+
+servers[1].crash()
+servers[2].crash()
+will_say(ADVICE, first_advice)
+servers[3].end()
+for number in NEW:
+    start_disk(number, number, NEW).wait_until_ready()
+for number in 4, 5:
+    will_say("too few of the machines that have its data", servers[number].log)
+will_say(ADVICE, first_advice)
+
+report = says("nothing was changed", recover)
+assert len(re.findall(r"broker-[abc]: has the messages up to \d{4}-", report)) == 3, report
+assert not Path("data3/controller/recover").exists()
+crocket(f"{recover} --accept-loss")
+servers[3].end()
+will_say("No response from 127.0.0.3", servers[5].log)
+start_disk(3, 3, NEW).wait_until_ready()
+assert Path("data3/controller/n2/clusterId").read_text() != former_id
+await_replicas(NEW)
+will_say("^Nothing found", "doctor")
+crocket("send orders -m 31")
+assert set(crocket("tail orders --from-beginning --end --raw").stdout.split()) == set(lines(1, 31).split())
+
+servers[4].end()
+start_disk(1, 4, NEW)
+will_say("the machine 127.0.0.4 has the data of another cluster", "doctor")
