@@ -11,6 +11,7 @@ failover|clib_failover||want_failover_producers
 half-dead|||want_java_programs
 troubles|crocket_shared|curl|want_prometheus
 healthy||curl|want_prometheus want_java_programs want_older_release
+identity|||
 regions|far_line||
 clients|crocket_shared|bash jdk maven go node ca|
 lanes||bash jdk maven go ca|

@@ -130,7 +130,6 @@ def replace(trial, machine):
     machine.lose_data()
     until(lambda: (now := trial.cluster.in_sync()) and not now & former, 60, "its former brokers leave the in-sync sets")
     make_master(trial, machine)
-    machine.admin("cleanGoneBrokers")
 
 
 def stop_all(trial, crash=False):

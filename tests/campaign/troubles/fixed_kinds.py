@@ -81,6 +81,15 @@ KINDS = (
         setup=CONTROLLED,
     ),
     Kind(
+        "lost-data",
+        "a broker under a controller dies, and comes back with an empty disk",
+        ("replica-replaced",),
+        lambda cluster: cluster[4].lose_data(),
+        "crocket admin cleanGoneBrokers",
+        lambda cluster: cluster.admin("cleanGoneBrokers"),
+        setup=CONTROLLED,
+    ),
+    Kind(
         "cloned-broker",
         "a second master with the same `brokerName` and `brokerId` starts while the first one hangs, which then goes on",
         ("same-broker-id",),

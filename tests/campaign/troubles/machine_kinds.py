@@ -33,7 +33,7 @@ KINDS = (
     Kind(
         "machine-killed",
         "`kill -9` for the server of a machine, which is the master of a group",
-        ("replicas-gone", "namesrv-silent", "controller-silent"),
+        ("replicas-gone", "namesrv-silent", "controller-silent", "no-redundancy"),
         lambda cluster: cluster[1].kill(),
         "Start them",
         lambda cluster: cluster[1].start(),
@@ -59,11 +59,12 @@ KINDS = (
     Kind(
         "most-machines-killed",
         "`kill -9` for the servers of two machines of three",
-        ("no-leader", "no-master-elected", "copies-missing"),
+        ("majority-away", "no-leader", "no-master-elected"),
         kill_most,
         "Start",
         start_both,
-        also=("namesrv-silent", "controller-silent", "controllers-away", "master-unreached", "replicas-gone", "broker-gone", "settings-behind", *MACHINE_AWAY),
+        # copies-missing: only until the last master steps down
+        also=("copies-missing", "namesrv-silent", "controller-silent", "controllers-away", "master-unreached", "replicas-gone", "broker-gone", "settings-behind", *MACHINE_AWAY),
     ),
     Kind(
         "wrong-clock",
@@ -72,14 +73,6 @@ KINDS = (
         lambda cluster: cluster[1].shift(600),
         "run a time service such as chrony",
         lambda cluster: cluster[1].shift(),
-    ),
-    Kind(
-        "lost-data",
-        "a machine dies, and comes back with an empty disk",
-        ("replica-replaced",),
-        lambda cluster: cluster[1].lose_data(),
-        "crocket admin cleanGoneBrokers",
-        lambda cluster: cluster.admin("cleanGoneBrokers"),
     ),
     Kind(
         "wrong-cluster-name",

@@ -70,6 +70,8 @@ NOT_TRIED = {
     "replica-unheard": "lasts for seconds, until the replica says itself that it does not reach the controllers",
     "copies-slow": "told instead of a slow network card, if copies notice it first",
     "controllers-refuse": "a copy of a machine's data beside the machine (`tests/program/copied_broker.sh`)",
+    "machine-foreign": "takes a lost machine that returns after a recovery (`tests/program/lost_majority.py`)",
+    "machine-twin": "takes a number that release 0.3.0 has guessed (`tests/program/numbers_upgrade.py`)",
     "controller-removed": "a configuration that is left behind when a machine is removed",
     "clock-jumped": "takes a clock that jumps by more than a day (`tests/unit/service/test_trash.c`)",
     "queues-emptied": "takes queues that lack what the commit log has (`tests/unit/service/test_trash.c`)",

@@ -21,6 +21,7 @@ SEEN_S = 10  # until brokers have noted for their history what is there
 ENDS_S = 120
 PAUSE_S = 2
 LATE = "only after"  # in what is wrong with a face that was right, but late
+CONSEQUENCES = ("no-redundancy",)  # right beside any trouble that takes a machine out
 
 
 class Kind(NamedTuple):
@@ -95,7 +96,7 @@ class Trial:
             self.seen[face] = Seen(after_s, [told[name] for name in sorted(wanted)])
         if after_s < SETTLES_S or face == "history":
             return
-        right = {*wanted, *self.kind.finds, *self.kind.also} - {"RocketMQTrouble"}
+        right = {*wanted, *self.kind.finds, *self.kind.also, *CONSEQUENCES} - {"RocketMQTrouble"}
         self.wrong.update(
             dict.fromkeys(f"{face} is wrong: {t.name}: {t.text}. {t.mend}" for t in all_told if t.name.split()[-1] not in right)
         )
