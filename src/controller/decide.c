@@ -446,7 +446,8 @@ static bool can_relieve(const struct controller_view *v, const struct replica_se
     if (id == s->master || !can_take_over(v, s, id) || !b->measures || !is_sure(b))
         return false;
     if (is_sick(master))
-        return has_acknowledged(v, s, id) && health_can_replace(&b->health, &master->health);
+        return master->replication.min_in_sync > 0 && b->has_acknowledged &&
+               health_can_replace(&b->health, &master->health);
     return !b->slow && !health_is_worse(&b->health, &master->health);
 }
 

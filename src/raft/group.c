@@ -514,13 +514,13 @@ static bool may_vote(struct raft_group *g, size_t from, const struct raft_reques
             g->members[g->self]);
         return false;
     }
-    if (majority_has_lost_log(g))
-        return false;
     for (size_t i = 0; i < g->member_count; i++) {
         known += i != g->self && g->asked[i];
         will_ask |= !g->asked[i] && g->here[i] && now - g->here[i] < HERE * g->election_ms;
     }
-    return known == g->member_count || (!will_ask && now - g->opened_ms >= BEGIN_WAIT * g->election_ms);
+    if (known == g->member_count)
+        return true;
+    return !majority_has_lost_log(g) && !will_ask && now - g->opened_ms >= BEGIN_WAIT * g->election_ms;
 }
 
 /* Returns whether libraft can handle the message. */

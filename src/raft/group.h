@@ -72,7 +72,7 @@ enum { RAFT_SEED_INDEX = 2, RAFT_SEED_TERM = 1 };
 enum raft_log { RAFT_LOG_EMPTY, RAFT_LOG_SEEDED /* only that snapshot */, RAFT_LOG_SHARED };
 enum raft_log raft_group_log(const struct raft_group *g);
 /* Says that a majority of the members has had a log. Without one, this member then votes only while a majority still has it,
- * or for a seeded log: a minority may lack committed entries. */
+ * for a seeded log, or when it has heard of all members: one that is away may have committed entries that the others lack. */
 void raft_group_require_majority(struct raft_group *g);
 
 /* Returns the version of libraft; NULL if this program was built without it. */

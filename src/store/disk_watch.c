@@ -75,7 +75,7 @@ void store_disk_facts(const struct store *s, struct disk_facts *out)
     look_at_timer(&w->sync, sync_limit, out);
     look_at_timer(&w->probe, sync_limit, out);
     /* The probe's thread may hang in other work, as when it creates the next file of the log. */
-    if (w->probes && !atomic_load(&s->dead))
+    if (w->has_probed && !atomic_load(&s->dead))
         look_at_wait(clock_mono_ms() - w->synced_ms - PROBE_MS, sync_limit, out);
     look_at_error(clog_error(s->log), out);
     look_at_error(w->probe_error, out);
@@ -85,7 +85,6 @@ void store_disk_facts(const struct store *s, struct disk_facts *out)
 
 void store_probe_disk(struct store *s)
 {
-    s->disk.synced_ms = clock_mono_ms();
     s->disk.probes = true;
 }
 
@@ -108,6 +107,10 @@ int64_t disk_probe_step(struct store *s)
     double used = used_ratio(s), limit = disk_limit_refuses(s->conf.diskSpaceWarningLevelRatio);
     w->is_nearly_full = used > limit - NEARLY_FULL_MARGIN;
     w->is_full = used > limit;
+    if (!w->has_probed) { /* this thread starts late if queues are rebuilt first */
+        w->synced_ms = clock_mono_ms();
+        w->has_probed = true;
+    }
     int64_t now = clock_mono_ms(), due_ms = w->synced_ms + PROBE_MS - now;
     if (w->probe_error == 0 && (due_ms > 0 || w->sync.since))
         return due_ms > 0 ? due_ms : PROBE_MS;

@@ -13,7 +13,7 @@ struct disk_timer {
 
 struct disk_watch {
     struct disk_timer append, sync, probe;
-    atomic_bool probes, is_nearly_full, is_full;
+    atomic_bool probes, has_probed, is_nearly_full, is_full;
     atomic_int probe_error;    /* of the last probe: 0 or a negative errno value */
     _Atomic int64_t synced_ms; /* end of the last sync of the log, or of the last probe */
 };

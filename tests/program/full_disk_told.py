@@ -6,7 +6,7 @@ import os
 
 from harness.disks import Disk
 from harness.machines import Host, make_bridge, until
-from harness.servers import crocket, lines, output, page, says, servers, will_say
+from harness.servers import crocket, output, page, says, servers, will_say
 
 
 def findings():
@@ -36,8 +36,7 @@ for host, disk in zip(hosts, disks):
     servers.spawn(host.number, command, inside=host.inside, mappedFileSizeCommitLog=1048576)
 for host in hosts:
     will_say("^ready .*: it is healthy", asked(host))
-crocket("create topic orders")
-crocket("send orders -q", input=lines(1, 100))
+crocket("create topic orders")  # the logs stay empty
 
 disks[0].fill(93)
 will_say("is not ready: its disk is full, and another machine is healthier", asked(first))

@@ -1,4 +1,4 @@
-"""Two of three machines are lost. Empty ones wait, doctor advises --recover-cluster, and that says what may be missing before it changes
+"""Two of three machines are lost. An empty one waits, doctor advises --recover-cluster, and that says what may be missing before it changes
 anything. A lost machine that comes back is refused."""
 
 import json
@@ -27,10 +27,9 @@ servers[1].crash()
 servers[2].crash()
 will_say(ADVICE, first_advice)
 servers[3].end()
-for number in NEW:
+for number in 3, 5:
     start_disk(number, number, NEW).wait_until_ready()
-for number in 4, 5:
-    will_say("too few of the machines that have its data", servers[number].log)
+will_say("too few of the machines that have its data", servers[5].log)
 will_say(ADVICE, first_advice)
 
 report = says("nothing was changed", recover)
@@ -41,6 +40,7 @@ servers[3].end()
 will_say("No response from 127.0.0.3", servers[5].log)
 start_disk(3, 3, NEW).wait_until_ready()
 assert Path("data3/controller/n2/clusterId").read_text() != former_id
+start_disk(4, 4, NEW)
 await_replicas(NEW)
 will_say("^Nothing found", "doctor")
 crocket("send orders -m 31")

@@ -1,5 +1,5 @@
 """The machine that is left had dropped out before the others were lost. The recovery says so, and a request for it is void once they are back.
-Two empty machines that have not met the survivor do not elect it."""
+Two empty machines that begin while it hangs go on with its messages."""
 # label: patient
 
 import shutil
@@ -45,4 +45,6 @@ for number in 1, 2:
     start_disk(number, number, ALL)
 until(lambda: len(list(Path().glob("data[12]/controller/n?/vote"))) == 2, START_S, "they begin as a new cluster")
 servers[3].send_signal(signal.SIGCONT)
-will_say("only 1 of the cluster's 3 machines run with their data", "doctor")
+await_replicas(ALL)
+assert cluster_id() == former_id
+will_say("^30$", "tail orders --from-beginning --end --raw")

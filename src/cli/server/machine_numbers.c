@@ -6,7 +6,7 @@
 struct cluster_responses {
     const struct machine_response *of[MACHINES_MAX];
     int64_t id;
-    size_t with_log;
+    size_t count, with_log;
     bool decides; /* it has a leader, or an operator has chosen its survivor */
 };
 
@@ -31,6 +31,7 @@ static struct cluster_responses choose_cluster(const struct machines *m, const s
         if (!r->responds || (r->cluster_id && r->cluster_id != c.id))
             continue;
         c.of[i] = r;
+        c.count++;
         c.with_log += has_log(r);
         c.decides |= decides(r);
     }
@@ -133,6 +134,8 @@ enum numbering machines_assign(struct machines *m, const struct machine_evidence
         return keeps ? NUMBER_KEPT : NUMBER_TAKEN;
     if (c.decides || c.with_log > m->count / 2)
         return NUMBER_GIVEN;
+    if (c.with_log && c.id && c.count == m->count - 1) /* no machine of the list can know more */
+        return NUMBER_GIVEN_BY_MINORITY;
     if (c.id || m->has_met_cluster) /* the survivor may be restarting */
         return NUMBER_WAITS_FOR_MAJORITY;
     return can_found(m, &c) ? NUMBER_GIVEN : NUMBER_WAITS_FOR_OTHERS;

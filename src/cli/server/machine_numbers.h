@@ -30,6 +30,7 @@ struct machine_evidence {
 enum numbering {
     NUMBER_KEPT,
     NUMBER_GIVEN,
+    NUMBER_GIVEN_BY_MINORITY, /* all others of the list respond, and most of them have no log */
     NUMBER_TAKEN, /* the cluster runs with another machine under this one's number, so it has been given another */
     NUMBER_WAITS_FOR_OTHERS,
     NUMBER_WAITS_FOR_MAJORITY, /* the cluster exists, but too few of its machines respond to know its whole state */

@@ -6,6 +6,7 @@
 #include "cli/server/server_run_int.h"
 
 #include "base/log.h"
+#include "cli/server/readiness_watch.h"
 #include "model/machine_state.h"
 #include "os/clock.h"
 #include "os/host.h"
@@ -83,7 +84,7 @@ static int open_namesrv(struct machine_wait *w, struct err *err)
     if (namesrv_face_open(&s->namesrv_face, s->namesrv, &s->pool, str_from(c->listen), (uint16_t)c->namesrv.listenPort,
                           err) < 0)
         return -1;
-    if (server_console_open(s, err) || net_pool_start(&s->pool, err))
+    if (server_console_open(s, err) || net_pool_start(&s->pool, err) || readiness_watch_start(s, err))
         return -1;
     printf("The brokers of this machine open as soon as it has joined its cluster.\n\nready\n");
     fflush(stdout);

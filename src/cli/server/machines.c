@@ -346,8 +346,12 @@ int machines_number(struct machines *m, const char *dir, int64_t cluster_id, str
     if (result == NUMBER_TAKEN)
         LOG(LOG_WARN, "server", "the cluster has another machine as n%d: this one is n%d now, and keeps its messages",
             e.number, number);
+    if (result == NUMBER_GIVEN_BY_MINORITY)
+        LOG(LOG_WARN, "server",
+            "most machines of --peers are empty, so the cluster goes on with what the rest has. Messages that only the "
+            "lost ones had are missing: see \"Losing most machines\" in crocket help cluster");
     *m = numbered;
-    m->cluster_id = result == NUMBER_GIVEN ? cluster_id : 0;
+    m->cluster_id = e.number == NO_NUMBER ? cluster_id : 0;
     sort(m);
     return tidy_disk(&disk, number, result == NUMBER_KEPT, err);
 }

@@ -34,7 +34,7 @@ enum {
 
 struct watched_peer {
     struct readiness_watch *watch;
-    const char *host;
+    struct machine machine;
     char address[ADDRESS_SIZE];
     struct rmq_client client;
     struct repeater thread;
@@ -53,6 +53,17 @@ struct readiness_watch {
 };
 
 /* ---- this machine ---- */
+
+/* Returns whether the machine waits for its number (machine_wait.c), and so has neither a controller nor brokers. */
+static bool waits_to_join(const struct readiness_watch *w)
+{
+    return w->count && w->process->controller == NULL;
+}
+
+static bool has_majority(const struct readiness_watch *w)
+{
+    return !waits_to_join(w) && controller_face_cut_off_ms(w->process->controller) == 0;
+}
 
 static void add_broker(struct health_report *machine, struct broker_server *b)
 {
@@ -81,7 +92,7 @@ static bool knows_all_masters(const struct server_process *s)
 static void look_at_machine(struct readiness_watch *w, struct machine_health *out)
 {
     const struct server_process *s = w->process;
-    out->report = (struct health_report){.verdict = HEALTH_OK};
+    out->report = (struct health_report){.verdict = waits_to_join(w) ? HEALTH_CATCHING_UP : HEALTH_OK};
     add_broker(&out->report, s->broker);
     for (size_t i = 0; s->cluster && i < s->cluster->count; i++)
         if (!s->cluster->brokers[i].is_leftover) /* its group may have ended */
@@ -95,8 +106,7 @@ static void look_at_machine(struct readiness_watch *w, struct machine_health *ou
 static void report_readiness(void *arg, struct readiness_report *out)
 {
     struct readiness_watch *w = arg;
-    bool is_founder = w->count && controller_face_cluster_id(w->process->controller) == 0 &&
-                      clock_mono_ms() - w->started_ms >= FOUNDER_MS;
+    bool is_founder = waits_to_join(w) && clock_mono_ms() - w->started_ms >= FOUNDER_MS;
     pthread_mutex_lock(&w->lock);
     look_at_machine(w, &out->machine);
     out->readiness = readiness_of(&out->machine, w->known, w->count, is_founder);
@@ -123,7 +133,7 @@ static struct peer_health ask(struct watched_peer *p)
         return (struct peer_health){CONTACT_RESPONDS, theirs.machine};
     if (err.code == RESP_REQUEST_CODE_NOT_SUPPORTED)
         return (struct peer_health){CONTACT_RESPONDS, {.report.verdict = HEALTH_UNKNOWN}};
-    bool is_down = err.code == ECONNREFUSED || (err.code == EINVAL && is_unknown_name(p->host));
+    bool is_down = err.code == ECONNREFUSED || (err.code == EINVAL && is_unknown_name(p->machine.host));
     return (struct peer_health){is_down ? CONTACT_DOWN : CONTACT_SILENT};
 }
 
@@ -145,8 +155,7 @@ static int64_t watch_peer(void *arg)
     rmq_forget(&p->client);
     if (now.contact == CONTACT_SILENT) {
         disconnect(p);
-        p->is_left_behind |=
-            clock_mono_ms() - p->heard_ms >= DOWN_MS && controller_face_cut_off_ms(w->process->controller) == 0;
+        p->is_left_behind |= clock_mono_ms() - p->heard_ms >= DOWN_MS && has_majority(w);
     } else {
         p->heard_ms = clock_mono_ms();
         p->is_left_behind = false;
@@ -167,7 +176,7 @@ static int add_peer(struct readiness_watch *w, const struct machine *m, struct e
     if (rmq_init(&p->client, "-", TIMEOUT_MS, err))
         return -1;
     p->watch = w;
-    p->host = m->host;
+    p->machine = *m;
     p->heard_ms = w->started_ms;
     snprintf(p->address, sizeof p->address, "%.255s:%d", m->host, m->port);
     repeater_init(&p->thread);

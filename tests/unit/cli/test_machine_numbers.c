@@ -77,11 +77,12 @@ static void an_added_machine_takes_a_free_number(void **state)
     check("a3 b0 c1 d2", 0, NUMBER_GIVEN);
 }
 
-static void empty_disks_follow_a_minority_only_after_its_recovery(void **state)
+static void empty_disks_follow_a_minority_only_if_nobody_is_missing(void **state)
 {
     responds(0, MACHINE_MEMBER, 2, "a0 b1 c2");
-    responds(1, MACHINE_WAITS, 1, "");
     check("c2 d0 e1", 2, NUMBER_WAITS_FOR_MAJORITY);
+    responds(1, MACHINE_WAITS, 1, "");
+    check("c2 d0 e1", 2, NUMBER_GIVEN_BY_MINORITY);
     responds(0, MACHINE_SURVIVOR, 2, "d0 e1 c2");
     check("c2 d0 e1", 2, NUMBER_GIVEN);
     responds(1, MACHINE_MEMBER, 1, "d1 e0 c2")->cluster_id = ID + 1; /* a lost machine is back */
@@ -118,7 +119,7 @@ int main(void)
         cmocka_unit_test_setup(a_disk_keeps_its_number_and_its_groups_at_any_address, setup),
         cmocka_unit_test_setup(an_empty_disk_takes_the_number_that_is_left, setup),
         cmocka_unit_test_setup(an_added_machine_takes_a_free_number, setup),
-        cmocka_unit_test_setup(empty_disks_follow_a_minority_only_after_its_recovery, setup),
+        cmocka_unit_test_setup(empty_disks_follow_a_minority_only_if_nobody_is_missing, setup),
         cmocka_unit_test_setup(empty_disks_found_no_cluster_while_the_survivor_restarts, setup),
         cmocka_unit_test_setup(only_a_working_majority_takes_a_number_away, setup),
     };

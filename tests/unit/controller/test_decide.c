@@ -824,10 +824,12 @@ static void a_sick_master_yields_only_to_a_healthy_replica_in_sync(void **state)
     }
     report(&g, 2, HEALTH_OK);
     struct live_broker master = *live_get(&g.live, NAME, 1);
-    master.has_acknowledged = false; /* its sends do not wait for all members */
+    master.replication.min_in_sync = 0; /* its sends do not wait for all members */
     assert_true(live_heard(&g.live, NAME, 1, &master, g.now));
     assert_int_equal(wish(&g, aside), REFUSED_CONTROLLER_MASTER_STILL_EXIST);
-    report(&g, 1, HEALTH_TABLES_UNSAVED);
+    master.replication.min_in_sync = 2;
+    master.has_acknowledged = false; /* as with an empty log */
+    assert_true(live_heard(&g.live, NAME, 1, &master, g.now));
     assert_int_equal(wish(&g, aside), REFUSED_NOT);
     assert_int_equal(set(&g)->master, 2);
     assert_true(id_set_has(&set(&g)->in_sync, 1)); /* the set would be too small without it */

@@ -87,6 +87,8 @@ static void an_idle_store_tries_its_disk(void **state)
     disk_probe_step(f.s);
     assert_int_equal(syncs, before); /* a single server does not */
     store_probe_disk(f.s);
+    disk_probe_step(f.s);
+    before = syncs;
     f.s->disk.synced_ms = clock_mono_ms() + 60000;
     disk_probe_step(f.s);
     assert_int_equal(syncs, before); /* nor one that syncs its log */
