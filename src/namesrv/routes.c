@@ -231,7 +231,7 @@ static struct route_topic *topic_of(struct routes *r, struct str name)
 static bool same_queues(const struct route_queues *a, const struct route_queues *b)
 {
     return a->read_queue_nums == b->read_queue_nums && a->write_queue_nums == b->write_queue_nums &&
-           a->perm == b->perm && a->topic_sys_flag == b->topic_sys_flag && a->is_from_slave == b->is_from_slave &&
+           a->perm == b->perm && a->topic_sys_flag == b->topic_sys_flag && a->is_unconfirmed == b->is_unconfirmed &&
            a->has_key_hash == b->has_key_hash;
 }
 

@@ -18,7 +18,7 @@ struct route_broker {
     char *cluster;
     char *zone; /* zone of the broker; NULL if it has none */
     bool enable_acting_master;
-    bool awaits_master;        /* a slave has registered first, and no master has sent all its topics yet */
+    bool awaits_master;        /* it may have unconfirmed queues, until a master has sent all its topics */
     bool wiped;                /* clients may not send to it (wipeWritePerm), until its master stops */
     bool removed;              /* set while brokers are removed: its queues are removed too */
     bool masterless;           /* set while brokers are removed: its queues become read-only */
@@ -46,7 +46,8 @@ struct route_queues {
     int32_t write_queue_nums;
     int32_t perm;
     int32_t topic_sys_flag;
-    bool is_from_slave, has_key_hash;
+    bool is_unconfirmed; /* a slave has registered it, or its topic may have been deleted */
+    bool has_key_hash;
 };
 
 /* An encoded route, kept until the topic or any broker changes. */

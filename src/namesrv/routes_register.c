@@ -194,9 +194,9 @@ static bool is_unmarked(const struct routes *r, const struct route_topic *t, con
     return t->mark != r->mark;
 }
 
-static bool is_from_slave(const struct routes *r, const struct route_topic *t, const struct route_queues *q)
+static bool is_unconfirmed(const struct routes *r, const struct route_topic *t, const struct route_queues *q)
 {
-    return q->is_from_slave;
+    return q->is_unconfirmed;
 }
 
 static void drop_topics(struct routes *r, const struct route_broker *b,
@@ -230,15 +230,25 @@ static void drop_missing_topics(struct routes *r, const struct route_broker *b,
     drop_topics(r, b, is_unmarked);
 }
 
-/* A slave that has registered first may have missed a deletion. Only our brokers, which a cluster id shows, mark the last
+static void doubt_topics(struct routes *r, struct route_broker *b)
+{
+    for (struct map_slot *s = NULL; (s = map_next(&r->topics, s));) {
+        struct route_queues *q = route_queues_of(s->value, b);
+        if (q)
+            q->is_unconfirmed = true;
+    }
+    b->awaits_master = true;
+}
+
+/* This name server, or a slave that has registered first, may have missed a deletion. Only our brokers, which a cluster id shows, mark the last
  * page of their topics: the others have a negative counter. */
-static void correct_slave(struct routes *r, struct route_broker *b, const struct routes_registration *in)
+static void drop_unconfirmed(struct routes *r, struct route_broker *b, const struct routes_registration *in)
 {
     bool has_sent_all = in->broker_id == ROUTE_MASTER_ID && in->cluster_id && in->topics->data_version.counter >= 0;
     if (!b->awaits_master || !has_sent_all)
         return;
     b->awaits_master = false;
-    drop_topics(r, b, is_from_slave);
+    drop_topics(r, b, is_unconfirmed);
 }
 
 static bool put_topics(struct routes *r, struct route_broker *b, const struct routes_registration *in, bool changed)
@@ -247,6 +257,8 @@ static bool put_topics(struct routes *r, struct route_broker *b, const struct ro
     bool read_only = b->wiped || (is_prime_slave(b, in) && b->enable_acting_master);
     if (r->conf->deleteTopicWithBrokerRegistration && topics->mapping_info_count == 0)
         drop_missing_topics(r, b, topics);
+    if (changed && in->replaces_topics && in->broker_id == ROUTE_MASTER_ID)
+        doubt_topics(r, b);
     for (size_t i = 0; i < topics->topic_count; i++) {
         const struct topic_config *c = &topics->topics[i];
         const struct route_topic *known = changed ? NULL : map_get(&r->topics, c->name);
@@ -269,7 +281,7 @@ static bool put_topics(struct routes *r, struct route_broker *b, const struct ro
         if (t)
             route_topic_forget_answers(t);
     }
-    correct_slave(r, b, in);
+    drop_unconfirmed(r, b, in);
     return true;
 }
 

@@ -70,20 +70,12 @@ int rmq_delete_kv(struct rmq_client *c, const char *space, struct str key, struc
     return ask_each(c, REQUEST(REQ_DELETE_KV_CONFIG, kv_config_req, .kv_namespace = str_from(space), .key = key), err);
 }
 
-/* Peers do not pass this on. A name server that does not run builds its routes anew, but one that hangs or is cut off
- * keeps them. */
+/* A name server of --peers that misses this loses the route with the masters' next registration (REPLACES_TOPICS). */
 int rmq_delete_route(struct rmq_client *c, const char *cluster, struct str topic, struct err *err)
 {
-    const struct request *rq =
-        REQUEST(REQ_DELETE_TOPIC_IN_NAMESRV, namesrv_topic_req, .topic = topic, .cluster_name = str_from(cluster));
-    struct str rest = str_from(c->namesrv);
-    struct rmq_tally t = {RMQ_NAMESRVS_UNCHANGED};
-    for (const char *address; (address = rmq_next_namesrv(c, &rest));) {
-        int rc = rmq_ask(c, address, rq, NULL, &t.why);
-        t.spreads = t.why.code == ECONNREFUSED || t.why.code == ECONNRESET || t.why.code == EPIPE;
-        rmq_tally(c, &t, &(struct rmq_broker){address}, rc);
-    }
-    return rmq_tally_end(&t, err);
+    return ask_each(
+        c, REQUEST(REQ_DELETE_TOPIC_IN_NAMESRV, namesrv_topic_req, .topic = topic, .cluster_name = str_from(cluster)),
+        err);
 }
 
 int rmq_get_kv(struct rmq_client *c, const char *space, struct str key, struct str *out, struct err *err)

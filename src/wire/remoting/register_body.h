@@ -13,6 +13,9 @@ enum {
     REGISTER_VERSION_MAPPING = 413, /* from this version on, the compressed form ends with the static-topic mappings */
 };
 
+/* Header field of the first page of a registration: with its last page, the group's other topics leave the routes. */
+#define REPLACES_TOPICS "replacesTopics"
+
 struct register_broker_body {
     struct topic_config_wrapper topics;
     bool has_filter_servers; /* false: the name server keeps the list of the last registration */

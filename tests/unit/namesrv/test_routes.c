@@ -18,6 +18,7 @@ struct tables {
     struct topic_config_wrapper topics;
     struct topic_config configs[2];
     int64_t cluster_id;
+    bool replaces_topics;
 };
 
 static void begin(struct tables *t)
@@ -53,6 +54,7 @@ static struct routes_register_result add(struct tables *t, int64_t id, const cha
 {
     struct routes_registration in = {
         .cluster_id = t->cluster_id,
+        .replaces_topics = t->replaces_topics,
         .cluster = STR_LIT("C"),
         .addr = str_from(addr),
         .broker_name = STR_LIT("b"),
@@ -288,6 +290,29 @@ static void a_master_corrects_the_topics_of_a_slave_that_came_first(void **state
     }
 }
 
+static void a_master_corrects_a_name_server_that_missed_a_deletion(void **state)
+{
+    for (int has_topic = 0; has_topic < 2; has_topic++) {
+        struct tables t;
+        begin(&t);
+        t.cluster_id = 7;
+        add(&t, 0, "m:1", 1);
+        t.configs[0].name = STR_LIT("V");
+        t.topics.data_version.counter = 1;
+        add(&t, 0, "m:1", 1); /* only changed topics */
+        t.replaces_topics = true;
+        t.topics.data_version.counter = -1; /* more pages follow */
+        add(&t, 0, "m:1", 1);
+        assert_true(answer_has(&t, "m:1"));
+        t.replaces_topics = false;
+        t.configs[0].name = has_topic ? STR_LIT("T") : STR_LIT("W");
+        t.topics.data_version.counter = 2;
+        add(&t, 0, "m:1", 1);
+        assert_int_equal(answer_has(&t, "m:1"), has_topic);
+        end(&t);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -300,6 +325,7 @@ int main(void)
         cmocka_unit_test(a_former_master_stays_a_member),
         cmocka_unit_test(a_master_with_a_new_address_is_not_missed),
         cmocka_unit_test(a_master_corrects_the_topics_of_a_slave_that_came_first),
+        cmocka_unit_test(a_master_corrects_a_name_server_that_missed_a_deletion),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

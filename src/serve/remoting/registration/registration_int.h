@@ -25,7 +25,9 @@ struct reg_server {
     bool failed;                 /* a call of the current registration has failed */
     bool resting;                /* the retry timer is set, and nothing is sent until it fires */
     bool full_wanted;            /* all topics have to be sent */
-    bool fresh_wanted; /* the next registration needs a new version number, which the name server does not know */
+    bool fresh_wanted;    /* the next registration needs a new version number, which the name server does not know */
+    bool replaces_topics; /* the next call has REPLACES_TOPICS */
+    uint32_t withdrawn;   /* topics_withdrawn when the last full registration began */
     /* While all topics are sent in pages: where the next page begins (topic_page); 0: all are sent. */
     uint64_t page;
     struct data_version version; /* version of the table with which the last page is sent */

@@ -238,6 +238,9 @@ static bool send_topics(struct reg_server *s, struct topic_config *topics, size_
         rem_schema_write(&register_broker_req_schema, &header, &call.frame);
         if (conf->enableControllerMode && conf->grpcServerPort >= 0)
             rem_frame_str(&call.frame, RELAYS_SDKS, STR_LIT("true"));
+        if (s->replaces_topics)
+            rem_frame_str(&call.frame, REPLACES_TOPICS, STR_LIT("true"));
+        s->replaces_topics = false;
         s->in_flight++;
         s->last_version = *version;
         s->last_name = header.broker_name;
@@ -276,10 +279,15 @@ static struct data_version version_of_call(struct reg_server *s)
     return version;
 }
 
-/* Begins to send all topics. */
+/* Begins to send all topics. A name server of --peers may have been away during a deletion, which no tool repeats. */
 static void begin_pages(struct reg_server *s)
 {
     struct topic_manager *m = s->r->topics;
+    bool is_in_cluster = s->r->conf->enableControllerMode;
+    uint32_t withdrawn = topics_withdrawn(m);
+    s->fresh_wanted |= is_in_cluster && withdrawn != s->withdrawn;
+    s->withdrawn = withdrawn;
+    s->replaces_topics = is_in_cluster && s->fresh_wanted;
     s->version = topic_version(m);
     if (s->fresh_wanted && data_version_eq(&s->version, &s->last_version)) {
         topic_version_next(m);
