@@ -76,6 +76,7 @@ struct access {
     pthread_mutex_t changing; /* held while an administrator's change of users or policies is applied */
     struct map users;         /* name -> struct access_user; protected by file.lock */
     _Atomic uint32_t changes;
+    atomic_bool awaits_copy;               /* access_await_copy */
     struct founder founders[FOUNDERS_MAX]; /* entries without a name are unused; protected by file.lock */
     size_t copied; /* number of users that the present copy of the master's users has had so far */
     struct saved_table file;

@@ -7,8 +7,11 @@
 #include "broker/access/access_int.h"
 
 #include "base/codec/base64.h"
+#include "broker/access/users.h"
 #include "os/clock.h"
 #include <openssl/crypto.h>
+#include <stdarg.h>
+#include <stdio.h>
 
 enum { SIGNATURE_TEXT = 28 /* length of the base64 form of HMAC_SIZE bytes */ };
 
@@ -76,6 +79,25 @@ static bool is_on_list(const struct white_list *white, const struct access_proof
            (p->relayed_for == NULL || address_ranges_have(white->list, white->count, p->relayed_for));
 }
 
+void access_await_copy(struct access *a, bool awaits)
+{
+    a->awaits_copy = awaits;
+}
+
+void access_refuse_login(const struct access *a, struct refusal *no, const char *fmt, ...)
+{
+    char why[sizeof no->text];
+    va_list ap;
+    va_start(ap, fmt);
+    vsnprintf(why, sizeof why, fmt, ap);
+    va_end(ap);
+    if (a->awaits_copy)
+        refuse(no, REFUSED_SERVICE_NOT_AVAILABLE,
+               "this replica has not copied the users from its master yet: try again, or use another broker");
+    else
+        refuse(no, REFUSED_NO_PERMISSION, "%s", why);
+}
+
 static const struct access_user *known(struct access *a, const struct access_proof *p, struct refusal *no)
 {
     if (str_blank(p->name)) {
@@ -84,11 +106,11 @@ static const struct access_user *known(struct access *a, const struct access_pro
     }
     const struct access_user *u = access_find(a, p->name);
     if (u == NULL)
-        refuse(no, REFUSED_NO_PERMISSION, "User:%.*s is not found.", STR_ARG(p->name));
+        access_refuse_login(a, no, "User:%.*s is not found.", STR_ARG(p->name));
     else if (!u->enabled)
-        refuse(no, REFUSED_NO_PERMISSION, "User:%.*s is disabled.", STR_ARG(p->name));
+        access_refuse_login(a, no, "User:%.*s is disabled.", STR_ARG(p->name));
     else if (!is_on_list(&u->white, p) && !has_signed(u, p))
-        refuse(no, REFUSED_NO_PERMISSION, "check signature failed.");
+        access_refuse_login(a, no, "check signature failed.");
     else
         return u;
     access_release(u);

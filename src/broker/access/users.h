@@ -48,6 +48,11 @@ struct saved_table *access_table(struct access *a);
  * has not been restarted with users yet. */
 void access_begin_copy(struct access *a);
 void access_end_copy(struct access *a);
+/* Notes whether this replica has yet to copy its master's users. Until then it cannot tell that a name or secret is wrong. */
+void access_await_copy(struct access *a, bool awaits);
+/* Refuses a login because of what the table of users has. While a copy is awaited, the refusal says to try again. */
+void access_refuse_login(const struct access *a, struct refusal *no, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
 bool access_has_user(struct access *a, struct str name);
 /* Checks that the caller may add users of any type, as a replica does that returns them to its master. */
 bool access_may_set_any_user(const struct caller *c, struct refusal *no);

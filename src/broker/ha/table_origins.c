@@ -2,6 +2,7 @@
 #include "broker/ha/table_origins.h"
 
 #include "base/log.h"
+#include "broker/access/users.h"
 #include "broker/broker_int.h"
 #include "broker/saved/saved_file.h"
 #include "broker/saved/saved_table.h"
@@ -27,6 +28,7 @@ struct table_origins {
     bool is_new;
     bool dirty;
     struct origin of[COPIED_TABLES];
+    atomic_bool is_awaited[COPIED_TABLES]; /* table_is_here */
 };
 
 static int64_t version_of(struct broker *b, enum copied_table t)
@@ -71,6 +73,8 @@ struct table_origins *table_origins_load(struct broker *b)
     pthread_mutex_init(&o->lock, NULL);
     o->path = saved_file_path(b->config_dir, "tableOrigins.json");
     o->is_new = store_log_end(b->store) == 0;
+    bool follows = b->conf->enableControllerMode && broker_is_slave(b);
+    access_await_copy(b->access, follows);
     bool loaded = o->path && saved_file_load(o->path, &a, &doc, &err) == 0;
     if (!loaded && (o->path == NULL || err.code == ENOMEM)) {
         arena_free(&a);
@@ -88,6 +92,7 @@ struct table_origins *table_origins_load(struct broker *b)
         o->of[t] = (struct origin){json_i64(saved, "origin", version > 0 ? FIRST : UNKNOWN), version,
                                    json_bool(saved, "shared", false)};
         o->dirty |= saved == NULL;
+        o->is_awaited[t] = follows && o->of[t].id == UNKNOWN;
         if (version >= json_i64(saved, "version", 0))
             continue;
         LOG(LOG_WARN, "ha",
@@ -182,4 +187,20 @@ void table_origin_forget(struct broker *b, enum copied_table t)
     pthread_mutex_lock(&b->origins->lock);
     set(b->origins, t, UNKNOWN, false);
     pthread_mutex_unlock(&b->origins->lock);
+}
+
+void table_has_come(struct broker *b, enum copied_table t)
+{
+    b->origins->is_awaited[t] = false;
+    if (t == COPY_USERS)
+        access_await_copy(b->access, false);
+}
+
+bool table_is_here(const struct broker *b, enum copied_table t, struct refusal *no)
+{
+    return __builtin_expect(!atomic_load_explicit(&b->origins->is_awaited[t], memory_order_relaxed), 1) ||
+           refuse(
+               no, REFUSED_SERVICE_NOT_AVAILABLE,
+               "this replica is new, and has not copied the %s from its master yet: try again, or use another broker",
+               copied_table_name(t));
 }

@@ -10,6 +10,7 @@
 #define CROCKET_BROKER_HA_TABLE_ORIGINS_H
 
 #include "broker/ha/copying.h"
+#include "model/refusal.h"
 
 struct table_origins;
 
@@ -29,5 +30,11 @@ bool table_origin_differs(struct broker *b, enum copied_table t, int64_t origin)
 void table_origin_adopt(struct broker *b, enum copied_table t, int64_t origin);
 /* Notes that the table here misses changes, because the master does not send it. */
 void table_origin_forget(struct broker *b, enum copied_table t);
+
+/* Notes that the table was copied to its end, or that this broker has become master. */
+void table_has_come(struct broker *b, enum copied_table t);
+/* Returns false, with a refusal that says to try again, while a new replica under a controller waits for its
+ * first copy of the table. Does not block. */
+bool table_is_here(const struct broker *b, enum copied_table t, struct refusal *no);
 
 #endif

@@ -5,6 +5,7 @@
 #include "broker/client/lock_manager.h"
 #include "broker/ha/epochs.h"
 #include "broker/ha/replicas.h"
+#include "broker/ha/table_origins.h"
 #include "broker/life/floors.h"
 #include "broker/life/leases.h"
 #include "broker/life/services.h"
@@ -43,6 +44,8 @@ int broker_promote(struct broker *b, int32_t epoch, struct err *err)
     locks_lost(b->locks);
     leases_drop_consumed(b);
     pop_state_find_log(b);
+    for (enum copied_table t = 0; t < COPIED_TABLES; t++)
+        table_has_come(b, t);
     broker_role_set(b, BROKER_MASTER);
     if (b->tier)
         tier_promote(b->tier);

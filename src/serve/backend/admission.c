@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "broker/access/rebuilding.h"
+#include "broker/ha/table_origins.h"
 #include "broker/send/send_busy.h"
 #include "net/limits/limit_rates.h"
 #include "net/trusted.h"
@@ -64,7 +65,7 @@ static enum admitted log_in(struct backend *be, struct admission *a, struct refu
     if ((a->user = a->ops->login(a, be->access, no)) == NULL) {
         LOG_LIMITED(LOG_WARN, "audit", "%.*s refused: %s: %s", STR_ARG(net_address_host(a->peer, host)), a->name,
                     no->text);
-        return ADMIT_NO_LOGIN;
+        return no->code == REFUSED_SERVICE_NOT_AVAILABLE ? ADMIT_NO_USERS_YET : ADMIT_NO_LOGIN;
     }
     if (a->conn)
         quota_set_user(a->conn, access_user_name(a->user));
@@ -81,6 +82,17 @@ static bool is_over_quota_at_once(const struct backend *be, const struct admissi
            !refuse(no, REFUSED_SYSTEM_BUSY, "%s", err.text);
 }
 
+/* A new replica must not tell consumers that their topic or group does not exist, and above all not that they have no offset:
+ * they would go on at the end of the queue. What it may answer for an absent master is about such state. */
+static bool is_ready(struct broker *b, enum operation operation, enum rem_forwarded forwarded, struct refusal *no)
+{
+    if (rows[operation].whole_queues && !broker_whole_queues(b, no))
+        return false;
+    if (forwarded == REM_FORWARDED_IF_ANSWERED)
+        return table_is_here(b, COPY_CONSUMER_OFFSETS, no);
+    return operation != OP_PULL || (table_is_here(b, COPY_TOPICS, no) && table_is_here(b, COPY_GROUPS, no));
+}
+
 enum admitted admit(struct backend *be, struct admission *a, struct refusal *no)
 {
     enum admitted result = a->load_is_admitted ? ADMITTED : admit_load(be, a, no);
@@ -93,7 +105,8 @@ enum admitted admit(struct backend *be, struct admission *a, struct refusal *no)
     if (a->reconnects && is_over_quota_at_once(be, a, no))
         return ADMIT_OVER_QUOTA;
     /* After the login, because an unknown sender must not even learn that queues are being rebuilt. */
-    bool may = !rows[a->operation].whole_queues || be->broker == NULL || broker_whole_queues(be->broker, no) ||
-               backend_goes_to_master(be, a->row ? a->row->forwarded : rows[a->operation].forwarded);
+    enum rem_forwarded forwarded = a->row ? a->row->forwarded : rows[a->operation].forwarded;
+    bool may = be->broker == NULL || is_ready(be->broker, a->operation, forwarded, no) ||
+               backend_goes_to_master(be, forwarded);
     return may ? ADMITTED : ADMIT_REFUSED;
 }

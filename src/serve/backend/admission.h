@@ -1,6 +1,6 @@
 /*
  * Decides for every protocol whether a request is served: quota, overload, login, permission, and queues that are being
- * rebuilt, in this order, as the row of its operation says (model/operation.h). Failed logins go to the audit log.
+ * rebuilt or tables that are not copied yet, in this order, as the row of its operation says (model/operation.h). Failed logins go to the audit log.
  *
  * Threads: that of the request's handler. Quota and overload are checked only on its event loop.
  */
@@ -35,7 +35,7 @@ struct admission {
     const struct access_user *user; /* result, also of a refusal after the login; the caller releases it */
 };
 
-enum admitted { ADMITTED, ADMIT_OVER_QUOTA, ADMIT_OVERLOADED, ADMIT_NO_LOGIN, ADMIT_REFUSED };
+enum admitted { ADMITTED, ADMIT_OVER_QUOTA, ADMIT_OVERLOADED, ADMIT_NO_LOGIN, ADMIT_NO_USERS_YET, ADMIT_REFUSED };
 
 enum admitted admit(struct backend *be, struct admission *a, struct refusal *no);
 /* The first step of admit, for a protocol that can refuse before it decodes the request, or hands it to a worker. */

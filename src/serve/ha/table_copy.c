@@ -128,6 +128,8 @@ int copying_take_table(struct copying *y, enum copied_table table, struct str te
     y->c->at[table].next[0] = '\0';
     int r = may_take(y, err) ? broker_copy_table(y->c->broker, table, text, err) : -1;
     pthread_mutex_unlock(&y->c->taking);
+    if (r == 0)
+        table_has_come(y->c->broker, table);
     return r;
 }
 
@@ -165,9 +167,11 @@ int copying_take_page(struct copying *y, enum copied_table table, const struct r
     if (r == 0 && !c->at[table].whole)
         broker_copy_reached(c->broker, table, page->next);
     pthread_mutex_unlock(&c->taking);
-    if (r == 0 && !page->more)
-        copying_table_complete(y, table, page->origin);
-    return r;
+    if (r || page->more)
+        return r;
+    table_has_come(c->broker, table);
+    copying_table_complete(y, table, page->origin);
+    return 0;
 }
 
 /* Has the whole table copied if it was changed on this slave. Clients may cause that, so it happens rarely. */

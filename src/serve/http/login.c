@@ -1,4 +1,5 @@
 /* Reads the credentials of a request, for serve/backend/admission.c: Basic, or the signature of Alibaba's SDKs. */
+#include "broker/access/users.h"
 #include "serve/http/face_int.h"
 
 #include "base/codec/base64.h"
@@ -133,8 +134,8 @@ static const struct access_user *login(struct admission *a, struct access *users
         refuse(no, REFUSED_NO_PERMISSION, "Basic authentication shows the secret to the network: use https");
         call_refused(c, no);
     } else if ((user = access_login_with_secret(users, given.name, given.secret)) == NULL) {
-        refuse(no, REFUSED_NO_PERMISSION, "user %.*s does not exist, is disabled, or has another secret",
-               STR_ARG(given.name));
+        access_refuse_login(users, no, "user %.*s does not exist, is disabled, or has another secret",
+                            STR_ARG(given.name));
     }
     return user;
 }

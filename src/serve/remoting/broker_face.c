@@ -98,7 +98,7 @@ static bool is_served_here(struct rem_request *rq)
     rq->sender = a.user;
     if (!face_refused(rq, result == ADMITTED, &no) && !relay_to_master(be, rq))
         return true;
-    if (result != ADMIT_NO_LOGIN)
+    if (result != ADMIT_NO_LOGIN && result != ADMIT_NO_USERS_YET)
         face_logout(rq);
     return false;
 }
