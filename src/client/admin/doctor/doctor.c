@@ -93,6 +93,32 @@ static void ask_all(struct doctor *d)
         doctor_asks_leader(d);
 }
 
+/* Operators follow the first advice. That of a symptom helps only if no other problem explains it. */
+static int rank(const struct finding *f)
+{
+    enum { FAILURE, PROBLEM, SYMPTOM, NOTE };
+    static const int of_kind[] = {[FINDING_FAILURE] = FAILURE, [FINDING_PROBLEM] = PROBLEM, [FINDING_NOTE] = NOTE};
+    static const enum trouble_id symptoms[] = {
+        TROUBLE_MESSAGES_REFUSED, TROUBLE_COPIES_STUCK,       TROUBLE_REPLICA_LACKS,    TROUBLE_REPLICA_UNHEARD,
+        TROUBLE_CONTROLLERS_AWAY, TROUBLE_CONTROLLERS_REFUSE, TROUBLE_NAMESRV_UNREACHED};
+    for (size_t i = 0; i < sizeof symptoms / sizeof symptoms[0]; i++)
+        if (f->trouble == symptoms[i])
+            return SYMPTOM;
+    return of_kind[trouble_info[f->trouble].kind];
+}
+
+/* Keeps the order of the checks among findings of one rank. */
+static void put_causes_first(struct findings *all)
+{
+    for (size_t i = 1; i < all->count; i++) {
+        const struct finding f = all->items[i];
+        size_t at = i;
+        for (; at > 0 && rank(&all->items[at - 1]) > rank(&f); at--)
+            all->items[at] = all->items[at - 1];
+        all->items[at] = f;
+    }
+}
+
 int rmq_doctor_once(struct rmq_client *c, struct findings *out, struct err *err)
 {
     struct doctor d = {.arena = &c->arena};
@@ -122,6 +148,7 @@ int rmq_doctor_once(struct rmq_client *c, struct findings *out, struct err *err)
     looks_free(&d.ports);
     looks_free(&d.controllers);
     rmq_free(&d.client);
+    put_causes_first(&d.found);
     *out = d.found;
     return d.no_memory ? rmq_no_memory(err) : 0;
 }

@@ -16,7 +16,7 @@ struct finding {
 };
 
 struct findings {
-    struct finding *items; /* in this order: disks, name servers, brokers, controllers, groups */
+    struct finding *items; /* failures, problems, their possible symptoms, notes; each in the order of the checks */
     size_t count;
     struct str refused; /* reason why brokers refuse this user, so that their state is unknown; null if they answer */
 };
