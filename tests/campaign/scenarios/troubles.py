@@ -1,6 +1,6 @@
 """whether operators are told the truth: each kind of trouble in a cluster of its own
 
-crocket doctor, the console, the alerts of a real Prometheus and the history have to name it in time, with advice that ends it. What they said is
+crocket doctor, the console, the alerts of a real Prometheus and the history have to name it in time, and doctor's first advice has to end it. What they said is
 written to the file --page. The scenario "healthy" is the opposite test.
 """
 
@@ -28,12 +28,15 @@ def add_options(parser: argparse.ArgumentParser) -> None:
         "--watch", type=float, default=WATCHED_S, help="for so many seconds at least: a wrong alert may come later than the right one"
     )
     parser.add_argument("--short", action="store_true", help="Prometheus asks every 2 s, and a trial ends as soon as everything is named")
+    parser.add_argument(
+        "--set", action="append", default=[], metavar="KEY=VALUE", help="for all servers, such as slowMasterStepsAside=false on a busy machine"
+    )
     parser.add_argument("kinds", nargs="*", metavar="KIND")
 
 
 def run_inside(options: argparse.Namespace, name: str, folder: str) -> Result:
     kind = KINDS[name]
-    settings = ("slowMasterStepsAside=false", *kind.setup.settings)  # many clusters share the processors: who waits for one is not slow
+    settings = (*options.set, *kind.setup.settings)
     cluster = Cluster(options.crocket, options.clock, folder, kind.setup._replace(settings=settings))
     cluster.start()
     asked = faces.Faces(cluster, options.prometheus, asks_s=2 if options.short else 10)

@@ -74,7 +74,7 @@ def change_rate_on_one_broker(cluster: Cluster) -> None:
 
 def change_retention_on_one_broker(cluster: Cluster) -> None:
     cluster.admin("updateTopic", "-b", one_master(cluster), "-t", "orders", "-a", "+reserve.time=720")
-    cluster.admin("updateBrokerConfig", "-b", one_master(cluster), "-k", "fileReservedTime", "-v", "720")
+    cluster[1].admin("updateBrokerConfig", "-b", one_master(cluster), "-k", "fileReservedTime", "-v", "720")
 
 
 def write_more_queues(cluster: Cluster) -> None:
@@ -174,7 +174,7 @@ KINDS = (
         ("settings-differ", "settings-vary"),
         change_retention_on_one_broker,
         "syncSettings",
-        lambda cluster: cluster.admin("syncSettings", "--from", one_master(cluster)),
+        lambda cluster: cluster[1].admin("syncSettings", "--from", one_master(cluster)),
     ),
     Kind(
         "same-client-id",

@@ -19,6 +19,11 @@ def start_both(cluster: Cluster) -> None:
     cluster[2].start()
 
 
+def slow_link(cluster: Cluster) -> None:
+    cluster[1].limit_speed("2mbit")
+    cluster.consumers = [cluster.spawn("bench", "produce", "-t", "orders", "--rate", "240", "--size", "1024", "--duration", "100")]
+
+
 def give_other_peers(cluster: Cluster) -> None:
     cluster[1].peers = f"{address(1)}:9876,{address(3)}:9876,{address(4)}:9876"
     cluster[1].restart()
@@ -35,7 +40,7 @@ KINDS = (
         "`kill -9` for the server of a machine, which is the master of a group",
         ("replicas-gone", "namesrv-silent", "controller-silent", "no-redundancy"),
         lambda cluster: cluster[1].kill(),
-        "Start them",
+        "Start it",
         lambda cluster: cluster[1].start(),
     ),
     Kind(
@@ -73,6 +78,23 @@ KINDS = (
         lambda cluster: cluster[1].shift(600),
         "run a time service such as chrony",
         lambda cluster: cluster[1].shift(),
+    ),
+    Kind(
+        "clock-behind",
+        "the clock of a machine is ten minutes behind",
+        ("clock-off",),
+        lambda cluster: cluster[1].shift(-600),
+        "run a time service such as chrony",
+        lambda cluster: cluster[1].shift(),
+    ),
+    Kind(
+        "slow-link",
+        "the link of a machine, which is the master of a group, drops to 2 Mbit/s",
+        ("broker-slow",),
+        slow_link,
+        "network card",
+        lambda cluster: cluster[1].limit_speed(None),
+        also=("copies-slow", "replica-lacks", "RocketMQReplicaMissing"),
     ),
     Kind(
         "wrong-cluster-name",

@@ -29,7 +29,7 @@ class Kind(NamedTuple):
     done: str  # for the page: what is done to the cluster
     finds: tuple[str, ...]  # the rows of troubles.def that have to be named
     begin: Callable[[Cluster], object]
-    advice: str  # the words of the advice ...
+    advice: str  # words of the first advice ...
     mend: Callable[[Cluster], object]  # ... that this follows
     also: tuple[str, ...] = ()  # other troubles and alerts that are right, too
     setup: Setup = Setup()
@@ -124,9 +124,13 @@ class Trial:
                 self.wrong[f"{face} names {', '.join(missing)} {late}, not within {end[face] - LATE_S:.0f} s"] = None
 
     def check_advice(self) -> None:
-        for face in ("doctor", "console"):
-            if face in self.seen and not any(self.kind.advice in told.mend for told in self.seen[face].told):
-                self.wrong[f"{face} does not advise {self.kind.advice!r}"] = None
+        """An operator follows what doctor says first. The console begins with the worst effect instead."""
+        all_told = self.faces.doctor()
+        if "doctor" in self.seen and not (all_told and self.kind.advice in all_told[0].mend):
+            said = "; ".join(f"{told.name}: {told.mend}" for told in all_told)
+            self.wrong[f"doctor does not advise {self.kind.advice!r} first: {said}"] = None
+        if "console" in self.seen and not any(self.kind.advice in told.mend for told in self.seen["console"].told):
+            self.wrong[f"console does not advise {self.kind.advice!r}"] = None
 
     def run(self) -> Result:
         time.sleep(max(0, self.cluster.began + SEEN_S - time.monotonic()))
