@@ -18,7 +18,7 @@ from harness.protocols.remoting import Remoting
 
 from . import kinds, modules_of, operations, scenarios
 from .expected import known, passed_unexpectedly
-from .operations import SETTINGS, TOPOLOGIES
+from .operations import SETTINGS, SMALL_FILES, TOPOLOGIES
 from .truth import CHECKS
 
 SETTLE_S = 75  # libcrocket asks for routes every 30 s
@@ -29,6 +29,8 @@ AT_THE_END = "at the end"
 AT_ONCE = 12
 PROXY_GRPC, PROXY_REMOTING, PROXY_HTTP = f"{HERE}:8081", f"{HERE}:8080", f"{HERE}:{http_api.PORT}"
 WITH_HTTP = f"httpPort={http_api.PORT}"
+# Left out by --defaults: features that are off, and our own gRPC client, whose empty receives would take 5 s each.
+NEED_SETTINGS = {"lite", "recalled", "remoting-proxy", *kinds.GRPC, *kinds.HTTP}
 KINDS, OPERATIONS = modules_of(kinds), modules_of(operations)
 
 
@@ -54,7 +56,9 @@ class Trial:
         operations, self.pauses = [OPERATIONS[name].Row() for name, _ in steps], [seconds for _, seconds in steps]
         self.options, self.folder, self.topology, self.operations = options, folder, topology, operations
         extra = tuple(setting.format(folder) for operation in operations for setting in operation.settings)
-        setup = topology.setup._replace(settings=SETTINGS + extra, new_settings=(WITH_HTTP,))
+        setup = topology.setup._replace(settings=SMALL_FILES + extra)
+        if not options.defaults:
+            setup = setup._replace(settings=SETTINGS + setup.settings, new_settings=(WITH_HTTP,))
         self.cluster = Cluster(options.crocket, options.clock, folder, setup)
         self.cluster.environment["TMPDIR"] = folder
         os.dup2(os.open(f"{folder}/clients.log", os.O_WRONLY | os.O_CREAT | os.O_APPEND), sys.stderr.fileno())  # libcrocket logs there
@@ -119,6 +123,10 @@ class Trial:
             if machine not in self.late:
                 machine.start()
         self.wait_until_whole()
+        if not self.options.defaults:
+            self.start_proxy()
+
+    def start_proxy(self):
         command = ["proxy", "-n", self.cluster.name_servers, "--listen", HERE, "--set", "grpcClientConsumerMinLongPollingTimeoutMillis=10"]
         command += ["--set", WITH_HTTP]
         with open(os.path.join(self.folder, "proxy.log"), "wb") as log:
@@ -133,6 +141,7 @@ class Trial:
             for kind, module in KINDS.items()
             for protocol in module.Case.protocols + (module.Case.libraries() if self.options.long else ())
             if not self.options.only or {kind, protocol} & set(self.options.only)
+            if not (self.options.defaults and {kind, protocol} & NEED_SETTINGS)
         ]
         assert wave, "--only leaves no kind of message: the unmodified clients need --long"
         self.each(lambda case: case.prepare_cluster(), wave)
@@ -248,6 +257,7 @@ def add_options(parser):
     parser.add_argument("--at-once", type=int, default=3, help="so many trials run at the same time")
     names = [*KINDS, *kinds.ALL, *libraries.LIBRARIES]
     parser.add_argument("--only", action="append", default=[], choices=names, metavar="KIND|PROTOCOL", help="leaves the others out; may be repeated")
+    parser.add_argument("--defaults", action="store_true", help="with default settings, but small files; leaves out what needs another one")
     parser.add_argument("--long", action="store_true", help=f"also with unmodified clients: {', '.join(libraries.LIBRARIES)}")
 
 

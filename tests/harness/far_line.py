@@ -13,7 +13,7 @@ class FarLine:
         for tap, bridge in (("far0", "br0"), ("far1", "br1")):
             run("ip", "tuntap", "add", "dev", tap, "mode", "tap")
             run("ip", "link", "set", tap, "master", bridge, "txqueuelen", "10000", "up")
-        self.process = subprocess.Popen([f"{built}/tests/far_line", "far0", "far1", *map(str, (one_way_ms, jitter_ms, loss_percent))])
+        self.process = subprocess.Popen([f"{built}/tests/far_line", "far0", "far1", *map(str, (one_way_ms, jitter_ms, loss_percent))], start_new_session=True)
         for host in hosts:
             run("ip", "link", "set", host.link, "master", "br1")
 

@@ -4,8 +4,8 @@
 # scenario | targets of CMake | packages | functions that get the rest
 scenario_table() {
     cat <<'END'
-matrix|crocket_shared||
-random|crocket_shared||
+matrix|crocket_shared far_line||
+random|crocket_shared far_line||
 cluster|cluster_load far_line||
 failover|clib_failover||want_failover_producers
 half-dead|||want_java_programs

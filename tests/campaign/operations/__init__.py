@@ -13,7 +13,7 @@ from typing import NamedTuple
 from harness.cluster import GROUPS, MACHINES, Setup, address, until
 from harness.protocols import FAILURES, patiently
 
-SETTINGS = (
+SETTINGS = (  # --defaults leaves these out
     "enableLmq=true",
     "enableMultiDispatch=true",
     "recallMessageEnable=true",
@@ -22,6 +22,8 @@ SETTINGS = (
     "transactionCheckMax=10000",  # producers answer only after the operation
     "grpcClientConsumerMinLongPollingTimeoutMillis=10",
     "slowMasterStepsAside=false",  # many clusters share the processors
+)
+SMALL_FILES = (
     "mappedFileSizeConsumeQueue=20000",
     "compactionMappedFileSize=1048576",
     "compactionCqMappedFileSize=46000",
@@ -137,6 +139,18 @@ def stop_all(trial, crash=False):
         machine.hang()
     for machine in reversed(trial.servers()):
         machine.kill() if crash else machine.end()
+
+
+@contextlib.contextmanager
+def switched_off(machine, seconds):
+    """A clean shutdown, after which nothing responds at the machine's address."""
+    machine.end()
+    machine.unplug()
+    end = time.monotonic() + seconds
+    yield
+    time.sleep(max(0, end - time.monotonic()))
+    machine.plug_in()
+    machine.start()
 
 
 def start_all(trial):

@@ -22,7 +22,7 @@ def chosen_rows(options):
         (name, key)
         for key, topology in TOPOLOGIES.items()
         for name, module in trial.OPERATIONS.items()
-        if topology in module.Row.topologies and (options.older or not module.Row.needs_older)
+        if topology in module.Row.topologies and (options.older or not module.Row.needs_older) and not (options.defaults and module.Row.settings)
     ]
     unknown = set(options.rows) - {name for name, _ in rows} - {":".join(row) for row in rows}
     if unknown:
@@ -36,8 +36,8 @@ def run(options):
         report(":".join(row), result.wrong())
         return result
 
-    if options.page and (options.rows or options.only):
-        sys.exit("matrix: --page replaces the whole table, so it cannot be combined with rows or --only")
+    if options.page and (options.rows or options.only or options.defaults):
+        sys.exit("matrix: --page replaces the whole table, so it cannot be combined with rows, --only or --defaults")
     rows = chosen_rows(options)
     with ThreadPoolExecutor(options.at_once) as pool:
         results = list(pool.map(run_row, rows))

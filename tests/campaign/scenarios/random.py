@@ -38,8 +38,9 @@ def shrink(options, seed, steps):
     return steps
 
 
-def steps_of(seed):
-    usable = [name for name, module in trial.OPERATIONS.items() if module.Row.is_random and PEERS in module.Row.topologies]
+def steps_of(seed, defaults):
+    rows = {name: module.Row for name, module in trial.OPERATIONS.items()}
+    usable = [name for name, row in rows.items() if row.is_random and PEERS in row.topologies and not (defaults and row.settings)]
     dice = random.Random(seed)
     return [(dice.choice(usable), round(dice.uniform(0, PAUSE_S), 1)) for _ in range(SEQUENCE)]
 
@@ -53,7 +54,7 @@ def run(options):
     def work(number):
         while (not results and number == 0) or time.monotonic() < end:
             seed = next(seeds)
-            steps = given or steps_of(seed)
+            steps = given or steps_of(seed, options.defaults)
             results.append(result := trial.run_isolated(options, "cluster", steps, f"seed-{seed}"))
             report(f"seed {seed}: {text_of(steps)}", result.wrong())
             if result.wrong() and not options.no_shrinking:

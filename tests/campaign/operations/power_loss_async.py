@@ -1,0 +1,10 @@
+"""all machines lose power, with the default flush, five seconds after the last send"""
+
+from . import power_loss
+
+
+class Row(power_loss.Row):
+    settings = ()
+    is_random = False
+    has_traffic = False
+    limit = "the messages of the last 0.5 s may be lost"
