@@ -41,10 +41,10 @@ def java_command(program: str) -> list[str]:
     return ["bash", "-c", script, f"{ROOT}/tests/e2e", program]
 
 
-def set_clock(path: str, seconds: int = 0, flush_ms: int = 0) -> None:
+def set_clock(path: str, seconds: int = 0, flush_ms: int = 0, write_ms: int = 0) -> None:
     """Writes the file that tests/cluster/stepped_clock.c reads all the time."""
     with open(path, "r+b" if os.path.exists(path) else "wb") as file:
-        file.write(struct.pack("qq", seconds, flush_ms))
+        file.write(struct.pack("qqq", seconds, flush_ms, write_ms))
 
 
 class Setup(NamedTuple):
@@ -125,9 +125,9 @@ class Machine(Host):
         if self.death:
             raise RuntimeError(f"the server of machine {self.number} ended by itself with {self.death}")
 
-    def shift(self, seconds: int = 0, flush_ms: int = 0) -> None:
-        """Sets how far the machine's wall clock is ahead, and how much longer each flush to its disk takes."""
-        set_clock(self.clock, seconds, flush_ms)
+    def shift(self, seconds: int = 0, flush_ms: int = 0, write_ms: int = 0) -> None:
+        """Sets how far the machine's wall clock is ahead, and how much longer each flush and each write to its disk take."""
+        set_clock(self.clock, seconds, flush_ms, write_ms)
 
     def send(self, number: int) -> None:
         if self.process:

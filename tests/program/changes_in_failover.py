@@ -48,7 +48,7 @@ def repeat(work):
     return rounds
 
 
-start_cluster(slowMasterStepsAside="false")
+start_cluster()
 crocket(f"admin updateTopic -b {master_of('broker-a')} -t plain -r 2 -w 2")
 crocket(f"admin updateTopic -b {master_of('broker-a')} -t ordered -r 2 -w 2 -a +message.type=FIFO")
 crocket("admin updateSubGroup -c DefaultCluster -g stopped")

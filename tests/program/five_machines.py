@@ -9,7 +9,7 @@ from harness.machines import suspend, until
 from harness.peers import in_sync, master_of, start_cluster
 from harness.servers import crocket, lines, output, servers, will_say
 
-start_cluster(5, slowMasterStepsAside="false")
+start_cluster(5)
 os.environ["NAMESRV_ADDR"] = "127.0.0.5:9875"
 crocket("health --wait")
 # The controllers keep their leader, so that it elects the second machine.

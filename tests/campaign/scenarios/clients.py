@@ -2,7 +2,7 @@
 
 All clients send and consume plain and ordered messages, and repeat a send that fails. The event hits the first machine of their list,
 which is the only one that Node.js and Rust are given. A cell fails if a message is lost, a key is in another queue than Java's selector
-chooses, or the client stops for good. It has missed if sends pause longer than the manual says.
+chooses, or the client stops for good. It has missed if sends pause longer than the manual says, or deliveries after a death.
 """
 
 import itertools
@@ -24,7 +24,7 @@ from . import conclude, report
 
 KEYS, QUEUES = 17, 8
 EVERY_S, WATCH_S, DRAIN_S = 0.25, 40, 150
-ROW = "{:11} {:>5} {:>5} {:>9} {:>13} {:>14} {:>17}"
+ROW = "{:11} {:>5} {:>8} {:>5} {:>9} {:>13} {:>14} {:>17}"
 
 
 def idle(cluster, lanes):
@@ -86,12 +86,14 @@ class Lane(threading.Thread):
         super().__init__(daemon=True)
         self.application, self.is_ordered, self.topic = application, is_ordered, application.ordered if is_ordered else application.plain
         self.every_s, self.sent = EVERY_S, {}  # number: when it was first tried, and acknowledged
+        self.failed = 0  # sends that the application had to repeat
         self.start()
 
     def run(self):
         for number in itertools.count(int(self.is_ordered), 2):
             began = time.monotonic()
             while not self.application.send(number, f"order-{number % KEYS}" if self.is_ordered else ""):
+                self.failed += 1
                 time.sleep(EVERY_S)
             self.sent[number] = began, time.monotonic()
             time.sleep(self.every_s)
@@ -156,6 +158,12 @@ def allowed_pause_s(row, column, has_balancer):
     return math.inf if column == "hangs" and CLIENTS[row].port == GRPC and not has_balancer else 20
 
 
+def allowed_wait_s(row, column):
+    if column == "dies" and CLIENTS[row].port == NAMES:
+        return 75  # two route refreshes, if the first goes to the dead name server
+    return 1 if column == "idle" else math.inf
+
+
 def measure(options, column, folder):
     """Returns what is wrong in each row, and what was missed."""
     cluster, rows = start(options, folder)
@@ -169,14 +177,14 @@ def measure(options, column, folder):
     end = time.monotonic() + DRAIN_S
     while time.monotonic() < end and any(lane.is_alive() or lane.missing() for lane in lanes):
         time.sleep(0.5)
-    print(ROW.format(column, "sent", "lost", "repeated", "out of order", "longest send", "longest delivery"))
+    print(ROW.format(column, "sent", "failed", "lost", "repeated", "out of order", "longest send", "longest delivery"))
     groups = cluster.tool("groups", "-n", f"{cluster[3].address}:{NAMES}").stdout
     members = {words[0]: words[1] for words in map(str.split, groups.splitlines()) if len(words) > 1}
     wrong, missed = {}, []
     for row, (plain, ordered) in rows.items():
         *counts, sends, waits = zip(plain.figures(since), ordered.figures(since), strict=True)
         sent, lost, repeated, disordered = map(sum, counts)
-        print(ROW.format(row, sent, lost, repeated, disordered, "%.1f, %.1f" % sends, "%.1f, %.1f" % waits))
+        print(ROW.format(row, sent, f"{plain.failed}, {ordered.failed}", lost, repeated, disordered, "%.1f, %.1f" % sends, "%.1f, %.1f" % waits))
         wrong[row] = [
             *[f"{lost} messages have not come"] * (lost > 0),
             *[f"{disordered} messages are out of order"] * (disordered > 0),
@@ -184,7 +192,7 @@ def measure(options, column, folder):
             *["its consumer is not listed"] * (CLIENTS[row].has_simple and members.get(plain.topic, "0") == "0"),
             *ordered.misplaced_keys(cluster, column == "scale"),
         ]
-        if max(sends) > allowed_pause_s(row, column, options.balancer) or column == "idle" and max(waits) > 1:
+        if max(sends) > allowed_pause_s(row, column, options.balancer) or max(waits) > allowed_wait_s(row, column):
             missed.append(f"{column}, {row}: a send took {max(sends):.0f} s, and a delivery {max(waits):.0f} s")
     for row in {"java4", "java5", "spring"} & set(rows):
         if "Connected: " not in (said := cluster.tool("set", "group", f"{row}-ordered", "--retries", "3", "-n", f"{cluster[3].address}:{NAMES}").stderr):

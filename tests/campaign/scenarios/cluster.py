@@ -27,8 +27,8 @@ SETTINGS = (
     "cleanFileForciblyEnable=false",  # a full disk deletes nothing
     "masterReturnsAfter=1000",  # between two faults
     "scanInactiveMasterInterval=1000",
-    f"trustedAddresses={HERE}",  # operators change users from the bridge
 )
+OPERATORS = f"trustedAddresses={HERE}"  # they change users from the bridge
 CYCLE_MAX_S = 180  # more than all the waits of a cycle
 GOOD = "{} messages sent, {} acknowledged, {} given to consumers, {} read back from all replicas: nothing lost, changed, twice or out of order; operators' changes are there"
 
@@ -39,6 +39,7 @@ def add_options(parser):
     parser.add_argument("--fault", action="append", choices=FAULTS, metavar="NAME", help="only this one of those below; may be repeated")
     parser.add_argument("--longest-ms", type=number_in(1, 60000), default=8000, help="of a fault (default 8000)")
     parser.add_argument("--async", dest="is_async", action="store_true", help="asynchronous flush (default: synchronous)")
+    parser.add_argument("--defaults", action="store_true", help="with default settings, which implies --async")
     parser.add_argument("--results", default="build/cluster.results", metavar="FILE", help='where the results of all runs add up; "": nowhere')
     parser.add_argument("--keep", action="store_true", help="keep the data when all is good too")
     parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="a setting of the servers; may be repeated")
@@ -80,7 +81,8 @@ class Load:
 
 class Campaign(Peers):
     def __init__(self, options):
-        super().__init__(options, *SETTINGS, f"flushDiskType={'ASYNC' if options.is_async else 'SYNC'}_FLUSH", *options.set)
+        settings = () if options.defaults else (*SETTINGS, f"flushDiskType={'ASYNC' if options.is_async else 'SYNC'}_FLUSH")
+        super().__init__(options, OPERATORS, *settings, *options.set)
         self.wishes, self.dice = options, random.Random(options.seed)
         self.lacks = {SYNC} if options.is_async else set()
         self.done, self.cycles, self.acknowledged = Counter(), 0, 0
@@ -185,6 +187,7 @@ def add_result(path, good, figures):
 
 
 def run(options):
+    options.is_async |= options.defaults
     print(f"seed {options.seed}, {'a' * options.is_async}synchronous flush", flush=True)
     signal.alarm((options.cycles + 3) * CYCLE_MAX_S)  # it does end, and the servers end with it
     try:

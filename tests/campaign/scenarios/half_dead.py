@@ -22,14 +22,14 @@ GOING = 50  # sends
 WARM_MS, STEP_MS = 5000, 250
 LAST_MS = 5000  # the end of the time watched, by which producers must be back
 ROUTES_MS = 30000  # pollNameServerInterval
-HOME_S = 90
+HOME_S = 180  # it has to be well for 30 s, and then in sync for a minute
 CHOOSES, POLLS = 0, 1  # the lanes of the producers that choose their queue, and ask for routes every second
 NEVER = -1
 ROW = "{:30} {:>8} {:>8} {:>12} {:>8} {:>14} {:>14}"
 
 
 def slow_disk(machine, seconds):
-    machine.shift(flush_ms=200)
+    machine.shift(flush_ms=200, write_ms=200)
     time.sleep(seconds)
     yield
     machine.shift()
@@ -62,7 +62,7 @@ class Part(NamedTuple):
 
 
 PARTS = {
-    "disk": Part("200 ms longer for each flush", slow_disk, 5000, 10000),
+    "disk": Part("200 ms longer for each write and flush", slow_disk, 5000, 10000),
     "card": Part("5 Mbit/s, of a card with 500", slow_card, 5000, 10000),
     "processor": Part("runs 10 ms of 100", slow_processor, 5000, 35000),
 }
@@ -77,6 +77,7 @@ def part_name(text):
 def add_options(parser):
     parser.add_argument("parts", nargs="*", type=part_name, metavar="PART", help="disk, card or processor (default: one after the other)")
     parser.add_argument("--off", action="store_true", help="with slowMasterStepsAside=false; then sends have to stay slow")
+    parser.add_argument("--sync", action="store_true", help="with SYNC_FLUSH (default: the default settings)")
     parser.add_argument("--short", action="store_true", help="watches 15 s only, and does not wait for the master's return")
     parser.add_argument("--sends", metavar="FILE", help="also writes each send there, and keeps the machines' logs")
 
@@ -154,8 +155,7 @@ def watch(cluster, options, name):
 
 
 def run_inside(options, name):
-    settings = ("flushDiskType=SYNC_FLUSH", "masterReturnsAfter=20000", "scanInactiveMasterInterval=1000")
-    cluster = Peers(options, *settings, *["slowMasterStepsAside=false"] * options.off)
+    cluster = Peers(options, *["flushDiskType=SYNC_FLUSH"] * options.sync, *["slowMasterStepsAside=false"] * options.off)
     try:
         return watch(cluster, options, name)
     except BROKEN as failure:

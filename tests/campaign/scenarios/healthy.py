@@ -24,7 +24,6 @@ DEPLOYED_S = 5  # until the next consumer is replaced
 ASKED_S = 3
 OVER_S = 20  # a finding that comes again so much later is another one
 DISK = "1500m"  # of each machine, in memory: other programs may hold up the real disk for seconds
-ROUTES_S = 35  # clients ask for routes every 30 s
 
 
 class Keeper(threading.Thread):
@@ -86,10 +85,10 @@ class Watcher(threading.Thread):
 
 
 class Clients:
-    """Producers and consumers. may_not_fail: no send may, as masters only stop when clients know the new ones."""
+    """Producers and consumers. No send may fail, as masters only stop when clients know the new ones."""
 
-    def __init__(self, cluster: Cluster, may_not_fail: bool) -> None:
-        self.cluster, self.may_not_fail = cluster, may_not_fail
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster = cluster
         self.over = False
         self.wrong: list[str] = []
         self.stop = os.path.join(cluster.folder, "java.stop")
@@ -141,7 +140,7 @@ class Clients:
         bad = self.java.wait()
         with open(os.path.join(self.cluster.folder, "java.log"), encoding="utf-8") as log:
             said = log.read().strip()
-        if bad or (self.may_not_fail and said.count(", 0 sent again") != 2):
+        if bad or said.count(", 0 sent again") != 2:
             self.wrong.append(f"sends of the Java clients failed: {said}")
         return self.wrong
 
@@ -149,13 +148,13 @@ class Clients:
 class Care:
     """What operators do with the cluster."""
 
-    def __init__(self, cluster: Cluster, clients: Clients, routes_s: int) -> None:
-        self.cluster, self.clients, self.routes_s = cluster, clients, routes_s
+    def __init__(self, cluster: Cluster, clients: Clients) -> None:
+        self.cluster, self.clients = cluster, clients
 
     def restart(self) -> None:
         command = f"kill $(cat {self.cluster.folder}/${{0##*.}}/pid)"  # $0: the address of a machine
         done = subprocess.run(
-            [self.cluster.crocket, "admin", "rollingRestart", "--wait", str(self.routes_s), "--restart", f"sh -c '{command}' {{}}"],
+            [self.cluster.crocket, "admin", "rollingRestart", "--restart", f"sh -c '{command}' {{}}"],
             env=self.cluster.environment, text=True, capture_output=True, stdin=subprocess.DEVNULL)  # fmt: skip
         if done.returncode:
             self.clients.wrong.append(f"rollingRestart: {done.stdout}{done.stderr}")
@@ -179,8 +178,7 @@ def work(options: argparse.Namespace) -> int:
         Keeper(machine).start()
     until(cluster.is_whole, START_S, "the cluster starts")
     cluster.admin("updateTopic", "-c", "DefaultCluster", "-t", "orders")
-    routes_s = min(ROUTES_S, int(options.minutes))
-    clients = Clients(cluster, routes_s == ROUTES_S)
+    clients = Clients(cluster)
     asked = Faces(cluster, options.prometheus)
     until(lambda: "data" in fetch(f"http://{PROMETHEUS}/api/v1/alerts"), START_S, "Prometheus starts")
     findings = Findings()
@@ -189,7 +187,7 @@ def work(options: argparse.Namespace) -> int:
     ]
     for watcher in watchers:
         watcher.start()
-    care = Care(cluster, clients, routes_s)
+    care = Care(cluster, clients)
     plan: tuple[tuple[float, str, Callable[[], None]], ...] = (
         (0.05, "the upgrade", care.upgrade),
         (0.4, "the planned change of a master", care.move_master),
@@ -216,7 +214,7 @@ def work(options: argparse.Namespace) -> int:
 
 def add_options(parser: argparse.ArgumentParser) -> None:
     faces.add_options(parser)
-    parser.add_argument("minutes", nargs="?", type=float, default=60, help="default: 60")
+    parser.add_argument("minutes", nargs="?", type=float, default=60, help="default: 60. The two rolling restarts take five in any case")
 
 
 def run(options: argparse.Namespace) -> int:
