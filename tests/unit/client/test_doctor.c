@@ -68,10 +68,10 @@ static void a_dead_broker_is_told(void **state)
     static const struct canned_answer answers[] = {
         ALIVE, GONE(BROKER("alive", "10.0.0.2:1", "1", "119999") "," BROKER("dead", "10.0.0.3:1", "0", "11000000"))};
     assert_string_equal(DOCTOR(answers),
-                        "1 the broker alive at 10.0.0.2:1 has been gone for 119 s, without a clean shutdown: "
-                        "Start it; if it is gone for good: crocket admin cleanGoneBrokers\n"
                         "0 the broker dead at 10.0.0.3:1 has been gone for 3 h, without a clean shutdown: "
-                        "Start it; if it is gone for good, so are its messages: crocket admin cleanGoneBrokers\n");
+                        "Start it; if it is gone for good, so are its messages: crocket admin cleanGoneBrokers\n"
+                        "1 the broker alive at 10.0.0.2:1 has been gone for 119 s, without a clean shutdown: "
+                        "Start it; if it is gone for good: crocket admin cleanGoneBrokers\n");
 }
 
 static void the_only_broker_has_died(void **state)
