@@ -1,7 +1,6 @@
 #include "broker/counts/health.h"
 
 #include "broker/broker_int.h"
-#include "broker/counts/own_troubles.h"
 #include "store/disk_watch.h"
 #include <errno.h>
 #include <stdio.h>
@@ -11,6 +10,11 @@ enum { UNSAVED_MS = 1500 }; /* a single failure, as for lack of file descriptors
 void health_note_in_sync(struct broker *b, bool is_in_sync)
 {
     b->health.is_in_sync = is_in_sync;
+}
+
+void health_note_cut_off(struct broker *b, bool is_cut_off)
+{
+    b->health.is_cut_off = is_cut_off;
 }
 
 void health_note_unsaved(struct broker *b, const struct err *why)
@@ -33,13 +37,6 @@ bool health_has_unsaved(const struct broker *b)
     return b->health.unsaved_since_ms || b->health.stays_unsaved;
 }
 
-static bool is_cut_off(const struct broker *b)
-{
-    if (b->majority.lost_ms)
-        return b->majority.lost_ms(b->majority.arg) > 0;
-    return own_trouble_lasts(b, TROUBLE_CONTROLLERS_AWAY);
-}
-
 static bool is_catching_up(const struct broker *b)
 {
     return store_rebuilding(b->store) || (broker_is_slave(b) && !b->health.is_in_sync);
@@ -57,7 +54,7 @@ static enum health verdict_on(const struct broker *b, const struct disk_facts *d
         return HEALTH_DISK_UNWRITABLE;
     if (is_unsaved)
         return HEALTH_TABLES_UNSAVED;
-    if (is_cut_off(b))
+    if (b->health.is_cut_off)
         return HEALTH_CUT_OFF;
     return is_catching_up(b) ? HEALTH_CATCHING_UP : HEALTH_OK;
 }

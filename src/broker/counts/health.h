@@ -16,6 +16,8 @@ void broker_health(const struct broker *b, struct health_report *out);
 
 /* Notes whether this replica is in the controllers' in-sync set or, with fixed roles, keeps up with its master. */
 void health_note_in_sync(struct broker *b, bool is_in_sync);
+/* Notes whether this broker has not heard from a leader of the controllers for longer than an election takes. */
+void health_note_cut_off(struct broker *b, bool is_cut_off);
 /* Notes that a table could not be saved; why NULL: all of them have been saved. */
 void health_note_unsaved(struct broker *b, const struct err *why);
 bool health_has_unsaved(const struct broker *b);

@@ -421,7 +421,6 @@ int broker_create(struct broker **out, const struct broker_options *o, struct ne
     b->again = o->again;
     b->cluster_id = o->cluster_id;
     b->lease = o->lease;
-    b->majority = o->majority;
     b->restores = o->restores;
     b->leaves_memory = o->leaves_memory;
     b->start_time = clock_wall_ms();

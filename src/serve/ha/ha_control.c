@@ -47,7 +47,8 @@ enum {
     MEMBERS_MS = 100, /* how often a master checks whether the in-sync set has to change */
     FOUNDER_MS = 5000,
     COMPLAIN_MS = 5000,
-    LEAVING_MS = 20, /* how often a stopping master checks whether a replica has taken over */
+    CUT_OFF_MS = 5000, /* longer than an election */
+    LEAVING_MS = 20,   /* how often a stopping master checks whether a replica has taken over */
 };
 
 /* Time after which the controller's word that this broker is slow is outdated. */
@@ -82,6 +83,8 @@ struct ha_control {
     struct beat beats[CONTROLLERS_MAX];
     /* Number of used entries in `beats`; only the control thread changes it, and it never shrinks. */
     _Atomic size_t n_beats;
+    /* Monotonic times of the last response of a leader to a heartbeat, and to a request. Java's respond only to those. */
+    _Atomic int64_t led_beat_ms, led_request_ms;
     _Atomic int64_t slow_ns; /* monotonic time when the leading controller last said that this broker is slow */
     pthread_mutex_t lock;    /* guards the members below, which other threads read and only the control thread writes */
     int64_t id;
@@ -158,6 +161,13 @@ static bool is_in_sync(struct ha_control *c)
     return is_member;
 }
 
+static bool is_cut_off(const struct ha_control *c)
+{
+    int64_t long_ago = clock_mono_ms() - CUT_OFF_MS;
+    return c->led_beat_ms + c->conf->brokerHeartbeatInterval < long_ago &&
+           c->led_request_ms + c->conf->syncBrokerMetadataPeriod < long_ago;
+}
+
 static int64_t beat(void *arg)
 {
     struct beat *b = arg;
@@ -173,7 +183,7 @@ static int64_t beat(void *arg)
     int64_t began = clock_mono_ns();
     bool is_slow = began - atomic_load(&c->slow_ns) < SLOW_OLD_NS;
     member_log(c->broker, &h);
-    member_health(c->broker, is_in_sync(c), &h.health);
+    member_health(c->broker, is_in_sync(c), is_cut_off(c), &h.health);
     h.replication.stalled_epoch = stalled_epoch(c);
     h.pace.ms[PACE_ANSWER] = answer_ms(c);
     h.load = answer_time_load(&b->times, is_slow, began);
@@ -185,6 +195,8 @@ static int64_t beat(void *arg)
     int64_t rest =
         answer_time_record(&b->times, heard, h.load, began, clock_mono_ns(), c->conf->brokerHeartbeatInterval);
     bool called_slow = lists_id(told.slow, c->self.id);
+    if (!str_is_null(told.slow) || !str_is_null(told.sick))
+        c->led_beat_ms = clock_mono_ms();
     member_spare(c->broker, &told);
     if (!str_is_null(told.slow)) /* of a disk that hangs, the verdict says more */
         member_slow(c->broker, called_slow && health_can_write(h.health.verdict) ? &h.pace : NULL);
@@ -289,6 +301,7 @@ static void join_cluster(struct ha_control *c, const struct rmq_group_state *s)
 static void take_state(struct ha_control *c, const struct rmq_group_state *s)
 {
     assert(thread_is_current(&c->thread.thread));
+    c->led_request_ms = clock_mono_ms();
     join_cluster(c, s);
     if (s->master_id == c->self.id && s->replicas)
         member_expects(c->broker, s->replicas);
@@ -510,7 +523,7 @@ static int enter(struct ha_control *c, struct err *err)
     }
     LOG(LOG_INFO, "ha", "controller %s knows this broker as number %" PRId64 " of %s", leader.ptr, c->self.id, c->name);
     join_cluster(c, &s);
-    c->entered_ms = clock_mono_ms();
+    c->entered_ms = c->led_request_ms = clock_mono_ms();
     pthread_mutex_lock(&c->lock);
     c->id = c->self.id;
     pthread_mutex_unlock(&c->lock);

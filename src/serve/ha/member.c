@@ -69,13 +69,14 @@ void member_set(struct member *m, struct broker *b)
 }
 
 /* A closed broker keeps the verdict that it cannot write: closing and opening it hang or fail for the same reason. */
-void member_health(struct member *m, bool is_member, struct health_report *out)
+void member_health(struct member *m, bool is_member, bool is_cut_off, struct health_report *out)
 {
     pthread_mutex_lock(&m->health_lock);
     if (m->broker) {
         /* A restarted replica can be a member before it has compared its log with the master's. */
         bool is_behind = broker_is_slave(m->broker) && replicas_may_have_more(broker_replicas(m->broker));
         health_note_in_sync(m->broker, is_member && !is_behind);
+        health_note_cut_off(m->broker, is_cut_off);
         broker_health(m->broker, &m->health);
     } else if (health_can_write(m->health.verdict)) {
         m->health = (struct health_report){.verdict = HEALTH_CATCHING_UP};

@@ -49,7 +49,7 @@ void member_set(struct member *m, struct broker *b);
 void member_log(struct member *m, struct rmq_heartbeat *out);
 
 /* Returns the broker's health. is_member: it is in the in-sync set, by the controllers' last response. Never waits. */
-void member_health(struct member *m, bool is_member, struct health_report *out);
+void member_health(struct member *m, bool is_member, bool is_cut_off, struct health_report *out);
 /* The same for other readers than heartbeats, and also with fixed roles. */
 void member_read_health(struct member *m, struct health_report *out);
 
