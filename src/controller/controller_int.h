@@ -21,6 +21,7 @@ struct machine_part {
     int64_t heard_ms[RAFT_GROUP_MAX]; /* last message of each controller from its present address; 0: none */
     bool is_saved;                    /* MEMBERS_FILE has the present addresses */
     int64_t next_ms;
+    int64_t all_follow_ms; /* since when this controller leads, and all others follow it; 0: they do not */
 };
 
 struct controller {

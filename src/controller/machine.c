@@ -10,7 +10,9 @@
 enum {
     UPKEEP_MS = 1000,
     HERE_MS = 3000, /* a controller that has sent a message within this time is still at its address */
-    CALM_MS = 3000, /* several heartbeats, so that those of all replicas are newer than the in-sync set */
+    /* While a machine is added, there is one replica more than this list has machines. One that restarts then must not be
+     * forgotten, and its controller runs a little longer than its brokers, and starts earlier. */
+    CALM_MS = 15000,
     FILE_MAX = 4096,
 };
 
@@ -160,9 +162,13 @@ void machine_upkeep(struct controller *c)
         return;
     if (!c->machine.is_saved)
         save_members(c);
+    if (!controller_leads(c) || !raft_group_all_follow(c->group, now))
+        c->machine.all_follow_ms = 0;
+    else if (c->machine.all_follow_ms == 0)
+        c->machine.all_follow_ms = now;
     if (controller_leader(c) < 0)
         return;
-    bool may_forget = controller_leads(c) && c->queue.open == NULL && raft_group_all_follow(c->group, now);
+    bool may_forget = c->machine.all_follow_ms && now - c->machine.all_follow_ms >= CALM_MS && c->queue.open == NULL;
     for (struct map_slot *slot = NULL; (slot = map_next(&c->replicas.sets, slot));) {
         const struct replica_set *s = slot->value;
         if (s->master != NO_BROKER && s->in_sync.count == s->count)

@@ -490,7 +490,7 @@ static bool majority_has_lost_log(const struct raft_group *g)
         return false;
     for (size_t i = 0; i < g->member_count; i++)
         with_log += g->has_log[i];
-    return with_log <= g->member_count / 2;
+    return with_log < (g->member_count + 1) / 2; /* half of an even number overlap every majority, too */
 }
 
 /* Returns whether to consider the request for a vote. A member that is new, or has lost its disk, cannot tell by its own log

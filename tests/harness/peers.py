@@ -19,8 +19,9 @@ def start_machine(number: int, count: int = 3, **keys: Any) -> Server:
 
 
 def start_disk(disk: int, number: int, numbers: Sequence[int], **more: Any) -> Server:
-    """Starts the folder of machine `disk` as machine `number`, in a cluster of these machines."""
-    return servers.spawn(number, disk_command(disk, number, numbers), **{"mappedFileSizeCommitLog": 1 << 20, **more})
+    """Starts the folder of machine `disk` as machine `number`, in a cluster of these machines. Beside other tests any may seem slow."""
+    keys = {"mappedFileSizeCommitLog": 1 << 20, "slowMasterStepsAside": False, **more}
+    return servers.spawn(number, disk_command(disk, number, numbers), **keys)
 
 
 def disk_command(disk: int, number: int, numbers: Sequence[int]) -> str:

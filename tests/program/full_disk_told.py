@@ -33,7 +33,7 @@ disks = [Disk(os.path.abspath(str(host.number)), "") for host in hosts]
 for host, disk in zip(hosts, disks):
     disk.make_in_memory("200m")
     command = f"server --peers {os.environ['NAMESRV_ADDR'].replace(';', ',')} --data {disk.folder}"
-    servers.spawn(host.number, command, inside=host.inside, mappedFileSizeCommitLog=1048576)
+    servers.spawn(host.number, command, inside=host.inside, mappedFileSizeCommitLog=1048576, slowMasterStepsAside=False)
 for host in hosts:
     will_say("^ready .*: it is healthy", asked(host))
 crocket("create topic orders")  # the logs stay empty

@@ -16,11 +16,11 @@ def first_advice():
     return json.loads(crocket("doctor --json", check=False).stdout or "{}").get("findings", [])[:1]
 
 
-start_cluster()
+start_cluster(slowMasterStepsAside=False)
 crocket("create topic orders")
 crocket("send orders", input=lines(1, 30))
 recover = f"{disk_command(3, 3, (1, 2, 3))} --recover-cluster"
-says("the cluster has a majority", f"{recover} --accept-loss")
+will_say("the cluster has a majority", recover)
 former_id = Path("data3/controller/n2/clusterId").read_text()
 
 servers[1].crash()
@@ -40,6 +40,10 @@ servers[3].end()
 will_say("No response from 127.0.0.3", servers[5].log)
 start_disk(3, 3, NEW).wait_until_ready()
 assert Path("data3/controller/n2/clusterId").read_text() != former_id
+servers[3].end()
+Path("data3/controller/n2").rename("data3/controller/n2.recovered")  # as if that start had been interrupted
+Path("data3/controller/recover").write_text("1\n")
+start_disk(3, 3, NEW).wait_until_ready()
 start_disk(4, 4, NEW)
 await_replicas(NEW)
 will_say("^Nothing found", "doctor")

@@ -5,7 +5,7 @@ import shutil
 from harness.peers import await_replicas, start_cluster, start_disk
 from harness.servers import crocket, lines, servers, will_say
 
-start_cluster()
+start_cluster(slowMasterStepsAside=False)
 crocket("create topic orders")
 crocket("send orders", input=lines(1, 30))
 

@@ -28,6 +28,7 @@
 #include <unistd.h>
 
 #define REQUEST_FILE "%s/recover"
+#define NEXT_LOG     "%s.recovered"
 
 enum { REQUEST_MAX = 32 };
 
@@ -106,13 +107,21 @@ static int report(struct cluster_recovery *r, struct err *err)
     return 0;
 }
 
+static int take_next_log(const char *next, const char *dir, struct err *err)
+{
+    int rc = fs_real()->rename(fs_real(), next, dir);
+    if (rc || (rc = fs_sync_name(fs_real(), dir)))
+        return err_sys(err, -rc, "cannot rename %s to %s", next, dir);
+    return 0;
+}
+
 /* The controller's folder changes last, so that the next start repeats this after a failure. */
 static int found_cluster(struct cluster_recovery *r, struct err *err)
 {
     const struct fs *fs = fs_real();
     char next[FS_PATH_SIZE];
     r->state.cluster_id = host_random_id();
-    if (fs_path(next, "%s.recovered", r->dir))
+    if (fs_path(next, NEXT_LOG, r->dir))
         return err_set(err, ENAMETOOLONG, "controllerStorePath is too long");
     (void)fs_remove_tree(fs, next);
     if (takeover_write_one(fs, next, &r->state, err))
@@ -120,11 +129,8 @@ static int found_cluster(struct cluster_recovery *r, struct err *err)
     for (size_t i = 0; i < r->identity_count; i++)
         if (identity_file_set_cluster(r->identities[i], r->state.cluster_id, err))
             return -1;
-    if (machines_set_log_aside(r->dir, err))
+    if (machines_set_log_aside(r->dir, err) || take_next_log(next, r->dir, err))
         return -1;
-    int rc = fs->rename(fs, next, r->dir);
-    if (rc || (rc = fs_sync_name(fs, r->dir)))
-        return err_sys(err, -rc, "cannot rename %s to %s", next, r->dir);
     LOG(LOG_WARN, "server",
         "this machine is now the first of a new cluster, with the id %lld: start the others with empty data directories",
         (long long)r->state.cluster_id);
@@ -188,9 +194,24 @@ int cluster_request_recovery(struct server_conf *c, bool accepts_loss, struct er
     return rc;
 }
 
+/* Returns whether the last start has ended between setting the former log aside and taking the next one. */
+static bool find_interrupted(struct cluster_recovery *r, char next[FS_PATH_SIZE])
+{
+    for (int number = 0; number < MACHINES_MAX; number++)
+        if (fs_path(r->dir, "%s/n%d", r->conf->controller.controllerStorePath, number) == 0 &&
+            fs_path(next, NEXT_LOG, r->dir) == 0 && fs_exists(fs_real(), next) && !fs_exists(fs_real(), r->dir))
+            return true;
+    return false;
+}
+
 static int recover(struct cluster_recovery *r, struct str requested, struct err *err)
 {
-    int rc = cluster_check(r->conf, err) || examine(r, err) ? -1 : 0;
+    char next[FS_PATH_SIZE];
+    if (cluster_check(r->conf, err))
+        return -1;
+    if (find_interrupted(r, next))
+        return take_next_log(next, r->dir, err);
+    int rc = examine(r, err);
     if (rc && err->code != EALREADY)
         return -1;
     if (rc || !str_eqz(requested, r->request))
@@ -198,7 +219,12 @@ static int recover(struct cluster_recovery *r, struct str requested, struct err 
             "not founding a new cluster: this one has had a majority again since --recover-cluster");
     else if (report(r, err) || found_cluster(r, err))
         return -1;
-    rc = fs_real()->unlink(fs_real(), r->request_path);
+    return 0;
+}
+
+static int remove_request(const struct cluster_recovery *r, struct err *err)
+{
+    int rc = fs_real()->unlink(fs_real(), r->request_path);
     if (rc || (rc = fs_sync_name(fs_real(), r->request_path)))
         return err_sys(err, -rc, "cannot remove %s", r->request_path);
     return 0;
@@ -215,7 +241,7 @@ int cluster_recover_if_requested(struct server_conf *c, struct err *err)
     int rc = fs_load(fs_real(), r.request_path, REQUEST_MAX, &text, &len);
     if (rc)
         return rc == -ENOENT ? 0 : err_sys(err, -rc, "cannot read %s", r.request_path);
-    rc = recover(&r, str_make(text, len), err);
+    rc = recover(&r, str_make(text, len), err) ? -1 : remove_request(&r, err);
     c->machines = listed;
     free(text);
     end(&r);

@@ -378,6 +378,28 @@ static void new_members_wait_for_one_that_was_there(void **state)
     }
 }
 
+/* A fourth member joins while one of the three restarts. The other two have all that was agreed on. */
+static void an_added_member_votes_if_half_have_the_log(void **state)
+{
+    for (uint64_t seed = 500; seed < 510; seed++) {
+        struct world *w = new_world(3, seed);
+        pass(w, 3 * ELECTION_MS);
+        assert_true(submit(w, sure_leader(w)));
+        pass(w, ELECTION_MS);
+        for (size_t i = 0; i < 3; i++)
+            lose_power(&w->nodes[i]);
+        w->count = 4;
+        w->nodes[3] = (struct node){.world = w, .number = 3, .disk = fs_sim_new(seed * MEMBERS + 3)};
+        for (size_t i = 0; i < 4; i++)
+            start(&w->nodes[i]);
+        w->nodes[2].cut_off = true;
+        raft_group_require_majority(w->nodes[3].group);
+        pass(w, 40 * ELECTION_MS);
+        assert_non_null(sure_leader(w));
+        free_world(w);
+    }
+}
+
 /* A leader counts on the votes of its followers for the election time, also of one that has forgotten whom it followed. */
 static void one_that_restarts_does_not_vote_at_once(void **state)
 {
@@ -614,6 +636,7 @@ int main(void)
         cmocka_unit_test(one_that_lost_its_disk_gets_everything_again),
         cmocka_unit_test(one_that_lost_its_disk_elects_nobody_who_lags),
         cmocka_unit_test(new_members_wait_for_one_that_was_there),
+        cmocka_unit_test(an_added_member_votes_if_half_have_the_log),
         cmocka_unit_test(one_that_restarts_does_not_vote_at_once),
         cmocka_unit_test(an_old_entry_is_not_agreed_on_by_counting),
         cmocka_unit_test(a_clock_that_began_anew_makes_nobody_sure),
