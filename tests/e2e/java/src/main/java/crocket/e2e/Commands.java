@@ -81,6 +81,8 @@ public final class Commands {
         List<String> text = new ArrayList<>(List.of("= " + outcome.end));
         if (!outcome.end.equals(CommandTool.Outcome.MISUSED)) {
             text.addAll(CommandRecord.lines(outcome.printed, state.names, mask));
+            // On a busy machine mqadmin runs long enough to send a heartbeat of its own.
+            text.removeIf(line -> line.matches(".*CLIENT_INNER_PRODUCER.* clientId=[^,]*#\\d+,.*"));
         }
         System.out.println("    " + outcome.end + " after " + (System.nanoTime() - begin) / 1_000_000 + " ms " + outcome.reason.split("\n")[0]);
         return text;
