@@ -53,6 +53,12 @@ struct commitlog {
     atomic_int problem;      /* error of the last append; 0: none */
     _Atomic int64_t torn_to; /* log offset up to which a failed append may have written data; 0: there is none */
 
+    /* The file before the first segment, if it could not be deleted; dir NULL: there is none. Only for the cleaner. */
+    struct {
+        struct clog_dir *dir;
+        int64_t base;
+    } undeleted;
+
     void (*need_fn)(void *arg);
     void *need_arg;
 };

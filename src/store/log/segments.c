@@ -430,8 +430,23 @@ int64_t clog_first_mtime(struct commitlog *log, int64_t now)
     return mtime;
 }
 
+static int delete_file(struct commitlog *log, struct clog_dir *dir, int64_t base)
+{
+    char path[FS_PATH_SIZE];
+    int r = clog_segment_path(dir, base, path);
+    if (r == 0)
+        r = log->fs->unlink(log->fs, path);
+    log->undeleted.dir = r && r != -ENOENT ? dir : NULL;
+    log->undeleted.base = base;
+    return r;
+}
+
 int clog_remove_first(struct commitlog *log)
 {
+    /* No later file may go first: a log with a gap cannot be opened. */
+    int r = log->undeleted.dir ? delete_file(log, log->undeleted.dir, log->undeleted.base) : 0;
+    if (log->undeleted.dir)
+        return r;
     pthread_mutex_lock(&log->table_lock);
     struct log_segment *seg = log->count > 1 ? log->segs[0] : NULL;
     if (seg) {
@@ -443,10 +458,7 @@ int clog_remove_first(struct commitlog *log)
     pthread_mutex_unlock(&log->table_lock);
     if (seg == NULL)
         return 0;
-    char path[FS_PATH_SIZE];
-    int r = clog_segment_path(seg->dir, seg->base, path);
-    if (r == 0)
-        r = log->fs->unlink(log->fs, path);
+    r = delete_file(log, seg->dir, seg->base);
     seg_release(seg);
     return r ? r : 1;
 }

@@ -179,6 +179,33 @@ static void a_removed_segment_stays_readable_while_pinned(void **state)
     fs_sim_free(sim);
 }
 
+static int unlink_fails(const struct fs *fs, const char *path)
+{
+    return -EROFS;
+}
+
+static void a_file_that_cannot_be_deleted_leaves_no_gap(void **state)
+{
+    struct fs_sim *sim = fs_sim_new(3);
+    struct fs *fs = (struct fs *)(uintptr_t)fs_sim_fs(sim);
+    const struct fs working = *fs;
+    struct commitlog *log = open_log(fs, 0);
+    for (int i = 0; i < 5; i++)
+        put_record(log, 3000);
+    int64_t end = clog_max(log);
+    fs->unlink = unlink_fails;
+    assert_int_equal(clog_remove_first(log), -EROFS);
+    assert_int_equal(clog_remove_first(log), -EROFS);
+    *fs = working;
+    assert_int_equal(clog_remove_first(log), 1);
+    clog_reclaim(log);
+    clog_close(log);
+    log = open_log(fs, end);
+    assert_int_equal(clog_min(log), 2 * SIZE);
+    clog_close(log);
+    fs_sim_free(sim);
+}
+
 /* A log of ten files of which about two are open: each can be read, and what somebody holds stays open. */
 static void files_that_nobody_reads_are_closed(void **state)
 {
@@ -341,6 +368,7 @@ int main(void)
         cmocka_unit_test(without_space_for_the_first_segment_a_smaller_one_is_proposed),
         cmocka_unit_test(the_end_is_cut_and_wiped),
         cmocka_unit_test(a_removed_segment_stays_readable_while_pinned),
+        cmocka_unit_test(a_file_that_cannot_be_deleted_leaves_no_gap),
         cmocka_unit_test(files_that_nobody_reads_are_closed),
         cmocka_unit_test(a_file_that_cannot_be_opened_is_an_error),
         cmocka_unit_test(strange_files_are_refused_by_name),
