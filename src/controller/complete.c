@@ -2,6 +2,8 @@
 
 #include <assert.h>
 
+enum { COMPARE_MS = 2500 }; /* brokers measure their disks every second, and then send a heartbeat */
+
 /* Returns 0 if it is unknown. */
 static size_t min_in_sync(const struct controller_view *v, const struct replica_set *s, int64_t id)
 {
@@ -115,6 +117,14 @@ bool election_waits(const struct controller_view *v, const struct replica_set *s
     return is_unverified(b) && open == 0 && (opening + unknown > 0 || others == 0);
 }
 
+/* A disk has waited for seconds before it counts as hanging. */
+bool has_to_yield(const struct controller_view *v, const struct live_broker *master)
+{
+    if (master == NULL || health_can_write(master->health.verdict))
+        return false;
+    return master->health.verdict == HEALTH_DISK_HANGS || v->now_ms - master->sick_since_ms >= COMPARE_MS;
+}
+
 static bool can_succeed(const struct live_broker *b, const struct live_broker *master)
 {
     if (b->replication.min_in_sync <= 1 || b->max_offset < 0 || b->max_offset < master->confirmed)
@@ -130,6 +140,8 @@ int64_t successor_of_stalled(const struct controller_view *v, const struct repli
     size_t living = 0, stalled = 0, least = min_in_sync(v, s, s->master);
     const struct live_broker *master = live_get(v->live, s->name, s->master);
     int64_t next = NO_BROKER;
+    /* Its disk may keep the replicas from joining a set that is too small for sends, and for stepping aside. */
+    bool is_stuck = has_to_yield(v, master) && s->in_sync.count < least, is_better = false;
     for (size_t i = 0; master && i < s->count; i++) {
         int64_t id = s->replicas[i].id;
         const struct live_broker *b = live_get(v->live, s->name, id);
@@ -141,8 +153,9 @@ int64_t successor_of_stalled(const struct controller_view *v, const struct repli
         stalled += b->replication.stalled_epoch == s->master_epoch;
         if (!can_succeed(b, master) || !id_set_has(candidates(v, s), id))
             continue;
+        is_better |= is_stuck && !health_shares_stall(&master->health, &b->health);
         if (next == NO_BROKER || (next < s->master && id > s->master))
             next = id;
     }
-    return living >= least && living - stalled < least ? next : NO_BROKER;
+    return living >= least && (living - stalled < least || is_better) ? next : NO_BROKER;
 }

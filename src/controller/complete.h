@@ -25,8 +25,10 @@ bool has_less_than_another(const struct controller_view *v, const struct replica
 bool election_waits(const struct controller_view *v, const struct replica_set *s, int64_t id);
 /* Returns whether the log of `a` continues that of `b`, by their reports. */
 bool has_longer_log(const struct live_broker *a, const struct live_broker *b);
+/* Returns whether a master cannot write, for so long that the other brokers would have reported the same of their disks. */
+bool has_to_yield(const struct controller_view *v, const struct live_broker *master);
 /* Returns a broker to take over from a living master that acknowledges nothing, because too few of the living brokers can
- * replicate from it. Otherwise NO_BROKER. */
+ * replicate from it, or it cannot write and is nearly alone in its set. Otherwise NO_BROKER. */
 int64_t successor_of_stalled(const struct controller_view *v, const struct replica_set *s);
 
 #endif

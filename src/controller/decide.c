@@ -463,7 +463,7 @@ int64_t relief_of_master(const struct controller_view *v, const struct replica_s
 {
     const struct live_broker *master = live_get(v->live, s->name, s->master), *found = NULL;
     int64_t id = NO_BROKER;
-    if (master == NULL || !(master->slow || is_sick(master)))
+    if (master == NULL || !(is_sick(master) ? has_to_yield(v, master) : master->slow))
         return NO_BROKER;
     for (size_t i = 0; i < s->in_sync.count; i++) {
         const struct live_broker *b = live_get(v->live, s->name, s->in_sync.ids[i]);

@@ -50,7 +50,9 @@ bool live_heard(struct live *l, struct str name, int64_t id, const struct live_b
         return false;
     bool was_open = known->heard_ms && known->max_offset >= 0 && known->process == b->process;
     int64_t opened_ms = was_open ? known->opened_ms : now_ms;
+    int64_t sick_since_ms = known->sick_since_ms ? known->sick_since_ms : now_ms;
     *known = *b;
+    known->sick_since_ms = health_can_write(b->health.verdict) ? 0 : sick_since_ms;
     known->opened_ms = opened_ms;
     known->heard_ms = now_ms;
     known->gone = false;

@@ -34,6 +34,7 @@ struct live_broker {
     struct replication_report replication;
     int64_t process;        /* number of the broker's process; 0 if it has none */
     struct net_ref conn;    /* connection of the last heartbeat or request */
+    int64_t sick_since_ms;  /* since when it cannot write; 0: it can */
     int64_t lacks_since_ms; /* since when it has not been in sync; 0: it is */
     int64_t heard_ms;
     int64_t opened_ms; /* when it first reported the end of its log after a start */

@@ -800,6 +800,9 @@ static void a_sick_master_yields_and_leaves_the_set(void **state)
     const struct controller_request aside = {.wish = WISH_ASIDE}, back = {.wish = WISH_RETURN};
     struct group g = three_healthy();
     report(&g, 1, HEALTH_DISK_FULL);
+    assert_int_equal(wish(&g, aside), REFUSED_CONTROLLER_MASTER_STILL_EXIST); /* the others may be full in a moment */
+    g.now += 3000;
+    report(&g, 1, HEALTH_DISK_FULL);
     assert_int_equal(wish(&g, aside), REFUSED_NOT);
     assert_int_equal(set(&g)->master, 2);
     assert_int_equal(set(&g)->in_sync.count, 2);
@@ -816,6 +819,7 @@ static void a_sick_master_yields_only_to_a_healthy_replica_in_sync(void **state)
     const struct controller_request aside = {.wish = WISH_ASIDE};
     struct group g = three();
     report(&g, 1, HEALTH_TABLES_UNSAVED);
+    g.now += 3000;
     report(&g, 3, HEALTH_OK);
     for (enum health h = 0; h < HEALTHS; h++) {
         report(&g, 2, h);
@@ -833,6 +837,21 @@ static void a_sick_master_yields_only_to_a_healthy_replica_in_sync(void **state)
     assert_int_equal(wish(&g, aside), REFUSED_NOT);
     assert_int_equal(set(&g)->master, 2);
     assert_true(id_set_has(&set(&g)->in_sync, 1)); /* the set would be too small without it */
+    free_group(&g);
+}
+
+/* Its replicas cannot join the set while its disk hangs. */
+static void a_sick_master_that_is_alone_yields_to_a_complete_replica(void **state)
+{
+    const struct controller_request unstall = {.wish = WISH_UNSTALL};
+    struct group g = three_healthy();
+    assert_int_equal(alter(&g, 1, 1, 3, 1, 0), REFUSED_NOT);
+    report(&g, 2, HEALTH_DISK_FULL);
+    report(&g, 3, HEALTH_CATCHING_UP);
+    assert_int_equal(wish(&g, unstall), REFUSED_CONTROLLER_MASTER_STILL_EXIST);
+    report(&g, 1, HEALTH_DISK_HANGS);
+    assert_int_equal(wish(&g, unstall), REFUSED_NOT);
+    assert_int_equal(set(&g)->master, 3);
     free_group(&g);
 }
 
@@ -945,6 +964,7 @@ int main(void)
         cmocka_unit_test(a_master_does_not_go_back_to_a_slow_machine),
         cmocka_unit_test(a_sick_master_yields_and_leaves_the_set),
         cmocka_unit_test(a_sick_master_yields_only_to_a_healthy_replica_in_sync),
+        cmocka_unit_test(a_sick_master_that_is_alone_yields_to_a_complete_replica),
         cmocka_unit_test(an_election_prefers_a_broker_that_can_write),
         cmocka_unit_test(a_new_leader_forgets_no_complete_replica),
         cmocka_unit_test(an_unclean_election_waits_for_a_complete_replica_that_opens),
