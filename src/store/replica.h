@@ -61,6 +61,9 @@ int store_begin_at(const struct store_conf *conf, const struct fs *fs, int64_t o
 /* Removes all messages from this offset on, which must be the start of a record or the end of the log. Call before
  * store_open. If the removal is interrupted, the log ends somewhere between this offset and its old end. */
 int store_cut(const struct store_conf *conf, const struct fs *fs, int64_t offset, struct err *err);
+/* Makes the next start treat the store like a restored backup (store_is_copy): consumers may know newer messages than it has.
+ * Call before store_open. */
+int store_mark_as_copy(const struct store_conf *conf, const struct fs *fs, struct err *err);
 
 struct commitlog;
 struct trash;

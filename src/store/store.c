@@ -13,6 +13,7 @@
 #include "os/mapping.h"
 #include "store/deletion_int.h"
 #include "store/page_cache.h"
+#include "store/replica.h"
 #include "store/store_int.h"
 
 #define ABORT_TEXT_SHARED "stopped cleanly; consume queues are in sharedqueues"
@@ -180,11 +181,32 @@ void store_abort_text(char out[STORE_ABORT_TEXT])
 }
 
 /* Detects a power failure: the abort file then has the boot id of an earlier boot, or has lost its text. */
+static bool shows_power_failure(enum store_abort file, struct str text)
+{
+    char boot[40];
+    host_boot_id(boot);
+    return file == ABORT_NOT_CLEAN && !str_eqz(text, STORE_ABORT_COPY) && str_find(text, str_from(boot)) < 0;
+}
+
+/* The sign of a power failure stays: it says the same about consumers, and more. */
+int store_mark_as_copy(const struct store_conf *conf, const struct fs *fs, struct err *err)
+{
+    char path[FS_PATH_SIZE], *text = NULL;
+    size_t n = 0;
+    if (fs_path(path, "%s/abort", conf->storePathRootDir))
+        return err_set(err, ENAMETOOLONG, "the path %s is too long", conf->storePathRootDir);
+    int r = fs_load(fs, path, STORE_ABORT_MAX, &text, &n);
+    struct str found = r == 0 ? str_make(text, n) : STR_NULL;
+    bool stays = shows_power_failure(abort_file_of(r, found), found);
+    free(text);
+    r = stays ? 0 : fs_replace(fs, path, STORE_ABORT_COPY, strlen(STORE_ABORT_COPY));
+    return r ? err_sys(err, -r, "cannot write %s", path) : 0;
+}
+
 static int read_abort(struct store *s, struct err *err)
 {
-    char boot[40], *text = NULL;
+    char *text = NULL;
     size_t n = 0;
-    host_boot_id(boot);
     int r = fs_load(s->fs, s->abort_path, STORE_ABORT_MAX, &text, &n);
     if (r == -ENOMEM || r == -EMFILE || r == -ENFILE)
         return err_sys(err, -r, "cannot read %s", s->abort_path);
@@ -192,7 +214,7 @@ static int read_abort(struct store *s, struct err *err)
     s->abort_file = abort_file_of(r, found);
     s->sync_mark.offset = sync_mark_parse(found);
     s->is_copy = str_eqz(found, STORE_ABORT_COPY);
-    s->lost_power = s->abort_file == ABORT_NOT_CLEAN && !s->is_copy && str_find(found, str_from(boot)) < 0;
+    s->lost_power = shows_power_failure(s->abort_file, found);
     s->confirmed_before_crash = sync_mark_parse_confirmed(found);
     free(text);
     return 0;

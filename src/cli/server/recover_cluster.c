@@ -19,6 +19,7 @@
 #include "os/host.h"
 #include "serve/ha/membership.h"
 #include "store/checkpoint.h"
+#include "store/replica.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -40,6 +41,7 @@ struct cluster_recovery {
     char request_path[FS_PATH_SIZE], request[REQUEST_MAX];
     struct replica_sets former, state;
     const char *identities[MACHINES_MAX];
+    const struct store_conf *stores[MACHINES_MAX]; /* of the same brokers */
     size_t identity_count;
 };
 
@@ -88,6 +90,7 @@ static int add_group(struct cluster_recovery *r, const struct cluster_broker *g,
     if (read_epoch(g, &b.epoch, err))
         return -1;
     print_group(g, survivor_was_complete(&r->former, &b));
+    r->stores[r->identity_count] = &g->store;
     r->identities[r->identity_count] = arena_strz(&r->arena, str_from(path));
     if (r->identities[r->identity_count++] == NULL || !survivor_add(&r->state, &r->former, &b))
         return err_set(err, ENOMEM, "out of memory for the state of the controllers");
@@ -126,8 +129,10 @@ static int found_cluster(struct cluster_recovery *r, struct err *err)
     (void)fs_remove_tree(fs, next);
     if (takeover_write_one(fs, next, &r->state, err))
         return -1;
+    /* Consumers that are beyond the ends of these logs have to be set back, or they skip as many new messages. */
     for (size_t i = 0; i < r->identity_count; i++)
-        if (identity_file_set_cluster(r->identities[i], r->state.cluster_id, err))
+        if (store_mark_as_copy(r->stores[i], fs, err) ||
+            identity_file_set_cluster(r->identities[i], r->state.cluster_id, err))
             return -1;
     if (machines_set_log_aside(r->dir, err) || take_next_log(next, r->dir, err))
         return -1;
@@ -180,8 +185,9 @@ static int request(struct cluster_recovery *r, bool accepts_loss, struct err *er
     if (rc || (rc = fs_replace(fs_real(), r->request_path, r->request, strlen(r->request))))
         return err_sys(err, -rc, "cannot write " REQUEST_FILE, c->controller.controllerStorePath);
     printf(
-        "At its next start this machine founds a new cluster. Restart it with the new --peers list and without these\n"
-        "two options. Then start the other machines with empty data directories.\n");
+        "At its next start this machine founds a new cluster. Stop the consumers, which may have read further than it.\n"
+        "Restart it with the new --peers list and without these two options. Then start the other machines with empty\n"
+        "data directories, and the consumers.\n");
     return 0;
 }
 
