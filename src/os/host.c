@@ -69,7 +69,7 @@ static bool is_bridge(const char *name)
     return access(path, F_OK) == 0;
 }
 
-static size_t list_interfaces(struct host_interface *out, size_t max)
+size_t host_interfaces(struct host_interface *out, size_t max)
 {
     struct ifaddrs *all;
     size_t count = 0;
@@ -95,7 +95,7 @@ void host_ipv4(uint8_t out[4])
 {
     static const uint8_t loopback[4] = {127, 0, 0, 1};
     struct host_interface list[64];
-    const struct host_interface *best = host_best_interface(list, list_interfaces(list, 64));
+    const struct host_interface *best = host_best_interface(list, host_interfaces(list, 64));
     memcpy(out, best ? best->ipv4 : loopback, 4);
 }
 

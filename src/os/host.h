@@ -12,6 +12,7 @@ struct host_interface {
     uint8_t ipv4[4];
     bool loopback, point_to_point, bridge;
 };
+size_t host_interfaces(struct host_interface *out, size_t max); /* returns their number */
 /* Returns the interface by which others most likely reach this host: the first with a public address, else with a
  * private one, else a bridge, else one that only this host and its overlay networks reach (tunnels, container
  * networks). NULL if the list is empty. */

@@ -57,6 +57,7 @@ start(third)
 all_are_healthy()
 ports_say(first, 200)
 assert second.address in second.run(CROCKET, "health", "--ready", "-n", names).stdout
+assert third.address in third.run(CROCKET, "health", "--ready").stdout
 assert "none of the name servers" in crocket(f"health --ready -n {names}", check=False).stderr
 
 # With a new disk it is not ready while it cannot copy the logs, and in sync as soon as it is ready.

@@ -129,7 +129,8 @@ static void put_store(struct jw *w, struct broker *b, const struct store_stats *
         put_info(w, "consumeQueueRebuild", "%s", progress);
     if (store_progress(b->store, STORE_BUILDS_INDEX, progress))
         put_info(w, "keyIndexRebuild", "%s", progress);
-    put_info(w, "earliestMessageTimeStamp", "%" PRId64, store_earliest_time(b->store));
+    if (!broker_disk_hangs(b))
+        put_info(w, "earliestMessageTimeStamp", "%" PRId64, store_earliest_time(b->store));
 }
 
 static void put_health(struct jw *w, const struct broker *b)

@@ -70,3 +70,10 @@ void broker_health(const struct broker *b, struct health_report *out)
         snprintf(out->disk, sizeof out->disk, "%s",
                  out->verdict == HEALTH_TABLES_UNSAVED ? b->config_dir : disk.folders);
 }
+
+bool broker_disk_hangs(const struct broker *b)
+{
+    struct disk_facts disk;
+    store_disk_facts(b->store, &disk);
+    return disk.is_overdue;
+}

@@ -14,6 +14,9 @@ struct broker;
 
 void broker_health(const struct broker *b, struct health_report *out);
 
+/* Returns whether the disk hangs. Reports then leave out what they would have to read from it, so that they still come. */
+bool broker_disk_hangs(const struct broker *b);
+
 /* Notes whether this replica is in the controllers' in-sync set or, with fixed roles, keeps up with its master. */
 void health_note_in_sync(struct broker *b, bool is_in_sync);
 /* Notes whether this broker has not heard from a leader of the controllers for longer than an election takes. */

@@ -1,5 +1,6 @@
 #include "broker/metrics/metrics_int.h"
 
+#include "broker/counts/health.h"
 #include "broker/group/subscription_group.h"
 #include "broker/topic/topic_manager.h"
 
@@ -44,7 +45,8 @@ void metrics_of_subject(struct broker *b, const struct metrics_subject *subject,
                         const struct metric_sink *to)
 {
     struct metrics m = {.b = b, .to = to, .which = subject->which, .since_ns = r->since_ns};
-    if (!subject->of_group || !r->once || broker_is_master(b))
+    /* Lags need the store times of messages. */
+    if (!subject->of_group || ((!r->once || broker_is_master(b)) && !broker_disk_hangs(b)))
         subject->write(&m);
     arena_free(&m.arena);
 }

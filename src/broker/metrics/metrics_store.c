@@ -1,4 +1,5 @@
 /* Metrics of disk, log and replicas. */
+#include "broker/counts/health.h"
 #include "broker/ha/replicas.h"
 
 #include "broker/metrics/metrics_int.h"
@@ -55,7 +56,8 @@ void metrics_store(struct metrics *m)
 {
     struct store_stats s;
     struct metric_buckets b;
-    int64_t oldest = store_earliest_time(m->b->store), now = clock_wall_ms();
+    bool hangs = broker_disk_hangs(m->b);
+    int64_t oldest = hangs ? 0 : store_earliest_time(m->b->store), now = clock_wall_ms();
     store_stats(m->b->store, &s);
     metric_of_store(m, "rocketmq_storage_size_bytes", "Used part of the disk that holds the commit log",
                     s.disk_total - s.disk_free);
@@ -63,8 +65,9 @@ void metrics_store(struct metrics *m)
                     s.log_max - s.flushed);
     metric_of_store(m, "rocketmq_storage_dispatch_behind_bytes", "Bytes of the log not indexed by key yet",
                     s.log_max - s.dispatched);
-    metric_of_store(m, "rocketmq_storage_message_reserve_time_milliseconds", "Age of the oldest message",
-                    oldest > 0 && oldest < now ? now - oldest : 0);
+    if (!hangs)
+        metric_of_store(m, "rocketmq_storage_message_reserve_time_milliseconds", "Age of the oldest message",
+                        oldest > 0 && oldest < now ? now - oldest : 0);
     metric_one(m, "crocket_disk_used_ratio", "Used part of the disk that holds the commit log, 0 to 1", s.disk_ratio);
     refusing(m, s.not_writable_because);
     replicas(m);

@@ -8,12 +8,13 @@
 #include "client/tls_option.h"
 #include "net/conn.h"
 #include "os/clock.h"
+#include "os/host.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <unistd.h>
 
-enum { TIMEOUT_MS = 5000, WAIT_SECONDS = 60, AGAIN_US = 200000 };
+enum { TIMEOUT_MS = 5000, WAIT_SECONDS = 60, AGAIN_US = 200000, INTERFACES = 64 };
 
 static const struct arg_option options[] = {
     {"n", "namesrvAddr", "ADDRS", false, "name servers (default $NAMESRV_ADDR, else 127.0.0.1:9876)"},
@@ -101,7 +102,22 @@ static const char *own_namesrv(struct rmq_client *c, struct err *err)
     return NULL;
 }
 
-static int check_ready(struct rmq_client *c, struct buf *found, struct err *err)
+/* A machine of --peers listens only at its address in that list, which is not the default of this command. */
+static int ask_own_addresses(struct rmq_client *c, const char **address, struct readiness_report *out)
+{
+    struct host_interface all[INTERFACES];
+    for (size_t i = host_interfaces(all, INTERFACES); i-- > 0;) {
+        const uint8_t *ip = all[i].ipv4;
+        const char *own = arena_printf(&c->arena, "%d.%d.%d.%d:9876", ip[0], ip[1], ip[2], ip[3]);
+        if (own && rmq_readiness(c, own, out, &(struct err){0}) == 0) {
+            *address = own;
+            return 0;
+        }
+    }
+    return -1;
+}
+
+static int check_ready(struct rmq_client *c, const struct args *a, struct buf *found, struct err *err)
 {
     struct readiness_report r;
     struct err why;
@@ -109,7 +125,8 @@ static int check_ready(struct rmq_client *c, struct buf *found, struct err *err)
     const char *address = own_namesrv(c, err);
     if (address == NULL)
         return -1;
-    if (rmq_readiness(c, address, &r, &why))
+    bool is_default = !args_has(a, "namesrvAddr") && strcmp(address, "127.0.0.1:9876") == 0;
+    if (rmq_readiness(c, address, &r, &why) && (!is_default || ask_own_addresses(c, &address, &r)))
         return err_set(err, why.code, "the name server at %s does not say whether it is ready: %s", address, why.text);
     if (r.readiness != READINESS_READY)
         return err_set(err, EAGAIN, "the machine of %s is not ready: %s", address, readiness_explain(&r, text));
@@ -123,7 +140,7 @@ static int check_health(struct rmq_client *c, const struct args *a, struct buf *
     struct kv_table state;
     const char *broker = args_get(a, "brokerAddr");
     if (args_has(a, "ready"))
-        return check_ready(c, found, err);
+        return check_ready(c, a, found, err);
     if (broker)
         return check_broker(c, broker, &state, found, err);
     if (args_has(a, "namesrv"))

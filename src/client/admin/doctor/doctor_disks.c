@@ -105,15 +105,24 @@ static void note_broker(struct doctor *d, const struct look *l)
         note(d, host_of(l), HEALTH_DISK_FULL, folder_of(d, l));
 }
 
-/* The operator may name the name server otherwise than its brokers name their machine. So its verdict counts only if
+static bool has_broker_on(const struct doctor *d, struct str host)
+{
+    for (size_t i = 0; i < d->brokers.count; i++)
+        if (str_eq(host_of(&d->brokers.items[i]), host))
+            return true;
+    return false;
+}
+
+/* The operator may name the name server otherwise than its brokers name their machine. Then its verdict counts only if
  * nobody else has one. */
 static void note_namesrvs(struct doctor *d)
 {
+    bool is_only_source = d->sick_disks == NULL;
     for (size_t i = 0; i < d->namesrvs.count; i++) {
         const struct look *l = &d->namesrvs.items[i];
         const struct health_report *report = doctor_machine_health(l);
-        if (report)
-            note(d, host_of(l), report->verdict, str_from(report->disk));
+        if (report && (is_only_source || has_broker_on(d, host_of(l))))
+            note(d, host_of(l), report->verdict, disk_at(d, host_of(l)) ? STR_NULL : str_from(report->disk));
     }
 }
 
@@ -127,8 +136,7 @@ static void collect(struct doctor *d)
     for (size_t i = 0; i < d->brokers.count; i++)
         if (d->brokers.items[i].err.code == 0)
             note_broker(d, &d->brokers.items[i]);
-    if (d->sick_disks == NULL)
-        note_namesrvs(d);
+    note_namesrvs(d);
 }
 
 /* ---- findings ---- */

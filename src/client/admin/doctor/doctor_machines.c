@@ -39,7 +39,10 @@ void doctor_checks_majority(struct doctor *d)
             return;
         if (s && s->phase == MACHINE_MEMBER && s->is_cut_off)
             left = l;
-        members += l->err.code == 0 && (s == NULL || s->phase == MACHINE_MEMBER);
+        if (l->err.code) /* a controller waits for a disk that hangs or is full, but its machine is not lost */
+            members += doctor_disk_is_sick(d, str_from(l->address));
+        else
+            members += s == NULL || s->phase == MACHINE_MEMBER;
     }
     if (left && members <= count_peers(left) / 2)
         doctor_finds(d, TROUBLE_MAJORITY_AWAY, OF(members), OF(count_peers(left)),
