@@ -37,15 +37,19 @@ assert len(re.findall(r"broker-[abc]: has the messages up to \d{4}-", report)) =
 assert not Path("data3/controller/recover").exists()
 crocket(f"{recover} --accept-loss")
 servers[3].end()
+ahead = {"offsetTable": {"orders@shop": {"0": 1000}}}  # of a group that has read more from the others
+Path("data3/broker-a/config/consumerOffset.json").write_text(json.dumps(ahead))
 will_say("No response from 127.0.0.3", servers[5].log)
 start_disk(3, 3, NEW).wait_until_ready()
 assert Path("data3/controller/n2/clusterId").read_text() != former_id
+assert Path("data3/broker-a/abort").read_text().startswith("copied")  # so running consumers are set back, as after a restore
 servers[3].end()
 Path("data3/controller/n2").rename("data3/controller/n2.recovered")  # as if that start had been interrupted
 Path("data3/controller/recover").write_text("1\n")
 start_disk(3, 3, NEW).wait_until_ready()
 start_disk(4, 4, NEW)
 await_replicas(NEW)
+will_say("group shop had consumed topic orders queue 0 up to 1000", servers[3].log)
 will_say("^Nothing found", "doctor")
 crocket("send orders -m 31")
 assert set(crocket("tail orders --from-beginning --end --raw").stdout.split()) == set(lines(1, 31).split())
