@@ -57,8 +57,8 @@ class Consumer(Client):
     def __init__(self, group: str, *topics: str, **settings: Any) -> None:
         """Make a consumer of these topics. subscribe() can choose among their messages."""
         self._began = 0.0  # when consume was called; 0: it was not
-        self._has_ended = False
-        # Held until close(). With an Event, close() would wait for a lock that a signal can find held in wait().
+        self._ended = threading.Event()
+        # Held until close(). Waiting for the Event would hold its lock, which close() in a signal handler needs.
         self._until_end = threading.Lock()
         self._until_end.acquire()
         if settings.get("pollRetryTopic") is None:
@@ -77,13 +77,20 @@ class Consumer(Client):
         for topic in topics:
             self.subscribe(topic)
 
+    def _renew_locks(self) -> None:
+        super()._renew_locks()
+        inherited, self._ended = self._ended, threading.Event()
+        if inherited.is_set():
+            self._ended.set()
+
     def close(self) -> None:
         """Wait for handlers that run, save the offsets, then end."""
-        if self._began and not self._has_ended and time.monotonic() - self._began < SOON_S:
+        if self._began and not self._ended.is_set() and time.monotonic() - self._began < SOON_S:
             with suppress(Error):
                 if not self.assignment():
                     log.warning("a consumer was closed before its handler got anything: call wait() after consume()")
-        self._has_ended = True
+        if not self._ended.is_set():  # a forked child does not renew the locks of a closed consumer
+            self._ended.set()
         with suppress(RuntimeError):  # it was closed before
             self._until_end.release()
         super().close()
@@ -142,7 +149,7 @@ class Consumer(Client):
         """Wait until it is closed, or for so many seconds, while the handler gets messages."""
         # A signal does not end a wait if it comes just before it, or goes to a thread that runs handlers.
         end = time.monotonic() + (math.inf if timeout is None else timeout)
-        while not self._has_ended and (left := end - time.monotonic()) > 0:
+        while not self._ended.is_set() and (left := end - time.monotonic()) > 0:
             if self._until_end.acquire(timeout=min(left, SLICE_MS / 1000)):
                 with suppress(RuntimeError):  # another close() has released it
                     self._until_end.release()  # for the next thread that waits

@@ -474,7 +474,7 @@ def test_the_exit_waits_after_an_interrupted_close(crocket_server, topic):
 @pytest.mark.filterwarnings("ignore:.*fork:DeprecationWarning")
 def test_a_forked_child_exits_although_a_thread_held_locks(topic):
     def hold(wait):
-        with consumer._consumer.lock, producer._producer.lock:
+        with consumer._consumer.lock, consumer._ended._cond, producer._producer.lock:
             wait()
 
     with Consumer("g", "t") as consumer, Producer() as producer, in_another_thread(hold):
