@@ -4,6 +4,7 @@
 #include "unit/outcome.h"
 #include "unit/sdk/two_brokers.h"
 
+#include <glob.h>
 #include <stdatomic.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -500,6 +501,22 @@ static void batches_go_where_their_messages_have_to_go(void **state)
     crocket_message_free(m[1]);
 }
 
+static size_t running_threads(void)
+{
+    glob_t all;
+    size_t running = 0;
+    assert_int_equal(glob("/proc/self/task/*/stat", 0, NULL, &all), 0);
+    for (size_t i = 0; i < all.gl_pathc; i++) {
+        char line[128] = "";
+        FILE *file = fopen(all.gl_pathv[i], "r");
+        running += file && fgets(line, sizeof line, file) && strstr(line, ") S ") == NULL;
+        if (file)
+            fclose(file);
+    }
+    globfree(&all);
+    return running;
+}
+
 static void a_child_makes_clients_of_its_own(void **state)
 {
 #ifdef __SANITIZE_THREAD__ /* it does not allow the child to have threads */
@@ -513,8 +530,10 @@ static void a_child_makes_clients_of_its_own(void **state)
     begin(b.address);
     make_producer();
     assert_true(crocket_send(producer, m, &err));
+    AWAIT(running_threads() == 1); /* the child would inherit a lock of AddressSanitizer's allocator that one holds */
     pid_t child = fork();
     if (child == 0) {
+        alarm(PATIENCE_MS / 1000);
         bool ended = !crocket_send(producer, m, &err) && crocket_error_cause(err) == CROCKET_ENDED;
         crocket_client *c = crocket_client_new();
         crocket_set(c, "namesrvAddr", a.address, NULL);
