@@ -67,6 +67,7 @@ paths:
                         disk: {type: number, description: "Disk usage, 0 to 1"}
                         since: {type: integer, description: Time of its start}
                         oldest: {type: integer, description: Store time of its oldest message}
+                        health: {type: string, description: 'The verdict on its health; see monitoring.md'}
                         failed: {type: integer, description: Messages refused since its start}
   /api/health:
     get:
