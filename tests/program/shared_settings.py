@@ -28,10 +28,13 @@ def names(*machines):
     return ";".join(f"{hosts[i].address}:9876" for i in machines)
 
 
+def options(i):
+    return f"server -c broker.conf --peers {names(*ALL).replace(';', ',')} --data {i} --set fileReservedTime=48"
+
+
 def start(*machines, executable=CROCKET):
     for i in machines:
-        options = f"server -c broker.conf --peers {names(*ALL).replace(';', ',')} --data {i} --set fileReservedTime=48"
-        servers.spawn(i, options, executable, hosts[i].inside).wait_until_ready()
+        servers.spawn(i, options(i), executable, hosts[i].inside).wait_until_ready()
 
 
 def kill(*machines):
@@ -140,8 +143,10 @@ def converge():
     start(2)
     until(lambda: "cluster id" in state(2)["trouble"], 60, "it is refused")
     until(lambda: not state(0, server=names(2))["delivers"], 60, "commands know that it gets nothing")
-    hosts[2].run("ip", "rule", "add", "dport", "9878", "blackhole")  # or the empty controller might join the other cluster
+    kill(0)
     replace(1)
+    hosts[0].run(CROCKET, *options(0).split(), "--recover-cluster", "--accept-loss", seconds=90)  # it is the only one left
+    start(0)
     until(lambda: entry(1, "kept") == "2", 90, "an empty machine takes the settings of the cluster that it joins")
     assert entry(0, "foreign") is None and entry(1, "foreign") is None
 
