@@ -15,11 +15,13 @@ import sys
 import threading
 from pathlib import Path
 
+from harness.cluster import ROOT
 from harness.machines import run
 
 from . import Build, Check
 
 INSTALLED = ("python", "include", "bin", "packaging", "CMakeLists.txt")  # the last has the package's version
+FIXED = ("tests/e2e/clib/python/transaction_worker.py",)  # programs that check nothing, and hang by a race of their own in the release
 PASSED_ON = ("CROCKET_E2E_PORT_BASE", "CROCKET_CRASH_LOG")
 RESULT = re.compile(r"^(pass|FAIL)  (.*?)(?:  \((.*)\))?$((?:\n      \| .*)*)", re.M)
 FAILED_TEST = re.compile(r"^(?:FAILED|ERROR) \S+?::(.+?)(?: - .*)?$|^(?:FAIL|ERROR): (\w+) ", re.M)  # of pytest, of unittest
@@ -29,6 +31,8 @@ CRASH = re.compile(r"Fatal Python error|Segmentation fault|Aborted|(?:status|wit
 def copy_tree(old: Build, installed: Path, tree: Path) -> None:
     shutil.copytree(old.sources, tree, symlinks=True, ignore=lambda folder, _: ("build", *INSTALLED) if Path(folder) == old.sources else ())
     run("cp", "-a", *(str(installed / name) for name in INSTALLED), str(tree))
+    for name in FIXED:
+        shutil.copy(f"{ROOT}/{name}", tree / name)
     git = ("git", "-C", str(tree), "-c", "user.name=test", "-c", "user.email=test@localhost", "-c", "commit.gpgsign=false")
     for command in ("init",), ("add", *INSTALLED, "LICENSE", "NOTICE"), ("commit", "-m", "For the test that installs from a git URL"):
         run(*git, *command, seconds=300)
