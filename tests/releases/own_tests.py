@@ -21,7 +21,7 @@ from harness.machines import run
 from . import Build, Check
 
 INSTALLED = ("python", "include", "bin", "packaging", "CMakeLists.txt")  # the last has the package's version
-FIXED = ("tests/e2e/clib/python/transaction_worker.py",)  # programs that check nothing, and hang by a race of their own in the release
+FIXED = ("tests/e2e/clib/python/transaction_worker.py", "tests/e2e/manual/bin/systemctl")  # they check nothing, and the release's have a race
 PASSED_ON = ("CROCKET_E2E_PORT_BASE", "CROCKET_CRASH_LOG")
 RESULT = re.compile(r"^(pass|FAIL)  (.*?)(?:  \((.*)\))?$((?:\n      \| .*)*)", re.M)
 FAILED_TEST = re.compile(r"^(?:FAILED|ERROR) \S+?::(.+?)(?: - .*)?$|^(?:FAIL|ERROR): (\w+) ", re.M)  # of pytest, of unittest
