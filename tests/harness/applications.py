@@ -7,19 +7,26 @@ It prints "@ ready", "@ sent BODY", "@ failed BODY REASON" and "@ got BODY GROUP
 
 import os
 import queue
+import re
 import subprocess
 import sys
 import threading
 import time
 from collections import defaultdict
+from pathlib import Path
 from typing import NamedTuple
 
-from .cluster import ROOT
+from .cluster import ROOT, until
 from .isolation import CANNOT
 from .protocols.libraries import BUILT
 
 SOURCES = f"{ROOT}/tests/e2e/clients"
 NAMES, GRPC, HTTP = 9876, 8081, 8090
+TIMEOUT = re.compile(r"RemotingTimeoutException.*|invokeSync call .*timeout|DEADLINE_EXCEEDED.*")
+
+
+class StartTimedOut(Exception):
+    """Java's clients end if their first request takes 3 s. That includes the loading of their classes, which a busy machine delays."""
 
 
 class Client(NamedTuple):
@@ -74,10 +81,20 @@ class Application:
             errors="replace",
             start_new_session=True,  # a busy kernel shares the processors between sessions
         )
-        threading.Thread(target=self.read, args=[f"{folder}/log"], daemon=True).start()
+        self.row, self.log, self.reader = row, Path(folder, "log"), threading.Thread(target=self.read, daemon=True)
+        self.reader.start()
 
-    def read(self, path):
-        with open(path, "w", buffering=1) as log:
+    def await_ready(self):
+        until(lambda: self.is_ready or not self.reader.is_alive(), 120, f"{self.row} starts")
+        if self.is_ready:
+            return
+        said = self.log.read_text()
+        if timeout := TIMEOUT.search(said):
+            raise StartTimedOut(f"{self.row} has ended at its start: {timeout[0]}")
+        raise AssertionError(f"{self.row} has ended at its start:\n{said[:1200]}")
+
+    def read(self):
+        with self.log.open("w", buffering=1) as log:
             for line in self.process.stdout:
                 log.write(f"{time.strftime('%X')} {line}")
                 mark, what, body, group, *_ = *line.split(), "", "", "", ""

@@ -13,7 +13,7 @@ import shutil
 import threading
 import time
 
-from harness.applications import CLIENTS, GRPC, HTTP, NAMES, Application, build
+from harness.applications import CLIENTS, GRPC, HTTP, NAMES, Application, StartTimedOut, build
 from harness.balancer import start_balancer
 from harness.cluster import HERE, Cluster, Setup, until
 from harness.isolation import MISSED, isolated
@@ -147,8 +147,7 @@ def start(options, folder):
         for command in f"topic {row}-plain", f"topic {row}-ordered --ordered", f"group {row}-ordered --ordered":
             cluster.tool("create", *command.split())
         one = applications[row] = Application(row, [HERE] if options.balancer and CLIENTS[row].port == GRPC else hosts, f"{folder}/client-{row}", environment)
-        until(lambda one=one: one.is_ready or one.process.poll() is not None, 120, f"{row} starts")
-        assert one.is_ready, f"{row} has ended"
+        one.await_ready()
     return cluster, {row: (Lane(one, False), Lane(one, True)) for row, one in applications.items()}
 
 
@@ -166,7 +165,10 @@ def allowed_wait_s(row, column):
 
 def measure(options, column, folder):
     """Returns what is wrong in each row, and what was missed."""
-    cluster, rows = start(options, folder)
+    try:
+        cluster, rows = start(options, folder)
+    except StartTimedOut as timeout:
+        return {}, [f"{column}: {timeout}"]
     lanes = [lane for pair in rows.values() for lane in pair]
     until(lambda: all(len(lane.sent) > KEYS and not lane.missing(list(lane.sent)[:-2]) for lane in lanes), 120, "all clients work")
     since = time.monotonic()
