@@ -84,6 +84,8 @@ int broker_act(struct broker *b, bool acts, int64_t timeout_ms, struct err *err)
 /* Returns whether the positions here are newer than the master's, because this slave has acted and the master has not
  * registered since. Any thread. */
 bool broker_is_ahead(const struct broker *b);
+/* Records whether this slave copies the log of a master at present. Any thread. */
+void broker_follows(struct broker *b, bool follows);
 /* Announces that this process will open the broker again. Call before broker_drain. */
 void broker_comes_again(struct broker *b);
 /* Waits until requests in progress are answered. Call after the protocol servers have stopped accepting connections,

@@ -6,6 +6,7 @@
 #include "losses.h"
 #include "operators.h"
 #include "requests.h"
+#include "resets.h"
 #include "roamer.h"
 #include "steps.h"
 #include "unsaved.h"
@@ -796,6 +797,8 @@ const struct group_case group_cases[] = {
     {"topic_is_deleted_while_a_pop_waits", true, 2, topic_is_deleted_while_a_pop_waits, .every_kind = true},
     {"group_begins_while_replicas_hear_nothing", false, 2, group_begins_while_replicas_hear_nothing,
      .every_kind = true},
+    {"confirmed_reset_acts_once", false, 2, confirmed_reset_acts_once, .every_kind = true},
+    {"consumer_outlives_the_end_of_the_log", false, 2, consumer_outlives_the_end_of_the_log, .every_kind = true},
     {"group_begins_while_replicas_are_away", false, 2, group_begins_while_replicas_are_away, .every_kind = true},
     {"master_dies_after_a_group_has_begun", false, 2, master_dies_after_a_group_has_begun, .every_kind = true},
     {"controllers_have_slow_disks", false, 2, controllers_have_slow_disks},

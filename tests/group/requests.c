@@ -2,6 +2,7 @@
 
 #include "broker/admin/group_admin.h"
 #include "broker/admin/message_query.h"
+#include "broker/admin/offset_admin.h"
 #include "broker/admin/static_topic.h"
 #include "broker/admin/topic_admin.h"
 #include "broker/client/client_face.h"
@@ -255,6 +256,24 @@ static bool delete_group(struct request *r, struct refusal *no)
 bool request_delete_group(const char *name)
 {
     return on_a_worker(request(name, name), delete_group);
+}
+
+static bool reset(struct request *r, struct refusal *no)
+{
+    const struct reset_args args = {.group = r->group, .topic = r->topic, .offset = r->number};
+    struct arena a = {0};
+    struct queue_offset *queues;
+    size_t n;
+    bool good = offsets_reset(r->broker, &client, &args, &a, &queues, &n, no);
+    arena_free(&a);
+    return good && is_replicated(r);
+}
+
+bool request_reset(const char *group, const char *topic, int64_t offset)
+{
+    struct request *r = request(group, topic);
+    r->number = offset;
+    return on_a_worker(r, reset);
 }
 
 static bool list_discards(struct request *r, struct refusal *no)
@@ -516,15 +535,21 @@ static struct request *read_request(const struct reading *reading)
     return r;
 }
 
+bool request_pull_from(const struct reading *reading, int64_t *offset)
+{
+    struct request *r = read_request(reading);
+    r->number = *offset;
+    if (on_the_loop(r, start_pull))
+        *offset = r->number;
+    return r->good;
+}
+
 static bool pull(const struct reading *reading)
 {
-    for (int64_t offset = 0;;) {
-        struct request *r = read_request(reading);
-        r->number = offset;
-        if (!on_the_loop(r, start_pull) || reading->reader != READ_ALL || r->number <= offset)
-            return r->good;
-        offset = r->number;
-    }
+    for (int64_t offset = 0, next = 0; request_pull_from(reading, &next); offset = next)
+        if (reading->reader != READ_ALL || next <= offset)
+            return true;
+    return false;
 }
 
 bool request_read(const struct reading *reading)

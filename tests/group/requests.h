@@ -56,6 +56,7 @@ bool request_topic(const char *name, const struct topic_settings *settings);
 bool request_group(const char *name, bool lite); /* lite: bound to the topic of its name */
 bool request_delete_topic(const char *name);
 bool request_delete_group(const char *name); /* with its offsets */
+bool request_reset(const char *group, const char *topic, int64_t offset);
 bool request_discards(void (*fn)(void *arg, const struct discard_record *r));
 
 bool request_send(const char *topic, struct str body, const char *properties, bool batch, struct sent *out);
@@ -65,6 +66,7 @@ bool request_end_transaction(const struct transaction_end *end);
 bool request_heartbeat(void (*asked)(const struct msg *half));
 
 bool request_read(const struct reading *reading);
+bool request_pull_from(const struct reading *reading, int64_t *offset); /* one pull; sets the offset of the next */
 bool request_send_back(const char *group, const struct sent *message, int32_t delay_level);
 
 #endif

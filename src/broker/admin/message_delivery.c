@@ -213,7 +213,7 @@ bool message_delivery(struct broker *b, const struct caller *c, const struct del
         .held_by = group_held_by(b, args->group),
     };
     /* After a reset, consumers drop what they have fetched. */
-    if (offset_see_reset(b->offsets, args->group, args->topic, args->queue_id, INT64_MAX).offset >= 0)
+    if (offset_see_reset(b->offsets, args->group, args->topic, args->queue_id).kind != RESET_NONE)
         out->pulled = out->committed;
     else if (args->offset >= out->committed)
         find_ordered(b, args, a, out);

@@ -34,6 +34,7 @@ int progress_take_offset_page(struct broker *b, struct arena *a, const struct js
     JSON_EACH(item, page) {
         struct str group = json_str(item, "deleted"), topic;
         int64_t start_ms = json_i64(item, "start", 0);
+        offset_copy_resets(b->offsets, json_str(item, "name"), json_get(item, "resets"));
         if (str_is_null(group))
             take_offsets(b, json_str(item, "name"), json_get(item, "offsets"), start_ms,
                          json_bool(item, "byOperator", false));
@@ -48,8 +49,10 @@ int progress_take_offset_table(struct broker *b, struct arena *a, const struct j
 {
     JSON_EACH(name, json_get(doc, "setByOperator"))
         take_offsets(b, json_text(name), NULL, 0, true);
-    JSON_EACH(entry, json_get(doc, "offsetTable"))
+    JSON_EACH(entry, json_get(doc, "offsetTable")) {
+        offset_copy_resets(b->offsets, json_text(entry->key), NULL); /* masters that save resets have pages */
         take_offsets(b, json_text(entry->key), entry, 0, false);
+    }
     JSON_EACH(entry, json_get(doc, "lmqOffsetTable")) {
         struct str group = json_text(entry->key), topic;
         if (msg_split_topic_group(group, &topic, &group) && json_int(entry, -1) >= 0)

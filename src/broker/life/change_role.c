@@ -78,7 +78,6 @@ bool broker_demote(struct broker *b, int64_t next, int64_t timeout_ms, struct er
      * are reported to the next master. */
     offset_follow(b->offsets);
     broker_role_set(b, BROKER_SLAVE);
-    offset_forget_lost(b->offsets);
     if (whole) {
         services_handed_over(b);
         replicas_follow(b->replicas);

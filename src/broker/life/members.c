@@ -38,6 +38,11 @@ bool broker_is_ahead(const struct broker *b)
     return atomic_load(&b->ahead);
 }
 
+void broker_follows(struct broker *b, bool follows)
+{
+    atomic_store(&b->follows, follows);
+}
+
 void broker_master_leads(struct broker *b)
 {
     if (!broker_acts(b))

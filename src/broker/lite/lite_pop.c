@@ -54,15 +54,14 @@ static int64_t begin_of(struct lite *l, const struct pop_op *p, struct lite_topi
 {
     struct offset_manager *offsets = l->b->offsets;
     int64_t offset = offset_query(offsets, p->group_name, t->queue, MSG_LMQ_QUEUE_ID);
-    int64_t reset = offset_any_reset(offsets)
-                        ? offset_take_reset(offsets, p->group_name, t->queue, MSG_LMQ_QUEUE_ID, offset).offset
-                        : -1;
-    struct lite_flight *f = reset >= 0 || offset < 0 ? lite_flight_of(l, t, p->group_name) : NULL;
+    bool is_reset = offset_take_reset(offsets, p->group_name, t->queue, MSG_LMQ_QUEUE_ID, &offset);
+    if (offset >= 0 && !is_reset)
+        return offset;
+    struct lite_flight *f = lite_flight_of(l, t, p->group_name);
     if (f)
         lite_flight_end(l, f);
-    if (offset >= 0 && reset < 0)
-        return offset;
-    offset = reset >= 0 ? reset : pop_first_offset(p->bl, p->read.group, q, queue_last_offset(p->bl->broker, q));
+    if (!is_reset)
+        offset = pop_first_offset(p->bl, p->read.group, q, queue_last_offset(p->bl->broker, q));
     offset_commit(offsets, p->group_name, t->queue, MSG_LMQ_QUEUE_ID, offset);
     return offset;
 }

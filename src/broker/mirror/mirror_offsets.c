@@ -360,8 +360,7 @@ static bool set_one(struct broker *b, const struct caller *c, const struct mirro
         return true;
     }
     /* A reset that no consumer has fetched, from the time when this was the home, would count after the next switch. */
-    if (offset_any_reset(b->offsets))
-        offset_take_reset(b->offsets, p->group, p->topic, p->queue_id, INT64_MAX);
+    offset_drop_reset(b->offsets, p->group, p->topic, p->queue_id);
     if (now != p->offset)
         offset_commit(b->offsets, p->group, p->topic, p->queue_id, p->offset);
     return true;

@@ -135,7 +135,7 @@ static struct offset_queue *add_queue(struct offset_entry *e, int32_t queue_id, 
     }
     memmove(&e->queues[at + 1], &e->queues[at], (e->count - at) * sizeof *e->queues);
     e->count++;
-    e->queues[at] = (struct offset_queue){queue_id, 0, NONE, NONE, NONE, .began = NONE};
+    e->queues[at] = (struct offset_queue){queue_id, 0, NONE, NONE, .began = NONE};
     return &e->queues[at];
 }
 
@@ -176,8 +176,11 @@ static bool stays(const struct offset_manager *m, const struct offset_entry *e, 
 {
     if (which == FIRST)
         return q->committed != NONE;
-    return which == ADVANCED ? e->by_operator || q->committed >= offset
-                             : which == COPIED && offset_is_own(m, q) && q->committed > offset && !e->by_operator;
+    if (which == ADVANCED)
+        return e->by_operator || q->committed >= offset || offset_reset_forbids(q, offset);
+    if (which != COPIED || e->by_operator || offset_reset_forbids(q, q->committed))
+        return false;
+    return offset_is_own(m, q) && q->committed > offset;
 }
 
 /* Sets the committed offset of a queue. Returns false if out of memory. */
@@ -439,9 +442,12 @@ void offset_clone(struct offset_manager *m, struct str src_group, struct str des
     size_t n;
     struct offset_queue *queues = copy_queues(m, src_group, topic, &n);
     offset_note_start(m, dest_group, topic, offset_start_time(m, src_group, topic));
-    for (size_t i = 0; i < n; i++)
-        if (queues[i].committed != NONE)
-            offset_commit(m, dest_group, topic, queues[i].queue_id, queues[i].committed);
+    for (size_t i = 0; i < n; i++) {
+        if (queues[i].committed == NONE)
+            continue;
+        offset_drop_reset(m, dest_group, topic, queues[i].queue_id);
+        offset_commit(m, dest_group, topic, queues[i].queue_id, queues[i].committed);
+    }
     free(queues);
 }
 
@@ -491,7 +497,7 @@ void offset_drop(struct offset_manager *m, struct shard *s, struct offset_entry 
     if (e->mark.number)
         change_order_delete(&s->order, &e->mark, e->key);
     for (size_t i = 0; i < e->count; i++)
-        if (e->queues[i].reset != NONE)
+        if (e->queues[i].reset_kind != RESET_NONE)
             atomic_fetch_sub(&m->resets, 1);
     offset_names_remove(s, e);
     map_del(&s->entries, e->key);

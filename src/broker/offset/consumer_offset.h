@@ -8,6 +8,7 @@
 
 #include "base/err.h"
 #include "base/json/json.h"
+#include "broker/offset/offset_resets.h"
 #include "model/data_version.h"
 
 struct change_page;
@@ -83,7 +84,8 @@ size_t offset_own(struct offset_manager *m, struct arena *a, struct own_offset *
 bool offset_any_own(const struct offset_manager *m);
 /* Marks an offset as known to the master. From now on the master's value replaces it. */
 void offset_settle(struct offset_manager *m, const struct own_offset *o);
-/* Appends offsets that have changed, for slaves and tools: {"name":"TOPIC@GROUP","offsets":{"0":7},"start":MS,"byOperator":true}. */
+/* Appends offsets that have changed, for slaves and tools: {"name":"TOPIC@GROUP","offsets":{"0":7},"start":MS,"byOperator":true},
+ * and "resets" as offset_copy_resets reads them. */
 void offset_write_page(struct offset_manager *m, struct change_page *p, struct buf *out);
 /* Has slaves copy the group's offsets in this topic again, or the fact that there are none. */
 void offset_tell_again(struct offset_manager *m, struct str group, struct str topic);
@@ -93,30 +95,12 @@ void offset_places(struct offset_manager *m, struct change_page *p);
 void offset_reached(struct offset_manager *m, const struct change_page *theirs);
 /* Returns whether all offsets have come from a master since the start. They then refer to messages that are here. */
 bool offset_are_masters(const struct offset_manager *m);
+/* Returns whether a master's offsets have been copied since the start, in any way. */
+bool offset_were_copied(const struct offset_manager *m);
 /* Begin and end a copy of all offsets of a master. Those that offset_copy did not set in between are deleted. */
 void offset_begin_copy(struct offset_manager *m);
 void offset_end_copy(struct offset_manager *m);
 
-/* Resets a group's offset on behalf of an operator. The consumer is told with its next pull, which also removes the
- * reset. In the functions below, `at` is the offset of that pull, and `to` an offset that the consumer wants to commit:
- * resets made after a power failure (offset_set_back) apply only to offsets beyond the end of the queue. */
-void offset_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t offset);
-struct pending_reset {
-    int64_t offset; /* -1: there is none */
-    bool is_loss;   /* made by offset_set_back: the queue has lost the messages from this offset on */
-};
-/* Both return the pending reset; the first also removes it. */
-struct pending_reset offset_take_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id,
-                                       int64_t at);
-struct pending_reset offset_see_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id,
-                                      int64_t at);
-bool offset_has_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t to);
-/* Resets the offset in a deleted topic to 0: if the topic is created again, its consumers begin with the first
- * message. */
-void offset_start_over(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id);
-/* For a group without an offset: resets it to this one if its next pull begins beyond. */
-void offset_limit_first(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t offset);
-bool offset_any_reset(const struct offset_manager *m); /* returns whether any reset is pending; cheap */
 /* Returns a number that has changed after any offset was moved back, reset or deleted: a queue that was consumed to its
  * end may then have messages for the group again. Cheap. */
 uint64_t offset_rewinds(const struct offset_manager *m);
@@ -148,21 +132,11 @@ void offset_each_row(struct offset_manager *m, bool (*fn)(void *arg, const struc
 void offset_topics_of(struct offset_manager *m, struct str group, struct arena *a, struct str **names, size_t *n);
 void offset_groups_of(struct offset_manager *m, struct str topic, struct arena *a, struct str **names, size_t *n);
 void offset_clone(struct offset_manager *m, struct str src_group, struct str dest_group, struct str topic);
-/* Moves each committed offset that is beyond the end of its queue back to that end. `end` returns -1 for an unknown
- * queue, and is called under a lock of the manager.
- *
- * lost: set after a power failure, which may have removed messages that running consumers had already received. A
- * consumer whose next pull begins beyond the present end of the queue is then reset to that end, even if the queue has
- * grown in the meantime. */
-void offset_set_back(struct offset_manager *m, bool lost, int64_t (*end)(void *arg, struct str topic, int32_t queue_id),
-                     void *arg);
-/* Removes the pending resets that offset_set_back made after a power failure. Call when another broker has become
- * master. */
-void offset_forget_lost(struct offset_manager *m);
 void offset_delete_group(struct offset_manager *m, struct str group);
 void offset_delete_topic(struct offset_manager *m, struct str topic);
 void offset_delete(struct offset_manager *m, struct str group, struct str topic);
-/* Writes {"dataVersion":..,"startTable":{"TOPIC@GROUP":MS},"offsetTable":{..}}. If enableLmq is set, adds "lmqOffsetTable":{"TOPIC@GROUP":offset, ..};
+/* Writes {"dataVersion":..,"startTable":{"TOPIC@GROUP":MS},"offsetTable":{..}}, and "resetTable" if any are pending.
+ * If enableLmq is set, adds "lmqOffsetTable":{"TOPIC@GROUP":offset, ..};
  * if operators have set offsets, adds "setByOperator":["TOPIC@GROUP", ..], which only Crocket's slaves read. other: version to write
  * instead of the table's own, or NULL. */
 void offset_write_json(struct offset_manager *m, struct jw *w, const struct data_version *other);

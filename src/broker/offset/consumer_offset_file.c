@@ -78,6 +78,14 @@ static void write_start(void *arg, struct shard *s, struct offset_entry *e)
     jw_i64(t->w, e->start_ms);
 }
 
+static void write_resets(void *arg, struct shard *s, struct offset_entry *e)
+{
+    const struct writing *t = arg;
+    if (e->written != t->m->texts)
+        offset_write_resets(t->w, e->key, e);
+    e->written = t->m->texts;
+}
+
 static void write_table(struct offset_manager *m, struct jw *w, const char *name, bool lmq)
 {
     struct writing t = {m, w, lmq};
@@ -101,6 +109,12 @@ static void write_json(struct offset_manager *m, struct jw *w, const struct data
     if (m->lmq)
         write_table(m, w, "lmqOffsetTable", true);
     write_table(m, w, "offsetTable", false);
+    m->texts++;
+    if (offset_any_reset(m)) {
+        jw_kobject(w, "resetTable");
+        offset_each_entry(m, write_resets, &(struct writing){m, w});
+        jw_end_object(w);
+    }
     pthread_mutex_unlock(&m->write_lock);
 }
 
@@ -165,6 +179,7 @@ static void write_item(struct jw *w, const void *item)
     (offset_is_lmq_group(c->m, offset_entry_group(c->e)) ? write_lmq_entry : write_entry)(w, c->e);
     if (offset_has_start_time(c->e->key)) /* older releases take it for an offset, and ignore those below -1 */
         jw_ki64(w, "start", NONE - c->e->start_ms);
+    offset_write_resets(w, STR_LIT("resets"), c->e);
     jw_end_object(w);
 }
 
@@ -244,9 +259,7 @@ int offset_persist(struct offset_manager *m, struct err *err)
 
 int offset_save_changes(struct offset_manager *m, struct err *err)
 {
-    /* Pending resets cost time in each pull, so those of consumers that do not come back are removed after LOST_MS. */
-    if (atomic_load(&m->lost_until) && clock_mono_ms() >= atomic_load(&m->lost_until))
-        offset_forget_lost(m);
+    offset_expire_limits(m, clock_mono_ms());
     return persist(m, false, err);
 }
 
@@ -305,8 +318,12 @@ static bool change_again(void *arg, struct arena *a, const struct data_version *
     m->version = *version;
     if (!str_is_null(deleted) && msg_split_topic_group(group, &topic, &group))
         offset_delete(m, group, topic);
+    const struct json *resets = json_get(item, "resets");
     JSON_EACH(member, item)
-        (json_int(member, NONE) == NONE ? take_entry : take_lmq_entry)(m, member);
+        if (member != resets)
+            (json_int(member, NONE) == NONE ? take_entry : take_lmq_entry)(m, member);
+    if (item && item->kind == JSON_OBJECT && item->first)
+        offset_copy_resets(m, json_text(item->first->key), resets);
     if (json_i64(item, "start", 0) < NONE)
         offset_copy_start(m, json_text(item->first->key), NONE - json_i64(item, "start", 0));
     return !m->is_incomplete;
@@ -323,6 +340,8 @@ static bool take_tables(struct offset_manager *m, const struct json *doc)
             all &= take_lmq_entry(m, member);
     JSON_EACH(member, json_get(doc, "startTable"))
         offset_copy_start(m, json_text(member->key), json_int(member, 0));
+    JSON_EACH(member, json_get(doc, "resetTable"))
+        offset_copy_resets(m, json_text(member->key), member);
     atomic_store(&m->changes, 0); /* the file has all this */
     return all;
 }

@@ -10,7 +10,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-enum { SHARDS = 16 /* at most CHANGE_PARTS */, NONE = -1, LOST = -2 };
+enum { SHARDS = 16 /* at most CHANGE_PARTS */, NONE = -1 };
 enum { OFFSET_STEP = 64 }; /* entries visited while a shard is locked */
 
 struct offset_queue {
@@ -19,10 +19,10 @@ struct offset_queue {
      * or read from the file */
     uint32_t term;
     int64_t committed, pulled; /* consumer offset and pull offset; NONE: not set */
-    /* new offset for the consumer's next pull; NONE: no reset; LOST - END: sets only consumers beyond END back to
-     * END */
-    int64_t reset;
+    int64_t reset_offset;
     int64_t read_from, read_to, began; /* offset_reads.h; began NONE: unknown */
+    enum reset_kind reset_kind;
+    uint8_t told; /* pulls that were told of the reset */
 };
 
 /* The two halves of the key "topic@group", by which entries can be found. */
@@ -99,9 +99,9 @@ struct offset_manager {
     _Atomic int64_t resets;   /* number of pending resets */
     atomic_bool any_by_operator;
     atomic_bool masters; /* result of offset_are_masters */
+    atomic_bool copied;  /* result of offset_were_copied */
     atomic_bool any_own; /* consumers have committed offsets to this broker since the last call of offset_own */
-    /* monotonic time when to remove the pending resets made after a power failure; 0: there are none */
-    _Atomic int64_t lost_until;
+    _Atomic int64_t limits_until; /* monotonic time for offset_expire_limits; 0: there are none */
 };
 
 static inline bool offset_is_lmq_group(const struct offset_manager *m, struct str group)
@@ -128,6 +128,19 @@ static inline struct str offset_entry_half(const struct offset_entry *e, enum ha
 static inline bool offset_is_own(const struct offset_manager *m, const struct offset_queue *q)
 {
     return q->term == atomic_load_explicit(&m->term, memory_order_relaxed) && q->committed != NONE;
+}
+
+static inline struct pending_reset offset_reset_of(const struct offset_queue *q)
+{
+    return (struct pending_reset){q->reset_kind, q->reset_offset};
+}
+
+/* The limit of a first pull forbids no commit: the consumer may store the offset that it has chosen. */
+static inline bool offset_reset_forbids(const struct offset_queue *q, int64_t offset)
+{
+    if (q->reset_kind == RESET_LIMIT)
+        return offset > q->reset_offset && q->committed != NONE;
+    return q->reset_kind == RESET_TO && offset != q->reset_offset;
 }
 
 static inline struct offset_entry *offset_entry_of(const struct change_mark *mark)
@@ -187,6 +200,8 @@ void offset_each_entry(struct offset_manager *m, void (*fn)(void *arg, struct sh
 
 /* Writes the committed offsets of an entry as {QUEUE:OFFSET, ..}. */
 void offset_write_queues(struct jw *w, const struct offset_entry *e);
+/* Writes the entry's pending resets as the member `key`, if it has any. */
+void offset_write_resets(struct jw *w, struct str key, const struct offset_entry *e);
 /* Writes the JSON member "setByOperator", a list of the groups whose offsets an operator has set. */
 void offset_write_operators(struct offset_manager *m, struct jw *w);
 

@@ -7,7 +7,7 @@
  *  - If an operator has set the group's offsets on the master, reported offsets are ignored, since the group may have
  *    been set back meanwhile. Slaves also copy the fact that an operator has set the offsets, as one of them may be the
  *    next master. It is kept in memory only.
- *  - On the slave, the offset is kept until the master has confirmed it.
+ *  - On the slave, the offset is kept until the master has confirmed it. On both, a pending reset overrides it.
  *  - Any other offset that the master lacks is removed. It may be from before a deletion of the group or the topic, and
  *    would skip messages after a failover. If both have the same start time it stays: the master has lost it in a crash.
  */
@@ -147,6 +147,7 @@ static void write_change(void *arg, struct jw *w, const struct change_mark *mark
         jw_ki64(w, "start", e->start_ms);
     if (e->by_operator)
         jw_kbool(w, "byOperator", true);
+    offset_write_resets(w, STR_LIT("resets"), e);
     jw_end_object(w);
 }
 
@@ -184,6 +185,11 @@ void offset_reached(struct offset_manager *m, const struct change_page *theirs)
 bool offset_are_masters(const struct offset_manager *m)
 {
     return atomic_load(&m->masters);
+}
+
+bool offset_were_copied(const struct offset_manager *m)
+{
+    return atomic_load(&m->copied) || offset_are_masters(m);
 }
 
 /* ---- offsets that the master lacks ---- */
@@ -258,4 +264,5 @@ static void drop_if_lacking(void *m, struct shard *s, struct offset_entry *e)
 void offset_end_copy(struct offset_manager *m)
 {
     offset_each_entry(m, drop_if_lacking, m);
+    atomic_store(&m->copied, true);
 }

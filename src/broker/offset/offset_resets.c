@@ -1,85 +1,65 @@
-/* Resets that wait for a consumer's next pull: those of operators, and those after a queue has lost its end. */
-#include "broker/offset/consumer_offset_int.h"
+#include "broker/offset/offset_resets.h"
 
 #include "base/log.h"
+#include "broker/offset/consumer_offset_int.h"
 #include "os/clock.h"
 
-/* Time for which a reset after a power failure waits for the consumer's next pull. Every running consumer pulls within
- * it. */
-enum { LOST_MS = 300000 };
+enum {
+    LIMIT_MS = 300000, /* every running consumer pulls within this time */
+    /* Programs that keep their own offsets may never obey, and Java's broker tells them only once. */
+    TOLD_MOST = 16,
+};
 
-static void mark_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t offset)
+static const struct pending_reset no_reset = {RESET_NONE};
+static const char *const names[] = {[RESET_TO] = "to", [RESET_LIMIT] = "limit"};
+
+static void set_reset(struct offset_manager *m, struct offset_locked at, struct pending_reset to)
+{
+    struct offset_queue *q = at.queue;
+    const struct pending_reset old = offset_reset_of(q);
+    if (old.kind == to.kind && old.offset == to.offset)
+        return;
+    atomic_fetch_add(&m->resets, (to.kind != RESET_NONE) - (old.kind != RESET_NONE));
+    q->reset_kind = to.kind;
+    q->reset_offset = to.offset;
+    q->told = 0;
+    if (q->committed != NONE && change_order_add(&at.shard->order, &at.entry->mark))
+        atomic_fetch_add(&m->changes, 1);
+}
+
+/* ---- setting ---- */
+
+static void reset_to(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t offset)
 {
     const struct offset_locked at = offset_lock_queue(m, group, topic, queue_id, true);
-    const bool is_new = at.queue && at.queue->reset == NONE;
-    if (at.queue)
-        at.queue->reset = offset;
+    if (at.queue) {
+        set_reset(m, at, (struct pending_reset){RESET_TO, offset});
+        at.queue->told = 0; /* also if the same reset is pending */
+    }
     offset_unlock(&at);
-    if (is_new)
-        atomic_fetch_add(&m->resets, 1);
     atomic_fetch_add(&m->rewinds, 1);
 }
 
 void offset_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t offset)
 {
     offset_commit(m, group, topic, queue_id, offset);
-    mark_reset(m, group, topic, queue_id, offset);
+    reset_to(m, group, topic, queue_id, offset);
 }
 
 void offset_start_over(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id)
 {
-    mark_reset(m, group, topic, queue_id, 0);
+    reset_to(m, group, topic, queue_id, 0);
 }
 
 void offset_limit_first(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t offset)
 {
     const struct offset_locked at = offset_lock_queue(m, group, topic, queue_id, true);
-    if (at.queue && at.queue->committed == NONE && at.queue->reset <= NONE) {
-        atomic_fetch_add(&m->resets, at.queue->reset == NONE);
-        at.queue->reset = LOST - offset;
-    }
+    if (at.queue && at.queue->committed == NONE && at.queue->reset_kind != RESET_TO)
+        set_reset(m, at, (struct pending_reset){RESET_LIMIT, offset});
     offset_unlock(&at);
 }
 
-/* Returns what a stored reset means for a consumer at offset `at`. */
-static struct pending_reset reset_of(int64_t reset, int64_t at)
-{
-    int64_t end = LOST - reset;
-    return (struct pending_reset){reset > LOST ? reset : at > end ? end : NONE, reset <= LOST};
-}
-
-struct pending_reset offset_see_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id,
-                                      int64_t at)
-{
-    const struct offset_locked locked = offset_lock_queue(m, group, topic, queue_id, false);
-    const int64_t reset = locked.queue ? locked.queue->reset : NONE;
-    offset_unlock(&locked);
-    return reset_of(reset, at);
-}
-
-struct pending_reset offset_take_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id,
-                                       int64_t at)
-{
-    const struct offset_locked locked = offset_lock_queue(m, group, topic, queue_id, false);
-    struct offset_queue *q = locked.queue;
-    const struct pending_reset reset = reset_of(q ? q->reset : NONE, at);
-    /* The limit of a first pull stays until a pull obeys it, as the response may get lost. */
-    if (q && q->reset != NONE && !(reset.is_loss && reset.offset != NONE && q->committed == NONE)) {
-        q->reset = NONE;
-        atomic_fetch_sub(&m->resets, 1);
-    }
-    offset_unlock(&locked);
-    return reset;
-}
-
-bool offset_has_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t to)
-{
-    if (!offset_any_reset(m))
-        return false;
-    const struct pending_reset reset = offset_see_reset(m, group, topic, queue_id, to);
-    bool only_limits_first = reset.is_loss && offset_query(m, group, topic, queue_id) == NONE;
-    return reset.offset != NONE && reset.offset != to && !only_limits_first;
-}
+/* ---- obeying ---- */
 
 bool offset_any_reset(const struct offset_manager *m)
 {
@@ -91,15 +71,90 @@ uint64_t offset_rewinds(const struct offset_manager *m)
     return atomic_load(&m->rewinds);
 }
 
-/* ---- after a loss ---- */
-
-static void set_lost(struct offset_manager *m, struct offset_queue *q, int64_t to)
+/* Returns no queue if that has no reset. */
+static struct offset_locked lock_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id)
 {
-    if (q->reset == to)
-        return;
-    atomic_fetch_add(&m->resets, (to != NONE) - (q->reset != NONE));
-    q->reset = to;
+    struct offset_locked at = {0};
+    if (offset_any_reset(m))
+        at = offset_lock_queue(m, group, topic, queue_id, false);
+    if (at.queue && at.queue->reset_kind == RESET_NONE)
+        at.queue = NULL;
+    return at;
 }
+
+struct pending_reset offset_see_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id)
+{
+    const struct offset_locked at = lock_reset(m, group, topic, queue_id);
+    const struct pending_reset reset = at.queue ? offset_reset_of(at.queue) : no_reset;
+    offset_unlock(&at);
+    return reset;
+}
+
+bool offset_has_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t to)
+{
+    const struct offset_locked at = lock_reset(m, group, topic, queue_id);
+    const bool has = at.queue && offset_reset_forbids(at.queue, to);
+    offset_unlock(&at);
+    return has;
+}
+
+bool offset_take_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t *offset)
+{
+    const struct offset_locked at = lock_reset(m, group, topic, queue_id);
+    const struct offset_queue *q = at.queue;
+    const bool moves = q && (q->reset_kind == RESET_TO || *offset > q->reset_offset);
+    if (moves)
+        *offset = q->reset_offset;
+    if (q)
+        set_reset(m, at, no_reset);
+    offset_unlock(&at);
+    return moves;
+}
+
+void offset_drop_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id)
+{
+    offset_take_reset(m, group, topic, queue_id, &(int64_t){0});
+}
+
+/* A consumer at the new offset may still have earlier messages, whose offset it would commit later. */
+static bool obeys(const struct offset_queue *q, const struct reset_pull *p)
+{
+    if (q->reset_kind == RESET_LIMIT)
+        return p->offset <= q->reset_offset;
+    if (p->offset != q->reset_offset)
+        return false;
+    return p->offset == 0 || (p->backlog == BACKLOG_UNKNOWN ? q->told > 0 : p->backlog == BACKLOG_NONE);
+}
+
+static struct pending_reset reset_for_pull(struct offset_manager *m, struct offset_locked at,
+                                           const struct reset_pull *p)
+{
+    struct offset_queue *q = at.queue;
+    const bool is_obeyed = obeys(q, p);
+    if (!is_obeyed && (p->has_waited || q->told < TOLD_MOST)) {
+        q->told += q->told == 0 || !p->has_waited;
+        return offset_reset_of(q);
+    }
+    if (!is_obeyed)
+        LOG_LIMITED(LOG_WARN, "broker",
+                    "group %.*s ignores its reset to offset %lld of topic %.*s queue %d, and goes on at %lld",
+                    STR_ARG(offset_entry_group(at.entry)), (long long)q->reset_offset,
+                    STR_ARG(offset_entry_topic(at.entry)), q->queue_id, (long long)p->offset);
+    if (!p->has_waited)
+        set_reset(m, at, no_reset);
+    return no_reset;
+}
+
+struct pending_reset offset_reset_for_pull(struct offset_manager *m, struct str group, struct str topic,
+                                           int32_t queue_id, const struct reset_pull *p)
+{
+    const struct offset_locked at = lock_reset(m, group, topic, queue_id);
+    const struct pending_reset reset = at.queue ? reset_for_pull(m, at, p) : no_reset;
+    offset_unlock(&at);
+    return reset;
+}
+
+/* ---- after a loss ---- */
 
 struct setting_back {
     struct offset_manager *m;
@@ -109,52 +164,124 @@ struct setting_back {
     bool any; /* an offset was changed */
 };
 
+static void set_back_queue(struct setting_back *b, struct offset_locked at, int64_t end)
+{
+    struct offset_queue *q = at.queue;
+    if (q->reset_kind == RESET_NONE && b->lost)
+        set_reset(b->m, at, (struct pending_reset){RESET_LIMIT, end});
+    else if (q->reset_kind != RESET_NONE && q->reset_offset > end)
+        set_reset(b->m, at, (struct pending_reset){q->reset_kind, end});
+    if (q->committed <= end)
+        return;
+    LOG_LIMITED(LOG_WARN, "broker",
+                "group %.*s had consumed topic %.*s queue %d up to %lld, but the queue ends at %lld: continuing there",
+                STR_ARG(offset_entry_group(at.entry)), STR_ARG(offset_entry_topic(at.entry)), q->queue_id,
+                (long long)q->committed, (long long)end);
+    q->committed = end;
+    change_order_add(&at.shard->order, &at.entry->mark);
+    b->any = true;
+}
+
 static void set_back_entry(void *arg, struct shard *s, struct offset_entry *e)
 {
     struct setting_back *b = arg;
-    bool changed = false;
-    for (size_t i = 0; i < e->count; i++) {
-        struct offset_queue *q = &e->queues[i];
-        int64_t max = q->committed != NONE ? b->end(b->arg, offset_entry_topic(e), q->queue_id) : NONE;
-        if (q->reset <= NONE)
-            set_lost(b->m, q, b->lost && max >= 0 ? LOST - max : NONE);
-        else if (max >= 0 && q->reset > max) /* or it would move the consumer beyond the end again */
-            q->reset = max;
-        if (max < 0 || q->committed <= max)
-            continue;
-        LOG_LIMITED(
-            LOG_WARN, "broker",
-            "group %.*s had consumed topic %.*s queue %d up to %lld, but the queue ends at %lld: continuing there",
-            STR_ARG(offset_entry_group(e)), STR_ARG(offset_entry_topic(e)), q->queue_id, (long long)q->committed,
-            (long long)max);
-        q->committed = max;
-        changed = true;
+    for (struct offset_queue *q = e->queues; q < e->queues + e->count; q++) {
+        int64_t end = q->committed != NONE ? b->end(b->arg, offset_entry_topic(e), q->queue_id) : NONE;
+        if (end != NONE)
+            set_back_queue(b, (struct offset_locked){s, e, q}, end);
     }
-    if (changed)
-        change_order_add(&s->order, &e->mark);
-    b->any |= changed;
 }
 
 void offset_set_back(struct offset_manager *m, bool lost, int64_t (*end)(void *arg, struct str topic, int32_t queue_id),
                      void *arg)
 {
     struct setting_back b = {m, lost, end, arg, false};
-    atomic_store(&m->lost_until, lost ? clock_mono_ms() + LOST_MS : 0);
+    if (lost)
+        atomic_store(&m->limits_until, clock_mono_ms() + LIMIT_MS);
     offset_each_entry(m, set_back_entry, &b);
     atomic_fetch_add(&m->rewinds, 1);
     if (b.any)
         offset_count_commit(m);
 }
 
-static void forget_lost(void *m, struct shard *s, struct offset_entry *e)
+static void drop_limits(void *m, struct shard *s, struct offset_entry *e)
 {
-    for (size_t i = 0; i < e->count; i++)
-        if (e->queues[i].reset <= LOST)
-            set_lost(m, &e->queues[i], NONE);
+    for (struct offset_queue *q = e->queues; q < e->queues + e->count; q++)
+        if (q->reset_kind == RESET_LIMIT)
+            set_reset(m, (struct offset_locked){s, e, q}, no_reset);
 }
 
-void offset_forget_lost(struct offset_manager *m)
+void offset_expire_limits(struct offset_manager *m, int64_t now_ms)
 {
-    if (atomic_exchange(&m->lost_until, 0))
-        offset_each_entry(m, forget_lost, m);
+    int64_t until = atomic_load(&m->limits_until);
+    if (until && now_ms >= until && atomic_compare_exchange_strong(&m->limits_until, &until, 0))
+        offset_each_entry(m, drop_limits, m);
+}
+
+/* ---- in files and pages ---- */
+
+static bool is_saved(const struct offset_queue *q)
+{
+    return q->reset_kind != RESET_NONE && q->committed != NONE;
+}
+
+void offset_write_resets(struct jw *w, struct str key, const struct offset_entry *e)
+{
+    bool any = false;
+    for (const struct offset_queue *q = e->queues; q < e->queues + e->count; q++) {
+        if (!is_saved(q))
+            continue;
+        if (!any) {
+            jw_key(w, key);
+            jw_begin_object(w);
+        }
+        any = true;
+        jw_key_i64(w, q->queue_id, true);
+        jw_begin_object(w);
+        jw_ki64(w, names[q->reset_kind], q->reset_offset);
+        jw_end_object(w);
+    }
+    if (any)
+        jw_end_object(w);
+}
+
+static struct pending_reset read_reset(const struct json *member)
+{
+    for (enum reset_kind kind = RESET_TO; kind <= RESET_LIMIT; kind++)
+        if (json_i64(member, names[kind], NONE) >= 0)
+            return (struct pending_reset){kind, json_i64(member, names[kind], NONE)};
+    return no_reset;
+}
+
+/* Both lists are sorted by queue. */
+static void drop_unlisted(struct offset_manager *m, struct str group, struct str topic, const struct json *resets)
+{
+    struct offset_entry *e = NULL;
+    struct shard *s = offset_lock_entry(m, group, topic, false, &e);
+    const struct json *next = resets ? resets->first : NULL;
+    for (size_t i = 0; e && i < e->count; i++) {
+        while (next && json_int(next->key, NONE) < e->queues[i].queue_id)
+            next = next->next;
+        if (next == NULL || json_int(next->key, NONE) != e->queues[i].queue_id)
+            set_reset(m, (struct offset_locked){s, e, &e->queues[i]}, no_reset);
+    }
+    offset_unlock(&(struct offset_locked){s});
+}
+
+void offset_copy_resets(struct offset_manager *m, struct str key, const struct json *resets)
+{
+    struct str topic, group;
+    resets = resets && resets->kind == JSON_OBJECT ? resets : NULL;
+    if ((resets == NULL && !offset_any_reset(m)) || !msg_split_topic_group(key, &topic, &group))
+        return;
+    drop_unlisted(m, group, topic, resets);
+    JSON_EACH(member, resets) {
+        const struct pending_reset reset = read_reset(member);
+        const struct offset_locked at = offset_lock_queue(m, group, topic, (int32_t)json_int(member->key, NONE), true);
+        if (at.queue && reset.kind == RESET_LIMIT && at.queue->reset_kind != RESET_LIMIT)
+            atomic_store(&m->limits_until, clock_mono_ms() + LIMIT_MS);
+        if (at.queue)
+            set_reset(m, at, reset);
+        offset_unlock(&at);
+    }
 }

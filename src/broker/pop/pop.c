@@ -116,12 +116,9 @@ static int64_t start_offset(struct broker *b, struct pop_op *p, struct pop_group
         pop_again_soon(p);
         return -1;
     }
-    if (offset_any_reset(b->offsets)) {
-        int64_t reset = offset_take_reset(b->offsets, g->group, g->topic, pq->id, offset).offset;
-        if (reset >= 0) {
-            begin_at(b, pq, reset);
-            return reset;
-        }
+    if (offset_take_reset(b->offsets, g->group, g->topic, pq->id, &offset)) {
+        begin_at(b, pq, offset);
+        return offset;
     }
     if (!p->order) {
         if (pq->pending && pop_is_outdated(b, pq))

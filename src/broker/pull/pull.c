@@ -5,6 +5,7 @@
  *
  *   state     waits for
  *   start     the disk or the replicas to have its group's first offset (loop/start_records.c)
+ *   master    a moment, on a replica that must not serve it. Then the client is sent to the master
  *   barrier   its group to consume earlier messages on another broker (loop/queue_turns.c)
  *   held      a rule of its group, such as consume.rate (loop/read_hold.c). When its time is up, it has found nothing
  *   behind    time of the event loop, if the pull is far from the queue's end (loop/catch_up.c)
@@ -45,6 +46,7 @@ enum {
 };
 
 static void run_pull(struct pull_op *op);
+static bool is_left_to_master(struct pull_op *op);
 
 /* ---- pulls that wait ---- */
 
@@ -59,7 +61,7 @@ static void run_again(struct queue_read *q)
     struct pull_op *op = LIST_ENTRY(q, struct pull_op, read);
     if (q->timed_out)
         op->hold_ms = 0;
-    if (!pull_tell_reset(op, NULL) && !pull_tell_to_ask(op))
+    if (!is_left_to_master(op) && !pull_tell_reset(op, NULL) && !pull_tell_to_ask(op))
         run_pull(op);
 }
 
@@ -202,6 +204,21 @@ static bool may_be_ordered(const struct broker *b, struct str group)
     return broker_is_slave(b) || lock_maybe_held(b->locks, group);
 }
 
+/* Treats the pull as one at the end of its queue, which waits at most hold_ms. */
+static void find_nothing(struct pull_op *op, int32_t hold_ms)
+{
+    const struct get_result none = {.status = GET_OFFSET_OVERFLOW_ONE,
+                                    .next_offset = op->offset,
+                                    .min_offset = cq_min(op->queue),
+                                    .max_offset = cq_max(op->queue)};
+    int32_t own_ms = op->hold_ms;
+    op->hold_ms = hold_ms;
+    bool waits = hold(op, &none, cq_next(op->queue));
+    op->hold_ms = own_ms;
+    if (!waits)
+        pull_not_found(op, &none);
+}
+
 /* Lets the pull wait if its group consumes in order and still has to consume earlier messages on another broker. Pulls
  * of admin tools do not wait, since these only display messages. */
 static bool waits_for_barrier(struct pull_op *op)
@@ -216,18 +233,27 @@ static bool waits_for_barrier(struct pull_op *op)
             op->read.max_count = (uint32_t)(until - op->offset);
         return false;
     }
-    const struct get_result none = {.status = GET_OFFSET_OVERFLOW_ONE,
-                                    .next_offset = op->offset,
-                                    .min_offset = cq_min(op->queue),
-                                    .max_offset = cq_max(op->queue)};
     /* The other broker may not have been asked yet, so even a pull that is not to wait gives it time to respond. */
-    int32_t hold_ms = op->hold_ms;
-    if (hold_ms == 0 && !op->read.timed_out)
-        op->hold_ms = BARRIER_MS;
-    bool waits = hold(op, &none, cq_next(op->queue));
-    op->hold_ms = hold_ms;
-    if (!waits)
-        pull_not_found(op, &none);
+    find_nothing(op, op->hold_ms == 0 && !op->read.timed_out ? BARRIER_MS : op->hold_ms);
+    return true;
+}
+
+/* A reset acts once, so the master tells it, if there is one. A replica that may have lost the end of its log does not
+ * know before it has the master's offsets whether the master has lost it too, and sets consumers back. */
+static bool is_left_to_master(struct pull_op *op)
+{
+    struct broker *b = op->read.bl->broker;
+    op->needs_master = false;
+    if (!atomic_load_explicit(&b->follows, memory_order_relaxed) || !broker_is_slave(b) || is_of_tool(op))
+        return false;
+    if (!offset_were_copied(b->offsets) && (store_lost_power(b->store) || store_is_copy(b->store)))
+        op->needs_master = true;
+    else if (b->conf->useServerSideResetOffset)
+        op->needs_master =
+            offset_see_reset(b->offsets, op->group->name, op->topic->name, cq_id(op->queue)).kind != RESET_NONE;
+    if (!op->needs_master)
+        return false;
+    find_nothing(op, op->hold_ms < RETURN_MS ? op->hold_ms : RETURN_MS);
     return true;
 }
 
@@ -285,7 +311,10 @@ bool pull_start(struct broker_loop *bl, const struct caller *c, const struct pul
     uint32_t rights = consume_rights(bl->broker);
     if (!consume_may(bl->broker, c, MAY_SUB, a->topic, a->group, no) || !pull_check(bl, a, op, no))
         return false;
-    if (pull_awaits_start(op, a) || pull_tell_reset(op, a))
+    queue_read_init(&op->read, &pull_read_ops);
+    op->read.rights = rights;
+    op->read.conn = c->conn;
+    if (is_left_to_master(op) || pull_awaits_start(op, a) || pull_tell_reset(op, a))
         return true;
     if (a->commit && op->segment.at == NULL) {
         discard_before_commit(bl->broker, a->group, op->topic->name, a->queue.id, op->queue, a->commit_offset);
@@ -295,9 +324,6 @@ bool pull_start(struct broker_loop *bl, const struct caller *c, const struct pul
     } else if (!a->peeks) {
         pull_note_begin(op, a->lite);
     }
-    queue_read_init(&op->read, &pull_read_ops);
-    op->read.rights = rights;
-    op->read.conn = c->conn;
     run_pull(op);
     return true;
 }

@@ -107,7 +107,8 @@ struct pull_op {
     int filter_reads; /* number of reads after which the filter had selected nothing */
     /* other brokers wait until this group has committed its offset here, so the client should pull again soon */
     bool commits;
-    bool peeks; /* as in pull_args */
+    bool peeks;        /* as in pull_args */
+    bool needs_master; /* this replica must not serve it */
 };
 
 /* Finds the segment that contains the offset, in a queue for which queue_owner has found a mapping. */

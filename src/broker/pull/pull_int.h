@@ -24,8 +24,8 @@ extern const struct pull_face pull_segment_face;
 void pull_found(struct pull_op *op, const struct get_result *get);
 void pull_not_found(struct pull_op *op, const struct get_result *get);
 void pull_drop(struct pull_op *op); /* ends the pull without a result, because the client no longer waits */
-/* Ends the pull if the group's offset was reset: the client gets the new offset. a: arguments of a new pull, which also
- * removes the reset; NULL if the pull has waited. Returns false if there was no reset. */
+/* Ends the pull if the group's offset was reset: the client gets the new offset. a: arguments of a new pull; NULL if
+ * the pull has waited. Returns false if there was no reset. */
 bool pull_tell_reset(struct pull_op *op, const struct pull_args *a);
 void pull_tell_to_repeat(struct pull_op *op);
 /* Ends the pull if the queue has moved to another broker or permissions have changed while it waited. The client then

@@ -27,7 +27,7 @@ static int64_t suggest_broker(const struct pull_op *op, const struct get_result 
 {
     const struct broker *b = op->read.bl->broker;
     const uint8_t *first = r->status == GET_FOUND ? r->ranges[0].map : NULL;
-    if (!b->conf->slaveReadEnable)
+    if (!b->conf->slaveReadEnable || op->needs_master)
         return 0;
     /* Messages of a compaction topic have offsets in the compaction log, which do not tell their age. */
     bool slow = first && !atomic_load_explicit(&op->topic->compacted, memory_order_relaxed) &&
@@ -127,25 +127,33 @@ void pull_not_found(struct pull_op *op, const struct get_result *get)
     finish_pull(op, &r);
 }
 
-/* Tells the client of a reset, unless the pull begins at the new offset and its consumer has no earlier messages left,
- * whose offset it would commit later. A pull that has waited may belong to a consumer that has lost the queue since: so
- * the reset stays for the next new pull. */
 bool pull_tell_reset(struct pull_op *op, const struct pull_args *a)
 {
     struct broker *b = op->read.bl->broker;
-    if (op->peeks || !b->conf->useServerSideResetOffset || !offset_any_reset(b->offsets))
+    struct str group = op->group->name, topic = op->topic->name;
+    if (op->peeks || !offset_any_reset(b->offsets))
         return false;
-    struct pending_reset reset = (a ? offset_take_reset : offset_see_reset)(
-        b->offsets, op->group->name, op->topic->name, cq_id(op->queue), op->first_offset);
-    bool begins = reset.offset == 0 || (a && a->commit && a->commit_offset == a->offset);
-    if (reset.offset < 0 || (reset.offset == op->first_offset && begins))
+    if (!b->conf->useServerSideResetOffset) { /* it would count when the key is set, long after the group has gone on */
+        offset_drop_reset(b->offsets, group, topic, cq_id(op->queue));
         return false;
+    }
+    struct reset_pull pull = {.offset = op->first_offset, .has_waited = a == NULL};
+    if (a && a->commit)
+        pull.backlog = a->commit_offset == a->offset ? BACKLOG_NONE : BACKLOG_SOME;
+    const struct pending_reset reset = offset_reset_for_pull(b->offsets, group, topic, cq_id(op->queue), &pull);
+    if (reset.kind == RESET_NONE) {
+        /* If this pull got messages, the reset would set the next one back. */
+        bool stays = pull.has_waited && offset_see_reset(b->offsets, group, topic, cq_id(op->queue)).kind != RESET_NONE;
+        if (stays)
+            pull_tell_to_repeat(op);
+        return stays;
+    }
     /* Without an offset the group has not begun here: offset_limit_first. */
-    reset.is_loss &= offset_query(b->offsets, op->group->name, op->topic->name, cq_id(op->queue)) >= 0;
+    bool is_loss = reset.kind == RESET_LIMIT && offset_query(b->offsets, group, topic, cq_id(op->queue)) >= 0;
     const struct pull_result r = {
         .status = PULL_OFFSET_RESET,
         .reason = "OFFSET_RESET",
-        .next_offset = reset.is_loss ? after_loss(op, a, reset.offset) : reset.offset,
+        .next_offset = is_loss ? after_loss(op, a, reset.offset) : reset.offset,
         .min_offset = cq_min(op->queue),
         .max_offset = cq_max(op->queue),
     };

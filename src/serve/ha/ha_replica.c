@@ -481,6 +481,7 @@ static void follow(struct ha_replica *r, const char *address)
         r->complained &= !going;
         began = going ? clock_mono_ms() : 0;
         atomic_store(&r->copies, going);
+        broker_follows(r->broker, going);
     }
     if (began && r->events.copies)
         r->events.copies(r->events.arg);
@@ -501,6 +502,7 @@ static void follow(struct ha_replica *r, const char *address)
     }
     digest_follow(r->broker, NULL);
     atomic_store(&r->copies, false);
+    broker_follows(r->broker, false);
     tell(r, going || atomic_load(&r->moved) || repeater_stopping(&r->thread) ? NULL : &err);
     /* No warning while the group changes its master, as failures are expected then. */
     going |= atomic_load(&r->moved) || atomic_load(&r->again_ms) < AGAIN_MS;

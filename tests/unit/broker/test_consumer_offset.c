@@ -84,65 +84,6 @@ static void test_pull_offsets(void **state)
     assert_int_equal(offset_query_pull(m, G, T, 0), 5);
 }
 
-static void test_reset(void **state)
-{
-    offset_commit(m, G, T, 1, 50);
-    assert_false(offset_any_reset(m));
-    offset_reset(m, G, T, 1, 10);
-    assert_true(offset_any_reset(m));
-    assert_true(offset_has_reset(m, G, T, 1, 0));
-    assert_false(offset_has_reset(m, G, T, 0, 0));
-    assert_int_equal(offset_query(m, G, T, 1), 10);
-    offset_reset(m, G, T, 1, 12);
-    assert_int_equal(offset_take_reset(m, G, T, 1, 50).offset, 12);
-    assert_int_equal(offset_take_reset(m, G, T, 1, 50).offset, -1);
-    assert_false(offset_any_reset(m));
-    offset_reset(m, G, T, 2, 1);
-    offset_delete_group(m, G);
-    assert_false(offset_any_reset(m));
-}
-
-static int64_t end_at_100(void *arg, struct str topic, int32_t queue_id)
-{
-    return 100;
-}
-
-static void test_first_pull_is_limited_until_it_obeys(void **state)
-{
-    const struct str topic = STR_LIT("T");
-    offset_limit_first(m, G, topic, 0, 6);
-    for (int i = 0; i < 2; i++)
-        assert_int_equal(offset_take_reset(m, G, topic, 0, 16).offset, 6);
-    assert_int_equal(offset_take_reset(m, G, topic, 0, 6).offset, -1);
-    assert_false(offset_any_reset(m));
-}
-
-/* Who is not further than the queue was goes on; the others must not skip what came since. */
-static void test_loss_of_power(void **state)
-{
-    for (int q = 0; q < 4; q++)
-        offset_commit(m, G, T, q, q == 0 ? 0 : 105);
-    offset_reset(m, G, T, 3, 7);
-    offset_set_back(m, true, end_at_100, NULL);
-    assert_int_equal(offset_query(m, G, T, 0), 0);
-    assert_int_equal(offset_query(m, G, T, 1), 100);
-    assert_true(offset_has_reset(m, G, T, 1, 101));
-    assert_false(offset_has_reset(m, G, T, 1, 100));
-    assert_int_equal(offset_take_reset(m, G, T, 0, 105).offset, 100);
-    assert_int_equal(offset_take_reset(m, G, T, 0, 105).offset, -1);
-    assert_int_equal(offset_take_reset(m, G, T, 1, 100).offset, -1);
-    assert_int_equal(offset_take_reset(m, G, T, 1, 105).offset, -1); /* it has gone on from 100 */
-    offset_forget_lost(m);
-    assert_int_equal(offset_take_reset(m, G, T, 2, 105).offset, -1);
-    assert_int_equal(offset_take_reset(m, G, T, 3, 105).offset, 7);
-    assert_false(offset_any_reset(m));
-    offset_set_back(m, false, end_at_100, NULL);
-    assert_false(offset_any_reset(m));
-    offset_reset(m, G, T, 3, 120);
-    offset_set_back(m, false, end_at_100, NULL);
-    assert_int_equal(offset_take_reset(m, G, T, 3, 0).offset, 100);
-}
-
 static int64_t sum;
 static void add(void *arg, int32_t queue_id, int64_t offset)
 {
@@ -494,9 +435,6 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_changes_that_the_disk_refuses, start, finish),
         cmocka_unit_test_setup_teardown(test_deleting_from_a_large_table, start, finish),
         cmocka_unit_test_setup_teardown(test_pull_offsets, start, finish),
-        cmocka_unit_test_setup_teardown(test_reset, start, finish),
-        cmocka_unit_test_setup_teardown(test_first_pull_is_limited_until_it_obeys, start, finish),
-        cmocka_unit_test_setup_teardown(test_loss_of_power, start, finish),
         cmocka_unit_test_setup_teardown(test_several, start, finish),
         cmocka_unit_test_setup_teardown(test_a_copy_deletes_what_the_master_lacks, start, finish),
         cmocka_unit_test_setup_teardown(test_load_javas_file, start, finish),

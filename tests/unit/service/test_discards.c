@@ -217,7 +217,8 @@ static void a_reset_skips_messages_until_another_one_returns_to_them(void **stat
     assert_int_equal(balance().consumed, 2);
     reset(6);
     commit(6);
-    assert_int_equal(offset_take_reset(bare.b->offsets, G, T, 0, 6).offset, 6);
+    assert_int_equal(offset_see_reset(bare.b->offsets, G, T, 0).offset, 6);
+    offset_drop_reset(bare.b->offsets, G, T, 0);
     commit(10);
     assert_int_equal(balance().discarded, 4);
     assert_int_equal(balance().consumed, 6);

@@ -810,7 +810,7 @@ static void reset_base(void)
     const struct reset_args reset = {.group = STR_LIT("base"), .topic = T, .offset = -1, .queue_id = -1};
     if (!offsets_reset(bare.b, &bare_caller, &reset, &a, &queues, &n, &no))
         fail_msg("%s", no.text);
-    offset_take_reset(bare.b->offsets, reset.group, T, 0, 0); /* as its next pull would */
+    offset_drop_reset(bare.b->offsets, reset.group, T, 0); /* as its next pull would */
     arena_free(&a);
 }
 

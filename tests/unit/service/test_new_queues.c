@@ -131,8 +131,8 @@ static int64_t begin_of(const char *group, int64_t chosen)
 {
     int64_t offset = told(group);
     if (offset == CHOOSES)
-        offset = offset_take_reset(bare.b->offsets, str_from(group), T, 0, chosen).offset;
-    return offset < 0 ? chosen : offset;
+        offset_take_reset(bare.b->offsets, str_from(group), T, 0, &chosen);
+    return offset == CHOOSES ? chosen : offset;
 }
 
 static void a_group_gets_what_was_stored_since_it_began_elsewhere(void **state)

@@ -334,6 +334,22 @@ static void a_reset_is_told_once(void **state)
     expect(&next, PULL_FOUND, "FOUND", 3);
 }
 
+/* Otherwise the consumer would get the new message, and then be set back to it. */
+static void a_pull_that_has_waited_at_the_new_offset_is_repeated(void **state)
+{
+    struct topic *t = bare_topic("T");
+    struct waiter w = waiting(0, PATIENCE_MS * 2), again = of_queue(0), next = of_queue(1);
+    on_loop(start, &w);
+    offset_reset(bare.b->offsets, STR_LIT("g"), STR_LIT("T"), 0, 0);
+    bare_put(t, "m", "");
+    TURN_UNTIL(w.done);
+    expect(&w, PULL_RETRY_IMMEDIATELY, "NO_MATCHED_MESSAGE", 0);
+    on_loop(start, &again);
+    expect(&again, PULL_FOUND, "FOUND", 1);
+    on_loop(start, &next);
+    expect(&next, PULL_NOT_FOUND, "OFFSET_OVERFLOW_ONE", 1);
+}
+
 static int64_t end_at_2(void *arg, struct str topic, int32_t queue_id)
 {
     return 2;
@@ -605,6 +621,7 @@ int main(void)
         cmocka_unit_test(who_loses_the_right_to_read_while_it_waits_gets_nothing),
         cmocka_unit_test(a_reset_may_be_the_last_request),
         TEST(a_reset_is_told_once),
+        TEST(a_pull_that_has_waited_at_the_new_offset_is_repeated),
         TEST(a_consumer_beyond_a_lost_end_gets_again_what_it_has_not_consumed),
         TEST(a_push_consumer_beyond_the_end_skips_nothing),
         TEST(a_reset_counts_messages_that_are_still_hidden),

@@ -1,0 +1,62 @@
+/*
+ * A running consumer has its own offset, so changing the committed one does not move it. A reset is pending until a pull
+ * obeys it: every other pull is told the new offset, and commits that contradict it are ignored. So a lost response or a
+ * second pull in flight cannot undo it.
+ *
+ * A pending reset is part of its queue's offset, and is saved, replicated and deleted with it. In a queue without a
+ * committed offset it is only in memory. Threads: any.
+ */
+#ifndef CROCKET_BROKER_OFFSET_OFFSET_RESETS_H
+#define CROCKET_BROKER_OFFSET_OFFSET_RESETS_H
+
+#include "base/json/json.h"
+
+struct offset_manager;
+
+enum reset_kind {
+    RESET_NONE,
+    RESET_TO,    /* the consumer continues at the offset */
+    RESET_LIMIT, /* only one that is beyond the offset goes back: it has not had the messages that are there now */
+};
+
+struct pending_reset {
+    enum reset_kind kind;
+    int64_t offset;
+};
+
+/* Commits the offset on behalf of an operator, and moves the consumer there. */
+void offset_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t offset);
+/* For a deleted topic: if it is created again, its consumers begin with the first message. */
+void offset_start_over(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id);
+/* For a group without an offset: its next pull must not begin beyond this one. */
+void offset_limit_first(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t offset);
+/* Moves each committed offset and reset that is beyond the end of its queue back to that end. `end` returns -1 for an
+ * unknown queue, and is called under a lock of the manager.
+ *
+ * lost: the log may have lost messages that running consumers had received. The present ends then become limits. */
+void offset_set_back(struct offset_manager *m, bool lost, int64_t (*end)(void *arg, struct str topic, int32_t queue_id),
+                     void *arg);
+/* Removes those limits after some minutes: a consumer that has not pulled by then asks for its offset first. */
+void offset_expire_limits(struct offset_manager *m, int64_t now_ms);
+
+struct reset_pull {
+    int64_t offset;
+    /* whether the consumer has fetched messages that it has not consumed; known if the pull commits an offset */
+    enum { BACKLOG_UNKNOWN, BACKLOG_NONE, BACKLOG_SOME } backlog;
+    bool has_waited; /* its consumer may have lost the queue meanwhile, so it ends no reset */
+};
+/* Returns the reset that the pull has to be told. One that it obeys ends. */
+struct pending_reset offset_reset_for_pull(struct offset_manager *m, struct str group, struct str topic,
+                                           int32_t queue_id, const struct reset_pull *p);
+/* For pops, whose offset only the broker has: ends the reset. Returns whether the group begins anew at *offset. */
+bool offset_take_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t *offset);
+void offset_drop_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id);
+struct pending_reset offset_see_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id);
+/* Returns whether a pending reset forbids to commit the offset `to`. */
+bool offset_has_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t to);
+bool offset_any_reset(const struct offset_manager *m); /* cheap */
+
+/* Replaces the resets of "TOPIC@GROUP" by those of a file or a master: {"QUEUE":{"to"|"limit":OFFSET}}, or NULL. */
+void offset_copy_resets(struct offset_manager *m, struct str key, const struct json *resets);
+
+#endif
