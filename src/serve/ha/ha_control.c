@@ -1,6 +1,5 @@
 /*
- * Connects a broker to its controllers. One thread asks the leading controller, and one thread for each controller
- * sends heartbeats.
+ * Connects a broker to its controllers. One thread asks the leading controller; ha_beats.c sends the heartbeats.
  *
  *  1. The broker reads its id from the identity file or gets one, and registers. Then it starts to send heartbeats. A
  *     member of a DLedger group also gets the group's name.
@@ -10,21 +9,15 @@
  *  4. A master compares the in-sync set with the offsets of its replicas, and asks the controller to change the set
  *     when they differ.
  *
- * Heartbeats also report how fast and how healthy this broker is (model/pace.h, model/health.h), and the leading
- * controller responds with the ids of those that are slow or cannot write.
- *
  * If no controller answers, the broker tries again; a master then needs its replicas to keep its lease. If the answer to
  * a change of the in-sync set is lost, it is unknown whether the controller made the change: until the next answer,
  * messages need the acknowledgement of the members of both sets.
  */
-#include "serve/ha/ha_control.h"
+#include "serve/ha/ha_control_int.h"
 
 #include "base/log.h"
-#include "client/peers.h"
 #include "os/clock.h"
 #include "os/host.h"
-#include "os/repeater.h"
-#include "serve/ha/answer_time.h"
 #include "serve/ha/closed_broker.h"
 #include "serve/ha/member.h"
 #include "serve/ha/membership.h"
@@ -35,7 +28,6 @@
 #include <stdlib.h>
 
 enum {
-    CONTROLLERS_MAX = 16,
     AGAIN_MS = 500,
     OUT_OF_SYNC_MS =
         1000,   /* how often a replica that is not in sync asks whether it is now; its health depends on that */
@@ -47,233 +39,8 @@ enum {
     MEMBERS_MS = 100, /* how often a master checks whether the in-sync set has to change */
     FOUNDER_MS = 5000,
     COMPLAIN_MS = 5000,
-    CUT_OFF_MS = 5000, /* longer than an election */
-    LEAVING_MS = 20,   /* how often a stopping master checks whether a replica has taken over */
+    LEAVING_MS = 20, /* how often a stopping master checks whether a replica has taken over */
 };
-
-/* Time after which the controller's word that this broker is slow is outdated. */
-#define SLOW_OLD_NS ((int64_t)10000000000)
-
-/* Heartbeats to one controller. Each controller has its own thread, so that one that hangs does not delay the
- * others. */
-struct beat {
-    struct ha_control *control;
-    char address[128];
-    struct peer *peer; /* connection used only for heartbeats, as controllers identify a broker by its connection */
-    struct repeater thread;
-    atomic_bool heard;
-    _Atomic int64_t answered_ms; /* monotonic time of the last answer */
-    struct answer_time times;
-};
-
-struct ha_control {
-    const struct broker_conf *conf;
-    struct member *broker;
-    struct waker *news;
-    struct membership *membership;
-    char address[96];
-    char *name; /* brokerName that the controllers use for the group */
-    struct rmq_self self;
-    struct peers *peers;
-    struct peer *peer;
-    struct repeater thread;
-    atomic_bool leaving, asked; /* asked: ha_control_look has requested the state of the group */
-    atomic_bool registers;      /* the broker has to register again (ha_control_register) */
-    bool entered, leads; /* whether this broker was registered, and whether it was the master, at the last check */
-    struct beat beats[CONTROLLERS_MAX];
-    /* Number of used entries in `beats`; only the control thread changes it, and it never shrinks. */
-    _Atomic size_t n_beats;
-    /* Monotonic times of the last response of a leader to a heartbeat, and to a request. Java's respond only to those. */
-    _Atomic int64_t led_beat_ms, led_request_ms;
-    _Atomic int64_t slow_ns; /* monotonic time when the leading controller last said that this broker is slow */
-    pthread_mutex_t lock;    /* guards the members below, which other threads read and only the control thread writes */
-    int64_t id;
-    struct rmq_group_state now; /* last known state; its strings are in `master` */
-    char master[HA_ADDRESS];
-    int64_t epoch_ms; /* monotonic time when this broker learned of now.master_epoch */
-    bool has_home, told_founder;
-    bool unanswered; /* the answer to a change of the in-sync set was lost */
-    int64_t next_look_ms, entered_ms;
-    int64_t asked_ms;   /* monotonic time before the requests of this round */
-    int64_t failing_ms; /* time since when no controller answers; 0: a controller answers */
-    bool complained;
-    bool told;       /* the broker's own troubles say that the controllers do not answer */
-    int64_t told_ms; /* when the name servers were told (closed_broker.h) */
-};
-
-/* ---- heartbeats ---- */
-
-static int rising(const void *a, const void *b)
-{
-    int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
-    return (x > y) - (x < y);
-}
-
-/* Returns the median of the controllers' answer delays in ms. Most controllers are close and fast, so a high median
- * means that this broker is slow. */
-static int32_t answer_ms(struct ha_control *c)
-{
-    int64_t all[CONTROLLERS_MAX];
-    for (size_t i = 0; i < c->n_beats; i++)
-        all[i] = answer_time_late_us(&c->beats[i].times);
-    qsort(all, c->n_beats, sizeof *all, rising);
-    return c->n_beats ? (int32_t)(all[(c->n_beats - 1) / 2] / 1000) : 0;
-}
-
-static void end_beat(struct beat *b)
-{
-    peers_give(b->control->peers, b->peer, PEER_SILENT);
-    b->peer = NULL;
-}
-
-/* Returns whether the id is in a list such as "1;3;". */
-static bool lists_id(struct str list, int64_t id)
-{
-    struct str one;
-    int64_t found = -1;
-    while (found != id && str_split(&list, ';', &one))
-        found = str_to_i64(one, &found) ? found : -1;
-    return found == id;
-}
-
-static int32_t stalled_epoch(struct ha_control *c)
-{
-    int64_t stalled_ms = c->broker->stalled_ms, long_ago = clock_mono_ms() - REPLICATION_STALLED_MS;
-    pthread_mutex_lock(&c->lock);
-    int32_t epoch = stalled_ms && stalled_ms < long_ago && c->epoch_ms < long_ago ? c->now.master_epoch : 0;
-    pthread_mutex_unlock(&c->lock);
-    return epoch;
-}
-
-static bool has_member(const struct rmq_group_state *s, int64_t id)
-{
-    for (size_t i = 0; i < s->n_members; i++)
-        if (s->members[i] == id)
-            return true;
-    return false;
-}
-
-static bool is_in_sync(struct ha_control *c)
-{
-    pthread_mutex_lock(&c->lock);
-    bool is_member = has_member(&c->now, c->id);
-    pthread_mutex_unlock(&c->lock);
-    return is_member;
-}
-
-static bool is_cut_off(const struct ha_control *c)
-{
-    int64_t long_ago = clock_mono_ms() - CUT_OFF_MS;
-    return c->led_beat_ms + c->conf->brokerHeartbeatInterval < long_ago &&
-           c->led_request_ms + c->conf->syncBrokerMetadataPeriod < long_ago;
-}
-
-static int64_t beat(void *arg)
-{
-    struct beat *b = arg;
-    struct ha_control *c = b->control;
-    struct rmq_heartbeat h = {.timeout_ms = c->conf->controllerHeartBeatTimeoutMills,
-                              .priority = c->conf->brokerElectionPriority};
-    struct rmq_heartbeat_response told = {.slow = STR_NULL, .sick = STR_NULL};
-    struct err err;
-    if (atomic_load(&c->leaving)) {
-        end_beat(b); /* the controller notices that the connection is closed, and considers this broker dead */
-        return INT32_MAX;
-    }
-    int64_t began = clock_mono_ns();
-    bool is_slow = began - atomic_load(&c->slow_ns) < SLOW_OLD_NS;
-    member_log(c->broker, &h);
-    member_health(c->broker, is_in_sync(c), is_cut_off(c), &h.health);
-    h.replication.stalled_epoch = stalled_epoch(c);
-    h.pace.ms[PACE_ANSWER] = answer_ms(c);
-    h.load = answer_time_load(&b->times, is_slow, began);
-    bool heard = rmq_controller_heartbeat(&b->peer->client, b->address, &c->self, &h, &told, &err) == 0;
-    if (told.master_epoch > 0)
-        master_lease_confirm(&c->broker->lease, told.master_epoch, began / 1000000);
-    else if (told.master_epoch < 0 && !str_is_null(told.slow)) /* an older controller leads */
-        c->broker->lease.applies = false;
-    int64_t rest =
-        answer_time_record(&b->times, heard, h.load, began, clock_mono_ns(), c->conf->brokerHeartbeatInterval);
-    bool called_slow = lists_id(told.slow, c->self.id);
-    if (!str_is_null(told.slow) || !str_is_null(told.sick))
-        c->led_beat_ms = clock_mono_ms();
-    member_spare(c->broker, &told);
-    if (!str_is_null(told.slow)) /* of a disk that hangs, the verdict says more */
-        member_slow(c->broker, called_slow && health_can_write(h.health.verdict) ? &h.pace : NULL);
-    if (called_slow)
-        atomic_store(&c->slow_ns, clock_mono_ns());
-    if (heard)
-        atomic_store(&b->answered_ms, clock_mono_ms());
-    if (heard && !atomic_exchange(&b->heard, true))
-        repeater_wake(&c->thread);
-    if (!heard)
-        atomic_store(&b->heard, false);
-    rmq_forget(&b->peer->client);
-    return rest;
-}
-
-/* Returns the heartbeats to a controller, or NULL if it gets none. */
-static const struct beat *beat_to(const struct ha_control *c, struct str controller)
-{
-    for (size_t i = 0; i < c->n_beats; i++)
-        if (str_eqz(controller, c->beats[i].address))
-            return &c->beats[i];
-    return NULL;
-}
-
-/* Prepares heartbeats to a controller, without starting their thread. */
-static int add_beat(struct ha_control *c, struct str controller, struct err *err)
-{
-    struct beat *b = &c->beats[c->n_beats];
-    snprintf(b->address, sizeof b->address, "%.*s", STR_ARG(controller));
-    b->control = c;
-    repeater_init(&b->thread);
-    b->peer = peers_take(c->peers, "-", err);
-    c->n_beats++;
-    return b->peer ? 0 : -1;
-}
-
-static int start_beat(struct beat *b, struct err *err)
-{
-    return repeater_start(&b->thread, "ha-beat", beat, b, err);
-}
-
-/* Prepares the heartbeats to all controllers before starting the first thread, because each thread reads the answer
- * delays of all controllers. */
-static int start_beats(struct ha_control *c, struct err *err)
-{
-    struct str rest = str_from(c->conf->controllerAddr), one;
-    while (c->n_beats < CONTROLLERS_MAX && str_item(&rest, ';', &one))
-        if (!beat_to(c, one) && add_beat(c, one, err))
-            return -1;
-    for (size_t i = 0; i < c->n_beats; i++)
-        if (start_beat(&c->beats[i], err))
-            return -1;
-    return 0;
-}
-
-static int meet(struct ha_control *c, struct str controller, struct err *err)
-{
-    if (beat_to(c, controller) || c->n_beats == CONTROLLERS_MAX)
-        return 0;
-    LOG(LOG_INFO, "ha",
-        "sending heartbeats to the controller %.*s too: it has joined the others, and is not in controllerAddr",
-        STR_ARG(controller));
-    return add_beat(c, controller, err) || start_beat(&c->beats[c->n_beats - 1], err) ? -1 : 0;
-}
-
-/* Starts heartbeats to controllers that were added while this broker runs. Each may become the leader, and a leader
- * considers brokers dead that have never sent it a heartbeat. Java's JRaft lists the ports of another protocol; then
- * the leader's address is not in the list, and only the leader is added. */
-static int meet_all(struct ha_control *c, struct str leader, struct str members, struct err *err)
-{
-    struct str one;
-    bool reachable = rmq_lists_controller(members, leader);
-    while (reachable && rmq_next_controller(&members, &one))
-        if (meet(c, one, err))
-            return -1;
-    return meet(c, leader, err);
-}
 
 /* ---- the in-sync set ---- */
 
@@ -369,12 +136,6 @@ static int alter(struct ha_control *c, const char *leader, const int64_t *wish, 
     return 0;
 }
 
-static bool heard_by(const struct ha_control *c, struct str controller)
-{
-    const struct beat *b = beat_to(c, controller);
-    return b == NULL || atomic_load(&b->heard);
-}
-
 /* Returns whether this broker may ask to become the first master of a new group. The broker with the smallest priority
  * comes first, if it starts in time. In a cluster made with --peers, this is the machine that may have messages from
  * the time when it ran alone; another broker asks only if it has messages itself. In other groups, a broker without
@@ -407,15 +168,7 @@ static void tell_founder_missing(struct ha_control *c)
  * would cost a second each time. */
 static int find_leader(struct ha_control *c, struct str *leader, struct str *members, struct err *err)
 {
-    const char *heard = "";
-    int64_t last_ms = 0;
-    for (size_t i = 0; i < c->n_beats; i++) {
-        int64_t answered_ms = atomic_load(&c->beats[i].answered_ms);
-        if (answered_ms > last_ms) {
-            last_ms = answered_ms;
-            heard = c->beats[i].address;
-        }
-    }
+    const char *heard = beats_last_heard(c);
     return *heard && rmq_controller_leader(&c->peer->client, heard, leader, members, err) == 0
                ? 0
                : rmq_controller_leader(&c->peer->client, c->conf->controllerAddr, leader, members, err);
@@ -455,11 +208,11 @@ static int look_at_set(struct ha_control *c, struct err *err)
 {
     struct str leader, members = STR_NULL;
     struct rmq_group_state s;
-    if (find_leader(c, &leader, &members, err) || meet_all(c, leader, members, err) ||
+    if (find_leader(c, &leader, &members, err) || beats_meet(c, leader, members, err) ||
         ask_state(c, leader.ptr, &s, err) || is_replaced(c, &s, err))
         return -1;
     /* The controller elects only brokers that send it heartbeats. */
-    bool wanted = s.master_id < 0 && !atomic_load(&c->leaving) && heard_by(c, leader),
+    bool wanted = s.master_id < 0 && !atomic_load(&c->leaving) && beats_heard_by(c, leader),
          mine = wanted && is_my_turn(c, &s);
     if (mine && rmq_elect_me(&c->peer->client, leader.ptr, &c->self, &s, err))
         return -1;
@@ -530,7 +283,7 @@ static int enter(struct ha_control *c, struct err *err)
     waker_wake(c->news);
     if (s.master_id >= 0)
         take_state(c, &s);
-    return c->n_beats ? 0 : start_beats(c, err);
+    return c->n_beats ? 0 : beats_start(c, err);
 }
 
 /* Tells "crocket doctor" that the controllers do not answer or refuse this broker, or that this is over (why NULL). */
@@ -685,12 +438,7 @@ void ha_control_stop(struct ha_control *c)
     if (c == NULL)
         return;
     repeater_stop(&c->thread);
-    for (size_t i = 0; i < c->n_beats; i++)
-        repeater_end(&c->beats[i].thread);
-    for (size_t i = 0; i < c->n_beats; i++) {
-        repeater_stop(&c->beats[i].thread);
-        end_beat(&c->beats[i]);
-    }
+    beats_stop(c);
 }
 
 void ha_control_free(struct ha_control *c)

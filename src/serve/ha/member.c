@@ -225,6 +225,15 @@ static size_t read_ids(struct str list, int64_t ids[RMQ_MEMBERS_MAX])
     return n;
 }
 
+bool member_is_listed(struct str list, int64_t id)
+{
+    int64_t ids[RMQ_MEMBERS_MAX];
+    size_t n = read_ids(list, ids);
+    while (n > 0 && ids[n - 1] != id)
+        n--;
+    return n > 0;
+}
+
 void member_spare(struct member *m, const struct rmq_heartbeat_response *told)
 {
     int64_t ids[RMQ_MEMBERS_MAX];

@@ -63,6 +63,8 @@ void member_replicates(struct member *m, bool yes);
 size_t member_wish(struct member *m, int64_t ids[RMQ_MEMBERS_MAX], bool *changed);
 /* Takes the controllers' lists of slow and sick brokers: they leave the in-sync set as long as there are enough others. */
 void member_spare(struct member *m, const struct rmq_heartbeat_response *told);
+/* Returns whether the id is in one of the lists of such a response. */
+bool member_is_listed(struct str list, int64_t id);
 /* Sets the brokers that must have a message before it is acknowledged. The first `sure` of them are certainly in the
  * controller's in-sync set. */
 void member_count(struct member *m, int64_t self, const int64_t *ids, size_t n, size_t sure);
