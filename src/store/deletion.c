@@ -122,6 +122,16 @@ void store_wait_for_deletions(struct store *s, int64_t offset)
         thread_sleep_ms(1);
 }
 
+void store_pause_deletions(struct store *s)
+{
+    pthread_mutex_lock(&s->deletions->changing);
+}
+
+void store_resume_deletions(struct store *s)
+{
+    pthread_mutex_unlock(&s->deletions->changing);
+}
+
 void store_follow_deletion(struct store *s, enum deletion_kind kind, struct str topic, int64_t offset)
 {
     /* A record in front of the offset may be this very deletion. Noted twice, it would outlast its revocation. */

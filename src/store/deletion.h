@@ -49,6 +49,9 @@ bool store_topic_has_newer(struct store *s, struct str topic, int64_t offset);
 int store_revoke_deletion(struct store *s, struct str topic, struct err *err);
 /* Waits until the deletions that the log has in front of this offset are applied. A replica appends them first. */
 void store_wait_for_deletions(struct store *s, int64_t offset);
+/* No deletion is applied between these two calls. The caller must not delete or revoke meanwhile. May block. */
+void store_pause_deletions(struct store *s);
+void store_resume_deletions(struct store *s);
 /* Applies, on a replica, a deletion by a master that writes no records (Apache RocketMQ, older releases). offset: the
  * end of this log at a time when that master had deleted all messages of the topic. */
 void store_follow_deletion(struct store *s, enum deletion_kind kind, struct str topic, int64_t offset);

@@ -3,6 +3,7 @@
 #include "elections.h"
 #include "first_reads.h"
 #include "health_cases.h"
+#include "late_offsets.h"
 #include "losses.h"
 #include "operators.h"
 #include "requests.h"
@@ -790,6 +791,7 @@ const struct group_case group_cases[] = {
     {"master_misses_another_one", false, 2, master_misses_another_one},
     {"new_member_lacks_changes", false, 2, new_member_lacks_changes},
     {"consumer_commits_to_any_broker", false, 2, consumer_commits_to_any_broker},
+    {"replica_is_seconds_behind", false, 2, replica_is_seconds_behind},
     {"replica_cannot_save_positions", false, 2, replica_cannot_save_positions},
     {"master_cannot_save_changes", false, 2, master_cannot_save_changes},
     {"topic_is_deleted_while_a_pop_is_revived", false, 2, topic_is_deleted_while_a_pop_is_revived, .every_kind = true},

@@ -33,6 +33,7 @@ struct machine {
     bool is_foreign;                     /* a machine of the second cluster has its address now (disks.c) */
     bool port_is_closed;                 /* nothing gets to its replication port or from there */
     bool unheard;                        /* what it asks other brokers gets lost; it still copies the log */
+    int64_t log_lag_ns;                  /* it gets the log so much later */
     int64_t freezes_ns;                  /* it stands still for so long when a replica next asks for offsets */
     unsigned boots, losses;              /* processes so far, and how often the power was lost */
     int64_t mono_ns, wall_ns, drift_ppm; /* its clocks against the simulation's */

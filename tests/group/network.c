@@ -160,7 +160,8 @@ static void take_in(void *arg)
         struct parcel *p = malloc(sizeof *p + (n > 0 ? (size_t)n : 0));
         *p = (struct parcel){.len = n > 0 ? (size_t)n : 0};
         memcpy(p->bytes, bytes, p->len);
-        int64_t due = sim_now() + network_delay();
+        int64_t lag = w == &s->way[1] ? world.machines[s->machine[0]].log_lag_ns : 0;
+        int64_t due = sim_now() + network_delay() + lag;
         p->due = w->due = due > w->due ? due : w->due;
         *w->last = p;
         w->last = &p->next;

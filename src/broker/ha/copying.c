@@ -74,7 +74,8 @@ int broker_copy_page(struct broker *b, enum copied_table t, const struct copied_
     const struct table_ops *c = table_ops_of[t];
     if (p->first)
         c->begin_copy(b);
-    int r = take_text(b, c->take_page, p->text, err);
+    int r = t == COPY_CONSUMER_OFFSETS ? progress_take_offsets_at(b, p->text, p->log_end, err)
+                                       : take_text(b, c->take_page, p->text, err);
     if (r == 0 && p->last)
         c->end_copy(b);
     return r;

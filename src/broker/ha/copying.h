@@ -43,8 +43,9 @@ int broker_take_back(struct broker *b, enum copied_table t, struct str text, str
 /* A page of topics, groups, users or consumer offsets (GET_TABLE_CHANGES). */
 struct copied_page {
     struct str text;
-    bool first; /* a copy of the whole table begins */
-    bool last;  /* that copy ends: items that it did not contain are deleted, but for topics with messages */
+    bool first;      /* a copy of the whole table begins */
+    bool last;       /* that copy ends: items that it did not contain are deleted, but for topics with messages */
+    int64_t log_end; /* where the master's log ended when it wrote the page */
 };
 int broker_copy_page(struct broker *b, enum copied_table t, const struct copied_page *p, struct err *err);
 /* Returns the place of the last change of a table here, in the form in which a master's answer names the next page. The

@@ -8,6 +8,7 @@
 #include "broker/schedule/schedule.h"
 #include "broker/timer/timer.h"
 #include "message/multi_dispatch.h"
+#include "store/deletion.h"
 #include <errno.h>
 
 /* ---- progress of the master ---- */
@@ -43,6 +44,43 @@ int progress_take_offset_page(struct broker *b, struct arena *a, const struct js
         offset_copy_start(b->offsets, json_str(item, "name"), start_ms);
     }
     return 0;
+}
+
+static bool is_deleted_since(struct store *s, const struct json *item, int64_t log_offset)
+{
+    struct str group = json_str(item, json_get(item, "deleted") ? "deleted" : "name"), topic;
+    return msg_split_topic_group(group, &topic, &group) &&
+           (store_deleted_at(s, topic) >= log_offset || store_group_deleted_at(s, group) >= log_offset);
+}
+
+/* Offsets from before a deletion would come back, and skip messages of the next incarnation. */
+static void leave_out_deleted(struct store *s, struct json *page, int64_t log_end)
+{
+    if (page->kind != JSON_ARRAY || store_last_deletion(s) < log_end)
+        return;
+    for (struct json **item = &page->first; *item;) {
+        if (is_deleted_since(s, *item, log_end)) {
+            *item = (*item)->next;
+            page->count--;
+        } else {
+            item = &(*item)->next;
+        }
+    }
+}
+
+int progress_take_offsets_at(struct broker *b, struct str page, int64_t log_end, struct err *err)
+{
+    struct arena a = {0};
+    struct json *items = json_parse(&a, page, err);
+    int r = -1;
+    if (items) {
+        store_pause_deletions(b->store);
+        leave_out_deleted(b->store, items, log_end);
+        r = progress_take_offset_page(b, &a, items, err);
+        store_resume_deletions(b->store);
+    }
+    arena_free(&a);
+    return r;
 }
 
 int progress_take_offset_table(struct broker *b, struct arena *a, const struct json *doc, struct err *err)

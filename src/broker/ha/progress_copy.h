@@ -10,6 +10,8 @@
 struct broker;
 
 int progress_take_offset_page(struct broker *b, struct arena *a, const struct json *page, struct err *err);
+/* Takes a page that was written when the master's log ended at log_end, without what the log has deleted from there on. */
+int progress_take_offsets_at(struct broker *b, struct str page, int64_t log_end, struct err *err);
 int progress_take_offset_table(struct broker *b, struct arena *a, const struct json *doc, struct err *err);
 void progress_end_offsets(struct broker *b); /* ends a copy of all offsets */
 int progress_take_delay_offsets(struct broker *b, struct arena *a, const struct json *doc, struct err *err);

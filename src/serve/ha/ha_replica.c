@@ -30,7 +30,6 @@
 #include "os/repeater.h"
 #include "serve/ha/copy_trouble.h"
 #include "serve/ha/ha_tables.h"
-#include "serve/ha/table_copy.h"
 #include "store/replica.h"
 #include "wire/ha/ha_input.h"
 #include "wire/remoting/signature.h"
@@ -86,7 +85,6 @@ struct stream {
     bool caught_up;  /* this log has reached master_end */
     bool busy;       /* the last read has brought a part of the log */
     uint64_t copy;   /* number of the running copy, from ha_tables_copy_soon */
-    struct prefetched_offsets offsets;
 };
 
 /* ---- reports to the master ---- */
@@ -205,12 +203,6 @@ static bool begin_piece(struct ha_replica *r, struct stream *s, const struct ha_
     return true;
 }
 
-static void take_offsets(struct ha_replica *r, struct stream *s)
-{
-    if (s->offsets.log_end && s->at >= s->offsets.log_end)
-        ha_tables_take_prefetched(r->tables, &s->offsets);
-}
-
 static bool take_pieces(struct ha_replica *r, struct stream *s, struct err *err)
 {
     struct ha_chunk c;
@@ -224,7 +216,7 @@ static bool take_pieces(struct ha_replica *r, struct stream *s, struct err *err)
     if (ha_input_is_ready(&s->in) && !take_log(r, s, err))
         return false;
     int64_t end = store_log_end(r->store);
-    take_offsets(r, s);
+    ha_tables_log_reached(r->tables, end);
     if (r->epochs) {
         store_confirm(r->store, s->confirmed < end ? s->confirmed : end);
         if (end >= s->master_end)
@@ -406,12 +398,10 @@ static bool begin_tables(struct ha_replica *r, struct stream *s, struct err *err
         ha_tables_master(r->tables, str_from(master));
         return true;
     }
-    ha_tables_prefetch(r->tables, str_from(master), s->master_end);
-    while (!ha_tables_prefetched(r->tables, &s->offsets) &&
-           (clock_mono_ms() < until || ha_tables_lack_ends(r->tables, err)) && !repeater_stopping(&r->thread) &&
-           !atomic_load(&r->moved))
+    ha_tables_copy_first(r->tables, str_from(master), s->master_end);
+    while (!ha_tables_first_has_ended(r->tables) && (clock_mono_ms() < until || ha_tables_lack_ends(r->tables, err)) &&
+           !repeater_stopping(&r->thread) && !atomic_load(&r->moved))
         thread_sleep_ms(TABLES_MS);
-    take_offsets(r, s);
     return !ha_tables_lack_ends(r->tables, err);
 }
 
@@ -512,7 +502,6 @@ static void follow(struct ha_replica *r, const char *address)
     set_connection(r, -1);
     net_stream_close(&s.net);
     ha_input_free(&s.in);
-    buf_free(&s.offsets.pages);
 }
 
 /* ---- connecting to the master ---- */

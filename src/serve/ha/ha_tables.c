@@ -22,7 +22,14 @@ enum {
     WHOLE_MS = 10000, /* longest interval between two copies of whole tables, as in Java's slaves */
     SOON_MS = 1000,   /* pause before offsets that consumers have committed to this slave are sent to the master */
     SHARE = 20,       /* copies made only for offsets committed to this slave take at most 1/20 of the time */
+    PAGES_MS = 1000,  /* for how long one copy asks for offsets: new topics and users wait meanwhile */
     AGAIN_MS = 100,   /* pause after a failed copy that an administrator waits for */
+};
+
+/* The result of the last attempt at something. */
+struct attempt {
+    bool has_failed;
+    struct err err;
 };
 
 struct ha_tables {
@@ -30,23 +37,25 @@ struct ha_tables {
     struct table_copy copy;
     struct repeater thread;
     _Atomic uint64_t asked, copied; /* number of the last copy that was requested, and of the last that was completed */
-    _Atomic int64_t next_ms;        /* monotonic time of the next periodic copy */
-    int64_t took_ms;                /* how long the last copy took */
-    int64_t soon_ms;         /* earliest time of the next copy that is made only for offsets committed to this slave */
-    pthread_mutex_t copying; /* held during a copy, so that an older copy cannot replace a newer one */
+    uint64_t read;                  /* and of the last that was read to its end, and may wait for the log */
+    uint64_t finished;              /* copy_id.serial of the last copy that finish_copy has seen */
+    struct attempt reading, applying;
+    _Atomic int64_t next_ms;  /* monotonic time of the next periodic copy */
+    int64_t took_ms, read_ms; /* how long the last copy took, and when it ended */
+    int64_t soon_ms;          /* earliest time of the next copy that is made only for offsets committed to this slave */
+    pthread_mutex_t copying;  /* held during a copy, so that an older copy cannot replace a newer one */
     struct peers *peers;
     struct peer *peer;
     struct ha_history *history;
     bool complained;
     int64_t failing_ms;   /* monotonic time of the first failure since a copy succeeded; 0: none */
-    pthread_mutex_t lock; /* guards `address`, `prefetch`, and reports of troubles */
+    pthread_mutex_t lock; /* guards `address`, `first`, and reports of troubles */
     char address[128];
     struct {
         uint64_t asked, ended; /* number of the last one that was requested, and of the last that has ended */
         int64_t master_end;
-        struct prefetched_offsets offsets;
         struct err err; /* if it has failed */
-    } prefetch;
+    } first;
 };
 
 static bool address_of(struct ha_tables *t, char out[128])
@@ -57,7 +66,7 @@ static bool address_of(struct ha_tables *t, char out[128])
     return out[0] != '\0';
 }
 
-/* Begins a copy on another thread than ha-tables. Ends a running one that waits for the log, so that it releases
+/* Begins a copy on another thread than ha-tables. Ends a running one early, so that it releases
  * `copying`. */
 static void begin_at_once(struct ha_tables *t)
 {
@@ -83,16 +92,12 @@ int ha_tables_copy_now(struct ha_tables *t, struct err *err)
     return r;
 }
 
-void ha_tables_take_prefetched(struct ha_tables *t, struct prefetched_offsets *o)
-{
-    table_copy_take_prefetched(&t->copy, o);
-}
-
 int ha_tables_check_master(struct ha_tables *t, struct err *err)
 {
     char master[128];
     if (!address_of(t, master))
         return 0;
+    atomic_fetch_add(&t->copy.connection, 1);
     begin_at_once(t);
     int r = table_copy_check(&t->copy, &t->peer->client, master, err);
     end_at_once(t);
@@ -104,89 +109,133 @@ bool ha_tables_foreign(const struct ha_tables *t)
     return atomic_load(&t->copy.foreign);
 }
 
-/* Copies everything that has changed. Returns -1 if some of it was not copied. *whole: all offsets were taken over. */
-static int copy_tables(struct ha_tables *t, const char *master, bool *whole, struct err *err)
+/* What one step of the thread does, and with which master. */
+struct task {
+    char master[128];
+    struct copy_id id;
+    uint64_t first;     /* number of the first copy that is requested; 0: none */
+    int64_t master_end; /* for that */
+};
+
+static struct task next_task(struct ha_tables *t)
+{
+    /* Read before the master's address: if the address changes in between, this copy from the old master has a smaller
+     * number than the one requested from the new master. */
+    struct task k = {.id.request = atomic_load(&t->asked)};
+    pthread_mutex_lock(&t->lock);
+    memcpy(k.master, t->address, sizeof k.master);
+    k.id.connection = atomic_load(&t->copy.connection);
+    k.first = t->first.asked == t->first.ended ? 0 : t->first.asked;
+    k.master_end = t->first.master_end;
+    if (k.first)
+        atomic_store(&t->copy.hurried, false);
+    pthread_mutex_unlock(&t->lock);
+    return k;
+}
+
+/* Takes over the settings that have changed, and reads offsets and progress. Returns -1 if some of that has failed. */
+static int read_tables(struct ha_tables *t, const struct task *k, struct err *err)
 {
     struct rmq_client *client = &t->peer->client;
+    struct copy_id id = k->id;
     struct err why;
-    int r = table_copy_settings(&t->copy, client, master, err);
+    bool whole;
+    int r = table_copy_settings(&t->copy, client, k->master, err);
+    if (r == 0 && k->first &&
+        (broker_keep_tables(t->broker, err) || table_copy_ends(&t->copy, client, k->master, k->master_end, err)))
+        r = -1;
     if (r && (rmq_is_lost(err) || !atomic_load(&t->copy.checked)))
         return r;
-    if (table_copy_progress(&t->copy, client, master, whole, r ? &why : err))
+    id.has_settings = r == 0;
+    if (table_copy_progress(&t->copy, client, k->master, id, clock_mono_ms() + PAGES_MS, &whole, r ? &why : err))
         return -1;
-    if (r == 0 && *whole)
-        r = table_copy_deletions(&t->copy, client, master, err);
-    if (table_copy_retention(&t->copy, client, master, *whole, &why))
-        LOG_LIMITED(LOG_WARN, "ha", "keeping expired log files: cannot ask %s whether it needs them: %s", master,
-                    why.text);
-    /* If an administrator waits for this copy, the tables are written to files at once. */
-    return r || !*whole || ha_tables_copied(t) == atomic_load(&t->asked) ? r : broker_keep_all(t->broker, err);
+    if (r == 0 && whole)
+        t->read = id.request;
+    return r;
 }
 
-static void copy_all(struct ha_tables *t, const char *master, uint64_t number)
+/* Does what has waited for the log to reach a copy. */
+static int finish_copy(struct ha_tables *t, const char *master, struct copy_id id, struct err *err)
 {
-    bool whole = false;
-    struct err err;
-    pthread_mutex_lock(&t->copying);
-    int r = copy_tables(t, master, &whole, &err);
-    rmq_forget(&t->peer->client);
-    pthread_mutex_unlock(&t->copying);
-    if (r && !t->complained && !repeater_stopping(&t->thread))
-        LOG(LOG_WARN, "ha", "cannot copy topics, groups and offsets of %s: %s; trying again", master, err.text);
+    if (!id.has_settings)
+        return 0;
+    /* A later copy may lack a topic whose deletion this log has not reached. */
+    if (id.topics == atomic_load(&t->copy.topics) && table_copy_deletions(&t->copy, &t->peer->client, master, err))
+        return -1;
+    /* If an administrator waits for this copy, the tables are written to files at once. */
+    if (id.request > ha_tables_copied(t) && broker_keep_all(t->broker, err))
+        return -1;
+    atomic_store(&t->copied, id.request);
+    return 0;
+}
+
+static void apply_pages(struct ha_tables *t, const char *master)
+{
+    struct attempt *a = &t->applying;
+    int r = table_copy_apply(&t->copy, &t->peer->client, master, &a->err);
+    if (r == 0 && t->copy.applied.serial == t->finished)
+        return;
+    t->finished = t->copy.applied.serial;
+    a->has_failed = r || finish_copy(t, master, t->copy.applied, &a->err);
+    if (a->has_failed)
+        t->read = ha_tables_copied(t);
+}
+
+static void report(struct ha_tables *t, const char *master)
+{
+    const struct attempt *a = t->reading.has_failed ? &t->reading : &t->applying;
+    if (a->has_failed && !t->complained && !repeater_stopping(&t->thread))
+        LOG(LOG_WARN, "ha", "cannot copy topics, groups and offsets of %s: %s; trying again", master, a->err.text);
     /* After ha_tables_stop this broker may be the master, which copies nothing. */
     int64_t now = clock_mono_ms();
-    t->failing_ms = r == 0 ? 0 : t->failing_ms ? t->failing_ms : now;
+    t->failing_ms = !a->has_failed ? 0 : t->failing_ms ? t->failing_ms : now;
     pthread_mutex_lock(&t->lock);
     /* A log that is not the master's is reported by the thread that copies the log. */
-    if (r && now - t->failing_ms >= TROUBLE_MS && !ha_tables_foreign(t) && !repeater_stopping(&t->thread))
-        copy_fails(t->broker, COPIED_SETTINGS, &err);
-    else if (r == 0 && t->complained)
+    if (a->has_failed && now - t->failing_ms >= TROUBLE_MS && !ha_tables_foreign(t) && !repeater_stopping(&t->thread))
+        copy_fails(t->broker, COPIED_SETTINGS, &a->err);
+    else if (!a->has_failed && t->complained)
         copy_works(t->broker, COPIED_SETTINGS);
     pthread_mutex_unlock(&t->lock);
-    t->complained = r != 0;
-    /* With fixed roles there is no in-sync set. All offsets are taken only when the log has reached the master's. */
-    if (r == 0 && broker_epochs(t->broker) == NULL)
-        health_note_in_sync(t->broker, whole);
-    if (r == 0 && whole)
-        atomic_store(&t->copied, number);
+    t->complained = a->has_failed;
+    /* With fixed roles there is no in-sync set. */
+    if (!a->has_failed && broker_epochs(t->broker) == NULL)
+        health_note_in_sync(t->broker, t->copy.keeps_up);
 }
 
-/* Returns whether one was requested. A failure is reported by the copy that follows, or by ha_tables_lack_ends. */
-static bool prefetch_if_asked(struct ha_tables *t)
+static void end_first(struct ha_tables *t, uint64_t number)
+{
+    pthread_mutex_lock(&t->lock);
+    t->first.err = t->reading.has_failed ? t->reading.err : (struct err){0};
+    t->first.ended = number;
+    pthread_mutex_unlock(&t->lock);
+}
+
+/* reads: also asks the master for what has changed. */
+static void copy_tables(struct ha_tables *t, const struct task *k, bool reads)
 {
     struct rmq_client *client = &t->peer->client;
-    struct prefetched_offsets offsets = {0};
-    struct err err = {0};
-    char master[128];
-    pthread_mutex_lock(&t->lock);
-    uint64_t number = t->prefetch.asked;
-    int64_t master_end = t->prefetch.master_end;
-    bool asked = number != t->prefetch.ended;
-    if (asked)
-        atomic_store(&t->copy.hurried, false);
-    memcpy(master, t->address, sizeof master);
-    pthread_mutex_unlock(&t->lock);
-    if (!asked)
-        return false;
+    struct err err;
     pthread_mutex_lock(&t->copying);
-    if (table_copy_settings(&t->copy, client, master, &err) == 0 && broker_keep_tables(t->broker, &err) == 0 &&
-        table_copy_ends(&t->copy, client, master, master_end, &err) == 0)
-        (void)table_copy_prefetch(&t->copy, client, master, &offsets, &err);
+    apply_pages(t, k->master);
+    if (reads) {
+        t->reading.has_failed = read_tables(t, k, &t->reading.err) != 0;
+        if (k->first)
+            end_first(t, k->first);
+        apply_pages(t, k->master);
+    }
+    bool responds = !t->reading.has_failed || (!rmq_is_lost(&t->reading.err) && atomic_load(&t->copy.checked));
+    if (reads && responds && table_copy_retention(&t->copy, client, k->master, &err))
+        LOG_LIMITED(LOG_WARN, "ha", "keeping expired log files: cannot ask %s whether it needs them: %s", k->master,
+                    err.text);
     rmq_forget(client);
     pthread_mutex_unlock(&t->copying);
-    pthread_mutex_lock(&t->lock);
-    buf_free(&t->prefetch.offsets.pages);
-    t->prefetch.offsets = offsets;
-    t->prefetch.err = err;
-    t->prefetch.ended = number;
-    pthread_mutex_unlock(&t->lock);
-    return true;
+    report(t, k->master);
 }
 
 static bool is_due(const struct ha_tables *t, int64_t now)
 {
-    return now >= atomic_load(&t->next_ms) || ha_tables_copied(t) < atomic_load(&t->asked) ||
-           (now >= t->soon_ms && own_positions_are_new(t->broker));
+    return now >= atomic_load(&t->next_ms) || t->read < atomic_load(&t->asked) || t->copy.has_more ||
+           (now >= t->soon_ms && t->copy.keeps_up && own_positions_are_new(t->broker));
 }
 
 /* Returns the interval between two copies. A slave that may have to act for its master copies whole tables more often, too,
@@ -201,29 +250,49 @@ static int64_t interval(const struct ha_tables *t)
     return ms > EVERY_MS ? ms : EVERY_MS;
 }
 
+/* The pause counts from the last copy, however often the log has woken this thread since. */
+static int64_t rest_ms(const struct ha_tables *t, int64_t now)
+{
+    if (t->copy.has_more && !t->reading.has_failed)
+        return 0;
+    if (t->read < atomic_load(&t->asked))
+        return AGAIN_MS;
+    if (t->complained)
+        return ASK_MS;
+    return SOON_MS - (now - t->read_ms) % SOON_MS;
+}
+
 static int64_t copy_again(void *arg)
 {
     struct ha_tables *t = arg;
-    char master[128];
     int64_t began = clock_mono_ms();
-    if (prefetch_if_asked(t))
-        return 0;
-    if (!is_due(t, began))
-        return SOON_MS;
+    /* The log wakes this thread for each page, which must not repeat a failing copy without a pause. */
+    bool pauses = t->complained && began < t->read_ms + AGAIN_MS;
+    bool reads = !pauses && is_due(t, began);
     /* Set before the master's address is read: if the address changes after that, ha_tables_master resets the time to
      * 0. */
-    atomic_store(&t->next_ms, began + interval(t));
-    /* Read before the master's address: if the address changes in between, this copy from the old master has a smaller
-     * number than the one requested from the new master. */
-    uint64_t number = atomic_load(&t->asked);
-    if (address_of(t, master))
-        copy_all(t, master, number);
+    if (reads)
+        atomic_store(&t->next_ms, began + interval(t));
+    const struct task k = next_task(t);
+    reads |= k.first != 0;
+    if (k.master[0] == '\0')
+        return SOON_MS;
+    copy_tables(t, &k, reads);
     int64_t now = clock_mono_ms();
-    t->took_ms = now - began;
-    t->soon_ms = now + t->took_ms * SHARE;
+    if (reads) {
+        t->took_ms = now - began;
+        t->read_ms = now;
+        t->soon_ms = now + t->took_ms * SHARE;
+    }
     if (t->complained)
         atomic_store(&t->next_ms, now);
-    return ha_tables_copied(t) < atomic_load(&t->asked) ? AGAIN_MS : t->complained ? ASK_MS : SOON_MS;
+    return pauses ? AGAIN_MS : rest_ms(t, now);
+}
+
+void ha_tables_log_reached(struct ha_tables *t, int64_t log_end)
+{
+    if (log_end >= atomic_load(&t->copy.awaited) && atomic_exchange(&t->copy.awaited, INT64_MAX) != INT64_MAX)
+        repeater_wake(&t->thread);
 }
 
 uint64_t ha_tables_copy_soon(struct ha_tables *t)
@@ -308,12 +377,11 @@ void ha_tables_free(struct ha_tables *t)
     peers_give(t->peers, t->peer, PEER_SILENT);
     pthread_mutex_destroy(&t->copying);
     table_copy_end(&t->copy);
-    buf_free(&t->prefetch.offsets.pages);
     pthread_mutex_destroy(&t->lock);
     free(t);
 }
 
-/* master_end: for a prefetch; -1: none. */
+/* master_end: for a first copy; -1: none. */
 static void set_master(struct ha_tables *t, struct str address, int64_t master_end)
 {
     pthread_mutex_lock(&t->lock);
@@ -322,9 +390,9 @@ static void set_master(struct ha_tables *t, struct str address, int64_t master_e
     ha_history_master(t->history, t->address);
     atomic_store(&t->next_ms, 0);
     if (master_end >= 0) {
-        t->prefetch.asked++;
-        t->prefetch.master_end = master_end;
-        atomic_store(&t->copy.hurried, true); /* a copy of the last connection may still wait for the log */
+        t->first.asked++;
+        t->first.master_end = master_end;
+        atomic_store(&t->copy.hurried, true); /* a copy of the last connection may still run */
     }
     pthread_mutex_unlock(&t->lock);
     repeater_wake(&t->thread);
@@ -335,7 +403,7 @@ void ha_tables_master(struct ha_tables *t, struct str address)
     set_master(t, address, -1);
 }
 
-void ha_tables_prefetch(struct ha_tables *t, struct str address, int64_t master_end)
+void ha_tables_copy_first(struct ha_tables *t, struct str address, int64_t master_end)
 {
     set_master(t, address, master_end);
 }
@@ -346,19 +414,15 @@ bool ha_tables_lack_ends(struct ha_tables *t, struct err *err)
         return false;
     pthread_mutex_lock(&t->lock);
     err_fill(err, EAGAIN, "this replica does not know yet where the queues of older messages end: %.200s",
-             t->prefetch.err.text);
+             t->first.err.text);
     pthread_mutex_unlock(&t->lock);
     return true;
 }
 
-bool ha_tables_prefetched(struct ha_tables *t, struct prefetched_offsets *out)
+bool ha_tables_first_has_ended(struct ha_tables *t)
 {
     pthread_mutex_lock(&t->lock);
-    bool ended = t->prefetch.ended == t->prefetch.asked;
-    if (ended) {
-        *out = t->prefetch.offsets;
-        t->prefetch.offsets = (struct prefetched_offsets){0};
-    }
+    bool ended = t->first.ended == t->first.asked;
     pthread_mutex_unlock(&t->lock);
     return ended;
 }

@@ -14,7 +14,6 @@
 
 struct ha_tables;
 struct peers;
-struct prefetched_offsets;
 
 struct ha_tables *ha_tables_new(struct broker *b, struct peers *peers, struct err *err);
 /* Stops copying, without waiting for a master that does not answer. ha_tables_free waits. */
@@ -34,13 +33,13 @@ int64_t ha_tables_ahead(const struct ha_tables *t);
 bool ha_tables_have_versions(const struct ha_tables *t);
 /* Copies topics and groups from the master at once. Blocks. */
 int ha_tables_copy_now(struct ha_tables *t, struct err *err);
-/* As ha_tables_master, but the first copy does not wait for the log: it saves topics, groups and the ends of queues,
- * and only reads the consumer offsets (table_copy.h). ha_tables_prefetched returns whether it has ended, even with a failure, and then hands
- * them to the caller. */
-void ha_tables_prefetch(struct ha_tables *t, struct str address, int64_t master_end);
-bool ha_tables_prefetched(struct ha_tables *t, struct prefetched_offsets *out);
-void ha_tables_take_prefetched(struct ha_tables *t, struct prefetched_offsets *o);
-/* Returns true with err if no log may be copied until a prefetch has succeeded (table_copy_lacks_ends). */
+/* As ha_tables_master, but the first copy also saves topics, groups and the ends of queues, before the log is asked for.
+ * ha_tables_first_has_ended returns whether it has ended, even with a failure. */
+void ha_tables_copy_first(struct ha_tables *t, struct str address, int64_t master_end);
+bool ha_tables_first_has_ended(struct ha_tables *t);
+/* Has the consumer offsets applied that wait for this end of the log. Cheap. */
+void ha_tables_log_reached(struct ha_tables *t, int64_t log_end);
+/* Returns true with err if no log may be copied until a first copy has succeeded (table_copy_lacks_ends). */
 bool ha_tables_lack_ends(struct ha_tables *t, struct err *err);
 
 /*
@@ -56,7 +55,8 @@ void ha_history_end(struct ha_history *h);  /* tells the thread to stop, without
 void ha_history_free(struct ha_history *h); /* accepts NULL */
 /* Sets the master's address, and starts to copy. Does nothing with historyEnable=false. */
 void ha_history_master(struct ha_history *h, const char *address);
-/* With fixed roles: returns -1 with err if the master is known to have another log than this broker. Blocks. */
+/* With fixed roles: returns -1 with err if the master is known to have another log than this broker. Call for each
+ * connection, before it brings any log. Blocks. */
 int ha_tables_check_master(struct ha_tables *t, struct err *err);
 bool ha_tables_foreign(const struct ha_tables *t); /* returns whether the last check has found that */
 

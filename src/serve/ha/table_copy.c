@@ -2,17 +2,14 @@
  * A copy:
  *
  *  1. Ask the master for its topics, groups, users and policies, and take over the differences.
- *  2. Ask for consumer offsets and the progress of timers and delays. These refer to messages, so they are taken over
- *     only when this slave's log is as long as the master's was when they were read. Otherwise a slave that becomes
- *     master would skip messages. table_copy_progress.c does that.
- *  3. Before that, send the master the offsets that consumers have committed only to this broker.
- *
- * If the log does not catch up in time, the copy is incomplete, and the next one starts soon. It continues with the page
- * that was not taken over.
+ *  2. Ask for consumer offsets and the progress of timers and delays (table_copy_progress.c). These refer to messages, so
+ *     they are held until this slave's log is as long as the master's was when they were read (table_copy_held.c). The
+ *     next copies do not wait for that.
  */
 #include "serve/ha/table_copy_int.h"
 
 #include "base/log.h"
+#include "base/map.h"
 #include "broker/access/configured.h"
 #include "broker/ha/digest.h"
 #include "broker/ha/table_origins.h"
@@ -45,7 +42,8 @@ static const struct {
 
 void table_copy_init(struct table_copy *c, struct broker *b)
 {
-    *c = (struct table_copy){.broker = b, .by_pages = true};
+    *c = (struct table_copy){.broker = b, .by_pages = true, .awaited = INT64_MAX};
+    list_init(&c->held);
     for (enum copied_table table = 0; table < COPIED_TABLES; table++)
         if (asked[table].page)
             broker_copy_place(b, table, c->at[table].next);
@@ -54,18 +52,25 @@ void table_copy_init(struct table_copy *c, struct broker *b)
 
 void table_copy_end(struct table_copy *c)
 {
+    copying_drop_held(c);
     pthread_mutex_destroy(&c->taking);
 }
 
 void table_copy_stop(struct table_copy *c)
 {
+    struct err err;
+    /* A new master must have the offsets that belong to its log, also if the former one is dead. */
+    if (copying_apply_held(&(struct copying){.c = c, .last = true}, &err))
+        LOG(LOG_WARN, "ha", "cannot apply the master's last offsets and progress: %s", err.text);
     pthread_mutex_lock(&c->taking);
     c->stopped = true;
+    copying_drop_held(c);
     pthread_mutex_unlock(&c->taking);
 }
 
 void table_copy_begin(struct table_copy *c)
 {
+    atomic_fetch_add(&c->connection, 1);
     atomic_store(&c->by_pages, true);
     atomic_store(&c->versions, false);
     atomic_store(&c->without_users, false);
@@ -80,8 +85,7 @@ static bool can_do_without(const struct table_copy *c, enum copied_table table)
     return (table == COPY_USERS || table == COPY_POLICIES) && !access_asks(broker_access(c->broker), false);
 }
 
-/* Returns whether tables may still be changed. Call with `taking` held. */
-static bool may_take(struct copying *y, struct err *err)
+bool copying_may_take(const struct copying *y, struct err *err)
 {
     return !y->c->stopped || y->last || err_set(err, ECANCELED, "this broker does not follow it any more") == 0;
 }
@@ -124,10 +128,10 @@ static int check_other_master(struct copying *y, struct err *err)
 
 int copying_take_table(struct copying *y, enum copied_table table, struct str text, struct err *err)
 {
-    pthread_mutex_lock(&y->c->taking);
     y->c->at[table].next[0] = '\0';
-    int r = may_take(y, err) ? broker_copy_table(y->c->broker, table, text, err) : -1;
-    pthread_mutex_unlock(&y->c->taking);
+    if (table == COPY_TOPICS)
+        atomic_store(&y->c->topics, str_hash(text));
+    int r = copying_may_take(y, err) ? broker_copy_table(y->c->broker, table, text, err) : -1;
     if (r == 0)
         table_has_come(y->c->broker, table);
     return r;
@@ -142,7 +146,12 @@ static int copy_table(struct copying *y, enum copied_table table, struct err *er
     y->accepted = true;
     int r = rmq_table(y->client, y->master, asked[table].whole, &text, err);
     y->refused = r && !rmq_is_lost(err);
-    return r ? r : copying_take_table(y, table, text, err);
+    if (r)
+        return r;
+    pthread_mutex_lock(&y->c->taking);
+    r = copying_take_table(y, table, text, err);
+    pthread_mutex_unlock(&y->c->taking);
+    return r;
 }
 
 /* ---- pages ---- */
@@ -151,27 +160,24 @@ int copying_take_page(struct copying *y, enum copied_table table, const struct r
 {
     struct table_copy *c = y->c;
     bool differs = table_origin_differs(c->broker, table, page->origin);
-    pthread_mutex_lock(&c->taking);
     bool whole = c->at[table].whole || page->whole;
-    const struct copied_page p = {page->items, page->whole, whole && !page->more && !differs};
-    int r = may_take(y, err) ? broker_copy_page(c->broker, table, &p, err) : -1;
+    const struct copied_page p = {page->items, page->whole, whole && !page->more && !differs, page->log_end};
+    if (table == COPY_TOPICS && (whole || !str_eqz(page->items, "[]")))
+        atomic_fetch_add(&c->topics, 1);
+    int r = copying_may_take(y, err) ? broker_copy_page(c->broker, table, &p, err) : -1;
     if (r == 0) {
         if (page->whole)
             c->at[table].begun_ms = clock_mono_ms();
         if (whole && !page->more)
             c->at[table].took_ms = clock_mono_ms() - c->at[table].begun_ms;
         c->at[table].whole = whole && page->more;
-        c->at[table].taken++;
         snprintf(c->at[table].next, CHANGE_PLACES_TEXT, "%.*s", STR_ARG(page->next));
     }
     if (r == 0 && !c->at[table].whole)
         broker_copy_reached(c->broker, table, page->next);
-    pthread_mutex_unlock(&c->taking);
-    if (r || page->more)
-        return r;
-    table_has_come(c->broker, table);
-    copying_table_complete(y, table, page->origin);
-    return 0;
+    if (r == 0 && !page->more)
+        table_has_come(c->broker, table);
+    return r;
 }
 
 /* Has the whole table copied if it was changed on this slave. Clients may cause that, so it happens rarely. */
@@ -186,12 +192,9 @@ static void return_strayed(struct copying *y, enum copied_table table)
     pthread_mutex_unlock(&c->taking);
 }
 
-static int ask_page(struct copying *y, enum copied_table table, struct rmq_changes *page, struct err *err)
+int copying_ask_page(struct copying *y, enum copied_table table, const char *since, struct rmq_changes *page,
+                     struct err *err)
 {
-    char since[CHANGE_PLACES_TEXT];
-    pthread_mutex_lock(&y->c->taking);
-    memcpy(since, y->c->at[table].next, sizeof since);
-    pthread_mutex_unlock(&y->c->taking);
     rmq_forget(y->client);
     int r =
         rmq_table_changes(y->client, y->master, asked[table].page, since[0] ? str_from(since) : STR_NULL, page, err);
@@ -205,25 +208,33 @@ static int ask_page(struct copying *y, enum copied_table table, struct rmq_chang
     return 0;
 }
 
-int copying_ask_offsets(struct copying *y, struct rmq_changes *page, struct err *err)
+static int copy_page(struct copying *y, enum copied_table table, struct rmq_changes *page, struct err *err)
 {
-    return ask_page(y, COPY_CONSUMER_OFFSETS, page, err);
+    struct table_copy *c = y->c;
+    char since[CHANGE_PLACES_TEXT];
+    int64_t own = store_log_end(broker_store(c->broker));
+    pthread_mutex_lock(&c->taking);
+    memcpy(since, c->at[table].next, sizeof since);
+    pthread_mutex_unlock(&c->taking);
+    y->accepted = copying_ask_page(y, table, since, page, err) == 0 && check_master(y, own, page->log_end, err) == 0;
+    if (!y->accepted)
+        return -1;
+    pthread_mutex_lock(&c->taking);
+    int r = copying_take_page(y, table, page, err);
+    pthread_mutex_unlock(&c->taking);
+    return r;
 }
 
 static int copy_pages(struct copying *y, enum copied_table table, struct err *err)
 {
     struct rmq_changes page = {.more = true};
-    int r = 0;
     if (!y->last)
         return_strayed(y, table);
-    while (r == 0 && page.more) {
-        int64_t own = store_log_end(broker_store(y->c->broker));
-        r = ask_page(y, table, &page, err) ? -1 : check_master(y, own, page.log_end, err);
-        y->accepted = r == 0;
-        if (r == 0)
-            r = copying_take_page(y, table, &page, err);
-    }
-    return r;
+    while (page.more)
+        if (copy_page(y, table, &page, err))
+            return -1;
+    copying_table_complete(y, table, page.origin);
+    return 0;
 }
 
 /* Copies a table in pages. A master that refuses that may be Java's, or of an older release. */

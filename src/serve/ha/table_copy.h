@@ -10,12 +10,21 @@
 #ifndef CROCKET_SERVE_HA_TABLE_COPY_H
 #define CROCKET_SERVE_HA_TABLE_COPY_H
 
+#include "base/list.h"
 #include "broker/broker.h"
 #include "broker/ha/copying.h"
 #include "broker/timer/timer.h"
 #include "client/client.h"
 #include <pthread.h>
 #include <stdatomic.h>
+
+/* Identifies a copy until the log has reached its offsets. */
+struct copy_id {
+    uint64_t connection;     /* table_copy.connection when the master's address was read */
+    uint64_t request;        /* the last one of ha_tables_copy_soon before the copy began */
+    bool has_settings;       /* table_copy_settings has succeeded */
+    uint64_t serial, topics; /* set by table_copy_progress: table_copy.copies and .topics */
+};
 
 struct table_copy {
     struct broker *broker;
@@ -29,15 +38,26 @@ struct table_copy {
         bool whole;
         int64_t begun_ms, took_ms; /* time when the last copy of the whole table began, and how long it took */
         int64_t return_ms;         /* earliest time to try again to return the table to the master */
-        uint64_t taken;            /* number of pages that were taken over */
     } at[COPIED_TABLES];
+    /* Pages of consumer offsets that wait for the log, oldest first, and their size; protected by `taking`. */
+    struct list held;
+    size_t held_bytes;
+    _Atomic int64_t awaited;     /* log offset that the oldest one waits for; INT64_MAX: none */
+    _Atomic uint64_t connection; /* counts the connections for the log */
+    _Atomic uint64_t topics;     /* changes when a copy brings news of topics */
+    /* These belong to the thread that calls table_copy_progress and table_copy_apply. */
+    uint64_t copies;           /* number of calls of table_copy_progress */
+    struct copy_id applied;    /* the last copy that was applied to its end */
+    bool has_more;             /* there are pages to ask for at once */
+    bool has_given;            /* the master was sent this broker's own offsets since the last complete copy */
+    bool keeps_up;             /* the log reaches the pages within seconds */
     atomic_bool by_pages;      /* the master serves pages */
     atomic_bool versions;      /* it reports versions of its tables */
     atomic_bool without_users; /* it does not send its users to this replica, so they are not requested again */
     atomic_bool has_origins;   /* it tells the origins of its tables, and takes them back if it has lost them */
     atomic_bool checked;       /* its log was found to continue this one, since it may last have started */
     atomic_bool foreign;       /* its log does not continue this one, so nothing is copied */
-    atomic_bool hurried;       /* ends a copy that waits for the log */
+    atomic_bool hurried;       /* ends a copy after the request in flight */
     _Atomic int64_t ahead;     /* by how many bytes this log is longer than the master's */
     atomic_bool has_ends;      /* table_copy_ends has succeeded */
     int32_t ends_bucket;       /* the bucket of queues with which it continues, at any master */
@@ -45,20 +65,15 @@ struct table_copy {
     struct table_copy_expiry {
         int64_t file_end;       /* of the file that retention keeps; 0: none */
         int64_t unneeded_below; /* the master's word; 0: not given yet */
+        uint64_t copies;        /* table_copy.copies at that time */
         int64_t until_ms;       /* how long the wheel is waited for */
         struct timer_goal timer;
     } expiry;
 };
 
-/* Consumer offsets that were read from the master, and wait for the log that they refer to. */
-struct prefetched_offsets {
-    struct buf pages;               /* each ends with a 0 byte */
-    int64_t first_log_end, log_end; /* of the master, at the first page and at the last; 0: there are none */
-    uint64_t taken;                 /* table_copy.at[].taken at that time */
-};
-
 void table_copy_init(struct table_copy *c, struct broker *b);
 void table_copy_end(struct table_copy *c);
+/* Applies the held pages that the log has reached, and changes no table after that. Needs no master. */
 void table_copy_stop(struct table_copy *c);
 /* Prepares for another master, or for the same one, which may have been started again. */
 void table_copy_begin(struct table_copy *c);
@@ -72,26 +87,21 @@ int table_copy_check(struct table_copy *c, struct rmq_client *client, const char
 /* Decides about topics that have messages here and are missing in the master's table. Call when the log has caught up
  * with the copy of the topics. */
 int table_copy_deletions(struct table_copy *c, struct rmq_client *client, const char *master, struct err *err);
-/* Copies consumer offsets and the progress of timers and delays, and first gives the master the offsets that consumers
- * have committed only to this broker. Sets *whole if all of it was taken over: that needs a log as long as the
- * master's. */
-int table_copy_progress(struct table_copy *c, struct rmq_client *client, const char *master, bool *whole,
-                        struct err *err);
+/* Reads consumer offsets and the progress of timers and delays, and holds them for table_copy_apply. Asks for no further
+ * page after until_ms. Sets *whole if it has read all. */
+int table_copy_progress(struct table_copy *c, struct rmq_client *client, const char *master, struct copy_id id,
+                        int64_t until_ms, bool *whole, struct err *err);
+/* Applies the held pages that the log has reached. First gives the master the offsets that consumers have committed only
+ * to this broker. */
+int table_copy_apply(struct table_copy *c, struct rmq_client *client, const char *master, struct err *err);
 /* Returns whether this log begins behind older messages, and must stay empty until table_copy_ends has succeeded. */
 bool table_copy_lacks_ends(const struct table_copy *c);
 /* Lets the queues of those messages continue where they do at the master, durably. Call after table_copy_settings, as
  * the type of a queue depends on its topic. master_end: where the master's log has ended lately. */
 int table_copy_ends(struct table_copy *c, struct rmq_client *client, const char *master, int64_t master_end,
                     struct err *err);
-/* Reads consumer offsets without taking them over, for a second at most. Only masters that serve pages are asked. */
-int table_copy_prefetch(struct table_copy *c, struct rmq_client *client, const char *master,
-                        struct prefetched_offsets *out, struct err *err);
-/* Takes them over, unless newer ones have come, and frees them. Call when the log has reached their log_end. Needs no
- * master, and may run beside a copy. */
-void table_copy_take_prefetched(struct table_copy *c, struct prefetched_offsets *o);
-/* Lets retention delete the expired log files that the master no longer needs. whole: of the table_copy_progress just before. */
-int table_copy_retention(struct table_copy *c, struct rmq_client *client, const char *master, bool whole,
-                         struct err *err);
+/* Lets retention delete the expired log files that the master no longer needs. */
+int table_copy_retention(struct table_copy *c, struct rmq_client *client, const char *master, struct err *err);
 /* Copies everything, after table_copy_stop, from a master that has stepped down and whose whole log is here. */
 int table_copy_last(struct table_copy *c, struct rmq_client *client, const char *master, struct err *err);
 /* Copies the leases of that master (broker/life/leases.h), for timeout_ms at most. */

@@ -54,13 +54,24 @@ static int stop(void **state)
     return 0;
 }
 
+/* Returns whether the log had reached all pages. */
+static bool copy_progress(void)
+{
+    bool whole;
+    do {
+        const struct copy_id id = {.connection = atomic_load(&copy.connection)};
+        if (table_copy_progress(&copy, &client, address, id, INT64_MAX, &whole, &err) ||
+            table_copy_apply(&copy, &client, address, &err))
+            fail_msg("%s", err.text);
+    } while (copy.has_more);
+    return copy.applied.serial == copy.copies;
+}
+
 static void copy_all(void)
 {
-    bool whole = false;
-    if (table_copy_settings(&copy, &client, address, &err) ||
-        table_copy_progress(&copy, &client, address, &whole, &err))
+    if (table_copy_settings(&copy, &client, address, &err))
         fail_msg("%s", err.text);
-    assert_true(whole);
+    assert_true(copy_progress());
     assert_true(atomic_load(&copy.by_pages));
 }
 
@@ -386,44 +397,130 @@ static void test_the_start_time_tells_a_lost_offset_from_a_deleted_one(void **st
     assert_int_equal(offset_query(slave.b->offsets, deleted, T, 1), -1);
 }
 
-static void *append_deletion(void *range)
+/* ---- pages that wait for the log ---- */
+
+/* Returns the end of the master's log. */
+static int64_t send_one(void)
 {
-    const struct store_range *r = range;
-    struct err why;
-    (void)store_take(slave.b->store, 0, r->map, r->len, &why);
-    return NULL;
+    struct client *c = client_new(&master);
+    make_topic(c, "T", "1");
+    send_message(c, "T", "0", "", "one");
+    client_free(c);
+    return store_log_end(master.b->store);
 }
 
-static void *delay_deletion(void *is_held)
+static void copy_log(int64_t to)
 {
-    pthread_mutex_lock(&slave.b->store->deletions->changing);
-    atomic_store((atomic_bool *)is_held, true);
+    struct store_range log;
+    int64_t at = store_log_end(slave.b->store);
+    assert_int_equal(store_copy(master.b->store, at, (size_t)(to - at), true, &log), COPY_FOUND);
+    struct buf bytes = {0};
+    buf_add(&bytes, log.map, log.len);
+    store_range_release(&log);
+    assert_int_equal(broker_copy_log(slave.b, at, buf_str(&bytes), true, &err), to - at);
+    buf_free(&bytes);
+}
+
+/* Has the slave hold a page with this offset. Returns the end of the log that it waits for. */
+static int64_t hold_offset(int64_t committed)
+{
+    int64_t end = send_one();
+    commit(&master, T, committed);
+    assert_int_equal(table_copy_settings(&copy, &client, address, &err), 0);
+    assert_false(copy_progress());
+    return end;
+}
+
+static int64_t offset_at(int64_t log_end)
+{
+    copy_log(log_end);
+    assert_int_equal(table_copy_apply(&copy, &client, address, &err), 0);
+    return offset(&slave, T);
+}
+
+static void test_each_page_is_applied_with_its_log_however_late(void **state)
+{
+    int64_t first = hold_offset(1), second = hold_offset(2);
+    clock_forward(600000);
+    add_topic(&master, STR_LIT("new"));
+    int64_t third = hold_offset(3);
+    assert_true(has_topic(STR_LIT("new")));
+    assert_int_equal(offset(&slave, T), -1);
+    assert_int_equal(offset_at(first), 1);
+    assert_int_equal(offset_at(second), 2);
+    assert_false(copy.keeps_up);
+    assert_int_equal(offset_at(third), 3);
+}
+
+static void test_a_late_page_lacks_only_what_was_deleted(void **state)
+{
+    const struct str other = STR_LIT("other"), gone = STR_LIT("gone");
+    commit(&master, other, 5);
+    offset_commit(master.b->offsets, gone, other, 0, 5);
+    hold_offset(1);
+    assert_int_equal(store_delete(master.b->store, DELETION_TOPIC, &T, 1, &err), 0);
+    assert_int_equal(store_delete(master.b->store, DELETION_GROUP, &gone, 1, &err), 0);
+    assert_int_equal(offset_at(store_log_end(master.b->store)), -1);
+    assert_int_equal(offset_query(slave.b->offsets, gone, other, 0), -1);
+    assert_int_equal(offset(&slave, other), 5);
+}
+
+/* Does what store_take does after it has appended the record. */
+static void *delete_late(void *unused)
+{
     usleep(500 * 1000);
-    pthread_mutex_unlock(&slave.b->store->deletions->changing);
+    offset_delete_group(slave.b->offsets, G);
+    atomic_store(&slave.b->store->deletions->taking, 0);
     return NULL;
 }
 
 /* The slave's log is as long as the master's before its last record is applied. */
 static void test_a_deletion_does_not_remove_the_offsets_that_follow_it(void **state)
 {
-    struct store_range log;
-    pthread_t delayer, appender;
-    atomic_bool is_held = false;
-    bool whole;
+    pthread_t deleter;
     assert_int_equal(store_delete(master.b->store, DELETION_GROUP, &G, 1, &err), 0);
-    offset_commit(master.b->offsets, G, T, 0, 5);
-    assert_int_equal(store_copy(master.b->store, 0, 1000, true, &log), COPY_FOUND);
-    assert_int_equal(pthread_create(&delayer, NULL, delay_deletion, &is_held), 0);
-    while (!atomic_load(&is_held))
-        usleep(1000);
-    assert_int_equal(pthread_create(&appender, NULL, append_deletion, &log), 0);
-    int r = table_copy_progress(&copy, &client, address, &whole, &err);
-    pthread_join(delayer, NULL);
-    pthread_join(appender, NULL);
-    store_range_release(&log);
-    assert_true(r == 0 && whole);
-    assert_int_equal(store_group_deleted_at(slave.b->store, G), 0);
-    assert_int_equal(offset_query(slave.b->offsets, G, T, 0), 5);
+    commit(&master, T, 5);
+    copy_log(store_log_end(master.b->store));
+    atomic_store(&slave.b->store->deletions->taking, 1);
+    assert_int_equal(pthread_create(&deleter, NULL, delete_late, NULL), 0);
+    bool whole = copy_progress();
+    pthread_join(deleter, NULL);
+    assert_true(whole);
+    assert_int_equal(offset(&slave, T), 5);
+}
+
+/* The next master may have other messages at these offsets of the log. */
+static void test_pages_of_a_former_connection_are_asked_for_again(void **state)
+{
+    int64_t end = hold_offset(1);
+    find_master();
+    assert_int_equal(offset_at(end), -1);
+    copy_all();
+    assert_int_equal(offset(&slave, T), 1);
+}
+
+static void test_a_new_master_has_the_pages_that_its_log_has_reached(void **state)
+{
+    int64_t first = hold_offset(1), second = hold_offset(2);
+    copy_log(first);
+    table_copy_stop(&copy);
+    assert_int_equal(offset(&slave, T), 1);
+    copy_log(second); /* as if it were its own */
+    table_copy_stop(&copy);
+    assert_int_equal(offset(&slave, T), 1);
+}
+
+static void test_no_page_is_asked_for_without_room(void **state)
+{
+    const size_t others = 1 << 30;
+    int64_t first = hold_offset(1);
+    copy.held_bytes += others;
+    int64_t second = hold_offset(2);
+    copy.held_bytes -= others;
+    assert_int_equal(offset_at(first), 1);
+    assert_int_equal(offset_at(second), 1);
+    copy_all();
+    assert_int_equal(offset(&slave, T), 2);
 }
 
 /* The offsets rely on records that only the former master has, such as checkpoints of pops. */
@@ -435,7 +532,6 @@ static void test_the_last_copy_needs_the_whole_log(void **state)
     client_free(c);
     commit(&master, T, 1);
     table_copy_stop(&copy);
-    atomic_store(&copy.hurried, true);
     assert_int_equal(table_copy_last(&copy, &client, address, &err), -1);
     assert_int_equal(err.code, ESTALE);
     assert_int_equal(offset(&slave, T), -1);
@@ -470,6 +566,11 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_the_master_decides_about_offsets_of_the_slave, start, stop),
         cmocka_unit_test_setup_teardown(test_the_start_time_tells_a_lost_offset_from_a_deleted_one, start, stop),
         cmocka_unit_test_setup_teardown(test_a_deletion_does_not_remove_the_offsets_that_follow_it, start, stop),
+        cmocka_unit_test_setup_teardown(test_each_page_is_applied_with_its_log_however_late, start, stop),
+        cmocka_unit_test_setup_teardown(test_a_late_page_lacks_only_what_was_deleted, start, stop),
+        cmocka_unit_test_setup_teardown(test_pages_of_a_former_connection_are_asked_for_again, start, stop),
+        cmocka_unit_test_setup_teardown(test_a_new_master_has_the_pages_that_its_log_has_reached, start, stop),
+        cmocka_unit_test_setup_teardown(test_no_page_is_asked_for_without_room, start, stop),
         cmocka_unit_test_setup_teardown(test_the_last_copy_needs_the_whole_log, start, stop),
         cmocka_unit_test_setup_teardown(test_offsets_of_an_acting_slave_end_with_the_queue, start, stop),
     };

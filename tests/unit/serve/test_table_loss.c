@@ -76,15 +76,26 @@ static void copy_log(void)
     buf_free(&log);
 }
 
+/* Returns whether the log had reached all pages. */
+static bool copy_progress(void)
+{
+    bool whole;
+    do {
+        const struct copy_id id = {.connection = atomic_load(&copy.connection)};
+        if (table_copy_progress(&copy, &client, address, id, INT64_MAX, &whole, &err) ||
+            table_copy_apply(&copy, &client, address, &err))
+            fail_msg("%s", err.text);
+    } while (copy.has_more);
+    return copy.applied.serial == copy.copies;
+}
+
 static void copy_all(void)
 {
-    bool whole = false;
     copy_log();
     copy_settings();
-    if (table_copy_progress(&copy, &client, address, &whole, &err) ||
-        table_copy_deletions(&copy, &client, address, &err))
+    assert_true(copy_progress());
+    if (table_copy_deletions(&copy, &client, address, &err))
         fail_msg("%s", err.text);
-    assert_true(whole);
 }
 
 /* Starts the master again without the files that match the pattern. */
