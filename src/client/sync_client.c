@@ -37,6 +37,7 @@ struct sync_conn {
 
 struct sync_client {
     int64_t timeout_ms;
+    bool times_silence; /* the timeout of a response begins again with each part of it */
     int32_t opaque;
     struct buf out; /* request that is being built */
     int32_t code;
@@ -66,6 +67,13 @@ void sync_client_share_start(struct sync_client *c, atomic_size_t *start)
 void sync_client_wait_for(struct sync_client *c, int64_t timeout_ms)
 {
     c->timeout_ms = timeout_ms;
+    c->times_silence = false;
+}
+
+void sync_client_wait_for_silence(struct sync_client *c, int64_t timeout_ms)
+{
+    c->timeout_ms = timeout_ms;
+    c->times_silence = true;
 }
 
 bool sync_client_signs(const struct sync_client *c)
@@ -378,6 +386,8 @@ int sync_take(struct sync_client *c, const char *address, int64_t timeout_ms, st
             return err_sys(err, ETIMEDOUT, "no answer from %s", address);
         if (read_more(k, &waits, err))
             return -1;
+        if (c->times_silence && !waits)
+            deadline = clock_mono_ms() + timeout_ms;
     }
 }
 

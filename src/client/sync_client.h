@@ -21,6 +21,8 @@ struct sync_client;
 struct sync_client *sync_client_new(int64_t timeout_ms);
 void sync_client_free(struct sync_client *c);
 void sync_client_wait_for(struct sync_client *c, int64_t timeout_ms); /* changes the time limit */
+/* As sync_client_wait_for, but a response may take longer while its bytes keep coming. */
+void sync_client_wait_for_silence(struct sync_client *c, int64_t timeout_ms);
 /* Signs requests with this signer instead of the process's own keys (client/credentials.h). The signer must outlive the
  * client. NULL: does not sign. */
 void sync_client_sign_as(struct sync_client *c, const struct rem_signer *signer);

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "broker/counts/health.h"
 #include "client/peers.h"
+#include "client/sync_client.h"
 #include "os/clock.h"
 #include "os/repeater.h"
 #include "serve/ha/copy_trouble.h"
@@ -334,8 +335,11 @@ struct ha_tables *ha_tables_new(struct broker *b, struct peers *peers, struct er
     repeater_init(&t->thread);
     t->history = ha_history_new(b, peers, err);
     t->peer = peers_take(peers, "-", err);
-    if (t->peer)
+    if (t->peer) {
         rmq_wait_for(&t->peer->client, ASK_MS);
+        /* At 2 Mbit/s a page takes 4 s, and longer beside the log. */
+        sync_client_wait_for_silence(t->peer->client.connections, ASK_MS);
+    }
     if (t->history && t->peer && repeater_start(&t->thread, "ha-tables", copy_again, t, err) == 0)
         return t;
     ha_tables_free(t);
