@@ -82,6 +82,8 @@ struct own_offset {
 size_t offset_own(struct offset_manager *m, struct arena *a, struct own_offset **all);
 /* Returns whether consumers have committed offsets to this broker since the last call of offset_own. Cheap. */
 bool offset_any_own(const struct offset_manager *m);
+/* Has an offset reported to the master although no commit has changed it. Does nothing if the group has another one. */
+void offset_make_own(struct offset_manager *m, const struct own_offset *o);
 /* Marks an offset as known to the master. From now on the master's value replaces it. */
 void offset_settle(struct offset_manager *m, const struct own_offset *o);
 /* Appends offsets that have changed, for slaves and tools: {"name":"TOPIC@GROUP","offsets":{"0":7},"start":MS,"byOperator":true},

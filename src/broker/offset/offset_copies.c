@@ -99,6 +99,20 @@ size_t offset_own(struct offset_manager *m, struct arena *a, struct own_offset *
     return l.count;
 }
 
+void offset_make_own(struct offset_manager *m, const struct own_offset *o)
+{
+    const struct offset_locked at = offset_lock_queue(m, o->group, o->topic, o->queue_id, false);
+    if (at.queue && at.queue->committed == o->offset && !offset_is_own(m, at.queue) &&
+        change_order_add(&at.shard->order, &at.entry->mark)) {
+        at.queue->term = atomic_load(&m->term);
+        if (!at.shard->owns)
+            at.shard->own = at.entry->mark.number;
+        at.shard->owns = true;
+        atomic_store(&m->any_own, true);
+    }
+    offset_unlock(&at);
+}
+
 bool offset_any_own(const struct offset_manager *m)
 {
     return atomic_load_explicit(&m->any_own, memory_order_relaxed);

@@ -1,5 +1,6 @@
 #include "broker/offset/offsets.h"
 
+#include "broker/access/master_lease.h"
 #include "broker/access/rebuilding.h"
 #include "broker/broker_int.h"
 #include "broker/client/consumer_manager.h"
@@ -90,11 +91,19 @@ bool consumer_offset_update(struct broker *b, const struct caller *c, const stru
 {
     if (!may_commit(b, c, p, offset, no))
         return false;
+    /* A slave reports its commits to the master, but what a master has is replaced by the offsets of its successor. */
+    if (!master_lease_holds(b) && broker_is_master(b))
+        return refuse(
+            no, REFUSED_SYSTEM_BUSY,
+            "this broker takes no commits, as another one may be the master of %s: try again with a new route",
+            b->conf->brokerName);
     struct cq *q = store_queue(b->store, p->topic, p->queue_id, false);
     if (lane_ignores_commit(b, p->group, q, offset))
         return true;
     discard_before_commit(b, p->group, p->topic, p->queue_id, q, offset);
     offset_commit(b->offsets, p->group, p->topic, p->queue_id, offset);
+    if (b->epochs && broker_is_slave(b)) /* it may have had this offset since it was master */
+        offset_make_own(b->offsets, &(struct own_offset){p->group, p->topic, p->queue_id, offset});
     return true;
 }
 
