@@ -792,6 +792,7 @@ const struct group_case group_cases[] = {
     {"new_member_lacks_changes", false, 2, new_member_lacks_changes},
     {"consumer_commits_to_any_broker", false, 2, consumer_commits_to_any_broker},
     {"replica_is_seconds_behind", false, 2, replica_is_seconds_behind},
+    {"consumer_commits_to_a_former_master", false, 2, consumer_commits_to_a_former_master},
     {"replica_cannot_save_positions", false, 2, replica_cannot_save_positions},
     {"master_cannot_save_changes", false, 2, master_cannot_save_changes},
     {"topic_is_deleted_while_a_pop_is_revived", false, 2, topic_is_deleted_while_a_pop_is_revived, .every_kind = true},

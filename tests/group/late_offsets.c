@@ -1,5 +1,6 @@
 #include "late_offsets.h"
 
+#include "broker/access/master_lease.h"
 #include "broker/admin/group_admin.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/offset/offsets.h"
@@ -75,4 +76,32 @@ void replica_is_seconds_behind(void)
     }
     CHECK(leads(m) && offset_at(replica) < confirmed, "the replica is not behind");
     replica->log_lag_ns = 0;
+}
+
+/* The commits were confirmed, and replaced by the new master's older offset when the broker joined again. The seed decides
+ * whether it is back before it has stepped down, and whether the last commit repeats one that it took as master. */
+void consumer_commits_to_a_former_master(void)
+{
+    struct machine *m = master_with_group();
+    bool steps_down = world.seed % 3 != 0, repeats = world.seed % 3 == 1;
+    commit(m, 1);
+    pass(2000);
+    CHECK(cq_max(queue_at(m)) >= 4, "there are too few messages");
+    cut_off_two(m, m);
+    commit(m, 2);
+    confirmed = 1; /* a failover may lose the last commits of a master */
+    pass(master_lease_ms(m->broker->lease) + 3000);
+    commit(m, 3);
+    if (steps_down) {
+        for (int i = 0; leads(m); i++, pass(100))
+            CHECK(i < 200, "a master that is cut off keeps its role");
+        pass(2000);
+        commit(m, repeats ? offset_at(m) : 4);
+        CHECK(confirmed == wanted, "a former master takes no commits");
+    }
+    mend_lines();
+    pass(5000);
+    for (int i = 0; offset_at(master()) < confirmed; i++, pass(100))
+        CHECK(i < 200, "the commit of %" PRId64 " was confirmed, and the group is at %" PRId64, confirmed,
+              offset_at(master()));
 }

@@ -3,5 +3,6 @@
 #define CROCKET_TESTS_GROUP_LATE_OFFSETS_H
 
 void replica_is_seconds_behind(void);
+void consumer_commits_to_a_former_master(void);
 
 #endif

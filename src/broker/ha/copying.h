@@ -5,6 +5,7 @@
 #ifndef CROCKET_BROKER_HA_COPYING_H
 #define CROCKET_BROKER_HA_COPYING_H
 
+#include "base/arena.h"
 #include "base/buf.h"
 #include "base/err.h"
 #include "broker/offset/consumer_offset.h"
@@ -80,5 +81,18 @@ bool own_positions_are_new(const struct broker *b);
  * malformed or memory runs out. */
 size_t own_positions_give(struct broker *b, struct str masters, bool (*fn)(void *arg, const struct own_offset *o),
                           void *arg);
+/* Call when a master becomes a slave without broker_demote: its offsets rely on records that its successor may lack. */
+void own_positions_forget(struct broker *b);
+
+/* The files do not say which offsets the master lacks, so this carries them while a slave is opened again. */
+struct own_positions {
+    struct arena arena; /* the caller frees it */
+    struct own_offset *all;
+    size_t count;
+};
+/* Call when no consumer is served any more. log_end: where the log will end when it is opened. */
+void own_positions_keep(struct broker *b, int64_t log_end, struct own_positions *out);
+/* Call before the log is copied again. */
+void own_positions_restore(struct broker *b, const struct own_positions *kept);
 
 #endif

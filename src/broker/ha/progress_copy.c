@@ -3,6 +3,7 @@
 #include "base/arena.h"
 #include "base/map.h"
 #include "broker/broker_int.h"
+#include "broker/group/subscription_group.h"
 #include "broker/ha/copying.h"
 #include "broker/pop_records/pop_record.h"
 #include "broker/schedule/schedule.h"
@@ -201,4 +202,28 @@ size_t own_positions_give(struct broker *b, struct str masters, bool (*fn)(void 
     map_free(&theirs, NULL);
     arena_free(&a);
     return found;
+}
+
+void own_positions_forget(struct broker *b)
+{
+    offset_follow(b->offsets);
+}
+
+void own_positions_keep(struct broker *b, int64_t log_end, struct own_positions *out)
+{
+    /* Behind a deletion that is cut off they may belong to an incarnation that the master never had. */
+    bool are_valid = broker_is_slave(b) && store_last_deletion(b->store) < log_end;
+    size_t n = are_valid ? offset_own(b->offsets, &out->arena, &out->all) : 0;
+    out->count = arena_ok(&out->arena) ? n : 0;
+}
+
+/* An offset behind messages that were cut off would skip the master's, which has others in their place. */
+void own_positions_restore(struct broker *b, const struct own_positions *kept)
+{
+    for (size_t i = 0; i < kept->count; i++) {
+        const struct own_offset *o = &kept->all[i];
+        const struct cq *q = store_queue(b->store, o->topic, o->queue_id, false);
+        if (!group_is_system(o->group) && o->offset <= (q ? cq_next(q) : 0))
+            offset_make_own(b->offsets, o);
+    }
 }

@@ -13,6 +13,7 @@
 #include "base/log.h"
 #include "broker/access/configured.h"
 #include "broker/access/local_users.h"
+#include "broker/ha/copying.h"
 #include "broker/ha/long_lived.h"
 #include "broker/ha/replicas.h"
 #include "broker/pop/pop_cut.h"
@@ -188,10 +189,12 @@ void life_sign_with_saved_secrets(const struct broker_server *s)
     arena_free(&arena);
 }
 
-static int start(struct broker_server *s, struct err *err)
+static int start(struct broker_server *s, const struct own_positions *commits, struct err *err)
 {
-    if (net_pool_init(&s->pool, s->loops, err) || broker_create(&s->broker, &s->options, &s->pool, err) ||
-        !sign_with_old_secrets(s->broker) || upkeep_start(s, err) || open_ports(s, err) ||
+    if (net_pool_init(&s->pool, s->loops, err) || broker_create(&s->broker, &s->options, &s->pool, err))
+        return -1;
+    own_positions_restore(s->broker, commits);
+    if (!sign_with_old_secrets(s->broker) || upkeep_start(s, err) || open_ports(s, err) ||
         net_pool_start(&s->pool, err))
         return -1;
     local_users_add(broker_access(s->broker));
@@ -206,12 +209,17 @@ static int start(struct broker_server *s, struct err *err)
     return 0;
 }
 
-int life_begin(struct broker_server *s, struct err *err)
+static int open_broker(struct broker_server *s, const struct own_positions *commits, struct err *err)
 {
-    int r = start(s, err);
+    int r = start(s, commits, err);
     if (r)
         life_end(s);
     return r;
+}
+
+int life_begin(struct broker_server *s, struct err *err)
+{
+    return open_broker(s, &(struct own_positions){0}, err);
 }
 
 /* Requests that the messages at the end of the log which no replica has confirmed are removed. The next master may not
@@ -248,7 +256,16 @@ static void let_slaves_copy(struct broker_server *s)
         thread_sleep_ms(LOOK_MS);
 }
 
-void life_end(struct broker_server *s)
+/* A log that begins anew misses the deletions in between, so nothing is kept then. */
+static void keep_commits(struct broker_server *s, struct own_positions *out)
+{
+    int64_t cut = atomic_load(&s->cut_at);
+    if (s->control && atomic_load(&s->begin_at) == NOTHING)
+        own_positions_keep(s->broker, cut == NOTHING ? INT64_MAX : cut, out);
+}
+
+/* commits: gets the offsets that the master has yet to be told of; may be NULL. */
+static void close_broker(struct broker_server *s, struct own_positions *commits)
 {
     member_set(&s->member, NULL);
     ha_verify_end(s->verify);
@@ -269,6 +286,8 @@ void life_end(struct broker_server *s)
     upkeep_stop(s);
     if (s->broker && s->deposed)
         cut_unsure(s);
+    if (s->broker && commits)
+        keep_commits(s, commits);
     if (s->broker && atomic_load(&s->cut_at) != NOTHING)
         prepare_cut(s);
     s->deposed = s->has_resigned = false;
@@ -301,6 +320,11 @@ void life_end(struct broker_server *s)
     s->ha_replica = NULL;
 }
 
+void life_end(struct broker_server *s)
+{
+    close_broker(s, NULL);
+}
+
 /* ---- opening the broker again ---- */
 
 /* Changes the begin or end of the log before the store is opened. begin_at and cut_at are cleared only after that, so
@@ -319,20 +343,22 @@ static int prepare_store(struct broker_server *s, struct err *err)
 
 void life_again(struct broker_server *s)
 {
+    struct own_positions commits = {0};
     struct err err;
     if (s->broker)
         broker_comes_again(s->broker);
     s->options.again = true;
-    life_end(s);
+    close_broker(s, &commits);
     s->epoch = NOTHING;
     if (s->control) {
         /* The broker always opens as a slave, because a master gets its in-sync set only through an election. */
         s->options.store_conf->brokerRole = ROLE_SLAVE;
         s->options.conf->brokerId = s->id;
     }
-    while (!repeater_stopping(&s->thread) && (prepare_store(s, &err) || life_begin(s, &err))) {
+    while (!repeater_stopping(&s->thread) && (prepare_store(s, &err) || open_broker(s, &commits, &err))) {
         LOG(LOG_ERROR, "broker", "cannot open the broker again: %s; trying again", err.text);
         closed_broker_tells(s->peers, s->options.conf, s->address, err.text, &s->told_ms);
         waker_wait(&s->thread.wake, AGAIN_MS);
     }
+    arena_free(&commits.arena);
 }

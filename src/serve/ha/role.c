@@ -21,6 +21,7 @@
  *  - A master is cut off, and hears of no election. It steps down when its lease is over.
  */
 #include "base/log.h"
+#include "broker/ha/copying.h"
 #include "broker/ha/replicas.h"
 #include "os/clock.h"
 #include "serve/backend/backend.h"
@@ -118,6 +119,8 @@ static void step_down(struct broker_server *s, int64_t next, const char *master)
     if (hand_over(s, next, master, &err))
         return;
     LOG(LOG_WARN, "ha", "opening the broker again as a slave: %s", err.text);
+    if (!life_is_slave(s))
+        own_positions_forget(s->broker);
     broker_depose(s->broker);
     s->deposed = true;
     life_again(s);

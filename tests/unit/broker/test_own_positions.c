@@ -96,6 +96,24 @@ static void test_a_copy_does_not_undo_a_commit(void **state)
     fixture_stop(&f);
 }
 
+/* The log was cut, and the master has other messages at the offsets of queue 1. */
+static void test_only_offsets_within_the_log_are_given_after_a_cut(void **state)
+{
+    struct fixture f;
+    struct own_offset all[] = {{G, T, 0, 1}, {G, T, 1, 1}};
+    answers = true;
+    fixture_start(&f, NULL);
+    struct client *c = client_new(&f);
+    make_topic(c, "orders", "2");
+    send_message(c, "orders", "0", "", "one");
+    client_free(c);
+    copy(&f, "{\"offsetTable\":{\"orders@shop\":{\"0\":1,\"1\":1}}}");
+    own_positions_restore(f.b, &(struct own_positions){.all = all, .count = 2});
+    assert_int_equal(give_to(&f, "{\"offsetTable\":{}}"), 1);
+    assert_string_equal(given, "orders@shop:0=1 ");
+    fixture_stop(&f);
+}
+
 /* The slave has missed the deletion of the group, and the new group has not read queue 0 yet. */
 static void test_a_queue_that_the_master_lacks_loses_its_offset(void **state)
 {
@@ -153,6 +171,7 @@ int main(void)
         cmocka_unit_test(test_only_what_is_new_and_ahead_is_given),
         cmocka_unit_test(test_what_was_copied_is_not_given),
         cmocka_unit_test(test_a_copy_does_not_undo_a_commit),
+        cmocka_unit_test(test_only_offsets_within_the_log_are_given_after_a_cut),
         cmocka_unit_test(test_a_queue_that_the_master_lacks_loses_its_offset),
         cmocka_unit_test(test_a_group_that_an_operator_has_moved_stays_there),
     };
