@@ -28,7 +28,7 @@ enum {
 };
 
 /* The result of the last attempt at something. */
-struct attempt {
+struct copy_attempt {
     bool has_failed;
     struct err err;
 };
@@ -40,7 +40,7 @@ struct ha_tables {
     _Atomic uint64_t asked, copied; /* number of the last copy that was requested, and of the last that was completed */
     uint64_t read;                  /* and of the last that was read to its end, and may wait for the log */
     uint64_t finished;              /* copy_id.serial of the last copy that finish_copy has seen */
-    struct attempt reading, applying;
+    struct copy_attempt reading, applying;
     _Atomic int64_t next_ms;  /* monotonic time of the next periodic copy */
     int64_t took_ms, read_ms; /* how long the last copy took, and when it ended */
     int64_t soon_ms;          /* earliest time of the next copy that is made only for offsets committed to this slave */
@@ -111,18 +111,18 @@ bool ha_tables_foreign(const struct ha_tables *t)
 }
 
 /* What one step of the thread does, and with which master. */
-struct task {
+struct copy_task {
     char master[128];
     struct copy_id id;
     uint64_t first;     /* number of the first copy that is requested; 0: none */
     int64_t master_end; /* for that */
 };
 
-static struct task next_task(struct ha_tables *t)
+static struct copy_task next_task(struct ha_tables *t)
 {
     /* Read before the master's address: if the address changes in between, this copy from the old master has a smaller
      * number than the one requested from the new master. */
-    struct task k = {.id.request = atomic_load(&t->asked)};
+    struct copy_task k = {.id.request = atomic_load(&t->asked)};
     pthread_mutex_lock(&t->lock);
     memcpy(k.master, t->address, sizeof k.master);
     k.id.connection = atomic_load(&t->copy.connection);
@@ -135,7 +135,7 @@ static struct task next_task(struct ha_tables *t)
 }
 
 /* Takes over the settings that have changed, and reads offsets and progress. Returns -1 if some of that has failed. */
-static int read_tables(struct ha_tables *t, const struct task *k, struct err *err)
+static int read_tables(struct ha_tables *t, const struct copy_task *k, struct err *err)
 {
     struct rmq_client *client = &t->peer->client;
     struct copy_id id = k->id;
@@ -172,7 +172,7 @@ static int finish_copy(struct ha_tables *t, const char *master, struct copy_id i
 
 static void apply_pages(struct ha_tables *t, const char *master)
 {
-    struct attempt *a = &t->applying;
+    struct copy_attempt *a = &t->applying;
     int r = table_copy_apply(&t->copy, &t->peer->client, master, &a->err);
     if (r == 0 && t->copy.applied.serial == t->finished)
         return;
@@ -184,7 +184,7 @@ static void apply_pages(struct ha_tables *t, const char *master)
 
 static void report(struct ha_tables *t, const char *master)
 {
-    const struct attempt *a = t->reading.has_failed ? &t->reading : &t->applying;
+    const struct copy_attempt *a = t->reading.has_failed ? &t->reading : &t->applying;
     if (a->has_failed && !t->complained && !repeater_stopping(&t->thread))
         LOG(LOG_WARN, "ha", "cannot copy topics, groups and offsets of %s: %s; trying again", master, a->err.text);
     /* After ha_tables_stop this broker may be the master, which copies nothing. */
@@ -212,7 +212,7 @@ static void end_first(struct ha_tables *t, uint64_t number)
 }
 
 /* reads: also asks the master for what has changed. */
-static void copy_tables(struct ha_tables *t, const struct task *k, bool reads)
+static void copy_tables(struct ha_tables *t, const struct copy_task *k, bool reads)
 {
     struct rmq_client *client = &t->peer->client;
     struct err err;
@@ -274,7 +274,7 @@ static int64_t copy_again(void *arg)
      * 0. */
     if (reads)
         atomic_store(&t->next_ms, began + interval(t));
-    const struct task k = next_task(t);
+    const struct copy_task k = next_task(t);
     reads |= k.first != 0;
     if (k.master[0] == '\0')
         return SOON_MS;
