@@ -5,7 +5,7 @@ import json
 
 from harness.machines import Host, make_bridge, until
 from harness.protocols import Refused, frames, now_ms
-from harness.protocols.remoting import LOCK, POP, PULL, ROUTE, Remoting
+from harness.protocols.remoting import COMMIT, COMMITTED, LOCK, POP, PULL, ROUTE, Remoting
 from harness.servers import crocket, servers
 
 REGISTER, SEND = 103, 310
@@ -40,6 +40,10 @@ def pull(host):
     queue = dict(consumerGroup="TOOLS_CONSUMER", topic="orders", queueId=0, queueOffset=0, maxMsgNums=32, subscription="*", expressionType="TAG")
     _, _, body = frames.Connection(f"{host}:10911").ask(PULL, dict(queue, sysFlag=4, commitOffset=0, suspendTimeoutMillis=0, subVersion=0))
     assert {record["body"] for record in frames.records(body)} == {"old"}
+
+
+def offset_request(address, code, **more):
+    return frames.Connection(address, 30).ask(code, dict(consumerGroup="billing", topic="orders", queueId=0, **more))[1]
 
 
 def register(name, good):
@@ -78,6 +82,7 @@ master = Remoting(names(*hosts)).masters()["broker-a"]
 [alone] = [host for host in hosts if master.startswith(f"{host.address}:")]
 others = [host for host in hosts if host is not alone]
 crocket(f"admin updateTopic -b {master} -t orders -r 1 -w 1 -n {names(*hosts)}")
+crocket(f"admin updateSubGroup -b {master} -g billing -n {names(*hosts)}")
 until(lambda: succeeds(Remoting(names(alone)).send, "orders", "old"), 30, "the master takes a message")
 until(all_are_in_sync, 60, "all replicas are in sync")
 
@@ -93,6 +98,7 @@ until(lambda: "broker-a" not in Remoting(names(alone)).masters(), 60, "its name 
 until(lambda: succeeds(pull, alone.address), 60, "it is readable as a replica")
 until(lambda: tail(alone)[0] == 1, 60, "tail says that the end may be stale")
 lock(alone.address, "first", good=(BUSY,))
+until(lambda: succeeds(lambda: offset_request(master, COMMIT, commitOffset=1)), 60, "it takes commits")
 assert tail(alone, *others) == (0, {"old", "new"})
 crocket(f"send orders -m new -n {names(alone, *others)}")
 
@@ -106,6 +112,7 @@ assert java.socket.recv(1) == b"", "the connection of a Java client ends, so tha
 route_between("del", alone, others)
 until(all_are_in_sync, 90, "the machine joins again")
 until(lambda: tail(alone) == (0, {"old", "new"}), 60, "its name server knows the master again")
+until(lambda: offset_request(f"{others[0].address}:10911", COMMITTED)["offset"] == "1", 60, "the new master has the commit")
 discards = f"admin listDiscards -n {names(*others)}"
 until(lambda: "cut off in a failover" in crocket(discards, check=False).stdout, 60, "the journal has the message that was cut")
 

@@ -452,6 +452,20 @@ static void test_each_page_is_applied_with_its_log_however_late(void **state)
     assert_int_equal(offset_at(third), 3);
 }
 
+/* As from Java's masters. */
+static void test_whole_tables_are_held_like_pages(void **state)
+{
+    atomic_store(&copy.by_pages, false);
+    assert_non_null(group_put(master.b->groups, &GROUP_CONFIG_DEFAULT(G), &err));
+    int64_t first = hold_offset(0), second = hold_offset(1);
+    assert_int_equal(offset_at(first), 0);
+    assert_int_equal(offset_at(second), 1);
+    commit(&slave, T, 2);
+    assert_true(copy_progress());
+    assert_int_equal(offset(&master, T), 2);
+    assert_int_equal(offset(&slave, T), 2);
+}
+
 static void test_a_late_page_lacks_only_what_was_deleted(void **state)
 {
     const struct str other = STR_LIT("other"), gone = STR_LIT("gone");
@@ -567,6 +581,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_the_start_time_tells_a_lost_offset_from_a_deleted_one, start, stop),
         cmocka_unit_test_setup_teardown(test_a_deletion_does_not_remove_the_offsets_that_follow_it, start, stop),
         cmocka_unit_test_setup_teardown(test_each_page_is_applied_with_its_log_however_late, start, stop),
+        cmocka_unit_test_setup_teardown(test_whole_tables_are_held_like_pages, start, stop),
         cmocka_unit_test_setup_teardown(test_a_late_page_lacks_only_what_was_deleted, start, stop),
         cmocka_unit_test_setup_teardown(test_pages_of_a_former_connection_are_asked_for_again, start, stop),
         cmocka_unit_test_setup_teardown(test_a_new_master_has_the_pages_that_its_log_has_reached, start, stop),
