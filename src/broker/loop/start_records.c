@@ -1,9 +1,12 @@
 #include "broker/loop/start_records.h"
 
 #include "broker/loop/broker_loop.h"
+#include "broker/loop/record_safety.h"
 #include <stdlib.h>
 
-enum { IN_BATCH = -1, FORGET_AT_ONCE = 8 };
+enum { FORGET_AT_ONCE = 8 };
+
+enum start_stage { START_IN_BATCH, START_STORED, START_NOT_STORED };
 
 struct start_key {
     const struct group *group;
@@ -16,7 +19,8 @@ struct start_record {
     struct start_key key;
     struct group *group;
     int64_t master_since_ms;
-    _Atomic int64_t end; /* in the log, or IN_BATCH; 0: it was not stored */
+    _Atomic enum start_stage stage;
+    int64_t end; /* in the log; set before the stage is START_STORED */
 };
 
 struct start_records {
@@ -51,28 +55,14 @@ static struct str key_of(const struct start_key *k)
     return str_make(k, sizeof *k);
 }
 
-enum record_state {
-    RECORD_DONE,        /* it is safe, or waiting for it is of no use */
-    RECORD_AWAITED,     /* the disk or connected replicas have yet to confirm it */
-    RECORD_NO_REPLICAS, /* replicas are missing, and controllers may elect one of them */
-};
-
-static enum record_state state_of(const struct broker *b, const struct start_record *r)
+static enum record_safety state_of(const struct broker *b, const struct start_record *r)
 {
-    int64_t end = atomic_load(&r->end);
-    if (end == IN_BATCH)
+    enum start_stage stage = atomic_load(&r->stage);
+    if (stage == START_IN_BATCH)
         return RECORD_AWAITED;
-    if (end == 0 || broker_is_slave(b) || r->master_since_ms != atomic_load(&b->master_since_ms))
+    if (stage == START_NOT_STORED || broker_is_slave(b) || r->master_since_ms != atomic_load(&b->master_since_ms))
         return RECORD_DONE;
-    if (store_sync_flush(b->store) && store_flushed(b->store) < end)
-        return RECORD_AWAITED;
-    int64_t copied = atomic_load(&b->copied);
-    if (copied >= end || atomic_load(&b->promised) >= end)
-        return RECORD_DONE;
-    /* A missing replica makes `copied` 0 under controllers, and -1 without them. */
-    if (b->epochs)
-        return copied > 0 ? RECORD_AWAITED : RECORD_NO_REPLICAS;
-    return copied >= 0 ? RECORD_AWAITED : RECORD_DONE;
+    return record_safety(b, r->end);
 }
 
 /* ---- call with the lock held ---- */
@@ -102,7 +92,9 @@ static void forget_oldest(struct broker *b)
 
 static void appended(struct broker_loop *bl, struct loop_put *put, const struct put_result *r)
 {
-    atomic_store(&LIST_ENTRY(put, struct start_record, put)->end, r->status == PUT_OK ? r->end_offset : 0);
+    struct start_record *record = LIST_ENTRY(put, struct start_record, put);
+    record->end = r->end_offset;
+    atomic_store(&record->stage, r->status == PUT_OK ? START_STORED : START_NOT_STORED);
 }
 
 static void ignore_result(struct broker_loop *bl, struct loop_put *put, const struct put_result *r)
@@ -120,7 +112,7 @@ static struct start_record *remember(struct broker *b, struct group *g, const st
                                .key = {g, q},
                                .group = g,
                                .master_since_ms = atomic_load(&b->master_since_ms),
-                               .end = IN_BATCH};
+                               .stage = START_IN_BATCH};
     pthread_mutex_lock(&s->lock);
     forget_oldest(b);
     (void)map_put(&s->latest, key_of(&r->key), r, NULL);
@@ -135,7 +127,7 @@ void start_record_add(struct broker_loop *bl, struct group *g, const struct cq *
     static struct loop_put unawaited = {.done = ignore_result};
     struct start_record *r = broker_safe_end(bl->broker) == INT64_MAX ? NULL : remember(bl->broker, g, q);
     if (store_batch_add(bl->batch, record, r ? &r->put : &unawaited) != PUT_OK && r)
-        atomic_store(&r->end, 0);
+        atomic_store(&r->stage, START_NOT_STORED);
 }
 
 /* A consumer that pulls knows its offset, so it can read the backlog of a master that has no replicas. */
@@ -145,7 +137,7 @@ bool start_record_lookup(struct broker *b, const struct queue_read *read, const 
     pthread_mutex_lock(&s->lock);
     forget_oldest(b);
     struct start_record *r = map_get(&s->latest, key_of(&(struct start_key){read->group, q}));
-    enum record_state state = r ? state_of(b, r) : RECORD_DONE;
+    enum record_safety state = r ? state_of(b, r) : RECORD_DONE;
     if (r && state == RECORD_DONE)
         forget(s, r);
     pthread_mutex_unlock(&s->lock);

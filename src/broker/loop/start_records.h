@@ -1,7 +1,7 @@
 /*
  * The record of a group's first offset in a queue (pop_log.h), until it is as safe as an acknowledged message. The group's
- * reads of that queue wait so long. Any other offset that a failover loses only repeats messages; without this one the
- * group is new again, and begins at a later end of the queue.
+ * pulls, pops and lite pops of that queue pause so long (queue_read_pause_at). Any other offset that a failover loses only
+ * repeats messages; without this one the group is new again, and begins at a later end of the queue.
  *
  * Threads: event loops.
  */

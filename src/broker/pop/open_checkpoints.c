@@ -146,7 +146,7 @@ bool open_checkpoints_add(struct open_checkpoints *all, const struct pop_checkpo
     o->revive_queue = revive_queue;
     o->revive_offset = record->queue_offset;
     o->log_offset = record->physical_offset;
-    o->messages_from = -1;
+    o->messages.kind = NEED_UNKNOWN;
     bool whole = !c->again || take_copies(o, record);
     list_del(&o->by_place);
     list_add_tail(&all->by_place[revive_queue], &o->by_place);

@@ -13,13 +13,18 @@
 
 enum { REVIVE_QUEUES_MAX = 256 };
 
+/* What a popped message, or the oldest of several, needs of the log. */
+struct log_need {
+    enum { NEED_UNKNOWN, NEED_NOTHING, NEED_FROM } kind;
+    int64_t offset; /* for NEED_FROM */
+};
+
 struct open_checkpoint {
     struct list by_place;
     struct due_node timed; /* when the messages are delivered again */
     int64_t revive_offset; /* offset of the checkpoint's record in its queue of the revive log */
     int64_t log_offset;    /* of that record */
-    /* Lowest log offset of its messages, or of their copies; -1: not looked up yet. */
-    int64_t messages_from;
+    struct log_need messages; /* or their copies; looked up when retention asks */
     int64_t *copies; /* log offset of a copy of each message, or -1; NULL: there are none */
     int32_t revive_queue;
     struct pop_checkpoint c; /* its strings point into `text` */

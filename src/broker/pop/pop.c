@@ -106,14 +106,14 @@ static int64_t start_offset(struct broker *b, struct pop_op *p, struct pop_group
     if (offset < 0) {
         offset = first_offset(b, p, g, q);
         if (offset == START_PENDING) {
-            p->awaits_start = true;
+            queue_read_pause_at(&p->read, q, 0);
             return -1;
         }
         begin_at(b, pq, offset);
     }
     if (start_record_is_pending(b, &p->read, q)) {
-        p->awaits_start = p->start_is_unsafe = true;
-        pop_again_soon(p);
+        p->start_is_unsafe = true;
+        queue_read_pause_at(&p->read, q, offset);
         return -1;
     }
     if (offset_take_reset(b->offsets, g->group, g->topic, pq->id, &offset)) {
@@ -486,7 +486,7 @@ static void begin_pop(struct pop_op *p)
     p->pop_time = clock_wall_ms();
     p->rest = 0;
     p->free_at = INT64_MAX;
-    p->read.is_cold = p->advanced = p->awaits_start = p->start_is_unsafe = false;
+    p->read.is_cold = p->advanced = p->start_is_unsafe = false;
     p->count = p->part_count = p->done = 0;
     p->failure = PUT_OK;
     p->log_end = 0;

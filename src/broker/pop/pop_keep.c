@@ -80,33 +80,43 @@ void revive_rewrite_oldest(struct pop_revive *r)
 
 /* ---- retention ---- */
 
-/* Returns the log offset that message i of a checkpoint needs. */
-static int64_t place_of(const struct pop_revive *r, const struct open_checkpoint *o, uint32_t i)
+static struct log_need need_of(const struct pop_revive *r, const struct open_checkpoint *o, uint32_t i)
 {
     const struct pop_key *k = &o->c.key;
     struct store_entry e;
     size_t n;
     if (k->elsewhere || (o->c.acked & UINT32_C(1) << i))
-        return WAITING_NONE;
+        return (struct log_need){NEED_NOTHING};
     if (o->copies && o->copies[i] >= 0)
-        return o->copies[i];
+        return (struct log_need){NEED_FROM, o->copies[i]};
     struct cq *q = store_queue(r->b->store, k->topic, k->queue_id, false);
     int64_t offset = k->start_offset + o->c.diff[i];
     enum read_verdict found =
         q && offset < cq_next(q) ? store_entries(r->b->store, q, offset, &e, 1, &n) : READ_EXPIRED;
-    if (found != READ_FOUND)
-        return read_must_wait(found) ? WAITING_UNKNOWN : WAITING_NONE;
-    return e.physical_offset < 0 ? WAITING_NONE : e.physical_offset;
+    if (found == READ_FOUND && e.physical_offset >= 0)
+        return (struct log_need){NEED_FROM, e.physical_offset};
+    return (struct log_need){read_must_wait(found) ? NEED_UNKNOWN : NEED_NOTHING};
+}
+
+/* Returns the log offset from which retention has to keep the log for it (waiting.h). */
+static int64_t kept_from(struct log_need need)
+{
+    if (need.kind == NEED_FROM)
+        return need.offset;
+    return need.kind == NEED_NOTHING ? WAITING_NONE : WAITING_UNKNOWN;
 }
 
 static int64_t messages_from(const struct pop_revive *r, struct open_checkpoint *o)
 {
-    if (o->messages_from > WAITING_UNKNOWN)
-        return o->messages_from;
-    o->messages_from = WAITING_NONE;
-    for (uint32_t i = 0; i < o->c.count; i++)
-        o->messages_from = lower(o->messages_from, place_of(r, o, i));
-    return o->messages_from;
+    if (o->messages.kind != NEED_UNKNOWN)
+        return kept_from(o->messages);
+    o->messages.kind = NEED_NOTHING;
+    for (uint32_t i = 0; i < o->c.count; i++) {
+        struct log_need need = need_of(r, o, i);
+        if (kept_from(need) < kept_from(o->messages))
+            o->messages = need;
+    }
+    return kept_from(o->messages);
 }
 
 static bool begin_work(struct pop_revive *r)
@@ -141,12 +151,12 @@ static void keep(struct pop_revive *r, struct open_checkpoint *o, int64_t below)
 {
     int64_t copies[POP_MAX_MESSAGES];
     bool copied = false;
-    o->messages_from = -1; /* some may have been acknowledged since */
+    o->messages.kind = NEED_UNKNOWN; /* some may have been acknowledged since */
     for (uint32_t i = 0; i < o->c.count; i++) {
         struct msg_view v;
         struct msg m;
         copies[i] = o->copies ? o->copies[i] : -1;
-        if (place_of(r, o, i) >= below || revive_read(r, o, i, &v) != READ_FOUND)
+        if (kept_from(need_of(r, o, i)) >= below || revive_read(r, o, i, &v) != READ_FOUND)
             continue;
         struct msg_view outer;
         bool nested = copies[i] >= 0 && msg_decode(r->record.data, r->record.len, &outer) == MSG_OK;

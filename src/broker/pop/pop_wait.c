@@ -7,15 +7,12 @@
  *   when another loop has finished with a queue that this pop found busy;
  *   when the messages that block an ordered queue are acknowledged or visible again;
  *   after POP_AGAIN_MS, if there were messages that it could not take;
- *   soon, if other brokers are being asked where its group begins, or replicas have yet to copy that;
  *   shortly before its consumer stops waiting.
  */
 #include "broker/lite/lite.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/pop/pop_int.h"
 #include "os/clock.h"
-
-enum { START_WAIT_MS = 2000 };
 
 void pop_wait_begin(struct pop_op *p)
 {
@@ -80,27 +77,10 @@ bool pop_would_find(struct pop_op *p, struct pop_queue *pq, struct cq *q)
            wants_any(b, p, g, q, offset);
 }
 
-/* Even a pop that does not wait for messages waits for that: its consumer would take the queues for empty. */
-static bool wait_for_start(struct pop_op *p, struct list *list)
-{
-    if (p->awaits_since == 0)
-        p->awaits_since = p->pop_time;
-    int64_t waited = p->pop_time - p->awaits_since;
-    if (waited < 0 || waited >= START_WAIT_MS)
-        return false;
-    p->read.takes_any = false;
-    p->among_same = NULL;
-    atomic_fetch_add(p->among_all = &p->bl->broker->pop->waiting, 1);
-    queue_read_wait(&p->read, list, 1 + waited / 4, pop_leave);
-    return true;
-}
-
 void pop_wait_for_messages(struct pop_op *p)
 {
     struct pop_group *g = p->group;
     struct list *list = wait_lists_here(g->holds, p->bl);
-    if (p->awaits_start && wait_for_start(p, list))
-        return;
     if (p->rest > 0 && p->advanced && pop_time_left(p) > 0) { /* the filter has not seen all messages yet */
         queue_read_post(&p->read);
         return;

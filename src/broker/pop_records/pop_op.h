@@ -106,7 +106,6 @@ struct pop_op {
     int32_t queue_id; /* -1: all queues */
     int32_t init_mode;
     unsigned departures;  /* of the group, at the last run */
-    int64_t awaits_since; /* when awaits_start was first set */
     /* The members below are for pops from lite topics. */
     char *client_id;
     struct str group_name;
@@ -117,7 +116,6 @@ struct pop_op {
     int64_t pop_time, rest;
     int64_t free_at;      /* when to run again even if nothing arrives; INT64_MAX: never */
     bool advanced;        /* the group's offset has moved because its filter refuses messages */
-    bool awaits_start;    /* where the group begins in a queue is not known or not safe yet */
     bool start_is_unsafe; /* it has passed a queue because of start_records.h */
     int32_t revive_queue;
     uint32_t count, part_count, done;
