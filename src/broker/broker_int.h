@@ -84,6 +84,7 @@ struct broker {
     struct lock_manager *locks;
     struct handovers *handovers;
     struct leases *leases;
+    struct grant_log *grants;
     struct queue_turns *turns;
     struct consume_rates *rates;
     struct consume_windows *windows;

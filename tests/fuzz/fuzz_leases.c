@@ -63,7 +63,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     (void)leases_take(s.b, str_make(data, size), true, &err);
     must(leases_read(s.b, &(struct caller){.peer = &peer}, 0, &page, &next, &no));
     must(leases_take(s.b, buf_str(&page), true, &err) == 0);
-    leases_drop_consumed(s.b);
+    leases_settle(s.b);
     buf_free(&page);
     return 0;
 }

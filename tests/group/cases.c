@@ -3,6 +3,7 @@
 #include "elections.h"
 #include "first_reads.h"
 #include "health_cases.h"
+#include "holders.h"
 #include "late_offsets.h"
 #include "losses.h"
 #include "operators.h"
@@ -804,6 +805,9 @@ const struct group_case group_cases[] = {
     {"consumer_outlives_the_end_of_the_log", false, 2, consumer_outlives_the_end_of_the_log, .every_kind = true},
     {"group_begins_while_replicas_are_away", false, 2, group_begins_while_replicas_are_away, .every_kind = true},
     {"master_dies_after_a_group_has_begun", false, 2, master_dies_after_a_group_has_begun, .every_kind = true},
+    {"masters_die_while_consumers_hold_queues", false, 2, masters_die_while_consumers_hold_queues, .every_kind = true},
+    {"grant_is_asked_for_while_replicas_hear_nothing", false, 2, grant_is_asked_for_while_replicas_hear_nothing,
+     .every_kind = true},
     {"controllers_have_slow_disks", false, 2, controllers_have_slow_disks},
     {"controllers_had_slow_disks", false, 2, controllers_had_slow_disks},
     {"slow_master_steps_aside", true, 2, slow_master_steps_aside},

@@ -2,6 +2,7 @@
 #include "broker/access/master_lease.h"
 #include "days.h"
 #include "every_kind.h"
+#include "holders.h"
 #include "operators.h"
 #include "raft/group.h"
 #include "store/replica.h"
@@ -147,6 +148,7 @@ void everything_is_there(void)
     }
     clients_stop();
     operators_stop();
+    holders_stop();
     if (world.delivers)
         kinds_finish();
     sim_run(CALM_MS * MS);

@@ -8,8 +8,11 @@
 #include "broker/client/client_face.h"
 #include "broker/client/clients.h"
 #include "broker/discard/discard.h"
+#include "broker/grant/grant_log.h"
+#include "broker/grant/queue_locks.h"
 #include "broker/lite/lite_pop.h"
 #include "broker/lite/lite_subscription.h"
+#include "broker/loop/record_safety.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/offset/offsets.h"
 #include "broker/pop/pop.h"
@@ -31,7 +34,7 @@ struct request {
     struct machine *machine;
     struct broker *broker;
     int64_t until;
-    bool done, good;
+    bool done, good, had_replicas;
     bool (*work)(struct request *r, struct refusal *no);                          /* on a worker */
     bool (*start)(struct request *r, struct broker_loop *bl, struct refusal *no); /* on the event loop */
     struct str group, topic, properties, body;
@@ -54,6 +57,7 @@ struct request {
 
 static void (*on_question)(const struct msg *half);
 static int32_t last_epoch;
+static bool last_had_replicas;
 static unsigned responses;
 
 static void check_transaction(struct net_ref to, const struct transaction_question *q)
@@ -79,6 +83,11 @@ struct machine *requests_master(void)
 int32_t requests_epoch(void)
 {
     return last_epoch;
+}
+
+bool requests_had_replicas(void)
+{
+    return last_had_replicas;
 }
 
 /* Clients hear late of a failover. */
@@ -114,6 +123,7 @@ static void respond(struct request *r, const struct refusal *no)
         SAY("client: refused for %.*s: %s", STR_ARG(r->topic), no->text);
     r->done = true;
     r->good = no == NULL;
+    r->had_replicas = !replicas_are_missing(r->broker) && !atomic_load(&r->broker->grants->is_behind);
     r->sent.epoch = broker_epoch(r->broker);
     responses++;
     fibre_wake(r, true);
@@ -159,6 +169,7 @@ static bool ask(struct request *r)
         fibre_wait(r, sim_now() + GONE_MS * MS);
     r->until = 0;
     last_epoch = r->good ? r->sent.epoch : last_epoch;
+    last_had_replicas = r->had_replicas;
     return r->good;
 }
 
@@ -506,7 +517,7 @@ static bool start_pop(struct request *r, struct broker_loop *bl, struct refusal 
     const struct pop_args a = {.topic = r->topic,
                                .group = r->group,
                                .queue_id = -1,
-                               .max_count = 32,
+                               .max_count = r->reading.held ? 1 : 32,
                                .order = r->reading.reader == READ_ORDERED,
                                .invisible_ms = r->reading.invisible_ms,
                                .init_mode = r->reading.is_default ? POP_FROM_MAX : POP_FROM_MIN,
@@ -562,7 +573,51 @@ bool request_read(const struct reading *reading)
     if (reading->reader == READ_LITE && !on_a_worker(read_request(reading), subscribe))
         return false;
     bool good = on_the_loop(r, start_pop);
-    while (good && (r = r->acks))
+    if (reading->held && good && r->acks)
+        *reading->held = r->acks->popped;
+    while (reading->held == NULL && good && (r = r->acks))
         good = on_the_loop(r, start_ack);
     return good;
+}
+
+bool request_ack(const struct popped_message *message)
+{
+    struct request *r = request("", message->key.topic.ptr);
+    r->popped = *message;
+    return on_the_loop(r, start_ack);
+}
+
+static bool lock(struct request *r, struct refusal *no)
+{
+    struct message_queue queue = {.topic = r->topic, .broker_name = STR_LIT("broker-a")};
+    struct lock_request rq = {r->group, r->body, &queue, 1};
+    bool served = queues_lock(r->broker, NULL, &client, &rq, no) == LOCKING_DONE;
+    r->number = (int64_t)rq.n;
+    return served;
+}
+
+bool request_lock(const char *group, const char *client_id, bool *granted)
+{
+    struct request *r = request(group, group);
+    r->body = str_from(client_id);
+    bool served = on_a_worker(r, lock);
+    *granted = served && r->number;
+    return served;
+}
+
+static bool start_unlock(struct request *r, struct broker_loop *bl, struct refusal *no)
+{
+    struct message_queue queue = {.topic = r->topic, .broker_name = STR_LIT("broker-a")};
+    /* A client that has given up on this request may have locked the queue again. */
+    if (r->until && !queues_unlock(r->broker, bl, &client, &(struct lock_request){r->group, r->body, &queue, 1}, no))
+        return false;
+    respond(r, NULL);
+    return true;
+}
+
+bool request_unlock(const char *group, const char *client_id)
+{
+    struct request *r = request(group, group);
+    r->body = str_from(client_id);
+    return on_the_loop(r, start_unlock);
 }

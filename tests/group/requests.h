@@ -6,6 +6,7 @@
 #ifndef CROCKET_TESTS_GROUP_REQUESTS_H
 #define CROCKET_TESTS_GROUP_REQUESTS_H
 
+#include "broker/pop_records/popped_message.h"
 #include "broker/transaction/transaction.h"
 #include "machine.h"
 #include "model/discard.h"
@@ -45,12 +46,14 @@ struct reading {
     int64_t invisible_ms; /* of a pop */
     bool is_default;    /* as Java's consumers: a pop asks for the end of a queue, a pull carries an offset to commit */
     struct machine *at; /* NULL: a master */
+    struct popped_message *held; /* not NULL: a pop takes one message, and leaves its acknowledgement to the caller */
     /* Gets each message, on the broker's machine, with the number of the response. True: acknowledge it. */
     bool (*received)(const struct msg *m, unsigned response);
 };
 
 struct machine *requests_master(void); /* the newest; NULL: there is none now */
 int32_t requests_epoch(void);          /* of the master that has responded last */
+bool requests_had_replicas(void);      /* that master had enough of them, and could write */
 
 bool request_topic(const char *name, const struct topic_settings *settings);
 bool request_group(const char *name, bool lite); /* lite: bound to the topic of its name */
@@ -67,6 +70,10 @@ bool request_heartbeat(void (*asked)(const struct msg *half));
 
 bool request_read(const struct reading *reading);
 bool request_pull_from(const struct reading *reading, int64_t *offset); /* one pull; sets the offset of the next */
+bool request_ack(const struct popped_message *message);
+/* Of queue 0 of the topic that has the group's name. */
+bool request_lock(const char *group, const char *client_id, bool *granted);
+bool request_unlock(const char *group, const char *client_id);
 bool request_send_back(const char *group, const struct sent *message, int32_t delay_level);
 
 #endif

@@ -2,6 +2,7 @@
 #include "days.h"
 #include "disk_faults.h"
 #include "every_kind.h"
+#include "holders.h"
 #include "operators.h"
 #include "steps.h"
 
@@ -555,6 +556,7 @@ void random_day(void)
     clients_start();
     operators_start();
     kinds_start();
+    holders_start();
     wanted = true;
     world.changed = trouble_soon;
     sim_run(5000 * MS);

@@ -1,14 +1,11 @@
 /*
  * A client gets a lock if the lock is free, if the client has it already, which renews it, or if the owner has not
- * renewed it in time. An expired lock stays in the table until another client takes it or the owner releases it.
+ * renewed it in time. An expired lock stays in the table until another client takes it, or locks_expire.
  */
 #include "broker/client/lock_manager.h"
 
 #include "base/log.h"
 #include "base/map_value.h"
-#include "broker/access/master_lease.h"
-#include "broker/broker_int.h"
-#include "broker/group/consume_check.h"
 #include "os/clock.h"
 #include "os/thread.h"
 #include <stdatomic.h>
@@ -20,22 +17,24 @@ enum { KEY_MAX = 1024 };
 struct queue_lock {
     char *client_id;
     int64_t since_ms; /* monotonic time when the owner last locked or renewed */
+    bool is_given;    /* false: it is only reserved */
 };
 
 struct lock_manager {
     pthread_mutex_t lock;
     struct map groups; /* name -> struct map of queue key -> struct queue_lock */
     int64_t max_live_ms;
-    _Atomic int64_t lost_ms;
+    _Atomic int64_t lost_ms, *next_version;
 };
 
-struct lock_manager *lock_manager_new(int64_t max_live_ms)
+struct lock_manager *lock_manager_new(int64_t max_live_ms, _Atomic int64_t *next_version)
 {
     struct lock_manager *m = calloc(1, sizeof *m);
     if (m == NULL)
         return NULL;
     mutex_init_adaptive(&m->lock);
     m->max_live_ms = max_live_ms;
+    m->next_version = next_version;
     locks_lost(m);
     return m;
 }
@@ -68,9 +67,9 @@ void lock_manager_free(struct lock_manager *m)
 }
 
 /* Builds the key "id@topic@broker"; null if it is too long for any existing queue. */
-static struct str queue_key(char text[KEY_MAX], struct str topic, struct str broker, int32_t queue_id)
+static struct str queue_key(char text[KEY_MAX], const struct message_queue *q)
 {
-    int n = snprintf(text, KEY_MAX, "%d@%.*s@%.*s", queue_id, STR_ARG(topic), STR_ARG(broker));
+    int n = snprintf(text, KEY_MAX, "%d@%.*s@%.*s", q->id, STR_ARG(q->topic), STR_ARG(q->broker_name));
     return n < 0 || n >= KEY_MAX ? STR_NULL : str_make(text, (size_t)n);
 }
 
@@ -79,74 +78,112 @@ static bool expired(const struct lock_manager *m, const struct queue_lock *l)
     return clock_mono_ms() - l->since_ms > m->max_live_ms;
 }
 
-static struct map *group_of(struct lock_manager *m, struct str name)
+/* ---- call with the lock held ---- */
+
+static struct queue_lock *find(const struct lock_manager *m, struct str group, struct str key)
 {
-    return map_value(&m->groups, name, sizeof(struct map));
+    const struct map *g = key.ptr ? map_get(&m->groups, group) : NULL;
+    return g ? map_get(g, key) : NULL;
 }
 
-static bool take_lock(struct queue_lock *l, struct str client_id)
+static enum lock_state state_for(const struct lock_manager *m, const struct queue_lock *l, struct str client_id)
+{
+    if (l == NULL || expired(m, l)) /* also for its owner: the last snapshot may have left it out */
+        return LOCK_AVAILABLE;
+    if (!str_eqz(client_id, l->client_id))
+        return LOCK_TAKEN;
+    return l->is_given ? LOCK_OWN : LOCK_AVAILABLE;
+}
+
+/* Reserves the lock for the client. Returns NULL if out of memory. */
+static struct queue_lock *put(struct lock_manager *m, struct str group, struct str key, struct str client_id)
 {
     char *id = str_dupz(client_id);
-    if (id == NULL)
-        return false;
+    struct map *g = id ? map_value(&m->groups, group, sizeof *g) : NULL;
+    struct queue_lock *l = g ? map_value(g, key, sizeof *l) : NULL;
+    if (l == NULL) {
+        free(id);
+        return NULL;
+    }
     free(l->client_id);
-    l->client_id = id;
-    l->since_ms = clock_mono_ms();
-    return true;
+    *l = (struct queue_lock){id, clock_mono_ms()};
+    return l;
 }
 
-static bool add_lock(struct map *group, struct str key, struct str client_id)
+/* l NULL: the lock is free. */
+static void write_lock(struct lock_manager *m, struct str group, struct str key, const struct queue_lock *l,
+                       struct buf *out)
 {
-    struct queue_lock *l = calloc(1, sizeof *l);
-    if (l && take_lock(l, client_id) && map_put(group, key, l, NULL))
-        return true;
+    struct jw w = jw_to(out);
+    jw_begin_object(&w);
+    jw_members(&w, JW("lock", key), JW("group", group), JW("v", atomic_fetch_add(m->next_version, 1)));
     if (l)
-        free_lock(l);
-    return false;
+        jw_members(&w, JW("client", str_from(l->client_id)), JW("age", clock_mono_ms() - l->since_ms));
+    jw_end_object(&w);
+    buf_add_byte(out, '\n');
 }
 
-bool lock_try(struct lock_manager *m, struct str group, struct str topic, struct str broker, int32_t queue_id,
-              struct str client_id)
+static void release(struct lock_manager *m, struct str group, struct str key, struct buf *changes)
 {
-    char text[KEY_MAX];
-    struct str key = queue_key(text, topic, broker, queue_id);
-    if (key.ptr == NULL)
-        return false;
-    bool granted = false;
-    pthread_mutex_lock(&m->lock);
-    struct map *g = group_of(m, group);
-    struct queue_lock *l = g ? map_get(g, key) : NULL;
-    if (g && l == NULL) {
-        granted = add_lock(g, key, client_id);
-    } else if (l && str_eqz(client_id, l->client_id)) {
-        l->since_ms = clock_mono_ms();
-        granted = true;
-    } else if (l && expired(m, l)) {
-        LOG(LOG_INFO, "broker", "group %.*s: client %.*s takes over the expired lock of %s on topic %.*s queue %d",
-            STR_ARG(group), STR_ARG(client_id), l->client_id, STR_ARG(topic), queue_id);
-        granted = take_lock(l, client_id);
-    }
-    pthread_mutex_unlock(&m->lock);
-    return granted;
-}
-
-void lock_release(struct lock_manager *m, struct str group, struct str topic, struct str broker, int32_t queue_id,
-                  struct str client_id)
-{
-    char text[KEY_MAX];
-    struct str key = queue_key(text, topic, broker, queue_id);
-    if (key.ptr == NULL)
-        return;
-    pthread_mutex_lock(&m->lock);
     struct map *g = map_get(&m->groups, group);
-    struct queue_lock *l = g ? map_get(g, key) : NULL;
-    if (l && str_eqz(client_id, l->client_id)) {
-        free_lock(map_del(g, key));
-        if (g->count == 0)
-            free_group(map_del(&m->groups, group));
-    }
+    write_lock(m, group, key, NULL, changes);
+    free_lock(map_del(g, key));
+    if (g->count == 0)
+        free_group(map_del(&m->groups, group));
+}
+
+/* ---- one lock ---- */
+
+enum lock_state lock_renew(struct lock_manager *m, const struct lock_claim *c)
+{
+    char text[KEY_MAX];
+    struct str key = queue_key(text, &c->queue);
+    pthread_mutex_lock(&m->lock);
+    struct queue_lock *l = find(m, c->group, key);
+    enum lock_state state = key.ptr ? state_for(m, l, c->client_id) : LOCK_TAKEN;
+    if (l && state == LOCK_OWN)
+        l->since_ms = clock_mono_ms();
+    pthread_mutex_unlock(&m->lock);
+    return state;
+}
+
+void lock_reserve(struct lock_manager *m, const struct lock_claim *c, struct buf *changes)
+{
+    char text[KEY_MAX];
+    struct str key = queue_key(text, &c->queue);
+    pthread_mutex_lock(&m->lock);
+    const struct queue_lock *l = find(m, c->group, key);
+    bool available = key.ptr && state_for(m, l, c->client_id) == LOCK_AVAILABLE;
+    if (available && l && !str_eqz(c->client_id, l->client_id))
+        LOG(LOG_INFO, "broker", "group %.*s: client %.*s takes over the expired lock of %s on topic %.*s queue %d",
+            STR_ARG(c->group), STR_ARG(c->client_id), l->client_id, STR_ARG(c->queue.topic), c->queue.id);
+    if (available && (l = put(m, c->group, key, c->client_id)))
+        write_lock(m, c->group, key, l, changes);
     pthread_mutex_unlock(&m->lock);
 }
+
+void lock_confirm(struct lock_manager *m, const struct lock_claim *c)
+{
+    char text[KEY_MAX];
+    pthread_mutex_lock(&m->lock);
+    struct queue_lock *l = find(m, c->group, queue_key(text, &c->queue));
+    if (l && str_eqz(c->client_id, l->client_id))
+        l->is_given = true;
+    pthread_mutex_unlock(&m->lock);
+}
+
+void lock_release(struct lock_manager *m, const struct lock_claim *c, struct buf *changes)
+{
+    char text[KEY_MAX];
+    struct str key = queue_key(text, &c->queue);
+    pthread_mutex_lock(&m->lock);
+    const struct queue_lock *l = find(m, c->group, key);
+    if (l && str_eqz(c->client_id, l->client_id))
+        release(m, c->group, key, changes);
+    pthread_mutex_unlock(&m->lock);
+}
+
+/* ---- all locks ---- */
 
 bool lock_any_held(struct lock_manager *m, struct str group)
 {
@@ -164,36 +201,50 @@ bool lock_maybe_held(struct lock_manager *m, struct str group)
     return clock_mono_ms() - atomic_load(&m->lost_ms) < m->max_live_ms || lock_any_held(m, group);
 }
 
-/* ---- hand-over to the next master ---- */
-
 void locks_write(struct lock_manager *m, struct buf *out)
 {
     pthread_mutex_lock(&m->lock);
     for (struct map_slot *g = NULL; (g = map_next(&m->groups, g));)
-        for (struct map_slot *s = NULL; (s = map_next(g->value, s));) {
-            const struct queue_lock *l = s->value;
-            struct jw w = jw_to(out);
-            if (expired(m, l))
-                continue;
-            jw_object(&w, JW("lock", s->key), JW("group", g->key), JW("client", str_from(l->client_id)),
-                      JW("age", clock_mono_ms() - l->since_ms));
-            buf_add_byte(out, '\n');
-        }
+        for (struct map_slot *s = NULL; (s = map_next(g->value, s));)
+            if (!expired(m, s->value))
+                write_lock(m, g->key, s->key, s->value, out);
     pthread_mutex_unlock(&m->lock);
 }
 
-bool locks_take(struct lock_manager *m, const struct json *line)
+bool locks_take(struct lock_manager *m, const struct json *line, int64_t age_ms)
 {
-    struct str key = json_str(line, "lock"), client_id = json_str(line, "client");
-    int64_t age = json_i64(line, "age", 0);
+    if (age_ms > m->max_live_ms)
+        return true;
     pthread_mutex_lock(&m->lock);
-    struct map *g = group_of(m, json_str(line, "group"));
-    struct queue_lock *l = g ? map_get(g, key) : NULL;
-    bool taken = l ? take_lock(l, client_id) : g && add_lock(g, key, client_id);
-    if (taken && age > 0 && age <= m->max_live_ms)
-        ((struct queue_lock *)map_get(g, key))->since_ms -= age;
+    struct queue_lock *l = put(m, json_str(line, "group"), json_str(line, "lock"), json_str(line, "client"));
+    if (l) {
+        l->since_ms -= age_ms > 0 ? age_ms : 0;
+        l->is_given = true;
+    }
     pthread_mutex_unlock(&m->lock);
-    return taken;
+    return l != NULL;
+}
+
+struct expired_lock {
+    struct expired_lock *next;
+    struct str group, key;
+};
+
+void locks_expire(struct lock_manager *m, struct buf *changes)
+{
+    struct arena a = {0};
+    struct expired_lock *first = NULL, *e;
+    pthread_mutex_lock(&m->lock);
+    for (struct map_slot *g = NULL; (g = map_next(&m->groups, g));)
+        for (struct map_slot *s = NULL; (s = map_next(g->value, s));)
+            if (expired(m, s->value) && (e = arena_alloc(&a, sizeof *e))) {
+                *e = (struct expired_lock){first, arena_str(&a, g->key), arena_str(&a, s->key)};
+                first = e;
+            }
+    for (e = first; e && arena_ok(&a); e = e->next)
+        release(m, e->group, e->key, changes);
+    pthread_mutex_unlock(&m->lock);
+    arena_free(&a);
 }
 
 void locks_drop(struct lock_manager *m)
@@ -202,40 +253,4 @@ void locks_drop(struct lock_manager *m)
     map_free(&m->groups, free_group);
     m->groups = (struct map){0};
     pthread_mutex_unlock(&m->lock);
-}
-
-/* ---- requests ---- */
-
-static bool may_hold(struct broker *b, const struct caller *c, struct str group, const struct message_queue *queues,
-                     size_t n, struct refusal *no)
-{
-    for (size_t i = 0; c->user && i < n; i++)
-        if (!consume_may(b, c, MAY_SUB, queues[i].topic, group, no))
-            return false;
-    return caller_may(c, MAY_SUB, RESOURCE_GROUP, group, no);
-}
-
-bool queues_lock(struct broker *b, const struct caller *c, struct str group, struct str client_id,
-                 struct message_queue *queues, size_t *n, struct refusal *no)
-{
-    size_t locked = 0;
-    if (!may_hold(b, c, group, queues, *n, no) || !master_grants_locks(b, no))
-        return false;
-    for (size_t i = 0; i < *n; i++) {
-        struct message_queue q = queues[i];
-        if (lock_try(b->locks, group, q.topic, q.broker_name, q.id, client_id))
-            queues[locked++] = q;
-    }
-    *n = locked;
-    return true;
-}
-
-bool queues_unlock(struct broker *b, const struct caller *c, struct str group, struct str client_id,
-                   const struct message_queue *queues, size_t n, struct refusal *no)
-{
-    if (!may_hold(b, c, group, queues, n, no))
-        return false;
-    for (size_t i = 0; i < n; i++)
-        lock_release(b->locks, group, queues[i].topic, queues[i].broker_name, queues[i].id, client_id);
-    return true;
 }

@@ -20,6 +20,7 @@
 #include "broker/ha/log_identity.h"
 #include "broker/ha/long_lived.h"
 #include "broker/ha/table_origins.h"
+#include "broker/life/grants.h"
 #include "broker/life/retention.h"
 #include "broker/lite/lite.h"
 #include "broker/offset/consumer_offset.h"
@@ -123,6 +124,7 @@ void background_step(struct background *bg)
         if (consumer_filters_persist(b->filters, b->conf->filterDataCleanTimeSpan, &err) < 0)
             LOG_LIMITED(LOG_ERROR, "broker", "%s", err.text);
     }
+    grants_step(b);
     retention_step(b);
     long_lived_save(b);
     table_origins_save(b, false);

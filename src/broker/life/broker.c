@@ -21,6 +21,7 @@
 #include "broker/discard/discards.h"
 #include "broker/filter/consumer_filter.h"
 #include "broker/filter/filter_servers.h"
+#include "broker/grant/grant_log.h"
 #include "broker/group/request_mode.h"
 #include "broker/group/subscription_group.h"
 #include "broker/ha/deletions.h"
@@ -34,6 +35,7 @@
 #include "broker/ha/undeletes.h"
 #include "broker/history/broker_history.h"
 #include "broker/life/floors.h"
+#include "broker/life/grants.h"
 #include "broker/life/leases.h"
 #include "broker/life/retention.h"
 #include "broker/life/services.h"
@@ -144,7 +146,7 @@ static bool on_known_topic(void *arg, struct str topic)
 {
     const struct broker *b = arg;
     const struct topic *t = topic_find(b->topics, topic);
-    return b->takes_unknown || (t && !atomic_load(&t->outdated));
+    return b->takes_unknown || str_eqz(topic, GRANT_TOPIC) || (t && !atomic_load(&t->outdated));
 }
 
 static void on_deleted(void *arg, const struct store_deletion *d)
@@ -231,7 +233,8 @@ void broker_conn_closed(struct broker *b, struct net_ref conn)
     TABLE(filter_servers, filter_servers_new(), filter_servers_free)                                                   \
     TABLE(producers, producer_manager_new(), producer_manager_free)                                                    \
     TABLE(proxies, producer_manager_new(), producer_manager_free)                                                      \
-    TABLE(locks, lock_manager_new(LOCK_LIVE_MS), lock_manager_free)                                                    \
+    TABLE(grants, grant_log_new(), grant_log_free)                                                                     \
+    TABLE(locks, lock_manager_new(LOCK_LIVE_MS, &b->grants->next_version), lock_manager_free)                          \
     TABLE(leases, leases_new(), leases_free)                                                                           \
     TABLE(starts, group_starts_new(), group_starts_free)                                                               \
     TABLE(start_records, start_records_new(), start_records_free)                                                      \
@@ -493,8 +496,10 @@ void broker_free(struct broker *b)
     stranded_free(b->stranded);
     services_stop(b, TASKS_JOURNAL);
     /* The cold readers are made last. Before, a table may be loaded in part, and must not replace its file. */
-    if (b->cold)
+    if (b->cold) {
+        grants_close(b);
         persist(b);
+    }
     lite_end(b->lite);
     if (b->store && b->leaves_memory && !b->comes_again)
         store_leave_queues(b->store);

@@ -7,6 +7,7 @@
 #include "broker/ha/replicas.h"
 #include "broker/ha/table_origins.h"
 #include "broker/life/floors.h"
+#include "broker/life/grants.h"
 #include "broker/life/leases.h"
 #include "broker/life/services.h"
 #include "broker/offset/consumer_offset.h"
@@ -25,6 +26,8 @@ int broker_begin_epoch(struct broker *b, int32_t epoch, struct err *err)
     struct epoch begun = {epoch, b->epochs && epochs_last(b->epochs).number ? store_log_end(b->store) : 0};
     if (b->epochs && epochs_add(b->epochs, begun, err) < 0)
         return -1;
+    if (broker_is_master(b))
+        grants_continue(b);
     topic_version_promote(b->topics, epoch);
     topic_mappings_follow_name(b->topics, str_from(b->conf->brokerName));
     return 0;
@@ -42,7 +45,7 @@ int broker_promote(struct broker *b, int32_t epoch, struct err *err)
     if (broker_begin_epoch(b, epoch, err) || floors_fit_to_log(b, err))
         return -1;
     locks_lost(b->locks);
-    leases_drop_consumed(b);
+    leases_settle(b);
     pop_state_find_log(b);
     for (enum copied_table t = 0; t < COPIED_TABLES; t++)
         table_has_come(b, t);
@@ -53,6 +56,7 @@ int broker_promote(struct broker *b, int32_t epoch, struct err *err)
     broker_finish_undeletes(b);
     new_topics_ask_all(b);
     store_take_sends(b->store);
+    grants_step(b);
     if (!access_settle(b->access, &no))
         LOG(LOG_ERROR, "broker", "the new secrets of the configuration do not count yet: %s", no.text);
     return lead(b, err);

@@ -9,6 +9,7 @@
 #include "broker/access/master_lease.h"
 #include "broker/broker_int.h"
 #include "broker/client/lock_manager.h"
+#include "broker/life/grants.h"
 #include "broker/lite/lite_leases.h"
 #include "broker/pop/pop_leases.h"
 #include <errno.h>
@@ -18,7 +19,8 @@ enum { PAGE_BYTES = 1 << 20 };
 
 struct leases {
     pthread_mutex_t lock;
-    struct buf snapshot; /* from the first page to the last */
+    struct buf snapshot;      /* from the first page to the last */
+    _Atomic int64_t taken_at; /* end of the log when a former master's leases were taken over; -1: they were not */
 };
 
 struct leases *leases_new(void)
@@ -27,6 +29,7 @@ struct leases *leases_new(void)
     if (l == NULL)
         return NULL;
     pthread_mutex_init(&l->lock, NULL);
+    l->taken_at = -1;
     return l;
 }
 
@@ -68,7 +71,8 @@ bool leases_read(struct broker *b, const struct caller *c, int64_t from, struct 
         buf_free(&l->snapshot);
         locks_write(b->locks, &l->snapshot);
         pop_leases_write(b, &l->snapshot);
-        lite_leases_write(b->lite, &l->snapshot);
+        lite_flights_write(b->lite, &l->snapshot);
+        lite_subscribers_write(b->lite, &l->snapshot);
         master_lease_write(b, &l->snapshot);
     }
     bool read = read_page(&l->snapshot, (size_t)from, out, next, no);
@@ -84,7 +88,7 @@ static bool take_line(struct broker *b, const struct json *line, int64_t ahead_m
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++)
         if (json_get(line, kinds[i]) && (str_is_null(json_str(line, kinds[i])) || str_is_null(json_str(line, "group"))))
             return false;
-    return json_get(line, "lock")         ? locks_take(b->locks, line)
+    return json_get(line, "lock")         ? locks_take(b->locks, line, json_i64(line, "age", 0))
            : json_get(line, "pop")        ? pop_lease_take(b, line, ahead_ms)
            : json_get(line, "flight")     ? lite_flight_take(b->lite, line, ahead_ms)
            : json_get(line, "subscriber") ? lite_subscriber_take(b->lite, line)
@@ -113,11 +117,13 @@ int leases_take(struct broker *b, struct str page, bool first, struct err *err)
             r = err_set(err, EPROTO, "a lease is invalid, or there is no memory for it");
     }
     arena_free(&a);
+    atomic_store(&b->leases->taken_at, r == 0 ? store_log_end(b->store) : -1);
     return r;
 }
 
-void leases_drop_consumed(struct broker *b)
+void leases_settle(struct broker *b)
 {
+    grants_restore(b, atomic_exchange(&b->leases->taken_at, -1) == store_log_end(b->store));
     pop_leases_drop(b, false);
     lite_leases_drop(b->lite, false);
 }

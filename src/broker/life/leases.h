@@ -3,8 +3,8 @@
  * and lite pops, and subscriptions to lite topics. In a planned change the next master copies them before it serves, so
  * receipt handles stay valid and no second consumer gets these messages.
  *
- * They are not replicated before that: a copy that is a second old would block queues whose messages were acknowledged
- * since.
+ * Otherwise it reads all but the subscriptions from the log (grants.h). The copy is better: older releases write no records,
+ * nor does a master with a full disk, and it has the ages of the locks and the former master's clock.
  *
  * Threads: any that may block.
  */
@@ -26,7 +26,8 @@ bool leases_read(struct broker *b, const struct caller *c, int64_t from, struct 
                  struct refusal *no);
 /* Takes over such a page. The first one replaces the leases of this broker. Call before broker_promote. */
 int leases_take(struct broker *b, struct str page, bool first, struct err *err);
-/* Forgets messages in flight that their group has acknowledged at another broker. Call when this one begins to lead. */
-void leases_drop_consumed(struct broker *b);
+/* Reads the grants from the log unless they were taken over, and forgets messages in flight that their group has
+ * acknowledged at another broker. Call before this one serves as master. */
+void leases_settle(struct broker *b);
 
 #endif

@@ -12,6 +12,7 @@
 #include "broker/lane/lanes.h"
 #include "broker/life/background.h"
 #include "broker/life/floors.h"
+#include "broker/life/leases.h"
 #include "broker/life/retry_topics.h"
 #include "broker/loop/stranded.h"
 #include "broker/mirror/due_queues.h"
@@ -99,6 +100,8 @@ static void load_replica(struct broker *b)
 {
     deletions_repeat(b);
     pop_state_set_back(b, end_of_queue);
+    if (broker_is_master(b))
+        leases_settle(b);
     const struct cq *timed = b->timer ? NULL : store_queue(b->store, STR_LIT(TIMER_TOPIC), 0, false);
     if (timed && cq_max(timed) > cq_min(timed))
         LOG(LOG_WARN, "broker",

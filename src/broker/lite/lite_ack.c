@@ -4,7 +4,7 @@
  * acknowledgement of the pop, the group's clients are notified if the lite topic has more messages. The struct is freed
  * when all messages ever popped are acknowledged.
  *
- * Struct lite_flight is lost with a restart. Then only the message at the group's offset can be acknowledged: for later
+ * If the last master has left no record of a pop, only the message at the group's offset can be acknowledged: for later
  * messages the consumer gets a success, but they are delivered again. An acknowledgement for an earlier pop has no
  * effect either.
  */
@@ -39,8 +39,9 @@ static void set_due(struct lite *l, struct lite_flight *f)
 }
 
 /* Acknowledges a message. Returns false if the group has not popped it. */
-static bool ack(struct lite *l, struct str queue, const struct popped_message *m)
+static bool ack(struct broker_loop *bl, struct str queue, const struct popped_message *m)
 {
+    struct lite *l = bl->broker->lite;
     struct offset_manager *offsets = l->b->offsets;
     struct str group = m->key.group;
     int64_t first = offset_query(offsets, group, queue, MSG_LMQ_QUEUE_ID), next = m->offset + 1;
@@ -49,8 +50,7 @@ static bool ack(struct lite *l, struct str queue, const struct popped_message *m
     /* Each pop sets an offset. Without one the message may be of a deleted topic, and its offset that of a new message. */
     if (first < 0 || m->offset < first)
         return true;
-    /* After a restart the broker does not know which messages are popped. Earlier ones may still be unacknowledged, so
-     * this message has to be delivered again. */
+    /* Earlier messages may still be unacknowledged, so this one has to be delivered again. */
     if (f == NULL && m->offset > first)
         return true;
     if (f)
@@ -59,6 +59,8 @@ static bool ack(struct lite *l, struct str queue, const struct popped_message *m
         return next != POP_ORDER_ILLEGAL;
     if (!offset_has_reset(offsets, group, queue, MSG_LMQ_QUEUE_ID, next))
         offset_commit(offsets, group, queue, MSG_LMQ_QUEUE_ID, next);
+    if (f)
+        lite_flight_changed(bl, f);
     if (f && !pop_order_done(&f->order)) {
         set_due(l, f);
         return true;
@@ -73,8 +75,9 @@ static bool ack(struct lite *l, struct str queue, const struct popped_message *m
     return true;
 }
 
-bool lite_ack(struct broker *b, const struct popped_message *m, struct refusal *no)
+bool lite_ack(struct broker_loop *bl, const struct popped_message *m, struct refusal *no)
 {
+    struct broker *b = bl->broker;
     struct buf name = {0};
     if (!lite_is_on(b, no))
         return false;
@@ -86,7 +89,7 @@ bool lite_ack(struct broker *b, const struct popped_message *m, struct refusal *
         ok = refuse(no, REFUSED_INVALID_PARAMETER, "ack queue illegal.");
     if (ok) {
         pthread_mutex_lock(&b->lite->lock);
-        ok = ack(b->lite, queue, m);
+        ok = ack(bl, queue, m);
         pthread_mutex_unlock(&b->lite->lock);
         if (ok)
             stats_add(stats_item_of(b->stats, STATS_GROUP_ACK_NUMS, m->key.topic, m->key.group), 1);
@@ -97,9 +100,10 @@ bool lite_ack(struct broker *b, const struct popped_message *m, struct refusal *
     return ok;
 }
 
-static void change(struct lite *l, struct str queue, const struct popped_message *m, int64_t invisible_ms, bool suspend,
-                   struct pop_ack_result *out)
+static void change(struct broker_loop *bl, struct str queue, const struct popped_message *m, int64_t invisible_ms,
+                   bool suspend, struct pop_ack_result *out)
 {
+    struct lite *l = bl->broker->lite;
     int64_t visible = clock_wall_ms() + invisible_ms, pop_time = m->key.pop_time;
     struct lite_topic *t = map_get(&l->topics, queue);
     struct lite_flight *f = t ? lite_flight_of(l, t, m->key.group) : NULL;
@@ -109,8 +113,10 @@ static void change(struct lite *l, struct str queue, const struct popped_message
         pop_order_suspend(&f->order, pop_time, visible);
     else if (f)
         pop_order_set_visible(&f->order, m->offset, pop_time, visible, false);
-    if (f)
+    if (f) {
         set_due(l, f);
+        lite_flight_changed(bl, f);
+    }
     *out = (struct pop_ack_result){
         .pop_time = pop_time,
         .invisible_ms = visible - pop_time,
@@ -118,15 +124,16 @@ static void change(struct lite *l, struct str queue, const struct popped_message
     };
 }
 
-bool lite_change_invisible(struct broker *b, const struct popped_message *m, int64_t invisible_ms, bool suspend,
+bool lite_change_invisible(struct broker_loop *bl, const struct popped_message *m, int64_t invisible_ms, bool suspend,
                            struct pop_ack_result *out, struct refusal *no)
 {
+    struct broker *b = bl->broker;
     struct buf name = {0};
     struct str queue = queue_of(&name, m);
     bool ok = lite_is_on(b, no) && exists(b, queue, m->offset, no);
     if (ok) {
         pthread_mutex_lock(&b->lite->lock);
-        change(b->lite, queue, m, invisible_ms, suspend, out);
+        change(bl, queue, m, invisible_ms, suspend, out);
         pthread_mutex_unlock(&b->lite->lock);
     }
     buf_free(&name);

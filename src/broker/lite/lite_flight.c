@@ -50,6 +50,7 @@ struct lite_flight *lite_flight_get(struct lite *l, struct lite_topic *t, struct
     due_node_init(&f->timed);
     list_add_tail(&t->flights, &f->of_topic);
     list_add_tail(&l->over, &f->timed.node);
+    list_add_tail(&l->flights, &f->of_all);
     l->flight_count++;
     return f;
 }
@@ -57,6 +58,7 @@ struct lite_flight *lite_flight_get(struct lite *l, struct lite_topic *t, struct
 void lite_flight_end(struct lite *l, struct lite_flight *f)
 {
     list_del(&f->of_topic);
+    list_del(&f->of_all);
     due_wheel_remove(&f->timed);
     l->flight_count--;
     pop_order_clear(&f->order);
@@ -119,6 +121,7 @@ void lite_flights_init(struct lite *l)
 {
     due_wheel_init(&l->wheel, SLOT_MS, clock_wall_ms());
     list_init(&l->over);
+    list_init(&l->flights);
     l->alarm = INT64_MAX;
     l->arm.fn = arm;
     l->timer.fn = look_at_wheel;

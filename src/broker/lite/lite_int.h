@@ -23,7 +23,8 @@ struct lite {
     struct map clients;           /* GROUP@ID -> struct lite_client */
     struct map topics;            /* queue name -> struct lite_topic */
     struct list renewals;         /* clients with subscriptions, by the time when these were renewed */
-    size_t flight_count;          /* number of all struct lite_flight */
+    struct list flights;          /* all struct lite_flight */
+    size_t flight_count;          /* and their number */
     int64_t memory;               /* of this machine, in bytes */
     size_t subscriptions;         /* number of subscriptions that name a lite topic; those to all are not counted */
     struct list wildcard_clients; /* clients that subscribe to all lite topics of their parent */
@@ -75,7 +76,7 @@ struct lite_link {
 
 /* Messages of a lite topic that a group has popped and not acknowledged. */
 struct lite_flight {
-    struct list of_topic;
+    struct list of_topic, of_all;
     struct due_node timed; /* in lite.wheel until all these messages are visible again, then in lite.over */
     struct lite_topic *topic;
     struct pop_order order;
@@ -128,5 +129,9 @@ void lite_flight_end(struct lite *l, struct lite_flight *f); /* frees f, but not
 /* Sets when the messages are visible again. INT64_MAX: that time has passed. */
 void lite_flight_due(struct lite *l, struct lite_flight *f, int64_t due);
 void lite_flights_init(struct lite *l);
+
+/* ---- lite_leases.c ---- */
+/* Adds the state of f to the grants of this round (grant/grant_log.h). */
+void lite_flight_changed(struct broker_loop *bl, const struct lite_flight *f);
 
 #endif

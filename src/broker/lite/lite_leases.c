@@ -1,5 +1,6 @@
 #include "broker/lite/lite_leases.h"
 
+#include "broker/grant/grant_log.h"
 #include "broker/lite/lite_int.h"
 #include "broker/offset/consumer_offset.h"
 #include "message/multi_dispatch.h"
@@ -10,16 +11,38 @@ enum { SUBSCRIPTION_BYTES = 8 << 20 };
 
 /* ---- writing ---- */
 
-static void write_flight(struct lite_flight *f, struct buf *out)
+static int64_t offset_of(const struct broker *b, const struct lite_flight *f)
+{
+    return offset_query(b->offsets, f->group, f->topic->queue, MSG_LMQ_QUEUE_ID);
+}
+
+static void write_entry(struct broker *b, const struct lite_flight *f, int64_t committed, struct buf *out)
 {
     struct jw w = jw_to(out);
-    pop_order_fit_to_clock(&f->order, clock_wall_ms());
     jw_begin_object(&w);
     jw_members(&w, JW("flight", f->topic->queue), JW("group", f->group));
-    jw_key(&w, STR_LIT("order"));
-    pop_order_write(&f->order, 0, &w);
-    jw_end_object(&w);
-    buf_add_byte(out, '\n');
+    pop_order_end_entry(&f->order, atomic_fetch_add(&b->grants->next_version, 1), f->log_end, committed, &w);
+}
+
+void lite_flight_changed(struct broker_loop *bl, const struct lite_flight *f)
+{
+    struct buf *entries = grant_entries(bl);
+    if (entries)
+        write_entry(bl->broker, f, offset_of(bl->broker, f), entries);
+}
+
+void lite_flights_write(struct lite *l, struct buf *out)
+{
+    if (l == NULL)
+        return;
+    pthread_mutex_lock(&l->lock);
+    LIST_EACH(f, &l->flights, struct lite_flight, of_all) {
+        int64_t committed = offset_of(l->b, f);
+        pop_order_fit_to_clock(&f->order, clock_wall_ms());
+        if (pop_order_is_pending(&f->order, committed) && !lite_flight_is_outdated(l, f))
+            write_entry(l->b, f, committed, out);
+    }
+    pthread_mutex_unlock(&l->lock);
 }
 
 static void write_subscriber(const struct lite_client *c, struct buf *out, size_t most)
@@ -38,15 +61,11 @@ static void write_subscriber(const struct lite_client *c, struct buf *out, size_
     buf_add_byte(out, '\n');
 }
 
-void lite_leases_write(struct lite *l, struct buf *out)
+void lite_subscribers_write(struct lite *l, struct buf *out)
 {
     if (l == NULL)
         return;
     pthread_mutex_lock(&l->lock);
-    for (struct map_slot *s = NULL; l->flight_count && (s = map_next(&l->topics, s));)
-        LIST_EACH(f, &((struct lite_topic *)s->value)->flights, struct lite_flight, of_topic)
-            if (f->order.count && !lite_flight_is_outdated(l, f))
-                write_flight(f, out);
     size_t most = out->len + SUBSCRIPTION_BYTES;
     LIST_EACH(c, &l->renewals, struct lite_client, renewal)
         if (out->len < most)
@@ -75,7 +94,7 @@ bool lite_flight_take(struct lite *l, const struct json *line, int64_t ahead_ms)
         lite_topic_settle(l, t);
     }
     pthread_mutex_unlock(&l->lock);
-    return read;
+    return read || json_get(line, "order") == NULL;
 }
 
 static bool take_queues(struct lite *l, struct lite_client *c, const struct json *queues)
@@ -114,27 +133,17 @@ bool lite_subscriber_take(struct lite *l, const struct json *line)
 
 void lite_leases_drop(struct lite *l, bool all)
 {
-    struct arena a = {0};
-    size_t n = 0;
     if (l == NULL)
         return;
     pthread_mutex_lock(&l->lock);
     while (all && !list_empty(&l->renewals))
         lite_client_leave(l, LIST_ENTRY(l->renewals.next, struct lite_client, renewal));
-    /* Lite topics are freed after the walk, which their removal from the map would disturb. */
-    struct lite_topic **emptied = arena_alloc(&a, (l->flight_count + 1) * sizeof(struct lite_topic *));
-    for (struct map_slot *s = NULL; emptied && l->flight_count && (s = map_next(&l->topics, s));) {
-        struct lite_topic *t = s->value;
-        bool had = !list_empty(&t->flights);
-        LIST_EACH_SAFE(f, &t->flights, struct lite_flight, of_topic)
-            if (all ||
-                !pop_order_is_pending(&f->order, offset_query(l->b->offsets, f->group, t->queue, MSG_LMQ_QUEUE_ID)))
-                lite_flight_end(l, f);
-        if (had && list_empty(&t->flights))
-            emptied[n++] = t;
+    LIST_EACH_SAFE(f, &l->flights, struct lite_flight, of_all) {
+        struct lite_topic *t = f->topic;
+        if (!all && pop_order_is_pending(&f->order, offset_of(l->b, f)))
+            continue;
+        lite_flight_end(l, f);
+        lite_topic_settle(l, t);
     }
-    while (n > 0)
-        lite_topic_settle(l, emptied[--n]);
     pthread_mutex_unlock(&l->lock);
-    arena_free(&a);
 }

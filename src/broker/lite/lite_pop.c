@@ -3,16 +3,19 @@
  *
  *   1. Take the next lite topic off the list. Skip it if the group still has messages of it in flight.
  *   2. Copy its messages into the answer and record them as in flight, until the pop has as many as it wants.
- *   3. If there are messages, answer. If not, the pop waits in the client's list until a lite topic is ready, or until
- *      the consumer is about to stop waiting. The pops of a client may be on any loop, so that list needs the lock.
+ *   3. If there are messages, answer when the record of that grant is safe. If not, the pop waits in the client's list
+ *      until a lite topic is ready, or until the consumer is about to stop waiting. The pops of a client may be on any
+ *      loop, so that list needs the lock.
  *
  * Messages that cannot be recorded as in flight, for lack of memory, are left out of the answer.
  */
 #include "broker/lite/lite_int.h"
 
 #include "broker/counts/stats.h"
+#include "broker/grant/grant_log.h"
 #include "broker/group/consume_check.h"
 #include "broker/group/subscription_group.h"
+#include "broker/loop/put.h"
 #include "broker/loop/read_hold.h"
 #include "broker/loop/start_records.h"
 #include "broker/offset/consumer_offset.h"
@@ -46,6 +49,50 @@ static void end_found(struct pop_op *p)
     pop_end(p, &r);
 }
 
+/* No consumer gets the message, so it is visible again, and that is no retry. */
+static void take_back(struct lite *l, const struct pop_op *p, struct str queue, int64_t offset)
+{
+    struct lite_topic *t = map_get(&l->topics, queue);
+    struct lite_flight *f = t ? lite_flight_of(l, t, p->group_name) : NULL;
+    if (f == NULL)
+        return;
+    pop_order_set_visible(&f->order, offset, p->pop_time, p->pop_time, true);
+    lite_flight_changed(p->bl, f);
+    lite_mark_ready(l, t, p->group_name);
+}
+
+static void end_unconfirmed(struct pop_op *p, enum put_status status)
+{
+    struct lite *l = p->bl->broker->lite;
+    struct pop_result r = pop_result_of(p);
+    struct buf queue = {0};
+    struct refusal no;
+    struct msg_view v;
+    pthread_mutex_lock(&l->lock);
+    for (size_t at = 0, i = 0; i < p->count && msg_decode(p->body.data + at, p->body.len - at, &v) == MSG_OK;
+         at += v.size) {
+        buf_clear(&queue);
+        msg_lite_queue(&queue, p->topic->name, msg_property(v.m.properties, STR_LIT(MSG_PROP_LITE_TOPIC)));
+        take_back(l, p, buf_str(&queue), p->offset[i++]);
+    }
+    pthread_mutex_unlock(&l->lock);
+    buf_free(&queue);
+    put_refuse(l->b, status, &no);
+    r.refusal = &no;
+    pop_end(p, &r);
+}
+
+static void granted(struct broker_loop *bl, struct loop_put *put, const struct put_result *r)
+{
+    struct pop_op *p = LIST_ENTRY(put, struct pop_op, put);
+    if (bl->broker->store == NULL) /* the broker is closed */
+        pop_end(p, NULL);
+    else if (r->status == PUT_OK)
+        end_found(p);
+    else
+        end_unconfirmed(p, r->status);
+}
+
 /* ---- one lite topic ---- */
 
 /* Returns the offset at which the group continues. If the group has no offset or its offset was reset, the messages
@@ -58,8 +105,11 @@ static int64_t begin_of(struct lite *l, const struct pop_op *p, struct lite_topi
     if (offset >= 0 && !is_reset)
         return offset;
     struct lite_flight *f = lite_flight_of(l, t, p->group_name);
-    if (f)
+    if (f) {
+        pop_order_clear(&f->order);
+        lite_flight_changed(p->bl, f);
         lite_flight_end(l, f);
+    }
     if (!is_reset)
         offset = pop_first_offset(p->bl, p->read.group, q, queue_last_offset(p->bl->broker, q));
     offset_commit(offsets, p->group_name, t->queue, MSG_LMQ_QUEUE_ID, offset);
@@ -103,6 +153,7 @@ static void take_messages(struct lite *l, struct pop_op *p, struct lite_topic *t
     if (acked)
         pop_order_leave_out(acked, &p->body, before, offsets, n);
     lite_flight_due(l, f, p->pop_time + p->invisible_ms);
+    lite_flight_changed(p->bl, f);
 }
 
 static bool is_off(enum get_status s)
@@ -223,7 +274,9 @@ static void run_pop(struct pop_op *p)
     if (why != REFUSED_NOT) {
         pop_end_empty(p, why);
     } else if (p->count) {
-        end_found(p);
+        p->put.done = granted;
+        if (!grant_await(p->bl, &p->put))
+            end_found(p);
     } else if (p->read.is_cold) {
         pop_read_later(p);
     } else if (ready) {

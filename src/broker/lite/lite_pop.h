@@ -24,16 +24,14 @@ bool lite_pop_start(struct broker_loop *bl, const struct caller *c, const struct
 bool lite_pop_notify(struct broker_loop *bl, const struct caller *c, const struct pop_args *a, struct pop_op *op,
                      struct refusal *no);
 
-struct broker;
-
-/* The functions below acknowledge messages of lite topics for pop/pop_ack.c. They may be called on any thread and do
- * not block. */
+/* The functions below acknowledge messages of lite topics for pop/pop_ack.c. They add entries to the grants of the
+ * round, for which the caller waits. */
 
 /* Acknowledges a message of the lite topic m->lite_topic. */
-bool lite_ack(struct broker *b, const struct popped_message *m, struct refusal *no);
+bool lite_ack(struct broker_loop *bl, const struct popped_message *m, struct refusal *no);
 /* Changes the invisible time of a message. suspend: the group gets no messages of the lite topic during that time, and
  * the redelivery does not count as a retry. */
-bool lite_change_invisible(struct broker *b, const struct popped_message *m, int64_t invisible_ms, bool suspend,
+bool lite_change_invisible(struct broker_loop *bl, const struct popped_message *m, int64_t invisible_ms, bool suspend,
                            struct pop_ack_result *out, struct refusal *no);
 
 #endif

@@ -38,8 +38,8 @@ struct broker_loop {
     struct list away;
     struct net_timer away_ended;
     bool away_begins; /* loop_put_away is running */
-    /* Records of acknowledgements that are still being filled (struct loop_waiter). They are woken before `batch` is
-     * committed, and add themselves to it. */
+    /* Records of acknowledgements and grants that are still being filled (struct loop_waiter). They are woken before
+     * `batch` is committed, and add themselves to it. */
     struct list acks;
     struct list paused; /* struct loop_waiter */
     struct net_timer pause_timer;

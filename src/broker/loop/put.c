@@ -50,6 +50,10 @@ bool put_refuse(const struct broker *b, enum put_status status, struct refusal *
         why = store_busy(b->store);
         return refuse(no, REFUSED_SYSTEM_BUSY, "%s",
                       why ? why : "[PC_SYNCHRONIZED]broker busy, start flow control for a while");
+    case PUT_FLUSH_SLAVE_TIMEOUT:
+        return refuse(no, REFUSED_SYSTEM_BUSY,
+                      "the disk or the replicas of %s have not confirmed the request in time: try again",
+                      b->conf->brokerName);
     case PUT_OTHER_END:
         return refuse(no, REFUSED_ILLEGAL_OPERATION, "the queue does not end at the offset given for the messages");
     default:

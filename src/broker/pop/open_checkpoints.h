@@ -21,11 +21,11 @@ struct log_need {
 
 struct open_checkpoint {
     struct list by_place;
-    struct due_node timed; /* when the messages are delivered again */
-    int64_t revive_offset; /* offset of the checkpoint's record in its queue of the revive log */
-    int64_t log_offset;    /* of that record */
+    struct due_node timed;    /* when the messages are delivered again */
+    int64_t revive_offset;    /* offset of the checkpoint's record in its queue of the revive log */
+    int64_t log_offset;       /* of that record */
     struct log_need messages; /* or their copies; looked up when retention asks */
-    int64_t *copies; /* log offset of a copy of each message, or -1; NULL: there are none */
+    int64_t *copies;          /* log offset of a copy of each message, or -1; NULL: there are none */
     int32_t revive_queue;
     struct pop_checkpoint c; /* its strings point into `text` */
     char text[];

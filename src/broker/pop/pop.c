@@ -11,6 +11,7 @@
 #include "broker/offset/consumer_offset.h"
 #include "broker/offset/group_start.h"
 #include "broker/offset/queue_offset.h"
+#include "broker/pop/pop_leases.h"
 #include "message/multi_dispatch.h"
 #include "os/clock.h"
 #include "os/mapping.h"
@@ -71,14 +72,19 @@ enum put_status pop_log_add(struct broker_loop *bl, int32_t revive_queue, const 
 
 /* Sets a group's offset in a queue. Messages in flight of an ordered pop are forgotten, since they belong to the old
  * offset. */
-static void begin_at(struct broker *b, struct pop_queue *pq, int64_t offset)
+static void begin_at(struct pop_op *p, struct pop_queue *pq, int64_t offset)
 {
+    struct broker *b = p->bl->broker;
+    if (p->order)
+        pq->taken_at = store_log_end(b->store);
     pthread_mutex_lock(&pq->lock);
+    bool was_ordered = pq->order.known;
     pop_order_clear(&pq->order);
     pq->next = offset;
     pthread_mutex_unlock(&pq->lock);
-    atomic_fetch_add(&b->pop->order_changes, 1);
     offset_commit(b->offsets, pq->group->group, pq->group->topic, pq->id, offset);
+    if (was_ordered)
+        pop_lease_changed(p->bl, pq);
 }
 
 /* Returns where a group without an offset begins, or START_PENDING. */
@@ -109,7 +115,7 @@ static int64_t start_offset(struct broker *b, struct pop_op *p, struct pop_group
             queue_read_pause_at(&p->read, q, 0);
             return -1;
         }
-        begin_at(b, pq, offset);
+        begin_at(p, pq, offset);
     }
     if (start_record_is_pending(b, &p->read, q)) {
         p->start_is_unsafe = true;
@@ -117,7 +123,7 @@ static int64_t start_offset(struct broker *b, struct pop_op *p, struct pop_group
         return -1;
     }
     if (offset_take_reset(b->offsets, g->group, g->topic, pq->id, &offset)) {
-        begin_at(b, pq, offset);
+        begin_at(p, pq, offset);
         return offset;
     }
     if (!p->order) {
@@ -127,7 +133,7 @@ static int64_t start_offset(struct broker *b, struct pop_op *p, struct pop_group
     }
     /* After a deletion another master may have given the group its new offset: old acknowledgements would skip messages. */
     if (pop_is_outdated(b, pq))
-        begin_at(b, pq, offset);
+        begin_at(p, pq, offset);
     pq->taken_at = store_log_end(b->store);
     return offset;
 }
@@ -283,7 +289,7 @@ static bool give_ordered(struct broker *b, struct pop_op *p, struct pop_queue *p
         if (!(acked >> i & 1))
             p->consumed[part->first + left++] = known ? pq->order.consumed[i] : 0;
     pthread_mutex_unlock(&pq->lock);
-    atomic_fetch_add(&b->pop->order_changes, 1);
+    pop_lease_changed(p->bl, pq);
     if (acked)
         part->count = pop_order_leave_out(acked, &p->body, part->body_at, offsets, count);
     part->body_len = p->body.len - part->body_at;

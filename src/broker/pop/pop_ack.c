@@ -6,8 +6,9 @@
  * takes two records: a checkpoint for this message alone and, once that is stored, its acknowledgement in the old
  * checkpoint. So there is always a checkpoint for the message.
  *
- * Ordered pops write nothing to the log: the acknowledgement is recorded in the queue's pop_order, the group's offset
- * moves, and pops that wait for the queue are woken.
+ * For an ordered pop the acknowledgement is recorded in the queue's pop_order, the group's offset moves, and pops that
+ * wait for the queue are woken. The request waits for the record of that grant: if a failover lost it, the queue would be
+ * blocked for the rest of the invisible time.
  *
  * If a record cannot be added or appended, every request in it fails. In a batch the other acknowledgements are still
  * valid.
@@ -15,12 +16,14 @@
 #include "broker/pop/pop_ack.h"
 
 #include "broker/counts/stats.h"
+#include "broker/grant/grant_log.h"
 #include "broker/group/consume_check.h"
 #include "broker/lite/lite_pop.h"
 #include "broker/loop/put.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/pop/ack_record.h"
 #include "broker/pop/pop_int.h"
+#include "broker/pop/pop_leases.h"
 #include "message/failure_reason.h"
 #include "model/times.h"
 #include "os/clock.h"
@@ -52,7 +55,8 @@ static void record_done(struct broker_loop *bl, struct pop_ack_op *op)
     assert(op->records > 0);
     if (--op->records > 0)
         return;
-    if (store_sync_flush(bl->broker->store) && store_flushed(bl->broker->store) < op->log_end)
+    struct store *store = bl->broker->store; /* NULL: the broker is closed */
+    if (store && store_sync_flush(store) && store_flushed(store) < op->log_end)
         broker_loop_park(bl, &op->put, op->log_end);
     else
         end(bl, op);
@@ -63,7 +67,7 @@ static void appended(struct broker_loop *bl, struct loop_put *put, const struct 
     struct pop_ack_op *op = LIST_ENTRY(put, struct pop_ack_op, put);
     if (r->status != PUT_OK)
         op->failure = r->status;
-    else
+    else if (r->end_offset > op->log_end)
         op->log_end = r->end_offset;
     record_done(bl, op);
 }
@@ -96,6 +100,11 @@ static void add_ack(struct broker_loop *bl, struct pop_ack_op *op, const struct 
 
 /* ---- ordered pops ---- */
 
+static void await_grants(struct broker_loop *bl, struct pop_ack_op *op)
+{
+    op->records += grant_await(bl, &op->put);
+}
+
 /* Acknowledges a message of an ordered pop. Returns false if the message is not in flight for this group. */
 static bool ack_ordered(struct broker *b, const struct pop_key *k, int64_t offset)
 {
@@ -108,8 +117,8 @@ static bool ack_ordered(struct broker *b, const struct pop_key *k, int64_t offse
     if (q == NULL)
         return false;
     pthread_mutex_lock(&q->lock);
-    /* After a crash it is unknown what was popped in the last seconds. Messages before this one may still be in flight,
-     * and committing its offset would skip them. So nothing is committed, and the message will be popped again. */
+    /* The last master may have left no record of the pop. Messages before this one may still be in flight, and committing
+     * its offset would skip them. So nothing is committed, and the message will be popped again. */
     if (!q->order.known && offset > first) {
         pthread_mutex_unlock(&q->lock);
         return true;
@@ -120,9 +129,16 @@ static bool ack_ordered(struct broker *b, const struct pop_key *k, int64_t offse
     pthread_mutex_unlock(&q->lock);
     if (next < 0)
         return next != POP_ORDER_ILLEGAL;
-    atomic_fetch_add(&b->pop->order_changes, 1);
     pop_wake_group(b, k->topic, k->group);
     return true;
+}
+
+/* Also if nothing has changed: the request may be repeated because the record of the first one was not confirmed. */
+static void record_ordered(struct broker_loop *bl, const struct pop_key *k)
+{
+    struct pop_queue *q = pop_table_queue(bl->broker->pop->table, k->topic, k->group, k->queue_id);
+    if (q)
+        pop_lease_changed(bl, q);
 }
 
 /* ---- checks of a request ---- */
@@ -158,12 +174,13 @@ static bool check_message(struct broker_loop *bl, const struct popped_message *m
             refuse(no, REFUSED_MESSAGE_ILLEGAL, "there is no revive queue %d", m->revive_queue));
 }
 
-/* Ends a request that stores no record in the revive log. */
-static bool end_at_once(struct broker_loop *bl, struct pop_ack_op *op, const struct pop_ack_result *r)
+/* Ends a request about an ordered or lite pop. */
+static bool end_with_grants(struct broker_loop *bl, struct pop_ack_op *op, const struct pop_ack_result *r)
 {
     begin_ack(op);
     if (r)
         op->result = *r;
+    await_grants(bl, op);
     record_done(bl, op);
     return true;
 }
@@ -178,15 +195,17 @@ bool pop_ack(struct broker_loop *bl, const struct caller *c, const struct popped
         !check_times(&m->key, m->invisible_ms, no))
         return false;
     if (m->lite_topic.len)
-        return lite_ack(bl->broker, m, no) && end_at_once(bl, op, NULL);
+        return lite_ack(bl, m, no) && end_with_grants(bl, op, NULL);
     if (!check_message(bl, m, true, no))
         return false;
-    bool ordered = m->revive_queue == POP_ORDER_QUEUE;
-    if (ordered && !ack_ordered(bl->broker, &m->key, m->offset))
-        return refuse(no, REFUSED_MESSAGE_ILLEGAL, "offset is illegal, commit:%lld", (long long)m->offset);
+    if (m->revive_queue == POP_ORDER_QUEUE) {
+        if (!ack_ordered(bl->broker, &m->key, m->offset))
+            return refuse(no, REFUSED_MESSAGE_ILLEGAL, "offset is illegal, commit:%lld", (long long)m->offset);
+        record_ordered(bl, &m->key);
+        return end_with_grants(bl, op, NULL);
+    }
     begin_ack(op);
-    if (!ordered)
-        add_ack(bl, op, m);
+    add_ack(bl, op, m);
     record_done(bl, op);
     return true;
 }
@@ -215,6 +234,8 @@ static bool ack_messages(struct broker_loop *bl, struct pop_ack_op *op, const st
         else
             offsets[valid.count++] = offset;
     }
+    if (ordered)
+        record_ordered(bl, &m->key);
     if (valid.count > 0)
         add_acks(bl, op, &valid);
     return ok;
@@ -230,19 +251,25 @@ bool pop_ack_batch(struct broker_loop *bl, const struct caller *c, const struct 
             return false;
     if (n == 0)
         return refuse(no, REFUSED_NO_MESSAGE, NULL);
+    bool any_ordered = false;
     begin_ack(op);
-    for (size_t i = 0; i < n; i++)
+    for (size_t i = 0; i < n; i++) {
+        any_ordered |= batch[i].revive_queue == POP_ORDER_QUEUE;
         if (!ack_messages(bl, op, &batch[i]))
             op->failure = PUT_MESSAGE_ILLEGAL;
+    }
+    if (any_ordered)
+        await_grants(bl, op);
     record_done(bl, op);
     return true;
 }
 
 /* ---- changing the invisible time ---- */
 
-static void change_ordered(struct broker *b, const struct popped_message *m, int64_t invisible_ms, bool suspend,
+static void change_ordered(struct broker_loop *bl, const struct popped_message *m, int64_t invisible_ms, bool suspend,
                            struct pop_ack_result *out)
 {
+    struct broker *b = bl->broker;
     const struct pop_key *k = &m->key;
     struct pop_queue *q = pop_table_queue(b->pop->table, k->topic, k->group, k->queue_id);
     if (m->offset < offset_query(b->offsets, k->group, k->topic, k->queue_id))
@@ -253,7 +280,7 @@ static void change_ordered(struct broker *b, const struct popped_message *m, int
         pop_order_set_visible(&q->order, m->offset, k->pop_time, visible, suspend);
         pop_order_set_failure(&q->order, m->offset, k->pop_time, m->reason);
         pthread_mutex_unlock(&q->lock);
-        atomic_fetch_add(&b->pop->order_changes, 1);
+        pop_lease_changed(bl, q);
         pop_wake_group(b, k->topic, k->group);
     }
     *out = (struct pop_ack_result){
@@ -351,15 +378,15 @@ bool pop_change_invisible(struct broker_loop *bl, const struct caller *c, const 
         !check_times(&m->key, m->invisible_ms, no) || !time_check("invisibleTime", invisible_ms, no))
         return false;
     if (m->lite_topic.len)
-        return lite_change_invisible(bl->broker, m, invisible_ms, suspend, &changed, no) &&
-               end_at_once(bl, op, &changed);
+        return lite_change_invisible(bl, m, invisible_ms, suspend, &changed, no) && end_with_grants(bl, op, &changed);
     if (!check_message(bl, m, false, no))
         return false;
+    if (m->revive_queue == POP_ORDER_QUEUE) {
+        change_ordered(bl, m, invisible_ms, suspend, &changed);
+        return end_with_grants(bl, op, &changed);
+    }
     begin_ack(op);
-    if (m->revive_queue == POP_ORDER_QUEUE)
-        change_ordered(bl->broker, m, invisible_ms, suspend, &op->result);
-    else
-        change(bl, m, invisible_ms, suspend, op);
+    change(bl, m, invisible_ms, suspend, op);
     record_done(bl, op);
     return true;
 }

@@ -1,6 +1,6 @@
 /*
  * Acknowledgements of popped messages, and changes of their invisible time. Both are stored as records in the revive
- * log before done() reports the result. Ordered pops need no records.
+ * log before done() reports the result. Those of ordered and lite pops are grants (grant/grant_log.h).
  *
  * Ownership: a pop_ack_op is the caller's. After a call that returned true it must not be moved or freed until done().
  * Threads: the loop's own.

@@ -1,13 +1,15 @@
 /*
  * The last steps of a pop: its checkpoints are added to the batch that the event loop appends at the end of its round.
  * When they are in the log, the group's offset moves, and then the consumer gets its messages. Ordered pops have no
- * checkpoints: pop_order.h records their messages in flight.
+ * checkpoints: their messages in flight (pop_order.h) are a grant, for whose record they wait.
  */
 #include "broker/counts/stats.h"
+#include "broker/grant/grant_log.h"
 #include "broker/group/subscription_group.h"
 #include "broker/loop/put.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/pop/pop_int.h"
+#include "broker/pop/pop_leases.h"
 #include "os/clock.h"
 #include <assert.h>
 #include <stdlib.h>
@@ -149,11 +151,39 @@ static enum put_status put_checkpoint(struct pop_op *p, const struct pop_part *p
     return pop_log_add(p->bl, p->revive_queue, &c.key, pop_checkpoint_due(&c), &m, &p->put);
 }
 
+/* No consumer gets the messages, so they are visible again, and that is no retry. */
+static void take_back(struct pop_op *p, struct pop_part *part)
+{
+    struct pop_queue *q = part->queue;
+    pthread_mutex_lock(&q->lock);
+    for (uint32_t i = 0; i < part->count; i++)
+        pop_order_set_visible(&q->order, p->offset[part->first + i], p->pop_time, p->pop_time, true);
+    pthread_mutex_unlock(&q->lock);
+    part->failed = true;
+    pop_lease_changed(p->bl, q);
+    wait_lists_wake(p->group->holds, ALL_LOOPS);
+}
+
+static void granted(struct broker_loop *bl, struct loop_put *put, const struct put_result *r)
+{
+    struct pop_op *p = LIST_ENTRY(put, struct pop_op, put);
+    if (bl->broker->store == NULL) { /* as in durable() */
+        pop_end(p, NULL);
+        return;
+    }
+    p->failure = r->status;
+    for (uint32_t i = 0; r->status != PUT_OK && i < p->part_count; i++)
+        take_back(p, &p->parts[i]);
+    end_found(p);
+}
+
 void pop_put_checkpoints(struct pop_op *p)
 {
     bool any = false;
     if (p->order) {
-        end_found(p);
+        p->put.done = granted;
+        if (!grant_await(p->bl, &p->put))
+            end_found(p);
         return;
     }
     p->put.done = appended;

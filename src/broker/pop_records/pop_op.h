@@ -105,7 +105,7 @@ struct pop_op {
     struct pop_group *group;
     int32_t queue_id; /* -1: all queues */
     int32_t init_mode;
-    unsigned departures;  /* of the group, at the last run */
+    unsigned departures; /* of the group, at the last run */
     /* The members below are for pops from lite topics. */
     char *client_id;
     struct str group_name;

@@ -334,6 +334,19 @@ void pop_order_write(const struct pop_order *o, int64_t log_end, struct jw *w)
     jw_end_object(w);
 }
 
+void pop_order_end_entry(const struct pop_order *o, int64_t version, int64_t log_end, int64_t committed, struct jw *w)
+{
+    jw_members(w, JW("v", version), JW("logEnd", log_end));
+    if (o->known)
+        jw_ki64(w, "offset", committed);
+    if (pop_order_is_pending(o, committed)) {
+        jw_key(w, STR_LIT("order"));
+        pop_order_write(o, log_end, w);
+    }
+    jw_end_object(w);
+    buf_add_byte(w->out, '\n');
+}
+
 /* Limits a number that was read, so that the sum of a few does not overflow. */
 static int64_t limited(int64_t n)
 {

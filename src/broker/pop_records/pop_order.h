@@ -85,6 +85,9 @@ void pop_order_set_failure(struct pop_order *o, int64_t offset, int64_t pop_time
 
 /* log_end: pop_queue.taken_at; 0: unknown. */
 void pop_order_write(const struct pop_order *o, int64_t log_end, struct jw *w);
+/* Ends the entry of a pop (grant/grant_record.h), whose key is written. committed: the group's offset. Call with the lock
+ * of `o` held. */
+void pop_order_end_entry(const struct pop_order *o, int64_t version, int64_t log_end, int64_t committed, struct jw *w);
 bool pop_order_read(struct pop_order *o, const struct json *j, int64_t *log_end);
 
 #endif

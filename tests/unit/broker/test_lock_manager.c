@@ -16,9 +16,30 @@
 #define X STR_LIT("client-x")
 #define Y STR_LIT("client-y")
 
+static _Atomic int64_t next_version;
+
+static bool lock_try(struct lock_manager *m, struct str group, struct str topic, struct str broker, int32_t id,
+                     struct str client)
+{
+    const struct lock_claim c = {group, client, {.topic = topic, .broker_name = broker, .id = id}};
+    struct buf changes = {0};
+    lock_reserve(m, &c, &changes);
+    lock_confirm(m, &c);
+    buf_free(&changes);
+    return lock_renew(m, &c) == LOCK_OWN;
+}
+
+static void unlock(struct lock_manager *m, struct str group, struct str topic, struct str broker, int32_t id,
+                   struct str client)
+{
+    struct buf changes = {0};
+    lock_release(m, &(struct lock_claim){group, client, {.topic = topic, .broker_name = broker, .id = id}}, &changes);
+    buf_free(&changes);
+}
+
 static void test_one_holder(void **state)
 {
-    struct lock_manager *m = lock_manager_new(60000);
+    struct lock_manager *m = lock_manager_new(60000, &next_version);
     assert_false(lock_any_held(m, G));
     assert_true(lock_try(m, G, T, B, 0, X));
     assert_true(lock_try(m, G, T, B, 0, X));
@@ -29,29 +50,29 @@ static void test_one_holder(void **state)
     assert_true(lock_try(m, G, STR_LIT("t2"), B, 0, Y));
     assert_true(lock_try(m, G, T, STR_LIT("broker-b"), 0, Y));
     assert_true(lock_try(m, STR_LIT("g2"), T, B, 0, Y));
-    lock_release(m, G, T, B, 0, Y); /* not his */
+    unlock(m, G, T, B, 0, Y); /* not his */
     assert_false(lock_try(m, G, T, B, 0, Y));
-    lock_release(m, G, T, B, 0, X);
+    unlock(m, G, T, B, 0, X);
     assert_true(lock_try(m, G, T, B, 0, Y));
     lock_manager_free(m);
 }
 
 static void test_released_groups_hold_nothing(void **state)
 {
-    struct lock_manager *m = lock_manager_new(60000);
+    struct lock_manager *m = lock_manager_new(60000, &next_version);
     assert_true(lock_try(m, G, T, B, 0, X));
     assert_true(lock_try(m, G, T, B, 1, X));
-    lock_release(m, G, T, B, 0, X);
+    unlock(m, G, T, B, 0, X);
     assert_true(lock_any_held(m, G));
-    lock_release(m, G, T, B, 1, X);
+    unlock(m, G, T, B, 1, X);
     assert_false(lock_any_held(m, G));
-    lock_release(m, G, T, B, 1, X);
+    unlock(m, G, T, B, 1, X);
     lock_manager_free(m);
 }
 
 static void test_expiry(void **state)
 {
-    struct lock_manager *m = lock_manager_new(2000);
+    struct lock_manager *m = lock_manager_new(2000, &next_version);
     log_set_level(LOG_ERROR);
     assert_true(lock_try(m, G, T, B, 0, X));
     clock_forward(1200);
@@ -69,10 +90,10 @@ static void test_expiry(void **state)
 static void test_long_names(void **state)
 {
     static char name[2000];
-    struct lock_manager *m = lock_manager_new(60000);
+    struct lock_manager *m = lock_manager_new(60000, &next_version);
     memset(name, 'a', sizeof name);
     assert_false(lock_try(m, G, str_make(name, sizeof name), B, 0, X));
-    lock_release(m, G, str_make(name, sizeof name), B, 0, X);
+    unlock(m, G, str_make(name, sizeof name), B, 0, X);
     assert_true(lock_try(m, G, str_make(name, 255), B, 0, X));
     assert_true(lock_try(m, G, str_make(name, 254), B, 0, Y));
     lock_manager_free(m);

@@ -45,7 +45,7 @@ static void test_groups_may_be_ordered_ones_after_a_start(void **state)
 static void test_groups_may_be_ordered_ones_on_a_replica(void **state)
 {
     struct lock_manager *young = f.b->locks;
-    f.b->locks = lock_manager_new(0); /* as long after the start */
+    f.b->locks = lock_manager_new(0, NULL); /* as long after the start */
     put_topic(PLACES);
     make_group(c, "g");
     send_message(c, "T", "0", "", "sixth");

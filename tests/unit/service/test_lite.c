@@ -4,6 +4,7 @@
 #include "broker/admin/topic_admin.h"
 #include "broker/admin/trash_admin.h"
 #include "broker/client/client_face.h"
+#include "broker/grant/grant_log.h"
 #include "broker/group/subscription_group.h"
 #include "broker/lite/lite.h"
 #include "broker/lite/lite_info.h"
@@ -661,6 +662,7 @@ static void lite_topics_that_wait_for_replicas_hold_up_no_other(void **state)
     buf_add_byte(&names, 0);
     subscribe("one", LITE_ADD, (const char *)names.data);
     send_to("old", "second");
+    atomic_store(&bare.b->grants->is_on, false); /* so that only first offsets wait for the replicas */
     atomic_store(&bare.b->copied, store_log_end(bare.b->store));
     expect("one", "second ");
     assert_int_equal(pop_for("one", PATIENCE_MS * 10, 0).refused, REFUSED_SYSTEM_BUSY);

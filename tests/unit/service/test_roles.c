@@ -1,5 +1,5 @@
 /* A master that becomes a slave and master again goes on with everything that waits. */
-#include "broker/client/lock_manager.h"
+#include "broker/grant/queue_locks.h"
 #include "broker/ha/replicas.h"
 #include "broker/transaction/transaction.h"
 
@@ -75,7 +75,10 @@ static void transactions_end_under_another_role(void **state)
 
 static bool locks(const char *client, int32_t queue_id)
 {
-    return lock_try(bare.b->locks, STR_LIT("G"), STR_LIT("T"), STR_LIT("broker-a"), queue_id, str_from(client));
+    struct message_queue q = {.topic = STR_LIT("T"), .broker_name = STR_LIT("broker-a"), .id = queue_id};
+    struct lock_request rq = {STR_LIT("G"), str_from(client), &q, 1};
+    struct refusal no;
+    return queues_lock(bare.b, NULL, &bare_caller, &rq, &no) == LOCKING_DONE && rq.n == 1;
 }
 
 static void the_next_master_takes_over_queue_locks(void **state)

@@ -4,7 +4,8 @@
  * A consumer locks a queue at the broker that its route names. When a queue of a static topic has moved, some consumers
  * ask the former broker for a while. So a lock is granted only if all of them grant it.
  */
-#include "broker/client/lock_manager.h"
+#include "broker/grant/queue_locks.h"
+#include "broker/loop/loop_put.h"
 #include "broker/topic/topic_manager.h"
 #include "client/message/pull.h"
 #include "model/json_fields.h"
@@ -17,9 +18,7 @@
 enum { MOVING_MS = 90000 };
 
 struct lock_body {
-    struct str client_id, group;
-    struct message_queue *queues;
-    size_t n;
+    struct lock_request locks;
     bool only_here;
 };
 
@@ -36,19 +35,25 @@ static bool read_body(struct rem_request *rq, struct lock_body *out)
         rem_reply(rq, RESP_SYSTEM_ERROR, "the body is not a list of queues: %s", err.text);
         return false;
     }
-    *out = (struct lock_body){json_str(body, "clientId"), json_str(body, "consumerGroup"),
+    *out = (struct lock_body){{json_str(body, "consumerGroup"), json_str(body, "clientId")},
                               .only_here = json_bool(body, "onlyThisBroker", false)};
-    if (str_blank(out->client_id) || str_blank(out->group)) {
+    if (str_blank(out->locks.client_id) || str_blank(out->locks.group)) {
         rem_reply(rq, RESP_SYSTEM_ERROR, "the body has no clientId or no consumerGroup");
         return false;
     }
-    if (!body_array(rq->arena, set, sizeof *out->queues, &out->queues)) {
+    if (!body_array(rq->arena, set, sizeof *out->locks.queues, &out->locks.queues)) {
         rem_reply(rq, RESP_SYSTEM_ERROR, "out of memory for a list of queues");
         return false;
     }
     JSON_EACH(queue, set)
-        out->queues[out->n++] = message_queue_read(queue);
+        out->locks.queues[out->locks.n++] = message_queue_read(queue);
     return true;
+}
+
+/* Returns NULL on a worker. */
+static struct broker_loop *loop_of(struct rem_request *rq)
+{
+    return rq->conn ? broker_loop_of(face_of(rq)->broker, rq->ref.loop) : NULL;
 }
 
 /* ---- locks of queues that have moved ---- */
@@ -76,8 +81,8 @@ static bool must_leave_loop(struct rem_request *rq, struct lock_body *body)
     bool others = false;
     if (rq->conn == NULL)
         return false;
-    for (size_t i = 0; !body->only_here && i < body->n; i++)
-        others |= !str_is_null(other_broker(face_of(rq), &body->queues[i], &(size_t){0}));
+    for (size_t i = 0; !body->only_here && i < body->locks.n; i++)
+        others |= !str_is_null(other_broker(face_of(rq), &body->locks.queues[i], &(size_t){0}));
     body->only_here = true; /* an event loop asks no other broker, even if a queue begins to move now */
     if (others)
         rem_to_worker(rq);
@@ -87,7 +92,7 @@ static bool must_leave_loop(struct rem_request *rq, struct lock_body *body)
 static bool is_granted_there(struct rem_request *rq, const struct lock_body *body, const struct message_queue *q,
                              bool lock)
 {
-    const struct rmq_lock l = {body->group, body->client_id, *q};
+    const struct rmq_lock l = {body->locks.group, body->locks.client_id, *q};
     size_t seen = 0;
     for (struct str other; !body->only_here && !str_is_null(other = other_broker(face_of(rq), q, &seen));)
         if (!backend_lock_at(face_of(rq)->backend, other, &l, lock))
@@ -99,16 +104,17 @@ static void keep_granted(struct rem_request *rq, struct lock_body *body)
 {
     struct refusal no;
     size_t n = 0;
-    for (size_t i = 0; i < body->n; i++) {
-        struct message_queue q = body->queues[i];
+    for (size_t i = 0; i < body->locks.n; i++) {
+        struct message_queue q = body->locks.queues[i];
         if (is_granted_there(rq, body, &q, true)) {
-            body->queues[n++] = q;
+            body->locks.queues[n++] = q;
             continue;
         }
-        queues_unlock(face_of(rq)->broker, CALLER(rq), body->group, body->client_id, &q, 1, &no);
+        const struct lock_request one = {body->locks.group, body->locks.client_id, &q, 1};
+        queues_unlock(face_of(rq)->broker, loop_of(rq), CALLER(rq), &one, &no);
         is_granted_there(rq, body, &q, false);
     }
-    body->n = n;
+    body->locks.n = n;
 }
 
 /* ---- handlers ---- */
@@ -120,16 +126,19 @@ static void handle_lock(struct rem_request *rq, const void *header)
     struct buf out = {0};
     if (!read_body(rq, &body) || must_leave_loop(rq, &body))
         return;
-    if (!queues_lock(face_of(rq)->broker, CALLER(rq), body.group, body.client_id, body.queues, &body.n, &no)) {
-        face_refuse(rq, &no);
+    enum locking result = queues_lock(face_of(rq)->broker, loop_of(rq), CALLER(rq), &body.locks, &no);
+    if (result == LOCKING_BLOCKS) {
+        rem_to_lane(rq, REM_LANE_REPLICAS);
         return;
     }
+    if (face_refused(rq, result == LOCKING_DONE, &no))
+        return;
     keep_granted(rq, &body);
     struct jw w = jw_to(&out);
     jw_begin_object(&w);
     jw_karray(&w, "lockOKMQSet");
-    for (size_t i = 0; i < body.n; i++)
-        message_queue_write(&w, &body.queues[i]);
+    for (size_t i = 0; i < body.locks.n; i++)
+        message_queue_write(&w, &body.locks.queues[i]);
     jw_end_array(&w);
     jw_end_object(&w);
     rem_reply_body(rq, RESP_SUCCESS, buf_str(&out));
@@ -142,9 +151,9 @@ static void handle_unlock(struct rem_request *rq, const void *header)
     struct refusal no;
     if (!read_body(rq, &body) || must_leave_loop(rq, &body))
         return;
-    bool done = queues_unlock(face_of(rq)->broker, CALLER(rq), body.group, body.client_id, body.queues, body.n, &no);
-    for (size_t i = 0; done && i < body.n; i++)
-        is_granted_there(rq, &body, &body.queues[i], false);
+    bool done = queues_unlock(face_of(rq)->broker, loop_of(rq), CALLER(rq), &body.locks, &no);
+    for (size_t i = 0; done && i < body.locks.n; i++)
+        is_granted_there(rq, &body, &body.locks.queues[i], false);
     face_reply(rq, done, &no);
 }
 
