@@ -193,7 +193,7 @@ void masters_die_while_consumers_hold_queues(void)
         pass(8000 + (int64_t)sim_random(1000));
         all_are_in_sync();
         machine_kill(master());
-        pass(3000);
+        pass(i % 2 ? 3000 : 0); /* if it is back at once, the next master asks it for its leases */
         start_missing();
     }
     EACH_CONTEST(c)

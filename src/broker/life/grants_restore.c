@@ -22,7 +22,7 @@ struct newest_entry {
     struct buf line;
 };
 
-struct replay {
+struct grant_replay {
     struct broker *b;
     struct cq *queue;
     struct store_window window;
@@ -42,7 +42,7 @@ static int64_t larger(int64_t a, int64_t b)
 /* ---- reading ---- */
 
 /* A replica learns only with later records that earlier ones are confirmed, so those that are not count too. */
-static bool read_record(struct replay *r, int64_t at, struct msg_view *v, struct grant_head *head)
+static bool read_record(struct grant_replay *r, int64_t at, struct msg_view *v, struct grant_head *head)
 {
     arena_reset(&r->arena);
     bool read = store_read_unconfirmed(r->b->store, r->queue, at, &r->window, v) == READ_FOUND &&
@@ -51,7 +51,7 @@ static bool read_record(struct replay *r, int64_t at, struct msg_view *v, struct
     return read;
 }
 
-static bool read_last(struct replay *r)
+static bool read_last(struct grant_replay *r)
 {
     struct msg_view v;
     if (r->queue == NULL || cq_min(r->queue) >= cq_next(r->queue) ||
@@ -63,7 +63,7 @@ static bool read_last(struct replay *r)
 }
 
 /* Returns whether the writer of the last record was the last master. Each that writes records begins its epoch with one. */
-static bool is_of_last_master(const struct replay *r)
+static bool is_of_last_master(const struct grant_replay *r)
 {
     const struct broker *b = r->b;
     int64_t epoch_end;
@@ -75,7 +75,7 @@ static bool is_of_last_master(const struct replay *r)
     return epoch_end >= store_log_end(b->store);
 }
 
-static void keep_if_newest(struct replay *r, const struct grant_entry *e, const struct msg *m)
+static void keep_if_newest(struct grant_replay *r, const struct grant_entry *e, const struct msg *m)
 {
     struct newest_entry *n = map_value(&r->newest, e->key, sizeof *n);
     r->next_version = larger(r->next_version, e->version + 1);
@@ -87,7 +87,7 @@ static void keep_if_newest(struct replay *r, const struct grant_entry *e, const 
     buf_add_str(&n->line, e->line);
 }
 
-static void read_all(struct replay *r)
+static void read_all(struct grant_replay *r)
 {
     for (int64_t at = larger(r->head.from, cq_min(r->queue)); at < cq_next(r->queue); at++) {
         struct msg_view v;
@@ -105,14 +105,14 @@ static void read_all(struct replay *r)
 /* ---- putting entries into effect ---- */
 
 /* Renewals write nothing, so after a crash a lock counts as just renewed. */
-static bool restore_lock(const struct replay *r, const struct json *line)
+static bool restore_lock(const struct grant_replay *r, const struct json *line)
 {
     int64_t age = json_i64(line, "age", 0), stopped_ms = larger(clock_wall_ms() - r->last_time, 0);
     return locks_take(r->b->locks, line, r->head.is_last && age < INT32_MAX ? age + stopped_ms : 0);
 }
 
 /* The offset only moves forward, and not against a reset. */
-static void restore_offset(const struct replay *r, const struct newest_entry *n, const struct json *line,
+static void restore_offset(const struct grant_replay *r, const struct newest_entry *n, const struct json *line,
                            struct str topic, int32_t queue_id)
 {
     struct offset_manager *offsets = r->b->offsets;
@@ -132,7 +132,8 @@ static void restore_offset(const struct replay *r, const struct newest_entry *n,
     offset_commit(offsets, group, topic, queue_id, offset);
 }
 
-static bool restore_pop(const struct replay *r, const struct newest_entry *n, const struct json *line, bool is_lite)
+static bool restore_pop(const struct grant_replay *r, const struct newest_entry *n, const struct json *line,
+                        bool is_lite)
 {
     struct broker *b = r->b;
     struct str topic = json_str(line, is_lite ? "flight" : "pop");
@@ -148,7 +149,7 @@ static bool restore_pop(const struct replay *r, const struct newest_entry *n, co
     return is_lite ? lite_flight_take(b->lite, line, 0) : pop_lease_restore(b, line, n->log_offset);
 }
 
-static bool restore(struct replay *r, const struct newest_entry *n)
+static bool restore(struct grant_replay *r, const struct newest_entry *n)
 {
     struct err err;
     arena_reset(&r->arena);
@@ -167,7 +168,7 @@ static void free_entry(void *entry)
     free(entry);
 }
 
-static void replay(struct replay *r)
+static void restore_all(struct grant_replay *r)
 {
     read_all(r);
     locks_drop(r->b->locks);
@@ -179,13 +180,13 @@ static void replay(struct replay *r)
 void grants_restore(struct broker *b, bool handed_over)
 {
     struct grant_log *g = b->grants;
-    struct replay r = {b, store_queue(b->store, STR_LIT(GRANT_TOPIC), 0, false), .is_whole = true};
+    struct grant_replay r = {b, store_queue(b->store, STR_LIT(GRANT_TOPIC), 0, false), .is_whole = true};
     if (store_rebuilding(b->store)) /* it is called again after that */
         return;
     pthread_mutex_lock(&g->lock);
     r.next_version = atomic_load(&g->next_version);
     if (!handed_over && read_last(&r) && is_of_last_master(&r))
-        replay(&r);
+        restore_all(&r);
     else
         r.head = (struct grant_head){r.queue ? cq_next(r.queue) : 0, r.next_version, r.next_version};
     if (!r.is_whole)

@@ -1,7 +1,8 @@
 /*
  * Each line is an object with one of the members "lock", "pop", "flight" and "subscriber", in this order of importance.
  * Others are ignored. A page begins with {"now":MS}, the wall clock of the former master: invisible times end by that
- * clock, so the next master corrects them by the difference to its own.
+ * clock, so the next master corrects them by the difference to its own. {"reopened":true} says that the former master has
+ * restarted since it led, so the log knows better.
  */
 #include "broker/life/leases.h"
 
@@ -9,6 +10,7 @@
 #include "broker/access/master_lease.h"
 #include "broker/broker_int.h"
 #include "broker/client/lock_manager.h"
+#include "broker/grant/grant_log.h"
 #include "broker/life/grants.h"
 #include "broker/lite/lite_leases.h"
 #include "broker/pop/pop_leases.h"
@@ -20,7 +22,7 @@ enum { PAGE_BYTES = 1 << 20 };
 struct leases {
     pthread_mutex_t lock;
     struct buf snapshot;      /* from the first page to the last */
-    _Atomic int64_t taken_at; /* end of the log when a former master's leases were taken over; -1: they were not */
+    _Atomic int64_t taken_at; /* end of the log when all leases of a former master were taken over; -1: they were not */
 };
 
 struct leases *leases_new(void)
@@ -69,6 +71,8 @@ bool leases_read(struct broker *b, const struct caller *c, int64_t from, struct 
     pthread_mutex_lock(&l->lock);
     if (from == 0) {
         buf_free(&l->snapshot);
+        if (!atomic_load(&b->grants->is_on))
+            buf_add_lit(&l->snapshot, "{\"reopened\":true}\n");
         locks_write(b->locks, &l->snapshot);
         pop_leases_write(b, &l->snapshot);
         lite_flights_write(b->lite, &l->snapshot);
@@ -100,6 +104,7 @@ int leases_take(struct broker *b, struct str page, bool first, struct err *err)
 {
     struct arena a = {0};
     int64_t now = clock_wall_ms(), ahead_ms = 0;
+    bool is_whole = first || atomic_load(&b->leases->taken_at) >= 0;
     int r = 0;
     if (first) {
         locks_drop(b->locks);
@@ -109,6 +114,7 @@ int leases_take(struct broker *b, struct str page, bool first, struct err *err)
     for (struct str text; r == 0 && str_split(&page, '\n', &text) && text.len; arena_reset(&a)) {
         const struct json *line = json_parse(&a, text, err);
         int64_t theirs = json_i64(line, "now", 0);
+        is_whole &= !json_bool(line, "reopened", false);
         if (line == NULL)
             r = -1;
         else if (theirs > 0 && theirs < INT64_MAX / 8) /* times are shifted by it */
@@ -117,7 +123,7 @@ int leases_take(struct broker *b, struct str page, bool first, struct err *err)
             r = err_set(err, EPROTO, "a lease is invalid, or there is no memory for it");
     }
     arena_free(&a);
-    atomic_store(&b->leases->taken_at, r == 0 ? store_log_end(b->store) : -1);
+    atomic_store(&b->leases->taken_at, r == 0 && is_whole ? store_log_end(b->store) : -1);
     return r;
 }
 
