@@ -21,6 +21,7 @@ static struct contest {
         struct contest *contest;
         int64_t holds_until_ms; /* 0: it holds nothing */
         bool is_recorded; /* its grant was as safe as an acknowledged message, and all masters since have kept it */
+        int32_t epoch;
     } members[2];
     int64_t worked,
         acknowledged; /* offsets behind the last message that was finished, and whose acknowledgement succeeded */
@@ -50,11 +51,13 @@ static void gets_queue(struct member *m, int64_t until_ms)
 {
     struct contest *c = m->contest;
     const struct member *other = &c->members[1 - number_of(m)];
-    bool counts = is_strict || (other->is_recorded && !world.clocks_differ);
+    /* A former master without replicas serves until its lease ends. */
+    bool counts = is_strict || (other->is_recorded && !world.clocks_differ && requests_epoch() >= other->epoch);
     SAY("client: member %d of %s has the queue", number_of(m), c->name);
     CHECK(!holds(other) || !counts, "both members of %s are in its queue", c->name);
     if (!holds(m)) {
         m->is_recorded = requests_had_replicas();
+        m->epoch = requests_epoch();
         c->grants++;
     }
     m->holds_until_ms = until_ms;

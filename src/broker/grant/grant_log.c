@@ -1,5 +1,6 @@
 #include "broker/grant/grant_log.h"
 
+#include "broker/access/master_lease.h"
 #include "broker/loop/record_safety.h"
 #include <stdlib.h>
 
@@ -43,7 +44,10 @@ bool grant_must_wait(const struct broker *b, int64_t end)
 {
     if (broker_is_slave(b)) /* it has stepped down since */
         return broker_safe_end(b) < end;
-    return !replicas_are_missing(b) && record_safety(b, end) == RECORD_AWAITED;
+    if (record_safety(b, end) == RECORD_DONE)
+        return false;
+    /* Without the lease the missing replicas may have a new master. */
+    return !replicas_are_missing(b) || !master_lease_holds(b);
 }
 
 /* ---- entries become records ---- */

@@ -28,7 +28,7 @@ struct grant_log {
     pthread_mutex_t lock;                /* guards `term` */
     struct grant_term {                  /* what life/grants.c keeps while this broker is master */
         int64_t next_from, next_from_ms; /* queue offset and monotonic time of a snapshot that `from` is to move to */
-        int64_t snapshot_entries, snapshot_log_end;
+        int64_t snapshot_entries, snapshot_at; /* size and log offset of the last one */
         int64_t next_expiry_ms;
         bool has_begun;   /* the store runs, and has had a step */
         uint64_t rewinds; /* offset_rewinds() at the last look */

@@ -43,6 +43,9 @@ static void write_snapshot(struct broker *b, bool is_last)
     pop_leases_write(b, &entries);
     lite_flights_write(b->lite, &entries);
     int64_t count = atomic_load(&g->next_version) - since;
+    /* One that reaches into the next file is repeated there, unless it is so large that this might never end. */
+    bool is_small = entries.len < (size_t)b->store_conf->mappedFileSizeCommitLog / 4;
+    int64_t begin = store_log_end(b->store);
     bool is_empty = entries.len == 0 && buf_ok(&entries);
     bool stored = is_empty || grant_log_append(b, &head, &entries, &end);
     buf_free(&entries);
@@ -55,7 +58,7 @@ static void write_snapshot(struct broker *b, bool is_last)
         return;
     atomic_store(&g->grants_since, since);
     g->term.snapshot_entries = count;
-    g->term.snapshot_log_end = end;
+    g->term.snapshot_at = is_small ? begin : end;
     move_from(b, from);
 }
 
@@ -66,7 +69,7 @@ static bool snapshot_is_due(const struct broker *b)
     int64_t file = b->store_conf->mappedFileSizeCommitLog;
     if (atomic_load(&g->is_behind) || entries >= ENTRIES_MIN + 5 * g->term.snapshot_entries)
         return true;
-    return entries > 0 && store_log_end(b->store) / file > g->term.snapshot_log_end / file;
+    return entries > 0 && store_log_end(b->store) / file > g->term.snapshot_at / file;
 }
 
 /* Any offset may be the one that was moved back. For the others a crash in the next seconds only repeats messages. */
