@@ -100,7 +100,7 @@ class Case(Kind):
     def lock(self):
         if not self.client.lock(self.topic, self.group, self.client.id):
             raise Refused("the queues are locked by another consumer")
-        # Locks are in the master's memory: only if the first is still there may the second not be granted.
+        # An operation may lose locks: only if the first is still there may the second not be granted.
         if self.client.lock(self.topic, self.group, "another consumer") and self.client.lock(self.topic, self.group, self.client.id):
             self.ledger.deliver("a second lock")
 

@@ -7,6 +7,7 @@ from . import FIXED, PEERS, Operation, start_all, stop_all
 
 class Row(Operation):
     is_planned = False
+    keeps_leases = True
     topologies = (PEERS, FIXED)
 
     def run(self, trial):

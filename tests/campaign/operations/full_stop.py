@@ -7,6 +7,7 @@ from . import FIXED, PEERS, SINGLE, Operation, start_all, stop_all
 
 class Row(Operation):
     topologies = (PEERS, FIXED, SINGLE)
+    keeps_leases = True
 
     def run(self, trial):
         stop_all(trial)

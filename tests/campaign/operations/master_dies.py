@@ -10,6 +10,9 @@ class Row(Operation):
     topologies = (PEERS, FIXED, ACTING, SINGLE)
     seconds = 16
 
+    def prepare(self, trial):
+        self.keeps_leases = trial.topology is not ACTING  # an acting slave cannot record its grants
+
     def run(self, trial):
         master = trial.master()
         master.kill()

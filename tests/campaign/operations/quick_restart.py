@@ -7,6 +7,7 @@ from . import Operation
 
 class Row(Operation):
     is_planned = False
+    keeps_leases = True
     is_random = False
 
     def run(self, trial):

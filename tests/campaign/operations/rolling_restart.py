@@ -6,9 +6,7 @@ from . import FIXED, PEERS, Operation
 class Row(Operation):
     topologies = (PEERS, FIXED)
     restarts = True
-
-    def prepare(self, trial):
-        self.keeps_leases = trial.topology is PEERS  # a master with a fixed role has no successor
+    keeps_leases = True
 
     def run(self, trial):
         for machine in trial.servers():
