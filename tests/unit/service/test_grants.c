@@ -236,9 +236,9 @@ static void each_log_file_has_the_grants(void **state)
     assert_true(locks("a", 0));
     pop();
     for (int file = 1; file <= 3; file++) {
+        clock_forward(bare.conf.flushConsumerOffsetInterval * 2);
         while (store_log_end(bare.b->store) < (int64_t)file * bare.store_conf.mappedFileSizeCommitLog)
             bare_put(bare_topic("other"), body, "");
-        clock_forward(bare.conf.flushConsumerOffsetInterval * 2);
         assert_true(locks("a", 0));
         grants_step(bare.b);
     }
