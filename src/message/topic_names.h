@@ -22,7 +22,8 @@
 #define TRANSACTION_OP_TOPIC      "RMQ_SYS_TRANS_OP_HALF_TOPIC"
 #define TRANSACTION_DISCARD_TOPIC "TRANS_CHECK_MAX_TIME_TOPIC"
 #define TRACE_TOPIC               "RMQ_SYS_TRACE_TOPIC"
-#define SELF_TEST_TOPIC           "SELF_TEST_TOPIC" /* every broker has it */
+#define MARKER_TOPIC              "rmq_sys_changed.tables" /* broker/ha/marker.h */
+#define SELF_TEST_TOPIC           "SELF_TEST_TOPIC"        /* every broker has it */
 
 /* Where a popped message is stored: in the requested topic, or in one of its retry topics. This is the KIND of a
  * handle. */

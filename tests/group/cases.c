@@ -829,6 +829,8 @@ const struct group_case group_cases[] = {
     {"addresses_go_to_another_cluster", false, 2, addresses_go_to_another_cluster},
     {"broker_has_a_file_of_another_cluster", false, 2, broker_has_a_file_of_another_cluster},
     {"all_crash_and_one_has_a_stale_disk", true, 2, all_crash_and_one_has_a_stale_disk},
+    {"stale_disk_lacks_only_a_change", false, 2, stale_disk_lacks_only_a_change},
+    {"change_is_confirmed_on_full_disks", false, 2, change_is_confirmed_on_full_disks},
     {"all_crash_and_one_has_a_damaged_end", true, 2, all_crash_and_one_has_a_damaged_end},
     {"master_has_a_damaged_record_head", false, 2, master_has_a_damaged_record_head},
     {"replica_that_was_away_founds_the_group_again", false, 2, replica_that_was_away_founds_the_group_again},

@@ -2,6 +2,7 @@
 
 #include "broker/access/rebuilding.h"
 #include "broker/ha/record_head.h"
+#include "disk_faults.h"
 #include "operators.h"
 #include "steps.h"
 #include "store/replica.h"
@@ -86,6 +87,51 @@ void all_crash_and_one_has_a_stale_disk(void)
     all_crash();
     machine_swap_disk(m, snapshot);
     starts_first(m);
+}
+
+static void user_is_set(struct machine *m, int32_t state)
+{
+    unsigned before = operators_successes();
+    operators_set_user(m, state);
+    for (int i = 0; operators_successes() == before; i++, pass(1))
+        CHECK(i < 2000, "a change is not confirmed");
+}
+
+/* No message is sent after the snapshot, so only the marker tells the logs apart. All crash at the moment of the
+ * response. The judge then looks for the user. */
+void stale_disk_lacks_only_a_change(void)
+{
+    struct machine *m = healthy_master();
+    clients_pause(true);
+    user_is_set(m, 1);
+    pass(7000); /* until the offsets are saved */
+    struct fs_sim *snapshot = fs_sim_clone(m->disk);
+    user_is_set(m, 0);
+    all_crash();
+    machine_swap_disk(m, snapshot);
+    starts_first(m);
+    clients_pause(false);
+}
+
+static void set_disks_of_brokers(enum disk_fault fault)
+{
+    for (size_t i = CONTROLLERS; i < MACHINES; i++)
+        disk_set_fault(&world.machines[i], fault);
+}
+
+void change_is_confirmed_on_full_disks(void)
+{
+    /* Otherwise a full disk deletes the oldest messages. */
+    static const char *const settings[][2] = {{"cleanFileForciblyEnable", "false"}, {NULL}};
+    world.settings = settings;
+    healthy_master();
+    set_disks_of_brokers(DISK_OVER_LIMIT);
+    for (int i = 0; store_not_writable(broker_store(master()->broker)) == NULL; i++, pass(1000))
+        CHECK(i < 120, "a full disk is not noticed");
+    int64_t end = store_log_end(broker_store(master()->broker));
+    user_is_set(master(), 1);
+    CHECK(store_log_end(broker_store(master()->broker)) == end, "a marker is written to a full disk");
+    set_disks_of_brokers(DISK_WORKS);
 }
 
 /* The third broker is the only other candidate, and starts last. */

@@ -6,6 +6,8 @@ void broker_has_the_disk_of_another_cluster(void);
 void addresses_go_to_another_cluster(void);
 void broker_has_a_file_of_another_cluster(void);
 void all_crash_and_one_has_a_stale_disk(void);
+void stale_disk_lacks_only_a_change(void);
+void change_is_confirmed_on_full_disks(void);
 void all_crash_and_one_has_a_damaged_end(void);
 void master_has_a_damaged_record_head(void);
 void replica_that_was_away_founds_the_group_again(void);

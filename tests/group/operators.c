@@ -167,7 +167,7 @@ static void serve_now(struct change *k)
     bool made = master && k->thing->sort->set(b, str_from(k->thing->name), k->state);
     k->ended = sim_now();
     if (made) {
-        const struct ha_change change = ha_change_made(b);
+        struct ha_change change = ha_change_made(b);
         enum ha_fate fate = HA_WAITS;
         while (k->to->broker == b && sim_now() < k->until && (fate = ha_change_fate(b, &change)) == HA_WAITS)
             fibre_wait(NULL, sim_now() + LOOK_MS * MS);
@@ -195,6 +195,15 @@ static void arrive(void *arg)
         fibre_run(k->to, "operator", serve, k);
 }
 
+static void send_change(struct thing *t, int32_t state)
+{
+    struct change *k = calloc(1, sizeof *k);
+    *k = (struct change){.thing = t, .to = t->master, .state = state, .until = sim_now() + PATIENCE_MS * MS};
+    t->now = k;
+    t->may_be[state] = true;
+    sim_after(network_delay(), arrive, k);
+}
+
 static void change(void *arg)
 {
     struct thing *t = arg;
@@ -206,12 +215,16 @@ static void change(void *arg)
     /* A position beyond the end of its queue would be set back to that end. */
     if (t->now || stopped || (t->sort == &positions && clients_acknowledged() < 4 * STATES))
         return;
-    struct change *k = calloc(1, sizeof *k);
-    *k = (struct change){
-        .thing = t, .to = t->master, .state = (int32_t)sim_random(STATES + 1), .until = sim_now() + PATIENCE_MS * MS};
-    t->now = k;
-    t->may_be[k->state] = true;
-    sim_after(network_delay(), arrive, k);
+    send_change(t, (int32_t)sim_random(STATES + 1));
+}
+
+void operators_set_user(struct machine *m, int32_t state)
+{
+    struct thing *t = things;
+    strcpy(t->name, "u0");
+    t->sort = &users;
+    t->master = m;
+    send_change(t, state);
 }
 
 void operators_start(void)

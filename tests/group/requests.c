@@ -192,7 +192,7 @@ static bool is_replicated(const struct request *r)
 {
     if (world.alone)
         return true;
-    const struct ha_change change = ha_change_made(r->broker);
+    struct ha_change change = ha_change_made(r->broker);
     enum ha_fate fate = HA_WAITS;
     while (r->machine->broker == r->broker && sim_now() < r->until &&
            (fate = ha_change_fate(r->broker, &change)) == HA_WAITS)

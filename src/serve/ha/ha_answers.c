@@ -4,16 +4,20 @@
  *  1. The handler has changed a table, and its answer is ready. The tables get a new version number, which is announced
  *     to the replicas.
  *  2. The replicas copy what has changed, and report the version that they have (ha_tables.c).
- *  3. When all replicas in sync have the version of an answer, the answer is sent. That takes some milliseconds.
+ *  3. When all replicas in sync have the version of an answer, a marker is appended to the log (broker/ha/marker.h).
+ *  4. When they have that too, the answer is sent. That takes some milliseconds.
  *
  * If a replica does not copy the tables in time, the client gets an error that says so: the change is made, but would
- * be lost if this broker failed.
+ * be lost if this broker failed. A marker that is late or cannot be written is no error: the change survives a failover
+ * without it.
  */
 #include "serve/ha/ha_answers.h"
 
+#include "broker/ha/marker.h"
 #include "broker/ha/replicas.h"
 #include "os/clock.h"
 #include "os/repeater.h"
+#include "store/replica.h"
 #include "wire/remoting/codes.h"
 #include "wire/remoting/server.h"
 #include <errno.h>
@@ -66,12 +70,18 @@ struct ha_change ha_change_made(struct broker *b)
 
 /* Checks the role last: when a master steps down, its replicas disconnect, and replicas_have_tables no longer waits for
  * them. */
-enum ha_fate ha_change_fate(struct broker *b, const struct ha_change *c)
+enum ha_fate ha_change_fate(struct broker *b, struct ha_change *c)
 {
-    bool kept = c->version == 0 || replicas_have_tables(broker_replicas(b), c->version);
+    bool copied = c->marker_end ? store_confirmed(broker_store(b)) >= c->marker_end
+                                : c->version == 0 || replicas_have_tables(broker_replicas(b), c->version);
     if (is_slave(b) || broker_epoch(b) != c->epoch)
         return HA_UNSURE;
-    return kept ? HA_KEPT : HA_WAITS;
+    if (!copied)
+        return HA_WAITS;
+    if (c->marker_end)
+        return HA_KEPT;
+    c->marker_end = marker_append(b);
+    return c->marker_end ? HA_WAITS : HA_KEPT;
 }
 
 /* ---- delaying answers ---- */
@@ -103,7 +113,8 @@ bool ha_answers_hold(void *answers, struct rem_request *rq, struct rem_held *h)
         return lost;
     }
     struct ha_change change = ha_change_made(a->broker);
-    struct ha_answer *w = change.version ? malloc(sizeof *w) : NULL;
+    /* A master that is alone needs the marker too: replicas may come later. */
+    struct ha_answer *w = change.version || broker_epochs(a->broker) ? malloc(sizeof *w) : NULL;
     if (w == NULL)
         return false;
     *w = (struct ha_answer){.held = h, .change = change, .until_ms = clock_mono_ms() + PATIENCE_MS};
@@ -126,10 +137,11 @@ void ha_answers_follow(struct ha_answers *a)
 
 /* ---- sending delayed answers ---- */
 
-static struct ha_answer *first(struct ha_answers *a)
+/* Returns the answer behind a node of the list, or NULL. It stays valid, since only one thread removes answers. */
+static struct ha_answer *behind(struct ha_answers *a, const struct list *node)
 {
     pthread_mutex_lock(&a->lock);
-    struct ha_answer *w = list_empty(&a->all) ? NULL : LIST_ENTRY(a->all.next, struct ha_answer, node);
+    struct ha_answer *w = node->next == &a->all ? NULL : LIST_ENTRY(node->next, struct ha_answer, node);
     pthread_mutex_unlock(&a->lock);
     return w;
 }
@@ -139,24 +151,28 @@ static void end(struct ha_answers *a, struct ha_answer *w, enum ha_fate fate)
     pthread_mutex_lock(&a->lock);
     list_del(&w->node);
     pthread_mutex_unlock(&a->lock);
-    if (fate == HA_KEPT)
+    if (fate == HA_KEPT || (fate == HA_WAITS && w->change.marker_end))
         rem_let_go(w->held);
     else
         rem_refuse_held(w->held, RESP_SYSTEM_ERROR, fate == HA_UNSURE ? master_changed : too_late);
     free(w);
 }
 
-static int64_t look_at_first(void *arg)
+/* Goes on behind an answer that waits for its marker, or each answer would add a round trip to the wait of all later ones. */
+static int64_t look_at_answers(void *arg)
 {
     struct ha_answers *a = arg;
-    struct ha_answer *w = first(a);
-    if (w == NULL)
-        return INT32_MAX;
-    enum ha_fate fate = ha_change_fate(a->broker, &w->change);
-    if (fate == HA_WAITS && clock_mono_ms() < w->until_ms)
-        return LOOK_MS;
-    end(a, w, fate);
-    return 0;
+    const struct list *node = &a->all;
+    for (struct ha_answer *w; (w = behind(a, node));) {
+        enum ha_fate fate = ha_change_fate(a->broker, &w->change);
+        if (fate != HA_WAITS || clock_mono_ms() >= w->until_ms)
+            end(a, w, fate);
+        else if (w->change.marker_end)
+            node = &w->node;
+        else
+            return LOOK_MS;
+    }
+    return node == &a->all ? INT32_MAX : LOOK_MS;
 }
 
 /* ---- starting and stopping ---- */
@@ -170,7 +186,7 @@ int ha_answers_start(struct ha_answers **out, struct broker *b, struct err *err)
     list_init(&a->all);
     pthread_mutex_init(&a->lock, NULL);
     repeater_init(&a->thread);
-    if (repeater_start(&a->thread, "ha-answers", look_at_first, a, err)) {
+    if (repeater_start(&a->thread, "ha-answers", look_at_answers, a, err)) {
         ha_answers_free(a);
         return -1;
     }
@@ -186,7 +202,7 @@ void ha_answers_stop(struct ha_answers *a)
     repeater_end(&a->thread); /* no more answers are delayed after this */
     pthread_mutex_unlock(&a->lock);
     repeater_stop(&a->thread);
-    for (struct ha_answer *w; (w = first(a));)
+    for (struct ha_answer *w; (w = behind(a, &a->all));)
         end(a, w, ha_change_fate(a->broker, &w->change));
 }
 

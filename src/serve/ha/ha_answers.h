@@ -18,12 +18,14 @@ struct rem_request;
 struct ha_change {
     int64_t version; /* table version that includes the change; 0: no replica has to copy it */
     int32_t epoch;
+    int64_t marker_end; /* log offset behind its marker, once the replicas have the change; 0: none */
 };
-/* State of a change. HA_KEPT: all in-sync replicas have it. HA_UNSURE: another broker has become master, and may not
- * have it. */
+/* State of a change. HA_KEPT: all in-sync replicas have it, and its marker. HA_UNSURE: another broker has become master,
+ * and may not have it. */
 enum ha_fate { HA_WAITS, HA_KEPT, HA_UNSURE };
 struct ha_change ha_change_made(struct broker *b);
-enum ha_fate ha_change_fate(struct broker *b, const struct ha_change *c);
+/* Appends the change's marker when that is due. Call until the result is not HA_WAITS; not on an event loop. */
+enum ha_fate ha_change_fate(struct broker *b, struct ha_change *c);
 
 int ha_answers_start(struct ha_answers **out, struct broker *b, struct err *err);
 /* Delays the answer to a request that has changed a table. Returns false if the answer can be sent at once. */

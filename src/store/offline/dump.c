@@ -4,6 +4,7 @@
  */
 #include "store/offline/dump.h"
 
+#include "message/topic_names.h"
 #include "store/log/cursor.h"
 #include "store/offline/files.h"
 
@@ -13,8 +14,9 @@
 
 bool store_dump_matches(const struct store_dump_filter *f, const struct msg_view *v)
 {
-    return (f->topic == NULL || str_eqz(v->m.topic, f->topic)) && (f->queue_id < 0 || v->m.queue_id == f->queue_id) &&
-           v->m.store_time >= f->since && (v->m.store_time < f->until || f->until == INT64_MAX) &&
+    bool has_topic = f->topic ? str_eqz(v->m.topic, f->topic) : !str_eqz(v->m.topic, MARKER_TOPIC);
+    return has_topic && (f->queue_id < 0 || v->m.queue_id == f->queue_id) && v->m.store_time >= f->since &&
+           (v->m.store_time < f->until || f->until == INT64_MAX) &&
            (f->key == NULL || msg_has_key(v->m.properties, str_from(f->key)));
 }
 

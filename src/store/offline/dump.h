@@ -10,7 +10,7 @@
 #include "os/fs.h"
 
 struct store_dump_filter {
-    const char *topic;    /* topic of the messages; NULL: any */
+    const char *topic;    /* topic of the messages; NULL: any but MARKER_TOPIC */
     int64_t queue_id;     /* -1: any */
     const char *key;      /* one of the KEYS, or the unique key; NULL: any */
     int64_t from, to;     /* log offsets [from, to); from need not be the start of a message */
