@@ -104,8 +104,12 @@ enum msg_decode_status {
 
 /* Decodes a record and checks every length against its size. Does not check the CRC. */
 enum msg_decode_status msg_decode(const uint8_t *at, size_t avail, struct msg_view *out);
-/* Returns whether the body matches its CRC. */
+/* Returns whether the record matches its CRC: that of the whole record if it has one, otherwise that of the body. A
+ * broker calls store_crc_ok instead. */
 bool msg_crc_ok(const struct msg_view *v);
+/* Checks only the body. For records whose __CRC32# may be outdated, as in compaction logs, and for those of msg_encode,
+ * which have none. */
+bool msg_body_crc_ok(const struct msg_view *v);
 
 /* ---- the CRC of the whole record (enabledAppendPropCRC): always the last property ---- */
 

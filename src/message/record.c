@@ -189,7 +189,7 @@ enum msg_decode_status msg_decode(const uint8_t *at, size_t avail, struct msg_vi
     return take_rest(&c, v2, m) ? MSG_OK : MSG_BAD;
 }
 
-bool msg_crc_ok(const struct msg_view *v)
+bool msg_body_crc_ok(const struct msg_view *v)
 {
     return crc32_message(v->m.body.ptr, v->m.body.len) == v->body_crc;
 }

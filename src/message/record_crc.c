@@ -95,3 +95,9 @@ enum msg_record_crc msg_record_crc(const struct msg_view *v)
                ? MSG_RECORD_CRC_OK
                : MSG_RECORD_CRC_WRONG;
 }
+
+bool msg_crc_ok(const struct msg_view *v)
+{
+    enum msg_record_crc crc = msg_record_crc(v);
+    return crc == MSG_RECORD_CRC_NONE ? msg_body_crc_ok(v) : crc == MSG_RECORD_CRC_OK;
+}

@@ -276,6 +276,11 @@ void store_warm(struct store *s, struct cq *q, int64_t offset, uint32_t max_coun
  * GET_COLD: the record is not in memory; use store_read on a thread that may block. GET_OFFSET_FOUND_NULL: there is no
  * record. Does not block. */
 enum get_status store_look(struct store *s, int64_t physical_offset, struct store_range *range, struct msg_view *view);
+/* Returns whether a record of a commit log matches its CRC. __CRC32# counts only with enabledAppendPropCRC or
+ * forceVerifyPropCRC: without them Java's broker stores that of the message from which a record was copied. */
+bool store_crc_ok(const struct store *s, const struct msg_view *v);
+/* Returns whether __CRC32# counts, and proves the record intact with its header. */
+bool store_is_sealed(const struct store *s, const struct msg_view *v);
 /* Appends a copy of the record at this log offset to out, after checking its CRC. May block. */
 MUST_USE enum read_verdict store_read(struct store *s, int64_t physical_offset, struct buf *out, struct msg_view *view);
 /* State for reading many records with store_read_next, roughly in log order. One read covers several records if they

@@ -327,7 +327,7 @@ void store_verify_ends(struct store *s, struct cq *q, int64_t log_end);
 /* Like clog_cursor_next, but restores a record whose header is damaged. Fails with -EAGAIN while a copy may yet come. */
 enum clog_step store_cursor_next(struct store *s, struct clog_cursor *c, int64_t limit, struct msg_view *view,
                                  int64_t *offset, int *error);
-/* Returns whether the record matches its checksums. */
+/* Like store_crc_ok, but with forceVerifyPropCRC the record must have __CRC32#. */
 bool store_record_ok(const struct store *s, const struct msg_view *v);
 
 /* ---- the background threads ---- */

@@ -19,7 +19,7 @@ int trash_each_record(const struct fs *fs, const char *dir, int64_t from, trash_
         int error = 0;
         bool used = false;
         enum clog_step step = clog_cursor_next(&c, INT64_MAX, &v, &offset, &error);
-        bool intact = step == CLOG_RECORD && msg_crc_ok(&v);
+        bool intact = step == CLOG_RECORD && msg_body_crc_ok(&v);
         if (step == CLOG_FAILED)
             r = err_sys(err, -error, "cannot read the messages in %s", dir);
         else if (intact)

@@ -23,7 +23,7 @@ static int copy_queue(struct tier *t, const struct part *p, const struct part_qu
     struct buf piece = {0};
     int r = 0;
     for (uint32_t i = 0; r == 0 && i < q->n_marks; i++) {
-        const struct piece_id id = {str_from(p->name), &p->footer, q, i};
+        const struct piece_id id = {str_from(p->name), &p->footer, q, i, t->store};
         r = piece_read(t, &id, &piece, err);
         if (r == 0 && !piece_is_intact(&id, piece.data)) /* the new footer would be built from wrong headers */
             r = err_set(err, EILSEQ, "%s is damaged and cannot be rewritten", p->name);

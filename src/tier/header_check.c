@@ -214,7 +214,10 @@ static struct unlisted *find_unlisted(const struct header_check *c, int64_t at)
 static int look_up(struct header_check *c, int64_t at)
 {
     struct msg_view v;
-    enum read_verdict verdict = decode_at(c, at, &v) == MSG_OK ? find_entry(c, &v.m) : READ_UNREADABLE;
+    bool decoded = decode_at(c, at, &v) == MSG_OK;
+    if (decoded && store_is_sealed(c->s, &v))
+        return 0;
+    enum read_verdict verdict = decoded ? find_entry(c, &v.m) : READ_UNREADABLE;
     if (read_must_wait(verdict))
         return must_wait(c, at, verdict);
     return verdict == READ_FOUND ? 0 : add_unlisted(c, at);

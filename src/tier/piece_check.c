@@ -42,7 +42,9 @@ static bool fits(const struct piece_cursor *c, struct offset_span *own)
     struct msg_view behind;
     if (c->next > room.from)
         room.from = c->next;
-    if (!is_of_row(c->id, &c->v.m) || !lies_in(&c->v, room, own) || !msg_crc_ok(&c->v))
+    if (!is_of_row(c->id, &c->v.m) || !lies_in(&c->v, room, own))
+        return false;
+    if (!(c->id->store ? store_crc_ok(c->id->store, &c->v) : msg_crc_ok(&c->v)))
         return false;
     if (own->from == room.from)
         return true;

@@ -1,5 +1,5 @@
 /*
- * Which records of a piece (part.h) are intact. No checksum covers the header of a record, so it must agree with its
+ * Which records of a piece (part.h) are intact. The header of a record may have no checksum, so it must agree with its
  * place: the footer gives topic, queue and the range of offsets, and the neighbours give the order.
  *
  * Thread-safe. The functions that take a tier may block.
@@ -10,6 +10,7 @@
 #include "message/message.h"
 #include "tier/part.h"
 
+struct store;
 struct tier;
 
 /* A piece of a part. */
@@ -18,6 +19,7 @@ struct piece_id {
     const struct part_footer *footer;
     const struct part_queue *row;
     uint32_t number;
+    const struct store *store; /* for store_crc_ok; NULL in tools that open none */
 };
 
 static inline uint32_t piece_begin(const struct piece_id *id)

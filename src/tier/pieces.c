@@ -235,7 +235,7 @@ static int fetch(struct pieces *p, struct piece *x)
 {
     struct tier *t = p->t;
     const struct part_queue *row = &x->part->footer.queues[x->queue];
-    const struct piece_id id = {str_from(x->part->name), &x->part->footer, row, x->number};
+    const struct piece_id id = {str_from(x->part->name), &x->part->footer, row, x->number, t->store};
     uint32_t from = piece_begin(&id), size = piece_size(&id);
     uint8_t *at;
     struct cq *q = store_queue(t->store, row->topic, row->id, true);

@@ -32,11 +32,11 @@ static bool find_gap(struct tier *t, int64_t *from, int64_t *to)
     return *from < *to;
 }
 
-static bool is_intact(const struct part_footer *footer, const uint8_t *records)
+static bool is_intact(const struct store *s, const struct part_footer *footer, const uint8_t *records)
 {
     for (uint32_t k = 0; k < footer->n_queues; k++)
         for (uint32_t i = 0; i < footer->queues[k].n_marks; i++) {
-            const struct piece_id id = {.footer = footer, .row = &footer->queues[k], .number = i};
+            const struct piece_id id = {.footer = footer, .row = &footer->queues[k], .number = i, .store = s};
             if (!piece_is_intact(&id, records + piece_begin(&id)))
                 return false;
         }
@@ -55,7 +55,7 @@ static int fill_gap(struct tier *t, const struct retained_file *f, int64_t from,
         return -1;
     struct part_build *b = part_build_new(records, from, footer.first_time);
     bool fits = b != NULL;
-    bool intact = is_intact(&footer, records);
+    bool intact = is_intact(t->store, &footer, records);
     int r = 0;
     for (uint32_t at = 0; fits && at < footer.bytes; at += v.size) {
         if (!intact || msg_decode(records + at, footer.bytes - at, &v) != MSG_OK) {

@@ -183,7 +183,7 @@ static int repair_file(struct tier *t, const char *path, struct str name, const 
         return fd;
     for (const struct part_queue *row = footer->queues; row < footer->queues + footer->n_queues; row++)
         for (uint32_t i = 0; e == 0 && i < row->n_marks; i++)
-            e = repair_piece(t, fd, &(struct piece_id){name, footer, row, i}, &room);
+            e = repair_piece(t, fd, &(struct piece_id){name, footer, row, i, t->store}, &room);
     t->fs->close(t->fs, fd);
     buf_free(&room);
     return e;

@@ -172,7 +172,7 @@ static void explain_damage(struct parts_check *c, const uint8_t *bytes, size_t s
             return;
         }
         found(c, true, v.m.physical_offset,
-              msg_crc_ok(&v) ? "the header of this message is damaged" : "the body of this message is damaged");
+              msg_body_crc_ok(&v) ? "the header of this message is damaged" : "the body of this message is damaged");
     }
 }
 

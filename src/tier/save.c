@@ -66,7 +66,7 @@ static int mend(struct tier *t, const uint8_t *at, size_t left, struct msg_view 
     int64_t offset = v->m.physical_offset;
     enum read_verdict verdict = store_read(t->store, offset, &copy, &read);
     buf_free(&copy);
-    if (verdict == READ_FOUND && msg_decode(at, left, v) == MSG_OK && msg_crc_ok(v))
+    if (verdict == READ_FOUND && msg_decode(at, left, v) == MSG_OK && store_crc_ok(t->store, v))
         return 1;
     if (verdict != READ_DAMAGED || may_be_saved(t, offset))
         return err_set(err, EAGAIN, "the damaged message at log offset %" PRId64 " cannot be restored now", offset);
@@ -109,10 +109,10 @@ static int add_records(struct tier *t, struct part_build *b, const struct store_
             break;
         if (st != MSG_OK || v.m.physical_offset != from + (int64_t)at)
             return fail_at_bad_header(t, from + (int64_t)at, err);
-        int wanted = store_is_queued(v.m.sys_flag) && !misplaced_has(misplaced, v.m.physical_offset);
-        if (wanted && !msg_crc_ok(&v) && (wanted = mend(t, r->map + at, r->len - at, &v, err)) < 0)
+        int wanted = !misplaced_has(misplaced, v.m.physical_offset);
+        if (wanted && !store_crc_ok(t->store, &v) && (wanted = mend(t, r->map + at, r->len - at, &v, err)) < 0)
             return -1;
-        if (wanted)
+        if (wanted && store_is_queued(v.m.sys_flag)) /* only now, since the flags may have been damaged */
             added = part_build_add(b, r->map + at, &v);
         if (added != PART_ADDED)
             break;

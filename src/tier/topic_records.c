@@ -31,7 +31,7 @@ static int read_queue(struct record_walk *w, const struct part *p, const struct 
 {
     int r = 0;
     for (uint32_t i = 0; r == 0 && i < q->n_marks; i++) {
-        const struct piece_id id = {str_from(p->name), &p->footer, q, i};
+        const struct piece_id id = {str_from(p->name), &p->footer, q, i, w->t->store};
         r = piece_read(w->t, &id, &w->piece, err) ? -1 : pass_piece(w, &id, err);
     }
     return r;

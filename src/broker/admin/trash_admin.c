@@ -329,10 +329,16 @@ bool trash_restore_topic(struct broker *b, const struct caller *c, struct str id
 
 /* ---- cut ends ---- */
 
+struct cut_page {
+    const struct store *store;
+    struct buf *out;
+};
+
 static int add_record(void *arg, const struct msg_view *v, const uint8_t *record, struct err *err)
 {
-    struct buf *out = arg;
-    if (v == NULL) {
+    const struct cut_page *page = arg;
+    struct buf *out = page->out;
+    if (v == NULL || !store_crc_ok(page->store, v)) {
         LOG_LIMITED(LOG_WARN, "broker", "a message of a cut end in the %s is damaged, and is not restored",
                     TRASH_FOLDER);
         return 0;
@@ -355,7 +361,7 @@ bool trash_read_cut(struct broker *b, const struct caller *c, struct str id, int
         return false;
     if (trash_path(&t, item.id, TRASH_LOG, dir))
         return refuse(no, REFUSED_SYSTEM_ERROR, "the path of the trash is too long");
-    return trash_each_record(t.fs, dir, from, add_record, out, &err) == 0 ||
+    return trash_each_record(t.fs, dir, from, add_record, &(struct cut_page){b->store, out}, &err) == 0 ||
            refuse(no, REFUSED_SYSTEM_ERROR, "%s", err.text);
 }
 
@@ -389,7 +395,7 @@ bool trash_store_cut(struct broker *b, const struct caller *c, int64_t cut_at, s
                       ": it cannot tell which topics were deleted since",
                       cut_at);
     for (; records.len; records = str_skip(records, v.size)) {
-        if (msg_decode((const uint8_t *)records.ptr, records.len, &v) != MSG_OK || !msg_crc_ok(&v))
+        if (msg_decode((const uint8_t *)records.ptr, records.len, &v) != MSG_OK || !store_crc_ok(b->store, &v))
             return refuse(no, REFUSED_MESSAGE_ILLEGAL, "a message of the request is damaged");
         struct str topic = sent_to(b, &v);
         struct topic *t = topic_find(b->topics, v.m.topic);

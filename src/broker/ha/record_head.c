@@ -70,7 +70,7 @@ static int check_record(struct store *s, int64_t from, int64_t to, struct err *e
     struct msg_view v;
     int r = read_log(s, from, to, &record, err);
     if (r == 0)
-        r = msg_decode(record.data, record.len, &v) == MSG_OK && msg_crc_ok(&v);
+        r = msg_decode(record.data, record.len, &v) == MSG_OK && store_crc_ok(s, &v);
     buf_free(&record);
     return r;
 }

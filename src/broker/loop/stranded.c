@@ -101,7 +101,7 @@ static bool add_next(struct stranded *s, struct stranded_file *a, struct str *re
     struct stranded_message *m = &a->messages[a->n];
     *m = (struct stranded_message){str_make(rest->ptr, whole ? v.size : rest->len), whole ? v.m.topic : STR_LIT("?")};
     *rest = str_skip(*rest, m->record.len);
-    if (!whole || !msg_crc_ok(&v))
+    if (!whole || !msg_body_crc_ok(&v))
         m->gone = discard(b, DISCARD_DAMAGED, whole ? &v : NULL, path);
     else if (v.m.physical_offset > 0 && store_deleted_at(b->store, v.m.topic) > v.m.physical_offset)
         m->gone = discard(b, DISCARD_DELETED, &v, "its topic was deleted");

@@ -176,7 +176,7 @@ static bool add(struct pending_intake *s, const struct msg_view *v, int *answer)
 
 static bool next_record(const struct pending_intake *s, struct str *rest, struct msg_view *v)
 {
-    if (msg_decode((const uint8_t *)rest->ptr, rest->len, v) != MSG_OK || !msg_crc_ok(v))
+    if (msg_decode((const uint8_t *)rest->ptr, rest->len, v) != MSG_OK || !msg_body_crc_ok(v))
         return refuse(s->no, REFUSED_MESSAGE_ILLEGAL, "the pending messages are malformed");
     if (s->args->dry_run)
         v->body_crc = (uint32_t)v->m.prepared_transaction_offset;

@@ -405,7 +405,7 @@ bool transaction_end_on_loop(struct broker_loop *bl, const struct caller *c, con
         return false;
     /* The commit gets a new CRC, so it is made from a copy that is known to be intact. */
     bool intact = mapping_copy(&record, range.map, half.size) && msg_decode(record.data, record.len, &half) == MSG_OK &&
-                  msg_crc_ok(&half) &&
+                  store_crc_ok(b->store, &half) &&
                   (named_record_is_believed(c) || store_lists_now(b->store, e->physical_offset, &half.m));
     store_range_release(&range);
     bool handled = intact && end_on_loop(bl, c, e, &half);

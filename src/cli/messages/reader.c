@@ -226,7 +226,7 @@ static int64_t collect(struct reader_loop *g, struct reader_part *p, struct rmq_
     while (pulled->code == RESP_SUCCESS && pulled->body.len && expected >= 0) {
         if (!rmq_next_message(&pulled->body, &v) || v.m.queue_offset > INT64_MAX / 2)
             return -1;
-        if (g->r->verifies && !msg_crc_ok(&v))
+        if (g->r->verifies && !msg_body_crc_ok(&v))
             continue;
         check_skipped(g->r, p, pulled, expected, v.m.queue_offset);
         expected = add_record(g, p, v);

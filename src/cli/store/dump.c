@@ -76,8 +76,10 @@ static void print_message(const struct dump_printer *p, const struct msg_view *v
         putchar('=');
         print_body(value);
     }
-    if (!msg_crc_ok(v))
+    if (!msg_body_crc_ok(v))
         printf("  BODY IS DAMAGED (CRC)");
+    else if (!msg_crc_ok(v))
+        printf("  RECORD IS DAMAGED (CRC)");
     putchar('\n');
     if (p->body) {
         print_body(v->m.body);
@@ -105,7 +107,9 @@ static void json_message(struct dump_printer *p, const struct msg_view *v, int64
     jw_members(&w, JW("flag", v->m.flag), JW("sysFlag", v->m.sys_flag), JW("bornTimestamp", v->m.born_time),
                JW("storeTimestamp", v->m.store_time), JW("reconsumeTimes", v->m.reconsume_times),
                JW("preparedTransactionOffset", v->m.prepared_transaction_offset), JW("bodySize", v->m.body.len),
-               JW("bodyCRC", v->body_crc), JW_BOOL("bodyCRCMatches", msg_crc_ok(v)));
+               JW("bodyCRC", v->body_crc), JW_BOOL("bodyCRCMatches", msg_body_crc_ok(v)));
+    if (msg_record_crc(v) == MSG_RECORD_CRC_WRONG)
+        jw_members(&w, JW_BOOL("recordCRCMatches", false));
     if (str_not_utf8(v->m.properties) < 0) {
         struct str rest = v->m.properties, name, value;
         jw_kobject(&w, "properties");

@@ -62,7 +62,7 @@ static struct fetched *keep_records(struct peer_log *l, const struct cq *q, stru
     for (size_t at = 0; at < records.len && msg_decode(bytes + at, records.len - at, &v) == MSG_OK; at += v.size) {
         struct store_entry *e = &f->entries[f->n];
         *e = (struct store_entry){.size = (int32_t)v.size, .messages = 1};
-        if (!msg_crc_ok(&v) || (q && (!store_entry_of(l->store, q, &v, e) || !cq_entry_valid(e))) ||
+        if (!store_crc_ok(l->store, &v) || (q && (!store_entry_of(l->store, q, &v, e) || !cq_entry_valid(e))) ||
             (f->n && e->queue_offset <= e[-1].queue_offset))
             break;
         e->physical_offset = (int64_t)at;

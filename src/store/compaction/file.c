@@ -161,7 +161,7 @@ bool cfile_record_ok(const struct compaction_queue *q, const struct store_entry 
     /* The CRC of the whole record is not checked: Java changes the position in the record without updating that CRC. */
     return msg_decode(at, (size_t)u->size, v) == MSG_OK && v->size == (uint32_t)u->size &&
            v->m.physical_offset == u->physical_offset && v->m.queue_offset == u->queue_offset &&
-           v->m.queue_id == q->id && str_eqz(v->m.topic, q->topic) && msg_crc_ok(v);
+           v->m.queue_id == q->id && str_eqz(v->m.topic, q->topic) && msg_body_crc_ok(v);
 }
 
 /* ---- scanning ---- */

@@ -32,7 +32,7 @@ int compaction_import_rest(struct store *s, struct compacted_import *im, struct 
         if (error)
             r = err_sys(err, -error, "cannot read message %" PRId64 " of %.*s/%d for its compaction log", at,
                         STR_ARG(cq_topic(q)), cq_id(q));
-        else if (record.len && msg_decode(record.data, record.len, &v) == MSG_OK && msg_crc_ok(&v))
+        else if (record.len && msg_decode(record.data, record.len, &v) == MSG_OK && store_crc_ok(s, &v))
             r = store_import_add(im, record.data, record.len, err);
         else
             store_import_doubt(im);

@@ -140,13 +140,13 @@ static enum cmend fetch(struct compaction_queue *q, int64_t offset, struct buf *
     store_release(s, &r);
     if (later)
         return CMEND_LATER;
-    if (copied && msg_decode(out->data, out->len, v) == MSG_OK && v->m.queue_offset == offset && msg_crc_ok(v))
+    if (copied && msg_decode(out->data, out->len, v) == MSG_OK && v->m.queue_offset == offset && store_crc_ok(s, v))
         return CMEND_DONE;
     buf_clear(out);
     enum read_verdict verdict = other ? other->read(other->arg, ordinary, offset, out) : READ_DAMAGED;
     if (verdict == READ_UNREADABLE || !buf_ok(out))
         return CMEND_LATER;
-    if (verdict == READ_FOUND && msg_decode(out->data, out->len, v) == MSG_OK && msg_crc_ok(v))
+    if (verdict == READ_FOUND && msg_decode(out->data, out->len, v) == MSG_OK && msg_body_crc_ok(v))
         return CMEND_DONE;
     return verdict == READ_EXPIRED ? CMEND_OUTDATED : CMEND_LOST;
 }

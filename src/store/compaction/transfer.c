@@ -239,7 +239,7 @@ int store_import_add(struct compacted_import *im, const uint8_t *records, size_t
 {
     struct msg_view v;
     for (size_t at = 0; at < len; at += v.size) {
-        if (msg_decode(records + at, len - at, &v) != MSG_OK || !msg_crc_ok(&v) || v.m.queue_id != im->q->id ||
+        if (msg_decode(records + at, len - at, &v) != MSG_OK || !msg_body_crc_ok(&v) || v.m.queue_id != im->q->id ||
             !str_eqz(v.m.topic, im->q->topic) || v.m.queue_offset <= im->last || v.m.queue_offset > INT64_MAX / 64)
             return err_set(err, EILSEQ, "the copy of " QUEUE " is damaged behind queue offset %" PRId64,
                            QUEUE_ARG(im->q), im->last);

@@ -124,9 +124,9 @@ static void check_record(struct check *c, const struct msg_view *v, int64_t offs
         char id[56];
         size_t n = msg_id_format(id, &v->m.store_host, offset);
         check_problem(c, "commit log", file_name(c, offset), offset,
-                      "the body of message %.*s (topic %.*s, queue %d, queue offset %" PRId64
-                      ") does not match its CRC",
-                      (int)n, id, STR_ARG(v->m.topic), v->m.queue_id, v->m.queue_offset);
+                      "the %s of message %.*s (topic %.*s, queue %d, queue offset %" PRId64 ") does not match its CRC",
+                      msg_body_crc_ok(v) ? "record" : "body", (int)n, id, STR_ARG(v->m.topic), v->m.queue_id,
+                      v->m.queue_offset);
     }
     check_queues_record(c, v, offset);
     check_index_record(c, v, offset);

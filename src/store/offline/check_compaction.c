@@ -45,7 +45,7 @@ static const char *check_message(struct walk *w, int fd, int64_t base, const str
         return "points to a place in the log without a message";
     if (v.m.queue_offset != u->queue_offset || v.m.queue_id != w->id || !str_eq(v.m.topic, w->topic))
         return "points to another message";
-    if (!msg_crc_ok(&v))
+    if (!msg_body_crc_ok(&v))
         return "has a message whose body does not match its CRC";
     if (u->tags_code != msg_tags_code(v.m.properties))
         return "has a different tags code than its message";

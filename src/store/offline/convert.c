@@ -113,7 +113,7 @@ static int add_message(struct convert *c, const struct dledger_entry *e)
                        "which has the same messages",
                        e->index, c->o->entries);
     c->report->messages++;
-    c->report->damaged += !msg_crc_ok(&v) || msg_record_crc(&v) == MSG_RECORD_CRC_WRONG;
+    c->report->damaged += !msg_crc_ok(&v);
     if (c->o->to == NULL)
         return 0;
     if (make_room(c, v.size))

@@ -248,7 +248,7 @@ static int read_log(struct repair *r)
             result = err_sys(r->err, -error, "cannot read the commit log at offset %" PRId64, scan.pos);
         else if (step == CLOG_BAD)
             result = pass_bad(r, &scan);
-        else if (!msg_crc_ok(&v) || msg_record_crc(&v) == MSG_RECORD_CRC_WRONG)
+        else if (!msg_crc_ok(&v))
             result = note_damage(r, offset, scan.pos, "the message does not match its CRC", 0);
         else
             r->report->messages++;

@@ -64,7 +64,8 @@ static void count_record(const struct recovery *r, const struct msg_view *v, str
     bool cleared = r->s->ckpt.have_marks || r->s->sync_mark.offset > 0;
     if (m->first_time < 0)
         m->first_time = v->m.store_time;
-    if (!msg_crc_ok(v) || (!cleared && v->m.store_time < r->last_time))
+    /* An intact body is evidence enough that the log went on. */
+    if (!msg_body_crc_ok(v) || (!cleared && v->m.store_time < r->last_time))
         return;
     m->intact++;
     m->cut.to = v->m.physical_offset + v->size;

@@ -23,7 +23,7 @@ int recovery_first_record(struct store *s, int64_t base, struct msg_view *view, 
     int error;
     clog_cursor_init(c, s->log, base);
     enum clog_step step = clog_cursor_next(c, INT64_MAX, view, &offset, &error);
-    return step == CLOG_FAILED ? error : step == CLOG_RECORD && offset == base && msg_crc_ok(view);
+    return step == CLOG_FAILED ? error : step == CLOG_RECORD && offset == base && msg_body_crc_ok(view);
 }
 
 /* Returns where Java would begin: at the last file whose first message is old enough to be durable (after a crash) or

@@ -122,8 +122,10 @@ static int candidate_of(struct refill *r, struct str topic, int32_t id, bool is_
 }
 
 /* offsets: how many queue offsets the record takes. */
-static int take_entry(struct refill *r, struct refill_queue *c, struct store_entry e, int32_t offsets, int64_t time)
+static int take_entry(struct refill *r, struct refill_queue *c, struct store_entry e, int32_t offsets,
+                      const struct msg_view *v)
 {
+    const int64_t time = v->m.store_time;
     if (e.queue_offset < 0 || e.queue_offset > SPAN_NO_OFFSET)
         e.queue_offset = SPAN_NO_OFFSET;
     if (e.physical_offset < c->above || e.physical_offset >= c->below || !cq_entry_valid(&e))
@@ -142,6 +144,7 @@ static int take_entry(struct refill *r, struct refill_queue *c, struct store_ent
     span->to = e.queue_offset + e.messages;
     span->reach = e.queue_offset + offsets;
     span->records++;
+    span->is_sealed = span->records == 1 && store_is_sealed(r->s, v);
     span->last_at = e.physical_offset;
     span->log_end = e.physical_offset + e.size;
     span->last_time = time;
@@ -164,7 +167,7 @@ static int take_own_entry(struct refill *r, struct refill_queue *c, const struct
     e.messages = offsets;
     if (c->q && !store_place(r->s, c->q, v, &e))
         return 0;
-    return take_entry(r, c, e, c->spans.is_batch ? e.messages : offsets, v->m.store_time);
+    return take_entry(r, c, e, c->spans.is_batch ? e.messages : offsets, v);
 }
 
 static int take_lite_entries(struct refill *r, const struct cq *own, const struct msg_view *v)
@@ -180,7 +183,7 @@ static int take_lite_entries(struct refill *r, const struct cq *own, const struc
             store_deleted_at(r->s, name) >= v->m.physical_offset)
             continue;
         if ((error = candidate_of(r, name, MSG_LMQ_QUEUE_ID, false, &c)) == 0)
-            error = take_entry(r, c, multi.e, 1, v->m.store_time);
+            error = take_entry(r, c, multi.e, 1, v);
     }
     return error;
 }
@@ -217,6 +220,7 @@ static int join_span(struct refill *r, struct refill_queue *c, const struct reco
         struct record_span *newer = &q->at[q->n - 1];
         newer->from = span->from;
         newer->records += span->records;
+        newer->is_sealed = false;
         newer->log_at = span->log_at;
         newer->first_time = span->first_time;
     } else {

@@ -19,12 +19,12 @@ static bool breaks_behind(const struct queue_spans *q, size_t i)
     return i > 0 ? breaks_before(q, i - 1) : q->wanted_to >= 0 && q->at[0].reach != q->wanted_to;
 }
 
-/* Returns whether the span is one record that no neighbour confirms. */
+/* Returns whether the span is one record that neither its CRC nor a neighbour confirms. */
 static bool is_lone(const struct queue_spans *q, size_t i)
 {
     bool continues = i + 1 < q->n && !breaks_before(q, i);
     bool is_continued = (i > 0 || q->wanted_to >= 0) && !breaks_behind(q, i);
-    return q->at[i].records == 1 && !continues && !is_continued;
+    return q->at[i].records == 1 && !q->at[i].is_sealed && !continues && !is_continued;
 }
 
 /* Returns whether a span of a foreign queue is a record that cannot belong there. */
@@ -144,6 +144,8 @@ static void compare_ends(struct span_repair *r, struct queue_spans *q, size_t i)
 {
     struct record_span *span = &q->at[i];
     bool overlaps_newer = i > 0 ? overlaps(q, i - 1) : q->wanted_to >= 0 && span->reach > q->wanted_to;
+    if (span->is_sealed)
+        return;
     if (is_lone(q, i)) {
         bool is_surplus = q->is_foreign ? is_stray(r->s, r->topic, q, i) : q->n > 1 || overlaps_newer;
         span->is_on_replica = compare(r, span->log_at, is_surplus);
@@ -278,7 +280,7 @@ void spans_place(struct queue_spans *q, bool was_deleted)
         span->is_kept = lone ? place_lone(q, i, end) : place_confirmed(q, span, end);
         if (span->is_kept)
             end = span->from;
-        else if (!lone)
+        else if (!lone && !span->is_sealed) /* a damaged record may have taken the place of a single one */
             break;
     }
 }

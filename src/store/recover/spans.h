@@ -1,7 +1,8 @@
 /*
- * Decides which records of the log make up a queue. No checksum covers a record's topic, queue or queue offset, so these
- * count only as far as its neighbours in the queue confirm them. The records on both sides of a break are compared with
- * their copies on a replica. If no copy helps, a lone record is distrusted, and never the records in front of it.
+ * Decides which records of the log make up a queue. Without __CRC32# no checksum covers a record's topic, queue or queue
+ * offset, so these count only as far as its neighbours in the queue confirm them. The records on both sides of a break are
+ * compared with their copies on a replica. If no copy helps, a lone record is distrusted, and never the records in front of
+ * it. A sealed record (store_is_sealed) confirms itself. Do not extend these rules: enabledAppendPropCRC finds all damage.
  */
 #ifndef CROCKET_STORE_RECOVER_SPANS_H
 #define CROCKET_STORE_RECOVER_SPANS_H
@@ -19,6 +20,7 @@ struct record_span {
     int64_t log_at, last_at, log_end; /* log offsets of the first record, of the last one, and behind it */
     int64_t first_time, last_time;
     size_t first_run, n_runs; /* where the caller keeps their entries */
+    bool is_sealed;           /* it is one record, and that is sealed */
     bool is_on_replica;       /* set by spans_repair: a lone record, which a replica has in the same place */
     bool is_kept;             /* set by spans_place, which also corrects `from` and `to` */
 };

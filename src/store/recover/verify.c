@@ -37,15 +37,24 @@ struct verifier {
     bool restored;  /* a record has been fetched from another copy */
 };
 
+static bool checks_whole_records(const struct store *s)
+{
+    return s->conf.enabledAppendPropCRC || s->conf.forceVerifyPropCRC;
+}
+
+bool store_crc_ok(const struct store *s, const struct msg_view *v)
+{
+    return checks_whole_records(s) ? msg_crc_ok(v) : msg_body_crc_ok(v);
+}
+
+bool store_is_sealed(const struct store *s, const struct msg_view *v)
+{
+    return checks_whole_records(s) && msg_record_crc(v) == MSG_RECORD_CRC_OK;
+}
+
 bool store_record_ok(const struct store *s, const struct msg_view *v)
 {
-    bool forced = s->conf.forceVerifyPropCRC;
-    if (!msg_crc_ok(v))
-        return false;
-    if (!forced && !s->conf.enabledAppendPropCRC)
-        return true;
-    enum msg_record_crc crc = msg_record_crc(v);
-    return crc == MSG_RECORD_CRC_OK || (crc == MSG_RECORD_CRC_NONE && !forced);
+    return s->conf.forceVerifyPropCRC ? store_is_sealed(s, v) : store_crc_ok(s, v);
 }
 
 static const char *log_place(const struct store *s, int64_t offset, char out[PLACE_SIZE])
@@ -72,7 +81,7 @@ bool store_record_intact(const struct store *s, const struct msg_view *v)
 {
     /* forceVerifyPropCRC does not apply to what this process has accepted. */
     bool own = v->m.physical_offset >= atomic_load_explicit(&s->reads.resident_from, memory_order_relaxed);
-    return store_record_ok(s, v) || (own && msg_crc_ok(v) && msg_record_crc(v) == MSG_RECORD_CRC_NONE);
+    return own ? store_crc_ok(s, v) : store_record_ok(s, v);
 }
 
 /* Returns n bytes of the log at the offset if they are in memory, otherwise NULL. */

@@ -311,7 +311,7 @@ static void test_record_crc(void **state)
         assert_int_equal(crc, crc32_message(record, size - 20));
         for (size_t at = 0; at < size; at++) {
             record[at] ^= 1;
-            assert_true(msg_decode(record, size, &v) != MSG_OK || msg_record_crc(&v) == MSG_RECORD_CRC_WRONG);
+            assert_true(msg_decode(record, size, &v) != MSG_OK || !msg_crc_ok(&v));
             record[at] ^= 1;
         }
     }

@@ -231,6 +231,25 @@ static void a_deleted_topic_comes_back_on_master_and_replica(void **state)
     fixture_free(replica);
 }
 
+/* Without its CRC the only record of the last incarnation would pass for a damaged one of the incarnation before. */
+static void a_sealed_record_needs_no_neighbour(void **state)
+{
+    struct fixture f;
+    fixture_make(&f);
+    f.conf.enabledAppendPropCRC = true;
+    fixture_open(&f, false);
+    put(&f, "T", 5000, 5050);
+    empty(&f, "T");
+    put(&f, "T", 0, 1);
+    assert_true(store_delete_topic(f.s, STR_LIT("T")));
+    revoke_deletion(&f, "T");
+    flusher_step(f.s);
+    bring_back(&f, "T", 0);
+    assert_int_equal(cq_max(queue(&f, "T")), 1);
+    fixture_expect(&f, "T", 0, 0, 1);
+    fixture_free(&f);
+}
+
 /* After a restart the replica knows nothing of the queue, and no later message tells it where the last record is. */
 static void a_restarted_replica_knows_where_a_restored_queue_ends(void **state)
 {
@@ -383,6 +402,7 @@ int main(void)
         cmocka_unit_test(a_queue_that_went_on_gets_its_front),
         cmocka_unit_test(nothing_comes_back_from_an_older_incarnation),
         cmocka_unit_test(a_deleted_topic_comes_back_on_master_and_replica),
+        cmocka_unit_test(a_sealed_record_needs_no_neighbour),
         cmocka_unit_test(a_restarted_replica_knows_where_a_restored_queue_ends),
         cmocka_unit_test(a_batch_queue_that_loses_its_folder_is_rebuilt),
         cmocka_unit_test(a_topic_takes_no_message_until_it_is_back),

@@ -253,6 +253,16 @@ static void test_damaged_log(void **state)
     expect_problem(f, "commit log|", "00000000000000032768", "files for offsets 16384 to 32767 are missing");
 }
 
+static void test_damaged_sealed_record(void **state)
+{
+    struct fixture *f = *state;
+    f->conf.enabledAppendPropCRC = true;
+    produce(f, 0, 10);
+    expect_clean(f);
+    patch(f, "commitlog/00000000000000000000", MSG_POS_BORN_TIME, "\x01", 1);
+    expect_problem(f, "commit log|", "|0|the record of message", "does not match its CRC");
+}
+
 static void test_torn_tail(void **state)
 {
     struct fixture *f = *state;
@@ -669,6 +679,7 @@ int main(void)
         T(live_and_crashed_store),
         T(index_file_that_is_being_created),
         T(damaged_log),
+        T(damaged_sealed_record),
         T(torn_tail),
         T(damaged_queue),
         T(damaged_index),

@@ -467,7 +467,7 @@ static void a_batch_topic_is_restored(void **state)
 
 /* ---- damaged headers in the log ---- */
 
-enum { SAVED = 200 /* of each queue, before the damage */, IN_TOPIC = -1 };
+enum { SAVED = 200 /* of each queue, before the damage */, IN_TOPIC = -1, IN_PROPERTIES = -2 };
 
 /* One flipped bit in the record of T/0 with this queue offset. */
 struct flip {
@@ -513,16 +513,26 @@ static struct replica flip_in_log(struct tiered *x, const char *topic, struct fl
     char path[FS_PATH_SIZE];
     assert_int_equal(store_read_message(x->f.s, queue(x, topic), flip.offset, &r.record, &v), READ_FOUND);
     r.at = v.m.physical_offset;
-    long at = flip.at == IN_TOPIC ? (const uint8_t *)v.m.topic.ptr - r.record.data : flip.at;
+    const char *text = flip.at == IN_TOPIC ? v.m.topic.ptr : v.m.properties.ptr;
+    long at = flip.at < 0 ? (const uint8_t *)text - r.record.data : flip.at;
     uint8_t flipped = r.record.data[at] ^ flip.mask;
     clog_file_path(x->f.s->log, r.at, path, sizeof path);
     file_patch(path, r.at % FIXTURE_SEGMENT + at, &flipped, 1);
     return r;
 }
 
-static struct replica make_damaged(struct tiered *x, struct flip flip, bool is_deleted)
+static void set_sealing(struct tiered *x, bool seals)
+{
+    tiered_close(x);
+    x->f.conf.enabledAppendPropCRC = seals;
+    tiered_open(x);
+}
+
+static struct replica make_damaged(struct tiered *x, struct flip flip, bool is_deleted, bool seals)
 {
     tiered_make(x);
+    if (seals)
+        set_sealing(x, true);
     tiered_put(x, 0, SAVED);
     tiered_save(x);
     tiered_put(x, SAVED, MESSAGES);
@@ -555,16 +565,28 @@ static void save_and_clean(struct tiered *x, bool is_deleted)
     OK(store_bring_back(x->f.s, STR_LIT("T"), NULL, 0, &err));
 }
 
+static void expect_repaired(struct flip flip, bool is_deleted, bool seals)
+{
+    struct tiered x;
+    struct replica r = make_damaged(&x, flip, is_deleted, seals);
+    wait_for_replica(&x, &r);
+    save_and_clean(&x, is_deleted);
+    tiered_expect(&x, 0, MESSAGES);
+    tiered_free(&x);
+    buf_free(&r.record);
+}
+
 static void a_damaged_header_is_restored_before_it_is_saved(void **state)
 {
-    for (int i = 0; i < 2 * FLIPS; i++) {
-        struct tiered x;
-        struct replica r = make_damaged(&x, flips[i / 2], i % 2);
-        wait_for_replica(&x, &r);
-        save_and_clean(&x, i % 2);
-        tiered_expect(&x, 0, MESSAGES);
-        tiered_free(&x);
-        buf_free(&r.record);
+    for (int i = 0; i < 4 * FLIPS; i++)
+        expect_repaired(flips[i / 4], i & 1, i & 2);
+}
+
+static void any_damage_of_a_sealed_record_is_restored_before_it_is_saved(void **state)
+{
+    for (int is_deleted = 0; is_deleted < 2; is_deleted++) {
+        expect_repaired((struct flip){300, IN_PROPERTIES, 8}, is_deleted, true);
+        expect_repaired((struct flip){300, MSG_POS_SYS_FLAG + 3, MSG_FLAG_TRANSACTION_PREPARED}, is_deleted, true);
     }
 }
 
@@ -581,14 +603,34 @@ static int readable(struct tiered *x, const char *topic, int32_t id)
 
 static void a_damaged_header_without_a_copy_costs_one_message(void **state)
 {
-    for (int i = 0; i < 2 * FLIPS; i++) {
+    for (int i = 0; i < 4 * FLIPS; i++) {
         struct tiered x;
-        struct replica r = make_damaged(&x, flips[i / 2], i % 2);
-        save_and_clean(&x, i % 2);
+        struct replica r = make_damaged(&x, flips[i / 4], i & 1, i & 2);
+        save_and_clean(&x, i & 1);
         assert_int_equal(readable(&x, "T", 0) + readable(&x, "T", 1), 2 * MESSAGES - 1);
         tiered_free(&x);
         buf_free(&r.record);
     }
+}
+
+/* With the key off the CRC is no evidence: Java's broker then copies it from another message. */
+static void a_damaged_property_in_a_part_withholds_its_message(void **state)
+{
+    struct tiered *x = *state;
+    char path[FS_PATH_SIZE];
+    size_t size;
+    set_sealing(x, true);
+    fill(x);
+    oldest_path(x, path);
+    uint8_t *part = file_bytes(path, &size);
+    const uint8_t *key = memmem(part, size, "\x01T-0\x02", 5);
+    assert_non_null(key);
+    file_patch(path, key + 3 - part, "8", 1);
+    free(part);
+    assert_int_equal(readable(x, "T", 0) + readable(x, "T", 1), 2 * MESSAGES - 1);
+    set_sealing(x, false);
+    tiered_save(x);
+    assert_int_equal(readable(x, "T", 0) + readable(x, "T", 1), 2 * MESSAGES);
 }
 
 /* No neighbour in the part shows the damage, which would hide the earlier parts. */
@@ -675,6 +717,8 @@ int main(void)
         TEST(a_batch_topic_is_restored),
         cmocka_unit_test(a_damaged_header_is_restored_before_it_is_saved),
         cmocka_unit_test(a_damaged_header_without_a_copy_costs_one_message),
+        cmocka_unit_test(any_damage_of_a_sealed_record_is_restored_before_it_is_saved),
+        TEST(a_damaged_property_in_a_part_withholds_its_message),
         TEST(the_only_record_of_a_queue_in_a_part_is_checked),
         TEST(flags_that_hide_a_message_are_restored),
         TEST(the_last_record_of_a_deleted_queue_is_restored),
