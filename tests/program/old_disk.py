@@ -5,10 +5,10 @@ import signal
 from pathlib import Path
 
 from harness.machines import suspend
-from harness.peers import await_in_sync, start_cluster, start_machine
-from harness.servers import crocket, output, servers, will_say
+from harness.peers import await_in_sync, master_of, start_cluster, start_machine
+from harness.servers import crocket, output, printed, says, servers, will_say
 
-ALL, MARKERS = (1, 2, 3), "rmq_sys_changed.tables"
+ALL, GROUPS, MARKERS = (1, 2, 3), ("broker-a", "broker-b", "broker-c"), "rmq_sys_changed.tables"
 
 
 def markers(data):
@@ -45,7 +45,7 @@ for number in ALL:
     for port in 10911, 10921, 10931:
         users = will_say("bank", f"admin listUser -b 127.0.0.{number}:{port}")
         assert "shop" not in users, users
-for group in "broker-a", "broker-b", "broker-c":
+for group in GROUPS:
     will_say(group, "admin topicRoute -t invoices")
 
 # They are no messages of users.
@@ -53,8 +53,12 @@ assert len(crocket("store export data2").stdout.splitlines()) == 1
 for command in "topics", "admin topicList", "store stats data2", "store dump data2":
     assert MARKERS not in output(command), command
 
-# Without elections there are none.
+# A group with nothing else never had a message, and so ends with its machine: removeMachine and the start agree on that.
+(used,) = [group for group in GROUPS if printed(f"admin haStatus -b {master_of(group)}")["masterCommitLogMaxOffset"]]
 servers.stop()
+says(f"has the messages of a cluster, {used}: ", "server --data data2 --listen 127.0.0.1")
+
+# Without elections there are none.
 servers.start("alone", "server --data alone")
 crocket("create topic orders -n 127.0.0.1:9876")
 assert markers("alone") == 0

@@ -4,6 +4,7 @@
 #include "broker/counts/stats.h"
 #include "broker/group/subscription_group.h"
 #include "broker/ha/epochs.h"
+#include "broker/ha/marker.h"
 #include "broker/ha/replicas.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/saved/saved_table.h"
@@ -34,7 +35,9 @@ bool broker_ha_status(struct broker *b, const struct caller *c, struct buf *json
                JW("maxOffset", 0), JW("transferredByteInSecond", 0));
     jw_end_object(&w);
     replicas_write_status(b->replicas, &w);
-    jw_members(&w, JW_BOOL("master", broker_is_master(b)), JW("masterCommitLogMaxOffset", st.log_max));
+    /* By a 0 removeMachine, also that of 0.3.0, knows a group that never had a message. */
+    int64_t log_end = markers_are_whole_log(b) ? 0 : st.log_max;
+    jw_members(&w, JW_BOOL("master", broker_is_master(b)), JW("masterCommitLogMaxOffset", log_end));
     jw_end_object(&w);
     return true;
 }

@@ -4,7 +4,9 @@
 #include "base/array.h"
 #include "base/map.h"
 #include "base/need.h"
+#include "message/topic_names.h"
 #include "store/checkpoint.h"
+#include "store/log/cursor.h"
 #include "store/log/files.h"
 #include "store/queue/consumequeue_int.h"
 
@@ -372,6 +374,24 @@ int index_infos(const struct fs *fs, const char *dir, struct index_info **out, s
     return err_sys(err, -r, "cannot read the index folder %s", dir);
 }
 
+/* Returns whether the log is complete, and certainly has nothing but markers. */
+static bool has_only_markers(struct clog_files *files)
+{
+    struct clog_cursor c;
+    struct msg_view v;
+    enum clog_step step;
+    int64_t offset;
+    int error;
+    bool used = false;
+    clog_cursor_of_files(&c, files, 0);
+    while ((step = clog_cursor_next(&c, INT64_MAX, &v, &offset, &error)) == CLOG_RECORD &&
+           str_eqz(v.m.topic, MARKER_TOPIC))
+        continue;
+    bool ends = c.pos > 0 && step == CLOG_BAD && !clog_cursor_resync(&c, &used) && !used && !c.unreadable && !c.error;
+    clog_cursor_free(&c);
+    return ends;
+}
+
 bool store_log_used(const struct fs *fs, const char *dirs, int64_t from)
 {
     struct clog_files *files;
@@ -384,6 +404,7 @@ bool store_log_used(const struct fs *fs, const char *dirs, int64_t from)
         used =
             at >= from && clog_files_read(files, at, head, sizeof head) == (ssize_t)sizeof head && get_be64(head) != 0;
     }
+    used = used && !has_only_markers(files);
     clog_files_close(files);
     return used;
 }

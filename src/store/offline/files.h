@@ -50,8 +50,8 @@ struct index_info {
 int index_infos(const struct fs *fs, const char *dir, struct index_info **out, size_t *count, struct err *err);
 void index_infos_free(struct index_info *infos, size_t count);
 
-/* Returns whether any file of the commit log that begins at or behind this offset has messages. dirs: folders,
- * separated by ','. */
+/* Returns whether any file of the commit log that begins at or behind this offset has messages. Markers alone
+ * (MARKER_TOPIC) do not count. dirs: folders, separated by ','. */
 bool store_log_used(const struct fs *fs, const char *dirs, int64_t from);
 /* Returns the size of the commit log files, that of the first if sizes differ; 0: there are none. */
 int64_t store_log_file_size(const struct fs *fs, const char *dirs);
