@@ -26,9 +26,12 @@ def found_cluster(name, port):
     servers.start("controller", "controller --data controller")
     start(name, port)
     until(lambda: list(Remoting(NAMES).masters().values()) == [f"127.0.0.1:{port}"], 60, f"{name} is the master")
+    return next(Path("controller").rglob("clusterId")).read_text().strip()
+
+
+def create_topic(port):
     crocket(f"admin updateTopic -b 127.0.0.1:{port} -t orders -r 1 -w 1")
     until(lambda: Remoting(NAMES).brokers("orders"), 30, "orders has a route")
-    return next(Path("controller").rglob("clusterId")).read_text().strip()
 
 
 def send(body, count):
@@ -45,6 +48,7 @@ def old_is_refused(*words):
 
 servers.start("names", "namesrv --data names")
 old_id = found_cluster("old", OLD)
+create_topic(OLD)
 send("old", 10)
 until(Path("old/logid").exists, 30, "the log has an id")
 stop("old", "controller")
@@ -57,6 +61,7 @@ Remoting(NAMES).ask(f"127.0.0.1:{NEW}", GET_TOPICS, dict(clusterId=new_id))
 # As a new member it meets a master whose log is empty, shorter and longer.
 Path("old/brokerIdentity").unlink()
 old_is_refused("never had, from log offset 0 on")
+create_topic(NEW)
 for count in (5, 15):
     send("new", count)
     old_is_refused("never had: the records at log offset", "(log id ")
@@ -65,4 +70,5 @@ for count in (5, 15):
 stop("new", "controller")
 Path("old/brokerIdentity").unlink()
 found_cluster("old", OLD)
+create_topic(OLD)
 assert crocket("tail orders --from-beginning --end --raw").stdout.split() == ["old"] * 10
