@@ -51,10 +51,10 @@ struct header_check {
     struct queue_span *spans;
     struct unlisted *unlisted; /* sorted */
     size_t n_spans, spans_cap, n_unlisted, unlisted_cap;
-    struct map newest;   /* queue id and topic -> index + 1 of the queue's newest span */
-    int64_t end;         /* log offset behind the last record */
-    int64_t undecodable; /* number of places where no record could be decoded */
-    bool has_changed;
+    struct map newest;           /* queue id and topic -> index + 1 of the queue's newest span */
+    int64_t end;                 /* log offset behind the last record */
+    int64_t undecodable;         /* number of places where no record could be decoded */
+    bool has_changed, is_sealed; /* is_sealed: all records are */
 };
 
 static int no_memory(const struct header_check *c)
@@ -189,6 +189,7 @@ static int gather(struct header_check *c)
             at++;
             continue;
         }
+        c->is_sealed = c->is_sealed && store_is_sealed(c->s, &v);
         if (add_record(c, &v.m))
             return -1;
         c->end = at += v.size;
@@ -214,10 +215,7 @@ static struct unlisted *find_unlisted(const struct header_check *c, int64_t at)
 static int look_up(struct header_check *c, int64_t at)
 {
     struct msg_view v;
-    bool decoded = decode_at(c, at, &v) == MSG_OK;
-    if (decoded && store_is_sealed(c->s, &v))
-        return 0;
-    enum read_verdict verdict = decoded ? find_entry(c, &v.m) : READ_UNREADABLE;
+    enum read_verdict verdict = decode_at(c, at, &v) == MSG_OK ? find_entry(c, &v.m) : READ_UNREADABLE;
     if (read_must_wait(verdict))
         return must_wait(c, at, verdict);
     return verdict == READ_FOUND ? 0 : add_unlisted(c, at);
@@ -419,7 +417,12 @@ static int check_once(struct header_check *c)
     c->n_spans = c->n_unlisted = 0;
     c->undecodable = 0;
     c->has_changed = false;
-    int r = gather(c) || compare_with_entries(c) ? -1 : 0;
+    c->is_sealed = true;
+    int r = gather(c);
+    if (c->is_sealed && c->undecodable == 0)
+        c->n_spans = 0; /* they need no confirmation */
+    if (r == 0)
+        r = compare_with_entries(c);
     if (r == 0 && !c->has_changed && !c->has_repaired)
         r = compare_with_replica(c);
     if (r == 0 && !c->has_changed)

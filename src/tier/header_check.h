@@ -1,7 +1,7 @@
 /*
  * Checks the headers in a range of the commit log before a part is built from them. Without __CRC32# no checksum covers a
  * record's topic, queue or queue offset, and a wrong one would hide the queue's earlier messages, in this part and in older
- * ones. A sealed record (store_is_sealed) needs no such check. Do not extend it: enabledAppendPropCRC finds all damage.
+ * ones. A range of sealed records (store_is_sealed) needs no such check. Do not extend it: their CRC finds all damage.
  *
  * A record has to agree with its queue entry or, since a deleted topic has none, with its neighbours in the queue.
  * Otherwise it is restored from another copy. If there is none, only this record is left out.

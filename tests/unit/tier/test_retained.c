@@ -735,9 +735,10 @@ static void saving_leaves_out_only_the_record_without_a_copy(void **state)
     }
 }
 
-static void make_damaged_trash(struct kept *k, struct flip flip)
+static void make_damaged_trash(struct kept *k, struct flip flip, bool seals)
 {
     make(k, 1);
+    k->f.s->conf.enabledAppendPropCRC = k->f.conf.enabledAppendPropCRC = seals;
     k->f.s->conf.deleteGraceHours = k->f.conf.deleteGraceHours = 1;
     put(k, "L", 0, KEPT);
     assert_true(store_delete_topic(k->f.s, STR_LIT("L")));
@@ -758,10 +759,10 @@ static void retain_and_bring_back(struct kept *k)
 
 static void saving_restores_a_record_of_a_deleted_topic(void **state)
 {
-    for (int i = 0; i < FLIPS; i++) {
+    for (int i = 0; i < 2 * FLIPS; i++) {
         struct kept k, other;
-        make_damaged_trash(&k, flips[i]);
-        make_damaged_trash(&other, (struct flip){0});
+        make_damaged_trash(&k, flips[i / 2], i % 2);
+        make_damaged_trash(&other, (struct flip){0}, i % 2);
         k.f.s->events.other_copy = record_of_other;
         k.f.s->events.arg = &other;
         other.is_silent = true;
@@ -777,11 +778,11 @@ static void saving_restores_a_record_of_a_deleted_topic(void **state)
 
 static void damage_in_a_deleted_topic_costs_one_message(void **state)
 {
-    for (int i = 0; i < FLIPS; i++) {
+    for (int i = 0; i < 2 * FLIPS; i++) {
         struct kept k;
-        make_damaged_trash(&k, flips[i]);
+        make_damaged_trash(&k, flips[i / 2], i % 2);
         retain_and_bring_back(&k);
-        expect_all_but(&k, flips[i].offset);
+        expect_all_but(&k, flips[i / 2].offset);
         end(&k);
     }
 }
