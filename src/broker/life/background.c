@@ -39,12 +39,14 @@ enum {
     PRODUCER_TIMEOUT_MS = 120000,
     CLOCK_JUMP_MS = 10000,
     ALL_HEARD_MS = 60000, /* time in which every client sends at least one heartbeat: clients do so every 30 s */
+    ALL_BACK_MS = 300000, /* time in which running consumers have found a new master */
 };
 
 struct background {
     struct broker *b;
     struct repeater repeater;
     int64_t next_persist, next_expire; /* monotonic times when offsets are saved and silent clients are removed next */
+    int64_t next_limits;               /* and when limits of offsets expire next */
     int64_t apart;                     /* difference between wall clock and monotonic clock */
     bool tables_whole;                 /* no table was loaded incompletely, or an operator has seen to it */
 };
@@ -91,6 +93,24 @@ static void look_at_tables(struct background *bg)
     own_trouble(bg->b, TROUBLE_TABLE_INCOMPLETE, bg->tables_whole ? NULL : kept);
 }
 
+static bool drop_unused_limits(void *arg, const struct offset_row *row)
+{
+    struct broker *b = arg;
+    struct consumer_group_info info;
+    if (!consumer_group_live(b->consumers, row->group, &info) || info.type == CONSUME_POP)
+        offset_drop_limits(b->offsets, row->group, row->topic);
+    return offset_any_reset(b->offsets);
+}
+
+/* A paused or slow consumer may not pull for hours, so only its absence ends the limit after a lost end of the log. */
+static void expire_limits(struct background *bg, int64_t now)
+{
+    struct broker *b = bg->b;
+    if (offset_any_reset(b->offsets) && broker_leads(b) && now - atomic_load(&b->master_since_ms) >= ALL_BACK_MS &&
+        clock_due(now, &bg->next_limits, ALL_BACK_MS))
+        offset_each_row(b->offsets, drop_unused_limits, b);
+}
+
 void background_step(struct background *bg)
 {
     struct broker *b = bg->b;
@@ -124,6 +144,7 @@ void background_step(struct background *bg)
         if (consumer_filters_persist(b->filters, b->conf->filterDataCleanTimeSpan, &err) < 0)
             LOG_LIMITED(LOG_ERROR, "broker", "%s", err.text);
     }
+    expire_limits(bg, now);
     grants_step(b);
     retention_step(b);
     long_lived_save(b);

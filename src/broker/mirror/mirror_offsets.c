@@ -355,12 +355,12 @@ static bool set_one(struct broker *b, const struct caller *c, const struct mirro
     if (*kept || (group_is_lane(b->groups, p->group) && lane_has_messages(b->lanes, p->group, p->topic)) ||
         (p->if_new && now >= 0))
         return true;
+    /* A reset that no consumer has fetched, from the time when this was the home, would count after the next switch. */
+    offset_drop_reset(b->offsets, p->group, p->topic, p->queue_id);
     if (role == MIRROR_COPY && !p->may_go_back) {
         offset_advance(b->offsets, p->group, p->topic, p->queue_id, p->offset);
         return true;
     }
-    /* A reset that no consumer has fetched, from the time when this was the home, would count after the next switch. */
-    offset_drop_reset(b->offsets, p->group, p->topic, p->queue_id);
     if (now != p->offset)
         offset_commit(b->offsets, p->group, p->topic, p->queue_id, p->offset);
     return true;

@@ -259,7 +259,6 @@ int offset_persist(struct offset_manager *m, struct err *err)
 
 int offset_save_changes(struct offset_manager *m, struct err *err)
 {
-    offset_expire_limits(m, clock_mono_ms());
     return persist(m, false, err);
 }
 

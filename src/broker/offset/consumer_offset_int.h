@@ -101,7 +101,6 @@ struct offset_manager {
     atomic_bool masters; /* result of offset_are_masters */
     atomic_bool copied;  /* result of offset_were_copied */
     atomic_bool any_own; /* consumers have committed offsets to this broker since the last call of offset_own */
-    _Atomic int64_t limits_until; /* monotonic time for offset_expire_limits; 0: there are none */
 };
 
 static inline bool offset_is_lmq_group(const struct offset_manager *m, struct str group)

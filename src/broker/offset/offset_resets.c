@@ -2,13 +2,9 @@
 
 #include "base/log.h"
 #include "broker/offset/consumer_offset_int.h"
-#include "os/clock.h"
 
-enum {
-    LIMIT_MS = 300000, /* every running consumer pulls within this time */
-    /* Programs that keep their own offsets may never obey, and Java's broker tells them only once. */
-    TOLD_MOST = 16,
-};
+/* Programs that keep their own offsets may never obey, and Java's broker tells them only once. */
+enum { TOLD_MOST = 16 };
 
 static const struct pending_reset no_reset = {RESET_NONE};
 static const char *const names[] = {[RESET_TO] = "to", [RESET_LIMIT] = "limit"};
@@ -196,26 +192,22 @@ void offset_set_back(struct offset_manager *m, bool lost, int64_t (*end)(void *a
                      void *arg)
 {
     struct setting_back b = {m, lost, end, arg, false};
-    if (lost)
-        atomic_store(&m->limits_until, clock_mono_ms() + LIMIT_MS);
     offset_each_entry(m, set_back_entry, &b);
     atomic_fetch_add(&m->rewinds, 1);
     if (b.any)
         offset_count_commit(m);
 }
 
-static void drop_limits(void *m, struct shard *s, struct offset_entry *e)
+void offset_drop_limits(struct offset_manager *m, struct str group, struct str topic)
 {
-    for (struct offset_queue *q = e->queues; q < e->queues + e->count; q++)
-        if (q->reset_kind == RESET_LIMIT)
-            set_reset(m, (struct offset_locked){s, e, q}, no_reset);
-}
-
-void offset_expire_limits(struct offset_manager *m, int64_t now_ms)
-{
-    int64_t until = atomic_load(&m->limits_until);
-    if (until && now_ms >= until && atomic_compare_exchange_strong(&m->limits_until, &until, 0))
-        offset_each_entry(m, drop_limits, m);
+    struct offset_locked at = {0};
+    at.shard = offset_lock_entry(m, group, topic, false, &at.entry);
+    for (size_t i = 0; at.entry && i < at.entry->count; i++) {
+        at.queue = &at.entry->queues[i];
+        if (at.queue->reset_kind == RESET_LIMIT && at.queue->committed != NONE)
+            set_reset(m, at, no_reset);
+    }
+    offset_unlock(&at);
 }
 
 /* ---- in files and pages ---- */
@@ -278,8 +270,6 @@ void offset_copy_resets(struct offset_manager *m, struct str key, const struct j
     JSON_EACH(member, resets) {
         const struct pending_reset reset = read_reset(member);
         const struct offset_locked at = offset_lock_queue(m, group, topic, (int32_t)json_int(member->key, NONE), true);
-        if (at.queue && reset.kind == RESET_LIMIT && at.queue->reset_kind != RESET_LIMIT)
-            atomic_store(&m->limits_until, clock_mono_ms() + LIMIT_MS);
         if (at.queue)
             set_reset(m, at, reset);
         offset_unlock(&at);

@@ -36,8 +36,8 @@ void offset_limit_first(struct offset_manager *m, struct str group, struct str t
  * lost: the log may have lost messages that running consumers had received. The present ends then become limits. */
 void offset_set_back(struct offset_manager *m, bool lost, int64_t (*end)(void *arg, struct str topic, int32_t queue_id),
                      void *arg);
-/* Removes those limits after some minutes: a consumer that has not pulled by then asks for its offset first. */
-void offset_expire_limits(struct offset_manager *m, int64_t now_ms);
+/* Removes those limits, for a group without a running consumer: one that starts later asks for its offset. */
+void offset_drop_limits(struct offset_manager *m, struct str group, struct str topic);
 
 struct reset_pull {
     int64_t offset;

@@ -8,7 +8,6 @@
 #include <cmocka.h>
 
 #include "base/log.h"
-#include "os/clock.h"
 #include "unit/store/tmpdir.h"
 #include <sys/stat.h>
 
@@ -193,9 +192,8 @@ static void consumers_beyond_a_lost_end_go_back(void **state)
     assert_int_equal(pull_at(0, 105), 100);
     assert_int_equal(pull_at(1, 100), SERVED);
     assert_int_equal(pull_at(1, 105), SERVED); /* it has gone on from 100 */
-    offset_expire_limits(m, clock_mono_ms());
     assert_int_equal(pull_at(2, 105), 100);
-    offset_expire_limits(m, INT64_MAX);
+    offset_drop_limits(m, G, T);
     assert_int_equal(pull_at(2, 105), SERVED);
     assert_int_equal(pull_at(3, 105), 7);
     offset_reset(m, G, T, 3, 120);

@@ -5,6 +5,7 @@
 #include "broker/client/clients.h"
 #include "broker/counts/stats.h"
 #include "broker/filter/message_filter.h"
+#include "broker/life/background.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/offset/offsets.h"
 #include "broker/pull/pull.h"
@@ -444,6 +445,28 @@ static void consume(const char *group)
         fail_msg("%s", no.text);
 }
 
+static bool is_limited(const char *group)
+{
+    return offset_has_reset(bare.b->offsets, str_from(group), STR_LIT("T"), 0, 3);
+}
+
+/* It may be paused, or have a slow handler. */
+static void a_lost_end_is_remembered_while_the_consumer_is_connected(void **state)
+{
+    bare_stop();
+    bare_start((const char *[]){"channelExpiredTimeout", "3600000", NULL});
+    bare_topic("T");
+    consume("g");
+    offset_commit(bare.b->offsets, STR_LIT("g"), STR_LIT("T"), 0, 5);
+    offset_commit(bare.b->offsets, STR_LIT("stopped"), STR_LIT("T"), 0, 5);
+    offset_set_back(bare.b->offsets, true, end_at_2, NULL);
+    assert_true(is_limited("stopped"));
+    clock_forward(301000);
+    TURN_UNTIL(!is_limited("stopped"));
+    background_stop(bare.b);
+    assert_true(is_limited("g") && !is_limited("stopped"));
+}
+
 /* The broker has lost the group's offset together with the end of the queue, so it has no reset for it. */
 static void a_push_consumer_beyond_the_end_skips_nothing(void **state)
 {
@@ -621,6 +644,7 @@ int main(void)
         cmocka_unit_test(who_loses_the_right_to_read_while_it_waits_gets_nothing),
         cmocka_unit_test(a_reset_may_be_the_last_request),
         TEST(a_reset_is_told_once),
+        TEST(a_lost_end_is_remembered_while_the_consumer_is_connected),
         TEST(a_pull_that_has_waited_at_the_new_offset_is_repeated),
         TEST(a_consumer_beyond_a_lost_end_gets_again_what_it_has_not_consumed),
         TEST(a_push_consumer_beyond_the_end_skips_nothing),
