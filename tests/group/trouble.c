@@ -581,6 +581,7 @@ void random_day(void)
     }
     if (has_sick_disks && sim_random(20) == 0 && !all_are_spared()) {
         start_missing();
+        clients_rest(200); /* refused sends use up their messages, too */
         pass(sicken_disks(SICK_LONG_MS));
     }
     /* Messages are due by the clock that was furthest ahead. */
