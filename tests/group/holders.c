@@ -27,7 +27,7 @@ static struct contest {
         acknowledged; /* offsets behind the last message that was finished, and whose acknowledgement succeeded */
     int grants;
 } contests[] = {{"held-lock", READ_PULL}, {"held-ordered", READ_ORDERED}, {"held-lite", READ_LITE}};
-#define EACH_CONTEST(c) for (struct contest *c = contests; c < contests + sizeof contests / sizeof contests[0]; c++)
+enum { CONTESTS = sizeof contests / sizeof contests[0] };
 
 static bool is_strict; /* only masters die, one at a time, so there are no excuses */
 static bool stopped;
@@ -56,11 +56,18 @@ static void gets_queue(struct member *m, int64_t until_ms)
     SAY("client: member %d of %s has the queue", number_of(m), c->name);
     CHECK(!holds(other) || !counts, "both members of %s are in its queue", c->name);
     if (!holds(m)) {
-        m->is_recorded = requests_had_replicas();
+        /* A member that has unlocked at a new master may turn to the former one, which takes it for the owner. */
+        m->is_recorded = requests_had_replicas() && requests_epoch() >= m->epoch;
         m->epoch = requests_epoch();
         c->grants++;
     }
     m->holds_until_ms = until_ms;
+}
+
+static void forget_records(void)
+{
+    for (size_t i = 0; i < CONTESTS; i++)
+        contests[i].members[0].is_recorded = contests[i].members[1].is_recorded = false;
 }
 
 /* A master that cannot write leaves records that are not the last word. */
@@ -68,8 +75,7 @@ static void watch_records(void *unused)
 {
     for (struct machine *m = world.machines + CONTROLLERS; m < world.machines + MACHINES; m++)
         if (leads(m) && atomic_load(&m->broker->grants->is_behind))
-            EACH_CONTEST(c)
-    c->members[0].is_recorded = c->members[1].is_recorded = false;
+            forget_records();
     sim_after(WATCH_MS * MS, watch_records, NULL);
 }
 
@@ -93,7 +99,8 @@ static void compete_for_lock(struct member *m)
     for (int64_t end = true_ms() + (int64_t)sim_random(2 * WORK_MS); true_ms() < end && !stopped; locks(m))
         pause_ms(1000);
     m->holds_until_ms = 0;
-    request_unlock(m->contest->name, number_of(m) ? "b" : "a");
+    if (request_unlock(m->contest->name, number_of(m) ? "b" : "a"))
+        m->epoch = requests_epoch();
 }
 
 /* ---- pops ---- */
@@ -172,8 +179,8 @@ static void run_contest(void *arg)
 void holders_start(void)
 {
     watch_records(NULL);
-    EACH_CONTEST(c)
-    fibre_start(NULL, "member", run_contest, c);
+    for (struct contest *c = contests; c < contests + CONTESTS; c++)
+        fibre_start(NULL, "member", run_contest, c);
 }
 
 void holders_stop(void)
@@ -199,8 +206,8 @@ void masters_die_while_consumers_hold_queues(void)
         pass(i % 2 ? 3000 : 0); /* if it is back at once, the next master asks it for its leases */
         start_missing();
     }
-    EACH_CONTEST(c)
-    CHECK(c->grants > 1, "the members of %s do not get on", c->name);
+    for (struct contest *c = contests; c < contests + CONTESTS; c++)
+        CHECK(c->grants > 1, "the members of %s do not get on", c->name);
 }
 
 static bool is_granted(struct member *m)
