@@ -75,6 +75,8 @@ takeover_run() {
     step "$name Java's broker follows it" wait_until 120 has_copied $a $b
     step "$name and is in sync" wait_until 120 own_sync_set_is '^#SyncStateSetNums.2$'
     step "$name all of them are there" wait_until 120 taken_are 'after before between ours '
+    step "$name a change is confirmed" "$CROCKET" admin updateTopic -n "$NAMESRV" -b "127.0.0.1:$a" -t marked
+    step "$name Java's broker has its marker" wait_until 120 has_copied $a $b
 }
 
 part_takeover() {
