@@ -94,7 +94,7 @@ static void ask_all(struct doctor *d)
 }
 
 /* Operators follow the first advice. That of a symptom helps only if no other problem explains it. */
-static int rank(const struct finding *f)
+static int rank(const struct finding *f, bool is_machine_away)
 {
     enum { FAILURE, PROBLEM, SYMPTOM, NOTE };
     static const int of_kind[] = {[FINDING_FAILURE] = FAILURE, [FINDING_PROBLEM] = PROBLEM, [FINDING_NOTE] = NOTE};
@@ -104,16 +104,21 @@ static int rank(const struct finding *f)
     for (size_t i = 0; i < sizeof symptoms / sizeof symptoms[0]; i++)
         if (f->trouble == symptoms[i])
             return SYMPTOM;
+    if (f->trouble == TROUBLE_NO_MASTER_ELECTED && is_machine_away)
+        return SYMPTOM;
     return of_kind[trouble_info[f->trouble].kind];
 }
 
 /* Keeps the order of the checks among findings of one rank. */
 static void put_causes_first(struct findings *all)
 {
+    bool is_away = false;
+    for (size_t i = 0; i < all->count; i++)
+        is_away |= all->items[i].trouble == TROUBLE_MACHINE_AWAY;
     for (size_t i = 1; i < all->count; i++) {
         const struct finding f = all->items[i];
         size_t at = i;
-        for (; at > 0 && rank(&all->items[at - 1]) > rank(&f); at--)
+        for (; at > 0 && rank(&all->items[at - 1], is_away) > rank(&f, is_away); at--)
             all->items[at] = all->items[at - 1];
         all->items[at] = f;
     }
