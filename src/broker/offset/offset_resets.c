@@ -98,7 +98,7 @@ bool offset_take_reset(struct offset_manager *m, struct str group, struct str to
 {
     const struct offset_locked at = lock_reset(m, group, topic, queue_id);
     const struct offset_queue *q = at.queue;
-    const bool moves = q && (q->reset_kind == RESET_TO || *offset > q->reset_offset);
+    const bool moves = q && q->reset_kind == RESET_TO;
     if (moves)
         *offset = q->reset_offset;
     if (q)

@@ -48,7 +48,8 @@ struct reset_pull {
 /* Returns the reset that the pull has to be told. One that it obeys ends. */
 struct pending_reset offset_reset_for_pull(struct offset_manager *m, struct str group, struct str topic,
                                            int32_t queue_id, const struct reset_pull *p);
-/* For pops, whose offset only the broker has: ends the reset. Returns whether the group begins anew at *offset. */
+/* For pops, whose offset only the broker has, so that no limit concerns them: ends the reset. Returns whether the group
+ * begins anew, and sets *offset then. */
 bool offset_take_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t *offset);
 void offset_drop_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id);
 struct pending_reset offset_see_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id);

@@ -102,6 +102,9 @@ static void a_pop_takes_a_reset(void **state)
     offset_reset(m, G, T, 0, 7);
     assert_true(offset_take_reset(m, G, T, 0, &offset) && offset == 7);
     assert_false(offset_take_reset(m, G, T, 0, &offset));
+    offset_set_back(m, true, end_at_100, NULL);
+    offset = 120; /* by the checkpoints in the log, after a second power failure */
+    assert_true(!offset_take_reset(m, G, T, 0, &offset) && offset == 120 && !offset_any_reset(m));
 }
 
 static void a_reset_ends_with_its_offset(void **state)

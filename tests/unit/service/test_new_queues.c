@@ -130,9 +130,11 @@ static int64_t told(const char *group)
 static int64_t begin_of(const char *group, int64_t chosen)
 {
     int64_t offset = told(group);
-    if (offset == CHOOSES)
-        offset_take_reset(bare.b->offsets, str_from(group), T, 0, &chosen);
-    return offset == CHOOSES ? chosen : offset;
+    if (offset != CHOOSES)
+        return offset;
+    const struct pending_reset reset =
+        offset_reset_for_pull(bare.b->offsets, str_from(group), T, 0, &(struct reset_pull){chosen});
+    return reset.kind == RESET_NONE ? chosen : reset.offset;
 }
 
 static void a_group_gets_what_was_stored_since_it_began_elsewhere(void **state)
