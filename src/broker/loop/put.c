@@ -31,6 +31,8 @@ enum put_status broker_put_again(struct broker *b, struct topic *t, const struct
 bool put_refuse(const struct broker *b, enum put_status status, struct refusal *no)
 {
     const char *why;
+    if (b->store == NULL) /* requests that waited for the disk end after the store is closed */
+        return refuse(no, REFUSED_SERVICE_NOT_AVAILABLE, "the broker is stopping: try again");
     switch (status) {
     case PUT_CREATE_FILE_FAILED:
         return refuse(no, REFUSED_SYSTEM_ERROR, "create mapped file failed, server is busy or broken.");
