@@ -10,13 +10,14 @@ enum { READERS = 4, DELIVERIES_MAX = 4000, AGAIN_MAX = 2 };
 struct reader {
     const char *group;
     enum topic_id topic;
-    bool tagged;                       /* wants tag A only */
-    int64_t next[QUEUES_MAX];          /* to pull */
-    int64_t committed[QUEUES_MAX];     /* acknowledged by the broker */
-    int64_t tried[QUEUES_MAX];         /* the furthest ever sent */
-    bool seen[QUEUES_MAX][PLACES_MAX]; /* what it was given */
-    int holder[QUEUES_MAX];            /* the peer that has the lock, -1: none */
-    int64_t held_until[QUEUES_MAX];    /* monotonic: until then nobody else gets it */
+    bool tagged;                          /* wants tag A only */
+    int64_t next[QUEUES_MAX];             /* to pull */
+    int64_t committed[QUEUES_MAX];        /* acknowledged by the broker */
+    int64_t tried[QUEUES_MAX];            /* the furthest ever sent */
+    bool seen[QUEUES_MAX][PLACES_MAX];    /* what it was given */
+    int holder[QUEUES_MAX];               /* the peer that has the lock, -1: none */
+    int64_t held_until[QUEUES_MAX];       /* monotonic: until then nobody else gets it */
+    int64_t maybe_held_until[QUEUES_MAX]; /* after a crash: until then anyone may have it */
 };
 
 /* A popped message and its handle. */

@@ -5,14 +5,23 @@
 enum { INVISIBLE_MS = 30000, ORDER_QUEUE = 999 };
 static const char group[] = "GORDERPOP", topic[] = "O";
 
+/* An acknowledgement without a response may be in the log. */
+static int64_t maybe_done(const struct ordered_queue *q)
+{
+    int64_t at = q->done;
+    while (at < PLACES_MAX && (q->acked[at] || q->unsure[at]))
+        at++;
+    return at;
+}
+
 /* The queue gives from the first message that is not acknowledged, and leaves out those behind it that are. */
 static void take_part(struct clients *c, int queue, const bool *given, int64_t first, int64_t end, int64_t pop_time)
 {
     struct ordered_queue *q = &c->ordered[queue];
     int64_t now = clock_wall_ms();
     SAY(c->w, "%s was given O-%d from %" PRId64 " to %" PRId64, group, queue, first, end - 1);
-    CHECK(c->w, first <= q->done, "%s was given offset %" PRId64 " of O-%d before %" PRId64 " was acknowledged", group,
-          first, queue, q->done);
+    CHECK(c->w, first <= maybe_done(q), "%s was given offset %" PRId64 " of O-%d before %" PRId64 " was acknowledged",
+          group, first, queue, q->done);
     if (!c->order_forgotten && !c->m->clock_went_back)
         CHECK(c->w, q->first >= q->end || now >= q->visible_at,
               "%s was given O-%d again while its messages from %" PRId64 " on are under way", group, queue, q->first);
@@ -22,6 +31,7 @@ static void take_part(struct clients *c, int queue, const bool *given, int64_t f
         CHECK(c->w, !given[at] || !q->acked[at] || c->order_forgotten,
               "%s was given offset %" PRId64 " of O-%d again, which it had acknowledged", group, at, queue);
         q->acked[at] = !given[at];
+        q->unsure[at] = false;
     }
     q->done = q->first = q->start = first;
     q->end = end;
@@ -145,7 +155,7 @@ bool pop_ordered_all(struct clients *c)
 void pop_ordered_final(struct clients *c)
 {
     for (int q = 0; q < topic_facts[TOPIC_O].queues; q++)
-        CHECK(c->w, c->ordered[q].done == c->m->end[TOPIC_O][q],
+        CHECK(c->w, maybe_done(&c->ordered[q]) == c->m->end[TOPIC_O][q],
               "%s has acknowledged O-%d up to %" PRId64 " of %" PRId64 " and is given no more", group, q,
               c->ordered[q].done, c->m->end[TOPIC_O][q]);
 }

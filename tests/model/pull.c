@@ -60,8 +60,13 @@ void pull_begin(struct clients *c, bool clean)
         struct reader *r = &c->readers[i];
         for (int q = 0; q < topic_facts[r->topic].queues; q++) {
             look_up(c, r, q, clean);
+            if (clean && r->held_until[q])
+                continue;
             r->holder[q] = -1;
             r->held_until[q] = 0;
+            /* A crash may lose the record of a lock or of its end, and a recorded lock counts as just renewed. */
+            if (!clean)
+                r->maybe_held_until[q] = clock_mono_ms() + LOCK_MS;
         }
     }
 }
@@ -243,10 +248,12 @@ void op_lock(struct clients *c)
     bool got = ok && ok->first;
     SAY(c->w, "client %d asks for the lock of %s-%d: %s", peer, topic_facts[r->topic].name, queue, got ? "yes" : "no");
     CHECK(c->w, free || !got, "client %d got the lock of queue %d that client %d has", peer, queue, r->holder[queue]);
-    CHECK(c->w, !free || got, "client %d did not get the lock of queue %d that nobody has", peer, queue);
+    CHECK(c->w, !free || got || world_dead(c->w) || clock_mono_ms() <= r->maybe_held_until[queue],
+          "client %d did not get the lock of queue %d that nobody has", peer, queue);
     if (got) {
         r->holder[queue] = peer;
         r->held_until[queue] = clock_mono_ms() + LOCK_MS;
+        r->maybe_held_until[queue] = 0;
     }
 }
 
