@@ -1,6 +1,10 @@
 /*
  * A client gets a lock if the lock is free, if the client has it already, which renews it, or if the owner has not
  * renewed it in time. An expired lock stays in the table until another client takes it, or locks_expire.
+ *
+ * Renewals write no entry, so the next master has to count a lock as just renewed. A lock whose owner is gone would then last
+ * through any number of failovers. So one that is overdue, at half its life, gets an entry with its age, and its next renewal
+ * writes one too. Clients renew after a third.
  */
 #include "broker/client/lock_manager.h"
 
@@ -17,7 +21,7 @@ enum { KEY_MAX = 1024 };
 struct queue_lock {
     char *client_id;
     int64_t since_ms; /* monotonic time when the owner last locked or renewed */
-    bool is_given;    /* false: it is only reserved */
+    bool is_given;    /* false: it is only reserved, or recorded as overdue */
 };
 
 struct lock_manager {
@@ -78,6 +82,11 @@ static bool expired(const struct lock_manager *m, const struct queue_lock *l)
     return clock_mono_ms() - l->since_ms > m->max_live_ms;
 }
 
+bool lock_is_overdue(const struct lock_manager *m, int64_t age_ms)
+{
+    return age_ms > m->max_live_ms / 2;
+}
+
 /* ---- call with the lock held ---- */
 
 static struct queue_lock *find(const struct lock_manager *m, struct str group, struct str key)
@@ -111,14 +120,16 @@ static struct queue_lock *put(struct lock_manager *m, struct str group, struct s
 }
 
 /* l NULL: the lock is free. */
-static void write_lock(struct lock_manager *m, struct str group, struct str key, const struct queue_lock *l,
-                       struct buf *out)
+static void write_lock(struct lock_manager *m, struct str group, struct str key, struct queue_lock *l, struct buf *out)
 {
     struct jw w = jw_to(out);
     jw_begin_object(&w);
     jw_members(&w, JW("lock", key), JW("group", group), JW("v", atomic_fetch_add(m->next_version, 1)));
-    if (l)
-        jw_members(&w, JW("client", str_from(l->client_id)), JW("age", clock_mono_ms() - l->since_ms));
+    if (l) {
+        int64_t age_ms = clock_mono_ms() - l->since_ms;
+        l->is_given &= !lock_is_overdue(m, age_ms);
+        jw_members(&w, JW("client", str_from(l->client_id)), JW("age", age_ms));
+    }
     jw_end_object(&w);
     buf_add_byte(out, '\n');
 }
@@ -152,7 +163,7 @@ void lock_reserve(struct lock_manager *m, const struct lock_claim *c, struct buf
     char text[KEY_MAX];
     struct str key = queue_key(text, &c->queue);
     pthread_mutex_lock(&m->lock);
-    const struct queue_lock *l = find(m, c->group, key);
+    struct queue_lock *l = find(m, c->group, key);
     bool available = key.ptr && state_for(m, l, c->client_id) == LOCK_AVAILABLE;
     if (available && l && !str_eqz(c->client_id, l->client_id))
         LOG(LOG_INFO, "broker", "group %.*s: client %.*s takes over the expired lock of %s on topic %.*s queue %d",
@@ -219,7 +230,7 @@ bool locks_take(struct lock_manager *m, const struct json *line, int64_t age_ms)
     struct queue_lock *l = put(m, json_str(line, "group"), json_str(line, "lock"), json_str(line, "client"));
     if (l) {
         l->since_ms -= age_ms > 0 ? age_ms : 0;
-        l->is_given = true;
+        l->is_given = !lock_is_overdue(m, age_ms);
     }
     pthread_mutex_unlock(&m->lock);
     return l != NULL;
@@ -236,11 +247,15 @@ void locks_expire(struct lock_manager *m, struct buf *changes)
     struct expired_lock *first = NULL, *e;
     pthread_mutex_lock(&m->lock);
     for (struct map_slot *g = NULL; (g = map_next(&m->groups, g));)
-        for (struct map_slot *s = NULL; (s = map_next(g->value, s));)
-            if (expired(m, s->value) && (e = arena_alloc(&a, sizeof *e))) {
+        for (struct map_slot *s = NULL; (s = map_next(g->value, s));) {
+            struct queue_lock *l = s->value;
+            if (expired(m, l) && (e = arena_alloc(&a, sizeof *e))) {
                 *e = (struct expired_lock){first, arena_str(&a, g->key), arena_str(&a, s->key)};
                 first = e;
+            } else if (l->is_given && lock_is_overdue(m, clock_mono_ms() - l->since_ms)) {
+                write_lock(m, g->key, s->key, l, changes);
             }
+        }
     for (e = first; e && arena_ok(&a); e = e->next)
         release(m, e->group, e->key, changes);
     pthread_mutex_unlock(&m->lock);

@@ -15,7 +15,7 @@ struct lock_claim {
 
 enum lock_state {
     LOCK_OWN,
-    LOCK_AVAILABLE, /* free, expired, or only reserved for this client */
+    LOCK_AVAILABLE, /* free, expired, or only reserved for this client, or overdue */
     LOCK_TAKEN,     /* or the names are too long for any queue */
 };
 
@@ -40,7 +40,10 @@ void locks_lost(struct lock_manager *m);
 void locks_write(struct lock_manager *m, struct buf *out);
 /* Adds the lock of such a line, as last renewed age_ms ago. Returns false if out of memory. */
 bool locks_take(struct lock_manager *m, const struct json *line, int64_t age_ms);
-void locks_expire(struct lock_manager *m, struct buf *changes); /* frees those that have expired */
+/* Frees the locks that have expired, and writes those that have become overdue. */
+void locks_expire(struct lock_manager *m, struct buf *changes);
+/* Returns whether the owner has missed a renewal. After an entry with such an age, none comes without another entry. */
+bool lock_is_overdue(const struct lock_manager *m, int64_t age_ms);
 void locks_drop(struct lock_manager *m);
 
 #endif

@@ -28,7 +28,7 @@ struct grant_replay {
     struct store_window window;
     struct arena arena;
     struct grant_head head; /* of the last record, with the highest versions of all */
-    int64_t last_offset, last_time;
+    int64_t last_offset;
     int64_t next_version;
     struct map newest; /* key -> struct newest_entry */
     bool is_whole;
@@ -58,7 +58,6 @@ static bool read_last(struct grant_replay *r)
         !read_record(r, cq_next(r->queue) - 1, &v, &r->head))
         return false;
     r->last_offset = v.m.physical_offset;
-    r->last_time = v.m.store_time;
     return true;
 }
 
@@ -104,11 +103,12 @@ static void read_all(struct grant_replay *r)
 
 /* ---- putting entries into effect ---- */
 
-/* Renewals write nothing, so after a crash a lock counts as just renewed. */
-static bool restore_lock(const struct grant_replay *r, const struct json *line)
+/* Renewals write nothing, so after a crash a lock that was not overdue counts as just renewed. */
+static bool restore_lock(const struct grant_replay *r, const struct newest_entry *n, const struct json *line)
 {
-    int64_t age = json_i64(line, "age", 0), stopped_ms = larger(clock_wall_ms() - r->last_time, 0);
-    return locks_take(r->b->locks, line, r->head.is_last && age < INT32_MAX ? age + stopped_ms : 0);
+    int64_t age = json_i64(line, "age", 0);
+    bool is_known = age < INT32_MAX && (r->head.is_last || lock_is_overdue(r->b->locks, age));
+    return locks_take(r->b->locks, line, is_known ? age + larger(clock_wall_ms() - n->store_time, 0) : 0);
 }
 
 /* The offset only moves forward, and not against a reset. */
@@ -159,7 +159,7 @@ static bool restore(struct grant_replay *r, const struct newest_entry *n)
     if (json_get(line, "pop") || json_get(line, "flight"))
         return restore_pop(r, n, line, json_get(line, "pop") == NULL);
     bool is_held = json_str(line, "lock").len && json_str(line, "client").len && n->version >= r->head.grants_since;
-    return !is_held || restore_lock(r, line);
+    return !is_held || restore_lock(r, n, line);
 }
 
 static void free_entry(void *entry)

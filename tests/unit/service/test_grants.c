@@ -188,6 +188,18 @@ static void released_and_expired_locks_stay_free(void **state)
     assert_true(locks("b", 0) && locks("b", 1));
 }
 
+static void a_crash_does_not_prolong_the_lock_of_an_owner_that_is_gone(void **state)
+{
+    assert_true(locks("gone", 0) && locks("slow", 1));
+    clock_forward(LOCK_MS * 2 / 3);
+    grants_step(bare.b);
+    assert_true(locks("slow", 1));
+    crash(-1);
+    clock_forward(LOCK_MS / 3 + 1000);
+    assert_true(locks("b", 0));
+    assert_false(locks("b", 1));
+}
+
 static void renewals_and_idle_time_write_nothing(void **state)
 {
     int64_t unused = store_log_end(bare.b->store);
@@ -367,6 +379,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_lock_stays_with_its_owner),
         TEST(released_and_expired_locks_stay_free),
+        TEST(a_crash_does_not_prolong_the_lock_of_an_owner_that_is_gone),
         TEST(renewals_and_idle_time_write_nothing),
         TEST(locks_age_during_a_clean_stop),
         TEST(records_from_before_another_kind_of_master_do_not_count),
