@@ -285,6 +285,14 @@ static void a_server_that_stops_says_goodbye(struct server *s, struct consumer *
     CHECK(&s->w, !nghttp2_session_check_request_allowed(c->h2), "the client is not told that the server stops");
 }
 
+/* Calls that have begun still get routes, whose ports are computed from this one. */
+static void a_server_that_stops_knows_its_port(struct server *s, struct consumer *c)
+{
+    uint16_t port = grpc_face_port(s->face);
+    grpc_face_drain(s->face);
+    CHECK(&s->w, port > 0 && grpc_face_port(s->face) == port, "port %u becomes %u", port, grpc_face_port(s->face));
+}
+
 static void clients_stay_when_the_clock_is_set_ahead(struct server *s, struct consumer *c)
 {
     static const struct net_address peer;
@@ -314,6 +322,7 @@ void run_cases(void)
         a_cancelled_receive_gives_its_message_back,
         plain_http_gets_no_grpc_status,
         a_server_that_stops_says_goodbye,
+        a_server_that_stops_knows_its_port,
         clients_stay_when_the_clock_is_set_ahead,
     };
     /* The seed chooses the kind of flush. Only with the asynchronous one a response is sent from within a commit. */

@@ -30,6 +30,7 @@ struct grpc_face {
     struct trusted balancers;
     struct grpc_server *server;
     struct net_listener *listener;
+    uint16_t port;           /* routes still need it when the listener has stopped; 0: there is none */
     struct workers *workers; /* threads for tasks that may block and whose result no client waits for */
     struct clients *clients;
     struct refused_settings *refused;

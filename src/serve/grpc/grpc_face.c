@@ -117,6 +117,7 @@ int grpc_face_open(struct grpc_face **out, struct backend *be, const char *balan
              (listen_host == NULL || (net_listen(&f->listener, f->backend->pool, str_from(listen_host), port,
                                                  grpc_server_protocol(f->server), f->server, err) == 0 &&
                                       grpc_admin_open(&f->admin, f, listen_host, err) == 0))) {
+        f->port = f->listener ? net_listener_port(f->listener) : 0;
         renewal_start(f->renewal);
         be->unsubscribe_lite = grpc_unsubscribe_lite;
         be->unsubscribe_arg = f;
@@ -136,7 +137,7 @@ struct net_service grpc_face_service(const struct grpc_face *f)
 
 uint16_t grpc_face_port(const struct grpc_face *f)
 {
-    return f->listener ? net_listener_port(f->listener) : 0;
+    return f->port;
 }
 
 void grpc_face_drain(struct grpc_face *f)
