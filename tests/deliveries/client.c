@@ -12,14 +12,28 @@ enum { STEP_MS = 1000, WAIT_TURNS = 200 };
 
 /* ---- the server ---- */
 
-void server_start(struct server *s, uint64_t seed, bool verbose)
+static void open_server(struct server *s)
 {
     struct err err;
+    CHECK(&s->w, world_start(&s->w), "the broker does not start");
+    CHECK(&s->w, grpc_face_open(&s->face, s->w.backend, NULL, "127.0.0.1", 0, &err) == 0, "%s", err.text);
+}
+
+void server_start(struct server *s, uint64_t seed, bool verbose)
+{
     world_make(&s->w, seed, verbose);
     s->w.store_conf.enableLmq = s->w.store_conf.enableMultiDispatch = true;
-    CHECK(&s->w, world_start(&s->w), "the broker does not start");
+    open_server(s);
+}
 
-    CHECK(&s->w, grpc_face_open(&s->face, s->w.backend, NULL, "127.0.0.1", 0, &err) == 0, "%s", err.text);
+void server_restart(struct server *s)
+{
+    server_turn(s);
+    world_save(&s->w);
+    grpc_face_close(s->face);
+    world_kill(&s->w);
+    grpc_face_free(s->face);
+    open_server(s);
 }
 
 void server_stop(struct server *s)

@@ -28,6 +28,8 @@ struct server {
 
 void server_start(struct server *s, uint64_t seed, bool verbose);
 void server_stop(struct server *s);
+/* The process dies, and starts again. */
+void server_restart(struct server *s);
 /* What reacts at once: loops and workers. */
 void server_turn(struct server *s);
 /* So many ms pass. */

@@ -6,7 +6,7 @@
  *   deliveries [SEEDS [FIRST]]     that many seeds
  *   deliveries --share SEEDS       the share of them that tests run (tests/share.h)
  *   deliveries --seed N            one, telling what happens
- *   deliveries --cases             single cases (cases.h)
+ *   deliveries --cases             single cases (run_batches, cases.h)
  */
 #include "cases.h"
 #include "day.h"
@@ -273,26 +273,125 @@ static void judge(struct day *d)
     SAY(&d->s.w, "%d consumed, %d dead letters", MESSAGES - dead, dead);
 }
 
+static void begin(struct day *d)
+{
+    set_up(d);
+    for (int i = 0; i < CONSUMERS; i++)
+        one_begin(d, &d->consumers[i]);
+    one_receive(d, &d->consumers[0], true); /* a new group begins at the end */
+    send_all(d, &d->consumers[0]);
+}
+
+static void end(struct day *d)
+{
+    for (int i = 0; i < CONSUMERS; i++)
+        consumer_disconnect(&d->consumers[i].c);
+    server_stop(&d->s);
+}
+
 static void run_seed(uint64_t seed, bool verbose)
 {
     static struct day d;
     d = (struct day){.kind = (enum kind)(seed % KINDS)};
     server_start(&d.s, seed, verbose);
     d.attempts = 1 + (int)dice(&d.s.w, 4);
-    set_up(&d);
-    for (int i = 0; i < CONSUMERS; i++)
-        one_begin(&d, &d.consumers[i]);
-    one_receive(&d, &d.consumers[0], true); /* a new group begins at the end */
-    send_all(&d, &d.consumers[0]);
+    begin(&d);
     for (int i = 0; i < STEPS; i++)
         step(&d);
     balance(&d);
     finish(&d);
     judge(&d);
     balance(&d);
+    end(&d);
+}
+
+/* ---- batches that outlive their server ---- */
+
+static void restart(struct day *d)
+{
     for (int i = 0; i < CONSUMERS; i++)
-        consumer_disconnect(&d.consumers[i].c);
-    server_stop(&d.s);
+        consumer_disconnect(&d->consumers[i].c);
+    server_restart(&d->s);
+    for (int i = 0; i < CONSUMERS; i++) {
+        char id[32];
+        snprintf(id, sizeof id, "%s", d->consumers[i].c.id);
+        one_sign_on(d, &d->consumers[i], id);
+    }
+}
+
+/* Another member asks for messages all the time. */
+static void rival_asks(struct day *d, int64_t ms)
+{
+    for (int64_t until = clock_mono_ms() + ms; clock_mono_ms() < until;) {
+        heartbeat(d);
+        one_receive(d, &d->consumers[1], true);
+    }
+}
+
+static void acknowledge_id(struct day *d, struct one *o, int id)
+{
+    for (int i = 0; i < o->count; i++)
+        if (o->held[i].id == id)
+            one_acknowledge(d, o, i);
+}
+
+/* The batch takes longer than the invisible time, and the server has lost its renewals. The holder stops before its end. */
+static void a_batch_is_kept_while_its_holder_works(struct day *d)
+{
+    struct one *o = &d->consumers[0];
+    one_receive(d, o, true);
+    restart(d);
+    for (int id = 0; id < MESSAGES - 2; id += 2) { /* one of each lite topic */
+        rival_asks(d, 45000);
+        acknowledge_id(d, o, id);
+        acknowledge_id(d, o, id + 1);
+    }
+    let_go(d, o, clock_mono_ms() + GRPC_RENEWED_MS - 1000);
+    rival_asks(d, GRPC_RENEWED_MS + POLL_MS);
+    CHECK(&d->s.w, o->count == 2 && d->consumers[1].count == 2, "the rest of the batch does not come again");
+    one_acknowledge(d, o, one_pick(d, o)); /* has to be refused */
+}
+
+static void a_simple_consumer_has_the_time_that_it_chose(struct day *d)
+{
+    struct one *o = &d->consumers[0];
+    one_receive(d, o, false);
+    pass(d, INVISIBLE_MS - 2000);
+    acknowledge_id(d, o, 0);
+    rival_asks(d, 2 * POLL_MS);
+    CHECK(&d->s.w, d->consumers[1].count == MESSAGES - 1, "an acknowledgement has extended the invisible time");
+}
+
+static void what_is_put_off_is_not_renewed(struct day *d)
+{
+    struct one *o = &d->consumers[0];
+    one_receive(d, o, true);
+    const struct held first = o->held[0];
+    o->held[0] = o->held[--o->count];
+    while (o->count)
+        one_put_off(d, o, 0);
+    o->held[o->count++] = first;
+    one_acknowledge(d, o, 0);
+    rival_asks(d, 30000);
+    CHECK(&d->s.w, d->consumers[1].count == MESSAGES - 1, "messages that were put off come late");
+}
+
+static void run_batches(void)
+{
+    static void (*const cases[])(struct day * d) = {
+        a_batch_is_kept_while_its_holder_works,
+        a_simple_consumer_has_the_time_that_it_chose,
+        what_is_put_off_is_not_renewed,
+    };
+    static struct day d;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
+        for (enum kind kind = ORDERED; kind <= LITE; kind++) {
+            d = (struct day){.kind = kind, .attempts = 4};
+            server_start(&d.s, i * KINDS + kind, false);
+            begin(&d);
+            cases[i](&d);
+            end(&d);
+        }
 }
 
 int main(int argc, char **argv)
@@ -310,6 +409,7 @@ int main(int argc, char **argv)
     n = share ? share_of((unsigned)n) : n;
     log_set_fd(-1);
     if (argc == 2 && strcmp(argv[1], "--cases") == 0) {
+        run_batches();
         run_cases();
         return 0;
     }

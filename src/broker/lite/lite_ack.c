@@ -47,6 +47,8 @@ static bool ack(struct broker_loop *bl, struct str queue, const struct popped_me
     int64_t first = offset_query(offsets, group, queue, MSG_LMQ_QUEUE_ID), next = m->offset + 1;
     struct lite_topic *t = map_get(&l->topics, queue);
     struct lite_flight *f = t ? lite_flight_of(l, t, group) : NULL;
+    if (m->renew_ms && !pop_order_renew(f ? &f->order : NULL, m, clock_wall_ms()))
+        return false;
     /* Each pop sets an offset. Without one the message may be of a deleted topic, and its offset that of a new message. */
     if (first < 0 || m->offset < first)
         return true;

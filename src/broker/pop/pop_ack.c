@@ -133,6 +133,17 @@ static bool ack_ordered(struct broker *b, const struct pop_key *k, int64_t offse
     return true;
 }
 
+static bool renew_ordered(struct broker *b, const struct popped_message *m)
+{
+    struct pop_queue *q = pop_table_queue(b->pop->table, m->key.topic, m->key.group, m->key.queue_id);
+    if (q == NULL)
+        return pop_order_renew(NULL, m, clock_wall_ms());
+    pthread_mutex_lock(&q->lock);
+    bool is_valid = pop_order_renew(&q->order, m, clock_wall_ms());
+    pthread_mutex_unlock(&q->lock);
+    return is_valid;
+}
+
 /* Also if nothing has changed: the request may be repeated because the record of the first one was not confirmed. */
 static void record_ordered(struct broker_loop *bl, const struct pop_key *k)
 {
@@ -192,14 +203,14 @@ bool pop_ack(struct broker_loop *bl, const struct caller *c, const struct popped
 {
     net_assert_on_loop(bl->loop);
     if (!consume_may(bl->broker, c, MAY_SUB, m->key.topic, m->key.group, no) ||
-        !check_times(&m->key, m->invisible_ms, no))
+        !check_times(&m->key, m->invisible_ms, no) || !time_check("renewTime", m->renew_ms, no))
         return false;
     if (m->lite_topic.len)
         return lite_ack(bl, m, no) && end_with_grants(bl, op, NULL);
     if (!check_message(bl, m, true, no))
         return false;
     if (m->revive_queue == POP_ORDER_QUEUE) {
-        if (!ack_ordered(bl->broker, &m->key, m->offset))
+        if ((m->renew_ms && !renew_ordered(bl->broker, m)) || !ack_ordered(bl->broker, &m->key, m->offset))
             return refuse(no, REFUSED_MESSAGE_ILLEGAL, "offset is illegal, commit:%lld", (long long)m->offset);
         record_ordered(bl, &m->key);
         return end_with_grants(bl, op, NULL);

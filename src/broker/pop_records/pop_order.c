@@ -5,10 +5,14 @@
  */
 #include "broker/pop_records/pop_order.h"
 
+#include "broker/pop_records/popped_message.h"
 #include "message/failure_reason.h"
 #include "model/delivery.h"
 #include "os/clock.h"
 #include <stdlib.h>
+
+/* A renewal that gains less is left out, which keeps the grant records of a fast consumer short. */
+enum { RENEWAL_GAIN_MS = 1000 };
 
 void pop_order_clear(struct pop_order *o)
 {
@@ -71,11 +75,18 @@ bool pop_order_blocked(struct pop_order *o, struct str attempt, int64_t invisibl
     return now < until;
 }
 
+static void set_visible(struct pop_order *o, uint32_t i, int64_t visible)
+{
+    o->released &= ~(UINT64_C(1) << i);
+    o->released |= (uint64_t)(visible < visible_at(o, i)) << i;
+    o->visible[i] = visible;
+}
+
 void pop_order_release_before(struct pop_order *o, int64_t offset, int64_t now)
 {
     for (uint32_t i = 0; i < o->given; i++)
         if (o->offset[i] < offset && visible_at(o, i) > now)
-            o->visible[i] = now;
+            set_visible(o, i, now);
 }
 
 static int index_of(const struct pop_order *o, int64_t offset)
@@ -209,6 +220,22 @@ int64_t pop_order_ack(struct pop_order *o, int64_t offset, int64_t pop_time)
     return next_of(o);
 }
 
+static bool is_held(const struct pop_order *o, uint32_t i)
+{
+    return i < o->given && !(o->released >> i & 1);
+}
+
+bool pop_order_renew(struct pop_order *o, const struct popped_message *m, int64_t now)
+{
+    int at = o && o->pop_time == m->key.pop_time ? index_of(o, m->offset) : -1;
+    if (at < 0 || !is_held(o, (uint32_t)at))
+        return now < m->key.pop_time + m->invisible_ms;
+    for (uint32_t i = 0; i < o->given; i++)
+        if (is_held(o, i) && !is_acked(o, i) && visible_at(o, i) + RENEWAL_GAIN_MS <= now + m->renew_ms)
+            o->visible[i] = now + m->renew_ms;
+    return true;
+}
+
 static bool is_in_flight(const struct pop_order *o, uint32_t i, int64_t now)
 {
     return i < o->given && visible_at(o, i) > now;
@@ -259,7 +286,7 @@ void pop_order_set_visible(struct pop_order *o, int64_t offset, int64_t pop_time
     int at = o->known && o->pop_time == pop_time ? index_of(o, offset) : -1;
     if (at < 0)
         return;
-    o->visible[at] = visible;
+    set_visible(o, (uint32_t)at, visible);
     o->suspended &= ~(UINT64_C(1) << at);
     o->suspended |= (uint64_t)suspend << at;
 }
@@ -269,6 +296,7 @@ void pop_order_suspend(struct pop_order *o, int64_t pop_time, int64_t visible)
     if (!o->known || o->pop_time != pop_time)
         return;
     o->invisible_ms = visible - pop_time;
+    o->released = UINT64_MAX;
     for (uint32_t i = 0; i < o->given; i++) {
         o->visible[i] = 0;
         o->consumed[i] -= o->consumed[i] > 0;

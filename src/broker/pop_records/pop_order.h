@@ -16,6 +16,7 @@
 #include "broker/pop_records/pop_record.h"
 
 struct delivery_facts;
+struct popped_message;
 
 struct pop_order {
     bool known;    /* false until the first ordered pop: nothing is known about the queue */
@@ -23,6 +24,9 @@ struct pop_order {
     int64_t pop_time, invisible_ms, last_consumed;
     uint64_t acked;     /* bit i: offset[i] is acknowledged */
     uint64_t suspended; /* bit i: the redelivery of offset[i] does not count as a retry */
+    /* bit i: the invisible time of offset[i] was shortened, so it is not renewed. Not saved: without it the message only
+     * comes later. */
+    uint64_t released;
     uint32_t count;
     /* number of messages delivered by the last pop; they come first in `offset`, followed by those of earlier pops */
     uint32_t given;
@@ -76,6 +80,10 @@ enum { POP_ORDER_ILLEGAL = -1, POP_ORDER_STALE = -2 };
 /* Acknowledges a message. Returns the group's new offset; POP_ORDER_ILLEGAL if the message is not in flight;
  * POP_ORDER_STALE if it was delivered again by a later pop. */
 int64_t pop_order_ack(struct pop_order *o, int64_t offset, int64_t pop_time);
+/* Call before an acknowledgement with m->renew_ms, which shows that the consumer still works on the pop: extends the
+ * invisible time of its messages. Returns false if the consumer has lost the message, and its handle has expired.
+ * o: NULL if nothing is known. */
+bool pop_order_renew(struct pop_order *o, const struct popped_message *m, int64_t now);
 /* Makes all messages of the pop visible again at `visible`. The redelivery does not count as a retry. */
 void pop_order_suspend(struct pop_order *o, int64_t pop_time, int64_t visible);
 /* Makes one message visible again at `visible`. The redelivery counts as a retry unless `suspend` is set. */

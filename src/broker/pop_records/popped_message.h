@@ -14,6 +14,8 @@ struct popped_message {
     struct str lite_topic;
     /* With a change of the invisible time: why the consumer has failed (message/failure_reason.h). May be null. */
     struct str reason;
+    /* With the acknowledgement of an ordered or lite message: how long its consumer keeps the rest of the pop. 0: as before. */
+    int64_t renew_ms;
 };
 
 struct pop_ack_result {

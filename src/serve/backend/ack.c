@@ -65,10 +65,12 @@ bool backend_ack(struct backend *be, struct net_loop *loop, const struct caller 
     if (!is_remote(be, REQ_ACK_MESSAGE) && !is_for_others(be, &holder, m->key.broker_name))
         return pop_ack(local_loop(be, loop), c, m, op, no);
     struct buf handle = handle_of(m);
+    char digits[24];
+    struct str renew_time = m->renew_ms ? str_make(digits, fmt_i64(digits, m->renew_ms)) : STR_NULL;
     bool ok = start(be, loop, m,
                     REMOTE_CALL(m->key.broker_name, &holder, REQ_ACK_MESSAGE, ack_req, .consumer_group = m->key.group,
                                 .topic = m->key.topic, .queue_id = m->key.queue_id, .extra_info = buf_str(&handle),
-                                .offset = m->offset, .lite_topic = m->lite_topic),
+                                .offset = m->offset, .lite_topic = m->lite_topic, .renew_time = renew_time),
                     op, no);
     buf_free(&handle);
     return ok;

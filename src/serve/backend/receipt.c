@@ -7,16 +7,18 @@ enum { USUAL_LENGTH = 128 }; /* of a handle, with room to spare */
 
 bool receipt_read(struct str text, struct str lite_topic, struct receipt *out)
 {
-    struct str rest = text, field[10];
+    struct str rest = text, field[11];
     size_t n = 0;
-    while (n < 10 && str_split(&rest, ' ', &field[n]))
+    while (n < 11 && str_split(&rest, ' ', &field[n]))
         n++;
     out->physical_offset = -1;
     if (!pop_handle_parse(text, &out->pop) || out->pop.queue_id < 0 || !time_is_in_range(out->pop.pop_time) ||
         !time_is_in_range(out->pop.invisible_ms))
         return false;
     out->given_time = out->pop.pop_time;
-    out->lite_topic = n == 10 ? field[9] : lite_topic.len ? lite_topic : STR_NULL;
+    out->lite_topic = n >= 10 && field[9].len ? field[9] : lite_topic.len ? lite_topic : STR_NULL;
+    if (n < 11 || out->pop.revive_queue != POP_ORDER_QUEUE || !str_to_i64(field[10], &out->renew_ms))
+        out->renew_ms = 0;
     return n < 9 || str_to_i64(field[8], &out->physical_offset);
 }
 
@@ -27,9 +29,13 @@ struct str receipt_write(struct arena *a, const struct receipt *r)
     pop_handle_write(&text, &r->pop);
     buf_add_byte(&text, ' ');
     buf_add_i64(&text, r->physical_offset);
-    if (r->lite_topic.len) {
+    if (r->lite_topic.len || r->renew_ms) {
         buf_add_byte(&text, ' ');
         buf_add_str(&text, r->lite_topic);
+    }
+    if (r->renew_ms) {
+        buf_add_byte(&text, ' ');
+        buf_add_i64(&text, r->renew_ms);
     }
     struct str s = buf_ok(&text) ? arena_str(a, buf_str(&text)) : STR_NULL;
     buf_free(&text);
@@ -82,5 +88,6 @@ struct popped_message receipt_message(struct arena *a, const struct receipt *r)
         .invisible_ms = r->pop.invisible_ms,
         .offset = r->pop.offset,
         .lite_topic = r->lite_topic,
+        .renew_ms = r->renew_ms,
     };
 }

@@ -1,6 +1,6 @@
 /*
  * Receipt handle of a received message: the handle of a pop (message/pop_handle.h), and the message's offset in the
- * commit log. Thread-safe.
+ * commit log. Its lite topic, which may be empty, and renew_ms follow if they are needed. Thread-safe.
  */
 #ifndef CROCKET_SERVE_BACKEND_RECEIPT_H
 #define CROCKET_SERVE_BACKEND_RECEIPT_H
@@ -15,6 +15,8 @@ struct receipt {
     int64_t physical_offset; /* offset in the commit log; -1 if the handle does not have it */
     struct str lite_topic;   /* null if the message has no lite topic */
     int64_t given_time;      /* time of the pop in the client's handle; renewals change only the time in `pop` */
+    /* See struct popped_message. The handle has it, so that it outlives the server that has delivered the message. */
+    int64_t renew_ms;
 };
 
 /* Decodes a receipt handle. It has no topic and group, so the caller sets them. lite_topic: from the request, or null;

@@ -320,6 +320,19 @@ static void a_consumer_has_three_hours(void **state)
     assert_false(t.suspend);
 }
 
+/* Also at a server that has not delivered the message. */
+static void acknowledgements_renew_for_three_hours(void **state)
+{
+    struct receipt m = handle("a");
+    m.renew_ms = MINUTE;
+    pass(3 * 60 * MINUTE - SECOND);
+    renewal_take(t.face.renewal, true, &m);
+    assert_int_equal(m.renew_ms, MINUTE);
+    pass(SECOND);
+    renewal_take(t.face.renewal, true, &m);
+    assert_int_equal(m.renew_ms, 0);
+}
+
 static void a_client_without_telemetry_has_a_minute(void **state)
 {
     const struct receipt m = handle("a");
@@ -343,6 +356,7 @@ int main(void)
         TEST(a_message_sent_just_before_a_break_is_not_renewed),
         TEST(a_message_sent_over_a_dead_connection_is_not_renewed),
         TEST(a_consumer_has_three_hours),
+        TEST(acknowledgements_renew_for_three_hours),
         TEST(a_client_without_telemetry_has_a_minute),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -78,13 +78,19 @@ static void fail_ack(struct one_ack *one, const struct pb_status *why)
     one->entry->status = kept ? kept : &no_memory;
 }
 
+static void refuse_ack(struct one_ack *one, const struct refusal *no)
+{
+    struct answer_status s;
+    if (no->code != REFUSED_MESSAGE_ILLEGAL || check_expiry(&one->receipt, &s))
+        status_refused(&s, no);
+    fail_ack(one, &s.pb);
+}
+
 static void acked(struct broker_loop *bl, struct pop_ack_op *op, const struct pop_ack_result *r)
 {
     struct one_ack *one = LIST_ENTRY(op, struct one_ack, op);
-    struct answer_status s;
     if (r->refusal) {
-        status_refused(&s, r->refusal);
-        fail_ack(one, &s.pb);
+        refuse_ack(one, r->refusal);
     } else {
         renewal_done(one->all->face->renewal, &one->receipt);
     }
@@ -95,14 +101,16 @@ static void start_ack(const struct grpc_call *c, struct one_ack *one)
 {
     struct answer_status s;
     struct refusal no;
+    /* Only the broker knows how long earlier acknowledgements have renewed a pop. */
     if (read_receipt(c, one->entry->receipt_handle, one->receipt.lite_topic, true, &one->receipt, &s) &&
-        check_expiry(&one->receipt, &s)) {
+        (one->receipt.renew_ms || check_expiry(&one->receipt, &s))) {
         const struct popped_message m = receipt_message(c->arena, &one->receipt);
         if (backend_ack(backend_of(c), c->stream.loop, CALLER(c), &m, &one->op, &no))
             return;
-        status_refused(&s, &no);
+        refuse_ack(one, &no);
+    } else {
+        fail_ack(one, &s.pb);
     }
-    fail_ack(one, &s.pb);
     one_less(one->all);
 }
 

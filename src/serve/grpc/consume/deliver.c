@@ -82,9 +82,11 @@ static void deliver(struct recipient *to, const struct receipt *receipt, int32_t
 {
     struct delivery *d = LIST_ENTRY(to, struct delivery, op.to);
     struct receiver *r = d->to;
+    struct receipt given = *receipt;
+    given.renew_ms = r->renew && receipt->pop.revive_queue == POP_ORDER_QUEUE ? GRPC_RENEWED_MS : 0;
     const struct message_delivery delivery = {
         .topic = r->topic_name,
-        .handle = receipt_write(&d->arena, receipt),
+        .handle = receipt_write(&d->arena, &given),
         .offset = receipt->pop.offset,
         .attempt = attempt,
         .takes_crc32 = r->takes_crc32,

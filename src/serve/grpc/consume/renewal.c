@@ -217,6 +217,8 @@ void renewal_add(struct renewal *r, struct str client_id, struct net_ref stream,
 
 void renewal_take(struct renewal *r, bool done, struct receipt *m)
 {
+    if (!done || clock_wall_ms() - m->given_time >= TOTAL_MS)
+        m->renew_ms = 0;
     pthread_mutex_lock(&r->lock);
     struct renewed_message *e = find_message(r, m);
     if (e) {

@@ -22,7 +22,8 @@ void renewal_start(struct renewal *r); /* call it before the event loops run */
 void renewal_add(struct renewal *r, struct str client_id, struct net_ref stream, int32_t attempt,
                  const struct receipt *m);
 /* Stops renewing a message, because its consumer acknowledges it (`done`) or changes its invisible time. *m becomes the
- * newest receipt. It is remembered until it is visible again, in case the request fails and the consumer repeats it. */
+ * newest receipt. It is remembered until it is visible again, in case the request fails and the consumer repeats it.
+ * Only an acknowledgement within the limit of renewals keeps m->renew_ms. */
 void renewal_take(struct renewal *r, bool done, struct receipt *m);
 /* Forgets a message after its consumer has acknowledged it or changed its invisible time. */
 void renewal_done(struct renewal *r, const struct receipt *m);

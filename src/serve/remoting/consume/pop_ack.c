@@ -80,6 +80,8 @@ static bool read_message(struct rem_request *rq, struct broker_loop *bl, const s
             .offset = h->offset,
             .lite_topic = h->lite_topic,
         };
+        if (!str_to_i64(h->renew_time, &out->renew_ms))
+            out->renew_ms = 0;
         return true;
     }
     struct refusal no;
@@ -103,7 +105,8 @@ static void handle_change(struct rem_request *rq, const void *header)
 {
     const struct change_invisible_req *h = header;
     struct broker_loop *bl = broker_loop_of(face_of(rq)->broker, rq->ref.loop);
-    const struct ack_req as_ack = {h->consumer_group, h->topic, h->queue_id, h->extra_info, h->offset, h->lite_topic};
+    const struct ack_req as_ack = {h->consumer_group, h->topic,      h->queue_id, h->extra_info,
+                                   h->offset,         h->lite_topic, STR_NULL};
     struct popped_message m;
     struct refusal no;
     struct rem_pop_ack *a = read_message(rq, bl, &as_ack, false, &m) ? new_ack(rq, change_done) : NULL;
