@@ -22,7 +22,7 @@ from .protocols.libraries import BUILT
 
 SOURCES = f"{ROOT}/tests/e2e/clients"
 NAMES, GRPC, HTTP = 9876, 8081, 8090
-TIMEOUT = re.compile(r"RemotingTimeoutException.*|invokeSync call .*timeout|DEADLINE_EXCEEDED.*")
+TIMEOUT = re.compile(r"Remoting(Timeout|SendRequest)Exception.*|DEADLINE_EXCEEDED.*")  # the second: time was up before the request was written
 
 
 class StartTimedOut(Exception):
