@@ -26,7 +26,7 @@ struct grant_log {
     atomic_bool is_behind;                             /* they lack a change, until the next snapshot */
     struct grant_round rounds[NET_MAX_LOOPS];
     pthread_mutex_t lock;                /* guards `term` */
-    struct grant_term {                  /* what life/grants.c keeps while this broker is master */
+    struct grant_term {                  /* for life/grants_snapshot.c, while this broker is master */
         int64_t next_from, next_from_ms; /* queue offset and monotonic time of a snapshot that `from` is to move to */
         int64_t snapshot_entries, snapshot_at; /* size and log offset of the last one */
         int64_t next_expiry_ms;
