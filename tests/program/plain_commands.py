@@ -411,8 +411,8 @@ def mistakes():
 
 
 def help_and_completion():
-    for kind, source in ("topic", "broker/topic/topic_attributes.c"), ("group", "broker/group/group_attributes.c"):
-        names = re.findall(r'\{\.name = "([\w.]+)"', (SOURCES / source).read_text())
+    for kind, rules in zip(("topic", "group"), (SOURCES / "model/attribute_rules.c").read_text().split("of_groups[] =")):
+        names = re.findall(r'\{\.name = "([\w.]+)"', rules)
         names += ["reserve.time", "expire.after"] if kind == "topic" else [f"lane.{name}" for name in ("of", "property", "value", "percent", "idle")]
         text = crocket(f"help set {kind}").stdout
         assert len(names) > 5 and all(name in text for name in names), (names, text)
@@ -438,6 +438,7 @@ def secret_at(address, name):
 
 
 def a_master_lacks_the_group():
+    until(lambda: "fifo" in table_at(B, "-g", "subscriptionGroupTable"), 60, "the new broker has copied the groups")
     limits = {"consume.rate": "5/s", "consume.window": "9"}
     changes = {
         "set group {} --retries 4": dict(retryMaxTimes=4, attributes=limits | {"retry.bound.times": "4"}),
@@ -452,7 +453,7 @@ def a_master_lacks_the_group():
             name = f"half-{number}-{side}"
             crocket(f"admin updateSubGroup -b {holder} -g {name} -r 3 -s false --attributes +consume.rate=5/s,+consume.window=9")
             crocket(f"{command.format(name)} --dry-run")
-            assert name not in table_at(other, "-g", "subscriptionGroupTable")
+            assert name not in table_at(other, "-g", "subscriptionGroupTable"), name
             crocket(command.format(name))
             expect_group(name, **dict(retryMaxTimes=3, consumeEnable=False, attributes=limits) | changed)
 

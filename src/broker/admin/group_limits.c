@@ -4,7 +4,7 @@
 #include "broker/client/consumer_manager.h"
 #include "broker/group/subscription_group.h"
 #include "broker/loop/handover.h"
-#include "broker/topic/attributes.h"
+#include "model/attributes.h"
 #include <stdio.h>
 
 static bool will_have(const struct group_config *now, const struct group_config *request, const char *plus_name)

@@ -3,7 +3,7 @@
 #define CROCKET_BROKER_ADMIN_RETENTION_CHANGE_H
 
 #include "broker/access/caller.h"
-#include "broker/topic/attributes.h"
+#include "model/attributes.h"
 #include "model/topic_config.h"
 
 struct broker;

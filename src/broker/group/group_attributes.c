@@ -1,39 +1,11 @@
 /* Attributes of subscription groups, and their values as members of struct group. */
 #include "broker/group/retry_policy.h"
 #include "broker/group/subscription_group_int.h"
-#include "broker/topic/attributes.h"
+#include "model/attributes.h"
 #include "model/lane.h"
 #include <stdlib.h>
 
-enum { PRIORITY_ALWAYS = 100, LITE_EVENTS_MIN = 10, LITE_QUOTA = 2000, WINDOW_MAX = 1000000 };
-enum { HANDOVER_S = 20, HANDOVER_MAX_S = 60 };
-
-static const char *const lite_models[] = {"Shared", "Exclusive", NULL};
-static const char *const handovers[] = {"calm", NULL};
-
-static const struct attribute_rule known[] = {
-    {.name = LANE_OF, .kind = ATTRIBUTE_TEXT}, /* checked in lane/lane_check.c */
-    {.name = LANE_PROPERTY, .kind = ATTRIBUTE_TEXT},
-    {.name = LANE_VALUE, .kind = ATTRIBUTE_TEXT},
-    {.name = LANE_PERCENT, .kind = ATTRIBUTE_NUMBER, .max = 100},
-    {.name = LANE_IDLE, .kind = ATTRIBUTE_NUMBER, .min = 1, .max = LANE_IDLE_MAX},
-    {.name = "priority.factor", .kind = ATTRIBUTE_NUMBER, .max = PRIORITY_ALWAYS},
-    {.name = "lite.bind.topic", .kind = ATTRIBUTE_TEXT},
-    {.name = "lite.sub.model", .values = lite_models},
-    {.name = "lite.sub.reset.offset.exclusive", .kind = ATTRIBUTE_BOOLEAN},
-    {.name = "lite.sub.reset.offset.unsubscribe", .kind = ATTRIBUTE_BOOLEAN},
-    {.name = "lite.sub.client.quota", .kind = ATTRIBUTE_NUMBER, .min = -1, .max = INT64_MAX},
-    {.name = "lite.sub.client.max.event.cnt", .kind = ATTRIBUTE_NUMBER, .min = LITE_EVENTS_MIN, .max = INT64_MAX},
-    {.name = "lite.sub.wildcard", .kind = ATTRIBUTE_TEXT},
-    {.name = "handover", .values = handovers},
-    {.name = "handover.limit", .kind = ATTRIBUTE_NUMBER, .min = 1, .max = HANDOVER_MAX_S},
-    {.name = "consume.rate", .kind = ATTRIBUTE_TEXT}, /* checked in admin/group_limits.c */
-    {.name = "consume.window", .kind = ATTRIBUTE_NUMBER, .min = 1, .max = WINDOW_MAX},
-    {.name = RETRY_BOUND_TIMES, .kind = ATTRIBUTE_NUMBER, .max = INT32_MAX},
-    {.name = RETRY_BOUND_DELAYS, .kind = ATTRIBUTE_TEXT},
-    {.name = "retry.policy.applied", .kind = ATTRIBUTE_BOOLEAN},
-};
-static const struct attribute_rules rules = {"subscription group", known, sizeof known / sizeof known[0]};
+enum { LITE_QUOTA = 2000, HANDOVER_S = 20 };
 
 static struct attributes attributes_of(const struct group_config *c)
 {
@@ -47,7 +19,7 @@ int group_attributes_alter(struct arena *a, const struct group_config *current, 
     *out = *wanted;
     if (!attributes_have_signs(changes))
         return 0;
-    if (attributes_alter(&rules, a, current ? &now : NULL, changes, &changes, err) < 0)
+    if (attributes_alter(&group_attribute_rules, a, current ? &now : NULL, changes, &changes, err) < 0)
         return -1;
     out->attributes = changes.pairs;
     out->attribute_count = changes.count;

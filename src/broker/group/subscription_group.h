@@ -109,7 +109,7 @@ struct group *group_mark_base(struct group_manager *m, struct str name);
 /* Creates or updates a group and saves it. The whole configuration is replaced by a copy of c. Returns NULL with err if
  * refused. */
 struct group *group_put(struct group_manager *m, const struct group_config *c, struct err *err);
-/* Creates or updates a group for an administrator. Attributes with signs are changes (broker/topic/attributes.h),
+/* Creates or updates a group for an administrator. Attributes with signs are changes (model/attributes.h),
  * attributes without signs the new state. If c has no attributes, the present ones stay. */
 struct group *group_alter(struct group_manager *m, const struct group_config *c, struct err *err);
 /* Returns the parent topic of the lite topics that the group reads; null if it reads none. */

@@ -1,5 +1,6 @@
 /* What administrators must not do, because a message would then go neither to a lane nor to its base group. */
 #include "broker/lane/lanes_int.h"
+#include "model/lane_rule.h"
 
 #include "base/log.h"
 #include "broker/client/consumer_manager.h"
@@ -73,35 +74,21 @@ static bool no_memory(struct refusal *no)
     return refuse(no, REFUSED_SYSTEM_ERROR, "out of memory for the lanes of groups: try again later");
 }
 
-static const char *wrong_rule(const struct group_change *g, struct str name, bool has_any)
-{
-    struct str base = value_after(g, LANE_OF), was = value_before(g, LANE_OF);
-    bool by_property = value_after(g, LANE_PROPERTY).len;
-    if (was.len && !str_eq(was, base))
-        return "lane.of cannot be changed or removed: delete the group, which gives its messages back";
-    if (base.len == 0)
-        return has_any ? "the attributes of a lane need lane.of, the name of its base group" : NULL;
-    if (str_eq(base, name) || name_illegal(base, GROUP_NAME_MAX))
-        return "lane.of must be the name of another group";
-    if (by_property != (value_after(g, LANE_VALUE).len > 0))
-        return "lane.property and lane.value need each other";
-    return by_property || value_after(g, LANE_PERCENT).len
-               ? NULL
-               : "a lane needs lane.property and lane.value, or lane.percent";
-}
-
 static bool may_change(struct broker *b, const struct caller *c, const struct group_config *configs, size_t n, size_t i,
                        struct arena *a, struct refusal *no)
 {
-    static const char *const names[] = {LANE_OF, LANE_PROPERTY, LANE_VALUE, LANE_PERCENT, LANE_IDLE};
     const struct group_change g = {group_config_of(b->groups, configs[i].name, a), &configs[i]};
     struct str name = configs[i].name, base = value_after(&g, LANE_OF), lane = lane_among(b, name, NULL, 0);
-    bool has_any = false, changes = false;
-    for (size_t k = 0; k < sizeof names / sizeof names[0]; k++) {
-        has_any |= !str_is_null(value_after(&g, names[k]));
-        changes |= !str_eq(value_before(&g, names[k]), value_after(&g, names[k]));
+    struct kv_pair before[LANE_ATTRIBUTES], after[LANE_ATTRIBUTES];
+    for (size_t k = 0; k < LANE_ATTRIBUTES; k++) {
+        before[k] = (struct kv_pair){str_from(lane_rule_names[k]), value_before(&g, lane_rule_names[k])};
+        after[k] = (struct kv_pair){before[k].key, value_after(&g, lane_rule_names[k])};
     }
-    const char *why = changes ? wrong_rule(&g, name, has_any) : NULL;
+    const struct kv_table from = {before, LANE_ATTRIBUTES}, to = {after, LANE_ATTRIBUTES};
+    bool changes = lane_rule_differs(&from, &to);
+    const char *why = lane_rule_obstacle(name, &from, &to);
+    if (why == NULL && changes && base.len && name_illegal(base, GROUP_NAME_MAX))
+        why = LANE_OF_NO_GROUP;
     if (why)
         return refuse(no, REFUSED_INVALID_PARAMETER, "group %.*s: %s", STR_ARG(name), why);
     if (changes && base.len && !caller_may(c, MAY_CREATE, RESOURCE_GROUP, base, no))

@@ -7,9 +7,9 @@
 #include "broker/lane/lanes.h"
 #include "broker/lane_records/lane_read.h"
 #include "broker/offset/consumer_offset.h"
-#include "broker/topic/attributes.h"
 #include "broker/topic/topic_manager.h"
 #include "message/pop_handle.h"
+#include "model/attributes.h"
 
 enum { LANE_CONFIRM_MS = 500 };
 

@@ -1,42 +1,12 @@
-/* Attributes of topics: allowed values, and conversion to the members of struct topic. */
-#include "broker/topic/attributes.h"
+/* Attributes of topics: their changes, and conversion to the members of struct topic. */
 #include "broker/topic/topic_manager_int.h"
+#include "model/attributes.h"
 
 #include "base/log.h"
 #include "model/topic_retention.h"
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
-
-enum { LITE_MINUTES_MAX = 30 * 24 * 60 };
-
-static const char *const queue_types[] = {"SimpleCQ", "BatchCQ", NULL};
-static const char *const policies[] = {"DELETE", "COMPACTION", NULL};
-/* Values of the attribute message.type, in the order of enum topic_messages. */
-static const char *const message_types[] = {"NORMAL", "FIFO",  "DELAY",       "TRANSACTION", "PRIORITY",
-                                            "LITE",   "MIXED", "UNSPECIFIED", NULL};
-
-static const char *const key_hashes[] = {KEY_HASH_JAVA, NULL};
-
-static const struct attribute_rule known[] = {
-    {.name = KEY_HASH, .values = key_hashes},
-    {.name = "queue.type", .values = queue_types, .fixed = true},
-    {.name = "cleanup.policy", .values = policies, .fixed = true},
-    {.name = "message.type", .values = message_types},
-    {.name = RESERVE_TIME, .kind = ATTRIBUTE_NUMBER, .min = -1, .max = INT64_MAX},
-    {.name = RESERVE_APPLIED, .kind = ATTRIBUTE_TEXT},
-    {.name = EXPIRE_AFTER, .kind = ATTRIBUTE_NUMBER, .min = 1, .max = INT32_MAX},
-    {.name = LOCAL_PURGED, .kind = ATTRIBUTE_TEXT},
-    {.name = LOCAL_UNASKED, .kind = ATTRIBUTE_TEXT},
-    {.name = QUEUE_PLACES, .kind = ATTRIBUTE_TEXT},
-    {.name = MOVE_STEP, .kind = ATTRIBUTE_TEXT},
-    {.name = LEAVING_SINCE, .kind = ATTRIBUTE_NUMBER, .min = 0, .max = INT64_MAX},
-    {.name = MIRROR_ROLE, .values = mirror_role_names},
-    {.name = MIRROR_PEER, .kind = ATTRIBUTE_TEXT},
-    {.name = MIRROR_EPOCH, .kind = ATTRIBUTE_TEXT},
-    {.name = "lite.topic.expiration", .kind = ATTRIBUTE_NUMBER, .min = -1, .max = LITE_MINUTES_MAX},
-};
-static const struct attribute_rules rules = {"topic", known, sizeof known / sizeof known[0]};
 
 static struct attributes attributes_of(const struct topic_config *c)
 {
@@ -55,14 +25,14 @@ bool topic_is_compacted(const struct topic_config *c)
 
 const char *topic_messages_name(enum topic_messages m)
 {
-    return message_types[m];
+    return topic_message_types[m];
 }
 
 enum topic_messages topic_messages_of(const struct topic_config *c)
 {
     struct str type = attribute_of(attributes_of(c), "message.type");
-    for (int i = 0; message_types[i]; i++)
-        if (str_eqz(type, message_types[i]))
+    for (int i = 0; topic_message_types[i]; i++)
+        if (str_eqz(type, topic_message_types[i]))
             return (enum topic_messages)i;
     return topic_has_key_hash(c) ? TOPIC_MIXED : TOPIC_NORMAL;
 }
@@ -221,7 +191,8 @@ int topic_attributes_alter(struct arena *a, const struct topic_config *current, 
     struct kv_pair *marked = arena_alloc(a, (changes.count + 1) * sizeof *marked);
     if (marked == NULL)
         return err_set(err, ENOMEM, "out of memory for topic %.*s", STR_ARG(wanted->name));
-    if (attributes_alter(&rules, a, current ? &now : NULL, with_reserve_mark(now, changes, marked), &changes, err) < 0)
+    if (attributes_alter(&topic_attribute_rules, a, current ? &now : NULL, with_reserve_mark(now, changes, marked),
+                         &changes, err) < 0)
         return -1;
     if (check_step(current, changes, err))
         return -1;

@@ -2,7 +2,7 @@
  * Changes attributes of topics and subscription groups. The changes are applied one by one to a copy. If one of them is
  * not allowed, the function fails and the attributes stay as they are.
  */
-#include "broker/topic/attributes.h"
+#include "model/attributes.h"
 
 #include "model/attribute_copy.h"
 #include "model/attribute_times.h"

@@ -4,12 +4,14 @@
  *
  * Memory: results are in the arena or are views into the arguments. The functions may be called on any thread.
  */
-#ifndef CROCKET_BROKER_TOPIC_ATTRIBUTES_H
-#define CROCKET_BROKER_TOPIC_ATTRIBUTES_H
+#ifndef CROCKET_MODEL_ATTRIBUTES_H
+#define CROCKET_MODEL_ATTRIBUTES_H
 
 #include "base/arena.h"
 #include "base/err.h"
 #include "model/topic_list.h"
+
+enum { PRIORITY_ALWAYS = 100, HANDOVER_MAX_S = 60, CONSUME_WINDOW_MAX = 1000000 };
 
 enum attribute_kind { ATTRIBUTE_ONE_OF, ATTRIBUTE_NUMBER, ATTRIBUTE_BOOLEAN, ATTRIBUTE_TEXT };
 
@@ -26,6 +28,10 @@ struct attribute_rules {
     const struct attribute_rule *rules;
     size_t count;
 };
+
+/* attribute_rules.c */
+extern const struct attribute_rules topic_attribute_rules, group_attribute_rules;
+extern const char *const topic_message_types[]; /* values of message.type, in the order of enum topic_messages */
 
 struct attributes {
     const struct kv_pair *pairs;
