@@ -176,7 +176,8 @@ static bool update(struct access *a, const struct caller *c, const struct user_i
     struct user_info changed = old->info;
     /* Servers sign with the old secret until their files have the new one. */
     bool of_servers = a->servers_user && str_eqz(user->username, a->servers_user);
-    if (!str_blank(user->password))
+    /* The present secret again must not end the old ones, which running programs may still have. */
+    if (!str_blank(user->password) && !str_eq(user->password, changed.password))
         set_secret(&changed, user->password, of_servers ? SECRET_OVERLAP_MS : 0);
     if (str_ieq(user->type, STR_LIT("Super")) || str_ieq(user->type, STR_LIT("Normal")))
         changed.type = user->type;
