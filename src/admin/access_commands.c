@@ -1,5 +1,6 @@
 /* Commands for users and their policies. The same functions show, list and copy users and policies. */
 #include "admin/admin_int.h"
+#include "admin/risks.h"
 #include "client/admin/access.h"
 
 #include "base/need.h"
@@ -10,7 +11,6 @@
 #define OPT_SUBJECT      "s", "subject", "User:NAME", true, "whose policies"
 
 enum { USERS, POLICIES }; /* what a command shows, lists or copies */
-enum { KEEP_HOURS_MAX = 168 };
 
 /* Either a user, or a subject with its policies. */
 union access_item {
@@ -29,6 +29,8 @@ static int change_each(struct admin *a, admin_change_fn *change, void *arg, stru
     struct rmq_brokers all = {0}, masters;
     if (admin_brokers(a, false, &masters, err))
         return -1;
+    if (args_has(&a->args, "username"))
+        risks_of_options(a, &masters, PLAN_USER);
     if (admin_option(a, "brokerAddr"))
         return admin_change_each(a, &masters, change, arg, err);
     if (rmq_cluster(&a->client, &info, err))
@@ -94,7 +96,7 @@ static int update_user(struct admin *a, const char *address, struct user_info *u
     if (!args_has(&a->args, "keepOld"))
         return rmq_update_user(&a->client, address, user, err);
     user->password = STR_NULL;
-    if (admin_i32(a, "keepOld", 0, KEEP_HOURS_MAX, &hours, err) ||
+    if (admin_i32(a, "keepOld", 0, PLAN_KEEP_HOURS_MAX, &hours, err) ||
         ((user->type.len || user->status.len) && rmq_update_user(&a->client, address, user, err)))
         return -1;
     return rmq_change_secret(&a->client, address, user->username, secret, hours * INT64_C(3600000), err);

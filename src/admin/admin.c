@@ -255,7 +255,7 @@ int admin_run_line(const struct admin_command *c, int argc, char **argv)
     if (args_check(&a.args, &err) || check_words(&a.args, &err) || admin_check_ignored(&a, &err) ||
         run_as_asked(&a, c, &err))
         return fail(failed, args_has(&a.args, "json"), a.secret, &err);
-    return 0;
+    return a.exit_code;
 }
 
 int admin_main(int argc, char **argv)

@@ -12,7 +12,7 @@ struct admin {
     struct args args;
     struct output out;
     const struct admin_command *command;
-    const struct rmq_brokers *only; /* for plain commands: the masters that -c stands for; NULL: all */
+    int exit_code;   /* of a command that has succeeded */
     char secret[40]; /* one that was generated and sent, and is still to be printed if the command fails */
 };
 

@@ -1,6 +1,5 @@
 #include "admin/admin_int.h"
 #include "admin/print/time_text.h"
-#include "os/fs.h"
 #include "os/saved_text.h"
 
 #include "base/need.h"
@@ -21,18 +20,24 @@ struct str admin_text(struct admin *a, const char *name)
     return str_from(admin_option(a, name));
 }
 
+/* It may be a pipe. */
 int admin_file(struct admin *a, const char *path, struct str *text, struct err *err)
 {
-    struct buf utf8 = {0};
-    char *data;
-    size_t len;
-    int rc = fs_load(fs_real(), path, FILE_MAX, &data, &len);
-    if (rc)
-        return err_sys(err, -rc, "cannot read %s", path);
-    saved_text_decode(&utf8, str_make(data, len));
+    struct buf bytes = {0}, utf8 = {0};
+    char block[4096];
+    FILE *f = fopen(path, "re");
+    if (f == NULL)
+        return err_sys(err, errno, "cannot read %s", path);
+    for (size_t n; bytes.len <= FILE_MAX && (n = fread(block, 1, sizeof block, f)) > 0;)
+        buf_add(&bytes, block, n);
+    int code = bytes.len > FILE_MAX ? EFBIG : 0;
+    code = ferror(f) ? errno : code;
+    fclose(f);
+    if (code == 0)
+        saved_text_decode(&utf8, need_text(&bytes));
     *text = need_str(buf_keep(&utf8, &a->client.arena));
-    free(data);
-    return 0;
+    buf_free(&bytes);
+    return code ? err_sys(err, code, "cannot read %s", path) : 0;
 }
 
 bool admin_flag(struct admin *a, const char *name, bool otherwise)

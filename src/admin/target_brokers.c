@@ -35,10 +35,6 @@ static const char *cluster_of(struct admin *a)
 int admin_brokers(struct admin *a, bool or_all, struct rmq_brokers *out, struct err *err)
 {
     const char *broker = admin_option(a, "brokerAddr"), *cluster = cluster_of(a);
-    if (a->only) {
-        *out = *a->only;
-        return 0;
-    }
     if (broker == NULL && cluster == NULL && !or_all)
         return err_set(err, ARGS_WRONG, "%s needs -b ADDR or -c CLUSTER", a->command->name);
     if (broker == NULL)

@@ -10,12 +10,17 @@ bool span_read(struct str text, int64_t *ms)
     static const struct {
         struct str name;
         int64_t ms;
-    } units[] = {{{"ms", 2}, 1},      {{"s", 1}, 1000},     {{"m", 1}, MINUTE_MS},
-                 {{"h", 1}, 3600000}, {{"d", 1}, 86400000}, {{"w", 1}, 604800000}};
+    } units[] = {{{"ms", 2}, 1},
+                 {{"s", 1}, 1000},
+                 {{"m", 1}, MINUTE_MS},
+                 {{"h", 1}, 3600000},
+                 {{"d", 1}, 86400000},
+                 {{"w", 1}, 604800000},
+                 {{"y", 1}, INT64_C(365) * 86400000}};
     int64_t n;
     for (size_t i = 0; i < sizeof units / sizeof units[0]; i++)
         if (str_ends(text, units[i].name) && str_to_i64(str_make(text.ptr, text.len - units[i].name.len), &n) &&
-            n >= 0 && n <= 1000000000) {
+            n >= 0 && n <= 1000000000 && n <= INT64_MAX / 4 / units[i].ms) {
             *ms = n * units[i].ms;
             return true;
         }

@@ -4,7 +4,7 @@
 
 #include "base/str.h"
 
-/* Reads "500ms", "90s", "15m", "2h", "7d" or "2w". Returns false for other texts. */
+/* Reads "500ms", "90s", "15m", "2h", "7d", "2w" or "1y", which is 365 days. Returns false for other texts. */
 bool span_read(struct str text, int64_t *ms);
 /* The same as a number of units. Returns false also if that is not a whole number. */
 bool span_read_as(struct str text, int64_t unit_ms, int64_t *count);

@@ -1,6 +1,7 @@
 /* Commands for subscription groups. */
 #include "admin/admin_int.h"
 #include "admin/print/safe_text.h"
+#include "admin/risks.h"
 #include "base/need.h"
 #include "client/admin/copy.h"
 #include "client/admin/lanes.h"
@@ -150,7 +151,7 @@ static int copy_group(struct admin *a, struct group_update *u, const char *to, c
         *there = u->like;
         return 0;
     }
-    if (a->only || rmq_is_unanswered(err))
+    if (rmq_is_unanswered(err))
         return -1;
     /* Scripts count on updateSubGroup to create the group, as Java's does. */
     safe_print(stderr, "crocket: warning: %s does not get the settings that the group has on other brokers: %s\n", to,
@@ -205,9 +206,7 @@ static int update_group(struct admin *a, struct err *err)
     if (admin_brokers(a, false, &brokers, err) || apply_options(a, &u.fresh, err))
         return -1;
     u.masters = brokers;
-    /* A plain command may be changing only the masters that lack the group. */
-    if (a->only && rmq_masters(&a->client, admin_option(a, "clusterName"), &u.masters, err))
-        return -1;
+    risks_of_options(a, &brokers, PLAN_GROUP);
     if (admin_change_each(a, &brokers, update_group_on, &u, err))
         return -1;
     print_config(a, &u.last);
@@ -308,7 +307,10 @@ static int delete_group(struct admin *a, struct err *err)
     const char *cluster = admin_option(a, "clusterName");
     struct str group = admin_text(a, "groupName");
     struct rmq_brokers brokers;
-    if (admin_brokers(a, false, &brokers, err) || admin_change_each(a, &brokers, delete_group_on, NULL, err))
+    if (admin_brokers(a, false, &brokers, err))
+        return -1;
+    risks_of_options(a, &brokers, PLAN_GROUP);
+    if (admin_change_each(a, &brokers, delete_group_on, NULL, err))
         return -1;
     /* Groups that are deleted from a whole cluster lose their retry and dead-letter topics, too. */
     if (cluster == NULL || args_has(&a->args, "brokerAddr"))

@@ -1,16 +1,16 @@
 /* Plain commands for consumer groups. */
 #include "admin/plain/plain.h"
 
+#include "admin/print/safe_text.h"
 #include "admin/print/time_text.h"
-#include "base/time_read.h"
 #include "client/admin/connection.h"
 #include "client/admin/group.h"
 #include "client/admin/lanes.h"
 #include "client/admin/offset.h"
 #include "client/admin/topic.h"
-#include "client/admin/versions.h"
 #include "model/lane.h"
 #include "model/retry_rule.h"
+#include "os/clock.h"
 
 #include <errno.h>
 
@@ -18,8 +18,8 @@
 static const struct arg_option options[] = {
     {NULL, "rate", "RATE", false, "limit for all members together: 100/s, 20/min, 5/h or off"},
     {NULL, "window", "N", false, "at most this many messages of each queue are in flight; or off"},
-    {NULL, "retries", "N", false, "retries before a message is a dead letter (of a new group 16)"},
-    {NULL, "retry-delays", "TIMES", false, "delays of retries, such as 1s,20s,5m; the last one repeats"},
+    {NULL, "retries", "N", false, "retries before a message is a dead letter; or default (16)"},
+    {NULL, "retry-delays", "TIMES", false, "delays of retries, such as 1s,20s,5m; the last one repeats; or default"},
     {NULL, "ordered", NULL, false, "its gRPC consumers get FIFO topics in order"},
     {NULL, "handover", "calm|off", false, "calm: queues change their consumer without duplicates"},
     {NULL, "handover-limit", "TIME", false, "longest wait for a calm hand-over, up to 60s (default 20s)"},
@@ -33,119 +33,6 @@ static const struct arg_option options[] = {
 };
 enum { OPTION_COUNT = sizeof options / sizeof options[0] };
 
-static const char attributes[] =
-    "attributes:\n"
-    "  consume.rate, consume.window       --rate, --window\n"
-    "  handover, handover.limit           --handover, --handover-limit\n"
-    "  lane.of, lane.percent, lane.idle   --lane-of, --lane-percent, --lane-idle\n"
-    "  lane.property, lane.value          --lane-match\n"
-    "  retry.policy.applied               true or false: the delays of retries count for consumers that pull, too\n"
-    "  retry.bound.times                  set by --retries: while it equals that number, it beats the defaults of clients\n"
-    "  retry.bound.delays                 the same for --retry-delays, in ms: 1000/20000\n"
-    "  priority.factor                    percentage of pops that go by priority (default 100)\n"
-    "  lite.bind.topic                    the topic whose lite topics the group reads\n"
-    "  lite.sub.model                     Shared, or Exclusive: a lite topic has one client at a time\n"
-    "  lite.sub.reset.offset.exclusive    true: a client that takes a lite topic over begins at its start\n"
-    "  lite.sub.reset.offset.unsubscribe  true: so does the next one after a client has unsubscribed\n"
-    "  lite.sub.client.quota              lite topics that one client may subscribe to (default 2000)\n"
-    "  lite.sub.client.max.event.cnt      notifications that may wait for one client\n"
-    "  lite.sub.wildcard                  true: the group reads all lite topics of its topic\n";
-
-static int read_group(struct admin *a, const struct rmq_broker *b, void *arg, struct err *err)
-{
-    struct plain *p = arg;
-    const struct group_config *g;
-    if (rmq_find_group(&a->client, b->address, str_from(p->name), &g, err))
-        return -1;
-    if (g == NULL)
-        return 0;
-    plain_add_holder(p, b, g->attributes, g->attribute_count);
-    plain_add_setting(p, "--retryMaxTimes", str_from(PLAIN_TEXT(a, "%d", g->retry_max_times)));
-    plain_add_setting(p, "--groupRetryPolicy", group_has_retry_policy(g) ? g->retry_policy : STR_NULL);
-    plain_add_setting(p, "--consumeMessageOrderly", str_from(g->consume_orderly ? "true" : "false"));
-    plain_add_setting(p, "paused", str_from(g->consume_enable ? "false" : "true"));
-    return 0;
-}
-
-/* Reads --retry-delays as numbers of ms. */
-static int read_delays(struct admin *a, struct str **out, size_t *n, struct err *err)
-{
-    *n = arena_items(&a->client.arena, admin_text(a, "retry-delays"), ',', out);
-    struct str *delays = *out;
-    int64_t ms;
-    for (size_t i = 0; i < *n; i++) {
-        if (!span_read(delays[i], &ms))
-            return err_set(err, ARGS_WRONG, "--retry-delays cannot have \"%.*s\"; write times such as 1s,20s,5m",
-                           STR_ARG(delays[i]));
-        delays[i] = str_from(PLAIN_TEXT(a, "%lld", (long long)ms));
-    }
-    return 0;
-}
-
-static int wish_delays(struct admin *a, struct wishes *w, struct err *err)
-{
-    struct str *delays;
-    size_t n;
-    if (read_delays(a, &delays, &n, err))
-        return -1;
-    if (n)
-        wish_add(w, "retry-delays", "--groupRetryPolicy",
-                 PLAIN_TEXT(a, "{\"type\":\"CUSTOMIZED\",\"customizedRetryPolicy\":{\"next\":[%.*s]}}",
-                            STR_ARG(need_str(arena_join(&a->client.arena, ",", delays, n)))));
-    return 0;
-}
-
-static int wish_match(struct admin *a, struct wishes *w, struct err *err)
-{
-    const char *text = admin_option(a, "lane-match"), *equals = text ? strchr(text, '=') : NULL;
-    if (text == NULL)
-        return 0;
-    if (equals ? equals == text || equals[1] == '\0' : !wish_is_off(text))
-        return err_set(err, ARGS_WRONG, "--lane-match cannot be \"%s\"; write KEY=VALUE, such as env=blue, or off",
-                       text);
-    wish_add(w, "lane-match", LANE_PROPERTY, equals ? PLAIN_TEXT(a, "%.*s", (int)(equals - text), text) : NULL);
-    wish_add(w, "lane-match", LANE_VALUE, equals ? equals + 1 : NULL);
-    return 0;
-}
-
-static bool is_rate(struct str text)
-{
-    size_t digits = strspn(text.ptr, "0123456789");
-    int32_t n;
-    return str_to_i32(str_make(text.ptr, digits), &n) && n > 0 &&
-           (digits == text.len || str_has_item(STR_LIT("/s,/min,/h"), ',', str_skip(text, digits)));
-}
-
-/* Brokers check the values further. */
-static int read_wishes(struct admin *a, struct wishes *w, struct err *err)
-{
-    static const struct wished_number numbers[] = {{"window", "consume.window", 1, 1000000},
-                                                   {"retries", "--retryMaxTimes", 0, INT32_MAX},
-                                                   {"handover-limit", "handover.limit", 1, 60},
-                                                   {"lane-percent", LANE_PERCENT, 0, 100},
-                                                   {"lane-idle", LANE_IDLE, 1, LANE_IDLE_MAX}};
-    const char *rate = admin_option(a, "rate"), *handover = admin_option(a, "handover");
-    if (rate && !wish_is_off(rate) && !is_rate(str_from(rate)))
-        return err_set(err, ARGS_WRONG,
-                       "--rate cannot be \"%s\"; write 100/s, 20/min, 5/h or off. To stop a group: crocket pause group",
-                       rate);
-    if (handover && !wish_is_off(handover) && strcmp(handover, "calm") != 0)
-        return err_set(err, ARGS_WRONG, "--handover cannot be \"%s\"; it must be calm or off", handover);
-    if (rate)
-        wish_add(w, "rate", "consume.rate", wish_is_off(rate) ? NULL : rate);
-    if (handover)
-        wish_add(w, "handover", "handover", wish_is_off(handover) ? NULL : handover);
-    if (handover && wish_is_off(handover))
-        wish_add(w, "handover", "handover.limit", NULL);
-    if (args_has(&a->args, "lane-of"))
-        wish_add(w, "lane-of", LANE_OF, admin_option(a, "lane-of"));
-    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++)
-        if (wish_number(a, w, &numbers[i], err))
-            return -1;
-    return wish_delays(a, w, err) || wish_match(a, w, err) || wish_common(a, w, "--consumeMessageOrderly", err) ? -1
-                                                                                                                : 0;
-}
-
 /* Returns the connected consumers whose library repeats a failed message by itself, as text. */
 static const char *unbound_consumers(struct plain *p)
 {
@@ -155,9 +42,9 @@ static const char *unbound_consumers(struct plain *p)
     struct rmq_consumer_info info;
     const char *names = "";
     const char *broker = NULL;
-    for (size_t i = 0; broker == NULL && i < p->holders.count; i++)
-        if (rmq_consumers(c, p->holders.items[i].address, str_from(p->name), &all, IGNORED) == 0)
-            broker = p->holders.items[i].address;
+    PLAN_EACH(m, &p->plan)
+        if (broker == NULL && m->has && rmq_consumers(c, m->broker.address, str_from(p->name), &all, IGNORED) == 0)
+            broker = m->broker.address;
     for (size_t i = 0; broker && i < all.clients.count && i < ASKED_MAX; i++) {
         struct str id = all.clients.items[i].client_id;
         if (rmq_consumer_info(c, broker, str_from(p->name), id, false, &info, IGNORED))
@@ -171,91 +58,48 @@ static const char *unbound_consumers(struct plain *p)
     return names;
 }
 
-/* Adds the attributes by which --retries and --retry-delays beat the defaults of clients. */
-static void wish_binding(struct plain *p, struct wishes *w)
+static void warn_of_retries(struct plain *p)
 {
-    const struct wish *times = wish_find(w, "--retryMaxTimes");
-    struct str *delays;
-    size_t n;
-    if (read_delays(p->a, &delays, &n, IGNORED) || (times == NULL && n == 0))
-        return;
-    const char *older = rmq_older_broker(&p->a->client, p->cluster, "0.4");
-    if (older) {
-        plain_warn(PLAIN_TEXT(
-            p->a,
-            "%s does not report Crocket 0.4.0 or later, so some clients keep their own defaults for retries. Set it again after the upgrade",
-            older));
-        return;
-    }
-    if (n && wish_find(w, RETRY_BOUND_DELAYS) == NULL)
-        wish_add(w, "retry-delays", RETRY_BOUND_DELAYS,
-                 PLAIN_TEXT(p->a, "%.*s", STR_ARG(need_str(arena_join(&p->a->client.arena, "/", delays, n)))));
-    if (times && wish_find(w, RETRY_BOUND_TIMES) == NULL) {
-        wish_add(w, "retries", RETRY_BOUND_TIMES, times->value);
+    bool binds_times = SETTING(&p->plan.wanted, RETRY_BOUND_TIMES).len;
+    if (binds_times)
         plain_warn("after the last retry, ordered consumers go on with the next message");
-    }
-    plain_warn(PLAIN_TEXT(
-        p->a, "Remoting consumers of Java and Go that are ordered or pop keep their own settings for retries%s",
-        unbound_consumers(p)));
+    if (binds_times || SETTING(&p->plan.wanted, RETRY_BOUND_DELAYS).len)
+        plain_warn(PLAIN_TEXT(
+            p->a, "Remoting consumers of Java and Go that are ordered or pop keep their own settings for retries%s",
+            unbound_consumers(p)));
 }
 
 static int create(struct admin *a, struct err *err)
 {
     struct plain p;
-    struct wishes w = {0};
-    struct rmq_brokers lacking;
-    if (read_wishes(a, &w, err) || plain_find(&p, a, read_group, true, err) || wishes_check_met(&p, &w, err) ||
-        plain_lacking(&p, &lacking, err))
+    struct kv_table wanted;
+    if (plain_wanted(a, PLAN_GROUP, &wanted, err) || plain_find(&p, a, PLAN_GROUP, true, err))
         return -1;
-    if (p.holders.count == 0) /* a script that has created the group earlier must not change it */
-        wish_binding(&p, &w);
-    if (wishes_apply(&p, &w, &lacking, "updateSubGroup", "groupName", err))
+    if (p.plan.holders) { /* a script may have created the group before these existed */
+        settings_drop(&wanted, STR_LIT(RETRY_BOUND_TIMES));
+        settings_drop(&wanted, STR_LIT(RETRY_BOUND_DELAYS));
+    }
+    if (plain_check_unchanged(&p, &wanted, err) || plain_change(&p, &wanted, REACH_LACKING, err))
         return -1;
-    return plain_result(&p, lacking.count ? "created" : "unchanged");
+    warn_of_retries(&p);
+    return plain_result(&p, p.plan.added ? "created" : "unchanged");
 }
 
-/* A group that becomes a lane skips its backlog for good. */
-static int check_may_become_lane(struct plain *p, const struct wishes *w, struct err *err)
-{
-    const struct wish *base = wish_find(w, LANE_OF);
-    struct rmq_progress progress;
-    struct err why;
-    if (base == NULL || base->value == NULL || !plain_any_has(p, LANE_OF, ""))
-        return 0;
-    if (rmq_group_lag(&p->a->client, str_from(p->name), STR_NULL, &progress, &why) && why.code != RESP_TOPIC_NOT_EXIST)
-        plain_warn(
-            PLAIN_TEXT(p->a, "as a lane, group %s skips its backlog, which is not known: %s", p->name, why.text));
-    int64_t lag = rmq_progress_lag(&progress).messages;
-    return lag > 0
-               ? err_set(err, EBUSY,
-                         "group %s has %lld unread messages, which it would skip as a lane. Let it consume them, skip "
-                         "them with crocket reset group --to end, or create the lane under a new name",
-                         p->name, (long long)lag)
-               : 0;
-}
-
-/* Also for masters that lack the group: its first consumer there would create it without the change. */
 static int set(struct admin *a, struct err *err)
 {
     struct plain p;
-    struct wishes w = {0};
-    if (read_wishes(a, &w, err) || plain_find(&p, a, read_group, false, err) || check_may_become_lane(&p, &w, err))
+    struct kv_table wanted;
+    if (plain_wanted(a, PLAN_GROUP, &wanted, err) || plain_find(&p, a, PLAN_GROUP, false, err) ||
+        plain_change(&p, &wanted, REACH_ALL, err))
         return -1;
-    wish_binding(&p, &w);
-    if (wishes_apply(&p, &w, &p.masters, "updateSubGroup", "groupName", err))
-        return -1;
-    return wishes_print(&p, &w);
+    warn_of_retries(&p);
+    return plain_print_changes(&p);
 }
 
 static int pause_or_resume(struct admin *a, struct err *err)
 {
-    bool pauses = a->command->variant;
     struct plain p;
-    if (plain_find(&p, a, read_group, false, err) ||
-        plain_call(&p, &p.masters, "updateSubGroup",
-                   CALL_WITH("groupName", p.name, "consumeEnable", pauses ? "false" : "true"), err))
-        return -1;
-    return plain_result(&p, pauses ? "paused" : "resumed");
+    return plain_find(&p, a, PLAN_GROUP, false, err) ? -1 : plain_pause(&p, REACH_ALL, err);
 }
 
 static const struct arg_option cluster_options[] = {{OPT_PLAIN_CLUSTER}};
@@ -282,7 +126,7 @@ static int64_t count_waiting(struct plain *p)
 {
     struct plain now;
     int64_t waiting = 0;
-    if (plain_find(&now, p->a, read_group, true, IGNORED) || now.holders.count)
+    if (plain_find(&now, p->a, PLAN_GROUP, true, IGNORED) || now.plan.holders)
         return -1;
     for (const struct rmq_broker *b = now.masters.items; b < now.masters.items + now.masters.count; b++) {
         struct lane_row *rows;
@@ -295,26 +139,16 @@ static int64_t count_waiting(struct plain *p)
     return waiting;
 }
 
-/* Brokers refuse the members of a deleted lane, but those of any other group create it again. */
-static int check_no_members(struct plain *p, struct err *err)
+/* A group that is deleted, or whose deletion has failed halfway, may have left something. */
+static bool has_remains(struct plain *p)
 {
     struct rmq_client *c = &p->a->client;
-    struct rmq_tally t = {.outcome = "brokers could not be asked"};
-    struct err why;
-    for (const struct rmq_broker *b = p->masters.items; b < p->masters.items + p->masters.count; b++) {
-        struct rmq_consumers members;
-        int rc = rmq_consumers(c, b->address, str_from(p->name), &members, &t.why);
-        if (rc == 0 && members.clients.count)
-            return err_set(err, EBUSY,
-                           "group %s has running consumers, which would create it again, without its pause and limits. "
-                           "Stop them first",
-                           p->name);
-        rmq_tally(c, &t, b, rc && t.why.code != RESP_CONSUMER_NOT_ONLINE ? -1 : 0);
-    }
-    if (rmq_tally_end(&t, &why))
-        return err_set(err, why.code, "nothing was deleted, as it is not known whether the group has consumers: %s",
-                       why.text);
-    return 0;
+    const struct str name = str_from(p->name);
+    struct rmq_progress progress;
+    for (size_t i = 0; p->plan.with_offsets && i < p->masters.count; i++)
+        if (rmq_progress_at(c, p->masters.items[i].address, name, STR_NULL, &progress, IGNORED) == 0 && progress.count)
+            return true;
+    return plain_has_route(p, rmq_retry_topic(c, name)) || plain_has_route(p, rmq_dead_letter_topic(c, name));
 }
 
 static int delete_group(struct admin *a, struct err *err)
@@ -322,20 +156,18 @@ static int delete_group(struct admin *a, struct err *err)
     bool with_offsets = args_has(&a->args, "with-offsets");
     struct plain p;
     struct rmq_progress progress;
-    if (plain_find(&p, a, read_group, true, err))
+    if (plain_find(&p, a, PLAN_GROUP, true, err))
         return -1;
-    if (p.holders.count == 0 && !plain_has_route(&p, rmq_retry_topic(&a->client, str_from(p.name))) &&
-        !plain_has_route(&p, rmq_dead_letter_topic(&a->client, str_from(p.name))))
+    p.plan.with_offsets = with_offsets;
+    if (p.plan.holders == 0 && !has_remains(&p))
         return plain_not_found(&p, err);
-    bool is_lane = kv_table_get(p.settings, STR_LIT(LANE_OF)).len;
-    if (!is_lane && p.holders.count && check_no_members(&p, err))
+    if (plan_deletion(&p.plan, err))
         return -1;
+    bool is_lane = p.plan.holders && SETTING(&plan_holder(&p.plan)->now, LANE_OF).len, has_trash = !p.plan.is_final;
     bool has_lag = rmq_group_lag(&a->client, str_from(p.name), STR_NULL, &progress, IGNORED) == 0;
     int64_t dead = count_dead_letters(&a->client, str_from(p.name));
-    bool has_trash = is_lane || plain_check_trash(&p);
     bool shares = rmq_check_retries_are_own(&a->client, p.cluster, str_from(p.name), IGNORED) != 0;
-    int rc = plain_call(&p, &p.masters, "deleteSubGroup",
-                        CALL_WITH("groupName", p.name, "removeOffset", with_offsets ? "true" : "false"), err);
+    int rc = plain_run(&p, err);
     /* Brokers delete a lane, but refuse to delete its retry topics until the base group has its messages. */
     int64_t waiting = rc && err->code == RESP_ILLEGAL_OPERATION ? count_waiting(&p) : -1;
     if (rc && waiting < 0)
@@ -382,15 +214,37 @@ static void print_moves(struct output *o, const struct rmq_progress *before, con
     output_i64(o, "messages that it skips:", "skipped", skipped);
 }
 
+/* Scripts may count on both ways to name an end of the queues, so they are not refused. */
+static int read_target(const char *to, int64_t *ms, struct err *err)
+{
+    const int64_t before_any_message_ms = INT64_C(100000000000), clock_skew_ms = 60000;
+    char text[TIME_TEXT];
+    *ms = strcmp(to, "end") == 0 ? -1 : 0;
+    if (*ms || strcmp(to, "start") == 0)
+        return 0;
+    if (time_parse(to, ms, IGNORED))
+        return err_set(err, ARGS_WRONG,
+                       "--to cannot be \"%s\"; write start, end, 2h (that long ago), 2026-01-31 or 2026-01-31T12:00",
+                       to);
+    if (*ms > 0 && *ms < before_any_message_ms)
+        plain_warn("--to takes a time, not an offset, so the group gets all stored messages again, as with --to start. "
+                   "For an offset: crocket admin resetOffsetByTime -q QUEUE -o OFFSET");
+    if (*ms > clock_wall_ms() + clock_skew_ms)
+        safe_print(
+            stderr,
+            "crocket: warning: %s is in the future, so the group skips all messages, as with --to end. They stay "
+            "stored: reset it to an earlier time to get them\n",
+            time_text(*ms, text));
+    return 0;
+}
+
 static int reset(struct admin *a, struct err *err)
 {
-    const char *to = admin_option(a, "to");
-    struct rmq_reset r = {.topic = admin_text(a, "topic"), .time_ms = strcmp(to, "end") == 0 ? -1 : 0, .force = true};
+    struct rmq_reset r = {.topic = admin_text(a, "topic"), .force = true};
     struct plain p;
     struct rmq_progress before;
     struct rmq_queue_offsets after;
-    if ((r.time_ms == 0 && strcmp(to, "start") != 0 && time_parse(to, &r.time_ms, err)) ||
-        plain_find(&p, a, read_group, false, err))
+    if (read_target(admin_option(a, "to"), &r.time_ms, err) || plain_find(&p, a, PLAN_GROUP, false, err))
         return -1;
     r.group = str_from(p.name);
     bool is_known = rmq_group_progress(&a->client, r.group, r.topic, &before, IGNORED) == 0 && before.count;
@@ -406,9 +260,9 @@ static int reset(struct admin *a, struct err *err)
 #define OF_GROUP .operand = "GROUP", .changes = CHANGES_GROUPS
 static const struct admin_command commands[] = {
     {"create group", "create a consumer group or a lane, with its rate, retries and hand-over", options,
-     OPTION_COUNT - 1, create, OF_GROUP, .notes = attributes},
+     OPTION_COUNT - 1, create, OF_GROUP, .notes = group_attribute_help},
     {"set group", "change the rate, retries, hand-over or lane of a group; the rest stays", OPTIONS(options), set,
-     OF_GROUP, .notes = attributes},
+     OF_GROUP, .notes = group_attribute_help},
     {"delete group", "delete a group with its retries and dead letters", OPTIONS(delete_options), delete_group,
      OF_GROUP},
     {"pause group", "deliver nothing to a group; its messages wait", OPTIONS(cluster_options), pause_or_resume, true,

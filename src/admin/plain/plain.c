@@ -1,14 +1,13 @@
-/* Finds a plain command and what it is for, and runs commands of "crocket admin" for it. */
+/* Finds a plain command and what it is for, runs its plan, and prints the result. */
 #include "admin/plain/plain.h"
 
 #include "admin/admin.h"
 #include "admin/print/safe_text.h"
-#include "client/admin/broker.h"
+#include "model/attribute_times.h"
+#include "wire/remoting/signature.h"
 
 #include <errno.h>
 #include <stdio.h>
-
-enum { OWN_SETTINGS_MAX = 8 };
 
 static const struct admin_table *const tables[] = {&plain_topic_commands, &plain_group_commands, &plain_user_commands};
 
@@ -45,18 +44,17 @@ int admin_plain_main(int argc, char **argv)
 
 /* ---- what the command is for ---- */
 
-static bool takes(const struct admin_command *c, const char *name, const struct arg_option **out)
+static bool takes_cluster(const struct admin_command *c)
 {
-    for (*out = c->options; *out < c->options + c->option_count; ++*out)
-        if (strcmp((*out)->name, name) == 0)
+    for (size_t i = 0; i < c->option_count; i++)
+        if (strcmp(c->options[i].name, "cluster") == 0)
             return true;
     return false;
 }
 
 /* Clusters whose brokers are all away count, too: the user may mean one of them. */
-static int find_cluster(struct plain *p, struct err *err)
+static int find_cluster(struct rmq_client *c, const char **out, struct err *err)
 {
-    struct rmq_client *c = &p->a->client;
     struct rmq_members m;
     size_t n = 0;
     if (rmq_members(c, NULL, &m, err))
@@ -68,52 +66,69 @@ static int find_cluster(struct plain *p, struct err *err)
     if (n > 1)
         return err_set(err, ARGS_WRONG, "the name servers know several clusters (%.*s): choose one with --cluster NAME",
                        STR_ARG(arena_join(&c->arena, ", ", names, n)));
-    p->cluster = n ? need(arena_strz(&c->arena, names[0])) : NULL;
+    *out = n ? need(arena_strz(&c->arena, names[0])) : NULL;
+    return 0;
+}
+
+int plain_planner(struct admin *a, struct planner *out, struct err *err)
+{
+    *out = (struct planner){&a->client, admin_option(a, "cluster"), .is_preview = args_has(&a->args, "dry-run"),
+                            .caller = rem_own_signer() ? rem_own_signer()->access_key : STR_NULL};
+    if (takes_cluster(a->command)) {
+        if (a->client.change)
+            a->client.change->topic = STR_NULL; /* the --topic of a user does not choose brokers */
+        if (out->cluster == NULL && find_cluster(&a->client, &out->cluster, err))
+            return -1;
+    }
+    return rmq_masters(&a->client, out->cluster, &out->masters, err);
+}
+
+static int check_not_empty(const struct args *args, struct err *err)
+{
+    for (size_t i = 0; i < args->given_count; i++) { /* as from variables that are not set: "$A" or "$A,$B" */
+        struct str rest = str_from(args->given[i].value), item;
+        if (args->given[i].option->value && !str_item(&rest, ',', &item))
+            return err_set(err, ARGS_WRONG, "--%s needs a value that is not empty", args->given[i].option->name);
+    }
     return 0;
 }
 
 int plain_begin(struct plain *p, struct admin *a, struct err *err)
 {
     const struct args *args = &a->args;
-    const struct arg_option *option;
-    *p = (struct plain){a, kind_of(a->command), .cluster = admin_option(a, "cluster")};
+    *p = (struct plain){a, kind_of(a->command)};
     if (args->plain_count != 1 || str_blank(str_from(args->plain[0])))
         return err_set(err, ARGS_WRONG, "name one %s: crocket %s NAME", p->kind, a->command->name);
-    for (size_t i = 0; i < args->given_count; i++) { /* as from variables that are not set: "$A" or "$A,$B" */
-        struct str rest = str_from(args->given[i].value), item;
-        if (args->given[i].option->value && !str_item(&rest, ',', &item))
-            return err_set(err, ARGS_WRONG, "--%s needs a value that is not empty", args->given[i].option->name);
-    }
+    if (check_not_empty(args, err) || plain_planner(a, &p->planner, err))
+        return -1;
     p->name = need(arena_strz(&a->client.arena, str_trim(str_from(args->plain[0]))));
-    if (takes(a->command, "cluster", &option)) {
-        a->client.change->topic = STR_NULL; /* the --topic of a user does not choose brokers */
-        if (p->cluster == NULL && find_cluster(p, err))
-            return -1;
-    }
-    return rmq_masters(&a->client, p->cluster, &p->masters, err);
+    p->cluster = p->planner.cluster;
+    p->masters = p->planner.masters;
+    p->planner.resends = true;
+    return 0;
 }
 
-int plain_find(struct plain *p, struct admin *a, admin_change_fn *read, bool may_lack, struct err *err)
+int plain_find(struct plain *p, struct admin *a, enum plan_kind kind, bool may_lack, struct err *err)
 {
-    struct rmq_tally t = {.outcome = "brokers could not be asked, so nothing was changed"};
-    if (plain_begin(p, a, err))
+    if (plain_begin(p, a, err) || plan_read(&p->plan, &p->planner, kind, p->name, err))
         return -1;
-    p->holders.items = need(arena_calloc(&a->client.arena, p->masters.count * sizeof *p->holders.items));
-    p->settings = need(arena_calloc(&a->client.arena, p->masters.count * sizeof *p->settings));
-    for (const struct rmq_broker *b = p->masters.items; b < p->masters.items + p->masters.count; b++)
-        rmq_tally(&a->client, &t, b, read(a, b, p, &t.why));
-    if (rmq_tally_end(&t, err))
-        return -1;
-    return p->holders.count || may_lack ? 0 : plain_not_found(p, err);
+    return p->plan.holders || may_lack ? 0 : plain_not_found(p, err);
+}
+
+static bool has_verb(const struct admin *a, const char *verb)
+{
+    return str_starts(str_from(a->command->name), str_from(verb));
 }
 
 int plain_not_found(const struct plain *p, struct err *err)
 {
     if (rmq_change_is_partial(&p->a->client))
         return err_set(err, EHOSTDOWN, "no running broker has %s %s", p->kind, p->name);
+    if (has_verb(p->a, "reset"))
+        return err_set(err, ENOENT, "there is no group %s. Before its first consumer has run: crocket create group %s",
+                       p->name, p->name);
     return err_set(err, ENOENT, "there is no %s %s%s", p->kind, p->name,
-                   str_starts(str_from(p->a->command->name), STR_LIT("set")) ? "; crocket create takes the same options"
-                                                                             : "");
+                   has_verb(p->a, "set") ? "; crocket create takes the same options" : "");
 }
 
 bool plain_has_route(struct plain *p, struct str topic)
@@ -121,115 +136,102 @@ bool plain_has_route(struct plain *p, struct str topic)
     return rmq_route(&p->a->client, topic, &(struct topic_route){0}, IGNORED) == 0;
 }
 
-void plain_add_holder(struct plain *p, const struct rmq_broker *b, const struct kv_pair *attributes, size_t n)
+/* ---- changes ---- */
+
+int plain_wanted(struct admin *a, enum plan_kind kind, struct kv_table *out, struct err *err)
 {
-    struct kv_pair *pairs = need(arena_calloc(&p->a->client.arena, (n + OWN_SETTINGS_MAX) * sizeof *pairs));
-    for (size_t i = 0; i < n; i++)
-        pairs[i] = attributes[i];
-    p->settings[p->holders.count] = (struct kv_table){pairs, n};
-    p->holders.items[p->holders.count++] = *b;
+    struct wording w = {&a->client.arena, "--"};
+    if (check_not_empty(&a->args, err) || words_of_args(&w, vocabularies[kind], &a->args, err) ||
+        words_read(&w, vocabularies[kind], err))
+        return -1;
+    *out = w.wanted;
+    if (kind == PLAN_USER)
+        return 0;
+    if (has_verb(a, "create"))
+        return words_check_name(str_trim(str_from(a->args.plain_count ? a->args.plain[0] : "")), err);
+    return out->pair_count
+               ? 0
+               : err_set(err, ARGS_WRONG, "name what to change; crocket %s --help lists the options", a->command->name);
 }
 
-void plain_add_setting(struct plain *p, const char *key, struct str value)
+/* Returns "key: old -> new". */
+static const char *difference(struct plain *p, const struct plan_master *m, const struct kv_pair *to)
 {
-    struct kv_table *t = &p->settings[p->holders.count - 1];
-    t->pairs[t->pair_count++] = (struct kv_pair){str_from(key), value};
+    const char *unit = attribute_time_unit(to->key);
+    const struct str old = kv_table_get(&m->now, to->key);
+    return PLAIN_TEXT(p->a, "%.*s%s%s: %.*s -> %.*s", STR_ARG(str_skip(to->key, *to->key.ptr == '-')),
+                      unit ? " in " : "", unit ? unit : "", STR_ARG(old.len ? old : STR_LIT("default")),
+                      STR_ARG(to->value.len ? to->value : STR_LIT("default")));
 }
 
-bool plain_any_has(const struct plain *p, const char *key, const char *value)
+int plain_check_unchanged(struct plain *p, const struct kv_table *wanted, struct err *err)
 {
-    for (size_t i = 0; i < p->holders.count; i++)
-        if (str_ieq(kv_table_get(&p->settings[i], str_from(key)), str_from(value)))
-            return true;
-    return false;
-}
-
-bool plain_check_trash(struct plain *p)
-{
-    struct str config;
-    int64_t hours;
-    for (const struct rmq_broker *b = p->holders.items; b < p->holders.items + p->holders.count; b++)
-        if (rmq_broker_config(&p->a->client, b->address, &config, IGNORED) == 0 &&
-            (!str_to_i64(rmq_config_value(config, "deleteGraceHours"), &hours) || hours == 0)) {
-            plain_warn(
-                PLAIN_TEXT(p->a, "%.*s keeps no trash (deleteGraceHours), so this cannot be undone", STR_ARG(b->name)));
-            return false;
-        }
-    return true;
-}
-
-int plain_lacking(struct plain *p, struct rmq_brokers *out, struct err *err)
-{
-    size_t held = 0;
-    *out = (struct rmq_brokers){need(arena_calloc(&p->a->client.arena, p->masters.count * sizeof *out->items))};
-    for (const struct rmq_broker *b = p->masters.items; b < p->masters.items + p->masters.count; b++)
-        if (held < p->holders.count && str_eq(p->holders.items[held].name, b->name))
-            held++;
-        else
-            out->items[out->count++] = *b;
-    return out->count && rmq_change_is_partial(&p->a->client)
-               ? err_set(err, EHOSTDOWN,
-                         "nothing was created, as a broker that is away may have %s %s. Repeat this when it is back, "
-                         "or add --skip-missing",
-                         p->kind, p->name)
-               : 0;
-}
-
-/* ---- running commands of "crocket admin" ---- */
-
-static void give(struct admin *a, const char *name, const char *value)
-{
-    if (value && takes(a->command, name, &a->args.given[a->args.given_count].option))
-        a->args.given[a->args.given_count++].value = value;
-}
-
-int plain_call(struct plain *p, const struct rmq_brokers *on, const char *command, const char *const *options,
-               struct err *err)
-{
-    struct admin *a = p->a;
-    const struct admin_command *own = a->command;
-    const struct args own_args = a->args;
-    const struct output own_out = a->out;
-    a->command = admin_find_command(command);
-    a->args =
-        (struct args){.command = command, .options = a->command->options, .option_count = a->command->option_count};
-    a->only = on;
-    for (size_t i = 0; i < own_args.given_count; i++)
-        if (str_has_item(STR_LIT("dry-run,skip-missing"), ',', str_from(own_args.given[i].option->name)))
-            a->args.given[a->args.given_count++] = own_args.given[i];
-    give(a, "clusterName", p->cluster);
-    for (; *options; options += 2)
-        give(a, options[0], options[1]);
-    if (!p->is_loud)
-        output_begin(&a->out, true); /* collects the output in a document that is never printed */
-    int rc = a->command->run(a, err);
-    if (!p->is_loud) {
-        a->out.json = false;
-        output_finish(&a->out);
-        a->out = own_out;
+    SETTINGS_EACH(x, wanted) {
+        const struct plan_master *m = plan_differs(&p->plan, wanted, x->key);
+        if (m)
+            return err_set(err, EEXIST, "%s %s exists, and this would change it (%s). To do that: crocket set %s %s",
+                           p->kind, p->name, difference(p, m, x), p->kind, p->name);
     }
-    a->command = own;
-    a->args = own_args;
-    a->only = NULL;
+    return 0;
+}
+
+int plain_run(struct plain *p, struct err *err)
+{
+    plain_print_warnings(&p->plan);
+    int rc = plans_run(&p->plan, 1, err);
+    plain_print_warnings(&p->plan);
     return rc;
 }
+
+int plain_change(struct plain *p, const struct kv_table *wanted, enum plan_reach reach, struct err *err)
+{
+    return plan_change(&p->plan, wanted, reach, err) ? -1 : plain_run(p, err);
+}
+
+int plain_pause(struct plain *p, enum plan_reach reach, struct err *err)
+{
+    bool pauses = p->a->command->variant;
+    struct kv_pair paused = {STR_LIT(SET_PAUSED), str_from(pauses ? "true" : "false")};
+    return plain_change(p, &(struct kv_table){&paused, 1}, reach, err) ? -1
+                                                                       : plain_result(p, pauses ? "paused" : "resumed");
+}
+
+/* ---- output ---- */
 
 void plain_warn(const char *text)
 {
     safe_print(stderr, "crocket: warning: %s\n", text);
 }
 
+void plain_print_warnings(struct plan *plan)
+{
+    for (; plan->warnings; plan->warnings = plan->warnings->next)
+        plain_warn(plan->warnings->text);
+}
+
 int plain_result(struct plain *p, const char *result)
 {
     struct output *o = &p->a->out;
-    bool creates = str_starts(str_from(p->a->command->name), STR_LIT("create"));
     if (o->json)
         jw_members(&o->w, JW("kind", p->kind), JW("name", p->name), JW("result", result));
     else if (strcmp(result, "unchanged") == 0)
         output_line(o, "%s %s %s%s", p->kind, p->name,
-                    creates ? "exists already with these settings" : "has these settings already",
-                    plain_any_has(p, "paused", "true") ? ", and is paused" : "");
+                    has_verb(p->a, "create") ? "exists already with these settings" : "has these settings already",
+                    p->plan.masters && plan_any_has(&p->plan, SET_PAUSED, "true") ? ", and is paused" : "");
     else
         output_line(o, "%s %s %s", result, p->kind, p->name);
+    return 0;
+}
+
+int plain_print_changes(struct plain *p)
+{
+    struct kv_table lines = {0};
+    PLAN_EACH(m, &p->plan)
+        SETTINGS_EACH(x, &m->then)
+            if (m->has && !str_eq(x->value, kv_table_get(&m->now, x->key)) && settings_find(&lines, x->key) == NULL)
+                settings_put(&p->a->client.arena, &lines, x->key, str_from(difference(p, m, x)));
+    plain_result(p, lines.pair_count ? "changed" : "unchanged");
+    SETTINGS_EACH(x, &lines)
+        output_line(&p->a->out, "%s", x->value.ptr);
     return 0;
 }

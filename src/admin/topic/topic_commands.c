@@ -1,6 +1,7 @@
 /* Commands that create, change and delete topics. */
 #include "admin/admin_int.h"
 #include "admin/print/safe_text.h"
+#include "admin/risks.h"
 #include "admin/topic/topic_file.h"
 #include "base/need.h"
 #include "client/admin/copy.h"
@@ -93,24 +94,13 @@ static const struct broker_data *group_at(struct admin *a, const char *address)
     return NULL;
 }
 
-/* Asks each name server: one may have missed an earlier attempt to remove them. */
-static struct str pinned_anywhere(struct rmq_client *c, struct str topic)
-{
-    const char *all = c->namesrv;
-    struct str rest = str_from(all), list = STR_NULL;
-    while (str_blank(list) && (c->namesrv = rmq_next_namesrv(c, &rest)))
-        (void)rmq_order_conf(c, topic, &list, IGNORED);
-    c->namesrv = all;
-    return list;
-}
-
 /*
  * Removes the brokers that the command changes from the topic's order configuration. While the name servers have an
  * order configuration, brokers make the topic ordered again.
  */
 static int drop_order(struct admin *a, struct err *err)
 {
-    struct str topic = admin_text(a, "topic"), old = pinned_anywhere(&a->client, topic);
+    struct str topic = admin_text(a, "topic"), old = rmq_pinned_anywhere(&a->client, topic);
     if (str_blank(old) || (args_has(&a->args, "brokerAddr") && str_find(old, STR_LIT(";")) >= 0))
         return 0;
     return rmq_set_order_conf(&a->client, topic, NULL, err);
@@ -269,25 +259,19 @@ static bool only_changes_attributes(const struct admin *a)
            !args_has(&a->args, "readQueueNums") && !args_has(&a->args, "writeQueueNums");
 }
 
-/* Producers fail for the keys of a broker that the cluster no longer has. Where the name server cannot tell that from one
- * that is away, it takes -o true. */
 static int unpin_former_brokers(struct admin *a, struct topic_update *u, struct err *err)
 {
-    struct rmq_members members;
-    struct str list, *entries;
-    size_t kept = 0;
+    struct str list;
     if (!u->like.order || args_has(&a->args, "brokerAddr") || only_changes_attributes(a) ||
         topic_attribute_get(&u->like, STR_LIT(QUEUE_PLACES)).len)
         return 0;
-    if (rmq_pinned(&a->client, u->like.name, &list, err) || rmq_members(&a->client, NULL, &members, err))
+    if (rmq_pinned(&a->client, u->like.name, &list, err))
         return -1;
-    size_t n = arena_items(&a->client.arena, list, ';', &entries);
-    for (size_t i = 0; i < n; i++)
-        if (rmq_member_group(&members, address_host(entries[i])))
-            entries[kept++] = entries[i];
-    if (kept < n && (members.knows_away || args_has(&a->args, "order"))) {
-        u->pinned =
-            kept ? need(arena_strz(&a->client.arena, need_str(arena_join(&a->client.arena, ";", entries, kept)))) : "";
+    size_t before = list.len;
+    if (pinned_without_former(&a->client, &list, args_has(&a->args, "order"), err))
+        return -1;
+    if (list.len < before) {
+        u->pinned = list.ptr;
         u->was_pinned = u->had_former = true;
     }
     return 0;
@@ -350,8 +334,10 @@ static int update_topic(struct admin *a, struct err *err)
     struct topic_update u = {
         .fresh = {.config = TOPIC_CONFIG_DEFAULT(admin_text(a, "topic")), .attributes = admin_text(a, "attributes")}};
     u.fresh.config.read_queue_nums = u.fresh.config.write_queue_nums = NEW_QUEUES;
-    if (apply_options(a, &u.fresh.config, err) || admin_brokers(a, false, &brokers, err) ||
-        (args_has(&a->args, "order") && !u.fresh.config.order && drop_order(a, err)))
+    if (apply_options(a, &u.fresh.config, err) || admin_brokers(a, false, &brokers, err))
+        return -1;
+    risks_of_options(a, &brokers, PLAN_TOPIC);
+    if (args_has(&a->args, "order") && !u.fresh.config.order && drop_order(a, err))
         return -1;
     find_source(a, &u, &brokers);
     if (u.source == NULL && only_changes_attributes(a) && rmq_change_is_partial(&a->client))
@@ -397,6 +383,33 @@ static int update_topics_on(struct admin *a, const struct rmq_broker *b, void *a
                        l->count);
 }
 
+/* The file of "exportMetadata -c" has the sum of each topic's queues, and this command gives that number to each broker. */
+static void warn_of_list(struct admin *a, const struct rmq_brokers *brokers, const struct topic_batch *l)
+{
+    struct arena *arena = &a->client.arena;
+    struct planner r = risks_planner(a, brokers);
+    size_t changed = 0;
+    (void)planner_list(&r, PLAN_TOPIC, &(struct str *){NULL}, &(size_t){0}, IGNORED);
+    for (const struct rmq_topic_change *t = l->topics; t < l->topics + l->count; t++) {
+        struct kv_table wanted = {0};
+        struct plan p;
+        plan_want_topic(arena, &t->config, &wanted);
+        risks_want_attributes(a, t->attributes, &wanted);
+        if (str_eqz(SETTING(&wanted, RESERVE_APPLIED), RESERVE_UNCHANGED))
+            settings_drop(&wanted, STR_LIT(RESERVE_TIME));
+        risks_warn(&r, PLAN_TOPIC, t->config.name, &wanted, &p);
+        const struct plan_master *m = p.action == PLAN_CHANGE ? plan_differs(&p, &wanted, STR_LIT(SET_QUEUES)) : NULL;
+        if (m && changed++ == 0)
+            safe_print(
+                stderr,
+                "crocket: warning: topic %s gets %d queues on each broker, and had %lld. A file of exportMetadata "
+                "-c has the sum of all brokers; that of crocket export can be applied as it is\n",
+                p.name, t->config.write_queue_nums, (long long)kv_table_i64(&m->now, SET_QUEUES));
+    }
+    if (changed > 1)
+        safe_print(stderr, "crocket: warning: %zu topics get another number of queues\n", changed);
+}
+
 static int update_topic_list(struct admin *a, struct err *err)
 {
     const char *path = args_get(&a->args, "filename");
@@ -408,7 +421,10 @@ static int update_topic_list(struct admin *a, struct err *err)
         return -1;
     if (topic_file_parse(&a->client.arena, text, &list.topics, &list.count, &why))
         return err_set(err, why.code, "cannot read topics from %s: %s", path, why.text);
-    return admin_brokers(a, false, &brokers, err) ? -1 : admin_change_each(a, &brokers, update_topics_on, &list, err);
+    if (admin_brokers(a, false, &brokers, err))
+        return -1;
+    warn_of_list(a, &brokers, &list);
+    return admin_change_each(a, &brokers, update_topics_on, &list, err);
 }
 
 /* ---- deleteTopic ---- */
@@ -499,6 +515,7 @@ static int update_perm(struct admin *a, struct err *err)
             err->code != RESP_TOPIC_NOT_EXIST)
             brokers.items[n++] = brokers.items[i];
     brokers.count = n ? n : brokers.count; /* if none has the topic, they say so */
+    risks_of_options(a, &brokers, PLAN_TOPIC);
     return admin_change_each(a, &brokers, update_perm_on, &perm, err);
 }
 

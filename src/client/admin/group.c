@@ -286,6 +286,23 @@ int rmq_find_group(struct rmq_client *c, const char *address, struct str group, 
     return 0;
 }
 
+int rmq_find_own_group(struct rmq_client *c, const char *address, struct str group, const struct group_config **out,
+                       struct err *err)
+{
+    struct kv_table members;
+    const struct json *json;
+    int rc = rmq_find_group(c, address, group, out, err);
+    if (rc == 0 || err->code != RESP_NO_PERMISSION)
+        return rc;
+    if (rmq_group_config(c, address, group, &members, &json, err))
+        return err->code == RESP_SUBSCRIPTION_GROUP_NOT_EXIST ? 0 : -1;
+    struct group_config *one = arena_alloc(&c->arena, sizeof *one);
+    if (one == NULL || !group_config_read(&c->arena, json, one))
+        return rmq_unreadable(err, address, "subscription group");
+    *out = one;
+    return 0;
+}
+
 /* Returns the position after the string that begins with the quote at `at`, or `end` if the string is not closed. */
 static const char *behind_string(const char *at, const char *end)
 {

@@ -1,7 +1,9 @@
 #include "client/admin/pinned.h"
 
+#include "client/admin/namesrv.h"
 #include "client/admin/topic.h"
 #include "client/client_int.h"
+#include "client/members.h"
 #include "model/queue_places.h"
 #include "wire/remoting/headers/headers_namesrv.h"
 
@@ -11,6 +13,31 @@ int rmq_pinned(struct rmq_client *c, struct str topic, struct str *out, struct e
         return 0;
     *out = STR_LIT("");
     return err->code == RESP_QUERY_NOT_FOUND ? 0 : -1;
+}
+
+struct str rmq_pinned_anywhere(struct rmq_client *c, struct str topic)
+{
+    const char *all = c->namesrv;
+    struct str rest = str_from(all), list = STR_NULL;
+    while (str_blank(list) && (c->namesrv = rmq_next_namesrv(c, &rest)))
+        (void)rmq_order_conf(c, topic, &list, IGNORED);
+    c->namesrv = all;
+    return list;
+}
+
+int pinned_without_former(struct rmq_client *c, struct str *list, bool is_asked, struct err *err)
+{
+    struct rmq_members members;
+    struct str *entries;
+    size_t kept = 0, n = arena_items(&c->arena, *list, ';', &entries);
+    if (rmq_members(c, NULL, &members, err))
+        return -1;
+    for (size_t i = 0; i < n; i++)
+        if (rmq_member_group(&members, address_host(entries[i])))
+            entries[kept++] = entries[i];
+    if (kept < n && (members.knows_away || is_asked))
+        *list = arena_str(&c->arena, kept ? arena_join(&c->arena, ";", entries, kept) : STR_LIT(""));
+    return arena_ok(&c->arena) ? 0 : rmq_no_memory(err);
 }
 
 const char *pinned_with(struct arena *a, struct str list, struct str broker, const struct topic_config *t, bool adds)

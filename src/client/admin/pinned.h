@@ -12,6 +12,11 @@
 
 /* Sets *out to the empty string if the topic has none. */
 int rmq_pinned(struct rmq_client *c, struct str topic, struct str *out, struct err *err);
+/* Asks each name server: one may have missed an earlier attempt to remove them. Null or blank: none has any. */
+struct str rmq_pinned_anywhere(struct rmq_client *c, struct str topic);
+/* Removes brokers that the cluster no longer has from *list, as producers fail for their keys. Where the name server cannot
+ * tell them from those that are away, only if is_asked. */
+int pinned_without_former(struct rmq_client *c, struct str *list, bool is_asked, struct err *err);
 /* Returns the list with this broker's write queues, and all other entries as they are; NULL if out of memory. adds: also
  * if the list lacks the broker. Only `scale` changes the list of a topic that it has moved. */
 const char *pinned_with(struct arena *a, struct str list, struct str broker, const struct topic_config *t, bool adds);

@@ -180,6 +180,16 @@ static int system_topics(struct rmq_client *c, const char *address, int32_t code
     return topic_list_read(&c->arena, json, out) ? 0 : rmq_unreadable(err, address, "list of system topics");
 }
 
+int rmq_broker_system_topics(struct rmq_client *c, const char *address, struct str **topics, size_t *count,
+                             struct err *err)
+{
+    struct topic_list all = {0};
+    int rc = system_topics(c, address, REQ_GET_SYSTEM_TOPIC_LIST_FROM_BROKER, &all, err);
+    *topics = all.topics;
+    *count = all.topic_count;
+    return rc;
+}
+
 int rmq_user_topic_configs(struct rmq_client *c, const char *address, bool special, struct topic_config_wrapper *out,
                            struct err *err)
 {

@@ -19,6 +19,8 @@ int rmq_routed_topic_config(struct rmq_client *c, const struct topic_route *r, s
                             struct topic_config *out, struct err *err);
 /* Returns all topics of a broker, including system topics. */
 int rmq_topic_configs(struct rmq_client *c, const char *address, struct topic_config_wrapper *out, struct err *err);
+int rmq_broker_system_topics(struct rmq_client *c, const char *address, struct str **topics, size_t *count,
+                             struct err *err);
 /* Returns all topics of a broker except system topics. special: with retry and dead-letter topics. */
 int rmq_user_topic_configs(struct rmq_client *c, const char *address, bool special, struct topic_config_wrapper *out,
                            struct err *err);

@@ -185,19 +185,7 @@ void api_concerned_by_topic(struct api *a, struct str topic); /* no groups if th
 
 void api_write_retired(struct api *a, struct str group, bool is_calm);
 
-/* ---- "attributes": {"NAME":"VALUE"}; in a request "" removes one, and those that are not named stay ---- */
-
 void api_write_attributes(struct api *a, const struct kv_pair *pairs, size_t n);
-int api_check_attributes(struct api *a);
-struct api_attributes {
-    struct kv_pair *pairs; /* "+name" and "-name" */
-    struct str *before;
-    size_t count;
-};
-/* Lists what the request changes of the attributes `now`. again: one that is set even to the same value, or NULL. */
-int api_attribute_changes(struct api *a, const struct kv_pair *now, size_t n, const char *again,
-                          struct api_attributes *out, struct err *err);
-void api_attributes_changed(struct api *a, struct str where, const struct api_attributes *c, const struct err *failed);
 
 struct str api_text(struct api *a, int64_t n); /* formats a number for api_change */
 

@@ -38,6 +38,13 @@ void api_concerned(struct api *a, const struct str *groups, size_t n)
     jw_ki64(&a->out, "clients", clients);
 }
 
+void api_write_attributes(struct api *a, const struct kv_pair *pairs, size_t n)
+{
+    jw_kobject(&a->out, "attributes");
+    body_write_pairs(&a->out, pairs, n);
+    jw_end_object(&a->out);
+}
+
 struct str api_text(struct api *a, int64_t n)
 {
     return str_from(arena_printf(&a->client->arena, "%lld", (long long)n));

@@ -1,104 +1,85 @@
-/* Creates, deletes and resets consumer groups. */
-#include "base/log.h"
-#include "client/admin/group.h"
+/* Creates, changes, deletes and resets consumer groups. */
 #include "client/admin/offset.h"
-#include "client/admin/topic.h"
 #include "client/message/pull.h"
-#include "serve/console/api/api.h"
+#include "model/lane.h"
+#include "serve/console/api/api_plan.h"
 
 #include <errno.h>
 
 enum { RETRIES = 16, RETRIES_MAX = 1000 };
 
-/* *out is NULL if the broker lacks the group. Requests all groups, because a Java broker creates a group that is requested
- * by name. */
-static int find_group(struct api *a, const char *address, struct str name, const struct group_config **out,
-                      struct err *err)
-{
-    struct group_config_wrapper all;
-    *out = NULL;
-    if (rmq_group_configs(a->client, address, &all, err))
-        return -1;
-    for (size_t i = 0; i < all.group_count; i++)
-        if (str_eq(all.groups[i].name, name))
-            *out = &all.groups[i];
-    return 0;
-}
-
-/* Keeps the masters that lack the group. The others may have it from an earlier call that has missed these. */
-static int keep_lacking(struct api *a, const struct group_config *g, struct rmq_brokers *masters, struct rmq_tally *t)
-{
-    size_t lacking = 0;
-    bool differs = false;
-    for (const struct rmq_broker *b = masters->items; b < masters->items + masters->count; b++) {
-        const struct group_config *there;
-        int rc = find_group(a, b->address, g->name, &there, &t->why);
-        if (rc || there)
-            rmq_tally(a->client, t, b, rc);
-        else
-            masters->items[lacking++] = *b;
-        differs |=
-            there && (there->retry_max_times != g->retry_max_times || there->consume_orderly != g->consume_orderly);
-    }
-    masters->count = lacking;
-    if (differs || (lacking == 0 && t->done))
-        return err_set(&a->err, EALREADY, "group %.*s exists already", STR_ARG(g->name));
-    return 0;
-}
-
+/* Masters may have the group from an earlier call that has missed the others. */
 int api_create_group(struct api *a)
 {
-    struct str name = api_given(a, "name");
+    const char *name = api_given_name(a);
     int64_t retries = json_i64(a->given, "retries", RETRIES);
-    struct rmq_brokers masters;
-    struct rmq_tally t = {0};
-    if (str_is_null(name) || rmq_masters(a->client, NULL, &masters, &a->err))
+    struct kv_pair pairs[] = {
+        {STR_LIT(SET_RETRIES), api_text(a, retries)},
+        {STR_LIT(SET_ORDERLY), str_from(json_bool(a->given, "ordered", false) ? "true" : "false")}};
+    const struct kv_table wanted = {pairs, 2};
+    struct planner r;
+    struct plan p;
+    if (name == NULL || api_planner(a, STR_NULL, &r))
         return -1;
+    r.only_warns = true;
     if (retries < 0 || retries > RETRIES_MAX)
         return err_set(&a->err, EINVAL, "\"retries\" must be 0 to %d", RETRIES_MAX);
-    struct group_config g = GROUP_CONFIG_DEFAULT(name);
-    g.retry_max_times = (int32_t)retries;
-    g.consume_orderly = json_bool(a->given, "ordered", false);
-    if (keep_lacking(a, &g, &masters, &t))
+    if (plan_read(&p, &r, PLAN_GROUP, name, &a->err))
         return -1;
-    for (const struct rmq_broker *b = masters.items; b < masters.items + masters.count; b++)
-        rmq_tally(a->client, &t, b, rmq_update_group(a->client, b->address, &g, &t.why));
-    jw_members(&a->out, JW("name", name), JW("brokers", t.done));
-    return rmq_tally_end(&t, &a->err);
+    if (p.holders == r.masters.count || plan_differs(&p, &wanted, pairs[0].key) ||
+        plan_differs(&p, &wanted, pairs[1].key))
+        return err_set(&a->err, EALREADY, "group %s exists already", name);
+    jw_members(&a->out, JW("name", name));
+    return plan_change(&p, &wanted, REACH_LACKING, &a->err) ? -1 : api_run_to_end(a, &p);
 }
 
-/* ---- deleting groups ---- */
+/* Changes a group on all masters. Only a lane may be new. */
+int api_change_group(struct api *a)
+{
+    const char *name = api_given_name(a);
+    const struct json *policy = json_get(a->given, "retryPolicy");
+    struct kv_table wanted = {0};
+    struct planner r;
+    struct plan p;
+    if (name == NULL || api_want_attributes(a, &wanted) || api_want_bool(a, "paused", SET_PAUSED, &wanted) ||
+        api_planner(a, STR_NULL, &r))
+        return -1;
+    r.finds_by_name = true;
+    if (plan_read(&p, &r, PLAN_GROUP, name, &a->err))
+        return -1;
+    bool is_lane = SETTING(&wanted, LANE_OF).len;
+    if (p.holders == 0 && !is_lane)
+        return err_set(&a->err, ENOENT, "there is no group %s", name);
+    if (policy && policy->kind != JSON_OBJECT)
+        return err_set(&a->err, EINVAL, "\"retryPolicy\" must be an object, as groupRetryPolicy of RocketMQ");
+    if (policy)
+        settings_put(&a->client->arena, &wanted, STR_LIT(SET_POLICY), policy->text);
+    if (plan_change(&p, &wanted, REACH_ALL, &a->err) || api_run_each(a, &p))
+        return -1;
+    api_write_changes(a, &p);
+    if (is_lane && plan_any_has(&p, LANE_OF, ""))
+        jw_kbool(&a->out, "becomesLane", true);
+    api_concerned(a, &(struct str){name, strlen(name)}, 1);
+    return 0;
+}
 
 /* Deletes the group with its offsets, retry topic and dead letters. */
-static int delete_all(struct api *a, struct str group, const struct rmq_brokers *masters)
-{
-    struct rmq_tally t = {0};
-    for (const struct rmq_broker *b = masters->items; b < masters->items + masters->count; b++)
-        rmq_tally(a->client, &t, b, rmq_delete_group(a->client, b->address, group, true, &t.why));
-    struct err kept = {0};
-    int rc = rmq_tally_end(&t, &a->err) ? -1 : rmq_delete_group_topics(a->client, NULL, group, &kept, &a->err);
-    if (kept.text[0])
-        LOG(LOG_WARN, "console", "the retry topic of group %.*s stays, as it may have messages of another group: %s",
-            STR_ARG(group), kept.text);
-    return rc;
-}
-
 int api_delete_group(struct api *a)
 {
-    struct str group = api_given(a, "name");
-    struct rmq_brokers masters;
+    const struct str group = str_from(api_given_name(a));
     struct rmq_progress p;
-    const struct group_config *there = NULL;
-    int rc = 0;
-    if (str_is_null(group) || rmq_masters(a->client, NULL, &masters, &a->err))
+    struct planner r;
+    struct plan plan;
+    if (str_is_null(group) || api_planner(a, STR_NULL, &r) || plan_read(&plan, &r, PLAN_GROUP, group.ptr, &a->err))
         return -1;
-    for (size_t i = 0; there == NULL && i < masters.count; i++)
-        rc |= find_group(a, masters.items[i].address, group, &there, rc ? IGNORED : &a->err);
-    if (there == NULL)
-        return rc ? -1 : err_set(&a->err, ENOENT, "there is no group %.*s", STR_ARG(group));
+    if (plan.holders == 0)
+        return err_set(&a->err, ENOENT, "there is no group %s", group.ptr);
+    plan.with_offsets = true;
+    if (plan_deletion(&plan, &a->err))
+        return -1;
     api_changes_begin(a);
-    for (size_t i = 0; i < masters.count; i++)
-        api_change(a, masters.items[i].name, "group", group, STR_NULL, NULL);
+    for (size_t i = 0; i < r.masters.count; i++)
+        api_change(a, r.masters.items[i].name, "group", group, STR_NULL, NULL);
     if (rmq_group_progress(a->client, group, STR_NULL, &p, IGNORED) == 0)
         for (size_t i = 0; i < p.count; i++) {
             const struct rmq_queue_progress *q = &p.queues[i];
@@ -108,7 +89,9 @@ int api_delete_group(struct api *a)
         }
     api_changes_end(a);
     api_concerned(a, &group, 1);
-    return delete_all(a, group, &masters);
+    int rc = plans_run(&plan, 1, &a->err);
+    api_write_warnings(a, &plan);
+    return rc;
 }
 
 /* ---- resetting offsets ---- */

@@ -4,7 +4,7 @@
  * of a user reports the result of each.
  */
 #include "client/admin/access.h"
-#include "serve/console/api/api.h"
+#include "serve/console/api/api_plan.h"
 
 #include <errno.h>
 
@@ -143,45 +143,51 @@ int api_create_user(struct api *a)
     return str_is_null(u.username) || str_is_null(u.password) ? -1 : on_masters(a, create, &u);
 }
 
-static int change(struct api *a, const char *address, const void *user)
+static int read_user(struct api *a, struct planner *r, struct plan *p)
 {
-    return rmq_update_user(a->client, address, user, &a->err);
+    const char *name = api_given_name(a);
+    if (name == NULL || api_planner(a, STR_NULL, r) || plan_read(p, r, PLAN_USER, name, &a->err))
+        return -1;
+    return p->holders ? 0 : err_set(&a->err, RESP_NO_PERMISSION, "there is no user %s", name);
+}
+
+static int change(struct api *a, const char *key, struct str value)
+{
+    struct kv_pair wanted = {str_from(key), value};
+    struct planner r;
+    struct plan p;
+    if (str_is_null(value) || read_user(a, &r, &p) ||
+        plan_change(&p, &(struct kv_table){&wanted, 1}, REACH_HOLDERS, &a->err))
+        return -1;
+    return api_run_to_end(a, &p);
 }
 
 int api_change_user(struct api *a)
 {
-    const struct user_info u = {api_given(a, "name"), api_given(a, "secret"), STR_NULL, STR_NULL};
-    return str_is_null(u.username) || str_is_null(u.password) ? -1 : on_masters(a, change, &u);
-}
-
-static int set_status(struct api *a, struct str status)
-{
-    const struct user_info u = {api_given(a, "name"), STR_NULL, STR_NULL, status};
-    return str_is_null(u.username) ? -1 : on_masters(a, change, &u);
+    return change(a, SET_SECRET, api_given(a, "secret"));
 }
 
 int api_lock_user(struct api *a)
 {
-    return set_status(a, STR_LIT("disable"));
+    return change(a, SET_PAUSED, STR_LIT("true"));
 }
 
 int api_unlock_user(struct api *a)
 {
-    return set_status(a, STR_LIT("enable"));
+    return change(a, SET_PAUSED, STR_LIT("false"));
 }
 
 int api_delete_user(struct api *a)
 {
-    struct str name = api_given(a, "name");
-    struct rmq_brokers masters;
-    if (str_is_null(name) || rmq_masters(a->client, NULL, &masters, &a->err))
+    const char *name = api_given_name(a);
+    struct planner r;
+    struct plan p;
+    if (name == NULL || api_planner(a, STR_NULL, &r) || plan_read(&p, &r, PLAN_USER, name, &a->err) ||
+        plan_deletion(&p, &a->err) || api_run_each(a, &p))
         return -1;
     api_changes_begin(a);
-    for (size_t i = 0; i < masters.count; i++) {
-        struct err err;
-        int failed = rmq_delete_user(a->client, masters.items[i].address, name, &err);
-        api_change(a, masters.items[i].name, "user", name, STR_NULL, failed ? &err : NULL);
-    }
+    PLAN_EACH(m, &p)
+        api_change(a, m->broker.name, "user", str_from(name), STR_NULL, m->failure);
     api_changes_end(a);
     return 0;
 }

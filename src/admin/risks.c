@@ -1,0 +1,66 @@
+/* Warns of what a command of mqadmin can lose, as the planner sees it. The command then does as Java's tool would. */
+#include "admin/risks.h"
+
+#include "admin/print/safe_text.h"
+#include "base/need.h"
+#include "model/attribute_times.h"
+#include "wire/remoting/signature.h"
+
+struct planner risks_planner(struct admin *a, const struct rmq_brokers *brokers)
+{
+    return (struct planner){&a->client,
+                            admin_option(a, "clusterName"),
+                            *brokers,
+                            .only_warns = true,
+                            .is_literal = true,
+                            .resends = true,
+                            .caller = rem_own_signer() ? rem_own_signer()->access_key : STR_NULL};
+}
+
+void risks_want_attributes(struct admin *a, struct str changes, struct kv_table *wanted)
+{
+    struct arena *arena = &a->client.arena;
+    for (struct str value, key; str_item(&changes, ',', &value);)
+        if (str_split(&value, '=', &key) && key.len > 1 && key.ptr[1] != '-')
+            settings_put(arena, wanted, str_skip(key, 1), attribute_time_plain(arena, key, value));
+}
+
+void risks_warn(struct planner *r, enum plan_kind kind, struct str name, const struct kv_table *wanted,
+                struct plan *out)
+{
+    if (plan_read(out, r, kind, need(arena_strz(&r->client->arena, name)), IGNORED) || out->holders == 0 ||
+        (wanted ? plan_change(out, wanted, REACH_HOLDERS, IGNORED) : plan_deletion(out, IGNORED)))
+        out->action = PLAN_NOTHING;
+    for (const struct plan_warning *w = out->warnings; w; w = w->next)
+        if (w->risk != RISK_NONE)
+            safe_print(stderr, "crocket: warning: %s\n", w->text);
+}
+
+void risks_of_options(struct admin *a, const struct rmq_brokers *brokers, enum plan_kind kind)
+{
+    static const char *const names[PLAN_KINDS] = {"topic", "groupName", "username"};
+    static const struct {
+        const char *option, *key;
+        const char *when, *then; /* for a value that is another as a setting; NULL: it is the same */
+    } options[] = {{"readQueueNums", SET_READ_QUEUES},
+                   {"writeQueueNums", SET_QUEUES},
+                   {"perm", SET_PERM},
+                   {"order", SET_ORDER, "true", "true"},
+                   {"order", SET_ORDER, "false", "false"},
+                   {"consumeMessageOrderly", SET_ORDERLY, "false", "false"},
+                   {"userStatus", SET_PAUSED, "disable", "true"},
+                   {"userType", SET_USER_TYPE, "Normal", "Normal"}};
+    struct planner r = risks_planner(a, brokers);
+    struct kv_table wanted = {0};
+    struct plan p;
+    for (size_t i = 0; i < sizeof options / sizeof options[0]; i++) {
+        const struct str value = admin_text(a, options[i].option);
+        if (value.len && (options[i].when == NULL || str_ieq(value, str_from(options[i].when))))
+            settings_put(&a->client.arena, &wanted, str_from(options[i].key),
+                         options[i].when ? str_from(options[i].then) : value);
+    }
+    risks_want_attributes(a, admin_text(a, "attributes"), &wanted);
+    bool deletes = str_starts(str_from(a->command->name), STR_LIT("delete"));
+    if (deletes || wanted.pair_count)
+        risks_warn(&r, kind, admin_text(a, names[kind]), deletes ? NULL : &wanted, &p);
+}

@@ -1,0 +1,23 @@
+/* For calls that change a topic, group or user. Functions that fail set a->err. */
+#ifndef CROCKET_SERVE_CONSOLE_API_API_PLAN_H
+#define CROCKET_SERVE_CONSOLE_API_API_PLAN_H
+
+#include "client/admin/plan/plan.h"
+#include "serve/console/api/api.h"
+
+/* For the brokers of a topic, or for all masters if it is null. */
+int api_planner(struct api *a, struct str topic, struct planner *out);
+const char *api_given_name(struct api *a); /* NULL: the request lacks it */
+
+/* Both add to `wanted` what the request has. In "attributes", "" removes one. */
+int api_want_bool(struct api *a, const char *member, const char *key, struct kv_table *wanted);
+int api_want_attributes(struct api *a, struct kv_table *wanted);
+
+/* Runs a plan that must succeed on all masters, and writes "brokers" and "warnings". */
+int api_run_to_end(struct api *a, struct plan *p);
+/* Runs a plan whose failures at masters are part of the response, and writes "warnings". */
+int api_run_each(struct api *a, struct plan *p);
+void api_write_changes(struct api *a, const struct plan *p);
+void api_write_warnings(struct api *a, const struct plan *p);
+
+#endif
