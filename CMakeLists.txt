@@ -106,7 +106,7 @@ crocket_module(broker crocket_net crocket_model crocket_store crocket_tier crock
 set_source_files_properties(src/broker/admin/runtime_info.c src/serve/remoting/namesrv/admin.c PROPERTIES COMPILE_DEFINITIONS CROCKET_VERSION="${PROJECT_VERSION}")
 crocket_module(serve crocket_client crocket_broker crocket_namesrv crocket_controller)
 crocket_module(mirror crocket_client)
-crocket_module(admin crocket_client)
+crocket_module(admin crocket_client system::yaml)
 
 # The manual, for "crocket help" and the console.
 file(GLOB MANUAL_PAGES CONFIGURE_DEPENDS docs/[a-z]*.md)

@@ -49,6 +49,8 @@ static const struct subcommand subcommands[] = {
     {"reset", admin_plain_main, "let a consumer group read messages again, or skip them", .is_client = true},
     {"purge", admin_plain_main, "discard the messages of a topic", .is_client = true},
     {"restore", admin_plain_main, "bring a deleted topic back from the trash", .is_client = true},
+    {"export", admin_export_main, "print topics, groups and users as YAML, to keep them in git", .is_client = true},
+    {"apply", admin_apply_main, "make topics, groups and users as such a file describes them", .is_client = true},
     {"top", cmd_top, "show brokers and the busiest topics and groups, live", .is_client = true},
     {"history", cmd_history, "show what happened in a cluster: messages, lag and events over time", .is_client = true},
     {"bench", cmd_bench, "measure throughput and latency", .is_client = true, .asks_at_once = true},
@@ -137,7 +139,7 @@ static int run_subcommand(int argc, char **argv)
     if (s->is_client && !helps && context_enter(s, &argc, argv, &err))
         return cmd_fail(&err);
     int rc = s->run(argc, argv);
-    if (s->is_client && helps && !is_admin)
+    if (s->is_client && helps && !is_admin && s->run != admin_apply_main && s->run != admin_export_main)
         print_client_options();
     return rc;
 }

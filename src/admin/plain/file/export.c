@@ -1,0 +1,100 @@
+/* crocket export: prints topics, groups and users as the file with which "crocket apply" changes nothing. */
+#include "admin/admin.h"
+#include "admin/plain/file/settings_file.h"
+#include "admin/plain/plain.h"
+
+#include <errno.h>
+
+static void write_json(struct jw *w, enum plan_kind kind, struct str name, const struct kv_table *words)
+{
+    bool has_raw = false;
+    jw_key(w, name);
+    jw_begin_object(w);
+    SETTINGS_EACH(x, words) {
+        bool is_raw = *x->key.ptr == WORD_RAW;
+        if (is_raw && !has_raw)
+            jw_kobject(w, vocabularies[kind]->raw_name);
+        has_raw |= is_raw;
+        jw_key(w, str_skip(x->key, is_raw));
+        jw_str(w, x->value);
+    }
+    if (has_raw)
+        jw_end_object(w);
+    jw_end_object(w);
+}
+
+static int export_kind(struct admin *a, struct planner *r, enum plan_kind kind, struct buf *text, struct err *err)
+{
+    const char *section = vocabularies[kind]->plural;
+    struct str *names;
+    struct err why;
+    size_t n;
+    if (planner_list(r, kind, &names, &n, &why))
+        return err_set(err, why.code, "cannot list the %s: %s%s", section, why.text,
+                       kind == PLAN_USER ? ". Without them: crocket export topics groups" : "");
+    if (n == 0 && kind == PLAN_USER && a->args.plain_count == 0)
+        return 0;
+    buf_printf(text, "%s%s:%s\n", text->len ? "\n" : "", section, n ? "" : " {}");
+    if (n && kind == PLAN_USER)
+        buf_add_lit(text, "  # Secrets are not exported. To create a user, add " WORD_SECRET_ENV " or " WORD_SECRET_FILE
+                          ".\n");
+    if (a->out.json)
+        jw_kobject(&a->out.w, section);
+    for (size_t i = 0; i < n; i++) {
+        struct plan p;
+        if (plan_read(&p, r, kind, need(arena_strz(&a->client.arena, names[i])), err))
+            return -1;
+        const struct kv_table words = words_of_plan(&p);
+        if (a->out.json)
+            write_json(&a->out.w, kind, names[i], &words);
+        else
+            settings_file_write(text, kind, names[i], &words);
+    }
+    if (a->out.json)
+        jw_end_object(&a->out.w);
+    return 0;
+}
+
+/* A file that lacks something would delete it with --prune. */
+static int check_whole(struct admin *a, const struct planner *r, struct err *err)
+{
+    struct rmq_change look = {RMQ_MASTERS, str_from(r->cluster)};
+    rmq_find_missing(&a->client, &look, NULL);
+    int rc = look.missed.len ? err_set(err, EHOSTDOWN, "the file would be incomplete: %.*s. Repeat this later",
+                                       STR_ARG(buf_str(&look.missed)))
+                             : 0;
+    rmq_change_free(&look);
+    return rc;
+}
+
+static int export(struct admin *a, struct err *err)
+{
+    bool is_named[PLAN_KINDS] = {false};
+    struct planner r;
+    struct buf text = {0};
+    for (size_t i = 0; i < a->args.plain_count; i++) {
+        int kind = 0;
+        while (kind < PLAN_KINDS && strcmp(a->args.plain[i], vocabularies[kind]->plural) != 0)
+            kind++;
+        if (kind == PLAN_KINDS)
+            return err_set(err, ARGS_WRONG, "cannot export \"%s\": name topics, groups or users. For a file: > FILE",
+                           a->args.plain[i]);
+        is_named[kind] = true;
+    }
+    int rc = plain_planner(a, &r, err) || check_whole(a, &r, err) ? -1 : 0;
+    for (int kind = 0; rc == 0 && kind < PLAN_KINDS; kind++)
+        if (is_named[kind] || a->args.plain_count == 0)
+            rc = export_kind(a, &r, (enum plan_kind)kind, &text, err);
+    if (rc == 0)
+        output_lines(&a->out, need_text(&text));
+    buf_free(&text);
+    return rc;
+}
+
+int admin_export_main(int argc, char **argv)
+{
+    static const struct arg_option options[] = {{OPT_PLAIN_CLUSTER}};
+    static const struct admin_command command = {"export", "print topics, groups and users as YAML for crocket apply",
+                                                 OPTIONS(options), export, .operand = "[topics] [groups] [users]"};
+    return admin_run_line(&command, argc, argv);
+}
