@@ -61,6 +61,7 @@ class Consumer(Client):
         # Held until close(). Waiting for the Event would hold its lock, which close() in a signal handler needs.
         self._until_end = threading.Lock()
         self._until_end.acquire()
+        self._fetches = Fetches()  # with autoCommit
         if settings.get("pollRetryTopic") is None:
             settings["pollRetryTopic"] = True
         super().__init__(**settings)
@@ -70,8 +71,8 @@ class Consumer(Client):
         self._is_explicit = is_true("explicitAck", settings.get("explicitAck"), default=False)
         self._auto_commits = is_true("autoCommit", settings.get("autoCommit"), default=True) and not self._is_explicit
         self._is_orderly = is_true("orderly", settings.get("orderly"), default=False)
+        self._fetches.is_orderly = self._is_orderly
         self._consume_timeout_s = 60 * int(settings.get("consumeTimeout") or CONSUME_TIMEOUT_MINUTES)
-        self._fetches = Fetches()  # with autoCommit
         self._source = Source(self._consumer)  # without it; each commit that acknowledges begins another
         self._last_offsets: dict[Queue | None, int] = {}  # of ordered messages that only commit() acknowledges
         for topic in topics:
@@ -79,17 +80,19 @@ class Consumer(Client):
 
     def _renew_locks(self) -> None:
         super()._renew_locks()
+        self._fetches.disown()
         inherited, self._ended = self._ended, threading.Event()
         if inherited.is_set():
             self._ended.set()
 
     def close(self) -> None:
-        """Wait for handlers that run, save the offsets, then end."""
+        """Wait for handlers that run, save the offsets, then end. This acknowledges no fetched message."""
         if self._began and not self._ended.is_set() and time.monotonic() - self._began < SOON_S:
             with suppress(Error):
                 if not self.assignment():
                     log.warning("a consumer was closed before its handler got anything: call wait() after consume()")
         if not self._ended.is_set():  # a forked child does not renew the locks of a closed consumer
+            self._fetches.before_close()
             self._ended.set()
         with suppress(RuntimeError):  # it was closed before
             self._until_end.release()

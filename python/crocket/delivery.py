@@ -25,6 +25,26 @@ if TYPE_CHECKING:
 LEFT_S = 1  # how long a message that another thread or task has left behind waits for ack() or commit()
 REASON_CHARACTERS = 1000  # more than brokers keep
 
+_OR_EXPLICIT = "or use explicitAck=True and ack()"
+_LEFT = (
+    "a message comes again, because its loop, thread or task has ended without acknowledging it. "
+    "If it was handled, call ack(message) before `break` or `return`, or commit() once all that was fetched is "
+    f"handled, {_OR_EXPLICIT}"
+)
+_HALF_READ = (
+    "messages come again, because a loop did not read the list from poll() to its end, as after `break`, zip() or "
+    f"any(). If all were handled, call commit() before the next poll(), {_OR_EXPLICIT}"
+)
+_WAITING = (
+    "an ordered queue waits for another thread or task, because only the one that has polled a message acknowledges "
+    "it by its next poll(). If a single loop polls through a pool, as with asyncio.to_thread, call commit() after "
+    f"handling each list, {_OR_EXPLICIT}"
+)
+_CLOSED = (
+    "fetched messages come again, because close() and the end of `with` do not acknowledge them. "
+    f"If all were handled, call commit() first, {_OR_EXPLICIT}"
+)
+
 
 class Result(NamedTuple):
     """What has become of a message."""
@@ -156,9 +176,14 @@ class Polled(list[Message]):
     reached: int | None = None
     is_read = False
 
+    def __init__(self, messages: list[Message]) -> None:
+        super().__init__(messages)
+        self._poller, self._poll_due = threading.get_ident(), time.monotonic() + LEFT_S
+
     def __iter__(self) -> Iterator[Message]:
         for self.reached, message in enumerate(super().__iter__()):
             yield message
+        self._poll_due = time.monotonic() + LEFT_S if threading.get_ident() == self._poller else 0
         self.is_read = True
 
     def __reduce__(self) -> tuple[Any, ...]:
@@ -167,6 +192,10 @@ class Polled(list[Message]):
     def rest(self) -> list[Message]:
         """Return the message that an unfinished loop has, and those behind it."""
         return [] if self.is_read or self.reached is None else self[self.reached :]
+
+    def seems_forgotten(self) -> bool:
+        """Tell whether another thread has read it, or no loop has been at it for a while."""
+        return time.monotonic() > self._poll_due and not self.rest()
 
 
 class Fetch(Source):
@@ -212,6 +241,11 @@ class Fetch(Source):
         return bool(unsettled)
 
 
+def _any_unsettled(messages: list[Any]) -> bool:
+    deliveries = (getattr(message, "_native", None) for message in messages)  # the application may change its list
+    return any(isinstance(delivery, Delivery) and not delivery.result for delivery in deliveries)
+
+
 def _has_ended(owner: Any) -> bool:
     return not owner.is_alive() if isinstance(owner, threading.Thread) else owner is None or bool(owner.done())
 
@@ -231,11 +265,12 @@ def _failure_of(owner: Any) -> Result | None:
 class Fetches:
     """The fetches of a consumer whose messages may still need a result."""
 
-    __slots__ = ("_has_warned", "_open")
+    __slots__ = ("_open", "_warned", "is_orderly")
 
     def __init__(self) -> None:
         self._open: set[Fetch] = set()
-        self._has_warned = False
+        self._warned: set[str] = set()
+        self.is_orderly = False
 
     def add(self, fetch: Fetch) -> None:
         """Remember one."""
@@ -248,7 +283,10 @@ class Fetches:
         for fetch in self._open.copy():
             polled = fetch.polled
             if fetch.owner is caller and polled is not None:
-                self._end(fetch, ACKNOWLEDGED, polled.rest())
+                rest = polled.rest()
+                if rest and _any_unsettled(rest):
+                    self._warn(_HALF_READ)
+                self._end(fetch, ACKNOWLEDGED, rest)
             elif (fetch.owner is caller and fetch.is_left) or time.monotonic() > fetch.deadline:
                 self._end(fetch, (_has_ended(fetch.owner) and _failure_of(fetch.owner)) or ABANDONED)
             elif _has_ended(fetch.owner):
@@ -257,6 +295,17 @@ class Fetches:
                     self._end(fetch, failure)
                 elif polled is not None:  # another thread may continue a loop over the consumer, but not a poll
                     fetch.leave()
+            elif self.is_orderly and polled and polled.seems_forgotten() and _any_unsettled(fetch.messages):
+                self._warn(_WAITING)
+
+    def before_close(self) -> None:
+        """Warn of messages that the application has got. It knows nothing of those that were only fetched ahead."""
+        if any(_any_unsettled(fetch.messages) for fetch in self._open.copy()):
+            self._warn(_CLOSED)
+
+    def disown(self) -> None:
+        """Note in a forked child that the parent acknowledges the messages."""
+        self._warned.add(_CLOSED)
 
     def is_alone(self, caller: object, previous: Fetch) -> bool:
         """Tell whether before_fetch would only acknowledge the message of this loop. Its fetch can then advance."""
@@ -285,12 +334,13 @@ class Fetches:
 
     def _end(self, fetch: Fetch, result: Result, rest: list[Message] | None = None) -> None:
         self._open.discard(fetch)
-        if fetch.end(result, rest) and (result is ABANDONED or rest) and not self._has_warned:
-            self._has_warned = True
-            log.warning(
-                "a message comes again, because its loop, thread or task has ended without acknowledging it. "
-                "If it was handled, call ack(message) before `break` or `return`"
-            )
+        if fetch.end(result, rest) and result is ABANDONED:
+            self._warn(_LEFT)
+
+    def _warn(self, text: str) -> None:
+        if text not in self._warned:
+            self._warned.add(text)
+            log.warning(text)
 
 
 if fast:

@@ -458,6 +458,60 @@ def test_commit_leaves_out_the_list_of_a_cancelled_task(topic):
     assert saved(topic) == 0
 
 
+# ---- warnings ----
+
+
+def warnings(caplog):
+    """Returns the first words of those that name both remedies."""
+    return [" ".join(text.split()[:3]) for text in caplog.messages if "commit()" in text and "explicitAck" in text]
+
+
+@pytest.mark.parametrize("is_async", [False, True])
+@pytest.mark.parametrize("end", ["nothing", "commit", "ack", "poll"])
+def test_close_warns_only_of_what_the_program_has_got(topic, caplog, end, is_async):
+    async def done(result):
+        return await result if is_async else result
+
+    async def main():
+        consumer = (aio.Consumer if is_async else Consumer)("g", "t")
+        for message in await done(consumer.poll(1, PATIENCE_S)):  # the library has fetched the others ahead
+            if end == "ack":
+                consumer.ack(message)
+        if end in ("commit", "poll"):
+            await done(consumer.commit() if end == "commit" else consumer.poll(0, 0))
+        await done(consumer.close())
+        await done(consumer.close())
+
+    run(main())
+    assert warnings(caplog) == ["fetched messages come"] * (end == "nothing")
+    assert saved(topic) == (end != "nothing")
+
+
+def test_a_half_read_list_is_warned_of_once(topic, caplog):
+    with Consumer("g", "t") as consumer:
+        for _ in range(2):
+            list(zip([1], consumer.poll(1, PATIENCE_S)))
+        consumer.poll(0, 0)
+    assert warnings(caplog) == ["messages come again,"]
+
+
+@pytest.mark.parametrize("reader", ["its poller", "another thread"])
+def test_a_queue_that_waits_for_another_thread_is_warned_of_once(topic, caplog, reader):
+    with Consumer("g", "t", orderly=True) as consumer, ThreadPoolExecutor(1) as other:
+        batch = other.submit(consumer.poll, 1, PATIENCE_S).result()
+        loop = iter(batch)
+        other.submit(next, loop).result()
+        assert consumer.poll(timeout=2.1) == [] and not warnings(caplog)  # slow work is no mistake
+        if reader == "its poller":
+            other.submit(list, loop).result()
+            consumer.poll(timeout=2.1)
+        else:
+            list(loop)
+        assert consumer.poll(timeout=0) == consumer.poll(timeout=0) == []
+        consumer.commit()
+    assert warnings(caplog) == ["an ordered queue"]
+
+
 # ---- explicitAck ----
 
 
