@@ -330,6 +330,7 @@ struct subscribing {
 static void add_subscribed(struct core *c, void *arg)
 {
     struct subscribing *a = arg;
+    subscription_warn(a->s, find_topic(a->k, a->s->data.topic));
     a->ok = add_topic(a->k, a->s);
 }
 

@@ -1,6 +1,7 @@
 #include "sdk/consumer/subscription.h"
 
 #include "base/javahash.h"
+#include "base/log.h"
 #include "message/message.h"
 #include "os/clock.h"
 #include "sdk/consumer/consumer.h"
@@ -51,6 +52,38 @@ struct consumer_subscription *subscription_new(struct str topic, const char *exp
     fail(err, CROCKET_INVALID, FOR_GOOD, "a subscription needs a topic and %s",
          sql ? "a condition, such as: price > 100" : "tags, such as: a || b, or * for all messages");
     return NULL;
+}
+
+static bool is_all(const struct subscription_data *d)
+{
+    return str_eqz(d->expression, "*");
+}
+
+static bool covers(const struct subscription_data *d, const struct subscription_data *old)
+{
+    for (size_t i = 0; i < old->tag_count; i++)
+        if (!str_among(d->tags, d->tag_count, old->tags[i]))
+            return false;
+    return old->tag_count || str_eq(d->expression, old->expression);
+}
+
+void subscription_warn(const struct consumer_subscription *s, const struct consumer_subscription *old)
+{
+    const struct subscription_data *d = &s->data;
+    if (old && str_eq(d->expression, old->data.expression))
+        return;
+    for (const struct str *tag = d->tags; tag < d->tags + d->tag_count; tag++)
+        if (memchr(tag->ptr, ',', tag->len) || memchr(tag->ptr, '|', tag->len) || memchr(tag->ptr, '*', tag->len))
+            LOG(LOG_WARN, "client",
+                "\"%.*s\" is one tag, not a list or a pattern, and the group skips other messages of topic %.*s for "
+                "good. Write \"a || b\", or \"*\" alone for all",
+                STR_ARG(*tag), STR_ARG(d->topic));
+    /* Choosing among all messages is the usual use of a second call. */
+    if (old && !is_all(&old->data) && !is_all(d) && !covers(d, &old->data))
+        LOG(LOG_WARN, "client",
+            "the subscription \"%.*s\" to topic %.*s replaces \"%.*s\", and the group skips what it does not match. "
+            "To get both, subscribe once: tags as \"a || b\", conditions with OR",
+            STR_ARG(d->expression), STR_ARG(d->topic), STR_ARG(old->data.expression));
 }
 
 void subscription_free(struct consumer_subscription *s)

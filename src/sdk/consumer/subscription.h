@@ -31,6 +31,8 @@ struct consumer_subscription {
 /* Creates a subscription. expression: "*", "a || b" or, with sql, a condition. NULL with err. */
 struct consumer_subscription *subscription_new(struct str topic, const char *expression, bool sql,
                                                const crocket_error **err);
+/* Warns if s probably skips messages by mistake. old: the subscription that it replaces, or NULL. */
+void subscription_warn(const struct consumer_subscription *s, const struct consumer_subscription *old);
 void subscription_free(struct consumer_subscription *s);
 /* Returns whether a message with these properties matches the subscription. For tags, brokers compare only hash codes,
  * so the client has to check again. */
