@@ -294,7 +294,7 @@ CROCKET_API crocket_consumer *crocket_consumer_new(crocket_client *client, const
 CROCKET_API void crocket_consumer_free(crocket_consumer *consumer);
 
 /* Subscribes to messages of a topic. tags: "*" for all messages, or "a || b". May be called again to change the tags,
- * also while consuming. */
+ * also while consuming: that replaces them, with a warning if the group now skips one of them. */
 CROCKET_API bool crocket_subscribe(crocket_consumer *consumer, const char *topic, const char *tags,
                                    const crocket_error **err);
 /* Subscribes to the messages for which a condition in SQL92 is true: "price > 100 AND region = 'eu'". */
@@ -377,7 +377,10 @@ CROCKET_API void crocket_resume(crocket_consumer *consumer, const crocket_queue 
 
 /* ---- topics and groups ---- */
 
-/* Creates or changes a topic on all brokers. attributes: a list such as "+message.type=FIFO", or NULL. */
+/* Creates a topic on all brokers; safe to call at each start. One that exists keeps all that is not named here, and once
+ * it has had messages, its brokers. queues: on each broker; 0 names no number (since 0.4.0), and a new topic gets 8.
+ * Where the number would hide a queue or move an ordered topic's keys, this leaves it, logs a warning and succeeds.
+ * attributes: a list such as "+message.type=FIFO", or NULL. */
 CROCKET_API bool crocket_create_topic(crocket_client *client, const char *topic, int queues, const char *attributes,
                                       const crocket_error **err);
 CROCKET_API bool crocket_delete_topic(crocket_client *client, const char *topic, const crocket_error **err);

@@ -81,8 +81,8 @@ class Client:
         """Find the first message stored at that time (ms since 1970) or later; BEGIN and END work too."""
         return await asyncio.to_thread(self._sync.find_offset, queue, time_ms)
 
-    async def create_topic(self, topic: str, queues: int = 8, attributes: str = "") -> None:
-        """Create or change it on all brokers. attributes: "+message.type=FIFO"."""
+    async def create_topic(self, topic: str, queues: int | None = None, attributes: str = "") -> None:
+        """Create it on all brokers. One that exists keeps all that is not named, as in crocket."""
         await asyncio.to_thread(self._sync.create_topic, topic, queues, attributes)
 
     async def delete_topic(self, topic: str) -> None:

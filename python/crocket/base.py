@@ -17,7 +17,7 @@ from numbers import Number
 from typing import TYPE_CHECKING, Any, Callable, Union, overload
 
 from crocket import callbacks, logs
-from crocket.library import WHY_SLOW, Cause, Error, Handle, c_text, expect, lib, real_number, whole_number
+from crocket.library import WHY_SLOW, Cause, Error, Handle, c_text, expect, lib, real_number, version, whole_number
 from crocket.message import Queue, queue_handle, queue_of
 
 if TYPE_CHECKING:
@@ -157,8 +157,14 @@ class Client:
         """Find the first message stored at that time (ms since 1970) or later; BEGIN and END work too."""
         return int(self._client.call(lib.crocket_find_offset, queue_handle(queue), time_ms))
 
-    def create_topic(self, topic: str, queues: int = 8, attributes: str = "") -> None:
-        """Create or change it on all brokers. attributes: "+message.type=FIFO"."""
+    def create_topic(self, topic: str, queues: int | None = None, attributes: str = "") -> None:
+        """Create it on all brokers, by default with 8 queues on each. attributes: "+message.type=FIFO".
+
+        One that exists keeps all that is not named. Where `queues` would hide a queue or move an ordered topic's keys,
+        this leaves their number and warns.
+        """
+        if queues is None:
+            queues = 8 if version().startswith(("0.1.", "0.2.", "0.3.")) else 0  # a system's library may be older
         self._client.call(lib.crocket_create_topic, c_text(topic, "topic"), queues, c_text(attributes) or None)
 
     def delete_topic(self, topic: str) -> None:

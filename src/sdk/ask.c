@@ -113,7 +113,7 @@ static void try_now(struct asking *k)
         k->route.until_ms = k->until_ms;
         route_wait(k->a->core, str_from(k->a->queue->topic), &k->route);
     } else if (k->a->address == NULL) {
-        names_ask(k->a->core, k->q->code, STR_NULL, names_answered, k);
+        names_ask(k->a->core, k->q->code, str_from(k->a->topic), names_answered, k);
     } else if ((s = server_at(k->a->core, str_from(k->a->address)))) {
         ask_server(k, s);
     } else {

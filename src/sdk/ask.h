@@ -7,6 +7,7 @@
 #ifndef CROCKET_SDK_ASK_H
 #define CROCKET_SDK_ASK_H
 
+#include "base/arena.h"
 #include "sdk/core/core.h"
 #include "sdk/core/server.h"
 #include "sdk/error.h"
@@ -16,6 +17,7 @@ struct ask {
     /* Destination of the request: `queue` or `address`; if both are NULL, the name servers. */
     const crocket_queue *queue; /* queue whose master gets the request */
     const char *address;
+    const char *topic; /* for the name servers, as in names_ask */
     int64_t timeout_ms;
     /* Reads a successful answer, on the event loop. Returns false if the answer is not valid. May be NULL. */
     bool (*take)(void *arg, const struct rem_command *answer);
@@ -24,6 +26,21 @@ struct ask {
 
 /* Sends the request q, and waits for a valid answer. Returns false with err if there is none. */
 bool ask_blocking(const struct ask *a, const struct question *q, const crocket_error **err);
+bool ask_take_offset(void *offset, const struct rem_command *answer); /* a `take` for an int64_t */
+
+struct master {
+    struct str name;
+    const char *address;
+};
+
+struct masters {
+    struct arena arena; /* the caller frees it, also after a failure */
+    struct master *items;
+    size_t count;
+};
+
+/* Lists the masters that the name servers know. Returns false with err if there is none. */
+bool ask_masters(struct core *c, int64_t timeout_ms, struct masters *out, const crocket_error **err);
 
 /* ---- queues and offsets, on open connections ---- */
 

@@ -4,7 +4,6 @@
 #include "sdk/core/routes.h"
 
 #include "model/group_config.h"
-#include "model/topic_config.h"
 #include "os/clock.h"
 #include "wire/remoting/headers/headers_admin.h"
 #include "wire/remoting/headers/headers_client.h"
@@ -68,7 +67,7 @@ size_t crocket_queues(crocket_client *client, const char *topic, enum crocket_us
 
 /* ---- offsets ---- */
 
-static bool take_offset(void *offset, const struct rem_command *answer)
+bool ask_take_offset(void *offset, const struct rem_command *answer)
 {
     return str_to_i64(rem_ext(answer, "offset"), offset);
 }
@@ -77,7 +76,7 @@ int64_t ask_offset(struct core *c, int64_t timeout_ms, const crocket_queue *queu
                    const crocket_error **err)
 {
     int64_t offset = -1;
-    const struct ask a = {.core = c, .queue = queue, .timeout_ms = timeout_ms, .take = take_offset, .arg = &offset};
+    const struct ask a = {.core = c, .queue = queue, .timeout_ms = timeout_ms, .take = ask_take_offset, .arg = &offset};
     struct str topic = str_from(queue->topic);
     bool ok = time_ms < 0
                   ? ask_blocking(&a,
@@ -102,12 +101,6 @@ int64_t crocket_find_offset(crocket_client *client, const crocket_queue *queue, 
 
 /* ---- creating and deleting on all brokers ---- */
 
-struct masters {
-    struct arena arena;
-    const char **addresses;
-    size_t count;
-};
-
 static bool take_masters(void *masters, const struct rem_command *answer)
 {
     struct masters *m = masters;
@@ -115,13 +108,20 @@ static bool take_masters(void *masters, const struct rem_command *answer)
     const struct json *json = json_parse(&m->arena, arena_str(&m->arena, answer->body), NULL);
     if (json == NULL || !cluster_info_read(&m->arena, json, &info))
         return false;
-    m->addresses = arena_calloc(&m->arena, (info.broker_count + 1) * sizeof *m->addresses);
-    for (size_t i = 0; m->addresses && i < info.broker_count; i++) {
+    m->items = arena_calloc(&m->arena, (info.broker_count + 1) * sizeof *m->items);
+    for (size_t i = 0; m->items && i < info.broker_count; i++) {
         struct str address = broker_data_master(&info.brokers[i]);
         if (!str_is_null(address))
-            m->addresses[m->count++] = arena_strz(&m->arena, address);
+            m->items[m->count++] = (struct master){info.brokers[i].broker_name, arena_strz(&m->arena, address)};
     }
-    return m->addresses != NULL;
+    return arena_ok(&m->arena);
+}
+
+bool ask_masters(struct core *c, int64_t timeout_ms, struct masters *out, const crocket_error **err)
+{
+    const struct ask a = {.core = c, .timeout_ms = timeout_ms, .take = take_masters, .arg = out};
+    return ask_blocking(&a, &(struct question){.code = REQ_GET_BROKER_CLUSTER_INFO}, err) &&
+           (out->count || fail(err, CROCKET_UNREACHABLE, TEMPORARY, "the name servers know no broker"));
 }
 
 /* Sends a request to all masters. there: a query that succeeds on masters where the change exists already, so that they
@@ -134,13 +134,10 @@ static bool change_all(crocket_client *client, const struct question *q, const s
     struct masters m = {0};
     if (s == NULL)
         return false;
-    struct ask a = {.core = s->core, .timeout_ms = client_api_timeout(client), .take = take_masters, .arg = &m};
-    bool ok = ask_blocking(&a, &(struct question){REQ_GET_BROKER_CLUSTER_INFO, NULL, NULL, STR_NULL}, err);
-    if (ok && m.count == 0)
-        ok = fail(err, CROCKET_UNREACHABLE, TEMPORARY, "the name servers know no broker");
-    a.take = NULL;
+    struct ask a = {.core = s->core, .timeout_ms = client_api_timeout(client)};
+    bool ok = ask_masters(a.core, a.timeout_ms, &m, err);
     for (size_t i = 0; ok && i < m.count; i++) {
-        a.address = m.addresses[i];
+        a.address = m.items[i].address;
         if (there && ask_blocking(&a, there, &why))
             continue;
         ok = there && why->code == 0 ? error_give(err, why) : ask_blocking(&a, q, err);
@@ -148,18 +145,6 @@ static bool change_all(crocket_client *client, const struct question *q, const s
     arena_free(&m.arena);
     cores_give(s, NULL);
     return ok;
-}
-
-bool crocket_create_topic(crocket_client *client, const char *topic, int queues, const char *attributes,
-                          const crocket_error **err)
-{
-    return change_all(client,
-                      QUESTION(REQ_UPDATE_AND_CREATE_TOPIC, create_topic_req, .topic = str_from(topic),
-                               .default_topic = STR_LIT(TOPIC_DEFAULT), .read_queue_nums = queues,
-                               .write_queue_nums = queues, .perm = TOPIC_PERM_READ | TOPIC_PERM_WRITE,
-                               .topic_filter_type = str_from(topic_filter_type_name(TOPIC_FILTER_SINGLE_TAG)),
-                               .attributes = str_from(attributes)),
-                      NULL, err);
 }
 
 bool crocket_delete_topic(crocket_client *client, const char *topic, const crocket_error **err)

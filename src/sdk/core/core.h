@@ -133,7 +133,8 @@ void core_answer(const struct core_asked *a, int32_t code, struct str remark, st
 
 /* Receives an answer. answer is NULL if no name server has one, with the reason in why. */
 typedef void names_fn(void *arg, const struct rem_command *answer, const crocket_error *why);
-/* Sends a request. topic: topic in its header; null: no header. done is called once, perhaps before this returns. */
+/* Sends a request. topic: whose route it asks for, or with REQ_GET_KV_CONFIG whose pinned queues; null: no header. done
+ * is called once, perhaps before this returns. */
 void names_ask(struct core *c, int32_t code, struct str topic, names_fn *done, void *arg);
 
 #endif

@@ -7,6 +7,7 @@
 #include "sdk/core/core_int.h"
 
 #include "base/log.h"
+#include "client/admin/pinned.h"
 #include "os/clock.h"
 #include "wire/remoting/headers/headers_namesrv.h"
 #include <errno.h>
@@ -118,7 +119,11 @@ static void ask_next(struct names_question *q)
 {
     struct question ask = {q->code, NULL, NULL, STR_NULL};
     struct get_route_req header = {.topic = str_from(q->topic), .accept_standard_json_only = true};
-    if (q->topic) {
+    struct kv_config_req pins = {.kv_namespace = STR_LIT(ORDER_NAMESPACE), .key = header.topic};
+    if (q->code == REQ_GET_KV_CONFIG) {
+        ask.schema = &kv_config_req_schema;
+        ask.header = &pins;
+    } else if (q->topic) {
         ask.schema = &get_route_req_schema;
         ask.header = &header;
     }

@@ -134,6 +134,7 @@ part_clib_python() {
     clib_python_begin 'clib_python: only what has succeeded is consumed or committed' clib_python_pytest "$clib_python_files/results_suite.py"
     clib_python_begin 'clib_python: transactions with slow work and several workers' clib_python_pytest "$clib_python_files/transactions_suite.py"
     clib_python_begin 'clib_python: only evidence acknowledges' clib_python_pytest "$clib_python_files/acknowledge_suite.py"
+    clib_python_begin 'clib_python: create_topic undoes nothing, and mistaken tags are warned of' clib_python_pytest "$clib_python_files/topics_suite.py"
     clib_python_begin 'clib_python: generated programs lose nothing' clib_python_pytest "$clib_python_files/generated_suite.py"
     clib_python_begin 'clib_python: the extension changes no result and leaks nothing' clib_python_pytest "$clib_python_files/extension_suite.py"
     clib_python_begin 'clib_python: sending and handlers without the extension' clib_python_plain values results transactions
