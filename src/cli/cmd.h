@@ -15,6 +15,9 @@ struct subcommand {
     /* With a protected --context, the user has to confirm before the subcommand starts: it does not use struct
      * rmq_client, which would ask before the first change. */
     bool asks_at_once;
+    /* What makes it purge or delete, separated by commas: its own name, commands of it, or options ("--prune"). That needs
+     * the confirmation of a protected context however its servers are named. */
+    const char *deletes;
 };
 
 int cmd_server(int argc, char **argv);  /* runs all subcommands that are servers, except mqproxy */

@@ -18,6 +18,10 @@ static int help(int argc, char **argv);
 static int version(int argc, char **argv);
 static int completion(int argc, char **argv);
 
+static const char admin_deletes[] =
+    "deleteTopic,purgeTopic,deleteSubGroup,deleteUser,deleteAcl,deleteKvConfig,emptyTrash,"
+    "deleteExpiredCommitLog,cleanExpiredCQ,cleanUnusedTopic,--purge,--delete";
+
 static const struct subcommand subcommands[] = {
     {"server", cmd_server, "run a name server and a broker in one process (default)"},
     {"namesrv", cmd_server, "run a name server; takes the options of mqnamesrv"},
@@ -26,7 +30,8 @@ static const struct subcommand subcommands[] = {
     {"proxy", cmd_server, "run a gRPC proxy for a cluster"},
     {"store", cmd_store, "check, read or repair a store directory"},
     {"controller", cmd_server, "run a controller, which elects the masters of replicated brokers"},
-    {"admin", admin_main, "administer a cluster with the commands and options of mqadmin", .is_client = true},
+    {"admin", admin_main, "administer a cluster with the commands and options of mqadmin", .is_client = true,
+     .deletes = admin_deletes},
     {"health", cmd_health, "check that servers are healthy", .is_client = true},
     {"doctor", cmd_doctor, "find out why a cluster does not work, and how to fix it", .is_client = true},
     {"migrate", cmd_migrate, "migrate a running cluster from Apache RocketMQ to Crocket, or back", .is_client = true},
@@ -43,11 +48,11 @@ static const struct subcommand subcommands[] = {
     {"create", admin_plain_main, "create a topic, a consumer group or a user", .is_client = true},
     {"set", admin_plain_main, "change a topic (retention, queues), a group (rate, retries) or a user",
      .is_client = true},
-    {"delete", admin_plain_main, "delete a topic, a consumer group or a user", .is_client = true},
+    {"delete", admin_plain_main, "delete a topic, a consumer group or a user", .is_client = true, .deletes = "delete"},
     {"pause", admin_plain_main, "pause a consumer group, sends to a topic, or a user", .is_client = true},
     {"resume", admin_plain_main, "end such a pause", .is_client = true},
     {"reset", admin_plain_main, "let a consumer group read messages again, or skip them", .is_client = true},
-    {"purge", admin_plain_main, "discard the messages of a topic", .is_client = true},
+    {"purge", admin_plain_main, "discard the messages of a topic", .is_client = true, .deletes = "purge"},
     {"restore", admin_plain_main, "bring a deleted topic back from the trash", .is_client = true},
     {"export", admin_export_main, "print topics, groups and users as YAML, to keep them in git", .is_client = true},
     {"apply", admin_apply_main, "make topics, groups and users as such a file describes them", .is_client = true},
@@ -67,7 +72,7 @@ enum { SUBCOMMANDS = sizeof subcommands / sizeof subcommands[0] };
 static const struct subcommand java_programs[] = {
     {"mqnamesrv", cmd_server, ""},         {"mqbroker", cmd_server, ""},
     {"mqbrokercontainer", cmd_server, ""}, {"mqproxy", cmd_mqproxy, ""},
-    {"mqcontroller", cmd_server, ""},      {"mqadmin", admin_main, "", .is_client = true},
+    {"mqcontroller", cmd_server, ""},      {"mqadmin", admin_main, "", .is_client = true, .deletes = admin_deletes},
     {"mqshutdown", cmd_mqshutdown, ""},
 };
 
@@ -86,10 +91,9 @@ static const struct subcommand *find_subcommand(const char *name)
 static const char *find_by_other_word(const char *word)
 {
     static const char *const words[][2] = {
-        {"start", "server"}, {"run", "server"},        {"status", "health"},   {"produce", "send"},
-        {"pub", "send"},     {"publish", "send"},      {"stop", "mqshutdown"}, {"list", "topics"},
-        {"sub", "consume"},  {"subscribe", "consume"}, {"update", "set"},      {"alter", "set"},
-        {"seek", "reset"},
+        {"start", "server"},      {"run", "server"},   {"status", "health"},   {"produce", "send"},
+        {"pub", "send"},          {"publish", "send"}, {"stop", "mqshutdown"}, {"sub", "consume"},
+        {"subscribe", "consume"}, {"update", "set"},   {"alter", "set"},       {"seek", "reset"},
     };
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
         if (strcmp(word, words[i][0]) == 0)
@@ -97,10 +101,24 @@ static const char *find_by_other_word(const char *word)
     return NULL;
 }
 
-static int fail_unknown(const char *name)
+/* Returns the subcommand for "get topics" or "describe group NAME", which other programs have; NULL for other words. */
+static const char *find_view(int argc, char **argv)
 {
-    const char *similar = find_by_other_word(name);
+    static const char *const views[][2] = {{"topics", "topic"}, {"groups", "group"}, {"users", "user"}};
+    if (!str_has_item(STR_LIT("get,list,ls,describe,show"), ',', str_from(argv[0])))
+        return NULL;
+    for (size_t i = 0; argc > 1 && i < sizeof views / sizeof views[0]; i++)
+        if (strcmp(argv[1], views[i][0]) == 0 || strcmp(argv[1], views[i][1]) == 0)
+            return views[i][argc > 2 && argv[2][0] != '-'];
+    return "topics";
+}
+
+static int fail_unknown(int argc, char **argv)
+{
+    const char *name = argv[0], *similar = find_view(argc, argv);
     unsigned least = SIMILAR_NOT;
+    if (similar == NULL)
+        similar = find_by_other_word(name);
     if (admin_has(name)) /* the user may have left out "admin", as with mqadmin */
         return cmd_wrongf("%s is a command of crocket admin: write crocket admin %s", name, name);
     for (size_t i = 0; similar == NULL && i < SUBCOMMANDS; i++)
@@ -133,7 +151,7 @@ static int run_subcommand(int argc, char **argv)
     const struct subcommand *s = find_subcommand(argv[0]);
     struct err err;
     if (s == NULL)
-        return fail_unknown(argv[0]);
+        return fail_unknown(argc, argv);
     bool is_admin = has_commands(s);
     bool helps = argc > 1 && is_one_of(argv[1], "--help", "-h", is_admin ? "help" : "-help");
     if (s->is_client && !helps && context_enter(s, &argc, argv, &err))
@@ -144,13 +162,13 @@ static int run_subcommand(int argc, char **argv)
     return rc;
 }
 
-static int fail_page(const char *name)
+static int fail_page(char *name)
 {
     const struct str similar = manual_similar(name);
     return similar.len && !admin_has(name)
                ? cmd_wrongf("the manual has no page \"%s\"; did you mean %.*s? \"crocket help\" lists them", name,
                             STR_ARG(similar))
-               : fail_unknown(name);
+               : fail_unknown(1, &name);
 }
 
 static int help(int argc, char **argv)

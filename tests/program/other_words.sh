@@ -3,9 +3,10 @@
 # usage: other_words.sh CROCKET
 crocket=$1
 failed=0
-# means WORD EXPECTED: the error for "crocket WORD" names EXPECTED
+# means WORD EXPECTED: the error for "crocket WORD" names EXPECTED. + separates several words.
 means() {
-    said=$("$crocket" "$1" 2>&1 </dev/null)
+    # shellcheck disable=SC2046
+    said=$("$crocket" $(echo "$1" | tr + ' ') 2>&1 </dev/null)
     status=$?
     case "$status $said" in
     "2 "*"; did you mean $2; "*) return ;;
@@ -20,6 +21,12 @@ done <<'END'
 start server
 stop mqshutdown
 list topics
+get+topics topics
+list+groups groups
+show+users+--json users
+describe+topic+orders topic
+describe+group+billing group
+create+topic+orders+--partitions+4 --queues
 sub consume
 subscribe consume
 status health

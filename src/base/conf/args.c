@@ -88,6 +88,12 @@ static void add_longer_names(const struct args *a, struct str word, struct buf *
     }
 }
 
+/* Translates Kafka's word. */
+static struct str own_word(struct str name)
+{
+    return str_eqz(name, "partitions") || str_eqz(name, "partition") ? STR_LIT("queues") : name;
+}
+
 static int fail_unknown(const struct args *a, const char *word, struct err *err)
 {
     struct str name = str_from(word + strspn(word, "-"));
@@ -95,8 +101,9 @@ static int fail_unknown(const struct args *a, const char *word, struct err *err)
     const char *similar = NULL;
     struct buf meant = {0};
     name.len = strcspn(name.ptr, "=");
+    struct str own = own_word(name);
     for (size_t i = 0; i < a->option_count; i++)
-        str_most_similar(name, a->options[i].name, &least, &similar);
+        str_most_similar(own, a->options[i].name, &least, &similar);
     if (similar)
         buf_printf(&meant, "--%s", similar);
     else

@@ -4,6 +4,7 @@
 #include "cli/context/context.h"
 #include "client/client.h"
 #include "client/credentials.h"
+#include "net/conn.h"
 #include "net/tls/tls.h"
 #include "wire/remoting/signature.h"
 
@@ -15,8 +16,9 @@
 enum { NOT_CONFIRMED = ARGS_WRONG + 1 };
 
 struct context_options {
-    char *context; /* value of --context; NULL: not given */
-    bool yes, has_namesrv;
+    char *context;       /* value of --context; NULL: not given */
+    const char *namesrv; /* value of -n; NULL: not given */
+    bool yes, deletes;
 };
 
 /* Reads the options of the command from its help, so that option values, such as the text of a message, are not
@@ -47,6 +49,18 @@ static bool is_value(const struct args *a, const char *word)
     return false;
 }
 
+static bool deletes(const struct subcommand *s, const struct args *a)
+{
+    char option[32];
+    for (struct str rest = str_from(s->deletes), word; str_item(&rest, ',', &word);) {
+        snprintf(option, sizeof option, "%.*s", STR_ARG(str_skip(word, 2)));
+        if (word.ptr[0] == '-' ? args_has(a, option)
+                               : str_eqz(word, s->name) || (a->plain_count && str_ieq(word, str_from(a->plain[0]))))
+            return true;
+    }
+    return false;
+}
+
 static struct context_options take_words(const struct subcommand *s, int *argc, char **argv)
 {
     static struct args a;
@@ -56,7 +70,8 @@ static struct context_options take_words(const struct subcommand *s, int *argc, 
     int kept = 1;
     read_help(&help, s, *argc, argv);
     args_parse(&a, help.options, help.option_count, *argc, argv, &ignored);
-    found.has_namesrv = args_has(&a, "namesrvAddr");
+    found.namesrv = args_get(&a, "namesrvAddr");
+    found.deletes = deletes(s, &a);
     for (int i = 1; i < *argc; i++) {
         if (!is_value(&a, argv[i]) && strcmp(argv[i], "--yes") == 0)
             found.yes = true;
@@ -130,6 +145,67 @@ static int ask_once(void *arg, struct rmq_client *client, const char *address, s
     return RMQ_SEND;
 }
 
+/* ---- a protected context whose servers are named by -n or NAMESRV_ADDR ---- */
+
+static bool is_same_server(struct str a, struct str b)
+{
+    struct net_addresses all[2];
+    struct str hosts[2];
+    int32_t ports[2];
+    if (!net_address_split(a, &hosts[0], &ports[0]) || !net_address_split(b, &hosts[1], &ports[1]) ||
+        ports[0] != ports[1])
+        return false;
+    if (str_ieq(hosts[0], hosts[1]))
+        return true;
+    if (net_addresses_parse(&all[0], a, IGNORED) || net_addresses_parse(&all[1], b, IGNORED))
+        return false;
+    for (const struct net_address *x = all[0].list; x < all[0].list + all[0].count; x++)
+        for (const struct net_address *y = all[1].list; y < all[1].list + all[1].count; y++)
+            if (x->len == y->len && memcmp(&x->sa, &y->sa, x->len) == 0)
+                return true;
+    return false;
+}
+
+static struct bypass {
+    char *context, *own;  /* its name and its name servers */
+    const char *given;    /* the name servers of the command */
+    bool deletes, passed; /* passed: nothing is left to ask or to say */
+} bypass;
+
+static bool has_common_server(void)
+{
+    for (struct str given = str_from(bypass.given), a; str_item(&given, ';', &a);)
+        for (struct str own = str_from(bypass.own), b; str_item(&own, ';', &b);)
+            if (is_same_server(a, b))
+                return true;
+    return false;
+}
+
+/* Runs at the first change, so that commands which only read look up no host names. Released scripts make changes this way
+ * without --yes, so only deletions are refused. */
+static int check_bypass(void *arg, struct rmq_client *client, const char *address, struct rem_command *request,
+                        struct err *err)
+{
+    if (!bypass.passed && has_common_server()) {
+        if (!bypass.deletes)
+            fprintf(stderr, "crocket: warning: this changes the protected context %s; --yes ends this warning\n",
+                    bypass.context);
+        else if (ask(str_from(bypass.context), err))
+            return -1;
+    }
+    bypass.passed = true;
+    return RMQ_SEND;
+}
+
+static void protect(const struct context *c, const struct subcommand *s, const char *given, bool deletes)
+{
+    bypass = (struct bypass){need(str_dupz(c->name)), need(str_dupz(c->namesrv)), given, deletes};
+    if (s->asks_at_once)
+        check_bypass(NULL, NULL, NULL, NULL, IGNORED);
+    else
+        rmq_set_gate((struct rmq_gate){.fn = check_bypass});
+}
+
 /* ---- applying the context ---- */
 
 static bool is_asked(int argc, char **argv)
@@ -169,26 +245,30 @@ int context_enter(const struct subcommand *s, int *argc, char **argv, struct err
     const char *env = getenv("NAMESRV_ADDR"), *chosen = getenv("CROCKET_CONTEXT");
     struct contexts all;
     struct context_options asked = {0};
-    bool has_env = env && *env;
-    if (is_asked(*argc, argv))
+    bool is_read = is_asked(*argc, argv);
+    if (is_read)
         asked = take_words(s, argc, argv);
-    if (asked.context == NULL && has_env)
-        return 0;
-    if (contexts_load(&all, err))
-        return -1;
+    bool by_variable = asked.context == NULL && env && *env;
+    if (contexts_load(&all, err)) {
+        if (by_variable)
+            fprintf(stderr, "crocket: warning: no context is protected: %s\n", err->text);
+        return by_variable ? 0 : -1;
+    }
     struct str name = asked.context ? str_from(asked.context) : chosen && *chosen ? str_from(chosen) : all.current;
     struct context *c = contexts_find(&all, name);
     int rc = 0;
-    if (c == NULL && !str_blank(name))
+    if (c == NULL && !str_blank(name) && !by_variable)
         rc = err_set(err, ARGS_WRONG, "there is no context \"%.*s\"; \"crocket context list\" lists them",
                      STR_ARG(name));
-    /* -n on the command line disables the whole context, as its keys and certificates belong to other servers. */
-    if (c && asked.context == NULL && !asked.has_namesrv)
-        asked.has_namesrv = take_words(s, argc, argv).has_namesrv;
-    if (c && (asked.context || !asked.has_namesrv)) {
+    if (c && !is_read && (c->is_protected || !by_variable))
+        asked = take_words(s, argc, argv);
+    /* -n and the variable disable the context's keys and certificates, which may belong to other servers. */
+    if (c && (asked.context || (asked.namesrv == NULL && !by_variable))) {
         rc = enter(&all, c, s, asked.yes, err);
         if (rc == 0)
             rc = setenv("NAMESRV_ADDR", c->namesrv.ptr, 1);
+    } else if (c && c->is_protected && !asked.yes) {
+        protect(c, s, asked.namesrv ? asked.namesrv : env, asked.deletes);
     }
     contexts_free(&all);
     return rc;
