@@ -1,5 +1,6 @@
 /* Commands for subscription groups. */
 #include "admin/admin_int.h"
+#include "admin/list_values.h"
 #include "admin/print/safe_text.h"
 #include "admin/risks.h"
 #include "base/need.h"
@@ -256,6 +257,10 @@ static int read_list(struct admin *a, const char *path, struct group_list *out, 
                       *groups = list->kind == JSON_OBJECT ? json_get(list, "groupConfigList") : list;
     if ((table ? table->count : groups ? groups->count : 0) == 0)
         return err_set(err, EINVAL, "%s contains no groups", path);
+    list_warn_of_unreadable(
+        table ? table : groups, "groupName",
+        "retryQueueNums,retryMaxTimes,groupSysFlag,consumeTimeoutMinute,brokerId,whichBrokerWhenConsumeSlowly",
+        "consumeEnable,consumeFromMinEnable,consumeBroadcastEnable,consumeMessageOrderly,notifyConsumerIdsChangedEnable");
     if (table)
         return list_of_table(a, table, out, err);
     out->body = groups != list

@@ -1,5 +1,6 @@
 #include "admin/topic/topic_file.h"
 
+#include "admin/list_values.h"
 #include "base/need.h"
 #include "model/attribute_copy.h"
 #include "model/topic_retention.h"
@@ -27,6 +28,7 @@ static int parse_json(struct arena *arena, struct str text, struct rmq_topic_cha
     bool exported = list->kind == JSON_OBJECT && json_get(list, "topicConfigTable");
     if (list->kind == JSON_OBJECT)
         list = json_get(list, exported ? "topicConfigTable" : "topicConfigList");
+    list_warn_of_unreadable(list, "topicName", "readQueueNums,writeQueueNums,perm,topicSysFlag", "order");
     *out = need(arena_calloc(arena, ((list ? list->count : 0) + 1) * sizeof **out));
     JSON_EACH(item, list) {
         struct rmq_topic_change *t = &(*out)[(*count)++];

@@ -54,7 +54,8 @@ struct send_input {
     const struct args *args;
     struct sender *sender;
     struct exported_sender exported;
-    bool is_exported; /* the current file has whole messages, and not bodies */
+    bool is_exported;   /* the current file has whole messages, and not bodies */
+    bool may_be_edited; /* it has bodies, but --json would take whole messages, and nothing has warned of that */
 };
 
 /* A number alone is a delay level, as released scripts write --delay for --delay-level. Others expect seconds. */
@@ -151,6 +152,7 @@ static int begin_lines(struct send_input *input, struct str line, const char *na
     bool has_messages = !args_has(input->args, "raw") && exported_is_message(line);
     const char *option = message_option(input->args);
     input->is_exported = has_messages && s->json && option == NULL;
+    input->may_be_edited = !has_messages && s->json && option == NULL && !args_has(input->args, "raw");
     input->exported.line = 0;
     if (has_messages && option)
         fprintf(
@@ -170,6 +172,19 @@ static int begin_lines(struct send_input *input, struct str line, const char *na
     return sender_find_queues(s, err);
 }
 
+/* An export may have got a title or an empty first line, lost a member, or been reformatted. */
+static void warn_of_edited(struct send_input *input, struct str text)
+{
+    if (!input->may_be_edited ||
+        (str_find(text, STR_LIT("\"storeHost\"")) < 0 && str_find(text, STR_LIT("\"queueOffset\"")) < 0))
+        return;
+    fputs(
+        "crocket: warning: each line becomes a body: the input looks like the output of tail --json, but its first line "
+        "is not a whole message. Correct that line, or add --raw for bodies\n",
+        stderr);
+    input->may_be_edited = false;
+}
+
 /* Sends the whole lines in the buffer, at the end of the input also the last one without its end. */
 static int send_lines(struct send_input *input, struct buf *in, bool at_end, struct err *err)
 {
@@ -180,6 +195,7 @@ static int send_lines(struct send_input *input, struct buf *in, bool at_end, str
     size_t used = rest.len;
     if (used == 0)
         return 0;
+    warn_of_edited(input, rest);
     rest.len -= rest.ptr[used - 1] == '\n';
     while (str_split(&rest, '\n', &line)) {
         need_ok(ARRAY_ROOM(lines, &cap, n + 1));
