@@ -29,13 +29,14 @@ struct majority {
 };
 
 struct broker_options {
-    struct broker_conf *conf;      /* changed by admin commands; the caller frees it after broker_free */
-    struct store_conf *store_conf; /* changed by admin commands; the caller frees it after broker_free */
-    const char *config_path;       /* .properties file where changes of the configuration are saved */
-    const char *accounts_beside;   /* file given by -c, in whose folder plain_acl.yml is searched; NULL: none */
-    const struct map *fixed;       /* keys that the command line sets, whatever config_path says; NULL: none */
-    bool wants_grpc;               /* grpcServerPort was set explicitly: do not start without that port */
-    bool again;                    /* this process had the broker open before */
+    struct broker_conf *conf;           /* changed by admin commands; the caller frees it after broker_free */
+    struct store_conf *store_conf;      /* changed by admin commands; the caller frees it after broker_free */
+    const char *config_path;            /* .properties file where changes of the configuration are saved */
+    const char *accounts_beside;        /* file given by -c, in whose folder plain_acl.yml is searched; NULL: none */
+    const struct map *fixed;            /* keys that the command line sets, whatever config_path says; NULL: none */
+    const struct conf_ignored *ignored; /* lines of the file given by -c whose values are not in effect */
+    bool wants_grpc;                    /* grpcServerPort was set explicitly: do not start without that port */
+    bool again;                         /* this process had the broker open before */
     /* Restore the log from tiered storage: this broker is the first master of a group whose members have all lost their
      * disks (broker_lacks_log). */
     bool restores;

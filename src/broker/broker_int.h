@@ -63,6 +63,7 @@ struct broker {
     int64_t slave_id;              /* its brokerId while it is not the master */
     char *config_path, *accounts_beside;
     const struct map *fixed;
+    const struct conf_ignored *ignored;
     struct settings_target *settings; /* NULL without --peers */
     char *config_dir;                 /* folder of files such as topics.json */
     struct net_pool *pool;

@@ -9,8 +9,12 @@
  * server: the address of a name server, or the name of a replica group for any of its brokers.
  * key: the configuration key; NULL for the key-value table. */
 bool rmq_will_deliver(struct rmq_client *c, struct str server, const char *key);
-/* Returns why the machine of this name server may lack settings; empty if it has them, or does not tell. */
-struct str rmq_settings_trouble(struct rmq_client *c, const char *namesrv);
+/* Returns why the machine of this name server may lack settings; empty if it has them, or does not tell.
+ * *ignored_lines: which values of its configuration file are not in effect, unless a broker reports them. */
+struct str rmq_settings_trouble(struct rmq_client *c, const char *namesrv, struct str *ignored_lines);
+/* Returns whether that machine ignores the key's line in its configuration file, or runs a release that does not tell. False if
+ * it does not respond. */
+bool rmq_may_ignore_line(struct rmq_client *c, const char *namesrv, const char *key);
 /* Like rmq_update_broker_config, for a key that is meant for all brokers. Only those of --peers pass it on, so the caller
  * still sends it to each. */
 int rmq_update_cluster_config(struct rmq_client *c, const char *address, const char *key, const char *value,

@@ -43,8 +43,10 @@ struct namesrv {
     /* Members that are set before namesrv_start: */
     /* Super users from the configuration, who may change the server; NULL: anyone may. */
     const struct founders *founders;
-    struct namesrv_cluster cluster;   /* all NULL without --peers */
-    struct settings_target *settings; /* the configuration in the table of the machine; NULL without --peers */
+    struct namesrv_cluster cluster;     /* all NULL without --peers */
+    struct settings_target *settings;   /* the configuration in the table of the machine; NULL without --peers */
+    const struct conf_ignored *ignored; /* lines of the process's configuration file */
+    bool tells_ignored;                 /* there is no broker in the process to report them */
     struct kv_config *kv;
     struct routes *routes;
     struct administration administration;

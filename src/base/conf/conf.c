@@ -8,6 +8,9 @@
  */
 #include "base/conf/conf.h"
 
+#include "base/conf/conf_line.h"
+#include "base/time_read.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -177,6 +180,42 @@ int conf_check(const struct conf_table *t, struct str name, struct str value, st
     return read_value(t, k, &v, err) ? -1 : check_part(k, &v, err);
 }
 
+/* ---- lines that are not plain ---- */
+
+static int64_t unit_ms_of(const struct conf_key *k)
+{
+    static const struct {
+        const char *unit;
+        int64_t ms;
+    } units[] = {{"ms", 1}, {"s", 1000}, {"seconds", 1000}, {"hours", 3600000}};
+    for (size_t i = 0; k->unit && i < sizeof units / sizeof units[0]; i++)
+        if (strcmp(k->unit, units[i].unit) == 0)
+            return units[i].ms;
+    return 0;
+}
+
+bool conf_to_plain(const struct conf_table *t, const struct conf_key *k, struct str value, char plain[CONF_PLAIN_SIZE],
+                   int64_t *number)
+{
+    struct str rest = value, word;
+    if (k->type == CONF_STR || !str_split(&rest, '#', &word) || (word = str_trim(word)).len >= CONF_PLAIN_SIZE)
+        return false;
+    if (unit_ms_of(k) && span_read_as(word, unit_ms_of(k), number))
+        snprintf(plain, CONF_PLAIN_SIZE, "%" PRId64, *number);
+    else
+        snprintf(plain, CONF_PLAIN_SIZE, "%.*s", STR_ARG(word));
+    struct value v = {.text = str_from(plain)};
+    bool is_read = !str_eq(v.text, str_trim(value)) && read_value(t, k, &v, NULL) == 0 && check_part(k, &v, NULL) == 0;
+    *number = v.number;
+    return is_read;
+}
+
+void conf_ignored_tell(const struct conf_ignored *line, const void *conf, struct buf *out)
+{
+    if (conf_number(line->key, conf) == line->in_effect)
+        buf_printf(out, "%s%s", out->len ? " | " : "", line->about);
+}
+
 /* ---- changing a struct ---- */
 
 static void put_number(const struct conf_key *k, void *s, int64_t number)
@@ -256,7 +295,7 @@ int conf_defaults(const struct conf_table *t, void *s, struct err *err)
     return 0;
 }
 
-static int64_t number_of(const struct conf_key *k, const void *s)
+int64_t conf_number(const struct conf_key *k, const void *s)
 {
     const void *at = place_const(k, s);
     return k->type == CONF_BOOL  ? *(const conf_bool *)at
@@ -279,7 +318,7 @@ int conf_copy(const struct conf_table *t, void *to, const void *from, struct err
     for (size_t i = 0; i < t->count; i++) {
         const struct conf_key *k = &t->keys[i];
         if (k->type != CONF_STR) {
-            put_number(k, to, number_of(k, from));
+            put_number(k, to, conf_number(k, from));
         } else if (text_of(k, from) && copy_text(k, to, str_from(text_of(k, from)), err)) {
             conf_free(t, to);
             return -1;
@@ -316,16 +355,16 @@ void conf_print_value(const struct conf_key *k, const void *s, struct buf *out)
 {
     switch (k->type) {
     case CONF_BOOL:
-        buf_add_str(out, number_of(k, s) ? STR_LIT("true") : STR_LIT("false"));
+        buf_add_str(out, conf_number(k, s) ? STR_LIT("true") : STR_LIT("false"));
         break;
     case CONF_STR:
         buf_add_str(out, str_from(text_of(k, s)));
         break;
     case CONF_ENUM:
-        buf_add_str(out, str_from(k->words[number_of(k, s)]));
+        buf_add_str(out, str_from(k->words[conf_number(k, s)]));
         break;
     default:
-        buf_add_i64(out, number_of(k, s));
+        buf_add_i64(out, conf_number(k, s));
     }
 }
 
@@ -359,7 +398,7 @@ int conf_check_parts(const struct conf_table *t, const void *s, struct buf *note
             continue;
         text.len = 0;
         conf_print_value(k, s, &text);
-        const struct value v = {k->type == CONF_STR ? 0 : number_of(k, s), buf_str(&text)};
+        const struct value v = {k->type == CONF_STR ? 0 : conf_number(k, s), buf_str(&text)};
         rc = buf_ok(&text) ? check_part(k, &v, err) : err_set(err, ENOMEM, "out of memory while checking %s", k->name);
         if (rc == 0)
             tell_effect(k, buf_str(&text), notes);

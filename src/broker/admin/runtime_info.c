@@ -174,7 +174,7 @@ static void put_trouble(void *arg, enum trouble_id trouble, const char *about)
 {
     char key[64];
     snprintf(key, sizeof key, TROUBLE_KEY "%s", trouble_info[trouble].name);
-    put_info(arg, key, "%s", about);
+    jw_kstr(arg, key, str_from(about));
 }
 
 static void put_queues(struct jw *w)

@@ -5,6 +5,7 @@
  */
 #include "broker/life/background.h"
 
+#include "base/conf/conf_line.h"
 #include "base/log.h"
 #include "broker/access/configured.h"
 #include "broker/admin/mirror_lags.h"
@@ -61,7 +62,21 @@ static void look_at_clock(struct background *bg, int64_t now)
     bg->apart = apart;
 }
 
-/* Reports that the configuration still has an old secret or no users any more, and legacy servers. All brokers of a machine have the same configuration, so only
+static void look_at_ignored(const struct broker *b)
+{
+    struct buf about = {0};
+    for (const struct conf_ignored *line = b->ignored; line; line = line->next)
+        if (line->table == &store_conf_table)
+            conf_ignored_tell(line, b->store_conf, &about);
+        else
+            conf_ignored_tell(line, line->table == &broker_conf_table ? b->conf : line->conf, &about);
+    buf_add_byte(&about, '\0');
+    if (buf_ok(&about))
+        own_trouble(b, TROUBLE_VALUE_IGNORED, about.len > 1 ? buf_str(&about).ptr : NULL);
+    buf_free(&about);
+}
+
+/* Reports that the configuration still has an old secret, no users any more or ignored lines, and legacy servers. All brokers of a machine have the same configuration, so only
  * the one whose home it is does that. */
 static void look_at_secret(const struct broker *b)
 {
@@ -74,6 +89,8 @@ static void look_at_secret(const struct broker *b)
     char hosts[LEGACY_SERVERS_TEXT];
     own_trouble(b, TROUBLE_LEGACY_SERVER, is_home && legacy_servers_unlisted(hosts) ? hosts : NULL);
     own_trouble(b, TROUBLE_USERS_OFF, is_home ? legacy_servers_users_off() : NULL);
+    if (is_home && b->ignored)
+        look_at_ignored(b);
 }
 
 static void look_at_reads(const struct broker *b)

@@ -418,6 +418,7 @@ int broker_create(struct broker **out, const struct broker_options *o, struct ne
     b->settings = o->settings;
     broker_role_init(b);
     b->fixed = o->fixed;
+    b->ignored = o->ignored;
     b->pool = pool;
     b->fatal = o->fatal;
     b->fatal_arg = o->fatal_arg;

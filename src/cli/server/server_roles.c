@@ -72,8 +72,11 @@ static int namesrv_role_create(struct server_process *s, struct err *err)
 {
     struct server_conf *c = s->conf;
     s->namesrv = namesrv_create(&c->namesrv, err);
-    if (s->namesrv)
+    if (s->namesrv) {
         s->namesrv->founders = s->founders;
+        s->namesrv->ignored = c->ignored;
+        s->namesrv->tells_ignored = !(c->roles & SERVER_BROKER);
+    }
     if (s->namesrv && c->machines.count && join_machines(s, err))
         return -1;
     if (s->namesrv == NULL || namesrv_face_open(&s->namesrv_face, s->namesrv, &s->pool, str_from(c->listen),
@@ -175,6 +178,7 @@ static int start_groups(struct server_process *s, struct err *err)
                                          .store_conf = &b->store,
                                          .config_path = b->config_path,
                                          .accounts_beside = c->file,
+                                         .ignored = c->ignored,
                                          .wants_grpc = c->grpc_port_set,
                                          .leaves_memory = LEAVES_MEMORY,
                                          .majority = {cut_off_ms, s},
@@ -228,10 +232,14 @@ int server_broker_open(struct broker_server **out, struct server_conf *c, bool l
                                            .config_path = c->file ? c->file : c->broker_changes,
                                            .accounts_beside = c->file,
                                            .fixed = &c->fixed,
+                                           .ignored = c->ignored,
                                            .wants_grpc = c->grpc_port_set,
                                            .leaves_memory = leaves_memory};
     ask_address_server(&c->broker);
-    return check_leftovers(c, err) || open_broker(out, &options, c, err) ? -1 : 0;
+    return check_leftovers(c, err) || (c->broker.isInBrokerContainer && understood_save(c, err)) ||
+                   open_broker(out, &options, c, err)
+               ? -1
+               : 0;
 }
 
 /* Starts the broker, on event loops of its own, as it can be reopened while the other roles run. */

@@ -85,7 +85,8 @@ static int start(struct server_process *s, const sigset_t *ends, struct err *err
         return -1;
     saved_changes_begin(c);
     own_readiness_follow(NULL, NULL);
-    if (cluster_recover_if_requested(s->conf, err) || machine_await_number(s, ends, err))
+    if (cluster_recover_if_requested(s->conf, err) || machine_await_number(s, ends, err) ||
+        understood_follow_peers(s->conf, err) || understood_save(s->conf, err))
         return -1;
     for (size_t i = 0; i < server_role_count; i++)
         if ((c->roles & server_roles[i].bit) && server_roles[i].create && server_roles[i].create(s, err))

@@ -61,6 +61,8 @@ int server_screen_json(const struct server_process *s, struct err *err);
 /* Finds the numbers of the machines of --peers, and waits for the others if this one is new. Fails with ECANCELED when one of
  * the blocked signals `ends` arrives (machine_wait.c). */
 int machine_await_number(struct server_process *s, const sigset_t *ends, struct err *err);
+/* Call it when the machine has its number, before its servers are created (understood_peers.c). */
+int understood_follow_peers(struct server_conf *c, struct err *err);
 /* Fails if ports that the server needs are in use, with all of them in the message (taken_ports.c). */
 int taken_ports_check(const struct server_conf *c, struct err *err);
 /* Closes files for other users of the machine that older releases and Java's servers left open to them

@@ -1,4 +1,4 @@
-/* What people write into configuration files: the effect that Java's servers give it, and a word about each slip. */
+/* What people write into configuration files: its effect on a new store, and a word about each slip. */
 #include "cli/server/conf/server_conf.h"
 #include "unit/printed.h"
 #include <sys/stat.h>
@@ -39,7 +39,7 @@ static void expect_line(const char *line, const char *wanted)
 }
 
 /* Each line alone in a file: the value that counts, and what is said about it (NULL: nothing). */
-static void lines_have_the_effect_they_have_in_java(void **state)
+static void lines_have_their_effect(void **state)
 {
     static const struct {
         const char *line, *wanted, *said;
@@ -52,13 +52,21 @@ static void lines_have_the_effect_they_have_in_java(void **state)
         {"# Br\xFC"
          "cke\nbrokerName=b",
          "\nbrokerName=b\n", NULL},
-        {"brokerId = 0 # master", "\nbrokerId=0\n", "line 1: the default is used, as in Java's servers: "},
-        {"\nfileReservedTime=48 #hours", "\nfileReservedTime=72\n", "line 2: the default is used"},
-        {"autoCreateTopicEnable=true # yes", "\nautoCreateTopicEnable=false\n", "line 1: this means false"},
+        {"brokerId = 0 # master", "\nbrokerId=0\n", NULL},
+        {"\nfileReservedTime=48 hours", "\nfileReservedTime=72\n", "line 2: the default is used"},
+        {"fileReservedTime=48#hours", "\nfileReservedTime=48\n", NULL},
+        {"fileReservedTime=30d # a month", "\nfileReservedTime=720\n", NULL},
+        {"fileReservedTime=90m", "\nfileReservedTime=72\n", "the default is used"},
+        {"maxMessageSize=4m", "\nmaxMessageSize=4194304\n", "the default is used"},
+        {"listenPort=70000 # too high", "\nlistenPort=10911\n", "the default is used"},
+        {"fileReservedTime=1d\nenableControllerMode=true\ncontrollerAddr=127.0.0.1:9878", "\nfileReservedTime=72\n",
+         "write fileReservedTime=24"},
+        {"brokerRole=SLAVE # of a\nbrokerId=1 # first", "\nbrokerId=1\n", NULL},
+        {"autoCreateTopicEnable=true # yes", "\nautoCreateTopicEnable=true\n", NULL},
         {"autoCreateTopicEnable=1", "\nautoCreateTopicEnable=false\n", "means false"},
         {"autoCreateTopicEnable=", "\nautoCreateTopicEnable=false\n", "means false"},
-        {"brokerRole=ASYNC_MASTER #asynchronous", "\nbrokerRole=ASYNC_MASTER\n", "brokerRole"},
-        {"aclEnable=false # nobody", "\naclEnable=false\n", "aclEnable"},
+        {"brokerRole=ASYNC_MASTER #asynchronous", "\nbrokerRole=ASYNC_MASTER\n", NULL},
+        {"aclEnable=false # nobody", "\naclEnable=false\n", NULL},
         {"diskSpaceWarningLevelRatio=0.90", "\ndiskSpaceWarningLevelRatio=90\n", "default is used"},
         {"fileReservedTime=5\nfileReservedTime=x", "\nfileReservedTime=72\n", "line 2: "}, /* the last one counts */
         {"fileReservedTime=x\nfileReservedTime=5", "\nfileReservedTime=5\n",
@@ -140,11 +148,11 @@ static void what_cannot_be_guessed_is_refused(void **state)
                  "cke"),
          "line 2: the value of brokerName is not UTF-8"},
         {STR_LIT("listenPort=70000"), "line 1: broker configuration: listenPort"},
-        {STR_LIT("aclEnable=true # guarded"), "line 1: broker configuration: aclEnable"},
+        {STR_LIT("aclEnable=true guarded"), "line 1: broker configuration: aclEnable"},
         {STR_LIT("aclEnable=yes"), "aclEnable"},
         {STR_LIT("x=1\ntls.server.certPath=/no/such/file.pem"),
          "line 2: tls.server.certPath: cannot read /no/such/file.pem: No such file"},
-        {STR_LIT("brokerRole=SLAVE # of a\nbrokerId=1"), "brokerRole"},
+        {STR_LIT("brokerRole=SLAVE of a\nbrokerId=1"), "brokerRole"},
     };
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         assert_int_equal(load(rows[i].text), -1);
@@ -193,9 +201,12 @@ int main(void)
     close(fd);
     unsetenv("NAMESRV_ADDR");
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(lines_have_the_effect_they_have_in_java), cmocka_unit_test(a_check_tells_what_has_no_effect),
-        cmocka_unit_test(a_check_finds_what_a_start_would_refuse), cmocka_unit_test(a_file_of_another_user_is_named),
-        cmocka_unit_test(messages_left_behind_are_named),          cmocka_unit_test(what_cannot_be_guessed_is_refused),
+        cmocka_unit_test(lines_have_their_effect),
+        cmocka_unit_test(a_check_tells_what_has_no_effect),
+        cmocka_unit_test(a_check_finds_what_a_start_would_refuse),
+        cmocka_unit_test(a_file_of_another_user_is_named),
+        cmocka_unit_test(messages_left_behind_are_named),
+        cmocka_unit_test(what_cannot_be_guessed_is_refused),
     };
     int rc = cmocka_run_group_tests(tests, NULL, NULL);
     unlink(file);

@@ -99,6 +99,17 @@ static const char *const controlled_differs[][2] = {
     {NULL, NULL},
 };
 
+static const char *const comments_differs[][2] = {
+    {"rocketmqHome", "nothing is installed there"},
+    {"timerMaxDelaySec", "40 days, as the clouds allow"},
+    {"maxLiteSubscriptionCount", "very many sessions have more; here the limit follows the memory"},
+    {"haTransferBatchSize", "larger pieces of the log need fewer system calls"},
+    {"fileReservedTime", "a comment may follow the value"},
+    {"flushDiskType", "likewise"},
+    {"autoCreateTopicEnable", "likewise"},
+    {NULL, NULL},
+};
+
 static const char *const dledger_differs[][2] = {
     {"rocketmqHome", "nothing is installed there"},
     {"timerMaxDelaySec", "40 days, as the clouds allow"},
@@ -142,6 +153,7 @@ static void brokers_have_the_configuration_of_java(void **state)
             compare(name, &java,
                     conf.broker.enableDLegerCommitLog  ? dledger_differs
                     : conf.broker.enableControllerMode ? controlled_differs
+                    : strcmp(name, "comments") == 0    ? comments_differs
                                                        : broker_differs);
         }
         server_conf_free(&conf);

@@ -5,6 +5,8 @@
  *   ENOENT  no such key: the line is reported and ignored
  *   EINVAL  the value cannot be read: a boolean becomes false, anything else keeps its default, as in Java's servers
  *   others  the server does not start; the same applies to values that are not UTF-8
+ *
+ * In the file of a server, a value with a unit or a comment is passed in the plain form if understood.c allows it.
  */
 #include "cli/server/conf/server_conf_int.h"
 
@@ -24,6 +26,8 @@ struct config_reading {
     config_set *set;
     void *arg;
     unsigned *skipped;
+    struct server_conf *server; /* NULL: commands have written the file */
+    const struct args *args;
 };
 
 static void report(const struct config_reading *r, const struct property *p, const char *result, const char *why)
@@ -50,9 +54,32 @@ static void report_unusual(const struct config_reading *r, const struct property
            now);
 }
 
+/* Keeps a line for "crocket doctor". Call it when the key has the value that counts instead. */
+static void keep_ignored(const struct config_reading *r, const struct property *p, struct conf_ignored *line,
+                         const char *why)
+{
+    struct buf now = {0};
+    struct conf_ignored *kept;
+    if (r->args && server_options_set(r->args, line->key->name))
+        return;
+    line->in_effect = conf_number(line->key, line->conf);
+    conf_print_value(line->key, line->conf, &now);
+    snprintf(line->about, sizeof line->about, "%s=%.*s is in effect, not \"%.*s\" (%s, line %zu): %s", line->key->name,
+             STR_ARG(buf_str(&now)), STR_ARG(p->value), r->path, p->line, why);
+    buf_free(&now);
+    r->server->no_memory |= (kept = malloc(sizeof *kept)) == NULL;
+    if (kept == NULL)
+        return;
+    *kept = *line;
+    kept->next = r->server->ignored;
+    r->server->ignored = kept;
+}
+
 static int take_property(const struct config_reading *r, const struct property *p, struct err *err)
 {
     struct err why = {0};
+    struct conf_ignored line;
+    bool is_located = r->server && server_conf_locate(r->server, p->key, &line);
     if (str_not_utf8(p->value) >= 0)
         return err_set(err, EILSEQ, "%s, line %zu: the value of %.*s is not UTF-8; save the file as UTF-8", r->path,
                        p->line, STR_ARG(p->key));
@@ -60,6 +87,8 @@ static int take_property(const struct config_reading *r, const struct property *
         if (why.text[0])
             fprintf(stderr, "crocket: %s, line %zu: %s\n", r->path, p->line, why.text);
         report_unusual(r, p);
+        if (is_located)
+            buf_printf(&r->server->understood, "%s\n", line.key->name);
         return 0;
     }
     if (why.code != ENOENT && why.code != EINVAL)
@@ -70,6 +99,34 @@ static int take_property(const struct config_reading *r, const struct property *
                                                                  : "the default is used, as in Java's servers",
            why.text);
     ++*r->skipped;
+    if (is_located)
+        keep_ignored(r, p, &line, why.text);
+    return 0;
+}
+
+/* Takes a line whose value means line->plain, which is `number`. */
+static int take_understood(const struct config_reading *r, const struct property *p, struct conf_ignored *line,
+                           int64_t number, struct err *err)
+{
+    enum understood verdict = understood_judge(r->server, r->args, line->key, number);
+    struct err why = {0};
+    char advice[256];
+    if (verdict == UNDERSTOOD_APPLIES)
+        return take_property(r, &(struct property){p->key, str_from(line->plain), p->line}, err);
+    snprintf(advice, sizeof advice,
+             "the server or its cluster may have run without this value; to apply it, write %s=%s", line->key->name,
+             line->plain);
+    /* All goes as in the releases that could not read the line. */
+    if (r->set(r->arg, p->key, p->value, &why) && why.code != EINVAL)
+        return err_set(err, why.code, "%s, line %zu: %s: %s", r->path, p->line, why.text, advice);
+    if (line->key->type == CONF_BOOL)
+        r->set(r->arg, p->key, STR_LIT("false"), NULL);
+    keep_ignored(r, p, line, advice);
+    r->server->asks_peers |= verdict == UNDERSTOOD_AS_PEERS;
+    if (verdict == UNDERSTOOD_UNAPPLIED) {
+        report(r, p, "the line is not applied", advice);
+        ++*r->skipped;
+    }
     return 0;
 }
 
@@ -97,14 +154,17 @@ static int take_all(const struct config_reading *r, struct str text, struct err 
     int rc = properties_parse(&arena, text, &p, &why);
     if (rc)
         err_set(err, why.code, "%s: %s", r->path, why.text);
-    for (size_t i = 0; rc == 0 && i < p.count; i++) {
-        struct property item = p.items[i];
-        if (is_repeated(r, &p, &p.items[i]))
-            continue;
-        item.key = str_trim(item.key);
-        item.value = str_trim(item.value);
-        rc = take_property(r, &item, err);
-    }
+    /* The plain lines come first, as they say which store the others are for. */
+    for (int pass = 0; pass < 2; pass++)
+        for (size_t i = 0; rc == 0 && i < p.count; i++) {
+            const struct property item = {str_trim(p.items[i].key), str_trim(p.items[i].value), p.items[i].line};
+            struct conf_ignored line;
+            int64_t number;
+            bool is_understood = r->server && server_conf_locate(r->server, item.key, &line) &&
+                                 conf_to_plain(line.table, line.key, item.value, line.plain, &number);
+            if (is_understood == (pass == 1) && !is_repeated(r, &p, &p.items[i]))
+                rc = is_understood ? take_understood(r, &item, &line, number, err) : take_property(r, &item, err);
+        }
     arena_free(&arena);
     return rc;
 }
@@ -119,15 +179,24 @@ int config_file_fail(const char *path, int code, struct err *err)
                : err_sys(err, code, "cannot read the configuration file %s", path);
 }
 
-int config_file_read(const char *path, config_set *set, void *arg, unsigned *skipped, struct err *err)
+static int take_file(const struct config_reading *r, struct err *err)
 {
-    const struct config_reading r = {path, set, arg, skipped};
     char *text = NULL;
     size_t len = 0;
-    int rc = fs_load(fs_real(), path, CONFIG_FILE_MAX, &text, &len);
+    int rc = fs_load(fs_real(), r->path, CONFIG_FILE_MAX, &text, &len);
     if (rc)
-        return config_file_fail(path, -rc, err);
-    rc = take_all(&r, str_make(text, len), err);
+        return config_file_fail(r->path, -rc, err);
+    rc = take_all(r, str_make(text, len), err);
     free(text);
     return rc;
+}
+
+int config_file_read(const char *path, config_set *set, void *arg, unsigned *skipped, struct err *err)
+{
+    return take_file(&(struct config_reading){path, set, arg, skipped}, err);
+}
+
+int config_file_of_server(struct server_conf *c, const struct args *args, const char *path, struct err *err)
+{
+    return take_file(&(struct config_reading){path, server_conf_set, c, &c->unknown_keys, c, args}, err);
 }

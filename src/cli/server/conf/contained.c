@@ -127,7 +127,7 @@ static int read_file(struct server_conf *c, const struct server_conf *container,
     c->roles = SERVER_BROKER;
     c->explain = container->explain;
     if (server_conf_defaults(c, err) || conf_copy(&tls_conf_table, &c->tls, &container->tls, err) ||
-        server_conf_file(c, path, err) || java_options_after(c, err) || check_tls(c, container, err) ||
+        server_conf_file(c, NULL, path, err) || java_options_after(c, err) || check_tls(c, container, err) ||
         check_legacy_servers(c, container, err) || check_alone(c, err) || server_conf_check_parts(c, err) ||
         server_conf_check_number(c, err))
         return -1;

@@ -41,14 +41,18 @@ static bool exists_any(struct str folders)
     return false;
 }
 
-bool server_conf_store_has_run(const struct store_conf *s)
+bool server_conf_has_any(const char *folder, const char *names)
 {
-    static const char *const traces[] = {"config/topics.json", "consumequeue", "checkpoint"};
     char path[FS_PATH_SIZE];
-    for (size_t i = 0; i < sizeof traces / sizeof traces[0]; i++)
-        if (fs_path(path, "%s/%s", s->storePathRootDir, traces[i]) == 0 && fs_exists(fs_real(), path))
+    for (struct str rest = str_from(names), name; str_item(&rest, ',', &name);)
+        if (fs_path(path, "%s/%.*s", folder, STR_ARG(name)) == 0 && fs_exists(fs_real(), path))
             return true;
     return false;
+}
+
+bool server_conf_store_has_run(const struct store_conf *s)
+{
+    return server_conf_has_any(s->storePathRootDir, STORE_TRACES);
 }
 
 /* Fails if there are consume queues but no commit log, because its disk is not mounted or the configuration file was

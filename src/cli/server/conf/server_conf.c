@@ -156,12 +156,45 @@ int server_conf_set(void *arg, struct str key, struct str value, struct err *err
     return known ? 0 : fail_unknown(key, err);
 }
 
-int server_conf_file(struct server_conf *c, const char *path, struct err *err)
+bool server_conf_locate(const struct server_conf *c, struct str key, struct conf_ignored *out)
+{
+    const struct {
+        const struct conf_table *table;
+        const void *at;
+        unsigned roles;
+    } tables[] = {
+        {&container_conf_table, &c->broker, SERVER_CONTAINER},
+        {&namesrv_conf_table, &c->namesrv, c->roles & SERVER_BROKER ? 0 : SERVER_NAMESRV},
+        {&broker_conf_table, &c->broker, ~0u},
+        {&store_conf_table, &c->store, ~0u},
+        {&namesrv_conf_table, &c->namesrv, ~0u},
+        {&controller_conf_table, &c->controller, ~0u},
+        {&tls_conf_table, &c->tls, ~0u},
+    };
+    for (size_t i = 0; i < sizeof tables / sizeof tables[0]; i++) {
+        const struct conf_key *k = c->roles & tables[i].roles ? conf_find(tables[i].table, key) : NULL;
+        *out = (struct conf_ignored){.table = tables[i].table, .key = k, .conf = tables[i].at};
+        if (k)
+            return k->type != CONF_STR;
+    }
+    return false;
+}
+
+bool server_conf_apply(struct server_conf *c, const struct conf_ignored *line)
+{
+    if (server_conf_set(c, str_from(line->key->name), str_from(line->plain), &(struct err){0}))
+        return false;
+    buf_printf(&c->understood, "%s\n", line->key->name);
+    c->needs_understood = true;
+    return true;
+}
+
+int server_conf_file(struct server_conf *c, const struct args *args, const char *path, struct err *err)
 {
     c->file = realpath(path, NULL);
     if (c->file == NULL)
         return config_file_fail(path, errno, err);
-    return config_file_read(c->file, server_conf_set, c, &c->unknown_keys, err);
+    return config_file_of_server(c, args, c->file, err);
 }
 
 /* Source of a wrong value: an option or a configuration key. `wrong` reports a wrong key as a wrong option only if
@@ -191,7 +224,11 @@ int server_conf_pair(struct server_conf *c, const char *pair, struct err *err)
         return wrong(c, OF_OPTION, err);
     }
     struct str key = str_trim(str_make(pair, (size_t)(equals - pair)));
-    int rc = server_conf_set(c, key, str_trim(str_from(equals + 1)), &why);
+    struct str value = str_trim(str_from(equals + 1));
+    struct conf_ignored l;
+    if (server_conf_locate(c, key, &l) && conf_to_plain(l.table, l.key, value, l.plain, &(int64_t){0}))
+        value = str_from(l.plain); /* no release has started with it and ignored it */
+    int rc = server_conf_set(c, key, value, &why);
     if (rc) {
         err_set(err, EINVAL, "--set %s: %s", pair, why.text);
         return wrong(c, OF_OPTION, err);
@@ -311,6 +348,9 @@ void server_conf_free(struct server_conf *c)
     conf_free(&store_conf_table, &c->store);
     conf_free(&controller_conf_table, &c->controller);
     conf_free(&tls_conf_table, &c->tls);
+    for (struct conf_ignored *line; (line = c->ignored); free(line))
+        c->ignored = line->next;
+    buf_free(&c->understood);
     map_free(&c->chosen, NULL);
     map_free(&c->fixed, NULL);
     free(c->listen);

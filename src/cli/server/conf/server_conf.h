@@ -70,8 +70,12 @@ struct server_conf {
     size_t contained_count;
     /* The command line has the list of a container's brokers, so that changes while it runs cannot be kept. */
     bool contained_fixed;
-    bool no_memory;        /* a key may lack its value: see server_conf_check_memory */
-    unsigned unknown_keys; /* number of ignored lines in the configuration file; each was reported on stderr */
+    bool no_memory;               /* a key may lack its value: see server_conf_check_memory */
+    unsigned unknown_keys;        /* number of ignored lines in the configuration file; each was reported on stderr */
+    struct conf_ignored *ignored; /* those of them that have a known key */
+    bool asks_peers;              /* some of them apply if the other machines apply theirs */
+    struct buf understood;        /* keys whose lines are in effect, one a line */
+    bool needs_understood;        /* some are so only because the data directory is new */
 };
 
 /* Options of the server commands, for args_parse. */
@@ -92,6 +96,10 @@ bool server_conf_was_set(const struct server_conf *c, const char *key);
 bool proxy_file_is_local(const char *named);
 /* Returns whether a broker, of any release or Java's, has used this store. */
 bool server_conf_store_has_run(const struct store_conf *s);
+/* Gives the key the value that the ignored line means. Returns false if the server cannot take that any more. */
+bool server_conf_apply(struct server_conf *c, const struct conf_ignored *line);
+/* Notes in the data directory which lines of the file are in effect. Call it before a store is opened (understood.c). */
+int understood_save(struct server_conf *c, struct err *err);
 /* Replaces *at by a copy of `text`. Returns false if out of memory, which text NULL stands for, too. */
 MUST_USE bool server_conf_copy(char **at, const char *text);
 /* The same for a text of the configuration, which remembers a failure. */

@@ -2,6 +2,7 @@
 #ifndef CROCKET_CLI_SERVER_SERVER_CONF_INT_H
 #define CROCKET_CLI_SERVER_SERVER_CONF_INT_H
 
+#include "base/conf/conf_line.h"
 #include "base/json/json.h"
 #include "cli/server/conf/server_conf.h"
 
@@ -19,13 +20,16 @@ typedef int config_set(void *arg, struct str key, struct str value, struct err *
 int server_conf_defaults(struct server_conf *c, struct err *err);
 /* Sets a key in the configuration of each role that has it. arg: the struct server_conf. */
 config_set server_conf_set;
-int server_conf_file(struct server_conf *c, const char *path, struct err *err);
+/* Fills in table, key and conf for a key that is a number, boolean or enum. Returns false for others. */
+bool server_conf_locate(const struct server_conf *c, struct str key, struct conf_ignored *out);
+int server_conf_file(struct server_conf *c, const struct args *args, const char *path, struct err *err);
 int server_conf_pair(struct server_conf *c, const char *pair, struct err *err); /* sets one key; pair: "key=value" */
 void server_conf_note(struct server_conf *c, const char *key);                  /* remembers that the key was set */
 
 /* ---- server_options.c: command line options ---- */
 
 int server_options_roles(struct server_conf *c, const char *list, struct err *err);
+const char *server_options_set(const struct args *args, const char *key); /* returns what --set gives it, or NULL */
 /* Reads the configuration file and the options, which override it. */
 int server_options_read(struct server_conf *c, const struct args *args, struct err *err);
 
@@ -35,8 +39,17 @@ int server_options_read(struct server_conf *c, const struct args *args, struct e
  * lines that it cannot read, but reports each of them on stderr. *skipped: number of lines that do not have the effect
  * that they seem to have. Returns -1 if the server must not start with this file. */
 int config_file_read(const char *path, config_set *set, void *arg, unsigned *skipped, struct err *err);
+/* The same for the file that an operator writes, which may have units and comments. args: NULL for a broker of a container. */
+int config_file_of_server(struct server_conf *c, const struct args *args, const char *path, struct err *err);
 /* Returns -1 with the reason why the file cannot be read. */
 int config_file_fail(const char *path, int code, struct err *err);
+
+/* ---- understood.c: values with a unit or a comment ---- */
+
+enum understood { UNDERSTOOD_APPLIES, UNDERSTOOD_UNAPPLIED, UNDERSTOOD_AS_PEERS };
+/* Call it when the plain lines of the file are read. */
+enum understood understood_judge(struct server_conf *c, const struct args *args, const struct conf_key *k,
+                                 int64_t number);
 
 /* ---- proxy_file.c, first_user.c, java_options.c: other sources of configuration keys ---- */
 
@@ -88,6 +101,10 @@ int dledger_join(struct server_conf *c, struct err *err);
 int dledger_complete(struct server_conf *c, struct err *err);
 
 /* ---- server_complete.c: checks and derived values ---- */
+
+/* Files of which a store has at least one once it has been opened. */
+#define STORE_TRACES "config/topics.json,consumequeue,checkpoint"
+bool server_conf_has_any(const char *folder, const char *names); /* names: separated by commas */
 
 /* Returns -1 if a configured feature is not part of this build. */
 int server_conf_check_parts(const struct server_conf *c, struct err *err);

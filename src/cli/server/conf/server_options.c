@@ -139,18 +139,27 @@ static int read_ports(struct server_conf *c, const struct args *args, struct err
     return 0;
 }
 
+const char *server_options_set(const struct args *args, const char *key)
+{
+    const char *pair, *value = NULL;
+    for (size_t at = 0; (pair = args_next(args, "set", &at));)
+        if (strchr(pair, '=') && str_eqz(str_trim(str_make(pair, strcspn(pair, "="))), key))
+            value = strchr(pair, '=') + 1;
+    return value;
+}
+
 static int read_files(struct server_conf *c, const struct args *args, struct proxy_file *proxy, struct err *err)
 {
     const char *file = args_get(args, "configFile"), *named = args_get(args, "proxyConfigPath");
     bool is_proxy = (c->roles & SERVER_PROXY) || (c->with_proxy && (c->roles & SERVER_BROKER));
     if (named && !is_proxy && (c->roles & SERVER_BROKER))
         fprintf(stderr, "crocket: %s has no effect without --enable-proxy\n", named);
-    if ((is_proxy && proxy_file_open(proxy, named, err)) || (file && server_conf_file(c, file, err)))
+    if ((is_proxy && proxy_file_open(proxy, named, err)) || (file && server_conf_file(c, args, file, err)))
         return -1;
     /* Unlike that of -c, this file is not written: the data directory keeps what commands change. */
     if (file == NULL && c->with_proxy && strncmp(args->command, "mq", 2) == 0 && (file = proxy_file_of_broker(proxy))) {
         fprintf(stderr, "crocket: reading %s, as RocketMQ's proxy does in local mode; -c names another file\n", file);
-        if (config_file_read(file, server_conf_set, c, &c->unknown_keys, err))
+        if (config_file_of_server(c, args, file, err))
             return -1;
         /* A store that was written without the file keeps its name. */
         server_conf_text(c, &c->first_name, c->broker.brokerName ? c->broker.brokerName : "");

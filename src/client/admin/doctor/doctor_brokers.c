@@ -102,7 +102,9 @@ static void check_own(struct doctor *d, const struct look *l)
         const struct kv_pair *p = &l->state.pairs[i];
         bool is = str_starts(p->key, STR_LIT(TROUBLE_KEY));
         enum trouble_id trouble = is ? trouble_named(str_skip(p->key, sizeof TROUBLE_KEY - 1)) : TROUBLES;
-        if (trouble != TROUBLES && !is_told(d, l, trouble))
+        if (trouble == TROUBLE_VALUE_IGNORED)
+            doctor_finds_ignored(d, l->name, l->address, p->value);
+        else if (trouble != TROUBLES && !is_told(d, l, trouble))
             doctor_finds(d, trouble, OF(l->name), OF(l->address), OF(p->value));
     }
 }
@@ -118,6 +120,7 @@ bool doctor_has_own_trouble(const struct look *l)
                  !str_eqz(l->state.pairs[i].key, TROUBLE_KEY "reserve-time-old") &&
                  !str_eqz(l->state.pairs[i].key, TROUBLE_KEY "messages-hidden") &&
                  !str_eqz(l->state.pairs[i].key, TROUBLE_KEY "users-off") &&
+                 !str_eqz(l->state.pairs[i].key, TROUBLE_KEY "value-ignored") &&
                  !str_eqz(l->state.pairs[i].key, TROUBLE_KEY "clock-jumped") &&
                  !str_eqz(l->state.pairs[i].key, TROUBLE_KEY "queues-emptied") &&
                  !str_starts(l->state.pairs[i].key, STR_LIT(TROUBLE_KEY "mirror-"));

@@ -80,6 +80,7 @@ void doctor_checks_gone(struct doctor *d);
 void doctor_checks_redundancy(struct doctor *d); /* call it after doctor_checks_controllers */
 void doctor_checks_groups(struct doctor *d);
 void doctor_checks_settings(struct doctor *d);
+void doctor_finds_ignored(struct doctor *d, struct str name, const char *address, struct str lines); /* one for each */
 void doctor_checks_certificates(struct doctor *d);
 void doctor_checks_clocks(struct doctor *d);
 

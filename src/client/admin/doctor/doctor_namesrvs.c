@@ -10,7 +10,7 @@
 /* The member `own` of the look at a name server. */
 struct namesrv_facts {
     struct topic_route of_all; /* of a topic that every broker has and that is always writable */
-    struct str settings_trouble;
+    struct str settings_trouble, ignored_lines;
     struct readiness_report machine; /* HEALTH_UNKNOWN if it does not say */
 };
 
@@ -35,7 +35,7 @@ static void ask_facts(struct look *l, struct namesrv_facts *f)
         l->gone.count = 0;
     if (rmq_route(&l->client, STR_LIT(SELF_TEST_TOPIC), &f->of_all, IGNORED))
         f->of_all.queue_count = 0;
-    f->settings_trouble = rmq_settings_trouble(&l->client, l->address);
+    f->settings_trouble = rmq_settings_trouble(&l->client, l->address, &f->ignored_lines);
 }
 
 static void look_at_namesrv_and_gone(struct look *l)
@@ -144,6 +144,8 @@ void doctor_checks_namesrvs(struct doctor *d)
         bool is_sick = doctor_disk_is_sick(d, str_from(l->address));
         if (f && f->settings_trouble.len && !is_sick)
             doctor_finds(d, TROUBLE_SETTINGS_BEHIND, OF(l->address), OF(f->settings_trouble));
+        if (f)
+            doctor_finds_ignored(d, STR_LIT("the name server"), l->address, f->ignored_lines);
         if (l->err.code) {
             if (!doctor_restarts(d, str_from(l->address)) &&
                 !doctor_finds_silent(d, l, arena_printf(d->arena, "the name server %s", l->address)))

@@ -89,6 +89,12 @@ static void compare(struct settings_check *c, const struct looks *all, enum sett
     free(servers);
 }
 
+void doctor_finds_ignored(struct doctor *d, struct str name, const char *address, struct str lines)
+{
+    for (struct str line; str_item(&lines, '|', &line);)
+        doctor_finds(d, TROUBLE_VALUE_IGNORED, OF(name), OF(address), OF(line));
+}
+
 void doctor_checks_settings(struct doctor *d)
 {
     struct settings_check c = {d};

@@ -1,4 +1,5 @@
 /* Requests to the name server about its key-value table and its configuration. */
+#include "base/conf/conf_line.h"
 #include "serve/backend/own_readiness.h"
 #include "serve/remoting/namesrv/face_int.h"
 #include "wire/remoting/headers/headers_namesrv.h"
@@ -86,6 +87,20 @@ static bool shared_settings(struct rem_request *rq, const void *header, struct j
     return served;
 }
 
+static void write_ignored(const struct namesrv *ns, struct jw *w)
+{
+    struct buf about = {0};
+    jw_kobject(w, "ignoredKeys");
+    for (const struct conf_ignored *line = ns->ignored; line; line = line->next) {
+        jw_kbool(w, line->key->name, true);
+        if (ns->tells_ignored)
+            conf_ignored_tell(line, line->table == &namesrv_conf_table ? &ns->conf : line->conf, &about);
+    }
+    jw_end_object(w);
+    jw_kstr(w, "ignoredLines", buf_str(&about));
+    buf_free(&about);
+}
+
 static bool settings_state(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
 {
     const struct settings_state_req *h = header;
@@ -93,6 +108,7 @@ static bool settings_state(struct rem_request *rq, const void *header, struct jw
     jw_begin_object(w);
     if (c->settings_state)
         c->settings_state(c->arg, h->server, h->key, w);
+    write_ignored(namesrv_of(rq), w);
     jw_end_object(w);
     return true;
 }
