@@ -438,7 +438,7 @@ def secret_at(address, name):
 
 
 def a_master_lacks_the_group():
-    until(lambda: "fifo" in table_at(B, "-g", "subscriptionGroupTable"), 60, "the new broker has copied the groups")
+    until(lambda: "chosen" in table_at(B, "-g", "subscriptionGroupTable"), 60, "the new broker has copied the groups")
     limits = {"consume.rate": "5/s", "consume.window": "9"}
     changes = {
         "set group {} --retries 4": dict(retryMaxTimes=4, attributes=limits | {"retry.bound.times": "4"}),
@@ -503,6 +503,7 @@ def name_servers_differ():
 
 def brokers_differ():
     crocket("create user early --topic t,pu,q")
+    crocket("create group chosen --rate 1/s")
     start_broker("b", 10921)
     done = crocket("set user early --revoke-topic t --revoke-topic pu --new-secret")
     assert done.stdout == f"changed user early\nsecret: {secret_at(A, 'early')}\nTopic:q: Allow Pub,Sub,Get\n" and "1 of 2 brokers" in done.stderr, done

@@ -120,12 +120,16 @@ static int use_tls(const struct context *c, struct err *err)
 /* Asks for confirmation on the terminal, not on standard input, which may contain messages to send. */
 static int ask(struct str name, struct err *err)
 {
+    static bool has_asked; /* a command goes on with other brokers and changes after a refusal */
     char line[256] = "";
+    if (has_asked)
+        return err_set(err, NOT_CONFIRMED, "nothing was changed: not the name of the context");
     FILE *terminal = fopen("/dev/tty", "r+e");
     if (terminal == NULL)
         return err_set(err, NOT_CONFIRMED,
                        "context %.*s is protected, and there is no terminal to ask: add --yes in a script",
                        STR_ARG(name));
+    has_asked = true;
     fprintf(terminal, "This changes the protected context %.*s. Type its name to confirm: ", STR_ARG(name));
     fflush(terminal);
     bool read = fgets(line, sizeof line, terminal);
