@@ -24,8 +24,8 @@ const char topic_attribute_help[] =
 /* A number would also make unread queues readable. */
 static struct str write_queues(struct arena *a, const struct word *word, const struct kv_table *settings)
 {
-    int64_t read;
-    bool hides = str_to_i64(SETTING(settings, SET_READ_QUEUES), &read) && read < kv_table_i64(settings, SET_QUEUES);
+    /* That of read queues counts as 0 if masters differ in it. */
+    bool hides = kv_table_i64(settings, SET_READ_QUEUES) < kv_table_i64(settings, SET_QUEUES);
     return hides ? STR_LIT(WORD_KEEP) : SETTING(settings, SET_QUEUES);
 }
 

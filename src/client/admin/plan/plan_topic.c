@@ -214,7 +214,8 @@ static void judge_hidden_queues(struct plan *p)
 
 static void judge_keys(struct plan *p)
 {
-    if (plan_alters(p, SET_QUEUES) && (plan_any_has(p, "message.type", "FIFO") || plan_is_pinned(p)))
+    if (plan_alters(p, SET_QUEUES) &&
+        (plan_any_has(p, "message.type", "FIFO") || plan_any_has(p, "message.type", "LITE") || plan_is_pinned(p)))
         plan_warn(p, RISK_MOVES_KEYS,
                   "with another number of queues, keys move to other queues: new messages of topic %s can overtake "
                   "unread ones of their key",
@@ -264,6 +265,9 @@ static bool shortens_at(struct plan *p, const struct plan_master *m)
     int64_t old = plan_retention_ms(&m->now), now = plan_retention_ms(&m->then);
     size_t at = (size_t)(m - p->masters);
     int32_t hours;
+    if (now < 0 && str_eqz(SETTING(&m->then, RESERVE_TIME), "0") && !str_eqz(SETTING(&m->now, RESERVE_TIME), "0") &&
+        str_eqz(planner_config(p->planner, at, "tieredStoreEnable"), "true"))
+        return true; /* it leaves tiered storage */
     if (old == now || now == RETENTION_FOR_EVER || (old >= 0 && now >= 0))
         return now < old;
     if (topic_is_dead_letter(str_from(p->name)) ||
@@ -296,6 +300,18 @@ static void judge_retention(struct plan *p)
     plan_warn(p, RISK_LOSES_MESSAGES,
               "messages of topic %s that are older than the new retention go, consumed or not%.*s", p->name,
               STR_ARG(unread));
+}
+
+static void judge_type(struct plan *p)
+{
+    const struct plan_master *m = plan_alters(p, "lite.topic.expiration");
+    int64_t old = m ? kv_table_i64(&m->now, "lite.topic.expiration") : 0;
+    int64_t now = m ? kv_table_i64(&m->then, "lite.topic.expiration") : 0;
+    if (now > 0 && (old <= 0 || now < old))
+        plan_warn(p, RISK_LOSES_MESSAGES, "lite topics of %s that have been idle for the new time go, consumed or not",
+                  p->name);
+    if (plan_alters(p, "message.type") && plan_alters_to(p, "message.type", "MIXED") == NULL && p->risk == RISK_NONE)
+        p->risk = RISK_LOCKS_OUT; /* SDKs may send only messages of the topic's type */
 }
 
 static int judge_attributes(struct plan *p, struct err *err)
@@ -332,6 +348,7 @@ static int judge(struct plan *p, struct err *err)
     judge_retention(p);
     judge_keys(p);
     judge_routes(p);
+    judge_type(p);
     return judge_attributes(p, err);
 }
 
