@@ -8,7 +8,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 static void check(struct arena *a, const struct file_entry *e)
 {
     struct wording w = {a, "", e->words};
-    struct settings_file again = {0};
+    struct file_entries again = {0};
     struct buf text = {0};
     if (words_read(&w, vocabularies[e->kind], IGNORED))
         return;
@@ -29,7 +29,7 @@ static void check(struct arena *a, const struct file_entry *e)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct arena a = {0};
-    struct settings_file f = {0};
+    struct file_entries f = {0};
     struct err err = {0};
     if (settings_file_parse(&a, "x.yml", str_make(data, size), &f, &err) || settings_file_sort(&f, &err)) {
         if (err.text[0] == '\0')

@@ -69,7 +69,7 @@ static int read_plan(struct figures *f, const struct args *a, struct err *err)
 }
 
 /* Runs the simulation `which`; "" runs all. */
-static int run_what_if(struct plan *p, struct what_if_result *results, const char *which, struct err *err)
+static int run_what_if(struct capacity_plan *p, struct what_if_result *results, const char *which, struct err *err)
 {
     int only = *which ? what_if_find(which, err) : 0;
     if (only < 0)
@@ -92,7 +92,7 @@ int cmd_plan(int argc, char **argv)
     struct sizing sizing;
     struct prices prices;
     struct what_if_result results[WHAT_IFS];
-    struct plan plan = {.figures = &figures, .sizing = &sizing, .what_if = results, .seed = 1};
+    struct capacity_plan plan = {.figures = &figures, .sizing = &sizing, .what_if = results, .seed = 1};
     struct err err;
     if (args_parse(&args, options, OPTIONS, argc, argv, &err))
         return cmd_fail(&err);

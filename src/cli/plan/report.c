@@ -123,7 +123,7 @@ static double percent(const struct what_if_sends *s)
     return 100.0 * (double)s->stored / (double)(s->stored + s->failed);
 }
 
-static void print_what_if(const struct plan *p)
+static void print_what_if(const struct capacity_plan *p)
 {
     printf("\nWhat trouble does to sends, in a simulation of %zu machines with seed %" PRId64 "\n",
            what_if_machines(p->figures, p->sizing), p->seed);
@@ -138,7 +138,7 @@ static void print_what_if(const struct plan *p)
     printf("  moved: masters, to other machines\n");
 }
 
-void plan_print(const struct plan *p)
+void plan_print(const struct capacity_plan *p)
 {
     const struct figures *f = p->figures;
     print_result(f, p->sizing);
@@ -211,7 +211,7 @@ static void write_sends(struct jw *w, const char *name, const struct what_if_sen
     jw_end_object(w);
 }
 
-static void write_what_if(struct jw *w, const struct plan *p)
+static void write_what_if(struct jw *w, const struct capacity_plan *p)
 {
     jw_karray(w, "whatIf");
     for (size_t i = 0; i < p->what_if_count; i++) {
@@ -226,7 +226,7 @@ static void write_what_if(struct jw *w, const struct plan *p)
     jw_end_array(w);
 }
 
-void plan_print_json(const struct plan *p)
+void plan_print_json(const struct capacity_plan *p)
 {
     struct buf out = {0};
     struct jw w = jw_to(&out);

@@ -5,7 +5,7 @@
 #include "cli/plan/prices.h"
 #include "cli/plan/what_if.h"
 
-struct plan {
+struct capacity_plan {
     const struct figures *figures;
     const struct sizing *sizing;
     const struct prices *prices; /* monthly prices; NULL if not given */
@@ -15,7 +15,7 @@ struct plan {
     int64_t seed;
 };
 
-void plan_print(const struct plan *p);
-void plan_print_json(const struct plan *p);
+void plan_print(const struct capacity_plan *p);
+void plan_print_json(const struct capacity_plan *p);
 
 #endif

@@ -27,7 +27,7 @@ static const struct arg_option options[] = {
 
 struct apply {
     struct admin *a;
-    struct settings_file file;
+    struct file_entries file;
     struct planner planner;
     struct plan *plans; /* those that change something */
     size_t count, unchanged;

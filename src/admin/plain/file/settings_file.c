@@ -12,11 +12,11 @@
 
 /* ---- reading ---- */
 
-struct reading {
+struct file_reading {
     struct arena *arena;
     const char *path;
     yaml_document_t doc;
-    struct settings_file *file;
+    struct file_entries *file;
     struct err *err;
     size_t merges; /* of the present entry; bounded, since aliases can form cycles */
 };
@@ -31,7 +31,8 @@ enum { MERGES_MAX = 64, WORDS_MAX = 4096 };
 
 static const char *const of_users[] = {WORD_SECRET_ENV, WORD_SECRET_FILE, WORD_KEEP_OLD};
 
-__attribute__((format(printf, 3, 4))) static int fail(struct reading *r, const yaml_node_t *at, const char *fmt, ...)
+__attribute__((format(printf, 3, 4))) static int fail(struct file_reading *r, const yaml_node_t *at, const char *fmt,
+                                                      ...)
 {
     char why[sizeof r->err->text];
     va_list args;
@@ -41,20 +42,20 @@ __attribute__((format(printf, 3, 4))) static int fail(struct reading *r, const y
     return err_set(r->err, EINVAL, "%s, line %zu: %s", r->path, at->start_mark.line + 1, why);
 }
 
-static const yaml_node_t *node_at(struct reading *r, int index)
+static const yaml_node_t *node_at(struct file_reading *r, int index)
 {
     return need(yaml_document_get_node(&r->doc, index));
 }
 
 /* Null for a list or a mapping, and for a text with a NUL. */
-static struct str text_of(struct reading *r, const yaml_node_t *n)
+static struct str text_of(struct file_reading *r, const yaml_node_t *n)
 {
     if (n->type != YAML_SCALAR_NODE || memchr(n->data.scalar.value, '\0', n->data.scalar.length))
         return STR_NULL;
     return need_str(arena_str(r->arena, str_trim(str_make(n->data.scalar.value, n->data.scalar.length))));
 }
 
-static bool is_empty(struct reading *r, const yaml_node_t *n)
+static bool is_empty(struct file_reading *r, const yaml_node_t *n)
 {
     return n->type == YAML_SCALAR_NODE && n->data.scalar.style == YAML_PLAIN_SCALAR_STYLE &&
            (n->data.scalar.length == 0 || str_has_item(STR_LIT("~,null,Null,NULL"), ',', text_of(r, n)));
@@ -68,7 +69,7 @@ static bool is_word(enum plan_kind kind, struct str name)
     return word_find(vocabularies[kind], name) && !str_starts(name, STR_LIT("revoke"));
 }
 
-static int fail_word(struct reading *r, const struct file_entry *e, const yaml_node_t *key)
+static int fail_word(struct file_reading *r, const struct file_entry *e, const yaml_node_t *key)
 {
     const struct vocabulary *v = vocabularies[e->kind];
     const struct str name = text_of(r, key);
@@ -89,7 +90,7 @@ static int fail_word(struct reading *r, const struct file_entry *e, const yaml_n
 }
 
 /* Lists are joined with commas, as on a command line. */
-static int read_value(struct reading *r, struct file_entry *e, struct str word, const yaml_node_t *key,
+static int read_value(struct file_reading *r, struct file_entry *e, struct str word, const yaml_node_t *key,
                       const yaml_node_t *value)
 {
     const struct word *known = word_find(vocabularies[e->kind], word);
@@ -116,7 +117,7 @@ static int read_value(struct reading *r, struct file_entry *e, struct str word, 
 }
 
 /* YAML's parser would silently take the last one. */
-static int check_once(struct reading *r, const yaml_node_t *mapping, const yaml_node_pair_t *pair)
+static int check_once(struct file_reading *r, const yaml_node_t *mapping, const yaml_node_pair_t *pair)
 {
     const yaml_node_t *key = node_at(r, pair->key);
     if (text_of(r, key).len == 0)
@@ -131,7 +132,7 @@ static int check_once(struct reading *r, const yaml_node_t *mapping, const yaml_
     return 0;
 }
 
-static int read_raw(struct reading *r, struct file_entry *e, const yaml_node_t *key, const yaml_node_t *all)
+static int read_raw(struct file_reading *r, struct file_entry *e, const yaml_node_t *key, const yaml_node_t *all)
 {
     if (is_empty(r, all))
         return 0;
@@ -147,10 +148,10 @@ static int read_raw(struct reading *r, struct file_entry *e, const yaml_node_t *
     return 0;
 }
 
-static int read_settings(struct reading *r, struct file_entry *e, const yaml_node_t *all);
+static int read_settings(struct file_reading *r, struct file_entry *e, const yaml_node_t *all);
 
 /* Of several mappings the first counts most, and the entry's own words more than any. */
-static int merge(struct reading *r, struct file_entry *e, const yaml_node_t *from)
+static int merge(struct file_reading *r, struct file_entry *e, const yaml_node_t *from)
 {
     if (r->merges++ == MERGES_MAX)
         return fail(r, from, "%s %s has too many merges with <<", plan_kind_names[e->kind], e->name.ptr);
@@ -162,7 +163,7 @@ static int merge(struct reading *r, struct file_entry *e, const yaml_node_t *fro
     return 0;
 }
 
-static int read_settings(struct reading *r, struct file_entry *e, const yaml_node_t *all)
+static int read_settings(struct file_reading *r, struct file_entry *e, const yaml_node_t *all)
 {
     if (is_empty(r, all))
         return 0;
@@ -189,9 +190,9 @@ static int read_settings(struct reading *r, struct file_entry *e, const yaml_nod
     return 0;
 }
 
-static int read_section(struct reading *r, enum plan_kind kind, const yaml_node_t *all)
+static int read_section(struct file_reading *r, enum plan_kind kind, const yaml_node_t *all)
 {
-    struct settings_file *f = r->file;
+    struct file_entries *f = r->file;
     f->has[kind] = true;
     if (is_empty(r, all))
         return 0;
@@ -217,7 +218,7 @@ static int read_section(struct reading *r, enum plan_kind kind, const yaml_node_
 }
 
 /* Sections that begin with "x-" are for anchors. */
-static int read_document(struct reading *r, const yaml_node_t *root)
+static int read_document(struct file_reading *r, const yaml_node_t *root)
 {
     if (is_empty(r, root))
         return 0;
@@ -258,9 +259,9 @@ static int fail_syntax(const yaml_parser_t *parser, const char *path, struct str
     return err_set(err, EINVAL, "%s, line %zu: %s", path, number + 1, why);
 }
 
-int settings_file_parse(struct arena *a, const char *path, struct str text, struct settings_file *out, struct err *err)
+int settings_file_parse(struct arena *a, const char *path, struct str text, struct file_entries *out, struct err *err)
 {
-    struct reading r = {a, path, .file = out, .err = err};
+    struct file_reading r = {a, path, .file = out, .err = err};
     yaml_parser_t parser;
     int rc = 0;
     need_ok(yaml_parser_initialize(&parser));
@@ -285,7 +286,7 @@ static int by_kind_and_name(const void *x, const void *y)
     return a->kind != b->kind ? (int)a->kind - (int)b->kind : str_cmp(a->name, b->name);
 }
 
-int settings_file_sort(struct settings_file *f, struct err *err)
+int settings_file_sort(struct file_entries *f, struct err *err)
 {
     if (f->count)
         qsort(f->entries, f->count, sizeof *f->entries, by_kind_and_name);
@@ -298,7 +299,7 @@ int settings_file_sort(struct settings_file *f, struct err *err)
     return 0;
 }
 
-const struct file_entry *settings_file_find(const struct settings_file *f, enum plan_kind kind, struct str name)
+const struct file_entry *settings_file_find(const struct file_entries *f, enum plan_kind kind, struct str name)
 {
     const struct file_entry key = {name, kind};
     return f->count ? bsearch(&key, f->entries, f->count, sizeof key, by_kind_and_name) : NULL;

@@ -18,17 +18,17 @@ struct file_entry {
     struct kv_table words, lines; /* lines: of each word, as text */
 };
 
-struct settings_file {
+struct file_entries {
     struct file_entry *entries;
     size_t count;
     bool has[PLAN_KINDS]; /* sections, also empty ones */
 };
 
 /* Adds the entries of a text, which is UTF-8. Checks their form and the names of their words, but not the values. */
-int settings_file_parse(struct arena *a, const char *path, struct str text, struct settings_file *out, struct err *err);
+int settings_file_parse(struct arena *a, const char *path, struct str text, struct file_entries *out, struct err *err);
 /* Sorts the entries by kind and name, and refuses a name that stands twice. */
-int settings_file_sort(struct settings_file *f, struct err *err);
-const struct file_entry *settings_file_find(const struct settings_file *f, enum plan_kind kind, struct str name);
+int settings_file_sort(struct file_entries *f, struct err *err);
+const struct file_entry *settings_file_find(const struct file_entries *f, enum plan_kind kind, struct str name);
 /* Puts the place of a word before err's text. Returns -1. */
 int file_entry_fail(const struct file_entry *e, struct str word, struct err *err);
 
