@@ -6,7 +6,7 @@ usage: cluster.py IMAGE-FOLDER WORK-FOLDER SCENARIO, in namespaces of its own (r
   update   users are turned on, then TLS: each time all machines restart one after the other, as a StatefulSet does it, and get other addresses
   lose     a machine is lost without a word, and starts again with another address: at once, and after some time
   volume   a machine loses its volume, and starts with an empty one
-  secure   users, only TLS, a proxy
+  secure   users, only TLS, a proxy, and the Job that applies a file
 """
 
 import os
@@ -209,8 +209,33 @@ def volume(cluster: pods.Cluster) -> None:
     check("everything acknowledged is there", stored(machines[0], "volume") >= producers.count() > 0)
 
 
+def upgrade_file(cluster: pods.Cluster, step: str) -> tuple[int, str]:
+    cluster.apply(f"{cluster.work}-{step}.yaml")
+    return cluster.start_job().wait_until_done()
+
+
+def check_jobs(cluster: pods.Cluster, first: pods.Pod, machine: pods.Pod) -> None:
+    code, log = first.wait_until_done()
+    check("the Job waits for the cluster, and applies the file", code == 0 and "3 changed" in log, log if code else "")
+    for number in range(3):
+        pins = machine.exec("crocket", "admin", "updateOrderConf", "-m", "get", "-t", "orders", "-n", f"rocketmq-{number}.rocketmq.{pods.DOMAIN}:9876").stdout
+        check(f"name server {number} has the ordered topic on all brokers", all(f"broker-{group}:2" in pins for group in "abc"), pins)
+    sent = machine.exec("env", "ROCKETMQ_ACCESS_KEY=shop", "ROCKETMQ_SECRET_KEY=of the shop", "crocket", "send", "orders", "-m", "a book")
+    check("its user has the secret", sent.returncode == 0, sent.stderr)
+    code, log = cluster.start_job().wait_until_done()
+    check("the same file changes nothing", code == 0 and "0 changed" in log, log)
+    code, log = upgrade_file(cluster, "wrong")
+    check("a wrong file fails the Job", code != 0 and "line 5" in log, log)
+    code, log = upgrade_file(cluster, "prune")
+    check("so does a risk", code != 0 and "nothing was changed" in log and stored(machine, "orders") == 1, log.strip().rpartition("\n")[2])
+    code, log = upgrade_file(cluster, "risks")
+    check("unless it is accepted", code == 0 and "delete topic orders" in log, log if code else "")
+
+
 def secure(cluster: pods.Cluster) -> None:
+    job = cluster.start_job()  # helm does not wait for the machines
     machines = start_all(cluster)
+    check_jobs(cluster, job, machines[0])
     create_topic(machines[0], "secure")
     keyless = ["env", "-u", "ROCKETMQ_ACCESS_KEY", "-u", "ROCKETMQ_SECRET_KEY", "crocket", "health", "--ready"]
     check("the readiness check needs no key", machines[0].exec(*keyless).returncode == 0)
@@ -229,6 +254,7 @@ def secure(cluster: pods.Cluster) -> None:
 def main() -> int:
     image, work, scenario = sys.argv[1:]
     secrets: dict[str, dict[str, str]] = {"users": {"accessKey": "admin", "secretKey": 'a "long" secret', "innerKey": "another: secret"}}
+    secrets["shop"] = {"SHOP_SECRET": "of the shop"}
     secrets["certificates"] = {}
     for name, path in (("tls.crt", "machine.pem"), ("tls.key", "machine-key.pem"), ("ca.crt", "ca.pem")):
         with open(f"{work}/../certs/{path}", encoding="utf-8") as text:

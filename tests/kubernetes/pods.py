@@ -5,6 +5,7 @@ that starts again has another address. Names come from a DNS server, that of the
 its own leads to a pod that is ready.
 """
 
+import base64
 import os
 import re
 import shutil
@@ -75,6 +76,8 @@ class Pod:
     def read_environment(self) -> dict[str, str]:
         image = {"PATH": "/usr/local/bin:/usr/bin:/bin", "ROCKETMQ_HOME": self.cluster.home, "HOSTNAME": self.name, "HOME": "/home/rocketmq"}
         found: dict[str, str] = {}
+        for entry in self.container.get("envFrom", []):
+            found |= self.cluster.secrets[entry["secretRef"]["name"]]
         for entry in self.container.get("env", []):
             source = entry.get("valueFrom", {})
             if "fieldRef" in source:
@@ -91,7 +94,7 @@ class Pod:
         volume: dict[str, Any] = next((v for v in self.spec.get("volumes", []) if v["name"] == name), {})
         files = {}
         if "configMap" in volume:
-            files = self.cluster.find("ConfigMap", volume["configMap"]["name"])["data"]
+            files = self.cluster.config_files(volume["configMap"]["name"])
         elif "secret" in volume:
             files = self.cluster.secrets[volume["secret"]["secretName"]]
         if volume:
@@ -107,7 +110,7 @@ class Pod:
         for mount in self.container.get("volumeMounts", []):
             volume: dict[str, Any] = next((v for v in self.spec.get("volumes", []) if v["name"] == mount["name"]), {})
             if "configMap" in volume:
-                self.write(mount["name"], self.cluster.find("ConfigMap", volume["configMap"]["name"])["data"])
+                self.write(mount["name"], self.cluster.config_files(volume["configMap"]["name"]))
 
     def write(self, volume: str, files: dict[str, str]) -> None:
         for file, text in files.items():
@@ -198,6 +201,14 @@ class Pod:
         self.ready = True
         self.cluster.publish()
 
+    def wait_until_done(self) -> tuple[int, str]:
+        """Of a Job. Returns its exit code and its log."""
+        code = self.process.wait(400)
+        self.host.remove()
+        self.forget()
+        with open(self.folder + ".log", encoding="utf-8") as log:
+            return code, log.read()
+
     def stop(self) -> int:
         """As when a pod is deleted. Returns the exit code of the server."""
         self.ready = False
@@ -242,6 +253,7 @@ class Cluster:
         self.last_address = 0
         self.resolver = f"nameserver {ROUTER}\nsearch {DOMAIN} svc.cluster.local cluster.local\noptions ndots:5\n"
         make_bridge(ROUTER)
+        run("ip", "link", "set", "br0", "address", "02:00:00:00:00:01")  # else it follows the pods, and DNS fails for half a minute after one has gone
         run("ip", "route", "add", SERVICE_ADDRESS.format("0/24"), "dev", "br0")
         with open("/proc/sys/net/ipv4/ip_forward", "w", encoding="ascii") as forward:
             forward.write("1")
@@ -257,6 +269,10 @@ class Cluster:
     def find(self, kind: str, name: str) -> dict[str, Any]:
         return next(m for m in self.manifests if m["kind"] == kind and m["metadata"]["name"] == name)
 
+    def config_files(self, name: str) -> dict[str, str]:
+        found = self.find("ConfigMap", name)
+        return {file: base64.b64decode(text).decode() for file, text in found.get("binaryData", {}).items()} | dict(found.get("data", {}))
+
     def of_kind(self, kind: str) -> list[dict[str, Any]]:
         return [m for m in self.manifests if m["kind"] == kind]
 
@@ -271,6 +287,10 @@ class Cluster:
         machines = self.of_kind("StatefulSet")[0]
         name = machines["metadata"]["name"]
         return self.start_pod(f"{name}-{number}", machines["spec"]["template"], machines["spec"]["serviceName"])
+
+    def start_job(self) -> Pod:
+        job = self.of_kind("Job")[0]
+        return self.start_pod(f"{job['metadata']['name']}-{self.last_address}", job["spec"]["template"])
 
     def publish(self) -> None:
         """Names and services follow the pods."""

@@ -16,7 +16,7 @@ helm=$work/bin/helm
 python=$work/venv/bin/python
 kubernetes=1.37.0
 small=config=mappedFileSizeCommitLog=16777216
-all=proxy.pods=2,users.secret=users,tls.secret=certificates,tls.only=true
+all=proxy.pods=2,users.secret=users,tls.secret=certificates,tls.only=true,apply.secret=shop
 
 # check NAME COMMAND...
 check() {
@@ -45,11 +45,21 @@ refuses() {
     ! chart "$@" >"$work/refused" 2>&1 && grep -q "$why" "$work/refused"
 }
 
+only_adds() { ! diff <(chart) <(chart --no-hooks --set-file "apply.file=$here/shop.yml") | grep '^<'; }
+# As with --reuse-values from a release whose chart had no such values.
+without_apply_values() {
+    rm -rf "$work/older" && cp -r "$folder/crocket" "$work/older" && sed -i '/^apply:/,/^$/d' "$work/older/values.yaml" &&
+        "$helm" template "$work/older" --kube-version $kubernetes "$@"
+}
+
 charts() {
     check "helm's linter" "$helm" lint --strict --kube-version $kubernetes "$folder/crocket"
     check 'the manifests fit the schemas' fits
     check 'with all options too' fits --set "$all,machines=5,storage.className=fast,proxy.service.type=LoadBalancer,proxy.service.annotations.a=b" \
-        --set 'imagePullSecrets[0].name=key,serviceAccount=rocketmq,nodeSelector.disk=fast,tolerations[0].key=own'
+        --set 'imagePullSecrets[0].name=key,serviceAccount=rocketmq,nodeSelector.disk=fast,tolerations[0].key=own' --set-file "apply.file=$here/shop.yml"
+    check 'a file to apply restarts no machine' only_adds
+    check 'it renders with the values of an older chart' without_apply_values
+    check 'with a file too' without_apply_values --set-file "apply.file=$here/shop.yml"
     check 'a misspelt option is refused' refuses 'storge' --set storge.size=1Gi
     check 'four machines are refused' refuses '/machines' --set machines=4
     check 'crocket.yaml is up to date (run.sh write)' diff "$folder/crocket.yaml" <(plain)
@@ -69,7 +79,7 @@ charts() {
 # The folder of the image, with the places where a container runtime mounts something.
 make_image() {
     "$CHECKOUT/packaging/image/tree" "$CROCKET" "$CHECKOUT/NOTICE" "$work/image" || die 'the folder of the image cannot be made'
-    mkdir -p "$work/image/etc/crocket" "$work/image/etc/tls"
+    mkdir -p "$work/image/etc/crocket" "$work/image/etc/tls" "$work/image/etc/apply"
     touch "$work/image/etc/resolv.conf"
     rm -rf "$work/certs"
     "$CROCKET" cert server --dir "$work/certs" --name machine '*.rocketmq.shop.svc.cluster.local' localhost >/dev/null
@@ -86,6 +96,11 @@ containers() {
     if [ "$1" = update ]; then
         chart --set "$options,users.secret=users" >"$work/$1-users.yaml"
         chart --set "$options,users.secret=users,tls.secret=certificates" >"$work/$1-tls.yaml"
+    elif [ "$1" = secure ]; then
+        sed 's/^/  /; s/$/\r/; 1s/^/\xef\xbb\xbf/' "$here/shop.yml" | chart --set "$options" --set-file apply.file=/dev/stdin >"$work/$1.yaml"
+        sed 's/retries/retrys/' "$here/shop.yml" | chart --set "$options" --set-file apply.file=/dev/stdin >"$work/$1-wrong.yaml"
+        chart --set "$options,apply.file=topics:,apply.prune=true" >"$work/$1-prune.yaml"
+        chart --set "$options,apply.file=topics:,apply.prune=true,apply.acceptRisks=true" >"$work/$1-risks.yaml"
     fi
     # shellcheck disable=SC2016
     PYTHONPATH=$CHECKOUT/tests unshare -n -m -p -f --kill-child --mount-proc sh -c '"$@"; exit $?' sh \

@@ -26,6 +26,14 @@ tls:
   secret: ""
   only: false
 
+# Topics, groups and users, as "crocket apply" takes them: --set-file apply.file=shop.yml. A Job applies the file after each install and upgrade. If helm
+# says that it has failed, "kubectl logs job/RELEASE-apply" says why. A file with users needs users.secret, and the upgrade that sets it needs --wait.
+apply:
+  file: ""
+  secret: "" # its keys become the variables that secret-env names
+  prune: false # delete what the file does not have
+  acceptRisks: false # also make changes that can lose messages or move keys
+
 resources:
   requests:
     cpu: 500m
