@@ -22,6 +22,15 @@ if TYPE_CHECKING:
     from typing_extensions import Self
 
 _WAIT_S = 60  # for a start or a stop, which take a fraction of a second on an idle machine
+# They name the developer's own servers, with their keys and TLS.
+_OF_OTHER_SERVERS = (
+    "CROCKET_CONTEXT",
+    "JAVA_OPT",
+    "JAVA_OPT_EXT",
+    "ROCKETMQ_ACCESS_KEY",
+    "ROCKETMQ_SECRET_KEY",
+    "ROCKETMQ_HOME",
+)
 
 
 def _executable() -> str:
@@ -37,7 +46,8 @@ class Server:
 
     def __init__(self, **keys: str | int | bool) -> None:
         """Start it, and wait until it is ready. keys: those of docs/configuration.md."""
-        command = [_executable(), "server", "--ephemeral"]
+        self._executable, self._first_user = _executable(), keys.get("initAuthenticationUser")
+        command = [self._executable, "server", "--ephemeral"]
         for key, value in keys.items():
             command += ["--set", f"{key}={str(value).lower() if isinstance(value, bool) else value}"]
         self._log = tempfile.TemporaryFile()  # noqa: SIM115
@@ -65,6 +75,20 @@ class Server:
         if not line:
             raise RuntimeError(f"the server did not start: {self.log().strip() or f'no output in {_WAIT_S} s'}")
         return dict(json.loads(line))
+
+    def apply(self, path: str | os.PathLike[str], *more: str | os.PathLike[str]) -> None:
+        """Make topics, groups and users as these files describe them. A new user without a secret gets a random one."""
+        command = [self._executable, "apply", "-n", self.namesrv, "--accept-risks", "--optional-secrets"]
+        for file in (path, *more):
+            command += ["-f", os.fspath(file)]
+        environment = {name: value for name, value in os.environ.items() if name not in _OF_OTHER_SERVERS}
+        environment["XDG_CONFIG_HOME"] = os.devnull  # no contexts
+        if self._first_user:
+            user = json.loads(str(self._first_user))
+            environment.update(ROCKETMQ_ACCESS_KEY=user["username"], ROCKETMQ_SECRET_KEY=user["password"])
+        done = subprocess.run(command, env=environment, capture_output=True, text=True, errors="replace", check=False)
+        if done.returncode:
+            raise RuntimeError(done.stderr.strip() or f"crocket apply ended with {done.returncode}")
 
     def log(self) -> str:
         """Return its warnings and errors so far."""
@@ -96,18 +120,27 @@ class Server:
         self.close()
 
 
+def pytest_addoption(parser: pytest.Parser) -> None:
+    """Declare the ini option."""
+    parser.addini("crocket_apply", "files to apply to each crocket_server, relative to the rootdir", type="args")
+
+
 def pytest_configure(config: pytest.Config) -> None:
-    """Declare the marker."""
+    """Declare the markers."""
+    config.addinivalue_line("markers", "crocket_apply(*paths): files for crocket_server, relative to the rootdir")
     config.addinivalue_line("markers", "crocket(**keys): configuration keys for the fixture crocket_server")
 
 
 @pytest.fixture
 def crocket_server(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> Iterator[Server]:
-    """Run an empty server for this test, and set NAMESRV_ADDR to it."""
+    """Run a new server for this test, apply the files of crocket_apply, and set NAMESRV_ADDR to it."""
     keys: dict[str, str | int | bool] = {}
     for marker in request.node.iter_markers("crocket"):  # those of the function come first, and win
         keys = {**marker.kwargs, **keys}
+    marked = [marker.args for marker in request.node.iter_markers("crocket_apply")]
     with Server(**keys) as server:
+        for paths in filter(None, [request.config.getini("crocket_apply"), *reversed(marked)]):  # the last one wins
+            server.apply(*(request.config.rootpath / path for path in paths))
         monkeypatch.setenv("NAMESRV_ADDR", server.namesrv)
         yield server
         print(server.log(), end="")  # noqa: T201 - pytest shows it if the test has failed

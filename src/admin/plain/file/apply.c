@@ -9,18 +9,22 @@
 #include "admin/plain/file/settings_file.h"
 #include "admin/plain/plain.h"
 #include "admin/print/safe_text.h"
+#include "base/codec/base64.h"
 #include "base/time_read.h"
 #include "model/lane.h"
 
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/random.h>
+#include <unistd.h>
 
-enum { EXIT_DIFFERS = 3, HOUR_MS = 3600000 };
+enum { EXIT_DIFFERS = 3, HOUR_MS = 3600000, SECRET_BYTES = 24 };
 
 static const struct arg_option options[] = {
     {"f", "file", "FILE", true, "YAML, as crocket export writes it; - reads standard input; repeatable"},
     {NULL, "prune", NULL, false, "delete what the files do not have, of the sections that they have"},
     {NULL, "accept-risks", NULL, false, "do not ask before changes that can lose messages or move keys"},
+    {NULL, "optional-secrets", NULL, false, "for tests: a secret may be missing; a new user then gets a random one"},
     {NULL, "exit-code", NULL, false, "with --dry-run: exit with 3 if there is a difference"},
     {OPT_PLAIN_CLUSTER},
 };
@@ -65,13 +69,27 @@ static int read_secret(struct admin *a, const struct file_entry *e, struct wordi
     if (variable.len && file.len)
         return err_set(err, EINVAL, "user %s has both " WORD_SECRET_ENV " and " WORD_SECRET_FILE, e->name.ptr);
     int folder = slash && file.len && *file.ptr != '/' ? (int)(slash + 1 - e->path) : 0;
-    if (file.len && admin_file(a, PLAIN_TEXT(a, "%.*s%s", folder, e->path, file.ptr), &secret, err))
+    const char *path = file.len ? PLAIN_TEXT(a, "%.*s%s", folder, e->path, file.ptr) : NULL;
+    if (args_has(&a->args, "optional-secrets") && (path ? access(path, R_OK) != 0 : str_blank(secret)))
+        return 0;
+    if (path && admin_file(a, path, &secret, err))
         return -1;
     secret = str_trim(secret);
     if (secret.len == 0 || str_find(secret, STR_LIT("\n")) >= 0)
         return err_set(err, EINVAL, "the %s %s must have the secret of user %s as its only line",
                        file.len ? "file" : "variable", file.len ? file.ptr : variable.ptr, e->name.ptr);
     settings_put(w->arena, &w->wanted, STR_LIT(SET_SECRET), secret);
+    return 0;
+}
+
+static int invent_secret(struct wording *w, struct err *err)
+{
+    char bytes[SECRET_BYTES];
+    struct buf text = {0};
+    if (getrandom(bytes, sizeof bytes, 0) != SECRET_BYTES)
+        return err_sys(err, errno, "cannot generate a secret");
+    base64_url_add(&text, str_make(bytes, sizeof bytes));
+    settings_put(w->arena, &w->wanted, STR_LIT(SET_SECRET), need_str(buf_keep(&text, w->arena)));
     return 0;
 }
 
@@ -87,9 +105,11 @@ static int read_login(struct admin *a, const struct file_entry *e, struct wordin
     p->keep_hours = (int32_t)hours;
     if (read_secret(a, e, w, err))
         return -1;
-    return p->holders || SETTING(&w->wanted, SET_SECRET).len
-               ? 0
-               : err_set(err, EINVAL, "user %s is new, and needs " WORD_SECRET_ENV " or " WORD_SECRET_FILE, p->name);
+    if (p->holders || SETTING(&w->wanted, SET_SECRET).len)
+        return 0;
+    if (args_has(&a->args, "optional-secrets"))
+        return invent_secret(w, err);
+    return err_set(err, EINVAL, "user %s is new, and needs " WORD_SECRET_ENV " or " WORD_SECRET_FILE, p->name);
 }
 
 static int plan_entry(struct apply *x, const struct file_entry *e, struct err *err)
