@@ -117,9 +117,8 @@ static bool read_pins(struct creation *c, const crocket_error **err)
     return true;
 }
 
-/* A topic may lack on a broker because it was drained from there, which leaves no sure mark. Only one that has never
- * been used or moved counts as a creation that has failed halfway. A drain that has changed nothing on the other brokers,
- * where the topic was still empty, looks the same. */
+/* A topic may lack on a broker because it was drained from there. That leaves a step number on the others, but not on
+ * Java's. So only one that has never been used or moved counts as a creation that has failed halfway. */
 static bool read_is_new(struct creation *c, bool *is_new, const crocket_error **err)
 {
     int64_t end = 0;

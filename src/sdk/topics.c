@@ -3,10 +3,13 @@
 #include "sdk/client.h"
 #include "sdk/core/routes.h"
 
+#include "base/log.h"
+#include "client/admin/pinned.h"
 #include "model/group_config.h"
 #include "os/clock.h"
 #include "wire/remoting/headers/headers_admin.h"
 #include "wire/remoting/headers/headers_client.h"
+#include "wire/remoting/headers/headers_namesrv.h"
 
 /* ---- queues ---- */
 
@@ -147,9 +150,34 @@ static bool change_all(crocket_client *client, const struct question *q, const s
     return ok;
 }
 
+/* Pinned queues would make a later topic of this name ordered. A failure is only logged: the topic is gone, and removing
+ * them takes a permission that deleting it does not. */
+static void unpin(crocket_client *client, const char *topic)
+{
+    const crocket_error *why;
+    const struct kv_config_req pins = {.kv_namespace = STR_LIT(ORDER_NAMESPACE), .key = str_from(topic)};
+    struct core_share *s = client_core(client, &why);
+    if (s == NULL)
+        return;
+    struct ask a = {.core = s->core, .timeout_ms = client_api_timeout(client)};
+    for (size_t i = 0; (a.address = names_address(a.core, i)); i++) {
+        bool is_pinned = ask_blocking(&a, &(struct question){REQ_GET_KV_CONFIG, &kv_config_req_schema, &pins}, &why);
+        if (is_pinned ? !ask_blocking(&a, &(struct question){REQ_DELETE_KV_CONFIG, &kv_config_req_schema, &pins}, &why)
+                      : why->code != RESP_QUERY_NOT_FOUND)
+            LOG(LOG_WARN, "client",
+                "topic %s is deleted, but name server %s may keep pinned queues of it: %s. To remove them: crocket admin "
+                "updateOrderConf -m delete -t %s",
+                topic, a.address, why->text, topic);
+    }
+    cores_give(s, NULL);
+}
+
 bool crocket_delete_topic(crocket_client *client, const char *topic, const crocket_error **err)
 {
-    return change_all(client, QUESTION(REQ_DELETE_TOPIC_IN_BROKER, topic_req, .topic = str_from(topic)), NULL, err);
+    if (!change_all(client, QUESTION(REQ_DELETE_TOPIC_IN_BROKER, topic_req, .topic = str_from(topic)), NULL, err))
+        return false;
+    unpin(client, topic);
+    return true;
 }
 
 /* Creates a group only where it does not exist: programs call this at each start, and operators may have changed the

@@ -136,5 +136,7 @@ typedef void names_fn(void *arg, const struct rem_command *answer, const crocket
 /* Sends a request. topic: whose route it asks for, or with REQ_GET_KV_CONFIG whose pinned queues; null: no header. done
  * is called once, perhaps before this returns. */
 void names_ask(struct core *c, int32_t code, struct str topic, names_fn *done, void *arg);
+/* Returns the address of a name server; NULL after the last. Any thread. */
+const char *names_address(const struct core *c, size_t i);
 
 #endif

@@ -46,6 +46,11 @@ int names_set(struct core *c, const char *list, struct err *err)
     return c->name_count ? 0 : err_set(err, EINVAL, "namesrvAddr names no server: write host:port;host:port");
 }
 
+const char *names_address(const struct core *c, size_t i)
+{
+    return i < c->name_count ? c->names[i]->address : NULL;
+}
+
 static void ask_next(struct names_question *q);
 
 /* Logs that no name server answers: applications whose consumers get no messages see no error. */

@@ -337,6 +337,16 @@ static int pass_starts_on(struct rmq_client *c, const struct rmq_scale *s, const
     return 0;
 }
 
+/* The step number tells crocket_create_topic that the topic has left a broker on purpose. There is none yet if that broker
+ * had lost its write permission in another way. Ordered topics have their places. */
+static int mark_remaining(struct rmq_client *c, struct rmq_scale *s, struct err *err)
+{
+    for (struct rmq_carrier *b = s->brokers; !s->ordered && b < s->brokers + s->count; b++)
+        if (b->has_topic && b->next && b->step.len == 0 && scale_update(c, s, b, NULL, err))
+            return -1;
+    return 0;
+}
+
 /* Deletes the topic from a broker. *removed is false if producers still send to the broker, or another command has
  * changed the topic. */
 static int remove_from(struct rmq_client *c, const struct rmq_scale *s, const struct rmq_carrier *b, bool *removed,
@@ -388,7 +398,7 @@ int rmq_scale_clean(struct rmq_client *c, struct rmq_scale *s, size_t *removed, 
         /* During a failover, a message that waited may have come to the queues since they were counted. */
         if (b->waiting || rmq_repetitions(c) != s->repetitions)
             continue;
-        if ((s->ordered && places_whole(s, err)) || pass_starts_on(c, s, b, err))
+        if ((s->ordered && places_whole(s, err)) || pass_starts_on(c, s, b, err) || mark_remaining(c, s, err))
             return -1;
         places_forget(s, b->name);
         if ((s->ordered && places_tell(c, s, err)) || remove_from(c, s, b, &gone, err))

@@ -118,6 +118,23 @@ def test_only_a_creation_spreads_a_topic(crocket_server, second, warnings, state
     assert ("stays on 1 of 2 brokers" in warnings()) == (state != "halfway")
 
 
+def test_a_drained_topic_does_not_return(crocket_server, second):
+    Client().create_topic("t", 2)
+    cli(f"admin updateTopic -b {second.broker} -t t -r 2 -w 2 -p 4")  # so the drain has no writes to move
+    cli("admin scale -t t -b broker-a --finish")
+    Client().create_topic("t")
+    assert queues(second) is None
+
+
+def test_a_deleted_topic_leaves_no_pinned_queues(crocket_server, warnings):
+    cli("create topic t --queues 4 --ordered")
+    Client().delete_topic("t")
+    Client().create_topic("t", 2)
+    assert not config(crocket_server)["order"] and "broker-a:4" not in cli("admin topicRoute -t t")
+    Client().delete_topic("t")
+    assert not warnings()
+
+
 def test_nothing_changes_while_a_master_is_silent(crocket_server, second):
     Client().create_topic("t", 2)
     second.send_signal(signal.SIGSTOP)
