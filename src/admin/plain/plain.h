@@ -44,6 +44,8 @@ int plain_change(struct plain *p, const struct kv_table *wanted, enum plan_reach
 /* The same for "pause" and "resume", with their result. */
 int plain_pause(struct plain *p, enum plan_reach reach, struct err *err);
 
+const char *plain_new_secret(struct admin *a, struct err *err); /* user.c; NULL: with err */
+
 /* Prints the first line of the output, such as "created topic orders". Returns 0. */
 int plain_result(struct plain *p, const char *result);
 /* Prints the result of "set", with old and new values. Returns 0. */

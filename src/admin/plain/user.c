@@ -72,22 +72,29 @@ static void print_policy(struct plain *p, const struct policy *policy)
     output_table_end(&p->a->out);
 }
 
+const char *plain_new_secret(struct admin *a, struct err *err)
+{
+    char bytes[SECRET_BYTES];
+    struct buf text = {0};
+    if (getrandom(bytes, sizeof bytes, 0) != SECRET_BYTES) {
+        err_fill_sys(err, errno, "cannot generate a secret; name one with --secret");
+        return NULL;
+    }
+    base64_url_add(&text, str_make(bytes, sizeof bytes));
+    return need_str(buf_keep(&text, &a->client.arena)).ptr;
+}
+
 /* Sets *out to NULL if the command neither names nor generates one. */
 static int read_secret(struct admin *a, bool generates, const char **out, struct err *err)
 {
     char bytes[SECRET_MAX];
-    struct buf text = {0};
     *out = admin_option(a, "secret");
     if (*out && strcmp(*out, "-") == 0) {
         if (fgets(bytes, sizeof bytes, stdin) == NULL || str_blank(str_from(bytes)))
             return err_set(err, ARGS_WRONG, "--secret - found no secret on standard input");
         *out = PLAIN_TEXT(a, "%.*s", STR_ARG(str_trim(str_from(bytes))));
     } else if (*out == NULL && generates) {
-        if (getrandom(bytes, SECRET_BYTES, 0) != SECRET_BYTES)
-            return err_sys(err, errno, "cannot generate a secret; name one with --secret");
-        base64_url_add(&text, str_make(bytes, SECRET_BYTES));
-        *out = PLAIN_TEXT(a, "%.*s", STR_ARG(need_text(&text)));
-        buf_free(&text);
+        return (*out = plain_new_secret(a, err)) ? 0 : -1;
     }
     return 0;
 }

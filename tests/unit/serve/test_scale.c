@@ -132,6 +132,8 @@ static void producers_always_see_as_many_queues(void **state)
 {
     struct thread watcher;
     assert_int_equal(thread_start(&watcher, "watcher", watch, NULL), 0);
+    for (int i = 0; i < 6000 && atomic_load(&asked) == 0; i++)
+        thread_sleep_ms(10);
     move_to("broker-c");
     move_to("broker-a,broker-c");
     atomic_store(&ends, true);

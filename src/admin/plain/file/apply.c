@@ -9,16 +9,14 @@
 #include "admin/plain/file/settings_file.h"
 #include "admin/plain/plain.h"
 #include "admin/print/safe_text.h"
-#include "base/codec/base64.h"
 #include "base/time_read.h"
 #include "model/lane.h"
 
 #include <errno.h>
 #include <stdlib.h>
-#include <sys/random.h>
 #include <unistd.h>
 
-enum { EXIT_DIFFERS = 3, HOUR_MS = 3600000, SECRET_BYTES = 24 };
+enum { EXIT_DIFFERS = 3, HOUR_MS = 3600000 };
 
 static const struct arg_option options[] = {
     {"f", "file", "FILE", true, "YAML, as crocket export writes it; - reads standard input; repeatable"},
@@ -82,17 +80,6 @@ static int read_secret(struct admin *a, const struct file_entry *e, struct wordi
     return 0;
 }
 
-static int invent_secret(struct wording *w, struct err *err)
-{
-    char bytes[SECRET_BYTES];
-    struct buf text = {0};
-    if (getrandom(bytes, sizeof bytes, 0) != SECRET_BYTES)
-        return err_sys(err, errno, "cannot generate a secret");
-    base64_url_add(&text, str_make(bytes, sizeof bytes));
-    settings_put(w->arena, &w->wanted, STR_LIT(SET_SECRET), need_str(buf_keep(&text, w->arena)));
-    return 0;
-}
-
 static int read_login(struct admin *a, const struct file_entry *e, struct wording *w, struct plan *p, struct err *err)
 {
     const struct str keep = SETTING(&e->words, WORD_KEEP_OLD);
@@ -107,9 +94,11 @@ static int read_login(struct admin *a, const struct file_entry *e, struct wordin
         return -1;
     if (p->holders || SETTING(&w->wanted, SET_SECRET).len)
         return 0;
-    if (args_has(&a->args, "optional-secrets"))
-        return invent_secret(w, err);
-    return err_set(err, EINVAL, "user %s is new, and needs " WORD_SECRET_ENV " or " WORD_SECRET_FILE, p->name);
+    if (!args_has(&a->args, "optional-secrets"))
+        return err_set(err, EINVAL, "user %s is new, and needs " WORD_SECRET_ENV " or " WORD_SECRET_FILE, p->name);
+    const char *secret = plain_new_secret(a, err);
+    word_put(w, SET_SECRET, secret);
+    return secret ? 0 : -1;
 }
 
 static int plan_entry(struct apply *x, const struct file_entry *e, struct err *err)
