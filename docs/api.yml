@@ -277,6 +277,8 @@ paths:
                         perm: {$ref: "#/components/schemas/Perm"}
                         retention: {$ref: "#/components/schemas/Retention"}
                         defaultRetention: {$ref: "#/components/schemas/DefaultRetention"}
+                        paused: {$ref: "#/components/schemas/TopicPaused"}
+                        ordered: {$ref: "#/components/schemas/TopicOrdered"}
                         type: {type: string}
                         error: {type: string}
                         queues: {type: integer}
@@ -302,6 +304,8 @@ paths:
                   attributes: {$ref: "#/components/schemas/Attributes"}
                   retention: {$ref: "#/components/schemas/Retention"}
                   defaultRetention: {$ref: "#/components/schemas/DefaultRetention"}
+                  paused: {$ref: "#/components/schemas/TopicPaused"}
+                  ordered: {$ref: "#/components/schemas/TopicOrdered"}
                   groups: {type: array, items: {type: string}}
                   queues:
                     type: array
@@ -500,6 +504,8 @@ paths:
                 properties:
                   attributes: {$ref: "#/components/schemas/Attributes"}
                   retryPolicy: {$ref: "#/components/schemas/RetryPolicy"}
+                  paused: {$ref: "#/components/schemas/GroupPaused"}
+                  ordered: {$ref: "#/components/schemas/GroupOrdered"}
                   retryPolicyForPulls: {type: boolean, description: It also counts for consumers that pull}
                   retired:
                     type: array
@@ -709,12 +715,13 @@ paths:
                 name: {type: string}
                 queues: {type: integer, default: 8}
                 type: {type: string, enum: [NORMAL, FIFO, DELAY, TRANSACTION, PRIORITY, MIXED]}
+                ordered: {$ref: "#/components/schemas/TopicOrdered"}
             example: {name: described, queues: 2}
       responses:
         "200": {$ref: "#/components/responses/Made"}
   /api/topic/change:
     post:
-      summary: Changes the queues, permission or attributes of a topic; absent members are not changed
+      summary: Changes the queues, permission, order, pause or attributes of a topic; absent members are not changed
       requestBody:
         content:
           application/json:
@@ -722,9 +729,11 @@ paths:
               required: [name]
               properties:
                 name: {type: string}
-                writeQueues: {type: integer}
+                writeQueues: {type: integer, description: "On each broker. Without readQueues these are raised with them, and never lowered"}
                 readQueues: {type: integer}
                 perm: {$ref: "#/components/schemas/Perm"}
+                ordered: {$ref: "#/components/schemas/TopicOrdered"}
+                paused: {$ref: "#/components/schemas/TopicPaused"}
                 attributes: {$ref: "#/components/schemas/Attributes"}
                 applyReserveTime: {type: boolean, description: "Sets reserve.time even if it has this value, so that one from before an upgrade counts for all messages"}
                 preview: {type: boolean}
@@ -893,7 +902,7 @@ paths:
         "200": {$ref: "#/components/responses/Made"}
   /api/group/change:
     post:
-      summary: Changes the attributes or the retry policy of a group on all brokers. With lane.of it creates a lane
+      summary: Changes the pause, the attributes or the retry policy of a group on all brokers. With lane.of it creates a lane
       requestBody:
         content:
           application/json:
@@ -903,6 +912,7 @@ paths:
                 name: {type: string}
                 attributes: {$ref: "#/components/schemas/Attributes"}
                 retryPolicy: {$ref: "#/components/schemas/RetryPolicy"}
+                paused: {$ref: "#/components/schemas/GroupPaused"}
                 preview: {type: boolean}
             example: {name: described_group, attributes: {consume.rate: "100"}, retryPolicy: {type: EXPONENTIAL}}
       responses:
@@ -1264,6 +1274,7 @@ components:
             required: [brokers]
             properties:
               brokers: {type: integer, description: Number of changed brokers}
+              warnings: {$ref: "#/components/schemas/Warnings"}
     Made:
       description: Created
       content:
@@ -1273,6 +1284,7 @@ components:
             properties:
               name: {type: string}
               brokers: {type: integer}
+              warnings: {$ref: "#/components/schemas/Warnings"}
     Changed:
       description: The changes, or in a preview the changes that would be made
       content:
@@ -1291,6 +1303,7 @@ components:
                     from: {type: string}
                     to: {type: string}
                     error: {type: string, description: Error of this change}
+              warnings: {$ref: "#/components/schemas/Warnings"}
               groups: {type: array, description: Affected consumer groups, items: {type: string}}
               clients: {type: integer, description: Their connected clients}
               messages: {type: integer, description: "Messages that are deleted, or that a new retention hides at once"}
@@ -1375,12 +1388,19 @@ components:
         topics: {type: array, items: {type: string}}
         note: {type: string, description: Reason for a missing lag}
         rateLimit: {type: string, description: Its attribute consume.rate}
+        paused: {$ref: "#/components/schemas/GroupPaused"}
+        ordered: {$ref: "#/components/schemas/GroupOrdered"}
         laneOf: {type: string, description: The base group of a lane}
         lanes: {type: array, description: Only with lanes=nested, items: {$ref: "#/components/schemas/ListedGroup"}}
     Retention: {type: integer, description: "For how many ms the topic keeps its messages. Absent: it has no time of its own"}
     DefaultRetention:
       type: integer
       description: "The same without a time of its own, by the settings of the first master. Absent for compaction, lite and retry topics, and without the permission Get for the cluster"
+    Warnings: {type: array, items: {type: string}, description: "What the change can lose, and keys that it moves. Absent if there is nothing"}
+    TopicPaused: {type: boolean, description: "A broker refuses sends to the topic, other than one that the topic is leaving"}
+    TopicOrdered: {type: boolean, description: "Each key keeps its queue, also while a broker is down"}
+    GroupPaused: {type: boolean, description: Its consumers get no messages}
+    GroupOrdered: {type: boolean, description: Its gRPC consumers get FIFO topics in order}
     Fetched: {type: number, description: "Messages delivered to consumers per second, over the last minute"}
     Acked: {type: number, description: "Messages acknowledged per second, over the last minute. Absent if a broker does not measure it"}
     Growing: {type: boolean, description: "The lag keeps growing, by the rule of the finding lag-grows"}

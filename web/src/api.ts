@@ -51,7 +51,13 @@ export interface Retention {
   defaultRetention?: number;
 }
 
-export interface TopicItem extends Retention {
+/** Of a topic or group. Absent if no broker has told. */
+export interface Modes {
+  paused?: boolean;
+  ordered?: boolean;
+}
+
+export interface TopicItem extends Retention, Modes {
   name: string;
   error?: string;
   perm?: number;
@@ -72,7 +78,7 @@ export interface Route {
   error?: string;
 }
 
-export interface Topic extends Retention {
+export interface Topic extends Retention, Modes {
   name: string;
   in: number;
   queues: { broker: string; id: number; begin: number; end: number; updated: number }[];
@@ -101,7 +107,7 @@ export interface Lane {
   unfinished: number;
 }
 
-export interface GroupSettings {
+export interface GroupSettings extends Modes {
   attributes: Attributes;
   retryPolicy?: RetryPolicy;
   retryPolicyForPulls?: boolean;
@@ -123,7 +129,7 @@ export interface Flow {
   groups: (Progress & { name: string; error?: string })[];
 }
 
-export interface GroupItem extends Progress {
+export interface GroupItem extends Progress, Modes {
   name: string;
   clients: number;
   dead: number;
@@ -301,6 +307,8 @@ export interface Effect {
   retries?: number;
   delayed?: number;
   becomesLane?: boolean;
+  /** What the change can lose, and keys that it moves. */
+  warnings?: string[];
   note?: string;
 }
 

@@ -2,7 +2,7 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { post, type Effect, type Given, type Parameters } from "./api";
-import { Effects } from "./effects";
+import { Effects, Warnings } from "./effects";
 import { fieldOfTime } from "./format";
 import { askAgain } from "./parts";
 import { t } from "./words";
@@ -15,6 +15,8 @@ export interface Field {
   long?: boolean;
   number?: boolean;
   time?: boolean;
+  /** Makes it a checkbox, which gives a boolean. */
+  checked?: boolean;
   choices?: (string | [value: string, title: string])[];
   /** Shown while the field is empty. */
   example?: string;
@@ -47,7 +49,8 @@ function Moment(props: { name: string }): JSX.Element {
 }
 
 function Input(props: { field: Field }): JSX.Element {
-  const { name, value, needed, long, number, time, choices, example } = props.field;
+  const { name, value, needed, long, number, time, checked, choices, example } = props.field;
+  if (checked !== undefined) return <input name={name} type="checkbox" defaultChecked={checked} />;
   if (choices !== undefined) {
     const all = choices.map((c) => (typeof c === "string" ? [c, c] : c));
     return <select name={name}>{all.map(([v, title]) => <option value={v} selected={v === value}>{title}</option>)}</select>;
@@ -74,7 +77,7 @@ function Confirm(props: { title: string; effect: Effect; typed?: string; busy: b
             <input value={typed} autocomplete="off" onInput={(event) => setTyped(event.currentTarget.value)} />
           </label>
         )}
-        <button class={props.typed === undefined ? "main" : "danger"} disabled={props.busy || (props.typed !== undefined && typed !== props.typed)}>
+        <button class={props.typed === undefined && !props.effect.warnings?.length ? "main" : "danger"} disabled={props.busy || (props.typed !== undefined && typed !== props.typed)}>
           {props.title}
         </button>
         <button type="button" onClick={props.back}>{t("Back")}</button>
@@ -99,7 +102,7 @@ export function Form<T>(props: Wish<T>): JSX.Element {
 }
 
 function Open<T>(props: Wish<T>): JSX.Element {
-  const [said, setSaid] = useState<{ text: ComponentChildren; bad: boolean } | undefined>();
+  const [said, setSaid] = useState<{ text: ComponentChildren; bad: boolean; warnings?: string[] } | undefined>();
   const outcome = useRef<HTMLParagraphElement>(null);
   useLayoutEffect(() => {
     if (document.activeElement === document.body) outcome.current?.focus(); // the button that was pressed has gone
@@ -120,10 +123,12 @@ function Open<T>(props: Wish<T>): JSX.Element {
     ask(async () => {
       const answer = await post<T & Partial<Effect>>(props.call, given);
       const failed = (answer.changes ?? []).filter((c) => c.error !== undefined);
+      const warnings = answer.warnings?.filter((text) => !would?.effect.warnings?.includes(text));
+      const bad = failed.length > 0;
       setWould(undefined);
-      setSaid(failed.length > 0 ? { text: [...new Set(failed.map((c) => `${c.where}: ${c.error}`))].join("\n"), bad: true } : { text: props.done(answer), bad: false });
+      setSaid({ text: bad ? [...new Set(failed.map((c) => `${c.where}: ${c.error}`))].join("\n") : props.done(answer), bad, warnings });
       askAgain();
-      if (failed.length === 0) props.then?.();
+      if (!bad) props.then?.();
     });
   const submit = (event: Event): void => {
     event.preventDefault();
@@ -131,6 +136,7 @@ function Open<T>(props: Wish<T>): JSX.Element {
     new FormData(event.currentTarget as HTMLFormElement).forEach((value, name) => {
       if (value !== "") filled[name] = String(value);
     });
+    for (const { name, checked } of props.fields) if (checked !== undefined) filled[name] = name in filled;
     void ask(async () => {
       const given = props.prepare ? props.prepare(filled) : filled;
       if (props.preview) setWould({ given, effect: await post<Effect>(props.call, { ...given, preview: true }) });
@@ -153,6 +159,7 @@ function Open<T>(props: Wish<T>): JSX.Element {
         <Confirm title={props.title} effect={would.effect} typed={props.typed} busy={busy} act={() => void change(would.given)} back={() => setWould(undefined)} />
       )}
       {said !== undefined && <p ref={outcome} tabIndex={-1} class={said.bad ? "alarm" : "good"} role={said.bad ? "alert" : "status"}>{said.text}</p>}
+      <Warnings texts={said?.warnings} />
     </div>
   );
 }

@@ -12,6 +12,8 @@ const names: Record<string, string> = {
   writeQueues: "Write queues",
   readQueues: "Read queues",
   perm: "Permission",
+  paused: "Paused",
+  ordered: "Ordered",
   offset: "Offset",
   messages: "Messages",
   group: "Consumer group",
@@ -25,10 +27,15 @@ const retentionUnits: Record<string, number> = { "reserve.time": 3_600_000, "exp
 function value(what: string, text: string | undefined): string {
   if (text === undefined) return "–";
   if (what === "perm") return permission(text);
+  if (what === "paused" || what === "ordered") return t(text === "true" ? "yes" : "no");
   if (text === "") return t("empty");
   const ms = Number(text) * (retentionUnits[what] ?? 0);
   if (ms > 0) return exactDuration(ms);
   return what === "messages" || what === "offset" ? count(Number(text)) : text;
+}
+
+export function Warnings(props: { texts?: string[] }): JSX.Element {
+  return <>{props.texts?.map((text) => <p class="note" role="alert"><strong>{t("Warning")}:</strong> {text}</p>)}</>;
 }
 
 export function Effects(props: { effect: Effect }): JSX.Element {
@@ -44,6 +51,7 @@ export function Effects(props: { effect: Effect }): JSX.Element {
   ];
   return (
     <>
+      <Warnings texts={e.warnings} />
       {changes.length === 0 ? <p class="soft">{t("Nothing would change")}</p> : (
         <Table
           name={t("Preview")}

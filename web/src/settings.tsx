@@ -1,6 +1,6 @@
 /** Settings that are attributes of a topic or group: their values, and the form that changes them. */
 import type { JSX } from "preact";
-import type { Attributes, Effect, Given, Parameters } from "./api";
+import type { Attributes, Effect, Given, Modes, Parameters } from "./api";
 import { Change, type Field } from "./change";
 import { settings, t } from "./words";
 
@@ -9,6 +9,17 @@ export function Facts(props: { names: string[]; now: Attributes; more?: [title: 
   const set = props.names.flatMap((name) => (props.now[name] === undefined ? [] : [[t(settings[name] ?? name), props.now[name]]]));
   const all = [...set, ...(props.more ?? [])];
   return all.length === 0 ? null : <ul class="facts">{all.map(([title, value]) => <li class="wrap">{title}: <strong>{value}</strong></li>)}</ul>;
+}
+
+/** Follows the name of a topic or group. */
+export function Badges(props: { of?: Modes }): JSX.Element {
+  return <>{props.of?.paused && <> <small class="badge paused">{t("paused")}</small></>}{props.of?.ordered && <> <small class="badge">{t("ordered")}</small></>}</>;
+}
+
+/** Pauses a topic or group, or resumes it. about: what a pause does. */
+export function Pause(props: { call: string; name: string; paused?: boolean; about: string }): JSX.Element {
+  const { call, name, paused, about } = props;
+  return <Change<Effect> title={t(paused ? "Resume" : "Pause")} about={paused ? undefined : about} call={call} fixed={{ name, paused: !paused }} fields={[]} preview done={() => t(paused ? "Resumed" : "Paused")} />;
 }
 
 interface Wanted {

@@ -1,8 +1,10 @@
 #include "client/admin/overview.h"
 
 #include "client/admin/group.h"
+#include "client/admin/topic.h"
 #include "client/client_int.h"
 #include "message/topic_names.h"
+#include "model/queue_places.h"
 
 #include <stdlib.h>
 
@@ -44,7 +46,36 @@ bool rmq_overview_add(struct arena *a, struct rmq_overview **groups, size_t *cou
     return true;
 }
 
+int rmq_topic_overview(struct rmq_client *c, const struct rmq_brokers *brokers, struct str topic,
+                       struct rmq_topic_overview *out, struct err *err)
+{
+    int rc = -1;
+    *out = (struct rmq_topic_overview){0};
+    for (size_t i = brokers->count; i--;) {
+        struct topic_config t;
+        if (rmq_topic_config(c, brokers->items[i].address, topic, &t, err))
+            continue;
+        out->config = t;
+        out->ordered |= t.order;
+        /* A broker that the topic is leaving takes no messages either. */
+        out->paused |= !(t.perm & TOPIC_PERM_WRITE) && topic_attribute_get(&t, STR_LIT(LEAVING_SINCE)).len == 0;
+        rc = 0;
+    }
+    return rc;
+}
+
 /* ---- one group ---- */
+
+int64_t rmq_count_dead_letters(struct rmq_client *c, struct str group)
+{
+    struct str topic = rmq_dead_letter_topic(c, group);
+    struct rmq_brokers brokers;
+    struct rmq_topic_stats stats;
+    struct err why;
+    if (rmq_topic_brokers(c, topic, &brokers, &why) || rmq_topic_stats(c, &brokers, topic, &stats, &why))
+        return why.code == RESP_TOPIC_NOT_EXIST ? 0 : -1;
+    return stats.stored;
+}
 
 static bool has_topic(const struct rmq_progress *p, struct str topic)
 {

@@ -24,6 +24,14 @@ bool rmq_overview_add(struct arena *a, struct rmq_overview **groups, size_t *cou
 int rmq_by_lag(const void *x, const void *y);
 int rmq_by_rate(const void *x, const void *y);
 
+struct rmq_topic_overview {
+    struct topic_config config; /* of the first broker that answers */
+    bool paused, ordered;       /* on any of them */
+};
+/* Fails only if no broker returns the topic's configuration, which those before 4.9.5 cannot. */
+int rmq_topic_overview(struct rmq_client *c, const struct rmq_brokers *brokers, struct str topic,
+                       struct rmq_topic_overview *out, struct err *err);
+
 struct rmq_group_overview {
     struct rmq_consumers consumers; /* connected members; empty if there are none */
     struct rmq_progress progress;   /* in all topics that the group consumes */
@@ -34,5 +42,7 @@ int rmq_group_overview(struct rmq_client *c, struct str group, struct rmq_group_
 /* Returns the topics that the group consumes, without its retry topic. */
 int rmq_consumed_topics(struct rmq_client *c, const struct rmq_progress *p, struct str **topics, size_t *count,
                         struct err *err);
+/* Returns -1 if the number is not known. */
+int64_t rmq_count_dead_letters(struct rmq_client *c, struct str group);
 
 #endif

@@ -1,5 +1,5 @@
 // @ts-check
-// Retention, purge, rate, retry policy, hand-over and lanes on the console's pages, as a user changes them.
+// Pause, order, retention, purge, rate, retry policy, hand-over and lanes on the console's pages, as a user changes them.
 //
 //   node controls.js URL TOPIC GROUP [FOLDER]      the group has two consumers of the topic; pictures go to the folder
 "use strict";
@@ -30,21 +30,69 @@ async function says(page, where, ...texts) {
   });
 }
 
-/** Opens only this form, fills it, and asks for the preview. @param {Page} page @param {string} title @param {Record<string, string>} values */
+/** @param {Page} page @param {string} name */
+async function picture(page, name) {
+  if (folder) await page.screenshot({ path: `${folder}/${name}.png`, fullPage: true });
+}
+
+/** Opens only this form, fills it, and asks for the preview. @param {Page} page @param {string} title @param {Record<string, string | boolean>} values */
 async function fill(page, title, values) {
   await page.$$eval("details.change", (all) => all.forEach((one) => one.removeAttribute("open")));
   await (await page.waitForSelector(`::-p-xpath(//summary[.="${title}"])`, { timeout: 40_000 }))?.click();
   for (const [name, value] of Object.entries(values)) {
-    await page.$eval(`.change[open] [name="${name}"]`, (field, text) => Object.assign(field, { value: text }), value);
+    await page.$eval(`.change[open] [name="${name}"]`, (field, to) => Object.assign(field, typeof to === "boolean" ? { checked: to } : { value: to }), value);
   }
   await page.click(".change[open] > div > form button");
 }
 
-/** @param {Page} page @param {string} title @param {Record<string, string>} values @param {string} [outcome] */
+/** @param {Page} page @param {string} title @param {Record<string, string | boolean>} values @param {string} [outcome] */
 async function change(page, title, values, outcome = "Changed") {
   await fill(page, title, values);
   await (await page.waitForSelector(".change[open] .preview form button"))?.click();
   await says(page, ".change[open] > div > p", outcome);
+}
+
+/** @param {Page} page */
+async function order(page) {
+  const name = `${topic}_ordered`;
+  const state = async () => {
+    const { ordered, routes: [{ writeQueues, readQueues }] } = await api(`topic?name=${name}`);
+    return [ordered, writeQueues, readQueues];
+  };
+  await page.goto(`${url}/#/topics?q=${name}`);
+  await fill(page, "New topic", { name, queues: "4", ordered: true });
+  await says(page, "table[aria-label=Topics]", `${name} ordered`);
+  await picture(page, "topics");
+  await page.goto(`${url}/#/topic?name=${name}`);
+  await says(page, "h1", `${name} ordered`);
+  await fill(page, "Change topic", { writeQueues: "8" });
+  await says(page, ".preview [role=alert]", "Warning", "keys");
+  await picture(page, "warning");
+  assert.deepStrictEqual(await state(), [true, 4, 4]);
+  await page.click(".preview button.danger");
+  await says(page, ".change[open] .good", "Changed");
+  assert.deepStrictEqual(await state(), [true, 8, 8]);
+  await change(page, "Change topic", { ordered: false });
+  await page.waitForSelector("h1 .badge", { hidden: true });
+  assert.deepStrictEqual(await state(), [false, 8, 8]);
+}
+
+/** @param {Page} page */
+async function pause(page) {
+  for (const [kind, name, call] of [["topic", topic, "topic"], ["group", group, "group/settings"]]) {
+    await page.goto(`${url}/#/${kind}?name=${name}`);
+    await says(page, "main", `Delete ${kind}`);
+    await change(page, "Pause", {}, "Paused");
+    await says(page, "h1", `${name} paused`);
+    await picture(page, `paused-${kind}`);
+    await page.goto(`${url}/#/${kind}s?q=${name}`);
+    await says(page, "table", `${name} paused`);
+    await picture(page, `paused-${kind}s`);
+    await page.goto(`${url}/#/${kind}?name=${name}`);
+    await change(page, "Resume", {}, "Resumed");
+    await page.waitForSelector("h1 .badge", { hidden: true });
+    assert.strictEqual((await api(`${call}?name=${name}`)).paused, false);
+  }
 }
 
 /** @param {Page} page */
@@ -142,9 +190,9 @@ async function looksRight(page) {
     for (const [i, place] of [`topic?name=${topic}`, `group?name=${group}`, `group?name=${lane}`].entries()) {
       await page.goto(`${url}/#/${place}`);
       await page.reload({ waitUntil: "networkidle0" });
-      if (folder) await page.screenshot({ path: `${folder}/${width}-${i}.png`, fullPage: true });
+      await picture(page, `${width}-${i}`);
       await page.$$eval("details.change", (all) => all.forEach((one) => one.setAttribute("open", "")));
-      if (folder) await page.screenshot({ path: `${folder}/${width}-${i}-open.png`, fullPage: true });
+      await picture(page, `${width}-${i}-open`);
       await fits(page, place);
       await page.evaluate(source);
       const { violations } = await page.evaluate("axe.run()");
@@ -160,7 +208,7 @@ async function main() {
     page.on("pageerror", (error) => assert.fail(String(error)));
     await page.setViewport({ width: 1366, height: 800 });
     await page.setBypassCSP(true); // for axe-core
-    for (const part of [retention, purge, rate, handover, lanes, looksRight]) await part(page);
+    for (const part of [order, pause, retention, purge, rate, handover, lanes, looksRight]) await part(page);
   } finally {
     await browser.close();
   }

@@ -5,7 +5,7 @@ import { Change } from "../change";
 import { count, rateLimit } from "../format";
 import { grouped, link, Links, Name, sum, Table } from "../parts";
 import { sentence } from "../sentences";
-import { Facts, Settings } from "../settings";
+import { Facts, Pause, Settings } from "../settings";
 import { t } from "../words";
 
 const seconds = (ms: number): string => String(ms / 1000);
@@ -89,6 +89,7 @@ export function ControlChanges(props: { group: Group; of: GroupSettings }): JSX.
   );
   return (
     <>
+      <Pause call="group/change" name={name} paused={props.of.paused} about={t("Its consumers get no messages. The messages wait, for as long as their topic keeps them")} />
       <Settings title={t("Change rate limit")} call="group/change" name={name} now={now} fields={[{ name: "consume.rate", example: "100/s, 20/min" }, { name: "consume.window", number: true }]} />
       <Retries name={name} policy={props.of.retryPolicy} />
       <Settings

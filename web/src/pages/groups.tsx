@@ -4,6 +4,7 @@ import { Change } from "../change";
 import { count, rate, rateLimit, since, time } from "../format";
 import { History, type Wanted } from "../history";
 import { link, Links, List, Loaded, Name, Table, Tile, useAnswer, type Place } from "../parts";
+import { Badges } from "../settings";
 import { Trend } from "../trend";
 import { heldBy, t } from "../words";
 import { ControlChanges, ControlFacts, Lanes, memberState } from "./controls";
@@ -20,6 +21,7 @@ function GroupName(props: { of: Row }): JSX.Element {
   return (
     <span class={nested ? "lane" : undefined}>
       <a href={link("group", { name })}><Name text={name} /></a>
+      <Badges of={props.of} />
       {laneOf !== undefined && <small class="soft"> {nested ? t("lane") : <>{t("Lane of")} <Name text={laneOf} /></>}</small>}
     </span>
   );
@@ -205,7 +207,7 @@ export function GroupPage(props: { name: string }): JSX.Element {
   return (
     <>
       <p><a href={link("groups")}>{t("Back to list")}</a></p>
-      <h1><Name text={props.name} /></h1>
+      <h1><Name text={props.name} /><Badges of={settings} /></h1>
       <Loaded answer={answer}>
         {(group) => (
           <>

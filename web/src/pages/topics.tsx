@@ -1,13 +1,16 @@
 import type { JSX } from "preact";
 import type { Effect, Parameters, Topic, TopicItem } from "../api";
-import { Change } from "../change";
+import { Change, type Field } from "../change";
 import { concerns } from "../events";
 import { bytes, count, permission, permissions, rate, time } from "../format";
 import { FlowPicture } from "../flow";
 import { History, type Wanted } from "../history";
 import { link, List, Loaded, Name, Table, useAnswer, type Place } from "../parts";
 import { RetentionChange, RetentionFacts, RetentionText } from "../retention";
+import { Badges, Pause } from "../settings";
 import { t } from "../words";
+
+const orderedField = (checked = false): Field => ({ name: "ordered", title: t("Ordered: each key keeps its queue"), checked });
 
 export function Topics(props: { place: Place }): JSX.Element {
   return (
@@ -20,6 +23,7 @@ export function Topics(props: { place: Place }): JSX.Element {
           { name: "name", title: t("Name"), needed: true },
           { name: "queues", title: t("Queues"), number: true, value: "8" },
           { name: "type", title: t("Type"), choices: ["NORMAL", "FIFO", "DELAY", "TRANSACTION", "PRIORITY", "MIXED"] },
+          orderedField(),
         ]}
         done={(made) => <>{t("Created topic")} <a href={link("topic", { name: made.name })}>{made.name}</a></>}
       />
@@ -29,7 +33,7 @@ export function Topics(props: { place: Place }): JSX.Element {
         place={props.place}
         none={t("No topics yet. Producers create theirs with their first message")}
         columns={[
-          { title: t("Name"), sort: "name", cell: (i) => <a href={link("topic", { name: i.name })}><Name text={i.name} /></a> },
+          { title: t("Name"), sort: "name", cell: (i) => <><a href={link("topic", { name: i.name })}><Name text={i.name} /></a><Badges of={i} /></> },
           { title: t("Messages"), number: true, cell: (i) => i.error ?? count(i.messages) },
           { title: t("Size"), number: true, cell: (i) => bytes(i.bytes) },
           { title: t("In/s"), number: true, cell: (i) => rate(i.in) },
@@ -51,10 +55,32 @@ function readProperties(lines: Parameters[string]): Record<string, string> | und
   return Object.fromEntries(pairs.map(([name = "", ...value]) => [name.trim(), value.join("=").trim()]));
 }
 
+/** Sends only what was edited: brokers may differ in the rest, and making them equal could move keys. */
+function TopicChange(props: { topic: Topic }): JSX.Element {
+  const { name, routes, ordered = false } = props.topic;
+  const queues = [...new Set(routes.map((r) => r.writeQueues))];
+  const settled = queues.length === 1 && routes.every((r) => r.readQueues >= r.writeQueues); // otherwise each number is a change
+  const now = { writeQueues: settled ? String(queues[0]) : undefined, perm: String((routes[0]?.perm ?? 6) & 6), ordered };
+  return (
+    <Change<Effect>
+      title={t("Change topic")}
+      call="topic/change"
+      fixed={{ name }}
+      fields={[
+        { name: "writeQueues", title: t("Queues"), number: true, value: now.writeQueues, example: queues.join(", ") },
+        { name: "perm", title: t("Permission"), value: now.perm, choices: Object.entries(permissions).sort().reverse().map(([n, text]) => [n, t(text)]) },
+        orderedField(ordered),
+      ]}
+      prepare={(given) => Object.fromEntries(Object.entries(given).filter(([key, value]) => value !== (now as Parameters)[key]))}
+      preview
+      done={() => t("Changed")}
+    />
+  );
+}
+
 /** One form per change, filled with the current values. */
 function Changes(props: { topic: Topic }): JSX.Element {
-  const { name, routes } = props.topic;
-  const first = routes[0];
+  const { name, paused } = props.topic;
   return (
     <div class="changes">
       <Change<{ status: string; id: string }>
@@ -72,18 +98,8 @@ function Changes(props: { topic: Topic }): JSX.Element {
         prepare={(given) => ({ ...given, properties: readProperties(given["properties"]) })}
         done={(sent) => <>{sent.status} <a href={link("messages", { topic: name, id: sent.id })}>{sent.id}</a></>}
       />
-      <Change<Effect>
-        title={t("Change topic")}
-        call="topic/change"
-        fixed={{ name }}
-        fields={[
-          { name: "writeQueues", title: t("Write queues"), number: true, value: String(first?.writeQueues ?? "") },
-          { name: "readQueues", title: t("Read queues"), number: true, value: String(first?.readQueues ?? "") },
-          { name: "perm", title: t("Permission"), value: String(first?.perm ?? 6), choices: Object.entries(permissions).sort().reverse().map(([n, text]) => [n, t(text)]) },
-        ]}
-        preview
-        done={() => t("Changed")}
-      />
+      <TopicChange topic={props.topic} />
+      <Pause call="topic/change" name={name} paused={paused} about={t("Sends are refused, and consumers go on. Running producers notice it within about 30 seconds")} />
       <RetentionChange topic={props.topic} />
       <Change<Effect>
         title={t("Purge messages")}
@@ -117,7 +133,7 @@ export function TopicPage(props: { name: string }): JSX.Element {
   return (
     <>
       <p><a href={link("topics")}>{t("Back to list")}</a></p>
-      <h1><Name text={props.name} /></h1>
+      <h1><Name text={props.name} /><Badges of={answer.value} /></h1>
       <Loaded answer={answer}>
         {(topic) => (
           <>

@@ -1,7 +1,6 @@
 /* Consumer groups with their clients and lag. */
 #include "client/admin/group.h"
 #include "client/admin/overview.h"
-#include "client/admin/topic.h"
 #include "client/message/pull.h"
 #include "message/topic_names.h"
 #include "model/client_library.h"
@@ -19,13 +18,8 @@ enum {
 
 static int64_t dead_letters(struct api *a, struct str group)
 {
-    struct str topic = rmq_dead_letter_topic(a->client, group);
-    struct rmq_brokers brokers;
-    struct rmq_topic_stats s;
-    if (rmq_topic_brokers(a->client, topic, &brokers, IGNORED) ||
-        rmq_topic_stats(a->client, &brokers, topic, &s, IGNORED))
-        return 0;
-    return s.stored;
+    int64_t n = rmq_count_dead_letters(a->client, group);
+    return n < 0 ? 0 : n;
 }
 
 /* Adds the lag that one broker reports for each group. Groups without offsets on this broker have no lag there. */
@@ -95,22 +89,30 @@ struct group_settings {
     bool nests_lanes;
 };
 
+static const struct group_config *config_of(const struct group_settings *s, struct str group)
+{
+    return s->all.group_count ? bsearch(&group, s->all.groups, s->all.group_count, sizeof *s->all.groups, str_order)
+                              : NULL;
+}
+
 static struct str attribute_of(const struct group_settings *s, struct str group, const char *name)
 {
-    const struct group_config *g =
-        s->all.group_count ? bsearch(&group, s->all.groups, s->all.group_count, sizeof *g, str_order) : NULL;
+    const struct group_config *g = config_of(s, group);
     return g ? group_attribute(g, str_from(name)) : STR_NULL;
 }
 
 static void write_members(struct api *a, const struct group_settings *s, struct str name)
 {
     struct jw *w = &a->out;
+    const struct group_config *config = config_of(s, name);
     struct rmq_group_overview g;
     struct err err;
     bool begun = rmq_group_overview(a->client, name, &g, &err) == 0;
     jw_members(w, JW("name", name), JW("clients", (int64_t)g.consumers.clients.count),
                JW("dead", dead_letters(a, name)), JW("rateLimit", attribute_of(s, name, "consume.rate")),
                JW("laneOf", attribute_of(s, name, LANE_OF)));
+    if (config)
+        jw_members(w, JW_BOOL("paused", !config->consume_enable), JW_BOOL("ordered", config->consume_orderly));
     if (begun)
         api_write_progress(w, &g.progress);
     else

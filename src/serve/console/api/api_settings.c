@@ -46,6 +46,7 @@ int api_group_settings(struct api *a)
     const struct group_config *g = find_any(a, api_needed(a, "name"), &masters);
     if (g == NULL)
         return -1;
+    jw_members(&a->out, JW_BOOL("paused", !g->consume_enable), JW_BOOL("ordered", g->consume_orderly));
     api_write_attributes(a, g->attributes, g->attribute_count);
     if (group_has_retry_policy(g)) {
         jw_key(&a->out, STR_LIT("retryPolicy"));

@@ -1,5 +1,6 @@
 /* The list of topics, and a topic with its routes, queues and groups. */
 #include "client/admin/broker.h"
+#include "client/admin/overview.h"
 #include "client/admin/topic.h"
 #include "message/topic_names.h"
 #include "model/retention.h"
@@ -72,7 +73,7 @@ static void write_topic(struct api *a, const struct api_item *item)
 {
     struct jw *w = &a->out;
     struct rmq_brokers brokers = {0};
-    struct topic_config config;
+    struct rmq_topic_overview t;
     struct rmq_topic_stats s;
     struct err err;
     jw_begin_object(w);
@@ -82,10 +83,10 @@ static void write_topic(struct api *a, const struct api_item *item)
         jw_kstr(w, "error", str_from(err.text));
     else
         write_stats(w, &s);
-    /* Brokers before 4.9.5 cannot return a single topic. */
-    if (brokers.count && rmq_topic_config(a->client, brokers.items[0].address, item->name, &config, &err) == 0) {
-        jw_members(w, JW("perm", config.perm), JW("type", topic_attribute_get(&config, STR_LIT("message.type"))));
-        write_retention(w, &config, item->shared);
+    if (rmq_topic_overview(a->client, &brokers, item->name, &t, &err) == 0) {
+        jw_members(w, JW("perm", t.config.perm), JW("type", topic_attribute_get(&t.config, STR_LIT("message.type"))),
+                   JW_BOOL("paused", t.paused), JW_BOOL("ordered", t.ordered));
+        write_retention(w, &t.config, item->shared);
     }
     jw_end_object(w);
 }
@@ -141,11 +142,13 @@ static void write_routes(struct jw *w, const struct topic_route *route, const st
 }
 
 /* Writes the queues of a topic on each broker. If a broker does not answer, only its queues are missing. */
-static int write_brokers(struct api *a, struct str topic, const struct topic_route *route)
+static int write_brokers(struct api *a, struct str topic, const struct topic_route *route, struct rmq_brokers *answered)
 {
+    *answered =
+        (struct rmq_brokers){arena_calloc(&a->client->arena, (route->queue_count + 1) * sizeof *answered->items)};
     struct err *failed = arena_calloc(&a->client->arena, (route->queue_count + 1) * sizeof *failed);
     double in = 0;
-    if (failed == NULL)
+    if (failed == NULL || answered->items == NULL)
         return err_set(&a->err, ENOMEM, "out of memory");
     jw_karray(&a->out, "queues");
     for (size_t i = 0; i < route->queue_count; i++) {
@@ -159,6 +162,7 @@ static int write_brokers(struct api *a, struct str topic, const struct topic_rou
         else if (rmq_topic_stats(a->client, &(struct rmq_brokers){&one, 1}, topic, &s, &failed[i]) == 0) {
             write_queues(&a->out, &s);
             in += s.put_tps;
+            answered->items[answered->count++] = one;
         }
     }
     jw_end_array(&a->out);
@@ -171,16 +175,18 @@ int api_topic(struct api *a)
 {
     struct str topic = api_needed(a, "name"), *groups;
     struct topic_route route;
-    struct topic_config config;
+    struct rmq_brokers answered;
+    struct rmq_topic_overview t;
     size_t n;
     if (str_is_null(topic) || rmq_route(a->client, topic, &route, &a->err))
         return -1;
     jw_kstr(&a->out, "name", topic);
-    if (write_brokers(a, topic, &route))
+    if (write_brokers(a, topic, &route, &answered))
         return -1;
-    if (rmq_routed_topic_config(a->client, &route, topic, &config, IGNORED) == 0) {
-        api_write_attributes(a, config.attributes, config.attribute_count);
-        write_retention(&a->out, &config, read_defaults(a, &(struct retention_defaults){0}));
+    if (rmq_topic_overview(a->client, &answered, topic, &t, IGNORED) == 0) {
+        jw_members(&a->out, JW_BOOL("paused", t.paused), JW_BOOL("ordered", t.ordered));
+        api_write_attributes(a, t.config.attributes, t.config.attribute_count);
+        write_retention(&a->out, &t.config, read_defaults(a, &(struct retention_defaults){0}));
     }
     if (rmq_topic_groups(a->client, topic, &groups, &n, IGNORED))
         n = 0;
