@@ -702,9 +702,9 @@ def lag_and_modes(east, west):
         east.admin(f"setConsumeMode -c DefaultCluster -t orders -g billing -m {mode} -q {share}")
         until(lambda: west.modes() == east.modes() != {}, 30, f"the mode {mode} follows")
     until(lambda: west.offset("orders", "billing") == 2, 20, "the offset is handed over")
-    assert printed(f"groups -n {west.names}")["groups"] == [dict(group="billing", clientCount=1, lag=3, topics=["orders"])]
+    assert printed(f"groups -n {west.names}")["groups"] == [dict(group="billing", clientCount=1, lag=3, topics=["orders"], rate=None, paused=False)]
     east.end()
-    assert printed(f"groups -n {west.names}")["groups"] == [dict(group="billing", clientCount=0, lag=None, topics=["orders"])]
+    assert printed(f"groups -n {west.names}")["groups"] == [dict(group="billing", clientCount=0, lag=None, topics=["orders"], rate=None, paused=False)]
 
 
 def standby_groups(east, west):

@@ -1,31 +1,16 @@
 /* "crocket topic": shows configuration, queues, load and consumers of a topic on one screen. */
-#include "admin/admin.h"
-#include "admin/print/output.h"
 #include "admin/print/time_text.h"
 #include "base/need.h"
+#include "cli/client/view.h"
 #include "cli/cmd.h"
 #include "client/admin/broker.h"
 #include "client/admin/connection.h"
 #include "client/admin/offset.h"
+#include "client/admin/overview.h"
 #include "client/admin/topic.h"
-#include "client/tls_option.h"
 #include "model/topic_retention.h"
 
-enum { TIMEOUT_MS = 10000, QUEUES_SHOWN = 32 };
-
-static const struct arg_option options[] = {
-    {"n", "namesrvAddr", "ADDRS", false, "name servers (default $NAMESRV_ADDR, else 127.0.0.1:9876)"},
-    {NULL, "json", NULL, false, "print JSON"},
-    TLS_OPTIONS,
-};
-enum { OPTIONS = sizeof options / sizeof options[0] };
-
-struct view {
-    struct rmq_client client;
-    struct output out;
-    struct str topic;
-    struct rmq_brokers brokers;
-};
+enum { QUEUES_SHOWN = 32 };
 
 static const char *access_text(int32_t perm)
 {
@@ -51,20 +36,18 @@ static void attributes_cell(struct output *o, const struct topic_config *t)
     buf_free(&json);
 }
 
-static void print_summary(struct output *o, const struct topic_config *t)
+/* The text leaves out what is as usual. */
+static void print_summary(struct view *v, const struct rmq_topic_overview *t)
 {
-    static const int64_t seconds[] = {86400, 3600, 60, 1};
-    int64_t s = topic_retention_ms(t) / 1000;
-    size_t unit = 0;
-    while (s % seconds[unit])
-        unit++;
-    if (s > 0)
-        output_text(o, "Retention: %lld%c\n", (long long)(s / seconds[unit]), "dhms"[unit]);
-    if (t->order)
-        output_text(o, "Ordered: yes\n");
+    if (v->out.json || topic_retention_ms(&t->config) > 0)
+        output_str(&v->out, "Retention:", "retention", view_retention(v, &t->config));
+    if (v->out.json || t->ordered)
+        view_flag(v, "Ordered:", "ordered", t->ordered);
+    if (v->out.json || t->paused)
+        view_flag(v, "Paused:", "paused", t->paused);
 }
 
-static int print_configuration(struct view *v, struct err *err)
+static int print_configuration(struct view *v, const struct rmq_brokers *brokers, struct err *err)
 {
     static const struct column columns[] = {{"#Broker Name", "brokerName", -24},
                                             {"#Addr", "brokerAddr", -22},
@@ -74,28 +57,31 @@ static int print_configuration(struct view *v, struct err *err)
                                             {NULL, "perm", 0},
                                             {NULL, "order", 0},
                                             {"#Attributes", "attributes", -30}};
-    struct topic_config t = {0};
+    struct rmq_topic_overview all;
+    struct topic_config t;
     output_table(&v->out, "brokers", columns, 8);
-    for (size_t i = 0; i < v->brokers.count; i++) {
-        const struct rmq_broker *b = &v->brokers.items[i];
-        if (rmq_topic_config(&v->client, b->address, v->topic, &t, err))
+    for (size_t i = 0; i < brokers->count; i++) {
+        const struct rmq_broker *b = &brokers->items[i];
+        if (rmq_topic_config(&v->client, b->address, v->name, &t, err))
             return -1;
         output_cells(&v->out, CELL(b->name), CELL(b->address), CELL(t.read_queue_nums), CELL(t.write_queue_nums),
                      CELL(access_text(t.perm)), CELL(t.perm), CELL_BOOL(t.order));
         attributes_cell(&v->out, &t);
     }
     output_table_end(&v->out);
-    print_summary(&v->out, &t);
+    if (rmq_topic_overview(&v->client, brokers, v->name, &all, err))
+        return -1;
+    print_summary(v, &all);
     return 0;
 }
 
-static int print_queues(struct view *v, struct err *err)
+static int print_queues(struct view *v, const struct rmq_brokers *brokers, struct err *err)
 {
     static const struct column columns[] = {{"#Broker Name", "brokerName", -24}, {"#QID", "queueId", 5},
                                             {"#Min Offset", "minOffset", 20},    {"#Max Offset", "maxOffset", 20},
                                             {"#Last Stored", "lastStored", -23}, {NULL, "lastUpdateTimestamp", 0}};
     struct rmq_topic_stats stats;
-    if (rmq_topic_stats(&v->client, &v->brokers, v->topic, &stats, err))
+    if (rmq_topic_stats(&v->client, brokers, v->name, &stats, err))
         return -1;
     output_text(&v->out, "\n");
     output_table(&v->out, "queues", columns, 6);
@@ -110,16 +96,16 @@ static int print_queues(struct view *v, struct err *err)
     output_table_end(&v->out);
     if (stats.count > QUEUES_SHOWN)
         output_text(&v->out, "... and %zu more: crocket admin topicStatus -t %.*s\n", stats.count - QUEUES_SHOWN,
-                    STR_ARG(v->topic));
+                    STR_ARG(v->name));
     output_text(&v->out, "\n");
     output_i64(&v->out, "Messages stored:", "messageCount", stats.stored);
     return 0;
 }
 
-static void print_load(struct view *v)
+static void print_load(struct view *v, const struct rmq_brokers *brokers)
 {
-    const struct rmq_rate messages = rmq_rate_of(&v->client, &v->brokers, "TOPIC_PUT_NUMS", v->topic),
-                          bytes = rmq_rate_of(&v->client, &v->brokers, "TOPIC_PUT_SIZE", v->topic);
+    const struct rmq_rate messages = rmq_rate_of(&v->client, brokers, "TOPIC_PUT_NUMS", v->name),
+                          bytes = rmq_rate_of(&v->client, brokers, "TOPIC_PUT_SIZE", v->name);
     output_double(&v->out, "Messages a second, last minute:", "putTps", messages.tps);
     output_double(&v->out, "Bytes a second, last minute:", "putBytesPerSecond", bytes.tps);
     output_i64(&v->out, "Messages, last 24 hours or since the start:", "putMessages24Hours", messages.today);
@@ -141,7 +127,7 @@ static int print_consumers(struct view *v, struct err *err)
                                             {"#Discarded", "discarded", 11}};
     struct str *groups;
     size_t count;
-    if (rmq_topic_groups(&v->client, v->topic, &groups, &count, err))
+    if (rmq_topic_groups(&v->client, v->name, &groups, &count, err))
         return -1;
     output_text(&v->out, count ? "\n" : "\nNo consumer group.\n");
     if (count == 0 && !v->out.json)
@@ -155,10 +141,10 @@ static int print_consumers(struct view *v, struct err *err)
         struct err ignored; /* a group may have no clients or no offsets */
         char time[TIME_TEXT];
         int64_t last = 0;
-        bool known = rmq_group_lag(&v->client, groups[i], v->topic, &p, &ignored) == 0;
+        bool known = rmq_group_lag(&v->client, groups[i], v->name, &p, &ignored) == 0;
         if (rmq_consumers(&v->client, NULL, groups[i], &c, &ignored))
             c.clients.count = 0;
-        if (rmq_group_balance(&v->client, groups[i], v->topic, &b, &ignored))
+        if (rmq_group_balance(&v->client, groups[i], v->name, &b, &ignored))
             b = (struct rmq_balance){0};
         is_incomplete |= b.topic.is_incomplete;
         for (size_t j = 0; j < p.count; j++)
@@ -170,6 +156,8 @@ static int print_consumers(struct view *v, struct err *err)
     }
     int rc = output_table_end(&v->out);
     output_text(&v->out, "* of the group in all its topics\n");
+    if (v->out.json)
+        jw_kbool(&v->out.w, "discardsIncomplete", is_incomplete);
     if (is_incomplete)
         output_text(
             &v->out,
@@ -179,38 +167,18 @@ static int print_consumers(struct view *v, struct err *err)
 
 static int print_topic(struct view *v, struct err *err)
 {
-    if (rmq_topic_brokers(&v->client, v->topic, &v->brokers, err))
+    struct rmq_brokers brokers;
+    if (rmq_topic_brokers(&v->client, v->name, &brokers, err) || print_configuration(v, &brokers, err) ||
+        print_queues(v, &brokers, err))
         return -1;
-    if (v->out.json)
-        output_str(&v->out, "", "topic", v->topic);
-    if (print_configuration(v, err) || print_queues(v, err))
-        return -1;
-    print_load(v);
+    print_load(v, &brokers);
     return print_consumers(v, err);
 }
 
 int cmd_topic(int argc, char **argv)
 {
-    static struct args args;
-    struct view v = {0};
-    struct err err;
-    int code = cmd_options(&args, "crocket topic TOPIC [OPTIONS]",
-                           "Shows a topic: its brokers and queues, its load, and its consumers with their lag.", true,
-                           options, OPTIONS, argc, argv);
-    if (code != CMD_GO_ON)
-        return code;
-    if (args.plain_count != 1)
-        return cmd_wrongf(
-            "topic needs one topic: crocket topic TOPIC; \"crocket topics\" lists all, and \"crocket create topic\", set and delete change them");
-    v.topic = str_from(args.plain[0]);
-    if (tls_option_use(&args, &err) || rmq_init_tool(&v.client, args_get(&args, "namesrvAddr"), TIMEOUT_MS, &err))
-        return cmd_fail(&err);
-    output_begin(&v.out, args_has(&args, "json"));
-    int rc = print_topic(&v, &err);
-    if (rc) /* print no incomplete JSON document */
-        v.out.json = false;
-    output_finish(&v.out);
-    admin_warn_if_partial(&v.client, v.topic);
-    rmq_free(&v.client);
-    return rc ? cmd_fail(&err) : 0;
+    static const struct view_command command = {
+        "crocket topic TOPIC [OPTIONS]",
+        "Shows a topic: its brokers and queues, its load, and its consumers with their lag.", print_topic, "topic"};
+    return view_run(&command, argc, argv);
 }

@@ -73,11 +73,11 @@ static void lists_have_no_internal_names(void **state)
 {
     send_to("listed", "-m one -m two");
     const char *out = run(cmd_topics, "topics --json");
-    has(out, "{\"topic\":\"listed\",\"queueCount\":4,\"messageCount\":2,\"putMessages24Hours\":2}");
+    has(out, "{\"topic\":\"listed\",\"queueCount\":4,\"messageCount\":2,\"putMessages24Hours\":2,");
     assert_int_equal(count(out, "TBW102") + count(out, "SCHEDULE_TOPIC") + count(out, "%RETRY%"), 0);
     run(cmd_consume, "consume listed -g lister --count 2 --timeout 60s");
     out = run(cmd_groups, "groups --json");
-    has(out, "{\"group\":\"lister\",\"clientCount\":0,\"lag\":0,\"topics\":[\"listed\"]}");
+    has(out, "{\"group\":\"lister\",\"clientCount\":0,\"lag\":0,\"topics\":[\"listed\"],");
     assert_int_equal(count(out, "TOOLS_CONSUMER") + count(out, "CID_"), 0);
     has(run(cmd_topics, "topics"), "\nlisted ");
     has(run(cmd_groups, "groups"), "\nlister ");

@@ -1,0 +1,109 @@
+/* "crocket group": shows settings, members, lag and dead letters of a consumer group on one screen. */
+#include "cli/client/view.h"
+#include "cli/cmd.h"
+#include "client/admin/overview.h"
+#include "message/pop_handle.h"
+
+/* Prints every word, also those with their default, and then the attributes that no word gives. */
+static void print_settings(struct view *v, const struct kv_table *words)
+{
+    struct output *o = &v->out;
+    if (o->json)
+        jw_kobject(&o->w, "settings");
+    for (const struct word *word = group_words.words; word < group_words.words + group_words.count; word++) {
+        const struct str value = kv_table_get(words, str_from(word->name));
+        const char *title = WORD_TEXT(&v->client.arena, "%s:", word->name).ptr;
+        if (word->read == word_read_bool)
+            view_flag(v, title, word->name, value.len);
+        else if (value.len || str_from(word->unnamed).len)
+            output_str(o, title, word->name, value.len ? value : str_from(word->unnamed));
+    }
+    if (o->json)
+        jw_kobject(&o->w, "attributes");
+    SETTINGS_EACH(x, words) {
+        const char *key = need(arena_strz(&v->client.arena, x->key));
+        if (*key == WORD_RAW && o->json)
+            jw_kstr(&o->w, key + 1, x->value);
+        else if (*key == WORD_RAW)
+            output_text(o, "attribute: %s=%.*s\n", key + 1, STR_ARG(x->value));
+    }
+    if (o->json) {
+        jw_end_object(&o->w);
+        jw_end_object(&o->w);
+    }
+}
+
+static void print_members(struct output *o, const struct rmq_connections *all)
+{
+    static const struct column columns[] = {
+        {"#Member", "clientId", -40}, {"#Addr", "clientAddr", -22}, {"#Language", "language", -9}};
+    output_text(o, all->count ? "\n" : "\nNo member is connected.\n");
+    if (all->count == 0 && !o->json)
+        return;
+    output_table(o, "members", columns, sizeof columns / sizeof columns[0]);
+    for (size_t i = 0; i < all->count; i++)
+        output_cells(o, CELL(all->items[i].client_id), CELL(all->items[i].address), CELL(all->items[i].language));
+    output_table_end(o);
+}
+
+/* Retries of pops count for their topic. Those of pulls belong to none, so only the total has them. */
+static void print_topics(struct view *v, const struct rmq_progress *p, bool known)
+{
+    static const struct column columns[] = {{"#Topic", "topic", -40}, {"#Lag", "lag", 14}};
+    struct output *o = &v->out;
+    struct str *topics;
+    size_t n;
+    if (rmq_consumed_topics(&v->client, p, &topics, &n, IGNORED) || (n == 0 && !o->json))
+        return;
+    output_text(o, "\n");
+    output_table(o, "topics", columns, sizeof columns / sizeof columns[0]);
+    for (size_t i = 0; i < n; i++) {
+        int64_t lag = 0;
+        for (size_t k = 0; k < p->count; k++)
+            if (str_eq(pop_normal_topic(p->queues[k].queue.topic, v->name), topics[i]))
+                lag += p->queues[k].lag.messages;
+        output_cells(o, CELL(topics[i]), known ? CELL(lag) : CELL_UNKNOWN(o));
+    }
+    output_table_end(o);
+}
+
+/* n < 0: unknown. */
+static void print_count(struct output *o, const char *title, const char *json, int64_t n)
+{
+    if (n >= 0)
+        output_i64(o, title, json, n);
+    else if (o->json)
+        output_raw(o, json, STR_LIT("null"));
+    else
+        output_text(o, "%s -\n", title);
+}
+
+static int print_group(struct view *v, struct err *err)
+{
+    const struct view_master *m = view_masters(v, PLAN_GROUP, err);
+    struct rmq_group_overview g;
+    struct err why;
+    if (m == NULL)
+        return -1;
+    print_settings(v, &m->words);
+    bool known = rmq_group_overview(&v->client, v->name, &g, &why) == 0;
+    print_members(&v->out, &g.consumers.clients);
+    print_topics(v, &g.progress, known);
+    output_text(&v->out, "\n");
+    print_count(&v->out, "Lag, with retries:", "lag", known ? rmq_progress_lag(&g.progress).messages : -1);
+    print_count(&v->out, "Dead letters:", "deadLetters", rmq_count_dead_letters(&v->client, v->name));
+    if (known)
+        return 0;
+    return why.code == RESP_TOPIC_NOT_EXIST ? output_line(&v->out, "It has not consumed yet.")
+                                            : output_line(&v->out, "The lag is unknown: %s", why.text);
+}
+
+int cmd_group(int argc, char **argv)
+{
+    static const struct view_command command = {
+        "crocket group GROUP [OPTIONS]",
+        "Shows a consumer group: its settings in the words of \"crocket set group\", its connected members, its lag in\n"
+        "each topic, and the number of its dead letters. It says where masters differ.",
+        print_group, "group", true};
+    return view_run(&command, argc, argv);
+}
