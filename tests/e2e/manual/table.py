@@ -104,6 +104,7 @@ WHEN = {
     ("docs/tutorial.md", "grep order-1"): "billed order-1 placed paid shipped",
     ("docs/tutorial.md", "rm bank-is-down"): "billed order-2 placed; is_dead_letter order-2; is_limited",
     ("docs/tutorial.md", "grep order-2"): "billed order-2 placed paid",
+    ("docs/tutorial.md", "grep order-3"): "billed order-3 placed paid",
     ("docs/tutorial.md", "kill -9"): "is_ready_to_fail order-42",
     ("docs/tutorial.md", "grep order-42"): "billed order-42 placed paid",
     ("docs/tools.md", "crocket consume"): "crocket send orders -m hello",
