@@ -133,8 +133,6 @@ LEFT_OUT = {
     ("docs/cluster.md", "crocket admin addMachine"): ROLES,
     ("docs/cluster.md", "crocket admin removeMachine"): ROLES,
     ("docs/cluster.md", "sudo -u crocket crocket server"): "needs lost machines; program/lost_majority",
-    ("docs/cluster.md", "floating-address"): "three machines; e2e:address",
-    ("docs/cluster.md", "crocket server --peers 192"): "three machines; e2e:address",
     ("docs/configuration.md", "crocket broker --set key=value"): "stands for the keys below",
     ("docs/grpc.md", "example"): "e2e:sdk, with this SDK",
     ("docs/install.md", "docker"): "needs a Docker engine; e2e:image",
