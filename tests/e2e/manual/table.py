@@ -134,6 +134,7 @@ LEFT_OUT = {
     ("docs/cluster.md", "crocket admin removeMachine"): ROLES,
     ("docs/cluster.md", "sudo -u crocket crocket server"): "needs lost machines; program/lost_majority",
     ("docs/configuration.md", "crocket broker --set key=value"): "stands for the keys below",
+    ("docs/consumer-groups.md", "crocket skip"): "needs a queue that has been blocked for a minute",
     ("docs/grpc.md", "example"): "e2e:sdk, with this SDK",
     ("docs/install.md", "docker"): "needs a Docker engine; e2e:image",
     ("docs/upgrades.md", "crocket admin rollingRestart"): ROLES,
