@@ -94,7 +94,6 @@ WHEN = {
     ("docs/access.md", "properties"): "cat properties >>/etc/crocket/broker.conf; systemctl start crocket",
     ("docs/backup.md", "rm -rf"): "systemctl stop crocket",
     ("docs/backup.md", "crocket store export"): "systemctl start crocket",
-    ("docs/cluster.md", "for i in 0 1 2"): END_THEM,
     ("docs/cluster.md", "crocket admin switchMaster"): IN_SYNC,
     ("docs/replicas.md", "properties"): CONTROLLERS,
     ("docs/replicas.md", "crocket admin getSyncStateSet"): "until crocket admin getControllerMetaData -a HOST:9878 | grep 'LeaderId.n[0-9]'; do sleep 0.2; done; "
