@@ -7,6 +7,7 @@
 #include "client/admin/group.h"
 #include "client/admin/lanes.h"
 #include "client/admin/offset.h"
+#include "client/admin/overview.h"
 #include "client/admin/topic.h"
 #include "model/lane.h"
 #include "model/retry_rule.h"
@@ -108,18 +109,6 @@ static const struct arg_option delete_options[] = {
     {OPT_PLAIN_CLUSTER},
 };
 
-/* Returns -1 if the number is not known. */
-static int64_t count_dead_letters(struct rmq_client *c, struct str group)
-{
-    struct str topic = rmq_dead_letter_topic(c, group);
-    struct rmq_brokers brokers;
-    struct rmq_topic_stats stats;
-    struct err why;
-    if (rmq_topic_brokers(c, topic, &brokers, &why) || rmq_topic_stats(c, &brokers, topic, &stats, &why))
-        return why.code == RESP_TOPIC_NOT_EXIST ? 0 : -1;
-    return stats.stored;
-}
-
 /* Returns the messages that a deleted lane has still to give to its base group; -1 if that is not known, or if a
  * master has the group. */
 static int64_t count_waiting(struct plain *p)
@@ -165,7 +154,7 @@ static int delete_group(struct admin *a, struct err *err)
         return -1;
     bool is_lane = p.plan.holders && SETTING(&plan_holder(&p.plan)->now, LANE_OF).len, has_trash = !p.plan.is_final;
     bool has_lag = rmq_group_lag(&a->client, str_from(p.name), STR_NULL, &progress, IGNORED) == 0;
-    int64_t dead = count_dead_letters(&a->client, str_from(p.name));
+    int64_t dead = rmq_count_dead_letters(&a->client, str_from(p.name));
     bool shares = rmq_check_retries_are_own(&a->client, p.cluster, str_from(p.name), IGNORED) != 0;
     int rc = plain_run(&p, err);
     /* Brokers delete a lane, but refuse to delete its retry topics until the base group has its messages. */

@@ -4,7 +4,6 @@
 #include "client/admin/topic.h"
 #include "client/client_int.h"
 #include "message/topic_names.h"
-#include "model/queue_places.h"
 
 #include <stdlib.h>
 
@@ -57,8 +56,7 @@ int rmq_topic_overview(struct rmq_client *c, const struct rmq_brokers *brokers, 
             continue;
         out->config = t;
         out->ordered |= t.order;
-        /* A broker that the topic is leaving takes no messages either. */
-        out->paused |= !(t.perm & TOPIC_PERM_WRITE) && topic_attribute_get(&t, STR_LIT(LEAVING_SINCE)).len == 0;
+        out->paused |= rmq_topic_is_paused(&t);
         rc = 0;
     }
     return rc;

@@ -15,6 +15,7 @@
 #include "message/topic_names.h"
 #include "model/attribute_times.h"
 #include "model/json_fields.h"
+#include "model/queue_places.h"
 #include "model/topic_retention.h"
 #include "wire/remoting/headers/headers_admin.h"
 #include "wire/remoting/headers/headers_namesrv.h"
@@ -122,6 +123,11 @@ int rmq_topic_config(struct rmq_client *c, const char *address, struct str topic
     if (json == NULL)
         return -1;
     return topic_config_read(&c->arena, json, out) ? 0 : rmq_unreadable(err, address, "topic configuration");
+}
+
+bool rmq_topic_is_paused(const struct topic_config *t)
+{
+    return !(t->perm & TOPIC_PERM_WRITE) && topic_attribute_get(t, STR_LIT(LEAVING_SINCE)).len == 0;
 }
 
 int rmq_routed_topic_config(struct rmq_client *c, const struct topic_route *r, struct str topic,

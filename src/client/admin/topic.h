@@ -14,6 +14,8 @@ int rmq_update_topics(struct rmq_client *c, const char *address, const struct rm
                       struct err *err);
 int rmq_topic_config(struct rmq_client *c, const char *address, struct str topic, struct topic_config *out,
                      struct err *err);
+/* A broker that the topic is leaving takes no messages either, but has not paused it. */
+bool rmq_topic_is_paused(const struct topic_config *t);
 /* Returns the configuration from the first broker in the route that answers. */
 int rmq_routed_topic_config(struct rmq_client *c, const struct topic_route *r, struct str topic,
                             struct topic_config *out, struct err *err);

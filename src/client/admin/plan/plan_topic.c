@@ -74,7 +74,7 @@ static void describe(struct plan *p, struct plan_master *m)
         plan_put(p, &m->now, RESERVE_TIME,
                  PLAN_TEXT(p, "%lld (only for tiered storage)", (long long)topic_reserve_hours(&t)));
     plan_want_topic(PLAN_ARENA(p), &t, &m->now);
-    plan_put(p, &m->now, SET_PAUSED, PLAN_BOOL(!(t.perm & TOPIC_PERM_WRITE) && !is_leaving(m)));
+    plan_put(p, &m->now, SET_PAUSED, PLAN_BOOL(rmq_topic_is_paused(&t)));
     /* A planner that sends only differences must see that a creation has failed before its last step. */
     if (t.order && !p->planner->resends && m == plan_holder(p) &&
         rmq_pinned(p->planner->client, t.name, &pins, IGNORED) == 0 && str_blank(pins))
