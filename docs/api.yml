@@ -473,6 +473,14 @@ paths:
                         lag: {type: integer}
                         consumedTime: {type: integer, description: Store time of the last consumed message}
                         unreadSince: {type: integer, description: Store time of the oldest message not yet consumed}
+                        blocked:
+                          description: The message that an ordered consumer has not got past for a minute
+                          required: [id, offset, consumer, ms]
+                          properties:
+                            id: {type: string}
+                            offset: {type: integer}
+                            consumer: {type: string}
+                            ms: {type: integer}
                   balance:
                     type: object
                     description: Where the messages of all its topics are
@@ -697,6 +705,7 @@ paths:
                                 enum: [unread, inQueueNotRead, inWork, consumed, skipped, beforeStart, discarded, waitsForRetry, deadLetter, broadcast, unknown]
                               unknown: {type: string, description: "What is unknown. With it, consumed and skipped are only probable"}
                               attempts: {type: integer}
+                              mayBeMore: {type: boolean, description: "An ordered consumer has it, whose own attempts no broker sees"}
                               time: {type: integer}
                               client: {type: string}
                               reason: {type: string, description: Why it was discarded}
@@ -876,6 +885,7 @@ paths:
                 group: {type: string}
                 id: {type: string, description: The client's id}
                 body: {type: string, description: "New body; absent: unchanged"}
+                once: {type: boolean, description: Refuses a dead letter that has been resent}
       responses:
         "200":
           description: Resent
@@ -885,6 +895,29 @@ paths:
                 required: [id]
                 properties:
                   id: {type: string}
+                  again: {type: boolean, description: It had been resent before}
+  /api/dead-letter/resent:
+    get:
+      summary: The dead letters of a group that have been resent, as ranges of offsets
+      parameters:
+        - {name: group, in: query, required: true, schema: {type: string}, example: mail}
+      responses:
+        "200":
+          description: The ranges
+          content:
+            application/json:
+              schema:
+                required: [items]
+                properties:
+                  items:
+                    type: array
+                    items:
+                      required: [broker, queue, from, to]
+                      properties:
+                        broker: {type: string}
+                        queue: {type: integer}
+                        from: {type: integer}
+                        to: {type: integer, description: Exclusive}
   /api/group/create:
     post:
       summary: Creates a consumer group on all brokers
@@ -929,6 +962,21 @@ paths:
                 group: {type: string}
                 client: {type: string, description: Its id}
                 undo: {type: boolean}
+                preview: {type: boolean}
+      responses:
+        "200": {$ref: "#/components/responses/Changed"}
+  /api/group/skip:
+    post:
+      summary: Makes the message that blocks an ordered queue a dead letter. /api/group names it
+      requestBody:
+        content:
+          application/json:
+            schema:
+              required: [group, id, offset]
+              properties:
+                group: {type: string}
+                id: {type: string}
+                offset: {type: integer}
                 preview: {type: boolean}
       responses:
         "200": {$ref: "#/components/responses/Changed"}
@@ -1380,7 +1428,7 @@ components:
       properties:
         name: {type: string}
         clients: {type: integer}
-        dead: {type: integer, description: Dead letters}
+        dead: {type: integer, description: Dead letters that have not been resent}
         lag: {type: integer, description: Messages not yet consumed}
         out: {$ref: "#/components/schemas/Fetched"}
         acked: {$ref: "#/components/schemas/Acked"}

@@ -13,7 +13,8 @@ void delivery_write(struct jw *w, const struct delivery_facts *d)
     jw_members(w, JW_BOOL("read", d->was_read), JW_BOOL("excluded", d->is_excluded), JW_BOOL("gone", d->is_gone),
                JW_BOOL("unreadableQueue", d->is_unreadable_queue), JW_BOOL("replica", d->is_replica),
                JW_BOOL("noIndex", d->has_no_index), JW("heldBy", hold_name(d->held_by)));
-    jw_members(w, JW_BOOL("lostRetries", d->has_lost_retries), JW_BOOL("inTotal", d->discarded == DISCARD_MAY_BE_IT));
+    jw_members(w, JW_BOOL("ordered", d->is_ordered), JW_BOOL("lostRetries", d->has_lost_retries),
+               JW_BOOL("inTotal", d->discarded == DISCARD_MAY_BE_IT));
     if (d->discarded == DISCARD_IS_IT) {
         jw_key(w, STR_LIT("discard"));
         discard_record_write(w, &d->discard);
@@ -48,6 +49,7 @@ struct delivery_facts delivery_read(const struct json *json)
         .lanes = json_str(json, "lanes"),
         .was_read = json_bool(json, "read", false),
         .is_excluded = json_bool(json, "excluded", false),
+        .is_ordered = json_bool(json, "ordered", false),
         .is_gone = json_bool(json, "gone", false),
         .is_unreadable_queue = json_bool(json, "unreadableQueue", false),
         .is_replica = json_bool(json, "replica", false),

@@ -31,6 +31,7 @@ struct delivery_facts {
     struct str lanes;         /* lanes that may have taken it in another region, separated by commas */
     bool was_read;            /* the broker remembers a pull or pop of the group that has reached the message */
     bool is_excluded;         /* by the filter of that read; without one, by the group's present filter */
+    bool is_ordered;          /* its consumer has a lock or an ordered pop, and may repeat it by itself */
     bool is_gone;             /* the queue no longer has it */
     bool is_unreadable_queue; /* the topic has fewer read queues */
     bool is_replica;          /* the master may know more */

@@ -20,7 +20,7 @@ enum trouble_id {
     TROUBLES
 };
 
-enum { TROUBLE_VALUES = 5 }; /* most values {0}, {1} ... in the texts of a trouble */
+enum { TROUBLE_VALUES = 7 }; /* most values {0}, {1} ... in the texts of a trouble */
 
 /* In the runtime information of a broker the key of a trouble that the broker itself reports is this and the trouble's
  * name. */

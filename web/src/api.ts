@@ -141,6 +141,7 @@ export interface GroupItem extends Progress, Modes {
 }
 
 export interface GroupQueue {
+  blocked?: { id: string; offset: number; consumer: string; ms: number };
   topic: string;
   broker: string;
   id: number;
@@ -229,6 +230,11 @@ export interface Messages {
   searchedTo?: number;
 }
 
+/** Ranges of dead letters that have been resent; `to` is exclusive. */
+export interface Resent {
+  items: { broker: string; queue: number; from: number; to: number }[];
+}
+
 export interface Tail {
   items: Message[];
   errors: string[];
@@ -250,6 +256,7 @@ export interface Where {
       detail?: string;
       unknown?: string;
       attempts: number;
+      mayBeMore?: boolean;
       time?: number;
       client?: string;
       before?: number;

@@ -15,6 +15,7 @@ const names: Record<string, string> = {
   paused: "Paused",
   ordered: "Ordered",
   offset: "Offset",
+  deadLetter: "Dead letter",
   messages: "Messages",
   group: "Consumer group",
   retryPolicy: "Retry policy",

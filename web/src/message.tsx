@@ -74,7 +74,7 @@ function Groups(props: { message: Message }): JSX.Element {
           columns={[
             { title: t("Consumer group"), cell: (g) => g.group },
             { title: t("State"), cell: (g) => <span class="wrap" title={g.unknown}>{stateOf(g)}{g.unknown !== undefined && g.state !== "unknown" && ` (${t("not certain")})`}</span> },
-            { title: t("Attempts"), cell: (g) => count(g.attempts) },
+            { title: t("Attempts"), cell: (g) => `${g.mayBeMore === true ? "≥ " : ""}${count(g.attempts)}` },
             { title: t("Last failure"), cell: (g) => <bdi class="wrap">{g.failure ?? ""}</bdi> },
             { title: t("Time"), cell: (g) => (g.time === undefined ? "" : time(g.time)) },
             { title: t("Client"), cell: (g) => g.client ?? "" },

@@ -1,10 +1,8 @@
-/* resendDeadLetters: sends the dead letters of a group back to it. */
-#include "admin/admin_int.h"
+#include "admin/group/dead_letter_command.h"
+
 #include "base/need.h"
 #include "client/admin/group.h"
-#include "client/admin/purge.h"
 #include "client/message/pull.h"
-#include "client/message/query.h"
 #include "message/first_time.h"
 #include "os/clock.h"
 
@@ -15,17 +13,6 @@ static const struct arg_option options[] = {
     {"i", "msgId", "ID", false, "only the message with this id"},
     {"s", OPT_BEGIN},
     {NULL, "purge", NULL, false, "then purge those that were sent back, so that they are not sent again"},
-};
-
-struct dead_letter_resend {
-    struct admin *a;
-    struct str group;
-    struct rmq_found *all; /* up to PART dead letters, which are sent back together */
-    size_t n, sent;
-    bool purges;
-    int64_t purged;
-    struct purge_order order; /* for those that were sent back from the present broker */
-    int64_t end;              /* of those of the present queue, before the first one that the walk has passed over */
 };
 
 enum { PART = 64 };
@@ -39,25 +26,39 @@ static bool keep(void *arg, const struct rmq_walk *walk, const struct msg_view *
 
 static int resend(struct dead_letter_resend *r, const struct rmq_found *f, struct err *err)
 {
+    if (r->once && rmq_is_resent(&r->resent, &f->v.m)) {
+        r->left_out++;
+        return 0;
+    }
     if (rmq_resend(&r->a->client, r->group, f, err))
         return -1;
     r->sent++;
     r->end += f->v.m.queue_offset == r->end;
     if (msg_first_time(&f->v.m) >= r->order.before_ms)
         r->order.before_ms = msg_first_time(&f->v.m) + 1;
-    output_cells(&r->a->out, CELL(f->broker_name), CELL(f->v.m.queue_offset),
-                 CELL(msg_property(f->v.m.properties, STR_LIT(MSG_PROP_UNIQ_KEY))));
+    if (r->prints)
+        output_cells(&r->a->out, CELL(f->broker_name), CELL(f->v.m.queue_offset),
+                     CELL(msg_property(f->v.m.properties, STR_LIT(MSG_PROP_UNIQ_KEY))));
+    return 0;
+}
+
+static int begin_broker(struct dead_letter_resend *r, struct str broker_name, struct err *err)
+{
+    rmq_change_found_at(&r->a->client, broker_name);
+    if (r->once && rmq_resent(&r->a->client, broker_name, r->group, &r->resent, err))
+        return -1;
+    r->lacks_marks |= r->once && r->resent.runs == NULL;
     return 0;
 }
 
 /* Sends the dead letters of one queue back to the group. Stops at the queue's end offset at the start: messages that
  * fail again are appended to the queue, and would be sent in a loop. */
-static int resend_queue(struct dead_letter_resend *r, const struct rmq_queue *q, int64_t since, struct err *err)
+static int resend_queue(struct dead_letter_resend *r, const struct rmq_queue *q, struct err *err)
 {
     struct rmq_walk w = {.queue = q, .fn = keep, .arg = r};
     if (rmq_max_offset(&r->a->client, q, &w.to, err) ||
         (r->purges ? rmq_min_offset(&r->a->client, q, &w.from, err)
-                   : rmq_offset_at(&r->a->client, q, since, &w.from, err)))
+                   : rmq_offset_at(&r->a->client, q, r->since_ms, &w.from, err)))
         return -1;
     r->end = w.from;
     do {
@@ -74,8 +75,7 @@ static int resend_queue(struct dead_letter_resend *r, const struct rmq_queue *q,
 }
 
 /* A purge goes by time, so the broker is told how far each queue was sent back, and refuses to go further. */
-static int resend_broker(struct dead_letter_resend *r, const struct rmq_queue *queues, size_t n, int64_t since,
-                         struct err *err)
+static int resend_broker(struct dead_letter_resend *r, const struct rmq_queue *queues, size_t n, struct err *err)
 {
     struct rmq_client *c = &r->a->client;
     struct purge_counts counts;
@@ -83,7 +83,7 @@ static int resend_broker(struct dead_letter_resend *r, const struct rmq_queue *q
     if (r->purges && rmq_check_retries(c, queues->address, r->group, err))
         return -1;
     for (const struct rmq_queue *q = queues; q < queues + n; q++) {
-        if (resend_queue(r, q, since, err))
+        if (resend_queue(r, q, err))
             return -1;
         ends = need(arena_printf(&c->arena, "%s%s%d:%lld", ends, *ends ? "," : "", q->id, (long long)r->end));
     }
@@ -96,7 +96,7 @@ static int resend_broker(struct dead_letter_resend *r, const struct rmq_queue *q
     return 0;
 }
 
-static int resend_all(struct dead_letter_resend *r, int64_t since, struct err *err)
+static int resend_all(struct dead_letter_resend *r, struct err *err)
 {
     struct rmq_queue *queues;
     size_t n;
@@ -113,21 +113,22 @@ static int resend_all(struct dead_letter_resend *r, int64_t since, struct err *e
     for (size_t first = 0, i = 1; first < n; i++)
         if (i == n || !str_eq(queues[i].broker_name, queues[first].broker_name)) {
             r->order = (struct purge_order){topic};
-            rmq_change_found_at(&r->a->client, queues[first].broker_name);
-            if (resend_broker(r, &queues[first], i - first, since, err))
+            if (begin_broker(r, queues[first].broker_name, err) || resend_broker(r, &queues[first], i - first, err))
                 return -1;
             first = i;
         }
     return 0;
 }
 
-static int resend_one(struct dead_letter_resend *r, struct str id, struct err *err)
+int dead_letters_resend(struct dead_letter_resend *r, struct err *err)
 {
-    struct rmq_found found;
-    if (rmq_find_dead_letter(&r->a->client, r->group, id, &found, err))
-        return -1;
-    rmq_change_found_at(&r->a->client, found.broker_name);
-    return resend(r, &found, err);
+    struct rmq_found f;
+    bool failed = str_is_null(r->id) ? resend_all(r, err)
+                                     : rmq_find_dead_letter(&r->a->client, r->group, r->id, &f, err) ||
+                                           begin_broker(r, f.broker_name, err) || resend(r, &f, err);
+    if (failed && err->code == RESP_TOPIC_NOT_EXIST) /* the dead-letter topic is created with the first dead letter */
+        err_set(err, RESP_TOPIC_NOT_EXIST, "consumer group %.*s has no dead letters", STR_ARG(r->group));
+    return failed ? -1 : 0;
 }
 
 /* Tells the user how to skip the messages next time, as they remain in the dead-letter topic. */
@@ -143,24 +144,21 @@ static int run_resend(struct admin *a, struct err *err)
 {
     static const struct column columns[] = {
         {"#Broker Name", "brokerName", -32}, {"#Offset", "queueOffset", -10}, {"#MsgId", "msgId", -34}};
-    struct dead_letter_resend r = {.a = a, .group = admin_text(a, "consumerGroup")};
-    struct str id = admin_text(a, "msgId");
-    int64_t since = 0, now_ms = clock_wall_ms();
-    if (admin_time(a, "beginTimestamp", &since, err))
+    struct dead_letter_resend r = {a, admin_text(a, "consumerGroup"), admin_text(a, "msgId"), .prints = true};
+    int64_t now_ms = clock_wall_ms();
+    if (admin_time(a, "beginTimestamp", &r.since_ms, err))
         return -1;
     r.purges = args_has(&a->args, "purge");
-    if (r.purges && (since || !str_is_null(id)))
+    if (r.purges && (r.since_ms || !str_is_null(r.id)))
         return err_set(err, EINVAL, "--purge cannot be used with -i or -s: it would also purge older dead letters");
     output_table(&a->out, "resent", columns, 3);
-    int rc = str_is_null(id) ? resend_all(&r, since, err) : resend_one(&r, id, err);
-    if (rc && err->code == RESP_TOPIC_NOT_EXIST) /* the dead-letter topic is created with the first dead letter */
-        err_set(err, RESP_TOPIC_NOT_EXIST, "consumer group %.*s has no dead letters", STR_ARG(r.group));
+    int rc = dead_letters_resend(&r, err);
     output_table_end(&a->out);
     if (r.purges && rc == 0 && r.purged < (int64_t)r.sent)
         output_text(&a->out, "\n%zu sent back, %lld purged\n", r.sent, (long long)r.purged);
     else if (r.purges && rc == 0)
         output_text(&a->out, "\n%zu sent back and purged\n", r.sent);
-    else if (str_is_null(id) && r.purged == 0)
+    else if (str_is_null(r.id) && r.purged == 0)
         tell_rest(&r, now_ms);
     return rc;
 }

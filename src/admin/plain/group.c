@@ -154,7 +154,7 @@ static int delete_group(struct admin *a, struct err *err)
         return -1;
     bool is_lane = p.plan.holders && SETTING(&plan_holder(&p.plan)->now, LANE_OF).len, has_trash = !p.plan.is_final;
     bool has_lag = rmq_group_lag(&a->client, str_from(p.name), STR_NULL, &progress, IGNORED) == 0;
-    int64_t dead = rmq_count_dead_letters(&a->client, str_from(p.name));
+    int64_t dead = rmq_count_dead_letters(&a->client, str_from(p.name), true);
     bool shares = rmq_check_retries_are_own(&a->client, p.cluster, str_from(p.name), IGNORED) != 0;
     int rc = plain_run(&p, err);
     /* Brokers delete a lane, but refuse to delete its retry topics until the base group has its messages. */

@@ -9,7 +9,8 @@
 #include <errno.h>
 #include <stdio.h>
 
-static const struct admin_table *const tables[] = {&plain_topic_commands, &plain_group_commands, &plain_user_commands};
+static const struct admin_table *const tables[] = {&plain_topic_commands, &plain_group_commands, &plain_user_commands,
+                                                   &plain_dead_letter_commands};
 
 static const char *kind_of(const struct admin_command *c)
 {

@@ -9,6 +9,7 @@
 #include "admin/plain/words.h"
 
 extern const struct admin_table plain_topic_commands, plain_group_commands, plain_user_commands;
+extern const struct admin_table plain_dead_letter_commands;
 
 #define OPT_PLAIN_CLUSTER "c", "cluster", "CLUSTER", false, "the cluster, if the name servers know several"
 #define OPT_ATTRIBUTE                                                                                                  \

@@ -77,6 +77,9 @@ const char *where_state_text(const struct rmq_where_group *g, char out[WHERE_TEX
     case STATE_NOT_READ:
         return "in a queue that consumers do not read: crocket set topic --queues";
     case STATE_IN_WORK:
+        if (g->may_be_more)
+            return say(out, "in flight at an ordered consumer, which does not report its attempts (deliveries: %d)",
+                       g->attempts);
         if (g->time_ms)
             return say(out, "in flight (attempt %d): not acknowledged, invisible until %s", g->attempts, time);
         return say(out, "in flight (attempt %d): fetched, and the offset is not committed yet", g->attempts);

@@ -5,6 +5,7 @@
 #include "broker/admin/consume_progress.h"
 
 #include "base/map.h"
+#include "broker/admin/blocked_queue.h"
 #include "broker/admin/group_position.h"
 #include "broker/admin/topic_admin.h"
 #include "broker/broker_int.h"
@@ -34,7 +35,8 @@ static int64_t waits_ms(struct broker *b, struct str topic, int32_t queue_id, in
     return ms > 0 ? clock_wall_ms() - ms : 0;
 }
 
-static struct queue_progress queue_progress(struct broker *b, struct str group, struct message_queue queue)
+static struct queue_progress queue_progress(struct broker *b, struct str group, struct message_queue queue,
+                                            struct arena *a)
 {
     const struct group_position p = group_position_now(b, group, queue.topic, queue.id);
     int64_t ms = p.at.consumed > 0 ? queue_message_time(b, queue.topic, queue.id, p.at.consumed - 1) : 0;
@@ -47,6 +49,7 @@ static struct queue_progress queue_progress(struct broker *b, struct str group, 
         .waits_ms = waits_ms(b, queue.topic, queue.id, p.oldest),
         .of_static =
             topic_mapping_of(b->topics, queue.topic) && offset_query(b->offsets, group, queue.topic, queue.id) < 0,
+        .blocker = queue_blocker(b, group, p.lag.messages ? p.queue : NULL, a),
     };
 }
 
@@ -145,8 +148,8 @@ static bool add_topic(struct measuring *m, struct str topic, int queues)
     struct topic_progress *t = new_topic(m, topic);
     t->queues = arena_alloc(m->a, ((size_t)queues + 1) * sizeof *t->queues);
     for (int i = 0; t->queues && i < queues; i++)
-        t->queues[t->queue_count++] =
-            queue_progress(m->b, m->out->group, (struct message_queue){topic, str_from(m->b->conf->brokerName), i});
+        t->queues[t->queue_count++] = queue_progress(
+            m->b, m->out->group, (struct message_queue){topic, str_from(m->b->conf->brokerName), i}, m->a);
     return t->queues != NULL;
 }
 

@@ -7,6 +7,7 @@
 
 #include "base/arena.h"
 #include "broker/access/caller.h"
+#include "model/blocker.h"
 #include "model/lag.h"
 #include "model/lag_trend.h"
 #include "model/message_queue.h"
@@ -30,6 +31,7 @@ struct queue_progress {
     /* The queue belongs to a static topic, and the group has no offset in it, but may have consumed earlier segments on
      * other brokers. */
     bool of_static;
+    struct blocker blocker;
 };
 
 struct topic_progress {

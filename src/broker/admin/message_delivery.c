@@ -3,6 +3,7 @@
 #include "broker/access/rebuilding.h"
 #include "broker/broker_int.h"
 #include "broker/client/consumer_manager.h"
+#include "broker/client/lock_manager.h"
 #include "broker/discard/discard.h"
 #include "broker/discard/discard_consumers.h"
 #include "broker/filter/message_filter.h"
@@ -167,6 +168,15 @@ static bool is_excluded(struct broker *b, const struct delivery_args *args, cons
     return excluded;
 }
 
+bool message_is_excluded(struct broker *b, struct str group, struct cq *q, const struct msg_view *v, struct arena *a)
+{
+    const struct delivery_args args = {.group = group, .topic = cq_topic(q)};
+    struct offset_reads reads = offset_reads_of(b->offsets, group, q, a, &(int64_t){0});
+    if (v->m.queue_offset < reads.from || v->m.queue_offset >= reads.to)
+        reads = present_filter(b, &args, a);
+    return is_excluded(b, &args, &reads, v);
+}
+
 static bool look_at_reads(struct broker *b, const struct delivery_args *args, struct cq *q, struct arena *a,
                           struct delivery_facts *out, struct refusal *no)
 {
@@ -217,6 +227,8 @@ bool message_delivery(struct broker *b, const struct caller *c, const struct del
         out->pulled = out->committed;
     else if (args->offset >= out->committed)
         find_ordered(b, args, a, out);
+    const struct message_queue queue = {args->topic, str_from(b->conf->brokerName), args->queue_id};
+    out->is_ordered = out->pop != DELIVERY_POP_NONE || lock_holder(b->locks, args->group, &queue, a, &(int64_t){0}).len;
     if (out->pop == DELIVERY_POP_NONE && !out->is_replica)
         find_checkpoint(b, *args, a, out);
     return q == NULL || look_at_reads(b, args, q, a, out, no);

@@ -21,6 +21,7 @@ enum { KEY_MAX = 1024 };
 struct queue_lock {
     char *client_id;
     int64_t since_ms; /* monotonic time when the owner last locked or renewed */
+    int64_t taken_ms; /* the same without renewals */
     bool is_given;    /* false: it is only reserved, or recorded as overdue */
 };
 
@@ -115,7 +116,7 @@ static struct queue_lock *put(struct lock_manager *m, struct str group, struct s
         return NULL;
     }
     free(l->client_id);
-    *l = (struct queue_lock){id, clock_mono_ms()};
+    *l = (struct queue_lock){id, clock_mono_ms(), clock_mono_ms()};
     return l;
 }
 
@@ -192,6 +193,18 @@ void lock_release(struct lock_manager *m, const struct lock_claim *c, struct buf
     if (l && str_eqz(c->client_id, l->client_id))
         release(m, c->group, key, changes);
     pthread_mutex_unlock(&m->lock);
+}
+
+struct str lock_holder(struct lock_manager *m, struct str group, const struct message_queue *q, struct arena *a,
+                       int64_t *held_ms)
+{
+    char text[KEY_MAX];
+    pthread_mutex_lock(&m->lock);
+    const struct queue_lock *l = find(m, group, queue_key(text, q));
+    struct str holder = l && !expired(m, l) ? arena_str(a, str_from(l->client_id)) : STR_NULL;
+    *held_ms = l ? clock_mono_ms() - l->taken_ms : 0;
+    pthread_mutex_unlock(&m->lock);
+    return holder;
 }
 
 /* ---- all locks ---- */

@@ -198,6 +198,7 @@ static bool set_committed(struct offset_manager *m, struct shard *s, struct offs
     if (q->committed == NONE)
         e->start_ms = earlier_start(e->start_ms, clock_wall_ms());
     q->committed = offset;
+    q->moved_ms = clock_mono_ms();
     if (which != COPIED) {
         q->term = atomic_load_explicit(&m->term, memory_order_relaxed);
         if (!s->owns)
@@ -228,6 +229,8 @@ static bool set(struct offset_manager *m, struct str group, struct str topic, in
         *old = *member(q, which);
         if (which == PULLED)
             e->pulled_ms = clock_mono_ms();
+        if (which == PULLED && q->pulled <= q->committed)
+            q->moved_ms = e->pulled_ms;
         if (member(q, which) != &q->committed)
             *member(q, which) = offset;
         else if (!set_committed(m, s, e, q, which, offset))
@@ -362,6 +365,18 @@ int64_t offset_query_pull(struct offset_manager *m, struct str group, struct str
 {
     int64_t pulled = get(m, group, topic, queue_id, PULLED);
     return pulled != NONE ? pulled : offset_query(m, group, topic, queue_id);
+}
+
+struct offset_standstill offset_standstill(struct offset_manager *m, struct str group, struct str topic,
+                                           int32_t queue_id)
+{
+    const struct offset_locked at = offset_lock_queue(m, group, topic, queue_id, false);
+    const struct offset_queue *q = at.queue;
+    struct offset_standstill s = {0};
+    if (q && q->committed != NONE && q->reset_kind != RESET_TO)
+        s = (struct offset_standstill){clock_mono_ms() - q->moved_ms, q->committed, q->pulled};
+    offset_unlock(&at);
+    return s;
 }
 
 void offset_settle(struct offset_manager *m, const struct own_offset *o)

@@ -34,6 +34,14 @@ bool offset_commit(struct offset_manager *m, struct str group, struct str topic,
 void offset_commit_pull(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t offset);
 int64_t offset_query_pull(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id);
 
+struct offset_standstill {
+    int64_t
+        ms; /* since the offset has changed, or a pull first went beyond it; 0: there is none, or it is being reset */
+    int64_t committed, pulled; /* pulled -1: unknown */
+};
+struct offset_standstill offset_standstill(struct offset_manager *m, struct str group, struct str topic,
+                                           int32_t queue_id);
+
 /* Commits an offset unless the group has one in this queue. */
 void offset_commit_first(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id,
                          int64_t offset);
@@ -133,6 +141,9 @@ void offset_each_row(struct offset_manager *m, bool (*fn)(void *arg, const struc
 /* Lists the topics for which a group has offsets, or the groups that have offsets for a topic: copies in the arena. */
 void offset_topics_of(struct offset_manager *m, struct str group, struct arena *a, struct str **names, size_t *n);
 void offset_groups_of(struct offset_manager *m, struct str topic, struct arena *a, struct str **names, size_t *n);
+/* Offsets under such names are no group's, and only this function lists them (admin/resent.h). */
+#define OFFSET_RUN_PREFIX "CID_RMQ_SYS_RESENT_"
+void offset_runs_of(struct offset_manager *m, struct str topic, struct arena *a, struct str **names, size_t *n);
 void offset_clone(struct offset_manager *m, struct str src_group, struct str dest_group, struct str topic);
 void offset_delete_group(struct offset_manager *m, struct str group);
 void offset_delete_topic(struct offset_manager *m, struct str topic);

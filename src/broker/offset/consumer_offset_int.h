@@ -20,6 +20,7 @@ struct offset_queue {
     uint32_t term;
     int64_t committed, pulled; /* consumer offset and pull offset; NONE: not set */
     int64_t reset_offset;
+    int64_t moved_ms;                  /* monotonic time when the offset last changed, or a pull first went beyond it */
     int64_t read_from, read_to, began; /* offset_reads.h; began NONE: unknown */
     enum reset_kind reset_kind;
     uint8_t told; /* pulls that were told of the reset */

@@ -155,8 +155,8 @@ static bool make_room(struct arena *a, struct str **names, size_t n, size_t *cap
 }
 
 /* Lists the groups of a topic (HALF_TOPIC) or the topics of a group (HALF_GROUP). */
-static void others_of(struct offset_manager *m, enum half half, struct str name, struct arena *a, struct str **names,
-                      size_t *n)
+static void others_of(struct offset_manager *m, enum half half, struct str name, bool runs, struct arena *a,
+                      struct str **names, size_t *n)
 {
     enum half other = half == HALF_TOPIC ? HALF_GROUP : HALF_TOPIC;
     size_t cap = 16;
@@ -165,19 +165,25 @@ static void others_of(struct offset_manager *m, enum half half, struct str name,
     for (struct shard *s = NULL; *names && (s = offset_next_shard(m, s));) {
         const struct offset_entry *leader = leader_of(s, half, name);
         for (const struct offset_entry *e = leader; e; e = e->of[half].next == leader ? NULL : e->of[half].next)
-            if (offset_entry_has_begun(e) && make_room(a, names, *n, &cap))
+            if (offset_entry_has_begun(e) && str_starts(offset_entry_group(e), STR_LIT(OFFSET_RUN_PREFIX)) == runs &&
+                make_room(a, names, *n, &cap))
                 (*names)[(*n)++] = arena_str(a, offset_entry_half(e, other));
     }
 }
 
 void offset_topics_of(struct offset_manager *m, struct str group, struct arena *a, struct str **names, size_t *n)
 {
-    others_of(m, HALF_GROUP, group, a, names, n);
+    others_of(m, HALF_GROUP, group, false, a, names, n);
 }
 
 void offset_groups_of(struct offset_manager *m, struct str topic, struct arena *a, struct str **names, size_t *n)
 {
-    others_of(m, HALF_TOPIC, topic, a, names, n);
+    others_of(m, HALF_TOPIC, topic, false, a, names, n);
+}
+
+void offset_runs_of(struct offset_manager *m, struct str topic, struct arena *a, struct str **names, size_t *n)
+{
+    others_of(m, HALF_TOPIC, topic, true, a, names, n);
 }
 
 static void delete_all(struct offset_manager *m, enum half half, struct str name)

@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "broker/offset/consumer_offset_int.h"
+#include "os/clock.h"
 
 /* Programs that keep their own offsets may never obey, and Java's broker tells them only once. */
 enum { TOLD_MOST = 16 };
@@ -40,6 +41,20 @@ void offset_reset(struct offset_manager *m, struct str group, struct str topic, 
 {
     offset_commit(m, group, topic, queue_id, offset);
     reset_to(m, group, topic, queue_id, offset);
+}
+
+bool offset_skip(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t from,
+                 int64_t to)
+{
+    const struct offset_locked at = offset_lock_queue(m, group, topic, queue_id, false);
+    const bool moves = at.queue && at.queue->committed == from && at.queue->reset_kind != RESET_TO;
+    if (moves) {
+        at.queue->committed = to;
+        at.queue->moved_ms = clock_mono_ms();
+        set_reset(m, at, (struct pending_reset){RESET_TO, to});
+    }
+    offset_unlock(&at);
+    return moves;
 }
 
 void offset_start_over(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id)
@@ -92,6 +107,14 @@ bool offset_has_reset(struct offset_manager *m, struct str group, struct str top
     const bool has = at.queue && offset_reset_forbids(at.queue, to);
     offset_unlock(&at);
     return has;
+}
+
+bool offset_reset_is_untold(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id)
+{
+    const struct offset_locked at = lock_reset(m, group, topic, queue_id);
+    const bool is_untold = at.queue && at.queue->told == 0;
+    offset_unlock(&at);
+    return is_untold;
 }
 
 bool offset_take_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t *offset)

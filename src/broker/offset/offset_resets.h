@@ -26,6 +26,9 @@ struct pending_reset {
 
 /* Commits the offset on behalf of an operator, and moves the consumer there. */
 void offset_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t offset);
+/* The same, but only if the offset is still `from` and no reset is pending. Returns whether it has moved. */
+bool offset_skip(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t from,
+                 int64_t to);
 /* For a deleted topic: if it is created again, its consumers begin with the first message. */
 void offset_start_over(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id);
 /* For a group without an offset: its next pull must not begin beyond this one. */
@@ -55,6 +58,8 @@ void offset_drop_reset(struct offset_manager *m, struct str group, struct str to
 struct pending_reset offset_see_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id);
 /* Returns whether a pending reset forbids to commit the offset `to`. */
 bool offset_has_reset(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t to);
+/* Returns whether a reset is pending of which no pull has been told. */
+bool offset_reset_is_untold(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id);
 bool offset_any_reset(const struct offset_manager *m); /* cheap */
 
 /* Replaces the resets of "TOPIC@GROUP" by those of a file or a master: {"QUEUE":{"to"|"limit":OFFSET}}, or NULL. */

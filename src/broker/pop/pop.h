@@ -28,6 +28,7 @@ bool pop_notify(struct broker_loop *bl, const struct caller *c, const struct pop
 
 struct delivery_facts;
 struct pop_order_counts;
+struct pop_order_head;
 
 struct pop_peeked {
     uint32_t count;
@@ -75,6 +76,8 @@ void pop_ordered_count(const struct broker *b, struct str topic, struct str grou
 /* Looks for one message among them: pop_order_state. */
 void pop_ordered_state(const struct broker *b, struct str topic, struct str group, int32_t queue_id, int64_t offset,
                        struct arena *a, struct delivery_facts *out);
+struct pop_order_head pop_ordered_head(const struct broker *b, struct str topic, struct str group, int32_t queue_id,
+                                       int64_t committed);
 /* Saves consumerOrderInfo.json if any ordered pop has changed it. Blocks. */
 int pop_state_persist(struct broker *b, struct err *err);
 

@@ -245,3 +245,17 @@ void pop_ordered_state(const struct broker *b, struct str topic, struct str grou
     }
     pthread_mutex_unlock(&q->lock);
 }
+
+struct pop_order_head pop_ordered_head(const struct broker *b, struct str topic, struct str group, int32_t queue_id,
+                                       int64_t committed)
+{
+    struct pop_queue *q = pop_table_queue(b->pop->table, topic, group, queue_id);
+    struct pop_order_head head = {0};
+    if (q == NULL)
+        return head;
+    pthread_mutex_lock(&q->lock);
+    if (!pop_is_outdated(b, q))
+        head = pop_order_head(&q->order, committed, clock_wall_ms());
+    pthread_mutex_unlock(&q->lock);
+    return head;
+}

@@ -13,6 +13,7 @@
 
 /* A renewal that gains less is left out, which keeps the grant records of a fast consumer short. */
 enum { RENEWAL_GAIN_MS = 1000 };
+enum { TAKEN_AGAIN_MS = 10000 }; /* time within which a running consumer pops a message that is visible again */
 
 void pop_order_clear(struct pop_order *o)
 {
@@ -260,6 +261,19 @@ void pop_order_state(const struct pop_order *o, int64_t offset, int64_t now, str
                                          : DELIVERY_POP_AGAIN;
     out->visible_ms = visible_at(o, i);
     out->repeated = o->consumed[i];
+}
+
+struct pop_order_head pop_order_head(const struct pop_order *o, int64_t committed, int64_t now)
+{
+    uint32_t i = 0;
+    while (i < o->given && is_acked(o, i))
+        i++;
+    if (i == o->given || o->offset[i] < committed || !is_in_flight(o, i, now - TAKEN_AGAIN_MS))
+        return (struct pop_order_head){0};
+    struct pop_order without = *o;
+    without.acked |= UINT64_C(1) << i;
+    /* One redelivery may only mean that a consumer has ended, and another has begun much later. */
+    return (struct pop_order_head){o->consumed[i] > 1 ? INT64_MAX : now - o->pop_time, o->offset[i], next_of(&without)};
 }
 
 bool pop_order_done(const struct pop_order *o)

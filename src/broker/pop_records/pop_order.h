@@ -63,6 +63,14 @@ struct pop_order_counts {
 void pop_order_count(const struct pop_order *o, int64_t from, int64_t now, struct pop_order_counts *out);
 /* Sets the members of *out about pops, if the message is one of those that the group has popped. */
 void pop_order_state(const struct pop_order *o, int64_t offset, int64_t now, struct delivery_facts *out);
+/* The first message that is not acknowledged. */
+struct pop_order_head {
+    /* How long consumers have had it: INT64_MAX after repeated deliveries; 0 if there is none, or nobody takes it. */
+    int64_t ms;
+    int64_t offset;
+    int64_t next; /* the group's offset if it were acknowledged */
+};
+struct pop_order_head pop_order_head(const struct pop_order *o, int64_t committed, int64_t now);
 /* Returns why the consumer has last failed on a message; null if it has given no reason. */
 struct str pop_order_failure(const struct pop_order *o, int64_t offset);
 /* Returns whether all messages of the last pop are acknowledged. */

@@ -163,15 +163,19 @@ static bool put_again(struct broker *b, const struct send_back_args *a, const st
     return true;
 }
 
+static bool bury(struct broker *b, const struct send_back_args *a, const struct msg *m, struct refusal *no)
+{
+    char name[RETRY_TOPIC_SIZE];
+    struct topic *dead = group_topic(b, dead_letter_topic_name(name, a->group), 1, 0, no);
+    return dead && put_again(b, a, m, dead, 0, (struct retry_delay){0}, true, no);
+}
+
 static bool retry_or_bury(struct broker *b, const struct caller *c, const struct send_back_args *a,
                           const struct group *g, struct topic *retry, int32_t queues, const struct msg *m,
                           struct refusal *no)
 {
-    if (m->reconsume_times >= max_attempts(c, a, g) || a->delay_level < 0) {
-        char name[RETRY_TOPIC_SIZE];
-        struct topic *dead = group_topic(b, dead_letter_topic_name(name, a->group), 1, 0, no);
-        return dead && put_again(b, a, m, dead, 0, (struct retry_delay){0}, true, no);
-    }
+    if (m->reconsume_times >= max_attempts(c, a, g) || a->delay_level < 0)
+        return bury(b, a, m, no);
     int32_t there = atomic_load(&retry->write_queues) < queues ? atomic_load(&retry->write_queues) : queues;
     int32_t queue_id = there > 0 ? (int32_t)(clock_mono_ns() / 1000 % there) : 0;
     struct retry_delay delay = {a->delay_level ? a->delay_level : msg_retries_plus(m->reconsume_times, FIRST_LEVEL)};
@@ -272,6 +276,18 @@ static bool record_dropped(struct broker *b, const struct caller *c, const struc
     return ok;
 }
 
+static bool has_replicas(struct broker *b, struct refusal *no)
+{
+    if (replicas_have(b->replicas) < 0)
+        return refuse(no, REFUSED_SYSTEM_ERROR, "%s", status_name(PUT_SLAVE_NOT_AVAILABLE));
+    return replicas_enough(b->replicas, no);
+}
+
+bool send_dead_letter(struct broker *b, struct str group, const struct msg *m, struct str reason, struct refusal *no)
+{
+    return has_replicas(b, no) && bury(b, &(struct send_back_args){group, .reason = reason}, m, no);
+}
+
 bool send_back(struct broker *b, const struct caller *c, const struct send_back_args *a, struct refusal *no)
 {
     if (!caller_may(c, MAY_SUB, RESOURCE_GROUP, a->group, no))
@@ -293,7 +309,5 @@ bool send_back(struct broker *b, const struct caller *c, const struct send_back_
         return false;
     if (!(atomic_load(&t->perm) & PERM_WRITE))
         return refuse(no, REFUSED_NO_PERMISSION, "the topic[%s] sending message is forbidden", t->name.ptr);
-    if (replicas_have(b->replicas) < 0)
-        return refuse(no, REFUSED_SYSTEM_ERROR, "%s", status_name(PUT_SLAVE_NOT_AVAILABLE));
-    return replicas_enough(b->replicas, no) && take_back(b, c, a, g, t, queues, no);
+    return has_replicas(b, no) && take_back(b, c, a, g, t, queues, no);
 }

@@ -9,6 +9,7 @@
 #include "broker/access/caller.h"
 
 struct broker;
+struct msg;
 
 struct send_back_args {
     struct str group;
@@ -23,5 +24,7 @@ struct send_back_args {
 };
 
 bool send_back(struct broker *b, const struct caller *c, const struct send_back_args *a, struct refusal *no);
+/* Stores a dead letter, as safely as an acknowledged send. The caller has checked the permission. */
+bool send_dead_letter(struct broker *b, struct str group, const struct msg *m, struct str reason, struct refusal *no);
 
 #endif

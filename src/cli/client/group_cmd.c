@@ -91,7 +91,7 @@ static int print_group(struct view *v, struct err *err)
     print_topics(v, &g.progress, known);
     output_text(&v->out, "\n");
     print_count(&v->out, "Lag, with retries:", "lag", known ? rmq_progress_lag(&g.progress).messages : -1);
-    print_count(&v->out, "Dead letters:", "deadLetters", rmq_count_dead_letters(&v->client, v->name));
+    print_count(&v->out, "Dead letters:", "deadLetters", rmq_count_dead_letters(&v->client, v->name, false));
     if (known)
         return 0;
     return why.code == RESP_TOPIC_NOT_EXIST ? output_line(&v->out, "It has not consumed yet.")

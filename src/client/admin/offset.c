@@ -49,6 +49,8 @@ static int add_progress(struct rmq_client *c, const struct json *stats, struct r
             .expired = json_i64(v, "expired", 0),
             .reserved_ms = json_i64(v, "reservedMs", 0),
             .waits_ms = json_i64(v, "waitsMs", 0),
+            .blocker = {json_i64(v, "blockedMs", 0), json_i64(v, "blockedAt", 0), json_str(v, "blockedBy"),
+                        json_str(v, "blockedConsumer")},
         };
     }
     out->tps += json_double(stats, "consumeTps", 0);
@@ -437,4 +439,18 @@ int rmq_clone_offsets(struct rmq_client *c, struct str from, struct str to, stru
     for (const struct rmq_broker *b = brokers.items; b < brokers.items + brokers.count; b++)
         rmq_tally(c, &t, b, rmq_ask(c, b->address, rq, NULL, &t.why));
     return rmq_tally_end(&t, err);
+}
+
+int rmq_skip(struct rmq_client *c, struct str group, const struct rmq_queue_progress *q, bool *skipped, struct err *err)
+{
+    const char *address = rmq_broker_address(c, q->queue.broker_name, err);
+    struct rem_command response;
+    if (address == NULL ||
+        rmq_ask(c, address,
+                REQUEST(REQ_SKIP_BLOCKER, skip_blocker_req, .consumer_group = group, .topic = q->queue.topic,
+                        .queue_id = q->queue.id, .offset = q->blocker.offset, .msg_id = q->blocker.id),
+                &response, err))
+        return -1;
+    *skipped = !json_bool(json_parse(&c->arena, response.body, IGNORED), "passed", false);
+    return 0;
 }

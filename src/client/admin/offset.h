@@ -4,6 +4,7 @@
 
 #include "client/route.h"
 #include "model/balance.h"
+#include "model/blocker.h"
 #include "model/lag.h"
 #include "model/lag_trend.h"
 
@@ -15,6 +16,7 @@ struct rmq_queue_progress {
     int64_t expired;     /* unconsumed messages that were deleted; 0 also from Java's brokers */
     int64_t reserved_ms; /* retention of the topic, if messages wait and it is longer than that of the log; else 0 */
     int64_t waits_ms;    /* age of the oldest message not consumed; 0: there is none, or the broker is Java's */
+    struct blocker blocker;
 };
 struct rmq_progress {
     struct str group;
@@ -118,6 +120,9 @@ int rmq_reset_offsets(struct rmq_client *c, const struct rmq_reset *r, struct rm
 /* Sets the offset of one queue. */
 int rmq_reset_queue(struct rmq_client *c, const struct rmq_reset *r, const struct rmq_queue *q, int64_t offset,
                     struct err *err);
+/* Makes the queue's blocker a dead letter, and moves the group behind it. *skipped is false if the group had passed it. */
+int rmq_skip(struct rmq_client *c, struct str group, const struct rmq_queue_progress *q, bool *skipped,
+             struct err *err);
 /* Copies the offsets of a topic from one group to another, on all its brokers. */
 int rmq_clone_offsets(struct rmq_client *c, struct str from, struct str to, struct str topic, bool offline,
                       struct err *err);

@@ -1,6 +1,7 @@
 #include "client/admin/overview.h"
 
 #include "client/admin/group.h"
+#include "client/message/query.h"
 #include "client/admin/topic.h"
 #include "client/client_int.h"
 #include "message/topic_names.h"
@@ -64,7 +65,7 @@ int rmq_topic_overview(struct rmq_client *c, const struct rmq_brokers *brokers, 
 
 /* ---- one group ---- */
 
-int64_t rmq_count_dead_letters(struct rmq_client *c, struct str group)
+int64_t rmq_count_dead_letters(struct rmq_client *c, struct str group, bool with_resent)
 {
     struct str topic = rmq_dead_letter_topic(c, group);
     struct rmq_brokers brokers;
@@ -72,6 +73,11 @@ int64_t rmq_count_dead_letters(struct rmq_client *c, struct str group)
     struct err why;
     if (rmq_topic_brokers(c, topic, &brokers, &why) || rmq_topic_stats(c, &brokers, topic, &stats, &why))
         return why.code == RESP_TOPIC_NOT_EXIST ? 0 : -1;
+    for (size_t i = 0; !with_resent && stats.stored && i < brokers.count; i++) {
+        struct rmq_resent resent;
+        if (rmq_resent(c, brokers.items[i].name, group, &resent, IGNORED) == 0)
+            stats.stored -= resent.count < stats.stored ? resent.count : stats.stored;
+    }
     return stats.stored;
 }
 

@@ -43,6 +43,6 @@ int rmq_group_overview(struct rmq_client *c, struct str group, struct rmq_group_
 int rmq_consumed_topics(struct rmq_client *c, const struct rmq_progress *p, struct str **topics, size_t *count,
                         struct err *err);
 /* Returns -1 if the number is not known. */
-int64_t rmq_count_dead_letters(struct rmq_client *c, struct str group);
+int64_t rmq_count_dead_letters(struct rmq_client *c, struct str group, bool with_resent);
 
 #endif

@@ -168,6 +168,8 @@ static void write_group(struct jw *out, const struct rmq_where_group *g)
     };
     jw_begin_object(out);
     jw_members(out, JW("group", g->group), JW("state", names[g->state]), JW("attempts", g->attempts));
+    if (g->may_be_more)
+        jw_members(out, JW_BOOL("mayBeMore", true));
     if (g->doubt)
         jw_kstr(out, "unknown", str_from(g->doubt));
     if (g->time_ms)

@@ -208,6 +208,7 @@ struct rmq_where_group rmq_state_in_queue(struct rmq_client *c, const struct rmq
         set_unknown(&g, copy_text(c, "", &why));
     struct rmq_progress p;
     g.failure = d.failure.len || !topic_is_derived(m->topic) ? d.failure : failure_reason_of(m->properties);
+    g.may_be_more = g.state == STATE_IN_WORK && d.is_ordered;
     g.held_by = g.state == STATE_UNREAD ? d.held_by : HOLD_NONE;
     if (g.state == STATE_UNREAD && g.before && rmq_progress_at(c, f->address, group, m->topic, &p, IGNORED) == 0)
         g.tps = p.tps;

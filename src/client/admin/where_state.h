@@ -29,6 +29,7 @@ struct rmq_where_group {
      * offset is past the message, and this says what is unknown. Otherwise NULL. */
     const char *doubt;
     int32_t attempts; /* number of attempts so far; for STATE_WAITS and STATE_UNREAD the number of the next one */
+    bool may_be_more; /* an ordered consumer has it, whose own attempts no broker sees */
     int64_t time_ms;  /* when the message was consumed, became a dead letter, or is retried; 0: unknown */
     struct str client;
     struct str failure;          /* the last reason that a consumer has given for failing on it */

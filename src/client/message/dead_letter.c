@@ -18,10 +18,33 @@
 #include "client/message/send.h"
 #include "message/resend.h"
 #include "message/topic_names.h"
+#include "wire/remoting/headers/headers_admin.h"
 #include "wire/remoting/headers/headers_client.h"
 #include <errno.h>
 
 enum { COPIES_MAX = 64, SOON = 1 /* delay level */ };
+
+int rmq_resent(struct rmq_client *c, struct str broker_name, struct str group, struct rmq_resent *out, struct err *err)
+{
+    const char *address = rmq_broker_address(c, broker_name, err);
+    const struct json *json =
+        address ? rmq_ask_json(c, address, REQUEST(REQ_GET_RESENT, consumer_group_req, .consumer_group = group), err)
+                : NULL;
+    *out = (struct rmq_resent){json_get(json, "runs")};
+    JSON_EACH(run, out->runs)
+        out->count += json_i64(run, "to", 0) - json_i64(run, "from", 0);
+    /* Older brokers with users refuse a request that they do not know as forbidden. */
+    return json || err->code == RESP_REQUEST_CODE_NOT_SUPPORTED || err->code == RESP_NO_PERMISSION ? 0 : -1;
+}
+
+bool rmq_is_resent(const struct rmq_resent *r, const struct msg *dead)
+{
+    JSON_EACH(run, r->runs)
+        if (json_i64(run, "queue", 0) == dead->queue_id && json_i64(run, "from", 0) <= dead->queue_offset &&
+            dead->queue_offset < json_i64(run, "to", 0))
+            return true;
+    return false;
+}
 
 int rmq_find_dead_letter(struct rmq_client *c, struct str group, struct str id, struct rmq_found *out, struct err *err)
 {
@@ -33,10 +56,12 @@ int rmq_find_dead_letter(struct rmq_client *c, struct str group, struct str id, 
         return -1;
     if (n == 0)
         return err_set(err, ENOENT, "group %.*s has no dead letter %.*s", STR_ARG(group), STR_ARG(id));
-    *out = found[0];
-    for (size_t i = 1; i < n; i++)
-        if (found[i].v.m.store_time > out->v.m.store_time)
-            *out = found[i];
+    for (struct rmq_found *f = found; f < found + n; f++) {
+        struct rmq_resent resent;
+        f->is_resent = rmq_resent(c, f->broker_name, group, &resent, IGNORED) == 0 && rmq_is_resent(&resent, &f->v.m);
+        if (f == found || (f->is_resent == out->is_resent ? f->v.m.store_time > out->v.m.store_time : out->is_resent))
+            *out = *f;
+    }
     return 0;
 }
 
@@ -159,13 +184,13 @@ int rmq_check_retries(struct rmq_client *c, const char *address, struct str grou
                    STR_ARG(group), STR_ARG(group));
 }
 
-static int resend(struct rmq_client *c, struct str group, const struct rmq_found *dead, bool changed, struct err *err)
+static int deliver(struct rmq_client *c, const char *address, struct str group, const struct rmq_found *dead,
+                   bool changed, struct err *err)
 {
-    const char *address = rmq_broker_address(c, dead->broker_name, err);
     struct buf topic = {0};
     enum resend_way way;
     struct rmq_queue to = {.broker_name = dead->broker_name, .address = address};
-    if (address == NULL || follow_topic(c, origin_of(&dead->v.m, group), &to, err) ||
+    if (follow_topic(c, origin_of(&dead->v.m, group), &to, err) ||
         find_way(c, to.address, group, &dead->v.m, &way, err))
         return -1;
     if (way == BY_PULL && !changed) /* the user need not be allowed to read the group's settings */
@@ -182,6 +207,19 @@ static int resend(struct rmq_client *c, struct str group, const struct rmq_found
     int rc = buf_ok(&topic) ? send_to(c, &to, &dead->v.m, err) : rmq_no_memory(err);
     buf_free(&topic);
     return rc;
+}
+
+/* The mark comes last, so that none hides a letter that was not sent. Without one the letter only goes on waiting. */
+static int resend(struct rmq_client *c, struct str group, const struct rmq_found *dead, bool changed, struct err *err)
+{
+    const char *address = rmq_broker_address(c, dead->broker_name, err);
+    if (address == NULL || deliver(c, address, group, dead, changed, err))
+        return -1;
+    (void)rmq_ask(c, address,
+                  REQUEST(REQ_MARK_RESENT, mark_resent_req, .consumer_group = group, .queue_id = dead->v.m.queue_id,
+                          .offset = dead->v.m.queue_offset),
+                  NULL, IGNORED);
+    return 0;
 }
 
 int rmq_resend(struct rmq_client *c, struct str group, const struct rmq_found *dead, struct err *err)

@@ -15,6 +15,7 @@ struct rmq_found {
     enum rmq_wait waits;
     int64_t due_ms;    /* approximate delivery time, for WAITS_FOR_TIME */
     bool is_recalled;  /* with WAITS_FOR_TIME: it will not be delivered */
+    bool is_resent;    /* set by rmq_find_dead_letter */
     bool is_compacted; /* found in a compaction log, to which its log offset refers */
 };
 
@@ -69,13 +70,21 @@ int rmq_find_key_at(struct rmq_client *c, const char *address, const struct rmq_
 
 /* Sends dead letters back to the consumers of their group. Memory, errors and threads as in client.h. */
 
-/* Finds the newest dead letter of the group with that message id. */
+/* The dead letters of a group on one broker that have been resent. */
+struct rmq_resent {
+    const struct json *runs; /* of objects with queue, from and to; NULL: the broker does not remember them */
+    int64_t count;
+};
+int rmq_resent(struct rmq_client *c, struct str broker_name, struct str group, struct rmq_resent *out, struct err *err);
+bool rmq_is_resent(const struct rmq_resent *r, const struct msg *dead);
+
+/* Finds the newest dead letter of the group with that message id that has not been resent, or else the newest. */
 int rmq_find_dead_letter(struct rmq_client *c, struct str group, struct str id, struct rmq_found *out, struct err *err);
 /* Fails with EDOM if the group has no retry queues: its broker answers "done" to a retry, and drops it. */
 int rmq_check_retries(struct rmq_client *c, const char *address, struct str group, struct err *err);
 /*
  * Delivers a dead letter to the group again; one of its consumers must be connected. Other groups do not get the
- * message, and the dead letter stays in its queue. Consumers that pull get one more attempt, those that pop get all
+ * message, and the dead letter stays in its queue, marked as resent. Consumers that pull get one more attempt, those that pop get all
  * attempts again.
  */
 int rmq_resend(struct rmq_client *c, struct str group, const struct rmq_found *dead, struct err *err);

@@ -39,6 +39,7 @@ static const struct noted_change changes[] = {
     {REQ_DELETE_SUBSCRIPTIONGROUP, "group", "groupName", NULL, NULL, "deleted"},
     {REQ_DELETE_SUBSCRIPTION_GROUP_LIST, "group", NULL, "groupNameList", NULL, "deleted"},
     {REQ_INVOKE_BROKER_TO_RESET_OFFSET, "group", "group", NULL, "topic,queueId,offset,timestamp", "offsets reset"},
+    {REQ_SKIP_BLOCKER, "group", "consumerGroup", NULL, "topic,queueId,offset,msgId", "message skipped"},
     {REQ_CLONE_GROUP_OFFSET, "group", "destGroup", NULL, "srcGroup,topic", "offsets copied"},
     {REQ_SET_MESSAGE_REQUEST_MODE, "group", "consumerGroup", NULL, "topic,mode,popShareQueueNum", NULL},
     {REQ_AUTH_CREATE_USER, "user", "username", NULL, NULL, "created"},

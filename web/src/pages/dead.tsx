@@ -1,7 +1,7 @@
 /** Dead letters of a group: view, edit and resend them. */
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { post, type GroupItem, type Message, type Messages, type Page } from "../api";
+import { post, type GroupItem, type Message, type Messages, type Page, type Resent } from "../api";
 import { Form, mayChange } from "../change";
 import { count } from "../format";
 import { older, One } from "../message";
@@ -15,8 +15,18 @@ interface Result {
   bad: boolean;
 }
 
+/** A text area turns every line end into LF, so that is no edit. */
+function isEdited(body: unknown, m: Message): boolean {
+  const lines = (text: string): string => text.replace(/\r\n?/g, "\n");
+  return typeof body === "string" && lines(body) !== lines(m.text ?? "");
+}
+
 function Letters(props: { group: string; items: Message[] }): JSX.Element {
   const [results, setResults] = useState<Record<string, Result>>({});
+  const runs = useAnswer<Resent>("dead-letter/resent", { group: props.group }).value?.items ?? [];
+  const isResent = (m: Message): boolean =>
+    results[m.offsetId]?.bad === false || runs.some((r) => r.broker === m.broker && r.queue === m.queue && r.from <= m.offset && m.offset < r.to);
+  const waiting = props.items.filter((m) => !isResent(m));
   const [busy, setBusy] = useState(false);
   const [asked, setAsked] = useState(false);
   const row = useRef<HTMLParagraphElement>(null);
@@ -30,9 +40,9 @@ function Letters(props: { group: string; items: Message[] }): JSX.Element {
   const all = async (): Promise<void> => {
     setBusy(true);
     close();
-    for (const m of props.items.filter((one) => results[one.offsetId]?.bad !== false)) {
+    for (const m of [...waiting].reverse()) { // the oldest first
       try {
-        await post("dead-letter/resend", { group: props.group, id: m.id });
+        await post("dead-letter/resend", { group: props.group, id: m.id, once: true });
         note(m.offsetId, { text: t("Resent"), bad: false });
       } catch (error) {
         note(m.offsetId, { text: (error as Error).message, bad: true });
@@ -44,10 +54,10 @@ function Letters(props: { group: string; items: Message[] }): JSX.Element {
   return (
     <>
       <p class="choices" ref={row} tabIndex={-1}>
-        {mayChange() && !asked && <button disabled={busy} onClick={() => setAsked(true)}>{t("Resend all shown")}: {count(props.items.length)} …</button>}
+        {mayChange() && !asked && <button disabled={busy || waiting.length === 0} onClick={() => setAsked(true)}>{t("Resend all shown")}: {count(waiting.length)} …</button>}
         {asked && (
           <>
-            <span>{t("The group gets these messages again")}: {count(props.items.length)}</span>
+            <span>{t("The group gets these messages again")}: {count(waiting.length)}</span>
             <button class="main" ref={yes} onClick={() => void all()}>{t("Resend all shown")}</button>
             <button onClick={close}>{t("Back")}</button>
           </>
@@ -55,17 +65,18 @@ function Letters(props: { group: string; items: Message[] }): JSX.Element {
         {done.length > 0 && <span role="status">{count(done.filter((r) => !r.bad).length)} {t("resent")}, {count(done.filter((r) => r.bad).length)} {t("failed")}{busy && " …"}</span>}
       </p>
       {props.items.map((m) => {
-        const result = results[m.offsetId];
+        const again = isResent(m);
+        const result = again ? { text: t("Resent"), bad: false } : results[m.offsetId];
         return (
           <One key={m.offsetId} message={m} open={props.items.length === 1} note={result && <span class={result.bad ? "bad" : "good"}>{result.text}</span>}>
             <section>
               <h2>{t("Resend to the group")}</h2>
               <Form
-                title={t("Resend to the group")}
+                title={again ? t("Resend once more") : t("Resend to the group")}
+                about={again ? t("This dead letter has been resent. The group would get it another time") : undefined}
                 call="dead-letter/resend"
-                fixed={{ group: props.group, id: m.id }}
                 fields={m.text !== undefined && m.cut !== true ? [{ name: "body", title: t("Body"), long: true, value: m.text }] : []}
-                prepare={(given) => (given["body"] === m.text ? { group: props.group, id: m.id } : given)}
+                prepare={(given) => ({ group: props.group, id: m.id, once: !again, body: isEdited(given["body"], m) ? given["body"] : undefined })}
                 done={() => t("Resent")}
               />
             </section>

@@ -1,5 +1,6 @@
 import type { JSX } from "preact";
 import type { Balance, Effect, Group, GroupItem, GroupQueue, GroupSettings, Holders, Progress } from "../api";
+import { Blocked } from "../blocked";
 import { Change } from "../change";
 import { count, rate, rateLimit, since, time } from "../format";
 import { History, type Wanted } from "../history";
@@ -214,6 +215,7 @@ export function GroupPage(props: { name: string }): JSX.Element {
             {group.note !== undefined && <p class={group.queues.length > 0 ? "note" : "remark"}>{group.note}</p>}
             {group.clients.length === 0 && <p class={isStalled(group) ? "note" : "remark"}>{t("No client of this group is connected")}</p>}
             <p class="links"><a href={link("discards", { group: group.name })}>{t("Discards")}</a></p>
+            <Blocked group={group} />
             <Summary group={group} />
             {group.balance !== undefined && <Open name={group.name} balance={group.balance} />}
             {settings !== undefined && <ControlFacts of={settings} />}

@@ -1,6 +1,6 @@
 /*
  * The checks of consumer groups by "crocket doctor": lag that keeps growing, messages that wait for long, are about to expire or became dead
- * letters, and different subscriptions within a group. Not the number of messages counts but how long the oldest has
+ * letters, blocked queues, and different subscriptions within a group. Not the number of messages counts but how long the oldest has
  * waited: a small shop never has thousands, and a large one has them all the time.
  */
 #include "base/map.h"
@@ -16,6 +16,7 @@ enum {
     LONG_MS = 600000, /* a message that has waited for so long is reported */
     BEHIND = 1000,    /* smallest lag to report if the broker does not say how long messages wait, as Java's */
     RESERVED_H = 72,  /* default of fileReservedTime */
+    BLOCKED_MAX = 8,  /* blocked queues to report for one group */
 };
 
 /* Lag of a group on all brokers. */
@@ -28,6 +29,8 @@ struct group_lag {
     int64_t expires_ms; /* time until the first message expires that the group has not consumed; INT64_MAX: long */
     int64_t dead;       /* messages that became dead letters in the last hour */
     struct lag_trend trend;
+    const struct rmq_queue_progress *blocked[BLOCKED_MAX];
+    size_t blocked_count;
 };
 
 static bool waits_long(const struct group_lag *g)
@@ -70,6 +73,22 @@ static bool is_paused(struct doctor *d, struct str group)
     return false;
 }
 
+/* Returns whether any was reported. */
+static bool report_blocked(struct doctor *d, struct str group, const struct group_lag *all)
+{
+    char age[DOCTOR_AGE];
+    if (all->blocked_count == 0 || is_paused(d, group))
+        return false;
+    for (size_t i = 0; i < all->blocked_count; i++) {
+        const struct message_queue *q = &all->blocked[i]->queue;
+        const struct blocker *m = &all->blocked[i]->blocker;
+        const char *queue = arena_printf(&d->client.arena, "%.*s:%d", STR_ARG(q->broker_name), q->id);
+        doctor_finds(d, TROUBLE_QUEUE_BLOCKED, OF(group), OF(q->topic), OF(queue), OF(m->id), OF(m->offset),
+                     OF(m->consumer), OF(doctor_age(age, m->ms)));
+    }
+    return true;
+}
+
 static void check_group(struct doctor *d, struct str group, const struct group_lag *all)
 {
     struct rmq_consumers c;
@@ -88,6 +107,8 @@ static void check_group(struct doctor *d, struct str group, const struct group_l
         doctor_finds(d, TROUBLE_DEAD_LETTERS, OF(group), OF(all->dead));
     if (all->expires_ms < INT64_MAX && all->expired == 0)
         doctor_finds(d, TROUBLE_MESSAGES_EXPIRE, OF(group), OF(doctor_age(age, all->expires_ms)));
+    if (report_blocked(d, group, all)) /* that explains the lag, and more consumers would not help */
+        return;
     /* A window that stays full while nothing is committed is no explanation: a consumer is stuck. */
     if (lag > 0 && (all->trend.held_by == HOLD_RATE || all->trend.held_by == HOLD_WINDOW)) {
         doctor_finds(d, all->trend.held_by == HOLD_RATE ? TROUBLE_RATE_LIMITED : TROUBLE_WINDOW_FULL, OF(group),
@@ -124,6 +145,8 @@ static void add_queue(struct group_lag *all, const struct rmq_queue_progress *q,
     all->ahead += q->lag.ahead;
     if (q->lag.ahead)
         all->ahead_in = q->queue.topic;
+    if (q->blocker.ms >= BLOCKED_MS && all->blocked_count < BLOCKED_MAX)
+        all->blocked[all->blocked_count++] = q;
 }
 
 /* Returns the entry of a group, and adds it if necessary; NULL for system groups, and if out of memory. */
@@ -187,8 +210,8 @@ static void add_up(struct doctor *d, struct map *lags)
  * most messages. */
 static int64_t weight(const struct group_lag *g)
 {
-    return (waits_long(g) || lag_keeps_growing(&g->trend, g->waits_ms) ? INT64_MAX / 2 : 0) + g->behind + g->expired +
-           g->ahead + g->dead;
+    return (g->blocked_count || waits_long(g) || lag_keeps_growing(&g->trend, g->waits_ms) ? INT64_MAX / 2 : 0) +
+           g->behind + g->expired + g->ahead + g->dead;
 }
 
 static int most_first(const void *x, const void *y)

@@ -97,6 +97,7 @@ enum api_effect {
     X("/api/group/settings", api_group_settings, API_READS)                                                            \
     X("/api/group/holders", api_holders, API_READS)                                                                    \
     X("/api/messages", api_messages, API_READS)                                                                        \
+    X("/api/dead-letter/resent", api_resent, API_READS)                                                                \
     X("/api/message/body", api_body, API_READS)                                                                        \
     X("/api/tail", api_tail, API_READS)                                                                                \
     X("/api/trace", api_trace, API_READS)                                                                              \
@@ -115,6 +116,7 @@ enum api_effect {
     X("/api/group/create", api_create_group, API_CLUSTER)                                                              \
     X("/api/group/change", api_change_group, API_CLUSTER)                                                              \
     X("/api/group/retire", api_retire, API_ACTS)                                                                       \
+    X("/api/group/skip", api_skip, API_ACTS)                                                                           \
     X("/api/group/delete", api_delete_group, API_CLUSTER)                                                              \
     X("/api/group/reset", api_reset_group, API_TOPIC)                                                                  \
     X("/api/message/send", api_send, API_ACTS)                                                                         \

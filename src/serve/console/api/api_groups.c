@@ -18,7 +18,7 @@ enum {
 
 static int64_t dead_letters(struct api *a, struct str group)
 {
-    int64_t n = rmq_count_dead_letters(a->client, group);
+    int64_t n = rmq_count_dead_letters(a->client, group, false);
     return n < 0 ? 0 : n;
 }
 
@@ -237,6 +237,11 @@ static void write_queues(struct api *a, const struct rmq_progress *p)
                    JW("end", q->broker_offset), JW("consumed", q->consumer_offset), JW("lag", q->lag.messages));
         if (q->lag.messages && asked++ < QUEUES_ASKED)
             jw_ki64(w, "unreadSince", oldest_unread(a, q));
+        if (q->blocker.ms >= BLOCKED_MS) {
+            jw_key(w, STR_LIT("blocked"));
+            jw_object(w, JW("id", q->blocker.id), JW("offset", q->blocker.offset), JW("consumer", q->blocker.consumer),
+                      JW("ms", q->blocker.ms));
+        }
         jw_ki64(w, "consumedTime", q->consumed_ms);
         jw_end_object(w);
     }

@@ -1,5 +1,6 @@
 /* Sends messages, delivers them to a client again, and resends dead letters. */
 #include "client/admin/connection.h"
+#include "client/admin/group.h"
 #include "client/message/draft.h"
 #include "client/message/query.h"
 #include "serve/console/api/api.h"
@@ -86,16 +87,37 @@ int api_consume(struct api *a)
     return 0;
 }
 
-/* Sends a dead letter back to its group. "body": a new body; if absent, the body stays unchanged. */
+/* Sends a dead letter back to its group. "body": a new body; if absent, the body stays unchanged. "once": refuses
+ * one that has been resent. */
 int api_resend(struct api *a)
 {
     struct str group = api_given(a, "group"), id = api_given(a, "id"), body = json_str(a->given, "body");
     struct rmq_found dead;
     if (str_is_null(group) || str_is_null(id) || rmq_find_dead_letter(a->client, group, id, &dead, &a->err))
         return -1;
+    if (dead.is_resent && json_bool(a->given, "once", false))
+        return err_set(&a->err, EEXIST, "dead letter %.*s has been resent already", STR_ARG(id));
     if (str_is_null(body) ? rmq_resend(a->client, group, &dead, &a->err)
                           : rmq_resend_changed(a->client, group, &dead, body, &a->err))
         return -1;
-    jw_kstr(&a->out, "id", id);
+    jw_members(&a->out, JW("id", id), JW_BOOL("again", dead.is_resent));
+    return 0;
+}
+
+int api_resent(struct api *a)
+{
+    struct str group = api_needed(a, "group");
+    struct rmq_brokers brokers = {0};
+    struct rmq_resent resent;
+    if (str_is_null(group))
+        return -1;
+    (void)rmq_topic_brokers(a->client, rmq_dead_letter_topic(a->client, group), &brokers, IGNORED);
+    jw_karray(&a->out, "items");
+    for (size_t i = 0; i < brokers.count; i++)
+        if (rmq_resent(a->client, brokers.items[i].name, group, &resent, IGNORED) == 0)
+            JSON_EACH(run, resent.runs)
+                jw_object(&a->out, JW("broker", brokers.items[i].name), JW("queue", json_i64(run, "queue", 0)),
+                          JW("from", json_i64(run, "from", 0)), JW("to", json_i64(run, "to", 0)));
+    jw_end_array(&a->out);
     return 0;
 }

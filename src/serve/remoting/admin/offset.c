@@ -1,7 +1,11 @@
-/* Administration of consumer offsets: reset them, copy them to another group, find the smallest one. */
+/* Administration of consumer offsets: reset them, copy them to another group, find the smallest one, skip a message,
+ * and mark dead letters as resent. */
+#include "broker/admin/blocked_queue.h"
 #include "broker/admin/offset_admin.h"
+#include "broker/admin/resent.h"
 #include "serve/remoting/broker_face_int.h"
 #include "wire/remoting/headers/headers_admin.h"
+#include "wire/remoting/headers/headers_client.h"
 
 static bool handle_reset(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
 {
@@ -51,7 +55,42 @@ static bool handle_least(struct rem_request *rq, const void *header, struct jw *
     return true;
 }
 
+static bool handle_skip(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
+{
+    const struct skip_blocker_req *h = header;
+    const struct skip_args args = {h->consumer_group, h->topic, h->queue_id, h->offset, h->msg_id};
+    bool skipped;
+    if (!blocker_skip(face_of(rq)->broker, CALLER(rq), &args, rq->arena, &skipped, no))
+        return false;
+    jw_members(w, JW_BOOL("passed", !skipped));
+    return true;
+}
+
+static bool handle_resent(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
+{
+    const struct consumer_group_req *h = header;
+    struct resent_run *runs;
+    size_t n;
+    if (!resent_runs(face_of(rq)->broker, CALLER(rq), h->consumer_group, rq->arena, &runs, &n, no))
+        return false;
+    jw_karray(w, "runs");
+    for (const struct resent_run *r = runs; r < runs + n; r++)
+        if (r->from < r->to)
+            jw_object(w, JW("queue", r->queue_id), JW("from", r->from), JW("to", r->to));
+    jw_end_array(w);
+    return true;
+}
+
+static bool handle_mark(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
+{
+    const struct mark_resent_req *h = header;
+    return resent_mark(face_of(rq)->broker, CALLER(rq), h->consumer_group, h->queue_id, h->offset, rq->arena, no);
+}
+
 static const struct rem_op rows[] = {
+    {REM_CODE(SKIP_BLOCKER), FACE_MEMBERS(handle_skip), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
+    {REM_CODE(GET_RESENT), FACE_MEMBERS(handle_resent), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
+    {REM_CODE(MARK_RESENT), FACE_WRITE(handle_mark), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
     {REM_CODE(INVOKE_BROKER_TO_RESET_OFFSET), FACE_MEMBERS(handle_reset), .lane = REM_LANE_WORKER,
      .operation = OP_QUEUES},
     {REM_CODE(QUERY_CORRECTION_OFFSET), FACE_MEMBERS(handle_least), .lane = REM_LANE_WORKER},

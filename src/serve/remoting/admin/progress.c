@@ -40,6 +40,9 @@ static void write_queues(struct jw *w, const struct topic_progress *t, bool only
             jw_ki64(w, "waitsMs", q->waits_ms);
         if (q->waits_ms > 0 && q->reserved_ms)
             jw_ki64(w, "reservedMs", q->reserved_ms);
+        if (q->blocker.ms)
+            jw_members(w, JW("blockedMs", q->blocker.ms), JW("blockedAt", q->blocker.offset),
+                       JW("blockedBy", q->blocker.id), JW("blockedConsumer", q->blocker.consumer));
         jw_end_object(w);
     }
 }

@@ -1,0 +1,185 @@
+#include "broker/admin/blocked_queue.h"
+
+#include "broker/admin/message_delivery.h"
+#include "broker/broker_int.h"
+#include "broker/client/consumer_manager.h"
+#include "broker/client/lock_manager.h"
+#include "broker/group/consume_check.h"
+#include "broker/ha/kept.h"
+#include "broker/lane/lanes.h"
+#include "broker/loop/read_hold.h"
+#include "broker/loop/wait_list.h"
+#include "broker/offset/consumer_offset.h"
+#include "broker/pop/pop.h"
+#include "broker/pop_records/pop_order.h"
+#include "broker/send/send_back.h"
+#include "broker/topic/topic_manager.h"
+#include "os/clock.h"
+#include "os/thread.h"
+
+enum {
+    FILTERED_MAX = 16384, /* more than one pull passes; a consumer commits after a pull that finds nothing */
+    NAMED_MAX = 3,        /* consumers */
+    PULL_MS = 500,        /* time for a waiting pull to be told of the new offset */
+};
+
+struct queue_head {
+    struct broker *b;
+    struct str group;
+    struct cq *q;
+    struct arena *a;
+    struct offset_standstill at;
+    struct blocker is;
+    int64_t next;                  /* where the group goes on without it */
+    struct consumer_client holder; /* of the lock */
+    struct buf record;
+    struct msg_view v;
+};
+
+static int64_t least(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
+
+static bool read_at(struct queue_head *h, int64_t offset)
+{
+    buf_clear(&h->record);
+    h->is.offset = offset;
+    return store_read_message(h->b->store, h->q, offset, &h->record, &h->v) == READ_FOUND;
+}
+
+/* A new master does not know what was fetched, and a consumer whose cache is full does not pull again. */
+static int64_t fetched_end(const struct queue_head *h)
+{
+    if (h->at.pulled >= 0)
+        return h->at.pulled;
+    const struct group *g = group_known(h->b->groups, h->group);
+    return g && atomic_load(&g->consume_enable) && !group_held_by(h->b, h->group) ? cq_max(h->q) : 0;
+}
+
+/* The committed offset may be that of a message which the consumer never got, because of its filter or lane. */
+static bool find_pulled(struct queue_head *h, struct str holder, int64_t held_ms)
+{
+    int64_t end = least(fetched_end(h), h->at.committed + FILTERED_MAX);
+    h->is = (struct blocker){least(h->at.ms, held_ms), .consumer = holder};
+    if (h->is.ms < BLOCKER_LEAST_MS || !consumer_find(h->b->consumers, h->group, holder, &h->holder, h->a))
+        return false;
+    for (int64_t offset = h->at.committed; offset < end && read_at(h, offset); offset++) {
+        h->next = offset + 1;
+        if (!lane_count_foreign(h->b, h->group, h->q, &(int64_t){offset}, h->next) &&
+            !message_is_excluded(h->b, h->group, h->q, &h->v, h->a))
+            return true;
+    }
+    return false;
+}
+
+static struct str popping_consumers(const struct queue_head *h)
+{
+    struct consumer_client *clients;
+    struct str ids[NAMED_MAX + 1];
+    size_t n, named = 0;
+    consumer_clients(h->b->consumers, h->group, h->a, &clients, &n);
+    for (; named < n && named <= NAMED_MAX; named++)
+        ids[named] = named < NAMED_MAX ? clients[named].client_id : STR_LIT("...");
+    return n ? arena_join(h->a, " | ", ids, named) : STR_LIT("?");
+}
+
+static bool find_popped(struct queue_head *h)
+{
+    struct pop_order_head head = pop_ordered_head(h->b, cq_topic(h->q), h->group, cq_id(h->q), h->at.committed);
+    h->is = (struct blocker){least(h->at.ms, head.ms)};
+    h->next = head.next;
+    if (h->is.ms < BLOCKER_LEAST_MS)
+        return false;
+    h->is.consumer = popping_consumers(h);
+    return read_at(h, head.offset);
+}
+
+/* The caller frees h->record. */
+static bool find_blocker(struct queue_head *h)
+{
+    struct broker *b = h->b;
+    char id[MSG_ID_MAX];
+    int64_t held_ms;
+    if (h->q == NULL || !broker_is_master(b) || topic_mapping_of(b->topics, cq_topic(h->q)))
+        return false;
+    h->at = offset_standstill(b->offsets, h->group, cq_topic(h->q), cq_id(h->q));
+    h->at.ms = least(h->at.ms, clock_mono_ms() - atomic_load(&b->master_since_ms));
+    if (h->at.ms < BLOCKER_LEAST_MS || h->at.committed >= cq_max(h->q))
+        return false;
+    const struct message_queue queue = {cq_topic(h->q), str_from(b->conf->brokerName), cq_id(h->q)};
+    struct str holder = lock_holder(b->locks, h->group, &queue, h->a, &held_ms);
+    if (!(holder.len ? find_pulled(h, holder, held_ms) : find_popped(h)))
+        return false;
+    const struct msg *m = &h->v.m;
+    struct str unique = msg_property(m->properties, STR_LIT(MSG_PROP_UNIQ_KEY));
+    h->is.id =
+        arena_str(h->a, unique.len ? unique : str_make(id, msg_id_format(id, &m->store_host, m->physical_offset)));
+    h->is.ms = least(h->is.ms, clock_wall_ms() - m->store_time);
+    /* A compacted queue may return a later message, and a batch stands for several. */
+    return h->is.ms >= BLOCKER_LEAST_MS && m->queue_offset == h->is.offset && !(m->sys_flag & MSG_FLAG_INNER_BATCH);
+}
+
+struct blocker queue_blocker(struct broker *b, struct str group, struct cq *q, struct arena *a)
+{
+    struct queue_head h = {b, group, q, a};
+    bool found = find_blocker(&h);
+    buf_free(&h.record);
+    return found ? h.is : (struct blocker){0};
+}
+
+/* ---- skipping ---- */
+
+/* A reset reaches a consumer with its next pull. One whose cache has filled up behind the message sends none. */
+static void tell_holder(const struct queue_head *h)
+{
+    struct broker *b = h->b;
+    for (int64_t until = clock_mono_ms() + PULL_MS; clock_mono_ms() < until; thread_sleep_ms(5))
+        if (!offset_reset_is_untold(b->offsets, h->group, cq_topic(h->q), cq_id(h->q)))
+            return;
+    const struct queue_offset to = {{cq_topic(h->q), str_from(b->conf->brokerName), cq_id(h->q)}, h->next};
+    const struct offsets_told told = {h->group, to.queue.topic,     .offset = h->next, .is_force = true, &to,
+                                      1,        h->holder.language, h->holder.language};
+    h->holder.face->reset_offsets(h->holder.conn, &told);
+}
+
+static bool skip(struct queue_head *h, struct refusal *no)
+{
+    struct broker *b = h->b;
+    const char *reason = arena_printf(h->a, "skipped by an operator, after it had blocked its queue for %lld s",
+                                      (long long)h->is.ms / 1000);
+    if (!send_dead_letter(b, h->group, &h->v.m, str_from(reason), no))
+        return false;
+    if (!offset_skip(b->offsets, h->group, cq_topic(h->q), cq_id(h->q), h->at.committed, h->next))
+        return refuse(
+            no, REFUSED_SYSTEM_ERROR,
+            "message %.*s is a dead letter now, but the offset of group %.*s has changed meanwhile, and stays",
+            STR_ARG(h->is.id), STR_ARG(h->group));
+    arrival_wake(h->q);
+    if (h->holder.face)
+        tell_holder(h);
+    return true;
+}
+
+bool blocker_skip(struct broker *b, const struct caller *c, const struct skip_args *args, struct arena *a,
+                  bool *skipped, struct refusal *no)
+{
+    if (!consume_may(b, c, MAY_UPDATE, args->topic, args->group, no))
+        return false;
+    if (!broker_is_master(b))
+        return refuse(no, REFUSED_SYSTEM_ERROR, "Can not reset offset in slave broker: ask its master");
+    if (!b->conf->useServerSideResetOffset)
+        return refuse(no, REFUSED_SYSTEM_ERROR,
+                      "nothing is skipped: broker %s needs useServerSideResetOffset=true to move a running consumer",
+                      b->conf->brokerName);
+    *skipped = offset_query(b->offsets, args->group, args->topic, args->queue_id) <= args->offset;
+    if (!*skipped) /* an earlier request may have failed to save that */
+        return positions_are_kept(b, no);
+    struct queue_head h = {b, args->group, store_queue(b->store, args->topic, args->queue_id, false), a};
+    bool ok = find_blocker(&h) && h.is.offset == args->offset && str_eq(h.is.id, args->id)
+                  ? skip(&h, no)
+                  : refuse(no, REFUSED_SYSTEM_ERROR, "nothing is skipped: message %.*s does not block group %.*s now",
+                           STR_ARG(args->id), STR_ARG(args->group));
+    buf_free(&h.record);
+    return ok && positions_are_kept(b, no);
+}

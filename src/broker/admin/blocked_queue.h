@@ -1,0 +1,29 @@
+/*
+ * Ordered queues whose consumer does not get past one message. Such consumers repeat it by themselves and tell the broker
+ * nothing, so this is derived: the queue has a lock or an ordered pop, and its offset stands still. The functions may block.
+ */
+#ifndef CROCKET_BROKER_ADMIN_BLOCKED_QUEUE_H
+#define CROCKET_BROKER_ADMIN_BLOCKED_QUEUE_H
+
+#include "base/arena.h"
+#include "broker/access/caller.h"
+#include "model/blocker.h"
+
+struct broker;
+struct cq;
+
+/* q may be NULL. The texts are in the arena. */
+struct blocker queue_blocker(struct broker *b, struct str group, struct cq *q, struct arena *a);
+
+struct skip_args {
+    struct str group, topic;
+    int32_t queue_id;
+    int64_t offset;
+    struct str id;
+};
+/* Makes the message a dead letter if it is the queue's blocker, and then moves the group and its consumer behind it.
+ * *skipped is false if the group had passed it already. */
+bool blocker_skip(struct broker *b, const struct caller *c, const struct skip_args *args, struct arena *a,
+                  bool *skipped, struct refusal *no);
+
+#endif

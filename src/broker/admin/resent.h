@@ -1,0 +1,24 @@
+/*
+ * Which dead letters of a group have been resent. A run of them is the offset of a reader that began at its first one,
+ * under a name that says where (offset_runs_of). So runs are saved, replicated, cut and deleted like any offset of the
+ * dead-letter topic. One that is lost only lets its letters count as waiting again. Not on an event loop.
+ */
+#ifndef CROCKET_BROKER_ADMIN_RESENT_H
+#define CROCKET_BROKER_ADMIN_RESENT_H
+
+#include "base/arena.h"
+#include "broker/access/caller.h"
+
+struct broker;
+
+struct resent_run {
+    struct str name;
+    int32_t queue_id;
+    int64_t from, to; /* of the letters that are still stored */
+};
+bool resent_runs(struct broker *b, const struct caller *c, struct str group, struct arena *a, struct resent_run **runs,
+                 size_t *n, struct refusal *no);
+bool resent_mark(struct broker *b, const struct caller *c, struct str group, int32_t queue_id, int64_t offset,
+                 struct arena *a, struct refusal *no);
+
+#endif

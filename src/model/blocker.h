@@ -1,0 +1,20 @@
+/* The message at the head of an ordered queue that its consumer does not get past. Brokers find it
+ * (broker/admin/blocked_queue.h); "crocket doctor", "crocket skip" and the console judge it. */
+#ifndef CROCKET_MODEL_BLOCKER_H
+#define CROCKET_MODEL_BLOCKER_H
+
+#include "base/str.h"
+
+enum {
+    BLOCKER_LEAST_MS = 5000, /* clients commit this often, so less says nothing */
+    BLOCKED_MS = 60000,      /* from then on the queue counts as blocked, not as slow */
+};
+
+struct blocker {
+    int64_t ms; /* how long the queue has stood still; 0: there is no such message */
+    int64_t offset;
+    struct str id;
+    struct str consumer; /* client id. A pop names no client, so there it lists those that may have the message */
+};
+
+#endif

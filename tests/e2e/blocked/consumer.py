@@ -1,0 +1,24 @@
+"""Consumes in order, and prints each body. Fails on "poison" until a file exists. Arguments: topic and group in one, the file."""
+
+import sys
+import time
+from pathlib import Path
+
+import crocket
+
+name, mended = sys.argv[1:]
+
+
+def handle(message):
+    if message.body == b"poison" and not Path(mended).exists():
+        return False
+    if message.body == b"slow":
+        time.sleep(3)
+    print("consumed", message.body.decode(), flush=True)
+    return True
+
+
+with crocket.Consumer(name, orderly=True) as consumer:
+    consumer.subscribe(name, "wanted")
+    consumer.consume(handle)
+    consumer.wait()

@@ -1,0 +1,70 @@
+"""The steps of parts/blocked.sh: STEP FOLDER NAME... Each name is a topic and a group, whose consumer prints to FOLDER/NAME.log."""
+
+import re
+import sys
+from pathlib import Path
+
+from harness.machines import until
+from harness.servers import crocket, lines, output, printed, says, will_say
+
+step, folder, *names = sys.argv[1:]
+
+
+def behind(name):
+    """More than a consumer caches, so that it has stopped pulling."""
+    return 1500 if name.endswith("_full") else 3
+
+
+def consumed(name):
+    return re.findall(r"^consumed (.*)", Path(folder, f"{name}.log").read_text(), re.M)
+
+
+def send(name, text, tag="wanted"):
+    return crocket(f"send {name} --tag {tag} --order key", input=text).stdout.split()[0]
+
+
+def prepare(name):
+    crocket(f"create topic {name} --queues 1")
+    crocket(f"create group {name} --ordered")
+    crocket(f"reset group {name} --topic {name} --to start")
+    if name == "slow":
+        send(name, "slow\n" * 100)
+        return
+    send(name, "first\n")
+    send(name, "filtered\n", "other")
+    Path(folder, f"{name}.id").write_text(send(name, "poison\n"))
+    send(name, lines(1, behind(name)))
+
+
+def poison(name):
+    return Path(folder, f"{name}.id").read_text()
+
+
+def found(name):
+    text = will_say(rf"message {poison(name)} \(offset 2\) has blocked .* broker-a:0 of topic {name} .* consumer \S+@\S+ of group {name} ", "doctor")
+    assert f"crocket skip group {name} --id {poison(name)}" in text and "Add consumers" not in text and "group slow" not in text, text
+    says("does not report its attempts", f"where {poison(name)} -t {name}")
+
+
+def skip(name):
+    command = f"skip group {name} --id {poison(name)}"
+    will_say(f"skip.* {poison(name)}", f"{command} --dry-run")
+    assert consumed(name) == ["first"], consumed(name)
+    assert printed(command)["offset"] == 2
+
+
+def goes_on(name):
+    wanted = ["first", *lines(1, behind(name)).split()]
+    until(lambda: len(consumed(name)) >= len(wanted), 90, f"{name} goes on")
+    assert consumed(name) == wanted, consumed(name)
+    assert output(f"tail %DLQ%{name} --from-beginning --end").count("poison") == 1
+
+
+def resend(name):
+    Path(folder, "mended").touch()
+    assert printed(f"resend group {name}")["resent"] == 1
+    until(lambda: "poison" in consumed(name), 90, f"{name} gets its dead letter")
+
+
+for one in names:
+    {"prepare": prepare, "found": found, "skip": skip, "goes_on": goes_on, "resend": resend}[step](one)
