@@ -285,6 +285,12 @@ static bool has_replicas(struct broker *b, struct refusal *no)
 
 bool send_dead_letter(struct broker *b, struct str group, const struct msg *m, struct str reason, struct refusal *no)
 {
+    char name[RETRY_TOPIC_SIZE];
+    const struct group *g = group_known(b->groups, group);
+    int32_t queues = g ? atomic_load(&g->retry_queue_nums) : 0;
+    /* A dead letter returns through the retry topic, which a group that only pops may not have yet. */
+    if (queues > 0 && !group_topic(b, retry_topic_name(name, group, STR_NULL, POP_NORMAL), queues, 0, no))
+        return false;
     return has_replicas(b, no) && bury(b, &(struct send_back_args){group, .reason = reason}, m, no);
 }
 
