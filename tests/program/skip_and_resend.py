@@ -5,7 +5,7 @@ import json
 from harness.machines import until
 from harness.peers import master_of, name_servers, start_cluster
 from harness.protocols.grpc import Grpc
-from harness.protocols.remoting import Remoting
+from harness.protocols.remoting import HEARTBEAT, PULL, Remoting
 from harness.servers import crocket, output, page, printed, says, servers, will_say
 
 SKIP_BLOCKER = 7700150
@@ -49,6 +49,19 @@ assert printed(f"skip group shop --id {a}")["result"] == "unchanged"
 assert json.loads(remoting.ask(master, SKIP_BLOCKER, dict(consumerGroup="shop", topic="orders", queueId=0, offset=0, msgId=a))[2])["passed"]
 assert len(dead()) == 1 and "skipped by an operator" in str(dead()), dead()
 assert bodies("stock") == [], "the messages of another queue stay in flight"
+
+# A client that has fetched without its filter compares the tags itself, so it is not the first message that blocks it.
+crocket(f"admin updateTopic -b {master} -t tagged -r 1 -w 1")
+crocket("create group picky")
+until(lambda: bool(remoting.brokers("tagged")), 30, "tagged has a route")
+wanted = [crocket(f"send tagged -m x --tag {tag}").stdout.split()[0] for tag in ("other", "wanted")][1]
+consumer = dict(groupName="picky", consumeType="CONSUME_PASSIVELY", messageModel="CLUSTERING")
+consumer["subscriptionDataSet"] = [dict(topic="tagged", subString="wanted", expressionType="TAG", subVersion=1)]
+remoting.ask(master, HEARTBEAT, {}, json.dumps(dict(clientID="one", producerDataSet=[], consumerDataSet=[consumer])).encode())
+remoting.lock("tagged", "picky", "one")
+pull = dict(queueOffset=0, maxMsgNums=32, sysFlag=5, commitOffset=0, suspendTimeoutMillis=0, subVersion=0, subscription="*")
+remoting.ask(master, PULL, dict(pull, consumerGroup="picky", topic="tagged", queueId=0))
+will_say(f"name it: --id {wanted}", "skip group picky")
 
 servers[machine].crash()
 until(lambda: master not in output("admin clusterList") and "broker-a" in output("admin topicRoute -t orders"), 90, "another master")

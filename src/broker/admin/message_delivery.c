@@ -171,10 +171,11 @@ static bool is_excluded(struct broker *b, const struct delivery_args *args, cons
 bool message_is_excluded(struct broker *b, struct str group, struct cq *q, const struct msg_view *v, struct arena *a)
 {
     const struct delivery_args args = {.group = group, .topic = cq_topic(q)};
-    struct offset_reads reads = offset_reads_of(b->offsets, group, q, a, &(int64_t){0});
-    if (v->m.queue_offset < reads.from || v->m.queue_offset >= reads.to)
-        reads = present_filter(b, &args, a);
-    return is_excluded(b, &args, &reads, v);
+    const struct offset_reads reads = offset_reads_of(b->offsets, group, q, a, &(int64_t){0});
+    const struct offset_reads present = present_filter(b, &args, a);
+    bool was_read = v->m.queue_offset >= reads.from && v->m.queue_offset < reads.to;
+    /* A pull that is ahead of its heartbeat gets all messages, and the client compares the tags (pull_check.c). */
+    return (was_read && is_excluded(b, &args, &reads, v)) || is_excluded(b, &args, &present, v);
 }
 
 static bool look_at_reads(struct broker *b, const struct delivery_args *args, struct cq *q, struct arena *a,

@@ -14,7 +14,7 @@ blocked_consumer() {
     case $1 in
     java*) JAVA_RUN='exec' java_run Blocked topic="$1" mended="$mended" ;;
     sdk*) sdk_program Blocked "$1" "$mended" ;;
-    *) NAMESRV_ADDR=$NAMESRV PYTHONPATH=$CHECKOUT/python LD_LIBRARY_PATH=$(clib_library) exec python3 -B "$E2E_DIR/blocked/consumer.py" "$1" "$mended" ;;
+    *) NAMESRV_ADDR=$NAMESRV PYTHONPATH=$E2E_WORK/blocked LD_LIBRARY_PATH=$(clib_library) exec python3 -B "$E2E_DIR/blocked/consumer.py" "$1" "$mended" ;;
     esac
 }
 
@@ -24,6 +24,7 @@ blocked_start() {
     build_java
     sdk_build_java
     mkdir -p "$E2E_WORK/blocked"
+    cp -R "$CHECKOUT/python/crocket" "$E2E_WORK/blocked" && cp "$CHECKOUT/include/crocket/crocket.h" "$E2E_WORK/blocked/crocket"
     E2E_CONSOLE_PORT=$CONSOLE_PORT step 'blocked: the server starts' server_start crocket "$E2E_WORK/blocked/store" grpcServerPort="$GRPC_PORT" || return
     step 'blocked: messages wait behind one that fails' blocked_proof prepare "$@" || return
     for name in "$@"; do
