@@ -37,19 +37,6 @@ grpc.ack(first[1], "shop")
 assert bodies("stock") == list("abcd")
 a, _, c, d = ids["orders"]
 
-will_say(f"no queue has stood still for a minute.*--id {a}.*--id {ids['stock'][0]}", "skip group shop")
-says("no message with this id blocks", f"skip group shop --id {c}")
-says("no message blocks", "skip group shop --queue broker-a:7")
-says(f"skip.* {a}", f"skip group shop --id {a} --dry-run")
-says('"what":"deadLetter"', page(f"{api}/group/skip", json.dumps(dict(group="shop", id=a, offset=0, preview=True))))
-says("has no dead letters", "resend group shop")
-
-assert printed(f"skip group shop --id {a}")["result"] == "skipped"
-assert printed(f"skip group shop --id {a}")["result"] == "unchanged"
-assert json.loads(remoting.ask(master, SKIP_BLOCKER, dict(consumerGroup="shop", topic="orders", queueId=0, offset=0, msgId=a))[2])["passed"]
-assert len(dead()) == 1 and "skipped by an operator" in str(dead()), dead()
-assert bodies("stock") == [], "the messages of another queue stay in flight"
-
 # A client that has fetched without its filter compares the tags itself, so it is not the first message that blocks it.
 crocket(f"admin updateTopic -b {master} -t tagged -r 1 -w 1")
 crocket("create group picky")
@@ -62,6 +49,19 @@ remoting.lock("tagged", "picky", "one")
 pull = dict(queueOffset=0, maxMsgNums=32, sysFlag=5, commitOffset=0, suspendTimeoutMillis=0, subVersion=0, subscription="*")
 remoting.ask(master, PULL, dict(pull, consumerGroup="picky", topic="tagged", queueId=0))
 will_say(f"name it: --id {wanted}", "skip group picky")
+
+will_say(f"no queue has stood still for a minute.*--id {a}.*--id {ids['stock'][0]}", "skip group shop")
+says("no message with this id blocks", f"skip group shop --id {c}")
+says("no message blocks", "skip group shop --queue broker-a:7")
+says(f"skip.* {a}", f"skip group shop --id {a} --dry-run")
+says('"what":"deadLetter"', page(f"{api}/group/skip", json.dumps(dict(group="shop", id=a, offset=0, preview=True))))
+says("has no dead letters", "resend group shop")
+
+assert printed(f"skip group shop --id {a}")["result"] == "skipped"
+assert printed(f"skip group shop --id {a}")["result"] == "unchanged"
+assert json.loads(remoting.ask(master, SKIP_BLOCKER, dict(consumerGroup="shop", topic="orders", queueId=0, offset=0, msgId=a))[2])["passed"]
+assert len(dead()) == 1 and "skipped by an operator" in str(dead()), dead()
+assert bodies("stock") == [], "the messages of another queue stay in flight"
 
 servers[machine].crash()
 until(lambda: master not in output("admin clusterList") and "broker-a" in output("admin topicRoute -t orders"), 90, "another master")

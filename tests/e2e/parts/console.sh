@@ -122,6 +122,7 @@ console_tells_of_the_lag() {
     step 'console: the doctor agrees' console_doctor_agrees
     console_says 'the list has it, too' '/api/groups?q=slow_group' '"growing":true,"acked":' '"topics":["busy"]'
     console_says 'and not of a group that is only behind' '/api/groups?q=shown_group' '"growing":false'
+    console_adds_dead_letter
     console_browses 'its pages show the lag, dead letters and binary messages' traffic slow_group dead_group files "$E2E_WORK/binary" "$E2E_WORK/downloads"
     for pid in $CONSOLE_SLOW; do
         kill "$pid"
@@ -203,6 +204,9 @@ console_scales() {
 console_groups_say() { curl -s "http://127.0.0.1:$CONSOLE_PORT/api/groups" | grep -qF "$1"; }
 console_knows() { curl -s "http://127.0.0.1:$CONSOLE_PORT/api/cluster" | grep -qF "\"name\":\"$1\""; }
 
+# Those that have been resent do not count.
+console_adds_dead_letter() { "$CROCKET" send '%DLQ%dead_group' -n "$NAMESRV" -q -m 'try me'; }
+
 # console_server DIR: as users start it; the other parts have no console.
 console_server() {
     local dir=$1
@@ -256,6 +260,7 @@ part_console() {
             fail 'console: a browser shows it'
         fi
     fi
+    console_adds_dead_letter
     console_browses 'its pages have room for all names and texts, and keep what is typed' pages shown dead_group
     console_counts_what_waits
     console_scales

@@ -206,6 +206,21 @@ static void consumers_beyond_a_lost_end_go_back(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, start, finish)
 
+static void a_skip_moves_only_the_offset_that_it_has_seen(void **state)
+{
+    offset_commit(m, G, T, 0, 7);
+    assert_false(offset_skip(m, G, T, 0, 5, 6));
+    assert_int_equal(offset_query(m, G, T, 0), 7);
+    assert_false(offset_any_reset(m));
+    assert_true(offset_skip(m, G, T, 0, 7, 8));
+    assert_false(offset_skip(m, G, T, 0, 8, 9));
+    restart();
+    assert_int_equal(offset_query(m, G, T, 0), 8);
+    assert_true(offset_reset_is_untold(m, G, T, 0));
+    assert_int_equal(told(0, (struct reset_pull){40}), 8);
+    assert_false(offset_reset_is_untold(m, G, T, 0));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -213,6 +228,7 @@ int main(void)
         TEST(a_consumer_that_does_not_commit_is_told_once),
         TEST(a_consumer_that_never_obeys_goes_on),
         TEST(a_pop_takes_a_reset),
+        TEST(a_skip_moves_only_the_offset_that_it_has_seen),
         TEST(a_reset_ends_with_its_offset),
         TEST(resets_are_in_the_file),
         TEST(resets_are_in_the_journal),
