@@ -1,9 +1,9 @@
 #include "client/admin/overview.h"
 
 #include "client/admin/group.h"
-#include "client/message/query.h"
 #include "client/admin/topic.h"
 #include "client/client_int.h"
+#include "client/message/query.h"
 #include "message/topic_names.h"
 
 #include <stdlib.h>
