@@ -138,8 +138,15 @@ static void tell_holder(const struct queue_head *h)
         if (!offset_reset_is_untold(b->offsets, h->group, cq_topic(h->q), cq_id(h->q)))
             return;
     const struct queue_offset to = {{cq_topic(h->q), str_from(b->conf->brokerName), cq_id(h->q)}, h->next};
-    const struct offsets_told told = {h->group, to.queue.topic,     .offset = h->next, .is_force = true, &to,
-                                      1,        h->holder.language, h->holder.language};
+    const struct offsets_told told = {
+        .group = h->group,
+        .topic = to.queue.topic,
+        .offset = h->next,
+        .is_force = true,
+        .queues = &to,
+        .queue_count = 1,
+        .language = h->holder.language,
+    };
     h->holder.face->reset_offsets(h->holder.conn, &told);
 }
 

@@ -8,6 +8,7 @@ from harness.machines import until
 from harness.servers import crocket, lines, output, printed, says, will_say
 
 step, folder, *names = sys.argv[1:]
+NOT_BLOCKED = {"slow": "resume group slow", "limited": "set group limited --rate 1/s", "paused": "pause group paused"}
 
 
 def behind(name):
@@ -27,8 +28,9 @@ def prepare(name):
     crocket(f"create topic {name} --queues 1")
     crocket(f"create group {name} --ordered")
     crocket(f"reset group {name} --topic {name} --to start")
-    if name == "slow":
-        send(name, "slow\n" * 100)
+    if name in NOT_BLOCKED:
+        crocket(NOT_BLOCKED[name])
+        send(name, f"{name}\n" * 300)
         return
     send(name, "first\n")
     send(name, "filtered\n", "other")
@@ -42,7 +44,8 @@ def poison(name):
 
 def found(name):
     text = will_say(rf"message {poison(name)} \(offset 2\) has blocked .* broker-a:0 of topic {name} .* consumer \S+@\S+ of group {name} ", "doctor")
-    assert f"crocket skip group {name} --id {poison(name)}" in text and "Add consumers" not in text and "group slow" not in text, text
+    assert f"crocket skip group {name} --id {poison(name)}" in text and "Add consumers" not in text, text
+    assert not any(f"skip group {other}" in text for other in NOT_BLOCKED), text
     says("does not report its attempts", f"where {poison(name)} -t {name}")
 
 
