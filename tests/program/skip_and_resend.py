@@ -50,6 +50,18 @@ pull = dict(queueOffset=0, maxMsgNums=32, sysFlag=5, commitOffset=0, suspendTime
 remoting.ask(master, PULL, dict(pull, consumerGroup="picky", topic="tagged", queueId=0))
 will_say(f"name it: --id {wanted}", "skip group picky")
 
+# One response has messages of two queues. The SDKs handle them in turn, so only the first one can be failing.
+crocket(f"admin updateTopic -b {master} -t wide -r 2 -w 2")
+crocket("create group serial --ordered")
+until(lambda: bool(remoting.brokers("wide")), 30, "wide has a route")
+assert not list(grpc.receive("wide", "serial", 600))
+sent = {f"q{queue}": crocket(f"send wide -m q{queue} --queue {queue}").stdout.split()[0] for queue in (0, 1)}
+failing, waiting = (message.body for message in grpc.receive("wide", "serial", 600))
+assert sent[waiting] not in will_say(f"name it: --id {sent[failing]}", "skip group serial")
+says("no message with this id blocks", f"skip group serial --id {sent[waiting]}")
+crocket(f"skip group serial --id {sent[failing]}")
+assert [message.body for message in grpc.receive("wide", "serial", 600)] == [waiting], "the consumer may never get to its copy"
+
 will_say(f"no queue has stood still for a minute.*--id {a}.*--id {ids['stock'][0]}", "skip group shop")
 says("no message with this id blocks", f"skip group shop --id {c}")
 says("no message blocks", "skip group shop --queue broker-a:7")

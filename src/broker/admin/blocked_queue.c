@@ -84,12 +84,22 @@ static struct str popping_consumers(const struct queue_head *h)
     return n ? arena_join(h->a, " | ", ids, named) : STR_LIT("?");
 }
 
+static void note_earlier(void *waits, struct str topic, int32_t queue_id, bool is_earlier)
+{
+    *(bool *)waits |= is_earlier;
+}
+
+/* A response may have messages of several queues, which the SDKs handle one after the other. So those behind a failing one
+ * stand still, too, although nobody has tried them. */
 static bool find_popped(struct queue_head *h)
 {
     struct pop_order_head head = pop_ordered_head(h->b, cq_topic(h->q), h->group, cq_id(h->q), h->at.committed);
     h->is = (struct blocker){least(h->at.ms, head.ms)};
     h->next = head.next;
-    if (h->is.ms < BLOCKER_LEAST_MS)
+    bool waits = h->is.ms < BLOCKER_LEAST_MS;
+    if (!waits)
+        pop_ordered_beside(h->b, cq_topic(h->q), h->group, cq_id(h->q), note_earlier, &waits);
+    if (waits)
         return false;
     h->is.consumer = popping_consumers(h);
     return read_at(h, head.offset);
@@ -150,6 +160,16 @@ static void tell_holder(const struct queue_head *h)
     h->holder.face->reset_offsets(h->holder.conn, &told);
 }
 
+/* A reset to where the group is ends the grant, which the consumer's connection would otherwise renew for hours. */
+static void deliver_again(void *head, struct str topic, int32_t queue_id, bool is_earlier)
+{
+    const struct queue_head *h = head;
+    struct cq *q = store_queue(h->b->store, topic, queue_id, false);
+    int64_t at = offset_query(h->b->offsets, h->group, topic, queue_id);
+    if (q && at >= 0 && offset_skip(h->b->offsets, h->group, topic, queue_id, at, at))
+        arrival_wake(q);
+}
+
 static bool skip(struct queue_head *h, struct refusal *no)
 {
     struct broker *b = h->b;
@@ -157,6 +177,7 @@ static bool skip(struct queue_head *h, struct refusal *no)
                                       (long long)h->is.ms / 1000);
     if (!send_dead_letter(b, h->group, &h->v.m, str_from(reason), no))
         return false;
+    pop_ordered_beside(b, cq_topic(h->q), h->group, cq_id(h->q), deliver_again, h);
     if (!offset_skip(b->offsets, h->group, cq_topic(h->q), cq_id(h->q), h->at.committed, h->next))
         return refuse(
             no, REFUSED_SYSTEM_ERROR,

@@ -285,6 +285,8 @@ static bool give_ordered(struct broker *b, struct pop_op *p, struct pop_queue *p
     bool any = acked != (uint32_t)((UINT64_C(1) << count) - 1);
     bool known =
         any && pop_order_popped(&pq->order, pop_attempt(p), p->pop_time, p->invisible_ms, now, offsets, count, acked);
+    if (known)
+        pq->order.part = (uint32_t)p->part_count;
     for (uint32_t i = 0; i < count; i++)
         if (!(acked >> i & 1))
             p->consumed[part->first + left++] = known ? pq->order.consumed[i] : 0;

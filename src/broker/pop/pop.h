@@ -78,6 +78,11 @@ void pop_ordered_state(const struct broker *b, struct str topic, struct str grou
                        struct arena *a, struct delivery_facts *out);
 struct pop_order_head pop_ordered_head(const struct broker *b, struct str topic, struct str group, int32_t queue_id,
                                        int64_t committed);
+/* Calls fn for the other queues, also of retries, that have unacknowledged messages of the same response. is_earlier: they
+ * came before those of this queue. */
+typedef void pop_beside_fn(void *arg, struct str topic, int32_t queue_id, bool is_earlier);
+void pop_ordered_beside(const struct broker *b, struct str topic, struct str group, int32_t queue_id, pop_beside_fn *fn,
+                        void *arg);
 /* Saves consumerOrderInfo.json if any ordered pop has changed it. Blocks. */
 int pop_state_persist(struct broker *b, struct err *err);
 

@@ -259,3 +259,41 @@ struct pop_order_head pop_ordered_head(const struct broker *b, struct str topic,
     pthread_mutex_unlock(&q->lock);
     return head;
 }
+
+struct response_part {
+    int64_t pop_time; /* 0: all its messages are acknowledged */
+    uint64_t attempt;
+    uint32_t number;
+};
+
+static struct response_part part_of(const struct broker *b, struct pop_queue *q)
+{
+    struct response_part part = {0};
+    pthread_mutex_lock(&q->lock);
+    if (q->order.known && !pop_order_done(&q->order) && !pop_is_outdated(b, q))
+        part = (struct response_part){q->order.pop_time, str_hash(str_from(q->order.attempt)), q->order.part};
+    pthread_mutex_unlock(&q->lock);
+    return part;
+}
+
+void pop_ordered_beside(const struct broker *b, struct str topic, struct str group, int32_t queue_id, pop_beside_fn *fn,
+                        void *arg)
+{
+    struct pop_queue *own = pop_table_queue(b->pop->table, topic, group, queue_id);
+    struct pop_group *normal = pop_table_group(b->pop->table, pop_normal_topic(topic, group), group, false);
+    const struct response_part mine = own && normal ? part_of(b, own) : (struct response_part){0};
+    for (int kind = POP_NORMAL; mine.pop_time && kind <= POP_RETRY_V2; kind++) {
+        struct pop_group *g = kind == POP_NORMAL ? normal : normal->retry[kind];
+        if (g == NULL)
+            continue;
+        pthread_mutex_lock(&g->lock);
+        int32_t count = g->queue_count;
+        pthread_mutex_unlock(&g->lock);
+        for (int32_t id = 0; id < count; id++) {
+            struct pop_queue *q = pop_group_queue(g, id, false);
+            const struct response_part other = q && q != own ? part_of(b, q) : (struct response_part){0};
+            if (other.pop_time == mine.pop_time && other.attempt == mine.attempt)
+                fn(arg, g->topic, id, other.number < mine.number);
+        }
+    }
+}

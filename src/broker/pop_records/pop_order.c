@@ -369,6 +369,8 @@ void pop_order_write(const struct pop_order *o, int64_t log_end, struct jw *w)
     jw_ki64(w, "popTime", o->pop_time);
     if (o->given < o->count)
         jw_ki64(w, "given", o->given);
+    if (o->part)
+        jw_ki64(w, "part", o->part);
     if (o->suspended)
         jw_ki64(w, "suspended", (int64_t)o->suspended);
     if (o->failure)
@@ -433,6 +435,7 @@ bool pop_order_read(struct pop_order *o, const struct json *j, int64_t *log_end)
     }
     int64_t given = json_i64(j, "given", 0);
     o->given = given > 0 && given < o->count ? (uint32_t)given : o->count;
+    o->part = (uint32_t)json_i64(j, "part", 0);
     o->suspended = (uint64_t)json_i64(j, "suspended", 0);
     o->known = true;
     return true;

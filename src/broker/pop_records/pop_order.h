@@ -6,7 +6,7 @@
  *
  *   {"a":ATTEMPT, "cm":ACKED, "i":INVISIBLE_MS, "l":LAST_CONSUMED, "logEnd":LOG_END,
  *    "o":[FIRST_OFFSET,DISTANCE_TO_IT,...], "oc":{OFFSET:CONSUMED,...}, "ot":{OFFSET:VISIBLE,...}, "popTime":POP_TIME,
- *    "given":GIVEN, "suspended":SUSPENDED, "why":{OFFSET:REASON,...}}
+ *    "given":GIVEN, "part":PART, "suspended":SUSPENDED, "why":{OFFSET:REASON,...}}
  *
  * The functions do not lock: the caller does. pop_order.attempt and the arrays belong to the struct.
  */
@@ -30,6 +30,7 @@ struct pop_order {
     uint32_t count;
     /* number of messages delivered by the last pop; they come first in `offset`, followed by those of earlier pops */
     uint32_t given;
+    uint32_t part; /* number of other queues whose messages came before these in the response */
     /* Arrays with `count` items, in one block of memory that begins with the first: there are very many of these structs,
      * mostly with one message. */
     int64_t *offset;
