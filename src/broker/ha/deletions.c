@@ -99,6 +99,9 @@ static void repeat_for_topic(struct broker *b, struct str topic)
         d.group = groups[i];
         offset_each(b->offsets, d.group, topic, set_to_start, &d);
     }
+    offset_runs_of(b->offsets, topic, &a, &groups, &n); /* they would mark new dead letters as resent */
+    for (size_t i = 0; i < n; i++)
+        offset_delete(b->offsets, groups[i], topic);
     arena_free(&a);
 }
 
