@@ -71,7 +71,9 @@ static bool read_copy(struct creation *c, size_t i, const crocket_error **err)
     c->copies[i].state = PRESENT;
     c->model = &c->copies[i];
     const struct json *mapping = json_get(c->body, "mappingDetail");
-    if (t->order || topic_attribute_get(t, STR_LIT(QUEUE_PLACES)).len || (mapping && mapping->kind == JSON_OBJECT))
+    bool is_by_key = str_has_item(STR_LIT("FIFO,LITE"), ',', topic_attribute_get(t, STR_LIT("message.type")));
+    if (t->order || is_by_key || topic_attribute_get(t, STR_LIT(QUEUE_PLACES)).len ||
+        (mapping && mapping->kind == JSON_OBJECT))
         c->fixed = "keys would move to other queues";
     else if (t->write_queue_nums == 0 || topic_attribute_get(t, STR_LIT(LEAVING_SINCE)).len)
         c->fixed = "it is moving between brokers";

@@ -523,7 +523,10 @@ def brokers_differ():
     a_pause_survives_scaling()
     name_servers_differ()
 
+    crocket("create topic loose")
     servers["b"].end()
+    refused("set topic loose --ordered", 1, "keys would move")
+    warns("set topic loose --ordered --skip-missing", "keys move")
     refused("create topic late", 1, "nothing was created")
     expect_topic("late")
     refused("set topic both --retention 3d", 1, "has not reached every broker")
@@ -535,6 +538,9 @@ def brokers_differ():
     crocket("delete topic both --skip-missing")
     start_broker("b", 10921)
     assert result("create group late") == "created"
+    refused("apply -f -", 1, "--accept-risks", input="topics: {loose: {ordered: true}}", start_new_session=True)
+    crocket("apply -f - --accept-risks", input="topics: {loose: {ordered: true}}")
+    assert "a:8;b:8" in crocket("admin updateOrderConf -t loose -m get").stdout
     expect_group("late", groupName="late")
     crocket(f"admin updateSubGroup -b {A} -g uneven -r 3 -s false --attributes +consume.rate=5/s")
     crocket("create group uneven")

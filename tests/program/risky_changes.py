@@ -34,9 +34,9 @@ def apply(text, options=""):
     return command(f"apply -f - {options}", input=text)
 
 
-def console(path, **body):
+def console(path, user=("admin", "a-long-secret"), **body):
     connection, headers = HTTPConnection("127.0.0.1", 8080), {"Content-Type": "application/json"}
-    for where, what in ("login", {"name": "admin", "secret": "a-long-secret"}), (path, body):
+    for where, what in ("login", dict(name=user[0], secret=user[1])), (path, body):
         connection.request("POST", f"/api/{where}", json.dumps(what), headers)
         response = connection.getresponse()
         headers["Cookie"], text = (response.getheader("Set-Cookie") or "").split(";")[0], response.read().decode()
@@ -103,6 +103,10 @@ def moved_keys():
         (lambda t: command(f"admin updateTopic {CLUSTER} -t {t} -r 6 -w 6"), True, warning, (6, 6)),
         (lambda t: topic_list(topicName=t, readQueueNums=6, writeQueueNums=6, order=True), True, warning, (6, 6)),
     ])  # fmt: skip
+    check("--queues 4 --type fifo", queues_of, [
+        (lambda t: apply(f"topics: {{{t}: {{queues: 6, type: fifo}}}}"), False, warning, (4, 4)),
+        (lambda t: library(t, 6), True, "keys would move", (4, 4)),
+    ])  # fmt: skip
     check("--ordered", lambda name: config_of(name)["order"], [
         (lambda t: command(f"set topic {t} --unordered"), True, warning, False),
         (lambda t: apply(f"topics: {{{t}: }}"), False, warning, True),
@@ -133,6 +137,35 @@ def shorter_life_of_lite_topics():
         (lambda t: apply(f"topics: {{{t}: {{type: lite, attributes: {{{key}: 1h}}}}}}"), False, warning, "120"),
         (lambda t: console("topic/change", name=t, attributes={key: "1h"}, preview=True), True, warning, "120"),
         (lambda t: command(f"admin updateTopic {CLUSTER} -t {t} -a +{key}=1h"), True, warning, "60"),
+    ])  # fmt: skip
+
+
+def end_of_lite_topics():
+    check("--type lite", lambda name: config_of(name)["attributes"].get("message.type"), [
+        (lambda t: apply(f"topics: {{{t}: }}"), False, "nobody can read", "LITE"),
+        (lambda t: command(f"set topic {t} --type normal"), True, "nobody can read", "NORMAL"),
+    ])  # fmt: skip
+    crocket("create group assistants --attribute lite.bind.topic=sessions")
+    has_succeeded, said = apply("groups: {assistants: }")
+    assert not has_succeeded and "no longer read" in said, said
+
+
+def copy_of_a_mirror():
+    """It has no write queues. With messages of its own it would not be mirrored any more."""
+
+    def as_copy(way):
+        def run_it(name):
+            crocket(f"admin updateTopic {CLUSTER} -t {name} -a +mirror.role=copy")
+            topic_list(topicName=name, readQueueNums=8, writeQueueNums=0)
+            return way(name)
+
+        return run_it
+
+    check("", queues_of, [
+        (as_copy(lambda t: apply(f"topics: {{{t}: {{queues: 8, ordered: true}}}}")), True, "0 changed", (8, 0)),
+        (as_copy(lambda t: command(f"set topic {t} --queues 8")), True, "follow the mirror", (8, 0)),
+        (as_copy(lambda t: console("topic/change", name=t, writeQueues=8)), True, "follow the mirror", (8, 0)),
+        (as_copy(lambda t: library(t, 8)), True, "", (8, 0)),
     ])  # fmt: skip
 
 
@@ -178,6 +211,13 @@ def user_of_the_servers():
         assert has_succeeded == succeeds and "replication would stop" in said, said
     assert "inner stays" in apply("users: {}", "--prune --accept-risks")[1]
     assert printed("export users")["users"]["inner"] == {"super": "true"}
+    for name in "keeper", "visitor":
+        crocket(f"create user {name} --secret its-secret")
+    crocket(f"admin createAcl {CLUSTER} -s User:keeper -r Cluster:* -a Update -d Allow")
+    for call in "lock", "unlock", "change", "delete":
+        has_succeeded, said = console(f"user/{call}", ("keeper", "its-secret"), name="visitor", secret="new")
+        assert has_succeeded, f"it needs no Get: {said}"
+    assert "replication would stop" in console("user/lock", ("keeper", "its-secret"), name="inner")[1]
     crocket("create user other --super")
     assert console("user/lock", name="other")[0], "the console knows which user the servers have"
 
@@ -212,6 +252,8 @@ os.environ.update(ROCKETMQ_ACCESS_KEY="admin", ROCKETMQ_SECRET_KEY="a-long-secre
 servers.start(
     "a",
     "server --data a --advertise 127.0.0.1 --remoting-port -1",
+    enableLmq="true",
+    enableMultiDispatch="true",
     authenticationEnabled="true",
     authorizationEnabled="true",
     initAuthenticationUser='{"username":"admin","password":"a-long-secret"}',
@@ -221,6 +263,8 @@ hidden_queues()
 moved_keys()
 shorter_retention()
 shorter_life_of_lite_topics()
+end_of_lite_topics()
+copy_of_a_mirror()
 pause_of_an_ordered_topic()
 lane_with_a_backlog()
 user_of_the_servers()

@@ -131,6 +131,7 @@ def mistakes():
         "  a: {retention: 90s, compact: true}": "cannot have both",
         "  a: {attributes: {queue.type: Fast}}": "must be one of",
         "  a: {attributes: {colour: red}}": "no attribute colour",
+        "  a: {type: lite}": "enableLmq",
         "  a: queues:3": "space after its colon",
         "  a.b: {}": "is no name",
         f"  {'a' * 128}: {{}}": "at most 127",

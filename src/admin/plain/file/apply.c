@@ -192,7 +192,8 @@ static void find_differences(struct arena *a, const struct plan *p, const struct
         SETTINGS_EACH(x, sides[i]) {
             const struct str from = kv_table_get(&before, x->key), to = kv_table_get(&after, x->key);
             const struct str name = str_skip(x->key, *x->key.ptr == WORD_RAW);
-            if (str_eq(from, to) || settings_find(new, name))
+            bool stays_default = (from.len == 0 || to.len == 0) && str_eqz(from.len ? from : to, "default");
+            if (str_eq(from, to) || stays_default || settings_find(new, name))
                 continue;
             settings_put(a, old, name, str_eqz(from, WORD_KEEP) ? STR_LIT("(other)") : from);
             settings_put(a, new, name, str_eqz(to, WORD_KEEP) ? STR_LIT("(other)") : to);
@@ -224,6 +225,8 @@ static void describe(struct apply *x, const struct plan *p, struct jw *w)
     jw_begin_object(w);
     jw_members(w, JW("action", actions[p->action]), JW("kind", plan_kind_names[p->kind]), JW("name", p->name),
                JW("risk", risks[p->risk].name), JW("addedToBrokers", p->added));
+    if (p->action == PLAN_DELETE && p->kind != PLAN_USER)
+        add_line(&x->text, "    with its %s\n", p->kind == PLAN_TOPIC ? "messages" : "retries and dead letters");
     if (p->holders && p->added)
         add_line(&x->text, "    %zu of %zu brokers lack it\n", p->added, x->planner.masters.count);
     jw_karray(w, "settings");

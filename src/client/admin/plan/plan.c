@@ -85,7 +85,7 @@ int planner_list(struct planner *r, enum plan_kind kind, struct str **names, siz
     struct plan_listing *all = arena_calloc(&r->client->arena, (r->masters.count + 1) * sizeof *all);
     size_t n = 0;
     for (size_t i = 0; all && i < r->masters.count; i++) {
-        if (rules_of[kind]->list(r, r->masters.items[i].address, &all[i], err))
+        if (rules_of[kind]->list(r, i, &all[i], err))
             return -1;
         qsort(all[i].items, all[i].count, sizeof *all[i].items, str_order);
         n += all[i].count;
@@ -149,6 +149,16 @@ static int describe(struct plan *p, struct err *err)
 int plan_begin(struct plan *p, struct planner *r, enum plan_kind kind, const char *name, struct err *err)
 {
     return allocate(p, r, kind, name, err) ? -1 : describe(p, err);
+}
+
+int plan_begin_unread(struct plan *p, struct planner *r, enum plan_kind kind, const char *name, struct err *err)
+{
+    if (plan_begin(p, r, kind, name, err))
+        return -1;
+    PLAN_EACH(m, p)
+        m->has = true;
+    p->holders = r->masters.count;
+    return 0;
 }
 
 int plan_read(struct plan *p, struct planner *r, enum plan_kind kind, const char *name, struct err *err)

@@ -74,6 +74,7 @@ struct plan {
     enum plan_kind kind;
     const char *name;
     struct plan_master *masters; /* in the order of the planner's */
+    struct str pins;             /* the pinned queues of a topic; null: not read */
     size_t holders;              /* masters that have it */
 
     /* Optional input. */
@@ -105,6 +106,8 @@ struct str planner_config(struct planner *r, size_t master, const char *key);
 
 /* Begins a plan as if no master had it, for a user who may create but not read. */
 int plan_begin(struct plan *p, struct planner *r, enum plan_kind kind, const char *name, struct err *err);
+/* The same as if all had it, with settings that are not known. */
+int plan_begin_unread(struct plan *p, struct planner *r, enum plan_kind kind, const char *name, struct err *err);
 /* Begins a plan with what the masters have. Fails unless all respond. */
 int plan_read(struct plan *p, struct planner *r, enum plan_kind kind, const char *name, struct err *err);
 
@@ -129,7 +132,6 @@ int plans_run(struct plan *plans, size_t n, struct err *err);
 
 /* Adds the settings of a configuration, without its attributes. */
 void plan_want_topic(struct arena *a, const struct topic_config *t, struct kv_table *out);
-bool plan_is_pinned(const struct plan *p);
 /* Returns the time that these settings give a topic; -1: that of the broker. */
 int64_t plan_retention_ms(const struct kv_table *settings);
 /* Gives name servers the pinned queues that a failed creation has left out. */

@@ -12,8 +12,9 @@ enum { NAME_MAX_LEN = 120 };
 
 /* ---- reading ---- */
 
-static int list(struct planner *r, const char *address, struct plan_listing *out, struct err *err)
+static int list(struct planner *r, size_t master, struct plan_listing *out, struct err *err)
 {
+    const char *address = r->masters.items[master].address;
     struct group_config_wrapper all;
     if (rmq_group_configs(r->client, address, &all, err))
         return -1;
@@ -152,6 +153,10 @@ static int judge(struct plan *p, struct err *err)
                 str_eqz(planner_config(p->planner, (size_t)(m - p->masters), "autoCreateSubscriptionGroup"), "false");
     if (plan_alters_to(p, SET_ORDERLY, "false"))
         plan_warn(p, RISK_MOVES_KEYS, "the gRPC consumers of group %s no longer get FIFO topics in order", p->name);
+    const struct plan_master *bound = plan_alters(p, "lite.bind.topic");
+    if (bound && SETTING(&bound->now, "lite.bind.topic").len)
+        plan_warn(p, RISK_LOSES_MESSAGES, "group %s can no longer read the lite topics of %.*s", p->name,
+                  STR_ARG(SETTING(&bound->now, "lite.bind.topic")));
     return judge_new_lane(p, err) ? -1 : judge_attributes(p, err);
 }
 

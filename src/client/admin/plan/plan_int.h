@@ -16,7 +16,7 @@ struct plan_listing {
 };
 
 struct plan_rules {
-    int (*list)(struct planner *r, const char *address, struct plan_listing *out, struct err *err);
+    int (*list)(struct planner *r, size_t master, struct plan_listing *out, struct err *err);
     /* *stored stays NULL if the master lacks it. */
     int (*find)(struct planner *r, const char *address, struct str name, const void **stored, struct err *err);
     /* Fills m->now from m->stored, or with the settings of a new one if that is NULL. */

@@ -9,6 +9,7 @@
 #include "client/client_int.h"
 #include "message/topic_names.h"
 #include "model/attribute_copy.h"
+#include "model/mirrored.h"
 #include "model/queue_places.h"
 #include "model/retention.h"
 
@@ -16,8 +17,10 @@ enum { HOUR_MS = 3600 * 1000, NAME_MAX_LEN = 127, DERIVED_NAME_MAX_LEN = 255 };
 
 /* ---- reading ---- */
 
-static int list(struct planner *r, const char *address, struct plan_listing *out, struct err *err)
+static int list(struct planner *r, size_t master, struct plan_listing *out, struct err *err)
 {
+    const char *address = r->masters.items[master].address;
+    const struct str trace = planner_config(r, master, "msgTraceTopicName");
     struct topic_config_wrapper all;
     struct str *system;
     size_t n;
@@ -27,9 +30,10 @@ static int list(struct planner *r, const char *address, struct plan_listing *out
     if ((out->items = arena_alloc(&r->client->arena, (all.topic_count + 1) * sizeof *out->items)) == NULL)
         return rmq_no_memory(err);
     for (const struct topic_config *t = all.topics; t < all.topics + all.topic_count; t++)
-        out->items[out->count++] = (struct plan_item){t->name, t,
-                                                      str_among(system, n, t->name) || topic_is_derived(t->name) ||
-                                                          str_starts(t->name, STR_LIT(SYSTEM_TOPIC_PREFIX))};
+        out->items[out->count++] =
+            (struct plan_item){t->name, t,
+                               str_among(system, n, t->name) || str_eq(t->name, trace) || topic_is_derived(t->name) ||
+                                   str_starts(t->name, STR_LIT(SYSTEM_TOPIC_PREFIX))};
     return 0;
 }
 
@@ -64,10 +68,17 @@ void plan_want_topic(struct arena *a, const struct topic_config *t, struct kv_ta
     settings_put(a, out, STR_LIT(SET_ORDER), PLAN_BOOL(t->order));
 }
 
+/* Returns whether p->pins is known. */
+static bool read_pins(struct plan *p)
+{
+    if (str_is_null(p->pins) && rmq_pinned(p->planner->client, str_from(p->name), &p->pins, IGNORED))
+        p->pins = STR_NULL;
+    return !str_is_null(p->pins);
+}
+
 static void describe(struct plan *p, struct plan_master *m)
 {
     const struct topic_config t = config_at(p, m);
-    struct str pins;
     for (size_t i = 0; i < t.attribute_count; i++)
         settings_put(PLAN_ARENA(p), &m->now, t.attributes[i].key, t.attributes[i].value);
     if (topic_reserve_is_unapplied(&t))
@@ -75,17 +86,16 @@ static void describe(struct plan *p, struct plan_master *m)
                  PLAN_TEXT(p, "%lld (only for tiered storage)", (long long)topic_reserve_hours(&t)));
     plan_want_topic(PLAN_ARENA(p), &t, &m->now);
     plan_put(p, &m->now, SET_PAUSED, PLAN_BOOL(rmq_topic_is_paused(&t)));
-    /* A planner that sends only differences must see that a creation has failed before its last step. */
-    if (t.order && !p->planner->resends && m == plan_holder(p) &&
-        rmq_pinned(p->planner->client, t.name, &pins, IGNORED) == 0 && str_blank(pins))
+    /* A planner that sends only differences must see that a change has failed before its last step, or missed a broker. */
+    if (t.order && !p->planner->resends && t.write_queue_nums && read_pins(p) &&
+        str_find(PLAN_TEXT(p, ";%.*s", STR_ARG(p->pins)), PLAN_TEXT(p, ";%.*s:", STR_ARG(m->broker.name))) < 0 &&
+        SETTING(&m->now, QUEUE_PLACES).len == 0)
         plan_put(p, &m->now, SET_ORDER, STR_LIT("true (not pinned)"));
 }
 
-bool plan_is_pinned(const struct plan *p)
+static bool is_pinned(struct plan *p)
 {
-    struct str pins;
-    return plan_any_has(p, SET_ORDER, "true") ||
-           (rmq_pinned(p->planner->client, str_from(p->name), &pins, IGNORED) == 0 && pins.len);
+    return plan_any_has(p, SET_ORDER, "true") || (read_pins(p) && p->pins.len);
 }
 
 /* ---- what follows from the wanted settings ---- */
@@ -125,18 +135,40 @@ static int prepare(struct plan *p, struct err *err)
     return 0;
 }
 
-/* Consumers read each queue that producers write, and go on reading those that they no longer write. Brokers that the
- * topic is leaving stay read-only. */
+/* A copy that took messages of its own would stop its mirror. */
+static bool is_mirrored_to(const struct plan_master *m)
+{
+    enum mirror_role role = m->stored ? mirror_role_of(m->stored) : MIRROR_NONE;
+    return role == MIRROR_COPY || !mirror_delivers(role);
+}
+
+/* Consumers read each queue that producers write, and go on reading those that they no longer write. Where a move or the
+ * mirror has closed the topic, it stays closed. */
 static void derive(struct plan *p, struct plan_master *m)
 {
+    static const char *const closing[] = {SET_QUEUES, SET_READ_QUEUES, SET_PAUSED};
     bool has_queues = PLAN_WANTS(p, SET_QUEUES) || PLAN_WANTS(p, SET_READ_QUEUES);
     bool pauses = str_eqz(SETTING(&p->wanted, SET_PAUSED), "true");
-    if (has_queues && (!m->has || kv_table_i64(&m->then, SET_READ_QUEUES) < kv_table_i64(&m->then, SET_QUEUES)))
+    if (is_leaving(m) || is_mirrored_to(m)) {
+        if (has_queues && p->planner->resends)
+            plan_warn(p, RISK_NONE, "topic %s keeps its queues on %.*s, %s", p->name, STR_ARG(m->broker.name),
+                      is_leaving(m) ? "which it is leaving" : "where they follow the mirror's source");
+        for (size_t i = 0; i < sizeof closing / sizeof closing[0]; i++)
+            plan_put(p, &m->then, closing[i], kv_table_get(&m->now, str_from(closing[i])));
+        if (is_mirrored_to(m))
+            plan_put(p, &m->then, SET_ORDER, SETTING(&m->now, SET_ORDER));
+        else if (pauses && p->planner->resends) /* it may still take messages */
+            plan_put(p, &m->then, SET_PERM, STR_LIT("4"));
+        return;
+    }
+    if (has_queues && (!m->has || kv_table_i64(&m->then, SET_READ_QUEUES) < kv_table_i64(&m->then, SET_QUEUES))) {
         plan_put(p, &m->then, SET_READ_QUEUES, SETTING(&m->then, SET_QUEUES));
-    if (is_leaving(m))
-        plan_put(p, &m->then, SET_PAUSED, STR_LIT("false"));
-    else if (PLAN_WANTS(p, SET_PAUSED) &&
-             (p->planner->resends || !str_eq(SETTING(&m->now, SET_PAUSED), SETTING(&m->then, SET_PAUSED))))
+        if (m == plan_holder(p) && plan_differs(p, &p->wanted, STR_LIT(SET_READ_QUEUES)) &&
+            PLAN_WANTS(p, SET_READ_QUEUES))
+            plan_warn(p, RISK_NONE, "topic %s gets as many read queues as it has write queues", p->name);
+    }
+    if (PLAN_WANTS(p, SET_PAUSED) &&
+        (p->planner->resends || !str_eq(SETTING(&m->now, SET_PAUSED), SETTING(&m->then, SET_PAUSED))))
         plan_put(p, &m->then, SET_PERM, str_from(pauses ? "4" : "6"));
 }
 
@@ -179,7 +211,7 @@ static int judge_pause(struct plan *p, struct err *err)
     }
     bool unorders = str_eqz(SETTING(&p->wanted, SET_ORDER), "false");
     if (((pauses && p->planner->resends) || loses_perm(p, TOPIC_PERM_WRITE)) && !unorders &&
-        (is_ordered || plan_is_pinned(p)))
+        (is_ordered || is_pinned(p)))
         return plan_refuse(
             p, RISK_NO_EFFECT, err,
             "topic %s cannot be paused: it is ordered, and producers keep sending to its pinned queues. Stop their "
@@ -212,10 +244,46 @@ static void judge_hidden_queues(struct plan *p)
     }
 }
 
+static struct topic_config config_then(const struct plan *p, const struct plan_master *m)
+{
+    struct topic_config t = config_at(p, m);
+    t.read_queue_nums = (int32_t)kv_table_i64(&m->then, SET_READ_QUEUES);
+    t.write_queue_nums = (int32_t)kv_table_i64(&m->then, SET_QUEUES);
+    t.perm = (int32_t)kv_table_i64(&m->then, SET_PERM);
+    t.order = !str_eqz(SETTING(&m->then, SET_ORDER), "false");
+    return t;
+}
+
+/* Returns the pinned queues with those of the masters that have the change. */
+static struct str pins_then(struct plan *p, struct str pins, bool adds)
+{
+    PLAN_EACH(m, p) {
+        const struct topic_config t = config_then(p, m);
+        if ((m->has || m->is_target) && m->failure == NULL && t.order && !is_mirrored_to(m))
+            pins = str_from(pinned_with(PLAN_ARENA(p), pins, m->broker.name, &t, adds));
+    }
+    return pins;
+}
+
+static int judge_pinning(struct plan *p, struct err *err)
+{
+    if (p->holders == 0 || !orders(p) || !read_pins(p))
+        return 0;
+    const struct rmq_change *change = p->planner->client->change;
+    bool differs = !str_eq(p->pins, pins_then(p, p->pins, true));
+    if (differs && p->pins.len == 0 && rmq_change_is_partial(p->planner->client))
+        return plan_refuse(p, RISK_MOVES_KEYS, err,
+                           "a broker is away, so its queues of topic %s would not be pinned, and keys would move",
+                           p->name);
+    if (differs && (p->pins.len || (change && change->missed.len)) && plan_alters(p, SET_QUEUES) == NULL)
+        plan_warn(p, RISK_MOVES_KEYS, "topic %s gets other pinned queues, so keys move to other queues", p->name);
+    return 0;
+}
+
 static void judge_keys(struct plan *p)
 {
     if (plan_alters(p, SET_QUEUES) &&
-        (plan_any_has(p, "message.type", "FIFO") || plan_any_has(p, "message.type", "LITE") || plan_is_pinned(p)))
+        (plan_any_has(p, "message.type", "FIFO") || plan_any_has(p, "message.type", "LITE") || is_pinned(p)))
         plan_warn(p, RISK_MOVES_KEYS,
                   "with another number of queues, keys move to other queues: new messages of topic %s can overtake "
                   "unread ones of their key",
@@ -240,7 +308,7 @@ static void judge_routes(struct plan *p)
     struct str config;
     if (SETTING(&m->then, KEY_HASH).len || p->planner->masters.count < 2)
         return;
-    if ((orders(p) || (plan_alters(p, KEY_HASH) && plan_is_pinned(p))) &&
+    if ((orders(p) || (plan_alters(p, KEY_HASH) && is_pinned(p))) &&
         rmq_namesrv_config(p->planner->client, NULL, &config, IGNORED) == 0 &&
         !str_eqz(rmq_config_value(config, "orderMessageEnable"), "true"))
         plan_warn(p, RISK_NONE,
@@ -265,9 +333,12 @@ static bool shortens_at(struct plan *p, const struct plan_master *m)
     int64_t old = plan_retention_ms(&m->now), now = plan_retention_ms(&m->then);
     size_t at = (size_t)(m - p->masters);
     int32_t hours;
-    if (now < 0 && str_eqz(SETTING(&m->then, RESERVE_TIME), "0") && !str_eqz(SETTING(&m->now, RESERVE_TIME), "0") &&
+    /* A reserve.time that is 0, or from before an upgrade, counts only for tiered storage. */
+    bool is_own = old > 0 && now > 0;
+    if (!is_own && now != RETENTION_FOR_EVER &&
+        !str_eq(SETTING(&m->now, RESERVE_TIME), SETTING(&m->then, RESERVE_TIME)) &&
         str_eqz(planner_config(p->planner, at, "tieredStoreEnable"), "true"))
-        return true; /* it leaves tiered storage */
+        return true;
     if (old == now || now == RETENTION_FOR_EVER || (old >= 0 && now >= 0))
         return now < old;
     if (topic_is_dead_letter(str_from(p->name)) ||
@@ -310,7 +381,11 @@ static void judge_type(struct plan *p)
     if (now > 0 && (old <= 0 || now < old))
         plan_warn(p, RISK_LOSES_MESSAGES, "lite topics of %s that have been idle for the new time go, consumed or not",
                   p->name);
-    if (plan_alters(p, "message.type") && plan_alters_to(p, "message.type", "MIXED") == NULL && p->risk == RISK_NONE)
+    m = plan_alters(p, "message.type");
+    if (m && str_eqz(SETTING(&m->now, "message.type"), "LITE"))
+        plan_warn(p, RISK_LOSES_MESSAGES, "with another type than lite, nobody can read the lite topics of %s",
+                  p->name);
+    if (m && plan_alters_to(p, "message.type", "MIXED") == NULL && p->risk == RISK_NONE)
         p->risk = RISK_LOCKS_OUT; /* SDKs may send only messages of the topic's type */
 }
 
@@ -325,6 +400,13 @@ static int judge_attributes(struct plan *p, struct err *err)
                 topic_attributes_conflict(*x, *y))
                 return err_set(err, EINVAL, "topic %s cannot have both %.*s=%.*s and %.*s=%.*s", p->name,
                                STR_ARG(x->key), STR_ARG(x->value), STR_ARG(y->key), STR_ARG(y->value));
+    PLAN_TARGETS(at, p)
+        if (str_eqz(SETTING(&at->then, "message.type"), "LITE") &&
+            !str_eqz(SETTING(&at->now, "message.type"), "LITE") && !p->planner->resends &&
+            str_eqz(planner_config(p->planner, (size_t)(at - p->masters), "enableLmq"), "false"))
+            return err_set(err, EINVAL,
+                           "%.*s has no lite topics: they need enableLmq=true and enableMultiDispatch=true",
+                           STR_ARG(at->broker.name));
     if (SETTING(&p->wanted, RESERVE_TIME).len && topic_floor_obstacle(&t) &&
         !str_eq(SETTING(&m->now, RESERVE_TIME), SETTING(&m->then, RESERVE_TIME)))
         plan_warn(p, RISK_NONE, "the " RESERVE_TIME " of topic %s counts only for tiered storage: %s", p->name,
@@ -338,7 +420,7 @@ static int judge(struct plan *p, struct err *err)
     PLAN_TARGETS(m, p)
         if (!p->planner->is_literal)
             derive(p, m);
-    if (judge_pause(p, err))
+    if (judge_pause(p, err) || judge_pinning(p, err))
         return -1;
     if (has_moved(p) && (plan_alters(p, SET_QUEUES) || plan_alters(p, SET_PERM)) &&
         plan_refuse(p, RISK_NO_EFFECT, err, "topic %s is ordered and has moved, so only crocket admin scale changes %s",
@@ -356,7 +438,7 @@ static int judge_deletion(struct plan *p, struct err *err)
 {
     p->risk = RISK_LOSES_MESSAGES;
     plan_check_trash(p);
-    if (!rmq_change_is_partial(p->planner->client) || !plan_is_pinned(p))
+    if (!rmq_change_is_partial(p->planner->client) || !is_pinned(p))
         return 0;
     return plan_refuse(p, RISK_MOVES_KEYS, err,
                        "%stopic %s is ordered, and a restore would not pin the queues of a broker that is away%s",
@@ -365,16 +447,6 @@ static int judge_deletion(struct plan *p, struct err *err)
 }
 
 /* ---- running ---- */
-
-static struct topic_config config_then(const struct plan *p, const struct plan_master *m)
-{
-    struct topic_config t = config_at(p, m);
-    t.read_queue_nums = (int32_t)kv_table_i64(&m->then, SET_READ_QUEUES);
-    t.write_queue_nums = (int32_t)kv_table_i64(&m->then, SET_QUEUES);
-    t.perm = (int32_t)kv_table_i64(&m->then, SET_PERM);
-    t.order = !str_eqz(SETTING(&m->then, SET_ORDER), "false");
-    return t;
-}
 
 static int send_topics(struct plan *const *plans, size_t n, size_t master, struct err *err)
 {
@@ -408,12 +480,9 @@ static int pin(struct plan *p, bool is_asked, struct err *err)
     bool was_pinned = !str_blank(pins);
     if (was_pinned && !has_moved(p) && pinned_without_former(c, &pins, is_asked, err))
         return -1;
-    PLAN_EACH(m, p) {
-        const struct topic_config t = config_then(p, m);
+    PLAN_EACH(m, p)
         is_whole &= m->failure == NULL;
-        if ((m->has || m->is_target) && m->failure == NULL && t.order)
-            pins = str_from(pinned_with(&c->arena, pins, m->broker.name, &t, is_asked || was_pinned));
-    }
+    pins = pins_then(p, pins, is_asked || was_pinned);
     if (!arena_ok(&c->arena))
         return rmq_no_memory(err);
     return pins.len && (is_whole || was_pinned) ? rmq_set_order_conf(c, str_from(p->name), pins.ptr, err) : 0;

@@ -58,8 +58,9 @@ bool plan_permission_read(struct arena *a, struct str text, struct policy_entry 
 
 /* ---- reading ---- */
 
-static int list(struct planner *r, const char *address, struct plan_listing *out, struct err *err)
+static int list(struct planner *r, size_t master, struct plan_listing *out, struct err *err)
 {
+    const char *address = r->masters.items[master].address;
     struct user_info *users;
     struct acl_info *acls;
     size_t acl_count;

@@ -2,6 +2,7 @@
 #include "serve/console/api/api_plan.h"
 
 #include "model/attribute_times.h"
+#include "model/group_config.h"
 #include "wire/remoting/signature.h"
 
 #include <errno.h>
@@ -14,6 +15,16 @@ int api_planner(struct api *a, struct str topic, struct planner *out)
                             .servers_user = rem_own_signer() ? rem_own_signer()->access_key : STR_NULL};
     return str_is_null(topic) ? rmq_masters(a->client, NULL, &out->masters, &a->err)
                               : rmq_topic_brokers(a->client, topic, &out->masters, &a->err);
+}
+
+int api_plan_existing(struct api *a, enum plan_kind kind, struct planner *r, struct plan *p)
+{
+    const char *name = api_given_name(a);
+    if (name == NULL || api_planner(a, STR_NULL, r))
+        return -1;
+    if (plan_read(p, r, kind, name, &a->err) == 0)
+        return 0;
+    return a->err.code == RESP_NO_PERMISSION ? plan_begin_unread(p, r, kind, name, &a->err) : -1;
 }
 
 const char *api_given_name(struct api *a)
@@ -99,9 +110,11 @@ void api_write_changes(struct api *a, const struct plan *p)
     PLAN_EACH(m, p) {
         bool has_rows = false;
         SETTINGS_EACH(x, &m->then) {
-            const struct str old = kv_table_get(&m->now, x->key);
+            struct str old = kv_table_get(&m->now, x->key);
             if (str_eq(old, x->value))
                 continue;
+            if (str_eqz(x->key, SET_POLICY) && m->stored) /* as the broker has written it */
+                old = ((const struct group_config *)m->stored)->retry_policy;
             api_change(a, m->broker.name, member_for(a, x->key), old, x->value.len ? x->value : STR_NULL, m->failure);
             has_rows = true;
         }

@@ -7,6 +7,8 @@
 
 /* For the brokers of a topic, or for all masters if it is null. */
 int api_planner(struct api *a, struct str topic, struct planner *out);
+/* Begins a plan for the request's "name" on all masters, also for a user who may change it but not read it. */
+int api_plan_existing(struct api *a, enum plan_kind kind, struct planner *r, struct plan *p);
 const char *api_given_name(struct api *a); /* NULL: the request lacks it */
 
 /* Both add to `wanted` what the request has. In "attributes", "" removes one. */

@@ -123,12 +123,8 @@ int api_delete_topic(struct api *a)
     struct planner r;
     struct plan p;
     int64_t messages = 0;
-    if (str_is_null(name) || rmq_topic_brokers(a->client, name, &brokers, &a->err) || api_planner(a, STR_NULL, &r))
-        return -1;
-    /* A user may be allowed to delete a topic, but not to read it. */
-    if ((plan_read(&p, &r, PLAN_TOPIC, api_given_name(a), IGNORED) &&
-         plan_begin(&p, &r, PLAN_TOPIC, api_given_name(a), &a->err)) ||
-        plan_deletion(&p, &a->err))
+    if (str_is_null(name) || rmq_topic_brokers(a->client, name, &brokers, &a->err) ||
+        api_plan_existing(a, PLAN_TOPIC, &r, &p) || plan_deletion(&p, &a->err))
         return -1;
     api_write_warnings(a, &p);
     api_changes_begin(a);

@@ -143,21 +143,16 @@ int api_create_user(struct api *a)
     return str_is_null(u.username) || str_is_null(u.password) ? -1 : on_masters(a, create, &u);
 }
 
-static int read_user(struct api *a, struct planner *r, struct plan *p)
-{
-    const char *name = api_given_name(a);
-    if (name == NULL || api_planner(a, STR_NULL, r) || plan_read(p, r, PLAN_USER, name, &a->err))
-        return -1;
-    return p->holders ? 0 : err_set(&a->err, RESP_NO_PERMISSION, "there is no user %s", name);
-}
-
 static int change(struct api *a, const char *key, struct str value)
 {
     struct kv_pair wanted = {str_from(key), value};
     struct planner r;
     struct plan p;
-    if (str_is_null(value) || read_user(a, &r, &p) ||
-        plan_change(&p, &(struct kv_table){&wanted, 1}, REACH_HOLDERS, &a->err))
+    if (str_is_null(value) || api_plan_existing(a, PLAN_USER, &r, &p))
+        return -1;
+    if (p.holders == 0) /* with the code that brokers have for it */
+        return err_set(&a->err, RESP_NO_PERMISSION, "there is no user %s", p.name);
+    if (plan_change(&p, &(struct kv_table){&wanted, 1}, REACH_HOLDERS, &a->err))
         return -1;
     return api_run_to_end(a, &p);
 }
@@ -179,15 +174,13 @@ int api_unlock_user(struct api *a)
 
 int api_delete_user(struct api *a)
 {
-    const char *name = api_given_name(a);
     struct planner r;
     struct plan p;
-    if (name == NULL || api_planner(a, STR_NULL, &r) || plan_read(&p, &r, PLAN_USER, name, &a->err) ||
-        plan_deletion(&p, &a->err) || api_run_each(a, &p))
+    if (api_plan_existing(a, PLAN_USER, &r, &p) || plan_deletion(&p, &a->err) || api_run_each(a, &p))
         return -1;
     api_changes_begin(a);
     PLAN_EACH(m, &p)
-        api_change(a, m->broker.name, "user", str_from(name), STR_NULL, m->failure);
+        api_change(a, m->broker.name, "user", str_from(p.name), STR_NULL, m->failure);
     api_changes_end(a);
     return 0;
 }

@@ -93,7 +93,7 @@ def test_what_is_not_named_stays(crocket_server, warnings):
         Client().create_topic("t", attributes="message.type")
 
 
-@pytest.mark.parametrize("command", ["set topic t --ordered", "admin updateOrderConf -t t -m put -v broker-a:4"])
+@pytest.mark.parametrize("command", ["set topic t --ordered", "set topic t --type fifo", "admin updateOrderConf -t t -m put -v broker-a:4"])
 def test_keys_stay_in_their_queues(crocket_server, warnings, command):
     Client().create_topic("t", 4)
     cli(command)
