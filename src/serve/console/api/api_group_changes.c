@@ -54,9 +54,8 @@ int api_change_group(struct api *a)
         return err_set(&a->err, EINVAL, "\"retryPolicy\" must be an object, as groupRetryPolicy of RocketMQ");
     if (policy)
         settings_put(&a->client->arena, &wanted, STR_LIT(SET_POLICY), policy->text);
-    if (plan_change(&p, &wanted, REACH_ALL, &a->err) || api_run_each(a, &p))
+    if (plan_change(&p, &wanted, REACH_ALL, &a->err) || api_run_each(a, &p) || api_write_changes(a, &p))
         return -1;
-    api_write_changes(a, &p);
     if (is_lane && plan_any_has(&p, LANE_OF, ""))
         jw_kbool(&a->out, "becomesLane", true);
     api_concerned(a, &(struct str){name, strlen(name)}, 1);

@@ -104,7 +104,7 @@ static const char *member_for(struct api *a, struct str key)
     return own ? own : "";
 }
 
-void api_write_changes(struct api *a, const struct plan *p)
+int api_write_changes(struct api *a, const struct plan *p)
 {
     api_changes_begin(a);
     PLAN_EACH(m, p) {
@@ -122,4 +122,5 @@ void api_write_changes(struct api *a, const struct plan *p)
             api_change(a, m->broker.name, plan_kind_names[p->kind], STR_NULL, STR_NULL, m->failure);
     }
     api_changes_end(a);
+    return arena_ok(&a->client->arena) ? 0 : err_set(&a->err, ENOMEM, "out of memory for the result of the change");
 }

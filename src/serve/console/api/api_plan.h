@@ -19,7 +19,7 @@ int api_want_attributes(struct api *a, struct kv_table *wanted);
 int api_run_to_end(struct api *a, struct plan *p);
 /* Runs a plan whose failures at masters are part of the response, and writes "warnings". */
 int api_run_each(struct api *a, struct plan *p);
-void api_write_changes(struct api *a, const struct plan *p);
+int api_write_changes(struct api *a, const struct plan *p);
 void api_write_warnings(struct api *a, const struct plan *p);
 
 #endif

@@ -103,9 +103,8 @@ int api_change_topic(struct api *a)
         drop_unchanged(a, &p, &wanted);
         if (p.holders == 0)
             return err_set(&a->err, ENOENT, "there is no topic %s", name);
-        if (plan_change(&p, &wanted, REACH_HOLDERS, &a->err) || api_run_each(a, &p))
+        if (plan_change(&p, &wanted, REACH_HOLDERS, &a->err) || api_run_each(a, &p) || api_write_changes(a, &p))
             return -1;
-        api_write_changes(a, &p);
         int64_t expiring = api_is_preview(a) ? count_expiring(a, &p) : -1;
         if (expiring >= 0)
             jw_ki64(&a->out, "messages", expiring);
