@@ -266,11 +266,17 @@ struct pulse clients_pulse(struct clients *c)
 
 /* ---- at the end ---- */
 
-static int read_queue(struct clients *c, struct way *w, int replica, const struct rmq_queue *q, struct err *err)
+static int read_queue(struct clients *c, struct way *w, int replica, const struct rmq_queue *q, int64_t until,
+                      struct err *err)
 {
     int64_t next = 0, end;
     int r;
-    while ((r = read_some(c, w, "stored", replica, q, &next)) > 0) {
+    while ((r = read_some(c, w, "stored", replica, q, &next)) != 0) {
+        /* A broker that has reopened after the last hand-over asks its readers to try again. */
+        if (r < 0 && (w->err.code != RESP_SYSTEM_BUSY || clock_mono_ms() > until))
+            break;
+        if (r < 0)
+            thread_sleep_ms(FAILED_MS);
     }
     if (r < 0 || rmq_max_offset(&w->client, q, &end, &w->err)) {
         *err = w->err;
@@ -329,7 +335,7 @@ int clients_read_all(struct clients *c, int64_t timeout_ms, struct err *err)
                 snprintf(address, sizeof address, "%.*s", STR_ARG(route.brokers[b].addrs[i].addr));
                 snprintf(master, sizeof master, "%.*s", STR_ARG(broker_data_master(&route.brokers[b])));
                 const struct rmq_queue q = {str_from(clients_topic), route.brokers[b].broker_name, address, id};
-                r = wait_for_copy(&w, &q, master, until, err) || read_queue(c, &w, (int)i, &q, err) ? -1 : 0;
+                r = wait_for_copy(&w, &q, master, until, err) || read_queue(c, &w, (int)i, &q, until, err) ? -1 : 0;
             }
     rmq_free(&w.client);
     return r;
