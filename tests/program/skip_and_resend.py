@@ -3,7 +3,7 @@
 import json
 
 from harness.machines import until
-from harness.peers import master_of, name_servers, start_cluster
+from harness.peers import await_in_sync, master_of, name_servers, start_cluster, start_machine
 from harness.protocols.grpc import Grpc
 from harness.protocols.remoting import HEARTBEAT, PULL, Remoting
 from harness.servers import crocket, output, page, printed, says, servers, will_say
@@ -93,3 +93,10 @@ crocket("resend group shop --dry-run")
 assert [printed("resend group shop")[key] for key in ("resent", "resentBefore")] == [2, 3]
 assert printed(f"resend group shop --id {a} --again")["resent"] == 1
 assert "RESENT" not in output("topic %DLQ%shop") + output("groups") + output("doctor")
+
+start_machine(machine, slowMasterStepsAside=False).wait_until_ready()
+await_in_sync()
+crocket("resend group serial")
+servers[int(master_of("broker-a").split(":")[0].split(".")[3])].crash()
+until(lambda: crocket("resend group serial --dry-run", check=False).returncode == 0, 90, "another master")
+assert printed("resend group serial")["resent"] == 0, "a mark is on the replicas when the command ends"

@@ -51,6 +51,12 @@ static int begin_broker(struct dead_letter_resend *r, struct str broker_name, st
     return 0;
 }
 
+static void end_broker(struct dead_letter_resend *r, struct str broker_name, size_t sent_before)
+{
+    if (r->sent > sent_before && !r->purges && !args_has(&r->a->args, "dry-run"))
+        r->lacks_marks |= rmq_keep_resent(&r->a->client, broker_name, r->group, IGNORED) != 0;
+}
+
 /* Sends the dead letters of one queue back to the group. Stops at the queue's end offset at the start: messages that
  * fail again are appended to the queue, and would be sent in a loop. */
 static int resend_queue(struct dead_letter_resend *r, const struct rmq_queue *q, struct err *err)
@@ -112,9 +118,11 @@ static int resend_all(struct dead_letter_resend *r, struct err *err)
             STR_ARG(topic), STR_ARG(topic));
     for (size_t first = 0, i = 1; first < n; i++)
         if (i == n || !str_eq(queues[i].broker_name, queues[first].broker_name)) {
+            size_t before = r->sent;
             r->order = (struct purge_order){topic};
             if (begin_broker(r, queues[first].broker_name, err) || resend_broker(r, &queues[first], i - first, err))
                 return -1;
+            end_broker(r, queues[first].broker_name, before);
             first = i;
         }
     return 0;
@@ -126,6 +134,8 @@ int dead_letters_resend(struct dead_letter_resend *r, struct err *err)
     bool failed = str_is_null(r->id) ? resend_all(r, err)
                                      : rmq_find_dead_letter(&r->a->client, r->group, r->id, &f, err) ||
                                            begin_broker(r, f.broker_name, err) || resend(r, &f, err);
+    if (!failed && !str_is_null(r->id))
+        end_broker(r, f.broker_name, 0);
     if (failed && err->code == RESP_TOPIC_NOT_EXIST) /* the dead-letter topic is created with the first dead letter */
         err_set(err, RESP_TOPIC_NOT_EXIST, "consumer group %.*s has no dead letters", STR_ARG(r->group));
     return failed ? -1 : 0;

@@ -1,6 +1,7 @@
 #include "broker/admin/resent.h"
 
 #include "broker/broker_int.h"
+#include "broker/ha/kept.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/offset/queue_offset.h"
 #include "message/topic_names.h"
@@ -64,4 +65,9 @@ bool resent_mark(struct broker *b, const struct caller *c, struct str group, int
         offset_commit(b->offsets, run, topic, queue_id, offset + 1);
     pthread_mutex_unlock(&marking);
     return runs || refuse(no, REFUSED_SYSTEM_ERROR, "out of memory for the dead letters of group %.*s", STR_ARG(group));
+}
+
+bool resent_keep(struct broker *b, const struct caller *c, struct str group, struct refusal *no)
+{
+    return caller_may(c, MAY_SUB | MAY_UPDATE, RESOURCE_GROUP, group, no) && positions_are_kept(b, no);
 }

@@ -20,5 +20,7 @@ bool resent_runs(struct broker *b, const struct caller *c, struct str group, str
                  size_t *n, struct refusal *no);
 bool resent_mark(struct broker *b, const struct caller *c, struct str group, int32_t queue_id, int64_t offset,
                  struct arena *a, struct refusal *no);
+/* Saves the marks so far. Its request is a change, whose response waits for the replicas: too slow for each letter. */
+bool resent_keep(struct broker *b, const struct caller *c, struct str group, struct refusal *no);
 
 #endif

@@ -222,6 +222,14 @@ static int resend(struct rmq_client *c, struct str group, const struct rmq_found
     return 0;
 }
 
+int rmq_keep_resent(struct rmq_client *c, struct str broker_name, struct str group, struct err *err)
+{
+    const char *address = rmq_broker_address(c, broker_name, err);
+    return address
+               ? rmq_ask(c, address, REQUEST(REQ_KEEP_RESENT, consumer_group_req, .consumer_group = group), NULL, err)
+               : -1;
+}
+
 int rmq_resend(struct rmq_client *c, struct str group, const struct rmq_found *dead, struct err *err)
 {
     return resend(c, group, dead, false, err);

@@ -76,6 +76,8 @@ struct rmq_resent {
     int64_t count;
 };
 int rmq_resent(struct rmq_client *c, struct str broker_name, struct str group, struct rmq_resent *out, struct err *err);
+/* Call after the last letter of a broker: waits until its marks outlast a restart and a failover. */
+int rmq_keep_resent(struct rmq_client *c, struct str broker_name, struct str group, struct err *err);
 bool rmq_is_resent(const struct rmq_resent *r, const struct msg *dead);
 
 /* Finds the newest dead letter of the group with that message id that has not been resent, or else the newest. */

@@ -100,6 +100,7 @@ int api_resend(struct api *a)
     if (str_is_null(body) ? rmq_resend(a->client, group, &dead, &a->err)
                           : rmq_resend_changed(a->client, group, &dead, body, &a->err))
         return -1;
+    (void)rmq_keep_resent(a->client, dead.broker_name, group, IGNORED); /* the page shows whether it has its mark */
     jw_members(&a->out, JW("id", id), JW_BOOL("again", dead.is_resent));
     return 0;
 }

@@ -81,6 +81,12 @@ static bool handle_resent(struct rem_request *rq, const void *header, struct jw 
     return true;
 }
 
+static bool handle_keep_marks(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
+{
+    const struct consumer_group_req *h = header;
+    return resent_keep(face_of(rq)->broker, CALLER(rq), h->consumer_group, no);
+}
+
 static bool handle_mark(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
 {
     const struct mark_resent_req *h = header;
@@ -91,6 +97,7 @@ static const struct rem_op rows[] = {
     {REM_CODE(SKIP_BLOCKER), FACE_MEMBERS(handle_skip), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
     {REM_CODE(GET_RESENT), FACE_MEMBERS(handle_resent), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
     {REM_CODE(MARK_RESENT), FACE_WRITE(handle_mark), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
+    {REM_CODE(KEEP_RESENT), FACE_WRITE(handle_keep_marks), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
     {REM_CODE(INVOKE_BROKER_TO_RESET_OFFSET), FACE_MEMBERS(handle_reset), .lane = REM_LANE_WORKER,
      .operation = OP_QUEUES},
     {REM_CODE(QUERY_CORRECTION_OFFSET), FACE_MEMBERS(handle_least), .lane = REM_LANE_WORKER},
