@@ -103,6 +103,13 @@ def moved_keys():
         (lambda t: command(f"admin updateTopic {CLUSTER} -t {t} -r 6 -w 6"), True, warning, (6, 6)),
         (lambda t: topic_list(topicName=t, readQueueNums=6, writeQueueNums=6, order=True), True, warning, (6, 6)),
     ])  # fmt: skip
+    check("", lambda name: config_of(name)["attributes"].get("key.hash"), [
+        (lambda t: apply(f"topics: {{{t}: {{ordered: true}}}}"), False, "keys of gRPC", None),
+        (lambda t: apply(f"topics: {{{t}: {{ordered: true}}}}", "--accept-risks"), True, "keys of gRPC", "java"),
+        (lambda t: apply(f"topics: {{{t}: {{ordered: true, key-hash: default}}}}"), True, "(safe)", None),
+        (lambda t: console("topic/change", name=t, ordered=True), True, "keys of gRPC", "java"),
+        (lambda t: command(f"set topic {t} --ordered"), True, "", None),
+    ])  # fmt: skip
     check("--queues 4 --type fifo", queues_of, [
         (lambda t: apply(f"topics: {{{t}: {{queues: 6, type: fifo}}}}"), False, warning, (4, 4)),
         (lambda t: library(t, 6), True, "keys would move", (4, 4)),

@@ -72,6 +72,9 @@ static int read_secret(struct admin *a, const struct file_entry *e, struct wordi
         return 0;
     if (path && admin_file(a, path, &secret, err))
         return -1;
+    if (variable.len && str_is_null(secret))
+        return err_set(err, EINVAL, "the variable %s is not set; it must have the secret of user %s", variable.ptr,
+                       e->name.ptr);
     secret = str_trim(secret);
     if (secret.len == 0 || str_find(secret, STR_LIT("\n")) >= 0)
         return err_set(err, EINVAL, "the %s %s must have the secret of user %s as its only line",
@@ -111,6 +114,7 @@ static int plan_entry(struct apply *x, const struct file_entry *e, struct err *e
         return -1;
     if (words_read_whole(&w, p, err) || (e->kind == PLAN_USER && read_login(x->a, e, &w, p, err)))
         return file_entry_fail(e, w.at, err);
+    p->orders_as_new = true; /* a file gives the same topic on every cluster */
     if (plan_change(p, &w.wanted, REACH_ALL, err))
         return file_entry_fail(e, STR_NULL, err);
     x->count += p->action != PLAN_NOTHING;
@@ -298,9 +302,11 @@ static int run_plans(struct apply *x, struct err *err)
     int rc = plans_run(x->plans, x->count, &why);
     for (size_t i = 0; i < x->count; i++)
         plain_print_warnings(&x->plans[i]);
-    return rc ? err_set(err, why.code, "%s. Some changes may have been made; repeating the command makes the others",
-                        why.text)
-              : 0;
+    if (rc == 0)
+        return 0;
+    bool is_unconfirmed = why.code > ARGS_WRONG; /* by a protected context, before the first change */
+    return err_set(err, why.code, "%s%s", why.text,
+                   is_unconfirmed ? "" : ". Some changes may have been made; repeating the command makes the others");
 }
 
 static int apply_files(struct apply *x, struct err *err)

@@ -79,6 +79,7 @@ struct plan {
 
     /* Optional input. */
     int32_t keep_hours; /* for which an old secret still counts; -1: the broker's default */
+    bool orders_as_new; /* a topic that becomes ordered gets KEY_HASH, too, unless that is named */
     bool with_offsets;  /* a group is deleted with its offsets */
 
     /* Result. */

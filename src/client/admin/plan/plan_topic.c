@@ -117,7 +117,8 @@ static int prepare(struct plan *p, struct err *err)
     bool is_named = PLAN_WANTS(p, KEY_HASH);
     PLAN_EACH(m, p)
         m->is_target &= m->has || p->holders == 0;
-    bool gets_hash = p->holders == 0 && str_eqz(SETTING(&p->wanted, SET_ORDER), "true");
+    bool gets_hash =
+        str_eqz(SETTING(&p->wanted, SET_ORDER), "true") && (p->holders == 0 || (p->orders_as_new && !is_pinned(p)));
     if (is_named)
         gets_hash = SETTING(&p->wanted, KEY_HASH).len && (p->holders == 0 || plan_any_has(p, KEY_HASH, ""));
     if (!gets_hash || p->planner->is_literal)
@@ -155,10 +156,12 @@ static void derive(struct plan *p, struct plan_master *m)
                       is_leaving(m) ? "which it is leaving" : "where they follow the mirror's source");
         for (size_t i = 0; i < sizeof closing / sizeof closing[0]; i++)
             plan_put(p, &m->then, closing[i], kv_table_get(&m->now, str_from(closing[i])));
-        if (is_mirrored_to(m))
+        if (is_mirrored_to(m)) {
             plan_put(p, &m->then, SET_ORDER, SETTING(&m->now, SET_ORDER));
-        else if (pauses && p->planner->resends) /* it may still take messages */
+            plan_put(p, &m->then, KEY_HASH, SETTING(&m->now, KEY_HASH));
+        } else if (pauses && p->planner->resends) { /* it may still take messages */
             plan_put(p, &m->then, SET_PERM, STR_LIT("4"));
+        }
         return;
     }
     if (has_queues && (!m->has || kv_table_i64(&m->then, SET_READ_QUEUES) < kv_table_i64(&m->then, SET_QUEUES))) {
@@ -311,9 +314,11 @@ static void judge_routes(struct plan *p)
     if ((orders(p) || (plan_alters(p, KEY_HASH) && is_pinned(p))) &&
         rmq_namesrv_config(p->planner->client, NULL, &config, IGNORED) == 0 &&
         !str_eqz(rmq_config_value(config, "orderMessageEnable"), "true"))
-        plan_warn(p, RISK_NONE,
-                  "producers learn of pinned queues only after: "
-                  "crocket admin updateNamesrvConfig -k orderMessageEnable -v true");
+        plan_warn(
+            p, RISK_NONE,
+            "producers learn of the pinned queues only after: crocket set topic %s --key-hash java. That moves the keys "
+            "of gRPC and HTTP producers; this does not: crocket admin updateNamesrvConfig -k orderMessageEnable -v true",
+            p->name);
 }
 
 int64_t plan_retention_ms(const struct kv_table *settings)

@@ -168,7 +168,12 @@ static int judge_secret(struct plan *p, struct err *err)
         return plan_refuse(
             p, RISK_LOCKS_OUT, err,
             "%s is a super user. If the servers sign as it, replication would stop: leave --keep-old out", p->name);
-    if (!is_super)
+    if (is_super)
+        plan_warn(p, RISK_LOCKS_OUT,
+                  "programs that still have the old secret of user %s are refused at once. If the servers sign as it, "
+                  "their old one counts for 7 days: change innerClientAuthenticationCredentials by then",
+                  p->name);
+    else
         plan_warn(p, RISK_LOCKS_OUT, "programs that still have the old secret of user %s are refused at once", p->name);
     return 0;
 }

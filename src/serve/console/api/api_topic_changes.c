@@ -101,6 +101,7 @@ int api_change_topic(struct api *a)
         api_changes_end(a);
     } else {
         drop_unchanged(a, &p, &wanted);
+        p.orders_as_new = true;
         if (p.holders == 0)
             return err_set(&a->err, ENOENT, "there is no topic %s", name);
         if (plan_change(&p, &wanted, REACH_HOLDERS, &a->err) || api_run_each(a, &p) || api_write_changes(a, &p))
