@@ -60,8 +60,8 @@ static int skip_nothing(struct plain *p, struct err *err)
     if (id && rmq_find_dead_letter(&a->client, str_from(p->name), str_from(id), &(struct rmq_found){0}, IGNORED) == 0)
         return leave_unchanged(p, PLAIN_TEXT(a, "message %s is a dead letter already, and blocks no queue", id));
     return err_set(err, ENOENT,
-                   "%s blocks an ordered queue of group %s, so nothing was skipped. Brokers of Apache RocketMQ, and of "
-                   "Crocket up to 0.3.0, cannot tell or skip one",
+                   "%s blocks an ordered queue of group %s, so nothing was skipped. A queue counts after it has stood "
+                   "still for 5 s. Brokers of Apache RocketMQ, and of Crocket up to 0.3.0, cannot tell",
                    id ? "no message with this id" : "no message", p->name);
 }
 
@@ -107,7 +107,7 @@ static int resend(struct admin *a, struct err *err)
     struct dead_letter_resend r = {a, str_from(p.name), admin_text(a, "id"), .once = !args_has(&a->args, "again")};
     int rc = dead_letters_resend(&r, err);
     if (r.lacks_marks)
-        plain_warn("a broker does not remember which dead letters were resent, so the next call sends them again");
+        plain_warn("a broker may not remember which dead letters were resent; the next call then sends them again");
     if (rc && r.sent)
         plain_warn(PLAIN_TEXT(a, "dead letters that were resent before the failure: %zu", r.sent));
     if (rc)

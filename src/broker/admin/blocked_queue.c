@@ -79,8 +79,11 @@ static struct str popping_consumers(const struct queue_head *h)
     struct str ids[NAMED_MAX + 1];
     size_t n, named = 0;
     consumer_clients(h->b->consumers, h->group, h->a, &clients, &n);
-    for (; named < n && named <= NAMED_MAX; named++)
-        ids[named] = named < NAMED_MAX ? clients[named].client_id : STR_LIT("...");
+    for (size_t i = 0; i < n && named <= NAMED_MAX; i++)
+        if (!str_among(ids, named, clients[i].client_id)) { /* one may have two connections after a failover */
+            ids[named] = named < NAMED_MAX ? clients[i].client_id : STR_LIT("...");
+            named++;
+        }
     return n ? arena_join(h->a, " | ", ids, named) : STR_LIT("?");
 }
 

@@ -25,12 +25,16 @@ def send(name, text, tag="wanted"):
 
 
 def prepare(name):
-    crocket(f"create topic {name} --queues 1")
+    crocket(f"create topic {name} --queues {4 if name.endswith('_wide') else 1}")
     crocket(f"create group {name} --ordered")
     crocket(f"reset group {name} --topic {name} --to start")
     if name in NOT_BLOCKED:
         crocket(NOT_BLOCKED[name])
         send(name, f"{name}\n" * 300)
+        return
+    if name.endswith("_wide"):  # one response has all its queues
+        ids = [crocket(f"send {name} --tag wanted --queue {queue} -m {body}").stdout.split()[0] for queue, body in enumerate(["a", "poison", "b", "c"])]
+        Path(folder, f"{name}.id").write_text(ids[1])
         return
     send(name, "first\n")
     send(name, "filtered\n", "other")
@@ -46,6 +50,7 @@ def found(name):
     text = will_say(rf"message {poison(name)} \(offset 2\) has blocked .* broker-a:0 of topic {name} .* consumer \S+@\S+ of group {name} ", "doctor")
     assert f"crocket skip group {name} --id {poison(name)}" in text and "Add consumers" not in text, text
     assert not any(f"skip group {other}" in text for other in NOT_BLOCKED), text
+    says(f"Message {poison(name)} blocks", f"group {name}")
     says("does not report its attempts", f"where {poison(name)} -t {name}")
 
 
@@ -63,6 +68,14 @@ def goes_on(name):
     assert output(f"tail %DLQ%{name} --from-beginning --end").count("poison") == 1
 
 
+def frees_others(name):
+    """The SDK has not tried the messages that came behind the failing one, and keeps them in its batch."""
+    text = will_say(rf"message {poison(name)} .* of topic {name} ", "doctor")
+    assert text.count(f"skip group {name} ") == 1, text
+    crocket(f"skip group {name}")
+    until(lambda: sorted(consumed(name)) == ["a", "b", "c"], 90, f"{name} goes on")
+
+
 def resend(name):
     Path(folder, "mended").touch()
     assert printed(f"resend group {name}")["resent"] == 1
@@ -70,4 +83,4 @@ def resend(name):
 
 
 for one in names:
-    {"prepare": prepare, "found": found, "skip": skip, "goes_on": goes_on, "resend": resend}[step](one)
+    {"prepare": prepare, "found": found, "skip": skip, "goes_on": goes_on, "frees_others": frees_others, "resend": resend}[step](one)
