@@ -22,7 +22,7 @@ class Row(mirror_switch.Row):
 
     def excuse(self, kind, case):
         super().excuse(kind, case)
-        all_stay = kind == "dead-letter" or (kind == "retry" and case.protocol not in POPPING)
+        all_stay = kind in ("dead-letter", "resent") or (kind == "retry" and case.protocol not in POPPING)
         for body, promise in case.ledger.promises.items():
             is_pulled_retry = kind == "lane" and case.protocol in POPPING and " taken " in body
             if promise.must is Must.COME and (all_stay or is_pulled_retry or promise.undecided):
