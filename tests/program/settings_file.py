@@ -72,6 +72,8 @@ def changes_by_hand(text):
     text = text.replace("mails: {}", "mails: {queues: 8}")
     assert set(changes(text, "")) == {"change topic mails", "change topic orders", "change group billing", "change user shop"}
     assert changes(text) == {}
+    crocket("admin updateOrderConf -t orders -m put -v broker-a:8;broker-b:8;broker-c:4")  # as after a change that has failed halfway
+    assert "other pinned queues" in apply(text, "--accept-risks")
     assert crocket("admin updateOrderConf -t orders -m get").stdout.count(":8") == 3
 
 

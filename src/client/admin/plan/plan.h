@@ -129,7 +129,7 @@ int plan_deletion(struct plan *p, struct err *err);
 /* Makes the changes in their order, neighbours of a kind together. Ends after the first batch that fails. */
 int plans_run(struct plan *plans, size_t n, struct err *err);
 
-/* ---- plan_topic.c ---- */
+/* ---- for topics ---- */
 
 /* Adds the settings of a configuration, without its attributes. */
 void plan_want_topic(struct arena *a, const struct topic_config *t, struct kv_table *out);

@@ -1,0 +1,21 @@
+#ifndef CROCKET_CLIENT_ADMIN_PLAN_PLAN_TOPIC_INT_H
+#define CROCKET_CLIENT_ADMIN_PLAN_PLAN_TOPIC_INT_H
+
+#include "client/admin/plan/plan_int.h"
+
+/* ---- plan_topic.c ---- */
+
+bool topic_plan_is_leaving(const struct plan_master *m);
+bool topic_plan_has_moved(const struct plan *p); /* it is ordered, and `scale` has placed its queues */
+bool topic_plan_orders(const struct plan *p);    /* it is to be ordered, anew or again */
+bool topic_plan_is_pinned(struct plan *p);
+bool topic_plan_read_pins(struct plan *p); /* returns whether p->pins is known */
+/* Returns the pinned queues with those of the masters that have the change. adds: also of masters that they lack. */
+struct str topic_plan_pins_then(struct plan *p, struct str pins, bool adds);
+
+/* ---- plan_topic_risks.c ---- */
+
+int topic_plan_judge(struct plan *p, struct err *err);
+int topic_plan_judge_deletion(struct plan *p, struct err *err);
+
+#endif
