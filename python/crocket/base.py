@@ -70,6 +70,13 @@ def milliseconds(timeout: float) -> int:
     return round(min(timeout * 1000, 2**62))
 
 
+class _NotNamed(int):
+    """A default that can be told from the same number given by the caller."""
+
+
+DEFAULT_QUEUES = _NotNamed(8)
+
+
 class Client:
     """Settings, and questions about topics. Producers and consumers are clients too."""
 
@@ -157,14 +164,14 @@ class Client:
         """Find the first message stored at that time (ms since 1970) or later; BEGIN and END work too."""
         return int(self._client.call(lib.crocket_find_offset, queue_handle(queue), time_ms))
 
-    def create_topic(self, topic: str, queues: int | None = None, attributes: str = "") -> None:
+    def create_topic(self, topic: str, queues: int = DEFAULT_QUEUES, attributes: str = "") -> None:
         """Create it on all brokers, by default with 8 queues on each. attributes: "+message.type=FIFO".
 
         One that exists keeps all that is not named. Where `queues` would hide a queue or move an ordered topic's keys,
         this leaves their number and warns.
         """
-        if queues is None:
-            queues = 8 if version().startswith(("0.1.", "0.2.", "0.3.")) else 0  # a system's library may be older
+        if queues is DEFAULT_QUEUES and not version().startswith(("0.1.", "0.2.", "0.3.")):  # the library may be older
+            queues = 0
         self._client.call(lib.crocket_create_topic, c_text(topic, "topic"), queues, c_text(attributes) or None)
 
     def delete_topic(self, topic: str) -> None:

@@ -158,6 +158,7 @@ static int plan_all(struct apply *x, struct err *err)
     x->count = x->unchanged = 0;
     if (plain_planner(x->a, &x->planner, err))
         return -1;
+    x->planner.checks_first = true;
     /* For a user who may not list them, each is requested by name. */
     for (int kind = 0; kind < PLAN_KINDS; kind++) {
         if (x->file.has[kind] && planner_list(&x->planner, (enum plan_kind)kind, &names[kind], &counts[kind], err) &&

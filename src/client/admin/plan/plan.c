@@ -290,10 +290,9 @@ struct attributes plan_attribute_changes(const struct plan *p, const struct plan
     return (struct attributes){list.pairs, list.pair_count};
 }
 
-/* Callers that only get warnings may know attributes of Java's brokers that Crocket does not. */
 int plan_check_as_broker(struct plan *p, const struct attribute_rules *rules, size_t name_max, struct err *err)
 {
-    if (p->planner->only_warns)
+    if (!p->planner->checks_first)
         return 0;
     if (p->holders == 0 && strlen(p->name) > name_max)
         return err_set(err, EINVAL, "the name of a %s has at most %zu characters", plan_kind_names[p->kind], name_max);

@@ -42,6 +42,7 @@ struct planner {
     bool is_preview;    /* the client holds changes back */
     bool resends;       /* also to masters that have the settings: an earlier attempt may not have been saved */
     bool only_warns;    /* of what it would refuse, since released programs may count on it */
+    bool checks_first;  /* refuses what brokers would, so that a file does not fail halfway */
     bool is_literal;    /* as mqadmin: no setting follows from another */
     bool finds_by_name; /* groups, if the user may not list them. Brokers create a group that is requested so */
     struct str caller, servers_user; /* who signs the requests, and those of the servers; null: not known */

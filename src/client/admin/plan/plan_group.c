@@ -135,7 +135,7 @@ static int judge_attributes(struct plan *p, struct err *err)
         const char *why = lane_rule_obstacle(str_from(p->name), &m->now, &m->then);
         if (why == NULL && SETTING(&m->then, "handover.limit").len && SETTING(&m->then, "handover").len == 0)
             why = "handover.limit needs handover=calm. Set or remove both";
-        if (why && !p->planner->only_warns)
+        if (why && p->planner->checks_first)
             return err_set(err, EINVAL, "group %s: %s", p->name, why);
     }
     return plan_check_as_broker(p, &group_attribute_rules, NAME_MAX_LEN, err);

@@ -54,7 +54,7 @@ void plan_check_trash(struct plan *p);
 
 /* Returns the changes of a master's attributes as requests have them: "+a" with its value, and "-b". */
 struct attributes plan_attribute_changes(const struct plan *p, const struct plan_master *m);
-/* Refuses a name or attributes that brokers would. */
+/* With checks_first, refuses a name or attributes that brokers would. */
 int plan_check_as_broker(struct plan *p, const struct attribute_rules *rules, size_t name_max, struct err *err);
 
 /* Sends the changes of these plans to one master, which is given by its index. */

@@ -65,7 +65,8 @@ static void judge_hidden_queues(struct plan *p)
 
 static int judge_pinning(struct plan *p, struct err *err)
 {
-    if (p->holders == 0 || !topic_plan_orders(p) || !topic_plan_read_pins(p))
+    bool has_names = p->holders && plan_holder(p)->broker.name.len; /* mqadmin's -b gives only an address */
+    if (!has_names || !topic_plan_orders(p) || !topic_plan_read_pins(p))
         return 0;
     const struct rmq_change *change = p->planner->client->change;
     bool differs = !str_eq(p->pins, topic_plan_pins_then(p, p->pins, true));
@@ -194,7 +195,7 @@ static int judge_attributes(struct plan *p, struct err *err)
     const struct plan_master *m = p->holders ? plan_holder(p) : p->masters;
     const struct kv_pair *all = m->then.pairs, *end = all + m->then.pair_count;
     const struct topic_config t = {.attributes = all, .attribute_count = m->then.pair_count};
-    for (const struct kv_pair *x = all; x < end && !p->planner->only_warns; x++)
+    for (const struct kv_pair *x = all; x < end && p->planner->checks_first; x++)
         for (const struct kv_pair *y = all; y < end; y++)
             if (x->value.len && y->value.len && !str_eq(x->value, kv_table_get(&m->now, x->key)) &&
                 topic_attributes_conflict(*x, *y))
@@ -202,7 +203,7 @@ static int judge_attributes(struct plan *p, struct err *err)
                                STR_ARG(x->key), STR_ARG(x->value), STR_ARG(y->key), STR_ARG(y->value));
     PLAN_TARGETS(at, p)
         if (str_eqz(SETTING(&at->then, "message.type"), "LITE") &&
-            !str_eqz(SETTING(&at->now, "message.type"), "LITE") && !p->planner->resends &&
+            !str_eqz(SETTING(&at->now, "message.type"), "LITE") && p->planner->checks_first &&
             str_eqz(planner_config(p->planner, (size_t)(at - p->masters), "enableLmq"), "false"))
             return err_set(err, EINVAL,
                            "%.*s has no lite topics: they need enableLmq=true and enableMultiDispatch=true",
