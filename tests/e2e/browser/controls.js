@@ -208,7 +208,8 @@ async function main() {
     page.on("pageerror", (error) => assert.fail(String(error)));
     await page.setViewport({ width: 1366, height: 800 });
     await page.setBypassCSP(true); // for axe-core
-    for (const part of [order, pause, retention, purge, rate, handover, lanes, looksRight]) await part(page);
+    const parts = process.env["CONTROLS"] === "pause" ? [order, pause] : [retention, purge, rate, handover, lanes, looksRight];
+    for (const part of parts) await part(page);
   } finally {
     await browser.close();
   }

@@ -169,10 +169,12 @@ console_controls() {
         remember_pid $!
     done
     wait_until 60 console_groups_say '"name":"kept_group","clients":2'
-    console_browses 'its pages change pause, order, retention, rate, hand-over and lanes, and purge' controls kept kept_group ${CROCKET_E2E_PICTURES:+"$CROCKET_E2E_PICTURES"}
+    console_browses 'its pages change retention, rate, hand-over and lanes, and purge' controls kept kept_group ${CROCKET_E2E_PICTURES:+"$CROCKET_E2E_PICTURES"}
     CONSOLE_SENDS='{"name":"kept_group","attributes":{"consume.window":"7"}}' console_says 'changes a group' /api/group/change '"to":"7"'
     CONSOLE_SENDS='{"name":"kept"}' console_says 'purges a topic' /api/topic/purge '"preview":false'
     console_says 'its events have both' "/api/events?from=$(($(date +%s) - 60))000&to=$(($(date +%s) + 5))000" 'group kept_group: consume.window=7"' 'topic kept: purged'
+    # Last, since a broker has events only for the first 20 changes of a minute.
+    CONTROLS=pause console_browses 'its pages change pause and order' controls kept kept_group ${CROCKET_E2E_PICTURES:+"$CROCKET_E2E_PICTURES"}
     for pid in $pids; do
         kill "$pid"
         forget_pid "$pid"
