@@ -306,25 +306,25 @@ int plan_check_as_broker(struct plan *p, const struct attribute_rules *rules, si
 
 static bool changes_anything(const struct plan_master *m)
 {
-    for (size_t i = 0; i < m->then.pair_count; i++)
-        if (!str_eq(m->then.pairs[i].value, kv_table_get(&m->now, m->then.pairs[i].key)))
+    SETTINGS_EACH(x, &m->then)
+        if (!str_eq(x->value, kv_table_get(&m->now, x->key)))
             return true;
     return false;
 }
 
 static void copy_settings(struct plan *p, struct kv_table *to, const struct kv_table *from)
 {
-    for (size_t i = 0; i < from->pair_count; i++)
-        settings_put(PLAN_ARENA(p), to, from->pairs[i].key, from->pairs[i].value);
+    SETTINGS_EACH(x, from)
+        settings_put(PLAN_ARENA(p), to, x->key, x->value);
 }
 
 static void merge(struct plan *p, struct plan_master *m)
 {
     m->then = (struct kv_table){0};
     copy_settings(p, &m->then, &m->now);
-    for (size_t i = 0; m->is_target && i < p->wanted.pair_count; i++)
-        if (m->stored == NULL || !has_wanted(m, &p->wanted, p->wanted.pairs[i].key))
-            settings_put(PLAN_ARENA(p), &m->then, p->wanted.pairs[i].key, p->wanted.pairs[i].value);
+    SETTINGS_EACH(x, &p->wanted)
+        if (m->is_target && (m->stored == NULL || !has_wanted(m, &p->wanted, x->key)))
+            settings_put(PLAN_ARENA(p), &m->then, x->key, x->value);
 }
 
 /* A repetition would find that a topic exists, and leave it where it is. */
@@ -345,16 +345,17 @@ int plan_change(struct plan *p, const struct kv_table *wanted, enum plan_reach r
     copy_settings(p, &p->wanted, wanted);
     PLAN_EACH(m, p)
         m->is_target = reach & (m->has ? REACH_HOLDERS : REACH_LACKING);
-    if (rules->prepare && rules->prepare(p, err))
+    if (rules->prepare(p, err))
         return -1;
     PLAN_EACH(m, p)
         merge(p, m);
     if (rules->judge(p, err))
         return -1;
     PLAN_TARGETS(m, p) {
-        differs |= m->has && changes_anything(m);
+        bool changes = m->has && changes_anything(m);
+        differs |= changes;
         p->added += !m->has;
-        m->is_target = !m->has || p->planner->resends || changes_anything(m);
+        m->is_target = !m->has || p->planner->resends || changes;
     }
     if (p->holders == 0)
         p->action = PLAN_CREATE;

@@ -21,7 +21,7 @@ struct plan_rules {
     int (*find)(struct planner *r, const char *address, struct str name, const void **stored, struct err *err);
     /* Fills m->now from m->stored, or with the settings of a new one if that is NULL. */
     void (*describe)(struct plan *p, struct plan_master *m);
-    /* Before the masters' `then` is made: may change p->wanted, and what lacking masters begin with. May be NULL. */
+    /* Before the masters' `then` is made: may change p->wanted, and what lacking masters begin with. */
     int (*prepare)(struct plan *p, struct err *err);
     /* After that: adds what follows from it, warns and refuses. */
     int (*judge)(struct plan *p, struct err *err);
