@@ -1,5 +1,6 @@
 """Consumes in order, and prints each body. Fails on "poison" until a file exists. Arguments: topic and group in one, the file."""
 
+import os
 import sys
 import time
 from pathlib import Path
@@ -14,7 +15,7 @@ def handle(message):
         return False
     if message.body == b"slow":
         time.sleep(3)
-    print("consumed", message.body.decode(), flush=True)
+    os.write(1, b"consumed %s\n" % message.body)  # an unbuffered print() writes word by word, and the log would get in between
     return True
 
 

@@ -1,5 +1,6 @@
 """A simple consumer until it is killed, with the output of filter-client's BusyMember.java: member.py ENDPOINT TOPIC_AND_GROUP NAME."""
 
+import os
 import sys
 
 from rocketmq import ClientConfiguration, Credentials, FilterExpression, SimpleConsumer
@@ -11,5 +12,6 @@ consumer = SimpleConsumer(ClientConfiguration(ENDPOINT, Credentials(), request_t
 consumer.startup()
 while True:
     for message in consumer.receive(16, INVISIBLE_S) or []:
-        print(NAME, 0, 0, int(message.body.split(b"\n")[0]), flush=True)
+        number = int(message.body.split(b"\n")[0])
+        os.write(1, f"{NAME} 0 0 {number}\n".encode())  # a kill must not cut the line
         consumer.ack(message)
