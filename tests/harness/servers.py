@@ -41,6 +41,11 @@ class Server(subprocess.Popen[bytes]):
         self.check()
         return self
 
+    def wait_until_joined(self) -> None:
+        """A new machine of --peers says "ready" after 2 s without its cluster, too. Its ports close and open again when it joins."""
+        until(lambda: self.poll() is not None or "\nready" in self.log().partition("boot success")[2], START_S, f"{self.name} joins its cluster")
+        self.check()
+
     def end(self, how: int = signal.SIGTERM) -> int:
         self.send_signal(how)
         return self.wait()

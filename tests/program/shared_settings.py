@@ -42,10 +42,15 @@ def kill(*machines):
         servers[i].crash()
 
 
-def replace(i):
+def start_empty(i):
     kill(i)
     shutil.rmtree(str(i))
     start(i)
+
+
+def replace(i):
+    start_empty(i)
+    servers[i].wait_until_joined()
 
 
 def admin(command, *machines):
@@ -144,9 +149,10 @@ def converge():
     until(lambda: "cluster id" in state(2)["trouble"], 60, "it is refused")
     until(lambda: not state(0, server=names(2))["delivers"], 60, "commands know that it gets nothing")
     kill(0)
-    replace(1)
+    start_empty(1)
     hosts[0].run(CROCKET, *options(0).split(), "--recover-cluster", "--accept-loss", seconds=90)  # it is the only one left
     start(0)
+    servers[1].wait_until_joined()
     until(lambda: entry(1, "kept") == "2", 90, "an empty machine takes the settings of the cluster that it joins")
     assert entry(0, "foreign") is None and entry(1, "foreign") is None
 
