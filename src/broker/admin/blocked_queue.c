@@ -1,6 +1,7 @@
 #include "broker/admin/blocked_queue.h"
 
 #include "broker/admin/message_delivery.h"
+#include "broker/admin/reset_notice.h"
 #include "broker/broker_int.h"
 #include "broker/client/consumer_manager.h"
 #include "broker/client/lock_manager.h"
@@ -15,12 +16,10 @@
 #include "broker/send/send_back.h"
 #include "broker/topic/topic_manager.h"
 #include "os/clock.h"
-#include "os/thread.h"
 
 enum {
     FILTERED_MAX = 16384, /* more than one pull passes; a consumer commits after a pull that finds nothing */
     NAMED_MAX = 3,        /* consumers */
-    PULL_MS = 500,        /* time for a waiting pull to be told of the new offset */
 };
 
 struct queue_head {
@@ -30,8 +29,7 @@ struct queue_head {
     struct arena *a;
     struct offset_standstill at;
     struct blocker is;
-    int64_t next;                  /* where the group goes on without it */
-    struct consumer_client holder; /* of the lock */
+    int64_t next; /* where the group goes on without it */
     struct buf record;
     struct msg_view v;
 };
@@ -62,7 +60,8 @@ static bool find_pulled(struct queue_head *h, struct str holder, int64_t held_ms
 {
     int64_t end = least(fetched_end(h), h->at.committed + FILTERED_MAX);
     h->is = (struct blocker){least(h->at.ms, held_ms), .consumer = holder};
-    if (h->is.ms < BLOCKER_LEAST_MS || !consumer_find(h->b->consumers, h->group, holder, &h->holder, h->a))
+    if (h->is.ms < BLOCKER_LEAST_MS ||
+        !consumer_find(h->b->consumers, h->group, holder, &(struct consumer_client){0}, h->a))
         return false;
     for (int64_t offset = h->at.committed; offset < end && read_at(h, offset); offset++) {
         h->next = offset + 1;
@@ -143,26 +142,6 @@ struct blocker queue_blocker(struct broker *b, struct str group, struct cq *q, s
 
 /* ---- skipping ---- */
 
-/* A reset reaches a consumer with its next pull. One whose cache has filled up behind the message sends none. */
-static void tell_holder(const struct queue_head *h)
-{
-    struct broker *b = h->b;
-    for (int64_t until = clock_mono_ms() + PULL_MS; clock_mono_ms() < until; thread_sleep_ms(5))
-        if (!offset_reset_is_untold(b->offsets, h->group, cq_topic(h->q), cq_id(h->q)))
-            return;
-    const struct queue_offset to = {{cq_topic(h->q), str_from(b->conf->brokerName), cq_id(h->q)}, h->next};
-    const struct offsets_told told = {
-        .group = h->group,
-        .topic = to.queue.topic,
-        .offset = h->next,
-        .is_force = true,
-        .queues = &to,
-        .queue_count = 1,
-        .language = h->holder.language,
-    };
-    h->holder.face->reset_offsets(h->holder.conn, &told);
-}
-
 /* A reset to where the group is ends the grant, which the consumer's connection would otherwise renew for hours. */
 static void deliver_again(void *head, struct str topic, int32_t queue_id, bool is_earlier)
 {
@@ -187,8 +166,8 @@ static bool skip(struct queue_head *h, struct refusal *no)
             "message %.*s is a dead letter now, but the offset of group %.*s has changed meanwhile, and stays",
             STR_ARG(h->is.id), STR_ARG(h->group));
     arrival_wake(h->q);
-    if (h->holder.face)
-        tell_holder(h);
+    const struct queue_offset to = {{cq_topic(h->q), str_from(b->conf->brokerName), cq_id(h->q)}, h->next};
+    reset_notify_holders(b, h->group, &to, 1);
     return true;
 }
 

@@ -9,6 +9,7 @@
 #include "broker/admin/offset_admin.h"
 
 #include "broker/admin/group_position.h"
+#include "broker/admin/reset_notice.h"
 #include "broker/broker_int.h"
 #include "broker/client/consumer_manager.h"
 #include "broker/discard/discard_consumers.h"
@@ -103,6 +104,7 @@ static bool reset_here(struct broker *b, const struct reset_args *args, struct q
             lite_arrived(b->lite, q);
         }
     }
+    reset_notify_holders(b, args->group, queues, n);
     return positions_are_kept(b, no);
 }
 

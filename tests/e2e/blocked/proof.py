@@ -68,6 +68,15 @@ def goes_on(name):
     assert output(f"tail %DLQ%{name} --from-beginning --end").count("poison") == 1
 
 
+def reset(name):
+    """Its cache is full, so it sends no pull that could learn of the new offset."""
+    will_say(f"skip.* {poison(name)}", f"skip group {name} --id {poison(name)} --dry-run")
+    crocket(f"reset group {name} --topic {name} --to end")
+    send(name, "later\n")
+    until(lambda: len(consumed(name)) > 1, 90, f"{name} goes on")
+    assert consumed(name) == ["first", "later"], consumed(name)
+
+
 def frees_others(name):
     """The SDK has not tried the messages that came behind the failing one, and keeps them in its batch."""
     text = will_say(rf"message {poison(name)} .* of topic {name} ", "doctor")
@@ -83,4 +92,4 @@ def resend(name):
 
 
 for one in names:
-    {"prepare": prepare, "found": found, "skip": skip, "goes_on": goes_on, "frees_others": frees_others, "resend": resend}[step](one)
+    {"prepare": prepare, "found": found, "skip": skip, "reset": reset, "goes_on": goes_on, "frees_others": frees_others, "resend": resend}[step](one)

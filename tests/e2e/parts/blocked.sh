@@ -47,9 +47,10 @@ quick_blocked() {
 part_blocked() {
     [ "$1" = crocket ] || return 0
     set -- java java_full sdk python python_full
-    if blocked_start slow limited paused paged sdk_wide "$@"; then
+    if blocked_start slow limited paused paged sdk_wide java_reset_full python_reset_full "$@"; then
         step 'blocked: the doctor names it, and no slow, limited or paused consumer' blocked_proof found paged "$@"
         step 'blocked: of several queues in one batch it names one, whose skip frees all' blocked_proof frees_others sdk_wide
+        step 'blocked: a reset reaches a consumer whose cache is full' blocked_proof reset java_reset_full python_reset_full
         console_browses 'its pages skip a message, and mark it when it is resent' blocked paged ${CROCKET_E2E_PICTURES:+"$CROCKET_E2E_PICTURES"}
         blocked_cure "$@" && step 'blocked: they get the dead letter again' blocked_proof resend "$@"
     fi
