@@ -12,6 +12,7 @@
 #include "base/need.h"
 #include "client/admin/group.h"
 #include "client/message/pull.h"
+#include "client/message/query.h"
 #include "message/topic_names.h"
 #include "os/clock.h"
 #include <errno.h>
@@ -54,7 +55,7 @@ static bool is_wanted(const struct queue_job *j, const struct msg *m)
     const struct mirror_topic *t = map_get(&j->pair->topics, pending_topic_of(m, j->listed->group));
     if (j->job == RETRIES_READ) /* the other region may have it for a topic that has moved earlier */
         return pending_is_copy(m) || t;
-    if (t == NULL || (j->job == RETRIES_ALL && j->end == AT_HOME))
+    if (t == NULL || j->job == RETRIES_MARK || (j->job == RETRIES_ALL && j->end == AT_HOME))
         return t;
     if (j->dead || j->job == RETRIES_COUNT)
         return t->epoch > 0 && !pending_is_copy(m);
@@ -94,7 +95,8 @@ static int offer(struct queue_job *j, int64_t from, bool dry_run, struct str *an
                        STR_ARG(j->queue.topic), STR_ARG(here.name));
     if (j->count == 0)
         return 0;
-    const struct rmq_pending_offer o = {PENDING_QUEUED, j->listed->group, need_text(&j->records), dry_run};
+    const struct rmq_pending_offer o = {PENDING_QUEUED, j->listed->group, need_text(&j->records), dry_run,
+                                        j->job == RETRIES_MARK};
     if (rmq_offer_pending(there.client, there.address, &o, answers, err))
         return -1;
     if (j->job == RETRIES_COUNT)
@@ -107,7 +109,7 @@ static int offer_rest(struct queue_job *j, int64_t *from, struct err *err)
 {
     struct str answers;
     for (*from = *from > j->listed->from ? *from : j->listed->from; *from < j->listed->to; *from = j->next)
-        if (offer(j, *from, j->job == RETRIES_COUNT, &answers, err))
+        if (offer(j, *from, j->job == RETRIES_COUNT || j->job == RETRIES_MARK, &answers, err))
             return -1;
     return 0;
 }
@@ -237,6 +239,40 @@ static int pass_readers(struct queue_job *j, const struct mirror_groups *all, st
     return rc;
 }
 
+/* ---- dead letters that have been resent ---- */
+
+static int mark_copies(struct queue_job *j, const struct mirror_group_queue *dead, struct err *err)
+{
+    const struct mirror_broker here = mirror_broker_at(j->pair, AT_HOME), there = mirror_broker_at(j->pair, AT_COPY);
+    struct rmq_resent resent;
+    if (rmq_resent(here.client, here.name, dead->group, &resent, err))
+        return -1;
+    JSON_EACH(run, resent.runs) {
+        struct mirror_group_queue q = *dead;
+        q.from = json_i64(run, "from", 0);
+        q.to = json_i64(run, "to", 0);
+        *j = (struct queue_job){j->pair, AT_HOME,   RETRIES_MARK, &q, {q.topic, here.name, here.address, q.queue_id},
+                                true,    j->records};
+        if (json_i64(run, "queue", 0) == q.queue_id && offer_rest(j, &(int64_t){0}, err))
+            return -1;
+    }
+    return resent.count ? rmq_keep_resent(there.client, there.name, dead->group, err) : 0;
+}
+
+/* Without its mark a letter can only be resent once more, which is no reason to stop a switch. */
+static int pass_marks(struct queue_job *j, const struct mirror_groups *all, struct err *err)
+{
+    for (const struct mirror_group_queue *q = all->queues; q && q < all->queues + all->queue_count; q++) {
+        if (!topic_is_dead_letter(q->topic) || mark_copies(j, q, err) == 0)
+            continue;
+        if (rmq_is_lost(err))
+            return -1;
+        LOG(LOG_WARN, "mirror", "dead letters of group %.*s that were resent may count as waiting again: %s",
+            STR_ARG(q->group), err->text);
+    }
+    return 0;
+}
+
 /* ---- all queues ---- */
 
 int mirror_retries(struct mirror_pair *p, enum mirror_end end, enum mirror_retries_job job, struct err *err)
@@ -257,7 +293,7 @@ int mirror_retries(struct mirror_pair *p, enum mirror_end end, enum mirror_retri
             rc = -1;
     }
     if (rc == 0 && job == RETRIES_ALL && end == AT_HOME)
-        rc = pass_readers(j, &both[0], err);
+        rc = pass_readers(j, &both[0], err) ? -1 : pass_marks(j, &both[0], err);
     buf_free(&j->records);
     free(j);
     return rc;

@@ -16,7 +16,7 @@
 # Consumers that ask the standby's name server get their retries while a broker has release 0.1.0.
 # test regions_older_retries, patient: older_home older_standby
 # After a planned switch the old home can be turned off at once: all that has waited there is in the new one.
-# test regions_planned: planned dead_letters_read retry_finished_elsewhere forwarded_half_returns twin_transactions
+# test regions_planned: planned dead_letters_read dead_letters_resent retry_finished_elsewhere forwarded_half_returns twin_transactions
 # Recalls are held during the pause of a switch.
 # test regions_recalls: recalls_in_pause
 # Retention in a standby keeps the copies of timed messages, and their recalls.
@@ -643,6 +643,25 @@ def dead_letters_read(east, west):
     gets(lambda: bodies(west.consume("%DLQ%billing", "handler", most=1)), ["c"], "the next dead letter")
     east.switch()
     gets(reader(east, "%DLQ%billing", "handler"), ["d"], "the last one")
+
+
+def dead_letters_resent(east, west):
+    """A dead letter is resent once, wherever its topic has its home."""
+
+    def resend(region, options=""):
+        return printed(f"resend group billing -n {region.names} {options}")["resent"]
+
+    east.create("orders")
+    mirror()
+    east.send_all("orders", *"abcd")
+    for message in list(east.consume("orders", "billing")):
+        east.send_back(message, "billing", -1)
+    ids = [json.loads(line)["msgId"] for line in crocket(f"tail %DLQ%billing -n {east.names} --from-beginning --count 4 --json").stdout.splitlines()]
+    assert resend(east, f"--id {ids[1]}") == 1
+    west.switch()
+    assert [resend(west, f"--id {one}") for one in ids[1:3]] == [0, 1]
+    east.switch()
+    assert resend(east) == 2
 
 
 def retry_finished_elsewhere(east, west):

@@ -35,6 +35,7 @@ struct pending_store {
     /* Stores nothing. The records need no bodies: prepared_transaction_offset has the body's CRC. */
     bool dry_run;
     struct str records;
+    bool resent; /* they are dead letters of the group: those that this broker has are marked as resent */
 };
 /* Stores the messages that this broker lacks, and waits for its replicas. Appends an enum pending_answer for each. */
 bool pending_store(struct broker *b, const struct caller *c, const struct pending_store *args, struct buf *answers,

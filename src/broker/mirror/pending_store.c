@@ -8,6 +8,7 @@
 #include "broker/mirror/pending_int.h"
 
 #include "broker/access/named_record.h"
+#include "broker/admin/resent.h"
 #include "broker/ha/replicas.h"
 #include "broker/loop/put_batch.h"
 #include "broker/offset/consumer_offset.h"
@@ -86,6 +87,18 @@ static int look_for(struct pending_intake *s, const struct msg_view *v)
     if (found != READ_FOUND)
         return read_must_wait(found) ? 0 : PENDING_LACKED;
     return is_consumed(s, &s->search.found.m) ? PENDING_CONSUMED : PENDING_KNOWN;
+}
+
+/* For the dead letter that look_for has found. */
+static bool mark_resent(struct pending_intake *s)
+{
+    const struct msg *found = &s->search.found.m;
+    char name[RETRY_TOPIC_SIZE];
+    struct arena a = {0};
+    bool ok = !str_eq(found->topic, dead_letter_topic_name(name, s->args->group)) ||
+              resent_mark(s->b, s->caller, s->args->group, found->queue_id, found->queue_offset, &a, s->no);
+    arena_free(&a);
+    return ok;
 }
 
 /* ---- the records to store ---- */
@@ -208,6 +221,8 @@ static bool take_all(struct pending_intake *s, struct buf *answers)
         int answer = look_for(s, &v);
         if (answer == 0)
             return try_again(s, "a message with the same id cannot be read");
+        if (answer != PENDING_LACKED && s->args->resent && !mark_resent(s))
+            return false;
         if (answer == PENDING_LACKED && !s->args->dry_run && !add(s, &v, &answer))
             return false;
         buf_add_byte(answers, (uint8_t)answer);

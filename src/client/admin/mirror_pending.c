@@ -22,7 +22,7 @@ int rmq_offer_pending(struct rmq_client *c, const char *address, const struct rm
                       struct err *err)
 {
     struct request *rq = REQUEST(REQ_STORE_PENDING_MESSAGES, store_pending_req, .kind = o->kind, .group = o->group,
-                                 .dry_run = o->dry_run);
+                                 .dry_run = o->dry_run, .resent = o->resent);
     struct rem_command answer;
     struct buf bodiless = {0};
     struct msg_view v;

@@ -27,6 +27,7 @@ struct rmq_pending_offer {
     int32_t kind;
     struct str group, records;
     bool dry_run; /* only asks; the bodies are not sent */
+    bool resent;  /* the broker marks its copies of these dead letters */
 };
 /* *answers: an enum pending_answer for each record, valid until the next request to this broker. */
 int rmq_offer_pending(struct rmq_client *c, const char *address, const struct rmq_pending_offer *o, struct str *answers,

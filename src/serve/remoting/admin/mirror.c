@@ -20,7 +20,7 @@ static void handle_read(struct rem_request *rq, const void *header)
 static bool handle_store(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
 {
     const struct store_pending_req *h = header;
-    const struct pending_store args = {h->kind, h->group, h->dry_run, rq->cmd->body};
+    const struct pending_store args = {h->kind, h->group, h->dry_run, rq->cmd->body, h->resent};
     return pending_store(face_of(rq)->broker, CALLER(rq), &args, w->out, no);
 }
 
