@@ -35,7 +35,8 @@ def used_store():
         expect(fileReservedTime=72, maxMessageSize=4194304, flushDiskType="SYNC_FLUSH", deleteGraceHours=48)
     will_say(r'fileReservedTime=72 is in effect, not "1d" \(.*b.conf, line 2\).* write fileReservedTime=24', "doctor")
     says(r'syncFlushTimeout=5000 is in effect, not "long".* a whole number', "doctor")
-    crocket("admin updateBrokerConfig -b 127.0.0.1:10911 -k fileReservedTime -v 24")
+    crocket("admin updateBrokerConfig -b 127.0.0.1:10911 -k fileReservedTime -v 1d")
+    expect(fileReservedTime=24)
     until(lambda: "fileReservedTime" not in output("doctor"), 60, "the finding ends with the plain form")
     start("used", "fileReservedTime=24\n")
     start("used", "fileReservedTime=24 # a day\n")
@@ -47,6 +48,8 @@ def name_server_alone():
     Path("n.conf").write_text("orderMessageEnable=yes\n")
     servers.start("names", "namesrv -c n.conf --data names")
     says('orderMessageEnable=false is in effect, not "yes"', "doctor")
+    crocket("admin updateNamesrvConfig -k scanNotActiveBrokerInterval -v 7s")
+    says("^scanNotActiveBrokerInterval += +7000$", "admin getNamesrvConfig")
 
 
 def start_machines(*numbers):

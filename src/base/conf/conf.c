@@ -210,6 +210,14 @@ bool conf_to_plain(const struct conf_table *t, const struct conf_key *k, struct 
     return is_read;
 }
 
+struct str conf_plain_value(const struct conf_table *t, struct str key, struct str value, struct arena *a)
+{
+    const struct conf_key *k = conf_find(t, key);
+    char plain[CONF_PLAIN_SIZE];
+    struct str kept = k && conf_to_plain(t, k, value, plain, &(int64_t){0}) ? arena_str(a, str_from(plain)) : STR_NULL;
+    return kept.len ? kept : value;
+}
+
 void conf_ignored_tell(const struct conf_ignored *line, const void *conf, struct buf *out)
 {
     if (conf_number(line->key, conf) == line->in_effect)

@@ -1,10 +1,11 @@
 /*
  * Lines of a configuration file that are not in the plain form, which is all that Java's servers and older releases read.
- * Commands and the settings that machines merge have only the plain form. Thread-safe.
+ * The settings that commands save, and that machines merge, have only the plain form. Thread-safe.
  */
 #ifndef CROCKET_BASE_CONF_LINE_H
 #define CROCKET_BASE_CONF_LINE_H
 
+#include "base/arena.h"
 #include "base/conf/conf.h"
 
 enum { CONF_PLAIN_SIZE = 48 };
@@ -13,6 +14,8 @@ enum { CONF_PLAIN_SIZE = 48 };
  * false for any other value, also for a plain one. */
 bool conf_to_plain(const struct conf_table *t, const struct conf_key *k, struct str value, char plain[CONF_PLAIN_SIZE],
                    int64_t *number);
+/* Returns the plain form of a value from a command, in the arena; the value itself if it has none, or the key is unknown. */
+struct str conf_plain_value(const struct conf_table *t, struct str key, struct str value, struct arena *a);
 
 /* A line whose value is not in effect. The list does not change once other threads run. */
 struct conf_ignored {

@@ -8,6 +8,7 @@
  */
 #include "broker/config/config_change.h"
 
+#include "base/conf/conf_line.h"
 #include "base/log.h"
 #include "base/map.h"
 #include "broker/broker_int.h"
@@ -226,6 +227,8 @@ bool config_change(struct broker *b, const struct caller *c, struct str text, bo
     if (properties_parse(&arena, text, &p, &err) < 0) {
         refuse(no, REFUSED_SYSTEM_ERROR, "string2Properties error: %s", err.text);
     } else {
+        for (struct property *x = p.items; x && x < p.items + p.count; x++)
+            x->value = conf_plain_value(table_of(x->key), x->key, x->value, &arena);
         settings_begin(b->settings);
         pthread_mutex_lock(&lock);
         done = change(b, &p, note, no);

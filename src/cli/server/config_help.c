@@ -214,7 +214,7 @@ static const char introduction[] =
     "The keys have the names of Apache RocketMQ up to 5.5.1, whose configuration files work unchanged; those marked\n"
     "\"Crocket only\" do not exist there. An unknown key is reported with the most similar one.\n"
     "\n"
-    "In the file and with `--set`, a time may have a unit (`fileReservedTime=30d`), and a `#` comment may follow a number, a\n"
+    "In the file, with `--set` and in commands, a time may have a unit (`fileReservedTime=30d`), and a `#` comment may follow a number, a\n"
     "boolean or one of a key's fixed words. In a text, such as a path or a secret, `#` is part of the value.\n"
     "\n"
     "An unreadable value means the default, or false for a boolean. RocketMQ and releases up to 0.3.0 cannot read units and\n"

@@ -61,9 +61,13 @@ static void update_config(struct rem_request *rq, const void *header)
     struct properties values = {0};
     struct buf note = {0};
     struct refusal no;
+    int rc = properties_parse(rq->arena, rq->cmd->body, &values, NULL);
+    for (size_t i = 0; rc == 0 && i < values.count; i++)
+        values.items[i].value =
+            conf_plain_value(&namesrv_conf_table, values.items[i].key, values.items[i].value, rq->arena);
     if (rq->cmd->body.len == 0)
         rem_reply(rq, RESP_SUCCESS, NULL);
-    else if (properties_parse(rq->arena, rq->cmd->body, &values, NULL) < 0)
+    else if (rc < 0)
         rem_reply(rq, RESP_SYSTEM_ERROR, "string2Properties error");
     else if (namesrv_update_config(namesrv_of(rq), rq->peer, &values, &note, &no))
         rem_reply(rq, RESP_SUCCESS, "%.*s", STR_ARG(buf_str(&note)));
