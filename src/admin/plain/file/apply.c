@@ -304,7 +304,7 @@ static int run_plans(struct apply *x, struct err *err)
     for (size_t i = 0; i < x->count; i++)
         plain_print_warnings(&x->plans[i]);
     if (rc == 0)
-        return 0;
+        return planner_confirm(&x->planner, err);
     bool is_unconfirmed = why.code > ARGS_WRONG; /* by a protected context, before the first change */
     return err_set(err, why.code, "%s%s", why.text,
                    is_unconfirmed ? "" : ". Some changes may have been made; repeating the command makes the others");

@@ -437,3 +437,20 @@ int plans_run(struct plan *plans, size_t n, struct err *err)
     }
     return 0;
 }
+
+int planner_confirm(struct planner *r, struct err *err)
+{
+    struct rmq_client *c = r->client;
+    struct rmq_tally t = {.outcome = "brokers have not saved their settings"};
+    const struct rmq_gate gate = c->gate;
+    if (planner_older_broker(r)) /* it would note a change */
+        return 0;
+    c->gate = (struct rmq_gate){0}; /* there is nothing to ask the user */
+    for (const struct rmq_broker *b = r->masters.items; b < r->masters.items + r->masters.count; b++)
+        rmq_tally(c, &t, b,
+                  rmq_ask(c, b->address,
+                          REQUEST_BODY(REQ_UPDATE_AND_CREATE_TOPIC_LIST, STR_LIT("{\"topicConfigList\":[]}")), NULL,
+                          &t.why));
+    c->gate = gate;
+    return rmq_tally_end(&t, err);
+}

@@ -129,6 +129,9 @@ int plan_deletion(struct plan *p, struct err *err);
 
 /* Makes the changes in their order, neighbours of a kind together. Ends after the first batch that fails. */
 int plans_run(struct plan *plans, size_t n, struct err *err);
+/* Fails unless the masters and their replicas have saved all that they show. A change that has failed may be in effect without
+ * that, and then is no difference. */
+int planner_confirm(struct planner *r, struct err *err);
 
 /* ---- for topics ---- */
 

@@ -3,6 +3,7 @@
 #include "broker/admin/static_topic.h"
 #include "broker/admin/topic_admin.h"
 #include "broker/admin/topic_starts.h"
+#include "broker/ha/kept.h"
 #include "broker/topic/topic_manager.h"
 #include "model/json_fields.h"
 #include "os/clock.h"
@@ -91,7 +92,9 @@ static bool create_topics(struct rem_request *rq, const void *header, struct jw 
             return refuse(no, REFUSED_SYSTEM_ERROR,
                           "topicConfigList holds something that is not a topic configuration");
     }
-    return topics_update_in_cluster(face_of(rq)->broker, CALLER(rq), topics, n, no);
+    rq->unchanged = n == 0; /* tools have earlier changes confirmed by this */
+    return n ? topics_update_in_cluster(face_of(rq)->broker, CALLER(rq), topics, n, no)
+             : change_is_kept(face_of(rq)->broker, no);
 }
 
 static bool delete_topic(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
