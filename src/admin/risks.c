@@ -4,17 +4,14 @@
 #include "admin/print/safe_text.h"
 #include "base/need.h"
 #include "model/attribute_times.h"
+#include "model/group_config.h"
 #include "wire/remoting/signature.h"
 
 struct planner risks_planner(struct admin *a, const struct rmq_brokers *brokers)
 {
-    return (struct planner){&a->client,
-                            admin_option(a, "clusterName"),
-                            *brokers,
-                            .only_warns = true,
-                            .is_literal = true,
-                            .resends = true,
-                            .caller = rem_own_signer() ? rem_own_signer()->access_key : STR_NULL};
+    return (struct planner){
+        &a->client,      admin_option(a, "clusterName"), *brokers, .only_warns = true, .is_literal = true,
+        .resends = true, .caller = rem_own_user()};
 }
 
 void risks_want_attributes(struct admin *a, struct str changes, struct kv_table *wanted)
@@ -34,6 +31,27 @@ void risks_warn(struct planner *r, enum plan_kind kind, struct str name, const s
     for (const struct plan_warning *w = out->warnings; w; w = w->next)
         if (w->risk != RISK_NONE)
             safe_print(stderr, "crocket: warning: %s\n", w->text);
+}
+
+void risks_of_groups(struct admin *a, const struct rmq_brokers *brokers, const struct json *configs)
+{
+    struct arena *arena = &a->client.arena;
+    struct planner r = risks_planner(a, brokers);
+    if (planner_list(&r, PLAN_GROUP, &(struct str *){NULL}, &(size_t){0}, IGNORED))
+        return;
+    JSON_EACH(item, configs) {
+        struct kv_table wanted = {0};
+        struct group_config g;
+        if (!group_config_read(arena, item, &g))
+            continue;
+        settings_put(arena, &wanted, STR_LIT(SET_ORDERLY), str_from(g.consume_orderly ? "true" : "false"));
+        for (const struct kv_pair *x = g.attributes; x && x < g.attributes + g.attribute_count; x++) {
+            const bool has_sign = str_starts(x->key, STR_LIT("+")) || str_starts(x->key, STR_LIT("-"));
+            if (!str_starts(str_skip(x->key, has_sign), STR_LIT("-")))
+                settings_put(arena, &wanted, str_skip(x->key, has_sign), x->value);
+        }
+        risks_warn(&r, PLAN_GROUP, g.name, &wanted, &(struct plan){0});
+    }
 }
 
 void risks_of_options(struct admin *a, const struct rmq_brokers *brokers, enum plan_kind kind)

@@ -9,6 +9,7 @@
 void risks_of_options(struct admin *a, const struct rmq_brokers *brokers, enum plan_kind kind);
 
 /* For commands that take them from a file. */
+void risks_of_groups(struct admin *a, const struct rmq_brokers *brokers, const struct json *configs);
 struct planner risks_planner(struct admin *a, const struct rmq_brokers *brokers);
 void risks_want_attributes(struct admin *a, struct str changes, struct kv_table *wanted); /* changes: "+a=1,-b" */
 /* wanted NULL: it is deleted. */

@@ -225,6 +225,7 @@ static const struct arg_option list_options[] = {
 
 /* The groups of a file: the body of a request, or copies of another broker's groups. */
 struct group_list {
+    const struct json *items;
     struct str body;
     struct group_config *copies;
     size_t count;
@@ -255,10 +256,11 @@ static int read_list(struct admin *a, const char *path, struct group_list *out, 
         return err_set(err, EINVAL, "%s is not JSON: %s", path, why.text);
     const struct json *table = json_get(list, "subscriptionGroupTable"),
                       *groups = list->kind == JSON_OBJECT ? json_get(list, "groupConfigList") : list;
-    if ((table ? table->count : groups ? groups->count : 0) == 0)
+    out->items = table ? table : groups;
+    if (out->items == NULL || out->items->count == 0)
         return err_set(err, EINVAL, "%s contains no groups", path);
     list_warn_of_unreadable(
-        table ? table : groups, "groupName",
+        out->items, "groupName",
         "retryQueueNums,retryMaxTimes,groupSysFlag,consumeTimeoutMinute,brokerId,whichBrokerWhenConsumeSlowly",
         "consumeEnable,consumeFromMinEnable,consumeBroadcastEnable,consumeMessageOrderly,notifyConsumerIdsChangedEnable");
     if (table)
@@ -284,6 +286,7 @@ static int update_group_list(struct admin *a, struct err *err)
     struct group_list configs = {0};
     if (admin_brokers(a, false, &brokers, err) || read_list(a, args_get(&a->args, "filename"), &configs, err))
         return -1;
+    risks_of_groups(a, &brokers, configs.items);
     return admin_change_each(a, &brokers, update_groups_on, &configs, err);
 }
 

@@ -74,7 +74,7 @@ static int find_cluster(struct rmq_client *c, const char **out, struct err *err)
 int plain_planner(struct admin *a, struct planner *out, struct err *err)
 {
     *out = (struct planner){&a->client, admin_option(a, "cluster"), .is_preview = args_has(&a->args, "dry-run"),
-                            .caller = rem_own_signer() ? rem_own_signer()->access_key : STR_NULL};
+                            .caller = rem_own_user()};
     if (takes_cluster(a->command)) {
         if (a->client.change)
             a->client.change->topic = STR_NULL; /* the --topic of a user does not choose brokers */

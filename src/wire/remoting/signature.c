@@ -92,6 +92,11 @@ void rem_sign_with_nonces(void)
         own->with_nonce = true;
 }
 
+struct str rem_own_user(void)
+{
+    return own ? own->access_key : STR_NULL;
+}
+
 const struct rem_signer *rem_own_signer(void)
 {
     return own;

@@ -12,7 +12,7 @@ int api_planner(struct api *a, struct str topic, struct planner *out)
 {
     *out = (struct planner){a->client, .is_preview = api_is_preview(a), .resends = true,
                             .only_warns = !json_get(a->given, "paused") && !json_get(a->given, "ordered"),
-                            .servers_user = rem_own_signer() ? rem_own_signer()->access_key : STR_NULL};
+                            .servers_user = rem_own_user()};
     return str_is_null(topic) ? rmq_masters(a->client, NULL, &out->masters, &a->err)
                               : rmq_topic_brokers(a->client, topic, &out->masters, &a->err);
 }
