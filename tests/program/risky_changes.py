@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import resource
 import sys
 from http.client import HTTPConnection
 from itertools import count
@@ -54,6 +55,11 @@ def library(name, queues):
 def topic_list(**config):
     Path("list.json").write_text(json.dumps([config]))
     return command(f"admin updateTopicList {CLUSTER} -f list.json")
+
+
+def group_list(options="", **config):
+    Path("list.json").write_text(json.dumps([config]))
+    return command(f"admin updateSubGroupList {CLUSTER} -f list.json {options}")
 
 
 def config_of(name):
@@ -199,9 +205,51 @@ def lane_with_a_backlog():
         (apply("groups: {behind: {lane-of: base, lane-percent: 5}}", "--accept-risks"), False),
         (console("group/change", name="behind", attributes=attributes, preview=True), True),
         (command(f"admin updateSubGroup {CLUSTER} -g behind --attributes +lane.of=base,+lane.percent=5 --dry-run"), True),
+        (group_list("--dry-run", groupName="behind", attributes={f"+{key}": value for key, value in attributes.items()}), True),
     ]:
         assert has_succeeded == succeeds and "would skip as a lane" in said, said
     assert "lane" not in crocket("export groups").stdout
+
+
+def end_of_an_ordered_group():
+    for way, succeeds in [
+        (lambda: command("set group serial --unordered"), True),
+        (lambda: apply("groups: {serial: }"), False),
+        (lambda: command(f"admin updateSubGroup {CLUSTER} -g serial -o false"), True),
+        (lambda: group_list(groupName="serial"), True),
+    ]:
+        assert apply("groups: {serial: {ordered: true}}")[0]
+        has_succeeded, said = way()
+        assert has_succeeded == succeeds and "no longer get FIFO topics in order" in said, said
+
+
+def deletion_without_a_trash():
+    warning = "cannot be undone"
+    crocket(f"admin updateBrokerConfig -b {BROKER} -k deleteGraceHours -v 0")
+    check("", lambda name: name in printed("export topics")["topics"], [
+        (lambda t: command(f"delete topic {t}"), True, warning, False),
+        (lambda t: apply("topics: {}", "--prune"), False, warning, True),
+        (lambda t: command(f"admin deleteTopic {CLUSTER} -t {t}"), True, warning, False),
+    ])  # fmt: skip
+    crocket(f"admin updateBrokerConfig -b {BROKER} -k deleteGraceHours -v 24")
+
+
+def odd_resets():
+    """Released command lines, so they warn."""
+    assert "not an offset" in command("reset group base --topic orders --to 5")[1]
+    assert printed("group base")["lag"] == 1
+    assert "in the future" in command("reset group base --topic orders --to 2099-01-01")[1]
+    assert printed("group base")["lag"] == 0
+    assert "write start, end" in command("reset group base --topic orders --to earliest")[1]
+    assert "crocket create group" in command("reset group nobody --topic orders --to start")[1]
+    crocket("delete group base")
+    assert has_offsets("base")
+    crocket("delete group base --with-offsets")
+    assert not has_offsets("base")
+
+
+def has_offsets(group):
+    return group in crocket("topic orders").stdout
 
 
 def user_of_the_servers():
@@ -246,6 +294,24 @@ def unchanged_secret():
     assert not command("send orders -m c", env=old)[0]
 
 
+def shorter_tiered_retention():
+    """In tiered storage, a reserve.time of 0 is for ever."""
+    crocket("create topic archive --attribute reserve.time=0")
+    has_succeeded, said = apply("topics: {archive: {retention: 1y}}")
+    assert not has_succeeded and "consumed or not" in said, said
+
+
+def unsaved_change():
+    """The master shows a change that it could not save, so a repetition finds no difference."""
+    text, unlimited = "groups: {unsaved: {rate: 8/s}}", resource.RLIM_INFINITY
+    resource.prlimit(servers["b"].pid, resource.RLIMIT_FSIZE, (0, unlimited))  # as a full disk
+    for _ in range(2):
+        has_succeeded, said = apply(text)
+        assert not has_succeeded and "will be lost" in said, said
+    resource.prlimit(servers["b"].pid, resource.RLIMIT_FSIZE, (unlimited, unlimited))
+    assert apply(text) == (True, "0 changed, 1 unchanged.\n")
+
+
 def protected_context():
     crocket(f"context add prod -n {NAMES} --protected")
     crocket("context use prod")
@@ -274,6 +340,17 @@ end_of_lite_topics()
 copy_of_a_mirror()
 pause_of_an_ordered_topic()
 lane_with_a_backlog()
+end_of_an_ordered_group()
+deletion_without_a_trash()
+odd_resets()
 user_of_the_servers()
 unchanged_secret()
 protected_context()
+
+servers.stop()
+crocket("context remove prod")
+os.mkdir("tier")
+ignoring_file_limits = ("sh", "-c", 'trap "" XFSZ; exec "$@"', "sh")
+servers.start("b", "server --data b --advertise 127.0.0.1", inside=ignoring_file_limits, tieredStoreEnable="true", tieredStoreFilePath="tier")
+shorter_tiered_retention()
+unsaved_change()

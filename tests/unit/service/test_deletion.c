@@ -118,6 +118,7 @@ static void test_offsets_of_a_deleted_topic_skip_nothing_after_a_crash(void **st
     fill("idle", 2);
     offset_commit(bare.b->offsets, BILLING, topics[0], 0, 2);
     offset_commit(bare.b->offsets, BILLING, topics[1], 0, 2);
+    offset_commit(bare.b->offsets, STR_LIT(OFFSET_RUN_PREFIX "0_0"), topics[0], 0, 2);
     bare_close();
     pid_t child = fork();
     if (child == 0) {
@@ -132,6 +133,7 @@ static void test_offsets_of_a_deleted_topic_skip_nothing_after_a_crash(void **st
     assert_true(has_all("orders", 3));
     assert_int_equal(offset_query(bare.b->offsets, BILLING, topics[0], 0), 0);
     assert_int_equal(offset_query(bare.b->offsets, BILLING, topics[1], 0), -1);
+    assert_int_equal(offset_query(bare.b->offsets, STR_LIT(OFFSET_RUN_PREFIX "0_0"), topics[0], 0), -1);
 }
 
 static void test_offsets_saved_after_a_deletion_survive_a_crash(void **state)
