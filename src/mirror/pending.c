@@ -422,7 +422,8 @@ int mirror_pending_finish(struct mirror_pair *p, struct err *err)
         return can;
     /* A transaction that is committed meanwhile gets into the due queue. */
     return pass_all(p, AT_HOME, PENDING_HALF, err) || follow_new(p, AT_HOME, 0, err) || pass_waiting_retries(p, err) ||
-                   mirror_retries(p, AT_HOME, RETRIES_ALL, err) || check_none_refused(p, err)
+                   mirror_retries(p, AT_HOME, RETRIES_ALL, err) || check_none_refused(p, err) ||
+                   mirror_retries(p, AT_HOME, RETRIES_MARK, err)
                ? -1
                : 0;
 }

@@ -102,7 +102,7 @@ enum mirror_retries_job {
     RETRIES_COUNT,
     RETRIES_PASS, /* moves offsets past the retries that were consumed in the other region */
     RETRIES_READ, /* within retries.c: compares dead letters for a group that reads them */
-    RETRIES_MARK, /* within retries.c: marks the copies of dead letters that have been resent */
+    RETRIES_MARK, /* after RETRIES_ALL: marks the copies of dead letters that have been resent */
 };
 int mirror_retries(struct mirror_pair *p, enum mirror_end end, enum mirror_retries_job job, struct err *err);
 

@@ -50,12 +50,18 @@ static bool has_standby(const struct mirror_pair *p, const struct mirror_topic *
     return t->standby;
 }
 
+/* Returns whether the job also concerns topics without a standby. */
+static bool takes_all(enum mirror_retries_job job, enum mirror_end end)
+{
+    return end == AT_HOME && (job == RETRIES_ALL || job == RETRIES_MARK);
+}
+
 static bool is_wanted(const struct queue_job *j, const struct msg *m)
 {
     const struct mirror_topic *t = map_get(&j->pair->topics, pending_topic_of(m, j->listed->group));
     if (j->job == RETRIES_READ) /* the other region may have it for a topic that has moved earlier */
         return pending_is_copy(m) || t;
-    if (t == NULL || j->job == RETRIES_MARK || (j->job == RETRIES_ALL && j->end == AT_HOME))
+    if (t == NULL || takes_all(j->job, j->end))
         return t;
     if (j->dead || j->job == RETRIES_COUNT)
         return t->epoch > 0 && !pending_is_copy(m);
@@ -179,11 +185,39 @@ static int follow(struct queue_job *j, const struct mirror_groups both[2], struc
     return !j->dead && clock_due(now, &k->compare_ms, COMPARE_MS) ? pass_consumed(j, k, err) : 0;
 }
 
+/* Marks the copies of the dead letters that have been resent. */
+static int mark_copies(struct queue_job *j, struct err *err)
+{
+    const struct mirror_broker here = mirror_broker_at(j->pair, AT_HOME), there = mirror_broker_at(j->pair, AT_COPY);
+    struct mirror_group_queue range = *j->listed;
+    const struct mirror_group_queue *whole = j->listed;
+    struct rmq_resent resent;
+    int rc = rmq_resent(here.client, here.name, range.group, &resent, err);
+    j->listed = &range;
+    JSON_EACH(run, rc ? NULL : resent.runs) {
+        range.from = json_i64(run, "from", 0);
+        range.to = json_i64(run, "to", 0);
+        if (rc == 0 && json_i64(run, "queue", 0) == range.queue_id)
+            rc = offer_rest(j, &(int64_t){0}, err);
+    }
+    j->listed = whole;
+    if (rc == 0 && resent.count)
+        rc = rmq_keep_resent(there.client, there.name, range.group, err);
+    if (rc == 0 || rmq_is_lost(err))
+        return rc;
+    /* A letter without its mark can only be resent once more, which is no reason to stop a switch. */
+    LOG(LOG_WARN, "mirror", "dead letters of group %.*s that were resent may count as waiting again: %s",
+        STR_ARG(range.group), err->text);
+    return 0;
+}
+
 static int take_queue(struct queue_job *j, struct mirror_groups both[2], struct str topics, struct err *err)
 {
     const struct mirror_broker standby = mirror_broker_at(j->pair, AT_COPY);
     if (j->job == RETRIES_PASS)
         return j->dead ? 0 : pass_consumed(j, known_queue(j), err);
+    if (j->job == RETRIES_MARK)
+        return j->dead ? mark_copies(j, err) : 0;
     if (j->job != RETRIES_FOLLOW)
         return offer_rest(j, j->job == RETRIES_ALL ? &known_queue(j)->copied : &(int64_t){0}, err);
     /* Pops get their retries from the broker of their topic, and dead letters belong into the home. */
@@ -239,46 +273,12 @@ static int pass_readers(struct queue_job *j, const struct mirror_groups *all, st
     return rc;
 }
 
-/* ---- dead letters that have been resent ---- */
-
-static int mark_copies(struct queue_job *j, const struct mirror_group_queue *dead, struct err *err)
-{
-    const struct mirror_broker here = mirror_broker_at(j->pair, AT_HOME), there = mirror_broker_at(j->pair, AT_COPY);
-    struct rmq_resent resent;
-    if (rmq_resent(here.client, here.name, dead->group, &resent, err))
-        return -1;
-    JSON_EACH(run, resent.runs) {
-        struct mirror_group_queue q = *dead;
-        q.from = json_i64(run, "from", 0);
-        q.to = json_i64(run, "to", 0);
-        *j = (struct queue_job){j->pair, AT_HOME,   RETRIES_MARK, &q, {q.topic, here.name, here.address, q.queue_id},
-                                true,    j->records};
-        if (json_i64(run, "queue", 0) == q.queue_id && offer_rest(j, &(int64_t){0}, err))
-            return -1;
-    }
-    return resent.count ? rmq_keep_resent(there.client, there.name, dead->group, err) : 0;
-}
-
-/* Without its mark a letter can only be resent once more, which is no reason to stop a switch. */
-static int pass_marks(struct queue_job *j, const struct mirror_groups *all, struct err *err)
-{
-    for (const struct mirror_group_queue *q = all->queues; q && q < all->queues + all->queue_count; q++) {
-        if (!topic_is_dead_letter(q->topic) || mark_copies(j, q, err) == 0)
-            continue;
-        if (rmq_is_lost(err))
-            return -1;
-        LOG(LOG_WARN, "mirror", "dead letters of group %.*s that were resent may count as waiting again: %s",
-            STR_ARG(q->group), err->text);
-    }
-    return 0;
-}
-
 /* ---- all queues ---- */
 
 int mirror_retries(struct mirror_pair *p, enum mirror_end end, enum mirror_retries_job job, struct err *err)
 {
     const struct mirror_broker here = mirror_broker_at(p, end);
-    struct str topics = mirror_topic_list(p, end, job == RETRIES_ALL && end == AT_HOME ? NULL : has_standby);
+    struct str topics = mirror_topic_list(p, end, takes_all(job, end) ? NULL : has_standby);
     struct mirror_groups both[2] = {0};
     int rc = topics.len ? rmq_mirror_offsets(here.client, here.address, topics, OFFSETS_COMMITTED, &both[0], err) : 0;
     if (rc)
@@ -293,7 +293,7 @@ int mirror_retries(struct mirror_pair *p, enum mirror_end end, enum mirror_retri
             rc = -1;
     }
     if (rc == 0 && job == RETRIES_ALL && end == AT_HOME)
-        rc = pass_readers(j, &both[0], err) ? -1 : pass_marks(j, &both[0], err);
+        rc = pass_readers(j, &both[0], err);
     buf_free(&j->records);
     free(j);
     return rc;
