@@ -438,19 +438,22 @@ int plans_run(struct plan *plans, size_t n, struct err *err)
     return 0;
 }
 
+/* Brokers of RocketMQ 4 lack the request, and those with users may refuse it for that. */
+static int confirm_at(struct rmq_client *c, const char *address, struct err *err)
+{
+    struct request *nothing = REQUEST_BODY(REQ_UPDATE_AND_CREATE_TOPIC_LIST, STR_LIT("{\"topicConfigList\":[]}"));
+    int rc = rmq_ask(c, address, nothing, NULL, err);
+    return rc && err->code != RESP_REQUEST_CODE_NOT_SUPPORTED && err->code != RESP_NO_PERMISSION ? -1 : 0;
+}
+
 int planner_confirm(struct planner *r, struct err *err)
 {
     struct rmq_client *c = r->client;
     struct rmq_tally t = {.outcome = "brokers have not saved their settings"};
     const struct rmq_gate gate = c->gate;
-    if (planner_older_broker(r)) /* it would note a change */
-        return 0;
     c->gate = (struct rmq_gate){0}; /* there is nothing to ask the user */
     for (const struct rmq_broker *b = r->masters.items; b < r->masters.items + r->masters.count; b++)
-        rmq_tally(c, &t, b,
-                  rmq_ask(c, b->address,
-                          REQUEST_BODY(REQ_UPDATE_AND_CREATE_TOPIC_LIST, STR_LIT("{\"topicConfigList\":[]}")), NULL,
-                          &t.why));
+        rmq_tally(c, &t, b, confirm_at(c, b->address, &t.why));
     c->gate = gate;
     return rmq_tally_end(&t, err);
 }
