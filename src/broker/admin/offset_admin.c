@@ -76,11 +76,15 @@ static bool record_reset(struct broker *b, const struct reset_args *args, const 
 
 /* Sets the offsets on the broker: of one queue to an offset or a time, or of all queues to a time. */
 static bool reset_here(struct broker *b, const struct reset_args *args, struct queue_offset *queues, size_t n,
-                       struct refusal *no)
+                       struct arena *a, struct refusal *no)
 {
     bool one = args->queue_id >= 0, by_offset = one && args->offset != -1;
+    struct queue_offset *busy = arena_alloc(a, (n + 1) * sizeof *busy);
+    size_t busy_count = 0;
     if (!check_role(b, "reset", no))
         return false;
+    if (busy == NULL)
+        return refuse(no, REFUSED_SYSTEM_ERROR, "out of memory for %zu queues", n);
     if (n == 0)
         return refuse(no, REFUSED_SYSTEM_ERROR, "No queues to reset.");
     if (by_offset && !check_range(b, args, no))
@@ -97,6 +101,8 @@ static bool reset_here(struct broker *b, const struct reset_args *args, struct q
         return false;
     offset_note_operator(b->offsets, args->group, args->topic);
     for (size_t i = 0; i < n; i++) {
+        if (reset_may_need_notice(b, args->group, &queues[i].queue))
+            busy[busy_count++] = queues[i];
         offset_reset(b->offsets, args->group, args->topic, queues[i].queue.id, queues[i].offset);
         struct cq *q = store_queue(b->store, args->topic, queues[i].queue.id, false);
         if (q) {
@@ -104,7 +110,7 @@ static bool reset_here(struct broker *b, const struct reset_args *args, struct q
             lite_arrived(b->lite, q);
         }
     }
-    reset_notify_holders(b, args->group, queues, n);
+    reset_notify_holders(b, args->group, busy, busy_count);
     return positions_are_kept(b, no);
 }
 
@@ -191,7 +197,7 @@ bool offsets_reset(struct broker *b, const struct caller *c, const struct reset_
         return refuse(no, REFUSED_SYSTEM_ERROR, "out of memory for %zu queues", *n);
     for (size_t i = 0; i < *n; i++)
         (*queues)[i].queue = (struct message_queue){.topic = args->topic, .broker_name = str_from(b->conf->brokerName)};
-    return here ? reset_here(b, args, *queues, *n, no) : reset_in_clients(b, c, args, *queues, *n, no);
+    return here ? reset_here(b, args, *queues, *n, a, no) : reset_in_clients(b, c, args, *queues, *n, no);
 }
 
 /* ---- clone ---- */

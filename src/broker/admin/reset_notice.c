@@ -9,6 +9,12 @@
 
 enum { PULL_MS = 500 /* time for a waiting pull to be told of the new offset */, POLL_MS = 5 };
 
+bool reset_may_need_notice(struct broker *b, struct str group, const struct message_queue *q)
+{
+    const struct offset_standstill at = offset_standstill(b->offsets, group, q->topic, q->id);
+    return at.ms == 0 || at.pulled < 0 || at.pulled > at.committed;
+}
+
 static bool is_untold(struct broker *b, struct str group, const struct message_queue *q)
 {
     return offset_reset_is_untold(b->offsets, group, q->topic, q->id);
@@ -21,15 +27,17 @@ static void notify(struct broker *b, struct str group, const struct queue_offset
     const struct str holder = holders[0];
     struct consumer_client client;
     struct queue_offset *untold = arena_alloc(a, n * sizeof *untold);
-    bool is_connected = consumer_find(b->consumers, group, holder, &client, a) && client.face;
+    bool can_tell = untold && consumer_find(b->consumers, group, holder, &client, a) && client.face;
+    const int64_t pause_ms = can_tell && client.face->reset_pause_ms ? client.face->reset_pause_ms(client.language) : 0;
     struct offsets_told told = {group, queues->queue.topic, .offset = -1, .is_force = true, .queues = untold};
     for (size_t i = 0; i < n; i++) {
+        const struct message_queue *q = &queues[i].queue;
         if (!str_eq(holders[i], holder))
             continue;
         holders[i] = STR_NULL;
-        while (is_connected && is_untold(b, group, &queues[i].queue) && clock_mono_ms() < until_ms)
+        while (can_tell && is_untold(b, group, q) && clock_mono_ms() < until_ms)
             thread_sleep_ms(POLL_MS);
-        if (is_connected && untold && is_untold(b, group, &queues[i].queue))
+        if (can_tell && is_untold(b, group, q) && lock_begin_pause(b->locks, group, q, pause_ms))
             untold[told.queue_count++] = queues[i];
     }
     if (told.queue_count) {

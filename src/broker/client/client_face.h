@@ -112,6 +112,8 @@ struct client_face {
     void (*consumer_ids_changed)(struct net_ref to, struct str group);
     void (*check_transaction)(struct net_ref to, const struct transaction_question *q);
     void (*reset_offsets)(struct net_ref to, const struct offsets_told *told);
+    /* Returns for how long after that such a client must not get another reset of the same queue. May be NULL. */
+    int64_t (*reset_pause_ms)(uint8_t language);
     /* Tells a client that another client of the group has taken over the lite topic. NULL: this protocol has no lite
      * topics. */
     void (*unsubscribe_lite)(struct net_ref to, struct str client_id, struct str group, struct str lite_topic);

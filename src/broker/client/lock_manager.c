@@ -20,9 +20,10 @@ enum { KEY_MAX = 1024 };
 
 struct queue_lock {
     char *client_id;
-    int64_t since_ms; /* monotonic time when the owner last locked or renewed */
-    int64_t taken_ms; /* the same without renewals */
-    bool is_given;    /* false: it is only reserved, or recorded as overdue */
+    int64_t since_ms;        /* monotonic time when the owner last locked or renewed */
+    int64_t taken_ms;        /* the same without renewals */
+    int64_t paused_until_ms; /* the owner is busy with a request to reset the queue */
+    bool is_given;           /* false: it is only reserved, or recorded as overdue */
 };
 
 struct lock_manager {
@@ -205,6 +206,19 @@ struct str lock_holder(struct lock_manager *m, struct str group, const struct me
     *held_ms = l ? clock_mono_ms() - l->taken_ms : 0;
     pthread_mutex_unlock(&m->lock);
     return holder;
+}
+
+bool lock_begin_pause(struct lock_manager *m, struct str group, const struct message_queue *q, int64_t ms)
+{
+    char text[KEY_MAX];
+    const int64_t now = clock_mono_ms();
+    pthread_mutex_lock(&m->lock);
+    struct queue_lock *l = find(m, group, queue_key(text, q));
+    const bool begins = l && l->paused_until_ms <= now;
+    if (begins)
+        l->paused_until_ms = now + ms;
+    pthread_mutex_unlock(&m->lock);
+    return begins;
 }
 
 /* ---- all locks ---- */

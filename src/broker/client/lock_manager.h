@@ -32,6 +32,8 @@ void lock_release(struct lock_manager *m, const struct lock_claim *c, struct buf
 /* Returns the client that has the lock, in the arena, and for how long; null: none. */
 struct str lock_holder(struct lock_manager *m, struct str group, const struct message_queue *q, struct arena *a,
                        int64_t *held_ms);
+/* Notes that the holder pauses the queue for this time. Returns false if an earlier pause has not ended. In memory only. */
+bool lock_begin_pause(struct lock_manager *m, struct str group, const struct message_queue *q, int64_t ms);
 /* Returns whether the group has a lock that has not expired. */
 bool lock_any_held(struct lock_manager *m, struct str group);
 /* Returns whether the group may have a lock. True for every group until all clients have had time to renew the locks

@@ -2,6 +2,7 @@
 
 import re
 import sys
+import time
 from pathlib import Path
 
 from harness.machines import until
@@ -71,10 +72,13 @@ def goes_on(name):
 def reset(name):
     """Its cache is full, so it sends no pull that could learn of the new offset."""
     will_say(f"skip.* {poison(name)}", f"skip group {name} --id {poison(name)} --dry-run")
-    crocket(f"reset group {name} --topic {name} --to end")
-    send(name, "later\n")
-    until(lambda: len(consumed(name)) > 1, 90, f"{name} goes on")
-    assert consumed(name) == ["first", "later"], consumed(name)
+    for _ in range(2 if name.startswith("go") else 1):  # with two requests, Go's client would consume the queue twice
+        crocket(f"reset group {name} --topic {name} --to end")
+    for number in range(1, 5):
+        send(name, lines(number, number))
+        until(lambda number=number: str(number) in consumed(name), 90, f"{name} goes on")
+        time.sleep(0.5)
+    assert consumed(name) == ["first", *lines(1, 4).split()], consumed(name)
 
 
 def frees_others(name):

@@ -13,6 +13,7 @@ blocked_consumer() {
     local mended=$E2E_WORK/blocked/mended
     case $1 in
     java*) JAVA_RUN='exec' java_run Blocked topic="$1" mended="$mended" ;;
+    go*) HOME=$E2E_BUILD/home exec "$E2E_WORK/go-blocked" "$NAMESRV" "$1" "$mended" ;;
     sdk*) sdk_program Blocked "$1" "$mended" ;;
     *) NAMESRV_ADDR=$NAMESRV PYTHONPATH=$E2E_WORK/blocked LD_LIBRARY_PATH=$(clib_library) exec python3 -B "$E2E_DIR/blocked/consumer.py" "$1" "$mended" ;;
     esac
@@ -46,11 +47,12 @@ quick_blocked() {
 
 part_blocked() {
     [ "$1" = crocket ] || return 0
-    set -- java java_full sdk python python_full
-    if blocked_start slow limited paused paged sdk_wide java_reset_full python_reset_full "$@"; then
+    set -- java java_full go go_full sdk python python_full
+    (cd "$E2E_DIR/go" && go build -buildvcs=false -o "$E2E_WORK/go-blocked" ./blocked) || die 'the consumer in Go does not build'
+    if blocked_start slow limited paused paged sdk_wide java_reset_full go_reset_full python_reset_full "$@"; then
         step 'blocked: the doctor names it, and no slow, limited or paused consumer' blocked_proof found paged "$@"
         step 'blocked: of several queues in one batch it names one, whose skip frees all' blocked_proof frees_others sdk_wide
-        step 'blocked: a reset reaches a consumer whose cache is full' blocked_proof reset java_reset_full python_reset_full
+        step 'blocked: a reset reaches a consumer whose cache is full' blocked_proof reset java_reset_full go_reset_full python_reset_full
         console_browses 'its pages skip a message, and mark it when it is resent' blocked paged ${CROCKET_E2E_PICTURES:+"$CROCKET_E2E_PICTURES"}
         blocked_cure "$@" && step 'blocked: they get the dead letter again' blocked_proof resend "$@"
     fi

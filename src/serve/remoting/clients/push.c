@@ -199,6 +199,12 @@ static void reset_offsets(struct net_ref to, const struct offsets_told *told)
     buf_free(&body);
 }
 
+/* Go's client obeys after 10 s. With a second request meanwhile, it would consume the queue twice at once. */
+static int64_t reset_pause_ms(uint8_t language)
+{
+    return language == REM_LANG_GO ? 10000 : 0;
+}
+
 static void unsubscribe_lite(struct net_ref to, struct str client_id, struct str group, struct str lite_topic)
 {
     push_notice(to, REQ_NOTIFY_UNSUBSCRIBE_LITE, &unsubscribe_lite_req_schema,
@@ -369,6 +375,7 @@ const struct client_face remoting_client_face = {
     .consumer_ids_changed = consumer_ids_changed,
     .check_transaction = check_transaction,
     .reset_offsets = reset_offsets,
+    .reset_pause_ms = reset_pause_ms,
     .unsubscribe_lite = unsubscribe_lite,
     .push_reply = push_reply,
     .running_info = running_info,
