@@ -3,6 +3,7 @@
 import os
 import re
 import signal
+import time
 
 from harness.machines import until
 from harness.servers import NAMES, crocket, lines, output, printed, says, servers, will_say
@@ -67,6 +68,12 @@ def users():
         "Cluster:*": (None, "Allow", "Get,List", ""),
     }, user
     says(r"^produce +Topic:far +Allow +Pub,Get +Custom +10.0.0.0/8,::1$", "user shop")
+
+    crocket(f"set user shop --secret {SECRET}-1 --keep-old 2h")
+    assert 7000 < printed("user shop")["oldSecretUntil"] / 1000 - time.time() <= 7200
+    assert SECRET not in says("old secret works until", "user shop")
+    crocket("set user shop --keep-old 0")
+    has(printed("user shop"), oldSecretUntil="absent")
 
     crocket(f"admin updateUser -b {B} -u shop -p {SECRET}-2")
     crocket(f"admin deleteAcl -b {B} -s User:shop -r Topic:hidden")

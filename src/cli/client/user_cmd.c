@@ -1,7 +1,9 @@
 /* "crocket users" and "crocket user": who may do what. Secrets are never printed. */
+#include "admin/print/time_text.h"
 #include "cli/client/view.h"
 #include "cli/cmd.h"
 #include "client/admin/access.h"
+#include "os/clock.h"
 
 #include <stdlib.h>
 
@@ -58,6 +60,25 @@ static void print_permission(struct view *v, const struct policy *p, const struc
                  CELL(from.len ? from : str_from(v->out.json ? "" : "anywhere")));
 }
 
+/* Brokers show old secrets only to super users. */
+static int print_old_secret(struct view *v, const char *address, struct err *err)
+{
+    struct user_info u = {0};
+    char text[TIME_TEXT];
+    int64_t until = 0;
+    if (rmq_user(&v->client, address, v->name, &u, &(bool){false}, err))
+        return -1;
+    for (size_t i = 0; i < u.old_count; i++)
+        until = u.old[i].until > until ? u.old[i].until : until;
+    if (until <= clock_wall_ms())
+        return 0;
+    if (v->out.json)
+        output_i64(&v->out, NULL, "oldSecretUntil", until);
+    output_text(&v->out, "An old secret works until %s; \"crocket set user %.*s --keep-old 0\" ends that.\n",
+                time_text(until, text), STR_ARG(v->name));
+    return 0;
+}
+
 /* The permissions are read again, since the planner leaves out those of the policy Default. */
 static int print_user(struct view *v, struct err *err)
 {
@@ -74,6 +95,8 @@ static int print_user(struct view *v, struct err *err)
     bool is_super = SETTING(&m->words, "super").len;
     output_str(o, "type:", "type", str_from(is_super ? "super" : "normal"));
     view_flag(v, "paused:", "paused", SETTING(&m->words, "paused").len);
+    if (print_old_secret(v, m->broker.address, err))
+        return -1;
     if (is_super || acl.policy_count == 0)
         output_text(o, is_super ? "No permission limits a super user.\n" : "It has no permissions.\n");
     if (acl.policy_count == 0 && !o->json)
