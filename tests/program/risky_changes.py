@@ -277,6 +277,21 @@ def user_of_the_servers():
     assert console("user/lock", name="other")[0], "the console knows which user the servers have"
 
 
+def narrower_permissions():
+    crocket("create user till --secret its-secret --consume orders --from 10.0.0.0/8")
+    for words, risk in {
+        "topic: orders, from: 10.0.0.0/8": "safe",
+        "consume: [orders, more], from: [10.0.0.0/8, '::1']": "safe",
+        "consume: orders": "safe",
+        "consume: orders, from: '::1'": "can lock clients out",
+        "produce: orders, from: 10.0.0.0/8": "can lock clients out",
+        "consume: orders, from: 10.0.0.0/8, permissions: {'Group:*': Deny Sub}": "can lock clients out",
+        "": "can lock clients out",
+    }.items():
+        said = apply(f"users: {{till: {{{words}}}}}", "--dry-run")[1]
+        assert f"change user till ({risk})" in said, (words, said)
+
+
 def unchanged_secret():
     crocket("create user shop --topic orders --secret first")
     crocket("set user shop --secret second --keep-old 1h")
@@ -344,6 +359,7 @@ end_of_an_ordered_group()
 deletion_without_a_trash()
 odd_resets()
 user_of_the_servers()
+narrower_permissions()
 unchanged_secret()
 protected_context()
 

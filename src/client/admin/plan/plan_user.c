@@ -178,6 +178,24 @@ static int judge_secret(struct plan *p, struct err *err)
     return 0;
 }
 
+/* Returns whether the change of a permission can refuse a request that was allowed. */
+static bool narrows(struct plan *p, struct str now, struct str then)
+{
+    struct policy_entry before, after;
+    bool had = plan_permission_read(PLAN_ARENA(p), now, &before),
+         has = plan_permission_read(PLAN_ARENA(p), then, &after);
+    if (has && str_ieq(after.decision, STR_LIT("Deny")))
+        return !str_eq(now, then);
+    if (!had || str_ieq(before.decision, STR_LIT("Deny")))
+        return false;
+    bool keeps = has && (after.source_ip_count == 0 || before.source_ip_count);
+    for (size_t i = 0; keeps && i < before.action_count; i++)
+        keeps = str_among(after.actions, after.action_count, before.actions[i]) || str_eqz(after.actions[0], "All");
+    for (size_t i = 0; keeps && after.source_ip_count && i < before.source_ip_count; i++)
+        keeps = str_among(after.source_ips, after.source_ip_count, before.source_ips[i]);
+    return !keeps;
+}
+
 static int judge(struct plan *p, struct err *err)
 {
     bool pauses = plan_alters_to(p, SET_PAUSED, "true");
@@ -185,9 +203,10 @@ static int judge(struct plan *p, struct err *err)
         (plan_alters_to(p, SET_USER_TYPE, "Normal") && check_dispensable(p, "updateUser -t Normal", err)))
         return -1;
     bool revokes = false;
-    SETTINGS_EACH(x, &p->wanted)
-        revokes |= !str_starts(x->key, STR_LIT("-")) && plan_differs(p, &p->wanted, x->key) &&
-                   kv_table_get(&plan_differs(p, &p->wanted, x->key)->now, x->key).len;
+    PLAN_TARGETS(m, p)
+        SETTINGS_EACH(x, &m->then)
+            revokes |=
+                m->has && !str_starts(x->key, STR_LIT("-")) && narrows(p, kv_table_get(&m->now, x->key), x->value);
     if (pauses || revokes)
         p->risk = RISK_LOCKS_OUT;
     return judge_secret(p, err);
