@@ -25,6 +25,8 @@
 #define MARKER_TOPIC              "rmq_sys_changed.tables" /* broker/ha/marker.h */
 #define SELF_TEST_TOPIC           "SELF_TEST_TOPIC"        /* every broker has it */
 
+enum { TOPIC_NAME_MAX = 127, DERIVED_NAME_MAX = 255 };
+
 /* Where a popped message is stored: in the requested topic, or in one of its retry topics. This is the KIND of a
  * handle. */
 enum pop_kind { POP_NORMAL, POP_RETRY_V1, POP_RETRY_V2 };
@@ -44,6 +46,11 @@ static inline bool topic_is_dead_letter(struct str topic)
 static inline bool topic_is_derived(struct str topic)
 {
     return topic_is_retry(topic) || topic_is_dead_letter(topic);
+}
+
+static inline size_t topic_name_max(struct str topic)
+{
+    return topic_is_derived(topic) ? DERIVED_NAME_MAX : TOPIC_NAME_MAX;
 }
 
 /* Returns whether messages wait in this topic for another one: delayed, timed and half messages. */

@@ -11,6 +11,9 @@
 #include "model/data_version.h"
 #include "model/topic_list.h"
 
+/* GROUP_NAME_NEW_MAX: limit for groups created by administrators, since Java's brokers refuse longer names. */
+enum { GROUP_NAME_MAX = 255, GROUP_NAME_NEW_MAX = 120 };
+
 struct group_config {
     struct str name;
     bool consume_enable, consume_from_min_enable, consume_broadcast_enable, consume_orderly, notify_ids_changed;

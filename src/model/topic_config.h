@@ -14,6 +14,7 @@
 
 enum topic_filter_type { TOPIC_FILTER_SINGLE_TAG, TOPIC_FILTER_MULTI_TAG };
 
+enum { TOPIC_NEW_QUEUES = 8 }; /* on each broker, for a topic that a tool or a client creates without a number */
 enum topic_perm { TOPIC_PERM_INHERIT = 1, TOPIC_PERM_WRITE = 2, TOPIC_PERM_READ = 4 };
 enum topic_sys_flag { TOPIC_FLAG_UNIT = 1, TOPIC_FLAG_UNIT_SUB = 2 };
 

@@ -14,7 +14,7 @@
 #include "wire/remoting/headers/headers_admin.h"
 #include "wire/remoting/headers/headers_client.h"
 
-enum { NEW_QUEUES = 8, READ_WRITE = TOPIC_PERM_READ | TOPIC_PERM_WRITE };
+enum { READ_WRITE = TOPIC_PERM_READ | TOPIC_PERM_WRITE };
 
 struct topic_at_master {
     enum { LACKING, PRESENT, UNREADABLE } state; /* UNREADABLE: the user lacks Get, or it is a broker of RocketMQ 4 */
@@ -203,7 +203,8 @@ static bool create(struct creation *c, const crocket_error **err)
     if ((!is_everywhere && !read_route(c, err)) || (c->model && !c->fixed && !read_pins(c, err)) ||
         (c->lacking && !read_is_new(c, &is_new, err)))
         return false;
-    struct topic_config fresh = {.read_queue_nums = NEW_QUEUES, .write_queue_nums = NEW_QUEUES, .perm = READ_WRITE};
+    struct topic_config fresh = {
+        .read_queue_nums = TOPIC_NEW_QUEUES, .write_queue_nums = TOPIC_NEW_QUEUES, .perm = READ_WRITE};
     if (c->model)
         fresh = c->model->config;
     if (c->queues)

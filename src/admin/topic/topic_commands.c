@@ -15,7 +15,7 @@
 
 #include <errno.h>
 
-enum { NEW_QUEUES = 8, QUEUES_MAX = 65535, PERM_MAX = TOPIC_PERM_READ | TOPIC_PERM_WRITE | TOPIC_PERM_INHERIT };
+enum { QUEUES_MAX = 65535, PERM_MAX = TOPIC_PERM_READ | TOPIC_PERM_WRITE | TOPIC_PERM_INHERIT };
 
 static const char *perm_text(int32_t perm, char out[4])
 {
@@ -213,7 +213,7 @@ static int add_topic(struct admin *a, const struct topic_update *u, const char *
     const struct topic_config like =
         args_has(&a->args, "brokerAddr") ? without_contradictions(a, u->like, t->attributes) : u->like;
     t->config = like;
-    t->config.read_queue_nums = t->config.write_queue_nums = NEW_QUEUES;
+    t->config.read_queue_nums = t->config.write_queue_nums = TOPIC_NEW_QUEUES;
     if (args_has(&a->args, "brokerAddr") || rmq_perm_is_local(&u->like))
         t->config.perm = u->fresh.config.perm;
     if (apply_options(a, &t->config, err) || copy_with_topic(a, u, to, COPIED_BEFORE_TOPIC, err))
@@ -333,7 +333,7 @@ static int update_topic(struct admin *a, struct err *err)
     struct rmq_brokers brokers;
     struct topic_update u = {
         .fresh = {.config = TOPIC_CONFIG_DEFAULT(admin_text(a, "topic")), .attributes = admin_text(a, "attributes")}};
-    u.fresh.config.read_queue_nums = u.fresh.config.write_queue_nums = NEW_QUEUES;
+    u.fresh.config.read_queue_nums = u.fresh.config.write_queue_nums = TOPIC_NEW_QUEUES;
     if (apply_options(a, &u.fresh.config, err) || admin_brokers(a, false, &brokers, err))
         return -1;
     risks_of_options(a, &brokers, PLAN_TOPIC);

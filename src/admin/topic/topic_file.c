@@ -7,8 +7,6 @@
 
 #include <errno.h>
 
-enum { QUEUES = 8 }; /* number of queues of a topic whose line does not have it; same default as in updateTopic */
-
 /* Converts attributes {"a":"b"} to the format of the request: "+a=b". */
 static struct str attributes_text(struct arena *arena, const struct topic_config *t, bool exported)
 {
@@ -49,7 +47,7 @@ static int parse_lines(struct arena *arena, struct str text, struct rmq_topic_ch
     *out = need(arena_calloc(arena, lines * sizeof **out));
     while (str_split(&rest, '\n', &line)) {
         struct str words = line, name = str_word(&words), second = str_word(&words), third = str_word(&words);
-        int32_t queues = QUEUES, perm = TOPIC_PERM_READ | TOPIC_PERM_WRITE;
+        int32_t queues = TOPIC_NEW_QUEUES, perm = TOPIC_PERM_READ | TOPIC_PERM_WRITE;
         number++;
         if (name.len == 0 || name.ptr[0] == '#')
             continue;

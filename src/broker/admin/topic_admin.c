@@ -51,7 +51,7 @@ static bool check_system(struct broker *b, struct str name, struct refusal *no)
 
 static bool check_update(struct broker *b, const struct topic_config *t, struct refusal *no)
 {
-    const char *why = name_illegal(t->name, topic_is_derived(t->name) ? 255 : 127);
+    const char *why = name_illegal(t->name, topic_name_max(t->name));
     if (why)
         return refuse(no, REFUSED_INVALID_PARAMETER, "The specified topic %s [%.*s]", why, STR_ARG(t->name));
     if (!check_system(b, t->name, no))

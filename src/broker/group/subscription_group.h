@@ -11,9 +11,6 @@
 #include "model/retry_rule.h"
 #include <stdatomic.h>
 
-/* GROUP_NAME_NEW_MAX: limit for groups created by administrators, since Java's brokers refuse longer names. */
-enum { GROUP_NAME_MAX = 255, GROUP_NAME_NEW_MAX = 120 };
-
 /* Readers take no lock, so former rules are freed only with the group. */
 struct kept_retry_rule {
     struct kept_retry_rule *former;

@@ -5,8 +5,6 @@
 #include "message/multi_dispatch.h"
 #include "message/topic_names.h"
 
-enum { TOPIC_NAME_MAX = 127 };
-
 /* ---- batch topics: the batch is one record with one entry in the queue, and consumers split it ---- */
 
 static bool put_inner_batch(struct broker_loop *bl, const struct caller *c, const struct send_args *a, struct topic *t,

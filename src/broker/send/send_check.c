@@ -8,7 +8,7 @@
 #include "message/topic_names.h"
 #include "os/clock.h"
 
-enum { CLIENT_SENDS_MAX_RECONSUME = 121, TOPIC_NAME_MAX = 127, DERIVED_NAME_MAX = 255 };
+enum { CLIENT_SENDS_MAX_RECONSUME = 121 };
 
 bool send_check_broker(const struct broker *b, const struct topic *t, struct refusal *no)
 {
@@ -25,7 +25,7 @@ struct topic *send_check_topic(struct broker *b, struct topic *t, const struct s
 {
     if (t && !t->system)
         return t;
-    const char *why = name_illegal(a->topic, topic_is_derived(a->topic) ? DERIVED_NAME_MAX : TOPIC_NAME_MAX);
+    const char *why = name_illegal(a->topic, topic_name_max(a->topic));
     if (why) {
         refuse(no, REFUSED_INVALID_PARAMETER, "The specified topic %s [%.*s]", why, STR_ARG(a->topic));
         return NULL;

@@ -329,7 +329,7 @@ void topic_announce(struct topic_manager *m, struct topic *const *changed, size_
 /* own_name: the broker has chosen the name, which need not be one that users may give. */
 static int check_config(const struct topic_config *c, bool own_name, struct err *err)
 {
-    const char *why = own_name ? NULL : name_illegal(c->name, topic_is_derived(c->name) ? 255 : 127);
+    const char *why = own_name ? NULL : name_illegal(c->name, topic_name_max(c->name));
     if (why)
         return err_set(err, EINVAL, "the topic name '%.*s' %s", STR_ARG(c->name), why);
     if (c->read_queue_nums < 0 || c->read_queue_nums > TOPIC_MAX_QUEUES || c->write_queue_nums < 0 ||

@@ -26,7 +26,7 @@
 #define SET_USER_TYPE   "-userType"
 #define SET_SECRET      "-secret"
 
-enum { PLAN_QUEUES = 8 /* of a new topic */, PLAN_KEEP_HOURS_MAX = 168 };
+enum { PLAN_KEEP_HOURS_MAX = 168 };
 
 enum plan_kind { PLAN_TOPIC, PLAN_GROUP, PLAN_USER, PLAN_KINDS };
 extern const char *const plan_kind_names[PLAN_KINDS];

@@ -8,8 +8,6 @@
 #include "model/lane_rule.h"
 #include "model/retry_rule.h"
 
-enum { NAME_MAX_LEN = 120 };
-
 /* ---- reading ---- */
 
 static int list(struct planner *r, size_t master, struct plan_listing *out, struct err *err)
@@ -138,14 +136,14 @@ static int judge_attributes(struct plan *p, struct err *err)
         if (why && p->planner->checks_first)
             return err_set(err, EINVAL, "group %s: %s", p->name, why);
     }
-    return plan_check_as_broker(p, &group_attribute_rules, NAME_MAX_LEN, err);
+    return plan_check_as_broker(p, &group_attribute_rules, GROUP_NAME_NEW_MAX, err);
 }
 
 static int judge(struct plan *p, struct err *err)
 {
     bool differs = false;
-    for (size_t i = 0; i < p->wanted.pair_count; i++)
-        differs |= plan_differs(p, &p->wanted, p->wanted.pairs[i].key) != NULL;
+    SETTINGS_EACH(x, &p->wanted)
+        differs |= plan_differs(p, &p->wanted, x->key) != NULL;
     /* It is no difference that a master lacks a group which its consumers would create alike. */
     PLAN_TARGETS(m, p)
         if (!m->has && m->stored && !differs && !p->planner->resends && !is_chosen(m->stored))

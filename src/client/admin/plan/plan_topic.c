@@ -46,7 +46,7 @@ static int find(struct planner *r, const char *address, struct str name, const v
 static struct topic_config config_at(const struct plan *p, const struct plan_master *m)
 {
     struct topic_config fresh = TOPIC_CONFIG_DEFAULT(str_from(p->name));
-    fresh.read_queue_nums = fresh.write_queue_nums = PLAN_QUEUES;
+    fresh.read_queue_nums = fresh.write_queue_nums = TOPIC_NEW_QUEUES;
     return m->stored ? *(const struct topic_config *)m->stored : fresh;
 }
 

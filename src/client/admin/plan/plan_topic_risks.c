@@ -10,7 +10,7 @@
 
 #include <errno.h>
 
-enum { HOUR_MS = 3600 * 1000, NAME_MAX_LEN = 127, DERIVED_NAME_MAX_LEN = 255 };
+enum { HOUR_MS = 3600 * 1000 };
 
 static bool loses_perm(const struct plan *p, int bit)
 {
@@ -212,8 +212,7 @@ static int judge_attributes(struct plan *p, struct err *err)
         !str_eq(SETTING(&m->now, RESERVE_TIME), SETTING(&m->then, RESERVE_TIME)))
         plan_warn(p, RISK_NONE, "the " RESERVE_TIME " of topic %s counts only for tiered storage: %s", p->name,
                   topic_floor_obstacle(&t));
-    return plan_check_as_broker(p, &topic_attribute_rules,
-                                topic_is_derived(str_from(p->name)) ? DERIVED_NAME_MAX_LEN : NAME_MAX_LEN, err);
+    return plan_check_as_broker(p, &topic_attribute_rules, topic_name_max(str_from(p->name)), err);
 }
 
 int topic_plan_judge(struct plan *p, struct err *err)
