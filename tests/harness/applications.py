@@ -22,6 +22,7 @@ from .protocols.libraries import BUILT
 
 SOURCES = f"{ROOT}/tests/e2e/clients"
 NAMES, GRPC, HTTP = 9876, 8081, 8090
+REPORT = re.compile(r"@ (ready$|(got|sent|failed) \d+.*)")  # anywhere in a line: libraries write their log piece by piece
 TIMEOUT = re.compile(r"Remoting(Timeout|SendRequest)Exception.*|DEADLINE_EXCEEDED.*")  # the second: time was up before the request was written
 
 
@@ -97,11 +98,13 @@ class Application:
         with self.log.open("w", buffering=1) as log:
             for line in self.process.stdout:
                 log.write(f"{time.strftime('%X')} {line}")
-                mark, what, body, group, *_ = *line.split(), "", "", "", ""
-                self.is_ready |= (mark, what) == ("@", "ready")
-                if (mark, what) == ("@", "got"):
+                if not (report := REPORT.search(line)):
+                    continue
+                what, body, group, *_ = *report[1].split(), "", ""
+                self.is_ready |= what == "ready"
+                if what == "got":
                     self.got[group].append((int(body), time.monotonic()))
-                elif mark == "@" and what in ("sent", "failed"):
+                elif what in ("sent", "failed"):
                     self.results[int(body)].put(what == "sent")
 
     def send(self, number, key=""):

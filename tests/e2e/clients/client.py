@@ -54,17 +54,21 @@ def with_sdk():
 
 
 def with_crocket():
-    from crocket import Consumer, Message, Producer
+    from crocket import Consumer, Message, Producer, Status
 
     def receive(consumer):
         for message in consumer:
             say("got", message.body.decode(), message.topic)
 
+    def send(topic, body, key):
+        status = producer.send(Message(topic, body, sharding_key=key)).status
+        assert status == Status.SEND_OK, status
+
     os.environ["NAMESRV_ADDR"] = address
     for topic in plain, ordered:
         for_ever(receive, Consumer(topic, topic, orderly=topic == ordered))
     producer = Producer()
-    return lambda topic, body, key: producer.send(Message(topic, body, sharding_key=key))
+    return send
 
 
 def with_http():
