@@ -33,6 +33,11 @@ class Case(dead_letter.Case):
                 marked.append(broker.name)
         return marked
 
+    def moves_to(self, broker):
+        for name in self.marked:
+            self.ledger.promise(f"mark at {name}", Must.NOTHING)
+        self.ledger.promise(f"mark at {broker}", Must.COME)
+
     def dead_letters(self):
         yield from super().dead_letters()
         for broker in self.admin.brokers(f"%DLQ%{self.group}") if self.marked and not self.has_older() else ():

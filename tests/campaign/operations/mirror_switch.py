@@ -17,7 +17,7 @@ class Row(Operation):
     seconds = 25
     is_random = False
     findings = OLD_REGION_IS_OFF
-    limit = "batch, lite and static topics are not mirrored, and the switch names them; users, keys and the marks of resent dead letters are not mirrored"
+    limit = "batch, lite and static topics are not mirrored, and the switch names them; users and keys are not mirrored"
 
     def prepare(self, trial):
         self.mirroring = ("mirror", "--from", EAST, "--to", WEST, "--topics", "*-0", "--brokers", "broker-a=west")
@@ -71,8 +71,8 @@ class Row(Operation):
         self.leave_old_region(trial)
 
     def excuse(self, kind, case):
-        for name in case.marked if kind == "resent" else ():
-            case.ledger.promise(f"mark at {name}", Must.NOTHING)
+        if kind == "resent" and case.marked:
+            case.moves_to("west")
         if kind in (*STAY, "users", "settings"):
             for body in case.ledger.promises:
                 case.ledger.promise(body, Must.NOTHING)
