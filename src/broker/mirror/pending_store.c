@@ -8,10 +8,10 @@
 #include "broker/mirror/pending_int.h"
 
 #include "broker/access/named_record.h"
-#include "broker/admin/resent.h"
 #include "broker/ha/replicas.h"
 #include "broker/loop/put_batch.h"
 #include "broker/offset/consumer_offset.h"
+#include "broker/send/resent.h"
 #include "broker/send/send_int.h"
 #include "broker/timer/timer.h"
 #include "broker/transaction/transaction.h"

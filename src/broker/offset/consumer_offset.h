@@ -141,7 +141,7 @@ void offset_each_row(struct offset_manager *m, bool (*fn)(void *arg, const struc
 /* Lists the topics for which a group has offsets, or the groups that have offsets for a topic: copies in the arena. */
 void offset_topics_of(struct offset_manager *m, struct str group, struct arena *a, struct str **names, size_t *n);
 void offset_groups_of(struct offset_manager *m, struct str topic, struct arena *a, struct str **names, size_t *n);
-/* Offsets under such names are no group's, and only this function lists them (admin/resent.h). */
+/* Offsets under such names are no group's, and only this function lists them (send/resent.h). */
 #define OFFSET_RUN_PREFIX "CID_RMQ_SYS_RESENT_"
 void offset_runs_of(struct offset_manager *m, struct str topic, struct arena *a, struct str **names, size_t *n);
 void offset_clone(struct offset_manager *m, struct str src_group, struct str dest_group, struct str topic);

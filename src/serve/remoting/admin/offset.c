@@ -2,7 +2,7 @@
  * and mark dead letters as resent. */
 #include "broker/admin/blocked_queue.h"
 #include "broker/admin/offset_admin.h"
-#include "broker/admin/resent.h"
+#include "broker/send/resent.h"
 #include "serve/remoting/broker_face_int.h"
 #include "wire/remoting/headers/headers_admin.h"
 #include "wire/remoting/headers/headers_client.h"

@@ -3,8 +3,8 @@
  * under a name that says where (offset_runs_of). So runs are saved, replicated, cut and deleted like any offset of the
  * dead-letter topic. One that is lost only lets its letters count as waiting again. Not on an event loop.
  */
-#ifndef CROCKET_BROKER_ADMIN_RESENT_H
-#define CROCKET_BROKER_ADMIN_RESENT_H
+#ifndef CROCKET_BROKER_SEND_RESENT_H
+#define CROCKET_BROKER_SEND_RESENT_H
 
 #include "base/arena.h"
 #include "broker/access/caller.h"

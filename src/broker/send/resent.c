@@ -1,4 +1,4 @@
-#include "broker/admin/resent.h"
+#include "broker/send/resent.h"
 
 #include "broker/broker_int.h"
 #include "broker/ha/kept.h"
