@@ -169,8 +169,15 @@ def test_a_rollback_after_a_commit_is_an_error(hasty):
 
 
 def test_a_commit_that_is_not_heard_is_left_to_the_check(crocket_server, caplog):
-    with Producer("shop", check=lambda _: True, mqClientApiTimeout=300) as producer, producer.transaction(Message("t", "a lamp")):
-        crocket_server.stop()
+    """The server hangs: once it had ended, that of another test could get its port, and respond."""
+    server = crocket_server._process
+    with Producer("shop", check=lambda _: None, mqClientApiTimeout=2000) as producer:
+        try:
+            with producer.transaction(Message("t", "a lamp")):
+                server.send_signal(signal.SIGSTOP)
+                os.waitpid(server.pid, os.WUNTRACED)
+        finally:
+            server.send_signal(signal.SIGCONT)
     assert "has not heard how a transaction ended" in caplog.text
 
 
