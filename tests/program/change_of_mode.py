@@ -3,7 +3,7 @@
 
 
 from harness.machines import until
-from harness.peers import name_servers, start_cluster
+from harness.peers import in_sync, name_servers, start_cluster
 from harness.protocols.http_api import Http
 from harness.protocols.remoting import Remoting
 from harness.servers import crocket, servers
@@ -60,6 +60,8 @@ def nothing_is_stranded_by_a_change_and_a_failover():
     crocket(f"consume pulled -g pulled --fail --delay-level 3 --count {len(BODIES)}")
     servers[1].kill()
     until(lambda: "127.0.0.1:" not in crocket("admin topicRoute -t popped").stdout and len(Remoting(NAMES[2]).masters()) == 3, 60, "failover")
+    # The other two masters take no commits either, until the controllers' new leader has confirmed them.
+    until(lambda: in_sync(asked=3) == 6, 60, "all groups go on without the machine")
     puller = Remoting(NAMES[2])
     puller.join("popped", "popped")
     until(lambda: len(puller.brokers("%RETRY%popped")) == 3, 30, "the retry topic has its route")
