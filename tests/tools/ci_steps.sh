@@ -13,13 +13,14 @@ cp -r "$top/.ci" .
 cat >dev <<'END'
 #!/bin/sh
 echo "$* with $BUILD_OPTIONS" >>"steps-$FAILS"
-[ "$1" != "$FAILS" ]
+[ "$1" != "$FAILS" ] || { mkdir -p build && echo "FAIL  the cause in $*" >build/failures.log && false; }
 END
 chmod +x dev
 FAILS=none .ci/run >out || die "CI fails without a reason: $(cat out)"
 ! FAILS=check .ci/run >out || die 'CI passes with a failed step'
 cmp steps-none steps-check && grep -q '^test with .*-DCROCKET_WERROR=ON' steps-check || die "CI has run: $(cat steps-check)"
 grep -qE '^FAILED +[0-9]+ s  ./dev check programs$' out && grep -qE '^good +[0-9]+ s  ./dev test$' out || die "CI has printed: $(cat out)"
+[ "$(grep -c 'the cause in' out)" = 2 ] || die "the summary lacks the failures, or has them for other steps too: $(cat out)"
 
 # chooses FILE TEST
 chooses() { say "$1" | python3 -B "$top/tests/run/changed.py" | grep -x "$2" || die "$1 does not choose $2"; }
