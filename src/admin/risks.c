@@ -14,12 +14,19 @@ struct planner risks_planner(struct admin *a, const struct rmq_brokers *brokers)
         .resends = true, .caller = rem_own_user()};
 }
 
+/* Keys with a dash are the planner's own. */
+static void want_attribute(struct arena *arena, struct str name, struct str value, struct kv_table *wanted)
+{
+    if (name.len && name.ptr[0] != '-')
+        settings_put(arena, wanted, name, value);
+}
+
 void risks_want_attributes(struct admin *a, struct str changes, struct kv_table *wanted)
 {
     struct arena *arena = &a->client.arena;
     for (struct str value, key; str_item(&changes, ',', &value);)
-        if (str_split(&value, '=', &key) && key.len > 1 && key.ptr[1] != '-')
-            settings_put(arena, wanted, str_skip(key, 1), attribute_time_plain(arena, key, value));
+        if (str_split(&value, '=', &key) && key.len)
+            want_attribute(arena, str_skip(key, 1), attribute_time_plain(arena, key, value), wanted);
 }
 
 void risks_warn(struct planner *r, enum plan_kind kind, struct str name, const struct kv_table *wanted,
@@ -47,8 +54,7 @@ void risks_of_groups(struct admin *a, const struct rmq_brokers *brokers, const s
         settings_put(arena, &wanted, STR_LIT(SET_ORDERLY), str_from(g.consume_orderly ? "true" : "false"));
         for (const struct kv_pair *x = g.attributes; x && x < g.attributes + g.attribute_count; x++) {
             const bool has_sign = str_starts(x->key, STR_LIT("+")) || str_starts(x->key, STR_LIT("-"));
-            if (!str_starts(str_skip(x->key, has_sign), STR_LIT("-")))
-                settings_put(arena, &wanted, str_skip(x->key, has_sign), x->value);
+            want_attribute(arena, str_skip(x->key, has_sign), x->value, &wanted);
         }
         risks_warn(&r, PLAN_GROUP, g.name, &wanted, &(struct plan){0});
     }

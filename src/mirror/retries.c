@@ -35,7 +35,7 @@ struct queue_job {
     struct mirror_pair *pair;
     enum mirror_end end;
     enum mirror_retries_job job;
-    const struct mirror_group_queue *listed;
+    struct mirror_group_queue listed;
     struct rmq_queue queue;
     bool dead; /* it has dead letters */
     /* a batch */
@@ -58,7 +58,7 @@ static bool takes_all(enum mirror_retries_job job, enum mirror_end end)
 
 static bool is_wanted(const struct queue_job *j, const struct msg *m)
 {
-    const struct mirror_topic *t = map_get(&j->pair->topics, pending_topic_of(m, j->listed->group));
+    const struct mirror_topic *t = map_get(&j->pair->topics, pending_topic_of(m, j->listed.group));
     if (j->job == RETRIES_READ) /* the other region may have it for a topic that has moved earlier */
         return pending_is_copy(m) || t;
     if (t == NULL || takes_all(j->job, j->end))
@@ -88,7 +88,7 @@ static int offer(struct queue_job *j, int64_t from, bool dry_run, struct str *an
 {
     const struct mirror_broker here = mirror_broker_at(j->pair, j->end), there = mirror_broker_at(j->pair, !j->end);
     const struct rmq_walk w = {
-        .queue = &j->queue, .group = MIRROR_LATE_GROUP, .from = from, .to = j->listed->to, .fn = add_record, .arg = j};
+        .queue = &j->queue, .group = MIRROR_LATE_GROUP, .from = from, .to = j->listed.to, .fn = add_record, .arg = j};
     buf_clear(&j->records);
     j->count = 0;
     j->next = from;
@@ -101,7 +101,7 @@ static int offer(struct queue_job *j, int64_t from, bool dry_run, struct str *an
                        STR_ARG(j->queue.topic), STR_ARG(here.name));
     if (j->count == 0)
         return 0;
-    const struct rmq_pending_offer o = {PENDING_QUEUED, j->listed->group, need_text(&j->records), dry_run,
+    const struct rmq_pending_offer o = {PENDING_QUEUED, j->listed.group, need_text(&j->records), dry_run,
                                         j->job == RETRIES_MARK};
     if (rmq_offer_pending(there.client, there.address, &o, answers, err))
         return -1;
@@ -114,7 +114,7 @@ static int offer(struct queue_job *j, int64_t from, bool dry_run, struct str *an
 static int offer_rest(struct queue_job *j, int64_t *from, struct err *err)
 {
     struct str answers;
-    for (*from = *from > j->listed->from ? *from : j->listed->from; *from < j->listed->to; *from = j->next)
+    for (*from = *from > j->listed.from ? *from : j->listed.from; *from < j->listed.to; *from = j->next)
         if (offer(j, *from, j->job == RETRIES_COUNT || j->job == RETRIES_MARK, &answers, err))
             return -1;
     return 0;
@@ -133,8 +133,8 @@ static int pass_consumed(struct queue_job *j, struct known_queue *k, struct err 
             n++;
         at = n < j->count ? j->offsets[n] : j->next;
         at = at < j->other ? at : j->other;
-    } while (at == j->next && at < j->listed->to);
-    if (at > k->from && rmq_commit(mirror_broker_at(j->pair, j->end).client, j->listed->group, &j->queue, at, err))
+    } while (at == j->next && at < j->listed.to);
+    if (at > k->from && rmq_commit(mirror_broker_at(j->pair, j->end).client, j->listed.group, &j->queue, at, err))
         return -1;
     k->from = at;
     return 0;
@@ -151,11 +151,11 @@ static struct known_queue *known_queue(struct queue_job *j)
         k->from = -1;
         need_ok(map_put(all, key, k, NULL));
     }
-    if (k->copied > j->listed->to || k->from > j->listed->from) /* the topic is a new one, or the group was set back */
+    if (k->copied > j->listed.to || k->from > j->listed.from) /* the topic is a new one, or the group was set back */
         k->copied = 0;
-    if (k->from != j->listed->from)
+    if (k->from != j->listed.from)
         k->since_ms = clock_mono_ms();
-    k->from = j->listed->from;
+    k->from = j->listed.from;
     return k;
 }
 
@@ -177,37 +177,38 @@ static int follow(struct queue_job *j, const struct mirror_groups both[2], struc
 {
     struct known_queue *k = known_queue(j);
     int64_t now = clock_mono_ms();
-    bool is_read = !j->dead && !is_popped(j->listed) && has_consumers(&both[0], j->listed->group);
+    bool is_read = !j->dead && !is_popped(&j->listed) && has_consumers(&both[0], j->listed.group);
     if (is_read && now - k->since_ms < MIRROR_UNREAD_MS)
         return 0;
-    if ((j->end == AT_COPY || has_consumers(&both[1], j->listed->group)) && offer_rest(j, &k->copied, err))
+    if ((j->end == AT_COPY || has_consumers(&both[1], j->listed.group)) && offer_rest(j, &k->copied, err))
         return -1;
     return !j->dead && clock_due(now, &k->compare_ms, COMPARE_MS) ? pass_consumed(j, k, err) : 0;
+}
+
+static int offer_resent(struct queue_job *j, struct err *err)
+{
+    const struct mirror_broker here = mirror_broker_at(j->pair, AT_HOME), there = mirror_broker_at(j->pair, AT_COPY);
+    struct rmq_resent resent;
+    if (rmq_resent(here.client, here.name, j->listed.group, &resent, err))
+        return -1;
+    JSON_EACH(run, resent.runs) {
+        j->listed.from = json_i64(run, "from", 0);
+        j->listed.to = json_i64(run, "to", 0);
+        if (json_i64(run, "queue", 0) == j->queue.id && offer_rest(j, &(int64_t){0}, err))
+            return -1;
+    }
+    return resent.count ? rmq_keep_resent(there.client, there.name, j->listed.group, err) : 0;
 }
 
 /* Marks the copies of the dead letters that have been resent. */
 static int mark_copies(struct queue_job *j, struct err *err)
 {
-    const struct mirror_broker here = mirror_broker_at(j->pair, AT_HOME), there = mirror_broker_at(j->pair, AT_COPY);
-    struct mirror_group_queue range = *j->listed;
-    const struct mirror_group_queue *whole = j->listed;
-    struct rmq_resent resent;
-    int rc = rmq_resent(here.client, here.name, range.group, &resent, err);
-    j->listed = &range;
-    JSON_EACH(run, rc ? NULL : resent.runs) {
-        range.from = json_i64(run, "from", 0);
-        range.to = json_i64(run, "to", 0);
-        if (rc == 0 && json_i64(run, "queue", 0) == range.queue_id)
-            rc = offer_rest(j, &(int64_t){0}, err);
-    }
-    j->listed = whole;
-    if (rc == 0 && resent.count)
-        rc = rmq_keep_resent(there.client, there.name, range.group, err);
+    int rc = offer_resent(j, err);
     if (rc == 0 || rmq_is_lost(err))
         return rc;
     /* A letter without its mark can only be resent once more, which is no reason to stop a switch. */
     LOG(LOG_WARN, "mirror", "dead letters of group %.*s that were resent may count as waiting again: %s",
-        STR_ARG(range.group), err->text);
+        STR_ARG(j->listed.group), err->text);
     return 0;
 }
 
@@ -221,7 +222,7 @@ static int take_queue(struct queue_job *j, struct mirror_groups both[2], struct 
     if (j->job != RETRIES_FOLLOW)
         return offer_rest(j, j->job == RETRIES_ALL ? &known_queue(j)->copied : &(int64_t){0}, err);
     /* Pops get their retries from the broker of their topic, and dead letters belong into the home. */
-    if (j->end == AT_HOME && (j->dead || is_popped(j->listed)))
+    if (j->end == AT_HOME && (j->dead || is_popped(&j->listed)))
         return 0;
     if (j->end == AT_HOME && both[1].rows == NULL &&
         rmq_mirror_offsets(standby.client, standby.address, topics, OFFSETS_COMMITTED, &both[1], err))
@@ -235,19 +236,19 @@ static int take_queue(struct queue_job *j, struct mirror_groups both[2], struct 
 static int pass_read_letters(struct queue_job *j, struct str topic, struct str group, struct err *err)
 {
     const struct mirror_broker there = mirror_broker_at(j->pair, AT_COPY);
-    struct mirror_group_queue q = {topic, group};
     struct known_queue k = {0};
     int64_t committed;
-    *j = (struct queue_job){j->pair, AT_COPY, RETRIES_READ, &q, {topic, there.name, there.address}, true, j->records};
-    if (rmq_max_offset(there.client, &j->queue, &q.to, err))
+    *j = (struct queue_job){j->pair, AT_COPY,   RETRIES_READ, {topic, group}, {topic, there.name, there.address},
+                            true,    j->records};
+    if (rmq_max_offset(there.client, &j->queue, &j->listed.to, err))
         return -1;
-    if (q.to == 0)
+    if (j->listed.to == 0)
         return 0;
     if (mirror_add_group(j->pair, group, err) || rmq_min_offset(there.client, &j->queue, &k.from, err) ||
         rmq_committed(there.client, group, &j->queue, &committed, err))
         return -1;
     k.from = committed > k.from ? committed : k.from;
-    return k.from < q.to ? pass_consumed(j, &k, err) : 0;
+    return k.from < j->listed.to ? pass_consumed(j, &k, err) : 0;
 }
 
 /* A group that is refused only gets its dead letters again, which is no reason to stop a switch. */
@@ -287,7 +288,7 @@ int mirror_retries(struct mirror_pair *p, enum mirror_end end, enum mirror_retri
     for (size_t i = 0; i < both[0].queue_count && (rc == 0 || !rmq_is_lost(err)); i++) {
         const struct mirror_group_queue *q = &both[0].queues[i];
         *j = (struct queue_job){
-            p,         end, job, q, {q->topic, here.name, here.address, q->queue_id}, topic_is_dead_letter(q->topic),
+            p,         end, job, *q, {q->topic, here.name, here.address, q->queue_id}, topic_is_dead_letter(q->topic),
             j->records};
         if (take_queue(j, both, topics, err)) /* one group does not hold up the others */
             rc = -1;
