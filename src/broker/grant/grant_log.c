@@ -34,6 +34,14 @@ bool grant_log_takes(struct broker *b)
     return false;
 }
 
+bool grants_are_known(const struct broker *b, struct refusal *no)
+{
+    return broker_leads(b) || !atomic_load(&b->grants->is_unread) ||
+           refuse(no, REFUSED_SYSTEM_BUSY,
+                  "the master of %s is down, and this replica is reading its locks and ordered pops: try again in 1 s",
+                  b->conf->brokerName);
+}
+
 struct grant_head grant_log_head(const struct grant_log *g)
 {
     int64_t from = atomic_load(&g->from); /* first: it moves only after grants_since */

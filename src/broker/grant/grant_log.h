@@ -24,6 +24,7 @@ struct grant_log {
     _Atomic int64_t from, grants_since, offsets_since; /* for the next head */
     atomic_bool is_on;                                 /* this broker has read the records, to continue them */
     atomic_bool is_behind;                             /* they lack a change, until the next snapshot */
+    atomic_bool is_unread;                             /* this replica has begun to serve alone, and must read them */
     struct grant_round rounds[NET_MAX_LOOPS];
     pthread_mutex_t lock;                /* guards `term` */
     struct grant_term {                  /* for life/grants_snapshot.c, while this broker is master */
@@ -40,6 +41,9 @@ void grant_log_free(struct grant_log *g);
 
 /* Returns whether records can be written now. If not, the caller's change is left to the next snapshot. */
 bool grant_log_takes(struct broker *b);
+
+/* Refuses while this replica does not know what its master has granted. */
+bool grants_are_known(const struct broker *b, struct refusal *no);
 
 /* Returns the buffer to which entries of this round are appended; NULL: see grant_log_takes. */
 struct buf *grant_entries(struct broker_loop *bl);

@@ -85,7 +85,7 @@ enum locking queues_lock(struct broker *b, struct broker_loop *bl, const struct 
                          struct refusal *no)
 {
     size_t available;
-    if (!may_hold(b, c, rq, no) || (!master_lease_holds(b) && !master_grants_locks(b, no)))
+    if (!may_hold(b, c, rq, no) || !grants_are_known(b, no) || (!master_lease_holds(b) && !master_grants_locks(b, no)))
         return LOCKING_REFUSED;
     /* The owners go on while a new master waits for the lease of the former one. */
     if (count_renewing(b, rq, &available) == rq->n && rq->n > 0)

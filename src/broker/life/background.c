@@ -162,6 +162,7 @@ void background_step(struct background *bg)
             LOG_LIMITED(LOG_ERROR, "broker", "%s", err.text);
     }
     expire_limits(bg, now);
+    grants_read_masters(b);
     grants_step(b);
     retention_step(b);
     long_lived_save(b);

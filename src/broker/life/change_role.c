@@ -3,6 +3,7 @@
 #include "broker/access/configured.h"
 #include "broker/admin/new_queues.h"
 #include "broker/client/lock_manager.h"
+#include "broker/grant/grant_log.h"
 #include "broker/ha/epochs.h"
 #include "broker/ha/replicas.h"
 #include "broker/ha/table_origins.h"
@@ -98,6 +99,11 @@ void broker_depose(struct broker *b)
         return;
     broker_role_set(b, BROKER_RESIGNING);
     broker_role_set(b, BROKER_SLAVE);
+}
+
+void broker_serve_alone(struct broker *b)
+{
+    atomic_store(&b->grants->is_unread, !broker_leads(b));
 }
 
 int broker_act(struct broker *b, bool acts, int64_t timeout_ms, struct err *err)

@@ -17,6 +17,8 @@ struct broker;
 
 /* Call before this broker serves as master. handed_over: it has the leases of the former master, which are complete. */
 void grants_restore(struct broker *b, bool handed_over);
+/* Reads the master's grants if this replica has begun to serve alone. Call each second. */
+void grants_read_masters(struct broker *b);
 /* Writes what is due. Call each second, and as soon as a new master can append. */
 void grants_step(struct broker *b);
 /* Shows the next master that this one still writes the records. Call when a master begins another epoch. */

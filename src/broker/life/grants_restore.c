@@ -32,6 +32,7 @@ struct grant_replay {
     int64_t next_version;
     struct map newest; /* key -> struct newest_entry */
     bool is_whole;
+    bool for_replica; /* which takes no offsets: it would report them to a master that may have moved them back since */
 };
 
 static int64_t larger(int64_t a, int64_t b)
@@ -69,7 +70,7 @@ static bool is_of_last_master(const struct grant_replay *r)
     if (store_is_copy(b->store) && (b->epochs == NULL || r->last_offset < b->recovered))
         return false;
     if (b->epochs == NULL) /* an acting slave grants without records */
-        return !b->conf->enableSlaveActingMaster && (r->head.is_last || store_was_killed(b->store));
+        return r->for_replica || (!b->conf->enableSlaveActingMaster && (r->head.is_last || store_was_killed(b->store)));
     epochs_at(b->epochs, r->last_offset, &epoch_end);
     return epoch_end >= store_log_end(b->store);
 }
@@ -143,8 +144,9 @@ static bool restore_pop(const struct grant_replay *r, const struct newest_entry 
     if (store_deleted_at(b->store, topic) >= popped_at ||
         store_group_deleted_at(b->store, json_str(line, "group")) >= popped_at)
         return true;
-    restore_offset(r, n, line, topic, (int32_t)json_i64(line, "queue", MSG_LMQ_QUEUE_ID));
-    if (n->version < r->head.grants_since)
+    if (!r->for_replica)
+        restore_offset(r, n, line, topic, (int32_t)json_i64(line, "queue", MSG_LMQ_QUEUE_ID));
+    if (n->version < r->head.grants_since || (is_lite && r->for_replica))
         return true;
     return is_lite ? lite_flight_take(b->lite, line, 0) : pop_lease_restore(b, line, n->log_offset);
 }
@@ -177,10 +179,25 @@ static void restore_all(struct grant_replay *r)
     map_free(&r->newest, free_entry);
 }
 
+static struct grant_replay replay_begin(struct broker *b)
+{
+    return (struct grant_replay){b, store_queue(b->store, STR_LIT(GRANT_TOPIC), 0, false), .is_whole = true};
+}
+
+static void replay_end(struct grant_replay *r)
+{
+    if (!r->is_whole)
+        LOG(LOG_WARN, "broker",
+            "cannot read all records of %s: ordered messages that consumers hold may go to a second consumer",
+            GRANT_TOPIC);
+    store_window_free(&r->window);
+    arena_free(&r->arena);
+}
+
 void grants_restore(struct broker *b, bool handed_over)
 {
     struct grant_log *g = b->grants;
-    struct grant_replay r = {b, store_queue(b->store, STR_LIT(GRANT_TOPIC), 0, false), .is_whole = true};
+    struct grant_replay r = replay_begin(b);
     if (store_rebuilding(b->store)) /* it is called again after that */
         return;
     pthread_mutex_lock(&g->lock);
@@ -189,10 +206,6 @@ void grants_restore(struct broker *b, bool handed_over)
         restore_all(&r);
     else
         r.head = (struct grant_head){r.queue ? cq_next(r.queue) : 0, r.next_version, r.next_version};
-    if (!r.is_whole)
-        LOG(LOG_WARN, "broker",
-            "cannot read all records of %s: ordered messages that consumers hold may go to a second consumer",
-            GRANT_TOPIC);
     atomic_store(&g->next_version, r.next_version);
     atomic_store(&g->from, r.head.from);
     atomic_store(&g->grants_since, r.head.grants_since);
@@ -201,6 +214,20 @@ void grants_restore(struct broker *b, bool handed_over)
     atomic_store(&g->is_behind, true);
     atomic_store(&g->is_on, true);
     pthread_mutex_unlock(&g->lock);
-    store_window_free(&r.window);
-    arena_free(&r.arena);
+    replay_end(&r);
+}
+
+void grants_read_masters(struct broker *b)
+{
+    struct grant_log *g = b->grants;
+    if (!atomic_load(&g->is_unread) || store_rebuilding(b->store))
+        return;
+    struct grant_replay r = replay_begin(b);
+    r.for_replica = true;
+    pthread_mutex_lock(&g->lock);
+    if (!broker_leads(b) && read_last(&r) && is_of_last_master(&r))
+        restore_all(&r);
+    atomic_store(&g->is_unread, false);
+    pthread_mutex_unlock(&g->lock);
+    replay_end(&r);
 }

@@ -3,6 +3,7 @@
 
 #include "broker/access/master_lease.h"
 #include "broker/access/rebuilding.h"
+#include "broker/grant/grant_log.h"
 #include "broker/group/consume_check.h"
 #include "broker/loop/broker_loop.h"
 #include "broker/loop/read_hold.h"
@@ -49,7 +50,7 @@ bool pop_check_owner(const struct broker *b, struct topic *t, const struct pop_a
     const struct owner_query query = {USE_POP, {a->queue_id, QUEUE_OF_BROKER}, a->group};
     struct queue_at at;
     return replicas_agree(b, no) && consume_check_topic(t, a->topic, no) && queue_owner(b, t, &query, &at, no) &&
-           (!lacks_lease(b, t, a->order) || master_grants_locks(b, no));
+           (!a->order || grants_are_known(b, no)) && (!lacks_lease(b, t, a->order) || master_grants_locks(b, no));
 }
 
 bool pop_check_times(const struct pop_args *a, struct refusal *no)

@@ -464,6 +464,13 @@ static void send_is_late(struct net_loop *loop, struct net_timer *t)
 
 /* ---- waiting ---- */
 
+static void master_is_unreachable(struct forwarder *fw)
+{
+    if (!atomic_load(&fw->unreachable))
+        broker_serve_alone(fw->backend->broker);
+    atomic_store(&fw->unreachable, true);
+}
+
 /* Ends the first waiting request and returns false if it cannot wait any longer. */
 static bool may_wait(struct forward_queue *q, enum lookup found)
 {
@@ -475,7 +482,7 @@ static bool may_wait(struct forward_queue *q, enum lookup found)
     } else if (found == LOOKUP_UNKNOWN || net_loop_now_ms(q->loop) - f->since_ms >= FORWARD_WAIT_MS) {
         /* While a slow master takes over, it would not learn what this slave hands out. */
         if (q->broker[0] == 0 && (q->unready_ms == 0 || net_loop_now_ms(q->loop) - q->unready_ms >= PROMOTION_MS))
-            atomic_store(&q->forwarder->unreachable, true);
+            master_is_unreachable(q->forwarder);
         fail(f, FORWARD_NOT_SENT, found == LOOKUP_UNKNOWN ? "its address is unknown" : "it is not ready");
     } else {
         return true;
@@ -579,6 +586,8 @@ static void set_master(struct forwarder *fw, const char *address, enum following
 void backend_follow(struct backend *be, const char *master)
 {
     backend_master_responds(be);
+    if (master == NULL)
+        broker_serve_alone(be->broker);
     set_master(be->forwarder, master ? master : broker_address(be->broker), master ? FOLLOWS_ELECTED : FOLLOWS_NOBODY);
 }
 
@@ -590,6 +599,8 @@ void backend_await_master(struct backend *be)
 
 void backend_stop_awaiting(struct backend *be)
 {
+    if (atomic_load(&be->forwarder->following) == FOLLOWS_UNKNOWN)
+        broker_serve_alone(be->broker);
     atomic_compare_exchange_strong(&be->forwarder->following, &(enum following){FOLLOWS_UNKNOWN}, FOLLOWS_NOBODY);
 }
 
@@ -627,7 +638,7 @@ void backend_check_master(struct backend *be)
     bool is_silent = address && rmq_ha_status(&peer->client, address, &status, &err) && rmq_is_lost(&err);
     peers_give(be->peers, peer, is_silent ? PEER_SILENT : PEER_ANSWERED);
     if (is_silent)
-        atomic_store(&be->forwarder->unreachable, true);
+        master_is_unreachable(be->forwarder);
 }
 
 bool backend_goes_to_master(struct backend *be, enum rem_forwarded kind)
