@@ -21,7 +21,11 @@ from harness.machines import run
 from . import Build, Check
 
 INSTALLED = ("python", "include", "bin", "packaging", "CMakeLists.txt")  # the last has the package's version
-FIXED = ("tests/e2e/clib/python/transaction_worker.py", "tests/e2e/manual/bin/systemctl")  # they check nothing, and the release's have a race
+# They check nothing, and the release's have a race.
+FIXED = ("tests/e2e/clib/python/transaction_worker.py", "tests/e2e/manual/bin/systemctl", "tests/e2e/manual/bin/example")
+# With -u, print() writes each word apart: in one run of nine on a busy machine, threads mix the line that the test waits for.
+WHOLE_LINES = "import sys; sys.stdout.reconfigure(line_buffering=True, write_through=False)\n"
+EDITED = {"tests/e2e/clib/python/manual_suite.py": ('"-u", "-c", PROGRAMS[number]', f'"-c", {WHOLE_LINES!r} + PROGRAMS[number]')}
 PASSED_ON = ("CROCKET_E2E_PORT_BASE", "CROCKET_CRASH_LOG")
 RESULT = re.compile(r"^(pass|FAIL)  (.*?)(?:  \((.*)\))?$((?:\n      \| .*)*)", re.M)
 FAILED_TEST = re.compile(r"^(?:FAILED|ERROR) \S+?::(.+?)(?: - .*)?$|^(?:FAIL|ERROR): (\w+) ", re.M)  # of pytest, of unittest
@@ -33,6 +37,10 @@ def copy_tree(old: Build, installed: Path, tree: Path) -> None:
     run("cp", "-a", *(str(installed / name) for name in INSTALLED), str(tree))
     for name in FIXED:
         shutil.copy(f"{ROOT}/{name}", tree / name)
+    for name, (racy, fixed) in EDITED.items():
+        text = (tree / name).read_text()
+        assert racy in text, f"the release's {name} has changed: remove its row of EDITED"
+        (tree / name).write_text(text.replace(racy, fixed))
     git = ("git", "-C", str(tree), "-c", "user.name=test", "-c", "user.email=test@localhost", "-c", "commit.gpgsign=false")
     for command in ("init",), ("add", *INSTALLED, "LICENSE", "NOTICE"), ("commit", "-m", "For the test that installs from a git URL"):
         run(*git, *command, seconds=300)
