@@ -77,6 +77,19 @@ def changes_by_hand(text):
     assert crocket("admin updateOrderConf -t orders -m get").stdout.count(":8") == 3
 
 
+def a_team_applies_its_own_file():
+    """Its user may not read the brokers' status, which has their versions."""
+    crocket(f"admin createUser {CLUSTER} -u team -p team-secret")
+    crocket(f"admin createAcl {CLUSTER} -s User:team -r Group:* -a List -d Allow")
+    crocket(f"admin updateAcl {CLUSTER} -s User:team -r Group:team-* -a Create,Update,Get,List -d Allow")
+    Path("team.yml").write_text("groups:\n  team-mail:\n    retries: 7\n")
+    done = crocket("apply -f team.yml", env=os.environ | dict(ROCKETMQ_ACCESS_KEY="team", ROCKETMQ_SECRET_KEY="team-secret"))
+    assert "0.4.0" not in done.stdout + done.stderr, done
+    crocket("apply -f team.yml --dry-run --exit-code")
+    crocket("delete group team-mail --yes")
+    crocket("delete user team --yes")
+
+
 def what_only_mqadmin_sets():
     crocket(f"admin updateTopic {CLUSTER} -t 123 -o true -a +expire.after=7200,+message.type=UNSPECIFIED")
     crocket(f"admin updateTopic -b {master_of('broker-a')} -t null -a +queue.type=BatchCQ,+reserve.time=0,+cleanup.policy=DELETE -p 4")
@@ -192,6 +205,7 @@ start_cluster(
 )
 service = a_service()
 changes_by_hand(service)
+a_team_applies_its_own_file()
 what_only_mqadmin_sets()
 pruning(service)
 mistakes()

@@ -1,6 +1,5 @@
 #include "client/admin/versions.h"
 
-#include "client/admin/broker.h"
 #include "client/admin/namesrv.h"
 #include "client/client_int.h"
 #include "client/route.h"
@@ -11,14 +10,13 @@ static bool is_older(struct rmq_client *c, struct str has, const char *version)
     return text == NULL || strverscmp(text, version) < 0;
 }
 
-/* A server that is down counts like the others, or a failover would change what a command creates. */
+/* Its status has the version too, but not every user may read that. Brokers before 0.4.0 lack this request. A server that is
+ * down counts like the others, or a failover would change what a command creates. */
 static bool is_older_broker(struct rmq_client *c, const char *address, const char *version)
 {
-    struct kv_table info;
     struct err err;
-    return rmq_runtime_info(c, address, &info, &err)
-               ? !rmq_is_lost(&err)
-               : is_older(c, kv_table_get(&info, STR_LIT("crocketVersion")), version);
+    const struct json *json = rmq_ask_json(c, address, REQUEST_BODY(REQ_GET_CROCKET_VERSION, STR_NULL), &err);
+    return json ? is_older(c, json_str(json, "crocketVersion"), version) : !rmq_is_lost(&err);
 }
 
 const char *rmq_older_broker(struct rmq_client *c, const char *cluster, const char *version)

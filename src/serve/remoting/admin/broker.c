@@ -15,6 +15,12 @@ static bool handle_runtime_info(struct rem_request *rq, const void *header, stru
     return broker_runtime_info(face_of(rq)->broker, CALLER(rq), w->out, no);
 }
 
+static bool handle_version(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
+{
+    jw_object(w, JW("crocketVersion", STR_LIT(CROCKET_VERSION)));
+    return true;
+}
+
 static bool handle_view_stats(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
 {
     const struct view_stats_req *h = header;
@@ -198,6 +204,7 @@ static const struct rem_op rows[] = {
     {REM_CODE(NOTIFY_BROKER_ROLE_CHANGED), .fn = handle_role_changed},
     {REM_CODE(GET_BROKER_EPOCH_CACHE), FACE_WRITE(handle_epoch_cache), .lane = REM_LANE_WORKER},
     {REM_CODE(GET_BROKER_RUNTIME_INFO), FACE_WRITE(handle_runtime_info), .lane = REM_LANE_WORKER},
+    {REM_CODE(GET_CROCKET_VERSION), FACE_WRITE(handle_version)},
     {REM_CODE(CLEAN_EXPIRED_CONSUMEQUEUE), FACE_WRITE(handle_clean_queues), .lane = REM_LANE_WORKER},
     {REM_CODE(VIEW_BROKER_STATS_DATA), FACE_WRITE(handle_view_stats), .lane = REM_LANE_WORKER},
     {REM_CODE(DELETE_EXPIRED_COMMITLOG), FACE_WRITE(handle_clean_log), .lane = REM_LANE_WORKER},
