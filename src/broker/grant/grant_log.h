@@ -26,7 +26,8 @@ struct grant_log {
     atomic_bool is_behind;                             /* they lack a change, until the next snapshot */
     atomic_bool is_unread;                             /* this replica has begun to serve alone, and must read them */
     struct grant_round rounds[NET_MAX_LOOPS];
-    pthread_mutex_t lock;                /* guards `term` */
+    pthread_mutex_t lock;                /* guards the members below */
+    int64_t read_end;                    /* as a replica it has read the records before this log offset */
     struct grant_term {                  /* for life/grants_snapshot.c, while this broker is master */
         int64_t next_from, next_from_ms; /* queue offset and monotonic time of a snapshot that `from` is to move to */
         int64_t snapshot_entries, snapshot_at; /* size and log offset of the last one */

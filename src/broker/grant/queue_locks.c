@@ -11,7 +11,7 @@ static bool may_hold(struct broker *b, const struct caller *c, const struct lock
     for (size_t i = 0; c->user && i < rq->n; i++)
         if (!consume_may(b, c, MAY_SUB, rq->queues[i].topic, rq->group, no))
             return false;
-    return caller_may(c, MAY_SUB, RESOURCE_GROUP, rq->group, no);
+    return caller_may(c, MAY_SUB, RESOURCE_GROUP, rq->group, no) && grants_are_known(b, no);
 }
 
 static struct lock_claim claim_of(const struct lock_request *rq, size_t i)
@@ -85,7 +85,7 @@ enum locking queues_lock(struct broker *b, struct broker_loop *bl, const struct 
                          struct refusal *no)
 {
     size_t available;
-    if (!may_hold(b, c, rq, no) || !grants_are_known(b, no) || (!master_lease_holds(b) && !master_grants_locks(b, no)))
+    if (!may_hold(b, c, rq, no) || (!master_lease_holds(b) && !master_grants_locks(b, no)))
         return LOCKING_REFUSED;
     /* The owners go on while a new master waits for the lease of the former one. */
     if (count_renewing(b, rq, &available) == rq->n && rq->n > 0)

@@ -111,8 +111,11 @@ int broker_act(struct broker *b, bool acts, int64_t timeout_ms, struct err *err)
     if (broker_is_master(b) || broker_acts(b) == acts)
         return 0;
     services_hand_over(b, timeout_ms);
-    if (acts)
+    if (acts) {
+        broker_serve_alone(b);
+        grants_read_masters(b);
         pop_state_find_log(b);
+    }
     broker_role_set(b, acts ? BROKER_ACTING : BROKER_SLAVE);
     if (acts) {
         atomic_store(&b->ahead, true);

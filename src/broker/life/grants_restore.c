@@ -32,7 +32,7 @@ struct grant_replay {
     int64_t next_version;
     struct map newest; /* key -> struct newest_entry */
     bool is_whole;
-    bool for_replica; /* which takes no offsets: it would report them to a master that may have moved them back since */
+    bool for_replica;
 };
 
 static int64_t larger(int64_t a, int64_t b)
@@ -130,7 +130,10 @@ static void restore_offset(const struct grant_replay *r, const struct newest_ent
         return;
     if (has < 0)
         offset_note_start(offsets, group, topic, n->store_time);
-    offset_commit(offsets, group, topic, queue_id, offset);
+    if (r->for_replica) /* it would report a commit to the master, which may have moved the offset back since */
+        offset_copy(offsets, group, topic, queue_id, offset);
+    else
+        offset_commit(offsets, group, topic, queue_id, offset);
 }
 
 static bool restore_pop(const struct grant_replay *r, const struct newest_entry *n, const struct json *line,
@@ -141,12 +144,13 @@ static bool restore_pop(const struct grant_replay *r, const struct newest_entry 
     int64_t popped_at = json_i64(line, "logEnd", 0);
     if (topic.len == 0)
         return false;
+    if (r->for_replica && n->log_offset < b->grants->read_end) /* consumers may have changed it here since */
+        return true;
     if (store_deleted_at(b->store, topic) >= popped_at ||
         store_group_deleted_at(b->store, json_str(line, "group")) >= popped_at)
         return true;
-    if (!r->for_replica)
-        restore_offset(r, n, line, topic, (int32_t)json_i64(line, "queue", MSG_LMQ_QUEUE_ID));
-    if (n->version < r->head.grants_since || (is_lite && r->for_replica))
+    restore_offset(r, n, line, topic, (int32_t)json_i64(line, "queue", MSG_LMQ_QUEUE_ID));
+    if (n->version < r->head.grants_since)
         return true;
     return is_lite ? lite_flight_take(b->lite, line, 0) : pop_lease_restore(b, line, n->log_offset);
 }
@@ -225,8 +229,12 @@ void grants_read_masters(struct broker *b)
     struct grant_replay r = replay_begin(b);
     r.for_replica = true;
     pthread_mutex_lock(&g->lock);
-    if (!broker_leads(b) && read_last(&r) && is_of_last_master(&r))
+    if (!broker_leads(b) && read_last(&r) && is_of_last_master(&r)) {
         restore_all(&r);
+        g->read_end = r.last_offset + 1;
+        pop_leases_drop(b, false);
+        lite_leases_drop(b->lite, false);
+    }
     atomic_store(&g->is_unread, false);
     pthread_mutex_unlock(&g->lock);
     replay_end(&r);

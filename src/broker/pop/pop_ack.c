@@ -182,7 +182,8 @@ static bool check_message(struct broker_loop *bl, const struct popped_message *m
 {
     return pop_message_exists(bl, m->key.topic, m->key.queue_id, m->offset, end, no) &&
            (is_revive_queue(bl->broker, m->revive_queue) ||
-            refuse(no, REFUSED_MESSAGE_ILLEGAL, "there is no revive queue %d", m->revive_queue));
+            refuse(no, REFUSED_MESSAGE_ILLEGAL, "there is no revive queue %d", m->revive_queue)) &&
+           (m->revive_queue != POP_ORDER_QUEUE || grants_are_known(bl->broker, no));
 }
 
 /* Ends a request about an ordered or lite pop. */
@@ -258,7 +259,8 @@ bool pop_ack_batch(struct broker_loop *bl, const struct caller *c, const struct 
     net_assert_on_loop(bl->loop);
     for (size_t i = 0; i < n; i++)
         if (!consume_may(bl->broker, c, MAY_SUB, batch[i].key.topic, batch[i].key.group, no) ||
-            !check_times(&batch[i].key, batch[i].key.invisible_ms, no))
+            !check_times(&batch[i].key, batch[i].key.invisible_ms, no) ||
+            (batch[i].revive_queue == POP_ORDER_QUEUE && !grants_are_known(bl->broker, no)))
             return false;
     if (n == 0)
         return refuse(no, REFUSED_NO_MESSAGE, NULL);
