@@ -79,7 +79,8 @@ int broker_begin_epoch(struct broker *b, int32_t epoch, struct err *err);
 bool broker_demote(struct broker *b, int64_t next, int64_t timeout_ms, struct err *err);
 /* Turns the master into a slave at once, because there is no successor to wait for. The broker has to be reopened. */
 void broker_depose(struct broker *b);
-/* Call before a slave serves consumers because it has no master. It then reads the master's grants. Any thread. */
+/* Call before a slave serves consumers because it has no master. It reads the master's grants. An event loop must
+ * not block, so there that is left to the housekeeping thread, and requests about grants are refused until then. */
 void broker_serve_alone(struct broker *b);
 /* Begins or ends the work of a slave that acts for its dead master (BROKER_ACTING). At the end it completes what it
  * delivers at the moment, for timeout_ms at most. Not on a loop. */

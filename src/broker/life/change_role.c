@@ -104,6 +104,8 @@ void broker_depose(struct broker *b)
 void broker_serve_alone(struct broker *b)
 {
     atomic_store(&b->grants->is_unread, !broker_leads(b));
+    if (net_loop_current() == NULL)
+        grants_read_masters(b);
 }
 
 int broker_act(struct broker *b, bool acts, int64_t timeout_ms, struct err *err)
@@ -113,7 +115,6 @@ int broker_act(struct broker *b, bool acts, int64_t timeout_ms, struct err *err)
     services_hand_over(b, timeout_ms);
     if (acts) {
         broker_serve_alone(b);
-        grants_read_masters(b);
         pop_state_find_log(b);
     }
     broker_role_set(b, acts ? BROKER_ACTING : BROKER_SLAVE);

@@ -17,7 +17,7 @@ struct broker;
 
 /* Call before this broker serves as master. handed_over: it has the leases of the former master, which are complete. */
 void grants_restore(struct broker *b, bool handed_over);
-/* Reads the master's grants if this replica has begun to serve alone. Call each second. */
+/* Reads the master's grants if this replica has begun to serve alone, and has not read them since. */
 void grants_read_masters(struct broker *b);
 /* Writes what is due. Call each second, and as soon as a new master can append. */
 void grants_step(struct broker *b);
