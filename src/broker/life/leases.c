@@ -22,6 +22,7 @@ enum { PAGE_BYTES = 1 << 20 };
 struct leases {
     pthread_mutex_t lock;
     struct buf snapshot;      /* from the first page to the last */
+    bool is_intact;           /* the pages taken so far lack nothing */
     _Atomic int64_t taken_at; /* end of the log when all leases of a former master were taken over; -1: they were not */
 };
 
@@ -104,7 +105,7 @@ int leases_take(struct broker *b, struct str page, bool first, struct err *err)
 {
     struct arena a = {0};
     int64_t now = clock_wall_ms(), ahead_ms = 0;
-    bool is_whole = first || atomic_load(&b->leases->taken_at) >= 0;
+    bool is_whole = first || b->leases->is_intact;
     int r = 0;
     if (first) {
         locks_drop(b->locks);
@@ -123,8 +124,15 @@ int leases_take(struct broker *b, struct str page, bool first, struct err *err)
             r = err_set(err, EPROTO, "a lease is invalid, or there is no memory for it");
     }
     arena_free(&a);
-    atomic_store(&b->leases->taken_at, r == 0 && is_whole ? store_log_end(b->store) : -1);
+    b->leases->is_intact = r == 0 && is_whole;
+    atomic_store(&b->leases->taken_at, -1);
     return r;
+}
+
+void leases_complete(struct broker *b)
+{
+    if (b->leases->is_intact)
+        atomic_store(&b->leases->taken_at, store_log_end(b->store));
 }
 
 void leases_settle(struct broker *b)

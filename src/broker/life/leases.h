@@ -26,6 +26,7 @@ bool leases_read(struct broker *b, const struct caller *c, int64_t from, struct 
                  struct refusal *no);
 /* Takes over such a page. The first one replaces the leases of this broker. Call before broker_promote. */
 int leases_take(struct broker *b, struct str page, bool first, struct err *err);
+void leases_complete(struct broker *b); /* call after the last page */
 /* Reads the grants from the log unless they were taken over, and forgets messages in flight that their group has
  * acknowledged at another broker. Call before this one serves as master. */
 void leases_settle(struct broker *b);

@@ -368,7 +368,8 @@ void ha_tables_copy_last(struct ha_tables *t)
         LOG(LOG_INFO, "ha", "positions of consumers may be up to %d s old: %s",
             (atomic_load(&t->copy.by_pages) ? EVERY_MS : WHOLE_MS) / 1000, err.text);
     else if (table_copy_leases(&t->copy, &peer->client, master, LEASES_MS, &err))
-        LOG(LOG_INFO, "ha", "ordered messages that consumers hold may go to a second consumer: %s", err.text);
+        LOG(LOG_INFO, "ha", "cannot copy the leases of the former master, so the grants are read from the log: %s",
+            err.text);
     peers_give(t->peers, peer, PEER_SILENT);
 }
 

@@ -116,5 +116,6 @@ int table_copy_leases(struct table_copy *c, struct rmq_client *client, const cha
             return -1;
         snprintf(since, sizeof since, "%.*s", STR_ARG(page.next));
     }
+    leases_complete(c->broker);
     return 0;
 }

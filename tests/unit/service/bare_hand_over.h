@@ -44,6 +44,7 @@ static inline size_t bare_hand_over(void)
         assert_int_equal(leases_take(bare.b, buf_str(&pages[i]), i == 0, &err), 0);
         buf_free(&pages[i]);
     }
+    leases_complete(bare.b);
     bare_lead();
     return n;
 }

@@ -9,7 +9,7 @@
 #include "store/deletion.h"
 #include "store/replica.h"
 
-#include "unit/service/bare_broker.h"
+#include "unit/service/bare_hand_over.h"
 
 #define G STR_LIT("G")
 #define T STR_LIT("T")
@@ -175,6 +175,19 @@ static void a_lock_stays_with_its_owner(void **state)
     assert_true(locks("b", 1));
     crash(-1);
     assert_false(locks("a", 1));
+}
+
+static void a_part_of_the_leases_does_not_replace_the_log(void **state)
+{
+    struct err err;
+    crash(-1); /* without controllers the records count only then */
+    assert_true(locks("a", 0));
+    assert_int_equal(pop().m.offset, 0);
+    bare_step_down();
+    assert_int_equal(leases_take(bare.b, STR_LIT("{}\n"), true, &err), 0);
+    bare_lead();
+    assert_false(locks("b", 0));
+    assert_int_equal(pop().m.offset, -1);
 }
 
 static void released_and_expired_locks_stay_free(void **state)
@@ -378,6 +391,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_lock_stays_with_its_owner),
+        TEST(a_part_of_the_leases_does_not_replace_the_log),
         TEST(released_and_expired_locks_stay_free),
         TEST(a_crash_does_not_prolong_the_lock_of_an_owner_that_is_gone),
         TEST(renewals_and_idle_time_write_nothing),
