@@ -9,7 +9,7 @@ from harness.protocols.remoting import COMMIT, COMMITTED, LOCK, POP, PULL, ROUTE
 from harness.servers import crocket, servers
 
 REGISTER, SEND = 103, 310
-BUSY, SLAVE_NOT_AVAILABLE, SLAVE_TIMEOUT, INVALID_REQUEST = 2, 11, 12, 2005
+ERROR, BUSY, INVALID_REQUEST = 1, 2, 2005
 
 
 def succeeds(call, *arguments):
@@ -33,7 +33,7 @@ def ordered_pop_is_refused(host):
 def send_without_waiting(host):
     """Once the lease has ended it gets no SEND_OK, but the master still stores it."""
     fields = dict(a="shop", b="orders", c="TBW102", d=1, e=0, f=0, g=now_ms(), h=0, i="WAIT\x01false\x02", j=0)
-    frames.Connection(f"{host}:10911", 30).ask(SEND, fields, b"not awaited", good=(0, SLAVE_NOT_AVAILABLE, SLAVE_TIMEOUT))
+    frames.Connection(f"{host}:10911", 30).ask(SEND, fields, b"not awaited", good=(0, ERROR))
 
 
 def pull(host):

@@ -117,7 +117,15 @@ static int64_t count_members(struct replicas *rs)
     if ((int)rs->sure < c->minInSyncReplicas)
         return 0;
     store_confirm(rs->b->store, all);
-    return c->allAckInSyncStateSet || n == 0 ? all : nth(has, n, (size_t)c->inSyncReplicas - 1);
+    size_t wanted = (size_t)c->inSyncReplicas - 1;
+    return c->allAckInSyncStateSet || n <= wanted ? all : nth(has, n, wanted);
+}
+
+bool replicas_are_fewer_than_wanted(const struct replicas *rs)
+{
+    const struct store_conf *c = rs->b->store_conf;
+    int there = (int)atomic_load(&rs->in_sync);
+    return rs->b->epochs && !c->allAckInSyncStateSet && there > 1 && there < c->inSyncReplicas;
 }
 
 /* Updates and returns broker.promised. Call with the lock held, like the functions below. */

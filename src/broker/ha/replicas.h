@@ -118,6 +118,8 @@ bool replicas_these_have_tables(struct replicas *rs, const int64_t *ids, size_t 
 
 /* ---- under a controller ---- */
 
+/* Returns whether the in-sync set has replicas, but fewer than inSyncReplicas. Sends then wait for all of them. Cheap. */
+bool replicas_are_fewer_than_wanted(const struct replicas *rs);
 /* Sets the in-sync set. ids include this broker, whose id is `self`. */
 void replicas_set_members(struct replicas *rs, int64_t self, const int64_t *ids, size_t n);
 /* Sets the in-sync set while the controller changes it. Sends wait for all members in ids. sure: number of those that

@@ -36,6 +36,7 @@ struct replicas {
     /* Monotonic time until which a new replica is expected to join in place of one that leaves. */
     _Atomic int64_t join_until_ms;
     struct named_replicas slow, sick; /* given to replicas_spare, and to replicas_shed */
+    _Atomic int64_t status_end;       /* result of unconfirmed_status_end */
     atomic_bool whole_again;
     struct stalls stalls;
     struct digest_state *digest; /* has its own locks (digest.c) */

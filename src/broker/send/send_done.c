@@ -6,12 +6,17 @@
 #include "broker/counts/send_counts.h"
 #include "broker/counts/stats.h"
 #include "broker/ha/replicas.h"
+#include "broker/ha/unconfirmed.h"
 #include "broker/timer/timer.h"
 #include "broker/topic/topic_manager.h"
 #include "broker/transaction/transaction.h"
 #include "os/clock.h"
 
 enum { PARKED_MAX = 200000 };
+
+static const struct refusal disk_is_late = {.code = REFUSED_FLUSH_DISK_TIMEOUT};
+static const struct refusal replica_is_late = {.code = REFUSED_FLUSH_SLAVE_TIMEOUT};
+static const struct refusal too_few_replicas = {.code = REFUSED_SLAVE_NOT_AVAILABLE};
 
 static struct send_op *op_of(struct loop_put *p)
 {
@@ -53,6 +58,10 @@ static void finish_send(struct broker_loop *bl, struct send_op *op, const struct
         .transaction_id = id,
         .batch_id = op->inner_batch ? id : STR_NULL,
     };
+    if (no && ids.len) {
+        r.log_end = op->put.end_offset;
+        r.is_at_risk = unconfirmed_is_at_risk(bl->broker, r.log_end, op->came_ns / 1000000);
+    }
     if (op->timed && op->id_len && ids.len) {
         timer_recall_handle(&handle, bl->broker, op->timed->name, op->timed_ms, id);
         if (buf_ok(&handle))
@@ -72,10 +81,12 @@ static void durable(struct broker_loop *bl, struct loop_put *put, bool safe)
 {
     struct send_op *op = op_of(put);
     const struct store *s = bl->broker->store;
-    struct refusal late = {.code = REFUSED_FLUSH_SLAVE_TIMEOUT};
-    if (s && store_sync_flush(s) && store_flushed(s) < put->end_offset)
-        late.code = REFUSED_FLUSH_DISK_TIMEOUT;
-    finish_send(bl, op, safe ? NULL : &late, buf_str(&op->ids), op->queue_offset);
+    const struct refusal *status = &replica_is_late;
+    if (safe)
+        status = replicas_are_fewer_than_wanted(bl->broker->replicas) ? &too_few_replicas : NULL;
+    else if (s && store_sync_flush(s) && store_flushed(s) < put->end_offset)
+        status = &disk_is_late;
+    finish_send(bl, op, status, buf_str(&op->ids), op->queue_offset);
 }
 
 static void add_ids(struct buf *out, const struct broker *b, const struct put_result *r)
@@ -104,12 +115,12 @@ static void appended(struct broker_loop *bl, struct loop_put *put, const struct 
     stats_add(bl->puts, r->messages);
     if (op->half_of)
         transaction_prepared(b->transactions, op->half_of->name);
-    if (op->wait_durable && broker_safe_end(b) < r->end_offset) {
-        static const struct refusal alone = {.code = REFUSED_SLAVE_NOT_AVAILABLE};
+    if (op->wait_durable && (broker_safe_end(b) < r->end_offset || replicas_are_fewer_than_wanted(b->replicas))) {
+        put->end_offset = r->end_offset;
         add_ids(&op->ids, b, r);
         op->queue_offset = r->queue_offset;
         if (replicas_have(b->replicas) < 0)
-            finish_send(bl, op, &alone, buf_str(&op->ids), op->queue_offset);
+            finish_send(bl, op, &too_few_replicas, buf_str(&op->ids), op->queue_offset);
         else
             broker_loop_park(bl, put, r->end_offset);
         return;

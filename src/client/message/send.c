@@ -36,7 +36,9 @@ static int exchange(struct rmq_client *c, const struct rmq_queue *to, int32_t co
     header->queue_id = to->id;
     header->born_timestamp = clock_wall_ms();
     header->bname = to->broker_name;
-    if (rmq_exchange(c, to->address, &(struct request){code, &send_req_v2_schema, header, body}, &answer, err))
+    /* As Java, so that a message which a failover can lose is an error. */
+    if (rmq_exchange(c, to->address, &(struct request){code, &send_req_v2_schema, header, body, .as_java = true},
+                     &answer, err))
         return -1;
     if (!rem_is_stored(answer.code))
         return sync_refused(to->address, &answer, err);

@@ -5,6 +5,7 @@
 #include "sdk/core/core_int.h"
 
 #include "os/clock.h"
+#include "wire/remoting/send_flags.h"
 #include <stdlib.h>
 
 static void closed(void *arg)
@@ -90,6 +91,9 @@ void server_ask(struct server *s, const struct question *q, int64_t timeout_ms, 
 {
     struct rem_call call;
     const char *why = begin_call(s, q, done == NULL, &call);
+    bool is_send = q->code == REQ_SEND_MESSAGE_V2 || q->code == REQ_SEND_BATCH_MESSAGE;
+    if (why == NULL && is_send && timeout_ms <= SEND_SHORT_TIMEOUT_MS)
+        call.flags |= SEND_SHORT_TIMEOUT;
     if (why == NULL)
         rem_call_send(&call, q->body, timeout_ms, done, arg);
     else if (done)

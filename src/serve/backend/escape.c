@@ -40,9 +40,7 @@ static void sent(struct broker_loop *bl, struct send_op *op, const struct send_r
     enum refusal_code no = r->refusal ? r->refusal->code : REFUSED_NOT;
     LIST_ENTRY(op, struct escaping, op)->escape->unwanted =
         no == REFUSED_TOPIC_NOT_EXIST || no == REFUSED_NO_PERMISSION || no == REFUSED_MESSAGE_ILLEGAL;
-    end(LIST_ENTRY(op, struct escaping, op), no == REFUSED_NOT || no == REFUSED_FLUSH_DISK_TIMEOUT ||
-                                                 no == REFUSED_FLUSH_SLAVE_TIMEOUT ||
-                                                 no == REFUSED_SLAVE_NOT_AVAILABLE);
+    end(LIST_ENTRY(op, struct escaping, op), rem_is_stored(code_of_refusal(no)) && !r->is_at_risk);
 }
 
 /* Finds a broker that accepts messages of the topic. If no other broker has it, takes one that creates topics. If there is

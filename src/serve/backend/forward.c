@@ -226,6 +226,7 @@ static bool transmit(struct rem_channel *ch, struct forwarded *f, struct str not
         call.version = f->version;
         call.remark = note;
     }
+    call.flags |= f->send_flags;
     rem_call_send(&call, rem_copy_body(&f->request), f->timeout_ms, done, f);
     if (oneway)
         finish(f, FORWARD_RESPONDED, NULL, NULL);

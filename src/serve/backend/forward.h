@@ -63,6 +63,7 @@ struct forwarded {
     bool oneway;        /* no response is awaited: done() gets FORWARD_RESPONDED without one */
     bool must_not_wait; /* FORWARD_NOT_SENT at once if the broker is not ready */
     bool leaves_region;
+    int32_t send_flags; /* wire/remoting/send_flags.h */
     bool has_signature; /* the fields contain the client's signature */
     struct arena arena; /* freed with the struct */
     /* Set by forward_new: */

@@ -8,6 +8,7 @@
 #include "broker/send/send_busy.h"
 #include "broker/topic/queue_owner.h"
 #include "message/resend.h"
+#include "wire/remoting/send_flags.h"
 
 /* A message on its way to another broker. */
 struct sending {
@@ -60,6 +61,7 @@ static void sent(struct forwarded *f, const struct forward_result *r)
         result.transaction_id = h.transaction_id;
         result.batch_id = h.batch_uniq_id;
         result.recall_handle = h.recall_handle;
+        result.is_at_risk = rem_is_at_risk(r->response);
     }
     s->op->done(bl, s->op, &result);
 }
@@ -81,6 +83,7 @@ static struct sending *new_sending(struct backend *be, struct str broker, const 
     if (s == NULL)
         return NULL;
     s->forwarded.done = sent;
+    s->forwarded.send_flags = a->is_relayed_by_caller ? 0 : SEND_FAILS_AT_RISK; /* gRPC and HTTP have no statuses */
     s->op = op;
     s->asked_queue = a->queue.id;
     return s;

@@ -90,8 +90,8 @@ int life_follow(struct broker_server *s, struct err *err); /* starts to copy the
 /* Implements ha_replica_events.may_follow (follow_check.c). */
 bool follow_check(void *server, const char *master, int64_t common_end, struct err *err);
 /* Call before the log is cut at this offset. may_be_acknowledged: by the broker's settings; the function itself finds
- * messages whose producers did not wait for the replicas. Blocks. */
-void journal_cut(struct broker *b, int64_t offset, bool may_be_acknowledged);
+ * sends that did not wait, or got a status. */
+void journal_cut(struct broker_server *s, int64_t offset, bool may_be_acknowledged);
 /* Returns the offset up to which all in-sync replicas are known to have had this log; 0 if one copy is enough. */
 int64_t acknowledged_end(const struct broker *b);
 /* Finds the replication port of a broker in its configuration. Java brokers return it as well. Blocks. */

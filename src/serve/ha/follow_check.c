@@ -35,7 +35,7 @@ static int check_cut(struct broker_server *s, int64_t offset, struct err *err)
     if (offset >= acknowledged || !state.clean_elections) {
         /* Controllers without a cluster id do not say how they elect. */
         bool unclean = !state.clean_elections && (state.cluster_id || offset < acknowledged);
-        journal_cut(s->broker, offset, unclean || !broker_store_configuration(s->broker)->allAckInSyncStateSet);
+        journal_cut(s, offset, unclean || !broker_store_configuration(s->broker)->allAckInSyncStateSet);
         return 0;
     }
     return err_set(err, EEXIST,

@@ -231,7 +231,7 @@ static void cut_unsure(struct broker_server *s)
         return;
     LOG(LOG_WARN, "ha", "removing %" PRId64 " bytes from offset %" PRId64 " on: the replicas have not confirmed them",
         end - sure, sure);
-    journal_cut(s->broker, sure, false);
+    journal_cut(s, sure, false);
     atomic_store(&s->cut_at, sure);
 }
 

@@ -9,7 +9,7 @@
 enum { FILE_MAX = 4096 };
 
 struct membership_file {
-    int64_t cluster_id, acknowledged;
+    int64_t cluster_id, acknowledged, status_end;
     bool unverified, lacks;
 };
 
@@ -37,6 +37,7 @@ static int read_text(struct membership *m, struct str text)
     /* The backups of older releases carry this file into other clusters. */
     if (r == 0 && (cluster_id == 0 || cluster_id == m->cluster_id)) {
         m->acknowledged = acknowledged;
+        m->status_end = json_i64(json, "statusEnd", 0);
         m->unverified = json_bool(json, "unverified", false);
         m->lacks = json_bool(json, "lacks", false);
     }
@@ -117,7 +118,7 @@ static int write_file(const struct membership *m, const struct membership_file *
     struct buf text = {0};
     struct jw w = jw_to(&text);
     jw_object(&w, JW("clusterId", f->cluster_id), JW("acknowledged", f->acknowledged),
-              JW_BOOL("unverified", f->unverified), JW_BOOL("lacks", f->lacks));
+              JW_BOOL("unverified", f->unverified), JW_BOOL("lacks", f->lacks), JW("statusEnd", f->status_end));
     int r = buf_ok(&text) ? file_path(m, path) : -ENOMEM;
     if (r == 0)
         r = saved_file_make_folder(path);
@@ -130,17 +131,18 @@ static int write_file(const struct membership *m, const struct membership_file *
 static struct membership_file begin_change(struct membership *m)
 {
     pthread_mutex_lock(&m->lock);
-    return (struct membership_file){m->cluster_id, m->acknowledged, m->unverified, m->lacks};
+    return (struct membership_file){m->cluster_id, m->acknowledged, m->status_end, m->unverified, m->lacks};
 }
 
 static int end_change(struct membership *m, struct membership_file f, struct err *err)
 {
     bool same = f.cluster_id == m->cluster_id && f.acknowledged == m->acknowledged && f.unverified == m->unverified;
-    same = same && f.lacks == m->lacks;
+    same = same && f.lacks == m->lacks && f.status_end == m->status_end;
     int r = same ? 0 : write_file(m, &f);
     if (r == 0) {
         m->cluster_id = f.cluster_id;
         m->acknowledged = f.acknowledged;
+        m->status_end = f.status_end;
         m->unverified = f.unverified;
         m->lacks = f.lacks;
     }
@@ -183,6 +185,14 @@ int membership_set_acknowledged(struct membership *m, int64_t offset, struct err
     return end_change(m, f, err);
 }
 
+int membership_set_status_end(struct membership *m, int64_t offset, struct err *err)
+{
+    struct membership_file f = begin_change(m);
+    if (offset > f.status_end)
+        f.status_end = offset;
+    return end_change(m, f, err);
+}
+
 int membership_set_lacks(struct membership *m, bool lacks, struct err *err)
 {
     struct membership_file f = begin_change(m);
@@ -196,5 +206,7 @@ int membership_fit_to_log(struct membership *m, int64_t begin, int64_t end, stru
     f.unverified &= end > begin;
     if (end < f.acknowledged)
         f.acknowledged = end;
+    if (end < f.status_end)
+        f.status_end = end;
     return end_change(m, f, err);
 }

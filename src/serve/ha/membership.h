@@ -19,6 +19,7 @@ struct membership {
     pthread_mutex_t lock;        /* held by changes; the members below are what the file has */
     _Atomic int64_t cluster_id;
     _Atomic int64_t acknowledged; /* log offset up to which all in-sync replicas had the log */
+    _Atomic int64_t status_end;   /* see unconfirmed_status_end */
     /* The log comes from elsewhere, such as a backup, and no master of this group has continued it yet. */
     atomic_bool unverified;
     atomic_bool lacks; /* member.lacks, which another restart must not clear */
@@ -43,6 +44,7 @@ int membership_begin(struct membership *m, struct err *err);
 int membership_join(struct membership *m, int64_t cluster_id, struct err *err); /* if it has no cluster id yet */
 int membership_verify(struct membership *m, struct err *err);
 int membership_set_acknowledged(struct membership *m, int64_t offset, struct err *err);
+int membership_set_status_end(struct membership *m, int64_t offset, struct err *err);
 int membership_set_lacks(struct membership *m, bool lacks, struct err *err);
 /* Call when the store has opened, as the log may have lost its end. */
 int membership_fit_to_log(struct membership *m, int64_t begin, int64_t end, struct err *err);

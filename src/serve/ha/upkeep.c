@@ -1,5 +1,6 @@
 /* The thread ha-upkeep does what may block, and must delay neither heartbeats nor a failover. */
 #include "base/log.h"
+#include "broker/ha/unconfirmed.h"
 #include "client/admin/broker.h"
 #include "net/stream.h"
 #include "net/tls/tls.h"
@@ -23,7 +24,8 @@ static int64_t acknowledged_and_flushed(const struct broker *b)
 static void save_acknowledged(struct broker_server *s, int64_t offset)
 {
     struct err err;
-    if (membership_set_acknowledged(&s->membership, offset, &err))
+    if (membership_set_acknowledged(&s->membership, offset, &err) ||
+        membership_set_status_end(&s->membership, unconfirmed_status_end(s->broker), &err))
         LOG_LIMITED(LOG_WARN, "ha", "%s", err.text);
 }
 

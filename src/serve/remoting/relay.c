@@ -4,6 +4,7 @@
 #include "broker/pull/pull.h"
 #include "serve/backend/backend.h"
 #include "serve/remoting/answer.h"
+#include "serve/remoting/send_status.h"
 #include "wire/remoting/headers/headers_client.h"
 
 enum {
@@ -14,6 +15,7 @@ enum {
 struct relayed {
     struct forwarded forwarded;
     struct rem_token token;
+    struct producer_traits producer;
     bool is_half;
 };
 
@@ -54,7 +56,7 @@ static void pass_back(struct forwarded *f, const struct forward_result *r)
         backend_half_went_to(f->backend, rem_ext(r->response, "transactionId"), f->broker,
                              rem_ext(r->response, "msgId"));
     if (r->response)
-        rem_token_pass(token, r->response);
+        face_pass_response(token, relayed->producer, r->response);
     else if (r->refusal && r->end != FORWARD_STOPPED &&
              !(r->end == FORWARD_TIMED_OUT && forward_is_send(f->request.code)))
         face_refuse_later(token, r->refusal);
@@ -91,6 +93,8 @@ static void relay(struct backend *be, struct rem_request *rq, const struct refus
         str_is_null(f->note.expression) == str_is_null(expression)) {
         r->token = rem_later(rq);
         r->is_half = is_half(rq->cmd);
+        r->producer = producer_traits_of(rq->cmd);
+        f->send_flags = r->producer.flags;
         forward_start(f, rq->ref.loop);
         return;
     }

@@ -2,8 +2,10 @@
 #include "serve/remoting/broker_face_int.h"
 
 #include "base/list.h"
+#include "broker/ha/unconfirmed.h"
 #include "message/resend.h"
 #include "serve/remoting/relay.h"
+#include "serve/remoting/send_status.h"
 #include "wire/remoting/headers/headers_client.h"
 #include <stdlib.h>
 
@@ -13,6 +15,7 @@ struct rem_send {
     struct rem_token token;
     const struct broker *broker;
     struct face_loop *home;
+    struct producer_traits producer;
     int32_t asked_queue;   /* queue id that the client has used, if the request was forwarded */
     struct rem_send *next; /* next entry in the list of free structs */
 };
@@ -55,6 +58,8 @@ static void write_result(struct rem_frame *f, const struct send_result *r, const
     rem_frame_str(f, "msgId", r->message_ids);
     rem_frame_i64(f, "queueId", r->queue_id);
     rem_frame_i64(f, "queueOffset", r->queue_offset);
+    if (r->is_at_risk)
+        rem_frame_bool(f, REM_AT_RISK, true);
     if (r->transaction_id.len)
         rem_frame_str(f, "transactionId", r->transaction_id);
     if (!str_is_null(r->batch_id))
@@ -71,7 +76,11 @@ static void send_done(struct broker_loop *bl, struct send_op *op, const struct s
 {
     struct rem_send *s = LIST_ENTRY(op, struct rem_send, op);
     struct rem_frame f;
-    if (rem_token_begin(&s->token, &f, r->refusal ? code_of_refusal(r->refusal->code) : RESP_SUCCESS)) {
+    if (r->is_at_risk && s->producer.gets_error) {
+        at_risk_refuse(&s->token);
+    } else if (rem_token_begin(&s->token, &f, r->refusal ? code_of_refusal(r->refusal->code) : RESP_SUCCESS)) {
+        if (r->log_end && producer_sees_status(&s->token, s->producer, r->is_at_risk))
+            unconfirmed_note_status(s->broker, r->log_end);
         rem_frame_fields(&f, send_fields(s->home, s->broker));
         if (r->message_ids.len)
             write_result(&f, r, s->broker);
@@ -168,6 +177,7 @@ static void handle_send(struct rem_request *rq, const void *header)
     args.is_from_other_region = rq->cmd->flag & OTHER_REGION_FLAG;
     if (__builtin_expect(args.stays_here, 0))
         take_note(rq, &args, s);
+    s->producer = producer_traits_of(rq->cmd);
     s->token = rem_later(rq);
     if (backend_send(be, rq->ref.loop, CALLER(rq), &args, &s->op, &no))
         return;
@@ -181,7 +191,9 @@ static void copies_done(struct broker_loop *bl, struct send_op *op, const struct
 {
     struct rem_send *s = LIST_ENTRY(op, struct rem_send, op);
     struct rem_frame f;
-    if (rem_token_begin(&s->token, &f, r->refusal ? code_of_refusal(r->refusal->code) : RESP_SUCCESS))
+    if (r->is_at_risk)
+        at_risk_refuse(&s->token);
+    else if (rem_token_begin(&s->token, &f, r->refusal ? code_of_refusal(r->refusal->code) : RESP_SUCCESS))
         rem_token_end(&s->token, &f, r->refusal ? str_from(r->refusal->text) : STR_NULL, STR_NULL);
     free_send(s);
 }

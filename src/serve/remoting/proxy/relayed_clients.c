@@ -4,7 +4,7 @@
  *   1. relayed_forward finds the client's own connection to the broker, or opens one. A new connection first sends the
  *      client's last heartbeat, so that the broker knows the client.
  *   2. The request is forwarded with all its fields, including the client's signature, and with the client's address.
- *      Its answer is returned unchanged.
+ *      Its answer is returned unchanged, except for a send that is at risk.
  *
  * Requests of a broker to the client take the same way in the other direction.
  *
@@ -14,6 +14,7 @@
 #include "serve/remoting/proxy/relayed_clients.h"
 
 #include "base/map.h"
+#include "serve/remoting/send_status.h"
 #include "wire/remoting/codes.h"
 
 #include <inttypes.h>
@@ -110,6 +111,7 @@ struct client_request {
     struct relayed_clients *clients; /* freed when the proxy stops; brokers may answer after that */
     const struct place *only;        /* the only broker that gets the request; NULL: there are several */
     size_t left;                     /* number of brokers that have not answered */
+    struct producer_traits producer;
     bool heard, told;
     /* Used only if any broker can answer the request: its copy, and the brokers that get it one after the other. */
     struct rem_copy request;
@@ -139,7 +141,7 @@ static void answered(void *arg, const struct rem_command *answer, enum rem_lost 
     if (answer == NULL && ask_next(p))
         return;
     if (!p->told && answer && (last || answer->code != RESP_SUCCESS)) {
-        rem_token_pass(&p->token, answer);
+        face_pass_response(&p->token, p->producer, answer);
         p->told = true;
     } else if (!p->told && last && p->heard) {
         tell(p, RESP_SUCCESS, "");
@@ -219,6 +221,8 @@ static void pass(struct relayed_client *g, const struct rem_command *c, struct n
         return;
     }
     as_client(&call, g);
+    if (p)
+        call.flags |= p->producer.flags;
     rem_frame_fields_of(&call.frame, c);
     rem_call_send(&call, c->body, ANSWER_MS + wait_of(c), answered, p);
 }
@@ -262,6 +266,7 @@ static void pass_to(struct relayed_clients *g, struct rem_request *rq, const str
     net_assert_on_loop(loop);
     if (p) {
         p->token = rem_later(rq);
+        p->producer = producer_traits_of(c);
         p->metadata = g->metadata;
         p->clients = g;
         p->only = n == 1 ? to[0] : NULL;

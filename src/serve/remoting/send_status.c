@@ -1,0 +1,39 @@
+#include "serve/remoting/send_status.h"
+
+#include "model/client_library.h"
+#include "os/clock.h"
+#include "serve/backend/forward.h"
+#include "wire/remoting/send_flags.h"
+
+struct producer_traits producer_traits_of(const struct rem_command *request)
+{
+    if (!forward_is_send(request->code))
+        return (struct producer_traits){0};
+    /* All releases of Crocket name themselves so. RocketMQ's client for C++ reports 4.6.0. */
+    bool is_crocket = request->language == REM_LANG_CPP && request->version == ROCKETMQ_VERSION;
+    if (is_crocket || (request->flag & FORWARDED_FLAG))
+        return (struct producer_traits){false, request->flag & (SEND_FAILS_AT_RISK | SEND_SHORT_TIMEOUT)};
+    return (struct producer_traits){true, SEND_FAILS_AT_RISK};
+}
+
+bool producer_sees_status(const struct rem_token *t, struct producer_traits producer, bool is_at_risk)
+{
+    if (is_at_risk && (producer.flags & SEND_FAILS_AT_RISK))
+        return false;
+    return !(producer.flags & SEND_SHORT_TIMEOUT) || clock_mono_ms() - t->since_ms < SEND_SHORT_TIMEOUT_MS;
+}
+
+void at_risk_refuse(const struct rem_token *t)
+{
+    struct rem_frame f;
+    if (rem_token_begin(t, &f, RESP_SYSTEM_ERROR))
+        rem_token_end(t, &f, STR_LIT(REM_AT_RISK_TEXT), STR_NULL);
+}
+
+void face_pass_response(const struct rem_token *t, struct producer_traits producer, const struct rem_command *response)
+{
+    if (producer.gets_error && rem_is_at_risk(response))
+        at_risk_refuse(t);
+    else
+        rem_token_pass(t, response);
+}

@@ -1,0 +1,11 @@
+/* Crocket's flags in the header of a send. They tell a master that the producer cannot take a late status for a success. */
+#ifndef CROCKET_WIRE_REMOTING_SEND_FLAGS_H
+#define CROCKET_WIRE_REMOTING_SEND_FLAGS_H
+
+enum {
+    SEND_FAILS_AT_RISK = 1 << 10, /* the server that forwards it turns REM_AT_RISK into an error */
+    SEND_SHORT_TIMEOUT = 1 << 11, /* the producer waits for SEND_SHORT_TIMEOUT_MS at most */
+    SEND_SHORT_TIMEOUT_MS = 3000,
+};
+
+#endif
