@@ -210,6 +210,13 @@ static void finish_send(struct send *s)
     route_wait_no_more(&s->route);
     list_del(&s->told.node);
     attempts_leave(s);
+    if (s->is_stored)
+        forget_error(s);
+    if (s->is_stored && s->m->status != CROCKET_SEND_OK)
+        LOG_LIMITED(LOG_WARN, "producer",
+                    "a broker has stored a message of topic %s, but not %s yet, so a failover can lose it: "
+                    "check the status of each message, and send it again unless that is SEND_OK",
+                    s->m->topic, s->m->status == CROCKET_FLUSH_DISK_TIMEOUT ? "on its disk" : "on a replica");
     struct sequence *sequence = order_leave(s);
     s->unsure |= s->carried > 0;
     if (s->unsure && s->why && s->why != &no_memory)
@@ -406,8 +413,8 @@ static void take_place(crocket_message *m, const struct attempt *a, const struct
     m->recall_handle = str_is_null(place->recall_handle) || !place->recalls ? NULL : str_dupz(place->recall_handle);
 }
 
-/* Ends a send whose message is stored. place NULL: the response does not say where. */
-static void succeed(struct send *s, const struct attempt *a, int status, const struct send_resp *place)
+/* place NULL: the response does not say where the message is stored. */
+static void note_stored(struct send *s, const struct attempt *a, int status, const struct send_resp *place)
 {
     if (place)
         take_place(s->m, a, place);
@@ -415,9 +422,15 @@ static void succeed(struct send *s, const struct attempt *a, int status, const s
         atomic_fetch_add_explicit(&s->p->counts.packed, 1, memory_order_relaxed);
     s->m->born_ms = a->born_ms;
     s->m->status = (enum crocket_status)status;
-    s->m->stored = true;
-    forget_error(s);
-    finish_send(s);
+    s->m->stored = s->is_stored = true;
+}
+
+static void retry_at_risk(struct send *s, struct server *server)
+{
+    crocket_error why;
+    error_set(&why, CROCKET_REFUSED, TEMPORARY_UNSURE, REM_AT_RISK_TEXT);
+    server_doubt(server);
+    try_later(s, &why, REM_AGAIN | REM_OTHER_BROKER);
 }
 
 static void succeed_with_followers(struct send *s, const struct attempt *a, int status,
@@ -427,8 +440,11 @@ static void succeed_with_followers(struct send *s, const struct attempt *a, int 
     struct pack_places places;
     pack_places_read(&places, answer);
     order_hold(sequence);
-    for (size_t i = 0; i <= a->followers; i++)
-        succeed(order_first(sequence), a, status, pack_places_next(&places));
+    for (size_t i = 0; i <= a->followers; i++) {
+        struct send *first = order_first(sequence);
+        note_stored(first, a, status, pack_places_next(&places));
+        finish_send(first);
+    }
     order_resume(sequence);
 }
 
@@ -436,20 +452,20 @@ static void stored(struct send *s, const struct attempt *a, int status, const st
 {
     struct send_resp place;
     const char *bad;
-    if (status != CROCKET_SEND_OK)
-        LOG_LIMITED(LOG_WARN, "producer",
-                    "the broker %s has stored a message of topic %s, but not %s yet, so a failover can lose it: "
-                    "check the status of each message, and send it again unless that is SEND_OK",
-                    a->server->address, s->m->topic,
-                    status == CROCKET_FLUSH_DISK_TIMEOUT ? "on its disk" : "on a replica");
     if (a->place == NULL)
         pack_learn(s, a, answer);
-    if (a->followers)
+    if (a->followers) {
         succeed_with_followers(s, a, status, answer);
-    else if (a->packed)
-        succeed(s, a, status, a->place);
+        return;
+    }
+    if (a->packed)
+        note_stored(s, a, status, a->place);
     else
-        succeed(s, a, status, rem_schema_decode(&send_resp_schema, answer, &place, &bad) ? &place : NULL);
+        note_stored(s, a, status, rem_schema_decode(&send_resp_schema, answer, &place, &bad) ? &place : NULL);
+    if (rem_is_at_risk(answer) && !s->fixed && !s->once)
+        retry_at_risk(s, a->server);
+    else
+        finish_send(s);
 }
 
 void send_answered(struct send *s, const struct attempt *a, const struct rem_command *answer)

@@ -56,7 +56,8 @@ struct send {
     const struct server *last; /* server of the last try */
     int64_t begun_us;
     struct retry retry;
-    bool unsure; /* a broker may have stored the message without answering */
+    bool unsure;    /* a broker may have stored the message without answering */
+    bool is_stored; /* the message has a place and a status, which stand unless a retry gets better ones */
 };
 
 /* Prepares a message for sending. timeout_ms: for all tries together. Returns NULL with err if it cannot be sent, or

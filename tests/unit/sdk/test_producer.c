@@ -65,6 +65,42 @@ static void a_message_without_its_replicas_is_a_warning(void **state)
     crocket_message_free(m);
 }
 
+static const struct canned_answer at_risk = {REQ_SEND_MESSAGE_V2, .response = RESP_FLUSH_SLAVE_TIMEOUT,
+                                             .fields = PLACE " atRisk=true"};
+
+static void a_message_at_risk_goes_elsewhere_unless_it_has_a_queue(void **state)
+{
+    crocket_message *m = crocket_message_new("T", "hello", 5);
+    at_a[0] = at_risk;
+    stores(at_b);
+    begin(b.address);
+    make_producer();
+    for (int i = 0; i < 8; i++) {
+        assert_true(crocket_send(producer, m, &err));
+        assert_int_equal(crocket_message_status(m), CROCKET_SEND_OK);
+    }
+    crocket_message_set_queue(m, crocket_queue_of("T", "a", 0));
+    assert_true(crocket_send(producer, m, &err));
+    assert_int_equal(crocket_message_status(m), CROCKET_FLUSH_SLAVE_TIMEOUT);
+    crocket_message_free(m);
+    assert_int_equal(count(&b, "310 a=shop"), 8);
+}
+
+static void a_message_at_risk_keeps_its_status_if_the_retry_fails(void **state)
+{
+    crocket_message *m = crocket_message_new("T", "hello", 5);
+    at_a[0] = at_risk;
+    at_a[0].times = 1;
+    at_b[0] = at_a[0];
+    at_a[1] = at_b[1] = (struct canned_answer){REQ_SEND_MESSAGE_V2, .response = RESP_MESSAGE_ILLEGAL, .remark = "no"};
+    begin(b.address);
+    make_producer();
+    assert_true(crocket_send(producer, m, &err));
+    assert_int_equal(crocket_message_status(m), CROCKET_FLUSH_SLAVE_TIMEOUT);
+    crocket_message_free(m);
+    assert_true(count(&a, "310 a=shop") + count(&b, "310 a=shop") > 1);
+}
+
 static void a_refusal_leads_to_another_broker(void **state)
 {
     crocket_message *m = crocket_message_new("T", "hello", 5);
@@ -656,6 +692,8 @@ int main(void)
         TEST(a_sent_message_knows_its_place),
         TEST(a_handle_that_its_broker_refuses_is_none),
         TEST(a_message_without_its_replicas_is_a_warning),
+        TEST(a_message_at_risk_goes_elsewhere_unless_it_has_a_queue),
+        TEST(a_message_at_risk_keeps_its_status_if_the_retry_fails),
         TEST(a_refusal_leads_to_another_broker),
         TEST(sends_that_were_tried_are_reported_together),
         TEST(a_tried_message_lives_until_it_is_reported),
