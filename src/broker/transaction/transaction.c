@@ -1,7 +1,6 @@
 /* Starts and stops the two threads for transactional messages: one records commits and rollbacks, the other asks
  * producers about undecided transactions. */
 #include "base/log.h"
-#include "broker/client/consumer_manager.h"
 #include "broker/counts/own_troubles.h"
 #include "broker/loop/put_batch.h"
 #include "broker/topic/topic_manager.h"
@@ -90,18 +89,6 @@ static void commit_progress(struct transactions *t, int64_t patience_ms)
     pthread_mutex_unlock(&t->searching);
 }
 
-/* Returns the time until the next search. transactionCheckInterval can be changed, so it is read each time. */
-static int64_t time_to_search(struct transactions *t)
-{
-    struct client_ref producer;
-    const struct producer_need need = {t->b->access, MAY_PUB, str_from(t->unasked_topic)};
-    int64_t left = t->last_check + t->b->conf->transactionCheckInterval - clock_mono_ms();
-    if (left > 0 || t->unasked_pause_ms == 0 ||
-        producer_pick(t->b->producers, str_from(t->unasked_group), &need, &producer))
-        return left;
-    return left + t->unasked_pause_ms;
-}
-
 int64_t transactions_check_step(void *arg)
 {
     struct transactions *t = arg;
@@ -109,8 +96,8 @@ int64_t transactions_check_step(void *arg)
     commit_progress(t, 0);
     if (below)
         transaction_carry_below(t, below);
-    int64_t left = time_to_search(t);
-    if (left > 0)
+    int64_t left = t->last_check + t->b->conf->transactionCheckInterval - clock_mono_ms();
+    if (left > 0) /* the interval can be changed meanwhile */
         return left < 1000 ? left : 1000;
     transaction_check_all(t);
     t->last_check = clock_mono_ms();
@@ -162,7 +149,7 @@ int transactions_start(struct transactions *t, struct err *err)
     transaction_decisions_since(t, broker_acts(t->b) ? -1 : store_log_end(t->b->store));
     t->progress.pending = t->carried_known = false;
     t->progress.n_unrecorded = 0;
-    t->unasked_pause_ms = 0;
+    t->unasked_bytes = t->copy_budget = 0;
     pthread_mutex_lock(&t->carried_lock);
     map_clear(&t->carried, free);
     pthread_mutex_unlock(&t->carried_lock);

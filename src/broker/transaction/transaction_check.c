@@ -7,8 +7,9 @@
  * A slave that acts for its master sends them to another master instead, which then asks.
  *
  * A question has the message's body, so it goes only to a producer that may send to its topic. Only questions that reach
- * a producer count. While no such producer of its group is connected, a half message is stored again in each search and
- * never given up. transaction_progress.c keeps how far the searches have come.
+ * a producer count. While no such producer of its group is connected, a half message is stored again and never given up.
+ * Those copies have a budget. When it is used up, the search *holds*: its offsets stay at that half message, and behind it
+ * the search only asks. transaction_progress.c keeps how far the searches have come.
  */
 #include "base/array.h"
 #include "base/log.h"
@@ -30,10 +31,10 @@ enum {
     SEARCH_MAX_MS = 60000, /* maximum duration of one search for undecided half messages */
     CONFIRM_MS = 1000,     /* how long a search waits for the replicas, before and after its work */
     LOOK_MS = 5,
-    /* Half messages for which no producer is connected are stored again at about this rate at most, in bytes per ms... */
+    /* Half messages for which no producer is connected are stored again at this rate, in bytes per ms... */
     UNASKED_RATE = 20,
-    UNASKED_PAUSE_MAX_MS = 600000, /* ...unless that would delay the next search by more than this */
-    UNASKED_FINDING_MS = 600000,   /* age from which such a half message is a finding */
+    UNASKED_ROUND_MS = 600000, /* ...plus what copies all within this time, which limits what each search reads again */
+    UNASKED_FINDING_MS = 600000, /* age from which such a half message is a finding */
 };
 
 struct half_search {
@@ -55,10 +56,18 @@ struct half_search {
     unsigned asked, put_back, discarded, handed_over;
     unsigned unasked;                      /* half messages for which no producer was connected */
     int64_t unasked_bytes, unasked_age_ms; /* their size, and the age of the oldest */
+    char unasked_group[256];               /* of the oldest */
     int64_t
-        below; /* only half messages below this log offset are stored again, and nobody is asked; 0: a full search */
-    bool acts; /* this broker is a slave and acts for its master */
+        below;  /* only half messages below this log offset are stored again, and nobody is asked; 0: a full search */
+    bool holds; /* a half message has stayed in its place, so the offsets do not pass it */
+    int64_t half_next, op_next; /* up to where the two queues are finished */
+    bool acts;                  /* this broker is a slave and acts for its master */
 };
+
+static struct str group_of(const struct msg *half)
+{
+    return msg_property(half->properties, STR_LIT(MSG_PROP_PGROUP));
+}
 
 /* ---- giving half messages up ---- */
 
@@ -68,8 +77,7 @@ static bool pass(struct half_search *s, const struct msg_view *v, enum discard_r
     char detail[400];
     struct discard d = undelivered_range(DISCARD_HALF, s->half, v->m.queue_offset, v->m.queue_offset + 1);
     undelivered_describe(&d, v);
-    snprintf(detail, sizeof detail, "producer group %.*s: %s",
-             STR_ARG(msg_property(v->m.properties, STR_LIT(MSG_PROP_PGROUP))), why);
+    snprintf(detail, sizeof detail, "producer group %.*s: %s", STR_ARG(group_of(&v->m)), why);
     d.reason = reason;
     d.detail = str_from(detail);
     if (!transaction_progress_discard(s->t, &d))
@@ -89,7 +97,7 @@ static bool is_refusal(enum put_status status)
 static bool pass_if_refused(struct half_search *s, const struct msg_view *v, enum put_status status)
 {
     return is_refusal(status) &&
-           pass(s, v, DISCARD_REFUSED, "its properties are too long, or it does not fit a log file");
+           (s->holds || pass(s, v, DISCARD_REFUSED, "its properties are too long, or it does not fit a log file"));
 }
 
 static bool give_up(struct half_search *s, const struct msg_view *v)
@@ -142,7 +150,7 @@ static int32_t *ended_slot(struct half_search *s, int64_t half_offset)
 {
     if (half_offset < s->half_offset) {
         struct carried_half *i = transaction_carried(s->t, half_offset);
-        return i ? &i->op : NULL;
+        return i && i->offset >= s->half_offset ? &i->op : NULL;
     }
     if (half_offset >= cq_max(s->half))
         return NULL;
@@ -233,36 +241,65 @@ static bool carry(struct half_search *s, const struct msg_view *v)
     enum put_status status = transaction_put_back(s->b, &m, &s->props, MSG_PROP_PREPARED_OFFSET, original, &r);
     if (status != PUT_OK)
         return pass_if_refused(s, v, status);
-    transaction_carry(s->t, original, r.end_offset - r.bytes);
+    transaction_carry(s->t, original, r.queue_offset, r.end_offset - r.bytes);
     s->put_back++;
     return true;
 }
 
-static bool put_back_and_ask(struct half_search *s, const struct msg_view *v)
+/* Ends a copy whose decision or successor is in the log. If the offsets do not pass it, an op message has to tell later
+ * searches, also those of another master. A cut of the log takes that message before the record on which it relies. */
+static void end_copy(struct half_search *s, const struct msg *half)
+{
+    transaction_carry_end(s->t, transaction_original_offset(half));
+    if (s->holds)
+        transaction_op_add(s->t, half->queue_offset);
+}
+
+static void note_finished(struct half_search *s, int64_t half_next)
+{
+    if (s->holds)
+        return;
+    s->half_next = half_next;
+    s->op_next = s->op_offset;
+    for (size_t i = 0; i < s->open_count && s->open[i] == 0; i++)
+        s->op_next++;
+}
+
+/* Returns NULL, or `to` with the producer whose turn it is. */
+static const struct client_ref *pick_producer(struct broker *b, const struct msg *half, struct client_ref *to)
+{
+    const struct producer_need need = {b->access, MAY_PUB,
+                                       msg_property(half->properties, STR_LIT(MSG_PROP_REAL_TOPIC))};
+    return producer_pick(b->producers, group_of(half), &need, to) && to->face ? to : NULL;
+}
+
+static bool keep_unasked(struct half_search *s, const struct msg_view *v)
+{
+    int64_t age = s->begin - transaction_first_stored(&v->m);
+    if (s->unasked++ == 0 || age > s->unasked_age_ms) {
+        snprintf(s->unasked_group, sizeof s->unasked_group, "%.*s", STR_ARG(group_of(&v->m)));
+        s->unasked_age_ms = age;
+    }
+    s->unasked_bytes += v->size;
+    if (s->t->copy_budget < 0) {
+        note_finished(s, v->m.queue_offset);
+        s->holds = true;
+        return true;
+    }
+    s->t->copy_budget -= v->size;
+    return carry(s, v);
+}
+
+static bool put_back_and_ask(struct half_search *s, const struct msg_view *v, const struct client_ref *to)
 {
     struct put_result r;
-    struct client_ref to;
     struct msg m = v->m;
-    struct str group = msg_property(m.properties, STR_LIT(MSG_PROP_PGROUP));
-    if (group.len == 0) /* nobody can ever be asked, or decide */
-        return give_up(s, v);
-    const struct producer_need need = {s->b->access, MAY_PUB, msg_property(m.properties, STR_LIT(MSG_PROP_REAL_TOPIC))};
-    if (!producer_pick(s->b->producers, group, &need, &to) || to.face == NULL) {
-        int64_t age = s->begin - transaction_first_stored(&m);
-        if (s->unasked++ == 0 || age > s->unasked_age_ms) {
-            snprintf(s->t->unasked_group, sizeof s->t->unasked_group, "%.*s", STR_ARG(group));
-            snprintf(s->t->unasked_topic, sizeof s->t->unasked_topic, "%.*s", STR_ARG(need.topic));
-            s->unasked_age_ms = age;
-        }
-        s->unasked_bytes += v->size;
-        return carry(s, v);
-    }
     int64_t times = (int64_t)transaction_check_times(&m) + 1;
     enum put_status status = transaction_put_back(s->b, &m, &s->props, MSG_PROP_CHECK_TIMES, times, &r);
     if (status != PUT_OK)
         return pass_if_refused(s, v, status);
-    transaction_carry_end(s->t, transaction_original_offset(&v->m));
-    ask(s->b, &to, &m, &r);
+    end_copy(s, &v->m);
+    ask(s->b, to, &m, &r);
     s->asked++;
     return true;
 }
@@ -316,21 +353,19 @@ static int64_t pass_expired(struct half_search *s, int64_t min)
 }
 
 /* Handles an undecided half message. Returns false if the search has to end before it. */
-static bool act(struct half_search *s, enum transaction_verdict verdict, struct msg_view *v)
+static bool act(struct half_search *s, enum transaction_verdict verdict, struct msg_view *v,
+                const struct client_ref *to)
 {
     struct str topic = msg_property(v->m.properties, STR_LIT(MSG_PROP_REAL_TOPIC));
     if (store_deleted_at(s->b->store, topic) > v->m.physical_offset)
-        return pass(s, v, DISCARD_DELETED, "undecided when its topic was deleted");
+        return s->holds || pass(s, v, DISCARD_DELETED, "undecided when its topic was deleted");
     if (s->acts)
         return hand_over(s, &v->m);
-    switch (verdict) {
-    case TRANSACTION_IMMUNE:
+    if (verdict == TRANSACTION_IMMUNE)
         return carry(s, v);
-    case TRANSACTION_DISCARD:
+    if (verdict == TRANSACTION_DISCARD || group_of(&v->m).len == 0) /* without a group nobody can ever decide */
         return give_up(s, v);
-    default:
-        return put_back_and_ask(s, v);
-    }
+    return to ? put_back_and_ask(s, v, to) : keep_unasked(s, v);
 }
 
 /* Handles one half message. Returns false if the search has to end before it. */
@@ -348,8 +383,8 @@ static bool look_at(struct half_search *s, int64_t offset)
     if (found == READ_FOUND)
         found = store_read(s->b->store, e.physical_offset, &s->record, &v);
     if (found != READ_FOUND)
-        return !read_must_wait(found) &&
-               (transaction_op_waits(s->t, offset) || pass_unread(s, offset, offset + 1, e.physical_offset, found));
+        return !read_must_wait(found) && (transaction_op_waits(s->t, offset) || s->holds ||
+                                          pass_unread(s, offset, offset + 1, e.physical_offset, found));
     int64_t original = transaction_original_offset(&v.m);
     enum transaction_verdict verdict = s->acts    ? TRANSACTION_ASK
                                        : s->below ? TRANSACTION_IMMUNE
@@ -357,11 +392,15 @@ static bool look_at(struct half_search *s, int64_t offset)
     if (verdict == TRANSACTION_LATER)
         return false;
     if (!is_ended(s, offset, original)) {
+        struct client_ref producer;
+        const struct client_ref *to = verdict == TRANSACTION_ASK ? pick_producer(s->b, &v.m, &producer) : NULL;
+        if (s->holds && to == NULL)
+            return verdict != TRANSACTION_ASK || keep_unasked(s, &v);
         struct transaction_outcome o = outcome_of(s, verdict, &v.m);
         if (!transaction_is_decided(o))
-            return o.state == TRANSACTION_OPEN && act(s, verdict, &v);
+            return o.state == TRANSACTION_OPEN && act(s, verdict, &v, to);
     }
-    transaction_carry_end(s->t, original);
+    end_copy(s, &v.m);
     return true;
 }
 
@@ -381,7 +420,7 @@ static void learn_carried(struct half_search *s)
             if (read_must_wait(found))
                 return;
             if (found == READ_FOUND && transaction_original_offset(&v.m) != offset)
-                transaction_carry(s->t, transaction_original_offset(&v.m), e[i].physical_offset);
+                transaction_carry(s->t, transaction_original_offset(&v.m), offset, e[i].physical_offset);
             offset++;
         }
     }
@@ -392,15 +431,13 @@ static void learn_carried(struct half_search *s)
 static void note_progress(struct half_search *s, int64_t half_next)
 {
     struct transaction_progress *p = &s->t->progress;
-    int64_t op_next = s->op_offset;
-    for (size_t i = 0; i < s->open_count && s->open[i] == 0; i++)
-        op_next++;
-    if (half_next == s->half_offset && op_next == s->op_offset)
+    note_finished(s, half_next);
+    if (s->half_next == s->half_offset && s->op_next == s->op_offset)
         return;
     p->pending = true;
     p->stored |= s->asked || s->put_back || s->discarded || s->handed_over;
-    p->half = half_next;
-    p->op = op_next;
+    p->half = s->half_next;
+    p->op = s->op_next;
     p->log_end = store_log_end(s->b->store);
     transaction_progress_commit(s->t, repeater_stopping(&s->t->check) ? 0 : CONFIRM_MS);
 }
@@ -450,12 +487,18 @@ static void walk(struct half_search *s)
     note_progress(s, next);
 }
 
+/* A debt is kept, so that large messages obey the rate too. */
+static void renew_budget(struct transactions *t)
+{
+    int64_t rate = UNASKED_RATE + t->unasked_bytes / UNASKED_ROUND_MS, ms = t->b->conf->transactionCheckInterval;
+    t->copy_budget =
+        (t->copy_budget < 0 ? t->copy_budget : 0) + rate * (ms < UNASKED_ROUND_MS ? ms + 1 : UNASKED_ROUND_MS);
+}
+
 static void report(const struct half_search *s)
 {
-    int64_t pause = s->unasked_bytes / UNASKED_RATE - s->b->conf->transactionCheckInterval;
-    s->t->unasked_pause_ms = pause < 0 ? 0 : pause < UNASKED_PAUSE_MAX_MS ? pause : UNASKED_PAUSE_MAX_MS;
-    own_trouble(s->b, TROUBLE_TRANSACTIONS_UNASKED,
-                s->unasked_age_ms >= UNASKED_FINDING_MS ? s->t->unasked_group : NULL);
+    s->t->unasked_bytes = s->unasked_bytes;
+    own_trouble(s->b, TROUBLE_TRANSACTIONS_UNASKED, s->unasked_age_ms >= UNASKED_FINDING_MS ? s->unasked_group : NULL);
     if (s->asked || s->discarded)
         LOG(LOG_INFO, "broker", "asked producers about %u undecided half messages; gave up on %u; %u still have time",
             s->asked, s->discarded, s->put_back);
@@ -463,7 +506,7 @@ static void report(const struct half_search *s)
         LOG_LIMITED(
             LOG_WARN, "broker",
             "%u undecided half messages wait: no producer of their group, such as %s, is connected that could be asked and may send to their topic",
-            s->unasked, s->t->unasked_group);
+            s->unasked, s->unasked_group);
     if (s->handed_over)
         LOG(LOG_INFO, "broker", "gave %u undecided half messages to another master, which asks their producers",
             s->handed_over);
@@ -486,6 +529,8 @@ static void search(struct transactions *t, int64_t below)
         .check_max = b->conf->transactionCheckMax,
     };
     pthread_mutex_lock(&t->searching);
+    if (below == 0)
+        renew_budget(t);
     walk(&s);
     if (below == 0)
         report(&s);

@@ -60,12 +60,12 @@ static struct str key_of(const int64_t *offset)
 }
 
 /* Without memory the decision about the first copy is missed, and the producer is asked. */
-void transaction_carry(struct transactions *t, int64_t original, int64_t log_offset)
+void transaction_carry(struct transactions *t, int64_t original, int64_t offset, int64_t log_offset)
 {
     pthread_mutex_lock(&t->carried_lock);
     struct carried_half *c = map_value(&t->carried, key_of(&original), sizeof *c);
     if (c)
-        c->log_offset = log_offset;
+        *c = (struct carried_half){c->op, offset, log_offset};
     pthread_mutex_unlock(&t->carried_lock);
 }
 

@@ -149,11 +149,11 @@ void transaction_recovered(struct broker *b, const struct msg *given_up);
 
 /* A half message that was stored again without a question, so that its producer still names the first copy. */
 struct carried_half {
-    int32_t op;         /* 1 + index of the op message that names it in the present search; 0: none has been found */
-    int64_t log_offset; /* of the newest copy */
+    int32_t op; /* 1 + index of the op message that names it in the present search; 0: none has been found */
+    int64_t offset, log_offset; /* of the newest copy */
 };
 /* These three are for the check thread. original: transaction_original_offset. */
-void transaction_carry(struct transactions *t, int64_t original, int64_t log_offset);
+void transaction_carry(struct transactions *t, int64_t original, int64_t offset, int64_t log_offset);
 void transaction_carry_end(struct transactions *t, int64_t original);
 struct carried_half *transaction_carried(struct transactions *t, int64_t original);
 /* Returns the log offset of the newest copy; -1: none is known. Any thread. */
@@ -205,11 +205,9 @@ struct transactions {
     /* monotonic times when the op thread writes op messages and saves `half`; used only by that thread */
     int64_t next_op, next_save;
     int64_t last_check; /* monotonic time when the last search ended; used only by the check thread */
-    /* Set by a search that found no producer to ask: a group of these half messages, and by how much the next search is
-     * delayed unless one of its producers connects. Used only by the check thread. */
-    char unasked_group[256];
-    char unasked_topic[256]; /* of the same half message */
-    int64_t unasked_pause_ms;
+    /* Bytes of half messages without a producer: those that the last search has found, and those that may be stored
+     * again now. Protected by `searching`. */
+    int64_t unasked_bytes, copy_budget;
     _Atomic int64_t anew_below; /* request of transactions_store_anew; 0: none */
     pthread_mutex_t searching;  /* held during a search */
     struct transaction_progress progress;

@@ -610,6 +610,63 @@ static void test_retention_stores_anew(void **state)
     expect_no_loss();
 }
 
+static bool count_half(void *n, const struct msg_view *half)
+{
+    return ++*(int *)n;
+}
+
+static int open_halves(void)
+{
+    int n = 0;
+    AWAIT((n = 0, transactions_each_open(f.b->transactions, count_half, &n)));
+    return n;
+}
+
+static void next_interval(void)
+{
+    clock_forward(f.conf.transactionCheckInterval);
+    heartbeat(c, "client", "CG", "D");
+    transactions_check_step(f.b->transactions);
+}
+
+static void test_a_departed_producer_delays_nobody(void **state)
+{
+    enum { LEFT = 40 };
+    static char body[100000];
+    memset(body, 'x', sizeof body - 1);
+    repeater_stop(&f.b->transactions->check);
+    repeater_free(&f.b->transactions->check);
+    repeater_init(&f.b->transactions->check); /* the test makes its steps */
+    f.conf.transactionCheckInterval = 10000;
+    f.conf.transactionCheckMax = 15;
+    for (int i = 0; i < LEFT; i++)
+        send_message(c, "H", "0", "TRAN_MSG\1true\2PGROUP\1gone\2", body);
+    next_interval();
+    send_half("immune", "CHECK_IMMUNITY_TIME_IN_SECONDS\00136000\2", "immune");
+    assert_int_equal(commit(send_half("decided", "", "decided")), RESP_SUCCESS);
+    send_half("open", "", "open");
+    for (int i = 0; i < 3; i++) {
+        next_interval();
+        await_question();
+    }
+    assert_in_range(count(TRANSACTION_HALF_TOPIC, 0), LEFT, LEFT + LEFT / 2);
+    assert_in_range(half_offset(), 0, LEFT / 2);
+
+    /* Each open transaction has exactly one copy that counts. */
+    f.conf.transactionCheckInterval = 86400000;
+    AWAIT((transactions_check_step(f.b->transactions), !f.b->transactions->progress.pending));
+    restart();
+    assert_int_equal(open_halves(), LEFT + 2);
+    expire_below(fill_log_file(), true);
+    assert_int_equal(open_halves(), LEFT + 2);
+    much_later(1);
+    heartbeat(c, "client", "CG", "D");
+    search();
+    assert_int_equal(commit(await_question()), RESP_SUCCESS);
+    expect_body("H", 1, "open");
+    expect_no_loss();
+}
+
 /* A full disk does not ask who waits. */
 static void test_forced_deletion_is_recorded(void **state)
 {
@@ -670,6 +727,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_an_old_one_gets_all_questions, setup, teardown),
         cmocka_unit_test_setup_teardown(test_given_up_and_checked_again, setup, teardown),
         cmocka_unit_test_setup_teardown(test_retention_stores_anew, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_departed_producer_delays_nobody, setup, teardown),
         cmocka_unit_test_setup_teardown(test_forced_deletion_is_recorded, setup, teardown),
         cmocka_unit_test_setup_teardown(test_pop_from_a_file_that_is_being_deleted, setup, teardown),
     };
