@@ -1,8 +1,22 @@
 #include "broker/loop/put.h"
 
 #include "broker/broker_int.h"
+#include "broker/counts/stats.h"
 #include "broker/topic/topic_manager.h"
+#include "message/topic_names.h"
 #include <netinet/in.h>
+
+/* A producer can set the property, and each value would be a series of the metrics. */
+struct topic *put_origin(struct broker *b, struct str properties)
+{
+    struct str name = msg_property(properties, STR_LIT(MSG_PROP_RETRY_TOPIC));
+    return name.len ? topic_find(b->topics, name) : NULL;
+}
+
+void put_count_dead_letter(struct broker *b, const struct topic *t, const struct topic *origin)
+{
+    stats_add(stats_item_of(b->stats, STATS_DLQ_PUT_NUMS, (origin ? origin : t)->name, dead_letter_group(t->name)), 1);
+}
 
 static enum put_status put_one(struct broker *b, struct topic *t, const struct msg *m, bool accepted,
                                struct put_result *r)
@@ -15,6 +29,8 @@ static enum put_status put_one(struct broker *b, struct topic *t, const struct m
     enum put_status status = store_put(b->store, &put, r);
     if (status == PUT_OK)
         topic_count_put(b->stats, t, r->count, r->bytes);
+    if (status == PUT_OK && t->dlq)
+        put_count_dead_letter(b, t, put_origin(b, m->properties));
     return status;
 }
 

@@ -105,16 +105,6 @@ static void add_reason(struct broker *b, const struct send_back_args *a, const s
     arena_free(&arena);
 }
 
-static void count(struct broker *b, struct str group, const struct msg *old, bool dead)
-{
-    struct str topic = msg_property(old->properties, STR_LIT(MSG_PROP_RETRY_TOPIC));
-    /* A producer can set the property, and each value would be a series of the metrics. */
-    topic = topic.len && topic_find(b->topics, topic) ? topic : old->topic;
-    stats_add(stats_item_of(b->stats, STATS_SNDBCK_PUT_NUMS, topic, group), 1);
-    if (dead)
-        stats_add(stats_item_of(b->stats, STATS_DLQ_PUT_NUMS, topic, group), 1);
-}
-
 struct retry_delay {
     int level;
     int64_t ms; /* for the timer, if there is no level */
@@ -133,7 +123,7 @@ static struct retry_delay delay_of_policy(struct broker *b, const struct group *
 
 /* Stores the message again in t or, if it has a delay, in the schedule topic or the timer's first. */
 static bool put_again(struct broker *b, const struct send_back_args *a, const struct msg *old, struct topic *t,
-                      int32_t queue_id, struct retry_delay delay, bool dead, struct refusal *no)
+                      int32_t queue_id, struct retry_delay delay, struct refusal *no)
 {
     struct buf props = {0}, delayed = {0};
     struct put_result r;
@@ -159,7 +149,8 @@ static bool put_again(struct broker *b, const struct send_back_args *a, const st
     /* After a success the consumer moves its offset past the message, so the next master must have this copy. */
     if (!replicas_await(b->replicas, r.end_offset))
         return refuse(no, REFUSED_SYSTEM_ERROR, "%s", status_name(PUT_FLUSH_SLAVE_TIMEOUT));
-    count(b, a->group, old, dead);
+    const struct topic *origin = put_origin(b, old->properties);
+    stats_add(stats_item_of(b->stats, STATS_SNDBCK_PUT_NUMS, origin ? origin->name : old->topic, a->group), 1);
     return true;
 }
 
@@ -167,7 +158,7 @@ static bool bury(struct broker *b, const struct send_back_args *a, const struct 
 {
     char name[RETRY_TOPIC_SIZE];
     struct topic *dead = group_topic(b, dead_letter_topic_name(name, a->group), 1, 0, no);
-    return dead && put_again(b, a, m, dead, 0, (struct retry_delay){0}, true, no);
+    return dead && put_again(b, a, m, dead, 0, (struct retry_delay){0}, no);
 }
 
 static bool retry_or_bury(struct broker *b, const struct caller *c, const struct send_back_args *a,
@@ -181,7 +172,7 @@ static bool retry_or_bury(struct broker *b, const struct caller *c, const struct
     struct retry_delay delay = {a->delay_level ? a->delay_level : msg_retries_plus(m->reconsume_times, FIRST_LEVEL)};
     if (a->delay_level == 0 && atomic_load(&g->policy_for_pulls))
         delay = delay_of_policy(b, g, msg_retries_plus(m->reconsume_times, 1));
-    return put_again(b, a, m, retry, queue_id, delay, false, no);
+    return put_again(b, a, m, retry, queue_id, delay, no);
 }
 
 /* Returns whether the record at the offset in the request is the message that the consumer has sent back. With a

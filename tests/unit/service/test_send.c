@@ -1,5 +1,6 @@
 /* Sending by calls of the services: one message, batches, delays, refusals and what consumers send back. */
 #include "broker/admin/group_admin.h"
+#include "broker/counts/stats.h"
 #include "broker/send/send_back.h"
 #include "model/topic_queue_mapping.h"
 
@@ -325,6 +326,25 @@ static void what_consumers_send_back_comes_again_or_is_buried(void **state)
     buf_free(&record);
 }
 
+static void each_dead_letter_counts_once(void **state)
+{
+    const struct send_back_args back = {
+        .group = STR_LIT("G"), .physical_offset = bare_send("one", "").log_offset, .delay_level = -1};
+    static const struct {
+        const char *topic;
+        int32_t attempts;
+        int64_t total;
+    } sends[] = {{"%RETRY%G", 1, 1}, {"%RETRY%G", 100, 2}, {"%DLQ%G", 100, 2} /* a tool copies one */};
+    assert_true(send_back(bare.b, &bare_caller, &back, &(struct refusal){0}));
+    for (size_t i = 0; i < sizeof sends / sizeof sends[0]; i++) {
+        struct sender s = sender("two", "RETRY_TOPIC\1T\2");
+        s.args.topic = str_from(sends[i].topic);
+        s.args.reconsume_times = sends[i].attempts;
+        bare_expect_sent(&s);
+        assert_int_equal(stats_total(bare.b->stats, STATS_DLQ_PUT_NUMS, STR_LIT("T@G")), sends[i].total);
+    }
+}
+
 /* Consumers then send the one that failed to the retry topic themselves. The others must not come again. */
 static void a_batch_in_one_record_is_not_taken_back(void **state)
 {
@@ -439,6 +459,7 @@ int main(void)
         TEST(light_queues_can_be_limited),
         TEST(bad_sends_are_refused),
         TEST(what_consumers_send_back_comes_again_or_is_buried),
+        TEST(each_dead_letter_counts_once),
         TEST(a_batch_in_one_record_is_not_taken_back),
         TEST(a_group_may_retry_without_end),
         TEST(only_the_message_that_is_meant_is_retried),
