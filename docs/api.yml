@@ -967,7 +967,7 @@ paths:
         "200": {$ref: "#/components/responses/Changed"}
   /api/group/skip:
     post:
-      summary: Makes the message that blocks an ordered queue a dead letter. /api/group names it
+      summary: Makes the message that blocks a queue a dead letter. /api/group names it
       requestBody:
         content:
           application/json:

@@ -55,7 +55,7 @@ static const struct subcommand subcommands[] = {
     {"pause", admin_plain_main, "pause a consumer group, sends to a topic, or a user", .is_client = true},
     {"resume", admin_plain_main, "end such a pause", .is_client = true},
     {"reset", admin_plain_main, "let a consumer group read messages again, or skip them", .is_client = true},
-    {"skip", admin_plain_main, "make the message that blocks an ordered queue a dead letter", .is_client = true},
+    {"skip", admin_plain_main, "make the message that blocks a queue a dead letter", .is_client = true},
     {"resend", admin_plain_main, "send the dead letters of a consumer group back to it", .is_client = true},
     {"purge", admin_plain_main, "discard the messages of a topic", .is_client = true, .deletes = "purge"},
     {"restore", admin_plain_main, "bring a deleted topic back from the trash", .is_client = true},

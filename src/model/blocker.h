@@ -1,4 +1,4 @@
-/* The message at the head of an ordered queue that its consumer does not get past. Brokers find it
+/* The message at the head of a queue that its consumer does not get past. Brokers find it
  * (broker/admin/blocked_queue.h); "crocket doctor", "crocket skip" and the console judge it. */
 #ifndef CROCKET_MODEL_BLOCKER_H
 #define CROCKET_MODEL_BLOCKER_H
@@ -15,6 +15,7 @@ struct blocker {
     int64_t offset;
     struct str id;
     struct str consumer; /* client id. A pop names no client, so there it lists those that may have the message */
+    bool is_repeated;    /* no consumer stays with it: they fetch it again and again */
 };
 
 #endif

@@ -1,4 +1,4 @@
-/** The blocked ordered queues of a group, each with the change that lets it go on. */
+/** The blocked queues of a group, each with the change that lets it go on. */
 import type { JSX } from "preact";
 import type { Group } from "./api";
 import { Form } from "./change";
@@ -15,7 +15,7 @@ export function Blocked(props: { group: Group }): JSX.Element {
       {queues.map(({ topic, broker, id, blocked }) => blocked !== undefined && (
         <section key={`${topic} ${broker} ${id} ${blocked.offset}`}>
           <p class="note wrap">
-            {t("A message blocks an ordered queue")}: <a href={link("messages", { topic, id: blocked.id })}>{blocked.id}</a>
+            {t("A message blocks a queue")}: <a href={link("messages", { topic, id: blocked.id })}>{blocked.id}</a>
             {" · "}{t("Topic")}: <Name text={topic} /> · {t("Queue")}: {broker}:{id} · {t("Offset")}: {count(blocked.offset)}
             {" · "}{t("Client")}: {blocked.consumer} · {exactDuration(blocked.ms - (blocked.ms % MINUTE))}
           </p>

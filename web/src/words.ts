@@ -244,7 +244,7 @@ const chinese: Record<string, string> = {
   "Resent": "已重新投递",
   "Resend once more": "再次重新投递",
   "This dead letter has been resent. The group would get it another time": "该死信已重新投递过，消费组将再收到一次",
-  "A message blocks an ordered queue": "一条消息阻塞了顺序队列",
+  "A message blocks a queue": "一条消息阻塞了队列",
   "Make it a dead letter": "将其转为死信",
   "It is a dead letter now": "已转为死信",
   "Scaling": "扩缩容",

@@ -1,4 +1,4 @@
-/* crocket skip and resend: a message that blocks an ordered queue becomes a dead letter, and dead letters return. */
+/* crocket skip and resend: a message that blocks a queue becomes a dead letter, and dead letters return. */
 #include "admin/plain/plain.h"
 
 #include "admin/group/dead_letter_command.h"
@@ -8,7 +8,7 @@
 #include <errno.h>
 
 static const struct arg_option skip_options[] = {
-    {NULL, "id", "ID", false, "the message, as crocket doctor names it; also before it has blocked for a minute"},
+    {NULL, "id", "ID", false, "the message, as crocket doctor names it; also before that, and while no consumer runs"},
     {"t", "topic", "TOPIC", false, "only in this topic"},
     {NULL, "queue", "BROKER:N", false, "only in this queue"},
 };
@@ -59,10 +59,11 @@ static int skip_nothing(struct plain *p, struct err *err)
     const char *id = admin_option(a, "id");
     if (id && rmq_find_dead_letter(&a->client, str_from(p->name), str_from(id), &(struct rmq_found){0}, IGNORED) == 0)
         return leave_unchanged(p, PLAIN_TEXT(a, "message %s is a dead letter already, and blocks no queue", id));
-    return err_set(err, ENOENT,
-                   "%s blocks an ordered queue of group %s, so nothing was skipped. A queue counts after it has stood "
-                   "still for 5 s. Brokers of Apache RocketMQ, and of Crocket up to 0.3.0, cannot tell",
-                   id ? "no message with this id" : "no message", p->name);
+    return err_set(
+        err, ENOENT,
+        "%s blocks a queue of group %s, so nothing was skipped. Only the first unfinished message of a queue "
+        "counts, after 5 s. Brokers of Apache RocketMQ, and of Crocket up to 0.3.0, cannot tell",
+        id ? "no message with this id" : "no message", p->name);
 }
 
 static int skip(struct admin *a, struct err *err)
@@ -74,7 +75,7 @@ static int skip(struct admin *a, struct err *err)
     if (plain_begin(&p, a, err))
         return -1;
     /* While a broker is away, only an id says for certain which message is meant. */
-    int incomplete = rmq_group_lag(&a->client, str_from(p.name), STR_NULL, &progress, err);
+    int incomplete = rmq_group_blockers(&a->client, str_from(p.name), admin_text(a, "id"), &progress, err);
     if ((incomplete && admin_option(a, "id") == NULL) || choose(a, &progress, &q, err))
         return -1;
     if (q == NULL)
@@ -121,7 +122,7 @@ static int resend(struct admin *a, struct err *err)
 }
 
 static const struct admin_command commands[] = {
-    {"skip group", "make the message that blocks an ordered queue a dead letter", OPTIONS(skip_options), skip,
+    {"skip group", "make the message that blocks a queue a dead letter", OPTIONS(skip_options), skip,
      .operand = "GROUP", .changes = CHANGES_NAMED_GROUPS},
     {"resend group", "send the dead letters of a group back to it, each once", OPTIONS(resend_options), resend,
      .operand = "GROUP", .changes = CHANGES_MASTERS},

@@ -20,6 +20,7 @@
 enum {
     FILTERED_MAX = 16384, /* more than one pull passes; a consumer commits after a pull that finds nothing */
     NAMED_MAX = 3,        /* consumers */
+    CRASH_REPEATS = 4,    /* more than a restart causes; systemd gives up after as many */
 };
 
 struct queue_head {
@@ -27,6 +28,8 @@ struct queue_head {
     struct str group;
     struct cq *q;
     struct arena *a;
+    struct str named; /* id that an operator gives; empty: none */
+    bool has_reset;   /* no consumer has run since a skip or reset */
     struct offset_standstill at;
     struct blocker is;
     int64_t next; /* where the group goes on without it */
@@ -46,33 +49,7 @@ static bool read_at(struct queue_head *h, int64_t offset)
     return store_read_message(h->b->store, h->q, offset, &h->record, &h->v) == READ_FOUND;
 }
 
-/* A new master does not know what was fetched, and a consumer whose cache is full does not pull again. */
-static int64_t fetched_end(const struct queue_head *h)
-{
-    if (h->at.pulled >= 0)
-        return h->at.pulled;
-    const struct group *g = group_known(h->b->groups, h->group);
-    return g && atomic_load(&g->consume_enable) && !group_held_by(h->b, h->group) ? cq_max(h->q) : 0;
-}
-
-/* The committed offset may be that of a message which the consumer never got, because of its filter or lane. */
-static bool find_pulled(struct queue_head *h, struct str holder, int64_t held_ms)
-{
-    int64_t end = least(fetched_end(h), h->at.committed + FILTERED_MAX);
-    h->is = (struct blocker){least(h->at.ms, held_ms), .consumer = holder};
-    if (h->is.ms < BLOCKER_LEAST_MS ||
-        !consumer_find(h->b->consumers, h->group, holder, &(struct consumer_client){0}, h->a))
-        return false;
-    for (int64_t offset = h->at.committed; offset < end && read_at(h, offset); offset++) {
-        h->next = offset + 1;
-        if (!lane_count_foreign(h->b, h->group, h->q, &(int64_t){offset}, h->next) &&
-            !message_is_excluded(h->b, h->group, h->q, &h->v, h->a))
-            return true;
-    }
-    return false;
-}
-
-static struct str popping_consumers(const struct queue_head *h)
+static struct str all_consumers(const struct queue_head *h)
 {
     struct consumer_client *clients;
     struct str ids[NAMED_MAX + 1];
@@ -86,6 +63,56 @@ static struct str popping_consumers(const struct queue_head *h)
     return n ? arena_join(h->a, " | ", ids, named) : STR_LIT("?");
 }
 
+size_t blocker_count_members(void *broker, struct str group)
+{
+    struct arena a = {0};
+    size_t n;
+    consumer_clients(((struct broker *)broker)->consumers, group, &a, &(struct consumer_client *){0}, &n);
+    arena_free(&a);
+    return n;
+}
+
+static bool is_stopped(const struct queue_head *h)
+{
+    return !consumer_group_live(h->b->consumers, h->group, NULL) &&
+           !pop_is_way_of_group(h->b, cq_topic(h->q), h->group, &(bool){0});
+}
+
+/* held_ms: how long a running consumer has had the message. is_left: a consumer may have ended with it. */
+static bool stands_still(struct queue_head *h, int64_t held_ms, int64_t repeats, bool is_left)
+{
+    h->is.is_repeated = repeats >= CRASH_REPEATS && held_ms < BLOCKED_MS;
+    h->is.ms = h->is.is_repeated || (h->named.len && is_left) ? h->at.ms : least(h->at.ms, held_ms);
+    return h->is.ms >= BLOCKER_LEAST_MS;
+}
+
+/* A new master does not know what was fetched, and a consumer whose cache is full does not pull again. */
+static int64_t fetched_end(const struct queue_head *h)
+{
+    if (h->at.pulled >= 0)
+        return h->at.pulled;
+    const struct group *g = group_known(h->b->groups, h->group);
+    return g && atomic_load(&g->consume_enable) && !group_held_by(h->b, h->group) ? cq_max(h->q) : 0;
+}
+
+/* The committed offset may be that of a message which the consumer never got, because of its filter or lane. */
+static bool find_pulled(struct queue_head *h, struct str holder, int64_t held_ms)
+{
+    int64_t end = least(fetched_end(h), h->at.committed + FILTERED_MAX);
+    bool is_held = holder.len && consumer_find(h->b->consumers, h->group, holder, &(struct consumer_client){0}, h->a);
+    bool is_left = h->named.len && (h->at.repeats || (holder.len && !is_held) || is_stopped(h));
+    if (!stands_still(h, is_held ? held_ms : 0, h->at.repeats, is_left))
+        return false;
+    h->is.consumer = holder.len ? holder : all_consumers(h);
+    for (int64_t offset = h->at.committed; offset < end && read_at(h, offset); offset++) {
+        h->next = offset + 1;
+        if (!lane_count_foreign(h->b, h->group, h->q, &(int64_t){offset}, h->next) &&
+            !message_is_excluded(h->b, h->group, h->q, &h->v, h->a))
+            return true;
+    }
+    return false;
+}
+
 static void note_earlier(void *waits, struct str topic, int32_t queue_id, bool is_earlier)
 {
     *(bool *)waits |= is_earlier;
@@ -93,18 +120,28 @@ static void note_earlier(void *waits, struct str topic, int32_t queue_id, bool i
 
 /* A response may have messages of several queues, which the SDKs handle one after the other. So those behind a failing one
  * stand still, too, although nobody has tried them. */
-static bool find_popped(struct queue_head *h)
+static bool find_popped(struct queue_head *h, struct pop_order_head head)
 {
-    struct pop_order_head head = pop_ordered_head(h->b, cq_topic(h->q), h->group, cq_id(h->q), h->at.committed);
-    h->is = (struct blocker){least(h->at.ms, head.ms)};
+    struct delivery_facts facts = {0};
+    pop_ordered_state(h->b, cq_topic(h->q), h->group, cq_id(h->q), head.offset, h->a, &facts);
     h->next = head.next;
-    bool waits = h->is.ms < BLOCKER_LEAST_MS;
+    bool waits = h->has_reset || !stands_still(h, head.ms, facts.repeated, head.ms == 0);
     if (!waits)
         pop_ordered_beside(h->b, cq_topic(h->q), h->group, cq_id(h->q), note_earlier, &waits);
     if (waits)
         return false;
-    h->is.consumer = popping_consumers(h);
+    h->is.consumer = all_consumers(h);
     return read_at(h, head.offset);
+}
+
+/* A stopped group obeys no reset, so one skip would otherwise rule out the next. */
+static void look_past_reset(struct queue_head *h)
+{
+    const struct pending_reset reset = offset_see_reset(h->b->offsets, h->group, cq_topic(h->q), cq_id(h->q));
+    h->has_reset = reset.kind == RESET_TO && is_stopped(h) &&
+                   reset.offset == offset_query(h->b->offsets, h->group, cq_topic(h->q), cq_id(h->q));
+    if (h->has_reset)
+        h->at = (struct offset_standstill){BLOCKER_LEAST_MS, reset.offset, .pulled = -1};
 }
 
 /* The caller frees h->record. */
@@ -116,25 +153,30 @@ static bool find_blocker(struct queue_head *h)
     if (h->q == NULL || !broker_is_master(b) || topic_mapping_of(b->topics, cq_topic(h->q)))
         return false;
     h->at = offset_standstill(b->offsets, h->group, cq_topic(h->q), cq_id(h->q));
+    if (h->named.len)
+        look_past_reset(h);
     h->at.ms = least(h->at.ms, clock_mono_ms() - atomic_load(&b->master_since_ms));
     if (h->at.ms < BLOCKER_LEAST_MS || h->at.committed >= cq_max(h->q))
         return false;
     const struct message_queue queue = {cq_topic(h->q), str_from(b->conf->brokerName), cq_id(h->q)};
     struct str holder = lock_holder(b->locks, h->group, &queue, h->a, &held_ms);
-    if (!(holder.len ? find_pulled(h, holder, held_ms) : find_popped(h)))
+    const struct pop_order_head popped = pop_ordered_head(b, queue.topic, h->group, queue.id, h->at.committed);
+    if (!(holder.len || popped.next == 0 ? find_pulled(h, holder, held_ms) : find_popped(h, popped)))
         return false;
     const struct msg *m = &h->v.m;
     struct str unique = msg_property(m->properties, STR_LIT(MSG_PROP_UNIQ_KEY));
     h->is.id =
         arena_str(h->a, unique.len ? unique : str_make(id, msg_id_format(id, &m->store_host, m->physical_offset)));
+    if (h->named.len && !str_eq(h->named, h->is.id))
+        return false;
     h->is.ms = least(h->is.ms, clock_wall_ms() - m->store_time);
     /* A compacted queue may return a later message, and a batch stands for several. */
     return h->is.ms >= BLOCKER_LEAST_MS && m->queue_offset == h->is.offset && !(m->sys_flag & MSG_FLAG_INNER_BATCH);
 }
 
-struct blocker queue_blocker(struct broker *b, struct str group, struct cq *q, struct arena *a)
+struct blocker queue_blocker(struct broker *b, struct str group, struct cq *q, struct str id, struct arena *a)
 {
-    struct queue_head h = {b, group, q, a};
+    struct queue_head h = {b, group, q, a, id};
     bool found = find_blocker(&h);
     buf_free(&h.record);
     return found ? h.is : (struct blocker){0};
@@ -160,11 +202,14 @@ static bool skip(struct queue_head *h, struct refusal *no)
     if (!send_dead_letter(b, h->group, &h->v.m, str_from(reason), no))
         return false;
     pop_ordered_beside(b, cq_topic(h->q), h->group, cq_id(h->q), deliver_again, h);
+    if (h->has_reset && !offset_has_reset(b->offsets, h->group, cq_topic(h->q), cq_id(h->q), h->at.committed))
+        offset_drop_reset(b->offsets, h->group, cq_topic(h->q), cq_id(h->q));
     if (!offset_skip(b->offsets, h->group, cq_topic(h->q), cq_id(h->q), h->at.committed, h->next))
         return refuse(
             no, REFUSED_SYSTEM_ERROR,
             "message %.*s is a dead letter now, but the offset of group %.*s has changed meanwhile, and stays",
             STR_ARG(h->is.id), STR_ARG(h->group));
+    offset_forget_repeats(b->offsets, h->group, cq_topic(h->q)); /* the crashes have stopped the other queues, too */
     arrival_wake(h->q);
     const struct queue_offset to = {{cq_topic(h->q), str_from(b->conf->brokerName), cq_id(h->q)}, h->next};
     reset_notify_holders(b, h->group, &to, 1);
@@ -185,7 +230,7 @@ bool blocker_skip(struct broker *b, const struct caller *c, const struct skip_ar
     *skipped = offset_query(b->offsets, args->group, args->topic, args->queue_id) <= args->offset;
     if (!*skipped) /* an earlier request may have failed to save that */
         return positions_are_kept(b, no);
-    struct queue_head h = {b, args->group, store_queue(b->store, args->topic, args->queue_id, false), a};
+    struct queue_head h = {b, args->group, store_queue(b->store, args->topic, args->queue_id, false), a, args->id};
     bool ok = find_blocker(&h) && h.is.offset == args->offset && str_eq(h.is.id, args->id)
                   ? skip(&h, no)
                   : refuse(no, REFUSED_SYSTEM_ERROR, "nothing is skipped: message %.*s does not block group %.*s now",

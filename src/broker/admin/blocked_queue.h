@@ -1,6 +1,7 @@
 /*
- * Ordered queues whose consumer does not get past one message. Such consumers repeat it by themselves and tell the broker
- * nothing, so this is derived: the queue has a lock or an ordered pop, and its offset stands still. The functions may block.
+ * Queues whose consumers do not get past one message. They tell the broker nothing, so this is derived: the offset stands
+ * still, and either the queue has a lock or an ordered pop, or consumers keep beginning there, as after a crash.
+ * The functions may block, unless they say otherwise.
  */
 #ifndef CROCKET_BROKER_ADMIN_BLOCKED_QUEUE_H
 #define CROCKET_BROKER_ADMIN_BLOCKED_QUEUE_H
@@ -12,8 +13,11 @@
 struct broker;
 struct cq;
 
-/* q may be NULL. The texts are in the arena. */
-struct blocker queue_blocker(struct broker *b, struct str group, struct cq *q, struct arena *a);
+/* q may be NULL. The texts are in the arena. With an id it finds only that message, but also if its group is stopped: an
+ * operator may know what the broker cannot. */
+struct blocker queue_blocker(struct broker *b, struct str group, struct cq *q, struct str id, struct arena *a);
+/* An offset_members_fn. Does not block. */
+size_t blocker_count_members(void *broker, struct str group);
 
 struct skip_args {
     struct str group, topic;

@@ -36,7 +36,7 @@ static int64_t waits_ms(struct broker *b, struct str topic, int32_t queue_id, in
 }
 
 static struct queue_progress queue_progress(struct broker *b, struct str group, struct message_queue queue,
-                                            struct arena *a)
+                                            struct str blocker_id, struct arena *a)
 {
     const struct group_position p = group_position_now(b, group, queue.topic, queue.id);
     int64_t ms = p.at.consumed > 0 ? queue_message_time(b, queue.topic, queue.id, p.at.consumed - 1) : 0;
@@ -49,7 +49,7 @@ static struct queue_progress queue_progress(struct broker *b, struct str group, 
         .waits_ms = waits_ms(b, queue.topic, queue.id, p.oldest),
         .of_static =
             topic_mapping_of(b->topics, queue.topic) && offset_query(b->offsets, group, queue.topic, queue.id) < 0,
-        .blocker = queue_blocker(b, group, p.lag.messages ? p.queue : NULL, a),
+        .blocker = queue_blocker(b, group, p.lag.messages ? p.queue : NULL, blocker_id, a),
     };
 }
 
@@ -64,6 +64,7 @@ struct measuring {
     struct broker *b;
     struct arena *a;
     struct group_progress *out;
+    struct str blocker_id;
     struct str *known; /* topics in which the group has offsets, without lite topics */
     size_t known_count;
     struct lite_parent_sum *lite;
@@ -148,8 +149,9 @@ static bool add_topic(struct measuring *m, struct str topic, int queues)
     struct topic_progress *t = new_topic(m, topic);
     t->queues = arena_alloc(m->a, ((size_t)queues + 1) * sizeof *t->queues);
     for (int i = 0; t->queues && i < queues; i++)
-        t->queues[t->queue_count++] = queue_progress(
-            m->b, m->out->group, (struct message_queue){topic, str_from(m->b->conf->brokerName), i}, m->a);
+        t->queues[t->queue_count++] =
+            queue_progress(m->b, m->out->group, (struct message_queue){topic, str_from(m->b->conf->brokerName), i},
+                           m->blocker_id, m->a);
     return t->queues != NULL;
 }
 
@@ -229,7 +231,7 @@ static bool list_elsewhere(struct measuring *m)
 bool consume_progress(struct broker *b, const struct caller *c, const struct progress_args *args, struct arena *a,
                       struct group_progress *out, struct refusal *no)
 {
-    struct measuring m = {.b = b, .a = a, .out = out};
+    struct measuring m = {.b = b, .a = a, .out = out, .blocker_id = args->blocker_id};
     *out = (struct group_progress){.group = args->group, .has_trends = trends_are_known(stats_trends(b->stats))};
     for (size_t i = 0; args->topics && i < args->topic_count; i++)
         if (!caller_may(c, MAY_GET, RESOURCE_TOPIC, args->topics[i], no))

@@ -62,6 +62,7 @@ struct progress_args {
     /* Reports all that counts as lag in the topics: also their retries of popped messages, and lite topics instead of
      * the queues of their parent. Without `topics` that is always so. */
     bool whole_lag;
+    struct str blocker_id; /* for queue_blocker; empty: none */
 };
 bool consume_progress(struct broker *b, const struct caller *c, const struct progress_args *args, struct arena *a,
                       struct group_progress *out, struct refusal *no);

@@ -1,6 +1,7 @@
 #include "broker/life/services.h"
 
 #include "base/log.h"
+#include "broker/admin/blocked_queue.h"
 #include "broker/admin/emptied_queues.h"
 #include "broker/discard/discards.h"
 #include "broker/ha/deletions.h"
@@ -110,6 +111,7 @@ static void load_replica(struct broker *b)
 
 bool services_new(struct broker *b)
 {
+    offset_set_members(b->offsets, blocker_count_members, b);
 #define NEW(member, runs_on, start, stop, free, create, ...) &&(create)
     return true SERVICES(NEW);
 }

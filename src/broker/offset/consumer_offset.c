@@ -199,6 +199,7 @@ static bool set_committed(struct offset_manager *m, struct shard *s, struct offs
         e->start_ms = earlier_start(e->start_ms, clock_wall_ms());
     q->committed = offset;
     q->moved_ms = clock_mono_ms();
+    q->repeats = 0;
     if (which != COPIED) {
         q->term = atomic_load_explicit(&m->term, memory_order_relaxed);
         if (!s->owns)
@@ -374,7 +375,7 @@ struct offset_standstill offset_standstill(struct offset_manager *m, struct str 
     const struct offset_queue *q = at.queue;
     struct offset_standstill s = {0};
     if (q && q->committed != NONE && q->reset_kind != RESET_TO)
-        s = (struct offset_standstill){clock_mono_ms() - q->moved_ms, q->committed, q->pulled};
+        s = (struct offset_standstill){clock_mono_ms() - q->moved_ms, q->committed, q->pulled, q->repeats};
     offset_unlock(&at);
     return s;
 }

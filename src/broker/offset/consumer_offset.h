@@ -23,6 +23,9 @@ int offset_manager_load(struct offset_manager *m, struct err *err);
 /* Has this store's log flushed before offsets are written. They rely on records in it: a pop moves an offset because its
  * checkpoint is there, a consumer because its retry is. */
 void offset_set_store(struct offset_manager *m, struct store *store);
+/* Has fn tell how many consumers a group has, for offset_standstill.repeats. */
+typedef size_t offset_members_fn(void *arg, struct str group);
+void offset_set_members(struct offset_manager *m, offset_members_fn *fn, void *arg);
 void offset_manager_free(struct offset_manager *m);
 
 /* Returns the committed offset; -1: the group has none in this queue. */
@@ -38,9 +41,11 @@ struct offset_standstill {
     int64_t
         ms; /* since the offset has changed, or a pull first went beyond it; 0: there is none, or it is being reset */
     int64_t committed, pulled; /* pulled -1: unknown */
+    int repeats;               /* how often consumers have begun again at the offset; `ms` counts from the first time */
 };
 struct offset_standstill offset_standstill(struct offset_manager *m, struct str group, struct str topic,
                                            int32_t queue_id);
+void offset_forget_repeats(struct offset_manager *m, struct str group, struct str topic);
 
 /* Commits an offset unless the group has one in this queue. */
 void offset_commit_first(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id,

@@ -20,10 +20,12 @@ struct offset_queue {
     uint32_t term;
     int64_t committed, pulled; /* consumer offset and pull offset; NONE: not set */
     int64_t reset_offset;
-    int64_t moved_ms;                  /* monotonic time when the offset last changed, or a pull first went beyond it */
+    int64_t moved_ms; /* monotonic time when the offset last changed, or a pull first went beyond it or back to it */
     int64_t read_from, read_to, began; /* offset_reads.h; began NONE: unknown */
     enum reset_kind reset_kind;
-    uint8_t told; /* pulls that were told of the reset */
+    uint8_t told;     /* pulls that were told of the reset */
+    uint8_t repeats;  /* offset_standstill.repeats */
+    uint16_t members; /* of the group at the last repeat */
 };
 
 /* The two halves of the key "topic@group", by which entries can be found. */
@@ -76,8 +78,10 @@ struct offset_manager {
     /* consumerOffset.json, from which offsets are read when enableLmq was just set; NULL without enableLmq */
     char *old_path;
     bool lmq;
-    bool is_incomplete;  /* memory has run out while it was loaded */
-    struct store *store; /* set by offset_set_store; may be NULL */
+    bool is_incomplete;         /* memory has run out while it was loaded */
+    struct store *store;        /* set by offset_set_store; may be NULL */
+    offset_members_fn *members; /* may be NULL */
+    void *members_arg;
     struct shard shards[SHARDS];
     pthread_mutex_t save_lock, version_lock;
     struct data_version version;

@@ -1,6 +1,7 @@
 #include "broker/offset/offset_reads.h"
 
 #include "broker/offset/consumer_offset_int.h"
+#include "os/clock.h"
 #include "store/queue/queue.h"
 #include <stdlib.h>
 
@@ -31,12 +32,46 @@ static void add_read(struct offset_queue *q, const struct offset_reads *r)
         q->began = r->from;
 }
 
+void offset_set_members(struct offset_manager *m, offset_members_fn *fn, void *arg)
+{
+    m->members = fn;
+    m->members_arg = arg;
+}
+
+/* While a group shuts down, its queues pass from member to member. That says nothing about their messages. */
+static void note_repeat(struct offset_manager *m, struct str group, const struct cq *from, int64_t offset)
+{
+    const uint16_t members = m->members ? (uint16_t)m->members(m->members_arg, group) : 0;
+    const struct offset_locked at = offset_lock_queue(m, group, cq_topic(from), cq_id(from), false);
+    struct offset_queue *q = at.queue;
+    if (q && q->committed == offset) {
+        if (q->repeats == 0)
+            q->moved_ms = clock_mono_ms();
+        if (q->repeats == 0 || (members >= q->members && q->repeats < UINT8_MAX))
+            q->repeats++;
+        q->members = members;
+    }
+    offset_unlock(&at);
+}
+
+void offset_forget_repeats(struct offset_manager *m, struct str group, struct str topic)
+{
+    struct offset_locked at = {0};
+    at.shard = offset_lock_entry(m, group, topic, false, &at.entry);
+    for (size_t i = 0; at.entry && i < at.entry->count; i++)
+        at.entry->queues[i].repeats = 0;
+    offset_unlock(&at);
+}
+
 void offset_note_read(struct offset_manager *m, struct str group, const struct cq *q, const struct offset_reads *r)
 {
     struct offset_locked at = offset_lock_queue(m, group, cq_topic(q), cq_id(q), true);
     if (at.queue && take_filter(at.entry, r))
         add_read(at.queue, r);
+    const bool repeats = at.queue && r->from < at.queue->pulled && r->from == at.queue->committed;
     offset_unlock(&at);
+    if (repeats)
+        note_repeat(m, group, q, r->from);
 }
 
 static void set_began(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t offset)

@@ -254,8 +254,10 @@ struct pop_order_head pop_ordered_head(const struct broker *b, struct str topic,
     if (q == NULL)
         return head;
     pthread_mutex_lock(&q->lock);
-    if (!pop_is_outdated(b, q))
-        head = pop_order_head(&q->order, committed, clock_wall_ms());
+    if (!pop_is_outdated(b, q)) {
+        head = pop_order_head(&q->order, committed, 0); /* also a message that nobody takes now */
+        head.ms = pop_order_head(&q->order, committed, clock_wall_ms()).ms;
+    }
     pthread_mutex_unlock(&q->lock);
     return head;
 }

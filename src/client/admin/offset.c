@@ -50,7 +50,7 @@ static int add_progress(struct rmq_client *c, const struct json *stats, struct r
             .reserved_ms = json_i64(v, "reservedMs", 0),
             .waits_ms = json_i64(v, "waitsMs", 0),
             .blocker = {json_i64(v, "blockedMs", 0), json_i64(v, "blockedAt", 0), json_str(v, "blockedBy"),
-                        json_str(v, "blockedConsumer")},
+                        json_str(v, "blockedConsumer"), json_bool(v, "blockerRepeats", false)},
         };
     }
     out->tps += json_double(stats, "consumeTps", 0);
@@ -120,10 +120,11 @@ static int ask_each(struct rmq_client *c, const struct rmq_brokers *brokers, str
 {
     int rc = 0;
     for (size_t i = 0; i < brokers->count; i++) {
-        const struct json *json = rmq_ask_json(c, brokers->items[i].address,
-                                               REQUEST(REQ_GET_CONSUME_STATS, consume_stats_req,
-                                                       .consumer_group = out->group, .topic = topic, .whole_lag = true),
-                                               rc ? IGNORED : err);
+        const struct json *json =
+            rmq_ask_json(c, brokers->items[i].address,
+                         REQUEST(REQ_GET_CONSUME_STATS, consume_stats_req, .consumer_group = out->group, .topic = topic,
+                                 .whole_lag = true, .blocker_id = out->blocker_id),
+                         rc ? IGNORED : err);
         if (json == NULL || add_progress(c, json, out, err) ||
             note_elsewhere(c, json_get(json, "inOtherRegion"), out, err))
             rc = -1;
@@ -159,11 +160,10 @@ static int ask_lag(struct rmq_client *c, const struct rmq_brokers *brokers, stru
     return rc ? rc : rmq_check_none_dead(c, err);
 }
 
-int rmq_group_lag(struct rmq_client *c, struct str group, struct str topic, struct rmq_progress *out, struct err *err)
+static int find_lag(struct rmq_client *c, struct str topic, struct rmq_progress *out, struct err *err)
 {
     struct rmq_brokers brokers;
-    *out = (struct rmq_progress){.group = group};
-    if (find_brokers(c, group, topic, &brokers, err) == 0)
+    if (find_brokers(c, out->group, topic, &brokers, err) == 0)
         return ask_lag(c, &brokers, topic, out, err);
     if (!str_is_null(topic) || err->code != RESP_TOPIC_NOT_EXIST || rmq_readers(c, &brokers, IGNORED))
         return -1;
@@ -173,6 +173,18 @@ int rmq_group_lag(struct rmq_client *c, struct str group, struct str topic, stru
         return -1;
     *err = unused;
     return out->count ? 0 : -1;
+}
+
+int rmq_group_lag(struct rmq_client *c, struct str group, struct str topic, struct rmq_progress *out, struct err *err)
+{
+    *out = (struct rmq_progress){.group = group};
+    return find_lag(c, topic, out, err);
+}
+
+int rmq_group_blockers(struct rmq_client *c, struct str group, struct str id, struct rmq_progress *out, struct err *err)
+{
+    *out = (struct rmq_progress){.group = group, .blocker_id = id};
+    return find_lag(c, STR_NULL, out, err);
 }
 
 int rmq_progress_at(struct rmq_client *c, const char *address, struct str group, struct str topic,

@@ -29,6 +29,7 @@ OTHERS = """
 NOT_TRIED = {
     "rate-limited": "no fault: an operator has set it (`tests/e2e/rate/proof.py`)",
     "window-full": "no fault: an operator has set it (`tests/unit/client/test_doctor.c`)",
+    "consumer-crashes": "takes a consumer that is restarted (`tests/program/crash_loop.py`)",
     "queue-blocked": "takes an ordered consumer that fails (`tests/e2e/parts/blocked.sh`)",
     "broker-stopped": "no fault: an operator has stopped it (`tests/unit/client/test_doctor.c`)",
     "retry-policy-old": "takes a group from before an upgrade (`tests/unit/service/test_consume_rate.c`)",

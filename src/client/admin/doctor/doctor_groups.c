@@ -83,8 +83,8 @@ static bool report_blocked(struct doctor *d, struct str group, const struct grou
         const struct message_queue *q = &all->blocked[i]->queue;
         const struct blocker *m = &all->blocked[i]->blocker;
         const char *queue = arena_printf(&d->client.arena, "%.*s:%d", STR_ARG(q->broker_name), q->id);
-        doctor_finds(d, TROUBLE_QUEUE_BLOCKED, OF(group), OF(q->topic), OF(queue), OF(m->id), OF(m->offset),
-                     OF(m->consumer), OF(doctor_age(age, m->ms)));
+        doctor_finds(d, m->is_repeated ? TROUBLE_CONSUMER_CRASHES : TROUBLE_QUEUE_BLOCKED, OF(group), OF(q->topic),
+                     OF(queue), OF(m->id), OF(m->offset), OF(m->consumer), OF(doctor_age(age, m->ms)));
     }
     return true;
 }

@@ -1,4 +1,4 @@
-/* Makes the message that blocks an ordered queue a dead letter. */
+/* Makes the message that blocks a queue a dead letter. */
 #include "client/admin/offset.h"
 #include "serve/console/api/api.h"
 

@@ -42,7 +42,8 @@ static void write_queues(struct jw *w, const struct topic_progress *t, bool only
             jw_ki64(w, "reservedMs", q->reserved_ms);
         if (q->blocker.ms)
             jw_members(w, JW("blockedMs", q->blocker.ms), JW("blockedAt", q->blocker.offset),
-                       JW("blockedBy", q->blocker.id), JW("blockedConsumer", q->blocker.consumer));
+                       JW("blockedBy", q->blocker.id), JW("blockedConsumer", q->blocker.consumer),
+                       JW_BOOL("blockerRepeats", q->blocker.is_repeated));
         jw_end_object(w);
     }
 }
@@ -68,7 +69,7 @@ static bool write_balance(struct rem_request *rq, const struct consume_stats_req
 static bool handle_progress(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
 {
     const struct consume_stats_req *h = header;
-    struct progress_args args = {.group = h->consumer_group, .whole_lag = h->whole_lag};
+    struct progress_args args = {.group = h->consumer_group, .whole_lag = h->whole_lag, .blocker_id = h->blocker_id};
     struct group_progress g;
     struct str *list;
     struct lag_trend trend = {0};
