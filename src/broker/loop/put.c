@@ -7,15 +7,16 @@
 #include <netinet/in.h>
 
 /* A producer can set the property, and each value would be a series of the metrics. */
-struct topic *put_origin(struct broker *b, struct str properties)
+struct topic *put_origin(struct broker *b, struct topic *otherwise, struct str properties)
 {
     struct str name = msg_property(properties, STR_LIT(MSG_PROP_RETRY_TOPIC));
-    return name.len ? topic_find(b->topics, name) : NULL;
+    struct topic *origin = name.len ? topic_find(b->topics, name) : NULL;
+    return origin ? origin : otherwise;
 }
 
 void put_count_dead_letter(struct broker *b, const struct topic *t, const struct topic *origin)
 {
-    stats_add(stats_item_of(b->stats, STATS_DLQ_PUT_NUMS, (origin ? origin : t)->name, dead_letter_group(t->name)), 1);
+    stats_add(stats_item_of(b->stats, STATS_DLQ_PUT_NUMS, origin->name, dead_letter_group(t->name)), 1);
 }
 
 static enum put_status put_one(struct broker *b, struct topic *t, const struct msg *m, bool accepted,
@@ -30,7 +31,7 @@ static enum put_status put_one(struct broker *b, struct topic *t, const struct m
     if (status == PUT_OK)
         topic_count_put(b->stats, t, r->count, r->bytes);
     if (status == PUT_OK && t->dlq)
-        put_count_dead_letter(b, t, put_origin(b, m->properties));
+        put_count_dead_letter(b, t, put_origin(b, t, m->properties));
     return status;
 }
 

@@ -19,8 +19,8 @@ enum put_status broker_put(struct broker *b, struct topic *t, struct msg *m, str
 /* Like broker_put, for a message that the broker has accepted before (store_msg.accepted). */
 enum put_status broker_put_again(struct broker *b, struct topic *t, const struct msg *m, struct put_result *r);
 
-/* Returns the topic that a retry or dead letter was first sent to; NULL if it names none that exists. */
-struct topic *put_origin(struct broker *b, struct str properties);
+/* Returns the topic that a retry or dead letter was first sent to; `otherwise` if it names none that exists. */
+struct topic *put_origin(struct broker *b, struct topic *otherwise, struct str properties);
 /* Counts a message that has become a dead letter in t, once it is in the log. Copies of a dead letter do not count. */
 void put_count_dead_letter(struct broker *b, const struct topic *t, const struct topic *origin);
 

@@ -10,7 +10,6 @@
 #include "broker/lite/lite.h"
 #include "broker/topic/queue_owner.h"
 #include "message/multi_dispatch.h"
-#include <stdlib.h>
 
 void send_look(struct str text, struct send_seen *s)
 {
@@ -107,34 +106,6 @@ bool send_lacks_memory(struct refusal *no)
     return refuse(no, REFUSED_SYSTEM_BUSY, "[OVERLOAD]system busy, out of memory for the properties of a message");
 }
 
-/* A retry that goes to the dead letters, until it is in the log. */
-struct letter_put {
-    struct loop_put put;
-    struct send_op *op;
-    const struct topic *origin;
-};
-
-static void letter_appended(struct broker_loop *bl, struct loop_put *put, const struct put_result *r)
-{
-    struct letter_put *l = LIST_ENTRY(put, struct letter_put, put);
-    if (r->status == PUT_OK)
-        put_count_dead_letter(bl->broker, l->op->topic, l->origin);
-    l->op->put.done(bl, &l->op->put, r);
-    free(l);
-}
-
-static enum put_status add_letter(struct broker_loop *bl, struct store_msg *m, struct send_op *op)
-{
-    struct letter_put *l = malloc(sizeof *l);
-    if (l == NULL)
-        return PUT_UNKNOWN_ERROR;
-    *l = (struct letter_put){{.done = letter_appended}, op, put_origin(bl->broker, m->m.properties)};
-    enum put_status status = store_batch_add(bl->batch, m, l);
-    if (status != PUT_OK)
-        free(l);
-    return status;
-}
-
 /* Adds the message to the batch of the loop's round: for a queue of t or, if it has to wait for its delivery, for a
  * system topic. */
 static bool put_message(struct broker_loop *bl, struct topic *t, const struct send_seen *s, struct store_msg *m,
@@ -157,10 +128,10 @@ static bool put_message(struct broker_loop *bl, struct topic *t, const struct se
     op->half_of = to.half_of;
     op->timed = to.timed;
     op->timed_ms = to.timed_ms;
-    if (!inner_batch_legal(to.topic, s, m))
-        return put_refuse(b, PUT_MESSAGE_ILLEGAL, no);
+    if (is_retry && to.topic->dlq)
+        op->dead_letter_of = put_origin(b, to.topic, m->m.properties);
     enum put_status status =
-        is_retry && to.topic->dlq ? add_letter(bl, m, op) : store_batch_add(bl->batch, m, &op->put);
+        inner_batch_legal(to.topic, s, m) ? store_batch_add(bl->batch, m, &op->put) : PUT_MESSAGE_ILLEGAL;
     return status == PUT_OK || put_refuse(b, status, no);
 }
 

@@ -113,6 +113,8 @@ static void appended(struct broker_loop *bl, struct loop_put *put, const struct 
     }
     topic_count_put(b->stats, op->topic, r->messages, r->bytes);
     stats_add(bl->puts, r->messages);
+    if (op->dead_letter_of)
+        put_count_dead_letter(b, op->topic, op->dead_letter_of);
     if (op->half_of)
         transaction_prepared(b->transactions, op->half_of->name);
     if (op->wait_durable && (broker_safe_end(b) < r->end_offset || replicas_are_fewer_than_wanted(b->replicas))) {
@@ -151,7 +153,7 @@ bool send_op_begin(struct broker_loop *bl, struct send_op *op, struct topic *t, 
     op->put.done = appended;
     op->put.durable = durable;
     op->topic = t;
-    op->half_of = op->timed = NULL;
+    op->half_of = op->dead_letter_of = op->timed = NULL;
     op->queue_id = queue_id;
     op->came_ns = came_ns(bl->loop);
     op->inner_batch = false;
