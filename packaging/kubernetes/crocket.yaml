@@ -6,7 +6,7 @@ metadata:
   labels:
     app.kubernetes.io/name: crocket
     app.kubernetes.io/instance: rocketmq
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
 spec:
   maxUnavailable: 1
   selector:
@@ -22,7 +22,7 @@ metadata:
   labels:
     app.kubernetes.io/name: crocket
     app.kubernetes.io/instance: rocketmq
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
 data:
   broker.conf: |
     brokerClusterName=DefaultCluster
@@ -59,7 +59,7 @@ metadata:
   labels:
     app.kubernetes.io/name: crocket
     app.kubernetes.io/instance: rocketmq
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -78,7 +78,7 @@ metadata:
   labels:
     app.kubernetes.io/name: crocket
     app.kubernetes.io/instance: rocketmq
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
 spec:
   selector:
     app.kubernetes.io/name: crocket
@@ -95,7 +95,7 @@ metadata:
   labels:
     app.kubernetes.io/name: crocket
     app.kubernetes.io/instance: rocketmq
-    app.kubernetes.io/version: "0.4.0"
+    app.kubernetes.io/version: "0.5.0"
 spec:
   replicas: 3
   serviceName: rocketmq
@@ -110,7 +110,7 @@ spec:
       labels:
         app.kubernetes.io/name: crocket
         app.kubernetes.io/instance: rocketmq
-        app.kubernetes.io/version: "0.4.0"
+        app.kubernetes.io/version: "0.5.0"
         app.kubernetes.io/component: machine
       annotations:
         checksum/config: 7c9443c1eab1a0638bd5583a1aa425dc675712a83122ba2f4433fe052b2df63c

@@ -1,4 +1,4 @@
-"""The release in CROCKET_OLDER reads acknowledgements that share a record: it delivers exactly the other messages again."""
+"""Release 0.3.0 reads acknowledgements that share a record, though it writes none: it delivers exactly the other messages again."""
 # label: patient
 
 import time
@@ -7,7 +7,7 @@ from harness.protocols import frames
 from harness.protocols.remoting import ACK, POP, PULL, Remoting
 from harness.servers import crocket, lines, release, servers
 
-OLDER = release("CROCKET_OLDER")
+OLDER = release("CROCKET_0_3_0")
 SERVER = "server --data data --advertise 127.0.0.1"
 INVISIBLE_MS = 20000
 LEFT = {"0", "17", "31"}

@@ -16,6 +16,7 @@ BEFORE = (
     f"admin updateSubGroup {CLUSTER} -g shop",
     "send orders --key order-17 --tag paid -m first -m second",
     "consume orders -g shop --count 2",
+    "create user reader",
 )
 
 # The release exits with 0 for each of them as it stands here.
@@ -30,6 +31,12 @@ LINES = (
     Line("topics"),
     Line("groups"),
     Line("topic orders"),
+    Line("group shop"),
+    Line("users"),
+    Line("user reader"),
+    Line("export"),
+    Line("apply -f exported.yml --dry-run"),
+    Line("resend group shop --dry-run"),
     Line("where order-17"),
     Line("bench consume -t orders --count 1", without="--pop --orderly --duration --warmup --sql --topic -t"),
     Line("bench produce -t sent --count 1", without="--duration --warmup"),
@@ -81,6 +88,13 @@ OTHERS = (
     ),
     *(f"{verb} topic plain" for verb in ("create", "pause", "resume", "purge", "delete", "restore")),
     *(f"{verb} {kind} plain" for kind in ("group", "user") for verb in ("create", "pause", "resume", "delete")),
+    "skip group shop",
+    "skip group shop --dry-run",
+    "skip group missing",
+    "resend group missing",
+    "apply -f missing.yml",
+    "group missing",
+    "user missing",
     "version",
     "nonsense",
     "admin nonsense",
@@ -100,7 +114,7 @@ OTHERS = (
     "store check missing",
 )
 
-WITH_SUBCOMMANDS = ("admin", "create", "set", "delete", "pause", "resume", "reset", "purge", "restore")
+WITH_SUBCOMMANDS = ("admin", "create", "set", "delete", "pause", "resume", "reset", "purge", "restore", "resend")
 NEVER = "--help --watch --context --tls --tls-config"
 
 # Two values for an option, by its name or else by the word that --help has for its value.

@@ -82,6 +82,7 @@ def exit_codes(build: Build, folder: Path, while_running: list[str], afterwards:
             run(build.crocket, *line.split(), seconds=COMMAND_S)
         Path("bodies.txt").write_text("one\ntwo\n")
         Path("messages.json").write_text(run(build.crocket, "tail", "orders", "--from-beginning", "--end", "--json").stdout)
+        Path("exported.yml").write_text(run(build.crocket, "export").stdout)
         found = {line: outcome(line) for line in while_running}
     return found | {line: outcome(line) for line in afterwards}
 

@@ -21,11 +21,9 @@ from harness.machines import run
 from . import Build, Check
 
 INSTALLED = ("python", "include", "bin", "packaging", "CMakeLists.txt")  # the last has the package's version
-# They check nothing, and the release's have a race.
-FIXED = ("tests/e2e/clib/python/transaction_worker.py", "tests/e2e/manual/bin/systemctl", "tests/e2e/manual/bin/example")
-# With -u, print() writes each word apart: in one run of nine on a busy machine, threads mix the line that the test waits for.
-WHOLE_LINES = "import sys; sys.stdout.reconfigure(line_buffering=True, write_through=False)\n"
-EDITED = {"tests/e2e/clib/python/manual_suite.py": ('"-u", "-c", PROGRAMS[number]', f'"-c", {WHOLE_LINES!r} + PROGRAMS[number]')}
+# For races in the release's tests: files that check nothing are taken from this tree, and in others one text replaces another.
+FIXED: tuple[str, ...] = ()
+EDITED: dict[str, tuple[str, str]] = {}
 PASSED_ON = ("CROCKET_E2E_PORT_BASE", "CROCKET_CRASH_LOG")
 RESULT = re.compile(r"^(pass|FAIL)  (.*?)(?:  \((.*)\))?$((?:\n      \| .*)*)", re.M)
 FAILED_TEST = re.compile(r"^(?:FAILED|ERROR) \S+?::(.+?)(?: - .*)?$|^(?:FAIL|ERROR): (\w+) ", re.M)  # of pytest, of unittest
