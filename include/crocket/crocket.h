@@ -94,6 +94,14 @@ CROCKET_API void crocket_log(enum crocket_level level, crocket_log_fn *fn, void 
  * run their code on any thread. Each is one line: the number of its level, a space, and the text. */
 CROCKET_API void crocket_log_to_fd(enum crocket_level level, int fd);
 
+/* For bindings to languages that have a state for each thread. In a callback or handler: makes its thread call fn when it
+ * ends, before destructors of pthread keys run. Returns false, and does nothing, if the thread has such a function
+ * already or is not one that the library keeps, and after crocket_cancel_thread_ends. */
+typedef void crocket_thread_end_fn(void);
+CROCKET_API bool crocket_at_thread_end(crocket_thread_end_fn *fn);
+/* For the exit of such a language: waits for those functions that run, so they must not call it. No other one begins. */
+CROCKET_API void crocket_cancel_thread_ends(void);
+
 /*
  * To drive a client by the application's own event loop, call crocket_fd before creating producers or consumers from
  * it. The client then starts no threads. Whenever the descriptor that crocket_fd returns is readable, call crocket_run,

@@ -8,6 +8,7 @@
 #include "os/deadline.h"
 #include "os/grace.h"
 #include "os/mapping.h"
+#include "os/thread_end.h"
 
 static _Thread_local const struct thread *current;
 
@@ -16,7 +17,7 @@ static void *thread_main(void *arg)
     struct thread *t = arg;
     current = t;
     pthread_setname_np(pthread_self(), t->name);
-    t->fn(t->arg);
+    thread_end_after(t->fn, t->arg);
     grace_leave();
     return NULL;
 }

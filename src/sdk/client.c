@@ -3,6 +3,7 @@
 #include "sdk/client.h"
 
 #include "base/log.h"
+#include "os/thread_end.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -367,4 +368,16 @@ static void write_line(void *fd, enum crocket_level level, const char *text)
 void crocket_log_to_fd(enum crocket_level level, int fd)
 {
     crocket_log(level, write_line, (void *)(intptr_t)fd); /* NOLINT(performance-no-int-to-ptr) */
+}
+
+/* ---- threads ---- */
+
+bool crocket_at_thread_end(crocket_thread_end_fn *fn)
+{
+    return thread_end_set(fn);
+}
+
+void crocket_cancel_thread_ends(void)
+{
+    thread_end_cancel();
 }

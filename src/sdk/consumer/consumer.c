@@ -9,6 +9,7 @@
 #include "sdk/consumer/consumer.h"
 
 #include "os/clock.h"
+#include "os/thread.h"
 #include "sdk/ask.h"
 
 #include <limits.h>
@@ -156,8 +157,9 @@ crocket_consumer *crocket_consumer_new(crocket_client *client, const char *group
 
 /* ---- shutdown ---- */
 
-static void clean_up(crocket_consumer *k)
+static void clean_up(void *consumer)
 {
+    crocket_consumer *k = consumer;
     void (*after)(void *arg) = k->after;
     void *arg = k->arg;
     workers_free(k->workers);
@@ -170,7 +172,8 @@ static void clean_up(crocket_consumer *k)
         after(arg);
 }
 
-/* Ends the consumer on the callback thread, after all earlier callbacks. */
+/* Ends the consumer on the callback thread, after all earlier callbacks. Another thread joins the workers, because their
+ * functions of crocket_at_thread_end may wait for a callback. */
 static void end_later(struct core_callback *cb)
 {
     crocket_consumer *k = LIST_ENTRY(cb, crocket_consumer, clean_up);
@@ -179,7 +182,7 @@ static void end_later(struct core_callback *cb)
         local_write(offsets);
     if (k->waiter)
         sem_post(k->waiter);
-    else
+    else if (k->workers == NULL || thread_start_alone(clean_up, k))
         clean_up(k);
 }
 
