@@ -16,7 +16,7 @@ from contextlib import suppress
 from functools import partial
 from typing import Any
 
-from crocket import thread_locals
+from crocket import thread_state
 from crocket.library import error_of, fast
 from crocket.logs import log
 
@@ -114,15 +114,22 @@ def _ask(failure: int, text: str, number: int, message: int) -> int:
     return failure
 
 
-_Asking = ctypes.CFUNCTYPE(ctypes.c_int, ctypes.c_void_p, ctypes.c_void_p)
-DONE = ctypes.CFUNCTYPE(None, ctypes.c_void_p, ctypes.c_void_p, ctypes.c_void_p)(_done)
-STORED = ctypes.CFUNCTYPE(None, ctypes.POINTER(ctypes.c_void_p), ctypes.c_size_t)(_stored)
-_ask_handler = partial(_ask, LATER, NOT_CONSUMED)
-CONSUME, WITH_GIL = _Asking(_ask_handler), None
-CHECK = _Asking(partial(_ask, UNKNOWN, NOT_CHECKED))
+def _asking(failure: int, text: str) -> Any:
+    def ask(number: int, message: int) -> Any:
+        try:
+            return thread_state.run(_ask, failure, text, number, message)
+        except BaseException:  # as in _ask
+            return failure
+
+    return ctypes.CFUNCTYPE(ctypes.c_int, ctypes.c_void_p, ctypes.c_void_p)(ask)
+
+
+DONE = ctypes.CFUNCTYPE(None, ctypes.c_void_p, ctypes.c_void_p, ctypes.c_void_p)(partial(thread_state.run, _done))
+STORED = ctypes.CFUNCTYPE(None, ctypes.POINTER(ctypes.c_void_p), ctypes.c_size_t)(partial(thread_state.run, _stored))
+CONSUME, WITH_GIL = _asking(LATER, NOT_CONSUMED), None
+CHECK = _asking(UNKNOWN, NOT_CHECKED)
 if fast:
-    fast.adopt(Context=contextvars.Context, ask_handler=_ask_handler, log_failure=_log_failure)
-    if thread_locals.can_drop(fast.thread_dict()):
-        fast.adopt(new_dropper=thread_locals.new_dropper)
-        CONSUME, WITH_GIL = fast.handler_functions() or (CONSUME, None)
+    fast.adopt(Context=contextvars.Context, keep_thread_state=thread_state.keep)
+    fast.adopt(ask_handler=partial(_ask, LATER, NOT_CONSUMED), log_failure=_log_failure)
+    CONSUME, WITH_GIL = fast.handler_functions() or (CONSUME, None)
     atexit.register(fast.before_exit)

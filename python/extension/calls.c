@@ -1,4 +1,4 @@
-/* Calls of libcrocket for library.py: Handle.call, and functions that cost a tenth of those of ctypes. */
+/* Calls to and from libcrocket: Handle.call, callbacks, and functions that cost a tenth of those of ctypes. */
 #include "extension.h"
 
 /* ---- Handle ---- */
@@ -9,7 +9,7 @@ static void count_call(PyObject *handle, long change)
     if (count == NULL) /* going on would free the handle while it is in use */
         Py_FatalError("crocket: out of memory for a number");
     replace(running, count);
-    Py_DECREF(count);
+    Py_DecRef(count);
 }
 
 void *handle_enter(PyObject *handle)
@@ -31,8 +31,8 @@ PyObject *handle_leave(PyObject *handle, PyObject *result)
     if (type)
         PyErr_Restore(type, error, trace);
     if (freed == NULL)
-        Py_CLEAR(result);
-    Py_XDECREF(freed);
+        clear(&result);
+    Py_DecRef(freed);
     return result;
 }
 
@@ -44,13 +44,13 @@ static PyObject *handle_call(PyObject *handle, PyObject *const *arguments, Py_ss
     if (passed == NULL)
         return NULL;
     if (count == 0 || !handle_enter(handle)) {
-        Py_DECREF(passed);
+        Py_DecRef(passed);
         return call_original(original_call, handle, arguments, count, NULL);
     }
     for (Py_ssize_t i = 0; i < count; i++)
         PyTuple_SetItem(passed, i, ref(i ? arguments[i] : SLOT(handle, Handle, _value)));
     PyObject *result = PyObject_Call(arguments[0], passed, NULL);
-    Py_DECREF(passed);
+    Py_DecRef(passed);
     return handle_leave(handle, result);
 }
 
@@ -58,6 +58,36 @@ struct shortcut call_shortcuts[] = {
     {&package.Handle, {"call", POSITIONAL(handle_call), NULL}, &original_call, false},
     {0},
 };
+
+/* ---- callbacks ---- */
+
+PyGILState_STATE take_gil(void)
+{
+    static _Thread_local bool is_kept;
+    PyGILState_STATE gil = PyGILState_Ensure();
+    if (!is_kept) {
+        is_kept = true;
+        PyObject *result = PyObject_CallObject(package.keep_thread_state, NULL);
+        if (result == NULL)
+            PyErr_WriteUnraisable(package.keep_thread_state);
+        Py_DecRef(result);
+    }
+    return gil;
+}
+
+PyObject *call_in_new_context(PyObject *function, void *first, void *second)
+{
+    static PyObject *run;
+    if (run == NULL)
+        run = PyUnicode_InternFromString("run");
+    PyObject *context = run ? PyObject_CallObject(package.Context, NULL) : NULL;
+    PyObject *one = context ? PyLong_FromVoidPtr(first) : NULL, *other = one ? PyLong_FromVoidPtr(second) : NULL;
+    PyObject *result = other ? PyObject_CallMethodObjArgs(context, run, function, one, other, NULL) : NULL;
+    Py_DecRef(other);
+    Py_DecRef(one);
+    Py_DecRef(context);
+    return result;
+}
 
 /* ---- functions with one pointer as their parameter; `address` is that of the function ---- */
 

@@ -17,7 +17,7 @@ static PyObject *new_delivered(PyObject *class, PyObject *source)
     if (class == package.HandlerDelivery)
         replace(&SLOT(delivery, HandlerDelivery, _is_running), Py_True);
     PyObject *message = message_received(delivery);
-    Py_DECREF(delivery);
+    Py_DecRef(delivery);
     return message;
 }
 
@@ -37,8 +37,8 @@ static PyObject *delivered(PyObject *module, PyObject *arguments)
         else
             lib.message_free(handles[i]);
         if (message == NULL || PyList_Append(list, message) < 0)
-            Py_CLEAR(list);
-        Py_XDECREF(message);
+            clear(&list);
+        Py_DecRef(message);
     }
     return list;
 }
@@ -99,7 +99,7 @@ static bool end_previous(crocket_consumer *consumer, PyObject *messages)
         PyObject *settled = PyObject_CallMethod(delivery, "settle", "OO", message, package.ACKNOWLEDGED);
         if (settled == NULL)
             return false;
-        Py_DECREF(settled);
+        Py_DecRef(settled);
     }
     return true;
 }
@@ -118,11 +118,11 @@ static PyObject *take_next(crocket_consumer *consumer, PyObject *source, PyObjec
     }
     HANDLE_OF(SLOT(message, Message, _native)) = m;
     if (m == NULL) {
-        Py_DECREF(message);
+        Py_DecRef(message);
         return PyList_SetSlice(messages, 0, 1, NULL) == 0 ? ref(Py_None) : NULL;
     }
     if ((PyList_Size(messages) ? PyList_SetItem(messages, 0, ref(message)) : PyList_Append(messages, message)) < 0)
-        Py_CLEAR(message);
+        clear(&message);
     return message;
 }
 
@@ -173,31 +173,10 @@ static PyObject *for_handler(PyObject *module, PyObject *const *arguments, Py_ss
     return message;
 }
 
-/*
- * Python makes a thread state for each callback, and maps and unmaps memory for its stack, which costs more than all
- * the rest. So a thread keeps its state, and what a handler has left in threading.local and contextvars is dropped
- * instead.
- */
-static pthread_key_t kept_state;
-static _Thread_local PyObject *local_dropper; /* see thread_locals.py */
 static atomic_int entering; /* threads that need the GIL without a message, for which no close() waits */
 static atomic_bool is_exiting;
 
-/* At the end of a thread, without the GIL. */
-static void drop_state(void *state)
-{
-    entering++;
-    if (!is_exiting) {
-        PyEval_RestoreThread(state);
-        Py_CLEAR(local_dropper);
-        PyThreadState_Clear(state);
-        PyEval_SaveThread();
-        PyThreadState_Delete(state);
-    }
-    entering--;
-}
-
-/* For atexit. Python then frees the states itself, while the threads of a consumer that a handler has closed may end. */
+/* For atexit. The threads of a consumer that a handler has closed may outlive Python. */
 static PyObject *before_exit(PyObject *module, PyObject *unused)
 {
     is_exiting = true;
@@ -213,53 +192,16 @@ static void after_fork(void)
     entering = 0;
 }
 
-static enum crocket_result ask_handler(void *number, crocket_message *m)
+static enum crocket_result on_message(void *number, crocket_message *m)
 {
-    static PyObject *run;
-    if (run == NULL)
-        run = PyUnicode_InternFromString("run");
-    PyObject *context = run ? PyObject_CallObject(package.Context, NULL) : NULL;
-    PyObject *target = context ? PyLong_FromVoidPtr(number) : NULL, *handle = target ? PyLong_FromVoidPtr(m) : NULL;
-    PyObject *code =
-        handle ? PyObject_CallMethodObjArgs(context, run, package.ask_handler, target, handle, NULL) : NULL;
+    PyGILState_STATE gil = take_gil();
+    PyObject *code = call_in_new_context(package.ask_handler, number, m);
     enum crocket_result result = CROCKET_RECONSUME_LATER;
     if (code)
         result = (enum crocket_result)PyLong_AsLong(code);
     else
         PyErr_WriteUnraisable(package.ask_handler);
-    Py_XDECREF(code);
-    Py_XDECREF(handle);
-    Py_XDECREF(target);
-    Py_XDECREF(context);
-    return result;
-}
-
-static void drop_locals(void)
-{
-    PyObject *locals = PyThreadState_GetDict();
-    if (locals)
-        PyDict_Clear(locals);
-    if (local_dropper == NULL)
-        local_dropper = PyObject_CallObject(package.new_dropper, NULL);
-    if (local_dropper && local_dropper != Py_None)
-        Py_XDECREF(PyObject_CallObject(local_dropper, NULL));
-    if (PyErr_Occurred())
-        PyErr_WriteUnraisable(package.new_dropper);
-}
-
-static PyGILState_STATE take_gil(void)
-{
-    PyGILState_STATE gil = PyGILState_Ensure();
-    if (pthread_getspecific(kept_state) == NULL && pthread_setspecific(kept_state, PyThreadState_Get()) == 0)
-        PyGILState_Ensure(); /* without a release, so the state stays */
-    return gil;
-}
-
-static enum crocket_result on_message(void *number, crocket_message *m)
-{
-    PyGILState_STATE gil = take_gil();
-    enum crocket_result result = ask_handler(number, m);
-    drop_locals();
+    Py_DecRef(code);
     PyGILState_Release(gil);
     return result;
 }
@@ -278,20 +220,12 @@ static void with_gil(void (*run)(void *), void *arg)
 /* handler_functions(): returns the addresses for crocket_consume_with_lock, or None. */
 static PyObject *handler_functions(PyObject *module, PyObject *unused)
 {
-    if (pthread_atfork(NULL, NULL, after_fork) != 0 || pthread_key_create(&kept_state, drop_state) != 0)
+    if (pthread_atfork(NULL, NULL, after_fork) != 0)
         return ref(Py_None);
     return Py_BuildValue("NN", PyLong_FromVoidPtr((void *)on_message), PyLong_FromVoidPtr((void *)with_gil));
 }
 
-/* thread_dict(): returns the dictionary of the thread's state, or None. */
-static PyObject *thread_dict(PyObject *module, PyObject *unused)
-{
-    PyObject *found = PyThreadState_GetDict();
-    return ref(found ? found : Py_None);
-}
-
-PyMethodDef delivery_functions[] = {{"thread_dict", thread_dict, METH_NOARGS, NULL},
-                                    {"delivered", delivered, METH_VARARGS, NULL},
+PyMethodDef delivery_functions[] = {{"delivered", delivered, METH_VARARGS, NULL},
                                     {"advance", POSITIONAL(advance), NULL},
                                     {"for_handler", POSITIONAL(for_handler), NULL},
                                     {"before_exit", before_exit, METH_NOARGS, NULL},

@@ -10,12 +10,10 @@
 #ifndef CROCKET_PYTHON_EXTENSION_H
 #define CROCKET_PYTHON_EXTENSION_H
 
-#define Py_LIMITED_API 0x03090000
-#include <Python.h>
+#include "stable_abi.h"
 
 #include <crocket/crocket.h>
 #include <string.h>
-#include <structmember.h>
 
 /* ---- libcrocket, which Python has loaded ---- */
 
@@ -36,7 +34,7 @@ extern struct library {
 #define PACKAGE_OBJECTS(X) \
     X(Handle) X(Native) X(Message) X(Receipt) X(Send) X(Submitted) X(Source) X(Delivery) X(HandlerDelivery) \
     X(PENDING) X(FINISHED) X(SMALL_BYTES) X(UNREAD_BYTES) X(ACKNOWLEDGED) X(Context) X(ask_handler) X(log_failure) \
-    X(new_dropper) X(Fetch) X(Fetches)
+    X(keep_thread_state) X(Fetch) X(Fetches)
 // clang-format on
 
 #define OBJECT(name) PyObject *name;
@@ -94,10 +92,9 @@ PyObject *call_original(PyObject *original, PyObject *self, PyObject *const *arg
 
 extern PyObject *zero;
 
-/* Also in place of Py_RETURN_NONE, which takes no reference if the headers are those of Python 3.12. */
 static inline PyObject *ref(PyObject *o)
 {
-    Py_INCREF(o);
+    Py_IncRef(o);
     return o;
 }
 
@@ -105,7 +102,13 @@ static inline void replace(PyObject **slot, PyObject *value)
 {
     PyObject *old = *slot;
     *slot = ref(value);
-    Py_XDECREF(old);
+    if (old) /* most slots are new, and this saves a call */
+        Py_DecRef(old);
+}
+
+static inline void clear(PyObject **variable)
+{
+    replace(variable, NULL);
 }
 
 static inline bool is_exactly(PyObject *o, PyObject *class)
@@ -130,6 +133,11 @@ static inline PyObject *allocate(PyObject *class)
 void *handle_enter(PyObject *handle);
 /* Ends that call. Takes its result, or NULL for an exception, and returns the same unless freeing the Handle fails. */
 PyObject *handle_leave(PyObject *handle, PyObject *result);
+
+/* For callbacks of the library; the two halves of thread_state.run. Like PyGILState_Ensure, but the state stays. */
+PyGILState_STATE take_gil(void);
+/* Calls function(first, second) with the addresses as numbers, and without context variables. */
+PyObject *call_in_new_context(PyObject *function, void *first, void *second);
 
 /* ---- messages.c ---- */
 

@@ -9,7 +9,7 @@ static void reference_free(PyObject *self)
     if (HANDLE_OF(self))
         lib.message_free(HANDLE_OF(self));
     ((freefunc)PyType_GetSlot(type, Py_tp_free))(self);
-    Py_DECREF(type);
+    Py_DecRef((PyObject *)type);
 }
 
 /* Gives it a __del__, as it has in Python. The message stays: other finalizers of a cycle may still read it. */
@@ -33,9 +33,9 @@ static PyObject *native_properties(PyObject *native, PyObject *unused)
     for (size_t at = 0; found && lib.message_next(HANDLE_OF(native), &at, &name, &value);) {
         PyObject *key = PyBytes_FromString(name), *item = key ? PyBytes_FromString(value) : NULL;
         if (item == NULL || PyDict_SetItem(found, key, item) < 0)
-            Py_CLEAR(found);
-        Py_XDECREF(key);
-        Py_XDECREF(item);
+            clear(&found);
+        Py_DecRef(key);
+        Py_DecRef(item);
     }
     return found;
 }
@@ -48,7 +48,7 @@ static PyObject *plain_text(PyObject *text)
     PyObject *bytes = PyUnicode_CheckExact(text) ? PyUnicode_AsUTF8String(text) : NULL;
     size_t size = bytes ? (size_t)PyBytes_Size(bytes) : 0;
     if (size == 0 || strcspn(PyBytes_AsString(bytes), "\1\2") != size)
-        Py_CLEAR(bytes);
+        clear(&bytes);
     return bytes;
 }
 
@@ -56,7 +56,7 @@ static bool put(PyObject *properties, PyObject *name, PyObject *text)
 {
     PyObject *value = name && text ? plain_text(text) : NULL;
     bool ok = value && PyDict_SetItem(properties, name, value) == 0;
-    Py_XDECREF(value);
+    Py_DecRef(value);
     return ok;
 }
 
@@ -77,7 +77,7 @@ static bool put_keys(PyObject *properties, PyObject *keys)
         return true;
     PyObject *words = PyUnicode_Join(NULL, keys); /* with spaces */
     bool ok = words && put_known(properties, &name, CROCKET_KEYS, words);
-    Py_XDECREF(words);
+    Py_DecRef(words);
     return ok;
 }
 
@@ -88,7 +88,7 @@ static bool put_own(PyObject *properties, PyObject *own)
     for (Py_ssize_t at = 0; ok && PyDict_Next(own, &at, &key, &text);) {
         PyObject *name = plain_text(key);
         ok = name && lib.property_kind(PyBytes_AsString(name)) != CROCKET_RESERVED && put(properties, name, text);
-        Py_XDECREF(name);
+        Py_DecRef(name);
     }
     return ok;
 }
@@ -102,7 +102,7 @@ static PyObject *new_properties(PyObject *tag, PyObject *keys, PyObject *shardin
     ok = ok && (sharding_key == Py_None || put_known(properties, &sharding_name, CROCKET_SHARDING_KEY, sharding_key));
     ok = ok && (own == Py_None || put_own(properties, own));
     if (!ok)
-        Py_CLEAR(properties);
+        clear(&properties);
     return properties;
 }
 
@@ -140,9 +140,9 @@ static PyObject *fill(PyObject *module, PyObject *const *arguments, Py_ssize_t c
         set_members(message, Py_None, topic, body, properties);
     else
         PyErr_Clear();
-    Py_XDECREF(topic);
-    Py_XDECREF(properties);
-    Py_XDECREF(body);
+    Py_DecRef(topic);
+    Py_DecRef(properties);
+    Py_DecRef(body);
     return ref(is_filled);
 }
 
@@ -223,7 +223,7 @@ static PyObject *get_keys(PyObject *original, PyObject *message)
         return in_python(original, message);
     const char *keys = property_of(m, CROCKET_KEYS);
     PyObject *text = text_or_none(keys ? keys : ""), *words = text ? PyUnicode_Split(text, NULL, -1) : NULL;
-    Py_XDECREF(text);
+    Py_DecRef(text);
     return words;
 }
 

@@ -23,8 +23,8 @@ PyObject *call_original(PyObject *original, PyObject *self, PyObject *const *arg
     for (Py_ssize_t i = 0; ok && names && i < PyTuple_Size(names); i++)
         ok = PyDict_SetItem(keywords, PyTuple_GetItem(names, i), arguments[count + i]) == 0;
     PyObject *result = ok ? PyObject_Call(original, all, keywords) : NULL;
-    Py_XDECREF(all);
-    Py_XDECREF(keywords);
+    Py_DecRef(all);
+    Py_DecRef(keywords);
     return result;
 }
 
@@ -32,7 +32,7 @@ static bool find_function(PyObject *address_of, const char *name, void *pointer)
 {
     PyObject *number = PyObject_CallFunction(address_of, "s", name);
     void *address = number ? PyLong_AsVoidPtr(number) : NULL;
-    Py_XDECREF(number);
+    Py_DecRef(number);
     memcpy(pointer, &address, sizeof address);
     return address != NULL;
 }
@@ -77,8 +77,8 @@ static bool install(struct shortcut *s)
     PyObject *shortcut =
         s->is_property ? new_property(s, original) : PyDescr_NewMethod((PyTypeObject *)class, &s->method);
     bool ok = shortcut && PyObject_SetAttrString(class, s->method.ml_name, shortcut) == 0;
-    Py_XDECREF(shortcut);
-    Py_DECREF(original);
+    Py_DecRef(shortcut);
+    Py_DecRef(original);
     return ok;
 }
 
@@ -132,8 +132,8 @@ PyMODINIT_FUNC PyInit__fast(void)
     bool ok = reference && PyObject_SetAttrString(module, "Reference", reference) == 0;
     for (size_t i = 0; ok && i < sizeof tables / sizeof *tables; i++)
         ok = PyModule_AddFunctions(module, tables[i]) == 0;
-    Py_XDECREF(reference);
+    Py_DecRef(reference);
     if (!ok)
-        Py_CLEAR(module);
+        clear(&module);
     return module;
 }

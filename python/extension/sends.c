@@ -57,8 +57,8 @@ static bool fill_send(PyObject *send, PyObject *message)
     } else {
         PyErr_Clear();
     }
-    Py_XDECREF(native);
-    Py_XDECREF(receipt);
+    Py_DecRef(native);
+    Py_DecRef(receipt);
     return ok;
 }
 
@@ -95,7 +95,7 @@ static PyObject *end_stored(PyObject *future)
         PyObject *ended = PyObject_CallMethod(send, "end_unread", NULL);
         if (ended == NULL)
             return NULL;
-        Py_DECREF(ended);
+        Py_DecRef(ended);
     } else {
         replace(&SLOT(SLOT(send, Send, _receipt), Receipt, unread), native);
         replace(&SLOT(send, Send, _native), Py_None);
@@ -120,11 +120,11 @@ static void log_exception(void)
     PyErr_NormalizeException(&type, &error, &trace);
     if (trace)
         PyException_SetTraceback(error, trace);
-    Py_XDECREF(PyObject_CallFunctionObjArgs(package.log_failure, error, NULL));
+    Py_DecRef(PyObject_CallFunctionObjArgs(package.log_failure, error, NULL));
     PyErr_Clear();
-    Py_XDECREF(type);
-    Py_XDECREF(error);
-    Py_XDECREF(trace);
+    Py_DecRef(type);
+    Py_DecRef(error);
+    Py_DecRef(trace);
 }
 
 /* Gives the library a reference. Meanwhile the future is no garbage, so the collector need not visit it. */
@@ -140,7 +140,7 @@ static void take_back(PyObject *future)
     if (!PyObject_GC_IsTracked(callbacks)) /* other code may have replaced the list */
         PyObject_GC_Track(callbacks);
     PyObject_GC_Track(future);
-    Py_DECREF(future);
+    Py_DecRef(future);
 }
 
 static void end_send(PyObject *future, const crocket_error *err)
@@ -149,23 +149,51 @@ static void end_send(PyObject *future, const crocket_error *err)
         err ? PyObject_CallMethod(future, "fail", "N", PyLong_FromVoidPtr((void *)(uintptr_t)err)) : end_stored(future);
     if (result == NULL)
         log_exception();
-    Py_XDECREF(result);
+    Py_DecRef(result);
     take_back(future);
+}
+
+struct ended_sends {
+    void *const *futures;
+    size_t count;
+};
+
+static void end_each(struct ended_sends *sends, const crocket_error *err)
+{
+    for (; sends->count; sends->count--)
+        end_send(*sends->futures++, err);
+}
+
+/* The same for Context.run, as the stable ABI has no other way into a context. */
+static PyObject *end_each_at(PyObject *unused, PyObject *const *addresses, Py_ssize_t count)
+{
+    end_each(PyLong_AsVoidPtr(addresses[0]), PyLong_AsVoidPtr(addresses[1]));
+    return ref(Py_None);
+}
+
+static void end_sends(struct ended_sends sends, const crocket_error *err)
+{
+    static PyMethodDef definition = {"end_each_at", POSITIONAL(end_each_at), NULL};
+    PyGILState_STATE gil = take_gil();
+    PyObject *function = PyCFunction_NewEx(&definition, NULL, NULL);
+    PyObject *result = function ? call_in_new_context(function, &sends, (void *)(uintptr_t)err) : NULL;
+    if (result == NULL) { /* no memory for a context, but the futures need their results */
+        PyErr_Clear();
+        end_each(&sends, err);
+    }
+    Py_DecRef(result);
+    Py_DecRef(function);
+    PyGILState_Release(gil);
 }
 
 static void on_stored(void *const *futures, size_t count)
 {
-    PyGILState_STATE gil = PyGILState_Ensure();
-    for (size_t i = 0; i < count; i++)
-        end_send(futures[i], NULL);
-    PyGILState_Release(gil);
+    end_sends((struct ended_sends){futures, count}, NULL);
 }
 
 static void on_failed(void *future, crocket_message *m, const crocket_error *err)
 {
-    PyGILState_STATE gil = PyGILState_Ensure();
-    end_send(future, err);
-    PyGILState_Release(gil);
+    end_sends((struct ended_sends){&future, 1}, err);
 }
 
 /* ---- Submitted ---- */
@@ -175,7 +203,7 @@ static PyObject *new_send(PyObject *message)
     PyObject *send = allocate(package.Send);
     if (send == NULL || fill_send(send, message))
         return send;
-    Py_DECREF(send);
+    Py_DecRef(send);
     return PyObject_CallFunctionObjArgs(package.Send, message, NULL);
 }
 
@@ -197,8 +225,8 @@ static PyObject *submitted(PyObject *module, PyObject *const *arguments, Py_ssiz
         replace(&SLOT(future, Submitted, _is_stored), Py_False);
         replace(&SLOT(future, Submitted, _is_watched), Py_False);
     }
-    Py_XDECREF(send);
-    Py_XDECREF(callbacks);
+    Py_DecRef(send);
+    Py_DecRef(callbacks);
     return future;
 }
 

@@ -72,6 +72,7 @@
 #   clib_both  it and Java's client in one suite: every way to send, and groups over deaths of members and of the master
 #   examples  the programs of examples/, as they are
 #   clib_python  what stands on it: the package for Python, and librocketmq.so with RocketMQ's package
+#   wheel     the wheel of that package on other versions of Python, with -X dev
 #
 # Needs a JDK 11 or later, Maven and Go; downloads only through them. Everything it makes is under build/e2e.
 # CROCKET_E2E_QUICK=yes: each part in its short form, if it has one. CROCKET_E2E_TEST=Class#method runs only that of the JUnit suites.

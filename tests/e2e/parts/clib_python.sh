@@ -47,14 +47,18 @@ clib_python_plain() {
     for suite; do clib_python_pytest "$clib_python_files/${suite}_suite.py" || return; done
 }
 
-# clib_python_version VERSION: the tests of acknowledging with another interpreter, from conda-forge.
+# clib_python_version VERSION: the tests of acknowledging with another interpreter.
 clib_python_version() {
-    local clib_python_home=$E2E_BUILD/clib-python-$1
-    make_once "$clib_python_home" "$clib_python_files/requirements.txt" clib_python_create "$1" &&
-        clib_python_home=$clib_python_home/env clib_python_pytest "$clib_python_files/acknowledge_suite.py" "$clib_python_files/generated_suite.py"
+    local clib_python_home
+    clib_python_choose "$1" && clib_python_pytest "$clib_python_files/acknowledge_suite.py" "$clib_python_files/generated_suite.py"
+}
+# clib_python_choose VERSION: sets clib_python_home to that interpreter, from conda-forge.
+clib_python_choose() {
+    clib_python_home=$E2E_BUILD/clib-python-$1
+    make_once "$clib_python_home" "$clib_python_files/requirements.txt" clib_python_create "$1" && clib_python_home=$clib_python_home/env
 }
 clib_python_create() {
-    rm -rf "$clib_python_home/env" && micromamba create -q -y -p "$clib_python_home/env" -c conda-forge "python=$1" pytest
+    rm -rf "$clib_python_home/env" && flock "$E2E_BUILD/micromamba.lock" micromamba create -q -y -p "$clib_python_home/env" -c conda-forge "python=$1" pip pytest
 }
 
 # RocketMQ's package takes the library that lies in its folder.

@@ -1,7 +1,6 @@
 """What acknowledges a fetched message, what does not, and why a message has failed. For pytest."""
 
 import asyncio
-import contextvars
 import itertools
 import os
 import pickle
@@ -716,16 +715,3 @@ def test_handlers_that_block_use_all_threads(topic):
     with Consumer("g", "t", consumeThreadMax=8) as consumer:
         consumer.consume(handle)
         assert len({threads.get(timeout=PATIENCE_S) for _ in range(24)}) == 8
-
-
-def test_a_handler_finds_nothing_of_the_one_before(topic):
-    local, variable, found = threading.local(), contextvars.ContextVar("variable"), SimpleQueue()
-
-    def handle(_):
-        found.put((getattr(local, "value", None), variable.get(None)))
-        local.value = variable.set("left")
-
-    assert bool(crocket.callbacks.WITH_GIL) == bool(crocket.library.fast)  # threads keep their state
-    with Consumer("g", "t", consumeThreadMax=1) as consumer:
-        consumer.consume(handle)
-        assert {found.get(timeout=PATIENCE_S) for _ in range(3)} == {(None, None)}

@@ -36,10 +36,24 @@ ENDS = [
     ("booking 17", -15),
     (r"received \d+", None),
 ]
+DJANGO_COMMAND = "accounts/management/commands/consume_signups.py"
+DJANGO_SETTINGS = """
+import os
+from django.db.backends.signals import connection_created
+connection_created.connect(lambda **_: os.write(1, b"connected\\n"), weak=False)
+INSTALLED_APPS = ["django.contrib.contenttypes", "django.contrib.auth", "accounts"]
+DATABASES = {"default": {"ENGINE": "django.db.backends.sqlite3", "NAME": "db", "OPTIONS": {"timeout": 60}, "CONN_MAX_AGE": %d}}
+"""
+
+
+def write_files(folder):
+    for name, text in FILES.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_text(text)
 
 
 def test_every_block_is_run():
-    assert len(PROGRAMS) == len(ENDS) and set(FILES) == {"orders.py", "shop.py", "gunicorn.conf.py", "tracing.py"}
+    assert len(PROGRAMS) == len(ENDS) and set(FILES) == {"orders.py", "shop.py", "gunicorn.conf.py", "tracing.py", DJANGO_COMMAND}
 
 
 @pytest.mark.parametrize("number", range(len(ENDS)))
@@ -57,8 +71,7 @@ def test_a_program(crocket_server, number):
 
 @pytest.mark.parametrize("options", [[], ["--preload"]])
 def test_gunicorn(crocket_server, tmp_path, options):
-    for name, text in FILES.items():
-        (tmp_path / name).write_text(text)
+    write_files(tmp_path)
     assert subprocess.check_output([sys.executable, "orders.py"], cwd=tmp_path, timeout=PATIENCE_S).startswith(b"committed")
     with Consumer("g", "orders") as consumer:
         assert [message.body for message in consumer.poll(timeout=PATIENCE_S)] == [b"a lamp"]
@@ -80,6 +93,29 @@ def test_gunicorn(crocket_server, tmp_path, options):
         while ids and time.monotonic() < end:
             ids -= {message.id for message in consumer.poll()}
         assert not ids
+
+
+@pytest.mark.parametrize("max_age", [0, 600])
+def test_django(crocket_server, tmp_path, max_age):
+    def django(command):
+        return [sys.executable, "-m", "django", command, "--settings", "settings", "--skip-checks"]
+
+    write_files(tmp_path)
+    (tmp_path / "settings.py").write_text(DJANGO_SETTINGS % max_age)
+    subprocess.run(django("migrate"), cwd=tmp_path, check=True)
+    with Producer(sendMsgTimeout=PATIENCE_S * 1000) as producer:
+        producer.send_batch([Message("signups", f"user{number}") for number in range(20)])
+    with subprocess.Popen(django("consume_signups"), cwd=tmp_path, stdout=subprocess.PIPE, text=True) as worker:
+        try:
+            with closing(sqlite3.connect(tmp_path / "db", timeout=PATIENCE_S)) as db:
+                while db.execute("SELECT count(*) FROM auth_user").fetchall() != [(20,)]:
+                    assert worker.poll() is None
+                    time.sleep(0.1)
+        finally:
+            worker.terminate()
+        connections = worker.stdout.read().count("connected")
+    assert worker.returncode == 0
+    assert connections <= 4 if max_age else connections >= 20
 
 
 def test_opentelemetry(crocket_server, tmp_path):
