@@ -16,6 +16,8 @@ BEFORE = (
     f"admin updateSubGroup {CLUSTER} -g shop",
     "send orders --key order-17 --tag paid -m first -m second",
     "consume orders -g shop --count 2",
+    "create group failing --retries 0",
+    "consume orders -g failing --count 2 --fail",
     "create user reader",
 )
 
@@ -36,7 +38,7 @@ LINES = (
     Line("user reader"),
     Line("export"),
     Line("apply -f exported.yml --dry-run"),
-    Line("resend group shop --dry-run"),
+    Line("resend group failing --dry-run"),
     Line("where order-17"),
     Line("bench consume -t orders --count 1", without="--pop --orderly --duration --warmup --sql --topic -t"),
     Line("bench produce -t sent --count 1", without="--duration --warmup"),
