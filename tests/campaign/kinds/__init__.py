@@ -3,6 +3,7 @@
 import json
 import time
 
+from harness.cluster import version_of
 from harness.protocols import FAILURES, Refused, now_ms, patiently
 from harness.protocols.libraries import LIBRARIES
 
@@ -17,6 +18,11 @@ HTTP = ("http", "http-proxy")
 POPPING = (*GRPC, *HTTP, "java-sdk")  # their consumers always pop
 ALL = (*REMOTING, *GRPC, *HTTP, "libcrocket")
 ALL_BUT_HTTP = tuple(protocol for protocol in ALL if protocol not in HTTP)
+
+
+def is_older(crocket):
+    """Whether it is a release before 0.4.0. Later ones have to keep all kinds over an upgrade and back."""
+    return version_of(crocket) in ("0.1.0", "0.2.0", "0.3.0")
 
 
 class Kind:
@@ -55,7 +61,10 @@ class Kind:
         return any(machine.is_0_1_0() for machine in self.trial.servers())
 
     def has_older(self):
-        return any(machine.crocket != self.trial.options.crocket for machine in self.trial.servers())
+        return any(machine.crocket != self.trial.options.crocket and is_older(machine.crocket) for machine in self.trial.servers())
+
+    def meets_older(self):
+        return any(operation.needs_older for operation in self.trial.operations) and is_older(self.trial.options.older)
 
     def homes(self):
         masters = self.admin.masters()

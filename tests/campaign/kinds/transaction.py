@@ -41,7 +41,7 @@ class Case(Kind):
 
     def end(self):
         """A commit after a rollback must deliver nothing. Older releases do not keep to that."""
-        if not any(operation.needs_older for operation in self.trial.operations):
+        if not self.meets_older():
             with contextlib.suppress(*FAILURES):
                 self.client.end_transaction(self.rolled_back, True)
         if self.guessed:
