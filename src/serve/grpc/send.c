@@ -2,6 +2,7 @@
 #include "base/list.h"
 #include "model/queue_places.h"
 #include "serve/backend/metadata.h"
+#include "serve/grpc/clients/clients.h"
 #include "serve/grpc/face_int.h"
 #include <stdlib.h>
 
@@ -157,7 +158,7 @@ static bool check_request(const struct grpc_call *c, const struct pb_send_messag
 
 /* Starts to send one message of a request. If the request fails, the client repeats all messages. So an overloaded broker
  * admits all of them or none. Other brokers get each message separately: some may then be stored twice. */
-static void start(const struct grpc_call *c, struct one_send *one, const struct pb_message *m)
+static void start(struct grpc_call *c, struct one_send *one, const struct pb_message *m)
 {
     const struct pb_system_properties *p = m->system_properties;
     struct refusal no;
@@ -178,6 +179,8 @@ static void start(const struct grpc_call *c, struct one_send *one, const struct 
     };
     one->op.done = send_done;
     one->is_half = p->message_type == PB_TYPE_TRANSACTION;
+    if (one->is_half)
+        client_sends_half(c, m->topic);
     if (choose_by_route(c, t, p, &choice)
             ? backend_send_routed(backend_of(c), c->stream.loop, CALLER(c), &args, &choice, &one->op, &no)
             : backend_send(backend_of(c), c->stream.loop, CALLER(c), &args, &one->op, &no))

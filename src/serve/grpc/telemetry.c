@@ -32,9 +32,11 @@ static bool register_client(const struct grpc_call *c, struct net_ref stream, co
     struct consumer_data consumer = {0};
     caller.conn = stream;
     if (s->publishing) {
-        if (s->publishing->topics.n && s->publishing->topics.at[0].resource_namespace.len)
+        bool has_namespace = s->publishing->topics.n && s->publishing->topics.at[0].resource_namespace.len;
+        struct str *groups = clients_half_topics(face_of(c)->clients, h.client_id, s->publishing->topics.n, c->arena,
+                                                 &h.producer_count, &has_namespace);
+        if (has_namespace)
             caller.face = &grpc_namespace_face;
-        struct str *groups = arena_alloc(c->arena, (s->publishing->topics.n + 1) * sizeof *groups);
         for (size_t i = 0; groups && i < s->publishing->topics.n; i++)
             groups[h.producer_count++] = resource_name(c->arena, &s->publishing->topics.at[i]);
         h.producers = groups;
@@ -50,6 +52,21 @@ static bool register_client(const struct grpc_call *c, struct net_ref stream, co
         h.consumer_count = 1;
     }
     return backend_heartbeat(backend_of(c), &caller, &h, no);
+}
+
+void client_sends_half(struct grpc_call *c, const struct pb_resource *topic)
+{
+    struct clients *all = face_of(c)->clients;
+    struct net_ref stream;
+    struct refusal no;
+    bool away;
+    clients_use_own_id(c);
+    if (!clients_note_half(all, c->metadata.client_id, resource_name(c->arena, topic),
+                           topic->resource_namespace.len > 0))
+        return;
+    const struct pb_settings *s = clients_get(all, c->metadata.client_id, c->arena, &stream, &away);
+    if (s && !away)
+        (void)register_client(c, stream, s, &no);
 }
 
 /* After a restart or a failover the SDKs for Go and Python send their settings only minutes later. */

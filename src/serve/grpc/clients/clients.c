@@ -17,6 +17,8 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
+enum { HALF_TOPICS_MAX = 1024 }; /* of one producer; each is in all its heartbeats */
+
 struct client_session {
     struct list node; /* entry in `away`; in no list while the client has a telemetry stream */
     struct net_ref stream;
@@ -31,7 +33,9 @@ struct client_session {
     struct str group;   /* of a consumer; null for a producer */
     struct list same_group;
     struct net_address peer;
-    struct buf settings; /* encoded settings, as the client sent them */
+    struct buf settings;    /* encoded settings, as the client sent them */
+    struct map half_topics; /* a set; see clients_note_half */
+    bool has_namespace;
 };
 
 struct clients {
@@ -50,6 +54,7 @@ static void free_session(void *value)
 {
     struct client_session *s = value;
     buf_free(&s->settings);
+    map_free(&s->half_topics, NULL);
     free(s);
 }
 
@@ -179,11 +184,15 @@ bool clients_put(struct clients *cs, struct str id, struct str user, struct net_
     s->type = (int32_t)settings->client_type.value;
     pb_write(&pb_settings_type, settings, &s->settings);
     pthread_mutex_lock(&cs->lock);
-    const struct client_session *known = map_get(&cs->sessions, id);
+    struct client_session *known = map_get(&cs->sessions, id);
     bool ok =
         (has_stream || known == NULL || known->gone_ms) && buf_ok(&s->settings) && map_put(&cs->sessions, id, s, &old);
-    if (old)
-        remove_session(cs, old);
+    if (known && old) {
+        s->half_topics = known->half_topics;
+        s->has_namespace = known->has_namespace;
+        known->half_topics = (struct map){0};
+        remove_session(cs, known);
+    }
     if (ok && (!map_put(&cs->streams, key_of(&stream), s, NULL) || (!str_is_null(s->group) && !join_group(cs, s)))) {
         map_del(&cs->streams, key_of(&stream));
         map_del(&cs->sessions, id);
@@ -227,6 +236,32 @@ bool clients_note_rule(struct clients *cs, struct str id, struct str rule)
         s->rule_hash = hash;
     pthread_mutex_unlock(&cs->lock);
     return differs;
+}
+
+bool clients_note_half(struct clients *cs, struct str id, struct str topic, bool has_namespace)
+{
+    pthread_mutex_lock(&cs->lock);
+    struct client_session *s = map_get(&cs->sessions, id);
+    bool is_new = s && s->half_topics.count < HALF_TOPICS_MAX && map_get(&s->half_topics, topic) == NULL &&
+                  map_put(&s->half_topics, topic, cs, NULL);
+    if (is_new)
+        s->has_namespace = has_namespace;
+    pthread_mutex_unlock(&cs->lock);
+    return is_new;
+}
+
+struct str *clients_half_topics(struct clients *cs, struct str id, size_t more, struct arena *a, size_t *n,
+                                bool *has_namespace)
+{
+    pthread_mutex_lock(&cs->lock);
+    const struct client_session *s = map_get(&cs->sessions, id);
+    struct str *all = arena_alloc(a, ((s ? s->half_topics.count : 0) + more + 1) * sizeof *all);
+    *n = 0;
+    for (struct map_slot *one = NULL; s && all && (one = map_next(&s->half_topics, one));)
+        all[(*n)++] = arena_str(a, one->key);
+    *has_namespace |= s && s->has_namespace;
+    pthread_mutex_unlock(&cs->lock);
+    return all;
 }
 
 const struct pb_settings *clients_get(struct clients *cs, struct str id, struct arena *a, struct net_ref *stream,

@@ -51,6 +51,11 @@ int32_t clients_type(struct clients *cs, struct str id, struct net_ref *stream);
 bool clients_is_new(struct clients *cs, struct str id); /* its settings have come within CLIENT_SILENT_MS */
 /* Notes the retry rule of the settings that the client is about to get. Returns whether its last ones had another. */
 bool clients_note_rule(struct clients *cs, struct str id, struct str rule);
+/* Notes that a producer sends half messages to a topic. Returns whether that is new. */
+bool clients_note_half(struct clients *cs, struct str id, struct str topic, bool has_namespace);
+/* Lists those topics in the arena, with room for `more`; NULL if out of memory. Sets *has_namespace if they have one. */
+struct str *clients_half_topics(struct clients *cs, struct str id, size_t more, struct arena *a, size_t *n,
+                                bool *has_namespace);
 /* A client for lists. */
 struct client_listed {
     struct str id;
@@ -101,6 +106,8 @@ void client_cannot_answer(struct grpc_face *f, struct net_ref stream);
 
 /* Registers a consumer without a telemetry stream by what it asks for. */
 void client_learn(const struct grpc_call *c, const struct pb_receive_message_request *rq, bool lite);
+/* Registers the sender of a half message for checks in its topic, which its settings need not name. */
+void client_sends_half(struct grpc_call *c, const struct pb_resource *topic);
 /* Sends the settings again if the client may have missed them. */
 void client_repeat_settings(struct grpc_call *c);
 void telemetry_closed(void *face, struct net_ref stream, bool lost); /* callback grpc_server_conf.closed */
