@@ -13,7 +13,7 @@ static const struct {
     {"queryMsgById queryMsgByUniqueKey",
      {{"clientId", .only = "--consumerGroup"}, {"consumerGroup", .only = "--clientId"}}},
     {"switchMaster",
-     {{"machine", .not_with = "--brokerName --brokerId", .refused = true}, {"wait", .only = "--machine"}}},
+     {{"machine", .not_with = "--brokerName --brokerId", .refused = true}, {"wait timeout", .only = "--machine"}}},
     {"updateBrokerConfig", {{"updateAllBroker", .not_with = "--brokerAddr"}}},
 };
 

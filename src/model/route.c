@@ -48,6 +48,7 @@ bool broker_data_read(struct arena *arena, const struct json *json, struct broke
         .zone_name = json_str(json, "zoneName"),
         .enable_acting_master = json_bool(json, "enableActingMaster", false),
         .relays_sdks = json_bool(json, RELAYS_SDKS, false),
+        .drained = json_str(json, DRAINS_SDKS),
     };
     return body_is_object(json) && read_addrs(arena, json_get(json, "brokerAddrs"), out);
 }
@@ -70,6 +71,8 @@ void broker_data_write(struct jw *w, const struct broker_data *b, bool strict)
                JW_BOOL("enableActingMaster", b->enable_acting_master), JW("zoneName", b->zone_name));
     if (b->relays_sdks)
         jw_members(w, JW_BOOL(RELAYS_SDKS, true));
+    if (b->drained.len)
+        jw_members(w, JW(DRAINS_SDKS, b->drained));
     jw_end_object(w);
 }
 

@@ -37,10 +37,12 @@ struct broker_data {
     bool enable_acting_master;
     struct broker_addr *addrs; /* addresses, sorted by id */
     size_t addr_count;
-    bool relays_sdks; /* in routes: all its replicas have registered with RELAYS_SDKS */
+    bool relays_sdks;   /* in routes: all its replicas have registered with RELAYS_SDKS */
+    struct str drained; /* in routes: those that have registered with DRAINS_SDKS, as "a:1;b:2;" */
 };
 /* The broker makes SDKs that connect to it known to its master (decision 29): Crocket 0.4.0 or later, under controllers. */
 #define RELAYS_SDKS "relaysSdks"
+#define DRAINS_SDKS "drainsSdks" /* it is about to stop */
 
 struct route_filter_servers {
     struct str broker_addr;

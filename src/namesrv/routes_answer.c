@@ -39,14 +39,15 @@ static bool add_filter_servers(const struct routes *r, struct arena *arena, cons
     return true;
 }
 
-static bool all_relay_sdks(const struct routes *r, const struct broker_data *d)
+static void describe_for_sdks(const struct routes *r, struct arena *arena, struct broker_data *d)
 {
+    d->relays_sdks = true;
     for (size_t i = 0; i < d->addr_count; i++) {
         const struct route_live *live = route_live_find(r, d->cluster, d->addrs[i].addr);
-        if (live == NULL || !live->relays_sdks)
-            return false;
+        d->relays_sdks &= live && live->relays_sdks;
+        if (live && live->drains_sdks)
+            d->drained = str_from(arena_printf(arena, "%.*s%.*s;", STR_ARG(d->drained), STR_ARG(d->addrs[i].addr)));
     }
-    return true;
 }
 
 /* Returns whether clients of the zone may use the broker. Without a master, its slave serves consumers of all zones. */
@@ -82,7 +83,7 @@ static bool collect_route(const struct routes *r, struct arena *arena, const str
     for (uint32_t i = 0; i < t->queue_count; i++) {
         const struct route_queues *q = &t->queues[i];
         struct broker_data d = route_broker_data(q->broker);
-        d.relays_sdks = all_relay_sdks(r, &d);
+        describe_for_sdks(r, arena, &d);
         out->has_key_hash |= q->has_key_hash;
         if (acting && !act_as_master(arena, q, &d))
             return false;

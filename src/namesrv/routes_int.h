@@ -37,7 +37,7 @@ struct route_live {
     struct net_ref conn, former_conn; /* connections of its last two registrations; generation 0: none */
     char **filter_servers;
     size_t filter_server_count;
-    bool relays_sdks;
+    bool relays_sdks, drains_sdks;
 };
 
 struct route_queues {

@@ -335,9 +335,10 @@ static bool put_live(struct routes *r, const struct routes_registration *in, str
     if (out->new_connection)
         live->former_conn = live->conn;
     live->conn = in->conn;
-    if (live->relays_sdks != in->relays_sdks)
+    if (live->relays_sdks != in->relays_sdks || live->drains_sdks != in->drains_sdks)
         routes_forget_answers(r);
     live->relays_sdks = in->relays_sdks;
+    live->drains_sdks = in->drains_sdks;
     return set_filter_servers(r, live, in);
 }
 

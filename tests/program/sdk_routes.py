@@ -6,9 +6,10 @@ import json
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 
 from harness.machines import until
-from harness.peers import master_of, name_servers, start_cluster
+from harness.peers import await_in_sync, master_of, name_servers, start_cluster, start_machine
 from harness.protocols import patiently
 from harness.protocols.admin_service import repeated
 from harness.protocols.frames import Connection
@@ -16,7 +17,7 @@ from harness.protocols.grpc import OK, PRODUCER, Grpc, duration
 from harness.protocols.http2 import Channel, field
 from harness.servers import crocket, output, servers, will_say
 
-PUSH_CONSUMER, REGISTER_BROKER = 2, 103
+PUSH_CONSUMER, REGISTER_BROKER, CONSUMER_LIST = 2, 103, 38
 IS_BALANCED, REPLICA = sys.argv[1] == "true", "127.0.0.3:8081"
 
 
@@ -28,14 +29,18 @@ def sdk(name, **headers):
 
 
 def hosts(language, version="5.1.0", broker=b"broker-b"):
-    [route] = sdk("asks", language=language, client_version=version).call("QueryRoute", {1: {2: "orders"}, 2: {1: 3, 2: {1: "mq", 2: 8081}}})
+    [route] = sdk("asks", language=language, client_version=version).call(
+        "QueryRoute", {1: {2: "orders"}, 2: {1: 3, 2: {1: "mq", 2: 8081}}}
+    )
     queue = next(queue for queue in repeated(route, 2) if field(queue, 4, 1) == broker)
     return ",".join(field(address, 1).decode().replace("127.0.0.", "") for address in repeated(field(queue, 4, 3), 2))
 
 
 def receive(channel, group, topic="orders", broker="broker-a", renews=False, wait_ms=20000):
     queue = {1: {2: topic}, 2: -1, 4: {1: broker}}
-    return channel.begin("ReceiveMessage", {1: {2: group}, 2: queue, 3: {1: 1, 2: "*"}, 4: 8, 5: duration(60000), 6: int(renews), 7: duration(wait_ms)})
+    return channel.begin(
+        "ReceiveMessage", {1: {2: group}, 2: queue, 3: {1: 1, 2: "*"}, 4: 8, 5: duration(60000), 6: int(renews), 7: duration(wait_ms)}
+    )
 
 
 def received(channel, stream):
@@ -45,13 +50,28 @@ def received(channel, stream):
 
 
 def routes_outlive_a_master():
-    wanted = {("JAVA",): "1,2,3", ("GO",): "1,2,3", ("PYTHON",): "2,3", ("HTTP", "1.0.8"): "ipv4:2,1,3", ("HTTP", "1.0.9"): "2", ("RUST",): "2"}
+    wanted = {
+        ("JAVA",): "1,2,3",
+        ("GO",): "1,2,3",
+        ("PYTHON",): "2,3",
+        ("HTTP", "1.0.8"): "ipv4:2,1,3",
+        ("HTTP", "1.0.9"): "2",
+        ("RUST",): "2",
+    }
     for client, text in (wanted | {("PYTHON", "5", b"broker-c"): "2,3"}).items():
         until(lambda client=client, text=text: hosts(*client) == ("mq" if IS_BALANCED else text), 30, f"{client} gets {text}")
 
 
 def a_group_with_an_older_replica_has_no_list():
-    older = dict(clusterName="DefaultCluster", brokerName="broker-b", brokerId=9, brokerAddr="127.0.0.9:10921", haServerAddr="", compressed="false", bodyCrc32=0)
+    older = dict(
+        clusterName="DefaultCluster",
+        brokerName="broker-b",
+        brokerId=9,
+        brokerAddr="127.0.0.9:10921",
+        haServerAddr="",
+        compressed="false",
+        bodyCrc32=0,
+    )
     connections = [Connection(address, 30) for address in name_servers()]
     for connection in connections:
         connection.ask(REGISTER_BROKER, older)
@@ -59,6 +79,38 @@ def a_group_with_an_older_replica_has_no_list():
     for connection in connections:
         connection.socket.close()
     until(lambda: hosts("JAVA") == "1,2,3", 30, "Java gets the list again")
+
+
+def a_drained_machine_leaves_the_lists_until_it_is_back():
+    def id_for_node():
+        [response] = sdk("node", language="HTTP", client_version="1.0.8").call("QueryAssignment", {1: {2: "orders"}, 2: {2: "waiting"}})
+        return {field(assignment, 1, 2) for assignment in repeated(response, 2)}
+
+    ids = id_for_node()
+    crocket("admin switchMaster -b broker-b")
+    for address in name_servers():
+        will_say("127.0.0.2:10921", f"admin topicRoute -t orders -n {address}")
+    assert "0 masters moved away; waiting 0 s" in output("admin switchMaster -m 127.0.0.2 -w 0")
+    for client, text in {("JAVA",): "1,3", ("PYTHON",): "1,3", ("GO", "5", b"broker-a"): "1,3"}.items():
+        until(lambda client=client, text=text: hosts(*client) == text, 30, f"{client} gets {text}")
+    until(lambda: not ids & id_for_node(), 30, "Node.js gets queues that seem new")
+    go = sdk("go", language="GO")
+    stream = receive(go, "waiting", renews=True, wait_ms=100)
+    while stream in go.open:
+        go.read()
+    assert field(go.responses(stream)[0], 1, 1) == OK, "Go repeats any other receive at the same address"
+    waiting = Channel("127.0.0.2:8081", "waiting")
+    waiting.socket.settimeout(60)
+    stream = receive(waiting, "waiting", renews=True)
+    waiting.call("Heartbeat", {1: {2: "waiting"}})
+    servers[2].terminate()
+    with suppress(ConnectionResetError):  # the GOAWAY frame
+        received(waiting, stream)
+    assert not received(waiting, stream), "a receive that waits gets a response"
+    servers[2].end()
+    start_machine(2, **KEYS).wait_until_ready()
+    await_in_sync()
+    until(lambda: hosts("JAVA") == "1,2,3", 30, "Java gets all machines again")
 
 
 def keys_of_an_older_topic_keep_their_brokers():
@@ -72,7 +124,9 @@ def keys_of_an_older_topic_keep_their_brokers():
         for key in range(8):
             message = {1: {2: "older"}, 3: {3: f"{language}{key}", 6: 2, 17: f"key-{key}"}, 4: f"{language}{key}"}
             assert field(sdk("keys", language=language).call("SendMessage", {1: message})[0], 1, 1) == OK
-    stored = {m["body"]: m["brokerName"][-1] for m in map(json.loads, crocket("tail older --from-beginning --end --json").stdout.splitlines())}
+    stored = {
+        m["body"]: m["brokerName"][-1] for m in map(json.loads, crocket("tail older --from-beginning --end --json").stdout.splitlines())
+    }
     assert {language: "".join(stored[f"{language}{key}"] for key in range(8)) for language in wanted} == wanted
 
 
@@ -158,6 +212,36 @@ def operators_reach_a_consumer():
         assert "its stack" in status.result(), status.result()
 
 
+def an_sdk_is_listed_once_with_its_own_address():
+    master, channels = master_of("broker-a"), [Channel(f"127.0.0.{number}:8081", "twice", source="127.0.0.77") for number in (2, 3)]
+    for channel in channels:
+        channel.begin("Telemetry", {2: {1: PUSH_CONSUMER, 6: {1: {2: "twice"}, 2: {1: {2: "orders"}}}}}, ends=False)
+    members = f"admin consumerConnection -g twice -b {master}"
+    will_say(r"^twice +127\.0\.0\.77:\d+ +\w+ +V5_0_0$", lambda: "\n".join(map(str.rstrip, output(members).splitlines())))
+    connection = Connection(master, 30)
+    until(lambda: connection.ask(CONSUMER_LIST, dict(consumerGroup="twice"))[2].count(b"twice") == 2, 30, "both replicas report it")
+    assert output(members).count("127.0.0.77:") == 1
+
+
+def a_half_message_registers_its_sender(address, topic):
+    crocket(f"create topic red%{topic} --type transaction")
+    channel, checks = Channel(address, topic), []
+    channel.socket.settimeout(60)
+    half = {1: {1: {1: "red", 2: topic}, 3: {3: topic, 6: 4}, 4: "open"}}
+
+    def is_checked(stream):
+        checks[:] = [field(check, 1, 1, 2) for command in channel.responses(stream) if (check := field(command, 5))]
+        return checks
+
+    for is_first in True, False:  # later settings do not end it
+        stream = channel.begin("Telemetry", {2: {1: PRODUCER, 5: {1: {1: "red", 2: "orders"}}}}, ends=False)
+        if is_first:
+            until(lambda stream=stream: channel.responses(stream), 30, "it gets its settings")
+            until(lambda: field(channel.call("SendMessage", half)[0], 1, 1) == OK, 30, "the half message is stored")
+        until(lambda stream=stream: is_checked(stream), 60, f"a check comes through {address}")
+        assert checks[0].decode() == topic
+
+
 def a_commit_overrides_a_check_across_a_failover():
     """As Go's SDK, this one does not say that a decision comes from a check."""
     producer, checker, checks = Grpc(name_servers()[2], REPLICA), sdk("checker"), {}
@@ -177,7 +261,7 @@ def a_commit_overrides_a_check_across_a_failover():
     will_say("^01234567$", lambda: "".join(sorted(crocket("tail payments --from-beginning --end --raw", check=False).stdout.split())))
 
 
-start_cluster(
+KEYS = dict(
     grpcBehindBalancer=sys.argv[1],
     slowMasterStepsAside="false",
     transactionTimeOut=100,
@@ -185,6 +269,7 @@ start_cluster(
     transactionCheckMax=1000,
     grpcClientConsumerMinLongPollingTimeoutMillis=0,
 )
+start_cluster(**KEYS)
 crocket("create topic orders --queues 1")
 crocket("create topic payments --type transaction")
 routes_outlive_a_master()
@@ -194,8 +279,14 @@ if IS_BALANCED:
     the_namespace_counts_for_topics_of_other_brokers()
 else:
     a_group_with_an_older_replica_has_no_list()
+    a_drained_machine_leaves_the_lists_until_it_is_back()
 a_message_on_any_broker_wakes_a_receive()
 a_consumer_is_known_from_its_first_call()
 the_namespace_of_node_counts()
 operators_reach_a_consumer()
+an_sdk_is_listed_once_with_its_own_address()
+a_half_message_registers_its_sender(REPLICA, "refunds")
+if IS_BALANCED:
+    servers.start("proxy", f"proxy -n {name_servers()[2]} --grpc-port 18081 --remoting-port -1")
+a_half_message_registers_its_sender("127.0.0.1:18081" if IS_BALANCED else "127.0.0.1:8081", "fees")
 a_commit_overrides_a_check_across_a_failover()

@@ -163,9 +163,10 @@ static int elect(struct admin *a, struct err *err)
 
 static const struct arg_option switch_options[] = {
     {"b", "brokerName", "NAME", false, "the group (required, unless -m is given)"},
-    {"m", "machine", "HOST", false, "instead of -b: move all masters away from this machine, before it stops"},
-    {"w", "wait", "SECONDS", false,
-     "with -m: seconds for clients to update their routes, if a master has moved (default 35)"},
+    {"m", "machine", "HOST", false, "instead of -b: move all masters and SDKs away from this machine, before it stops"},
+    {"w", "wait", "SECONDS", false, "with -m: seconds for clients to update their routes (default 35)"},
+    {"t", "timeout", "SECONDS", false,
+     "with -m: seconds for SDKs to finish the messages that it has delivered (default 600)"},
     {"i", "brokerId", "ID", false,
      "id of the new master (default: the healthy in-sync broker with the best election priority)"},
 };

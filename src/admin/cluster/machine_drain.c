@@ -4,7 +4,6 @@
  */
 #include "admin/cluster/machines.h"
 #include "admin/cluster/replica_group.h"
-#include "os/thread.h"
 
 #include <errno.h>
 
@@ -83,10 +82,8 @@ static int drain(struct machines_restart *m, struct str host, struct err *err)
     while (rc == 0) {
         int before = m->moved;
         rc = move_masters(m, host, err);
-        if (m->moved == before || args_has(&m->a->args, "dry-run"))
+        if (args_has(&m->a->args, "dry-run") || !machines_await_clients(m, host, m->moved > before))
             break;
-        output_progress(&m->a->out, "waiting %d s until clients know the new routes", m->clients_s);
-        thread_sleep_ms(m->clients_s * INT64_C(1000));
     }
     output_i64(&m->a->out, "masters moved:", "moved", m->moved);
     return rc;

@@ -2,7 +2,9 @@
 
 #include "admin/cluster/replica_group.h"
 #include "base/need.h"
+#include "client/admin/broker.h"
 #include "client/admin/rolling.h"
+#include "os/clock.h"
 #include "os/thread.h"
 
 #include <errno.h>
@@ -58,6 +60,51 @@ int machines_settle(struct machines_restart *m, machines_fn *ready, struct str h
     return machines_wait(m, m->back_s < SETTLE_S ? m->back_s : SETTLE_S, ready, host, err);
 }
 
+/* ---- moving clients away ---- */
+
+/* Later deliveries do not count: a consumer that ignores the new routes would keep the machine for ever. */
+static int drain_sdks(struct machines_restart *m, struct str host, struct err *err)
+{
+    int rc = 0;
+    for (size_t i = 0; i < m->group_count; i++) {
+        struct replica_group g; /* name servers lack a former master for a moment */
+        if (replica_group_find(&m->poll, m->groups[i], &g, err))
+            return -1;
+        for (size_t k = 0; k < g.set.count; k++) {
+            struct str address = g.set.items[k].address;
+            int64_t longest_ms = -1, known_for_ms = clock_mono_ms() - m->routes_known_ms;
+            if (g.set.items[k].alive && str_eq(address_host(address), host) &&
+                rmq_drain_sdks(&m->poll, need(arena_strz(&m->poll.arena, address)), &longest_ms, err))
+                rc = -1;
+            m->was_listed |= longest_ms >= 0;
+            if (m->routes_known_ms && longest_ms > known_for_ms)
+                rc = err_set(err, EAGAIN, "consumers still work on messages that %.*s has delivered", STR_ARG(address));
+        }
+    }
+    return rc;
+}
+
+bool machines_await_clients(struct machines_restart *m, struct str host, bool has_moved_masters)
+{
+    struct err why;
+    if (!has_moved_masters && str_eq(m->drained, host))
+        return false;
+    m->drained = host;
+    m->was_listed = false;
+    m->routes_known_ms = 0;
+    if (machines_wait(m, ASK_MS / 1000, drain_sdks, host, &why))
+        output_progress(&m->a->out, "%.*s: SDKs may stay there: %s", STR_ARG(host), why.text);
+    if (!has_moved_masters && !m->was_listed)
+        return false;
+    output_progress(&m->a->out, "%.*s: %d masters moved away; waiting %d s until clients know the new routes",
+                    STR_ARG(host), m->moved, m->clients_s);
+    thread_sleep_ms(m->clients_s * INT64_C(1000));
+    m->routes_known_ms = clock_mono_ms();
+    if (m->was_listed && m->clients_s && machines_wait(m, m->back_s, drain_sdks, host, &why))
+        output_progress(&m->a->out, "%s. These may come twice; -t sets the time", why.text);
+    return true;
+}
+
 /* ---- moving masters away ---- */
 
 /* Returns whether only one replica of the group is running. The others may never return, for example if their machine
@@ -90,19 +137,14 @@ static int move_masters(struct machines_restart *m, struct str host, struct err 
     return 0;
 }
 
-/* Moves all masters away from a machine. Returns ROLLING_READY if it had none, otherwise ROLLING_AGAIN: another machine
+/* Moves masters and clients away from a machine. Returns ROLLING_READY if it had none, otherwise ROLLING_AGAIN: another machine
  * may have failed while clients learned the new routes, so everything has to be checked again. */
 static int leave(struct machines_restart *m, struct str host, struct err *err)
 {
     m->moved = 0;
     if (machines_settle(m, move_masters, host, err))
         return -1;
-    if (m->moved == 0)
-        return ROLLING_READY;
-    output_progress(&m->a->out, "%.*s: %d masters moved away; waiting %d s until clients know the new routes",
-                    STR_ARG(host), m->moved, m->clients_s);
-    thread_sleep_ms(m->clients_s * INT64_C(1000));
-    return ROLLING_AGAIN;
+    return machines_await_clients(m, host, m->moved > 0) ? ROLLING_AGAIN : ROLLING_READY;
 }
 
 int machines_free(struct machines_restart *m, struct str host, struct err *err)

@@ -26,7 +26,10 @@ struct machines_restart {
     size_t group_count, host_count, at;
     const char *peers; /* new list of machines for the option --peers; NULL: the list does not change */
     int32_t clients_s, back_s;
-    int moved; /* number of masters that were moved away from the machine that restarts next */
+    int moved;          /* number of masters that were moved away from the machine that restarts next */
+    struct str drained; /* the last machine that was taken out of the SDKs' lists */
+    bool was_listed;
+    int64_t routes_known_ms; /* monotonic time since which clients avoid it; 0: not yet */
 };
 
 /* Reads the options -w (time for clients to update their routes) and -t (time for a restart). */
@@ -35,6 +38,9 @@ int machines_wait(struct machines_restart *m, int64_t seconds, machines_fn *read
 /* Waits like machines_wait until `ready` returns 0, but only as long as a cluster needs to elect new leaders after a
  * machine has failed. */
 int machines_settle(struct machines_restart *m, machines_fn *ready, struct str host, struct err *err);
+/* Takes a machine out of the SDKs' lists, and waits until clients know the new routes and have finished the messages that it
+ * renews. Returns false if there was nothing to wait for. */
+bool machines_await_clients(struct machines_restart *m, struct str host, bool has_moved_masters);
 /* Moves all masters away from a machine, and waits until clients know the new routes. */
 int machines_free(struct machines_restart *m, struct str host, struct err *err);
 int machines_restart(struct machines_restart *m, struct err *err);

@@ -2,8 +2,8 @@
  * rollingRestart: restarts the machines of a cluster one after the other, without failed sends.
  *
  * For each machine: check that every broker group is in sync, move the machine's masters to other machines, wait until
- * clients know the new routes, restart the server, and wait until it is in sync and listed by all name servers. At the
- * end the masters move back.
+ * clients know the new routes and SDKs have finished its messages, restart the server, and wait until it is in sync and
+ * listed by all name servers. At the end the masters move back.
  *
  * If the cluster is unhealthy, for example while controllers elect a leader, the command waits some seconds and then
  * stops with the reason. The operator gives a shell command for the restart, or restarts each server by hand when asked
@@ -24,9 +24,9 @@ static const struct arg_option options[] = {
     {"r", "restart", "COMMAND", false,
      "shell command that restarts a machine's server, {} is the machine: 'ssh {} sudo systemctl restart crocket' (default: "
      "ask you to do it, and wait)"},
-    {"w", "wait", "SECONDS", false,
-     "seconds for clients to update their routes before a former master stops (default 35)"},
-    {"t", "timeout", "SECONDS", false, "seconds for a machine to be back and in sync (default 600)"},
+    {"w", "wait", "SECONDS", false, "seconds for clients to update their routes before a machine stops (default 35)"},
+    {"t", "timeout", "SECONDS", false,
+     "seconds for SDKs to finish a machine's messages, and for it to be back and in sync (default 600)"},
 };
 
 struct restart_broker {

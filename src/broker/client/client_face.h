@@ -19,6 +19,10 @@
 
 struct client_face;
 
+enum { CLIENT_SDK_VERSION = 413 }; /* library version 5.0.0, which RocketMQ's proxy reports for every SDK */
+/* Field of a heartbeat that a broker sends for one of its SDKs: the SDK's address, written as a message id. */
+#define CLIENT_SDK_ADDRESS "sdkAddress"
+
 /* The connection of a client, and how to reach it. */
 struct client_ref {
     struct net_ref conn;
@@ -107,6 +111,8 @@ typedef void (*consumer_status_fn)(void *arg, const struct consumer_status *stat
 
 struct client_face {
     const char *protocol; /* name of the protocol in metrics: "remoting", "grpc_v2" */
+    /* Ends the stream of a client that sends no heartbeats. NULL: its connection is closed. */
+    void (*end_stream)(struct net_ref to);
     /* Notices to a client: the broker does not learn whether they arrive. */
     /* NULL: clients with this protocol do not assign queues among themselves. */
     void (*consumer_ids_changed)(struct net_ref to, struct str group);

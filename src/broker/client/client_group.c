@@ -156,6 +156,7 @@ static int refresh(struct client_group *g, struct consumer_client *there, const 
         return -1;
     there->last_update_ms = client->last_update_ms;
     there->version = client->version;
+    there->relayed = client->relayed;
     there->language = client->language;
     if (!str_eq(there->properties, client->properties)) {
         free_text(there->properties);
@@ -238,7 +239,10 @@ static bool expire_clients(struct client_expiry *e, struct client_group *g)
         if (!lives) {
             if (e->silent)
                 e->silent(e->arg, c);
-            net_close_soon(c->conn, "no heartbeat");
+            if (c->face && c->face->end_stream)
+                c->face->end_stream(c->conn);
+            else
+                net_close_soon(c->conn, "no heartbeat");
         }
         remove_client(g, c);
         spend(e, EXPIRY_CLIENT);
@@ -279,11 +283,29 @@ bool client_copy(struct arena *a, const struct consumer_client *from, struct con
     return to->client_id.ptr != NULL && str_is_null(to->user) == str_is_null(from->user);
 }
 
+size_t client_address_format(const struct consumer_client *c, char out[64])
+{
+    return c->relayed.port ? msg_host_format(&c->relayed, out) : net_address_format(&c->peer, out);
+}
+
+/* An SDK is known through several replicas while its route changes. It is listed once, by its latest heartbeat. */
 void client_group_copy(const struct client_group *g, struct arena *a, struct consumer_client **clients, size_t *n)
 {
+    struct map sdks = {0};
     *n = 0;
     *clients = arena_alloc(a, (g->count + 1) * sizeof **clients);
-    for (size_t i = 0; *clients && i < g->count; i++)
-        if (client_copy(a, &g->clients[i], &(*clients)[*n]))
+    for (size_t i = 0; *clients && i < g->count; i++) {
+        struct consumer_client *c = &(*clients)[*n];
+        if (!client_copy(a, &g->clients[i], c))
+            continue;
+        bool is_sdk = c->face && c->face->consumer_ids_changed == NULL;
+        struct consumer_client *same = is_sdk ? map_get(&sdks, c->client_id) : NULL;
+        if (is_sdk && same == NULL)
+            (void)map_put(&sdks, c->client_id, c, NULL);
+        if (same == NULL || !str_eq(same->user, c->user))
             ++*n;
+        else if (c->last_update_ms > same->last_update_ms)
+            *same = *c;
+    }
+    map_free(&sdks, NULL);
 }

@@ -125,6 +125,7 @@ struct consumer_client client_calling(const struct caller *c, struct str client_
         .conn = c->conn,
         .face = c->face,
         .peer = *c->peer,
+        .relayed = c->client ? *c->client : (struct msg_host){.port = 0},
         .language = c->language,
         .version = c->version,
         .last_update_ms = clock_wall_ms(),
@@ -167,6 +168,14 @@ bool client_heartbeat(struct broker *b, const struct caller *c, const struct hea
 }
 
 /* ---- other requests ---- */
+
+bool client_is_consumer(struct broker *b, struct str group, struct str client_id)
+{
+    struct arena a = {0};
+    bool found = consumer_find(b->consumers, group, client_id, &(struct consumer_client){0}, &a);
+    arena_free(&a);
+    return found;
+}
 
 bool client_unregister(struct broker *b, const struct caller *c, struct str client_id, struct str producer_group,
                        struct str consumer_group, struct refusal *no)

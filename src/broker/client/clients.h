@@ -25,6 +25,8 @@ bool client_heartbeat(struct broker *b, const struct caller *c, const struct hea
 /* Creates a group's retry topic at a master, as a heartbeat does. Returns whether it was missing, and exists now. */
 bool client_retry_topic_create(struct broker *b, struct str group);
 
+bool client_is_consumer(struct broker *b, struct str group, struct str client_id);
+
 /* Removes the client from the groups; a null name: no group. */
 bool client_unregister(struct broker *b, const struct caller *c, struct str client_id, struct str producer_group,
                        struct str consumer_group, struct refusal *no);

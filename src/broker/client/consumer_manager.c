@@ -29,6 +29,7 @@ struct cgroup {
 };
 
 struct consumer_manager {
+    _Atomic int64_t drain_end_ms;
     pthread_mutex_t lock;
     struct map groups;  /* groups with connections: name -> struct cgroup */
     struct map topics;  /* topic -> one of the subscriptions to it, which form a circular list */
@@ -528,4 +529,9 @@ void consumer_groups_of_topic(struct consumer_manager *m, struct str topic, stru
     for (struct list *l = end; l && *names && *n < cap; l = l->next)
         (*names)[(*n)++] = arena_str(a, LIST_ENTRY(l, struct subscription, same_topic)->group);
     pthread_mutex_unlock(&m->lock);
+}
+
+_Atomic int64_t *consumer_drain_end(struct consumer_manager *m)
+{
+    return &m->drain_end_ms;
 }

@@ -19,11 +19,15 @@ struct consumer_client {
     struct net_ref conn;
     const struct client_face *face; /* functions to reach the client; NULL: it cannot be reached */
     struct net_address peer;
+    struct msg_host relayed; /* of an SDK that is connected to another broker, or zero. Permissions depend on `peer` */
     uint8_t language;
     int32_t version;
     int64_t last_update_ms; /* wall clock time of the last heartbeat */
     int64_t joined_ms;      /* wall clock time of the first heartbeat; set by the manager */
 };
+
+/* Writes the address at which lists show a client. Returns its length. */
+size_t client_address_format(const struct consumer_client *c, char out[64]);
 
 struct consumer_group_info {
     enum consume_type type;

@@ -40,6 +40,8 @@ int64_t member_notices_step(struct member_notices *n, int64_t now_ms);
 /* Calls member_notices_step for the manager's groups. */
 int64_t consumer_tell_changes(struct consumer_manager *m);
 
+_Atomic int64_t *consumer_drain_end(struct consumer_manager *m); /* monotonic; 0: none (sdk_drain.c) */
+
 /* Index: connection -> groups that contain it. */
 struct client_conns {
     struct map map;

@@ -11,6 +11,7 @@
 #include "broker/admin/mirror_lags.h"
 #include "broker/broker_int.h"
 #include "broker/client/consumer_manager.h"
+#include "broker/client/sdk_drain.h"
 #include "broker/counts/health.h"
 #include "broker/counts/own_troubles.h"
 #include "broker/counts/stats.h"
@@ -161,6 +162,7 @@ void background_step(struct background *bg)
         if (consumer_filters_persist(b->filters, b->conf->filterDataCleanTimeSpan, &err) < 0)
             LOG_LIMITED(LOG_ERROR, "broker", "%s", err.text);
     }
+    sdk_drain_expire(b, now);
     expire_limits(bg, now);
     grants_read_masters(b);
     grants_step(b);

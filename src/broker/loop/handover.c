@@ -159,7 +159,7 @@ bool handover_refresh(struct broker *b, struct handover *h, int64_t now_ms, stru
         /* This may be a new process with the id of the retired one. */
         m->is.retired = false;
         m->since_ns = clients[i].conn.since_ns;
-        m->is.address = str_make(m->address, net_address_format(&clients[i].peer, m->address));
+        m->is.address = str_make(m->address, client_address_format(&clients[i], m->address));
     }
     EACH_MEMBER(m, h)
         if (!m->is.connected && !m->is.listed)

@@ -164,7 +164,7 @@ static void clients(struct metrics *m)
         consumer_clients(m->b->consumers, names[i], &m->arena, &all, &n);
         for (size_t j = 0; j < n; j++) {
             char text[64];
-            size_t len = net_address_format(&all[j].peer, text);
+            size_t len = client_address_format(&all[j], text);
             buf_printf(&addresses, "%s%.*s", j ? "," : "", (int)len, text);
             buf_printf(&ids, "%s%.*s", j ? "," : "", STR_ARG(all[j].client_id));
         }

@@ -13,6 +13,13 @@ int rmq_runtime_info(struct rmq_client *c, const char *address, struct kv_table 
     return kv_table_read(&c->arena, json, out) ? 0 : rmq_unreadable(err, address, "runtime information");
 }
 
+int rmq_drain_sdks(struct rmq_client *c, const char *address, int64_t *longest_ms, struct err *err)
+{
+    const struct json *json = rmq_ask_json(c, address, REQUEST_BODY(REQ_DRAIN_SDKS, STR_NULL), err);
+    *longest_ms = json_i64(json, "longestRenewedMs", -1);
+    return json || err->code == RESP_REQUEST_CODE_NOT_SUPPORTED ? 0 : -1;
+}
+
 int rmq_broker_config(struct rmq_client *c, const char *address, struct str *out, struct err *err)
 {
     return rmq_ask_text(c, address, REQ_GET_BROKER_CONFIG, out, err);

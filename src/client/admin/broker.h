@@ -7,6 +7,8 @@
 
 /* Returns the broker's runtime information: version, rates, disk usage ... */
 int rmq_runtime_info(struct rmq_client *c, const char *address, struct kv_table *out, struct err *err);
+/* Takes a broker out of the SDKs' lists. *longest_ms: age of the oldest delivery that it renews, or 0; -1 if it is in no list. */
+int rmq_drain_sdks(struct rmq_client *c, const char *address, int64_t *longest_ms, struct err *err);
 
 /* Returns the configuration as lines of key=value. */
 int rmq_broker_config(struct rmq_client *c, const char *address, struct str *out, struct err *err);

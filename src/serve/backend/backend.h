@@ -28,13 +28,16 @@
 #include "model/route.h"
 #include "wire/remoting/requests.h"
 
-/* How the Admin services of other servers reach the SDKs of a proxy. Any thread. */
+/* How other servers and tools reach the SDKs of this one. Any thread. */
 typedef void (*sdks_described_fn)(void *arg, const struct buf *response);
 struct sdk_port {
     void *arg; /* NULL: there is no such port */
     bool (*has_consumers)(void *arg);
     /* Answers a request. done runs once, on any thread; response NULL: the request cannot be read, or out of memory. */
     void (*describe)(void *arg, struct str request, sdks_described_fn done, void *done_arg);
+    /* Returns for how long a consumer has had the oldest message that this server renews; 0: there is none. */
+    int64_t (*longest_renewed_ms)(void *arg);
+    void (*master_hears)(void *arg, struct str client_id); /* see backend_find_consumer */
 };
 
 enum { SILENT_SLOTS = 256 };
@@ -108,6 +111,18 @@ static inline bool backend_is_balanced(const struct backend *be)
 {
     return be->broker && be->conf->grpcBehindBalancer;
 }
+
+/* Returns whether SDKs connect directly to this broker, as one of the replicas that their routes list. */
+static inline bool backend_is_listed(const struct backend *be)
+{
+    return be->broker && be->conf->enableControllerMode && !be->conf->grpcBehindBalancer;
+}
+
+/* Returns whether masters hear of an SDK through whichever broker it uses (relayed_sdks.c). */
+static inline bool backend_relays_sdks(const struct backend *be)
+{
+    return backend_is_listed(be) || backend_is_balanced(be);
+}
 /* Returns which of so many queues has a key, unless the route decides. t may be NULL. -1: any. */
 int32_t backend_key_queue(const struct topic *t, struct str key, int32_t queues);
 /* Returns NULL if the topic does not exist. */
@@ -177,6 +192,8 @@ bool backend_offset(struct backend *be, const struct caller *c, const struct off
 
 bool backend_heartbeat(struct backend *be, const struct caller *c, const struct heartbeat *h, struct refusal *no);
 void backend_client_gone(struct backend *be, struct net_ref conn);
+/* Calls sdk_port.master_hears, now or later, if the master of a replica group knows this consumer. Not in a proxy. */
+void backend_find_consumer(struct backend *be, struct str broker, struct str group, struct str client_id);
 /* Gets the route of a topic, allocated in the arena. err->code is RESP_TOPIC_NOT_EXIST if no broker has the topic.
  * Blocks. */
 int backend_route(struct backend *be, struct str topic, struct arena *a, struct topic_route *out, struct err *err);

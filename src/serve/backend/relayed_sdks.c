@@ -7,6 +7,7 @@
 
 #include "base/map_value.h"
 #include "broker/client/client_face.h"
+#include "broker/client/clients.h"
 #include <stdlib.h>
 
 enum {
@@ -113,6 +114,7 @@ static void send_heartbeat(const struct sdk_heartbeat *h, const struct master_li
     const struct caller c = {.peer = &h->sender.peer, .user = h->sender.user};
     struct forwarded *f = forward_new(h->sender.backend, sizeof *f, &c);
     struct rem_frame frame;
+    char address[MSG_ID_MAX];
     if (f == NULL)
         return;
     f->done = ignore_result;
@@ -121,6 +123,7 @@ static void send_heartbeat(const struct sdk_heartbeat *h, const struct master_li
     f->oneway = true;
     rem_copy_begin(&f->request, &frame, REQ_HEART_BEAT);
     rem_frame_i64(&frame, RELAYED_SDK, h->language);
+    rem_frame_str(&frame, CLIENT_SDK_ADDRESS, str_make(address, msg_id_format(address, &f->note.client, 0)));
     if (rem_copy_end(&f->request, h->body))
         forward_start(f, h->client.conn.loop);
     else
@@ -250,8 +253,7 @@ static void copy_heartbeat(struct sdk_heartbeat *to, const struct heartbeat *h)
 
 void relayed_sdks_put(struct backend *be, const struct caller *c, const struct heartbeat *h)
 {
-    bool forwards =
-        be->broker && (be->conf->enableControllerMode || backend_is_balanced(be)) && !atomic_load(&be->closed);
+    bool forwards = backend_relays_sdks(be) && !atomic_load(&be->closed);
     struct sdk_heartbeat *copy = forwards ? forward_new(be, sizeof *copy, c) : NULL;
     if (copy == NULL)
         return;
@@ -267,4 +269,42 @@ void relayed_sdks_close(struct backend *be)
 {
     for (size_t i = 0; i < NET_MAX_LOOPS; i++)
         map_free(&be->relayed_sdks[i], free_sdk);
+}
+
+/* ---- whether a master hears of a consumer ---- */
+
+struct member_query {
+    struct forwarded forwarded;
+    struct str client_id;
+};
+
+/* A group may have thousands of members, so their list is searched, not parsed. */
+static void members_listed(struct forwarded *f, const struct forward_result *r)
+{
+    struct str id = LIST_ENTRY(f, struct member_query, forwarded)->client_id;
+    struct buf quoted = {0};
+    struct jw w = jw_to(&quoted);
+    jw_str(&w, id);
+    if (r->refusal == NULL && buf_ok(&quoted) && str_find(r->response->body, buf_str(&quoted)) >= 0)
+        f->backend->sdks.master_hears(f->backend->sdks.arg, id);
+    buf_free(&quoted);
+}
+
+void backend_find_consumer(struct backend *be, struct str broker, struct str group, struct str client_id)
+{
+    const struct caller self = {.knows_no_routes = true};
+    struct remote_call *call =
+        REMOTE_CALL(broker, &self, REQ_GET_CONSUMER_LIST_BY_GROUP, consumer_group_req, .consumer_group = group);
+    struct refusal no;
+    if (is_own_group(be, broker) && (call->to = forwarder_master(be->forwarder)) == NULL) {
+        if (client_is_consumer(be->broker, group, client_id))
+            be->sdks.master_hears(be->sdks.arg, client_id);
+        return;
+    }
+    struct member_query *q = remote_new(be, sizeof *q, call, &no);
+    if (q == NULL)
+        return;
+    q->client_id = arena_str(&q->forwarded.arena, client_id);
+    q->forwarded.done = members_listed;
+    forward_start(&q->forwarded, be->pool->loops[0]);
 }

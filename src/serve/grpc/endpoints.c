@@ -74,9 +74,12 @@ const struct pb_endpoints *endpoints_of(const struct grpc_call *c, const struct 
     *e = (struct pb_endpoints){scheme_of(list->host), {1, list}};
     if (lists == LISTS_NONE || e->scheme != PB_SCHEME_IPV4) /* SDKs refuse a list of host names */
         return e;
-    for (size_t i = 0; i < b->addr_count; i++)
-        if (address_of(face_of(c), b->addrs[i].addr, list) && scheme_of(list->host) == e->scheme)
-            replicas[n++] = b->addrs[i].addr;
+    for (size_t i = 0; i < b->addr_count; i++) {
+        struct str one = b->addrs[i].addr;
+        bool stays = str_eq(one, addr->addr) || !str_has_item(b->drained, ';', one);
+        if (stays && address_of(face_of(c), one, list) && scheme_of(list->host) == e->scheme)
+            replicas[n++] = one;
+    }
     e->addresses.n = arrange(replicas, n, addr->addr, lists);
     for (size_t i = 0; i < e->addresses.n; i++)
         (void)address_of(face_of(c), replicas[i], &list[i]);

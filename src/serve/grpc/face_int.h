@@ -166,10 +166,12 @@ struct sdk {
         LISTS_SHUFFLED,
         LISTS_AS_TARGET, /* it joins them to a target of gRPC, without the scheme that a list needs */
     } lists;
-    bool is_hashed_after_move; /* otherwise the queue id in its message counts */
-    bool counts_brokers;       /* instead of queues, for queue_of_group */
-    bool misses_settings;      /* its start waits for them, and ignores those that come before its last route */
-    bool omits_namespace;      /* most of its calls have that only in a header */
+    bool is_hashed_after_move;  /* otherwise the queue id in its message counts */
+    bool counts_brokers;        /* instead of queues, for queue_of_group */
+    bool misses_settings;       /* its start waits for them, and ignores those that come before its last route */
+    bool ignores_new_addresses; /* of a queue that was assigned to it before */
+    bool repeats_until_ok;      /* a receive, also from a queue that is no longer assigned to it */
+    bool omits_namespace;       /* most of its calls have that only in a header */
     bool takes_crc32; /* as a digest, in eight upper-case hex digits; only if its suite in tests/e2e/sdk shows it */
 };
 const struct sdk *sdk_of(struct str language);

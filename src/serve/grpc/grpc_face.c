@@ -20,7 +20,6 @@ enum {
     IDLE_MS = 120000,
     LEAVING_MS = 45000,    /* SDKs use each connection at least every 30 s */
     OVERHEAD = 128 * 1024, /* bytes that a request may have in addition to the message body */
-    SDK_VERSION = 413,     /* library version 5.0.0, which RocketMQ's proxy reports for every SDK */
 };
 
 #define SERVICE "apache.rocketmq.v2.MessagingService"
@@ -46,7 +45,7 @@ struct caller caller_of(const struct grpc_call *c)
         .peer = c->peer,
         .user = c->sender,
         .face = &grpc_client_face,
-        .version = SDK_VERSION,
+        .version = CLIENT_SDK_VERSION,
         .language = language_code(c->metadata.language),
     };
 }
@@ -122,6 +121,8 @@ int grpc_face_open(struct grpc_face **out, struct backend *be, const char *balan
         be->unsubscribe_lite = grpc_unsubscribe_lite;
         be->unsubscribe_arg = f;
         be->sdks = grpc_admin_sdk_port(f);
+        be->sdks.longest_renewed_ms = renewal_longest_ms;
+        be->sdks.master_hears = renewal_master_hears;
         *out = f;
         return 0;
     }
@@ -146,6 +147,7 @@ void grpc_face_drain(struct grpc_face *f)
         return;
     if (f->listener)
         net_listener_stop(f->listener);
+    renewal_stop(f->renewal);
     grpc_admin_drain(f->admin);
     grpc_server_drain(f->server, f->backend->pool);
 }

@@ -1,5 +1,6 @@
 /* QueryRoute and QueryAssignment, which return the queues of a topic and their brokers. They run on workers, because
  * they send requests to a name server. */
+#include "base/codec/crc.h"
 #include "broker/group/subscription_group.h"
 #include "model/mirrored.h"
 #include "os/clock.h"
@@ -194,6 +195,15 @@ static void handle_route(struct grpc_call *c, const void *request)
 
 /* ---- QueryAssignment ---- */
 
+/* Receives ignore the id of a queue. So an SDK that has to leave a drained replica can be given queues that seem new. */
+static int32_t assigned_id(const struct grpc_call *c, const struct broker_data *b, int32_t id)
+{
+    if (b->drained.len == 0 || !backend_is_listed(backend_of(c)) ||
+        !sdk_of(c->metadata.language)->ignores_new_addresses)
+        return id;
+    return id + (int32_t)(1 << 29 | crc32_message(b->drained.ptr, b->drained.len) >> 3);
+}
+
 /* Lists the queues from which a consumer receives. If the group is FIFO, these are all queues; otherwise one entry with
  * id -1 for each broker, which chooses the queue itself. */
 static size_t assign_queues(const struct grpc_call *c, const struct route_question *asked, const struct topic_route *r,
@@ -216,8 +226,10 @@ static size_t assign_queues(const struct grpc_call *c, const struct route_questi
         const struct pb_broker *broker = broker_of(c, asked, r, b, &b->addrs[at]);
         int32_t permission = d->perm & TOPIC_PERM_WRITE ? PB_PERMISSION_READ_WRITE : PB_PERMISSION_READ;
         for (int32_t id = 0; id < (each_queue ? d->read_queue_nums : 1); id++, n++) {
-            queues[n] = (struct pb_message_queue){
-                .topic = asked->topic, .id = each_queue ? id : -1, .permission = permission, .broker = broker};
+            queues[n] = (struct pb_message_queue){.topic = asked->topic,
+                                                  .id = assigned_id(c, b, each_queue ? id : -1),
+                                                  .permission = permission,
+                                                  .broker = broker};
             all[n].message_queue = &queues[n];
         }
     }

@@ -79,9 +79,9 @@ const struct sdk *sdk_of(struct str language)
     static const struct sdk all[] = {
         {"JAVA", choice_of_java, LISTS_SHUFFLED, .is_hashed_after_move = true, .takes_crc32 = true},
         {"PYTHON", choice_of_python, LISTS_SORTED, .is_hashed_after_move = true, .takes_crc32 = true},
-        {"GO", choice_of_java, LISTS_SHUFFLED},
+        {"GO", choice_of_java, LISTS_SHUFFLED, .repeats_until_ok = true},
         {"HTTP", choice_of_node, LISTS_AS_TARGET, .counts_brokers = true, .misses_settings = true,
-         .omits_namespace = true}, /* as that for Node.js calls itself */
+         .ignores_new_addresses = true, .omits_namespace = true}, /* as that for Node.js calls itself */
         {"RUST", choice_of_rust, LISTS_NONE},
         {NULL, choice_of_java, LISTS_NONE},
     };

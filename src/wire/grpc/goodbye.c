@@ -34,8 +34,22 @@ static void idle(struct net_loop *l, struct net_timer *t)
         net_timer_set(l, t, left);
         return;
     }
-    nghttp2_session_terminate_session(c->session, NGHTTP2_NO_ERROR);
+    if (net_loop_now_ms(l) < c->kept_ms) { /* without a response, the protocol's idle timeout closes it */
+        nghttp2_submit_ping(c->session, NGHTTP2_FLAG_NONE, NULL);
+        net_timer_set(l, t, c->server->conf.idle_timeout_ms);
+    } else {
+        nghttp2_session_terminate_session(c->session, NGHTTP2_NO_ERROR);
+    }
     grpc_conn_flush(c);
+}
+
+bool grpc_keep_connection(struct net_ref s, int64_t ms)
+{
+    struct net_conn *conn = net_ref_get(s);
+    struct grpc_conn *c = conn ? *net_conn_state(conn) : NULL;
+    if (c && c->kept_ms < net_loop_now_ms(s.loop) + ms)
+        c->kept_ms = net_loop_now_ms(s.loop) + ms;
+    return c != NULL;
 }
 
 void grpc_goodbyes_begin(struct grpc_conn *c)

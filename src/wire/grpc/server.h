@@ -137,6 +137,9 @@ void grpc_end(struct net_ref s, enum grpc_status status, const char *text);
 void grpc_reply(struct net_ref s, const struct pb_type *t, const void *message);
 /* Returns whether the client still waits for the answer. Call it on the stream's loop. */
 bool grpc_alive(struct net_ref s);
+/* Keeps the connection of a stream, which may have ended, from being closed as idle for so long. Returns false if it is closed.
+ * Call it on the stream's loop. */
+bool grpc_keep_connection(struct net_ref s, int64_t ms);
 /* Returns grpc_server_conf.role of the stream's server; NULL if the stream has ended. Call it on the stream's loop. */
 void *grpc_role(struct net_ref s);
 

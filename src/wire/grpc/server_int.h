@@ -52,6 +52,7 @@ struct grpc_conn {
     struct list node; /* node in the server's list of the loop's connections */
     struct net_timer idle;
     int64_t heard_ms; /* time when the last bytes arrived */
+    int64_t kept_ms;  /* it is not idle before this time */
 };
 
 struct grpc_stream {

@@ -342,6 +342,23 @@ static void a_client_without_telemetry_has_a_minute(void **state)
     assert_true(is_expired(m));
 }
 
+/* A renewal would change the handle of a plain message, and the next server would not know the new one. */
+static void a_server_that_stops_renews_only_ordered_messages(void **state)
+{
+    struct receipt plain = handle("a"), ordered = handle("b");
+    ordered.pop.revive_queue = POP_ORDER_QUEUE;
+    assert_int_equal(renewal_longest_ms(&t.face), 0);
+    give(&plain, 1);
+    give(&ordered, 1);
+    pass(2 * SECOND);
+    assert_int_equal(renewal_longest_ms(&t.face), 2 * SECOND);
+    renewal_stop(t.face.renewal);
+    net_loop_round(t.pool.loops[0], false);
+    assert_int_equal(t.changes, 1);
+    assert_int_equal(t.invisible_ms, 3 * MINUTE);
+    assert_int_equal(taken(plain), plain.pop.pop_time);
+}
+
 #define TEST(fn) cmocka_unit_test_setup_teardown(fn, setup, teardown)
 
 int main(void)
@@ -358,6 +375,7 @@ int main(void)
         TEST(a_consumer_has_three_hours),
         TEST(acknowledgements_renew_for_three_hours),
         TEST(a_client_without_telemetry_has_a_minute),
+        TEST(a_server_that_stops_renews_only_ordered_messages),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -217,6 +217,23 @@ void client_cannot_answer(struct grpc_face *f, struct net_ref stream)
     }
 }
 
+/* A client that hangs does not close its side of the stream. */
+static void end_on_loop(void *unused, const void *ref)
+{
+    const struct net_ref *stream = ref;
+    void *face = net_loop_current() ? grpc_role(*stream) : NULL;
+    if (face == NULL)
+        return;
+    telemetry_closed(face, *stream, true);
+    grpc_end(*stream, GRPC_UNAVAILABLE, "no heartbeat has come for this stream");
+}
+
+/* Its connection may still carry calls: heartbeats renew only the newest stream of a client. */
+static void end_stream(struct net_ref to)
+{
+    net_loop_tell(to.loop, end_on_loop, NULL, &to, sizeof to);
+}
+
 /* ---- commands that SDKs do not support ---- */
 
 static void push_reply(struct net_ref to, const struct reply_push *reply, client_done_fn done, void *arg)
@@ -234,7 +251,7 @@ static void consumer_status(struct net_ref to, struct str group, struct str topi
     {                                                                                                                  \
         .protocol = "grpc_v2", .check_transaction = transaction_check, .reset_offsets = reset_offsets,                 \
         .unsubscribe_lite = unsubscribe_lite, .push_reply = push_reply, .running_info = running_info,                  \
-        .consume_directly = consume_directly, .consumer_status = consumer_status,                                      \
+        .consume_directly = consume_directly, .consumer_status = consumer_status, .end_stream = end_stream,            \
     }
 const struct client_face grpc_client_face = CLIENT_FACE(check_transaction);
 const struct client_face grpc_namespace_face = CLIENT_FACE(check_transaction_in_namespace);

@@ -14,11 +14,13 @@ struct receiver receiver_new(const struct grpc_call *c, const struct receive_arg
 {
     const struct pb_resource *topic = a->request->message_queue->topic;
     struct str id = c->metadata.client_id;
+    const struct sdk *sdk = sdk_of(c->metadata.language);
     struct receiver r = {
         .face = face_of(c),
         .to = c->stream,
         .renew = a->request->auto_renew,
-        .takes_crc32 = sdk_of(c->metadata.language)->takes_crc32,
+        .takes_crc32 = sdk->takes_crc32,
+        .needs_ok = sdk->repeats_until_ok && a->request->auto_renew && backend_is_listed(backend_of(c)),
     };
     char *at = r.text = malloc(a->topic.len + a->group.len + id.len + a->broker_name.len + topic->name.len + 1);
     if (at == NULL)
@@ -112,7 +114,7 @@ void deliver_all(struct receiver *r, const struct pop_result *result, struct str
     (void)delivery_each(&d.op.to, result);
     arena_free(&d.arena);
     if (d.written == 0)
-        receive_status(r->to, PB_MESSAGE_NOT_FOUND, STR_LIT("no match message"));
+        receive_status(r->to, r->needs_ok ? PB_OK : PB_MESSAGE_NOT_FOUND, STR_LIT("no match message"));
     receive_end(r->to);
 }
 

@@ -34,10 +34,14 @@ static void free_receive(struct receive *r)
 static void pop_done(struct broker_loop *bl, struct pop_op *op, const struct pop_result *result)
 {
     struct receive *r = LIST_ENTRY(op, struct receive, op);
-    if (result && result->refusal == NULL)
+    if (result && result->refusal == NULL) {
         deliver_all(&r->by, result, r->tags, r->lite);
-    else
+    } else if (result && result->refusal->code == REFUSED_POLLING_TIMEOUT && r->by.needs_ok) {
+        receive_status(r->by.to, PB_OK, STR_LIT("no new message"));
+        receive_end(r->by.to);
+    } else {
         receive_nothing(r->by.to, result ? result->refusal : NULL);
+    }
     free_receive(r);
 }
 

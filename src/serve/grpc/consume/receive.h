@@ -20,6 +20,7 @@ struct receiver {
     struct grpc_face *face;
     struct net_ref to;
     bool renew, takes_crc32;
+    bool needs_ok; /* also without messages, or it would stay at an address that its route has lost */
     struct str topic, group, client_id, broker_name;
     struct str topic_name; /* name that the client uses, without the namespace */
     char *text;            /* memory of the strings above; NULL: out of memory */

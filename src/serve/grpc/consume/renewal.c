@@ -14,12 +14,14 @@
  *   the connection broke soon after   the message may not have arrived, so it is not renewed. Otherwise it would stay
  *                                     invisible
  *   the message was sent              to all consumers for hours
+ *   the client uses another server    the message is renewed while the master hears of the client, if it has arrived
  */
 
 #include "serve/grpc/consume/renewal.h"
 #include "base/list.h"
 #include "base/map.h"
 #include "os/clock.h"
+#include "os/thread.h"
 #include "serve/grpc/clients/clients.h"
 #include <assert.h>
 #include <pthread.h>
@@ -34,12 +36,14 @@ enum {
     TOTAL_MS = 3 * 3600 * 1000,
     LOST_MS = 5000, /* messages sent within this time before a connection broke may not have arrived */
     MINUTE_MS = 60000,
+    QUERY_MS = 2000, /* between two queries for a client at its master; a new master learns of it in this time */
+    STOP_MS = 500,   /* how long a stopping server waits for its last renewals */
 };
 
 /* Invisible times of successive renewals. The last one is repeated. */
 static const int32_t steps[] = {GRPC_RENEWED_MS, MINUTE_MS,      3 * MINUTE_MS, 5 * MINUTE_MS,
                                 10 * MINUTE_MS,  30 * MINUTE_MS, 60 * MINUTE_MS};
-enum { STEPS = sizeof steps / sizeof steps[0] };
+enum { STEPS = sizeof steps / sizeof steps[0], STOP_STEP = 2 /* that of a stopping server */ };
 
 enum entry_state {
     WAITING, /* the message waits until its next renewal or release is due */
@@ -54,6 +58,9 @@ enum entry_state {
 /* A client and the messages that it holds. */
 struct renewed_client {
     struct list entries;
+    /* In renewal.elsewhere while it has no session here. It is gone at gone_ms, unless the master hears of it. */
+    struct list node;
+    int64_t query_ms, gone_ms;
     struct str id;
     char text[];
 };
@@ -69,7 +76,7 @@ struct renewed_message {
     enum entry_state state;
     int step;
     int32_t attempt;
-    bool may_be_lost;
+    bool may_be_lost, has_arrived;
     bool gone;      /* the consumer has left */
     bool releasing; /* the running request makes the message visible to other consumers */
     /* since_ms: when the message was sent; due_ms: when the next request is due; visible_ms: when other consumers get
@@ -92,6 +99,8 @@ struct renewal {
      * Each list is sorted by due_ms. */
     struct list waiting[STEPS], now, again;
     struct list taken;
+    struct list elsewhere; /* of struct renewed_client, sorted by query_ms */
+    atomic_int changing;   /* number of messages that are in no list */
 };
 
 enum { KEY_MAX = 1024 };
@@ -127,8 +136,8 @@ static void wait_for_turn(struct renewal *r, struct renewed_message *e)
     move(&r->waiting[e->step], e, WAITING);
 }
 
-/* Makes the timer release the message at its next run. */
-static void release_soon(struct renewal *r, struct renewed_message *e)
+/* Makes the timer renew or release the message at its next run. */
+static void change_soon(struct renewal *r, struct renewed_message *e)
 {
     e->due_ms = 0;
     move(&r->now, e, WAITING);
@@ -145,8 +154,10 @@ static void forget(struct renewal *r, struct renewed_message *e)
     map_del(&r->entries, e->key);
     list_del(&e->node);
     list_del(&e->of_owner);
-    if (list_empty(&e->owner->entries))
+    if (list_empty(&e->owner->entries)) {
+        list_del(&e->owner->node);
         free(map_del(&r->owners, e->owner->id));
+    }
     arena_free(&e->arena);
     free(e);
 }
@@ -164,6 +175,7 @@ static struct renewed_client *owner_of(struct renewal *r, struct str client_id)
         return o;
     char *at = o->text;
     list_init(&o->entries);
+    list_init(&o->node);
     o->id = str_put(&at, client_id);
     if (map_put(&r->owners, client_id, o, NULL))
         return o;
@@ -242,7 +254,7 @@ void renewal_done(struct renewal *r, const struct receipt *m)
     pthread_mutex_unlock(&r->lock);
 }
 
-/* ---- renewing messages, on the first event loop ---- */
+/* ---- renewing messages, on the loops of their connections ---- */
 
 /* Acknowledges the receipt from a renewal, because the consumer has acknowledged the message or changed its invisible
  * time meanwhile. All receipts of an ordered message have the same handle, so after a change of its invisible time this
@@ -250,7 +262,7 @@ void renewal_done(struct renewal *r, const struct receipt *m)
 static void end_renewed(const struct renewal *r, const struct renewed_message *e)
 {
     if (e->state == ACKNOWLEDGED || e->receipt.pop.revive_queue != POP_ORDER_QUEUE)
-        acknowledge_silently(r->face->backend, r->face->backend->pool->loops[0], NULL, &e->receipt);
+        acknowledge_silently(r->face->backend, e->stream.loop, NULL, &e->receipt);
 }
 
 static void renewed(struct renewal *r, struct renewed_message *e)
@@ -262,9 +274,10 @@ static void renewed(struct renewal *r, struct renewed_message *e)
         e->visible_ms = clock_mono_ms() + e->next_ms;
         move(&r->taken, e, TAKEN);
     } else if (e->gone) {
-        release_soon(r, e);
+        change_soon(r, e);
     } else {
         e->step += e->step + 1 < STEPS;
+        e->has_arrived = true;
         wait_for_turn(r, e);
     }
 }
@@ -283,6 +296,7 @@ static void changed(struct broker_loop *bl, struct pop_ack_op *op, const struct 
     struct renewal *r = e->renewal;
     pthread_mutex_lock(&r->lock);
     assert(e->state >= CHANGING);
+    r->changing--;
     arena_free(&e->arena);
     if (result->refusal) {
         failed(r, e);
@@ -295,8 +309,29 @@ static void changed(struct broker_loop *bl, struct pop_ack_op *op, const struct 
     pthread_mutex_unlock(&r->lock);
 }
 
-static void change(struct renewal *r, struct renewed_message *e)
+/* Returns false if the message may not have arrived. An SDK leaves a connection unused when its route changes, but still
+ * acknowledges there, and only this server knows the valid handle. Without a load balancer in between, a connection that is
+ * still open has lost nothing. */
+static bool confirm_arrival(struct renewal *r, struct renewed_message *e)
 {
+    bool is_open = backend_is_listed(r->face->backend) && grpc_keep_connection(e->stream, e->next_ms);
+    pthread_mutex_lock(&r->lock);
+    e->has_arrived |= is_open;
+    bool goes_on = e->has_arrived || (!e->may_be_lost && list_empty(&e->owner->node));
+    if (!goes_on) {
+        r->changing--;
+        move(&r->taken, e, TAKEN);
+    }
+    pthread_mutex_unlock(&r->lock);
+    return goes_on;
+}
+
+static void change(void *message, const void *unused)
+{
+    if (net_loop_current() == NULL) /* the server has stopped */
+        return;
+    struct renewed_message *e = message;
+    struct renewal *r = e->renewal;
     const struct net_address nobody = {0};
     const struct caller self = {.peer = &nobody};
     const struct popped_message m = receipt_message(&e->arena, &e->receipt);
@@ -305,8 +340,10 @@ static void change(struct renewal *r, struct renewed_message *e)
     e->next_ms = e->releasing          ? group_retry_delay_ms(r->face, e->receipt.group, e->attempt)
                  : e->step + 1 < STEPS ? steps[e->step + 1]
                                        : steps[e->step];
+    if (!e->releasing && !confirm_arrival(r, e))
+        return;
     e->op = (struct pop_ack_op){.done = changed};
-    if (backend_change_invisible(g, g->pool->loops[0], &self, &m, e->next_ms, false, &e->op, &no))
+    if (backend_change_invisible(g, e->stream.loop, &self, &m, e->next_ms, false, &e->op, &no))
         return;
     const struct pop_ack_result refused = {.refusal = &no};
     changed(NULL, &e->op, &refused);
@@ -321,10 +358,12 @@ static void take_due(struct renewal *r, struct list *from, int64_t now_ms, struc
         e->releasing = e->gone || now_ms - e->since_ms >= TOTAL_MS;
         e->may_be_lost |= clients_may_have_missed(r->face->clients, e->owner->id, e->since_ms);
         /* Changing the invisible time of a message that other consumers may already have would deliver it once more. */
-        if ((e->may_be_lost && !e->releasing) || e->visible_ms - now_ms < TICK_MS)
+        if (e->visible_ms - now_ms < TICK_MS) {
             move(&r->taken, e, TAKEN);
-        else
+        } else {
             move(due, e, CHANGING);
+            r->changing++;
+        }
     }
 }
 
@@ -337,14 +376,68 @@ static void forget_visible(struct renewal *r, int64_t now_ms)
     }
 }
 
-static void release_gone(struct renewal *r)
+static void seek_elsewhere(struct renewal *r, struct str client_id, int64_t now_ms)
+{
+    pthread_mutex_lock(&r->lock);
+    struct renewed_client *o = map_get(&r->owners, client_id);
+    if (o && list_empty(&o->node)) {
+        o->query_ms = now_ms;
+        o->gone_ms = now_ms + 2 * QUERY_MS;
+        list_add_tail(r->elsewhere.next, &o->node);
+    }
+    pthread_mutex_unlock(&r->lock);
+}
+
+/* Handles the first client of `elsewhere`. Returns false if none is due. */
+static bool query_master(struct renewal *r, int64_t now_ms, struct arena *a)
+{
+    struct net_ref stream;
+    pthread_mutex_lock(&r->lock);
+    struct renewed_client *o =
+        list_empty(&r->elsewhere) ? NULL : LIST_ENTRY(r->elsewhere.next, struct renewed_client, node);
+    if (o == NULL || o->query_ms > now_ms) {
+        pthread_mutex_unlock(&r->lock);
+        return false;
+    }
+    const struct receipt m = receipt_copy(a, &LIST_ENTRY(o->entries.next, struct renewed_message, of_owner)->receipt);
+    struct str id = arena_str(a, o->id);
+    bool is_back = clients_type(r->face->clients, o->id, &stream) != PB_CLIENT_UNSPECIFIED;
+    bool is_sought = !is_back && now_ms < o->gone_ms;
+    o->query_ms = now_ms + QUERY_MS;
+    list_del(&o->node);
+    if (is_sought)
+        list_add_tail(&r->elsewhere, &o->node);
+    pthread_mutex_unlock(&r->lock);
+    if (is_sought)
+        backend_find_consumer(r->face->backend, m.pop.broker_name, m.group, id);
+    else if (!is_back)
+        renewal_client_gone(r, id);
+    return true;
+}
+
+void renewal_master_hears(void *face, struct str client_id)
+{
+    struct renewal *r = ((struct grpc_face *)face)->renewal;
+    pthread_mutex_lock(&r->lock);
+    struct renewed_client *o = map_get(&r->owners, client_id);
+    if (o)
+        o->gone_ms = clock_mono_ms() + QUERY_MS + CLIENT_AWAY_MS;
+    pthread_mutex_unlock(&r->lock);
+}
+
+static void release_gone(struct renewal *r, int64_t now_ms)
 {
     struct arena a = {0};
     struct net_ref stream;
     for (struct str id; !str_is_null(id = clients_take_gone(r->face->clients, &a, &stream));) {
         backend_client_gone(r->face->backend, stream);
-        renewal_client_gone(r, id);
+        if (backend_relays_sdks(r->face->backend))
+            seek_elsewhere(r, id, now_ms);
+        else
+            renewal_client_gone(r, id);
     }
+    while (query_master(r, now_ms, &a))
+        arena_reset(&a);
     arena_free(&a);
 }
 
@@ -354,7 +447,7 @@ static void tick(struct net_loop *loop, struct net_timer *t)
     int64_t now_ms = clock_mono_ms();
     struct list due, *one;
     list_init(&due);
-    release_gone(r);
+    release_gone(r, now_ms);
     pthread_mutex_lock(&r->lock);
     take_due(r, &r->now, now_ms, &due);
     take_due(r, &r->again, now_ms, &due);
@@ -362,22 +455,76 @@ static void tick(struct net_loop *loop, struct net_timer *t)
         take_due(r, &r->waiting[i], now_ms, &due);
     forget_visible(r, now_ms);
     pthread_mutex_unlock(&r->lock);
-    while ((one = list_pop(&due)))
-        change(r, LIST_ENTRY(one, struct renewed_message, node));
+    while ((one = list_pop(&due))) {
+        struct renewed_message *e = LIST_ENTRY(one, struct renewed_message, node);
+        if (e->stream.loop == loop)
+            change(e, NULL);
+        else /* out of memory, the message becomes visible */
+            net_loop_tell(e->stream.loop, change, e, "", 0);
+    }
     net_timer_set(loop, t, TICK_MS);
+}
+
+/* ---- before the server stops ---- */
+
+int64_t renewal_longest_ms(void *face)
+{
+    struct renewal *r = ((struct grpc_face *)face)->renewal;
+    pthread_mutex_lock(&r->lock);
+    int64_t now_ms = clock_mono_ms(), since_ms = r->changing ? now_ms - TOTAL_MS : now_ms;
+    for (int i = 0; i <= STEPS; i++) {
+        const struct list *l = i < STEPS ? &r->waiting[i] : &r->again;
+        const struct renewed_message *first = list_empty(l) ? NULL : LIST_ENTRY(l->next, struct renewed_message, node);
+        if (first && first->since_ms < since_ms)
+            since_ms = first->since_ms;
+    }
+    pthread_mutex_unlock(&r->lock);
+    return now_ms - since_ms;
+}
+
+static void tick_now(void *renewal, const void *unused)
+{
+    struct renewal *r = renewal;
+    if (net_loop_current() == NULL)
+        return;
+    tick(net_loop_current(), &r->timer);
+    r->changing--;
+}
+
+void renewal_stop(struct renewal *r)
+{
+    int64_t now_ms = clock_mono_ms();
+    pthread_mutex_lock(&r->lock);
+    for (int i = 0; i < STEPS; i++)
+        LIST_EACH_SAFE(e, &r->waiting[i], struct renewed_message, node) {
+            if (e->receipt.pop.revive_queue != POP_ORDER_QUEUE || now_ms - e->since_ms < TICK_MS ||
+                e->visible_ms - now_ms > steps[STOP_STEP])
+                continue;
+            e->step = STOP_STEP - 1;
+            change_soon(r, e);
+        }
+    bool any = !list_empty(&r->now);
+    r->changing += any;
+    pthread_mutex_unlock(&r->lock);
+    if (any)
+        net_loop_tell(r->face->backend->pool->loops[0], tick_now, r, "", 0);
+    for (int ms = 0; any && r->changing && ms < STOP_MS; ms++)
+        thread_sleep_ms(1);
 }
 
 /* ---- clients that disconnect or leave ---- */
 
 void renewal_client_away(struct renewal *r, struct str client_id, const struct client_break *b)
 {
-    int64_t arrived = clock_mono_ms() - LOST_MS - (b->silent ? GRPC_PEER_LOST_MS : 0);
+    int64_t before = clock_mono_ms() - LOST_MS, arrived = before - (b->silent ? GRPC_PEER_LOST_MS : 0);
     pthread_mutex_lock(&r->lock);
     const struct renewed_client *o = map_get(&r->owners, client_id);
     for (struct list *n = o ? o->entries.next : NULL; n && n != &o->entries; n = n->next) {
         struct renewed_message *e = LIST_ENTRY(n, struct renewed_message, of_owner);
         int64_t asked = net_ref_same_conn(e->stream, b->stream) ? b->asked_ms : b->asked_elsewhere_ms;
         e->may_be_lost |= e->since_ms >= arrived && e->since_ms >= asked;
+        /* A client that moves to another server needs more evidence: a load balancer may have cut it off earlier. */
+        e->has_arrived |= !e->may_be_lost && e->since_ms < (e->since_ms < asked ? arrived : before - GRPC_PEER_LOST_MS);
     }
     pthread_mutex_unlock(&r->lock);
 }
@@ -392,7 +539,7 @@ void renewal_client_gone(struct renewal *r, struct str client_id)
             continue;
         e->gone = true;
         if (e->state == WAITING)
-            release_soon(r, e);
+            change_soon(r, e);
         else if (e->state == TAKEN &&
                  !e->releasing) /* the message is released later, unless the client still acknowledges it */
             try_again(r, e);
@@ -413,6 +560,7 @@ struct renewal *renewal_new(struct grpc_face *f)
     list_init(&r->now);
     list_init(&r->again);
     list_init(&r->taken);
+    list_init(&r->elsewhere);
     for (int i = 0; i < STEPS; i++)
         list_init(&r->waiting[i]);
     return r;

@@ -17,6 +17,11 @@ struct renewal;
 struct renewal *renewal_new(struct grpc_face *f);
 void renewal_free(struct renewal *r);
 void renewal_start(struct renewal *r); /* call it before the event loops run */
+/* Renews ordered and lite messages a last time, since any server takes their handles. Blocks; the loops have to run. */
+void renewal_stop(struct renewal *r);
+/* For struct sdk_port. */
+int64_t renewal_longest_ms(void *face);
+void renewal_master_hears(void *face, struct str client_id);
 
 /* Starts to renew a message that is sent to a client on `stream`. attempt: number of the delivery, counted from 1. */
 void renewal_add(struct renewal *r, struct str client_id, struct net_ref stream, int32_t attempt,

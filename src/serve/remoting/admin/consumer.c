@@ -22,7 +22,7 @@ static void write_connections(struct jw *w, const struct consumer_client *client
     jw_karray(w, "connectionSet");
     for (size_t i = 0; i < n; i++) {
         char addr[64];
-        size_t len = net_address_format(&clients[i].peer, addr);
+        size_t len = client_address_format(&clients[i], addr);
         jw_begin_object(w);
         jw_members(w, JW("clientAddr", str_make(addr, len)), JW("clientId", clients[i].client_id),
                    JW("language", library_language(clients[i].language)), JW("version", clients[i].version));
@@ -71,7 +71,7 @@ static bool handle_producers(struct rem_request *rq, const void *header, struct 
 static void write_producer(struct jw *w, const struct consumer_client *client)
 {
     char addr[65] = "/"; /* Java writes socket addresses with a slash at the beginning */
-    size_t len = net_address_format(&client->peer, addr + 1);
+    size_t len = client_address_format(client, addr + 1);
     jw_object(w, JW("clientId", client->client_id), JW("language", library_language(client->language)),
               JW("lastUpdateTimestamp", client->last_update_ms), JW("remoteIP", str_make(addr, len + 1)),
               JW("version", client->version));

@@ -1,6 +1,7 @@
 /* Requests of clients and brokers: heartbeats, the members of a consumer group, checks of filters, filter servers. */
 #include "broker/client/clients.h"
 #include "broker/client/consumer_manager.h"
+#include "broker/client/sdk_drain.h"
 #include "broker/filter/filter_servers.h"
 #include "broker/loop/handover.h"
 #include "serve/backend/forward.h"
@@ -29,9 +30,14 @@ static void handle_heartbeat(struct rem_request *rq, const void *header)
         return;
     }
     int32_t language;
+    struct msg_host sdk;
     if (str_to_i32(rem_ext(rq->cmd, RELAYED_SDK), &language)) {
         c.face = &relayed_sdk_face;
         c.language = (uint8_t)language;
+        c.version = CLIENT_SDK_VERSION;
+        if (msg_id_parse(rem_ext(rq->cmd, CLIENT_SDK_ADDRESS), &sdk, &(int64_t){0}) &&
+            access_knows_server(broker_access(face_of(rq)->broker), rq->peer))
+            c.client = &sdk;
     }
     if (face_refused(rq, client_heartbeat(face_of(rq)->broker, &c, &h, &again, &no), &no))
         return;
@@ -104,8 +110,19 @@ static void handle_filter_server(struct rem_request *rq, const void *header)
     rem_reply_end(rq, &f, STR_NULL, STR_NULL);
 }
 
+static bool handle_drain_sdks(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
+{
+    const struct backend *be = face_of(rq)->backend;
+    if (be->sdks.arg && backend_is_listed(be)) {
+        sdk_drain_begin(be->broker);
+        jw_ki64(w, "longestRenewedMs", be->sdks.longest_renewed_ms(be->sdks.arg));
+    }
+    return true;
+}
+
 static const struct rem_op rows[] = {
     {REM_CODE(REGISTER_FILTER_SERVER), .fn = handle_filter_server},
+    {REM_CODE(DRAIN_SDKS), FACE_MEMBERS(handle_drain_sdks)},
     {REM_CODE(HEART_BEAT), .fn = handle_heartbeat},
     {REM_CODE(UNREGISTER_CLIENT), FACE_WRITE(handle_unregister)},
     {REM_CODE(GET_CONSUMER_LIST_BY_GROUP), .fn = handle_consumer_list},

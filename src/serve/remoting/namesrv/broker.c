@@ -47,6 +47,7 @@ static void apply_registration(struct rem_request *rq, const struct register_bro
         .new_version = !str_is_null(h->enable_acting_master),
         .enable_acting_master = str_ieq(h->enable_acting_master, STR_LIT("true")),
         .relays_sdks = rem_ext(rq->cmd, RELAYS_SDKS).len > 0,
+        .drains_sdks = rem_ext(rq->cmd, DRAINS_SDKS).len > 0,
         .replaces_topics = rem_ext(rq->cmd, REPLACES_TOPICS).len > 0,
         .topics = &body->topics,
         .has_filter_servers = body->has_filter_servers,

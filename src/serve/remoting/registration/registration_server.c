@@ -11,6 +11,7 @@
  */
 #include "base/codec/crc.h"
 #include "base/log.h"
+#include "broker/client/sdk_drain.h"
 #include "broker/counts/own_troubles.h"
 #include "broker/filter/filter_servers.h"
 #include "model/cluster_id.h"
@@ -238,6 +239,8 @@ static bool send_topics(struct reg_server *s, struct topic_config *topics, size_
         rem_schema_write(&register_broker_req_schema, &header, &call.frame);
         if (conf->enableControllerMode && conf->grpcServerPort >= 0)
             rem_frame_str(&call.frame, RELAYS_SDKS, STR_LIT("true"));
+        if (sdk_drain_is_on(r->b))
+            rem_frame_str(&call.frame, DRAINS_SDKS, STR_LIT("true"));
         if (s->replaces_topics)
             rem_frame_str(&call.frame, REPLACES_TOPICS, STR_LIT("true"));
         s->replaces_topics = false;
