@@ -2,7 +2,11 @@
 
 APPLICATION ADDRESS PLAIN ORDERED SIMPLE consumes the first two topics in groups of the same names, and with an SDK's simple consumer
 PLAIN in the group SIMPLE. It sends each line "BODY" of its input to PLAIN, and "BODY KEY" to ORDERED.
-It prints "@ ready", "@ sent BODY", "@ failed BODY REASON" and "@ got BODY GROUP".
+It prints "@ ready", "@ sent BODY", "@ failed BODY REASON" and "@ got BODY GROUP". "Sent" means that it saw no error: like most
+applications, it looks at no status.
+
+In the first two groups it works for $JOB_S seconds on each message after "got". Simple consumers and HTTP then receive single messages,
+add that time to the invisible time, and go on receiving meanwhile.
 """
 
 import os
@@ -35,19 +39,22 @@ class Client(NamedTuple):
     command: tuple[str, ...]
     has_simple: bool = False
     takes_list: bool = True
+    is_async: bool = False
 
 
-def java(row, program):
-    return "java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Duser.home=.", "-cp", f"{BUILT}/clients/{row}:{BUILT}/clients/{row}/lib/*", program
+def java(row, *program):
+    return "java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Duser.home=.", "-cp", f"{BUILT}/clients/{row}:{BUILT}/clients/{row}/lib/*", *program
 
 
 CLIENTS = {
     "java4": Client(NAMES, java("java4", "RemotingClient")),
     "java5": Client(NAMES, java("java5", "RemotingClient")),
     "spring": Client(NAMES, java("spring", "SpringClient")),
+    "spring-async": Client(NAMES, java("spring-async", "-Dasync=true", "SpringClient"), is_async=True),
     "go": Client(NAMES, (f"{BUILT}/clients/go",)),
     "java-sdk": Client(GRPC, java("java-sdk", "SdkClient"), True),
     "go-sdk": Client(GRPC, (f"{BUILT}/clients/go-sdk",), True),
+    "go-sdk-5.1.2": Client(GRPC, (f"{BUILT}/clients/go-sdk-5.1.2",)),
     "python-sdk": Client(GRPC, (f"{BUILT}/sdk-python/bin/python", f"{SOURCES}/client.py", "sdk"), True),
     "node": Client(GRPC, ("node", f"{SOURCES}/client.js"), True, takes_list=False),
     "rust": Client(GRPC, (f"{BUILT}/sdk-rust/target/debug/client",), takes_list=False),
@@ -64,9 +71,9 @@ def build(row):
 
 
 class Application:
-    def __init__(self, row, hosts, folder, environment):
+    def __init__(self, row, prefix, hosts, folder, environment, job_s):
         client = CLIENTS[row]
-        self.plain, self.ordered, self.simple = (f"{row}-{kind}" for kind in ("plain", "ordered", "simple"))
+        self.plain, self.ordered, self.simple = (f"{prefix}-{kind}" for kind in ("plain", "ordered", "simple"))
         self.groups = {self.plain: self.plain, self.ordered: self.ordered} | ({self.simple: self.plain} if client.has_simple else {})
         self.is_ready, self.results, self.got = False, defaultdict(queue.SimpleQueue), defaultdict(list)
         address = ";".join(f"{host}:{client.port}" for host in hosts[: None if client.takes_list else 1])
@@ -74,7 +81,7 @@ class Application:
         os.makedirs(folder)
         self.process = subprocess.Popen(
             [*client.command, address, self.plain, self.ordered, self.simple],
-            env=environment | {"HOME": folder, "user.home": folder, "NODE_PATH": f"{BUILT}/sdk-node/node_modules"},
+            env=environment | {"HOME": folder, "user.home": folder, "NODE_PATH": f"{BUILT}/sdk-node/node_modules", "JOB_S": str(job_s)},
             cwd=folder,
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
@@ -108,7 +115,7 @@ class Application:
                     self.results[int(body)].put(what == "sent")
 
     def send(self, number, key=""):
-        """Returns whether it was acknowledged."""
+        """Returns whether the application saw no error."""
         result = self.results[number]
         os.write(self.process.stdin.fileno(), f"{number} {key}".strip().encode() + b"\n")
         return result.get()

@@ -70,11 +70,11 @@ scenario_test(campaign/matrix "" matrix full-stop:cluster rolling-restart:cluste
 scenario_test(campaign-long/faults patient ${FAULTS} --cycles 4 --longest-ms 4000 --fault freeze --fault unplug --fault full --fault eio)
 scenario_test(campaign-long/matrix patient matrix expiry-with-tier partition replace-machines)
 scenario_test(campaign/clients short clients dies --rows java4,java5,spring,go,java-sdk,go-sdk,python-sdk,node,python,http) # Rust compiles for minutes
-foreach(COLUMN idle dies hangs cut-off rolling-restart restart-of-all scale)
+foreach(COLUMN idle dies hangs cut-off rolling-restart planned-restart restart-of-all scale)
   scenario_test(campaign-long/clients-${COLUMN} patient clients ${COLUMN})
-  set_tests_properties(campaign-long/clients-${COLUMN} PROPERTIES RESOURCE_LOCK clients) # each has eleven clients
+  set_tests_properties(campaign-long/clients-${COLUMN} PROPERTIES RESOURCE_LOCK clients) # each has thirteen clients
 endforeach()
-scenario_test(campaign-long/clients-balancer patient clients dies hangs cut-off --balancer --rows java-sdk,go-sdk,python-sdk,node,rust)
+scenario_test(campaign-long/clients-balancer patient clients dies hangs cut-off --balancer --rows java-sdk,go-sdk,go-sdk-5.1.2,python-sdk,node,rust)
 scenario_test(campaign-long/lanes patient lanes)
 scenario_test(campaign-long/identity patient identity)
 scenario_test(campaign-long/troubles patient troubles --short --set slowMasterStepsAside=false # other tests share the processors

@@ -5,6 +5,7 @@ const { ConsumeResult, Producer, PushConsumer, SimpleConsumer } = require('rocke
 
 const [endpoints, plain, ordered, simple] = process.argv.slice(2);
 const sessionCredentials = { accessKey: process.env.ROCKETMQ_ACCESS_KEY, accessSecret: process.env.ROCKETMQ_SECRET_KEY };
+const jobMs = 1000 * process.env.JOB_S;
 const server = { endpoints, namespace: '', sessionCredentials };
 const reading = (topic, consumerGroup) => ({ ...server, consumerGroup, subscriptions: new Map([[topic, '*']]) });
 
@@ -12,6 +13,7 @@ async function main() {
   for (const topic of [plain, ordered]) {
     const consume = async (message) => {
       console.log(`@ got ${message.body} ${topic}`);
+      if (jobMs) await sleep(jobMs);
       return ConsumeResult.SUCCESS;
     };
     await new PushConsumer({ ...reading(topic, topic), messageListener: { consume } }).startup();

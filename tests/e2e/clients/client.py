@@ -7,10 +7,16 @@ from threading import Thread
 
 library, address, plain, ordered, simple = sys.argv[1:]
 KEYS = os.environ["ROCKETMQ_ACCESS_KEY"], os.environ["ROCKETMQ_SECRET_KEY"]
+JOB_S = int(os.environ["JOB_S"])
 
 
 def say(*words):
     os.write(1, f"@ {' '.join(map(str, words))[:300]}\n".encode())
+
+
+def handle(body, group):
+    say("got", body, group)
+    time.sleep(JOB_S)
 
 
 def for_ever(work, *arguments):
@@ -30,7 +36,7 @@ def with_sdk():
 
     class Listener(sdk.MessageListener):
         def consume(self, message):
-            say("got", message.body.decode(), message.topic)
+            handle(message.body.decode(), message.topic)
             return sdk.ConsumeResult.SUCCESS
 
     def receive():
@@ -54,45 +60,54 @@ def with_sdk():
 
 
 def with_crocket():
-    from crocket import Consumer, Message, Producer, Status
+    from crocket import Consumer, Message, Producer
 
     def receive(consumer):
-        for message in consumer:
-            say("got", message.body.decode(), message.topic)
-
-    def send(topic, body, key):
-        status = producer.send(Message(topic, body, sharding_key=key)).status
-        assert status == Status.SEND_OK, status
+        if JOB_S:  # a loop would run one job at a time
+            consumer.consume(lambda message: handle(message.body.decode(), message.topic))
+            consumer.wait()
+        else:
+            for message in consumer:
+                handle(message.body.decode(), message.topic)
 
     os.environ["NAMESRV_ADDR"] = address
     for topic in plain, ordered:
         for_ever(receive, Consumer(topic, topic, orderly=topic == ordered))
     producer = Producer()
-    return send
+    return lambda topic, body, key: producer.send(Message(topic, body, sharding_key=key))
 
 
 def with_http():
     from harness.protocols.http_api import Calls, Connection
 
     class Client(Calls):
-        """Takes the next machine after a failure."""
+        """Takes the next machine after a failure. After a refused connection it does so in the same call, as with a host name that has several addresses."""
 
         servers = address.split(";")
 
         def call(self, *request):
-            connection = Connection(self.servers[0], 5, keys=KEYS)
-            try:
-                return connection.call(*request)
-            except Exception:
-                self.servers = self.servers[1:] + self.servers[:1]
-                raise
-            finally:
-                connection.close()
+            servers = self.servers
+            for tried, server in enumerate(servers, 1):
+                connection = Connection(server, 5, keys=KEYS)
+                try:
+                    return connection.call(*request)
+                except Exception as failure:
+                    self.servers = servers[tried:] + servers[:tried]
+                    if tried == len(servers) or not isinstance(failure, ConnectionRefusedError):
+                        raise
+                finally:
+                    connection.close()
+
+    def work(client, topic, message):
+        handle(message["body"], topic)
+        client.acknowledge(topic, topic, message["handle"])
 
     def receive(client, topic):
-        for message in client.take(topic, topic, max=16, wait=3, invisible=15):
-            say("got", message["body"], topic)
-            client.acknowledge(topic, topic, message["handle"])
+        for message in client.take(topic, topic, max=1 if JOB_S else 16, wait=3, invisible=15 + JOB_S):
+            if JOB_S:
+                Thread(target=work, args=(client, topic, message)).start()
+            else:
+                work(client, topic, message)
 
     producers = {plain: Client(), ordered: Client()}
     for topic in producers:

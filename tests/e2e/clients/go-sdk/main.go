@@ -18,28 +18,38 @@ func server(group string) *sdk.Config {
 	return &sdk.Config{Endpoint: os.Args[1], ConsumerGroup: group, Credentials: &user}
 }
 
-func main() {
-	plain, ordered, simple := os.Args[2], os.Args[3], os.Args[4]
-	for _, topic := range []string{plain, ordered} {
-		listener := sdk.FuncMessageListener{Consume: func(message *sdk.MessageView) sdk.ConsumerResult {
-			fmt.Println("@ got", string(message.GetBody()), topic)
-			return sdk.SUCCESS
-		}}
-		consumer, err := sdk.NewPushConsumer(server(topic), sdk.WithPushMessageListener(&listener),
-			sdk.WithPushSubscriptionExpressions(map[string]*sdk.FilterExpression{topic: sdk.SUB_ALL}))
-		must(err)
-		must(consumer.Start())
-	}
-	consumer, err := sdk.NewSimpleConsumer(server(simple), sdk.WithSimpleAwaitDuration(20*time.Second),
-		sdk.WithSimpleSubscriptionExpressions(map[string]*sdk.FilterExpression{plain: sdk.SUB_ALL}))
+func all(topic string) map[string]*sdk.FilterExpression {
+	return map[string]*sdk.FilterExpression{topic: sdk.SUB_ALL}
+}
+
+func handle(message *sdk.MessageView, group string, job time.Duration) {
+	fmt.Println("@ got", string(message.GetBody()), group)
+	time.Sleep(job)
+}
+
+func startSimple(group string, job time.Duration, options ...sdk.SimpleConsumerOption) {
+	consumer, err := sdk.NewSimpleConsumer(server(group), options...)
 	must(err)
 	must(consumer.Start())
+	work := func(message *sdk.MessageView) {
+		handle(message, group, job)
+		if err := consumer.Ack(context.Background(), message); err != nil {
+			fmt.Println(err)
+		}
+	}
+	batch := int32(32)
+	if job > 0 {
+		batch = 1
+	}
 	go func() {
 		for {
-			messages, err := consumer.Receive(context.Background(), 32, 15*time.Second)
+			messages, err := consumer.Receive(context.Background(), batch, 15*time.Second+job)
 			for _, message := range messages {
-				fmt.Println("@ got", string(message.GetBody()), simple)
-				err = consumer.Ack(context.Background(), message)
+				if job > 0 {
+					go work(message)
+				} else {
+					work(message)
+				}
 			}
 			if err != nil {
 				fmt.Println(err)
@@ -47,6 +57,13 @@ func main() {
 			}
 		}
 	}()
+}
+
+func main() {
+	plain, ordered, simple := os.Args[2], os.Args[3], os.Args[4]
+	job, err := time.ParseDuration(os.Getenv("JOB_S") + "s")
+	must(err)
+	startConsumers(plain, ordered, simple, job)
 	producer, err := sdk.NewProducer(server(""), sdk.WithTopics(plain, ordered))
 	must(err)
 	must(producer.Start())

@@ -5,6 +5,7 @@ import java.util.concurrent.Executors;
 /** The input and output of an application (harness/applications.py). */
 class Lines {
     static final String USER = System.getenv("ROCKETMQ_ACCESS_KEY"), SECRET = System.getenv("ROCKETMQ_SECRET_KEY");
+    static final long JOB_S = Long.parseLong(System.getenv("JOB_S"));
 
     interface Sender {
         void send(String body, String key) throws Exception;
@@ -12,6 +13,15 @@ class Lines {
 
     static void got(String group, Object body) {
         System.out.println("@ got " + body + " " + group);
+    }
+
+    static void handle(String group, Object body) {
+        got(group, body);
+        try {
+            Thread.sleep(1000 * JOB_S);
+        } catch (InterruptedException e) {
+            throw new IllegalStateException(e);
+        }
     }
 
     static void serve(Sender sender) {

@@ -15,12 +15,12 @@ public class RemotingClient {
             consumer.subscribe(topic, "*");
             if (topic.equals(args[1])) {
                 consumer.registerMessageListener((MessageListenerConcurrently) (messages, context) -> {
-                    Lines.got(topic, new String(messages.get(0).getBody()));
+                    Lines.handle(topic, new String(messages.get(0).getBody()));
                     return ConsumeConcurrentlyStatus.CONSUME_SUCCESS;
                 });
             } else {
                 consumer.registerMessageListener((MessageListenerOrderly) (messages, context) -> {
-                    Lines.got(topic, new String(messages.get(0).getBody()));
+                    Lines.handle(topic, new String(messages.get(0).getBody()));
                     return ConsumeOrderlyStatus.SUCCESS;
                 });
             }
@@ -29,10 +29,10 @@ public class RemotingClient {
         var producer = new DefaultMQProducer("shop", user);
         producer.start();
         Lines.serve((body, key) -> {
-            SendResult result = key == null ? producer.send(new Message(args[1], body.getBytes()))
-                : producer.send(new Message(args[2], body.getBytes()), new SelectMessageQueueByHash(), key);
-            if (result.getSendStatus() != SendStatus.SEND_OK) {
-                throw new IllegalStateException(result.toString());
+            if (key == null) {
+                producer.send(new Message(args[1], body.getBytes()));
+            } else {
+                producer.send(new Message(args[2], body.getBytes()), new SelectMessageQueueByHash(), key);
             }
         });
     }

@@ -13,7 +13,7 @@ public class SdkClient {
         for (String topic : new String[] {args[1], args[2]}) {
             sdk.newPushConsumerBuilder().setClientConfiguration(server).setConsumerGroup(topic)
                 .setSubscriptionExpressions(Map.of(topic, FilterExpression.SUB_ALL)).setMessageListener(message -> {
-                    Lines.got(topic, StandardCharsets.UTF_8.decode(message.getBody()));
+                    Lines.handle(topic, StandardCharsets.UTF_8.decode(message.getBody()));
                     return ConsumeResult.SUCCESS;
                 }).build();
         }

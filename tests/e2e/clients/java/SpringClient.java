@@ -1,3 +1,4 @@
+import java.util.concurrent.CompletableFuture;
 import org.apache.rocketmq.client.producer.*;
 import org.apache.rocketmq.spring.annotation.*;
 import org.apache.rocketmq.spring.core.*;
@@ -11,14 +12,24 @@ public class SpringClient {
     @RocketMQMessageListener(topic = "${plain}", consumerGroup = "${plain}")
     public static class Plain implements RocketMQListener<String> {
         public void onMessage(String body) {
-            Lines.got(System.getProperty("plain"), body);
+            Lines.handle(System.getProperty("plain"), body);
         }
     }
 
     @RocketMQMessageListener(topic = "${ordered}", consumerGroup = "${ordered}", consumeMode = ConsumeMode.ORDERLY)
     public static class Ordered implements RocketMQListener<String> {
         public void onMessage(String body) {
-            Lines.got(System.getProperty("ordered"), body);
+            Lines.handle(System.getProperty("ordered"), body);
+        }
+    }
+
+    static class Outcome extends CompletableFuture<SendResult> implements SendCallback {
+        public void onSuccess(SendResult result) {
+            complete(result);
+        }
+
+        public void onException(Throwable failure) {
+            completeExceptionally(failure);
         }
     }
 
@@ -31,11 +42,22 @@ public class SpringClient {
         }
         var mq = SpringApplication.run(SpringClient.class, "--rocketmq.name-server=" + args[0], "--rocketmq.producer.group=shop", "--logging.level.root=WARN")
             .getBean(RocketMQTemplate.class);
-        Lines.serve((body, key) -> {
-            SendResult result = key == null ? mq.syncSend(args[1], body) : mq.syncSendOrderly(args[2], body, key);
-            if (result.getSendStatus() != SendStatus.SEND_OK) {
-                throw new IllegalStateException(result.toString());
+        Lines.Sender sync = (body, key) -> {
+            if (key == null) {
+                mq.syncSend(args[1], body);
+            } else {
+                mq.syncSendOrderly(args[2], body, key);
             }
-        });
+        };
+        Lines.Sender async = (body, key) -> {
+            var outcome = new Outcome();
+            if (key == null) {
+                mq.asyncSend(args[1], body, outcome);
+            } else {
+                mq.asyncSendOrderly(args[2], body, key, outcome);
+            }
+            outcome.get();
+        };
+        Lines.serve(Boolean.getBoolean("async") ? async : sync);
     }
 }

@@ -4,10 +4,10 @@ package main
 import (
 	"bufio"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"strings"
+	"time"
 
 	"github.com/apache/rocketmq-client-go/v2"
 	"github.com/apache/rocketmq-client-go/v2/consumer"
@@ -20,6 +20,8 @@ func main() {
 	rlog.SetLogLevel("warn")
 	names, topics := strings.Split(os.Args[1], ";"), os.Args[2:4]
 	user := primitive.Credentials{AccessKey: os.Getenv("ROCKETMQ_ACCESS_KEY"), SecretKey: os.Getenv("ROCKETMQ_SECRET_KEY")}
+	job, err := time.ParseDuration(os.Getenv("JOB_S") + "s")
+	must(err)
 	var producers []rocketmq.Producer
 	for i, selector := range []producer.QueueSelector{producer.NewRoundRobinQueueSelector(), byKey(24)} {
 		topic := topics[i]
@@ -27,6 +29,7 @@ func main() {
 		must(err)
 		must(c.Subscribe(topic, consumer.MessageSelector{}, func(_ context.Context, messages ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 			fmt.Println("@ got", string(messages[0].Body), topic)
+			time.Sleep(job)
 			return consumer.ConsumeSuccess, nil
 		}))
 		must(c.Start())
@@ -37,10 +40,7 @@ func main() {
 	}
 	send := func(words []string) error {
 		i := len(words) - 1
-		result, err := producers[i].SendSync(context.Background(), primitive.NewMessage(topics[i], []byte(words[0])).WithShardingKey(words[i]))
-		if err == nil && result.Status != primitive.SendOK {
-			return errors.New(result.String())
-		}
+		_, err := producers[i].SendSync(context.Background(), primitive.NewMessage(topics[i], []byte(words[0])).WithShardingKey(words[i]))
 		return err
 	}
 	fmt.Println("@ ready")

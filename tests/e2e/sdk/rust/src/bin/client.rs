@@ -8,13 +8,26 @@ use rocketmq::model::common::{FilterExpression, FilterType};
 use rocketmq::model::message::MessageBuilder;
 use rocketmq::{Producer, SimpleConsumer};
 
-async fn consume(consumer: SimpleConsumer, topic: String) {
+async fn consume(consumer: Arc<SimpleConsumer>, topic: String, job: Duration) {
+    let all = FilterExpression::new(FilterType::Tag, "*");
+    let batch = if job.is_zero() { 32 } else { 1 };
     loop {
-        match consumer.receive(&topic, &FilterExpression::new(FilterType::Tag, "*")).await {
+        match consumer.receive_with(&topic, &all, batch, Duration::from_secs(15) + job).await {
             Ok(messages) => {
                 for message in messages {
                     println!("@ got {} {topic}", String::from_utf8_lossy(message.body()));
-                    let _ = consumer.ack(&message).await;
+                    let consumer = consumer.clone();
+                    let work = async move {
+                        tokio::time::sleep(job).await;
+                        if let Err(error) = consumer.ack(&message).await {
+                            println!("{error}");
+                        }
+                    };
+                    if job.is_zero() {
+                        work.await;
+                    } else {
+                        tokio::spawn(work);
+                    }
                 }
             }
             Err(error) => {
@@ -28,6 +41,7 @@ async fn consume(consumer: SimpleConsumer, topic: String) {
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let args: Vec<String> = std::env::args().collect();
+    let job = Duration::from_secs(std::env::var("JOB_S")?.parse()?);
     let mut server = ClientOption::default();
     server.set_access_url(&args[1]);
     server.set_access_key(std::env::var("ROCKETMQ_ACCESS_KEY")?);
@@ -38,7 +52,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
         option.set_topics(vec![topic]);
         let mut consumer = SimpleConsumer::new(option, server.clone())?;
         consumer.start().await?;
-        tokio::spawn(consume(consumer, topic.clone()));
+        tokio::spawn(consume(Arc::new(consumer), topic.clone(), job));
     }
     let mut option = ProducerOption::default();
     option.set_topics(args[2..4].to_vec());
