@@ -186,7 +186,7 @@ class Jobs(Sender):
     def run(self):
         """Each round has a plain job for each broker, and an ordered one with its successor in a queue that is free."""
         key_of = {queue_of_key(key, BROKERS, QUEUES): key for key in map("job-{}".format, range(1000))}
-        for queue in range(QUEUES):
+        for queue in itertools.cycle(range(QUEUES)):
             for key in [""] * len(BROKERS) + [key_of[broker, queue] for broker in BROKERS] * 2:
                 self.keys.append(key)
                 self.send(len(self.keys) - 1, key)
