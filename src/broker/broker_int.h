@@ -124,7 +124,8 @@ struct broker {
     struct new_topics *new_topics;
     /* This slave has acted, and its master may not know yet how far it has come: it copies no positions from the master. */
     atomic_bool ahead;
-    atomic_bool follows; /* it copies the log of a master at present */
+    atomic_bool follows;     /* it copies the log of a master at present */
+    atomic_bool is_stopping; /* pulls and pops are refused */
     struct stranded *stranded;
     void (*escape)(void *arg, struct broker_loop *bl, struct escape *e); /* set by broker_on_escape */
     void *escape_arg;

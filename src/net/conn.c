@@ -540,6 +540,14 @@ void net_conn_destroy_closing(struct net_loop *l)
         conn_free(LIST_ENTRY(n, struct net_conn, closing_node));
 }
 
+void net_conn_close_outgoing(struct net_loop *l)
+{
+    for (uint32_t i = 0; i < l->slots_cap; i++)
+        if (l->slots[i].conn && !l->slots[i].conn->accepted)
+            net_conn_close(l->slots[i].conn, "stopping");
+    net_conn_destroy_closing(l);
+}
+
 void net_conn_close_all(struct net_loop *l)
 {
     for (uint32_t i = 0; i < l->slots_cap; i++)

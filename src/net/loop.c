@@ -619,6 +619,9 @@ void net_pool_stop(struct net_pool *p)
         end_timers(p->loops[i]);
     for (unsigned i = 0; i < p->count; i++) {
         run_inbox(p->loops[i]);
+        /* Forwarded requests fail first, so that their clients get a response. */
+        net_conn_close_outgoing(p->loops[i]);
+        net_conn_flush_pending(p->loops[i], true);
         net_conn_close_all(p->loops[i]);
     }
 }

@@ -218,6 +218,7 @@ void net_conn_ready(struct net_loop *l, struct net_source *s, uint32_t events); 
 /* Sends the output of the connections. all: otherwise the rest waits for the next round if it takes long. */
 void net_conn_flush_pending(struct net_loop *l, bool all);
 void net_conn_destroy_closing(struct net_loop *l);
+void net_conn_close_outgoing(struct net_loop *l);
 void net_conn_close_all(struct net_loop *l);
 void net_conn_update_events(struct net_conn *c); /* updates the events that epoll waits for */
 void net_conn_drop_pieces(struct net_conn *c);   /* releases files that were not sent */

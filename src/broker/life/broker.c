@@ -453,6 +453,9 @@ int broker_start(struct broker *b, struct err *err)
 
 void broker_drain(struct broker *b)
 {
+    atomic_store(&b->is_stopping, true);
+    net_pool_settle(b->pool, DRAIN_MS); /* reads that have not seen it are then in their lists */
+    pops_wake_all(b);
     /* A rebuild of queues that ends later would start threads that are stopped below. */
     stop_rebuilds(b);
     services_stop(b, SERVICES_OF_REPLICA | SERVICES_OF_LEADER | TASKS_SERVING | TASKS_HOUSEKEEPING);

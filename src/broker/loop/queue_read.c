@@ -87,6 +87,11 @@ void queue_read_post(struct queue_read *q)
     net_loop_post(q->bl->loop, &q->task);
 }
 
+bool queue_read_refuse_at_stop(struct refusal *no)
+{
+    return refuse(no, REFUSED_SERVICE_NOT_AVAILABLE, "this broker is stopping: try again");
+}
+
 void queue_reads_drop(struct list *reads)
 {
     LIST_POP_EACH(w, reads, struct loop_waiter, node)

@@ -23,6 +23,7 @@
 struct group;
 struct lane_reader;
 struct queue_read;
+struct refusal;
 
 struct read_ops {
     bool (*alive)(struct queue_read *q); /* returns whether the client still waits for the result */
@@ -100,6 +101,9 @@ void queue_read_wait(struct queue_read *q, struct list *before, int64_t ms, read
 void queue_read_wake(struct queue_read *q);
 /* Runs a read again in the next round of its loop. It must not be in a list. Any thread. */
 void queue_read_post(struct queue_read *q);
+/* Refuses a read of a broker that stops. Go's client and Java's 4.9 do not notice that a connection closes, and would wait
+ * for their timeout. After an empty result they would send the next request at once; after an error they pause. */
+bool queue_read_refuse_at_stop(struct refusal *no);
 /* Drops the reads of a list. Call when the loops have stopped. */
 void queue_reads_drop(struct list *reads);
 

@@ -31,8 +31,8 @@ static void run_again(struct queue_read *q)
 {
     struct pop_op *p = LIST_ENTRY(q, struct pop_op, read);
     enum broker_role role = broker_role(p->bl->broker);
-    if (consume_rights(p->bl->broker) != q->rights || role != p->role || role == BROKER_RESIGNING ||
-        lacks_lease(p->bl->broker, p->topic, p->order))
+    if (atomic_load(&p->bl->broker->is_stopping) || consume_rights(p->bl->broker) != q->rights || role != p->role ||
+        role == BROKER_RESIGNING || lacks_lease(p->bl->broker, p->topic, p->order))
         pop_end_empty(p, REFUSED_POLLING_TIMEOUT);
     else
         p->run(p);
@@ -49,6 +49,8 @@ bool pop_check_owner(const struct broker *b, struct topic *t, const struct pop_a
 {
     const struct owner_query query = {USE_POP, {a->queue_id, QUEUE_OF_BROKER}, a->group};
     struct queue_at at;
+    if (atomic_load(&b->is_stopping))
+        return queue_read_refuse_at_stop(no);
     return replicas_agree(b, no) && consume_check_topic(t, a->topic, no) && queue_owner(b, t, &query, &at, no) &&
            (!a->order || grants_are_known(b, no)) && (!lacks_lease(b, t, a->order) || master_grants_locks(b, no));
 }
@@ -147,7 +149,9 @@ void pop_end_empty(struct pop_op *p, enum refusal_code why)
 {
     struct pop_result r = pop_result_of(p);
     struct refusal no;
-    if (p->start_is_unsafe)
+    if (atomic_load(&p->bl->broker->is_stopping))
+        queue_read_refuse_at_stop(&no);
+    else if (p->start_is_unsafe)
         refuse(&no, REFUSED_SYSTEM_BUSY,
                "group %.*s cannot begin topic %.*s on %s until the disk and the replicas have its first offset: try "
                "again. If this lasts, start the missing replicas",

@@ -271,6 +271,10 @@ static bool waits_for_start_record(struct pull_op *op)
 static void run_pull(struct pull_op *op)
 {
     struct broker_loop *bl = op->read.bl;
+    if (atomic_load(&bl->broker->is_stopping)) {
+        pull_tell_to_repeat(op);
+        return;
+    }
     if (waits_for_start_record(op))
         return;
     if (__builtin_expect(atomic_load_explicit(&op->group->in_lanes, memory_order_relaxed), 0))

@@ -57,7 +57,8 @@ struct pull_result {
     /* Where the messages are in memory. Call store_range_retain for ranges that are needed after done(). */
     const struct store_range *ranges;
     uint32_t range_count;
-    struct str retry_rule; /* group_retry_rule */
+    struct str retry_rule;         /* group_retry_rule */
+    const struct refusal *refusal; /* with PULL_RETRY_IMMEDIATELY: an error to send instead; may be NULL */
 };
 
 /* What is forbidden, in refusal.detail of a refusal with NO_PERMISSION. The numbers are Java's. */

@@ -163,13 +163,18 @@ bool pull_tell_reset(struct pull_op *op, const struct pull_args *a)
 
 void pull_tell_to_repeat(struct pull_op *op)
 {
-    const struct pull_result r = {
+    struct refusal no;
+    struct pull_result r = {
         .status = PULL_RETRY_IMMEDIATELY,
         .reason = "NO_MATCHED_MESSAGE",
         .next_offset = op->offset,
         .min_offset = cq_min(op->queue),
         .max_offset = cq_next(op->queue),
     };
+    if (atomic_load(&op->read.bl->broker->is_stopping)) {
+        queue_read_refuse_at_stop(&no);
+        r.refusal = &no;
+    }
     finish_pull(op, &r);
 }
 

@@ -121,19 +121,6 @@ static void write_answer(struct rem_pull *p, const struct pull_result *r)
     send_ranges(p, r);
 }
 
-static void pull_done(struct broker_loop *bl, struct pull_op *op, const struct pull_result *r)
-{
-    struct rem_pull *p = LIST_ENTRY(op, struct rem_pull, op);
-    if (r)
-        write_answer(p, r);
-    free(p);
-}
-
-static bool pull_alive(struct pull_op *op)
-{
-    return net_ref_get(LIST_ENTRY(op, struct rem_pull, op)->token.conn) != NULL;
-}
-
 static void refuse_pull(const struct rem_token *t, const struct refusal *no)
 {
     struct rem_frame f;
@@ -142,6 +129,21 @@ static void refuse_pull(const struct rem_token *t, const struct refusal *no)
     if (no->detail)
         rem_frame_i64(&f, "forbiddenType", no->detail);
     rem_token_end(t, &f, str_from(no->text), STR_NULL);
+}
+
+static void pull_done(struct broker_loop *bl, struct pull_op *op, const struct pull_result *r)
+{
+    struct rem_pull *p = LIST_ENTRY(op, struct rem_pull, op);
+    if (r && r->refusal)
+        refuse_pull(&p->token, r->refusal);
+    else if (r)
+        write_answer(p, r);
+    free(p);
+}
+
+static bool pull_alive(struct pull_op *op)
+{
+    return net_ref_get(LIST_ENTRY(op, struct rem_pull, op)->token.conn) != NULL;
 }
 
 /* Forwards a pull of a queue that has moved. The consumer has sent its subscription only to this broker, so the

@@ -10,6 +10,7 @@
 #include "base/json/json.h"
 #include "base/log.h"
 #include "os/repeater.h"
+#include "os/thread.h"
 #include "serve/remoting/answer.h"
 #include "serve/remoting/proxy/relayed_clients.h"
 #include "wire/remoting/codes.h"
@@ -18,7 +19,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { LOOK_MS = 20000, SOON_MS = 1000, IDLE_MS = 120000, WORKERS = 4 };
+enum { LOOK_MS = 20000, SOON_MS = 1000, IDLE_MS = 120000, WORKERS = 4, DRAIN_MS = 200 };
 
 struct remoting_port {
     struct cluster_metadata *metadata;
@@ -28,6 +29,7 @@ struct remoting_port {
     struct net_listener *listener;
     char address[128]; /* address of this port for clients, in routes */
     struct repeater thread;
+    atomic_bool was_used, is_stopping;
 };
 
 static struct remoting_port *port_of(const struct rem_request *rq)
@@ -163,10 +165,18 @@ static const struct rem_op rows[] = {
 
 /* ---- starting and stopping ---- */
 
-/* Requests reach the brokers with the signature of their client, so the brokers decide. */
+/* Requests reach the brokers with the signature of their client, so the brokers decide. A proxy that stops takes no more pulls and
+ * pops: some clients wait for their timeout if one is under way when the connection closes. */
 static bool admit(struct rem_request *rq)
 {
-    return true;
+    struct remoting_port *r = port_of(rq);
+    if (!atomic_load(&r->was_used))
+        atomic_store(&r->was_used, true);
+    if (!atomic_load(&r->is_stopping) ||
+        !(rem_ext(rq->cmd, "suspendTimeoutMillis").len || rem_ext(rq->cmd, "pollTime").len))
+        return true;
+    rem_reply(rq, RESP_SERVICE_NOT_AVAILABLE, "this proxy is stopping: try again");
+    return false;
 }
 
 static void client_gone(void *role, struct net_conn *c)
@@ -242,8 +252,12 @@ uint16_t remoting_port_number(const struct remoting_port *r)
 
 void remoting_port_drain(struct remoting_port *r)
 {
-    if (r)
-        net_listener_stop(r->listener);
+    if (r == NULL)
+        return;
+    net_listener_stop(r->listener);
+    atomic_store(&r->is_stopping, true);
+    if (atomic_load(&r->was_used))
+        thread_sleep_ms(DRAIN_MS);
 }
 
 void remoting_port_close(struct remoting_port *r)
