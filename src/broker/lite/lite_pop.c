@@ -61,12 +61,10 @@ static void take_back(struct lite *l, const struct pop_op *p, struct str queue, 
     lite_mark_ready(l, t, p->group_name);
 }
 
-static void end_unconfirmed(struct pop_op *p, enum put_status status)
+static void take_all_back(struct pop_op *p)
 {
     struct lite *l = p->bl->broker->lite;
-    struct pop_result r = pop_result_of(p);
     struct buf queue = {0};
-    struct refusal no;
     struct msg_view v;
     pthread_mutex_lock(&l->lock);
     for (size_t at = 0, i = 0; i < p->count && msg_decode(p->body.data + at, p->body.len - at, &v) == MSG_OK;
@@ -77,7 +75,14 @@ static void end_unconfirmed(struct pop_op *p, enum put_status status)
     }
     pthread_mutex_unlock(&l->lock);
     buf_free(&queue);
-    put_refuse(l->b, status, &no);
+}
+
+static void end_unconfirmed(struct pop_op *p, enum put_status status)
+{
+    struct pop_result r = pop_result_of(p);
+    struct refusal no;
+    take_all_back(p);
+    put_refuse(p->bl->broker, status, &no);
     r.refusal = &no;
     pop_end(p, &r);
 }
@@ -85,12 +90,16 @@ static void end_unconfirmed(struct pop_op *p, enum put_status status)
 static void granted(struct broker_loop *bl, struct loop_put *put, const struct put_result *r)
 {
     struct pop_op *p = LIST_ENTRY(put, struct pop_op, put);
-    if (bl->broker->store == NULL) /* the broker is closed */
+    if (bl->broker->store == NULL) { /* the broker is closed */
         pop_end(p, NULL);
-    else if (r->status == PUT_OK)
+    } else if (!p->face->alive(p)) {
+        take_all_back(p);
+        pop_end(p, NULL);
+    } else if (r->status == PUT_OK) {
         end_found(p);
-    else
+    } else {
         end_unconfirmed(p, r->status);
+    }
 }
 
 /* ---- one lite topic ---- */

@@ -172,9 +172,13 @@ static void granted(struct broker_loop *bl, struct loop_put *put, const struct p
         return;
     }
     p->failure = r->status;
-    for (uint32_t i = 0; r->status != PUT_OK && i < p->part_count; i++)
+    bool is_wanted = p->face->alive(p); /* the consumer, or a replica that forwards for it, may have gone meanwhile */
+    for (uint32_t i = 0; (r->status != PUT_OK || !is_wanted) && i < p->part_count; i++)
         take_back(p, &p->parts[i]);
-    end_found(p);
+    if (is_wanted)
+        end_found(p);
+    else
+        pop_end(p, NULL);
 }
 
 void pop_put_checkpoints(struct pop_op *p)
