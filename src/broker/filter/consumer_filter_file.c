@@ -1,6 +1,7 @@
 /*
  * Consumer filters as JSON, and config/consumerFilter.json:
- * {"filterDataByTopic":{"TOPIC":{"groupFilterData":{"GROUP":{ConsumerFilterData}},"topic":"TOPIC"}}}
+ * {"filterDataByTopic":{"TOPIC":{"groupFilterData":{"GROUP":{ConsumerFilterData}},"topic":"TOPIC"}},
+ *  "stopTime":TIME,"unfiltered":["TOPIC@GROUP"]}
  */
 #include "base/log.h"
 #include "broker/filter/consumer_filter_int.h"
@@ -8,7 +9,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
-enum { DEAD_BEFORE_LOAD_MS = 30000 };
+enum { DEAD_BEFORE_LOAD_MS = 30000, RESTART_MS = 600000 };
 
 /* Writes the positions of the filter's bits as an array on one line: Java does so for arrays of numbers, even in files
  * that have a line for each value. */
@@ -40,6 +41,36 @@ void consumer_filter_write(const struct consumer_filter *f, struct jw *w)
                JW("deadTime", atomic_load(&f->dead_time)), JW("expression", f->expression),
                JW("expressionType", f->type), JW("topic", f->topic));
     jw_end_object(w);
+}
+
+/* ---- groups without a filter ---- */
+
+void consumer_filters_note_stop(struct consumer_filters *t)
+{
+    pthread_mutex_lock(&t->lock);
+    map_clear(&t->unfiltered, NULL);
+    t->stopped_ms = clock_wall_ms();
+    t->is_stopping = true;
+    pthread_mutex_unlock(&t->lock);
+}
+
+void consumer_filters_note_unfiltered(struct consumer_filters *t, struct str topic, struct str group)
+{
+    char text[FILTER_KEY_MAX];
+    struct str key = str_pair(text, sizeof text, topic, '@', group);
+    pthread_mutex_lock(&t->lock);
+    t->changes += key.len && map_put(&t->unfiltered, key, t, NULL);
+    pthread_mutex_unlock(&t->lock);
+}
+
+bool consumer_filters_was_unfiltered(struct consumer_filters *t, struct str topic, struct str group)
+{
+    char text[FILTER_KEY_MAX];
+    struct str key = str_pair(text, sizeof text, topic, '@', group);
+    pthread_mutex_lock(&t->lock);
+    bool was = key.len && t->stopped_ms > clock_wall_ms() - RESTART_MS && map_get(&t->unfiltered, key);
+    pthread_mutex_unlock(&t->lock);
+    return was;
 }
 
 /* ---- loading ---- */
@@ -107,7 +138,12 @@ int consumer_filters_load(struct consumer_filters *t, struct err *err)
             "%s: the bloom filter settings have changed since it was saved; starting without its filters", t->path);
         consumer_filters_clear(t);
     }
+    t->stopped_ms = r == 0 ? json_i64(doc, "stopTime", 0) : 0;
+    JSON_EACH(key, r == 0 ? json_get(doc, "unfiltered") : NULL)
+        if (json_text(key).len)
+            (void)map_put(&t->unfiltered, json_text(key), t, NULL);
     t->saved = t->changes;
+    t->changes += t->unfiltered.count; /* the next save drops them: after a crash they might be outdated */
     pthread_mutex_unlock(&t->lock);
     arena_free(&a);
     return r;
@@ -164,6 +200,13 @@ static void write_table(struct consumer_filters *t, struct jw *w)
     if (topic.len)
         end_topic(w, topic);
     jw_end_object(w);
+    if (t->unfiltered.count && t->is_stopping) {
+        jw_ki64(w, "stopTime", t->stopped_ms);
+        jw_karray(w, "unfiltered");
+        for (struct map_slot *s = NULL; (s = map_next(&t->unfiltered, s));)
+            jw_str(w, s->key);
+        jw_end_array(w);
+    }
     jw_end_object(w);
     if (sorted == NULL && t->filters.count)
         w->out->failed = true;

@@ -17,6 +17,9 @@ struct consumer_filters {
     struct map filters;               /* topic, NUL, group -> struct consumer_filter */
     struct map chains[FILTER_CHAINS]; /* topic, or group -> first filter of the chain */
     uint64_t heartbeat;               /* number of the last heartbeat; each filter named in it gets this number */
+    struct map unfiltered;            /* "TOPIC@GROUP" that had no filter at the last stop */
+    int64_t stopped_ms;               /* wall clock time of that stop */
+    bool is_stopping;
     _Atomic size_t count;
     uint64_t changes, saved;
 };

@@ -34,6 +34,7 @@ struct pull_args {
     bool has_expression;
     struct str expression, expression_type;
     int64_t sub_version;
+    bool compares_tags; /* the client drops messages with other tags, and its expression_type is true */
 };
 
 enum pull_status {

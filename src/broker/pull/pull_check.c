@@ -6,6 +6,8 @@
 #include "broker/group/subscription_group.h"
 #include "broker/ha/replicas.h"
 #include "broker/lane_records/lane_read.h"
+#include "broker/offset/consumer_offset.h"
+#include "broker/offset/queue_offset.h"
 #include "broker/pull/pull_int.h"
 #include "broker/topic/queue_owner.h"
 #include "broker/topic/topic_mirrored.h"
@@ -58,15 +60,33 @@ static bool parse_filter(struct broker *b, const struct pull_args *a, const stru
            refuse(no, REFUSED_SUBSCRIPTION_PARSE_FAILED, "parse the consumer's subscription failed: %s", err.text);
 }
 
-static bool check_live_group(struct broker *b, const struct pull_args *a, const struct topic *t, struct refusal *no)
+/* Returns whether a pull may get all messages before its group's first heartbeat, which comes up to 30 s after a restart. */
+static bool needs_no_heartbeat(struct broker *b, const struct pull_args *a, const struct topic *t,
+                               const struct group *g)
+{
+    /* These rules depend on the members and their filters. A consumer that commits does not broadcast. */
+    if (g == NULL || atomic_load(&g->in_lanes) || (atomic_load(&g->holds) >> HOLD_HANDOVER & 1) ||
+        !(a->commit || atomic_load(&g->consume_broadcast_enable)))
+        return false;
+    /* Where a group begins, or continues after a lost end, depends on the kind of consumer. */
+    if (offset_query(b->offsets, a->group, t->name, a->queue.id) < 0 ||
+        a->offset > queue_max_offset(b, t->name, a->queue.id))
+        return false;
+    return subscription_is_tag_type(a->expression_type) &&
+           (a->compares_tags || consumer_filters_was_unfiltered(b->filters, t->name, a->group));
+}
+
+static bool check_group(struct broker *b, const struct pull_args *a, const struct topic *t, bool *is_live,
+                        struct refusal *no)
 {
     struct consumer_group_info info;
-    if (!consumer_group_live(b->consumers, a->group, &info))
+    struct group *g = group_known(b->groups, a->group);
+    *is_live = consumer_group_live(b->consumers, a->group, &info);
+    if (!*is_live && !needs_no_heartbeat(b, a, t, g))
         return refuse(no, REFUSED_SUBSCRIPTION_NOT_EXIST,
                       "the consumer's group info not exist: no client of group %.*s has sent a heartbeat",
                       STR_ARG(a->group));
-    struct group *g = group_known(b->groups, a->group);
-    if (g && !atomic_load(&g->consume_broadcast_enable) && info.model == MODEL_BROADCASTING) {
+    if (*is_live && g && !atomic_load(&g->consume_broadcast_enable) && info.model == MODEL_BROADCASTING) {
         refuse(no, REFUSED_NO_PERMISSION, "the consumer group[%.*s] can not consume by broadcast way",
                STR_ARG(a->group));
         return forbidden(PULL_FORBIDDEN_BROADCAST, no);
@@ -117,8 +137,12 @@ static bool known_filter(struct broker *b, const struct pull_args *a, const stru
                          struct refusal *no)
 {
     bool known;
-    if (!check_live_group(b, a, t, no))
+    if (!check_group(b, a, t, &known, no))
         return false;
+    if (!known) {
+        *out = (struct message_filter){0};
+        return true;
+    }
     struct subscription *s = consumer_subscription(b->consumers, a->group, t->name, &known);
     if (s == NULL)
         return refuse(no, REFUSED_SUBSCRIPTION_NOT_EXIST,

@@ -250,6 +250,14 @@ static void pull_elsewhere(struct rem_request *rq, const struct pull_req *h)
 
 /* ---- handling pulls ---- */
 
+/* Go's client calls every filter a tag filter, and its versions before 2.1.2, which look the same, compare no tags. Proxies
+ * and brokers that forward do not pass on the language. */
+static bool compares_tags(const struct rem_command *c, const struct pull_req *h)
+{
+    return c->language == REM_LANG_JAVA && h->sub_version > 0 && str_is_null(c->relay) && !(c->flag & FORWARDED_FLAG) &&
+           !(h->sys_flag & PULL_CLASS_FILTER);
+}
+
 static void handle_pull(struct rem_request *rq, const void *header)
 {
     static const struct pull_face face = {pull_done, pull_alive};
@@ -272,6 +280,7 @@ static void handle_pull(struct rem_request *rq, const void *header)
         .expression = h->subscription,
         .expression_type = h->expression_type,
         .sub_version = h->sub_version,
+        .compares_tags = compares_tags(rq->cmd, h),
     };
     struct refusal no;
     if (__builtin_expect(forward_note_read(rq->cmd, &note), 0) && !str_is_null(note.expression)) {
