@@ -59,7 +59,8 @@ static bool ack(struct broker_loop *bl, struct str queue, const struct popped_me
         next = pop_order_ack(&f->order, m->offset, m->key.pop_time);
     if (next < 0)
         return next != POP_ORDER_ILLEGAL;
-    if (!offset_has_reset(offsets, group, queue, MSG_LMQ_QUEUE_ID, next))
+    bool is_reset = offset_has_reset(offsets, group, queue, MSG_LMQ_QUEUE_ID, next);
+    if (!is_reset)
         offset_commit(offsets, group, queue, MSG_LMQ_QUEUE_ID, next);
     if (f)
         lite_flight_changed(bl, f);
@@ -70,7 +71,7 @@ static bool ack(struct broker_loop *bl, struct str queue, const struct popped_me
     if (f && next > f->order.offset[f->order.count - 1])
         lite_flight_end(l, f);
     const struct cq *q = store_queue(l->b->store, queue, MSG_LMQ_QUEUE_ID, false);
-    if (t && q && cq_max(q) > next)
+    if (t && q && (is_reset || cq_max(q) > next))
         lite_mark_ready(l, t, group);
     if (t)
         lite_topic_settle(l, t);
@@ -119,6 +120,8 @@ static void change(struct broker_loop *bl, struct str queue, const struct popped
         set_due(l, f);
         lite_flight_changed(bl, f);
     }
+    if (f && offset_see_reset(l->b->offsets, m->key.group, queue, MSG_LMQ_QUEUE_ID).kind == RESET_TO)
+        lite_mark_ready(l, t, m->key.group); /* the reset does not wait for ever */
     *out = (struct pop_ack_result){
         .pop_time = pop_time,
         .invisible_ms = visible - pop_time,

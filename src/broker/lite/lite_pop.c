@@ -110,16 +110,17 @@ static int64_t begin_of(struct lite *l, const struct pop_op *p, struct lite_topi
 {
     struct offset_manager *offsets = l->b->offsets;
     int64_t offset = offset_query(offsets, p->group_name, t->queue, MSG_LMQ_QUEUE_ID);
-    bool is_reset = offset_take_reset(offsets, p->group_name, t->queue, MSG_LMQ_QUEUE_ID, &offset);
-    if (offset >= 0 && !is_reset)
-        return offset;
     struct lite_flight *f = lite_flight_of(l, t, p->group_name);
+    int64_t held = f && offset >= 0 ? pop_order_held(&f->order, pop_attempt(p), p->pop_time) : -1;
+    enum reset_taken reset = offset_take_reset(offsets, p->group_name, t->queue, MSG_LMQ_QUEUE_ID, held, &offset);
+    if (offset >= 0 && reset != RESET_TAKEN) /* what a reset waits for also blocks the pop */
+        return offset;
     if (f) {
         pop_order_clear(&f->order);
         lite_flight_changed(p->bl, f);
         lite_flight_end(l, f);
     }
-    if (!is_reset)
+    if (reset != RESET_TAKEN)
         offset = pop_first_offset(p->bl, p->read.group, q, queue_last_offset(p->bl->broker, q));
     offset_commit(offsets, p->group_name, t->queue, MSG_LMQ_QUEUE_ID, offset);
     return offset;

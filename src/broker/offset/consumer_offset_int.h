@@ -18,8 +18,8 @@ struct offset_queue {
     /* value of offset_manager.term when a consumer committed the offset to this broker; 0: it was copied from the master
      * or read from the file */
     uint32_t term;
-    int64_t committed, pulled; /* consumer offset and pull offset; NONE: not set */
-    int64_t reset_offset;
+    int64_t committed, pulled;                  /* consumer offset and pull offset; NONE: not set */
+    int64_t reset_offset, stale_from, stale_to; /* struct pending_reset */
     int64_t moved_ms; /* monotonic time when the offset last changed, or a pull first went beyond it or back to it */
     int64_t read_from, read_to, began; /* offset_reads.h; began NONE: unknown */
     enum reset_kind reset_kind;

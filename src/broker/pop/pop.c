@@ -101,6 +101,19 @@ static int64_t first_offset(struct broker *b, const struct pop_op *p, const stru
     return owed == START_PENDING ? owed : pop_first_offset(p->bl, p->read.group, q, owed < offset ? owed : offset);
 }
 
+static enum reset_taken take_reset(struct broker *b, const struct pop_op *p, struct pop_queue *pq, int64_t *offset)
+{
+    int64_t held = -1;
+    if (!offset_any_reset(b->offsets))
+        return RESET_ABSENT;
+    if (p->order && !pop_is_outdated(b, pq)) {
+        pthread_mutex_lock(&pq->lock);
+        held = pop_order_held(&pq->order, pop_attempt(p), p->pop_time);
+        pthread_mutex_unlock(&pq->lock);
+    }
+    return offset_take_reset(b->offsets, pq->group->group, pq->group->topic, pq->id, held, offset);
+}
+
 /* Returns the offset where the pop begins; -1: the queue cannot be popped on this broker, or not yet. */
 static int64_t start_offset(struct broker *b, struct pop_op *p, struct pop_group *g, struct pop_queue *pq, struct cq *q)
 {
@@ -122,7 +135,10 @@ static int64_t start_offset(struct broker *b, struct pop_op *p, struct pop_group
         queue_read_pause_at(&p->read, q, offset);
         return -1;
     }
-    if (offset_take_reset(b->offsets, g->group, g->topic, pq->id, &offset)) {
+    enum reset_taken reset = take_reset(b, p, pq, &offset);
+    if (reset == RESET_WAITS)
+        return -1;
+    if (reset == RESET_TAKEN) {
         begin_at(p, pq, offset);
         return offset;
     }

@@ -242,6 +242,14 @@ static bool is_in_flight(const struct pop_order *o, uint32_t i, int64_t now)
     return i < o->given && visible_at(o, i) > now;
 }
 
+int64_t pop_order_held(const struct pop_order *o, struct str attempt, int64_t now)
+{
+    for (uint32_t i = 0; i < o->given && !same_attempt(o, attempt); i++)
+        if (!is_acked(o, i) && is_in_flight(o, i, now))
+            return next_of(o);
+    return -1;
+}
+
 void pop_order_count(const struct pop_order *o, int64_t from, int64_t now, struct pop_order_counts *out)
 {
     *out = (struct pop_order_counts){0};

@@ -44,6 +44,9 @@ void pop_order_clear(struct pop_order *o);
 /* Returns whether an ordered pop gets nothing now, because messages are in flight. *free_at: time when they are visible
  * again. */
 bool pop_order_blocked(struct pop_order *o, struct str attempt, int64_t invisible_ms, int64_t now, int64_t *free_at);
+/* Returns the offset of the first unacknowledged message, if a consumer other than this attempt's may still work on the
+ * last pop; otherwise -1. */
+int64_t pop_order_held(const struct pop_order *o, struct str attempt, int64_t now);
 /* Ends the invisible time of the messages in front of this offset, which will not be delivered again. */
 void pop_order_release_before(struct pop_order *o, int64_t offset, int64_t now);
 /* Returns which of the messages found from `start` on are already acknowledged, as a bit mask: bit i for offsets[i]. If

@@ -7,6 +7,7 @@
  *   start     the disk or the replicas to have its group's first offset (loop/start_records.c)
  *   master    a moment, on a replica that must not serve it. Then the client is sent to the master
  *   barrier   its group to consume earlier messages on another broker (loop/queue_turns.c)
+ *   replay    a commit of a lite pull consumer that was reset (offset/offset_resets.h)
  *   held      a rule of its group, such as consume.rate (loop/read_hold.c). When its time is up, it has found nothing
  *   behind    time of the event loop, if the pull is far from the queue's end (loop/catch_up.c)
  *   cold      messages from the disk (loop/queue_read.c)
@@ -238,6 +239,19 @@ static bool waits_for_barrier(struct pull_op *op)
     return true;
 }
 
+static bool waits_for_commit(struct pull_op *op)
+{
+    int64_t end = offset_replay_end(op->read.bl->broker->offsets, op->group->name, op->topic->name, cq_id(op->queue),
+                                    !message_filter_wants_all(&op->read.filter));
+    if (op->first_offset >= end) {
+        find_nothing(op, op->hold_ms < COMMIT_MS ? op->hold_ms : COMMIT_MS);
+        return true;
+    }
+    if (end - op->read.max_count < op->first_offset)
+        op->read.max_count = (uint32_t)(end - op->first_offset);
+    return false;
+}
+
 /* A reset acts once, so the master tells it, if there is one. A replica that may have lost the end of its log does not
  * know before it has the master's offsets whether the master has lost it too, and sets consumers back. */
 static bool is_left_to_master(struct pull_op *op)
@@ -282,6 +296,8 @@ static void run_pull(struct pull_op *op)
                                                                      .peeks = op->peeks, .wait_ms = op->hold_ms});
     if (__builtin_expect(atomic_load_explicit(&op->topic->places, memory_order_relaxed) != NULL, 0) &&
         waits_for_barrier(op))
+        return;
+    if (op->commits_late && waits_for_commit(op))
         return;
     if (op->offset < 0 || cq_max(op->queue) - op->offset <= BEHIND) {
         read_now(op);

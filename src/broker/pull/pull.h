@@ -24,6 +24,7 @@ struct pull_args {
     int64_t offset;               /* offset of the first wanted message */
     int32_t max_count, max_bytes; /* maximum number and size of the messages; 0: 32, and the broker's limit */
     bool lite;                    /* the request comes from a lite pull consumer */
+    bool commits_late;            /* also set for that of Java 4.9, which has no request of its own (offset_resets.h) */
     bool suspend;                 /* wait for a message if there is none */
     int64_t suspend_ms;           /* longest time to wait for a message */
     bool commit;                  /* the group has consumed all messages before commit_offset, so commit that */
@@ -109,8 +110,8 @@ struct pull_op {
     int filter_reads; /* number of reads after which the filter had selected nothing */
     /* other brokers wait until this group has committed its offset here, so the client should pull again soon */
     bool commits;
-    bool peeks;        /* as in pull_args */
-    bool needs_master; /* this replica must not serve it */
+    bool peeks, commits_late; /* as in pull_args */
+    bool needs_master;        /* this replica must not serve it */
 };
 
 /* Finds the segment that contains the offset, in a queue for which queue_owner has found a mapping. */

@@ -266,6 +266,7 @@ bool pull_check(struct broker_loop *bl, const struct pull_args *a, struct pull_o
         .first_offset = a->offset,
         .group_sys_flag = atomic_load_explicit(&g->sys_flag, memory_order_relaxed),
         .hold_ms = hold_time(b, a),
+        .commits_late = a->commits_late,
         .peeks = a->peeks,
     };
     count_for(op, b->stats, g);

@@ -137,7 +137,7 @@ bool pull_tell_reset(struct pull_op *op, const struct pull_args *a)
         offset_drop_reset(b->offsets, group, topic, cq_id(op->queue));
         return false;
     }
-    struct reset_pull pull = {.offset = op->first_offset, .has_waited = a == NULL};
+    struct reset_pull pull = {.offset = op->first_offset, .has_waited = a == NULL, .is_lite = op->commits_late};
     if (a && a->commit)
         pull.backlog = a->commit_offset == a->offset ? BACKLOG_NONE : BACKLOG_SOME;
     const struct pending_reset reset = offset_reset_for_pull(b->offsets, group, topic, cq_id(op->queue), &pull);

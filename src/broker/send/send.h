@@ -69,7 +69,7 @@ struct send_op {
     void (*done)(struct broker_loop *bl, struct send_op *op, const struct send_result *r);
     /* Internal: the caller does not use the members below. */
     struct topic *topic;
-    struct topic *half_of; /* for a half message: topic in which it appears after the commit; otherwise NULL */
+    struct topic *half_of;        /* for a half message: topic in which it appears after the commit; otherwise NULL */
     struct topic *dead_letter_of; /* for a retry that becomes a dead letter: see put_origin; otherwise NULL */
     int32_t queue_id;
     bool wait_durable, inner_batch;

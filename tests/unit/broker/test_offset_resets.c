@@ -100,11 +100,11 @@ static void a_pop_takes_a_reset(void **state)
 {
     int64_t offset = 7;
     offset_reset(m, G, T, 0, 7);
-    assert_true(offset_take_reset(m, G, T, 0, &offset) && offset == 7);
-    assert_false(offset_take_reset(m, G, T, 0, &offset));
+    assert_true(offset_take_reset(m, G, T, 0, -1, &offset) == RESET_TAKEN && offset == 7);
+    assert_int_equal(offset_take_reset(m, G, T, 0, -1, &offset), RESET_ABSENT);
     offset_set_back(m, true, end_at_100, NULL);
     offset = 120; /* by the checkpoints in the log, after a second power failure */
-    assert_true(!offset_take_reset(m, G, T, 0, &offset) && offset == 120 && !offset_any_reset(m));
+    assert_true(offset_take_reset(m, G, T, 0, -1, &offset) == RESET_ABSENT && offset == 120 && !offset_any_reset(m));
 }
 
 static void a_reset_ends_with_its_offset(void **state)

@@ -140,7 +140,7 @@ static void subscribe(const char *id, enum lite_action action, const char *names
 struct popper {
     struct pop_op op;
     struct pop_args args;
-    bool started;
+    bool started, gone;
     int done;
     enum refusal_code refused;
     int64_t pop_time;
@@ -175,7 +175,7 @@ static void popped(struct broker_loop *bl, struct pop_op *op, const struct pop_r
 
 static bool alive(struct pop_op *op)
 {
-    return true;
+    return !LIST_ENTRY(op, struct popper, op)->gone;
 }
 
 static const struct pop_face face = {popped, alive};
@@ -669,7 +669,7 @@ static void lite_topics_that_wait_for_replicas_hold_up_no_other(void **state)
     buf_free(&names);
 }
 
-static void the_end_of_the_broker_drops_what_waits(void **state)
+static void the_end_of_the_broker_refuses_what_waits(void **state)
 {
     setup(NULL);
     prepare();
@@ -678,7 +678,7 @@ static void the_end_of_the_broker_drops_what_waits(void **state)
     on_loop(start, &p);
     assert_int_equal(p.done, 0);
     bare_stop();
-    assert_int_equal(p.done, 1);
+    assert_true(p.done == 1 && p.refused == REFUSED_SERVICE_NOT_AVAILABLE);
 }
 
 static void expect_refused(struct popper *p, enum refusal_code code, const char *part)
@@ -724,6 +724,7 @@ static void a_reset_wakes_the_client_and_ends_the_flight(void **state)
     send_to("a", "a0");
     send_to("a", "a1");
     expect("one", "a0 a1 ");
+    struct popper running = {0};
     for (int64_t to = 1; to >= 0; to--) {
         const struct reset_args args = {STR_LIT("G"), STR_LIT("%LMQ%$T$a"), .offset = to};
         struct popper p = popper("one", PATIENCE_MS * 10, PATIENCE_MS * 4);
@@ -732,7 +733,13 @@ static void a_reset_wakes_the_client_and_ends_the_flight(void **state)
         on_loop(start, &p);
         assert_int_equal(p.done, 0);
         assert_true(offsets_reset(bare.b, &bare_caller, &args, &a, &queues, &n, &p.no));
+        if (to == 0) { /* a backward one waits for the handler */
+            expect("one", "");
+            assert_int_equal(p.done, 0);
+            expect_acked(&running, "a", 1);
+        }
         TURN_UNTIL(p.done);
+        running = p;
         assert_string_equal(p.bodies, to ? "a1 " : "a0 a1 ");
     }
     arena_free(&a);
@@ -920,6 +927,20 @@ static void a_master_that_returns_forgets_what_was_acknowledged_elsewhere(void *
     bare_lead();
     send_to("a", "a1");
     expect("one", "a1 ");
+}
+
+static void a_grant_for_a_closed_connection_is_taken_back(void **state)
+{
+    prepare();
+    subscribe("one", LITE_ADD, "a");
+    send_to("a", "a0");
+    offset_commit(bare.b->offsets, STR_LIT("G"), STR_LIT("%LMQ%$T$a"), 0, 0);
+    struct popper p = popper("one", PATIENCE_MS * 10, 0);
+    p.gone = true;
+    on_loop(start, &p);
+    TURN_UNTIL(p.done);
+    p = pop_for("one", PATIENCE_MS * 10, 0);
+    assert_true(p.count == 1 && p.consumed == 0);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, bare_teardown)
@@ -1119,11 +1140,12 @@ int main(void)
         cmocka_unit_test(a_pop_takes_no_more_than_an_answer_can_hold),
         TEST(a_long_poll_may_wait_for_several_first_offsets),
         TEST(lite_topics_that_wait_for_replicas_hold_up_no_other),
-        cmocka_unit_test(the_end_of_the_broker_drops_what_waits),
+        cmocka_unit_test(the_end_of_the_broker_refuses_what_waits),
         TEST(a_notification_takes_nothing),
         TEST(a_master_that_resigns_ends_the_pops_that_wait),
         TEST(a_message_given_back_comes_in_time_when_the_next_is_acknowledged),
         TEST(a_reset_wakes_the_client_and_ends_the_flight),
+        TEST(a_grant_for_a_closed_connection_is_taken_back),
         TEST(a_name_with_an_at_sign_keeps_its_offset),
         TEST(nothing_is_stored_that_nobody_can_subscribe_to),
         TEST(a_slave_that_acts_serves_lite_topics),

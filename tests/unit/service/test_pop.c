@@ -449,7 +449,7 @@ static void a_filter_gets_past_what_it_refuses_without_a_pause(void **state)
     bare_stop();
 }
 
-static void the_end_of_the_broker_drops_what_waits(void **state)
+static void the_end_of_the_broker_refuses_what_waits(void **state)
 {
     bare_start(NULL);
     bare_topic("T");
@@ -458,8 +458,8 @@ static void the_end_of_the_broker_drops_what_waits(void **state)
     on_loop(start_notice, &notice);
     assert_int_equal(p.done + notice.done, 0);
     bare_stop();
-    assert_true(p.done == 1 && p.dropped);
-    assert_true(notice.done == 1 && notice.dropped);
+    assert_true(p.done == 1 && p.refused == REFUSED_SERVICE_NOT_AVAILABLE);
+    assert_true(notice.done == 1 && notice.refused == REFUSED_SERVICE_NOT_AVAILABLE);
 }
 
 static struct popper pop_ordered(const char *attempt)
@@ -1234,6 +1234,49 @@ static void the_revive_thread_need_not_parse_what_was_just_written(void **state)
     arena_free(&a);
 }
 
+static struct popper pop_one_in_order(bool gone)
+{
+    struct popper p = popper(1, 3600000, 0);
+    p.args.order = true;
+    p.gone = gone;
+    on_loop(start, &p);
+    TURN_UNTIL(p.done);
+    return p;
+}
+
+static void a_grant_for_a_closed_connection_is_taken_back(void **state)
+{
+    bare_put(bare_topic("T"), "one", "");
+    offset_commit(bare.b->offsets, STR_LIT("G"), STR_LIT("T"), 0, 0);
+    assert_true(pop_one_in_order(true).dropped);
+    const struct popper next = pop_one_in_order(false);
+    assert_true(next.count == 1 && next.consumed == 0);
+}
+
+static void a_backward_reset_waits_for_the_handler(void **state)
+{
+    const struct str group = STR_LIT("G"), topic = STR_LIT("T");
+    bare_put(bare_topic("T"), "one", "");
+    bare_put(bare_topic("T"), "two", "");
+    assert_string_equal(pop_one_in_order(false).bodies, "one ");
+    offset_reset(bare.b->offsets, group, topic, 0, 1);
+    assert_string_equal(pop_one_in_order(false).bodies, "two ");
+    assert_true(offset_skip(bare.b->offsets, group, topic, 0, 1, 1));
+    const struct popper running = pop_one_in_order(false);
+    assert_string_equal(running.bodies, "two ");
+    offset_reset(bare.b->offsets, group, topic, 0, 0);
+    bare_close();
+    bare_open();
+    assert_int_equal(pop_one_in_order(false).count, 0);
+    struct acker a = acker(&running, 1);
+    expect_done(&a, ack);
+    assert_string_equal(pop_one_in_order(false).bodies, "one ");
+    offset_reset(bare.b->offsets, group, topic, 0, 0);
+    assert_int_equal(pop_one_in_order(false).count, 0);
+    clock_forward(300000);
+    assert_string_equal(pop_one_in_order(false).bodies, "one ");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, bare_setup, bare_teardown)
 
 int main(void)
@@ -1245,6 +1288,8 @@ int main(void)
         TEST(a_slave_has_no_place_for_a_new_group),
         cmocka_unit_test(a_pop_takes_no_more_than_an_answer_can_hold),
         cmocka_unit_test(a_reset_outlives_a_pop_under_way),
+        TEST(a_grant_for_a_closed_connection_is_taken_back),
+        TEST(a_backward_reset_waits_for_the_handler),
         TEST(what_is_not_acknowledged_comes_back),
         TEST(a_consumer_may_take_longer_or_give_back),
         TEST(pops_and_notices_wait_for_a_message),
@@ -1252,7 +1297,7 @@ int main(void)
         TEST(notices_are_for_wanted_messages),
         TEST(many_messages_are_announced_unseen),
         TEST(a_pop_that_nobody_waits_for_takes_nothing),
-        cmocka_unit_test(the_end_of_the_broker_drops_what_waits),
+        cmocka_unit_test(the_end_of_the_broker_refuses_what_waits),
         cmocka_unit_test(a_group_that_pauses_while_it_waits_gets_nothing),
         cmocka_unit_test(a_filter_gets_past_what_it_refuses_without_a_pause),
         TEST(ordered_pops_wait_for_each_other),

@@ -5,6 +5,7 @@
 #include "broker/client/clients.h"
 #include "broker/counts/stats.h"
 #include "broker/filter/message_filter.h"
+#include "broker/group/subscription_group.h"
 #include "broker/life/background.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/offset/offsets.h"
@@ -286,7 +287,7 @@ static void a_pull_that_nobody_waits_for_is_dropped(void **state)
     assert_true(gone.done == 1 && gone.dropped);
 }
 
-static void the_end_of_the_broker_drops_what_waits(void **state)
+static void the_end_of_the_broker_refuses_what_waits(void **state)
 {
     bare_start(NULL);
     bare_topic("T");
@@ -294,7 +295,7 @@ static void the_end_of_the_broker_drops_what_waits(void **state)
     on_loop(start, &w);
     assert_int_equal(w.done, 0);
     bare_stop();
-    assert_true(w.done == 1 && w.dropped);
+    assert_true(w.done == 1 && w.result.refusal);
 }
 
 /* Workers end after the loops. */
@@ -310,10 +311,10 @@ static void a_reset_may_be_the_last_request(void **state)
     bare_topic("T");
     struct waiter w = waiting(0, PATIENCE_MS * 2);
     on_loop(start, &w);
-    broker_drain(bare.b);
     net_pool_stop(&bare.pool);
     assert_true(groups_update(bare.b, &bare_caller, &group, 1, &no));
     assert_true(offsets_reset(bare.b, &bare_caller, &args, &a, &queues, &n, &no));
+    broker_drain(bare.b);
     broker_free(bare.b);
     net_pool_free(&bare.pool);
     assert_true(w.done == 1 && w.dropped);
@@ -627,6 +628,123 @@ static void bad_pulls_are_refused(void **state)
     expect_refused(&closed, REFUSED_NO_PERMISSION, PULL_FORBIDDEN_TOPIC, "the topic[T] pulling message is forbidden");
 }
 
+/* ---- before the first heartbeat ---- */
+
+static void restart(void)
+{
+    bare_close();
+    bare_open();
+}
+
+static enum refusal_code early_pull(const char *group, bool compares_tags, const char *type)
+{
+    struct waiter w = {
+        .args = {str_from(group), STR_LIT("T"), .expression_type = str_from(type), .compares_tags = compares_tags}};
+    on_loop(start, &w);
+    TURN_UNTIL(w.done || !w.started);
+    assert_string_equal(w.bodies, w.started ? "m " : "");
+    return w.started ? REFUSED_NOT : w.no.code;
+}
+
+static void a_client_that_compares_tags_needs_no_heartbeat(void **state)
+{
+    bare_put(bare_topic("T"), "m", "");
+    assert_int_equal(early_pull("g", true, "TAG"), REFUSED_SUBSCRIPTION_NOT_EXIST); /* it has no offset */
+    offset_commit(bare.b->offsets, STR_LIT("g"), STR_LIT("T"), 0, 0);
+    assert_int_equal(early_pull("g", true, "TAG"), REFUSED_NOT);
+    assert_int_equal(early_pull("g", true, "SQL92"), REFUSED_SUBSCRIPTION_NOT_EXIST);
+    assert_int_equal(early_pull("g", false, "TAG"), REFUSED_SUBSCRIPTION_NOT_EXIST);
+    group_set_forbidden(bare.b->groups, STR_LIT("g"), STR_LIT("T"), true);
+    assert_int_equal(early_pull("g", true, "TAG"), REFUSED_NO_PERMISSION);
+    group_set_forbidden(bare.b->groups, STR_LIT("g"), STR_LIT("T"), false);
+    atomic_store(&group_known(bare.b->groups, STR_LIT("g"))->consume_broadcast_enable, false);
+    assert_int_equal(early_pull("g", true, "TAG"), REFUSED_SUBSCRIPTION_NOT_EXIST);
+}
+
+static void a_group_without_a_filter_needs_no_heartbeat_after_a_restart(void **state)
+{
+    bare_put(bare_topic("T"), "m", "");
+    consume("g");
+    offset_commit(bare.b->offsets, STR_LIT("g"), STR_LIT("T"), 0, 0);
+    offset_commit(bare.b->offsets, STR_LIT("stopped"), STR_LIT("T"), 0, 0);
+    restart();
+    assert_int_equal(early_pull("g", false, "TAG"), REFUSED_NOT);
+    assert_int_equal(early_pull("stopped", false, "TAG"), REFUSED_SUBSCRIPTION_NOT_EXIST);
+    clock_forward(600000);
+    assert_int_equal(early_pull("g", false, "TAG"), REFUSED_SUBSCRIPTION_NOT_EXIST);
+}
+
+/* ---- the reset of a lite pull consumer ---- */
+
+static int64_t next_after(int64_t offset, bool is_lite, const char *tags)
+{
+    struct waiter w = of_queue(offset);
+    w.args.commits_late = is_lite;
+    w.args.expression = str_from(tags);
+    on_loop(start, &w);
+    TURN_UNTIL(w.done);
+    return w.result.next_offset;
+}
+
+static bool commits(int64_t offset)
+{
+    const struct offset_place at = {.group = STR_LIT("g"), .topic = STR_LIT("T")};
+    struct refusal no;
+    return consumer_offset_update(bare.b, &bare_caller, &at, offset, &no);
+}
+
+/* The consumer has committed 5, and fetched 7 of 8 messages. */
+static void reset_running(int64_t to, bool is_lite)
+{
+    for (int i = 0; i < 8; i++)
+        bare_put(bare_topic("T"), "m", "TAGS\x01red");
+    offset_commit(bare.b->offsets, STR_LIT("g"), STR_LIT("T"), 0, 5);
+    for (int i = 0; i < 2; i++) /* a tool may repeat its request */
+        offset_reset(bare.b->offsets, STR_LIT("g"), STR_LIT("T"), 0, to);
+    assert_int_equal(next_after(7, is_lite, "*"), to);
+}
+
+static void old_commits_do_not_end_a_replay(void **state)
+{
+    reset_running(0, true);
+    restart();
+    assert_int_equal(next_after(0, true, "*"), 4);
+    restart();
+    assert_true(commits(0));
+    assert_false(commits(5) || commits(7));
+    assert_int_equal(next_after(4, true, "*"), 4);
+    assert_true(commits(4));
+    assert_int_equal(next_after(4, true, "*"), 8);
+    assert_true(commits(5) && !offset_any_reset(bare.b->offsets));
+}
+
+static void a_replay_does_not_wait_for_ever(void **state)
+{
+    reset_running(1, true);
+    assert_int_equal(next_after(1, true, "red"), 2);
+    assert_int_equal(next_after(2, true, "red"), 2);
+    clock_forward(30000);
+    assert_int_equal(next_after(2, true, "red"), 8);
+    assert_false(commits(5));
+    clock_forward(270000);
+    assert_true(commits(5));
+}
+
+static void a_replay_of_one_message_holds_nothing_back(void **state)
+{
+    reset_running(4, true);
+    assert_int_equal(next_after(4, true, "*"), 8);
+    assert_false(commits(5));
+    assert_true(commits(8));
+}
+
+static void other_consumers_replay_without_a_wait(void **state)
+{
+    reset_running(0, false);
+    assert_int_equal(next_after(0, false, "*"), 8);
+    assert_true(commits(5));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, bare_setup, bare_teardown)
 
 int main(void)
@@ -640,10 +758,16 @@ int main(void)
         TEST(a_slave_lets_those_wait_who_want_earlier_messages_than_it_has),
         TEST(a_pull_waits_until_its_time_is_up),
         TEST(a_pull_that_nobody_waits_for_is_dropped),
-        cmocka_unit_test(the_end_of_the_broker_drops_what_waits),
+        cmocka_unit_test(the_end_of_the_broker_refuses_what_waits),
         cmocka_unit_test(who_loses_the_right_to_read_while_it_waits_gets_nothing),
         cmocka_unit_test(a_reset_may_be_the_last_request),
         TEST(a_reset_is_told_once),
+        TEST(a_client_that_compares_tags_needs_no_heartbeat),
+        TEST(a_group_without_a_filter_needs_no_heartbeat_after_a_restart),
+        TEST(old_commits_do_not_end_a_replay),
+        TEST(a_replay_does_not_wait_for_ever),
+        TEST(a_replay_of_one_message_holds_nothing_back),
+        TEST(other_consumers_replay_without_a_wait),
         TEST(a_lost_end_is_remembered_while_the_consumer_is_connected),
         TEST(a_pull_that_has_waited_at_the_new_offset_is_repeated),
         TEST(a_consumer_beyond_a_lost_end_gets_again_what_it_has_not_consumed),

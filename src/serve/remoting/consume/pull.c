@@ -271,6 +271,7 @@ static void handle_pull(struct rem_request *rq, const void *header)
         .max_count = h->max_msg_nums,
         .max_bytes = h->max_msg_bytes,
         .lite = rq->cmd->code == REQ_LITE_PULL_MESSAGE,
+        .commits_late = rq->cmd->code == REQ_LITE_PULL_MESSAGE || (h->sys_flag & PULL_LITE),
         .suspend = h->sys_flag & PULL_SUSPEND,
         .suspend_ms = h->suspend_timeout,
         .peeks = h->sys_flag & PULL_PEEK,
