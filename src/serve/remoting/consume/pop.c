@@ -116,7 +116,9 @@ static void notify_done(struct broker_loop *bl, struct pop_op *op, const struct 
 {
     struct rem_pop *p = LIST_ENTRY(op, struct rem_pop, op);
     struct rem_frame f;
-    if (r && rem_token_begin(&p->token, &f, RESP_SUCCESS)) {
+    if (r && r->refusal && r->refusal->code == REFUSED_SERVICE_NOT_AVAILABLE) {
+        face_refuse_later(&p->token, r->refusal);
+    } else if (r && rem_token_begin(&p->token, &f, RESP_SUCCESS)) {
         rem_frame_bool(&f, "hasMsg", r->refusal == NULL);
         rem_frame_bool(&f, "pollingFull", r->refusal && r->refusal->code == REFUSED_POLLING_FULL);
         rem_token_end(&p->token, &f, STR_NULL, STR_NULL);
