@@ -14,6 +14,7 @@
 #include "base/utf8.h"
 #include "broker/broker_int.h"
 #include "broker/client/consumer_manager.h"
+#include "broker/client/last_stop.h"
 #include "broker/filter/consumer_filter.h"
 #include "broker/filter/message_filter.h"
 #include "broker/filter/subscription.h"
@@ -86,6 +87,7 @@ static bool register_consumer(struct broker *b, const struct consumer_client *cl
             STR_ARG(client->client_id));
     if (with_subs)
         consumer_filters_register(b->filters, data->group, data->subs, data->sub_count);
+    (void)last_stop_awaits_members(b, data->group);
     return consumer_fingerprint(b->consumers, data->group, h->fingerprint, !with_subs);
 }
 

@@ -103,7 +103,7 @@ void consumer_filters_free(struct consumer_filters *t)
     if (t == NULL)
         return;
     map_free(&t->filters, release);
-    map_free(&t->unfiltered, NULL);
+    map_free(&t->notes, NULL);
     for (int chain = 0; chain < FILTER_CHAINS; chain++)
         map_free(&t->chains[chain], NULL);
     pthread_mutex_destroy(&t->lock);

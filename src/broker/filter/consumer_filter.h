@@ -69,11 +69,10 @@ void consumer_filters_unregister(struct consumer_filters *t, struct str group);
 /* Finds the filter of a group for a topic; the caller releases it. Returns NULL if there is none. */
 struct consumer_filter *consumer_filters_find(struct consumer_filters *t, struct str topic, struct str group);
 
-/* A stop saves which groups read a topic without any filter, so that they need not wait for a heartbeat after a restart.
- * Tags are not saved: if they were outdated, they would skip messages. */
-void consumer_filters_note_stop(struct consumer_filters *t);
-void consumer_filters_note_unfiltered(struct consumer_filters *t, struct str topic, struct str group);
-bool consumer_filters_was_unfiltered(struct consumer_filters *t, struct str topic, struct str group);
+/* Notes that a stop leaves in the file for the first 40 s after the next start (client/last_stop.h). 0: there is none. */
+void consumer_filters_begin_notes(struct consumer_filters *t);
+void consumer_filters_set_note(struct consumer_filters *t, struct str key, size_t value);
+size_t consumer_filters_note(struct consumer_filters *t, struct str key);
 
 /* Returns the bits of the filters that select a message, for its queue entry; 0: none. */
 uint32_t consumer_filters_bits(struct consumer_filters *t, struct str topic, struct str properties);

@@ -1,7 +1,7 @@
 /*
  * Consumer filters as JSON, and config/consumerFilter.json:
  * {"filterDataByTopic":{"TOPIC":{"groupFilterData":{"GROUP":{ConsumerFilterData}},"topic":"TOPIC"}},
- *  "stopTime":TIME,"unfiltered":["TOPIC@GROUP"]}
+ *  "stopTime":TIME,"stopNotes":{KEY:NUMBER}}
  */
 #include "base/log.h"
 #include "broker/filter/consumer_filter_int.h"
@@ -9,7 +9,11 @@
 #include <errno.h>
 #include <stdlib.h>
 
-enum { DEAD_BEFORE_LOAD_MS = 30000, RESTART_MS = 600000 };
+enum {
+    DEAD_BEFORE_LOAD_MS = 30000,
+    NOTES_MS = 40000,
+    RESTART_MS = 600000 /* after a longer stop the notes are outdated */
+};
 
 /* Writes the positions of the filter's bits as an array on one line: Java does so for arrays of numbers, even in files
  * that have a line for each value. */
@@ -43,34 +47,58 @@ void consumer_filter_write(const struct consumer_filter *f, struct jw *w)
     jw_end_object(w);
 }
 
-/* ---- groups without a filter ---- */
+/* ---- notes of a stop ---- */
 
-void consumer_filters_note_stop(struct consumer_filters *t)
+/* Those that still count are kept: a replica may open twice at its start. */
+void consumer_filters_begin_notes(struct consumer_filters *t)
 {
     pthread_mutex_lock(&t->lock);
-    map_clear(&t->unfiltered, NULL);
-    t->stopped_ms = clock_wall_ms();
-    t->is_stopping = true;
+    if (atomic_exchange(&t->notes_until_ms, INT64_MAX) <= clock_mono_ms())
+        map_clear(&t->notes, NULL);
+    t->changes += t->notes.count;
     pthread_mutex_unlock(&t->lock);
 }
 
-void consumer_filters_note_unfiltered(struct consumer_filters *t, struct str topic, struct str group)
+void consumer_filters_set_note(struct consumer_filters *t, struct str key, size_t value)
 {
-    char text[FILTER_KEY_MAX];
-    struct str key = str_pair(text, sizeof text, topic, '@', group);
     pthread_mutex_lock(&t->lock);
-    t->changes += key.len && map_put(&t->unfiltered, key, t, NULL);
+    if (key.len)
+        t->changes += value ? map_put(&t->notes, key, (void *)(uintptr_t)value, NULL) : map_del(&t->notes, key) != NULL;
     pthread_mutex_unlock(&t->lock);
 }
 
-bool consumer_filters_was_unfiltered(struct consumer_filters *t, struct str topic, struct str group)
+size_t consumer_filters_note(struct consumer_filters *t, struct str key)
 {
-    char text[FILTER_KEY_MAX];
-    struct str key = str_pair(text, sizeof text, topic, '@', group);
+    if (key.len == 0 || atomic_load(&t->notes_until_ms) <= clock_mono_ms())
+        return 0;
     pthread_mutex_lock(&t->lock);
-    bool was = key.len && t->stopped_ms > clock_wall_ms() - RESTART_MS && map_get(&t->unfiltered, key);
+    size_t value = (uintptr_t)map_get(&t->notes, key);
     pthread_mutex_unlock(&t->lock);
-    return was;
+    return value;
+}
+
+/* They count as changes, so the next save removes them from the file, and they do not return after a crash. */
+static void load_notes(struct consumer_filters *t, const struct json *doc)
+{
+    const struct json *notes = json_get(doc, "stopNotes");
+    if (notes == NULL || notes->kind != JSON_OBJECT || json_i64(doc, "stopTime", 0) < clock_wall_ms() - RESTART_MS)
+        return;
+    JSON_EACH(note, notes)
+        consumer_filters_set_note(t, json_text(note->key), (size_t)json_int(note, 0));
+    atomic_store(&t->notes_until_ms, clock_mono_ms() + NOTES_MS);
+}
+
+static void write_notes(struct consumer_filters *t, struct jw *w)
+{
+    if (t->notes.count == 0 || atomic_load(&t->notes_until_ms) != INT64_MAX)
+        return;
+    jw_ki64(w, "stopTime", clock_wall_ms());
+    jw_kobject(w, "stopNotes");
+    for (struct map_slot *s = NULL; (s = map_next(&t->notes, s));) {
+        jw_key(w, s->key);
+        jw_i64(w, (intptr_t)s->value);
+    }
+    jw_end_object(w);
 }
 
 /* ---- loading ---- */
@@ -138,13 +166,10 @@ int consumer_filters_load(struct consumer_filters *t, struct err *err)
             "%s: the bloom filter settings have changed since it was saved; starting without its filters", t->path);
         consumer_filters_clear(t);
     }
-    t->stopped_ms = r == 0 ? json_i64(doc, "stopTime", 0) : 0;
-    JSON_EACH(key, r == 0 ? json_get(doc, "unfiltered") : NULL)
-        if (json_text(key).len)
-            (void)map_put(&t->unfiltered, json_text(key), t, NULL);
     t->saved = t->changes;
-    t->changes += t->unfiltered.count; /* the next save drops them: after a crash they might be outdated */
     pthread_mutex_unlock(&t->lock);
+    if (r == 0)
+        load_notes(t, doc);
     arena_free(&a);
     return r;
 }
@@ -200,13 +225,7 @@ static void write_table(struct consumer_filters *t, struct jw *w)
     if (topic.len)
         end_topic(w, topic);
     jw_end_object(w);
-    if (t->unfiltered.count && t->is_stopping) {
-        jw_ki64(w, "stopTime", t->stopped_ms);
-        jw_karray(w, "unfiltered");
-        for (struct map_slot *s = NULL; (s = map_next(&t->unfiltered, s));)
-            jw_str(w, s->key);
-        jw_end_array(w);
-    }
+    write_notes(t, w);
     jw_end_object(w);
     if (sorted == NULL && t->filters.count)
         w->out->failed = true;

@@ -17,11 +17,10 @@ struct consumer_filters {
     struct map filters;               /* topic, NUL, group -> struct consumer_filter */
     struct map chains[FILTER_CHAINS]; /* topic, or group -> first filter of the chain */
     uint64_t heartbeat;               /* number of the last heartbeat; each filter named in it gets this number */
-    struct map unfiltered;            /* "TOPIC@GROUP" that had no filter at the last stop */
-    int64_t stopped_ms;               /* wall clock time of that stop */
-    bool is_stopping;
     _Atomic size_t count;
     uint64_t changes, saved;
+    struct map notes;               /* the values are numbers */
+    _Atomic int64_t notes_until_ms; /* monotonic; INT64_MAX: the broker stops */
 };
 
 struct consumer_filter *consumer_filter_alloc(struct str topic, struct str group, struct str expression,

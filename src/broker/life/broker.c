@@ -13,6 +13,7 @@
 #include "broker/admin/trash_waiting.h"
 #include "broker/client/clients.h"
 #include "broker/client/consumer_manager.h"
+#include "broker/client/last_stop.h"
 #include "broker/client/lock_manager.h"
 #include "broker/config/config_change.h"
 #include "broker/counts/counts.h"
@@ -451,23 +452,12 @@ int broker_start(struct broker *b, struct err *err)
 
 /* ---- end ---- */
 
-static bool note_if_unfiltered(void *broker, const struct offset_row *row)
-{
-    struct broker *b = broker;
-    struct subscription *s = consumer_subscription(b->consumers, row->group, row->topic, &(bool){0});
-    if (s && s->all && !s->class_filter)
-        consumer_filters_note_unfiltered(b->filters, row->topic, row->group);
-    subscription_release(s);
-    return true;
-}
-
 void broker_drain(struct broker *b)
 {
     atomic_store(&b->is_stopping, true);
     net_pool_settle(b->pool, DRAIN_MS); /* reads that have not seen it are then in their lists */
     pops_wake_all(b);
-    consumer_filters_note_stop(b->filters);
-    offset_each_row(b->offsets, note_if_unfiltered, b);
+    last_stop_note(b);
     /* A rebuild of queues that ends later would start threads that are stopped below. */
     stop_rebuilds(b);
     services_stop(b, SERVICES_OF_REPLICA | SERVICES_OF_LEADER | TASKS_SERVING | TASKS_HOUSEKEEPING);

@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "base/map_value.h"
 #include "broker/client/client_face.h"
+#include "broker/client/last_stop.h"
 #include "broker/group/request_mode.h"
 #include "broker/loop/broker_loop.h"
 #include <stdlib.h>
@@ -278,6 +279,10 @@ bool consumer_list(struct broker *b, const struct caller *c, struct str group, s
     size_t n;
     if (!caller_may(c, MAY_SUB | MAY_GET, RESOURCE_GROUP, group, no))
         return false;
+    if (last_stop_awaits_members(b, group))
+        return refuse(no, REFUSED_SYSTEM_ERROR,
+                      "this broker has just started, and not all consumers of group %.*s are back: try again",
+                      STR_ARG(group));
     if (handover_members(b, group, c->conn, a, &listed, &n)) {
         write(&text, listed, n);
         *ids = buf_keep(&text, a);

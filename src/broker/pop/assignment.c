@@ -14,6 +14,7 @@
 
 #include "broker/broker_int.h"
 #include "broker/client/consumer_manager.h"
+#include "broker/client/last_stop.h"
 #include "broker/group/consume_check.h"
 #include "broker/group/request_mode.h"
 #include "broker/group/subscription_group.h"
@@ -109,6 +110,8 @@ bool assign(struct broker *b, const struct caller *c, const struct assign_args *
         return true;
     enum assignment_strategy strategy = assignment_strategy_of(args->strategy);
     size_t me = position(b, c, a, args, &clients);
+    if (m.mode == REQUEST_MODE_PULL && last_stop_awaits_members(b, args->group))
+        clients = 0;
     struct assigned_queue *share =
         clients && strategy != ASSIGN_UNKNOWN ? arena_alloc(a, (total + 1) * sizeof *share) : NULL;
     out->queues = share;

@@ -1,6 +1,7 @@
 /* Checks of a pull before the store is read, in the order of the Java broker's checks. */
 #include "broker/access/rebuilding.h"
 #include "broker/client/consumer_manager.h"
+#include "broker/client/last_stop.h"
 #include "broker/counts/stats.h"
 #include "broker/group/consume_check.h"
 #include "broker/group/subscription_group.h"
@@ -73,7 +74,7 @@ static bool needs_no_heartbeat(struct broker *b, const struct pull_args *a, cons
         a->offset > queue_max_offset(b, t->name, a->queue.id))
         return false;
     return subscription_is_tag_type(a->expression_type) &&
-           (a->compares_tags || consumer_filters_was_unfiltered(b->filters, t->name, a->group));
+           (a->compares_tags || last_stop_was_unfiltered(b, t->name, a->group));
 }
 
 static bool check_group(struct broker *b, const struct pull_args *a, const struct topic *t, bool *is_live,

@@ -3,10 +3,12 @@
 #include "broker/admin/offset_admin.h"
 #include "broker/admin/topic_admin.h"
 #include "broker/client/clients.h"
+#include "broker/client/consumer_manager.h"
 #include "broker/counts/stats.h"
 #include "broker/filter/message_filter.h"
 #include "broker/group/subscription_group.h"
 #include "broker/life/background.h"
+#include "broker/loop/handover.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/offset/offsets.h"
 #include "broker/pull/pull.h"
@@ -435,15 +437,21 @@ static void a_stuck_consumer_hears_of_a_reset_to_the_end(void **state)
     assert_int_equal(offset_query(bare.b->offsets, STR_LIT("g"), STR_LIT("T"), 0), 3);
 }
 
-static void consume(const char *group)
+static void join(const char *group, const char *id)
 {
     struct subscription_data all = {.topic = STR_LIT("T"), .expression = STR_LIT("*"), .version = 5};
     struct consumer_data g = {.group = str_from(group), .subs = &all, .sub_count = 1};
-    const struct heartbeat h = {.client_id = STR_LIT("c"), .consumers = &g, .consumer_count = 1};
+    const struct heartbeat h = {.client_id = str_from(id), .consumers = &g, .consumer_count = 1};
+    const struct caller c = {.peer = &bare_peer, .conn.slot = (uint8_t)id[0]};
     struct refusal no;
     bool again;
-    if (!client_heartbeat(bare.b, &bare_caller, &h, &again, &no))
+    if (!client_heartbeat(bare.b, &c, &h, &again, &no))
         fail_msg("%s", no.text);
+}
+
+static void consume(const char *group)
+{
+    join(group, "c");
 }
 
 static bool is_limited(const char *group)
@@ -670,8 +678,44 @@ static void a_group_without_a_filter_needs_no_heartbeat_after_a_restart(void **s
     restart();
     assert_int_equal(early_pull("g", false, "TAG"), REFUSED_NOT);
     assert_int_equal(early_pull("stopped", false, "TAG"), REFUSED_SUBSCRIPTION_NOT_EXIST);
-    clock_forward(600000);
+    clock_forward(40000);
     assert_int_equal(early_pull("g", false, "TAG"), REFUSED_SUBSCRIPTION_NOT_EXIST);
+}
+
+static void write_count(struct buf *out, const struct consumer_client *clients, size_t n)
+{
+    buf_printf(out, "%zu", n);
+}
+
+static bool is_listed(const char *group)
+{
+    struct arena a = {0};
+    struct refusal no;
+    bool listed = consumer_list(bare.b, &bare_caller, str_from(group), &a, write_count, &(struct str){0}, &no);
+    arena_free(&a);
+    return listed;
+}
+
+static void half_a_group_is_not_listed_after_a_restart(void **state)
+{
+    static const char *const groups[] = {"whole", "shrunk", "replaced"};
+    bare_topic("T");
+    for (int i = 0; i < 3; i++) {
+        join(groups[i], "a");
+        join(groups[i], "b");
+        offset_commit(bare.b->offsets, str_from(groups[i]), STR_LIT("T"), 0, 0);
+    }
+    restart();
+    restart();
+    join("whole", "a");
+    join("shrunk", "a");
+    join("replaced", "c");
+    assert_true(!is_listed("whole") && !is_listed("shrunk") && is_listed("replaced"));
+    join("whole", "b");
+    consumer_unregister(bare.b->consumers, STR_LIT("whole"), STR_LIT("b"), (struct net_ref){.slot = 'b'});
+    assert_true(is_listed("whole"));
+    clock_forward(40000);
+    assert_true(is_listed("shrunk"));
 }
 
 /* ---- the reset of a lite pull consumer ---- */
@@ -762,6 +806,7 @@ int main(void)
         cmocka_unit_test(who_loses_the_right_to_read_while_it_waits_gets_nothing),
         cmocka_unit_test(a_reset_may_be_the_last_request),
         TEST(a_reset_is_told_once),
+        TEST(half_a_group_is_not_listed_after_a_restart),
         TEST(a_client_that_compares_tags_needs_no_heartbeat),
         TEST(a_group_without_a_filter_needs_no_heartbeat_after_a_restart),
         TEST(old_commits_do_not_end_a_replay),
