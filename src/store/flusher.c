@@ -133,7 +133,7 @@ static bool publish_some(struct store *s)
     return done == PUBLISH_AT_ONCE;
 }
 
-void store_publish(struct store *s)
+static void publish(struct store *s, int64_t flushed)
 {
     /* Make messages visible before their sends are answered, so that a producer that has its answer can read the
      * message. */
@@ -145,7 +145,12 @@ void store_publish(struct store *s)
         pthread_mutex_unlock(&s->flusher.lock);
     }
     if (s->events.flushed)
-        s->events.flushed(s->events.arg, clog_flushed(s->log));
+        s->events.flushed(s->events.arg, flushed);
+}
+
+void store_publish(struct store *s)
+{
+    publish(s, -1);
 }
 
 /* Makes the settings of topics and groups durable: without them messages would be lost after a crash. Call before the
@@ -206,7 +211,7 @@ void flusher_step(struct store *s)
     pthread_mutex_lock(&s->ckpt_lock);
     s->flushed_time = time;
     pthread_mutex_unlock(&s->ckpt_lock);
-    store_publish(s);
+    publish(s, clog_flushed(s->log));
     /* Last, so that the sends of this sync do not wait for it. */
     sync_mark_set(&s->sync_mark, s->fs, target, confirmed_offset(s));
 }

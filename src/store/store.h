@@ -32,7 +32,8 @@ struct store_events {
     void (*arrived)(void *arg, struct cq *q, uint64_t loops);
     /* Called when the log has grown, to wake the connections to replicas. NULL: there are no replicas. */
     void (*appended)(void *arg);
-    /* Called on the flusher thread when the log is durable below `flushed`. */
+    /* Called on the flusher thread when the log is durable below `flushed`; with -1 by store_confirm, whose caller may
+     * hold locks. */
     void (*flushed)(void *arg, int64_t flushed);
     /* Called on the flusher thread with synchronous flush, when the log is synced and its messages are about to be
      * acknowledged. It must make other data durable on which the messages depend, such as topics and groups. -1 with

@@ -98,7 +98,7 @@ static void on_flushed(void *arg, int64_t flushed)
     struct broker *b = arg;
     for (unsigned i = 0; i < b->pool->count; i++)
         if (b->loops[i])
-            broker_loop_flushed(b->loops[i]);
+            (flushed < 0 ? broker_loop_flushed : broker_loop_flushed_near)(b->loops[i]);
 }
 
 /* Stops after a failed sync: the state of the disk is then unknown until the next start recovers it from the log. */

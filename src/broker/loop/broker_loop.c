@@ -141,16 +141,27 @@ static void flushed_task(struct net_loop *loop, struct net_task *t)
         release_parked(bl);
 }
 
-void broker_loop_flushed(struct broker_loop *bl)
+static void post_flushed(struct broker_loop *bl, bool near)
 {
     unsigned parked = atomic_load(&bl->parked_count);
     if (parked == 0 || atomic_exchange(&bl->flushed_posted, true))
         return;
     /* The flusher's thread sends a few answers faster than the loop would; many would delay its next sync. */
-    if (parked <= PARKED_FEW)
+    if (near && parked <= PARKED_FEW)
         net_loop_post_near(bl->loop, &bl->flushed_task);
     else
         net_loop_post(bl->loop, &bl->flushed_task);
+}
+
+/* An event loop runs the rounds of others only after its own, when it holds no lock. */
+void broker_loop_flushed(struct broker_loop *bl)
+{
+    post_flushed(bl, net_loop_current() != NULL);
+}
+
+void broker_loop_flushed_near(struct broker_loop *bl)
+{
+    post_flushed(bl, true);
 }
 
 static void park_timeout(struct net_loop *loop, struct net_timer *t)

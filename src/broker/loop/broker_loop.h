@@ -73,6 +73,8 @@ static inline bool broker_promises(const struct broker *b)
 }
 /* Answers the parked sends whose messages have become durable. Any thread. */
 void broker_loop_flushed(struct broker_loop *bl);
+/* The same for the flusher, which may run the loop's round itself. It must hold no lock, as a round can append. */
+void broker_loop_flushed_near(struct broker_loop *bl);
 /* Parks p until the log is durable up to end_offset, or until syncFlushTimeout (without synchronous flush:
  * slaveTimeout) has passed. */
 void broker_loop_park(struct broker_loop *bl, struct loop_put *p, int64_t end_offset);
