@@ -910,6 +910,7 @@ static void a_clock_that_was_set_back_prolongs_no_lease(void **state)
     assert_true(leases_read(bare.b, &bare_caller, 0, &page, &next, &no));
     ahead += HOUR_MS;
     assert_int_equal(leases_take(bare.b, buf_str(&page), true, &err), 0);
+    leases_complete(bare.b);
     buf_free(&page);
     bare_lead();
     passed += PATIENCE_MS + 1000;

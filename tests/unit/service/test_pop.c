@@ -643,6 +643,7 @@ static void an_invisible_time_is_not_shortened_by_the_next_masters_clock(void **
     assert_true(leases_read(bare.b, &bare_caller, 0, &page, &next, &no));
     clock_forward(PATIENCE_MS * 20);
     assert_int_equal(leases_take(bare.b, buf_str(&page), true, &err), 0);
+    leases_complete(bare.b);
     bare_lead();
     assert_int_equal(pop_ordered("b").refused, REFUSED_POLLING_TIMEOUT);
     clock_forward(PATIENCE_MS * 10 + 1);
