@@ -67,6 +67,7 @@
 #   legacy    with users, Java's brokers and controllers work with ours if legacyServers lists them
 #   kill      kill -9 during production, with asynchronous and synchronous flush
 #   blocked   a message that blocks an ordered queue is found and skipped
+#   resume    consumers go on after a restart before their heartbeat, and skip nothing after a reset
 #   clib      libcrocket, the C client library: producers
 #   clib_consume  its consumers, in groups with Java's
 #   clib_both  it and Java's client in one suite: every way to send, and groups over deaths of members and of the master
