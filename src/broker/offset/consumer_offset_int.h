@@ -136,12 +136,14 @@ static inline bool offset_is_own(const struct offset_manager *m, const struct of
 
 static inline struct pending_reset offset_reset_of(const struct offset_queue *q)
 {
-    return (struct pending_reset){q->reset_kind, q->reset_offset};
+    return (struct pending_reset){q->reset_kind, q->reset_offset, q->stale_from, q->stale_to};
 }
 
 /* The limit of a first pull forbids no commit: the consumer may store the offset that it has chosen. */
 static inline bool offset_reset_forbids(const struct offset_queue *q, int64_t offset)
 {
+    if (q->reset_kind == RESET_REPLAY)
+        return offset >= q->stale_from && offset <= q->stale_to;
     if (q->reset_kind == RESET_LIMIT)
         return offset > q->reset_offset && q->committed != NONE;
     return q->reset_kind == RESET_TO && offset != q->reset_offset;
