@@ -16,11 +16,13 @@ struct producer_traits producer_traits_of(const struct rem_command *request)
     return (struct producer_traits){true, SEND_FAILS_AT_RISK};
 }
 
-bool producer_sees_status(const struct rem_token *t, struct producer_traits producer, bool is_at_risk)
+bool at_risk_mark(struct rem_frame *response, const struct rem_token *t, struct producer_traits producer)
 {
-    if (is_at_risk && (producer.flags & SEND_FAILS_AT_RISK))
-        return false;
-    return !(producer.flags & SEND_SHORT_TIMEOUT) || clock_mono_ms() - t->since_ms < SEND_SHORT_TIMEOUT_MS;
+    bool timed_out = (producer.flags & SEND_SHORT_TIMEOUT) && clock_mono_ms() - t->since_ms >= SEND_SHORT_TIMEOUT_MS;
+    rem_frame_bool(response, REM_AT_RISK, true);
+    if (timed_out)
+        rem_frame_bool(response, SEND_TIMED_OUT, true);
+    return !timed_out && !(producer.flags & SEND_FAILS_AT_RISK);
 }
 
 void at_risk_refuse(const struct rem_token *t)

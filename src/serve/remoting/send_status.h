@@ -14,8 +14,8 @@ struct producer_traits {
 };
 
 struct producer_traits producer_traits_of(const struct rem_command *request); /* zero unless it is a send */
-/* Returns whether a status that is sent now can reach the application. */
-bool producer_sees_status(const struct rem_token *t, struct producer_traits producer, bool is_at_risk);
+/* Adds the fields for a message at risk. Returns whether its status can reach the application. */
+bool at_risk_mark(struct rem_frame *response, const struct rem_token *t, struct producer_traits producer);
 void at_risk_refuse(const struct rem_token *t);
 /* Responds with the response of another server, to any request. */
 void face_pass_response(const struct rem_token *t, struct producer_traits producer, const struct rem_command *response);

@@ -8,4 +8,7 @@ enum {
     SEND_SHORT_TIMEOUT_MS = 3000,
 };
 
+/* Header field beside REM_AT_RISK: that time is over. The producer reports a timeout, even if its own timer is later. */
+#define SEND_TIMED_OUT "timedOut"
+
 #endif

@@ -101,6 +101,22 @@ static void a_message_at_risk_keeps_its_status_if_the_retry_fails(void **state)
     assert_true(count(&a, "310 a=shop") + count(&b, "310 a=shop") > 1);
 }
 
+/* The master reports no loss of such a message. */
+static void a_status_after_the_timeout_is_no_result(void **state)
+{
+    crocket_message *m = crocket_message_new("T", "hello", 5);
+    at_a[0] = at_risk;
+    at_a[0].fields = PLACE " atRisk=true timedOut=true";
+    at_a[0].times = 1;
+    at_a[1] = (struct canned_answer){REQ_SEND_MESSAGE_V2, .response = RESP_MESSAGE_ILLEGAL, .remark = "no"};
+    begin(b.address);
+    make_producer();
+    crocket_message_set_queue(m, crocket_queue_of("T", "a", 0));
+    assert_false(crocket_send(producer, m, &err));
+    assert_true(crocket_error_is_unsure(err));
+    crocket_message_free(m);
+}
+
 static void a_refusal_leads_to_another_broker(void **state)
 {
     crocket_message *m = crocket_message_new("T", "hello", 5);
@@ -694,6 +710,7 @@ int main(void)
         TEST(a_message_without_its_replicas_is_a_warning),
         TEST(a_message_at_risk_goes_elsewhere_unless_it_has_a_queue),
         TEST(a_message_at_risk_keeps_its_status_if_the_retry_fails),
+        TEST(a_status_after_the_timeout_is_no_result),
         TEST(a_refusal_leads_to_another_broker),
         TEST(sends_that_were_tried_are_reported_together),
         TEST(a_tried_message_lives_until_it_is_reported),

@@ -58,8 +58,6 @@ static void write_result(struct rem_frame *f, const struct send_result *r, const
     rem_frame_str(f, "msgId", r->message_ids);
     rem_frame_i64(f, "queueId", r->queue_id);
     rem_frame_i64(f, "queueOffset", r->queue_offset);
-    if (r->is_at_risk)
-        rem_frame_bool(f, REM_AT_RISK, true);
     if (r->transaction_id.len)
         rem_frame_str(f, "transactionId", r->transaction_id);
     if (!str_is_null(r->batch_id))
@@ -79,9 +77,10 @@ static void send_done(struct broker_loop *bl, struct send_op *op, const struct s
     if (r->is_at_risk && s->producer.gets_error) {
         at_risk_refuse(&s->token);
     } else if (rem_token_begin(&s->token, &f, r->refusal ? code_of_refusal(r->refusal->code) : RESP_SUCCESS)) {
-        if (r->log_end && producer_sees_status(&s->token, s->producer, r->is_at_risk))
-            unconfirmed_note_status(s->broker, r->log_end);
         rem_frame_fields(&f, send_fields(s->home, s->broker));
+        bool is_seen = !r->is_at_risk || at_risk_mark(&f, &s->token, s->producer);
+        if (r->log_end && is_seen)
+            unconfirmed_note_status(s->broker, r->log_end);
         if (r->message_ids.len)
             write_result(&f, r, s->broker);
         const char *remark = r->refusal && r->refusal->text[0] ? r->refusal->text : NULL;
