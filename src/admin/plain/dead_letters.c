@@ -62,7 +62,8 @@ static int skip_nothing(struct plain *p, struct err *err)
     return err_set(
         err, ENOENT,
         "%s blocks a queue of group %s, so nothing was skipped. Only the first unfinished message of a queue "
-        "counts, after 5 s. Brokers of Apache RocketMQ, and of Crocket up to 0.3.0, cannot tell",
+        "counts, after 5 s. After a restart or failover, let a consumer fetch it once more. "
+        "Brokers of Apache RocketMQ, and of Crocket up to 0.3.0, cannot tell",
         id ? "no message with this id" : "no message", p->name);
 }
 
