@@ -90,7 +90,8 @@ def with_http():
             for tried, server in enumerate(servers, 1):
                 connection = Connection(server, 5, keys=KEYS)
                 try:
-                    return connection.call(*request)
+                    response = connection.call(*request)
+                    return response.good() if response.status == 503 else response
                 except Exception as failure:
                     self.servers = servers[tried:] + servers[:tried]
                     if tried == len(servers) or not isinstance(failure, ConnectionRefusedError):
