@@ -51,11 +51,12 @@ static int find_groups(struct machines_restart *m, struct rmq_client *client, st
     struct cluster_info info;
     if (rmq_cluster(client, &info, err))
         return -1;
-    m->groups = need(arena_calloc(&client->arena, (info.broker_count + 1) * sizeof *m->groups));
+    struct arena *lasting = &m->a->client.arena; /* that of m->poll is freed before the next check */
+    m->groups = need(arena_calloc(lasting, (info.broker_count + 1) * sizeof *m->groups));
     m->group_count = 0;
     for (size_t i = 0; i < info.broker_count; i++)
         if (str_is_null(c->ending) || !str_eq(info.brokers[i].broker_name, c->ending))
-            m->groups[m->group_count++] = info.brokers[i].broker_name;
+            m->groups[m->group_count++] = str_from(need(arena_strz(lasting, info.brokers[i].broker_name)));
     return m->group_count ? 0 : err_set(err, ENOENT, "the name servers know no broker");
 }
 
