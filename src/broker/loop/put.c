@@ -14,9 +14,9 @@ struct topic *put_origin(struct broker *b, struct topic *otherwise, struct str p
     return origin ? origin : otherwise;
 }
 
-void put_count_dead_letter(struct broker *b, const struct topic *t, const struct topic *origin)
+void put_count_dead_letter(struct broker *b, const struct topic *t, struct str origin)
 {
-    stats_add(stats_item_of(b->stats, STATS_DLQ_PUT_NUMS, origin->name, dead_letter_group(t->name)), 1);
+    stats_add(stats_item_of(b->stats, STATS_DLQ_PUT_NUMS, origin, dead_letter_group(t->name)), 1);
 }
 
 static enum put_status put_one(struct broker *b, struct topic *t, const struct msg *m, bool accepted,
@@ -30,8 +30,6 @@ static enum put_status put_one(struct broker *b, struct topic *t, const struct m
     enum put_status status = store_put(b->store, &put, r);
     if (status == PUT_OK)
         topic_count_put(b->stats, t, r->count, r->bytes);
-    if (status == PUT_OK && t->dlq)
-        put_count_dead_letter(b, t, put_origin(b, t, m->properties));
     return status;
 }
 

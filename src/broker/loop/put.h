@@ -22,7 +22,7 @@ enum put_status broker_put_again(struct broker *b, struct topic *t, const struct
 /* Returns the topic that a retry or dead letter was first sent to; `otherwise` if it names none that exists. */
 struct topic *put_origin(struct broker *b, struct topic *otherwise, struct str properties);
 /* Counts a message that has become a dead letter in t, once it is in the log. Copies of a dead letter do not count. */
-void put_count_dead_letter(struct broker *b, const struct topic *t, const struct topic *origin);
+void put_count_dead_letter(struct broker *b, const struct topic *t, struct str origin);
 
 /* Fills in the refusal for a message that could not be stored. Always returns false. */
 bool put_refuse(const struct broker *b, enum put_status status, struct refusal *no);

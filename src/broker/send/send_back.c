@@ -146,11 +146,14 @@ static bool put_again(struct broker *b, const struct send_back_args *a, const st
     buf_free(&delayed);
     if (status != PUT_OK)
         return refuse(no, REFUSED_SYSTEM_ERROR, "%s", status_name(status));
+    const struct topic *named = put_origin(b, NULL, old->properties);
+    struct str origin = named ? named->name : old->topic;
+    if (t->dlq)
+        put_count_dead_letter(b, t, origin);
     /* After a success the consumer moves its offset past the message, so the next master must have this copy. */
     if (!replicas_await(b->replicas, r.end_offset))
         return refuse(no, REFUSED_SYSTEM_ERROR, "%s", status_name(PUT_FLUSH_SLAVE_TIMEOUT));
-    const struct topic *origin = put_origin(b, NULL, old->properties);
-    stats_add(stats_item_of(b->stats, STATS_SNDBCK_PUT_NUMS, origin ? origin->name : old->topic, a->group), 1);
+    stats_add(stats_item_of(b->stats, STATS_SNDBCK_PUT_NUMS, origin, a->group), 1);
     return true;
 }
 

@@ -114,7 +114,7 @@ static void appended(struct broker_loop *bl, struct loop_put *put, const struct 
     topic_count_put(b->stats, op->topic, r->messages, r->bytes);
     stats_add(bl->puts, r->messages);
     if (op->dead_letter_of)
-        put_count_dead_letter(b, op->topic, op->dead_letter_of);
+        put_count_dead_letter(b, op->topic, op->dead_letter_of->name);
     if (op->half_of)
         transaction_prepared(b->transactions, op->half_of->name);
     if (op->wait_durable && (broker_safe_end(b) < r->end_offset || replicas_are_fewer_than_wanted(b->replicas))) {
