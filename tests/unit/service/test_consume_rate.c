@@ -72,7 +72,8 @@ static void popped(struct broker_loop *bl, struct pop_op *op, const struct pop_r
     struct reader *k = LIST_ENTRY(op, struct reader, pop);
     k->waits = false;
     if (r && r->refusal) {
-        assert_int_equal(r->refusal->code, REFUSED_POLLING_TIMEOUT);
+        assert_int_equal(r->refusal->code,
+                         bare.b->is_stopping ? REFUSED_SERVICE_NOT_AVAILABLE : REFUSED_POLLING_TIMEOUT);
         k->empty++;
     }
     for (uint32_t i = 0; r && r->found_count && i < r->found->count; i++, k->got++)
