@@ -10,6 +10,7 @@ public class Member {
 
     static void push(String group, MessageSelector selector) throws Exception {
         var consumer = new DefaultMQPushConsumer(group);
+        consumer.setMqClientApiTimeout(20000); // a cold JVM beside other tests needs more than 3 s
         consumer.subscribe("jobs", selector);
         consumer.registerMessageListener((MessageListenerConcurrently) (messages, context) -> {
             print(group, messages.get(0));
@@ -21,6 +22,7 @@ public class Member {
     /** While the file "busy" exists it does not poll, as if it worked on a message. It ends with the file "end". */
     static void lite(String group) throws Exception {
         var consumer = new DefaultLitePullConsumer(group);
+        consumer.setMqClientApiTimeout(20000);
         consumer.subscribe("jobs", "*");
         consumer.start();
         while (!new java.io.File("end").exists()) {

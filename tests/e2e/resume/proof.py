@@ -22,7 +22,8 @@ def start_server():
 
 
 def start_java(name, kind):
-    servers.spawn(name, f"-Xmx256m -XX:TieredStopAtLevel=1 -Duser.home=. -cp {built}/resume:{built}/clients/{name}/lib/* Member {name} {kind}", "java")
+    options = "-Xmx256m -XX:TieredStopAtLevel=1 -Duser.home=. -Dcom.rocketmq.remoting.client.connect.timeout=20000"
+    servers.spawn(name, f"{options} -cp {built}/resume:{built}/clients/{name}/lib/* Member {name} {kind}", "java")
 
 
 def got(group):

@@ -37,7 +37,7 @@ def blocks(page, language):
 
 def python_manual():
     for text in blocks("python-client.md", "python"):
-        if "Consumer(" in text and "transaction(" not in text:
+        if "Consumer(" in text and "transaction(" not in text and "django" not in text:  # that needs the project of manual_suite.py
             group, topic = re.search(r'Consumer\("(\w+)".*?"(hello|news|orders)"', text, re.S).groups()
             yield Program(f"{group}.py", text, topic, group, 2 if topic == "orders" and "batch" not in text else 1)
 

@@ -5,7 +5,6 @@ import json
 import logging
 import os
 import signal
-import socket
 import subprocess
 import tempfile
 import time
@@ -60,8 +59,7 @@ def warnings(caplog):
 @pytest.fixture
 def second(crocket_server, tmp_path):
     """The process of another master."""
-    with socket.create_server(("127.0.0.1", 0)) as free:
-        port = free.getsockname()[1]
+    port = 15002 + os.getpid() % 499 * 4  # with its fast port, below those that the kernel gives to connections
     options = f"--listen 127.0.0.1 --advertise 127.0.0.1 --broker-port {port} --grpc-port -1 --remoting-port -1"
     keys = "--set brokerName=second --set haListenPort=0 --set mappedFileSizeCommitLog=16777216"
     with subprocess.Popen([os.environ["CROCKET"], "broker", "--data", tmp_path, *options.split(), *keys.split()]) as process:
