@@ -95,11 +95,11 @@ console_counts_what_waits() {
     forget_pid $pid
 }
 
-# A consumer that handles one message a second gets five, for ten minutes at most.
+# A consumer that handles one message a second gets five, for ten minutes at most. Its cache for three queues lasts that long.
 console_begins_to_lag() {
-    CONSOLE_SENDS='{"name":"busy","queues":1}' console_says 'makes a topic for a slow consumer' /api/topic/create '"name":"busy"'
+    CONSOLE_SENDS='{"name":"busy","queues":3}' console_says 'makes a topic for a slow consumer' /api/topic/create '"name":"busy"'
     CONSOLE_SENDS='{"name":"slow_group"}' console_says 'and its group' /api/group/create '"name":"slow_group"'
-    JAVA_RUN=exec java_run GroupMember topic=busy group=slow_group orderly=true pause=1000 >"$E2E_WORK/slow.out" 2>&1 &
+    JAVA_RUN=exec java_run GroupMember topic=busy group=slow_group orderly=true pause=3000 >"$E2E_WORK/slow.out" 2>&1 &
     CONSOLE_SLOW=$!
     remember_pid $!
     for _ in $(seq 600); do

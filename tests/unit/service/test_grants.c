@@ -166,6 +166,7 @@ static void consume(int n)
 static void a_lock_stays_with_its_owner(void **state)
 {
     assert_true(locks("a\n\",\"v\":", 0) && locks("a", 1));
+    stop_without_record(); /* or the background thread may record that the locks are overdue */
     clock_forward(LOCK_MS / 2);
     crash(-1);
     clock_forward(LOCK_MS / 2 + 1); /* it may have been renewed just before the crash */
