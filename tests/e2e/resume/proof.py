@@ -83,7 +83,9 @@ def restart():
 def consume_all():
     for name in JAVA:
         start_java(name, "lite")
-    until(lambda: all(len(got(name)) == 20 == committed(name) for name in JAVA), 120, "all messages are consumed and committed")
+    until(lambda: all(len(got(name)) == 20 for name in JAVA), 120, "all messages are consumed")
+    # If a consumer starts late in a replay, its commit looks like a stale one, and counts only after the reset's 5 minutes.
+    until(lambda: all(committed(name) == 20 for name in JAVA), 360, "they are committed")
 
 
 def reset():
