@@ -7,13 +7,18 @@
 struct cleaner {
     retention_deleted_fn *deleted; /* NULL: no broker is attached, and nobody is asked */
     void *arg;
-    const struct store_keeper *keeper; /* NULL: no message outlives its log file on this disk */
-    int keep_error;                    /* why it has not kept the oldest file in this round; a negative errno value */
-    _Atomic int64_t question;          /* store_retention_question */
-    _Atomic int64_t answer;            /* store_retention_answer, plus 1; 0: there is none since the last round */
-    int64_t held_end;                  /* end of the log file in which messages were waiting at the last answer */
-    int64_t missing_since; /* monotonic time since which the oldest log file has had no name; 0: it has one */
-    int64_t trash_oldest;  /* no item of the trash is older than this wall clock time */
+    const struct store_keeper *_Atomic keeper; /* NULL: no message outlives its log file on this disk */
+    struct disk_member *member;                /* clean_disk.h */
+    _Atomic int64_t question;                  /* store_retention_question */
+    _Atomic int64_t answer; /* store_retention_answer, plus 1; 0: there is none since the last round */
+    _Atomic bool is_urgent;
+    _Atomic int64_t reserve_end; /* on a full disk, the broker's own records are accepted up to this log offset */
+    int64_t prepared_in;         /* for the preparer: number of the last log file when it last woke the cleaner */
+    int64_t cleared;             /* the highest answer since is_urgent was set */
+    int64_t held_end;            /* end of the log file in which messages were waiting at the last answer */
+    int64_t no_space_since;      /* monotonic time since which the keeper has had no space; 0: it has */
+    int64_t missing_since;       /* monotonic time since which the oldest log file has had no name; 0: it has one */
+    int64_t trash_oldest;        /* no item of the trash is older than this wall clock time */
 };
 
 #endif

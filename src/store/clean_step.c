@@ -1,5 +1,5 @@
-/* Cleaning: empties the trash, deletes expired commit log files, then removes the entries of deleted records from queues
- * and index. */
+/* Cleaning: empties the trash, then deletes one log file or one part of the copies at a time, and measures again. A file
+ * takes the same path whether it has expired or not: what waits in it is stored anew, and the keeper copies what outlives it. */
 #include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -9,16 +9,17 @@
 
 #include "base/array.h"
 #include "base/log.h"
+#include "base/minmax.h"
 #include "model/disk_limits.h"
 #include "os/clock.h"
-#include "store/clean.h"
+#include "store/clean_disk.h"
 #include "store/deletion_int.h"
 #include "store/store_int.h"
 #include "store/trash.h"
 
 enum {
-    FIRST_ROUND_MS = 60000,  /* delay between the start and the first round of cleaning, as in Java */
-    NO_ROOM_ROUND_MS = 1000, /* interval of cleaning while the next commit log file cannot be created */
+    FIRST_ROUND_MS = 60000, /* delay between the start and the first round of cleaning, as in Java */
+    NO_SPACE_MS = 10000,    /* for how long a file waits for the space to copy its unread messages */
     MANUAL_ROUNDS = 20,
     SLICE_MS = 50,
     MISSING_MS = 60000, /* time after which a log file without a name counts as deleted */
@@ -28,92 +29,218 @@ struct cleaning_round {
     struct store *s;
     struct clean_rules rules;
     struct clean_state state;
+    bool is_regular;     /* its interval is over, or an administrator has asked for it */
     bool answered;       /* the broker has said where messages wait */
     int64_t needed_from; /* its answer */
-    int64_t mtime;       /* of the oldest file */
+    bool has_no_space;   /* not even for the least copies of the oldest file */
+    bool is_held;        /* a file waits for the broker */
 };
 
-static int64_t first_mtime(void *arg)
+static int64_t first_end(const struct store *s)
 {
-    struct cleaning_round *r = arg;
-    return r->mtime = clog_first_mtime(r->s->log, r->state.now_ms);
+    return clog_min(s->log) + clog_segment_size(s->log);
 }
 
-static int remove_first(struct store *s, enum retention_cause cause)
+/* ---- one file ---- */
+
+/* Removes the entries of deleted records from queues and index. */
+static void trim_front(struct store *s)
 {
-    char path[FS_PATH_SIZE];
-    clog_file_path(s->log, clog_min(s->log), path, sizeof path);
-    int64_t time, end = clog_min(s->log) + clog_segment_size(s->log);
+    int64_t log_min = clog_min(s->log);
+    if (log_min <= s->checkpointer.cleaned_log_min)
+        return;
+    s->checkpointer.cleaned_log_min = log_min;
+    int64_t queue_files = queues_truncate_front(s, log_min);
+    int index_files = s->index ? index_clean(s->index, log_min) : 0;
+    if (queue_files || index_files)
+        LOG(LOG_INFO, "store",
+            "the commit log now begins at offset %" PRId64 ": deleted %" PRId64
+            " consume queue files and %d index files",
+            log_min, queue_files, index_files);
+}
+
+/* Returns whether nothing in the store depends on the oldest file any more. */
+static bool is_dispensable(struct store *s, const char *path)
+{
+    int64_t time, end = first_end(s);
+    /* A loss of power can bring a deleted file back. Without its last records the log would end there. */
+    if (clog_flushed(s->log) < end)
+        return false;
     /* The consume queue entries of a log file must be durable before the file is deleted, and recovery must begin behind
      * it: without the log they could not be rebuilt after a crash, and the end of a queue would be unknown. On a full
      * disk the file is deleted anyway, which makes room for the entries. */
     if (s->ckpt.queues_mark < end || s->ckpt.log_mark < end)
         checkpointer_step(s, true);
-    /* A loss of power can bring a deleted file back. Without its last records the log would end there. */
-    if (clog_flushed(s->log) < end)
-        return 0;
     /* Messages of compaction topics must be in their compaction logs before a commit log file is deleted. */
     if (s->compaction && compaction_safe_end(s->compaction, end, &time) < end)
-        return 0;
-    if (s->older && s->older->safe_end(s->older->arg) < end) {
-        if (s->checkpointer.kept_end != end)
-            LOG(LOG_WARN, "store", "keeping the expired commit log file %s: it is not in tiered storage yet", path);
-        s->checkpointer.kept_end = end;
-        return 0;
-    }
+        return false;
+    if (s->older == NULL || s->older->safe_end(s->older->arg) >= end)
+        return true;
+    if (s->checkpointer.kept_end != end)
+        LOG(LOG_WARN, "store", "keeping the expired commit log file %s: it is not in tiered storage yet", path);
+    s->checkpointer.kept_end = end;
+    return false;
+}
+
+/* keep: bits of enum keep_flag. Returns 0, or why the file stays as a negative errno value. */
+static int remove_first(struct store *s, enum retention_cause cause, unsigned keep)
+{
     const struct store_keeper *k = s->cleaner.keeper;
-    if (k && clog_segments(s->log) > 1 &&
-        (s->cleaner.keep_error = k->keep(k->arg, clog_min(s->log), end, cause != RETENTION_EXPIRED)) != 0)
-        return 0;
-    int r = clog_remove_first(s->log);
+    char path[FS_PATH_SIZE];
+    int64_t from = clog_min(s->log), end = first_end(s);
+    clog_file_path(s->log, from, path, sizeof path);
+    if (!is_dispensable(s, path))
+        return -EAGAIN;
+    int r = k ? k->keep(k->arg, from, end, keep) : 0;
+    if (r)
+        return r;
+    r = clog_remove_first(s->log);
     if (r == -ENOENT)
         LOG(LOG_WARN, "store", "the commit log file %s was deleted by another program: its messages are lost", path);
-    else if (r > 0 && cause == RETENTION_FORCED)
-        LOG(LOG_WARN, "store", "deleted the commit log file %s before its time: the disk is full", path);
-    else if (r > 0)
+    else if (r < 0)
+        LOG_LIMITED(LOG_ERROR, "store", "cannot delete the oldest commit log file in %s: %s", clog_dirs_text(s->log),
+                    strerror(-r));
+    else if (cause == RETENTION_EXPIRED)
         LOG(LOG_INFO, "store", "deleted the expired commit log file %s", path);
-    /* The log has given the file up even if it could not be removed. */
-    if (r && s->cleaner.deleted)
-        s->cleaner.deleted(s->cleaner.arg, end - clog_segment_size(s->log), end, cause);
-    return r == -ENOENT ? 1 : r;
+    else
+        LOG(LOG_WARN, "store", "deleted the commit log file %s before its time: the disk is full", path);
+    /* The log may have given the file up even if it could not be removed. */
+    if (clog_min(s->log) > from && s->cleaner.deleted)
+        s->cleaner.deleted(s->cleaner.arg, from, end, cause);
+    repeater_wake(&s->threads[STORE_PREPARER]); /* it closes the file, and may create the next one */
+    trim_front(s);
+    return r > 0 || r == -ENOENT ? 0 : -EIO;
 }
 
-/* The trash is emptied only when its own disk fills. The log may be on another one, or have only a share of it. */
-static int remove_expired(const struct cleaning_round *r)
+/* Asks the broker to clear the oldest file and as many more bytes, since its answer takes seconds. */
+static void ask(struct store *s, int64_t more)
 {
-    int removed = remove_first(r->s, RETENTION_EXPIRED);
-    return removed == 0 && r->s->cleaner.keep_error == -EBUSY && clean_is_forced(&r->rules, &r->state)
-               ? remove_first(r->s, RETENTION_FORCED)
-               : removed;
+    int64_t size = clog_segment_size(s->log), half = (clog_max(s->log) - clog_min(s->log)) / 2;
+    atomic_store(&s->cleaner.question, first_end(s) + min_i64(more, half) / size * size);
 }
 
-/* Removes the oldest file, unless messages may wait in it and the disk has room. */
-static int remove_unneeded(void *arg)
+static bool nothing_waits(struct cleaning_round *r)
 {
-    struct cleaning_round *r = arg;
     struct store *s = r->s;
     struct cleaner *c = &s->cleaner;
-    int64_t end = clog_min(s->log) + clog_segment_size(s->log);
-    bool expired = clean_is_expired(&r->rules, &r->state, r->mtime);
-    if (expired && (c->deleted == NULL || (r->answered && end <= r->needed_from)))
-        return remove_expired(r);
-    if (clean_is_forced(&r->rules, &r->state))
-        return expired && end > c->held_end ? remove_expired(r) : remove_first(s, RETENTION_FORCED);
+    int64_t end = first_end(s);
+    if (c->deleted == NULL || end <= max_i64(r->needed_from, c->cleared))
+        return true;
     if (r->answered && c->held_end != end) {
         LOG(LOG_INFO, "store",
-            "keeping the expired commit log below offset %" PRId64
-            " until the messages that wait in it are stored anew",
-            end);
+            "keeping the commit log below offset %" PRId64 " until the messages that wait in it are stored anew", end);
         c->held_end = end;
     }
-    atomic_store(&c->question, end);
-    return 0;
+    r->is_held = true;
+    store_retention_postpone(s, end);
+    return false;
 }
 
-/* Pauses between two removals, in short steps, so that it can end early when the store is closed. */
-static bool pause_removing(void *arg, int ms)
+/* Removes the oldest file of a store that lacks room. */
+static int remove_for_room(struct cleaning_round *r, bool is_expired, const struct disk_verdict *v)
 {
-    struct store *s = ((struct cleaning_round *)arg)->s;
+    struct store *s = r->s;
+    if (!nothing_waits(r)) {
+        /* Tiered storage has the waiting messages too, though only for its own retention. */
+        bool is_tiered = s->older && s->cleaner.keeper == NULL;
+        bool hurries = v->floods_with_waiting || clean_is_full(&r->rules, &r->state, false);
+        return is_tiered && r->rules.may_force && hurries ? remove_first(s, RETENTION_FORCED, 0) : -EAGAIN;
+    }
+    if (!r->rules.may_force)
+        return is_expired ? remove_first(s, RETENTION_EXPIRED, KEEP_TRASH)
+                          : remove_first(s, RETENTION_EARLY, KEEP_TRASH | KEEP_ALL);
+    int e = is_expired ? remove_first(s, RETENTION_EXPIRED, KEEP_TRASH)
+                       : remove_first(s, RETENTION_EARLY, KEEP_UNREAD | KEEP_NO_FLOOD);
+    /* The trash is emptied only when its own disk fills. The log may be on another one, or have only a share of it. */
+    if (e == -EBUSY)
+        return remove_first(s, RETENTION_FORCED, 0);
+    int64_t *since = &s->cleaner.no_space_since;
+    if (e != -ENOSPC || *since == 0)
+        *since = e == -ENOSPC ? clock_mono_ms() : 0;
+    if (e != -ENOSPC || clock_mono_ms() - *since < NO_SPACE_MS)
+        return e;
+    e = remove_first(s, RETENTION_EARLY, KEEP_NO_FLOOD);
+    r->has_no_space = e == -ENOSPC;
+    return e;
+}
+
+/* ---- what goes next ---- */
+
+/* Returns whether the oldest file may go before its time, and that makes room sooner or later. */
+static bool log_can_give(const struct cleaning_round *r, const struct disk_verdict *v)
+{
+    if (r->rules.may_force)
+        return !v->is_all_waiting || r->s->cleaner.keeper == NULL;
+    return v->has_hidden && r->s->cleaner.keeper;
+}
+
+/* mtime: of the oldest file; -1: none can go. */
+static struct room_offer offer_of(const struct cleaning_round *r, const struct disk_verdict *v, int64_t mtime)
+{
+    const struct store_keeper *k = r->s->cleaner.keeper;
+    const struct eviction none = {RANK_NONE};
+    bool evicts = k && r->rules.may_force;
+    /* Copies on another disk than the log give it no room. */
+    bool helps = r->state.queue_ratio > disk_limit_oldest(r->rules.forcibly_percent) || r->state.is_exact;
+    if (mtime >= 0 && clean_is_expired(&r->rules, &r->state, mtime))
+        return (struct room_offer){ROOM_EXPIRED_FILE, .mtime = mtime};
+    struct eviction next = evicts ? k->next_eviction(k->arg, true) : none;
+    if ((next.rank == RANK_FLOOD && helps) || (next.rank != RANK_NONE && v->is_over_quota))
+        return (struct room_offer){ROOM_EXCESS_COPIES, next};
+    if (mtime >= 0 && log_can_give(r, v))
+        return (struct room_offer){ROOM_LOG_FILE, .mtime = mtime};
+    next = evicts && helps ? k->next_eviction(k->arg, false) : none;
+    bool refuses = clean_is_full(&r->rules, &r->state, false) || (r->state.no_room && next.rank == RANK_OTHER);
+    if (next.rank < RANK_OTHER || (next.rank != RANK_NONE && refuses))
+        return (struct room_offer){ROOM_LAST_COPIES, next};
+    return (struct room_offer){ROOM_NONE};
+}
+
+static bool make_room(struct cleaning_round *r, const struct disk_verdict *v, int64_t mtime)
+{
+    struct store *s = r->s;
+    const struct store_keeper *k = s->cleaner.keeper;
+    const struct room_offer offer = offer_of(r, v, mtime);
+    bool is_shared = clean_disk_lacks_room(&r->rules, &r->state); /* otherwise only its own share is full */
+    if (!clean_disk_offer(s, &r->state, is_shared ? &offer : NULL) && is_shared)
+        return false;
+    if (offer.source == ROOM_EXCESS_COPIES || offer.source == ROOM_LAST_COPIES)
+        return k->evict(k->arg, offer.source == ROOM_EXCESS_COPIES);
+    if (offer.source != ROOM_NONE)
+        return remove_for_room(r, offer.source == ROOM_EXPIRED_FILE, v) == 0;
+    if (r->rules.may_force && r->is_regular)
+        LOG_LIMITED(LOG_WARN, "store",
+                    "the disk of %s is nearly full, and no commit log file is left to delete; free some space",
+                    clog_dirs_text(s->log));
+    return false;
+}
+
+/* Deletes the next file or part, if one has to go. */
+static bool delete_next(struct cleaning_round *r)
+{
+    struct store *s = r->s;
+    int64_t mtime = clog_first_mtime(s->log, r->state.now_ms);
+    bool lacks_room = clean_lacks_room(&r->rules, &r->state);
+    bool is_expired = mtime >= 0 && clean_is_expired(&r->rules, &r->state, mtime);
+    struct disk_verdict v = {0};
+    if (s->cleaner.is_urgent) {
+        v = clean_disk_judge(s, &r->state, lacks_room && r->rules.may_force);
+        /* A flood of waiting messages is neither copied nor discarded on a mere forecast. */
+        if (mtime >= 0 && (is_expired || log_can_give(r, &v)) && (v.is_forced || !v.floods_with_waiting))
+            ask(s, r->state.was_full ? 0 : clean_soon_needed(&r->rules, &r->state));
+    }
+    if (lacks_room)
+        return make_room(r, &v, mtime) || (r->has_no_space && make_room(r, &v, -1));
+    (void)clean_disk_offer(s, &r->state, NULL);
+    return is_expired && (r->is_regular || r->answered) && nothing_waits(r) &&
+           remove_first(s, RETENTION_EXPIRED, KEEP_TRASH) == 0;
+}
+
+/* ---- a round ---- */
+
+/* Pauses between two removals, in short steps, so that it can end early when the store is closed. */
+static bool pause_removing(struct store *s, int ms)
+{
     checkpointer_step(s, false); /* the keeper may have taken seconds */
     for (; ms > 0 && !store_stopping(s); ms -= SLICE_MS) {
         struct timespec t = {.tv_nsec = (ms < SLICE_MS ? ms : SLICE_MS) * 1000000L};
@@ -152,111 +279,52 @@ static struct clean_rules rules_now(struct store *s, char **when)
     return rules;
 }
 
-/* Returns whether the next commit log file cannot be created for lack of space, and not because the disk is broken. */
-static bool is_short_of_room(struct store *s)
+static void read_clocks(struct store *s, struct clean_state *state)
 {
-    const struct clog_dirs *dirs = clog_dirs(s->log);
-    bool known = false;
-    for (size_t i = 0; i < dirs->count; i++) {
-        int64_t total, usable;
-        if (dirs->items[i].read_only || s->fs->space(s->fs, dirs->items[i].path, &total, &usable))
-            continue;
-        if (usable >= clog_segment_size(s->log))
-            return false;
-        known = true;
-    }
-    return known && clog_problem(s->log) != NULL;
-}
-
-/* Returns the disk usage of the commit log folder with the most free space, by which Java's rules also decide: a full
- * folder gets no new file while another one has room. */
-static double log_ratio(struct store *s, int forcibly_percent)
-{
-    const struct clog_dirs *dirs = clog_dirs(s->log);
-    double least = -1;
-    for (size_t i = 0; i < dirs->count; i++) {
-        struct clog_dir *dir = &dirs->items[i];
-        double ratio = clean_disk_ratio(s->fs, dir->path);
-        if (dir->read_only)
-            continue;
-        clog_dir_set_full(dir, ratio > disk_limit_oldest(forcibly_percent));
-        clog_dir_set_failed(dir, false); /* files may be created in this folder again */
-        if (ratio >= 0 && (least < 0 || ratio < least))
-            least = ratio;
-    }
-    return least;
-}
-
-/* Measures the log by the broker's share of its disks, if other brokers use them, too. */
-static void take_share(struct store *s, struct clean_state *state, int64_t retained)
-{
-    const struct clog_dirs *dirs = clog_dirs(s->log);
-    int64_t total, usable;
-    double share = 0;
-    for (size_t i = 0; s->conf.replicasPerDiskPartition > 1 && i < dirs->count; i++)
-        if (!dirs->items[i].read_only && s->fs->space(s->fs, dirs->items[i].path, &total, &usable) == 0)
-            share += (double)total / s->conf.replicasPerDiskPartition;
-    if (share <= 0)
-        return;
-    state->share_ratio = (double)(clog_max(s->log) - clog_min(s->log) + retained) / share;
-    state->file_ratio = (double)clog_segment_size(s->log) / share;
-}
-
-static struct clean_state state_now(struct store *s, const struct clean_rules *rules, bool answered)
-{
-    struct clean_state state = {0};
-    const struct store_keeper *k = s->cleaner.keeper;
-    int left = atomic_load_explicit(&s->checkpointer.clean_now, memory_order_relaxed);
-    int64_t retained = k ? k->tend(k->arg, left == MANUAL_ROUNDS) : 0; /* first: it may make room */
-    state.age_paused = !store_age_now(s, &state.now_ms);
+    state->age_paused = !store_age_now(s, &state->now_ms);
     time_t seconds = (time_t)(s->fs->now_ms(s->fs) / 1000);
     struct tm tm;
     localtime_r(&seconds, &tm);
-    state.hour = tm.tm_hour;
-    state.log_ratio = log_ratio(s, rules->forcibly_percent);
-    state.queue_ratio = clean_disk_ratio(s->fs, s->conf.storePathRootDir);
-    take_share(s, &state, retained);
-    state.no_room = is_short_of_room(s);
-    state.was_full = atomic_load(&s->flags) & STORE_DISK_FULL;
-    state.manual = left > 0;
-    if (left == MANUAL_ROUNDS || (left > 0 && !answered))
-        atomic_store_explicit(&s->checkpointer.clean_now, left - 1, memory_order_relaxed);
-    return state;
+    state->hour = tm.tm_hour;
 }
 
-static void take_outcome(struct store *s, const struct clean_state *state, const struct clean_outcome *out)
+static void measure(struct cleaning_round *r)
 {
-    if (out->full && !state->was_full) {
+    struct cleaner *c = &r->s->cleaner;
+    clean_disk_measure(r->s, &r->rules, &r->state);
+    r->state.was_full = atomic_load(&r->s->flags) & STORE_DISK_FULL;
+    c->is_urgent = clean_lacks_room(&r->rules, &r->state) || clean_soon_needed(&r->rules, &r->state) > 0;
+    c->cleared = c->is_urgent ? max_i64(c->cleared, r->needed_from) : 0;
+}
+
+/* Decides whether messages are accepted. */
+static void set_limits(struct cleaning_round *r)
+{
+    struct store *s = r->s;
+    const struct clean_state *state = &r->state;
+    bool full = clean_is_full(&r->rules, state, clean_disk_makes_room(s));
+    /* The last file has its space already. To begin the next one creates another. */
+    int64_t size = clog_segment_size(s->log), reserve = clean_reserve(state, r->is_held);
+    s->cleaner.reserve_end = reserve > 0 || r->is_held ? (clog_max(s->log) / size + 1 + (reserve >= size)) * size : 0;
+    if (full && !state->was_full) {
         store_flag_set(s, STORE_DISK_FULL);
         LOG(LOG_ERROR, "store",
             "the disk of %s is %.0f%% full (diskSpaceWarningLevelRatio): refusing messages until there is room again",
             clog_dirs_text(s->log),
             (state->log_ratio > state->queue_ratio ? state->log_ratio : state->queue_ratio) * 100);
-    } else if (!out->full && state->was_full) {
+    } else if (!full && state->was_full) {
         store_flag_clear(s, STORE_DISK_FULL);
         LOG(LOG_INFO, "store", "the disk of %s has room again: accepting messages", clog_dirs_text(s->log));
     }
-    if (out->error)
-        LOG_LIMITED(LOG_ERROR, "store", "cannot delete the oldest commit log file in %s: %s", clog_dirs_text(s->log),
-                    strerror(-out->error));
-    else if (out->at_once && out->removed == 0)
-        LOG_LIMITED(LOG_WARN, "store",
-                    "the disk of %s is nearly full, and no commit log file is left to delete; free some space",
-                    clog_dirs_text(s->log));
+    r->state.was_full = full;
 }
 
-static bool is_due(struct store *s)
+static bool interval_is_over(struct store *s)
 {
     int64_t now = clock_mono_ms(), wait = s->conf.cleanResourceInterval;
     if (s->checkpointer.last_clean_ms == 0)
         s->checkpointer.last_clean_ms = now + FIRST_ROUND_MS - wait;
-    if (clog_problem(s->log) && wait > NO_ROOM_ROUND_MS) {
-        wait = NO_ROOM_ROUND_MS;
-        if (s->checkpointer.last_clean_ms > now)
-            s->checkpointer.last_clean_ms = now - wait;
-    }
-    bool asked = atomic_load_explicit(&s->checkpointer.clean_now, memory_order_relaxed) == MANUAL_ROUNDS;
-    if (!asked && atomic_load(&s->cleaner.answer) == 0 && now - s->checkpointer.last_clean_ms < wait)
+    if (s->checkpointer.clean_now != MANUAL_ROUNDS && now - s->checkpointer.last_clean_ms < wait)
         return false;
     s->checkpointer.last_clean_ms = now;
     return true;
@@ -280,7 +348,7 @@ static int drop_deleted(struct store *s, bool needs_room)
         if (*since == 0)
             *since = clock_mono_ms();
         bool gone = needs_room || clock_mono_ms() - *since >= MISSING_MS;
-        if (store_log_is_lost(s) || !gone || remove_first(s, RETENTION_LOST) <= 0)
+        if (store_log_is_lost(s) || !gone || remove_first(s, RETENTION_LOST, 0))
             break;
         n++;
     }
@@ -295,7 +363,8 @@ static bool empty_trash(struct store *s)
     struct trash_item *items;
     size_t n, i = 0;
     int64_t now, kept_since = INT64_MAX;
-    bool ages = store_age_now(s, &now), full = trash_lacks_room(&t, 0) || is_short_of_room(s), was_full = full;
+    bool ages = store_age_now(s, &now), full = trash_lacks_room(&t, 0) || clean_disk_lacks_next_file(s),
+         was_full = full;
     if (!full && !(ages && now - s->cleaner.trash_oldest >= t.grace_ms))
         return false;
     int r = trash_list(&t, &items, &n);
@@ -307,7 +376,7 @@ static bool empty_trash(struct store *s)
         if ((r = trash_remove(&t, items[i].id)) == 0)
             LOG(LOG_INFO, "store", "removed %s from the trash: %s", items[i].id,
                 full ? "the disk is nearly full" : "its grace period is over");
-        full = full && (trash_lacks_room(&t, 0) || is_short_of_room(s));
+        full = full && (trash_lacks_room(&t, 0) || clean_disk_lacks_next_file(s));
     }
     if (r)
         LOG_LIMITED(LOG_ERROR, "store", "cannot empty the trash in %s: %s", t.root, strerror(-r));
@@ -319,58 +388,58 @@ static bool empty_trash(struct store *s)
     return was_full && i > 0;
 }
 
-/* Messages that outlive the log go last: when the disk on which they are is so full that sends are refused, and the log
- * has nothing more to give. */
-static bool force_keeper(struct store *s, const struct cleaning_round *r, const struct clean_outcome *out)
+static void run_round(struct cleaning_round *r)
 {
+    struct store *s = r->s;
     const struct store_keeper *k = s->cleaner.keeper;
-    return k && out->full && out->at_once && out->removed == 0 &&
-           r->state.queue_ratio > disk_limit_oldest(r->rules.forcibly_percent) &&
-           (clog_segments(s->log) <= 1 || s->cleaner.keep_error == -ENOSPC) &&
-           k->make_room(k->arg, clog_segment_size(s->log));
-}
-
-/* Returns whether it has made room. */
-static bool remove_files(struct store *s)
-{
-    char *when;
-    bool emptied = empty_trash(s);
-    int64_t answer = atomic_exchange(&s->cleaner.answer, 0);
-    struct cleaning_round r = {.s = s, .rules = rules_now(s, &when), .answered = answer > 0, .needed_from = answer - 1};
-    r.state = state_now(s, &r.rules, r.answered);
-    struct clean_hands hands = {&r, first_mtime, remove_unneeded, pause_removing};
-    /* If files were dropped, nothing else is deleted now: the next round measures how much space that has freed. */
-    int removed = drop_deleted(s, r.state.no_room || r.state.was_full || clean_is_forced(&r.rules, &r.state));
-    if (removed == 0) {
-        s->cleaner.keep_error = 0;
-        struct clean_outcome out = clean_round(&r.rules, &r.state, &hands);
-        out.removed += force_keeper(s, &r, &out);
-        take_outcome(s, &r.state, &out);
-        removed = out.removed;
+    int left = s->checkpointer.clean_now;
+    r->state.manual = left > 0;
+    if (left > 0 && r->is_regular)
+        s->checkpointer.clean_now = left - 1;
+    read_clocks(s, &r->state);
+    measure(r);
+    if (r->is_regular || r->answered || s->cleaner.is_urgent) {
+        trim_front(s);
+        if (empty_trash(s))
+            repeater_wake(&s->threads[STORE_PREPARER]);
+        if (k)
+            k->tend(k->arg, left == MANUAL_ROUNDS);
+        /* The next round measures how much space these have freed. */
+        if (drop_deleted(s, r->state.no_room || r->state.was_full ||
+                                (r->rules.may_force && clean_lacks_room(&r->rules, &r->state))))
+            return;
+        measure(r);
     }
-    free(when);
-    return emptied || removed > 0;
+    for (int n = 1; delete_next(r); n++) {
+        bool hurries = s->cleaner.is_urgent && r->state.is_exact;
+        clean_disk_freed(s, &r->state);
+        if (!pause_removing(s, hurries ? 0 : r->rules.pause_ms))
+            return;
+        measure(r);
+        set_limits(r);
+        if (n < r->rules.files_max)
+            continue;
+        if (hurries)
+            clean_disk_wake(s);
+        break;
+    }
+    set_limits(r);
 }
 
 void clean_step(struct store *s)
 {
     assert(store_on_thread(s, STORE_CHECKPOINTER));
-    if (atomic_load(&s->dead) || !is_due(s))
+    char *when;
+    if (atomic_load(&s->dead))
         return;
-    if (remove_files(s))
-        /* the preparer closes the removed files, and may create the next one */
-        repeater_wake(&s->threads[STORE_PREPARER]);
-    int64_t log_min = clog_min(s->log);
-    if (log_min <= s->checkpointer.cleaned_log_min)
+    int64_t answer = atomic_exchange(&s->cleaner.answer, 0);
+    struct cleaning_round r = {s, .is_regular = interval_is_over(s), .answered = answer > 0, .needed_from = answer - 1};
+    bool is_watched = clean_disk_is_due(s) || s->cleaner.is_urgent || clog_problem(s->log);
+    if (!is_watched && !r.is_regular && !r.answered)
         return;
-    s->checkpointer.cleaned_log_min = log_min;
-    int64_t queue_files = queues_truncate_front(s, log_min);
-    int index_files = s->index ? index_clean(s->index, log_min) : 0;
-    if (queue_files || index_files)
-        LOG(LOG_INFO, "store",
-            "the commit log now begins at offset %" PRId64 ": deleted %" PRId64
-            " consume queue files and %d index files",
-            log_min, queue_files, index_files);
+    r.rules = rules_now(s, &when);
+    run_round(&r);
+    free(when);
 }
 
 void store_clean_now(struct store *s)
@@ -384,11 +453,6 @@ void store_set_keeper(struct store *s, const struct store_keeper *keeper)
     s->cleaner.keeper = keeper;
 }
 
-void store_trim_queues(struct store *s)
-{
-    (void)queues_truncate_front(s, clog_min(s->log));
-}
-
 void store_retention_attach(struct store *s, retention_deleted_fn *deleted, void *arg)
 {
     s->cleaner.deleted = deleted;
@@ -398,6 +462,11 @@ void store_retention_attach(struct store *s, retention_deleted_fn *deleted, void
 int64_t store_retention_question(struct store *s)
 {
     return atomic_exchange(&s->cleaner.question, 0);
+}
+
+bool store_retention_is_urgent(struct store *s)
+{
+    return s->cleaner.is_urgent;
 }
 
 void store_retention_postpone(struct store *s, int64_t question)

@@ -103,7 +103,7 @@ int64_t disk_probe_step(struct store *s)
     struct disk_watch *w = &s->disk;
     if (!w->probes || atomic_load(&s->dead))
         return INT64_MAX;
-    /* The cleaner looks only every 10 s, and not in the first minute. So a master moves before it refuses sends. */
+    /* Unless the log grows fast, the cleaner looks only every 10 s. So a master moves before it refuses sends. */
     double used = used_ratio(s), limit = disk_limit_refuses(s->conf.diskSpaceWarningLevelRatio);
     w->is_nearly_full = used > limit - NEARLY_FULL_MARGIN;
     w->is_full = used > limit;

@@ -11,6 +11,7 @@
 #include "os/clock.h"
 #include "os/host.h"
 #include "os/mapping.h"
+#include "store/clean_disk.h"
 #include "store/deletion_int.h"
 #include "store/page_cache.h"
 #include "store/replica.h"
@@ -322,6 +323,7 @@ void store_recovered(struct store *s)
 
 static void destroy(struct store *s)
 {
+    clean_disk_leave(s);
     rebuild_free(s);
     compaction_close(s->compaction);
     deletions_free(s->deletions);
@@ -406,7 +408,7 @@ static int open_once(struct store **out, const struct store_conf *conf, const st
     s->stats.boot_time = fs->now_ms(fs);
     s->reads.memory_bytes = (int64_t)sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE);
     init_locks(s);
-    if (load(s, err)) {
+    if (load(s, err) || clean_disk_join(s, err)) {
         destroy(s);
         return -1;
     }

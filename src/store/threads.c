@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "os/clock.h"
+#include "store/clean_disk.h"
 #include "store/store_int.h"
 
 enum { RETRY_MS = 1000, INDEX_PAUSE_MS = 20 };
@@ -54,10 +55,20 @@ static int64_t checkpoint(void *arg)
     return until_checkpoint(s);
 }
 
+static int64_t last_file(const struct store *s)
+{
+    return clog_max(s->log) / clog_segment_size(s->log);
+}
+
 static int64_t prepare(void *arg)
 {
-    preparer_step(arg);
-    int64_t due_ms = disk_probe_step(arg);
+    struct store *s = arg;
+    preparer_step(s);
+    if (s->cleaner.prepared_in != last_file(s)) { /* a new file has taken its space */
+        s->cleaner.prepared_in = last_file(s);
+        clean_disk_wake(s);
+    }
+    int64_t due_ms = disk_probe_step(s);
     return due_ms < RETRY_MS ? due_ms : RETRY_MS;
 }
 
@@ -111,6 +122,7 @@ int store_start_threads(struct store *s, struct err *err)
     if (s->sync_flush)
         clog_prewrite(s->log);
     s->running = true;
+    s->cleaner.prepared_in = last_file(s);
     s->flusher.last_ms = clock_mono_ms();
     for (int i = 0; i < STORE_THREADS; i++) {
         bool wanted = i == STORE_INDEXER ? s->index != NULL : i != STORE_COMPACTOR || s->compaction;

@@ -152,10 +152,11 @@ static void judge(const struct catalogue *c, struct catalogue_queue *q, int64_t 
     const struct part_queue *any = q->rows[0].queue;
     int64_t keep = c->rules.keep_ms(c->rules.arg, any->topic);
     int64_t needed = c->rules.needed_from ? c->rules.needed_from(c->rules.arg, any->topic, any->id) : INT64_MAX;
+    int64_t unwanted = c->rules.unwanted_below ? c->rules.unwanted_below(c->rules.arg, any->topic, any->id) : 0;
     size_t known = q->first;
     q->first = q->n;
     for (size_t i = q->n; i > 0 && !is_deleted(c, q->rows[i - 1].queue); i--) {
-        if (i < q->n && !continues(&q->rows[i - 1], &q->rows[i]))
+        if (q->rows[i - 1].queue->next <= unwanted || (i < q->n && !continues(&q->rows[i - 1], &q->rows[i])))
             break;
         if (known < i && q->rows[i - 1].part->from < from) {
             q->first = known;
@@ -252,7 +253,8 @@ static void drop_replaced(struct catalogue *c, const struct part *by)
         if (old == by || !replaces(by, old))
             continue;
         remove_part(c, i - 1);
-        if (old->from < by->from) /* the old part may have queues that the new one does not have */
+        if (old->from < by->from ||
+            old->generation < by->generation) /* the old part may have queues that the new one does not have */
             judge_part(c, old, INT64_MAX);
         part_release(old);
     }

@@ -52,6 +52,8 @@ struct catalogue_rules {
     /* Called when the first offset of a queue in tiered storage has changed; INT64_MAX: there are no messages any
      * more. */
     void (*begins)(void *arg, struct str topic, int32_t id, int64_t offset);
+    /* Returns the queue offset below which messages are not wanted, whatever their age. May be NULL. */
+    int64_t (*unwanted_below)(void *arg, struct str topic, int32_t id);
 };
 
 struct catalogue;

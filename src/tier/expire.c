@@ -14,6 +14,7 @@
 #include "os/mapping.h"
 #include "tier/part_build.h"
 #include "tier/piece_check.h"
+#include "tier/retained_int.h"
 
 #include <errno.h>
 
@@ -80,19 +81,33 @@ int tier_scratch_file(const struct tier *t)
     return fd;
 }
 
-static int rewrite(struct tier *t, struct part *p, struct err *err)
+static bool stays(struct tier *t, struct part *p, const struct part_queue *q, const struct map *without)
+{
+    return map_get(without, q->topic) == NULL && catalogue_is_live(t->catalogue, &(struct row){p, q});
+}
+
+static int rewrite(struct tier *t, struct part *p, const struct map *without, struct err *err)
 {
     int64_t size = 0;
     int r = 0, fd = tier_scratch_file(t);
     if (fd < 0)
         return err_sys(err, -fd, "cannot rewrite a part in %s", t->dir);
     for (uint32_t i = 0; r == 0 && i < p->footer.n_queues; i++)
-        if (catalogue_is_live(t->catalogue, &(struct row){p, &p->footer.queues[i]}))
+        if (stays(t, p, &p->footer.queues[i], without))
             r = copy_queue(t, p, &p->footer.queues[i], fd, &size, err);
     if (r == 0 && size > 0)
         r = build(t, p, fd, size, err);
     t->fs->close(t->fs, fd);
     return r;
+}
+
+int tier_shrink_part(struct tier *t, struct part *p, const struct map *without, struct err *err)
+{
+    for (uint32_t i = 0; i < p->footer.n_queues; i++)
+        if (stays(t, p, &p->footer.queues[i], without))
+            return rewrite(t, p, without, err);
+    catalogue_drop(t->catalogue, str_from(p->name));
+    return tier_remove_part(t, str_from(p->name), err);
 }
 
 static bool newest_counts(struct tier *t)
@@ -107,14 +122,15 @@ static bool newest_counts(struct tier *t)
 static int expire_part(struct tier *t, struct part *p, struct err *err)
 {
     uint64_t live = catalogue_live_bytes(t->catalogue, p);
-    if (live > p->footer.bytes / 2 || !tier_grace_is_over(t, p->name, p->footer.bytes, live))
+    if (live > p->footer.bytes / 2)
         return 0;
-    if (live)
-        return rewrite(t, p, err) ? -1 : 1;
-    catalogue_drop(t->catalogue, str_from(p->name));
-    if (tier_remove_part(t, str_from(p->name), err))
+    if (!(t->retained && retained_has_nothing_to_restore(t, p)) &&
+        !tier_grace_is_over(t, p->name, p->footer.bytes, live))
+        return 0;
+    if (tier_shrink_part(t, p, &(struct map){0}, err))
         return -1;
-    LOG(LOG_INFO, "tier", "deleted the expired part %s from %s", p->name, t->retained ? t->dir : "tiered storage");
+    if (live == 0)
+        LOG(LOG_INFO, "tier", "deleted the expired part %s from %s", p->name, t->retained ? t->dir : "tiered storage");
     return 1;
 }
 

@@ -8,7 +8,11 @@
 #include <errno.h>
 #include <stdlib.h>
 
-enum { EXPIRE_EVERY_MS = 600000, EXPIRE_FOR_MS = 1000 /* of one round of cleaning, which holds up checkpoints */ };
+enum {
+    EXPIRE_EVERY_MS = 600000,
+    SOON_MS = 5000,       /* the interval while copies wait to be read, or room is lacking */
+    EXPIRE_FOR_MS = 1000, /* of one round of cleaning, which holds up checkpoints */
+};
 
 int retained_activate(struct retained *r, struct err *err)
 {
@@ -33,19 +37,9 @@ int64_t retained_size_of(const struct retained *r, const struct part *p)
     return fs_path(path, "%s/" TIER_PARTS "/%s", t->dir, p->name) || t->fs->stat(t->fs, path, &st) ? -1 : st.size;
 }
 
-int32_t retained_generation(const struct retained *r, int64_t from, uint64_t bytes)
-{
-    struct part *p = catalogue_find_log(r->t->catalogue, from);
-    if (p == NULL)
-        return 0;
-    int32_t generation = p->footer.bytes >= bytes && retained_size_of(r, p) >= 0 ? -1 : p->generation + 1;
-    part_release(p);
-    return generation;
-}
-
 int64_t retained_bytes(const struct retained *r)
 {
-    return atomic_load(&r->bytes);
+    return atomic_load(&r->keeper.bytes);
 }
 
 void retained_purge(struct retained *r)
@@ -75,10 +69,16 @@ static void expire(struct retained *r, bool now)
     struct err err;
     int64_t began = clock_mono_ms();
     int more = 1;
-    if (t->expire_from == 0 && !now && t->expired_ms && began - t->expired_ms < EXPIRE_EVERY_MS)
+    bool has_unread = r->keeper.unread_bytes || r->had_unread;
+    int64_t every_ms = has_unread || store_retention_is_urgent(t->store) ? SOON_MS : EXPIRE_EVERY_MS;
+    if (t->expire_from == 0 && !now && t->expired_ms && began - t->expired_ms < every_ms)
         return;
     if (t->expire_from == 0)
         t->expire_from = -1;
+    if (now)
+        r->read_until_ms = 0;
+    if (has_unread && !retained_update_read(r))
+        return;
     (void)tier_refresh(t);
     while (more && clock_mono_ms() - began < EXPIRE_FOR_MS)
         if ((more = tier_expire(t, &err)) < 0)
@@ -87,44 +87,48 @@ static void expire(struct retained *r, bool now)
         return;
     tier_grace_end_round(t);
     t->expired_ms = began;
+    r->had_unread = false;
     t->expire_from = 0;
     retained_look(r); /* removes the parts that were written again */
 }
 
-static void report(struct retained *r)
+void retained_report(struct retained *r)
 {
     struct part *p;
-    int64_t bytes = 0;
+    int64_t bytes = 0, unread = 0;
     for (size_t i = 0; (p = catalogue_newest(r->t->catalogue, i)) != NULL; i++) {
         bytes += p->footer.bytes;
+        unread += (int64_t)retained_unread_bytes(r, p);
         part_release(p);
     }
-    atomic_store(&r->bytes, bytes);
+    r->had_unread |= r->keeper.unread_bytes > unread;
+    r->keeper.bytes = bytes;
+    r->keeper.unread_bytes = unread;
     const struct err *why = r->not_saved.code ? &r->not_saved : r->not_listed.code ? &r->not_listed : &r->t->lacks;
     r->host.fails(r->host.arg, why->code ? why->text : NULL);
 }
 
-static int keep(void *arg, int64_t from, int64_t to, bool forced)
+static int keep(void *arg, int64_t from, int64_t to, unsigned flags)
 {
     struct retained *r = arg;
     pthread_mutex_lock(&r->changing);
-    int result = retained_save(r, from, to, forced, &r->not_saved) ? -r->not_saved.code : 0;
+    int result = retained_save(r, from, to, flags, &r->not_saved) ? -r->not_saved.code : 0;
     bool passes = result == -EAGAIN || result == -EBUSY;
     if (result)
         LOG_LIMITED(passes ? LOG_INFO : LOG_ERROR, "tier", "keeping the oldest commit log file: %s", r->not_saved.text);
     if (result == 0 || passes)
         r->not_saved.code = 0;
-    report(r);
+    retained_report(r);
     pthread_mutex_unlock(&r->changing);
     return result;
 }
 
-static int64_t tend(void *arg, bool now)
+static void tend(void *arg, bool now)
 {
     struct retained *r = arg;
     struct tier *t = r->t;
     if (!atomic_load(&r->is_active))
-        return 0;
+        return;
     const struct trash trash = trash_of(t->conf.store, t->fs);
     pthread_mutex_lock(&r->changing);
     (void)tier_save_deleted(t);
@@ -135,32 +139,28 @@ static int64_t tend(void *arg, bool now)
     /* Like the trash, what is in its grace period goes first when the disk fills. */
     t->purging = atomic_exchange(&t->purges, false) || trash_lacks_room(&trash, 0) || (was_purging && t->expire_from);
     expire(r, now || t->purging > was_purging);
-    report(r);
+    retained_report(r);
     pthread_mutex_unlock(&r->changing);
-    return retained_bytes(r);
 }
 
-static bool make_room(void *arg, int64_t bytes)
+static struct eviction next_eviction(void *arg, bool for_quota)
 {
     struct retained *r = arg;
-    struct catalogue *c = r->t->catalogue;
-    struct part *p;
-    struct err err;
-    int64_t freed = 0;
     pthread_mutex_lock(&r->changing);
-    while (freed < bytes && (p = catalogue_newest(c, catalogue_count(c) - 1)) != NULL) {
-        if (catalogue_live_bytes(c, p))
-            r->host.forced_out(r->host.arg, p->from, p->to);
-        LOG(LOG_WARN, "tier", "deleting the retained messages in %s before their time: the disk is full", p->name);
-        catalogue_drop(c, str_from(p->name));
-        if (tier_remove_part(r->t, str_from(p->name), &err))
-            LOG(LOG_ERROR, "tier", "%s", err.text);
-        freed += p->footer.bytes;
-        part_release(p);
-    }
-    report(r);
+    const struct eviction next = retained_next_eviction(r, for_quota);
     pthread_mutex_unlock(&r->changing);
-    return freed > 0;
+    return next;
+}
+
+static bool evict(void *arg, bool for_quota)
+{
+    struct retained *r = arg;
+    pthread_mutex_lock(&r->changing);
+    bool done = retained_evict(r, for_quota);
+    retained_look(r); /* removes the part that was written again */
+    retained_report(r);
+    pthread_mutex_unlock(&r->changing);
+    return done;
 }
 
 /* ---- opening and closing ---- */
@@ -227,7 +227,8 @@ struct retained *retained_open(struct store *s, const struct store_conf *conf, c
     const struct tier_conf place = {.folder = conf->storePathRootDir, .store = conf, .memory = memory};
     if (r == NULL)
         return err_set(err, ENOMEM, "out of memory") ? NULL : r;
-    *r = (struct retained){.host = *host, .keeper = {r, keep, tend, make_room}};
+    *r = (struct retained){.host = *host, .keeper = {r, keep, tend, next_eviction, evict}};
+    pthread_mutex_init(&r->read_lock, NULL);
     pthread_mutex_init(&r->changing, NULL);
     r->t = tier_make(&place, &(struct tier_host){r, is_master, keep_ms}, fs, r, err);
     if (r->t) {
@@ -257,6 +258,8 @@ void retained_free(struct retained *r)
     if (r == NULL)
         return;
     tier_free(r->t);
+    map_free(&r->read, free);
+    pthread_mutex_destroy(&r->read_lock);
     pthread_mutex_destroy(&r->changing);
     free(r);
 }

@@ -1,7 +1,8 @@
 /*
  * Retained messages: those that outlive their commit log file on a broker without tiered storage (docs/adr/0010). Just
  * before a file is deleted, each replica writes the records of such topics as parts (part.h) to STORE/retained/log.
- * They are read like those in a bucket.
+ * They are read like those in a bucket. A file that goes before its time also leaves its unread messages there
+ * (docs/adr/0033).
  *
  * There is no thread: the store's cleaning does the work (struct store_keeper). Until the first part there is no folder
  * either, and the store's readers know nothing of this.
@@ -20,6 +21,8 @@
 struct retained;
 
 typedef void retained_deleted_fn(void *arg, struct str topic, int64_t from, int64_t to);
+/* If it is called several times for a queue, the lowest offset counts. */
+typedef void retained_read_offset_fn(void *arg, const struct cq *q, int64_t offset);
 
 /* Callbacks to the broker. Thread-safe. */
 struct retained_host {
@@ -28,8 +31,12 @@ struct retained_host {
     bool (*outlives_log)(void *arg, struct str topic);
     /* Calls fn for each deleted topic that outlives the log and may still come back, with the log range of its messages. */
     void (*each_deleted)(void *arg, retained_deleted_fn *fn, void *fn_arg);
-    void (*forced_out)(void *arg, int64_t from, int64_t to); /* the part of this log range was deleted for room */
-    void (*fails)(void *arg, const char *why);               /* NULL: all is well */
+    void (*forced_out)(void *arg, const struct cq *q, int64_t from,
+                       int64_t to);                   /* these offsets were deleted for room */
+    void (*fails)(void *arg, const char *why);        /* NULL: all is well */
+    bool (*is_internal)(void *arg, struct str topic); /* no client reads it */
+    /* Calls fn with the offset of each queue below which all groups are done. False: that is not known now. May block. */
+    bool (*each_read)(void *arg, retained_read_offset_fn *fn, void *fn_arg);
 };
 
 /* memory: bytes for messages that are being read. Returns NULL with err. */
@@ -54,7 +61,8 @@ void retained_set_replica_min(struct retained *r, struct cq *q, int64_t offset);
 /* Returns a number that is the same on replicas that retain the same messages; 0: there has never been a part. */
 int64_t retained_digest(struct retained *r);
 /* Appends up to max bytes of a part from `at` on. With a null name, appends the list for retained_fetch: a line
- * "LIVE-BYTES SIZE NAME" for each part, an empty line, and the file CATALOGUE_DELETED. */
+ * "BYTES SIZE NAME" for each part, an empty line, and the file CATALOGUE_DELETED. BYTES leaves out what is kept only
+ * because it is unread: older releases replace their part by any that has more. */
 int retained_export(struct retained *r, struct str name, int64_t at, size_t max, struct buf *out, struct err *err);
 
 /* A range of a part that is damaged here. */

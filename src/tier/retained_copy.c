@@ -3,6 +3,7 @@
 
 #include "base/log.h"
 #include "base/map_value.h"
+#include "model/retention.h"
 #include "store/trash.h"
 #include "tier/piece_check.h"
 
@@ -73,8 +74,9 @@ static int list_parts(struct retained *r, struct buf *out, struct err *err)
     for (size_t i = 0; (p = catalogue_newest(t->catalogue, i)) != NULL; i++) {
         uint64_t live = needed_bytes(t->catalogue, p, &restorable);
         int64_t size = live ? retained_size_of(r, p) : -1;
+        uint64_t unread = retained_unread_bytes(r, p);
         if (size >= 0)
-            buf_printf(out, "%" PRIu64 " %" PRId64 " %s\n", live, size, p->name);
+            buf_printf(out, "%" PRIu64 " %" PRId64 " %s\n", live > unread ? live - unread : 0, size, p->name);
         part_release(p);
     }
     pthread_mutex_unlock(&r->changing);
@@ -229,6 +231,7 @@ static int publish(struct retained *r, const char *draft_path, const char *part,
     t->expired_ms = 0; /* the next round of cleaning tells queues that are created meanwhile */
     if (!ok)
         (void)tier_remove_part(t, str_from(part), &ignored);
+    retained_report(r);
     pthread_mutex_unlock(&r->changing);
     return ok ? 0 : -1;
 }
@@ -250,20 +253,94 @@ static int copy_part(struct retained *r, struct fetching *f, const char *part, i
     return ok ? 0 : -1;
 }
 
-/* Returns 1 if it has fetched the part, 0 if that is not needed, or -1 with err. */
-static int fetch_part(struct retained *r, struct fetching *f, int64_t live, int64_t size, struct err *err)
+static int read_footer(const struct fetching *f, int64_t size, struct part_footer *out, struct err *err)
+{
+    uint8_t tail[PART_TAIL];
+    if (f->read(f->arg, f->name, size - PART_TAIL, tail, PART_TAIL, err))
+        return -1;
+    int64_t n = (int64_t)part_tail_read(tail) + PART_TAIL;
+    if (n >= size)
+        return err_set(err, EILSEQ, "%.*s is damaged there", STR_ARG(f->name));
+    char *bytes = malloc((size_t)n);
+    if (bytes == NULL)
+        return err_set(err, ENOMEM, "out of memory for the footer of a part");
+    int r = f->read(f->arg, f->name, size - n, bytes, (size_t)n, err);
+    if (r == 0)
+        r = part_footer_read(out, str_make(bytes, (size_t)n), err);
+    free(bytes);
+    return r;
+}
+
+/* What another replica's part would add here, in bytes. */
+struct part_gain {
+    int64_t all, unread, flood;
+};
+
+/* Replicas choose their copies each for itself, so a part takes the place of the own one only if it has all of its live
+ * messages. own: NULL if there is none. */
+static struct part_gain gain_of(struct retained *r, struct part *own, const struct part_footer *theirs)
 {
     struct tier *t = r->t;
-    const struct trash trash = trash_of(t->conf.store, t->fs);
+    struct part_gain gain = {0};
+    for (uint32_t i = 0; own && i < own->footer.n_queues; i++) {
+        const struct row row = {own, &own->footer.queues[i]};
+        if (catalogue_is_live(t->catalogue, &row) && !retained_has_row(r, theirs, row.queue))
+            return gain;
+    }
+    for (const struct part_queue *row = theirs->queues; row < theirs->queues + theirs->n_queues; row++) {
+        if (retained_has_row(r, own ? &own->footer : &(struct part_footer){0}, row))
+            continue;
+        int64_t keep_ms = r->host.keep_ms(r->host.arg, row->topic);
+        if (own && retention_may_go(keep_ms, part_queue_expiry_time(row), t->fs->now_ms(t->fs)))
+            continue;
+        gain.all += row->size;
+        if (store_eviction_rank(t->store, row->topic, 0) == RANK_FLOOD && t->conf.store->cleanFileForciblyEnable)
+            gain.flood += row->size;
+        else if (!retained_is_long_lived(r, row->topic))
+            gain.unread += row->size;
+    }
+    return gain;
+}
+
+/* Returns 1 if the part has to be fetched, 0 if not, or -1 with err. */
+static int is_wanted(struct retained *r, const struct fetching *f, struct part *own, int64_t size, struct err *err)
+{
+    const struct trash trash = trash_of(r->t->conf.store, r->t->fs);
+    struct part_footer theirs = {0};
+    bool lacks_room = trash_lacks_room(&trash, size);
+    if (own && memcmp(own->name + strlen(own->name) - 8, f->name.ptr + f->name.len - 8, 8) == 0)
+        return 0;
+    if (own == NULL && !lacks_room)
+        return 1;
+    if (read_footer(f, size, &theirs, err))
+        return -1;
+    const struct part_gain gain = gain_of(r, own, &theirs);
+    part_footer_free(&theirs);
+    if (gain.all == (lacks_room ? gain.flood : 0))
+        return 0;
+    if (lacks_room && !store_can_make_room(r->t->store, size, gain.unread))
+        return err_set(err, ENOSPC, "this disk is too full");
+    return 1;
+}
+
+/* Returns 1 if it has fetched the part, 0 if that is not needed, or -1 with err. */
+static int fetch_part(struct retained *r, struct fetching *f, int64_t size, struct err *err)
+{
+    struct tier *t = r->t;
     char part[PART_NAME];
     int64_t from, to;
     int32_t generation;
     if (!part_name_read(f->name, &from, &to, &generation) || size <= PART_TAIL)
         return err_set(err, EPROTO, "its list of parts cannot be read");
-    if (to > store_log_begin(t->store) || (generation = retained_generation(r, from, (uint64_t)live)) < 0)
+    if (to > store_log_begin(t->store))
         return 0;
-    if (trash_lacks_room(&trash, size))
-        return err_set(err, ENOSPC, "this disk is too full");
+    struct part *own = catalogue_find_log(t->catalogue, from);
+    int wanted = is_wanted(r, f, own && retained_size_of(r, own) >= 0 ? own : NULL, size, err);
+    generation = own ? own->generation + 1 : 0;
+    if (own)
+        part_release(own);
+    if (wanted <= 0)
+        return wanted;
     part_name_write(part, from, to, generation, STR_LIT(""));
     memcpy(part + strlen(part) - 8, f->name.ptr + f->name.len - 8, 8); /* the CRC of the footer */
     if (strchr(part, '/'))
@@ -278,12 +355,11 @@ static int fetch_listed(struct retained *r, struct str list, retained_read_fn *r
     struct err postponed = {0};
     int fetched = 0;
     for (struct str line, live, size; str_split(&list, '\n', &line) && line.len;) {
-        int64_t live_bytes, bytes;
-        if (!str_split(&line, ' ', &live) || !str_to_i64(live, &live_bytes) || !str_split(&line, ' ', &size) ||
-            !str_to_i64(size, &bytes))
+        int64_t bytes;
+        if (!str_split(&line, ' ', &live) || !str_split(&line, ' ', &size) || !str_to_i64(size, &bytes))
             return err_set(err, EPROTO, "its list of parts cannot be read");
         struct fetching f = {read, arg, line};
-        int result = fetch_part(r, &f, live_bytes, bytes, err);
+        int result = fetch_part(r, &f, bytes, err);
         if (f.postponed)
             postponed = *err;
         else if (result < 0)

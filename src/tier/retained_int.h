@@ -16,23 +16,44 @@ struct retained {
     _Atomic(const struct store_tier_hook *) replica;
     retained_copy_fn *other_copy; /* NULL: there are no replicas */
     void *copy_arg;
-    atomic_bool is_active; /* the folder exists, and the store has the hook */
-    _Atomic int64_t bytes;
-    pthread_mutex_t changing; /* held while parts are added or removed; guards the members below */
-    struct err not_saved;     /* why the oldest log file has no parts; code 0: it has not failed */
-    struct err not_listed;    /* why the folder could not be compared with the catalogue */
+    atomic_bool is_active;     /* the folder exists, and the store has the hook */
+    pthread_mutex_t read_lock; /* guards the next two; taken last */
+    struct map read;           /* address of a queue -> int64_t, from retained_host.each_read */
+    int64_t read_deletion;     /* store_last_deletion at that time */
+    pthread_mutex_t changing;  /* held while parts are added or removed; guards the members below */
+    struct err not_saved;      /* why the oldest log file has no parts; code 0: it has not failed */
+    struct err not_listed;     /* why the folder could not be compared with the catalogue */
+    int64_t read_until_ms;     /* monotonic time until which `read` is recent enough */
+    bool had_unread;           /* copies have been read since the last round of expiry */
+    int64_t evict_from_ms;     /* until this monotonic time no part is rewritten, since that has failed */
 };
 
 struct store_tier_hook retained_hook(struct retained *r);
 /* Creates the folder unless it exists. Call with `changing` held. */
 int retained_activate(struct retained *r, struct err *err);
-void retained_look(struct retained *r); /* compares the folder with the catalogue; call with `changing` held */
-/* Writes the parts of the log file [from, to). Call with `changing` held. forced: without deleted topics. */
-int retained_save(struct retained *r, int64_t from, int64_t to, bool forced, struct err *err);
+void retained_look(struct retained *r);   /* compares the folder with the catalogue; call with `changing` held */
+void retained_report(struct retained *r); /* updates the sizes and the finding; likewise */
+/* Writes the parts of the log file [from, to). Call with `changing` held. keep: bits of enum keep_flag. */
+int retained_save(struct retained *r, int64_t from, int64_t to, unsigned keep, struct err *err);
 /* Returns the size of a part's file; -1: it cannot be found. */
 int64_t retained_size_of(const struct retained *r, const struct part *p);
-/* Returns the generation for a new part that begins at this log offset and has so many bytes of records; -1: the
- * present one has as many. So a part is never replaced by one with fewer topics. */
-int32_t retained_generation(const struct retained *r, int64_t from, uint64_t bytes);
+
+/* ---- retained_unread.c: copies that are kept only until they are read ---- */
+
+bool retained_is_long_lived(const struct retained *r, struct str topic); /* also if that is not known */
+/* Asks how far the queues are read, and hides what is. False: it is not known now. Call with `changing` held. */
+bool retained_update_read(struct retained *r);
+int64_t retained_read_below(struct retained *r, const struct cq *q);
+int64_t retained_unwanted_below(void *tier, struct str topic, int32_t id); /* for struct catalogue_rules */
+/* Returns whether all of a part's messages are live or unwanted, so that it needs no grace period. */
+bool retained_has_nothing_to_restore(struct tier *t, struct part *p);
+uint64_t retained_unread_bytes(const struct retained *r, struct part *p);
+/* Returns whether a footer has all messages of a row that are still wanted. */
+bool retained_has_row(const struct retained *r, const struct part_footer *f, const struct part_queue *row);
+
+/* ---- retained_evict.c: as in struct store_keeper; call with `changing` held ---- */
+
+struct eviction retained_next_eviction(struct retained *r, bool for_quota);
+bool retained_evict(struct retained *r, bool for_quota);
 
 #endif

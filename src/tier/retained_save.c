@@ -7,6 +7,8 @@
 
 #include "base/array.h"
 #include "base/map_value.h"
+#include "base/minmax.h"
+#include "message/multi_dispatch.h"
 #include "os/mapping.h"
 #include "store/deletion.h"
 #include "store/queue/bounds.h"
@@ -25,11 +27,13 @@ enum {
      * replicas, so that one's part can take the place of another's. */
     RANGE = 128 << 20,
     AT_ONCE = 256,
+    FREE_PARTS = 200, /* one of so many parts of the disk stays free for tables and controllers, up to FREE_MAX */
+    FREE_MAX = 64 << 20,
 };
 
 struct saved_queue {
     struct cq *q;
-    int64_t next; /* queue offset of the first message that is not in a part yet */
+    int64_t next; /* queue offset of the first message that is not in a part yet; INT64_MAX: its messages are lost */
 };
 
 struct deleted_topic {
@@ -41,6 +45,7 @@ struct file_saving {
     struct retained *r;
     struct store *store;
     int64_t file, end; /* log offsets at which the file begins and ends */
+    unsigned keep;     /* bits of enum keep_flag */
     struct saved_queue *queues;
     size_t n, cap;
     struct map deleted;         /* name -> struct deleted_topic */
@@ -53,19 +58,39 @@ struct file_saving {
     uint64_t bytes; /* of its records */
 };
 
-/* A queue that has retained messages goes on, also if its topic is missing from the table: it would get a hole. */
+/* Returns the queue offset from which on a queue's messages are kept; INT64_MAX: none are. */
+static int64_t kept_from(const struct file_saving *v, struct cq *q)
+{
+    struct retained *r = v->r;
+    struct str topic = cq_topic(q);
+    struct row row;
+    /* A queue that has retained messages goes on, also if its topic is missing from the table: it would get a hole. Only
+     * without KEEP_UNREAD, KEEP_NO_FLOOD means that there is no space for that. */
+    if (catalogue_find(r->t->catalogue, topic, cq_id(q), 0, &row)) {
+        part_release(row.part);
+        if (v->keep != KEEP_NO_FLOOD || retained_is_long_lived(r, topic))
+            return 0;
+    }
+    if (v->keep & KEEP_NO_FLOOD && store_eviction_rank(v->store, topic, 0) == RANK_FLOOD)
+        return INT64_MAX;
+    if (r->host.outlives_log(r->host.arg, topic))
+        return 0;
+    if (!(v->keep & (KEEP_UNREAD | KEEP_ALL)) || msg_is_lmq(topic) || r->host.is_internal(r->host.arg, topic))
+        return INT64_MAX;
+    return v->keep & KEEP_ALL ? 0 : retained_read_below(r, q);
+}
+
 static void choose_queue(void *arg, struct cq *q)
 {
     struct file_saving *v = arg;
-    struct row row;
     if (cq_last_end(q) <= v->file || cq_compacted(q))
         return;
-    if (catalogue_find(v->r->t->catalogue, cq_topic(q), cq_id(q), 0, &row))
-        part_release(row.part);
-    else if (!v->r->host.outlives_log(v->r->host.arg, cq_topic(q)))
+    int64_t from = kept_from(v, q);
+    if (from == INT64_MAX &&
+        (!(v->keep & (KEEP_NO_FLOOD | KEEP_ALL)) || v->r->host.is_internal(v->r->host.arg, cq_topic(q))))
         return;
     if (ARRAY_ROOM(v->queues, &v->cap, v->n + 1))
-        v->queues[v->n++] = (struct saved_queue){q};
+        v->queues[v->n++] = (struct saved_queue){q, from};
     else
         v->no_memory = true;
 }
@@ -186,6 +211,41 @@ static int add_deleted(struct file_saving *v, const struct log_range *range, str
     return 0;
 }
 
+/* Returns the generation of a new part; -1: an earlier try has written one that has all its messages. */
+static int32_t generation_of(const struct retained *r, const struct part_footer *f)
+{
+    struct part *p = catalogue_find_log(r->t->catalogue, f->from);
+    if (p == NULL)
+        return 0;
+    bool has_all = retained_size_of(r, p) >= 0;
+    for (uint32_t i = 0; has_all && i < f->n_queues; i++)
+        has_all = retained_has_row(r, &p->footer, &f->queues[i]);
+    int32_t generation = has_all ? -1 : p->generation + 1;
+    part_release(p);
+    return generation;
+}
+
+static int write_part(struct file_saving *v, const struct log_range *range, struct err *err)
+{
+    struct tier *t = v->r->t;
+    struct part_footer f;
+    int64_t total, usable;
+    if (!part_build_end(v->part, range->end))
+        return err_set(err, ENOMEM, "out of memory for a part of the log");
+    if (part_footer_read(&f, part_build_footer(v->part), err))
+        return -1;
+    int32_t generation = generation_of(v->r, &f);
+    part_footer_free(&f);
+    if (generation < 0)
+        return 0;
+    if (t->fs->space(t->fs, t->conf.folder, &total, &usable) == 0 &&
+        usable - (int64_t)part_build_size(v->part) < min_i64(total / FREE_PARTS, FREE_MAX))
+        return err_sys(err, ENOSPC, "cannot copy its messages to %s", t->dir);
+    if (retained_activate(v->r, err))
+        return -1;
+    return tier_put_part(t, v->part, range->begin, range->end, generation, err);
+}
+
 static int save_range(struct file_saving *v, const struct log_range *range, struct err *err)
 {
     uint32_t mark = mapping_mark();
@@ -202,11 +262,8 @@ static int save_range(struct file_saving *v, const struct log_range *range, stru
                         STR_ARG(cq_topic(v->queues[i].q)),
                         read_verdict_text(verdict == READ_FOUND ? READ_UNREADABLE : verdict));
     }
-    int32_t generation = r == 0 && v->bytes ? retained_generation(v->r, range->begin, v->bytes) : -1;
-    if (generation >= 0 && (r = retained_activate(v->r, err)) == 0)
-        r = part_build_end(v->part, range->end)
-                ? tier_put_part(v->r->t, v->part, range->begin, range->end, generation, err)
-                : err_set(err, ENOMEM, "out of memory for a part of the log");
+    if (r == 0 && v->bytes)
+        r = write_part(v, range, err);
     part_build_free(v->part);
     return r;
 }
@@ -223,7 +280,6 @@ static int save_file(struct file_saving *v, struct err *err)
 {
     if (store_copy(v->store, v->file, (uint32_t)(v->end - v->file), true, &v->mapped) != COPY_FOUND)
         return err_set(err, EIO, "the commit log cannot be read at offset %" PRId64, v->file);
-    store_trim_queues(v->store);
     int r = v->deleted.count ? check_headers(v, err) : 0;
     for (int64_t at = v->file; r == 0 && at < v->end; at += RANGE)
         r = save_range(v, &(struct log_range){at, v->end - at < RANGE ? v->end : at + RANGE}, err);
@@ -243,18 +299,41 @@ static bool lost_a_queue(const struct file_saving *v, int64_t last_deletion)
     return false;
 }
 
-int retained_save(struct retained *r, int64_t from, int64_t to, bool forced, struct err *err)
+/* Reports the messages of the queues that are not kept. With KEEP_ALL there must be none. */
+static int report_losses(const struct file_saving *v, struct err *err)
 {
-    struct file_saving v = {.r = r, .store = r->t->store, .file = from, .end = to, .searched = from};
+    for (size_t i = 0; i < v->n; i++) {
+        struct cq *q = v->queues[i].q;
+        struct cq_bounds in = {0};
+        int e = v->queues[i].next == INT64_MAX ? cq_bounds_in(q, &(struct log_range){v->file, v->end}, &in) : 0;
+        if (e)
+            return err_sys(err, -e, "cannot read a queue of topic %.*s", STR_ARG(cq_topic(q)));
+        if (max_i64(in.begin, cq_floor(q)) >= in.end)
+            continue;
+        if (v->keep & KEEP_ALL)
+            return err_set(err, ENOTSUP, "messages of the lite topic %.*s cannot be copied; delete it to make room",
+                           STR_ARG(cq_topic(q)));
+        v->r->host.forced_out(v->r->host.arg, q, in.begin, in.end);
+    }
+    return 0;
+}
+
+int retained_save(struct retained *r, int64_t from, int64_t to, unsigned keep, struct err *err)
+{
+    struct file_saving v = {.r = r, .store = r->t->store, .file = from, .end = to, .keep = keep, .searched = from};
     int64_t last_deletion = store_last_deletion(v.store);
-    if (!forced)
+    if (keep & KEEP_UNREAD && !retained_update_read(r))
+        return err_set(err, EAGAIN, "it is not known yet which of its messages are unread");
+    if (keep & KEEP_TRASH)
         r->host.each_deleted(r->host.arg, choose_deleted, &v);
     store_each_queue(v.store, choose_queue, &v);
     int result = v.no_memory ? err_set(err, ENOMEM, "out of memory for the queues of a part") : 0;
     if (result == 0 && (v.n || v.deleted.count))
         result = save_file(&v, err);
-    if (result == 0 && !forced && lost_a_queue(&v, last_deletion))
+    if (result == 0 && keep & KEEP_TRASH && lost_a_queue(&v, last_deletion))
         result = err_set(err, EAGAIN, "a topic with messages in it has just been deleted");
+    if (result == 0)
+        result = report_losses(&v, err);
     free(v.queues);
     free(v.misplaced.at);
     map_free(&v.deleted, free);

@@ -328,7 +328,8 @@ struct tier *tier_make(const struct tier_conf *conf, const struct tier_host *hos
     t->older = tier_hook(t);
     pthread_mutex_init(&t->lock, NULL);
     repeater_init(&t->thread);
-    const struct catalogue_rules rules = {t, keep_ms, needed_from, oldest_other, begins};
+    const struct catalogue_rules rules = {
+        t, keep_ms, needed_from, oldest_other, begins, retained ? retained_unwanted_below : NULL};
     bool ok = (retained ? asprintf(&t->prefix, RETAINED_FOLDER)
                         : asprintf(&t->prefix, "%s/%s", conf->cluster, conf->broker)) > 0 &&
               asprintf(&t->dir, "%s/%s", root, retained ? RETAINED_FOLDER : "tier") > 0 &&

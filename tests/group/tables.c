@@ -5,6 +5,7 @@
 #include "broker/admin/discard_admin.h"
 #include "client/admin/discards.h"
 #include "client/admin/replica_data.h"
+#include "client/admin/trash.h"
 #include "machine.h"
 #include "tables_version.h"
 
@@ -133,6 +134,7 @@ static bool serve_data(struct broker *b, struct question *q, struct refusal *no)
     case REQ_GET_MAX_OFFSET:
         return offset_answer(b, &replica, &end, &q->offset, no);
     case REQ_GET_OLDEST_WAITING:
+        q->page.more = oldest_waiting_clear(b, &replica, q->offset);
         return oldest_waiting_get(b, &replica, &q->offset, &q->page.log_end, no);
     case REQ_GET_LEASES:
         if (!leases_read(b, &replica, atoll(q->since), &q->text, &q->offset, no))
@@ -319,13 +321,13 @@ int __wrap_rmq_written_offset(struct rmq_client *c, const struct rmq_queue *of, 
     return r;
 }
 
-int __wrap_rmq_oldest_waiting(struct rmq_client *c, const char *master, int64_t *offset, int64_t *log_end,
-                              struct err *err)
+int __wrap_rmq_oldest_waiting(struct rmq_client *c, const char *master, int64_t clear_below,
+                              struct rmq_oldest_waiting *out, struct err *err)
 {
     struct question *q = question(REQ_GET_OLDEST_WAITING);
+    q->offset = clear_below;
     int r = ask(c, master, q, err);
-    *offset = q->offset;
-    *log_end = q->page.log_end;
+    *out = (struct rmq_oldest_waiting){q->offset, q->page.log_end, q->page.more};
     return r;
 }
 

@@ -6,9 +6,10 @@
 #include "base/log.h"
 #include "broker/broker_int.h"
 #include "broker/counts/own_troubles.h"
-#include "broker/discard/discard.h"
+#include "broker/discard/discard_consumers.h"
 #include "broker/ha/trash_needs.h"
 #include "broker/ha/undeletes.h"
+#include "broker/ha/unread.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/topic/topic_manager.h"
 #include "message/topic_names.h"
@@ -165,13 +166,17 @@ static void each_deleted(void *arg, retained_deleted_fn *fn, void *fn_arg)
     trash_needs_each(trash, b->store, fn, fn_arg);
 }
 
-static void forced_out(void *arg, int64_t from, int64_t to)
+/* A replica's master may still have the messages. If it takes over, its consumers record what they miss. */
+static void forced_out(void *arg, const struct cq *q, int64_t from, int64_t to)
 {
-    discard_note(arg, &(struct discard){
-                          .reason = DISCARD_FORCED,
-                          .log_offset = from,
-                          .log_size = to - from,
-                          .detail = STR_LIT("retained messages deleted on a full disk (cleanFileForciblyEnable)")});
+    if (broker_leads(arg))
+        discard_for_room(arg, q, from, to, outlives_log(arg, cq_topic(q)));
+}
+
+static bool is_internal(void *arg, struct str topic)
+{
+    return str_starts(topic, STR_LIT(SYSTEM_TOPIC_PREFIX)) || topic_holds_waiting(topic) ||
+           str_eqz(topic, TRANSACTION_OP_TOPIC);
 }
 
 static void fails(void *arg, const char *why)
@@ -181,7 +186,8 @@ static void fails(void *arg, const char *why)
 
 int long_lived_open(struct broker *b, struct err *err)
 {
-    const struct retained_host host = {b, keep_ms, outlives_log, each_deleted, forced_out, fails};
+    const struct retained_host host = {b,          keep_ms, outlives_log, each_deleted,
+                                       forced_out, fails,   is_internal,  unread_each_queue};
     char path[FS_PATH_SIZE];
     struct fs_stat st;
     int r = file_path(b, path);

@@ -2,9 +2,11 @@
 
 #include <stdlib.h>
 
+#include "base/minmax.h"
 #include "broker/broker_int.h"
 #include "broker/ha/replicas.h"
 #include "os/clock.h"
+#include "store/retention.h"
 
 enum {
     FRESH_MS = 3000, /* a message can begin to wait at any offset: when it is popped */
@@ -13,6 +15,7 @@ enum {
 
 struct oldest_waiting {
     atomic_bool wanted;
+    _Atomic int64_t to_clear, urgent_until;
     /* Written in this order and read in the opposite one, so that log_end is never older than offset. */
     _Atomic int64_t log_end, offset, valid_until;
     struct progress_copy {
@@ -45,6 +48,29 @@ bool oldest_waiting_get(struct broker *b, const struct caller *c, int64_t *offse
     return true;
 }
 
+bool oldest_waiting_clear(struct broker *b, const struct caller *c, int64_t below)
+{
+    struct oldest_waiting *w = b->oldest_waiting;
+    struct refusal no;
+    if (below <= 0 || !caller_may(c, MAY_UPDATE, RESOURCE_SERVER, STR_NULL, &no))
+        return false;
+    if (broker_is_master(b)) {
+        w->urgent_until = clock_mono_ms() + FRESH_MS;
+        w->to_clear = max_i64(w->to_clear, min_i64(below, store_log_end(b->store))); /* replicas repeat it */
+    }
+    return true;
+}
+
+int64_t oldest_waiting_to_clear(struct broker *b)
+{
+    return atomic_exchange(&b->oldest_waiting->to_clear, 0);
+}
+
+bool oldest_waiting_is_urgent(struct broker *b)
+{
+    return store_retention_is_urgent(b->store) || clock_mono_ms() < b->oldest_waiting->urgent_until;
+}
+
 bool oldest_waiting_is_wanted(struct broker *b)
 {
     return atomic_exchange(&b->oldest_waiting->wanted, false);
@@ -72,10 +98,11 @@ bool oldest_waiting_is_copied(struct broker *b, int64_t *offset)
         c->version = replicas_tables_changed(b->replicas);
         c->until_ms = now + COPY_MS;
     }
-    if (c->version && now < c->until_ms && !replicas_have_tables(b->replicas, c->version))
-        return false;
-    c->version = 0;
-    c->copied = c->asked;
-    *offset = *offset < c->copied ? *offset : c->copied;
-    return true;
+    bool is_copied = c->version == 0 || now >= c->until_ms || replicas_have_tables(b->replicas, c->version);
+    if (is_copied) {
+        c->version = 0;
+        c->copied = c->asked;
+    }
+    *offset = min_i64(*offset, c->copied);
+    return is_copied;
 }

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "base/minmax.h"
 #include "broker/broker_int.h"
 #include "broker/counts/own_troubles.h"
 #include "broker/discard/discard.h"
@@ -17,13 +18,17 @@
 
 enum { HOUR_MS = 3600 * 1000 };
 
+/* Adjacent files share a record. It proves that nothing waited in them; their unread messages have records of their own. */
+#define ROUTINE "commit log files older than fileReservedTime, or deleted to make room"
+
 static const struct {
     waiting_oldest_fn *oldest;
     waiting_store_anew_fn *store_anew;
+    bool leaves_out_newest; /* of `oldest`, while room is lacking */
 } waiting[] = {
     {schedule_oldest_waiting, schedule_store_anew},
     {transactions_oldest_waiting, transactions_store_anew},
-    {pop_revive_oldest_waiting, pop_revive_store_anew},
+    {pop_revive_oldest_waiting, pop_revive_store_anew, true},
     {timer_oldest_waiting, timer_store_anew},
 };
 
@@ -33,7 +38,8 @@ static void on_deleted(void *arg, int64_t from, int64_t to, enum retention_cause
         enum discard_reason reason;
         const char *detail;
     } causes[] = {
-        [RETENTION_EXPIRED] = {DISCARD_EXPIRED, "commit log files older than fileReservedTime"},
+        [RETENTION_EXPIRED] = {DISCARD_EXPIRED, ROUTINE},
+        [RETENTION_EARLY] = {DISCARD_EXPIRED, ROUTINE},
         [RETENTION_FORCED] = {DISCARD_FORCED, "commit log files deleted on a full disk (cleanFileForciblyEnable)"},
         [RETENTION_LOST] = {DISCARD_FORCED, "commit log files deleted by another program"},
     };
@@ -54,7 +60,7 @@ static int64_t clear_below(struct broker *b, int64_t below)
     int64_t lowest = store_log_end(b->store);
     for (size_t i = 0; i < sizeof waiting / sizeof waiting[0]; i++) {
         int64_t oldest = waiting[i].oldest(b);
-        if (oldest < below)
+        if (oldest < below || (waiting[i].leaves_out_newest && oldest_waiting_is_urgent(b)))
             waiting[i].store_anew(b, below);
         if (oldest < lowest)
             lowest = oldest;
@@ -79,7 +85,7 @@ void retention_step(struct broker *b)
     bool wanted = oldest_waiting_is_wanted(b);
     if (!wanted && below == 0)
         return;
-    int64_t oldest = broker_waits(b) ? WAITING_UNKNOWN : clear_below(b, below);
+    int64_t oldest = broker_waits(b) ? WAITING_UNKNOWN : clear_below(b, max_i64(below, oldest_waiting_to_clear(b)));
     bool keeps_file = oldest < below, copied = oldest_waiting_is_copied(b, &oldest);
     if (copied)
         oldest_waiting_set(b, oldest);

@@ -6,6 +6,8 @@
 #include "store/store.h"
 #include <assert.h>
 
+#define DISCARD_WAITING_FLOOD "waiting messages of their topic filled the disk (cleanFileForciblyEnable)"
+
 enum { DISCARD_AGAIN_MS = 10 /* pause before discard_pass is called again */ };
 
 /* Names the messages [from, to) of a queue. The caller adds the reason. */
@@ -14,7 +16,7 @@ static inline struct discard undelivered_range(enum discard_kind kind, const str
     return (struct discard){.kind = kind, .topic = cq_topic(q), .queue_id = cq_id(q), .from = from, .to = to};
 }
 
-/* Sets the reason for messages that could not be read. Retention by age keeps what waits (waiting.h), so one that is no
+/* Sets the reason for messages that could not be read. Retention keeps what waits (waiting.h), so one that is no
  * longer in the log was deleted before its time. */
 static inline void undelivered_unread(struct discard *d, enum read_verdict verdict)
 {

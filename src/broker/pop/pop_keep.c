@@ -1,10 +1,11 @@
 /*
  * Keeps messages in flight from retention. An open checkpoint needs its own record and those of its unacknowledged
- * messages. If one of them is in a log file that has expired, the messages are copied to the revive log, and the
+ * messages. If one of them is in a log file that has to go, the messages are copied to the revive log, and the
  * checkpoint is stored again with their places (pop_record.h). It keeps its key and its time.
  */
 #include "broker/pop/pop_revive_int.h"
 
+#include "broker/ha/oldest_waiting.h"
 #include "broker/loop/put_batch.h"
 #include "broker/loop/undelivered.h"
 #include "broker/loop/waiting.h"
@@ -17,7 +18,8 @@ enum {
     /* An open checkpoint is stored again when this many records follow it in the revive log. */
     REWRITE_SPAN = 100000,
     REWRITE_AHEAD_MS = 30000, /* a checkpoint that is due sooner than this is not stored again */
-    WORK_MS = 500,            /* how long retention waits for the revive thread, and then holds it up */
+    NEW_MS = 5000,
+    WORK_MS = 500, /* how long retention waits for the revive thread, and then holds it up */
 };
 
 static int64_t lower(int64_t a, int64_t b)
@@ -119,6 +121,13 @@ static int64_t messages_from(const struct pop_revive *r, struct open_checkpoint 
     return kept_from(o->messages);
 }
 
+/* A group that works through a backlog always has new pops in the oldest file. They are copied like the others, but a disk
+ * that lacks room does not wait for that. Unless their topic floods, they also count as unread (ha/unread.h). */
+static bool holds_its_file(const struct pop_revive *r, const struct open_checkpoint *o)
+{
+    return clock_wall_ms() - o->c.key.pop_time >= NEW_MS || !oldest_waiting_is_urgent(r->b);
+}
+
 static bool begin_work(struct pop_revive *r)
 {
     if (!mutex_lock_within(&r->working, WORK_MS))
@@ -142,7 +151,8 @@ int64_t pop_revive_oldest_waiting(struct broker *b)
         oldest = lower(oldest, q->stuck ? WAITING_UNKNOWN : undelivered_oldest(b->store, q->queue, q->committed + 1));
     }
     for (struct map_slot *i = NULL; (i = map_next(&r->open.by_key, i));)
-        oldest = lower(oldest, messages_from(r, i->value));
+        if (holds_its_file(r, i->value))
+            oldest = lower(oldest, messages_from(r, i->value));
     pthread_mutex_unlock(&r->working);
     return offset_save_changes(b->offsets, &err) < 0 ? WAITING_UNKNOWN : oldest;
 }
@@ -166,7 +176,8 @@ static void keep(struct pop_revive *r, struct open_checkpoint *o, int64_t below)
             continue;
         copies[i] = at;
         copied = true;
-        r->stored_from = lower(r->stored_from, v.m.physical_offset);
+        if (holds_its_file(r, o))
+            r->stored_from = lower(r->stored_from, v.m.physical_offset);
     }
     if (copied || o->log_offset < below)
         rewrite(r, o, copied ? copies : o->copies);

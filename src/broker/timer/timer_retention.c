@@ -1,5 +1,5 @@
 /*
- * Tells retention the oldest log offset at which a timed message waits, and stores messages anew whose file has expired.
+ * Tells retention the oldest log offset at which a timed message waits, and stores messages anew whose file has to go.
  * The timer's thread searches the timer log for that, a part in each step:
  *
  *   CATCH_UP  waits until the timer topic is read, so that copies from the last search are in the timer log
@@ -10,9 +10,13 @@
  */
 #include "broker/timer/timer.h"
 
+#include "base/minmax.h"
+#include "broker/ha/oldest_waiting.h"
+#include "broker/loop/undelivered.h"
 #include "broker/loop/waiting.h"
 #include "broker/timer/timer_int.h"
 #include "os/clock.h"
+#include "store/retention.h"
 
 enum {
     STEP_ENTRIES = 64 * 1024, /* entries of the timer log that are read in one step */
@@ -213,6 +217,17 @@ static bool match_some(struct timer *t)
     return true;
 }
 
+/* The record has no message id, so that neighbours share one. */
+static void discard_waiting(struct timer *t, const struct timer_message *m, bool is_deleted)
+{
+    struct discard d = undelivered_range(DISCARD_TIMED, timer_queue(t), m->v.m.queue_offset, m->v.m.queue_offset + 1);
+    undelivered_describe(&d, &m->v);
+    d.message_id = STR_NULL;
+    d.reason = is_deleted ? DISCARD_DELETED : DISCARD_FORCED;
+    d.detail = str_from(is_deleted ? "its topic was deleted" : DISCARD_WAITING_FLOOD);
+    discard_note(t->b, &d);
+}
+
 /* Adds a copy of a message that is still needed. Returns false if that has to be tried again later. */
 static bool renew(struct timer *t, const struct twin *old, size_t index)
 {
@@ -220,12 +235,23 @@ static bool renew(struct timer *t, const struct twin *old, size_t index)
     struct timer_message m;
     if (old->superseded || old->physical_offset < needed_from(t))
         return true;
-    found_at(s, old->physical_offset);
-    if (old->physical_offset >= s->below || old->time_ms < clock_wall_ms() + TIMER_NEAR_MS)
+    if (old->physical_offset >= s->below || old->time_ms < clock_wall_ms() + TIMER_NEAR_MS) {
+        found_at(s, old->physical_offset);
         return true;
+    }
     enum read_verdict found = timer_read(t, old->physical_offset, &m);
-    if (found != READ_FOUND || m.out_ms < 0 || timer_entry_of(t, &m).lineage != old->lineage ||
-        timer_topic_was_deleted(t, &m))
+    bool is_valid = found == READ_FOUND && m.out_ms >= 0 && timer_entry_of(t, &m).lineage == old->lineage;
+    bool is_deleted = is_valid && timer_topic_was_deleted(t, &m), is_urgent = oldest_waiting_is_urgent(t->b);
+    if (is_urgent && found == READ_DAMAGED)
+        return true;
+    /* A recall of a flood stays: its message may have been stored anew before. */
+    if (is_urgent && is_valid &&
+        (is_deleted || (m.delete_key.len == 0 && store_floods_with_waiting(t->b->store, m.real_topic)))) {
+        discard_waiting(t, &m, is_deleted);
+        return true;
+    }
+    found_at(s, old->physical_offset);
+    if (!is_valid || is_deleted)
         return !read_must_wait(found); /* it keeps its file until it is due, and is dealt with then */
     s->renewed += timer_put_anew(t, &m, m.v.m.store_time, old->time_ms < m.out_ms ? old->time_ms : m.out_ms, true,
                                  index) == PUT_OK;
@@ -239,15 +265,16 @@ static bool renew_some(struct timer *t)
     bool ok = true;
     for (; ok && s->next_old < s->old.n && n < TIMER_BATCH && t->round.bytes < TIMER_BATCH_BYTES; n++)
         ok = renew(t, &s->old.items[s->next_old++], n);
+    /* The search ends without further copies: its result lets the files go that earlier ones have cleared. */
     if (timer_put_commit(t, t->write_ms, n) < n || !ok) {
         s->next_ms = timer_retry_at(TIMER_FAILED);
-        end_search(s);
-        return false;
+        s->below = 0;
     }
     if (s->next_old < s->old.n)
         return true;
     int64_t now = clock_mono_ms();
-    s->next_ms = s->renewed ? now : now + (now - s->began_ms) * SHARE;
+    bool hurries = s->renewed || (s->old.n && oldest_waiting_is_urgent(t->b));
+    s->next_ms = max_i64(s->next_ms, hurries ? now : now + (now - s->began_ms) * SHARE);
     s->asked = s->asked || s->renewed;
     s->flushes = t->flushes + 1 + t->has_snapshot;
     t->changed = true;

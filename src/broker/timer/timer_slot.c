@@ -106,6 +106,20 @@ static bool was_not_needed(struct timer *t, const struct tlog_entry *u)
            discard_has_expired(t->b, u->physical_offset);
 }
 
+static void find_record(void *log_offset, const struct discard_record *r)
+{
+    int64_t *at = log_offset;
+    if (r->what.real_topic.len && *at >= r->what.log_offset && *at < r->what.log_offset + r->what.log_size)
+        *at = -1;
+}
+
+/* Returns whether the message was discarded together with its file, to make room. */
+static bool is_recorded(struct timer *t, int64_t log_offset)
+{
+    discard_each_in(t->b, STR_LIT(TIMER_TOPIC), STR_LIT(""), 0, find_record, &log_offset);
+    return log_offset < 0;
+}
+
 /* Passes an entry whose message has expired or is damaged. The timer log has no checksums, so the entry may be what is
  * damaged: then the queue has no message at its offset. */
 static enum timer_outcome pass_lost(struct timer *t, const struct tlog_entry *u, enum read_verdict why)
@@ -122,7 +136,7 @@ static enum timer_outcome pass_lost(struct timer *t, const struct tlog_entry *u,
             d.to = d.from = 0; /* the others may be due at other times, or be delivered */
     }
     /* The master answers for the messages that it has dealt with. */
-    if (t->follows || (why == READ_EXPIRED && was_not_needed(t, u)))
+    if (t->follows || (why == READ_EXPIRED && (was_not_needed(t, u) || is_recorded(t, u->physical_offset))))
         return TIMER_PASSED;
     if (u->magic & TLOG_DELETE)
         d.detail = STR_LIT("a recall: the message that it names is delivered");

@@ -23,6 +23,7 @@
 #include "os/clock.h"
 #include "store/age_clock.h"
 #include "store/deletion.h"
+#include "store/retention.h"
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -361,6 +362,8 @@ static bool act(struct half_search *s, enum transaction_verdict verdict, struct 
         return s->holds || pass(s, v, DISCARD_DELETED, "undecided when its topic was deleted");
     if (s->acts)
         return hand_over(s, &v->m);
+    if (s->below && store_floods_with_waiting(s->b->store, topic))
+        return pass(s, v, DISCARD_FORCED, DISCARD_WAITING_FLOOD);
     if (verdict == TRANSACTION_IMMUNE)
         return carry(s, v);
     if (verdict == TRANSACTION_DISCARD || group_of(&v->m).len == 0) /* without a group nobody can ever decide */

@@ -12,9 +12,11 @@ static int read_part(void *arg, struct str name, int64_t at, void *to, size_t n,
 {
     struct comparison *c = arg;
     struct str got;
-    c->completeness = FETCHES;
-    snprintf(c->lack, LACK_TEXT, "it fetches messages that outlive the log from %s", c->member->address);
-    if (!c->repairs(c->arg, c))
+    if (at == 0) { /* a look at a footer does not make this replica incomplete */
+        c->completeness = FETCHES;
+        snprintf(c->lack, LACK_TEXT, "it fetches messages that outlive the log from %s", c->member->address);
+    }
+    if (c->completeness == FETCHES && !c->repairs(c->arg, c))
         return err_set(err, ECANCELED, "the broker stops");
     for (size_t done = 0; done < n; done += got.len) {
         rmq_forget(c->client);

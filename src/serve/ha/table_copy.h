@@ -63,8 +63,9 @@ struct table_copy {
     int32_t ends_bucket;       /* the bucket of queues with which it continues, at any master */
     /* The deletion of expired log files, which waits for the master's word and then for the timer wheel. */
     struct table_copy_expiry {
-        int64_t file_end;       /* of the file that retention keeps; 0: none */
+        int64_t file_end;       /* of the files that retention keeps; 0: none */
         int64_t unneeded_below; /* the master's word; 0: not given yet */
+        int64_t log_end;        /* that holds once the log has come so far */
         uint64_t copies;        /* table_copy.copies at that time */
         int64_t until_ms;       /* how long the wheel is waited for */
         struct timer_goal timer;

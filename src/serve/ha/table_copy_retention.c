@@ -1,4 +1,5 @@
-/* Asks the master whether it still needs an expired log file of this replica (broker/ha/oldest_waiting.h). */
+/* Asks the master whether it still needs the oldest log files of this replica (broker/ha/oldest_waiting.h). */
+#include "base/minmax.h"
 #include "client/admin/trash.h"
 #include "os/clock.h"
 #include "serve/ha/table_copy_int.h"
@@ -11,31 +12,48 @@ enum {
 
 /* As master this broker would otherwise report the timed messages of the file as lost. Only progress that was copied after
  * the master's word is known to cover them. */
-static bool wheel_has_passed(struct table_copy *c, int64_t offset)
+static bool wheel_has_passed(struct table_copy *c)
 {
     struct table_copy_expiry *e = &c->expiry;
-    bool is_later = e->unneeded_below > 0 && c->applied.serial > e->copies;
-    if (e->unneeded_below == 0) {
-        e->unneeded_below = offset;
-        e->copies = c->copies;
+    return timer_has_saved(c->broker, c->applied.serial > e->copies ? &e->timer : NULL) ||
+           clock_mono_ms() >= e->until_ms;
+}
+
+/* Returns the log offset below which this replica may delete; -1: that is not known yet. A response is kept until it holds,
+ * since a replica that lags never reaches the end of the log that the latest one names. */
+static int64_t unneeded_below(struct table_copy *c, const struct rmq_oldest_waiting *w)
+{
+    struct store *s = broker_store(c->broker);
+    struct table_copy_expiry *e = &c->expiry;
+    if (w->offset < store_log_begin(s) + broker_store_configuration(c->broker)->mappedFileSizeCommitLog)
+        return w->offset;
+    if (e->unneeded_below == 0 || w->log_end < e->log_end)
+        *e = (struct table_copy_expiry){e->file_end, w->offset, w->log_end, c->copies, clock_mono_ms() + WHEEL_MS};
+    if (e->log_end > store_log_end(s)) {
         e->until_ms = clock_mono_ms() + WHEEL_MS;
+        return -1;
     }
-    return timer_has_saved(c->broker, is_later ? &e->timer : NULL) || clock_mono_ms() >= e->until_ms;
+    return wheel_has_passed(c) ? min_i64(e->unneeded_below, w->offset) : -1;
 }
 
 int table_copy_retention(struct table_copy *c, struct rmq_client *client, const char *master, struct err *err)
 {
     struct store *s = broker_store(c->broker);
     struct table_copy_expiry *e = &c->expiry;
-    int64_t offset, log_end, question = store_retention_question(s);
+    struct rmq_oldest_waiting w;
+    int64_t question = store_retention_question(s);
+    bool is_urgent = store_retention_is_urgent(s);
     e->file_end = question > 0 ? question : e->file_end;
     if (e->file_end == 0)
         return 0;
-    if (rmq_oldest_waiting(client, master, &offset, &log_end, err))
+    if (rmq_oldest_waiting(client, master, is_urgent ? e->file_end : 0, &w, err))
         return -1;
-    if (offset < 0 || log_end > store_log_end(s) || (offset >= e->file_end && !wheel_has_passed(c, offset)))
+    /* Such a master would keep the file for days. It has the messages, and this disk must not run full. */
+    bool is_forced = is_urgent && !w.clears && broker_store_configuration(c->broker)->cleanFileForciblyEnable;
+    int64_t offset = is_forced ? e->file_end : unneeded_below(c, &w);
+    if (offset < 0)
         return 0;
-    store_retention_answer(s, e->unneeded_below && e->unneeded_below < offset ? e->unneeded_below : offset);
+    store_retention_answer(s, offset);
     *e = (struct table_copy_expiry){0};
     return 0;
 }

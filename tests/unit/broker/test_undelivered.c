@@ -2,6 +2,8 @@
  * damage, retention and a full disk. */
 #include "broker/counts/own_troubles.h"
 #include "broker/ha/replicas.h"
+#include "broker/ha/unread.h"
+#include "broker/offset/consumer_offset.h"
 #include "broker/pop/pop_cut.h"
 #include "broker/pop/pop_int.h"
 #include "broker/pop/pop_revive.h"
@@ -667,7 +669,61 @@ static void test_a_departed_producer_delays_nobody(void **state)
     expect_no_loss();
 }
 
-/* A full disk does not ask who waits. */
+/* Gives the broker no share of its disk, until the log below the offset is deleted. */
+static void lack_room_below(int64_t end)
+{
+    struct store *s = f.b->store;
+    struct err err;
+    assert_int_equal(store_update_conf(s, STR_LIT("logicalDiskSpaceCleanForciblyThreshold"), STR_LIT("0"), &err), 0);
+    assert_int_equal(store_update_conf(s, STR_LIT("replicasPerDiskPartition"), STR_LIT("2"), &err), 0);
+    store_clean_now(s);
+    AWAIT(store_log_begin(s) >= end);
+}
+
+static void test_early_deletion_keeps_what_waits(void **state)
+{
+    send_message(c, "D", "0", "DELAY\0012\2", "delayed");
+    send_message(c, "P", "0", "", "popped");
+    assert_int_equal(pop("300000"), RESP_SUCCESS);
+    send_half("key", "", "half");
+    lack_room_below(fill_log_file());
+    restart();
+    much_later(302000);
+    expect_body("D", 0, "delayed");
+    expect_body(RETRIES, 0, "popped");
+    heartbeat(c, "client", "CG", "D");
+    search();
+    assert_int_equal(commit(await_question()), RESP_SUCCESS);
+    expect_body("H", 0, "half");
+    expect_no_loss();
+}
+
+static void note_read(void *lowest, const struct cq *q, int64_t offset)
+{
+    if (str_eqz(cq_topic(q), "P") && offset < *(int64_t *)lowest)
+        *(int64_t *)lowest = offset;
+}
+
+static int64_t read_below(void)
+{
+    int64_t lowest = INT64_MAX;
+    assert_true(unread_each_queue(f.b, note_read, &lowest));
+    return lowest;
+}
+
+static void test_a_message_in_flight_is_unread(void **state)
+{
+    send_message(c, "P", "0", "", "popped");
+    assert_int_equal(read_below(), INT64_MAX);
+    assert_int_equal(pop("300000"), RESP_SUCCESS);
+    assert_int_equal(read_below(), 0);
+    much_later(302000);
+    AWAIT(read_below() == 1);
+    offset_commit(f.b->offsets, STR_LIT("Other"), STR_LIT("P"), 7, 0); /* it has none in this queue */
+    assert_int_equal(read_below(), 0);
+}
+
+/* As when another program deletes the file. */
 static void test_forced_deletion_is_recorded(void **state)
 {
     schedule_hand_over(f.b->schedule);
@@ -728,6 +784,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_given_up_and_checked_again, setup, teardown),
         cmocka_unit_test_setup_teardown(test_retention_stores_anew, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_departed_producer_delays_nobody, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_early_deletion_keeps_what_waits, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_message_in_flight_is_unread, setup, teardown),
         cmocka_unit_test_setup_teardown(test_forced_deletion_is_recorded, setup, teardown),
         cmocka_unit_test_setup_teardown(test_pop_from_a_file_that_is_being_deleted, setup, teardown),
     };

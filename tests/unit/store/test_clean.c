@@ -1,4 +1,4 @@
-/* Retention: when files go, how many, and when messages are refused. */
+/* Retention: when files go, and when messages are refused. tier/test_flood.c deletes them. */
 #include "store/clean.h"
 
 #include <errno.h>
@@ -9,38 +9,6 @@
 #include <cmocka.h>
 
 enum { HOUR = 3600 * 1000 };
-
-/* A log of files with these ages in hours, oldest first. */
-struct log {
-    int ages[32];
-    int n, first, pauses, error, stop_after;
-};
-
-static const int64_t NOW = 1700000000000;
-
-static int64_t first_mtime(void *arg)
-{
-    struct log *l = arg;
-    return l->n - l->first < 2 ? -1 : NOW - (int64_t)l->ages[l->first] * HOUR;
-}
-
-static int remove_first(void *arg)
-{
-    struct log *l = arg;
-    if (l->error)
-        return l->error;
-    if (l->n - l->first < 2)
-        return 0;
-    l->first++;
-    return 1;
-}
-
-static bool pause_ms(void *arg, int ms)
-{
-    struct log *l = arg;
-    assert_int_equal(ms, 100);
-    return ++l->pauses != l->stop_after;
-}
 
 static const struct clean_rules DEFAULTS = {
     .delete_when = "04",
@@ -54,11 +22,26 @@ static const struct clean_rules DEFAULTS = {
     .pause_ms = 100,
 };
 
-static struct clean_outcome run(struct log *l, const struct clean_rules *rules, struct clean_state state)
+static struct clean_state at(double log_ratio, double queue_ratio)
 {
-    struct clean_hands hands = {l, first_mtime, remove_first, pause_ms};
-    state.now_ms = NOW;
-    return clean_round(rules, &state, &hands);
+    return (struct clean_state){
+        .now_ms = 1700000000000, .hour = 12, .log_ratio = log_ratio, .queue_ratio = queue_ratio};
+}
+
+static bool expires(struct clean_state s, int64_t hours)
+{
+    return clean_is_expired(&DEFAULTS, &s, s.now_ms - hours * HOUR);
+}
+
+static bool lacks_room(struct clean_state s)
+{
+    return clean_lacks_room(&DEFAULTS, &s);
+}
+
+static bool is_full(struct clean_state s, bool was_full, bool makes_room)
+{
+    s.was_full = was_full;
+    return clean_is_full(&DEFAULTS, &s, makes_room);
 }
 
 static void test_hours(void **state)
@@ -73,168 +56,84 @@ static void test_hours(void **state)
 
 static void test_by_time(void **state)
 {
-    struct log l = {.ages = {100, 80, 73, 71, 10, 1}, .n = 6};
-    struct clean_state quiet = {.hour = 12, .log_ratio = 0.5, .queue_ratio = 0.5};
-    struct clean_outcome out = run(&l, &DEFAULTS, quiet);
-    assert_false(out.wanted);
-    assert_int_equal(out.removed, 0);
-    quiet.hour = 4;
-    out = run(&l, &DEFAULTS, quiet);
-    assert_true(out.wanted);
-    assert_int_equal(out.removed, 3);
-    assert_int_equal(l.first, 3);
-    assert_int_equal(l.pauses, 2);
-    assert_false(out.full);
+    struct clean_state s = at(0.5, 0.5);
+    assert_false(expires(s, 100));
+    s.hour = 4;
+    assert_true(expires(s, 73) && !expires(s, 71));
+    s.age_paused = true;
+    assert_false(expires(s, 100));
 }
 
-static void test_not_out_of_order(void **state)
+static void test_manual(void **state)
 {
-    struct log l = {.ages = {10, 100, 100, 100}, .n = 4};
-    struct clean_state s = {.hour = 4, .log_ratio = 0.5, .queue_ratio = 0.5};
-    assert_int_equal(run(&l, &DEFAULTS, s).removed, 0);
-}
-
-static void test_last_file_stays(void **state)
-{
-    struct log l = {.ages = {100, 100, 100}, .n = 3};
-    struct clean_state s = {.hour = 4, .log_ratio = 0.99, .queue_ratio = 0.5};
-    assert_int_equal(run(&l, &DEFAULTS, s).removed, 2);
-    assert_int_equal(l.first, 2);
-}
-
-static void test_batch(void **state)
-{
-    struct log l = {.n = 30};
-    for (int i = 0; i < 30; i++)
-        l.ages[i] = 100;
-    struct clean_state s = {.hour = 4, .log_ratio = 0.5, .queue_ratio = 0.5};
-    assert_int_equal(run(&l, &DEFAULTS, s).removed, 10);
-    l.stop_after = 12; /* the store stops in the second round: pauses 10, 11, 12 */
-    assert_int_equal(run(&l, &DEFAULTS, s).removed, 3);
+    struct clean_state s = at(0.5, 0.5);
+    s.manual = true;
+    assert_true(expires(s, 100) && !expires(s, 10));
 }
 
 /* Above diskMaxUsedSpaceRatio old files go at any hour, but only old ones. */
 static void test_space(void **state)
 {
-    struct log l = {.ages = {100, 10, 10}, .n = 3};
-    struct clean_state s = {.hour = 12, .log_ratio = 0.75, .queue_ratio = 0.5};
-    assert_false(run(&l, &DEFAULTS, s).wanted);
-    s.log_ratio = 0.76;
-    struct clean_outcome out = run(&l, &DEFAULTS, s);
-    assert_true(out.wanted);
-    assert_false(out.at_once);
-    assert_int_equal(out.removed, 1);
-    s = (struct clean_state){.hour = 12, .log_ratio = 0.5, .queue_ratio = 0.76};
-    assert_true(run(&l, &DEFAULTS, s).wanted);
-    s = (struct clean_state){.hour = 12, .log_ratio = -1, .queue_ratio = 0.5};
-    assert_true(run(&l, &DEFAULTS, s).wanted);
+    assert_false(expires(at(0.75, 0.5), 100));
+    assert_true(expires(at(0.76, 0.5), 100) && expires(at(0.5, 0.76), 100) && expires(at(-1, 0.5), 100));
+    assert_false(expires(at(0.99, 0.5), 10));
 }
 
 static void test_forced(void **state)
 {
-    struct log l = {.ages = {10, 10, 10, 10}, .n = 4};
-    struct clean_state s = {.hour = 12, .log_ratio = 0.85, .queue_ratio = 0.5};
-    assert_false(run(&l, &DEFAULTS, s).at_once);
-    assert_int_equal(l.first, 0);
-    struct clean_rules gentle = DEFAULTS;
-    gentle.may_force = false;
-    s.log_ratio = 0.86;
-    assert_int_equal(run(&l, &gentle, s).removed, 0);
-    struct clean_outcome out = run(&l, &DEFAULTS, s);
-    assert_true(out.at_once);
-    assert_false(out.full);
-    assert_int_equal(out.removed, 3);
-    struct log q = {.ages = {10, 10}, .n = 2};
-    s = (struct clean_state){.hour = 12, .log_ratio = 0.5, .queue_ratio = 0.86};
-    assert_int_equal(run(&q, &DEFAULTS, s).removed, 1);
+    assert_false(lacks_room(at(0.85, 0.85)) || lacks_room(at(-1, -1)));
+    assert_true(lacks_room(at(0.86, 0.5)) && lacks_room(at(0.5, 0.86)));
 }
 
-/* A broker that shares its disk deletes files when its own log is too large, and no more than needed. */
+/* No room for the next file although the ratio looks well: a small partition. */
+static void test_no_room(void **state)
+{
+    struct clean_state s = at(0.6, 0.5);
+    s.no_room = true;
+    assert_true(lacks_room(s) && expires(s, 100));
+}
+
 static void test_shared_disk(void **state)
 {
-    struct log l = {.ages = {100, 10, 10, 10, 10, 10}, .n = 6};
-    struct clean_state s = {.hour = 12, .log_ratio = 0.8, .queue_ratio = 0.8, .share_ratio = 0.7, .file_ratio = 0.15};
-    assert_false(run(&l, &DEFAULTS, s).wanted); /* the others fill the disk */
-    s.log_ratio = s.queue_ratio = 0.5;
+    struct clean_state s = at(0.8, 0.8);
+    s.share_ratio = 0.7;
+    assert_false(expires(s, 100)); /* the others fill the disk */
     s.share_ratio = 0.76;
-    struct clean_outcome out = run(&l, &DEFAULTS, s);
-    assert_false(out.at_once);
-    assert_int_equal(out.removed, 1); /* the expired one */
+    assert_true(expires(s, 100) && !lacks_room(s));
     s.share_ratio = 1.0;
-    out = run(&l, &DEFAULTS, s);
-    assert_true(out.at_once);
-    assert_false(out.full);
-    assert_int_equal(out.removed, 2);
-    s.log_ratio = 0.86; /* the disk itself is too full */
-    assert_int_equal(run(&l, &DEFAULTS, s).removed, 2);
+    assert_true(lacks_room(s) && !clean_disk_lacks_room(&DEFAULTS, &s) && !is_full(s, false, false));
 }
 
 /* Above the warning level messages are refused until the use is below the forced level again. */
 static void test_full(void **state)
 {
-    struct log l = {.n = 1};
-    struct clean_state s = {.hour = 12, .log_ratio = 0.90, .queue_ratio = 0.5};
-    assert_false(run(&l, &DEFAULTS, s).full);
-    s.log_ratio = 0.91;
-    assert_true(run(&l, &DEFAULTS, s).full);
-    s.was_full = true;
-    s.log_ratio = 0.88;
-    assert_true(run(&l, &DEFAULTS, s).full);
-    s.log_ratio = 0.85;
-    assert_false(run(&l, &DEFAULTS, s).full);
-    s.was_full = false;
-    s.queue_ratio = 0.95;
-    assert_true(run(&l, &DEFAULTS, s).full);
+    assert_false(is_full(at(0.90, 0.5), false, false));
+    assert_true(is_full(at(0.91, 0.5), false, false) && is_full(at(0.5, 0.95), false, false));
+    assert_true(is_full(at(0.86, 0.5), true, true));
+    assert_false(is_full(at(0.85, 0.5), true, false));
+    assert_false(is_full(at(0.93, 0.5), false, true));
+    assert_true(is_full(at(0.95, 0.5), false, true));
 }
 
 /* Ratios outside what Java allows are brought into its bounds. */
 static void test_clamps(void **state)
 {
     struct clean_rules rules = DEFAULTS;
+    struct clean_state s = at(0.91, 0.5);
     rules.warning_percent = 100;
     rules.forcibly_percent = 99;
-    struct log l = {.ages = {1, 1}, .n = 2};
-    struct clean_state s = {.hour = 12, .log_ratio = 0.91, .queue_ratio = 0.5};
-    struct clean_outcome out = run(&l, &rules, s);
-    assert_true(out.full);
-    assert_true(out.at_once);
-    rules.warning_percent = 1;
-    rules.forcibly_percent = 1;
-    rules.max_used_percent = 1;
-    s.log_ratio = 0.10;
-    s.queue_ratio = 0.10;
-    out = run(&l, &rules, s);
-    assert_false(out.full);
-    assert_false(out.at_once);
-    assert_false(out.wanted);
+    assert_true(clean_is_full(&rules, &s, false) && clean_lacks_room(&rules, &s));
+    rules.warning_percent = rules.forcibly_percent = rules.max_used_percent = 1;
+    s = at(0.1, 0.1);
+    assert_false(clean_is_full(&rules, &s, false) || clean_lacks_room(&rules, &s) || clean_is_expired(&rules, &s, 0));
 }
 
-static void test_manual(void **state)
+static void test_forecast(void **state)
 {
-    struct log l = {.ages = {100, 10, 10}, .n = 3};
-    struct clean_state s = {.hour = 12, .log_ratio = 0.5, .queue_ratio = 0.5, .manual = true};
-    assert_int_equal(run(&l, &DEFAULTS, s).removed, 1);
-}
-
-/* No room for the next file although the ratio looks well (a small partition): one file makes the room. */
-static void test_no_room(void **state)
-{
-    struct log l = {.ages = {1, 1, 1, 1}, .n = 4};
-    struct clean_state s = {.hour = 12, .log_ratio = 0.6, .queue_ratio = 0.5, .no_room = true};
-    struct clean_outcome out = run(&l, &DEFAULTS, s);
-    assert_true(out.at_once);
-    assert_int_equal(out.removed, 1);
-    s.log_ratio = 0.99;
-    assert_int_equal(run(&l, &DEFAULTS, s).removed, 2);
-}
-
-static void test_removal_fails(void **state)
-{
-    struct log l = {.ages = {100, 100, 100}, .n = 3, .error = -EACCES};
-    struct clean_state s = {.hour = 4, .log_ratio = 0.5, .queue_ratio = 0.5};
-    struct clean_outcome out = run(&l, &DEFAULTS, s);
-    assert_int_equal(out.error, -EACCES);
-    assert_int_equal(out.removed, 0);
+    struct clean_state s = {.total = 1000, .usable = 200, .coming = 40};
+    assert_int_equal(clean_soon_needed(&DEFAULTS, &s), 0);
+    s.coming = 80;
+    assert_int_equal(clean_soon_needed(&DEFAULTS, &s), 30);
 }
 
 static int64_t fake_total, fake_usable;
@@ -267,20 +166,10 @@ static void test_ratio_rounds_up(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_hours),
-        cmocka_unit_test(test_by_time),
-        cmocka_unit_test(test_not_out_of_order),
-        cmocka_unit_test(test_last_file_stays),
-        cmocka_unit_test(test_batch),
-        cmocka_unit_test(test_space),
-        cmocka_unit_test(test_forced),
-        cmocka_unit_test(test_full),
-        cmocka_unit_test(test_clamps),
-        cmocka_unit_test(test_manual),
-        cmocka_unit_test(test_no_room),
-        cmocka_unit_test(test_removal_fails),
-        cmocka_unit_test(test_ratio_rounds_up),
-        cmocka_unit_test(test_shared_disk),
+        cmocka_unit_test(test_hours),           cmocka_unit_test(test_by_time),     cmocka_unit_test(test_space),
+        cmocka_unit_test(test_forced),          cmocka_unit_test(test_full),        cmocka_unit_test(test_clamps),
+        cmocka_unit_test(test_manual),          cmocka_unit_test(test_no_room),     cmocka_unit_test(test_forecast),
+        cmocka_unit_test(test_ratio_rounds_up), cmocka_unit_test(test_shared_disk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

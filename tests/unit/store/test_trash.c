@@ -267,7 +267,10 @@ static void a_file_stays_while_something_waits_in_it(void **state)
     assert_true(t->deleted[RETENTION_EXPIRED] == 1 && t->deleted[RETENTION_FORCED] == 0);
     used_percent = 88;
     clean(t);
-    assert_true(clog_segments(t->f.s->log) == 1 && t->deleted[RETENTION_FORCED] > 0);
+    assert_int_equal(clog_min(t->f.s->log), FIXTURE_SEGMENT);
+    store_retention_answer(t->f.s, INT64_MAX);
+    clean_step(t->f.s);
+    assert_true(clog_segments(t->f.s->log) == 1 && t->deleted[RETENTION_FORCED] == 0);
 }
 
 int main(void)

@@ -43,9 +43,19 @@ static void each_deleted(void *arg, retained_deleted_fn *fn, void *fn_arg)
         fn(fn_arg, STR_LIT("L"), 0, k->trashed);
 }
 
-static void forced_out(void *arg, int64_t from, int64_t to)
+static void forced_out(void *arg, const struct cq *q, int64_t from, int64_t to)
 {
     ((struct kept *)arg)->forced++;
+}
+
+static bool is_internal(void *arg, struct str topic)
+{
+    return topic.ptr[0] != 'L';
+}
+
+static bool each_read(void *arg, retained_read_offset_fn *fn, void *fn_arg)
+{
+    return true;
 }
 
 static void fails(void *arg, const char *why)
@@ -60,7 +70,8 @@ static void on_fatal(void *arg, const char *text)
 
 static void open_kept(struct kept *k)
 {
-    const struct retained_host host = {k, keep_ms, outlives_log, each_deleted, forced_out, fails};
+    const struct retained_host host = {k,          keep_ms, outlives_log, each_deleted,
+                                       forced_out, fails,   is_internal,  each_read};
     struct err err = {0};
     fixture_open(&k->f, false);
     k->r = retained_open(k->f.s, &k->f.conf, k->f.fs, &host, 1 << 20, &err);
@@ -380,9 +391,11 @@ static void a_full_disk_takes_the_log_first(void **state)
     put(&k, "L", 600, 610);
     fill(&k);
     fill(&k);
-    fs_sim_space(k.disk, fs_sim_used(k.disk) * 100 / 92);
-    clean(&k);
-    assert_int_equal(clog_segments(k.f.s->log), 1);
+    for (size_t files = clog_segments(k.f.s->log); files > 1; files--) {
+        fs_sim_space(k.disk, fs_sim_used(k.disk) * 100 / 92);
+        clean(&k);
+        assert_int_equal(clog_segments(k.f.s->log), files - 1);
+    }
     assert_int_equal(k.forced, 0);
     fixture_expect(&k.f, "L", 0, 0, 610);
     fs_sim_space(k.disk, fs_sim_used(k.disk) * 100 / 95);

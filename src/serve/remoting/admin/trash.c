@@ -9,10 +9,12 @@
 
 static bool handle_oldest_waiting(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
 {
+    const struct oldest_waiting_req *h = header;
     int64_t offset, log_end;
     if (!oldest_waiting_get(face_of(rq)->broker, CALLER(rq), &offset, &log_end, no))
         return false;
-    jw_object(w, JW("offset", offset), JW("logEnd", log_end));
+    bool clears = oldest_waiting_clear(face_of(rq)->broker, CALLER(rq), h->clear_below);
+    jw_object(w, JW("offset", offset), JW("logEnd", log_end), JW_BOOL("clears", clears));
     return true;
 }
 

@@ -1,0 +1,406 @@
+#include "store/clean_disk.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "base/list.h"
+#include "base/minmax.h"
+#include "model/disk_limits.h"
+#include "os/clock.h"
+#include "store/flood.h"
+#include "store/store_int.h"
+
+enum {
+    AHEAD_MS = 15000,   /* the time in which waiting messages are stored anew, and the replicas learn of that */
+    TURN_MS = 10000,    /* for how long the others wait for a store whose turn it is */
+    RELEASE_MS = 10000, /* for how long readers or the file system may hold the space of a deleted file */
+    MEMBERS_MAX = 256,  /* that are searched for floods */
+};
+
+/* Parts of the disk. */
+#define TURN_GROWTH 0.015 /* if it fills by more, the others do not wait for a store any longer */
+#define COPY_MARGIN 0.03  /* fetched copies stay so far below the usage at which sends are refused */
+
+struct shared_disk {
+    struct list node;
+    const struct fs *fs;
+    uint64_t device;
+    int users; /* guarded by disks_lock */
+    /* Held while logs are sampled, which can take seconds. It guards `verdict` and the samples, and is taken first. */
+    pthread_mutex_t judging;
+    struct flood_verdict verdict;
+    int64_t forced_until;
+    pthread_mutex_t lock; /* guards the rest, and the members; `members` changes only under both */
+    struct list members;
+    uint64_t offers;                  /* counts them */
+    int64_t other_bytes, other_until; /* what was not logs or copies before the last deletions */
+    int64_t freed;                    /* by those, at most */
+    int64_t progress_ms;              /* when it began to lack room, or last got some */
+};
+
+struct disk_member {
+    struct list node;
+    struct shared_disk *disk;
+    struct store *store;
+    atomic_bool is_due;
+    struct log_samples samples;
+    int64_t seen_end, seen_ms; /* only for its own thread */
+    _Atomic int64_t growth;    /* of the log, in about AHEAD_MS */
+    struct room_offer offer;
+    uint64_t offered_at, changed_at, lacks_since; /* values of shared_disk.offers; lacks_since 0: it has room */
+    int64_t turn_ms;                              /* since when others have waited for it; 0: they do not */
+    double turn_ratio;
+};
+
+static pthread_mutex_t disks_lock = PTHREAD_MUTEX_INITIALIZER;
+static struct list disks = {&disks, &disks};
+
+static const char *folder_of(const struct store *s)
+{
+    return clog_dirs(s->log)->items[0].path;
+}
+
+/* ---- members ---- */
+
+static struct shared_disk *find_disk(const struct fs *fs, uint64_t device)
+{
+    LIST_EACH(known, &disks, struct shared_disk, node)
+        if (known->fs == fs && known->device == device)
+            return known;
+    struct shared_disk *d = malloc(sizeof *d);
+    if (d == NULL)
+        return NULL;
+    *d = (struct shared_disk){.fs = fs, .device = device};
+    pthread_mutex_init(&d->judging, NULL);
+    pthread_mutex_init(&d->lock, NULL);
+    list_init(&d->members);
+    list_add_tail(&disks, &d->node);
+    return d;
+}
+
+static void set_member(struct disk_member *m, bool is_member)
+{
+    pthread_mutex_lock(&m->disk->judging);
+    pthread_mutex_lock(&m->disk->lock);
+    if (is_member)
+        list_add_tail(&m->disk->members, &m->node);
+    else
+        list_del(&m->node);
+    m->disk->other_until = 0;
+    pthread_mutex_unlock(&m->disk->lock);
+    pthread_mutex_unlock(&m->disk->judging);
+}
+
+int clean_disk_join(struct store *s, struct err *err)
+{
+    struct fs_stat st = {0};
+    struct disk_member *m = malloc(sizeof *m);
+    (void)s->fs->stat(s->fs, folder_of(s), &st);
+    pthread_mutex_lock(&disks_lock);
+    struct shared_disk *d = m ? find_disk(s->fs, st.device) : NULL;
+    if (d)
+        d->users++;
+    pthread_mutex_unlock(&disks_lock);
+    if (d == NULL) {
+        free(m);
+        return err_sys(err, ENOMEM, "cannot open the store");
+    }
+    *m = (struct disk_member){.disk = d, .store = s, .seen_end = clog_max(s->log), .offer.source = ROOM_NONE};
+    s->cleaner.member = m;
+    set_member(m, true);
+    return 0;
+}
+
+void clean_disk_leave(struct store *s)
+{
+    struct disk_member *m = s->cleaner.member;
+    if (m == NULL)
+        return;
+    struct shared_disk *d = m->disk;
+    set_member(m, false);
+    free(m->samples.items);
+    free(m);
+    pthread_mutex_lock(&disks_lock);
+    if (--d->users == 0) {
+        list_del(&d->node);
+        map_free(&d->verdict.topics, free);
+        pthread_mutex_destroy(&d->judging);
+        pthread_mutex_destroy(&d->lock);
+        free(d);
+    }
+    pthread_mutex_unlock(&disks_lock);
+}
+
+static void wake(struct disk_member *m)
+{
+    m->is_due = true;
+    repeater_wake(&m->store->threads[STORE_CHECKPOINTER]);
+}
+
+static struct shared_disk *lock_disk(const struct store *s)
+{
+    struct shared_disk *d = s->cleaner.member->disk;
+    pthread_mutex_lock(&d->lock);
+    return d;
+}
+
+void clean_disk_wake(struct store *s)
+{
+    struct shared_disk *d = lock_disk(s);
+    LIST_EACH(m, &d->members, struct disk_member, node)
+        wake(m);
+    pthread_mutex_unlock(&d->lock);
+}
+
+/* ---- measuring ---- */
+
+/* Sums over the stores of a disk, in bytes. */
+struct disk_sums {
+    int64_t closed_files, copies, unread_copies;
+    int64_t coming;             /* the files that will be created within AHEAD_MS */
+    int64_t other_bytes, freed; /* as in struct shared_disk */
+};
+
+static struct disk_sums sums_of(const struct store *of)
+{
+    struct shared_disk *d = lock_disk(of);
+    struct disk_sums sums = {.other_bytes = d->other_bytes, .freed = clock_mono_ms() < d->other_until ? d->freed : 0};
+    LIST_EACH(m, &d->members, struct disk_member, node) {
+        const struct store *s = m->store;
+        const struct store_keeper *k = s->cleaner.keeper;
+        int64_t size = clog_segment_size(s->log);
+        sums.closed_files += max_i64((int64_t)clog_segments(s->log) - 1, 0) * size;
+        sums.coming += (clog_max(s->log) % size + m->growth) / size * size;
+        sums.copies += k ? k->bytes : 0;
+        sums.unread_copies += k ? k->unread_bytes : 0;
+    }
+    pthread_mutex_unlock(&d->lock);
+    return sums;
+}
+
+bool clean_disk_is_due(struct store *s)
+{
+    struct disk_member *m = s->cleaner.member;
+    int64_t now = clock_mono_ms(), end = clog_max(s->log), left_ms = max_i64(AHEAD_MS - (now - m->seen_ms), 0);
+    m->growth = m->growth * left_ms / AHEAD_MS + max_i64(end - max_i64(m->seen_end, clog_min(s->log)), 0);
+    m->seen_end = end;
+    m->seen_ms = now;
+    return atomic_exchange(&m->is_due, false) || sums_of(s).coming > 0;
+}
+
+bool clean_disk_lacks_next_file(struct store *s)
+{
+    const struct clog_dirs *dirs = clog_dirs(s->log);
+    bool known = false;
+    for (size_t i = 0; i < dirs->count && clog_problem(s->log); i++) {
+        int64_t total, usable;
+        if (dirs->items[i].read_only || s->fs->space(s->fs, dirs->items[i].path, &total, &usable))
+            continue;
+        if (usable >= clog_segment_size(s->log))
+            return false;
+        known = true;
+    }
+    return known;
+}
+
+/* Measures the commit log folder with the lowest usage, by which Java's rules also decide: a full folder gets no new file
+ * while another one has room. Returns the size of all folders' disks. */
+static int64_t measure_log(struct store *s, int forcibly_percent, struct clean_state *state)
+{
+    const struct clog_dirs *dirs = clog_dirs(s->log);
+    int64_t all = 0;
+    state->log_ratio = -1;
+    for (size_t i = 0; i < dirs->count; i++) {
+        struct clog_dir *dir = &dirs->items[i];
+        int64_t total, usable;
+        if (dir->read_only)
+            continue;
+        double ratio = s->fs->space(s->fs, dir->path, &total, &usable) ? -1 : clean_ratio(total, usable);
+        clog_dir_set_full(dir, ratio > disk_limit_oldest(forcibly_percent));
+        clog_dir_set_failed(dir, false); /* files may be created in this folder again */
+        all += ratio < 0 ? 0 : total;
+        if (ratio >= 0 && (state->log_ratio < 0 || ratio < state->log_ratio)) {
+            state->log_ratio = ratio;
+            state->total = total;
+            state->usable = usable;
+        }
+    }
+    return all;
+}
+
+static bool has_one_disk(const struct store *s)
+{
+    struct fs_stat st;
+    return clog_dirs(s->log)->count == 1 && s->fs->stat(s->fs, s->conf.storePathRootDir, &st) == 0 &&
+           st.device == s->cleaner.member->disk->device;
+}
+
+void clean_disk_measure(struct store *s, const struct clean_rules *rules, struct clean_state *state)
+{
+    const struct store_keeper *k = s->cleaner.keeper;
+    int64_t all = measure_log(s, rules->forcibly_percent, state), shares = s->conf.replicasPerDiskPartition;
+    const struct disk_sums sums = sums_of(s);
+    state->no_room = clean_disk_lacks_next_file(s);
+    state->coming = sums.coming;
+    state->other_bytes = state->total - state->usable - sums.closed_files - sums.copies;
+    state->is_exact = state->log_ratio >= 0 && has_one_disk(s);
+    /* Space that is not released yet counts as free, or the next file would go for nothing. */
+    int64_t unreleased = min_i64(state->other_bytes - sums.other_bytes, sums.freed);
+    if (state->is_exact && unreleased > 0) {
+        int64_t usable = min_i64(state->usable + unreleased, state->total);
+        state->log_ratio = clean_ratio(state->total, usable);
+        state->no_room &= usable < clog_segment_size(s->log);
+    }
+    state->queue_ratio = state->is_exact ? state->log_ratio : clean_disk_ratio(s->fs, s->conf.storePathRootDir);
+    int64_t own = clog_max(s->log) - clog_min(s->log) + (k ? k->bytes : 0);
+    state->share_ratio = shares > 1 && all > 0 ? (double)own * (double)shares / (double)all : 0;
+}
+
+/* ---- floods ---- */
+
+/* Copies are on the disk of the store's folder, which need not be that of the log. */
+static bool is_over_quota(const struct store *s, int64_t more)
+{
+    const struct store_keeper *k = s->cleaner.keeper;
+    int64_t total, usable;
+    if (k == NULL || s->fs->space(s->fs, s->conf.storePathRootDir, &total, &usable))
+        return false;
+    return max_i64(sums_of(s).unread_copies, k->unread_bytes * s->conf.replicasPerDiskPartition) + more >
+           total / QUOTA_PARTS;
+}
+
+struct disk_verdict clean_disk_judge(struct store *s, const struct clean_state *state, bool is_forced)
+{
+    const struct disk_member *own = s->cleaner.member;
+    struct shared_disk *d = own->disk;
+    const struct log_samples *logs[MEMBERS_MAX];
+    size_t n = 0;
+    pthread_mutex_lock(&d->judging);
+    LIST_EACH(m, &d->members, struct disk_member, node)
+        if (n < MEMBERS_MAX && state->total > 0 && !store_rebuilding(m->store)) {
+            flood_sample(&m->samples, m->store, state->total);
+            logs[n++] = &m->samples;
+        }
+    if (n)
+        flood_judge(&d->verdict, logs, n, state->total);
+    if (is_forced)
+        d->forced_until = clock_mono_ms() + AHEAD_MS;
+    const struct disk_verdict v = {own->samples.has_hidden, own->samples.is_all_waiting, d->verdict.any_waiting,
+                                   is_over_quota(s, 0), clock_mono_ms() < d->forced_until};
+    pthread_mutex_unlock(&d->judging);
+    return v;
+}
+
+enum eviction_rank store_eviction_rank(struct store *s, struct str topic, int64_t copies)
+{
+    struct shared_disk *d = s->cleaner.member->disk;
+    pthread_mutex_lock(&d->judging);
+    enum eviction_rank rank = flood_rank(&d->verdict, topic, copies);
+    pthread_mutex_unlock(&d->judging);
+    return rank;
+}
+
+bool store_floods_with_waiting(struct store *s, struct str topic)
+{
+    struct shared_disk *d = s->cleaner.member->disk;
+    if (!s->cleaner.is_urgent || s->cleaner.keeper == NULL || !s->conf.cleanFileForciblyEnable)
+        return false;
+    pthread_mutex_lock(&d->judging);
+    bool floods = clock_mono_ms() < d->forced_until && flood_is_waiting(&d->verdict, topic);
+    pthread_mutex_unlock(&d->judging);
+    return floods;
+}
+
+bool store_can_make_room(struct store *s, int64_t size, int64_t unread)
+{
+    int64_t total, usable;
+    clean_disk_wake(s);
+    if (s->fs->space(s->fs, s->conf.storePathRootDir, &total, &usable) || sums_of(s).closed_files < size)
+        return false;
+    if (unread && s->conf.cleanFileForciblyEnable && is_over_quota(s, unread))
+        return false;
+    double limit = disk_limit_refuses(s->conf.diskSpaceWarningLevelRatio) - COPY_MARGIN;
+    return (double)(total - usable + size) <= (double)total * limit;
+}
+
+/* ---- whose turn it is ---- */
+
+/* Returns less than 0 if a goes first. */
+static int64_t compare_offers(const struct room_offer *a, const struct room_offer *b)
+{
+    if (a->source != b->source)
+        return (int64_t)a->source - b->source;
+    if (a->copies.rank != b->copies.rank)
+        return (int64_t)a->copies.rank - b->copies.rank;
+    return a->copies.bytes != b->copies.bytes ? b->copies.bytes - a->copies.bytes : a->mtime - b->mtime;
+}
+
+static bool has_to_wait(const struct disk_member *own, struct disk_member *other, double ratio)
+{
+    int64_t now = clock_mono_ms(), order = compare_offers(&other->offer, &own->offer);
+    bool goes_before = order ? order < 0 : other->lacks_since < own->lacks_since;
+    /* Before a topic that does not flood loses messages, all stores have looked again for something better. */
+    bool is_costly = own->offer.copies.rank > RANK_FLOOD;
+    if (other->offered_at >= (is_costly ? own->changed_at : own->lacks_since) && !goes_before)
+        return false;
+    if (other->turn_ms == 0) {
+        other->turn_ms = now;
+        other->turn_ratio = ratio;
+    }
+    /* A store that waits for its broker, or copies a file, must not let the disk run full. */
+    return is_costly || (now - other->turn_ms < TURN_MS && ratio < other->turn_ratio + TURN_GROWTH);
+}
+
+bool clean_disk_offer(struct store *s, const struct clean_state *state, const struct room_offer *offer)
+{
+    struct disk_member *own = s->cleaner.member;
+    struct shared_disk *d = lock_disk(s);
+    const struct room_offer next = offer ? *offer : (struct room_offer){ROOM_NONE};
+    bool is_turn = offer != NULL, is_new = offer && own->lacks_since == 0;
+    uint64_t before = own->offered_at;
+    own->offered_at = ++d->offers;
+    if (is_new || compare_offers(&own->offer, &next))
+        own->changed_at = d->offers;
+    own->offer = next;
+    if (is_new || offer == NULL)
+        own->lacks_since = is_new ? d->offers : 0;
+    if (is_new)
+        d->progress_ms = clock_mono_ms();
+    LIST_EACH(m, &d->members, struct disk_member, node) {
+        if (m == own)
+            continue;
+        if (own->changed_at > before || (m->lacks_since && m->changed_at > before))
+            wake(m);
+        if (offer && has_to_wait(own, m, state->log_ratio))
+            is_turn = false;
+    }
+    if (is_new || !is_turn)
+        own->turn_ms = 0;
+    pthread_mutex_unlock(&d->lock);
+    return is_turn;
+}
+
+void clean_disk_freed(struct store *s, const struct clean_state *state)
+{
+    struct shared_disk *d = lock_disk(s);
+    s->cleaner.member->turn_ms = 0;
+    d->progress_ms = clock_mono_ms();
+    if (state->is_exact && d->progress_ms >= d->other_until) {
+        d->other_bytes = state->other_bytes;
+        d->other_until = d->progress_ms + RELEASE_MS;
+        d->freed = 0;
+    }
+    d->freed += clog_segment_size(s->log);
+    pthread_mutex_unlock(&d->lock);
+}
+
+bool clean_disk_makes_room(struct store *s)
+{
+    struct shared_disk *d = lock_disk(s);
+    bool any = false;
+    LIST_EACH(m, &d->members, struct disk_member, node)
+        any |= m->offer.source != ROOM_NONE || m->offered_at < s->cleaner.member->lacks_since;
+    any &= clock_mono_ms() - d->progress_ms < TURN_MS;
+    pthread_mutex_unlock(&d->lock);
+    return any;
+}

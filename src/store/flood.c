@@ -1,0 +1,226 @@
+#include "store/flood.h"
+
+#include <stdlib.h>
+
+#include "base/array.h"
+#include "base/map_value.h"
+#include "base/minmax.h"
+#include "message/topic_names.h"
+#include "store/deletion.h"
+#include "store/store_int.h"
+
+enum {
+    SAMPLES = 1024, /* for the size of the disk */
+    BLOCK = 16 << 10,
+    RECORD_MAX = 256 << 20,
+    HEAD = MSG_POS_PHYSICAL_OFFSET + 8,
+    LATEST_MS = 600000,      /* so a flood that has only begun is not mixed with days of slow growth */
+    HALF_WAITS_MS = 600000,  /* for how long a half message is taken to be undecided */
+    FLOOD_LEAST_PARTS = 100, /* a topic that has grown by less than one of so many parts of the disk is no flood */
+    HIDDEN_LEAST_PARTS = 32, /* of the log */
+};
+
+/* A flood dominates both. The latest growth alone would blame the topics that go on after a flood, and the recent growth
+ * alone those from before it. */
+enum window { LATEST, RECENT, WINDOWS };
+static const int window_parts[WINDOWS] = {[LATEST] = 20, [RECENT] = QUOTA_PARTS}; /* of the disk */
+
+struct log_sample {
+    int64_t offset, time;
+    uint64_t topic; /* hash; for a message that waits, of the topic for which it does */
+    const struct cq *queue;
+    int64_t queue_offset;
+    int64_t copy_until; /* for a waiting message that the broker has stored anew, when it is due; otherwise 0 */
+    bool waits, is_in_log;
+};
+
+struct topic_growth {
+    int64_t grown[WINDOWS], in_log, waiting; /* bytes */
+    bool dominates[WINDOWS], floods_waiting;
+};
+
+/* ---- sampling ---- */
+
+/* Not store_read, which would ask other replicas for a damaged record. */
+static bool read_record(struct store *s, int64_t offset, uint32_t size, struct buf *record, struct msg_view *v)
+{
+    buf_clear(record);
+    uint8_t *to = size <= RECORD_MAX ? buf_extend(record, size) : NULL;
+    return to && clog_read(s->log, offset, to, size) == (ssize_t)size && msg_decode(to, size, v) == MSG_OK;
+}
+
+/* Reads the last record that begins at or before the offset. */
+static bool record_at(struct store *s, int64_t offset, struct buf *record, struct msg_view *v)
+{
+    uint8_t block[BLOCK + HEAD];
+    int64_t file = offset - offset % clog_segment_size(s->log);
+    for (int64_t end = offset + 1, from; end > file; end = from) {
+        from = max_i64(file, end - BLOCK);
+        ssize_t n = clog_read(s->log, from, block, (size_t)(end - from) + HEAD - 1);
+        if (n <= 0)
+            return false;
+        for (int64_t i = n - HEAD; i >= 0; i--) {
+            uint32_t magic = get_be32(block + i + MSG_POS_MAGIC);
+            if ((magic == MSG_MAGIC_V1 || magic == MSG_MAGIC_V2) &&
+                (int64_t)get_be64(block + i + MSG_POS_PHYSICAL_OFFSET) == from + i)
+                return read_record(s, from + i, get_be32(block + i), record, v);
+        }
+    }
+    return false;
+}
+
+static struct log_sample sample_of(struct store *s, const struct msg *m)
+{
+    struct log_sample out = {m->physical_offset, m->store_time, str_hash(m->topic),
+                             store_queue(s, m->topic, m->queue_id, false), m->queue_offset};
+    cq_keep(out.queue);
+    if (!topic_holds_waiting(m->topic))
+        return out;
+    out.waits = true;
+    out.topic = str_hash(msg_property(m->properties, STR_LIT(MSG_PROP_REAL_TOPIC)));
+    if (msg_property(m->properties, STR_LIT(MSG_PROP_TIMER_ROLL_TIMES)).len)
+        (void)str_to_i64(msg_property(m->properties, STR_LIT(MSG_PROP_TIMER_OUT_MS)), &out.copy_until);
+    else if (msg_property(m->properties, STR_LIT(MSG_PROP_PREPARED_OFFSET)).len)
+        out.copy_until = m->store_time + HALF_WAITS_MS;
+    return out;
+}
+
+static bool is_hidden(struct store *s, const struct log_sample *x)
+{
+    return x->queue == NULL || x->queue_offset < cq_floor(x->queue) ||
+           store_deleted_at(s, cq_topic(x->queue)) > x->offset;
+}
+
+static void summarize(struct log_samples *l, struct store *s)
+{
+    int64_t now = s->fs->now_ms(s->fs), end = clog_max(s->log), open_file = end - end % clog_segment_size(s->log);
+    int closed = 0, hidden = 0, copies = 0;
+    for (size_t i = 0; i < l->n; i++) {
+        struct log_sample *x = &l->items[i];
+        x->is_in_log = x->offset >= clog_min(s->log);
+        if (!x->is_in_log || x->offset >= open_file)
+            continue;
+        closed++;
+        hidden += is_hidden(s, x);
+        copies += x->copy_until > now;
+    }
+    l->has_hidden = hidden * HIDDEN_LEAST_PARTS > closed;
+    l->is_all_waiting = copies * 10 > closed * 9;
+}
+
+void flood_sample(struct log_samples *l, struct store *s, int64_t disk_size)
+{
+    struct buf record = {0};
+    int64_t stride = disk_size / SAMPLES + 1, end = clog_max(s->log);
+    if (llabs(stride - l->stride) > stride / 8 || l->next > end) /* the disk was resized, or the log was cut */
+        *l = (struct log_samples){l->items, .cap = l->cap, .stride = stride};
+    l->next = max_i64(l->next, max_i64(clog_min(s->log), end - disk_size));
+    for (; l->next + l->stride <= end && ARRAY_ROOM(l->items, &l->cap, l->n + 1); l->next += l->stride) {
+        struct msg_view v;
+        /* Equal distances could always hit the same message of a pattern. */
+        uint64_t jitter = ((uint64_t)l->next * UINT64_C(0x9E3779B97F4A7C15) >> 24) % (uint64_t)l->stride;
+        if (record_at(s, l->next + (int64_t)jitter, &record, &v))
+            l->items[l->n++] = sample_of(s, &v.m);
+    }
+    buf_free(&record);
+    if (l->n > SAMPLES) {
+        memmove(l->items, l->items + l->n - SAMPLES, SAMPLES * sizeof *l->items);
+        l->n = SAMPLES;
+    }
+    summarize(l, s);
+}
+
+/* ---- judging ---- */
+
+/* Returns the index of the log that has the newest of the samples that are not taken yet; n: none is left. */
+static size_t newest_log(const struct log_samples *const *logs, const size_t *taken, size_t n)
+{
+    size_t newest = n;
+    int64_t time = INT64_MIN;
+    for (size_t i = 0; i < n; i++)
+        if (taken[i] < logs[i]->n && logs[i]->items[logs[i]->n - 1 - taken[i]].time > time) {
+            time = logs[i]->items[logs[i]->n - 1 - taken[i]].time;
+            newest = i;
+        }
+    return newest;
+}
+
+/* Marks the largest topics, which together have half of the window's bytes, and those that are half as large as one of
+ * them. */
+static void mark_dominant(const struct map *topics, enum window w, int64_t window_bytes)
+{
+    for (struct map_slot *s = NULL; (s = map_next(topics, s));) {
+        struct topic_growth *t = s->value;
+        int64_t larger = 0;
+        for (struct map_slot *o = NULL; t->grown[w] && (o = map_next(topics, o));) {
+            const struct topic_growth *other = o->value;
+            larger += other->grown[w] > 2 * t->grown[w] ? other->grown[w] : 0;
+        }
+        t->dominates[w] = t->grown[w] && 2 * larger < window_bytes;
+    }
+}
+
+static bool floods(const struct flood_verdict *v, const struct topic_growth *t)
+{
+    return t->dominates[LATEST] && t->dominates[RECENT] && t->grown[RECENT] >= v->disk_size / FLOOD_LEAST_PARTS;
+}
+
+void flood_judge(struct flood_verdict *v, const struct log_samples *const *logs, size_t n, int64_t disk_size)
+{
+    size_t *taken = calloc(n, sizeof *taken);
+    int64_t grown[WINDOWS] = {0}, in_logs = 0, newest_ms = 0;
+    map_clear(&v->topics, free);
+    v->disk_size = disk_size;
+    v->any_waiting = false;
+    for (size_t i; taken && (i = newest_log(logs, taken, n)) < n;) {
+        const struct log_sample *x = &logs[i]->items[logs[i]->n - ++taken[i]];
+        struct topic_growth *t = map_value(&v->topics, str_make(&x->topic, sizeof x->topic), sizeof *t);
+        if (t == NULL) {
+            map_clear(&v->topics, free);
+            break;
+        }
+        int64_t bytes = x->is_in_log ? logs[i]->stride : 0;
+        newest_ms = max_i64(newest_ms, x->time);
+        in_logs += bytes;
+        t->in_log += bytes;
+        t->waiting += x->waits ? bytes : 0;
+        for (int w = 0; w < WINDOWS && x->copy_until == 0; w++) {
+            bool is_old = w == LATEST && x->time < newest_ms - LATEST_MS;
+            bytes = grown[w] < disk_size / (is_old ? FLOOD_LEAST_PARTS : window_parts[w]) ? logs[i]->stride : 0;
+            grown[w] += bytes;
+            t->grown[w] += bytes;
+        }
+    }
+    free(taken);
+    mark_dominant(&v->topics, LATEST, grown[LATEST]);
+    mark_dominant(&v->topics, RECENT, grown[RECENT]);
+    for (struct map_slot *s = NULL; (s = map_next(&v->topics, s));) {
+        struct topic_growth *t = s->value;
+        /* A message that has been delivered is in the log twice, so up to half of the bytes only seem to wait. */
+        t->floods_waiting = floods(v, t) && 3 * t->waiting > 2 * t->in_log && 4 * t->waiting > in_logs;
+        v->any_waiting |= t->floods_waiting;
+    }
+}
+
+static const struct topic_growth *growth_of(const struct flood_verdict *v, struct str topic)
+{
+    static const struct topic_growth none;
+    uint64_t hash = str_hash(topic);
+    const struct topic_growth *t = map_get(&v->topics, str_make(&hash, sizeof hash));
+    return t ? t : &none;
+}
+
+enum eviction_rank flood_rank(const struct flood_verdict *v, struct str topic, int64_t copies)
+{
+    const struct topic_growth *t = growth_of(v, topic);
+    if (floods(v, t))
+        return RANK_FLOOD;
+    if (v->disk_size && t->in_log + copies > v->disk_size / QUOTA_PARTS)
+        return RANK_TOO_LARGE;
+    return t->dominates[LATEST] ? RANK_GROWING : RANK_OTHER;
+}
+
+bool flood_is_waiting(const struct flood_verdict *v, struct str topic)
+{
+    return growth_of(v, topic)->floods_waiting;
+}

@@ -1,0 +1,382 @@
+/* A flood fills a simulated disk, which two stores share. Topics whose names begin with L are long-lived. */
+#include <errno.h>
+
+#include "simdisk/fs_sim.h"
+#include "store/clean.h"
+#include "store/floor.h"
+#include "tier/retained_int.h"
+#include "unit/moving_clock.h"
+#include "unit/tier/tier_fixture.h"
+
+enum { HOUR = 3600 * 1000, FILES = 50, PER_FILE = 16, BODY = FIXTURE_SEGMENT / PER_FILE - 200 };
+
+struct member {
+    struct fixture f;
+    struct retained *r;
+    int64_t read; /* offset up to which the topic Read is consumed */
+    bool read_is_unknown;
+    int64_t lost[128]; /* by the last letter of the topic */
+};
+
+static struct fs_sim *disk;
+static struct member a, b;
+static int64_t now_ms;
+
+static bool outlives_log(void *arg, struct str topic)
+{
+    return topic.ptr[0] == 'L';
+}
+
+static int64_t keep_ms(void *arg, struct str topic)
+{
+    return (int64_t)HOUR * (outlives_log(arg, topic) ? 1000 : 72);
+}
+
+static void each_deleted(void *arg, retained_deleted_fn *fn, void *fn_arg)
+{
+}
+
+static void forced_out(void *arg, const struct cq *q, int64_t from, int64_t to)
+{
+    ((struct member *)arg)->lost[cq_topic(q).ptr[cq_topic(q).len - 1] & 127] += to - from;
+}
+
+static void fails(void *arg, const char *why)
+{
+}
+
+static bool is_internal(void *arg, struct str topic)
+{
+    return false;
+}
+
+static struct cq *queue(struct member *m, const char *topic)
+{
+    return store_queue(m->f.s, str_from(topic), 0, true);
+}
+
+static bool each_read(void *arg, retained_read_offset_fn *fn, void *fn_arg)
+{
+    struct member *m = arg;
+    fn(fn_arg, queue(m, "Read"), m->read);
+    return !m->read_is_unknown;
+}
+
+static void open_member(struct member *m)
+{
+    const struct retained_host host = {m,          keep_ms, outlives_log, each_deleted,
+                                       forced_out, fails,   is_internal,  each_read};
+    struct err err = {0};
+    fixture_open(&m->f, false);
+    m->r = retained_open(m->f.s, &m->f.conf, m->f.fs, &host, 1 << 20, &err);
+    if (m->r == NULL || store_mark_running(m->f.s, &err))
+        fail_msg("%s", err.text);
+}
+
+static void close_member(struct member *m)
+{
+    retained_close(m->r);
+    fixture_close(&m->f);
+    retained_free(m->r);
+}
+
+static void make_member(struct member *m, const char *folder)
+{
+    *m = (struct member){.f.fs = fs_sim_fs(disk)};
+    fixture_conf(&m->f.conf, folder);
+    m->f.conf.messageIndexEnable = false;
+    m->f.conf.deleteCommitLogFilesInterval = 0;
+    open_member(m);
+}
+
+static int setup(void **state)
+{
+    log_set_fd(-1); /* the full disk is meant */
+    disk = fs_sim_new(1);
+    fs_sim_clock(disk, now_ms = 1700000000000);
+    fs_sim_space(disk, (int64_t)FILES * FIXTURE_SEGMENT);
+    make_member(&a, "/a");
+    make_member(&b, "/b");
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    close_member(&a);
+    close_member(&b);
+    fs_sim_free(disk);
+    conf_free(&store_conf_table, &a.f.conf);
+    conf_free(&store_conf_table, &b.f.conf);
+    return 0;
+}
+
+static int usage(void)
+{
+    return (int)(clean_disk_ratio(fs_sim_fs(disk), "/") * 100 + 0.01);
+}
+
+static void clean_member(struct member *m)
+{
+    flusher_step(m->f.s);
+    store_clean_now(m->f.s);
+    clean_step(m->f.s);
+    preparer_step(m->f.s);
+}
+
+static void clean(void)
+{
+    for (int i = 0; i < 6; i++) {
+        clean_member(&a);
+        clean_member(&b);
+    }
+}
+
+static enum put_status put(struct member *m, const char *topic, bool accepted)
+{
+    static const char body[BODY];
+    struct store_msg msg = fixture_msg(m->f.s, topic, 0, str_make(body, BODY), STR_LIT(""));
+    msg.accepted = accepted;
+    fs_sim_clock(disk, ++now_ms);
+    enum put_status status = store_put(m->f.s, &msg, NULL);
+    preparer_step(m->f.s);
+    return status;
+}
+
+/* beside: gets the first message of each file; may be NULL. */
+static void fill(struct member *m, const char *topic, int files, const char *beside)
+{
+    for (int i = 0; i < files * PER_FILE; i++) {
+        assert_int_equal(put(m, beside && i % PER_FILE == 0 ? beside : topic, false), PUT_OK);
+        if (usage() > 85 && i % PER_FILE == 0)
+            clean();
+    }
+}
+
+/* Reads the queue from its first message to its end, and returns where it begins. */
+static int64_t begin_of(struct member *m, const char *topic)
+{
+    struct cq *q = queue(m, topic);
+    struct get_result r = {.next_offset = cq_min(q)};
+    while (r.next_offset < cq_max(q)) {
+        store_get(m->f.s, q, r.next_offset, 32, 1 << 20, NULL, NULL, true, &r);
+        store_release(m->f.s, &r);
+        assert_int_equal(r.status, GET_FOUND);
+    }
+    return cq_min(q);
+}
+
+static void the_oldest_file_of_any_store_goes_and_no_more(void **state)
+{
+    fill(&b, "F", 6, NULL);
+    while (clog_min(b.f.s->log) < 5L * FIXTURE_SEGMENT) {
+        assert_int_equal(clog_min(a.f.s->log), 0);
+        fill(&a, "F", 1, NULL);
+    }
+    for (int i = 0; i < 40; i++) {
+        fill(i % 2 ? &a : &b, "F", 1, NULL);
+        assert_in_range(usage(), 83, 85);
+    }
+    assert_in_range(clog_segments(a.f.s->log), clog_segments(b.f.s->log) - 2, clog_segments(b.f.s->log) + 2);
+    assert_int_equal(a.lost['F'], begin_of(&a, "F"));
+}
+
+static void space_that_a_reader_holds_is_not_freed_twice(void **state)
+{
+    struct get_result r;
+    fill(&a, "F", 1, NULL);
+    store_get(a.f.s, queue(&a, "F"), 0, 1, 1 << 20, NULL, NULL, true, &r);
+    while (clog_min(a.f.s->log) == 0)
+        fill(&a, "F", 1, NULL);
+    store_release(a.f.s, &r);
+    preparer_step(a.f.s);
+    assert_in_range(usage(), 84, 85);
+}
+
+/* The quiet topic is all that its store has. */
+static void only_the_flood_loses_unread_messages(void **state)
+{
+    fill(&b, "Q", 5, NULL);
+    fill(&a, "F", FILES, "Q");
+    close_member(&a);
+    open_member(&a);
+    fill(&a, "F", FILES, "Q");
+    assert_true(cq_log_min(queue(&a, "Q")) > 0 && cq_log_min(queue(&b, "Q")) > 0 && begin_of(&a, "F") > 0);
+    assert_int_equal(begin_of(&a, "Q") + begin_of(&b, "Q") + a.lost['Q'] + b.lost['Q'], 0);
+}
+
+static void a_topic_that_goes_on_after_a_flood_is_not_blamed(void **state)
+{
+    fill(&a, "F", FILES, "Q");
+    fill(&a, "Q", 3, NULL);
+    assert_int_equal(begin_of(&a, "Q"), 0);
+    assert_in_range(usage(), 80, 85);
+}
+
+static void copies_go_when_they_are_read_or_expire(void **state)
+{
+    a.read = 20;
+    fill(&a, "Read", 4, NULL);
+    fill(&a, "F", FILES, NULL);
+    assert_int_equal(begin_of(&a, "Read"), 20);
+    a.read = 3 * PER_FILE + 1;
+    a.read_is_unknown = true;
+    clean();
+    assert_int_equal(begin_of(&a, "Read"), 20);
+    a.read_is_unknown = false;
+    clean();
+    assert_int_equal(begin_of(&a, "Read"), 3 * PER_FILE);
+    assert_in_range(retained_bytes(a.r), 1, FIXTURE_SEGMENT);
+    a.f.conf.deleteGraceHours = 0;
+    clock_forward(73L * HOUR);
+    fs_sim_clock(disk, now_ms += 73L * HOUR);
+    clean();
+    assert_int_equal(retained_bytes(a.r) + a.lost['d'], 0);
+}
+
+static void the_largest_backlog_pays_for_the_quota(void **state)
+{
+    fill(&b, "Q", 4, NULL);
+    fill(&a, "B", 16, "Q");
+    fill(&a, "F", 2 * FILES, NULL);
+    assert_int_equal(begin_of(&a, "Q") + begin_of(&b, "Q"), 0);
+    assert_int_equal(begin_of(&a, "B"), a.lost['B']);
+    assert_in_range(retained_bytes(a.r) + retained_bytes(b.r), (FILES / 4 - 1) * FIXTURE_SEGMENT,
+                    FILES * FIXTURE_SEGMENT / 4);
+}
+
+static void a_slow_long_lived_topic_outlasts_a_long_lived_flood(void **state)
+{
+    a.f.s->conf.fileReservedTime = 0;
+    fill(&a, "LS", 22, "LF");
+    clean();
+    a.f.s->conf.fileReservedTime = 72;
+    fill(&a, "LF", FILES, "Q");
+    assert_int_equal(begin_of(&a, "LS") + begin_of(&a, "Q"), 0);
+    assert_int_equal(begin_of(&a, "LF"), cq_log_min(queue(&a, "LF")));
+    assert_int_equal(a.lost['F'], cq_log_min(queue(&a, "LF")));
+}
+
+static void fill_without_force(void)
+{
+    a.f.conf.cleanFileForciblyEnable = a.f.s->conf.cleanFileForciblyEnable = false;
+    b.f.conf.cleanFileForciblyEnable = b.f.s->conf.cleanFileForciblyEnable = false;
+    while (put(&a, "F", false) == PUT_OK)
+        if (usage() > 85)
+            clean();
+    assert_in_range(usage(), 91, 93);
+    assert_int_equal(clog_min(a.f.s->log), 0);
+}
+
+static void without_force_a_purge_makes_room(void **state)
+{
+    fill(&a, "Read", 15, "Q");
+    a.read = cq_max(queue(&a, "Read"));
+    fill_without_force();
+    const struct floor_rule purge = {1, {store_log_end(a.f.s), now_ms}};
+    assert_true(store_floor_update(a.f.s, queue(&a, "F"), &purge, true));
+    clean();
+    fill(&a, "Q", 5, NULL);
+    assert_int_equal(begin_of(&a, "Read") + begin_of(&a, "Q") + a.lost['F'], 0);
+}
+
+static void ignore_deletion(void *arg, int64_t from, int64_t to, enum retention_cause cause)
+{
+}
+
+static void use_reserve(void)
+{
+    do
+        clean();
+    while (put(&a, "Q", true) == PUT_OK);
+    assert_int_equal(put(&a, "Q", false), PUT_SERVICE_NOT_AVAILABLE);
+}
+
+static void own_records_use_the_reserve_but_not_all_of_it(void **state)
+{
+    store_retention_attach(a.f.s, ignore_deletion, NULL);
+    fill_without_force();
+    use_reserve();
+    assert_in_range(usage(), 94, 95);
+    a.f.s->conf.fileReservedTime = 0;
+    use_reserve();
+    assert_in_range(usage(), 97, 98);
+    store_retention_answer(a.f.s, INT64_MAX);
+    clean();
+    assert_int_equal(put(&a, "Q", false), PUT_OK);
+}
+
+static void the_broker_is_asked_before_room_is_lacking(void **state)
+{
+    store_retention_attach(a.f.s, ignore_deletion, NULL);
+    fill(&a, "F", 36, NULL);
+    clean();
+    assert_true(usage() <= 85 && store_retention_question(a.f.s) > FIXTURE_SEGMENT);
+    store_retention_answer(a.f.s, 20L * FIXTURE_SEGMENT);
+    fill(&a, "F", 15, NULL);
+    assert_in_range(usage(), 83, 85);
+}
+
+/* ---- replicas ---- */
+
+static int read_other(void *arg, struct str name, int64_t at, void *to, size_t n, struct err *err)
+{
+    struct buf piece = {0};
+    int r = retained_export(((struct member *)arg)->r, name, at, n, &piece, err);
+    if (r == 0)
+        memcpy(to, piece.data, n);
+    buf_free(&piece);
+    return r;
+}
+
+static int fetch(struct member *m, struct member *from)
+{
+    struct buf list = {0};
+    struct err err;
+    assert_int_equal(retained_export(from->r, STR_NULL, 0, 0, &list, &err), 0);
+    int n = retained_fetch(m->r, buf_str(&list), read_other, from, &err);
+    buf_free(&list);
+    return n;
+}
+
+static void a_part_is_replaced_only_by_one_with_all_its_live_messages(void **state)
+{
+    struct buf list = {0};
+    struct err err;
+    b.read = 1;
+    fill(&a, "B", 1, "Read");
+    fill(&b, "B", 1, "Read");
+    /* So a's part is the smaller one, and has a message that b's lacks. */
+    const struct floor_rule hides = {1, .expired_ms = now_ms, .log_end = INT64_MAX};
+    assert_true(store_floor_update(a.f.s, queue(&a, "B"), &hides, true));
+    for (int i = 0; i < FILES; i++)
+        fill(i % 2 ? &a : &b, "F", 1, NULL);
+    assert_int_equal(fetch(&a, &b) + fetch(&b, &a), 0);
+    assert_int_equal(begin_of(&a, "Read") + begin_of(&b, "B"), 0);
+    a.read = 1;
+    clean();
+    assert_int_equal(fetch(&a, &b), 1); /* although the disk is at its limit */
+    assert_int_equal(fetch(&a, &b), 0);
+    /* An older release goes by this number. */
+    assert_int_equal(retained_export(b.r, STR_NULL, 0, 0, &list, &err), 0);
+    assert_true(str_starts(buf_str(&list), STR_LIT("0 ")));
+    buf_free(&list);
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+    const struct CMUnitTest tests[] = {
+        TEST(the_oldest_file_of_any_store_goes_and_no_more),
+        TEST(space_that_a_reader_holds_is_not_freed_twice),
+        TEST(only_the_flood_loses_unread_messages),
+        TEST(a_topic_that_goes_on_after_a_flood_is_not_blamed),
+        TEST(copies_go_when_they_are_read_or_expire),
+        TEST(the_largest_backlog_pays_for_the_quota),
+        TEST(a_slow_long_lived_topic_outlasts_a_long_lived_flood),
+        TEST(without_force_a_purge_makes_room),
+        TEST(own_records_use_the_reserve_but_not_all_of_it),
+        TEST(the_broker_is_asked_before_room_is_lacking),
+        TEST(a_part_is_replaced_only_by_one_with_all_its_live_messages),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
