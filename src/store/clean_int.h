@@ -10,8 +10,9 @@ struct cleaner {
     const struct store_keeper *_Atomic keeper; /* NULL: no message outlives its log file on this disk */
     struct disk_member *member;                /* clean_disk.h */
     _Atomic int64_t question;                  /* store_retention_question */
-    _Atomic int64_t answer; /* store_retention_answer, plus 1; 0: there is none since the last round */
-    _Atomic bool is_urgent;
+    _Atomic int64_t answer;      /* store_retention_answer, plus 1; 0: there is none since the last round */
+    _Atomic bool is_urgent;      /* for this store's own disk */
+    _Atomic int64_t urged_until; /* store_retention_urge */
     _Atomic int64_t reserve_end; /* on a full disk, the broker's own records are accepted up to this log offset */
     int64_t prepared_in;         /* for the preparer: number of the last log file when it last woke the cleaner */
     int64_t cleared;             /* the highest answer since is_urgent was set */

@@ -466,7 +466,12 @@ int64_t store_retention_question(struct store *s)
 
 bool store_retention_is_urgent(struct store *s)
 {
-    return s->cleaner.is_urgent;
+    return s->cleaner.is_urgent || clock_mono_ms() < s->cleaner.urged_until;
+}
+
+void store_retention_urge(struct store *s, int64_t ms)
+{
+    s->cleaner.urged_until = clock_mono_ms() + ms;
 }
 
 void store_retention_postpone(struct store *s, int64_t question)

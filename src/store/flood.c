@@ -22,7 +22,7 @@ enum {
 
 /* A flood dominates both. The latest growth alone would blame the topics that go on after a flood, and the recent growth
  * alone those from before it. */
-enum window { LATEST, RECENT, WINDOWS };
+enum growth_window { LATEST, RECENT, WINDOWS };
 static const int window_parts[WINDOWS] = {[LATEST] = 20, [RECENT] = QUOTA_PARTS}; /* of the disk */
 
 struct log_sample {
@@ -147,7 +147,7 @@ static size_t newest_log(const struct log_samples *const *logs, const size_t *ta
 
 /* Marks the largest topics, which together have half of the window's bytes, and those that are half as large as one of
  * them. */
-static void mark_dominant(const struct map *topics, enum window w, int64_t window_bytes)
+static void mark_dominant(const struct map *topics, enum growth_window w, int64_t window_bytes)
 {
     for (struct map_slot *s = NULL; (s = map_next(topics, s));) {
         struct topic_growth *t = s->value;

@@ -83,6 +83,7 @@ int64_t store_retention_question(struct store *s);
 /* Returns whether the disk lacks room, or will in some seconds. An answer counts for as long as that lasts; otherwise for
  * one round of cleaning. */
 bool store_retention_is_urgent(struct store *s);
+void store_retention_urge(struct store *s, int64_t ms); /* makes that true for so long, as a replica lacks room */
 /* Puts a question back, to be taken again. */
 void store_retention_postpone(struct store *s, int64_t question);
 /* Answers: nothing waits below this log offset. */

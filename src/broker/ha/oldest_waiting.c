@@ -15,7 +15,7 @@ enum {
 
 struct oldest_waiting {
     atomic_bool wanted;
-    _Atomic int64_t to_clear, urgent_until;
+    _Atomic int64_t to_clear;
     /* Written in this order and read in the opposite one, so that log_end is never older than offset. */
     _Atomic int64_t log_end, offset, valid_until;
     struct progress_copy {
@@ -55,7 +55,7 @@ bool oldest_waiting_clear(struct broker *b, const struct caller *c, int64_t belo
     if (below <= 0 || !caller_may(c, MAY_UPDATE, RESOURCE_SERVER, STR_NULL, &no))
         return false;
     if (broker_is_master(b)) {
-        w->urgent_until = clock_mono_ms() + FRESH_MS;
+        store_retention_urge(b->store, FRESH_MS);
         w->to_clear = max_i64(w->to_clear, min_i64(below, store_log_end(b->store))); /* replicas repeat it */
     }
     return true;
@@ -64,11 +64,6 @@ bool oldest_waiting_clear(struct broker *b, const struct caller *c, int64_t belo
 int64_t oldest_waiting_to_clear(struct broker *b)
 {
     return atomic_exchange(&b->oldest_waiting->to_clear, 0);
-}
-
-bool oldest_waiting_is_urgent(struct broker *b)
-{
-    return store_retention_is_urgent(b->store) || clock_mono_ms() < b->oldest_waiting->urgent_until;
 }
 
 bool oldest_waiting_is_wanted(struct broker *b)

@@ -21,7 +21,6 @@ bool oldest_waiting_get(struct broker *b, const struct caller *c, int64_t *offse
  * that. */
 bool oldest_waiting_clear(struct broker *b, const struct caller *c, int64_t below);
 int64_t oldest_waiting_to_clear(struct broker *b); /* takes the highest such offset; 0: there is none */
-bool oldest_waiting_is_urgent(struct broker *b);   /* returns whether this broker or a replica lacks room */
 /* Returns whether a replica has asked since the last call. */
 bool oldest_waiting_is_wanted(struct broker *b);
 void oldest_waiting_set(struct broker *b, int64_t offset);

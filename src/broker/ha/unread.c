@@ -11,7 +11,7 @@
 
 enum { AT_ONCE = 256 };
 
-struct unread_search {
+struct read_search {
     struct broker *b;
     retained_read_offset_fn *fn;
     void *arg;
@@ -22,7 +22,7 @@ struct unread_search {
 
 static void add_queue(void *arg, struct cq *q)
 {
-    struct unread_search *u = arg;
+    struct read_search *u = arg;
     struct str *groups;
     size_t n;
     arena_reset(&u->arena);
@@ -37,7 +37,7 @@ static void add_queue(void *arg, struct cq *q)
     }
 }
 
-static void add_pop(struct unread_search *u, enum read_verdict found, const struct msg_view *v)
+static void add_pop(struct read_search *u, enum read_verdict found, const struct msg_view *v)
 {
     struct pop_record r;
     const struct pop_key *k = &r.checkpoint.key;
@@ -54,7 +54,7 @@ static void add_pop(struct unread_search *u, enum read_verdict found, const stru
 
 static void add_pops(void *arg, struct cq *q)
 {
-    struct unread_search *u = arg;
+    struct read_search *u = arg;
     struct store *s = u->b->store;
     struct store_entry e[AT_ONCE];
     struct msg_view v;
@@ -75,7 +75,7 @@ static void add_pops(void *arg, struct cq *q)
 bool unread_each_queue(void *broker, retained_read_offset_fn *fn, void *arg)
 {
     struct broker *b = broker;
-    struct unread_search u = {b, fn, arg};
+    struct read_search u = {b, fn, arg};
     const struct topic *revive = b->pop ? b->pop->revive_topic : NULL;
     /* A replica that was away may have missed a reset or a new group. */
     if (revive == NULL || !(broker_leads(b) || offset_were_copied(b->offsets)))

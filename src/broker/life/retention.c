@@ -60,7 +60,7 @@ static int64_t clear_below(struct broker *b, int64_t below)
     int64_t lowest = store_log_end(b->store);
     for (size_t i = 0; i < sizeof waiting / sizeof waiting[0]; i++) {
         int64_t oldest = waiting[i].oldest(b);
-        if (oldest < below || (waiting[i].leaves_out_newest && oldest_waiting_is_urgent(b)))
+        if (oldest < below || (waiting[i].leaves_out_newest && store_retention_is_urgent(b->store)))
             waiting[i].store_anew(b, below);
         if (oldest < lowest)
             lowest = oldest;

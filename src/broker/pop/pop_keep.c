@@ -5,7 +5,6 @@
  */
 #include "broker/pop/pop_revive_int.h"
 
-#include "broker/ha/oldest_waiting.h"
 #include "broker/loop/put_batch.h"
 #include "broker/loop/undelivered.h"
 #include "broker/loop/waiting.h"
@@ -13,6 +12,7 @@
 #include "broker/pop/pop_int.h"
 #include "broker/saved/confirmed.h"
 #include "store/replica.h"
+#include "store/retention.h"
 
 enum {
     /* An open checkpoint is stored again when this many records follow it in the revive log. */
@@ -125,7 +125,7 @@ static int64_t messages_from(const struct pop_revive *r, struct open_checkpoint 
  * that lacks room does not wait for that. Unless their topic floods, they also count as unread (ha/unread.h). */
 static bool holds_its_file(const struct pop_revive *r, const struct open_checkpoint *o)
 {
-    return clock_wall_ms() - o->c.key.pop_time >= NEW_MS || !oldest_waiting_is_urgent(r->b);
+    return clock_wall_ms() - o->c.key.pop_time >= NEW_MS || !store_retention_is_urgent(r->b->store);
 }
 
 static bool begin_work(struct pop_revive *r)

@@ -11,7 +11,6 @@
 #include "broker/timer/timer.h"
 
 #include "base/minmax.h"
-#include "broker/ha/oldest_waiting.h"
 #include "broker/loop/undelivered.h"
 #include "broker/loop/waiting.h"
 #include "broker/timer/timer_int.h"
@@ -241,7 +240,7 @@ static bool renew(struct timer *t, const struct twin *old, size_t index)
     }
     enum read_verdict found = timer_read(t, old->physical_offset, &m);
     bool is_valid = found == READ_FOUND && m.out_ms >= 0 && timer_entry_of(t, &m).lineage == old->lineage;
-    bool is_deleted = is_valid && timer_topic_was_deleted(t, &m), is_urgent = oldest_waiting_is_urgent(t->b);
+    bool is_deleted = is_valid && timer_topic_was_deleted(t, &m), is_urgent = store_retention_is_urgent(t->b->store);
     if (is_urgent && found == READ_DAMAGED)
         return true;
     /* A recall of a flood stays: its message may have been stored anew before. */
@@ -273,7 +272,7 @@ static bool renew_some(struct timer *t)
     if (s->next_old < s->old.n)
         return true;
     int64_t now = clock_mono_ms();
-    bool hurries = s->renewed || (s->old.n && oldest_waiting_is_urgent(t->b));
+    bool hurries = s->renewed || (s->old.n && store_retention_is_urgent(t->b->store));
     s->next_ms = max_i64(s->next_ms, hurries ? now : now + (now - s->began_ms) * SHARE);
     s->asked = s->asked || s->renewed;
     s->flushes = t->flushes + 1 + t->has_snapshot;
