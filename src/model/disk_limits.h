@@ -6,6 +6,10 @@
 #ifndef CROCKET_MODEL_DISK_LIMITS_H
 #define CROCKET_MODEL_DISK_LIMITS_H
 
+#include "base/minmax.h"
+
+#include <stdbool.h>
+
 static inline double disk_limit(double percent, double low, double high)
 {
     return (percent < low ? low : percent > high ? high : percent) / 100.0;
@@ -27,6 +31,13 @@ static inline double disk_limit_oldest(int percent)
 static inline double disk_limit_refuses(int percent)
 {
     return disk_limit(percent, 35, 90);
+}
+
+/* Returns whether another log file leaves enough for tables, controllers, and the copies that making room needs. Nothing else
+ * stops a replica that catches up. */
+static inline bool disk_fits_log_file(int64_t total, int64_t usable, int64_t size)
+{
+    return usable - size >= min_i64(total / 50, size / 2);
 }
 
 #endif

@@ -196,7 +196,7 @@ bool clean_disk_lacks_next_file(struct store *s)
         int64_t total, usable;
         if (dirs->items[i].read_only || s->fs->space(s->fs, dirs->items[i].path, &total, &usable))
             continue;
-        if (usable >= clog_segment_size(s->log))
+        if (disk_fits_log_file(total, usable, clog_segment_size(s->log)))
             return false;
         known = true;
     }
@@ -249,7 +249,7 @@ void clean_disk_measure(struct store *s, const struct clean_rules *rules, struct
     if (state->is_exact && unreleased > 0) {
         int64_t usable = min_i64(state->usable + unreleased, state->total);
         state->log_ratio = clean_ratio(state->total, usable);
-        state->no_room &= usable < clog_segment_size(s->log);
+        state->no_room &= !disk_fits_log_file(state->total, usable, clog_segment_size(s->log));
     }
     state->queue_ratio = state->is_exact ? state->log_ratio : clean_disk_ratio(s->fs, s->conf.storePathRootDir);
     int64_t own = clog_max(s->log) - clog_min(s->log) + (k ? k->bytes : 0);
@@ -282,11 +282,14 @@ struct disk_verdict clean_disk_judge(struct store *s, const struct clean_state *
             logs[n++] = &m->samples;
         }
     if (n)
-        flood_judge(&d->verdict, logs, n, state->total);
+        flood_judge(&d->verdict, logs, n, state->total, is_forced);
     if (is_forced)
         d->forced_until = clock_mono_ms() + AHEAD_MS;
-    const struct disk_verdict v = {own->samples.has_hidden, own->samples.is_all_waiting, d->verdict.any_waiting,
-                                   is_over_quota(s, 0), clock_mono_ms() < d->forced_until};
+    /* A replica's master may have room, and then discards nothing. */
+    bool discards = clock_mono_ms() < d->forced_until && s->cleaner.keeper && !(s->flags & STORE_FENCED);
+    const struct disk_verdict v = {
+        own->samples.has_hidden, own->samples.is_all_waiting, d->verdict.any_waiting, is_over_quota(s, 0),
+        flood_clear_limit(&own->samples, discards ? &d->verdict : NULL, s->fs->now_ms(s->fs))};
     pthread_mutex_unlock(&d->judging);
     return v;
 }

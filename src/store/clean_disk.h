@@ -30,7 +30,7 @@ struct disk_verdict {
     bool has_hidden, is_all_waiting; /* as in flood.h */
     bool floods_with_waiting;
     bool is_over_quota;
-    bool is_forced; /* now, or some seconds ago */
+    int64_t clear_limit; /* flood_clear_limit */
 };
 
 int clean_disk_join(struct store *s, struct err *err); /* when the log is open */

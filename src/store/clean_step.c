@@ -112,11 +112,16 @@ static int remove_first(struct store *s, enum retention_cause cause, unsigned ke
     return r > 0 || r == -ENOENT ? 0 : -EIO;
 }
 
-/* Asks the broker to clear the oldest file and as many more bytes, since its answer takes seconds. */
-static void ask(struct store *s, int64_t more)
+/* Asks the broker to clear the files that will have to go soon, since its answer takes seconds. */
+static void ask_ahead(const struct cleaning_round *r, const struct disk_verdict *v)
 {
-    int64_t size = clog_segment_size(s->log), half = (clog_max(s->log) - clog_min(s->log)) / 2;
-    atomic_store(&s->cleaner.question, first_end(s) + min_i64(more, half) / size * size);
+    struct store *s = r->s;
+    int64_t size = clog_segment_size(s->log), begin = clog_min(s->log);
+    int64_t bytes = min_i64(size + clean_soon_needed(&r->rules, &r->state), (clog_max(s->log) - begin) / 4 * 3);
+    bytes = min_i64(bytes, v->clear_limit - begin) / size * size;
+    /* Messages that fill the disk are not copied on a mere forecast. */
+    if (bytes > 0 || !v->floods_with_waiting)
+        atomic_store(&s->cleaner.question, begin + max_i64(bytes, size));
 }
 
 static bool nothing_waits(struct cleaning_round *r)
@@ -225,9 +230,8 @@ static bool delete_next(struct cleaning_round *r)
     struct disk_verdict v = {0};
     if (s->cleaner.is_urgent) {
         v = clean_disk_judge(s, &r->state, lacks_room && r->rules.may_force);
-        /* A flood of waiting messages is neither copied nor discarded on a mere forecast. */
-        if (mtime >= 0 && (is_expired || log_can_give(r, &v)) && (v.is_forced || !v.floods_with_waiting))
-            ask(s, r->state.was_full ? 0 : clean_soon_needed(&r->rules, &r->state));
+        if (mtime >= 0 && (is_expired || log_can_give(r, &v)))
+            ask_ahead(r, &v);
     }
     if (lacks_room)
         return make_room(r, &v, mtime) || (r->has_no_space && make_room(r, &v, -1));

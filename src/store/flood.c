@@ -15,8 +15,10 @@ enum {
     RECORD_MAX = 256 << 20,
     HEAD = MSG_POS_PHYSICAL_OFFSET + 8,
     LATEST_MS = 600000,      /* so a flood that has only begun is not mixed with days of slow growth */
-    HALF_WAITS_MS = 600000,  /* for how long a half message is taken to be undecided */
+    SLOWER = 3,              /* by this factor the logs grow more slowly when a flood has ended */
+    HALF_WAITS_MS = 60000,   /* for how long a half message is taken to be undecided */
     FLOOD_LEAST_PARTS = 100, /* a topic that has grown by less than one of so many parts of the disk is no flood */
+    ANEW_PARTS = 70,         /* of the disk: what one log may have twice, because it was stored anew ahead of time */
     HIDDEN_LEAST_PARTS = 32, /* of the log */
 };
 
@@ -30,13 +32,14 @@ struct log_sample {
     uint64_t topic; /* hash; for a message that waits, of the topic for which it does */
     const struct cq *queue;
     int64_t queue_offset;
-    int64_t copy_until; /* for a waiting message that the broker has stored anew, when it is due; otherwise 0 */
-    bool waits, is_in_log;
+    int64_t due_ms; /* for a message that waits; otherwise 0 */
+    bool is_copy;   /* the broker has stored it anew */
+    bool is_in_log;
 };
 
 struct topic_growth {
     int64_t grown[WINDOWS], in_log, waiting; /* bytes */
-    bool dominates[WINDOWS], floods_waiting;
+    bool dominates[WINDOWS], floods, floods_waiting;
 };
 
 /* ---- sampling ---- */
@@ -76,12 +79,13 @@ static struct log_sample sample_of(struct store *s, const struct msg *m)
     cq_keep(out.queue);
     if (!topic_holds_waiting(m->topic))
         return out;
-    out.waits = true;
+    int64_t delay = store_delay_of(s, m->topic, m->properties);
     out.topic = str_hash(msg_property(m->properties, STR_LIT(MSG_PROP_REAL_TOPIC)));
-    if (msg_property(m->properties, STR_LIT(MSG_PROP_TIMER_ROLL_TIMES)).len)
-        (void)str_to_i64(msg_property(m->properties, STR_LIT(MSG_PROP_TIMER_OUT_MS)), &out.copy_until);
-    else if (msg_property(m->properties, STR_LIT(MSG_PROP_PREPARED_OFFSET)).len)
-        out.copy_until = m->store_time + HALF_WAITS_MS;
+    out.due_ms = m->store_time + (delay < 0 ? HALF_WAITS_MS : delay);
+    if (str_eqz(m->topic, TIMER_TOPIC))
+        (void)str_to_i64(msg_property(m->properties, STR_LIT(MSG_PROP_TIMER_OUT_MS)), &out.due_ms);
+    out.is_copy = msg_property(m->properties, STR_LIT(MSG_PROP_TIMER_ROLL_TIMES)).len ||
+                  msg_property(m->properties, STR_LIT(MSG_PROP_PREPARED_OFFSET)).len;
     return out;
 }
 
@@ -102,7 +106,7 @@ static void summarize(struct log_samples *l, struct store *s)
             continue;
         closed++;
         hidden += is_hidden(s, x);
-        copies += x->copy_until > now;
+        copies += x->is_copy && x->due_ms > now;
     }
     l->has_hidden = hidden * HIDDEN_LEAST_PARTS > closed;
     l->is_all_waiting = copies * 10 > closed * 9;
@@ -160,44 +164,88 @@ static void mark_dominant(const struct map *topics, enum growth_window w, int64_
     }
 }
 
-static bool floods(const struct flood_verdict *v, const struct topic_growth *t)
+struct growth_sums {
+    int64_t grown[WINDOWS], in_logs;
+    int64_t newest_ms, latest_ms; /* the times between which the window LATEST was written */
+    int64_t of_flood;             /* what the logs still have of the last verdict's flood */
+};
+
+static bool add_sample(struct map *topics, struct growth_sums *sums, const struct flood_verdict *last,
+                       const struct log_sample *x, int64_t bytes)
 {
-    return t->dominates[LATEST] && t->dominates[RECENT] && t->grown[RECENT] >= v->disk_size / FLOOD_LEAST_PARTS;
+    const struct str key = str_make(&x->topic, sizeof x->topic);
+    const struct topic_growth *before = map_get(&last->topics, key);
+    struct topic_growth *t = map_value(topics, key, sizeof *t);
+    if (t == NULL)
+        return false;
+    t->floods = before && before->floods;
+    sums->newest_ms = max_i64(sums->newest_ms, x->time);
+    if (x->is_in_log) {
+        sums->in_logs += bytes;
+        sums->of_flood += t->floods && x->time <= last->flood_ms ? bytes : 0;
+        t->in_log += bytes;
+        t->waiting += x->due_ms ? bytes : 0;
+    }
+    for (int w = 0; w < WINDOWS && !x->is_copy; w++) {
+        bool is_old = w == LATEST && x->time < sums->newest_ms - LATEST_MS;
+        if (sums->grown[w] >= last->disk_size / (is_old ? FLOOD_LEAST_PARTS : window_parts[w]))
+            continue;
+        sums->grown[w] += bytes;
+        t->grown[w] += bytes;
+        if (w == LATEST)
+            sums->latest_ms = x->time;
+    }
+    return true;
 }
 
-void flood_judge(struct flood_verdict *v, const struct log_samples *const *logs, size_t n, int64_t disk_size)
+/* Nobody floods while the logs have more of a topic that has stopped growing. That may have been the flood, and the oldest
+ * files have little else. */
+static void mark_floods(struct flood_verdict *v, int64_t rate)
+{
+    int64_t stopped = 0, peak_rate = rate;
+    for (struct map_slot *s = NULL; (s = map_next(&v->topics, s));) {
+        const struct topic_growth *t = s->value;
+        stopped = max_i64(stopped, t->dominates[LATEST] ? 0 : t->in_log);
+    }
+    for (struct map_slot *s = NULL; (s = map_next(&v->topics, s));) {
+        struct topic_growth *t = s->value;
+        bool floods = t->dominates[LATEST] && t->dominates[RECENT] && t->in_log >= stopped &&
+                      t->grown[RECENT] >= v->disk_size / FLOOD_LEAST_PARTS;
+        if (floods && t->floods)
+            peak_rate = max_i64(rate, v->flood_rate);
+        t->floods = floods;
+    }
+    v->flood_rate = peak_rate;
+}
+
+void flood_judge(struct flood_verdict *v, const struct log_samples *const *logs, size_t n, int64_t disk_size,
+                 bool is_forced)
 {
     size_t *taken = calloc(n, sizeof *taken);
-    int64_t grown[WINDOWS] = {0}, in_logs = 0, newest_ms = 0;
-    map_clear(&v->topics, free);
+    struct growth_sums sums = {0};
+    struct map topics = {0};
     v->disk_size = disk_size;
-    v->any_waiting = false;
-    for (size_t i; taken && (i = newest_log(logs, taken, n)) < n;) {
-        const struct log_sample *x = &logs[i]->items[logs[i]->n - ++taken[i]];
-        struct topic_growth *t = map_value(&v->topics, str_make(&x->topic, sizeof x->topic), sizeof *t);
-        if (t == NULL) {
-            map_clear(&v->topics, free);
+    for (size_t i; taken && (i = newest_log(logs, taken, n)) < n;)
+        if (!add_sample(&topics, &sums, v, &logs[i]->items[logs[i]->n - ++taken[i]], logs[i]->stride)) {
+            map_clear(&topics, free);
             break;
         }
-        int64_t bytes = x->is_in_log ? logs[i]->stride : 0;
-        newest_ms = max_i64(newest_ms, x->time);
-        in_logs += bytes;
-        t->in_log += bytes;
-        t->waiting += x->waits ? bytes : 0;
-        for (int w = 0; w < WINDOWS && x->copy_until == 0; w++) {
-            bool is_old = w == LATEST && x->time < newest_ms - LATEST_MS;
-            bytes = grown[w] < disk_size / (is_old ? FLOOD_LEAST_PARTS : window_parts[w]) ? logs[i]->stride : 0;
-            grown[w] += bytes;
-            t->grown[w] += bytes;
-        }
-    }
     free(taken);
-    mark_dominant(&v->topics, LATEST, grown[LATEST]);
-    mark_dominant(&v->topics, RECENT, grown[RECENT]);
+    map_free(&v->topics, free);
+    v->topics = topics;
+    mark_dominant(&v->topics, LATEST, sums.grown[LATEST]);
+    mark_dominant(&v->topics, RECENT, sums.grown[RECENT]);
+    /* The disk stays full after a flood, which pays for the slower traffic until its files are gone. */
+    int64_t rate = sums.grown[LATEST] * 1000 / (sums.newest_ms - sums.latest_ms + 1);
+    if (rate * SLOWER >= v->flood_rate || sums.of_flood < disk_size / window_parts[LATEST]) {
+        mark_floods(v, is_forced ? rate : 0);
+        v->flood_ms = sums.newest_ms;
+    }
+    v->any_waiting = false;
     for (struct map_slot *s = NULL; (s = map_next(&v->topics, s));) {
         struct topic_growth *t = s->value;
         /* A message that has been delivered is in the log twice, so up to half of the bytes only seem to wait. */
-        t->floods_waiting = floods(v, t) && 3 * t->waiting > 2 * t->in_log && 4 * t->waiting > in_logs;
+        t->floods_waiting = t->floods && 3 * t->waiting > 2 * t->in_log && 4 * t->waiting > sums.in_logs;
         v->any_waiting |= t->floods_waiting;
     }
 }
@@ -213,7 +261,7 @@ static const struct topic_growth *growth_of(const struct flood_verdict *v, struc
 enum eviction_rank flood_rank(const struct flood_verdict *v, struct str topic, int64_t copies)
 {
     const struct topic_growth *t = growth_of(v, topic);
-    if (floods(v, t))
+    if (t->floods)
         return RANK_FLOOD;
     if (v->disk_size && t->in_log + copies > v->disk_size / QUOTA_PARTS)
         return RANK_TOO_LARGE;
@@ -223,4 +271,17 @@ enum eviction_rank flood_rank(const struct flood_verdict *v, struct str topic, i
 bool flood_is_waiting(const struct flood_verdict *v, struct str topic)
 {
     return growth_of(v, topic)->floods_waiting;
+}
+
+int64_t flood_clear_limit(const struct log_samples *l, const struct flood_verdict *discards, int64_t now_ms)
+{
+    int left = SAMPLES / ANEW_PARTS;
+    for (size_t i = 0; i < l->n; i++) {
+        const struct log_sample *x = &l->items[i];
+        const struct topic_growth *t =
+            discards ? map_get(&discards->topics, str_make(&x->topic, sizeof x->topic)) : NULL;
+        if (x->is_in_log && x->due_ms > now_ms && !(t && t->floods_waiting) && left-- == 0)
+            return x->offset;
+    }
+    return INT64_MAX;
 }

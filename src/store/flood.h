@@ -1,6 +1,6 @@
 /*
  * Finds the topics that flood a disk, from samples of its logs: the records at about every 1,000th part of the disk's
- * size. So nothing is counted when messages are sent or copied, and a restart or a new replica comes to the same result.
+ * size. So nothing is counted when messages are sent or copied, and a restart or a new replica finds a flood too.
  * The caller locks.
  */
 #ifndef CROCKET_STORE_FLOOD_H
@@ -24,14 +24,19 @@ struct log_samples {
 struct flood_verdict {
     struct map topics;
     int64_t disk_size;
-    bool any_waiting; /* flood_is_waiting is true for some topic */
+    int64_t flood_ms, flood_rate; /* store time until which the topics have flooded, and their peak in bytes/s */
+    bool any_waiting;             /* flood_is_waiting is true for some topic */
 };
 
 /* Samples what was appended since the last call. Reads the disk. */
 void flood_sample(struct log_samples *l, struct store *s, int64_t disk_size);
-/* Judges n logs together. Without memory, no topic floods. */
-void flood_judge(struct flood_verdict *v, const struct log_samples *const *logs, size_t n, int64_t disk_size);
+/* Judges n logs together. Only a flood that has filled the disk (is_forced) is remembered. Without memory, no topic floods. */
+void flood_judge(struct flood_verdict *v, const struct log_samples *const *logs, size_t n, int64_t disk_size,
+                 bool is_forced);
 enum eviction_rank flood_rank(const struct flood_verdict *v, struct str topic, int64_t copies);
 bool flood_is_waiting(const struct flood_verdict *v, struct str topic);
+/* Returns the log offset below which so little waits that its copies do not fill the disk. discards: the waiting messages of
+ * its floods get no copies; may be NULL. */
+int64_t flood_clear_limit(const struct log_samples *l, const struct flood_verdict *discards, int64_t now_ms);
 
 #endif

@@ -84,6 +84,19 @@ bool discard_log_expired_before(struct broker *b, int64_t time_ms)
     return !last.forced && last.expired_ms && last.expired_ms < time_ms;
 }
 
+static void pass_forced(void *from, const struct discard_record *r)
+{
+    int64_t *offset = from;
+    if (r->what.reason == DISCARD_FORCED && r->what.from <= *offset && *offset < r->what.to)
+        *offset = r->what.to;
+}
+
+/* Leaves out the messages that were recorded when they were deleted for room. */
+static void skip_recorded(struct broker *b, struct discard *d)
+{
+    discard_each_in(b, d->topic, d->group, d->queue_id, pass_forced, &d->from);
+}
+
 bool discard_pass_gap(struct broker *b, struct str group, const struct cq *q, const struct read_gap *gap)
 {
     struct discard d = {.reason = gap->why == READ_DAMAGED ? DISCARD_DAMAGED : DISCARD_EXPIRED,
@@ -101,6 +114,7 @@ bool discard_pass_gap(struct broker *b, struct str group, const struct cq *q, co
         if (group.len == 0 || (committed < 0 && d.from == 0) || is_compacted(b, d.topic))
             return true;
         d.from = most(d.from, committed);
+        skip_recorded(b, &d);
         d.detail = why_expired(b, q, d.from);
     }
     return d.from >= d.to || discard_pass(b, &d);
@@ -171,14 +185,14 @@ void discard_before_commit(struct broker *b, struct str group, struct str topic,
         return;
     /* Without a stored offset the consumer has begun to pull wherever the queue began. */
     bool has_offset = offset_query(b->offsets, group, topic, queue_id) >= 0;
-    const struct discard d = {.reason = DISCARD_EXPIRED,
-                              .topic = topic,
-                              .queue_id = queue_id,
-                              .from =
-                                  has_offset ? most(before, offset_query_pull(b->offsets, group, topic, queue_id)) : 0,
-                              .to = least(offset, min),
-                              .group = group,
-                              .detail = why_expired(b, q, before)};
+    struct discard d = {.reason = DISCARD_EXPIRED,
+                        .topic = topic,
+                        .queue_id = queue_id,
+                        .from = has_offset ? most(before, offset_query_pull(b->offsets, group, topic, queue_id)) : 0,
+                        .to = least(offset, min),
+                        .group = group,
+                        .detail = why_expired(b, q, before)};
+    skip_recorded(b, &d);
     /* The log of a slave may begin later than that of the master, which has delivered these messages. */
     if (d.from < d.to && broker_leads(b))
         discard_note(b, &d);

@@ -77,9 +77,12 @@ bool unread_each_queue(void *broker, retained_read_offset_fn *fn, void *arg)
     struct broker *b = broker;
     struct read_search u = {b, fn, arg};
     const struct topic *revive = b->pop ? b->pop->revive_topic : NULL;
-    /* A replica that was away may have missed a reset or a new group. */
-    if (revive == NULL || !(broker_leads(b) || offset_were_copied(b->offsets)))
+    if (revive == NULL)
         return false;
+    /* A replica that was away may have missed a reset or a new group. It must not wait: it gets the offsets only with the
+     * log, for which it may lack the room. */
+    if (!broker_leads(b) && !offset_were_copied(b->offsets))
+        return true;
     /* In this order: a pop that has moved an offset has its record by now. */
     store_each_queue(b->store, add_queue, &u);
     store_each_queue_of(b->store, revive->name, add_pops, &u);

@@ -25,7 +25,11 @@ static int64_t unneeded_below(struct table_copy *c, const struct rmq_oldest_wait
 {
     struct store *s = broker_store(c->broker);
     struct table_copy_expiry *e = &c->expiry;
-    if (w->offset < store_log_begin(s) + broker_store_configuration(c->broker)->mappedFileSizeCommitLog)
+    int64_t file = broker_store_configuration(c->broker)->mappedFileSizeCommitLog;
+    if (w->offset < store_log_begin(s) + file)
+        return w->offset;
+    /* One that is so far behind is not in sync, and may need the room to catch up. */
+    if (store_retention_is_urgent(s) && w->log_end - store_log_end(s) > file)
         return w->offset;
     if (e->unneeded_below == 0 || w->log_end < e->log_end)
         *e = (struct table_copy_expiry){e->file_end, w->offset, w->log_end, c->copies, clock_mono_ms() + WHEEL_MS};

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "model/disk_limits.h"
 #include "os/thread.h"
 #include "store/log/commitlog_int.h"
 
@@ -218,7 +219,10 @@ static int make_segment(struct commitlog *log, int64_t base)
     for (size_t tries = 0; tries < log->dirs.writable; tries++) {
         struct clog_dir *dir = clog_dirs_choose(&log->dirs, base / log->segment_size);
         struct log_segment *seg;
-        r = clog_segment_open(log, dir, base, true, &seg);
+        int64_t total, usable;
+        bool fits = clog_segments(log) < 2 || log->fs->space(log->fs, dir->path, &total, &usable) || total <= 0 ||
+                    disk_fits_log_file(total, usable, log->segment_size);
+        r = fits ? clog_segment_open(log, dir, base, true, &seg) : -ENOSPC;
         if (r == 0) {
             assert(log->next == NULL);
             atomic_store_explicit(&log->next, seg, memory_order_release);

@@ -156,22 +156,11 @@ static void a_log_in_several_folders_is_found(void **state)
     log_dirs[0] = '\0';
 }
 
-static int64_t a_year_ago(void *arg)
-{
-    return INT64_C(1800000000000) - INT64_C(31536000000);
-}
-
-static int remove_one(void *removed)
-{
-    return ++*(int *)removed;
-}
-
 /* A year of messages on a disk that is nearly full, at the hour when brokers delete. */
 static void tools_delete_no_messages(void **state)
 {
     static const struct args none;
     struct store_conf c = {0};
-    int removed = 0;
     assert_int_equal(store_tool_conf(&none, path("old"), &c, NULL), 0);
     const struct clean_rules rules = {c.deleteWhen,
                                       c.fileReservedTime,
@@ -183,9 +172,7 @@ static void tools_delete_no_messages(void **state)
                                       0};
     const struct clean_state state_now = {
         .now_ms = INT64_C(1800000000000), .hour = 4, .log_ratio = 0.89, .no_room = true};
-    const struct clean_hands hands = {&removed, a_year_ago, remove_one, NULL};
-    (void)clean_round(&rules, &state_now, &hands);
-    assert_int_equal(removed, 0);
+    assert_false(rules.may_force || clean_is_expired(&rules, &state_now, state_now.now_ms - INT64_C(31536000000)));
     conf_free(&store_conf_table, &c);
 }
 

@@ -20,7 +20,7 @@ struct member {
 
 static struct fs_sim *disk;
 static struct member a, b;
-static int64_t now_ms;
+static int64_t now_ms, pause_ms;
 
 static bool outlives_log(void *arg, struct str topic)
 {
@@ -93,6 +93,7 @@ static int setup(void **state)
 {
     log_set_fd(-1); /* the full disk is meant */
     disk = fs_sim_new(1);
+    pause_ms = 1;
     fs_sim_clock(disk, now_ms = 1700000000000);
     fs_sim_space(disk, (int64_t)FILES * FIXTURE_SEGMENT);
     make_member(&a, "/a");
@@ -136,7 +137,7 @@ static enum put_status put(struct member *m, const char *topic, bool accepted)
     static const char body[BODY];
     struct store_msg msg = fixture_msg(m->f.s, topic, 0, str_make(body, BODY), STR_LIT(""));
     msg.accepted = accepted;
-    fs_sim_clock(disk, ++now_ms);
+    fs_sim_clock(disk, now_ms += pause_ms);
     enum put_status status = store_put(m->f.s, &msg, NULL);
     preparer_step(m->f.s);
     return status;
@@ -207,9 +208,22 @@ static void only_the_flood_loses_unread_messages(void **state)
 static void a_topic_that_goes_on_after_a_flood_is_not_blamed(void **state)
 {
     fill(&a, "F", FILES, "Q");
-    fill(&a, "Q", 3, NULL);
+    close_member(&a);
+    close_member(&b);
+    open_member(&a);
+    open_member(&b);
+    fill(&a, "Q", 9, NULL);
     assert_int_equal(begin_of(&a, "Q"), 0);
     assert_in_range(usage(), 80, 85);
+}
+
+static void a_flood_pays_until_its_files_are_gone(void **state)
+{
+    fill(&a, "LF", FILES, "LS");
+    pause_ms = 20;
+    fill(&a, "LS", 25, NULL);
+    assert_int_equal(begin_of(&a, "LS"), 0);
+    assert_int_equal(begin_of(&a, "LF"), cq_log_min(queue(&a, "LF")));
 }
 
 static void copies_go_when_they_are_read_or_expire(void **state)
@@ -305,6 +319,17 @@ static void own_records_use_the_reserve_but_not_all_of_it(void **state)
     assert_int_equal(put(&a, "Q", false), PUT_OK);
 }
 
+/* As on a replica, which takes all that its master sends. */
+static void the_log_never_takes_the_last_of_the_disk(void **state)
+{
+    fs_sim_space(disk, fs_sim_used(disk) + (int64_t)FILES * FIXTURE_SEGMENT);
+    while (put(&a, "F", false) == PUT_OK)
+        continue;
+    assert_in_range(usage(), 97, 99);
+    clean();
+    assert_int_equal(put(&a, "F", false), PUT_OK);
+}
+
 static void the_broker_is_asked_before_room_is_lacking(void **state)
 {
     store_retention_attach(a.f.s, ignore_deletion, NULL);
@@ -370,11 +395,13 @@ int main(void)
         TEST(space_that_a_reader_holds_is_not_freed_twice),
         TEST(only_the_flood_loses_unread_messages),
         TEST(a_topic_that_goes_on_after_a_flood_is_not_blamed),
+        TEST(a_flood_pays_until_its_files_are_gone),
         TEST(copies_go_when_they_are_read_or_expire),
         TEST(the_largest_backlog_pays_for_the_quota),
         TEST(a_slow_long_lived_topic_outlasts_a_long_lived_flood),
         TEST(without_force_a_purge_makes_room),
         TEST(own_records_use_the_reserve_but_not_all_of_it),
+        TEST(the_log_never_takes_the_last_of_the_disk),
         TEST(the_broker_is_asked_before_room_is_lacking),
         TEST(a_part_is_replaced_only_by_one_with_all_its_live_messages),
     };
