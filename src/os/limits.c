@@ -108,11 +108,25 @@ static int64_t lowest(const struct group_limit *l)
 
 /* ---- memory ---- */
 
+/* Version 1 also tells the limit of groups above a container, which it cannot see. */
+static int64_t inherited_memory(void)
+{
+    char line[100];
+    long long limit = 0;
+    FILE *f = fopen("/sys/fs/cgroup/memory/memory.stat", "re");
+    while (f && fgets(line, sizeof line, f) && sscanf(line, "hierarchical_memory_limit %lld", &limit) != 1)
+        ;
+    if (f)
+        fclose(f);
+    return limit;
+}
+
 int64_t host_memory(void)
 {
     struct rlimit data;
     int64_t bytes = (int64_t)sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE);
     bytes = smaller(smaller(bytes, lowest(&memory_limits[0])), lowest(&memory_limits[1]));
+    bytes = smaller(bytes, inherited_memory());
     return getrlimit(RLIMIT_DATA, &data) || data.rlim_cur > INT64_MAX ? bytes : smaller(bytes, (int64_t)data.rlim_cur);
 }
 

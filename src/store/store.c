@@ -6,10 +6,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "os/clock.h"
 #include "os/host.h"
+#include "os/limits.h"
 #include "os/mapping.h"
 #include "store/clean_disk.h"
 #include "store/deletion_int.h"
@@ -406,7 +406,7 @@ static int open_once(struct store **out, const struct store_conf *conf, const st
     s->hide_unflushed = s->sync_flush && !conf->readUnCommitted;
     s->opens_as_slave = conf->brokerRole == ROLE_SLAVE;
     s->stats.boot_time = fs->now_ms(fs);
-    s->reads.memory_bytes = (int64_t)sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE);
+    s->reads.memory_bytes = host_memory();
     init_locks(s);
     if (load(s, err) || clean_disk_join(s, err)) {
         destroy(s);
