@@ -162,6 +162,7 @@ static void take_messages(struct lite *l, struct pop_op *p, struct lite_topic *t
             p->consumed[p->count++] = f->order.consumed[i];
     if (acked)
         pop_order_leave_out(acked, &p->body, before, offsets, n);
+    pop_reserve(p);
     lite_flight_due(l, f, p->pop_time + p->invisible_ms);
     lite_flight_changed(p->bl, f);
 }
@@ -333,6 +334,7 @@ static bool begin(struct broker_loop *bl, const struct caller *c, const struct p
     int64_t now = clock_wall_ms(), born = a->born_time ? a->born_time : now;
     net_assert_on_loop(bl->loop);
     op->read.rights = consume_rights(bl->broker);
+    op->read.conn = c->conn;
     if (!consume_may(bl->broker, c, MAY_SUB, a->topic, a->group, no) || !pop_check_times(a, no) ||
         !check_pop(bl->broker, a, now, born, op, no) || !lite_is_on(bl->broker, no) ||
         !pop_op_begin(op, bl, a, born, run_pop, no))

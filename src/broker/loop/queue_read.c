@@ -27,6 +27,7 @@ static void dropped(struct loop_waiter *w)
 {
     struct queue_read *q = LIST_ENTRY(w, struct queue_read, waiter);
     net_timer_cancel(q->bl->loop, &q->timer);
+    list_del(&q->room.node);
     q->ops->drop(q);
 }
 
@@ -34,6 +35,7 @@ static void run_again(struct broker_loop *bl, struct loop_waiter *w)
 {
     struct queue_read *q = LIST_ENTRY(w, struct queue_read, waiter);
     net_timer_cancel(bl->loop, &q->timer);
+    list_del(&q->room.node);
     q->hold = (struct read_hold){0};
     (bl->broker->store && q->ops->alive(q) ? q->ops->run : q->ops->drop)(q);
 }
@@ -60,6 +62,11 @@ static void time_is_up(struct net_loop *loop, struct net_timer *t)
     end_wait(LIST_ENTRY(t, struct queue_read, timer), true);
 }
 
+static void has_room(struct net_room_wait *w)
+{
+    end_wait(LIST_ENTRY(w, struct queue_read, room), false);
+}
+
 void queue_read_init(struct queue_read *q, const struct read_ops *ops)
 {
     q->ops = ops;
@@ -67,6 +74,8 @@ void queue_read_init(struct queue_read *q, const struct read_ops *ops)
     q->waiter = (struct loop_waiter){.wake = run_again, .drop = dropped};
     q->timer.fn = time_is_up;
     q->task.fn = posted;
+    q->room.fn = has_room;
+    list_init(&q->room.node);
 }
 
 void queue_read_wait(struct queue_read *q, struct list *before, int64_t ms, read_leave_fn *leave)
@@ -167,6 +176,9 @@ static void read_lane(struct queue_read *q, struct cq *from, int64_t offset, uin
 
 void queue_read(struct queue_read *q, struct cq *from, int64_t offset, uint32_t max_count, struct get_result *out)
 {
+    uint32_t max_bytes = q->max_bytes;
+    if (__builtin_expect(net_output_is_short(), 0) && !read_hold_check_room(q, from, offset, out))
+        return;
     if (__builtin_expect(q->tries >= COLD_TRIES, 0) && max_count > STORE_GET_FEW)
         max_count = STORE_GET_FEW; /* the loop may have to wait for each */
     if (__builtin_expect((atomic_load_explicit(&q->group->holds, memory_order_relaxed) | (uintptr_t)q->lane) == 0, 1)) {
@@ -175,6 +187,7 @@ void queue_read(struct queue_read *q, struct cq *from, int64_t offset, uint32_t 
         (q->lane ? read_lane : read_store)(q, from, offset, max_count, out);
         read_hold_done(q, from, offset, out);
     }
+    q->max_bytes = max_bytes;
 }
 
 void queue_read_pass(struct queue_read *q, struct str group, struct cq *from, struct get_result *r)

@@ -17,6 +17,7 @@
 #include "broker/loop/loop_waiter.h"
 #include "net/conn.h"
 #include "net/loop.h"
+#include "net/output_budget.h"
 #include "os/workers.h"
 #include "store/store.h"
 
@@ -50,7 +51,8 @@ struct queue_read {
     struct group *group;
     bool is_pull, peeks;              /* peeks: a tool reads, so no rule of the group applies */
     const _Atomic int64_t *in_flight; /* popped messages of the queue that is being read; may be NULL */
-    struct net_ref conn;              /* of a pull */
+    struct net_ref conn;              /* of the client */
+    struct net_room_wait room;
     struct read_hold hold;
     const struct read_ops *ops;
     struct loop_waiter waiter;

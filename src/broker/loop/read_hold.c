@@ -81,6 +81,18 @@ bool read_hold_check(struct queue_read *q, struct cq *from, int64_t offset, uint
     return v.count > 0;
 }
 
+bool read_hold_check_room(struct queue_read *q, struct cq *from, int64_t offset, struct get_result *out)
+{
+    uint32_t room = offset < cq_max(from) ? net_output_room(q->conn) : UINT32_MAX;
+    if (room == 0) {
+        note_hold(q, HOLD_NONE, &(struct hold_verdict){.again_ms = INT32_MAX});
+        *out = (struct get_result){GET_COLD, offset, cq_min(from), cq_max(from), .gap.why = READ_FOUND};
+    } else if (room < q->max_bytes) {
+        q->max_bytes = room;
+    }
+    return room > 0;
+}
+
 void read_hold_done(struct queue_read *q, struct cq *from, int64_t offset, const struct get_result *r)
 {
     for (enum hold_reason reason = HOLD_NONE + 1; reason < HOLD_REASONS; reason++)
@@ -129,6 +141,8 @@ bool read_hold_wait(struct queue_read *q, int64_t left_ms)
         return false;
     }
     q->takes_any = false;
+    if (read_lacks_room(q))
+        net_output_wait(q->conn, &q->room);
     wait_lists_arm(held, q->bl);
     queue_read_wait(q, wait_lists_here(held, q->bl), q->hold.again_ms < left_ms ? q->hold.again_ms : left_ms, NULL);
     return true;

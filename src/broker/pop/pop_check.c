@@ -77,6 +77,7 @@ bool pop_start(struct broker_loop *bl, const struct caller *c, const struct pop_
     int64_t now = clock_wall_ms(), born = a->born_time ? a->born_time : now;
     net_assert_on_loop(bl->loop);
     op->read.rights = consume_rights(b);
+    op->read.conn = c->conn;
     if (!consume_may(bl->broker, c, MAY_SUB, a->topic, a->group, no) || !pop_check_times(a, no))
         return false;
     if (now - born - a->poll_ms > TOO_LATE_MS)

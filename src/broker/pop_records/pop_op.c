@@ -84,10 +84,18 @@ bool pop_op_begin(struct pop_op *p, struct broker_loop *bl, const struct pop_arg
     return true;
 }
 
+void pop_reserve(struct pop_op *p)
+{
+    if (p->body.len < sizeof *p) /* a waiting pop takes as much */
+        return;
+    net_output_reserve(p->read.conn, (int64_t)p->body.len - p->reserved);
+    p->reserved = (int64_t)p->body.len;
+}
+
 void pop_read_later(struct pop_op *p)
 {
     if (read_is_held(&p->read) && p->held_until == 0)
-        p->held_until = p->expires ? p->expires - POP_EARLY_MS : p->pop_time + HOLD_BRIEFLY_MS;
+        p->held_until = p->expires ? p->expires - POP_EARLY_MS : p->pop_time + read_hold_brief_ms(&p->read);
     if (read_is_held(&p->read) ? !read_hold_wait(&p->read, p->held_until - p->pop_time)
                                : !queue_read_later(&p->read, p->expires - p->pop_time))
         pop_end_empty(p, REFUSED_POLLING_TIMEOUT);
@@ -138,6 +146,8 @@ void pop_end(struct pop_op *p, const struct pop_result *r)
     struct message_filter filter = p->read.filter;
     struct buf body = p->body;
     char *attempt = p->attempt, *client_id = p->client_id;
+    if (p->reserved)
+        net_output_reserve(p->read.conn, -p->reserved);
     p->face->done(p->bl, p, r);
     message_filter_done(&filter);
     buf_free(&body);

@@ -125,6 +125,7 @@ struct pop_op {
     int64_t offset[POP_MAX_MESSAGES];
     int32_t consumed[POP_MAX_MESSAGES]; /* number of earlier deliveries, for ordered pops */
     struct buf body;
+    int64_t reserved; /* by pop_reserve */
 };
 
 /* Checks that the topic exists, and that this broker may hand out its messages now. t: NULL if there is no such topic. */
@@ -142,6 +143,8 @@ static inline struct str pop_client(const struct pop_op *p)
 {
     return p->client_id ? str_from(p->client_id) : STR_NULL;
 }
+/* Counts `body` as an unsent response until the pop ends. */
+void pop_reserve(struct pop_op *p);
 /* Brings the messages into memory that `run` has not found there, or waits for a rule of the group, then calls `run` again. */
 void pop_read_later(struct pop_op *p);
 static inline int64_t pop_time_left(const struct pop_op *p)

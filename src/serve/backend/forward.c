@@ -75,6 +75,12 @@ bool forward_is_send(int32_t code)
     return code == REQ_SEND_MESSAGE || code == REQ_SEND_MESSAGE_V2 || code == REQ_SEND_BATCH_MESSAGE;
 }
 
+bool forward_is_fetch(int32_t code)
+{
+    return code == REQ_PULL_MESSAGE || code == REQ_LITE_PULL_MESSAGE || code == REQ_POP_MESSAGE ||
+           code == REQ_POP_LITE_MESSAGE;
+}
+
 static const int32_t codes[REFUSED_COUNT] = {[REFUSED_NOT] = RESP_SUCCESS,
 #define SAME(name) [REFUSED_##name] = RESP_##name,
                                              REFUSALS(SAME)
@@ -128,6 +134,8 @@ void *forward_new(struct backend *be, size_t size, const struct caller *c)
     f->backend = be;
     f->user = c ? access_keep(c->user) : NULL;
     f->version = c && c->version ? c->version : ROCKETMQ_VERSION;
+    if (c)
+        f->fetch.to = c->conn;
     if (c && c->peer)
         f->peer = *c->peer;
     f->note.client = caller_host(&(struct caller){.peer = &f->peer, .client = c ? c->client : NULL});
@@ -174,6 +182,7 @@ static void finish(struct forwarded *f, enum forward_end end, const struct rem_c
                    const struct refusal *no)
 {
     leave_queue(f); /* first, as done() may start the next request */
+    net_fetch_end(&f->fetch, response ? response->body.len : 0);
     f->done(f, &(struct forward_result){end, response, no});
     forward_free(f);
 }
@@ -554,6 +563,8 @@ static void begin(struct net_loop *loop, struct net_task *t)
         fail(f, FORWARD_STOPPED, "this server stops");
         return;
     }
+    if (forward_is_fetch(f->request.code) && !net_fetch_begin(&f->fetch))
+        return;
     f->since_ms = net_loop_now_ms(loop);
     if (f->to == NULL)
         join(f);
@@ -563,11 +574,21 @@ static void begin(struct net_loop *loop, struct net_task *t)
         report(f, NULL, REM_CLOSED, "cannot connect");
 }
 
+static void has_room(struct net_room_wait *w)
+{
+    struct forwarded *f = LIST_ENTRY(w, struct forwarded, fetch.wait);
+    if (net_ref_get(f->fetch.to))
+        begin(f->loop, &f->begin);
+    else
+        fail(f, FORWARD_STOPPED, "the client has left");
+}
+
 void forward_start(struct forwarded *f, struct net_loop *loop)
 {
     f->loop = loop;
     f->late.fn = send_is_late;
     f->begin.fn = begin;
+    f->fetch.wait.fn = has_room;
     if (net_loop_current() == loop)
         begin(loop, &f->begin);
     else

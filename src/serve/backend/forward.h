@@ -8,6 +8,7 @@
 
 #include "base/list.h"
 #include "broker/access/caller.h"
+#include "net/output_budget.h"
 #include "wire/remoting/call.h"
 
 struct backend;
@@ -71,6 +72,7 @@ struct forwarded {
     const struct access_user *user; /* signs the request; NULL: the server's own keys do */
     struct net_address peer;
     int32_t version;
+    struct net_fetch fetch;
     /* For forward.c only: */
     struct net_loop *loop;
     struct forward_queue *queue;
@@ -93,6 +95,7 @@ void forward_free(struct forwarded *f); /* for one that is not started */
 void forward_start(struct forwarded *f, struct net_loop *loop);
 
 bool forward_is_send(int32_t code);
+bool forward_is_fetch(int32_t code); /* a pull or pop */
 /* Convert between refusals and the response codes of Remoting. Unknown codes become REFUSED_SYSTEM_ERROR. */
 int32_t code_of_refusal(enum refusal_code code);
 enum refusal_code refusal_of_code(int32_t code);

@@ -18,7 +18,8 @@ struct receiving {
         int32_t attempt;
     } taken[HTTP_RECEIVE_MAX];
     size_t count, written;
-    bool is_much; /* for the loop to convert */
+    int64_t bytes; /* of `taken` */
+    bool is_much;  /* for the loop to convert */
 };
 
 /* ---- texts that the dialect cannot carry ---- */
@@ -118,6 +119,7 @@ static void write_all(struct port_call *c)
 static void finish(struct port_call *c)
 {
     struct receiving *r = c->receiving;
+    net_output_reserve(c->exchange.conn, -r->bytes);
     if (!buf_ok(&c->out))
         call_lacks_memory(c);
     if (c->failure.kind || http_client_of(&c->exchange) == NULL) {
@@ -148,6 +150,7 @@ static void take(struct recipient *to, const struct receipt *receipt, int32_t at
     m.topic = STR_NULL;
     m.body = str_put(&at, m.body);
     m.properties = str_put(&at, m.properties);
+    r->bytes += v->size;
     r->is_much |= v->size > HTTP_ON_LOOP_MAX / 4 || (m.sys_flag & MSG_FLAG_COMPRESSED);
     r->taken[r->count].receipt = *receipt;
     r->taken[r->count].m = m;
@@ -160,6 +163,7 @@ static void received(struct receive_op *op, const struct refusal *no)
     struct port_call *c = r->call;
     if (no)
         call_refused(c, no);
+    net_output_reserve(c->exchange.conn, r->bytes);
     if (r->is_much) {
         call_aside(c, write_all, finish);
     } else {

@@ -83,7 +83,7 @@ static bool copy_request(struct forwarded *f, struct rem_request *rq)
 static void relay(struct backend *be, struct rem_request *rq, const struct refusal *why, struct str type,
                   struct str expression)
 {
-    struct relayed *r = forward_new(be, sizeof *r, &(struct caller){.peer = rq->peer});
+    struct relayed *r = forward_new(be, sizeof *r, &(struct caller){.conn = rq->ref, .peer = rq->peer});
     struct forwarded *f = r ? &r->forwarded : NULL;
     if (f && !str_is_null(expression)) {
         f->note.type = arena_str(&f->arena, type);

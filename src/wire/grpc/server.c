@@ -145,6 +145,7 @@ static void answer(struct net_ref to, const struct pb_type *t, const void *messa
         s->conn->unsent += (int64_t)(s->out.len - before);
     }
     if (!buf_ok(&s->out)) {
+        s->conn->unsent -= (int64_t)(s->out.len - s->out_pos);
         s->out.len = s->out_pos = 0;
         s->out.failed = false;
         grpc_stream_fail(s, GRPC_RESOURCE_EXHAUSTED, "out of memory for the answer");

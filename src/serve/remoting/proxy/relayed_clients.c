@@ -14,6 +14,7 @@
 #include "serve/remoting/proxy/relayed_clients.h"
 
 #include "base/map.h"
+#include "serve/backend/forward.h"
 #include "serve/remoting/send_status.h"
 #include "wire/remoting/codes.h"
 
@@ -113,7 +114,9 @@ struct client_request {
     size_t left;                     /* number of brokers that have not answered */
     struct producer_traits producer;
     bool heard, told;
-    /* Used only if any broker can answer the request: its copy, and the brokers that get it one after the other. */
+    struct net_fetch fetch;
+    int64_t wait_ms;
+    /* Used only if any broker can answer the request, or it waits for room: its copy, and the brokers that get it one after the other. */
     struct rem_copy request;
     struct net_ref client;
     size_t next, count;
@@ -135,6 +138,7 @@ static void answered(void *arg, const struct rem_command *answer, enum rem_lost 
     struct client_request *p = arg;
     char text[256];
     bool last = --p->left == 0;
+    net_fetch_end(&p->fetch, answer ? answer->body.len : 0);
     p->heard |= answer != NULL;
     if (answer == NULL && p->only)
         metadata_suspect(p->metadata, p->only);
@@ -243,10 +247,29 @@ static bool ask_next(struct client_request *p)
             continue;
         p->only = to;
         p->left = 1;
-        send_copy(g, &call, &p->request, ANSWER_MS, answered, p);
+        send_copy(g, &call, &p->request, ANSWER_MS + p->wait_ms, answered, p);
         return true;
     }
     return false;
+}
+
+static void has_room(struct net_room_wait *w)
+{
+    struct client_request *p = LIST_ENTRY(w, struct client_request, fetch.wait);
+    if (net_fetch_begin(&p->fetch) && !ask_next(p))
+        answered(p, NULL, REM_CLOSED, "no connection");
+}
+
+static bool waits_for_room(struct client_request *p, const struct rem_command *c)
+{
+    p->fetch = (struct net_fetch){p->client, .wait.fn = has_room};
+    if (net_fetch_begin(&p->fetch))
+        return false;
+    p->others[p->count++] = p->only;
+    p->only = NULL;
+    p->wait_ms = wait_of(c);
+    (void)rem_copy_of(&p->request, c);
+    return true;
 }
 
 static void pass_to(struct relayed_clients *g, struct rem_request *rq, const struct place *const *to, size_t n,
@@ -255,7 +278,7 @@ static void pass_to(struct relayed_clients *g, struct rem_request *rq, const str
     const struct rem_command *c = rq->cmd;
     struct relayed_client *one = client_of(g, rq);
     bool oneway = (c->flag & REM_FLAG_ONEWAY) != 0;
-    struct client_request *p = one && !oneway ? calloc(1, sizeof *p + others * sizeof *to) : NULL;
+    struct client_request *p = one && !oneway ? calloc(1, sizeof *p + (others + 1) * sizeof *to) : NULL;
     if (one == NULL || (!oneway && p == NULL)) {
         rem_reply(rq, RESP_SYSTEM_BUSY, "[OVERLOAD]system busy, the proxy is out of memory");
         return;
@@ -277,6 +300,8 @@ static void pass_to(struct relayed_clients *g, struct rem_request *rq, const str
             p->others[i] = to[n + i];
         if (others)
             (void)rem_copy_of(&p->request, c);
+        else if (forward_is_fetch(c->code) && waits_for_room(p, c))
+            return;
     } else {
         rem_no_answer(rq);
     }
