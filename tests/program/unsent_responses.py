@@ -18,7 +18,7 @@ from harness.servers import NAMES, crocket, servers, will_say
 MEMORY, PATIENCE_S, HOUR_MS = 128 << 20, 120, 3600000
 QUEUES, MESSAGES, SIZE = 2, 64, 8000  # of the topic "small"
 LARGE_QUEUES, LARGE_SIZE = 16, 200000
-STALLED, REQUESTS = 3, 200  # of 256 KB each
+STALLED, REQUESTS = dict(broker=5, proxy=3, replica=3), 200  # connections, and the requests of each for 256 KB
 BROKER, REPLICA, PROXY = "127.0.0.1:10911", "127.0.0.1:10931", "127.0.0.1:8090"
 GROUPS = Path("/sys/fs/cgroup")
 
@@ -117,14 +117,17 @@ class GrpcReceive(GrpcPull):
 
 def check(kind, server, address):
     name, before = f"{kind.__name__}-{server}", private_memory(server)
-    stalled, healthy, got = [kind(address) for _ in range(STALLED)], kind(address), defaultdict(list)
+    stalled, healthy, got = [kind(address) for _ in range(STALLED[server])], kind(address), defaultdict(list)
     for i, client in enumerate(stalled):
         for k in range(REQUESTS):
             client.begin(f"{name}-{i}-{k}" if kind.takes else name)
-    for i in range(50):
+    counts = []
+    while len(counts) < 50 or (server == "broker" and min(counts) > 16):
+        assert len(counts) < 2000, f"{name}: responses do not shrink"
         send(producer, "other", 0, "goes on")
-        healthy.begin(f"{name}-{i}")
-        assert all(numbers for _, numbers in list(healthy.finish())), f"{name}: a consumer that keeps up gets nothing"
+        healthy.begin(f"{name}-{len(counts)}")
+        counts += [len(numbers) for _, numbers in healthy.finish()]
+        assert counts[-1], f"{name}: a consumer that keeps up gets nothing"
     growth = private_memory(server) - before
     print(f"{name}: {growth >> 20} MiB", flush=True)
     assert growth < MEMORY * 3 // 4, name
