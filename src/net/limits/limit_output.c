@@ -79,7 +79,7 @@ static uint32_t room_of(const struct net_conn *c)
     const struct conn_budget *b = &c->budget;
     int64_t excess = net_output_excess;
     if (excess <= 0)
-        return UINT32_MAX;
+        return b->awaited < budget / 8 ? UINT32_MAX : 0; /* limits what a wrong estimate can cost */
     /* Otherwise slow readers would at once take back all that they free. */
     int64_t left = (c->loop->now_ms < b->lags_until_ms ? budget / 2 : budget) - excess;
     if (c->writable_wanted || (int64_t)net_conn_unsent(c) + b->held + b->reserved >= left / SHARES ||
@@ -101,10 +101,11 @@ void net_output_wait(struct net_ref to, struct net_room_wait *w)
     struct net_conn *c = conn_of(to);
     if (c == NULL)
         return;
-    LOG_LIMITED(
-        LOG_WARN, "net",
-        "pulls and pops shrink or wait: unsent responses take over %lld MiB. Look for slow consumers, or add memory",
-        (long long)(budget >> 20));
+    if (net_output_is_short())
+        LOG_LIMITED(
+            LOG_WARN, "net",
+            "pulls and pops shrink or wait: unsent responses take over %lld MiB. Look for slow consumers, or add memory",
+            (long long)(budget >> 20));
     list_add_tail(&c->budget.waiting, &w->node);
     check_soon(c);
 }
@@ -198,7 +199,9 @@ void net_fetch_end(struct net_fetch *f, size_t response_bytes)
     struct net_conn *c = conn_of(f->to);
     if (c == NULL)
         return;
-    int64_t bytes = (int64_t)response_bytes, least = f->estimate ? f->estimate / 2 + 1 : c->budget.estimate;
+    int64_t bytes = (int64_t)response_bytes, least = c->budget.estimate;
+    if (f->estimate) /* slowly while there are messages: the other server may shrink its responses only for now */
+        least = f->estimate - f->estimate / (bytes ? 8 : 2);
     c->loop->last_estimate = c->budget.estimate = bytes > least ? bytes : least;
     set_estimate(f, c, 0);
     if (bytes > NET_KEEP_BUFFER && budget + net_output_excess > memory / 2) /* many estimates were far too low */
