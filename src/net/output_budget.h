@@ -38,7 +38,7 @@ struct net_fetch {
     struct net_ref to;
     struct net_room_wait wait;
     struct net_timer timer;
-    int64_t estimate;
+    int64_t estimate, since_ms;
 };
 /* Returns false if the request has to wait: call it again in wait.fn, unless the connection has closed. */
 bool net_fetch_begin(struct net_fetch *f);

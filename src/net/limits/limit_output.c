@@ -13,8 +13,9 @@ enum {
     CHECK_MS = 50,
     STALL_MS = 5000,
     FIRST_ESTIMATE = 256 * 1024,
-    FETCH_MS = 500,       /* a fetch that takes longer is a long poll that has found nothing */
-    SOCKET_MAX = 4 << 20, /* the kernel's default */
+    FETCH_MS = 500,        /* a fetch that takes longer is a long poll that has found nothing */
+    SLOW_FETCH_MS = 10000, /* the same while memory is short and large responses come late */
+    SOCKET_MAX = 4 << 20,  /* the kernel's default */
 };
 
 _Atomic int64_t net_output_excess;
@@ -171,7 +172,11 @@ static void set_estimate(struct net_fetch *f, struct net_conn *c, int64_t bytes)
 
 static void fetch_is_late(struct net_loop *l, struct net_timer *t)
 {
-    net_fetch_end(LIST_ENTRY(t, struct net_fetch, timer), 0);
+    struct net_fetch *f = LIST_ENTRY(t, struct net_fetch, timer);
+    if (l->now_ms - l->fetched_late_ms < 2 * FETCH_MS && l->now_ms - f->since_ms < SLOW_FETCH_MS)
+        net_timer_set(l, t, FETCH_MS);
+    else
+        net_fetch_end(f, 0);
 }
 
 bool net_fetch_begin(struct net_fetch *f)
@@ -186,6 +191,7 @@ bool net_fetch_begin(struct net_fetch *f)
     if (c->budget.estimate == 0)
         c->budget.estimate = FIRST_ESTIMATE + c->loop->last_estimate;
     set_estimate(f, c, c->budget.estimate);
+    f->since_ms = c->loop->now_ms;
     f->timer.fn = fetch_is_late;
     net_timer_set(c->loop, &f->timer, FETCH_MS);
     return true;
@@ -204,7 +210,11 @@ void net_fetch_end(struct net_fetch *f, size_t response_bytes)
         least = f->estimate - f->estimate / (bytes ? 8 : 2);
     c->loop->last_estimate = c->budget.estimate = bytes > least ? bytes : least;
     set_estimate(f, c, 0);
-    if (bytes > NET_KEEP_BUFFER && budget + net_output_excess > memory / 2) /* many estimates were far too low */
+    if (bytes <= NET_KEEP_BUFFER || !net_output_is_short())
+        return;
+    if (c->loop->now_ms - f->since_ms > FETCH_MS / 2)
+        c->loop->fetched_late_ms = c->loop->now_ms;
+    if (budget + net_output_excess > memory / 2) /* many estimates were far too low */
         net_conn_no_memory(c, "the response of another server");
 }
 
