@@ -42,7 +42,7 @@ def topics():
     for name, wanted in ("orders", dict(retention="36h", ordered=True, paused=False)), ("prices", dict(retention="default", ordered=False, paused=True)):
         has(listed("topic", name), **wanted)
         has(printed(f"topic {name}"), **wanted)
-    says(r"^orders +16 +0 +0 +36h +yes +no$", "topics")
+    says(r"^orders +16 +0 +0 +36h +yes +no +0 +0$", "topics")
     says("^Paused: yes$", "topic prices")
     crocket("set topic prices --retention forever")
     says("^Retention: forever$", "topic prices")

@@ -65,6 +65,7 @@ export interface TopicItem extends Retention, Modes {
   queues?: number;
   messages?: number;
   bytes?: number;
+  bytesLastHour?: number;
   in?: number;
   updated?: number;
 }
@@ -81,6 +82,8 @@ export interface Route {
 export interface Topic extends Retention, Modes {
   name: string;
   in: number;
+  bytes?: number;
+  bytesLastHour?: number;
   queues: { broker: string; id: number; begin: number; end: number; updated: number }[];
   routes: Route[];
   groups: string[];

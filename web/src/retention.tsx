@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import type { Attributes, Effect, Given, Parameters, Retention, Topic } from "./api";
 import { Change, type Field } from "./change";
-import { durationOfField, exactDuration, fieldOfDuration } from "./format";
+import { bytes, durationOfField, exactDuration, fieldOfDuration } from "./format";
 import { t } from "./words";
 
 const HOUR = 3_600_000;
@@ -25,12 +25,18 @@ function unapplied(attributes: Attributes = {}): number | undefined {
   return hours > 0 && attributes["reserve.applied"] !== attributes["reserve.time"] ? hours * HOUR : undefined;
 }
 
+/** Apache RocketMQ's brokers and older releases do not report these. */
+export const size = (n?: number): string => (n === undefined ? t("unknown") : bytes(n));
+export const growth = (n?: number): string => (n ? "+" : "") + size(n);
+
 export function RetentionFacts(props: { topic: Topic }): JSX.Element {
   const waiting = unapplied(props.topic.attributes);
   return (
     <ul class="facts">
       <li>{t("Retention")}: <strong><RetentionText of={props.topic} /></strong></li>
       {waiting !== undefined && <li class="wrap">{length(waiting)}: {t("only for tiered storage, until it is changed")}</li>}
+      <li>{t("Size")}: <strong>{size(props.topic.bytes)}</strong></li>
+      <li>{t("Last hour")}: <strong>{growth(props.topic.bytesLastHour)}</strong></li>
     </ul>
   );
 }

@@ -297,6 +297,7 @@ const chinese: Record<string, string> = {
   "Rates of groups count acknowledged messages": "消费组的速率按已确认的消息计算",
   "Committed": "已提交位点",
   "Size": "大小",
+  "Last hour": "最近一小时",
   "binary": "二进制",
   "Download": "下载",
   "Refused": "拒绝",

@@ -15,6 +15,7 @@
 #include "broker/admin/new_queues.h"
 #include "broker/admin/retention_change.h"
 #include "broker/admin/topic_deletion.h"
+#include "broker/admin/topic_size.h"
 #include "broker/broker_int.h"
 #include "broker/client/consumer_manager.h"
 #include "broker/counts/counts.h"
@@ -36,7 +37,6 @@
 #include "model/topic_retention.h"
 #include "os/clock.h"
 #include "store/deletion.h"
-#include "store/queue/consumequeue.h"
 #include <errno.h>
 
 enum { SOUGHT_MS = 35000 }; /* time until all producers know a new route: they ask for routes every 30 s */
@@ -321,36 +321,12 @@ struct topic *topic_require(struct broker *b, struct str name, struct refusal *n
     return t;
 }
 
-/* Estimates the size of a queue's records from some runs of entries, spread over the part that the commit log has. Short
- * queues are read as a whole. Returns -1 if no entry can be read. */
-static int64_t queue_bytes(struct broker *b, const struct topic_queue_state *s)
-{
-    enum { RUNS = 4, RUN = 32 };
-    struct cq *q = store_queue(b->store, s->queue.topic, s->queue.id, false);
-    struct store_entry entries[RUN];
-    int64_t bytes = 0, messages = 0;
-    if (q == NULL || s->max_offset <= s->min_offset)
-        return 0;
-    int64_t local = cq_log_min(q), from = local < s->max_offset ? local : s->max_offset - 1;
-    int64_t step = (s->max_offset - from) / RUNS + 1;
-    for (int64_t at = from; at < s->max_offset; at += step) {
-        size_t n;
-        if (store_entries(b->store, q, at, entries, step < RUN ? (size_t)step : RUN, &n) != READ_FOUND)
-            continue;
-        for (size_t i = 0; i < n; i++) {
-            bytes += entries[i].size;
-            messages += entries[i].messages;
-        }
-    }
-    return messages > 0 ? (int64_t)((double)bytes * (double)(s->max_offset - s->min_offset) / (double)messages) : -1;
-}
-
 bool topic_state(struct broker *b, const struct caller *c, struct str name, struct arena *a, struct topic_state *out,
                  struct refusal *no)
 {
     if (!caller_may(c, MAY_GET, RESOURCE_TOPIC, name, no))
         return false;
-    const struct topic *t = topic_require(b, name, no);
+    struct topic *t = topic_require(b, name, no);
     if (t == NULL)
         return false;
     int queues = t->read_queues > t->write_queues ? t->read_queues : t->write_queues;
@@ -367,9 +343,10 @@ bool topic_state(struct broker *b, const struct caller *c, struct str name, stru
             .max_offset = max,
             .updated_ms = max > 0 ? queue_message_time(b, name, i, max - 1) : 0,
         };
-        int64_t bytes = queue_bytes(b, &out->queues[i]);
-        out->bytes = bytes < 0 || out->bytes < 0 ? -1 : out->bytes + bytes;
     }
+    struct topic_size size = topic_size(b, t);
+    out->bytes = size.bytes;
+    out->last_hour_bytes = size.last_hour;
     return true;
 }
 

@@ -46,8 +46,8 @@ struct topic_queue_state {
 struct topic_state {
     struct topic_queue_state *queues;
     size_t queue_count;
-    double put_tps; /* messages stored per second, over the last minute */
-    int64_t bytes;  /* size of the stored records: an estimate for long queues; -1: unknown */
+    double put_tps;                 /* messages stored per second, over the last minute */
+    int64_t bytes, last_hour_bytes; /* as in topic_size.h */
 };
 bool topic_state(struct broker *b, const struct caller *c, struct str name, struct arena *a, struct topic_state *out,
                  struct refusal *no);

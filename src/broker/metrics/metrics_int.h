@@ -59,6 +59,7 @@ void exporter_runtime(struct metrics *m);
 /* Each of these functions writes the metrics of one subject: */
 void metrics_incoming(struct metrics *m); /* messages stored */
 void metrics_sizes(struct metrics *m);    /* their sizes */
+void metrics_stored(struct metrics *m);   /* sizes of topics */
 void metrics_outgoing(struct metrics *m); /* messages delivered */
 void metrics_clients(struct metrics *m);  /* connected clients */
 enum { METRICS_LAG_PARTS = 6 };

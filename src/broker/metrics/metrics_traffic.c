@@ -1,4 +1,5 @@
 /* Metrics of messages stored and delivered. */
+#include "broker/admin/topic_size.h"
 #include "broker/counts/stats.h"
 #include "broker/metrics/metrics_int.h"
 #include "broker/topic/topic_manager.h"
@@ -55,6 +56,33 @@ static void put_sizes(const struct metrics *m, const struct incoming *in)
             b.limits[i] = (double)topic_size_limits[i];
     }
     m->to->histogram(m->to->arg, in->labels, 3, &b);
+}
+
+/* Reads the disk only for a moment, and begins with another topic each time, so that all have their turn. */
+void metrics_stored(struct metrics *m)
+{
+    enum { READ_MS = 100 };
+    struct str *names;
+    size_t n;
+    topic_names(m->b->topics, &m->arena, &names, &n);
+    struct topic_size *sizes = arena_calloc(&m->arena, (n + 1) * sizeof *sizes);
+    int64_t began = clock_mono_ms();
+    if (sizes == NULL)
+        return;
+    for (size_t k = 0; k < n; k++) {
+        size_t i = (k + (size_t)began * 7919) % n;
+        struct topic *t = topic_find(m->b->topics, names[i]);
+        if (t)
+            sizes[i] = topic_size_cached(m->b, t, clock_mono_ms() - began < READ_MS);
+    }
+    metric_begin(m, "crocket_topic_stored_bytes", METRIC_GAUGE, "Estimated size of a topic's messages");
+    for (size_t i = 0; i < n; i++)
+        if (sizes[i].bytes > 0)
+            metric_put(m, sizes[i].bytes, {"topic", names[i]});
+    metric_begin(m, "crocket_topic_last_hour_bytes", METRIC_GAUGE, "The part that was stored in the last hour");
+    for (size_t i = 0; i < n; i++)
+        if (sizes[i].bytes > 0)
+            metric_put(m, sizes[i].last_hour, {"topic", names[i]});
 }
 
 void metrics_incoming(struct metrics *m)

@@ -82,6 +82,9 @@ struct topic {
     atomic_int arrival; /* while it is unsure: a value of enum topic_arrival */
     bool is_due;        /* it is in the list of next_unsure; both are protected by the lock of new_topics */
     struct topic *next_unsure;
+    struct { /* cache of admin/topic_size.c: bytes of a message and of the last hour, sum of the queues' ends */
+        _Atomic int64_t mean, last_hour, ends, due_ms;
+    } size;
 };
 
 struct topic_manager;

@@ -11,6 +11,13 @@
 
 /* ---- topics ---- */
 
+static struct cell bytes_cell(const struct output *o, int64_t bytes)
+{
+    if (bytes < 0)
+        return CELL_JSON(o->json ? "null" : "unknown");
+    return CELL(bytes);
+}
+
 static void print_topic(struct view *v, struct str topic)
 {
     struct output *o = &v->out;
@@ -18,7 +25,8 @@ static void print_topic(struct view *v, struct str topic)
     struct rmq_brokers brokers = {0};
     struct rmq_topic_stats s;
     struct rmq_topic_overview t;
-    if (rmq_topic_brokers(c, topic, &brokers, IGNORED) || rmq_topic_stats(c, &brokers, topic, &s, IGNORED))
+    bool failed = rmq_topic_brokers(c, topic, &brokers, IGNORED) || rmq_topic_stats(c, &brokers, topic, &s, IGNORED);
+    if (failed)
         output_cells(o, CELL(topic), CELL_UNKNOWN(o), CELL_UNKNOWN(o), CELL_UNKNOWN(o));
     else
         output_cells(o, CELL(topic), CELL(s.count), CELL(s.stored),
@@ -27,14 +35,20 @@ static void print_topic(struct view *v, struct str topic)
         output_cells(o, CELL_UNKNOWN(o), CELL_UNKNOWN(o), CELL_UNKNOWN(o));
     else
         output_cells(o, CELL(view_retention(v, &t.config)), CELL_FLAG(o, t.ordered), CELL_FLAG(o, t.paused));
+    output_cells(o, bytes_cell(o, failed ? -1 : s.bytes), bytes_cell(o, failed ? -1 : s.last_hour_bytes));
 }
 
 static int print_topics(struct view *v, struct err *err)
 {
-    static const struct column columns[] = {{"#Topic", "topic", -40},          {"#Queues", "queueCount", 7},
-                                            {"#Messages", "messageCount", 14}, {"#Last 24 h", "putMessages24Hours", 12},
-                                            {"#Retention", "retention", -10},  {"#Ordered", "ordered", -8},
-                                            {"#Paused", "paused", -7}};
+    static const struct column columns[] = {{"#Topic", "topic", -40},
+                                            {"#Queues", "queueCount", 7},
+                                            {"#Messages", "messageCount", 14},
+                                            {"#Last 24 h", "putMessages24Hours", 12},
+                                            {"#Retention", "retention", -10},
+                                            {"#Ordered", "ordered", -8},
+                                            {"#Paused", "paused", -7},
+                                            {"#Bytes", "storedBytes", 14},
+                                            {"#Bytes Last Hour", "storedBytesLastHour", 16}};
     struct output *o = &v->out;
     struct str *topics;
     size_t n;
@@ -129,7 +143,7 @@ int cmd_topics(int argc, char **argv)
 {
     static const struct view_command command = {
         "crocket topics [OPTIONS]",
-        "Lists the topics with their queues, stored messages, messages of the last 24 hours, and main settings.\n"
+        "Lists the topics with their queues, stored messages, messages of the last 24 hours, main settings, and size.\n"
         "\"crocket topic TOPIC\" shows one of them.",
         print_topics};
     return view_run(&command, argc, argv);

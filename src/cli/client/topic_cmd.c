@@ -75,6 +75,14 @@ static int print_configuration(struct view *v, const struct rmq_brokers *brokers
     return 0;
 }
 
+static void print_bytes(struct output *o, const char *title, const char *json, int64_t bytes)
+{
+    if (bytes >= 0)
+        output_i64(o, title, json, bytes);
+    else if (!o->json)
+        output_str(o, title, json, STR_LIT("unknown"));
+}
+
 static int print_queues(struct view *v, const struct rmq_brokers *brokers, struct err *err)
 {
     static const struct column columns[] = {{"#Broker Name", "brokerName", -24}, {"#QID", "queueId", 5},
@@ -99,6 +107,8 @@ static int print_queues(struct view *v, const struct rmq_brokers *brokers, struc
                     STR_ARG(v->name));
     output_text(&v->out, "\n");
     output_i64(&v->out, "Messages stored:", "messageCount", stats.stored);
+    print_bytes(&v->out, "Bytes stored, about:", "storedBytes", stats.bytes);
+    print_bytes(&v->out, "Of these in the last hour:", "storedBytesLastHour", stats.last_hour_bytes);
     return 0;
 }
 

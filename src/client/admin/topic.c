@@ -314,6 +314,12 @@ static int add_ranges(struct rmq_client *c, const struct json *map, struct rmq_t
     return 0;
 }
 
+void rmq_add_bytes(int64_t *sum, int64_t bytes)
+{
+    if (bytes < 0 || *sum < 0 || __builtin_add_overflow(*sum, bytes, sum))
+        *sum = -1;
+}
+
 int rmq_topic_stats(struct rmq_client *c, const struct rmq_brokers *brokers, struct str topic,
                     struct rmq_topic_stats *out, struct err *err)
 {
@@ -325,9 +331,9 @@ int rmq_topic_stats(struct rmq_client *c, const struct rmq_brokers *brokers, str
         if (json == NULL || add_ranges(c, json_get(json, "offsetTable"), out, err))
             return -1;
         out->put_tps += json_double(json, "topicPutTps", 0);
-        int64_t bytes = json_i64(json, "storedBytes", out->stored > before ? -1 : 0);
-        if (bytes < 0 || out->bytes < 0 || __builtin_add_overflow(out->bytes, bytes, &out->bytes))
-            out->bytes = -1;
+        int64_t absent = out->stored > before ? -1 : 0;
+        rmq_add_bytes(&out->bytes, json_i64(json, "storedBytes", absent));
+        rmq_add_bytes(&out->last_hour_bytes, json_i64(json, "storedBytesLastHour", absent));
     }
     rmq_sort_by_queue(out->queues, out->count, sizeof *out->queues);
     return 0;

@@ -53,7 +53,9 @@ struct rmq_topic_stats {
     double put_tps;
     int64_t stored, updated_ms; /* number of stored messages; time of the last one, 0: none yet */
     int64_t bytes;              /* their approximate size; -1: a broker does not report it */
+    int64_t last_hour_bytes;    /* likewise for those of the last hour */
 };
+void rmq_add_bytes(int64_t *sum, int64_t bytes); /* the sum is -1 if any part is */
 int rmq_topic_stats(struct rmq_client *c, const struct rmq_brokers *brokers, struct str topic,
                     struct rmq_topic_stats *out, struct err *err);
 

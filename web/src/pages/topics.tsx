@@ -2,11 +2,11 @@ import type { JSX } from "preact";
 import type { Effect, Parameters, Topic, TopicItem } from "../api";
 import { Change, type Field } from "../change";
 import { concerns } from "../events";
-import { bytes, count, permission, permissions, rate, time } from "../format";
+import { count, permission, permissions, rate, time } from "../format";
 import { FlowPicture } from "../flow";
 import { History, type Wanted } from "../history";
 import { link, List, Loaded, Name, Table, useAnswer, type Place } from "../parts";
-import { RetentionChange, RetentionFacts, RetentionText } from "../retention";
+import { growth, RetentionChange, RetentionFacts, RetentionText, size } from "../retention";
 import { Badges, Pause } from "../settings";
 import { t } from "../words";
 
@@ -35,7 +35,8 @@ export function Topics(props: { place: Place }): JSX.Element {
         columns={[
           { title: t("Name"), sort: "name", cell: (i) => <><a href={link("topic", { name: i.name })}><Name text={i.name} /></a><Badges of={i} /></> },
           { title: t("Messages"), number: true, cell: (i) => i.error ?? count(i.messages) },
-          { title: t("Size"), number: true, cell: (i) => bytes(i.bytes) },
+          { title: t("Size"), number: true, cell: (i) => size(i.bytes) },
+          { title: t("Last hour"), number: true, cell: (i) => growth(i.bytesLastHour) },
           { title: t("In/s"), number: true, cell: (i) => rate(i.in) },
           { title: t("Queues"), number: true, sort: "queues", cell: (i) => count(i.queues) },
           { title: t("Retention"), cell: (i) => <RetentionText of={i} /> },

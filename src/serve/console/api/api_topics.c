@@ -61,12 +61,19 @@ static void add_queues(struct api *a, struct api_item *items, size_t n)
     }
 }
 
+static void write_size(struct jw *w, const struct rmq_topic_stats *s)
+{
+    if (s->bytes >= 0)
+        jw_ki64(w, "bytes", s->bytes);
+    if (s->last_hour_bytes >= 0)
+        jw_ki64(w, "bytesLastHour", s->last_hour_bytes);
+}
+
 static void write_stats(struct jw *w, const struct rmq_topic_stats *s)
 {
     jw_members(w, JW("queues", s->count), JW("messages", s->stored), JW_DOUBLE("in", s->put_tps),
                JW("updated", s->updated_ms));
-    if (s->bytes >= 0)
-        jw_ki64(w, "bytes", s->bytes);
+    write_size(w, s);
 }
 
 static void write_topic(struct api *a, const struct api_item *item)
@@ -147,7 +154,7 @@ static int write_brokers(struct api *a, struct str topic, const struct topic_rou
     *answered =
         (struct rmq_brokers){arena_calloc(&a->client->arena, (route->queue_count + 1) * sizeof *answered->items)};
     struct err *failed = arena_calloc(&a->client->arena, (route->queue_count + 1) * sizeof *failed);
-    double in = 0;
+    struct rmq_topic_stats sum = {0};
     if (failed == NULL || answered->items == NULL)
         return err_set(&a->err, ENOMEM, "out of memory");
     jw_karray(&a->out, "queues");
@@ -161,12 +168,16 @@ static int write_brokers(struct api *a, struct str topic, const struct topic_rou
             err_set(&failed[i], ENOENT, "no replica of %.*s is running", STR_ARG(name));
         else if (rmq_topic_stats(a->client, &(struct rmq_brokers){&one, 1}, topic, &s, &failed[i]) == 0) {
             write_queues(&a->out, &s);
-            in += s.put_tps;
+            sum.put_tps += s.put_tps;
+            rmq_add_bytes(&sum.bytes, s.bytes);
+            rmq_add_bytes(&sum.last_hour_bytes, s.last_hour_bytes);
             answered->items[answered->count++] = one;
         }
     }
     jw_end_array(&a->out);
-    jw_kdouble(&a->out, "in", in);
+    jw_kdouble(&a->out, "in", sum.put_tps);
+    if (answered->count == route->queue_count)
+        write_size(&a->out, &sum);
     write_routes(&a->out, route, failed);
     return 0;
 }

@@ -236,8 +236,8 @@ static bool topic_stats(struct rem_request *rq, const void *header, struct jw *w
     }
     jw_end_object(w);
     jw_kdouble(w, "topicPutTps", t.put_tps);
-    if (t.bytes > 0) /* Apache RocketMQ does not have this member */
-        jw_ki64(w, "storedBytes", t.bytes);
+    if (t.bytes > 0) /* Apache RocketMQ does not have these members */
+        jw_members(w, JW("storedBytes", t.bytes), JW("storedBytesLastHour", t.last_hour_bytes));
     return true;
 }
 

@@ -1,0 +1,17 @@
+/* Estimates the size of a topic from its queues, which include retained messages. Any thread that may block. */
+#ifndef CROCKET_BROKER_ADMIN_TOPIC_SIZE_H
+#define CROCKET_BROKER_ADMIN_TOPIC_SIZE_H
+
+#include "broker/topic/topic_manager.h"
+
+struct broker;
+
+struct topic_size {
+    int64_t bytes, last_hour; /* stored, and of these in the last hour; both -1: unknown */
+};
+
+struct topic_size topic_size(struct broker *b, struct topic *t);
+/* Scales the last result to the present number of messages. may_read: renews one that is older than a minute. */
+struct topic_size topic_size_cached(struct broker *b, struct topic *t, bool may_read);
+
+#endif
