@@ -105,13 +105,24 @@ groups:
         annotations:
           summary: "{{ $value }} messages of {{ $labels.topic }} are in queues that no consumer reads"
           description: "Give the topic as many queues to read as to write: crocket set topic TOPIC --queues NUMBER"
+      # One broker of each disk makes the forecast. It has already waited for the load to last, so the alert does not wait again.
+      - alert: RocketMQDiskWillFill
+        expr: max by (cluster, node_id, instance) (crocket_trouble{trouble="disk-will-fill"}) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            {{ range printf "crocket_trouble{instance='%s', node_id='%s', trouble='disk-will-fill'}" $labels.instance $labels.node_id | query
+            }}{{ .Labels.text }}{{ end }}
+          description: >-
+            {{ range printf "crocket_trouble{instance='%s', node_id='%s', trouble='disk-will-fill'}" $labels.instance $labels.node_id | query
+            }}{{ .Labels.mend }}{{ end }}
+      # Early deletion brings the usage below the limit again within seconds.
       - alert: RocketMQDiskFills
-        expr: crocket_disk_used_ratio > 0.85
-        for: 5m
+        expr: max_over_time(crocket_disk_used_ratio[90s]) > 0.85
         labels: { severity: warning }
         annotations:
           summary: "The disk of {{ $labels.node_id }} is {{ $value | humanizePercentage }} full"
-          description: "Old messages are deleted early, and above diskSpaceWarningLevelRatio new ones are refused. Add disk space or lower fileReservedTime"
+          description: "Old messages are deleted early, and above diskSpaceWarningLevelRatio new ones are refused. Add disk space, or purge the largest topic: crocket topics"
       - alert: RocketMQReplicaBehind
         expr: crocket_replica_behind_bytes > 268435456
         for: 5m
@@ -137,7 +148,7 @@ groups:
       # What a broker itself knows, in the words of crocket doctor: why it does not copy its master, or does not reach its controllers. Its text may
       # change while the trouble lasts, so it is read when the alert is sent.
       - alert: RocketMQTrouble
-        expr: max by (cluster, node_id, instance, trouble) (crocket_trouble{trouble!~"discarded-.*"}) > 0
+        expr: max by (cluster, node_id, instance, trouble) (crocket_trouble{trouble!~"discarded-.*|disk-will-fill"}) > 0
         for: 30s
         labels: { severity: warning }
         annotations:

@@ -91,6 +91,24 @@ tests:
           - { labels: '{alertname="RocketMQTierFails"}', value: 1 }
           - { labels: '{alertname="RocketMQCertificateExpires"}', value: 1 }
           - { labels: '{alertname="RocketMQClockOff"}', value: 1 }
+  - name: a flood is named at once, and a disk that passes its limit for a moment
+    interval: 1m
+    input_series:
+      - { series: 'crocket_trouble{cluster="c", node_id="a", instance="a:5557", trouble="disk-will-fill", text="clicks", mend="do"}', values: "_x5 1x9" }
+      - { series: 'crocket_disk_used_ratio{cluster="c", node_id="a"}', values: "0.84x9 0.86 0.84x4" }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: RocketMQDiskWillFill }
+      - eval_time: 5m
+        alertname: RocketMQDiskWillFill
+        exp_alerts:
+          - exp_labels: { severity: critical, cluster: c, node_id: a, instance: "a:5557" }
+            exp_annotations: { summary: clicks, description: do }
+      - { eval_time: 9m, alertname: RocketMQTrouble }
+      - { eval_time: 9m, alertname: RocketMQDiskFills }
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="RocketMQDiskFills", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{ labels: "{}", value: 1 }]
   - name: the first dead letter of a group
     interval: 1m
     input_series:

@@ -22,6 +22,7 @@
 #include "broker/ha/log_identity.h"
 #include "broker/ha/long_lived.h"
 #include "broker/ha/table_origins.h"
+#include "broker/life/disk_forecast.h"
 #include "broker/life/grants.h"
 #include "broker/life/retention.h"
 #include "broker/lite/lite.h"
@@ -47,6 +48,7 @@ enum {
 struct background {
     struct broker *b;
     struct repeater repeater;
+    struct disk_forecast forecast;
     int64_t next_persist, next_expire; /* monotonic times when offsets are saved and silent clients are removed next */
     int64_t next_limits;               /* and when limits of offsets expire next */
     int64_t apart;                     /* difference between wall clock and monotonic clock */
@@ -171,6 +173,7 @@ void background_step(struct background *bg)
     table_origins_save(b, false);
     (void)log_identity_refresh(b);
     lite_step(b->lite);
+    disk_forecast_step(&bg->forecast, b);
 }
 
 static int64_t step(void *arg)
@@ -194,8 +197,10 @@ int background_start(struct broker *b, struct err *err)
 
 void background_stop(struct broker *b)
 {
-    if (b->background)
-        repeater_free(&b->background->repeater);
+    if (b->background == NULL)
+        return;
+    repeater_free(&b->background->repeater);
+    disk_forecast_end(&b->background->forecast);
     free(b->background);
     b->background = NULL;
 }

@@ -16,6 +16,7 @@ def small_disks(cluster: Cluster) -> None:
 
 
 DEFAULTS = Setup(("slowMasterStepsAside=true",))  # which the scenario turns off for other kinds
+NO_ROOM = ("disk-will-fill", "RocketMQDiskWillFill")  # for the next log file
 SMALL_DISK = Setup(prepare=lambda cluster: cluster[1].disk.make_in_memory("400m"))
 
 
@@ -100,7 +101,7 @@ KINDS = (
         lambda cluster: fill(cluster, 93),
         "Free disk space",
         first_advice("disk-full", lambda machine: machine.disk.free()),
-        also=("RocketMQDiskFills", "RocketMQReplicaMissing"),
+        also=(*NO_ROOM, "RocketMQDiskFills", "RocketMQReplicaMissing"),
         setup=DEFAULTS._replace(prepare=SMALL_DISK.prepare),
     ),
     Kind(
@@ -110,7 +111,7 @@ KINDS = (
         fill_all,
         "Free disk space",
         free_all,
-        also=("disk-full", "RocketMQDiskFills", "RocketMQCannotWrite", "RocketMQReplicaMissing"),  # masters may move to the last one that fills
+        also=(*NO_ROOM, "disk-full", "RocketMQDiskFills", "RocketMQCannotWrite", "RocketMQReplicaMissing"),  # masters may move to the last one that fills
         setup=DEFAULTS._replace(prepare=small_disks),
     ),
     Kind(
@@ -149,6 +150,7 @@ KINDS = (
         lambda cluster: fill(cluster, 87),
         "Free disk space",
         free_disk,
+        also=NO_ROOM,
         setup=SMALL_DISK,
     ),
     Kind(

@@ -1,9 +1,11 @@
 /* What operators are alarmed by: the numbers that no request shows. */
+#include "broker/admin/topic_size.h"
 #include "broker/client/consumer_manager.h"
 #include "broker/group/subscription_group.h"
 #include "broker/ha/replicas.h"
 #include "broker/metrics/lags.h"
 #include "broker/offset/consumer_offset.h"
+#include "store/read/around.h"
 #include "store/replica.h"
 
 #include "unit/broker/pretend_role.h"
@@ -169,6 +171,41 @@ static void lag_counts_what_the_filter_selects(void **state)
     consumer_unregister(bare.b->consumers, g.name, client.client_id, client.conn);
 }
 
+static void a_topics_growth_is_that_of_the_last_hour(void **state)
+{
+    struct topic *t = bare_topic("Sized");
+    bare_put(t, "x", "");
+    int64_t one = topic_size(bare.b, t).bytes;
+    for (int i = 0; i < 29; i++)
+        bare_put(t, "x", "");
+    assert_int_equal(topic_size_cached(bare.b, t, false).last_hour, 30 * one);
+    clock_forward(3601000);
+    assert_int_equal(topic_size_cached(bare.b, t, true).last_hour, 0);
+    for (int i = 0; i < 10; i++)
+        bare_put(t, "x", "");
+    assert_int_equal(topic_size(bare.b, t).bytes, 40 * one);
+    assert_int_equal(topic_size(bare.b, t).last_hour, 10 * one);
+}
+
+static void each_byte_of_a_record_leads_to_it(void **state)
+{
+    static char large[20000];
+    struct buf bytes = {0};
+    struct msg_view v;
+    memset(large, 'x', sizeof large - 1);
+    struct topic *t = bare_topic("Large");
+    bare_put(t, large, "");
+    bare_put(t, "small", "");
+    int64_t begin = bare_stored("Large", 0, 0, &bytes).physical_offset;
+    buf_free(&bytes);
+    for (int64_t at = begin; at < begin + (int64_t)sizeof large; at += 999) {
+        assert_true(store_record_around(bare.b->store, at, &bytes, &v));
+        assert_int_equal(v.m.physical_offset, begin);
+    }
+    assert_false(store_record_around(bare.b->store, begin + (1 << 30), &bytes, &v));
+    buf_free(&bytes);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -177,6 +214,8 @@ int main(void)
         cmocka_unit_test(a_refusal_has_its_cause),
         cmocka_unit_test(what_a_group_will_not_get_is_counted),
         cmocka_unit_test(lag_counts_what_the_filter_selects),
+        cmocka_unit_test(each_byte_of_a_record_leads_to_it),
+        cmocka_unit_test(a_topics_growth_is_that_of_the_last_hour),
     };
     return cmocka_run_group_tests(tests, start, bare_teardown);
 }

@@ -1,0 +1,20 @@
+/* Reports TROUBLE_DISK_WILL_FILL. One broker does so for all in the process that share its disk. */
+#ifndef CROCKET_BROKER_LIFE_DISK_FORECAST_H
+#define CROCKET_BROKER_LIFE_DISK_FORECAST_H
+
+#include "broker/counts/log_growth.h"
+
+struct broker;
+
+struct disk_forecast {
+    struct log_growth log;
+    struct broker *b;
+    struct disk_forecast *next; /* in the process */
+    uint64_t device;            /* 0: it is not in that list yet */
+    int64_t next_file, log_end, next_sample_ms;
+};
+
+void disk_forecast_step(struct disk_forecast *f, struct broker *b); /* once a second; f is zeroed at first */
+void disk_forecast_end(struct disk_forecast *f);
+
+#endif
