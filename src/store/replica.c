@@ -470,6 +470,8 @@ static int remove_log(const struct store_conf *conf, const struct fs *fs, int64_
         return -1;
     int64_t at = clog_min(log), end = clog_max(log);
     bool any = has_records_from(log, 0);
+    if (trash_lacks_room(&t, clog_segment_size(log))) /* only an open store empties the trash, and it could not open */
+        t.grace_ms = 0;
     struct trash_label label = trash_label(&t, TRASH_REPLICA, STR_NULL, at);
     if (has_records_from(log, offset))
         r = err_set(err, EEXIST, "the store in %s has messages", conf->storePathRootDir);

@@ -192,6 +192,17 @@ static void a_replica_that_starts_over_keeps_its_data(void **state)
     assert_int_equal(store_log_begin(t->f.s), 10 * FIXTURE_SEGMENT);
 }
 
+static void a_replica_that_starts_over_on_a_full_disk_keeps_nothing(void **state)
+{
+    struct test *t = *state;
+    struct err err;
+    fixture_close(&t->f);
+    used_percent = 99;
+    assert_int_equal(store_begin_at(&t->f.conf, t->f.fs, 10L * FIXTURE_SEGMENT, &err), 0);
+    fixture_open(&t->f, false);
+    assert_false(has_trash(t));
+}
+
 /* ---- the clock ---- */
 
 static void a_start_with_the_clock_ahead_deletes_nothing_for_a_day(void **state)
@@ -282,6 +293,7 @@ int main(void)
         TEST(the_trash_goes_before_any_message),
         TEST(the_cut_end_of_a_log_is_kept),
         TEST(a_replica_that_starts_over_keeps_its_data),
+        TEST(a_replica_that_starts_over_on_a_full_disk_keeps_nothing),
         TEST(a_start_with_the_clock_ahead_deletes_nothing_for_a_day),
         TEST(a_full_disk_does_not_wait_for_the_pause),
         TEST(a_server_that_was_stopped_for_days_is_no_jump),
