@@ -7,13 +7,11 @@
 #include "base/minmax.h"
 #include "message/topic_names.h"
 #include "store/deletion.h"
+#include "store/read/around.h"
 #include "store/store_int.h"
 
 enum {
-    SAMPLES = 1024, /* for the size of the disk */
-    BLOCK = 16 << 10,
-    RECORD_MAX = 256 << 20,
-    HEAD = MSG_POS_PHYSICAL_OFFSET + 8,
+    SAMPLES = 1024,          /* for the size of the disk */
     LATEST_MS = 600000,      /* so a flood that has only begun is not mixed with days of slow growth */
     SLOWER = 3,              /* by this factor the logs grow more slowly when a flood has ended */
     HALF_WAITS_MS = 60000,   /* for how long a half message is taken to be undecided */
@@ -43,34 +41,6 @@ struct topic_growth {
 };
 
 /* ---- sampling ---- */
-
-/* Not store_read, which would ask other replicas for a damaged record. */
-static bool read_record(struct store *s, int64_t offset, uint32_t size, struct buf *record, struct msg_view *v)
-{
-    buf_clear(record);
-    uint8_t *to = size <= RECORD_MAX ? buf_extend(record, size) : NULL;
-    return to && clog_read(s->log, offset, to, size) == (ssize_t)size && msg_decode(to, size, v) == MSG_OK;
-}
-
-/* Reads the last record that begins at or before the offset. */
-static bool record_at(struct store *s, int64_t offset, struct buf *record, struct msg_view *v)
-{
-    uint8_t block[BLOCK + HEAD];
-    int64_t file = offset - offset % clog_segment_size(s->log);
-    for (int64_t end = offset + 1, from; end > file; end = from) {
-        from = max_i64(file, end - BLOCK);
-        ssize_t n = clog_read(s->log, from, block, (size_t)(end - from) + HEAD - 1);
-        if (n <= 0)
-            return false;
-        for (int64_t i = n - HEAD; i >= 0; i--) {
-            uint32_t magic = get_be32(block + i + MSG_POS_MAGIC);
-            if ((magic == MSG_MAGIC_V1 || magic == MSG_MAGIC_V2) &&
-                (int64_t)get_be64(block + i + MSG_POS_PHYSICAL_OFFSET) == from + i)
-                return read_record(s, from + i, get_be32(block + i), record, v);
-        }
-    }
-    return false;
-}
 
 static struct log_sample sample_of(struct store *s, const struct msg *m)
 {
@@ -123,7 +93,7 @@ void flood_sample(struct log_samples *l, struct store *s, int64_t disk_size)
         struct msg_view v;
         /* Equal distances could always hit the same message of a pattern. */
         uint64_t jitter = ((uint64_t)l->next * UINT64_C(0x9E3779B97F4A7C15) >> 24) % (uint64_t)l->stride;
-        if (record_at(s, l->next + (int64_t)jitter, &record, &v))
+        if (store_record_around(s, l->next + (int64_t)jitter, &record, &v))
             l->items[l->n++] = sample_of(s, &v.m);
     }
     buf_free(&record);
