@@ -22,7 +22,8 @@ const char *where_place_text(const struct rmq_where *w, char out[WHERE_TEXT])
     case PLACE_QUEUE:
         break;
     case PLACE_REMOVED:
-        return "is no longer in its queue: its topic was deleted on this broker, or compaction has replaced it";
+        return "is no longer in its queue: its topic was deleted on this broker, or compaction has replaced it, "
+               "or it went to make room after all groups had read it";
     case PLACE_WAITS:
         return say(out, "waits for its delivery, at about %s", time);
     case PLACE_OVERDUE:
