@@ -4,6 +4,7 @@
 #include "base/codec/crc.h"
 #include "base/log.h"
 #include "base/map_value.h"
+#include "message/multi_dispatch.h"
 #include "model/retention.h"
 #include "os/thread.h"
 #include "tier/deleted_topics.h"
@@ -90,6 +91,7 @@ void part_release(struct part *p)
     if (atomic_fetch_sub(&p->refs, 1) > 1)
         return;
     part_footer_free(&p->footer);
+    part_footer_free(&p->light);
     free(p);
 }
 
@@ -130,9 +132,24 @@ static struct catalogue_queue *find_queue(const struct catalogue *c, struct str 
     return topic.len > KEY_MAX - 4 ? NULL : map_get(&c->queues, key_of(key, topic, id));
 }
 
+/* Iterates over a part's rows, with those of light message queues; *i is 0 at first. */
+static const struct part_queue *next_row(const struct part *p, uint32_t *i)
+{
+    if (*i < p->footer.n_queues)
+        return &p->footer.queues[(*i)++];
+    while (*i - p->footer.n_queues < p->light.n_queues) {
+        const struct part_queue *row = &p->light.queues[(*i)++ - p->footer.n_queues];
+        if (msg_is_lmq(row->topic))
+            return row;
+    }
+    return NULL;
+}
+
 static bool is_deleted(const struct catalogue *c, const struct part_queue *row)
 {
-    return row->last_time <= deleted_topics_time(&c->deleted, row->topic);
+    struct str parent, name;
+    return row->last_time <= deleted_topics_time(&c->deleted, row->topic) ||
+           (msg_lite_parse(row->topic, &parent, &name) && row->last_time <= deleted_topics_time(&c->deleted, parent));
 }
 
 /* Returns whether the messages of the later row continue those of the earlier one. Parts can overlap if two masters
@@ -185,8 +202,9 @@ static bool add_row(struct catalogue *c, struct part *p, const struct part_queue
 
 static void remove_rows(const struct catalogue *c, const struct part *p)
 {
-    for (uint32_t i = 0; i < p->footer.n_queues; i++) {
-        struct catalogue_queue *q = find_queue(c, p->footer.queues[i].topic, p->footer.queues[i].id);
+    const struct part_queue *row;
+    for (uint32_t i = 0; (row = next_row(p, &i));) {
+        struct catalogue_queue *q = find_queue(c, row->topic, row->id);
         size_t at = q ? q->n : 0; /* search from the end: the part is usually one of the newest */
         while (at > 0 && q->rows[at - 1].part != p)
             at--;
@@ -197,14 +215,18 @@ static void remove_rows(const struct catalogue *c, const struct part *p)
     }
 }
 
-static void judge_part(const struct catalogue *c, const struct part *p, int64_t from)
+static void judge_part(struct catalogue *c, const struct part *p, int64_t from)
 {
-    for (uint32_t i = 0; i < p->footer.n_queues; i++) {
-        struct catalogue_queue *q = find_queue(c, p->footer.queues[i].topic, p->footer.queues[i].id);
-        if (q && q->n)
+    char key[KEY_MAX];
+    const struct part_queue *row;
+    for (uint32_t i = 0; (row = next_row(p, &i));) {
+        struct catalogue_queue *q = find_queue(c, row->topic, row->id);
+        if (q && q->n) {
             judge(c, q, from);
-        else if (q)
-            c->rules.begins(c->rules.arg, p->footer.queues[i].topic, p->footer.queues[i].id, INT64_MAX);
+        } else if (q) {
+            c->rules.begins(c->rules.arg, row->topic, row->id, INT64_MAX);
+            free_queue(map_del(&c->queues, key_of(key, row->topic, row->id)));
+        }
     }
 }
 
@@ -268,8 +290,9 @@ static bool insert(struct catalogue *c, struct part *p)
     for (; at > 0 && c->parts[at - 1]->from > p->from; at--)
         c->parts[at] = c->parts[at - 1];
     c->parts[at] = p;
-    for (uint32_t i = 0; i < p->footer.n_queues; i++)
-        if (!add_row(c, p, &p->footer.queues[i])) {
+    const struct part_queue *row;
+    for (uint32_t i = 0; (row = next_row(p, &i));)
+        if (!add_row(c, p, row)) {
             remove_part(c, at);
             return false;
         }
@@ -303,6 +326,10 @@ static int take_footer(struct catalogue *c, struct str name, struct str footer, 
     struct part *p = make_part(name, footer, err);
     if (p == NULL)
         return -1;
+    if (c->rules.load_light && c->rules.load_light(c->rules.arg, p, footer.len, err)) {
+        part_release(p);
+        return -1;
+    }
     atomic_init(&p->is_written, is_written);
     pthread_rwlock_wrlock(&c->lock);
     int r = is_replaced(c, p->from, p->to, p->generation) || index_of(c, name) != SIZE_MAX ? 1 : 0;
@@ -423,6 +450,14 @@ static int load_deleted(struct catalogue *c)
     return 0;
 }
 
+/* Until its messages have expired, another replica may still send a part with rows of a deleted light queue. */
+static bool light_is_over(void *arg, struct str topic, int64_t deleted_ms)
+{
+    const struct catalogue *c = arg;
+    return msg_is_lmq(topic) && find_queue(c, topic, MSG_LMQ_QUEUE_ID) == NULL &&
+           retention_may_go(c->rules.keep_ms(c->rules.arg, topic), deleted_ms, c->now);
+}
+
 /* Removes deletions that are older than everything in the bucket, and writes the others to `out`. The caller holds the
  * write lock. */
 static void write_deleted(struct catalogue *c, struct buf *out)
@@ -431,7 +466,7 @@ static void write_deleted(struct catalogue *c, struct buf *out)
     for (size_t i = 0; i < c->n; i++)
         if (c->parts[i]->footer.first_time < first)
             first = c->parts[i]->footer.first_time;
-    deleted_topics_write(&c->deleted, first, out);
+    deleted_topics_write(&c->deleted, first, light_is_over, c, out);
 }
 
 void catalogue_save_deleted(struct catalogue *c)
@@ -460,9 +495,13 @@ void catalogue_forget(struct catalogue *c, struct str topic, int64_t time)
 {
     pthread_rwlock_wrlock(&c->lock);
     int64_t before = deleted_topics_time(&c->deleted, topic);
-    bool changed = deleted_topics_add(&c->deleted, topic, time);
+    /* Millions of lite topics come and go, so only those with rows are noted. */
+    struct catalogue_queue *light = msg_is_lmq(topic) ? find_queue(c, topic, MSG_LMQ_QUEUE_ID) : NULL;
+    bool changed = (light || !msg_is_lmq(topic)) && deleted_topics_add(&c->deleted, topic, time);
     bool last_changed = deleted_topics_time(&c->deleted, topic) != before;
-    for (struct map_slot *s = NULL; last_changed && (s = map_next(&c->queues, s));)
+    if (light && last_changed)
+        judge(c, light, 0);
+    for (struct map_slot *s = NULL; last_changed && !light && (s = map_next(&c->queues, s));)
         if (str_eq(str_skip(s->key, 4), topic))
             judge(c, s->value, 0);
     pthread_rwlock_unlock(&c->lock);

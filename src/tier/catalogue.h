@@ -33,6 +33,7 @@ struct part {
     int64_t last_time;      /* store time of the last message */
     atomic_bool is_written; /* the footer has been saved in the folder */
     struct part_footer footer;
+    struct part_footer light; /* of its light index, whose rows of light message queues count like the others */
 };
 
 /* The messages of one queue in one part. */
@@ -54,6 +55,8 @@ struct catalogue_rules {
     void (*begins)(void *arg, struct str topic, int32_t id, int64_t offset);
     /* Returns the queue offset below which messages are not wanted, whatever their age. May be NULL. */
     int64_t (*unwanted_below)(void *arg, struct str topic, int32_t id);
+    /* Reads p->light before the part is added. Returns -1 with err. May be NULL. */
+    int (*load_light)(void *arg, struct part *p, size_t footer_size, struct err *err);
 };
 
 struct catalogue;

@@ -58,13 +58,14 @@ void deleted_topics_read(struct map *m, struct str text)
             deleted_topics_add(m, line, at);
 }
 
-void deleted_topics_write(struct map *m, int64_t first, struct buf *out)
+void deleted_topics_write(struct map *m, int64_t first, bool (*is_over)(void *arg, struct str topic, int64_t time),
+                          void *arg, struct buf *out)
 {
     struct buf old = {0};
     for (struct map_slot *s = NULL; (s = map_next(m, s));) {
         const struct topic_deletions *d = s->value;
         const int64_t times[] = {d->before, d->last, -d->revoked};
-        if (d->last < first && d->revoked < first) {
+        if ((d->last < first && d->revoked < first) || is_over(arg, s->key, d->last)) {
             buf_printf(&old, "%.*s\n", STR_ARG(s->key));
             continue;
         }

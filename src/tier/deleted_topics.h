@@ -19,7 +19,8 @@ int64_t deleted_topics_revoked(const struct map *m, struct str topic);
 bool deleted_topics_has(const struct map *m, struct str topic, int64_t time);
 /* Adds the lines "TIME TOPIC" of a text. */
 void deleted_topics_read(struct map *m, struct str text);
-/* Removes the topics whose deletions are all before `first`, and writes the others as lines. */
-void deleted_topics_write(struct map *m, int64_t first, struct buf *out);
+/* Removes the topics whose deletions are all before `first` or over, and writes the others as lines. */
+void deleted_topics_write(struct map *m, int64_t first, bool (*is_over)(void *arg, struct str topic, int64_t time),
+                          void *arg, struct buf *out);
 
 #endif

@@ -63,8 +63,9 @@ static int build(struct tier *t, const struct part *p, int fd, int64_t size, str
     if (r == 0)
         part_build_last(b, p->footer.last);
     if (r == 0)
-        r = part_build_end(b, p->to) ? tier_put_part(t, b, p->from, p->to, p->generation + 1, err)
-                                     : err_set(err, ENOMEM, "out of memory for a part of the log");
+        r = part_build_end(b, p->to) && (p->light.n_queues == 0 || part_build_light(b))
+                ? tier_put_part(t, b, p->from, p->to, p->generation + 1, err)
+                : err_set(err, ENOMEM, "out of memory for a part of the log");
     part_build_free(b);
     t->fs->unmap(t->fs, map, (size_t)size);
     return r;

@@ -174,6 +174,18 @@ void part_footer_free(struct part_footer *f)
 
 /* ---- searching ---- */
 
+int part_row_order(const void *a, const void *b)
+{
+    const struct part_queue *p = a, *q = b;
+    int r = str_cmp(p->topic, q->topic);
+    return r ? r : (p->id > q->id) - (p->id < q->id);
+}
+
+const struct part_queue *part_find_row(const struct part_footer *f, const struct part_queue *like)
+{
+    return f->n_queues ? bsearch(like, f->queues, f->n_queues, sizeof *like, part_row_order) : NULL;
+}
+
 uint32_t part_piece_of(const struct part_queue *q, int64_t offset)
 {
     uint32_t next = 1;

@@ -4,6 +4,8 @@
  *   records   as in the log, byte for byte; those of one queue one after the other, in the order of their offsets
  *   places    for each record 8 bytes, sorted: u32 log offset - from, u32 position in the object
  *   keys      for each key 8 bytes, sorted: u32 hash (store/index/index.h), u32 log offset - from
+ *   light     only in retained parts with messages of light message queues: an index, itself in this format. Its
+ *             "records" are 8 bytes, u32 position and u32 size of the real one. It lists each in its own queue, too
  *   footer    below
  *   tail      u32 size of the footer, u32 its CRC, 8 bytes "CrocketP"
  *
@@ -90,6 +92,14 @@ static inline int64_t part_queue_expiry_time(const struct part_queue *q)
     return q->marks[0].time > q->last_time ? q->marks[0].time : q->last_time;
 }
 
+static inline int64_t part_light_at(const struct part_footer *f)
+{
+    return f->bytes + ((int64_t)f->records + f->keys) * PART_ENTRY;
+}
+
+int part_row_order(const void *a, const void *b);
+const struct part_queue *part_find_row(const struct part_footer *f,
+                                       const struct part_queue *like); /* of the same queue */
 /* Returns the number of the piece with the first message at or behind the offset; offset < q->next. */
 uint32_t part_piece_of(const struct part_queue *q, int64_t offset);
 static inline uint32_t part_piece_end(const struct part_queue *q, uint32_t piece)

@@ -33,7 +33,8 @@ struct built_queue {
     size_t marks_cap;
     uint32_t since_mark; /* bytes of records in the piece being filled */
     uint32_t first_placed, placed;
-    bool dead; /* the queue belongs to a deleted topic */
+    int64_t indexed_end; /* in a light index: the log offset behind the last record */
+    bool dead;           /* the queue belongs to a deleted topic */
 };
 
 struct part_build {
@@ -48,6 +49,7 @@ struct part_build {
     uint64_t total;     /* size of all records */
     struct placed *placed;
     uint32_t n_placed;
+    bool is_index;
     struct buf lists, end; /* lists: the part's lists of places and keys; end: its footer and tail */
 };
 
@@ -103,7 +105,7 @@ static struct built_queue *queue_for(struct part_build *b, const struct msg *m, 
     struct str key = str_make(name, 4 + m->topic.len);
     uintptr_t known = (uintptr_t)map_get(&b->by_name, key);
     q = known ? &b->queues[known - 1] : NULL;
-    if (q && offset < q->row.next)
+    if (q && offset < q->row.next && !(b->is_index && q->indexed_end > m->physical_offset))
         q->dead = true;
     if (q == NULL || q->dead) {
         if (!ARRAY_ROOM(b->queues, &b->queues_cap, b->n_queues + 1) ||
@@ -153,7 +155,7 @@ enum part_added part_build_add(struct part_build *b, const uint8_t *record, cons
 {
     const struct offset_span own = part_offsets_of(&v->m);
     uint32_t log = (uint32_t)(v->m.physical_offset - b->footer.from);
-    if (b->n == PART_RECORDS || b->total + v->size > UINT32_MAX)
+    if ((b->n == PART_RECORDS && !b->is_index) || b->total + v->size > UINT32_MAX)
         return PART_FULL;
     struct built_queue *q = queue_for(b, &v->m, own.from);
     if (q == NULL || !add_mark(q, own.from, v->m.store_time) || !add_keys(b, &v->m, log) ||
@@ -170,13 +172,6 @@ enum part_added part_build_add(struct part_build *b, const uint8_t *record, cons
 }
 
 /* ---- completing the part ---- */
-
-static int by_name(const void *a, const void *b)
-{
-    const struct part_queue *p = a, *q = b;
-    int r = str_cmp(p->topic, q->topic);
-    return r ? r : (p->id > q->id) - (p->id < q->id);
-}
 
 /* Assigns positions to the queues in the order of their first records; the rows of the footer are sorted afterwards. */
 static bool place_queues(struct part_build *b)
@@ -198,7 +193,7 @@ static bool place_queues(struct part_build *b)
         b->n_placed += q->row.records;
         f->queues[f->n_queues++] = q->row;
     }
-    qsort(f->queues, f->n_queues, sizeof *f->queues, by_name);
+    qsort(f->queues, f->n_queues, sizeof *f->queues, part_row_order);
     return true;
 }
 
@@ -271,6 +266,53 @@ bool part_build_end(struct part_build *b, int64_t to)
     free(b->keys);
     b->keys = NULL;
     return buf_ok(&b->end) && buf_ok(&b->lists);
+}
+
+/* ---- the light index ---- */
+
+static bool index_record(struct part_build *index, const uint8_t *entry, struct msg_view v)
+{
+    uint32_t size = v.size;
+    struct built_queue *q = queue_for(index, &v.m, v.m.queue_offset);
+    if (q == NULL || q->indexed_end > v.m.physical_offset) /* a message may name a queue twice */
+        return q != NULL;
+    v.size = PART_ENTRY;
+    v.m.properties = STR_LIT("");
+    bool ok = part_build_add(index, entry, &v) == PART_ADDED;
+    q->indexed_end = v.m.physical_offset + size;
+    q->since_mark += size;
+    return ok;
+}
+
+bool part_build_light(struct part_build *b)
+{
+    uint8_t *entries = calloc(b->n_placed + 1, PART_ENTRY);
+    struct part_build *index = entries ? part_build_new(entries, b->footer.from, 0) : NULL;
+    bool ok = index != NULL;
+    for (size_t k = 0; ok && k < b->n_placed; k++) { /* the places are in the order of the log */
+        uint32_t at = get_be32(b->lists.data + k * PART_ENTRY + 4), n = 0;
+        uint8_t *entry = entries + k * PART_ENTRY;
+        struct msg_multi names;
+        struct msg_view v;
+        ARRAY_SEARCH(n, b->n_placed, i, b->placed[i].at < at);
+        ok = msg_decode(b->bytes + b->placed[n].from, b->placed[n].size, &v) == MSG_OK;
+        if (!ok || !msg_multi_begin(&names, v.m.topic, v.m.properties))
+            continue;
+        put_be64(entry, (uint64_t)at << 32 | v.size);
+        index->is_index = true;
+        do {
+            ok = index_record(index, entry, v);
+            v.m.queue_id = MSG_LMQ_QUEUE_ID;
+        } while (ok && msg_multi_queue(&names, &v.m.topic, &v.m.queue_offset));
+    }
+    if (ok && index->n) {
+        uint8_t *to = part_build_end(index, b->footer.to) ? buf_extend(&b->lists, part_build_size(index)) : NULL;
+        if ((ok = to != NULL))
+            part_build_read(index, 0, to, part_build_size(index));
+    }
+    part_build_free(index);
+    free(entries);
+    return ok;
 }
 
 /* ---- reading the object ---- */

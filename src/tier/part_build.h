@@ -32,6 +32,7 @@ enum part_added part_build_add(struct part_build *b, const uint8_t *record, cons
 /* Sets the record that identifies the log in the footer: the last one so far, even if it was not added. */
 void part_build_last(struct part_build *b, struct part_record last);
 bool part_build_end(struct part_build *b, int64_t to); /* returns false when out of memory */
+bool part_build_light(struct part_build *b);           /* then adds the light index; likewise */
 uint64_t part_build_size(const struct part_build *b);
 struct str part_build_footer(const struct part_build *b); /* returns footer and tail of the part */
 void part_build_read(const struct part_build *b, uint64_t at, void *to, size_t n);

@@ -11,13 +11,14 @@
 #include "base/array.h"
 #include "base/list.h"
 #include "base/log.h"
+#include "base/minmax.h"
 #include "net/loop.h"
 #include "os/clock.h"
 #include "os/workers.h"
 #include "store/log/commitlog.h"
 #include "store/queue/consumequeue.h"
 #include "tier/piece_check.h"
-#include "tier/tier_int.h"
+#include "tier/retained_int.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -41,7 +42,8 @@ struct piece {
     struct piece *same; /* next piece in the same bucket of the hash table */
     struct list node;   /* node in the list sorted by last use; only if the piece is available */
     struct part *part;
-    uint32_t queue, number;
+    const struct part_queue *queue;
+    uint32_t number;
     bool there, touched;
     int refs;
     int64_t used_ms, bytes;
@@ -93,12 +95,12 @@ bool pieces_may_ask(struct pieces *p, bool may_wait)
 
 /* ---- the table; under the lock ---- */
 
-static struct piece **place_of(struct pieces *p, const struct part *part, uint32_t queue, uint32_t number)
+static struct piece **place_of(struct pieces *p, const struct part_queue *queue, uint32_t number)
 {
-    uint64_t h = ((uint64_t)(uintptr_t)part >> 4) * 31 + queue;
+    uint64_t h = (uint64_t)(uintptr_t)queue >> 4;
     h = (h * 31 + number) * 0x9E3779B97F4A7C15u;
     struct piece **at = &p->buckets[h >> 32 & (BUCKETS - 1)];
-    while (*at && ((*at)->part != part || (*at)->queue != queue || (*at)->number != number))
+    while (*at && ((*at)->queue != queue || (*at)->number != number))
         at = &(*at)->same;
     return at;
 }
@@ -137,7 +139,7 @@ static void free_piece(struct pieces *p, struct piece *x)
 
 static void remove_piece(struct pieces *p, struct piece *x)
 {
-    struct piece **at = place_of(p, x->part, x->queue, x->number);
+    struct piece **at = place_of(p, x->queue, x->number);
     *at = x->same;
     if (x->there) {
         list_del(&x->node);
@@ -196,13 +198,13 @@ static int note_entries(const struct tier *t, struct piece *x, struct cq *q, con
 }
 
 /* Gets a range of the part. Returns 0 or a negative errno value. */
-static int get(struct tier *t, const struct piece *x, uint32_t from, uint8_t *at, uint32_t size)
+static int get(struct tier *t, const struct piece *x, int64_t from, uint8_t *at, size_t size)
 {
     char name[FS_PATH_SIZE];
     struct err err;
     tier_name(t, TIER_PARTS, x->part->name, name);
     if (bucket_get(t->bucket, name, from, at, size, &err) == 0) {
-        tier_count(t, false, size, NULL);
+        tier_count(t, false, (int64_t)size, NULL);
         return 0;
     }
     tier_count(t, false, 0, &err);
@@ -213,7 +215,7 @@ static int get(struct tier *t, const struct piece *x, uint32_t from, uint8_t *at
 
 static int report_damage(const struct piece *x)
 {
-    const struct part_queue *row = &x->part->footer.queues[x->queue];
+    const struct part_queue *row = x->queue;
     LOG_LIMITED(LOG_ERROR, "tier", "messages of queue %.*s/%" PRId32 " in %s are damaged; they are not served",
                 STR_ARG(row->topic), row->id, x->part->name);
     return 0;
@@ -234,7 +236,7 @@ static int restore_from_replicas(struct tier *t, struct piece *x, struct cq *q, 
 static int fetch(struct pieces *p, struct piece *x)
 {
     struct tier *t = p->t;
-    const struct part_queue *row = &x->part->footer.queues[x->queue];
+    const struct part_queue *row = x->queue;
     const struct piece_id id = {str_from(x->part->name), &x->part->footer, row, x->number, t->store};
     uint32_t from = piece_begin(&id), size = piece_size(&id);
     uint8_t *at;
@@ -262,20 +264,94 @@ static int fetch(struct pieces *p, struct piece *x)
     return r == -EILSEQ ? report_damage(x) : r;
 }
 
+/* A record that a light index leads to. */
+struct light_record {
+    const struct store *store;
+    const struct cq *q;
+    int64_t next, end; /* its queue offset must be in this range */
+    struct retained_range range;
+    struct store_entry e;
+};
+
+static bool is_intact(void *arg, const uint8_t *bytes)
+{
+    struct light_record *l = arg;
+    struct msg_view v;
+    if (msg_decode(bytes, l->range.size, &v) != MSG_OK || !store_crc_ok(l->store, &v) ||
+        !store_entry_of(l->store, l->q, &v, &l->e))
+        return false;
+    l->e.store_time = v.m.store_time;
+    return l->e.queue_offset >= l->next && l->e.queue_offset < l->end;
+}
+
+/* Reads the records one by one, since a piece of their parent may have those of thousands of lite topics. */
+static int gather(struct tier *t, struct piece *x, const uint8_t *list, uint32_t list_size)
+{
+    const struct retained *kept = t->retained;
+    struct light_record l = {t->store, store_borrow_queue(t->store, x->queue->topic, x->queue->id), x->queue->first,
+                             x->queue->next};
+    size_t size = 1, cap = 0;
+    uint8_t *to;
+    for (uint32_t i = 0; i < list_size; i += PART_ENTRY) {
+        if ((uint64_t)get_be32(list + i) + get_be32(list + i + 4) > x->part->footer.bytes)
+            return report_damage(x);
+        size += get_be32(list + i + 4);
+    }
+    if (l.q == NULL || (x->segment = store_memory(t->store, size, &to)) == NULL)
+        return -ENOMEM;
+    for (uint32_t i = 0; i < list_size; i += PART_ENTRY, to += l.range.size) {
+        l.range = (struct retained_range){
+            str_from(x->part->name), get_be32(list + i), get_be32(list + i + 4), to, is_intact, &l};
+        int r = get(t, x, l.range.at, to, l.range.size);
+        if (r)
+            return r;
+        enum read_verdict verdict = is_intact(&l, to) ? READ_FOUND : READ_DAMAGED;
+        if (verdict == READ_DAMAGED && kept->other_copy)
+            verdict = kept->other_copy(kept->copy_arg, &l.range);
+        if (read_must_wait(verdict))
+            return -EAGAIN;
+        if (verdict != READ_FOUND) {
+            report_damage(x);
+            continue;
+        }
+        l.next = l.e.queue_offset + 1;
+        l.e.physical_offset = to - x->segment->map;
+        if (!add_entry(x, &cap, &l.e))
+            return -ENOMEM;
+    }
+    return 0;
+}
+
+static bool is_light(const struct piece *x)
+{
+    return part_find_row(&x->part->light, x->queue) == x->queue;
+}
+
+static int fetch_light(struct pieces *p, struct piece *x)
+{
+    const struct piece_id id = {.row = x->queue, .number = x->number};
+    uint8_t *list = malloc(piece_size(&id));
+    int r = list ? get(p->t, x, part_light_at(&x->part->footer) + piece_begin(&id), list, piece_size(&id)) : -ENOMEM;
+    if (r == 0)
+        r = gather(p->t, x, list, piece_size(&id));
+    x->bytes = max_i64(x->segment ? x->segment->size : 0, p->memory / PIECES_MAX);
+    free(list);
+    return r;
+}
+
 /* Adds a piece and fetches it. The caller holds the lock, which is released during the transfer. Returns NULL with *r
  * if fetching fails. */
 static struct piece *fetch_new(struct pieces *p, const struct row *row, uint32_t number, int *r)
 {
     struct piece *x = calloc(1, sizeof *x);
-    uint32_t queue = (uint32_t)(row->queue - row->part->footer.queues);
     *r = -ENOMEM;
     if (x == NULL)
         return NULL;
-    *x = (struct piece){.part = row->part, .queue = queue, .number = number, .refs = 1};
+    *x = (struct piece){.part = row->part, .queue = row->queue, .number = number, .refs = 1};
     atomic_fetch_add(&x->part->refs, 1);
-    *place_of(p, x->part, queue, number) = x;
+    *place_of(p, x->queue, number) = x;
     pthread_mutex_unlock(&p->lock);
-    *r = fetch(p, x);
+    *r = is_light(x) ? fetch_light(p, x) : fetch(p, x);
     pthread_mutex_lock(&p->lock);
     pthread_cond_broadcast(&p->changed);
     if (*r) {
@@ -307,8 +383,8 @@ static void fetch_ahead(struct work *w)
     int r;
     tier_step_back();
     pthread_mutex_lock(&p->lock);
-    bool wanted = *place_of(p, a->row.part, (uint32_t)(a->row.queue - a->row.part->footer.queues), a->number) == NULL &&
-                  pieces_may_ask(p, false) && make_room(p, PART_PIECE, BUSY_MS);
+    bool wanted =
+        *place_of(p, a->row.queue, a->number) == NULL && pieces_may_ask(p, false) && make_room(p, PART_PIECE, BUSY_MS);
     struct piece *x = wanted ? fetch_new(p, &a->row, a->number, &r) : NULL;
     if (x) {
         x->used_ms = clock_mono_ms();
@@ -356,12 +432,11 @@ static void want_next(struct pieces *p, const struct row *r, uint32_t number)
 enum older_found pieces_find(struct pieces *p, const struct row *r, uint32_t number, bool may_wait,
                              struct store_piece *out)
 {
-    uint32_t queue = (uint32_t)(r->queue - r->part->footer.queues);
     int error = 0;
     may_wait = may_wait && net_loop_current() == NULL;
     pthread_mutex_lock(&p->lock);
     struct piece *x;
-    while ((x = *place_of(p, r->part, queue, number)) && !x->there && may_wait)
+    while ((x = *place_of(p, r->queue, number)) && !x->there && may_wait)
         pthread_cond_wait(&p->changed, &p->lock);
     if (x && !x->there)
         x = NULL;
@@ -372,7 +447,7 @@ enum older_found pieces_find(struct pieces *p, const struct row *r, uint32_t num
         bool try = pieces_may_ask(p, true);
         pthread_mutex_lock(&p->lock);
         /* Another thread may have begun to fetch the piece meanwhile: the caller tries again. */
-        if (try && *place_of(p, r->part, queue, number) == NULL)
+        if (try && *place_of(p, r->queue, number) == NULL)
             x = fetch_new(p, r, number, &error);
     }
     bool first = x && !x->touched && !may_wait;
@@ -382,6 +457,8 @@ enum older_found pieces_find(struct pieces *p, const struct row *r, uint32_t num
         list_del(&x->node);
         list_add_tail(&p->used, &x->node);
         *out = (struct store_piece){x->segment, x->entries, x->n, x, p->t->retained ? r->queue->first : 0};
+        if (is_light(x) && r->queue->records < r->queue->next - r->queue->first) /* not all parents were copied */
+            out->expired_below = r->queue->next;
     }
     pthread_mutex_unlock(&p->lock);
     if (first)

@@ -40,6 +40,11 @@ int64_t retained_size_of(const struct retained *r, const struct part *p);
 
 /* ---- retained_unread.c: copies that are kept only until they are read ---- */
 
+static inline struct str retained_read_key(const struct cq *const *q)
+{
+    return str_make(q, sizeof(const struct cq *));
+}
+
 bool retained_is_long_lived(const struct retained *r, struct str topic); /* also if that is not known */
 /* Asks how far the queues are read, and hides what is. False: it is not known now. Call with `changing` held. */
 bool retained_update_read(struct retained *r);
@@ -50,6 +55,17 @@ bool retained_has_nothing_to_restore(struct tier *t, struct part *p);
 uint64_t retained_unread_bytes(const struct retained *r, struct part *p);
 /* Returns whether a footer has all messages of a row that are still wanted. */
 bool retained_has_row(const struct retained *r, const struct part_footer *f, const struct part_queue *row);
+
+/* ---- retained_light.c: light message queues; call with `changing` held ---- */
+
+struct log_range;
+/* Makes a light queue's unread messages in a log file count as unread in their parents. False: they cannot be read now. */
+bool light_mark_parents(struct retained *r, struct cq *q, const struct log_range *file);
+/* Does the same for the parts, and gives an offset to parents that are read only as lite topics. False: out of memory. */
+bool light_update_read(struct tier *t, struct map *read);
+int light_load(void *tier, struct part *p, size_t footer_size, struct err *err); /* for struct catalogue_rules */
+/* Returns the offset of a light queue's next wanted message that has no copy. */
+int64_t light_kept_end(struct tier *t, const struct cq *q, int64_t from);
 
 /* ---- retained_evict.c: as in struct store_keeper; call with `changing` held ---- */
 

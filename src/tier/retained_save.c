@@ -51,7 +51,7 @@ struct file_saving {
     struct map deleted;         /* name -> struct deleted_topic */
     int64_t searched;           /* log offset of the next record that the search looks at */
     struct misplaced misplaced; /* the records that it has to pass over */
-    bool no_memory;
+    bool no_memory, is_unknown;
     struct store_range mapped; /* the file */
     struct buf copy;
     struct part_build *part;
@@ -64,6 +64,8 @@ static int64_t kept_from(const struct file_saving *v, struct cq *q)
     struct retained *r = v->r;
     struct str topic = cq_topic(q);
     struct row row;
+    if (msg_is_lmq(topic)) /* its records are copied with their parents */
+        return INT64_MAX;
     /* A queue that has retained messages goes on, also if its topic is missing from the table: it would get a hole. Only
      * without KEEP_UNREAD, KEEP_NO_FLOOD means that there is no space for that. */
     if (catalogue_find(r->t->catalogue, topic, cq_id(q), 0, &row)) {
@@ -75,9 +77,16 @@ static int64_t kept_from(const struct file_saving *v, struct cq *q)
         return INT64_MAX;
     if (r->host.outlives_log(r->host.arg, topic))
         return 0;
-    if (!(v->keep & (KEEP_UNREAD | KEEP_ALL)) || msg_is_lmq(topic) || r->host.is_internal(r->host.arg, topic))
+    if (!(v->keep & (KEEP_UNREAD | KEEP_ALL)) || r->host.is_internal(r->host.arg, topic))
         return INT64_MAX;
     return v->keep & KEEP_ALL ? 0 : retained_read_below(r, q);
+}
+
+static void mark_parents(void *arg, struct cq *q)
+{
+    struct file_saving *v = arg;
+    if (msg_is_lmq(cq_topic(q)) && !v->is_unknown)
+        v->is_unknown = !light_mark_parents(v->r, q, &(struct log_range){v->file, v->end});
 }
 
 static void choose_queue(void *arg, struct cq *q)
@@ -230,7 +239,7 @@ static int write_part(struct file_saving *v, const struct log_range *range, stru
     struct tier *t = v->r->t;
     struct part_footer f;
     int64_t total, usable;
-    if (!part_build_end(v->part, range->end))
+    if (!part_build_end(v->part, range->end) || (t->conf.store->enableLmq && !part_build_light(v->part)))
         return err_set(err, ENOMEM, "out of memory for a part of the log");
     if (part_footer_read(&f, part_build_footer(v->part), err))
         return -1;
@@ -308,10 +317,13 @@ static int report_losses(const struct file_saving *v, struct err *err)
         int e = v->queues[i].next == INT64_MAX ? cq_bounds_in(q, &(struct log_range){v->file, v->end}, &in) : 0;
         if (e)
             return err_sys(err, -e, "cannot read a queue of topic %.*s", STR_ARG(cq_topic(q)));
+        if (msg_is_lmq(cq_topic(q)))
+            in.begin = light_kept_end(v->r->t, q, in.begin);
         if (max_i64(in.begin, cq_floor(q)) >= in.end)
             continue;
         if (v->keep & KEEP_ALL)
-            return err_set(err, ENOTSUP, "messages of the lite topic %.*s cannot be copied; delete it to make room",
+            return err_set(err, ENOTSUP,
+                           "messages of the light message queue %.*s cannot be copied; delete it to make room",
                            STR_ARG(cq_topic(q)));
         v->r->host.forced_out(v->r->host.arg, q, in.begin, in.end);
     }
@@ -322,7 +334,9 @@ int retained_save(struct retained *r, int64_t from, int64_t to, unsigned keep, s
 {
     struct file_saving v = {.r = r, .store = r->t->store, .file = from, .end = to, .keep = keep, .searched = from};
     int64_t last_deletion = store_last_deletion(v.store);
-    if (keep & KEEP_UNREAD && !retained_update_read(r))
+    if (keep & KEEP_UNREAD && !(v.is_unknown = !retained_update_read(r)))
+        store_each_queue(v.store, mark_parents, &v);
+    if (v.is_unknown)
         return err_set(err, EAGAIN, "it is not known yet which of its messages are unread");
     if (keep & KEEP_TRASH)
         r->host.each_deleted(r->host.arg, choose_deleted, &v);
@@ -332,6 +346,11 @@ int retained_save(struct retained *r, int64_t from, int64_t to, unsigned keep, s
         result = save_file(&v, err);
     if (result == 0 && keep & KEEP_TRASH && lost_a_queue(&v, last_deletion))
         result = err_set(err, EAGAIN, "a topic with messages in it has just been deleted");
+    if (r->t->conf.store->enableLmq &&
+        atomic_load(&r->is_active)) { /* the parts may have rows of deleted lite topics */
+        tier_repeat_deletions(r->t);
+        (void)tier_save_deleted(r->t);
+    }
     if (result == 0)
         result = report_losses(&v, err);
     free(v.queues);

@@ -2,7 +2,6 @@
  * the log. */
 #include "tier/retained_int.h"
 
-#include "base/array.h"
 #include "base/map_value.h"
 #include "base/minmax.h"
 #include "os/clock.h"
@@ -26,7 +25,7 @@ static void add_offset(void *arg, const struct cq *q, int64_t offset)
 {
     struct read_offsets *all = arg;
     size_t before = all->lowest.count;
-    int64_t *lowest = map_value(&all->lowest, str_make(&q, sizeof(const struct cq *)), sizeof *lowest);
+    int64_t *lowest = map_value(&all->lowest, retained_read_key(&q), sizeof *lowest);
     all->no_memory |= lowest == NULL;
     if (lowest)
         *lowest = all->lowest.count > before ? offset : min_i64(*lowest, offset);
@@ -38,7 +37,8 @@ bool retained_update_read(struct retained *r)
     if (clock_mono_ms() < r->read_until_ms)
         return true;
     int64_t last_deletion = store_last_deletion(r->t->store);
-    bool known = r->host.each_read(r->host.arg, add_offset, &all) && !all.no_memory;
+    bool known =
+        r->host.each_read(r->host.arg, add_offset, &all) && !all.no_memory && light_update_read(r->t, &all.lowest);
     if (known) {
         pthread_mutex_lock(&r->read_lock);
         const struct map before = r->read;
@@ -57,7 +57,7 @@ int64_t retained_read_below(struct retained *r, const struct cq *q)
 {
     int64_t deleted_at = store_deleted_at(r->t->store, cq_topic(q));
     pthread_mutex_lock(&r->read_lock);
-    const int64_t *lowest = map_get(&r->read, str_make(&q, sizeof(const struct cq *)));
+    const int64_t *lowest = map_get(&r->read, retained_read_key(&q));
     int64_t offset = lowest && deleted_at <= r->read_deletion ? *lowest : 0;
     pthread_mutex_unlock(&r->read_lock);
     return offset;
@@ -98,22 +98,14 @@ uint64_t retained_unread_bytes(const struct retained *r, struct part *p)
     return bytes;
 }
 
-static int compare_rows(const struct part_queue *a, const struct part_queue *b)
-{
-    int order = str_cmp(a->topic, b->topic);
-    return order ? order : (a->id > b->id) - (a->id < b->id);
-}
-
 bool retained_has_row(const struct retained *r, const struct part_footer *f, const struct part_queue *row)
 {
     int64_t from = wanted_from(r->t, row);
-    uint32_t at = 0;
-    ARRAY_SEARCH(at, f->n_queues, i, compare_rows(&f->queues[i], row) < 0);
+    const struct part_queue *other = part_find_row(f, row);
     if (from >= row->next)
         return true;
-    if (at == f->n_queues || compare_rows(&f->queues[at], row) != 0)
+    if (other == NULL)
         return false;
-    const struct part_queue *other = &f->queues[at];
     /* A record that was damaged is missing in the middle. */
     return other->first <= from && other->next >= row->next &&
            other->records + (other->first - row->first) >= row->records;

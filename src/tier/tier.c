@@ -2,6 +2,7 @@
 #include "tier/tier_int.h"
 
 #include "base/log.h"
+#include "message/multi_dispatch.h"
 #include "os/clock.h"
 #include "store/age_clock.h"
 #include "store/deletion.h"
@@ -328,8 +329,13 @@ struct tier *tier_make(const struct tier_conf *conf, const struct tier_host *hos
     t->older = tier_hook(t);
     pthread_mutex_init(&t->lock, NULL);
     repeater_init(&t->thread);
-    const struct catalogue_rules rules = {
-        t, keep_ms, needed_from, oldest_other, begins, retained ? retained_unwanted_below : NULL};
+    const struct catalogue_rules rules = {t,
+                                          keep_ms,
+                                          needed_from,
+                                          oldest_other,
+                                          begins,
+                                          retained ? retained_unwanted_below : NULL,
+                                          retained ? light_load : NULL};
     bool ok = (retained ? asprintf(&t->prefix, RETAINED_FOLDER)
                         : asprintf(&t->prefix, "%s/%s", conf->cluster, conf->broker)) > 0 &&
               asprintf(&t->dir, "%s/%s", root, retained ? RETAINED_FOLDER : "tier") > 0 &&
@@ -356,7 +362,7 @@ struct tier *tier_new(const struct tier_conf *conf, const struct tier_host *host
 
 static void begin_queue(struct tier *t, struct str topic, int32_t id, int64_t end)
 {
-    struct cq *q = store_queue(t->store, topic, id, true);
+    struct cq *q = store_borrow_queue(t->store, topic, id);
     if (q)
         store_queue_begins(t->store, q, end);
 }
@@ -383,7 +389,8 @@ struct queue_beginning {
 static void begin_queue_of(void *arg, struct str topic, int32_t id, int64_t end)
 {
     const struct queue_beginning *b = arg;
-    if (str_is_null(b->topic) || str_eq(topic, b->topic))
+    struct str parent, name;
+    if (str_is_null(b->topic) || str_eq(msg_lite_parse(topic, &parent, &name) ? parent : topic, b->topic))
         begin_queue(b->t, topic, id, end);
 }
 

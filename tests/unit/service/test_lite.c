@@ -19,8 +19,10 @@
 
 #include "os/grace.h"
 #include "store/queue/consumequeue_int.h"
+#include "store/replica.h"
 #include "store/store_int.h"
 #include "store/undelete.h"
+#include "tier/retained_int.h"
 #include "unit/broker/discards.h"
 #include "unit/service/bare_hand_over.h"
 #include "unit/service/bare_send.h"
@@ -820,6 +822,119 @@ static void offsets_come_back_from_the_trash(void **state)
     buf_free(&response);
 }
 
+/* ---- copies on a full disk ---- */
+
+static void tend_copies(void)
+{
+    bare.b->retained->keeper.tend(bare.b->retained, true);
+}
+
+/* Deletes the log file with the messages so far, as a full disk does. */
+static void delete_early(unsigned keep)
+{
+    static char body[300000];
+    struct store *s = bare.b->store;
+    int64_t from = clog_min(s->log), to = from + clog_segment_size(s->log);
+    memset(body, 'x', sizeof body - 1);
+    while (store_log_end(s) <= to)
+        bare_put(bare_topic("rmq_sys_filler"), body, "");
+    assert_true(store_checkpoint(s, PATIENCE_MS));
+    tend_copies();
+    assert_int_equal(bare.b->retained->keeper.keep(bare.b->retained, from, to, keep), 0);
+    assert_true(clog_remove_first(s->log) > 0);
+    queues_truncate_front(s, to);
+    tend_copies();
+}
+
+static struct popper read_from_start(const char *lite_topic, const char *bodies)
+{
+    struct refusal no;
+    assert_true(subscribe_as("one", "G", LITE_ADD, lite_topic, LITE_FROM_MIN, &no));
+    struct popper p = pop_for("one", PATIENCE_MS * 10, PATIENCE_MS);
+    assert_string_equal(p.bodies, bodies);
+    return p;
+}
+
+static void unread_messages_outlive_an_early_deletion(void **state)
+{
+    struct sender elsewhere = sender("a1", "__LITE_TOPIC\1a");
+    prepare();
+    send_to("a", "a0");
+    send_to("b", "b0");
+    elsewhere.args.queue.id = 1;
+    bare_expect_sent(&elsewhere);
+    send_to("a", "a2");
+    delete_early(KEEP_UNREAD | KEEP_NO_FLOOD);
+    bare_close();
+    bare_open();
+    struct popper p = read_from_start("a", "a0 a1 a2 ");
+    for (int i = 0; i < 3; i++)
+        expect_acked(&p, "a", i);
+    tend_copies();
+    p = read_from_start("b", "b0 ");
+    tend_copies();
+    assert_true(retained_bytes(bare.b->retained) > 0);
+    expect_acked(&p, "b", 0);
+    tend_copies();
+    assert_int_equal(retained_bytes(bare.b->retained), 0);
+    assert_int_equal(discarded(bare.b, DISCARD_FORCED, DISCARD_PLAIN), 0);
+}
+
+static void the_safe_mode_copies_lite_topics(void **state)
+{
+    bare_stop();
+    bare_start((const char *const[]){"enableLmq", "true", "enableMultiDispatch", "true", "cleanFileForciblyEnable",
+                                     "false", NULL});
+    prepare();
+    send_to("a", "a0");
+    offset_commit(bare.b->offsets, STR_LIT("Other"), STR_LIT("%LMQ%$T$a"), 0, 1);
+    delete_early(KEEP_TRASH | KEEP_ALL);
+    read_from_start("a", "a0 ");
+}
+
+static void copies_of_an_expired_lite_topic_stay_deleted(void **state)
+{
+    start_with_expiry();
+    bare_put(bare_topic("Unread"), "keeps the part", "");
+    bare_put(bare_topic("Unread"), "from being rewritten", "");
+    bare_put(bare_topic("Unread"), "without the lite topic", "");
+    delete_early(KEEP_UNREAD | KEEP_NO_FLOOD);
+    passed += 30 * 60000;
+    assert_true(survives_expiry());
+    passed += 31 * 60000;
+    assert_false(survives_expiry());
+    delete_early(KEEP_UNREAD | KEEP_NO_FLOOD);
+    bare_close();
+    bare_open();
+    assert_null(store_queue(bare.b->store, STR_LIT("%LMQ%$T$a"), MSG_LMQ_QUEUE_ID, false));
+    passed += 1000;
+    send_to("a", "new");
+    delete_early(KEEP_UNREAD | KEEP_NO_FLOOD);
+    read_from_start("a", "new ");
+}
+
+static void copies_come_back_with_their_parent(void **state)
+{
+    const struct trash trash = store_trash(bare.b->store);
+    struct trash_item *items;
+    struct buf response = {0};
+    struct jw w = jw_to(&response);
+    struct refusal no;
+    size_t n;
+    prepare();
+    send_to("a", "a0");
+    delete_early(KEEP_UNREAD | KEEP_NO_FLOOD);
+    assert_true(topics_remove(bare.b, &bare_caller, &STR_LIT("T"), 1, &no));
+    tend_copies();
+    retained_rebuilt(bare.b->retained);
+    assert_null(store_queue(bare.b->store, STR_LIT("%LMQ%$T$a"), MSG_LMQ_QUEUE_ID, false));
+    assert_int_equal(trash_list(&trash, &items, &n), 0);
+    assert_true(trash_restore_topic(bare.b, &bare_caller, str_from(items[0].id), STR_NULL, &w, &no));
+    read_from_start("a", "a0 ");
+    free(items);
+    buf_free(&response);
+}
+
 static void bad_requests_are_refused(void **state)
 {
     struct popper many = popper("one", 1, 0), late = many, topic = many, group = many, plain = many;
@@ -1151,6 +1266,10 @@ int main(void)
         TEST(nothing_is_stored_that_nobody_can_subscribe_to),
         TEST(a_slave_that_acts_serves_lite_topics),
         TEST(offsets_come_back_from_the_trash),
+        TEST(unread_messages_outlive_an_early_deletion),
+        TEST(the_safe_mode_copies_lite_topics),
+        TEST(copies_of_an_expired_lite_topic_stay_deleted),
+        TEST(copies_come_back_with_their_parent),
         TEST(bad_requests_are_refused),
         TEST(a_broker_may_have_none),
     };

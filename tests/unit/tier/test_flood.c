@@ -3,7 +3,9 @@
 
 #include "simdisk/fs_sim.h"
 #include "store/clean.h"
+#include "store/deletion.h"
 #include "store/floor.h"
+#include "store/replica.h"
 #include "tier/retained_int.h"
 #include "unit/moving_clock.h"
 #include "unit/tier/tier_fixture.h"
@@ -85,6 +87,7 @@ static void make_member(struct member *m, const char *folder)
     *m = (struct member){.f.fs = fs_sim_fs(disk)};
     fixture_conf(&m->f.conf, folder);
     m->f.conf.messageIndexEnable = false;
+    m->f.conf.enableLmq = m->f.conf.enableMultiDispatch = true;
     m->f.conf.deleteCommitLogFilesInterval = 0;
     open_member(m);
 }
@@ -387,6 +390,96 @@ static void a_part_is_replaced_only_by_one_with_all_its_live_messages(void **sta
     buf_free(&list);
 }
 
+/* ---- light message queues ---- */
+
+static void dispatch(const char *parent, const char *names, int n)
+{
+    char properties[100];
+    snprintf(properties, sizeof properties, "INNER_MULTI_DISPATCH\1%s\2", names);
+    struct store_msg msg = fixture_msg(a.f.s, parent, 0, STR_LIT("body"), str_from(properties));
+    fs_sim_clock(disk, ++now_ms);
+    while (n--)
+        assert_int_equal(store_put(a.f.s, &msg, NULL), PUT_OK);
+}
+
+static void a_light_queue_keeps_the_copies_of_a_parent_that_is_read(void **state)
+{
+    a.read = 5;
+    dispatch("Read", "%LMQ%x,%LMQ%y,%LMQ%x", 5);
+    fill(&a, "Gone", 1, NULL);
+    fill(&a, "F", FILES, NULL);
+    assert_true(store_delete_topic(a.f.s, STR_LIT("Gone")));
+    retained_purge(a.r);
+    clean(); /* rewrites the part */
+    assert_in_range(retained_bytes(a.r), 1, BODY);
+    assert_int_equal(cq_log_min(queue(&a, "%LMQ%x")), 5);
+    assert_int_equal(begin_of(&a, "%LMQ%x") + begin_of(&a, "%LMQ%y") + a.lost['x'] + a.lost['y'], 0);
+    assert_true(store_delete_topic(a.f.s, STR_LIT("%LMQ%x")) && store_delete_topic(a.f.s, STR_LIT("%LMQ%y")));
+    clean();
+    assert_int_equal(retained_bytes(a.r), 0);
+    for (int hours = 0; hours <= 73; hours += 73) {
+        clock_forward((int64_t)hours * HOUR);
+        fs_sim_clock(disk, now_ms += (int64_t)hours * HOUR + 1);
+        clean();
+        assert_true(store_delete_topic(a.f.s, STR_LIT("Gone")));
+        clean();
+        assert_int_equal(catalogue_deleted_at(a.r->t->catalogue, STR_LIT("%LMQ%x")) < 0, hours > 0);
+    }
+}
+
+static enum read_verdict copy_from(void *member, const struct retained_range *r)
+{
+    struct err err;
+    assert_int_equal(read_other(member, r->name, r->at, r->copy, r->size, &err), 0);
+    return r->take(r->arg, r->copy) ? READ_FOUND : READ_DAMAGED;
+}
+
+static void damage_first_record(struct member *m)
+{
+    char path[FS_PATH_SIZE];
+    struct part *p = catalogue_next_log(m->r->t->catalogue, 0);
+    assert_int_equal(fs_path(path, "%s/log/%s", m->r->t->dir, p->name), 0);
+    int fd = m->f.fs->open(m->f.fs, path, FS_WRITE);
+    assert_int_equal(fs_write_all(m->f.fs, fd, "?", 1, p->footer.queues[0].at + MSG_POS_MAGIC), 0);
+    m->f.fs->close(m->f.fs, fd);
+    part_release(p);
+}
+
+static void a_new_replica_gets_lite_topics_but_not_deleted_ones(void **state)
+{
+    struct err err;
+    dispatch("P", "%LMQ%$P$x", 3);
+    dispatch("P", "%LMQ%$P$y,%LMQ%$P$z", 3);
+    assert_true(store_delete_topic(a.f.s, STR_LIT("%LMQ%$P$y")) && store_delete_topic(a.f.s, STR_LIT("%LMQ%$P$z")));
+    dispatch("P", "%LMQ%$P$z", 1);
+    fill(&a, "F", FILES, NULL);
+    fs_sim_space(disk, 1 << 30);
+    close_member(&b);
+    assert_int_equal(store_begin_at(&b.f.conf, b.f.fs, clog_min(a.f.s->log), &err), 0);
+    open_member(&b);
+    assert_int_equal(fetch(&b, &a), 1);
+    close_member(&b);
+    open_member(&b);
+    assert_int_equal(retained_digest(a.r), retained_digest(b.r));
+    assert_int_equal(cq_max(queue(&b, "%LMQ%$P$x")), 3);
+    assert_int_equal(cq_max(queue(&b, "%LMQ%$P$y")), 0);
+    assert_int_equal(cq_max(queue(&b, "%LMQ%$P$z")), 1);
+    damage_first_record(&b);
+    retained_on_damage(b.r, copy_from, &a);
+    assert_int_equal(begin_of(&b, "%LMQ%$P$x") + begin_of(&b, "%LMQ%$P$z"), 0);
+}
+
+static void a_message_without_a_lite_topic_stays_unread(void **state)
+{
+    fill(&a, "F", 2, "P");
+    fill(&a, "F", 1, NULL);
+    dispatch("P", "%LMQ%$P$x", 1);
+    fill(&a, "F", FILES, NULL);
+    assert_true(store_delete_topic(a.f.s, STR_LIT("%LMQ%$P$x")));
+    clean();
+    assert_int_equal(begin_of(&a, "P"), 0);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -404,6 +497,9 @@ int main(void)
         TEST(the_log_never_takes_the_last_of_the_disk),
         TEST(the_broker_is_asked_before_room_is_lacking),
         TEST(a_part_is_replaced_only_by_one_with_all_its_live_messages),
+        TEST(a_light_queue_keeps_the_copies_of_a_parent_that_is_read),
+        TEST(a_new_replica_gets_lite_topics_but_not_deleted_ones),
+        TEST(a_message_without_a_lite_topic_stays_unread),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
