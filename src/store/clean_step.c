@@ -438,7 +438,8 @@ void clean_step(struct store *s)
         return;
     int64_t answer = atomic_exchange(&s->cleaner.answer, 0);
     struct cleaning_round r = {s, .is_regular = interval_is_over(s), .answered = answer > 0, .needed_from = answer - 1};
-    bool is_watched = clean_disk_is_due(s) || s->cleaner.is_urgent || clog_problem(s->log);
+    bool writes_fail = clog_problem(s->log) || s->flags & (STORE_QUEUE_ERROR | STORE_INDEX_ERROR);
+    bool is_watched = clean_disk_is_due(s) || s->cleaner.is_urgent || writes_fail;
     if (!is_watched && !r.is_regular && !r.answered)
         return;
     r.rules = rules_now(s, &when);
