@@ -34,6 +34,7 @@ struct part {
     atomic_bool is_written; /* the footer has been saved in the folder */
     struct part_footer footer;
     struct part_footer light; /* of its light index, whose rows of light message queues count like the others */
+    bool light_is_unknown;    /* the file was missing when the part was added */
 };
 
 /* The messages of one queue in one part. */

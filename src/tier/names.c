@@ -211,6 +211,9 @@ static int check_all_listed(struct tier *t, const struct map *there, struct lack
     for (size_t i = 0; r == 0 && (p = catalogue_newest(t->catalogue, i)) != NULL;) {
         if (map_get(there, str_from(p->name)) == NULL)
             r = check_missing(t, p, l, err);
+        else if (p->light_is_unknown) /* it is back: the next comparison adds it with its light index */
+            catalogue_drop(t->catalogue, str_from(p->name));
+        l->unknown |= p->light_is_unknown;
         i += catalogue_has(t->catalogue, str_from(p->name));
         part_release(p);
     }

@@ -109,6 +109,7 @@ int light_load(void *tier, struct part *p, size_t footer_size, struct err *err)
     struct tier *t = tier;
     struct buf bytes = {0};
     int64_t end = retained_size_of(t->retained, p) - (int64_t)footer_size;
+    p->light_is_unknown = end < 0 && t->conf.store->enableLmq;
     if (end <= part_light_at(&p->footer))
         return 0;
     bool failed = tier_fetch_footer(t, p->name, end, &bytes, err) || part_footer_read(&p->light, buf_str(&bytes), err);

@@ -480,6 +480,24 @@ static void a_message_without_a_lite_topic_stays_unread(void **state)
     assert_int_equal(begin_of(&a, "P"), 0);
 }
 
+static void a_lite_topic_waits_for_a_missing_part(void **state)
+{
+    char path[FS_PATH_SIZE];
+    dispatch("P", "%LMQ%$P$x", 1);
+    fill(&a, "F", FILES, NULL);
+    struct part *p = catalogue_next_log(a.r->t->catalogue, 0);
+    assert_int_equal(fs_path(path, "/a/retained/log/%s", p->name), 0);
+    part_release(p);
+    close_member(&a);
+    assert_int_equal(a.f.fs->rename(a.f.fs, path, "/a/retained/log/aside"), 0);
+    open_member(&a);
+    clean();
+    assert_int_equal(cq_min(queue(&a, "%LMQ%$P$x")), 0);
+    assert_int_equal(a.f.fs->rename(a.f.fs, "/a/retained/log/aside", path), 0);
+    clean();
+    assert_int_equal(begin_of(&a, "%LMQ%$P$x"), 0);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -500,6 +518,7 @@ int main(void)
         TEST(a_light_queue_keeps_the_copies_of_a_parent_that_is_read),
         TEST(a_new_replica_gets_lite_topics_but_not_deleted_ones),
         TEST(a_message_without_a_lite_topic_stays_unread),
+        TEST(a_lite_topic_waits_for_a_missing_part),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
