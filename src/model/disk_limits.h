@@ -37,7 +37,7 @@ static inline double disk_limit_refuses(int percent)
  * stops a replica that catches up. */
 static inline bool disk_fits_log_file(int64_t total, int64_t usable, int64_t size)
 {
-    return usable - size >= min_i64(total / 50, size / 2);
+    return usable - size >= min_i64(total / 33, size / 2 * 3);
 }
 
 #endif

@@ -6,8 +6,8 @@
 
 /* Parts of the disk. */
 #define OVERRUN         0.04 /* brokers that begin their files together pass both limits before one file can be deleted */
-#define FOR_TABLES      0.02 /* stays free for tables, queues and controllers */
-#define FOR_MAKING_ROOM 0.05 /* due messages leave this much, or they could use up what making room needs */
+#define FOR_TABLES      0.03 /* stays free for tables, controllers and the copies of one file */
+#define FOR_MAKING_ROOM 0.06 /* due messages leave this much, or they could use up what making room needs */
 
 double clean_ratio(int64_t total, int64_t usable)
 {

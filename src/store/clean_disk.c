@@ -17,9 +17,7 @@ enum {
     MEMBERS_MAX = 256,  /* that are searched for floods */
 };
 
-/* Parts of the disk. */
-#define TURN_GROWTH 0.015 /* if it fills by more, the others do not wait for a store any longer */
-#define COPY_MARGIN 0.03  /* fetched copies stay so far below the usage at which sends are refused */
+#define TURN_GROWTH 0.015 /* if the disk fills by a larger part, the others do not wait for a store any longer */
 
 struct shared_disk {
     struct list node;
@@ -314,16 +312,19 @@ bool store_floods_with_waiting(struct store *s, struct str topic)
     return floods;
 }
 
-bool store_can_make_room(struct store *s, int64_t size, int64_t unread)
+int store_room_for_copy(struct store *s, int64_t size, int64_t unread)
 {
     int64_t total, usable;
+    bool may_force = s->conf.cleanFileForciblyEnable;
     clean_disk_wake(s);
     if (s->fs->space(s->fs, s->conf.storePathRootDir, &total, &usable) || sums_of(s).closed_files < size)
-        return false;
-    if (unread && s->conf.cleanFileForciblyEnable && is_over_quota(s, unread))
-        return false;
-    double limit = disk_limit_refuses(s->conf.diskSpaceWarningLevelRatio) - COPY_MARGIN;
-    return (double)(total - usable + size) <= (double)total * limit;
+        return -ENOSPC;
+    if (unread && may_force && is_over_quota(s, unread))
+        return -ENOSPC;
+    if (usable > size && clean_ratio(total, usable - size) < disk_limit_refuses(s->conf.diskSpaceWarningLevelRatio))
+        return 0;
+    bool is_cleaned = may_force && clean_ratio(total, usable) > disk_limit_oldest(s->conf.diskSpaceCleanForciblyRatio);
+    return is_cleaned ? -EBUSY : -ENOSPC;
 }
 
 /* ---- whose turn it is ---- */

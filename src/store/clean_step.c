@@ -164,6 +164,9 @@ static int remove_for_room(struct cleaning_round *r, bool is_expired, const stru
         *since = e == -ENOSPC ? clock_mono_ms() : 0;
     if (e != -ENOSPC || clock_mono_ms() - *since < NO_SPACE_MS)
         return e;
+    /* A replica could be elected with that hole. It waits, at worst until it has to start over. */
+    if (!is_expired && s->flags & STORE_FENCED)
+        return e;
     e = remove_first(s, RETENTION_EARLY, KEEP_NO_FLOOD);
     r->has_no_space = e == -ENOSPC;
     return e;

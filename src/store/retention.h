@@ -36,9 +36,9 @@ enum eviction_rank {
 enum eviction_rank store_eviction_rank(struct store *s, struct str topic, int64_t copies);
 /* Returns whether the messages that wait for this topic fill the disk now, so that storing them anew makes no room. */
 bool store_floods_with_waiting(struct store *s, struct str topic);
-/* Returns whether cleaning can make room for a copy of this size without deleting other copies. unread: the part of it that
- * counts towards the quota. */
-bool store_can_make_room(struct store *s, int64_t size, int64_t unread);
+/* Returns 0 if cleaning can make up for a copy of this size without deleting other copies; -EBUSY if it has to make room
+ * first; otherwise -ENOSPC. unread: the part that counts towards the quota. */
+int store_room_for_copy(struct store *s, int64_t size, int64_t unread);
 
 /* ---- the keeper ---- */
 

@@ -318,9 +318,8 @@ static int is_wanted(struct retained *r, const struct fetching *f, struct part *
     part_footer_free(&theirs);
     if (gain.all == (lacks_room ? gain.flood : 0))
         return 0;
-    if (lacks_room && !store_can_make_room(r->t->store, size, gain.unread))
-        return err_set(err, ENOSPC, "this disk is too full");
-    return 1;
+    int e = lacks_room ? store_room_for_copy(r->t->store, size, gain.unread) : 0;
+    return e ? err_set(err, -e, "this disk is too full") : 1;
 }
 
 /* Returns 1 if it has fetched the part, 0 if that is not needed, or -1 with err. */

@@ -330,6 +330,16 @@ static int report_losses(const struct file_saving *v, struct err *err)
     return 0;
 }
 
+/* Brokers that have each copied half a file would wait for each other's space. */
+static void remove_parts_from(struct tier *t, int64_t log_offset)
+{
+    struct err ignored;
+    for (struct part *p; (p = catalogue_next_log(t->catalogue, log_offset)) != NULL; part_release(p)) {
+        catalogue_drop(t->catalogue, str_from(p->name));
+        (void)tier_remove_part(t, str_from(p->name), &ignored);
+    }
+}
+
 int retained_save(struct retained *r, int64_t from, int64_t to, unsigned keep, struct err *err)
 {
     struct file_saving v = {.r = r, .store = r->t->store, .file = from, .end = to, .keep = keep, .searched = from};
@@ -353,6 +363,8 @@ int retained_save(struct retained *r, int64_t from, int64_t to, unsigned keep, s
     }
     if (result == 0)
         result = report_losses(&v, err);
+    if (result && err->code == ENOSPC && keep & (KEEP_UNREAD | KEEP_ALL))
+        remove_parts_from(r->t, from);
     free(v.queues);
     free(v.misplaced.at);
     map_free(&v.deleted, free);

@@ -313,10 +313,10 @@ static void own_records_use_the_reserve_but_not_all_of_it(void **state)
     store_retention_attach(a.f.s, ignore_deletion, NULL);
     fill_without_force();
     use_reserve();
-    assert_in_range(usage(), 94, 95);
+    assert_in_range(usage(), 93, 94);
     a.f.s->conf.fileReservedTime = 0;
     use_reserve();
-    assert_in_range(usage(), 97, 98);
+    assert_in_range(usage(), 96, 97);
     store_retention_answer(a.f.s, INT64_MAX);
     clean();
     assert_int_equal(put(&a, "Q", false), PUT_OK);
@@ -325,12 +325,28 @@ static void own_records_use_the_reserve_but_not_all_of_it(void **state)
 /* As on a replica, which takes all that its master sends. */
 static void the_log_never_takes_the_last_of_the_disk(void **state)
 {
-    fs_sim_space(disk, fs_sim_used(disk) + (int64_t)FILES * FIXTURE_SEGMENT);
+    fill(&a, "Q", 2, NULL);
     while (put(&a, "F", false) == PUT_OK)
         continue;
-    assert_in_range(usage(), 97, 99);
+    assert_in_range(usage(), 96, 97);
     clean();
     assert_int_equal(put(&a, "F", false), PUT_OK);
+    assert_int_equal(begin_of(&a, "Q"), 0);
+}
+
+static void without_space_for_copies_only_a_master_gives_them_up(void **state)
+{
+    fill(&a, "Q", 2, NULL);
+    fill(&a, "F", 30, NULL);
+    fs_sim_space(disk, fs_sim_used(disk) + FIXTURE_SEGMENT / 2);
+    store_flag_set(a.f.s, STORE_FENCED);
+    clean();
+    clock_forward(11000);
+    clean();
+    assert_int_equal(clog_min(a.f.s->log), 0);
+    store_flag_clear(a.f.s, STORE_FENCED);
+    clean();
+    assert_true(begin_of(&a, "Q") == PER_FILE && a.lost['Q'] == PER_FILE && usage() <= 85);
 }
 
 static void the_broker_is_asked_before_room_is_lacking(void **state)
@@ -513,6 +529,7 @@ int main(void)
         TEST(without_force_a_purge_makes_room),
         TEST(own_records_use_the_reserve_but_not_all_of_it),
         TEST(the_log_never_takes_the_last_of_the_disk),
+        TEST(without_space_for_copies_only_a_master_gives_them_up),
         TEST(the_broker_is_asked_before_room_is_lacking),
         TEST(a_part_is_replaced_only_by_one_with_all_its_live_messages),
         TEST(a_light_queue_keeps_the_copies_of_a_parent_that_is_read),
