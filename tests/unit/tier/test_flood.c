@@ -90,6 +90,7 @@ static void make_member(struct member *m, const char *folder)
     m->f.conf.enableLmq = m->f.conf.enableMultiDispatch = true;
     m->f.conf.deleteCommitLogFilesInterval = 0;
     open_member(m);
+    preparer_step(m->f.s);
 }
 
 static int setup(void **state)
