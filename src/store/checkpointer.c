@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "base/log.h"
+#include "base/minmax.h"
 #include "os/clock.h"
 #include "os/thread.h"
 #include "store/deletion_int.h"
@@ -56,8 +57,10 @@ static bool write_checkpoint(struct store *s, int64_t log_mark, int64_t queues_m
     s->ckpt.queues_mark = queues_mark;
     struct checkpoint copy = s->ckpt;
     pthread_mutex_unlock(&s->ckpt_lock);
-    if (checkpoint_write(&copy, s->fs, s->checkpoint_path, &err) == 0)
+    if (checkpoint_write(&copy, s->fs, s->checkpoint_path, &err) == 0) {
+        s->checkpointer.saved_mark = min_i64(log_mark, queues_mark);
         return true;
+    }
     LOG_LIMITED(LOG_ERROR, "store", "%s", err.text);
     if (err.code == EIO)
         store_die(s, "writing the checkpoint failed", err.code);
@@ -161,4 +164,17 @@ bool store_checkpoint(struct store *s, int64_t timeout_ms)
     while (atomic_load(&s->checkpointer.done) < number && !atomic_load(&s->dead) && clock_mono_ms() < until)
         thread_sleep_ms(1);
     return atomic_load(&s->checkpointer.done) >= number;
+}
+
+bool checkpointer_try(struct store *s)
+{
+    if (!s->running) {
+        checkpointer_step(s, true);
+        return true;
+    }
+    uint64_t number = atomic_fetch_add(&s->checkpointer.asked, 1) + 1;
+    repeater_wake(&s->threads[STORE_CHECKPOINTER]);
+    while (s->checkpointer.tried < number && !store_stopping(s))
+        thread_sleep_ms(2);
+    return s->checkpointer.tried >= number && !atomic_load(&s->dead);
 }

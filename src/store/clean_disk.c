@@ -132,7 +132,7 @@ void clean_disk_leave(struct store *s)
 static void wake(struct disk_member *m)
 {
     m->is_due = true;
-    repeater_wake(&m->store->threads[STORE_CHECKPOINTER]);
+    repeater_wake(&m->store->threads[STORE_CLEANER]);
 }
 
 static struct shared_disk *lock_disk(const struct store *s)
@@ -301,10 +301,16 @@ enum eviction_rank store_eviction_rank(struct store *s, struct str topic, int64_
     return rank;
 }
 
+bool store_loses_to_flood(struct store *s, struct str topic)
+{
+    return s->cleaner.is_urgent && s->cleaner.keeper && s->conf.cleanFileForciblyEnable &&
+           store_eviction_rank(s, topic, 0) == RANK_FLOOD;
+}
+
 bool store_floods_with_waiting(struct store *s, struct str topic)
 {
     struct shared_disk *d = s->cleaner.member->disk;
-    if (!s->cleaner.is_urgent || s->cleaner.keeper == NULL || !s->conf.cleanFileForciblyEnable)
+    if (!store_loses_to_flood(s, topic))
         return false;
     pthread_mutex_lock(&d->judging);
     bool floods = clock_mono_ms() < d->forced_until && flood_is_waiting(&d->verdict, topic);

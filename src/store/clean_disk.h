@@ -1,7 +1,7 @@
 /*
  * The cleaner of a disk, which all stores of the process on that disk share. It measures the disk, knows the topics that
- * flood it, and decides which store deletes next. Each store does the deleting on its checkpointer's thread, since that
- * needs a checkpoint first, and calls these functions there.
+ * flood it, and decides which store deletes next. Each store deletes on a thread of its own, so that a long copy holds up no
+ * other one, and calls these functions there.
  */
 #ifndef CROCKET_STORE_CLEAN_DISK_H
 #define CROCKET_STORE_CLEAN_DISK_H

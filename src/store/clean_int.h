@@ -1,6 +1,8 @@
-/* The state of cleaning (clean_step.c). Members that are not atomic belong to the checkpointer's thread. */
+/* The state of cleaning (clean_step.c). Members that are not atomic belong to the cleaner's thread. */
 #ifndef CROCKET_STORE_CLEAN_INT_H
 #define CROCKET_STORE_CLEAN_INT_H
+
+#include <stdatomic.h>
 
 #include "store/retention.h"
 
@@ -15,11 +17,14 @@ struct cleaner {
     _Atomic int64_t urged_until; /* store_retention_urge */
     _Atomic int64_t reserve_end; /* on a full disk, the broker's own records are accepted up to this log offset */
     int64_t prepared_in;         /* for the preparer: number of the last log file when it last woke the cleaner */
-    int64_t cleared;             /* the highest answer since is_urgent was set */
-    int64_t held_end;            /* end of the log file in which messages were waiting at the last answer */
-    int64_t no_space_since;      /* monotonic time since which the keeper has had no space; 0: it has */
-    int64_t missing_since;       /* monotonic time since which the oldest log file has had no name; 0: it has one */
-    int64_t trash_oldest;        /* no item of the trash is older than this wall clock time */
+    atomic_int clean_now;        /* remaining rounds of cleaning that may delete files at any hour (store_clean_now) */
+    int64_t last_clean_ms, cleaned_log_min;
+    int64_t kept_end;       /* end of the commit log file last reported as expired but not yet in tiered storage */
+    int64_t cleared;        /* the highest answer since is_urgent was set */
+    int64_t held_end;       /* end of the log file in which messages were waiting at the last answer */
+    int64_t no_space_since; /* monotonic time since which the keeper has had no space; 0: it has */
+    int64_t missing_since;  /* monotonic time since which the oldest log file has had no name; 0: it has one */
+    int64_t trash_oldest;   /* no item of the trash is older than this wall clock time */
 };
 
 #endif

@@ -47,9 +47,9 @@ static int64_t first_end(const struct store *s)
 static void trim_front(struct store *s)
 {
     int64_t log_min = clog_min(s->log);
-    if (log_min <= s->checkpointer.cleaned_log_min)
+    if (log_min <= s->cleaner.cleaned_log_min)
         return;
-    s->checkpointer.cleaned_log_min = log_min;
+    s->cleaner.cleaned_log_min = log_min;
     int64_t queue_files = queues_truncate_front(s, log_min);
     int index_files = s->index ? index_clean(s->index, log_min) : 0;
     if (queue_files || index_files)
@@ -69,16 +69,16 @@ static bool is_dispensable(struct store *s, const char *path)
     /* The consume queue entries of a log file must be durable before the file is deleted, and recovery must begin behind
      * it: without the log they could not be rebuilt after a crash, and the end of a queue would be unknown. On a full
      * disk the file is deleted anyway, which makes room for the entries. */
-    if (s->ckpt.queues_mark < end || s->ckpt.log_mark < end)
-        checkpointer_step(s, true);
+    if (s->checkpointer.saved_mark < end && !checkpointer_try(s))
+        return false;
     /* Messages of compaction topics must be in their compaction logs before a commit log file is deleted. */
     if (s->compaction && compaction_safe_end(s->compaction, end, &time) < end)
         return false;
     if (s->older == NULL || s->older->safe_end(s->older->arg) >= end)
         return true;
-    if (s->checkpointer.kept_end != end)
+    if (s->cleaner.kept_end != end)
         LOG(LOG_WARN, "store", "keeping the expired commit log file %s: it is not in tiered storage yet", path);
-    s->checkpointer.kept_end = end;
+    s->cleaner.kept_end = end;
     return false;
 }
 
@@ -248,7 +248,6 @@ static bool delete_next(struct cleaning_round *r)
 /* Pauses between two removals, in short steps, so that it can end early when the store is closed. */
 static bool pause_removing(struct store *s, int ms)
 {
-    checkpointer_step(s, false); /* the keeper may have taken seconds */
     for (; ms > 0 && !store_stopping(s); ms -= SLICE_MS) {
         struct timespec t = {.tv_nsec = (ms < SLICE_MS ? ms : SLICE_MS) * 1000000L};
         nanosleep(&t, NULL);
@@ -329,11 +328,11 @@ static void set_limits(struct cleaning_round *r)
 static bool interval_is_over(struct store *s)
 {
     int64_t now = clock_mono_ms(), wait = s->conf.cleanResourceInterval;
-    if (s->checkpointer.last_clean_ms == 0)
-        s->checkpointer.last_clean_ms = now + FIRST_ROUND_MS - wait;
-    if (s->checkpointer.clean_now != MANUAL_ROUNDS && now - s->checkpointer.last_clean_ms < wait)
+    if (s->cleaner.last_clean_ms == 0)
+        s->cleaner.last_clean_ms = now + FIRST_ROUND_MS - wait;
+    if (s->cleaner.clean_now != MANUAL_ROUNDS && now - s->cleaner.last_clean_ms < wait)
         return false;
-    s->checkpointer.last_clean_ms = now;
+    s->cleaner.last_clean_ms = now;
     return true;
 }
 
@@ -399,10 +398,10 @@ static void run_round(struct cleaning_round *r)
 {
     struct store *s = r->s;
     const struct store_keeper *k = s->cleaner.keeper;
-    int left = s->checkpointer.clean_now;
+    int left = s->cleaner.clean_now;
     r->state.manual = left > 0;
     if (left > 0 && r->is_regular)
-        s->checkpointer.clean_now = left - 1;
+        s->cleaner.clean_now = left - 1;
     read_clocks(s, &r->state);
     measure(r);
     if (r->is_regular || r->answered || s->cleaner.is_urgent) {
@@ -435,7 +434,7 @@ static void run_round(struct cleaning_round *r)
 
 void clean_step(struct store *s)
 {
-    assert(store_on_thread(s, STORE_CHECKPOINTER));
+    assert(store_on_thread(s, STORE_CLEANER));
     char *when;
     if (atomic_load(&s->dead))
         return;
@@ -452,8 +451,8 @@ void clean_step(struct store *s)
 
 void store_clean_now(struct store *s)
 {
-    atomic_store_explicit(&s->checkpointer.clean_now, MANUAL_ROUNDS, memory_order_relaxed);
-    repeater_wake(&s->threads[STORE_CHECKPOINTER]);
+    atomic_store_explicit(&s->cleaner.clean_now, MANUAL_ROUNDS, memory_order_relaxed);
+    repeater_wake(&s->threads[STORE_CLEANER]);
 }
 
 void store_set_keeper(struct store *s, const struct store_keeper *keeper)
@@ -492,7 +491,7 @@ void store_retention_answer(struct store *s, int64_t needed_from)
 {
     int64_t end = clog_max(s->log);
     atomic_store(&s->cleaner.answer, (needed_from < end ? needed_from : end) + 1);
-    repeater_wake(&s->threads[STORE_CHECKPOINTER]);
+    repeater_wake(&s->threads[STORE_CLEANER]);
 }
 
 struct unwanted {

@@ -11,10 +11,11 @@
 #include "store/store_int.h"
 
 enum {
-    SAMPLES = 1024,          /* for the size of the disk */
+    SAMPLES = 1024, /* for the size of the disk */
+    COARSE = 8,
     LATEST_MS = 600000,      /* so a flood that has only begun is not mixed with days of slow growth */
     SLOWER = 3,              /* by this factor the logs grow more slowly when a flood has ended */
-    HALF_WAITS_MS = 60000,   /* for how long a half message is taken to be undecided */
+    WAITS_MS = 60000,        /* for how long a half message or the copy of a popped one is taken to wait */
     FLOOD_LEAST_PARTS = 100, /* a topic that has grown by less than one of so many parts of the disk is no flood */
     ANEW_PARTS = 70,         /* of the disk: what one log may have twice, because it was stored anew ahead of time */
     HIDDEN_LEAST_PARTS = 32, /* of the log */
@@ -47,11 +48,18 @@ static struct log_sample sample_of(struct store *s, const struct msg *m)
     struct log_sample out = {m->physical_offset, m->store_time, str_hash(m->topic),
                              store_queue(s, m->topic, m->queue_id, false), m->queue_offset};
     cq_keep(out.queue);
+    struct msg_view popped;
+    if (str_starts(m->topic, STR_LIT(REVIVE_LOG_PREFIX)) &&
+        msg_decode((const uint8_t *)m->body.ptr, m->body.len, &popped) == MSG_OK) {
+        out.topic = str_hash(popped.m.topic);
+        out.due_ms = m->store_time + WAITS_MS;
+        out.is_copy = true;
+    }
     if (!topic_holds_waiting(m->topic))
         return out;
     int64_t delay = store_delay_of(s, m->topic, m->properties);
     out.topic = str_hash(msg_property(m->properties, STR_LIT(MSG_PROP_REAL_TOPIC)));
-    out.due_ms = m->store_time + (delay < 0 ? HALF_WAITS_MS : delay);
+    out.due_ms = m->store_time + (delay < 0 ? WAITS_MS : delay);
     if (str_eqz(m->topic, TIMER_TOPIC))
         (void)str_to_i64(msg_property(m->properties, STR_LIT(MSG_PROP_TIMER_OUT_MS)), &out.due_ms);
     out.is_copy = msg_property(m->properties, STR_LIT(MSG_PROP_TIMER_ROLL_TIMES)).len ||
@@ -93,8 +101,13 @@ void flood_sample(struct log_samples *l, struct store *s, int64_t disk_size)
         struct msg_view v;
         /* Equal distances could always hit the same message of a pattern. */
         uint64_t jitter = ((uint64_t)l->next * UINT64_C(0x9E3779B97F4A7C15) >> 24) % (uint64_t)l->stride;
-        if (store_record_around(s, l->next + (int64_t)jitter, &record, &v))
+        /* Old files are not in memory, and the disk is busy: there one read stands for several samples. */
+        if (end - l->next > l->stride * SAMPLES / window_parts[LATEST] && l->n % COARSE) {
+            l->items[l->n] = l->items[l->n - 1];
+            l->n++;
+        } else if (store_record_around(s, l->next + (int64_t)jitter, &record, &v)) {
             l->items[l->n++] = sample_of(s, &v.m);
+        }
     }
     buf_free(&record);
     if (l->n > SAMPLES) {

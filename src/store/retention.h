@@ -17,7 +17,7 @@ enum retention_cause {
     RETENTION_LOST,   /* another program has deleted the file */
 };
 
-/* Called on the checkpointer's thread when the log file [from, to) is given up. Must not block. */
+/* Called on the cleaner's thread when the log file [from, to) is given up. Must not block. */
 typedef void retention_deleted_fn(void *arg, int64_t from, int64_t to, enum retention_cause cause);
 
 /* ---- floods ---- */
@@ -34,6 +34,8 @@ enum eviction_rank {
 
 /* Returns a topic's rank as of the last time that the disk lacked room. copies: its bytes outside of the log. */
 enum eviction_rank store_eviction_rank(struct store *s, struct str topic, int64_t copies);
+/* Returns whether the topic floods, and is about to lose its oldest messages for that. */
+bool store_loses_to_flood(struct store *s, struct str topic);
 /* Returns whether the messages that wait for this topic fill the disk now, so that storing them anew makes no room. */
 bool store_floods_with_waiting(struct store *s, struct str topic);
 /* Returns 0 if cleaning can make up for a copy of this size without deleting other copies; -EBUSY if it has to make room
@@ -56,7 +58,7 @@ struct eviction {
     int64_t bytes; /* of the largest topic of that rank */
 };
 
-/* Keeps messages that outlive their log file on the same disk (tier/retained.h). Called on the checkpointer's thread. */
+/* Keeps messages that outlive their log file on the same disk (tier/retained.h). Called on the cleaner's thread. */
 struct store_keeper {
     void *arg;
     /* Makes what it keeps of the log file [from, to) durable. Returns 0, or a negative errno value: the file stays.

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "base/minmax.h"
 #include "os/clock.h"
 #include "store/clean_disk.h"
 #include "store/store_int.h"
@@ -49,10 +50,19 @@ static int64_t until_checkpoint(const struct store *s)
 static int64_t checkpoint(void *arg)
 {
     struct store *s = arg;
+    uint64_t asked = s->checkpointer.asked;
     checkpointer_step(s, false);
+    s->checkpointer.tried = asked;
     age_clock_save(s, false);
-    clean_step(s);
     return until_checkpoint(s);
+}
+
+/* Not on the checkpointer's thread: its syncs take longest just when a flood fills the disk. */
+static int64_t clean(void *arg)
+{
+    struct store *s = arg;
+    clean_step(s);
+    return min_i64(s->conf.cleanResourceInterval, RETRY_MS);
 }
 
 static int64_t last_file(const struct store *s)
@@ -84,7 +94,7 @@ static const struct {
 } work[STORE_THREADS] = {
     [STORE_FLUSHER] = {"store-flush", flush},          [STORE_PREPARER] = {"store-prepare", prepare},
     [STORE_CHECKPOINTER] = {"store-ckpt", checkpoint}, [STORE_INDEXER] = {"store-index", index_records},
-    [STORE_COMPACTOR] = {"store-compact", compact},
+    [STORE_COMPACTOR] = {"store-compact", compact},    [STORE_CLEANER] = {"store-clean", clean},
 };
 
 int preparer_step(struct store *s)
@@ -126,7 +136,7 @@ int store_start_threads(struct store *s, struct err *err)
     s->flusher.last_ms = clock_mono_ms();
     for (int i = 0; i < STORE_THREADS; i++) {
         bool wanted = i == STORE_INDEXER ? s->index != NULL : i != STORE_COMPACTOR || s->compaction;
-        int64_t rest = i == STORE_CHECKPOINTER ? until_checkpoint(s) : 0;
+        int64_t rest = i == STORE_CHECKPOINTER || i == STORE_CLEANER ? until_checkpoint(s) : 0;
         if (wanted && repeater_start_after(&s->threads[i], rest, work[i].name, work[i].step, s, err)) {
             store_stop_threads(s);
             return -1;

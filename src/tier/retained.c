@@ -11,7 +11,7 @@
 enum {
     EXPIRE_EVERY_MS = 600000,
     SOON_MS = 5000,       /* the interval while copies wait to be read, or room is lacking */
-    EXPIRE_FOR_MS = 1000, /* of one round of cleaning, which holds up checkpoints */
+    EXPIRE_FOR_MS = 1000, /* of one round of cleaning, which may have to make room */
 };
 
 int retained_activate(struct retained *r, struct err *err)

@@ -13,7 +13,7 @@ static void note_end(void *end, void *user, const struct put_result *r)
 
 int64_t marker_append(struct broker *b)
 {
-    struct store_batch *batch = b->epochs ? store_batch_new(b->store) : NULL;
+    struct store_batch *batch = b->epochs && !store_not_writable(b->store) ? store_batch_new(b->store) : NULL;
     if (batch == NULL)
         return 0;
     const struct store_msg marker = {.m = {.topic = STR_LIT(MARKER_TOPIC),

@@ -26,11 +26,12 @@ static inline void undelivered_unread(struct discard *d, enum read_verdict verdi
         d->detail = STR_LIT("the commit log file was deleted while they waited");
 }
 
-/* Adds what the record of a single message says. The entry then refers to the record's memory. */
+/* Adds what the record of a single message says. The entry then refers to the record's memory. Set the reason first: the
+ * messages of a flood get no id, so that neighbours share an entry. */
 static inline void undelivered_describe(struct discard *d, const struct msg_view *v)
 {
     d->real_topic = msg_property(v->m.properties, STR_LIT(MSG_PROP_REAL_TOPIC));
-    d->message_id = msg_property(v->m.properties, STR_LIT(MSG_PROP_UNIQ_KEY));
+    d->message_id = d->reason == DISCARD_FORCED ? STR_NULL : msg_property(v->m.properties, STR_LIT(MSG_PROP_UNIQ_KEY));
     d->log_offset = v->m.physical_offset;
     d->log_size = v->size;
 }

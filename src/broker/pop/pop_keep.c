@@ -19,7 +19,8 @@ enum {
     REWRITE_SPAN = 100000,
     REWRITE_AHEAD_MS = 30000, /* a checkpoint that is due sooner than this is not stored again */
     NEW_MS = 5000,
-    WORK_MS = 500, /* how long retention waits for the revive thread, and then holds it up */
+    FLOOD_PARTS = 10, /* of a queue's messages */
+    WORK_MS = 500,    /* how long retention waits for the revive thread, and then holds it up */
 };
 
 static int64_t lower(int64_t a, int64_t b)
@@ -39,7 +40,6 @@ static int64_t append(struct pop_revive *r, const struct open_checkpoint *o, con
     int64_t log_offset = -1;
     if (!pop_log_record(r->b, o->revive_queue, m, &put))
         return -1;
-    put.accepted = true;
     if (o->c.key.elsewhere) /* such a record is known by a born host that is not the store host */
         put.m.born_host.port = 0;
     if (put_batch_add(r->batch, &put, NULL) == PUT_OK)
@@ -82,6 +82,12 @@ void revive_rewrite_oldest(struct pop_revive *r)
 
 /* ---- retention ---- */
 
+/* A record in front of the log is retained or gone. Either way it must not hold all files until it is due. */
+static struct log_need need_at(const struct pop_revive *r, int64_t log_offset)
+{
+    return (struct log_need){log_offset < store_log_begin(r->b->store) ? NEED_NOTHING : NEED_FROM, log_offset};
+}
+
 static struct log_need need_of(const struct pop_revive *r, const struct open_checkpoint *o, uint32_t i)
 {
     const struct pop_key *k = &o->c.key;
@@ -90,13 +96,13 @@ static struct log_need need_of(const struct pop_revive *r, const struct open_che
     if (k->elsewhere || (o->c.acked & UINT32_C(1) << i))
         return (struct log_need){NEED_NOTHING};
     if (o->copies && o->copies[i] >= 0)
-        return (struct log_need){NEED_FROM, o->copies[i]};
+        return need_at(r, o->copies[i]);
     struct cq *q = store_queue(r->b->store, k->topic, k->queue_id, false);
     int64_t offset = k->start_offset + o->c.diff[i];
     enum read_verdict found =
         q && offset < cq_next(q) ? store_entries(r->b->store, q, offset, &e, 1, &n) : READ_EXPIRED;
     if (found == READ_FOUND && e.physical_offset >= 0)
-        return (struct log_need){NEED_FROM, e.physical_offset};
+        return need_at(r, e.physical_offset);
     return (struct log_need){read_must_wait(found) ? NEED_UNKNOWN : NEED_NOTHING};
 }
 
@@ -121,11 +127,24 @@ static int64_t messages_from(const struct pop_revive *r, struct open_checkpoint 
     return kept_from(o->messages);
 }
 
+/* Returns whether so much of a flood is in flight that copies of it would make no room. The messages then go with their
+ * file, and the journal has those that are not acknowledged in time. */
+static bool is_flood(const struct pop_revive *r, const struct pop_key *k)
+{
+    if (!store_loses_to_flood(r->b->store, k->topic))
+        return false;
+    const struct pop_queue *popped = pop_table_queue(r->b->pop->table, k->topic, k->group, k->queue_id);
+    const struct cq *q = store_queue(r->b->store, k->topic, k->queue_id, false);
+    return popped && q && popped->logged * FLOOD_PARTS > cq_max(q) - cq_min(q);
+}
+
 /* A group that works through a backlog always has new pops in the oldest file. They are copied like the others, but a disk
  * that lacks room does not wait for that. Unless their topic floods, they also count as unread (ha/unread.h). */
 static bool holds_its_file(const struct pop_revive *r, const struct open_checkpoint *o)
 {
-    return clock_wall_ms() - o->c.key.pop_time >= NEW_MS || !store_retention_is_urgent(r->b->store);
+    if (!store_retention_is_urgent(r->b->store))
+        return true;
+    return clock_wall_ms() - o->c.key.pop_time >= NEW_MS && !is_flood(r, &o->c.key);
 }
 
 static bool begin_work(struct pop_revive *r)
@@ -162,7 +181,7 @@ static void keep(struct pop_revive *r, struct open_checkpoint *o, int64_t below)
     int64_t copies[POP_MAX_MESSAGES];
     bool copied = false;
     o->messages.kind = NEED_UNKNOWN; /* some may have been acknowledged since */
-    for (uint32_t i = 0; i < o->c.count; i++) {
+    for (uint32_t i = 0, n = is_flood(r, &o->c.key) ? 0 : o->c.count; i < n; i++) {
         struct msg_view v;
         struct msg m;
         copies[i] = o->copies ? o->copies[i] : -1;
@@ -193,7 +212,8 @@ void pop_revive_store_anew(struct broker *b, int64_t below)
     bool settled = progress_is_confirmed(b, r->kept_end) && store_confirmed(b->store) >= r->kept_end;
     for (struct map_slot *i = NULL; settled && clock_mono_ms() <= until && (i = map_next(&r->open.by_key, i));) {
         struct open_checkpoint *o = i->value;
-        if ((o->log_offset >= below && messages_from(r, o) >= below) || ends_deleted(r, o))
+        bool stays = o->log_offset >= below && (messages_from(r, o) >= below || is_flood(r, &o->c.key));
+        if (stays || ends_deleted(r, o))
             continue;
         keep(r, o, below);
         r->kept_end = store_log_end(b->store);

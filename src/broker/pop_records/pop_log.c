@@ -14,6 +14,7 @@ struct pop_loop *pop_loop_of(struct broker_loop *bl)
 bool pop_log_record(struct broker *b, int32_t revive_queue, const struct msg *m, struct store_msg *out)
 {
     *out = (struct store_msg){.m = *m, .queue = topic_queue(b->topics, b->pop->revive_topic, revive_queue)};
+    out->accepted = true; /* consumers go on while a full disk refuses sends */
     out->m.topic = b->pop->revive_topic->name;
     out->m.queue_id = revive_queue;
     out->m.born_host = out->m.store_host = b->store_host;

@@ -104,8 +104,8 @@ static enum added pass_read(const struct level_turn *t, int64_t offset, const st
                             enum discard_reason reason, const char *why)
 {
     struct discard d = undelivered_range(DISCARD_DELAYED, t->q, offset, offset + 1);
-    undelivered_describe(&d, v);
     d.reason = reason;
+    undelivered_describe(&d, v);
     d.detail = str_from(why);
     return pass(t, &d);
 }

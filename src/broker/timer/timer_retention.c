@@ -216,14 +216,12 @@ static bool match_some(struct timer *t)
     return true;
 }
 
-/* The record has no message id, so that neighbours share one. */
 static void discard_waiting(struct timer *t, const struct timer_message *m, bool is_deleted)
 {
     struct discard d = undelivered_range(DISCARD_TIMED, timer_queue(t), m->v.m.queue_offset, m->v.m.queue_offset + 1);
-    undelivered_describe(&d, &m->v);
-    d.message_id = STR_NULL;
     d.reason = is_deleted ? DISCARD_DELETED : DISCARD_FORCED;
     d.detail = str_from(is_deleted ? "its topic was deleted" : DISCARD_WAITING_FLOOD);
+    undelivered_describe(&d, &m->v);
     discard_note(t->b, &d);
 }
 

@@ -77,9 +77,9 @@ static bool pass(struct half_search *s, const struct msg_view *v, enum discard_r
 {
     char detail[400];
     struct discard d = undelivered_range(DISCARD_HALF, s->half, v->m.queue_offset, v->m.queue_offset + 1);
+    d.reason = reason;
     undelivered_describe(&d, v);
     snprintf(detail, sizeof detail, "producer group %.*s: %s", STR_ARG(group_of(&v->m)), why);
-    d.reason = reason;
     d.detail = str_from(detail);
     if (!transaction_progress_discard(s->t, &d))
         return false;

@@ -70,7 +70,6 @@ struct store_batch {
     int64_t store_time;
     const struct deletion_steps *deleting; /* only for store_put_deletion */
     bool places;                           /* one of `puts` has a queue_offset */
-    bool has_new;                          /* one of the records is not store_msg.accepted */
     bool retains;                          /* one of `queues` is_retained */
     bool committing;
 };

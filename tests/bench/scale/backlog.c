@@ -202,7 +202,7 @@ static void clean(struct backlog *w)
     struct fs_calls from = calls_so_far();
     int64_t min = clog_min(s->log);
     store_clean_now(s);
-    s->checkpointer.last_clean_ms = clock_mono_ms() - w->b->conf.cleanResourceInterval;
+    s->cleaner.last_clean_ms = clock_mono_ms() - w->b->conf.cleanResourceInterval;
     int64_t began = clock_mono_ns();
     clean_step(s);
     double ms = ms_since(began);

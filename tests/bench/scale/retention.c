@@ -19,7 +19,7 @@ static void report_round(struct bench *b, const char *what)
     struct store_stats before, after;
     store_stats(b->s, &before);
     struct fs_calls from = calls_so_far();
-    b->s->checkpointer.last_clean_ms = clock_mono_ms() - b->conf.cleanResourceInterval;
+    b->s->cleaner.last_clean_ms = clock_mono_ms() - b->conf.cleanResourceInterval;
     int64_t began = clock_mono_ns();
     clean_step(b->s);
     double ms = ms_since(began);
@@ -50,15 +50,15 @@ int retention(struct bench *b, int64_t n, int64_t entries)
     fill_queues(b, n, entries);
     settle(b);
     store_clean_now(b->s);
-    b->s->checkpointer.clean_now = 1000;
+    b->s->cleaner.clean_now = 1000;
     report_round(b, "removing a file with messages of one queue:");
     for (int i = 0; i < 3; i++)
         report_round(b, "removing a file with messages of all queues:");
     close_store(b);
     open_store(b, false);
-    b->s->checkpointer.clean_now = 1000;
+    b->s->cleaner.clean_now = 1000;
     report_round(b, "removing a file with messages of all queues, after a start:");
-    b->s->checkpointer.clean_now = 0;
+    b->s->cleaner.clean_now = 0;
     report_round(b, "nothing to remove:");
     report_in_use(b);
     close_store(b);

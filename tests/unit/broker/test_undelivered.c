@@ -12,6 +12,7 @@
 #include "broker/transaction/transaction_int.h"
 #include "store/replica.h"
 #include "store/retention.h"
+#include "store/store_int.h"
 
 #include "unit/broker/discards.h"
 #include "unit/broker/one_broker.h"
@@ -698,6 +699,17 @@ static void test_early_deletion_keeps_what_waits(void **state)
     expect_no_loss();
 }
 
+static void test_pops_go_on_while_sends_are_refused(void **state)
+{
+    send_message(c, "P", "0", "", "popped");
+    repeater_stop(&f.b->store->threads[STORE_CLEANER]);
+    f.b->store->cleaner.reserve_end = FILE_SIZE;
+    store_flag_set(f.b->store, STORE_DISK_FULL);
+    assert_int_equal(pop("300000"), RESP_SUCCESS);
+    much_later(302000);
+    expect_body(RETRIES, 0, "popped");
+}
+
 static void note_read(void *lowest, const struct cq *q, int64_t offset)
 {
     if (str_eqz(cq_topic(q), "P") && offset < *(int64_t *)lowest)
@@ -785,6 +797,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_retention_stores_anew, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_departed_producer_delays_nobody, setup, teardown),
         cmocka_unit_test_setup_teardown(test_early_deletion_keeps_what_waits, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_pops_go_on_while_sends_are_refused, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_message_in_flight_is_unread, setup, teardown),
         cmocka_unit_test_setup_teardown(test_forced_deletion_is_recorded, setup, teardown),
         cmocka_unit_test_setup_teardown(test_pop_from_a_file_that_is_being_deleted, setup, teardown),

@@ -192,7 +192,7 @@ static void issue_1434_the_end_of_the_file_before_the_last_is_dispatched(void **
 
 static void clean_now(struct broker *b)
 {
-    b->s->checkpointer.last_clean_ms = 1;
+    b->s->cleaner.last_clean_ms = 1;
     clean_step(b->s);
 }
 

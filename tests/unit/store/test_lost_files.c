@@ -142,7 +142,7 @@ static int half_full(const struct fs *fs, const char *path, int64_t *total, int6
 
 static void clean(struct fixture *f)
 {
-    f->s->checkpointer.last_clean_ms = 1;
+    f->s->cleaner.last_clean_ms = 1;
     clean_step(f->s);
 }
 
