@@ -260,6 +260,7 @@ def add_options(parser):
     names = [*KINDS, *kinds.ALL, *libraries.LIBRARIES]
     parser.add_argument("--only", action="append", default=[], choices=names, metavar="KIND|PROTOCOL", help="leaves the others out; may be repeated")
     parser.add_argument("--defaults", action="store_true", help="with default settings, but small files; leaves out what needs another one")
+    parser.add_argument("--real-size", action="store_true", help="floods fill an ext4 of 24 GiB for each machine, with log files of 1 GiB")
     parser.add_argument("--long", action="store_true", help=f"also with unmodified clients: {', '.join(libraries.LIBRARIES)}")
 
 

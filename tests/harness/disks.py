@@ -60,6 +60,11 @@ class Disk:
         finally:
             self.control(THAW)
 
+    def percent(self) -> float:
+        """The usage as a broker sees it: what is reserved for root counts as used."""
+        disk = os.statvfs(self.folder)
+        return 100 - 100 * disk.f_bavail / disk.f_blocks
+
     def fill(self, percent: int = 100) -> None:
         """Something else takes space until so much is used; with 100, also what is reserved for root."""
         disk = os.statvfs(self.folder)

@@ -12,6 +12,7 @@ half-dead|||want_java_programs
 troubles|crocket_shared|curl|want_prometheus
 healthy||curl|want_prometheus want_java_programs want_older_release
 identity|||
+floods|||
 regions|far_line||
 clients|crocket_shared|bash jdk maven go node ca|
 lanes||bash jdk maven go ca|

@@ -54,7 +54,7 @@ build_for_chosen() {
     if [ "$preset" = dev ] && any_chosen ^e2e-long; then build_executable release; fi
     if [ "$preset" != dev ] && any_chosen ^campaign; then configure_and_build dev stepped_clock crocket_shared; fi
     # Without them, the tests that need a release skip.
-    if any_chosen "^(program|e2e-long)/" && listed -L patient | grep -qxF "$chosen"; then want_older_release || say "$no_release"; fi
+    if any_chosen "^(program/|e2e-long/|campaign-long/floods)" && listed -L patient | grep -qxF "$chosen"; then want_older_release || say "$no_release"; fi
 }
 
 # files_in_memory: the quick run does not wait for disks where there is room in memory. All tests together take less than 1 GB of it.

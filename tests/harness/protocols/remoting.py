@@ -11,7 +11,7 @@ LOCK = 41
 ROUTE, CLUSTER_INFO, RECALL, POP, ACK, POP_LITE, SUBSCRIBE_LITE = 105, 106, 370, 200050, 200051, 200070, 200071
 NOT_FOUND, RETRY_AT_ONCE, OFFSET_MOVED, NO_TOPIC, NO_OFFSET, POLLING_TIMEOUT = 19, 20, 21, 17, 22, 210
 HALF, COMMITS, ROLLS_BACK = 4, 8, 12
-PROPERTIES = dict(level="DELAY", at_ms="TIMER_DELIVER_MS", key="KEYS", order="__SHARDINGKEY", lite="__LITE_TOPIC", priority="_SYS_MSG_PRIORITY_")
+PROPERTIES = dict(level="DELAY", at_ms="TIMER_DELIVER_MS", key="KEYS", tag="TAGS", order="__SHARDINGKEY", lite="__LITE_TOPIC", priority="_SYS_MSG_PRIORITY_")
 
 
 class Broker(NamedTuple):
@@ -131,9 +131,9 @@ class Remoting:
                     yield Message(topic, record["body"], record["stored"], (broker, record))
                 self.at(broker, COMMIT, dict(queue, commitOffset=fields["nextBeginOffset"]))
 
-    def join(self, topic, group):
+    def join(self, topic, group, tags="*"):
         """Sends the heartbeat of a push consumer, which also subscribes to its retry topic."""
-        subscriptions = [dict(topic=name, subString="*", expressionType="TAG", subVersion=1) for name in (topic, f"%RETRY%{group}")]
+        subscriptions = [dict(topic=name, subString=tags, expressionType="TAG", subVersion=1) for name in (topic, f"%RETRY%{group}")]
         consumer = dict(groupName=group, consumeType="CONSUME_PASSIVELY", messageModel="CLUSTERING", subscriptionDataSet=subscriptions)
         for broker in self.brokers(topic):
             self.at(broker, HEARTBEAT, {}, json.dumps(dict(clientID=self.id, producerDataSet=[], consumerDataSet=[consumer])).encode())
@@ -161,10 +161,10 @@ class Remoting:
     def retries(self, topic, group):
         return self.consume(f"%RETRY%{group}", group)
 
-    def receive(self, topic, group, invisible_s):
-        """Pops messages, without acknowledging them."""
+    def receive(self, topic, group, invisible_s, ahead_s=0):
+        """Pops messages, without acknowledging them. ahead_s: how far the clocks of the brokers are ahead."""
         for broker in self.brokers(topic):
-            how = dict(queueId=-1, maxMsgNums=32, invisibleTime=invisible_s * 1000, pollTime=0, bornTime=now_ms(), initMode=0)
+            how = dict(queueId=-1, maxMsgNums=32, invisibleTime=invisible_s * 1000, pollTime=0, bornTime=now_ms() + ahead_s * 1000, initMode=0)
             body = self.at(broker, POP, dict(how, consumerGroup=group, topic=topic), good=(0, NOT_FOUND, POLLING_TIMEOUT))[2]
             for record in frames.records(body):
                 yield Message(topic, record["body"], record["stored"])

@@ -1,0 +1,57 @@
+"""a flood fills the disk, and the oldest log files are deleted early"""
+
+import time
+
+from harness.protocols import FAILURES, patiently
+
+from ..flood import DISK, FILE, Pace, is_full_disk, log_start, put
+from . import PEERS, SINGLE, Operation, runtime
+
+REAL_FILE, REAL_DISK = 1 << 30, 24 << 30
+UNPACED_PERCENT = 70  # so that retries and pops still wait when the disk is full
+STALL_S = 90
+
+
+class Row(Operation):
+    topologies = (PEERS, SINGLE)
+    seconds = 30
+    is_random = False
+    findings = ("discarded-forced",)
+
+    def prepare(self, trial):
+        self.file, self.disk = (REAL_FILE, REAL_DISK) if trial.options.real_size else (FILE, DISK)
+        if trial.options.real_size:
+            self.seconds = 420
+        for machine in trial.servers():
+            machine.settings.append(f"mappedFileSizeCommitLog={self.file}")
+            (machine.disk.make_on_image if trial.options.real_size else machine.disk.make_in_memory)(f"{self.disk >> 20}m")
+
+    def create(self, trial, topic):
+        trial.cluster.admin("updateTopic", "-b", patiently(trial.remoting().masters)[trial.homes[0]], "-t", topic, "-r", "1", "-w", "1")
+
+    def flood(self, trial, most, is_done=lambda: False):
+        """Sends at most so many bytes. Returns the refusal of a full disk, or nothing."""
+        client, pace, body = trial.remoting(), Pace(self.file), bytes(min(self.file // 32, 1 << 20))
+        limit = time.monotonic() + STALL_S
+        while most > 0 and not is_done():
+            if any(machine.disk.percent() > UNPACED_PERCENT for machine in trial.servers()):
+                pace.wait(len(body))
+            try:
+                put(client, client.writer("flood"), "flood", body)
+                most, limit = most - len(body), time.monotonic() + STALL_S
+            except FAILURES as failure:
+                if is_full_disk(failure):
+                    return failure
+                assert time.monotonic() < limit, f"the flood stalls: {failure}"
+                time.sleep(0.1)
+        return None
+
+    def starts(self, trial):
+        return [log_start(machine, trial.homes[0]) for machine in trial.servers()]
+
+    def run(self, trial):
+        self.create(trial, "flood")
+        end = runtime(trial, "commitLogMaxOffset") + self.disk // 4  # with some of what is sent meanwhile
+        refusal = self.flood(trial, 2 * self.disk, lambda: min(self.starts(trial)) > end)
+        assert not refusal, f"a send is refused: {refusal}"
+        assert min(self.starts(trial)) > end, "the files of the pending messages are still there"
