@@ -246,6 +246,18 @@ class Cluster:
         more = {"stdin": subprocess.DEVNULL, "stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL, **more}
         return subprocess.Popen([self.crocket, *command, *self.options], env=self.environment, **more)
 
+    def rolling_restart(self, *options: str) -> None:
+        """Runs that command, and restarts each machine when it says so."""
+        requests = {f"restart {machine.address}\n": machine for machine in self.machines.values()}
+        command = self.spawn("admin", "rollingRestart", "--restart", "echo restart {}", *options, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        assert command.stdout
+        with open(f"{self.folder}/rollingRestart.log", "w", buffering=1) as log:
+            for line in command.stdout:
+                log.write(f"{time.strftime('%X')} {line}")
+                if line in requests:
+                    requests.pop(line).restart()
+        assert command.wait() == 0 and not requests, f"rollingRestart has failed: see {log.name}"
+
     def python_package(self) -> str:
         """Copies the Python package of this checkout, with the header that it reads. Returns the folder to import it from."""
         folder = f"{self.folder}/python"

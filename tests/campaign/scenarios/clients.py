@@ -15,7 +15,6 @@ import json
 import math
 import os
 import shutil
-import subprocess
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -70,14 +69,7 @@ def rolling_restart(cluster, _):
 
 
 def planned_restart(cluster, _):
-    requests = {f"restart {machine.address}\n": machine for machine in cluster.machines.values()}
-    command = cluster.spawn("admin", "rollingRestart", "--restart", "echo restart {}", stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
-    with open(f"{cluster.folder}/rollingRestart.log", "w", buffering=1) as log:
-        for line in command.stdout:
-            log.write(f"{time.strftime('%X')} {line}")
-            if line in requests:
-                requests.pop(line).restart()
-    assert command.wait() == 0 and not requests, f"rollingRestart has failed: see {log.name}"
+    cluster.rolling_restart()
 
 
 def restart_of_all(cluster, _):
