@@ -11,7 +11,9 @@ class Known(NamedTuple):
     only: str = ""  # the one way in which the check may fail; empty: any
 
 
-EXPECTED: tuple[Known, ...] = ()
+EXPECTED: tuple[Known, ...] = tuple(
+    Known("flood", f"where:{kind}:*", "`crocket where` does not find a retry once its first attempt is deleted") for kind in ("retry", "popped", "lane")
+)
 
 
 def known(name, result):

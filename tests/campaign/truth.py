@@ -57,6 +57,8 @@ def where(case, is_final):
         promised = sum(promise.must is Must.COME for _, promise in messages)
         if not promised:  # "waits for its producer, or was rolled back" is true of both
             agrees = not states.keys() & COMING - {"commit"}
+        elif is_final and case.ends_as == "consumed" and case.trial.operation.drops_consumed and not case.outlives_log:
+            agrees = states.keys() <= {"consumed", "removed"} or states["consumed"] >= promised
         elif is_final and case.ends_as != "open":
             agrees = states[case.ends_as] >= promised
         else:

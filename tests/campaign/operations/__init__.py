@@ -89,6 +89,7 @@ class Operation:
     keeps_leases = False  # queue locks and ordered messages in flight stay with their consumers
     restarts = False  # each server stops, and soon has its address again
     moves_clock = False  # so messages expire late, also those of later operations
+    drops_consumed = False  # its copies of unread messages go when they are read
     is_random = True  # the random form may use it: it leaves three machines of this release, and most promises
     has_traffic = True  # messages are sent meanwhile, and those that are acknowledged have to come
     needs_disks = False  # a file system for each machine

@@ -16,6 +16,8 @@ class Row(Operation):
     topologies = (PEERS, SINGLE)
     seconds = 30
     is_random = False
+    drops_consumed = True
+    limit = "the flooding topic loses its oldest messages, and the others what all their groups have read"
     findings = ("discarded-forced",)
 
     def prepare(self, trial):

@@ -15,6 +15,8 @@ FULL_S = 12  # messages come due meanwhile
 class Row(flood.Row):
     seconds = 40
     settings = ("cleanFileForciblyEnable=false",)
+    drops_consumed = False
+    limit = ""
     findings = ()
 
     def fill(self, trial):

@@ -28,6 +28,7 @@ from . import conclude, report
 GROUPS = ("broker-a", "broker-b", "broker-c")
 SETTINGS = (*SMALL_FILES, f"mappedFileSizeCommitLog={FILE}", "slowMasterStepsAside=false")  # other tests share the processors
 BODY = FILE // 128
+NEARLY_FULL_PERCENT = 80
 LOWEST_PERCENT = 75  # 85, less a file of each broker and a margin
 WAIT_S, WAIT_LEVEL = 540, 13  # longer than a flood, and a step of the clock that brokers accept
 COMPARE_S = 15  # for a replica to fetch retained messages from a new master
@@ -47,7 +48,7 @@ class Run:
         self.properties: dict[str, dict[str, int]] = defaultdict(dict)  # by topic
         self.seconds: list[float] = []  # of each send, with its retries
         self.failures: Counter[str] = Counter()
-        self.usage: list[float] = []  # of disks that have begun to delete
+        self.usage: dict[int, list[float]] = defaultdict(list)  # of each disk, since it was nearly full
         self.wrong: list[str] = []
 
     def say(self, text: str) -> None:
@@ -121,7 +122,9 @@ class Run:
             for topic, group in turns:
                 self.pace.wait(BODY)
                 self.send(topic, group)
-            self.usage += [machine.disk.percent() for machine in self.machines if any(log_start(machine, group) for group in GROUPS)]
+            for machine in self.machines:
+                if (percent := machine.disk.percent()) > NEARLY_FULL_PERCENT or self.usage[machine.number]:
+                    self.usage[machine.number].append(percent)
 
     def take(self, topic: str, take: Callable[[], Iterable], taken: Iterable[str] = ()) -> None:
         """Repeats the call of a consumer until it has got all messages of the topic."""
@@ -178,15 +181,18 @@ class Run:
             self.check_files(self.cluster[number], group, whole)
         return left
 
-    def check_disks(self, *full: int) -> None:
+    def check_disks(self, *full: int, restarted: int = 0) -> None:
         """These machines, or all, have deleted files of each broker, in time and no more than needed."""
         for machine in [self.cluster[number] for number in full or MACHINES]:
             counts = [len(log_files(machine, group)) for group in GROUPS]
             self.expect(all(log_start(machine, group) for group in GROUPS), f"a broker of machine {machine.number} has deleted no file")
             self.expect(max(counts) - min(counts) <= 3, f"with equal traffic the brokers of machine {machine.number} keep {counts} files")
             # A master with a full disk steps aside, which can hide the refusal from producers.
-            self.expect("refusing messages" not in Path(machine.log).read_text(), f"machine {machine.number} has refused messages")
-        low, high, times = min(self.usage, default=0), max(self.usage, default=0), sorted(self.seconds)
+            # A replica that catches up writes many times faster than the flood, and has no producers.
+            has_refused = "refusing messages" in Path(machine.log).read_text() and machine.number != restarted
+            self.expect(not has_refused, f"machine {machine.number} has refused messages")
+        usage = list(itertools.chain(*self.usage.values()))
+        low, high, times = min(usage, default=0), max(usage, default=0), sorted(self.seconds)
         self.expect(low >= LOWEST_PERCENT, f"a disk was emptied to {low:.0f} %")
         self.expect(not self.failures["full"], f"{self.failures['full']} sends were refused for a full disk")
         p50, p99 = (times[len(times) * percent // 100] * 1000 for percent in (50, 99))
@@ -210,7 +216,7 @@ def twice_over(run: Run) -> None:
         patiently(lambda: read.extend(message.body.rstrip() for message in run.client.consume("payments", "billing")))
     run.await_replicas()
     run.take("payments", lambda: run.client.consume("payments", "billing"), taken=read)
-    run.check_disks()
+    run.check_disks(restarted=1)
     run.check("archive", "orders", "audit", losing=(FLOOD, "payments"))
 
 
@@ -238,6 +244,21 @@ def full_replica(run: Run) -> None:
     run.check("orders", "audit", at=(3,))
     time.sleep(COMPARE_S)
     run.check("orders", "audit", FLOOD, at=(1, 2), losing=())
+
+
+def machine_away(run: Run) -> None:
+    """A machine with a full disk misses more than it has room for, and then more than the logs of the others still have."""
+    run.start(FLOOD, "orders", "audit")
+    flood_once(run)
+    for missed in (0.3, 0.9):
+        run.await_replicas()
+        run.cluster[3].kill()
+        run.write(missed * DISK, clicks=58, orders=1, audit=1)
+        run.cluster[3].start()
+        run.write(0.1 * DISK, clicks=58, orders=1, audit=1)
+        run.check("orders", "audit", at=(3,))
+    del run.usage[3]  # it has begun again
+    run.check_disks(1, 2)
 
 
 def new_replicas(run: Run) -> None:
@@ -278,12 +299,26 @@ def clean_now(run: Run) -> None:
         machine.admin("deleteExpiredCommitLog", "-b", f"{machine.address}:{port}")
 
 
+def move_timer_wheels(run: Run) -> None:
+    """No key makes them smaller, and they would take half of the disk."""
+    for machine in run.machines:
+        wheels = [Path(machine.data, group, "timerwheel") for group in GROUPS]
+        until(lambda wheels=wheels: all(map(Path.exists, wheels)), START_S, "each broker has its timer wheel")
+        machine.end()
+        for group, wheel in zip(GROUPS, wheels, strict=True):
+            wheel.symlink_to(shutil.move(wheel, f"{machine.folder}/{group}.timerwheel"))
+        machine.start()
+        run.make_master(machine, GROUPS[machine.number - 1])
+        run.await_replicas()
+
+
 def waiting(run: Run, **delay: int) -> None:
     """Other topics have timed and delayed messages, retries and pops that wait longer than the flood lasts. delay: of the flood."""
     client = run.client
     run.start(FLOOD, "timed", "delayed", "retried", "popped")
     run.properties.update(clicks=delay, timed=dict(TIMER_DELAY_SEC=WAIT_S), delayed=dict(DELAY=WAIT_LEVEL))
     run.write(1, timed=4, delayed=4, retried=4, popped=4)
+    move_timer_wheels(run)
     run.take("popped", lambda: client.receive("popped", "g-popped", WAIT_S))
     run.take("retried", lambda: (client.send_back(one, "g-retried", WAIT_LEVEL) or one for one in client.consume("retried", "g-retried")))
     run.write(1.8 * DISK, clicks=60, timed=1, delayed=1)  # what is stored anew reaches the oldest file again
@@ -328,6 +363,7 @@ CASES: dict[str, Callable[[Run], None]] = {
     "twice-over": twice_over,
     "failover": failover,
     "full-replica": full_replica,
+    "machine-away": machine_away,
     "new-replicas": new_replicas,
     "long-retention": lambda run: long_retention(run, has_expired=False),
     "long-retained": lambda run: long_retention(run, has_expired=True),
