@@ -17,8 +17,8 @@ MAX_OFFSET = 30
 class Pace:
     """Limits the rate of a producer. It does not catch up after a pause."""
 
-    def __init__(self, file_size: int = FILE) -> None:
-        self.bytes_per_s, self.next = FILES_PER_S * file_size, 0.0
+    def __init__(self, file_size: int = FILE, files_per_s: float = FILES_PER_S) -> None:
+        self.bytes_per_s, self.next = files_per_s * file_size, 0.0
 
     def wait(self, size: int) -> None:
         now = time.monotonic()

@@ -61,9 +61,9 @@ class Disk:
             self.control(THAW)
 
     def percent(self) -> float:
-        """The usage as a broker sees it: what is reserved for root counts as used."""
+        """The usage as df and the brokers see it, without what is reserved for root."""
         disk = os.statvfs(self.folder)
-        return 100 - 100 * disk.f_bavail / disk.f_blocks
+        return 100 - 100 * disk.f_bavail / (disk.f_blocks - disk.f_bfree + disk.f_bavail)
 
     def fill(self, percent: int = 100) -> None:
         """Something else takes space until so much is used; with 100, also what is reserved for root."""

@@ -18,7 +18,7 @@ class Row(Operation):
     is_random = False
     drops_consumed = True
     limit = "the flooding topic loses its oldest messages, and the others what all their groups have read"
-    findings = ("discarded-forced",)
+    findings = ("discarded-forced", "disk-will-fill")
 
     def prepare(self, trial):
         self.file, self.disk = (REAL_FILE, REAL_DISK) if trial.options.real_size else (FILE, DISK)
@@ -52,7 +52,12 @@ class Row(Operation):
         return [log_start(machine, trial.homes[0]) for machine in trial.servers()]
 
     def run(self, trial):
+        due = time.monotonic() + self.seconds
         self.create(trial, "flood")
+        self.overflow(trial)
+        time.sleep(max(0, due - time.monotonic()))  # a fast disk is full long before the last timed messages come
+
+    def overflow(self, trial):
         end = runtime(trial, "commitLogMaxOffset") + self.disk // 4  # with some of what is sent meanwhile
         refusal = self.flood(trial, 2 * self.disk, lambda: min(self.starts(trial)) > end)
         assert not refusal, f"a send is refused: {refusal}"

@@ -17,7 +17,7 @@ class Row(flood.Row):
     settings = ("cleanFileForciblyEnable=false",)
     drops_consumed = False
     limit = ""
-    findings = ()
+    findings = ("disk-will-fill",)
 
     def fill(self, trial):
         """The master may move to a replica that has a little room left."""
@@ -25,9 +25,8 @@ class Row(flood.Row):
             assert self.flood(trial, self.disk), "no send is refused"
             time.sleep(pause)
 
-    def run(self, trial):
+    def overflow(self, trial):
         admin = trial.remoting()
-        self.create(trial, "flood")
         self.create(trial, "consumed")
         patiently(lambda: admin.send("consumed", "read before the flood"))
         until(lambda: patiently(lambda: list(admin.consume("consumed", "reader"))), 60, "a message is consumed")

@@ -62,7 +62,10 @@ class Run:
         """topics: each with its options. large: machines whose disks do not fill."""
         for machine in self.machines:
             size = DISK * (3 if machine.number in large else 1)
-            (machine.disk.make_on_image if self.options.ext4 else machine.disk.make_in_memory)(f"{size >> 20}m")
+            if self.options.ext4:
+                machine.disk.make_on_image(f"{size * 7 // 6 >> 20}m")  # with its journal, inodes and reserve
+            else:
+                machine.disk.make_in_memory(f"{size >> 20}m")
             machine.start()
         self.await_replicas()
         for topic in topics:
@@ -321,7 +324,9 @@ def waiting(run: Run, **delay: int) -> None:
     move_timer_wheels(run)
     run.take("popped", lambda: client.receive("popped", "g-popped", WAIT_S))
     run.take("retried", lambda: (client.send_back(one, "g-retried", WAIT_LEVEL) or one for one in client.consume("retried", "g-retried")))
-    run.write(1.8 * DISK, clicks=60, timed=1, delayed=1)  # what is stored anew reaches the oldest file again
+    run.write(0.6 * DISK, clicks=60, timed=1, delayed=1)
+    run.pace = Pace(files_per_s=0.5)  # storing messages anew takes seconds, however small the files are
+    run.write(1.1 * DISK, clicks=60, timed=1, delayed=1)  # what is stored anew reaches the oldest file again
     run.check_disks()
     run.await_replicas()
     run.cluster[1].kill()
