@@ -249,10 +249,10 @@ class Cluster:
     def rolling_restart(self, *options: str) -> None:
         """Runs that command, and restarts each machine when it says so."""
         requests = {f"restart {machine.address}\n": machine for machine in self.machines.values()}
-        command = self.spawn("admin", "rollingRestart", "--restart", "echo restart {}", *options, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        command = self.spawn("admin", "rollingRestart", "--restart", "echo restart {}", *options, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         assert command.stdout
         with open(f"{self.folder}/rollingRestart.log", "w", buffering=1) as log:
-            for line in command.stdout:
+            for line in map(bytes.decode, command.stdout):
                 log.write(f"{time.strftime('%X')} {line}")
                 if line in requests:
                     requests.pop(line).restart()

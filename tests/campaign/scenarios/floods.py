@@ -31,6 +31,7 @@ BODY = FILE // 128
 NEARLY_FULL_PERCENT = 80
 LOWEST_PERCENT = 75  # 85, less a file of each broker and a margin
 WAIT_S, WAIT_LEVEL = 540, 13  # longer than a flood, and a step of the clock that brokers accept
+WAITING_FILES_PER_S = 0.5  # storing messages anew takes seconds, however small the files are
 COMPARE_S = 15  # for a replica to fetch retained messages from a new master
 FLOOD = "clicks"
 
@@ -325,7 +326,7 @@ def waiting(run: Run, **delay: int) -> None:
     run.take("popped", lambda: client.receive("popped", "g-popped", WAIT_S))
     run.take("retried", lambda: (client.send_back(one, "g-retried", WAIT_LEVEL) or one for one in client.consume("retried", "g-retried")))
     run.write(0.6 * DISK, clicks=60, timed=1, delayed=1)
-    run.pace = Pace(files_per_s=0.5)  # storing messages anew takes seconds, however small the files are
+    run.pace = Pace(files_per_s=WAITING_FILES_PER_S)
     run.write(1.1 * DISK, clicks=60, timed=1, delayed=1)  # what is stored anew reaches the oldest file again
     run.check_disks()
     run.await_replicas()
@@ -334,6 +335,24 @@ def waiting(run: Run, **delay: int) -> None:
     run.take("timed", lambda: client.consume("timed", "g-timed"))
     run.take("delayed", lambda: client.consume("delayed", "g-delayed"))
     run.take("retried", lambda: client.retries("retried", "g-retried"))
+    run.take("popped", lambda: client.receive("popped", "g-popped", WAIT_S, ahead_s=WAIT_S))
+
+
+def popped_flood(run: Run) -> None:
+    """The flood is popped and never acknowledged. So are a few messages of another topic, which have to come again."""
+    client = run.client
+    run.start(FLOOD, "popped", "audit")
+    run.write(1, popped=4)
+    run.take("popped", lambda: client.receive("popped", "g-popped", WAIT_S))
+    for step in range(100):
+        if step == 50:
+            run.pace = Pace(files_per_s=WAITING_FILES_PER_S)
+        run.write(0.012 * DISK, clicks=25, audit=1)
+        while patiently(lambda: list(client.receive(FLOOD, "stuck", 7200))):
+            pass
+    run.check_disks()
+    run.check("audit", at=(2,))
+    run.cluster.pass_time(WAIT_S)
     run.take("popped", lambda: client.receive("popped", "g-popped", WAIT_S, ahead_s=WAIT_S))
 
 
@@ -375,6 +394,7 @@ CASES: dict[str, Callable[[Run], None]] = {
     "waiting": waiting,
     "timed-flood": lambda run: waiting(run, TIMER_DELIVER_MS=now_ms() + 86400_000),
     "delayed-flood": lambda run: waiting(run, DELAY=WAIT_LEVEL),
+    "popped-flood": popped_flood,
     "mixed": mixed,
     "way-back": way_back,
 }
