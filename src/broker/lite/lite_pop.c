@@ -104,6 +104,13 @@ static void granted(struct broker_loop *bl, struct loop_put *put, const struct p
 
 /* ---- one lite topic ---- */
 
+/* Unlike in Java, it does not matter whether the first message is still in memory. Each new lite topic lacks an offset, so
+ * a flood in another topic would make a subscriber skip messages. */
+static int64_t first_offset(struct broker *b, struct cq *q)
+{
+    return b->conf->initPopOffsetByCheckMsgInMem && cq_min(q) == 0 ? 0 : queue_last_offset(b, q);
+}
+
 /* Returns the offset at which the group continues. If the group has no offset or its offset was reset, the messages
  * that it had popped are forgotten. */
 static int64_t begin_of(struct lite *l, const struct pop_op *p, struct lite_topic *t, struct cq *q)
@@ -121,7 +128,7 @@ static int64_t begin_of(struct lite *l, const struct pop_op *p, struct lite_topi
         lite_flight_end(l, f);
     }
     if (reset != RESET_TAKEN)
-        offset = pop_first_offset(p->bl, p->read.group, q, queue_last_offset(p->bl->broker, q));
+        offset = pop_first_offset(p->bl, p->read.group, q, first_offset(l->b, q));
     offset_commit(offsets, p->group_name, t->queue, MSG_LMQ_QUEUE_ID, offset);
     return offset;
 }

@@ -855,6 +855,17 @@ static struct popper read_from_start(const char *lite_topic, const char *bodies)
     return p;
 }
 
+static void a_subscriber_gets_messages_that_have_left_memory(void **state)
+{
+    prepare();
+    subscribe("one", LITE_ADD, "a");
+    send_to("a", "a0");
+    send_to("a", "a1");
+    bare.b->store->conf.accessMessageInMemoryMaxRatio = 0;
+    const struct popper p = pop_for("one", PATIENCE_MS * 10, PATIENCE_MS);
+    assert_string_equal(p.bodies, "a0 a1 ");
+}
+
 static void unread_messages_outlive_an_early_deletion(void **state)
 {
     struct sender elsewhere = sender("a1", "__LITE_TOPIC\1a");
@@ -1267,6 +1278,7 @@ int main(void)
         TEST(a_slave_that_acts_serves_lite_topics),
         TEST(offsets_come_back_from_the_trash),
         TEST(unread_messages_outlive_an_early_deletion),
+        TEST(a_subscriber_gets_messages_that_have_left_memory),
         TEST(the_safe_mode_copies_lite_topics),
         TEST(copies_of_an_expired_lite_topic_stay_deleted),
         TEST(copies_come_back_with_their_parent),
