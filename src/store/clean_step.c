@@ -133,7 +133,8 @@ static bool nothing_waits(struct cleaning_round *r)
         return true;
     if (r->answered && c->held_end != end) {
         LOG(LOG_INFO, "store",
-            "keeping the commit log below offset %" PRId64 " until the messages that wait in it are stored anew", end);
+            "keeping the %s commit log below offset %" PRId64 " until the messages that wait in it are stored anew",
+            c->is_urgent ? "oldest" : "expired", end);
         c->held_end = end;
     }
     r->is_held = true;

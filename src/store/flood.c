@@ -6,8 +6,8 @@
 #include "base/map_value.h"
 #include "base/minmax.h"
 #include "message/topic_names.h"
+#include "store/around.h"
 #include "store/deletion.h"
-#include "store/read/around.h"
 #include "store/store_int.h"
 
 enum {

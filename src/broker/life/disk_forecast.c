@@ -7,8 +7,8 @@
 #include "message/topic_names.h"
 #include "model/disk_limits.h"
 #include "os/fs.h"
+#include "store/around.h"
 #include "store/deletion.h"
-#include "store/read/around.h"
 #include "tier/retained.h"
 
 #include <stdlib.h>

@@ -5,7 +5,7 @@
 #include "broker/ha/replicas.h"
 #include "broker/metrics/lags.h"
 #include "broker/offset/consumer_offset.h"
-#include "store/read/around.h"
+#include "store/around.h"
 #include "store/replica.h"
 
 #include "unit/broker/pretend_role.h"

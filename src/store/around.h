@@ -1,6 +1,6 @@
 /* Finds the record that covers any byte of the log, for samples in which a record counts by its size. May block. */
-#ifndef CROCKET_STORE_READ_AROUND_H
-#define CROCKET_STORE_READ_AROUND_H
+#ifndef CROCKET_STORE_AROUND_H
+#define CROCKET_STORE_AROUND_H
 
 #include "store/store.h"
 

@@ -1,4 +1,4 @@
-#include "store/read/around.h"
+#include "store/around.h"
 
 #include "store/store_int.h"
 
