@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-void err_fill(struct err *err, int code, const char *fmt, ...)
+void err_fill(struct err *err, enum err_code code, const char *fmt, ...)
 {
     if (err == NULL)
         return;
@@ -15,7 +15,7 @@ void err_fill(struct err *err, int code, const char *fmt, ...)
     err->code = code;
 }
 
-void err_fill_sys(struct err *err, int code, const char *fmt, ...)
+void err_fill_sys(struct err *err, enum err_code code, const char *fmt, ...)
 {
     if (err == NULL)
         return;

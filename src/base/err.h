@@ -5,8 +5,12 @@
 #ifndef CROCKET_BASE_ERR_H
 #define CROCKET_BASE_ERR_H
 
+/* An errno value, a server's refusal (ERR_RESP in wire/remoting/codes.h) or a module's own code. It is an enum so that the
+ * compiler rejects a bare response code in its place: those have the same numbers as errno values. */
+enum err_code { ERR_CODE_MIN = -0x7fffffff, ERR_CODE_MAX = 0x7fffffff };
+
 struct err {
-    int code; /* errno value or a module's own code; 0 = none */
+    enum err_code code; /* 0: none */
     char text[480];
 };
 
@@ -15,8 +19,8 @@ struct err {
 /* Sets the text like err_set, with ": strerror(code)" appended. */
 #define err_sys(...) (err_fill_sys(__VA_ARGS__), err_failed())
 
-void err_fill(struct err *err, int code, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
-void err_fill_sys(struct err *err, int code, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
+void err_fill(struct err *err, enum err_code code, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
+void err_fill_sys(struct err *err, enum err_code code, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 /* Defined in the header so that compilers and checkers know that it returns -1. */
 static inline int err_failed(void)
 {

@@ -196,10 +196,8 @@ void mirror_follow_purge(struct mirror_pair *p,
 
 /* ---- place.c ---- */
 
-enum {
-    MIRROR_FOREIGN = EEXIST, /* the target has messages of its own */
-    MIRROR_DIVERGED = EBADE, /* the source lacks the original of the newest copy */
-};
+#define MIRROR_FOREIGN  EEXIST /* the target has messages of its own */
+#define MIRROR_DIVERGED EBADE  /* the source lacks the original of the newest copy */
 /* Finds out where the queues go on, with the requests for all of them in flight together. Sets why[i].code to 0, or why[i]
  * to an error; EAGAIN: a message is not durable yet. Returns -1 with err if a broker does not respond. */
 int mirror_place(struct mirror_pair *p, struct mirror_queue *const *queues, size_t n, struct err *why, struct err *err);

@@ -10,7 +10,8 @@
 #include "base/buf.h"
 #include "base/err.h"
 
-enum { ARGS_MAX = 256, ARGS_WRONG = 1 << 20 };
+enum { ARGS_MAX = 256 };
+#define ARGS_WRONG (1 << 20) /* code of a struct err */
 
 struct arg_option {
     const char *brief; /* short name, such as "n", or NULL */

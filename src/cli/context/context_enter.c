@@ -13,7 +13,7 @@
 #include <stdlib.h>
 
 /* An error code that is neither a response code nor a lost connection, so that the request is not repeated. */
-enum { NOT_CONFIRMED = ARGS_WRONG + 1 };
+#define NOT_CONFIRMED (ARGS_WRONG + 1)
 
 struct context_options {
     char *context;       /* value of --context; NULL: not given */

@@ -1,0 +1,44 @@
+/* Why a call to another server has failed. Callers decide by this, and not by errno values or remarks. Thread-safe. */
+#ifndef CROCKET_CLIENT_FAILURE_H
+#define CROCKET_CLIENT_FAILURE_H
+
+#include "base/err.h"
+#include "base/str.h"
+
+struct rmq_client;
+
+enum rmq_failure {
+    RMQ_NOT_SENT, /* the server is away: its name is unknown, or nothing listens there */
+    /* With these three the outcome is unknown. */
+    RMQ_SILENT,
+    RMQ_BROKEN,     /* the connection has ended, or cannot be used */
+    RMQ_UNREADABLE, /* the response */
+    /* The server has refused. */
+    RMQ_NOT_MASTER, /* or not for sure: a failover is going on */
+    RMQ_BUSY,
+    RMQ_UNSUPPORTED,
+    RMQ_FORBIDDEN,
+    RMQ_REFUSED,
+    RMQ_LOCAL, /* no call has failed */
+};
+
+enum rmq_failure rmq_failure_of(const struct err *err);
+bool rmq_is_unreached(const struct err *err);  /* up to RMQ_SILENT */
+bool rmq_is_lost(const struct err *err);       /* up to RMQ_BROKEN: no response has come */
+bool rmq_is_unanswered(const struct err *err); /* up to RMQ_UNREADABLE: it is unknown what the server has */
+/* Returns what the caller may do after the error: bits of enum rem_remedy. */
+unsigned rmq_remedy(const struct err *err);
+
+/* ---- older releases and Java's servers ---- */
+
+bool rmq_is_unsupported(const struct err *err);
+/* Older brokers with users refuse an unknown request as forbidden, so this is also true if the user lacks a permission. */
+bool rmq_may_be_unsupported(const struct err *err);
+/* Tells those two apart, by asking for a topic that the user may read. That can replace *err. */
+bool rmq_confirm_unsupported(struct rmq_client *c, const char *address, struct str topic, struct err *err);
+
+/* Refusals that only their remarks tell apart. */
+enum rmq_remark { REMARK_UNKNOWN_ATTRIBUTE, REMARK_UNKNOWN_VALUE, REMARK_NO_RECORD, REMARK_NO_PART };
+bool rmq_has_remark(const struct err *err, enum rmq_remark remark);
+
+#endif
