@@ -6,7 +6,7 @@
 #include "model/readiness.h"
 
 /* namesrv: the name server of that machine. It responds without touching the disk, so also while its brokers hang. Java's
- * name servers and older releases fail with RESP_REQUEST_CODE_NOT_SUPPORTED. */
+ * name servers and older releases fail with RMQ_UNSUPPORTED. */
 int rmq_readiness(struct rmq_client *c, const char *namesrv, struct readiness_report *out, struct err *err);
 
 #endif

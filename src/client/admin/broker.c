@@ -17,7 +17,7 @@ int rmq_drain_sdks(struct rmq_client *c, const char *address, int64_t *longest_m
 {
     const struct json *json = rmq_ask_json(c, address, REQUEST_BODY(REQ_DRAIN_SDKS, STR_NULL), err);
     *longest_ms = json_i64(json, "longestRenewedMs", -1);
-    return json || err->code == ERR_RESP(REQUEST_CODE_NOT_SUPPORTED) ? 0 : -1;
+    return json || rmq_is_unsupported(err) ? 0 : -1;
 }
 
 int rmq_broker_config(struct rmq_client *c, const char *address, struct str *out, struct err *err)

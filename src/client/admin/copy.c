@@ -8,11 +8,6 @@
 
 #include <string.h>
 
-static bool is_unsupported(const struct err *err)
-{
-    return strstr(err->text, "unsupported key") != NULL;
-}
-
 /* Returns whether a change, such as "+a" or "+a=1", is not for a broker that has refused an attribute. */
 static bool leaves_out(const char *address, struct str of, struct str change)
 {
@@ -30,7 +25,7 @@ int rmq_copy_topic(struct rmq_client *c, const char *address, const struct rmq_t
 {
     struct buf text = {0};
     int rc = rmq_update_topics(c, address, t, 1, err);
-    if (rc == 0 || !is_unsupported(err))
+    if (rc == 0 || !rmq_has_remark(err, REMARK_UNKNOWN_ATTRIBUTE))
         return rc;
     for (struct str rest = t->attributes, one; rest.len && str_split(&rest, ',', &one);)
         if (!leaves_out(address, t->config.name, one))
@@ -109,7 +104,7 @@ int rmq_copy_groups(struct rmq_client *c, const char *address, const struct grou
                     struct err *err)
 {
     int rc = rmq_update_many_groups(c, address, groups, n, err);
-    if (rc == 0 || !is_unsupported(err))
+    if (rc == 0 || !rmq_has_remark(err, REMARK_UNKNOWN_ATTRIBUTE))
         return rc;
     struct group_config *plain = arena_alloc(&c->arena, n * sizeof *plain);
     if (plain == NULL)

@@ -11,7 +11,7 @@ struct rmq_discards {
 };
 
 /* Reads the whole journal. A broker without one (Java's, an older release) fails with
- * RESP_REQUEST_CODE_NOT_SUPPORTED. */
+ * RMQ_UNSUPPORTED. */
 int rmq_discards(struct rmq_client *c, const char *address, struct rmq_discards *out, struct err *err);
 /* Reads the records of a topic since it was last created. That needs no permission for the cluster. */
 int rmq_topic_discards(struct rmq_client *c, const char *address, struct str topic, struct rmq_discards *out,

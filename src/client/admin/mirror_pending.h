@@ -1,6 +1,6 @@
 /*
  * The requests of a mirror for pending messages and offsets; broker/mirror explains them. Java's brokers and older releases
- * answer RESP_REQUEST_CODE_NOT_SUPPORTED. Lists of topics are separated by commas. Memory, errors and threads as in client.h.
+ * answer RMQ_UNSUPPORTED. Lists of topics are separated by commas. Memory, errors and threads as in client.h.
  */
 #ifndef CROCKET_CLIENT_ADMIN_MIRROR_PENDING_H
 #define CROCKET_CLIENT_ADMIN_MIRROR_PENDING_H

@@ -94,7 +94,7 @@ int rmq_get_kv(struct rmq_client *c, const char *space, struct str key, struct s
 static int set_route_at(struct rmq_client *c, const char *address, const struct request *rq, struct err *err)
 {
     int rc = rmq_ask(c, address, rq, NULL, err);
-    return rc && (err->code == ECONNRESET || err->code == EPIPE) ? rmq_ask(c, address, rq, NULL, err) : rc;
+    return rc && rmq_failure_of(err) == RMQ_BROKEN ? rmq_ask(c, address, rq, NULL, err) : rc;
 }
 
 int rmq_set_route(struct rmq_client *c, struct str topic, const struct queue_data *queues, size_t count,
@@ -116,7 +116,7 @@ int rmq_set_route(struct rmq_client *c, struct str topic, const struct queue_dat
         if (set_route_at(c, address, &rq, err) == 0)
             rc = 0;
         /* Ignore a stopped name server: when it starts, it learns the routes from the brokers. */
-        else if (err->code != ECONNREFUSED) {
+        else if (rmq_failure_of(err) != RMQ_NOT_SENT) {
             rc = -1;
             break;
         }
