@@ -8,20 +8,23 @@
  */
 #include "client/peers.h"
 
+#include "base/map_value.h"
 #include "client/sync_client.h"
+#include "os/clock.h"
 #include "wire/remoting/signature.h"
 #include <assert.h>
 #include <errno.h>
 #include <pthread.h>
 #include <stdlib.h>
 
-enum { REST_MS = 2000, IDLE_MAX = 16 };
+enum { REST_MS = 2000, IDLE_MAX = 16, SILENT_MAX = 1024 };
 
 struct peers {
     int64_t timeout_ms;
     const _Atomic int64_t *cluster_id;
     struct brokers *brokers;
     pthread_mutex_t lock;
+    struct map silent; /* server -> int64_t: until which monotonic time */
     struct peer *idle;
     size_t idle_count;
     atomic_size_t lent, first_namesrv;
@@ -65,6 +68,7 @@ void peers_free(struct peers *p)
         free_peer(peer);
     }
     brokers_free(p->brokers);
+    map_free(&p->silent, free);
     pthread_mutex_destroy(&p->lock);
     free(p);
 }
@@ -166,4 +170,24 @@ void peers_give(struct peers *p, struct peer *peer, enum peer_end end)
     if (!keep)
         free_peer(peer);
     atomic_fetch_sub(&p->lent, 1);
+}
+
+void peers_note_silent(struct peers *p, struct str server, int64_t ms)
+{
+    pthread_mutex_lock(&p->lock);
+    if (p->silent.count >= SILENT_MAX) /* addresses come and go; forgetting one costs a single wait */
+        map_clear(&p->silent, free);
+    int64_t *until = map_value(&p->silent, server, sizeof *until);
+    if (until)
+        *until = clock_mono_ms() + ms;
+    pthread_mutex_unlock(&p->lock);
+}
+
+bool peers_is_silent(struct peers *p, struct str server)
+{
+    pthread_mutex_lock(&p->lock);
+    const int64_t *until = map_get(&p->silent, server);
+    bool is_silent = until && clock_mono_ms() < *until;
+    pthread_mutex_unlock(&p->lock);
+    return is_silent;
 }

@@ -41,4 +41,8 @@ enum peer_end {
 /* Returns a client to the pool; peer may be NULL. */
 void peers_give(struct peers *p, struct peer *peer, enum peer_end end);
 
+/* For callers that name their servers themselves: avoids one for so long, so that they do not all wait for it again. */
+void peers_note_silent(struct peers *p, struct str server, int64_t ms);
+bool peers_is_silent(struct peers *p, struct str server);
+
 #endif

@@ -30,10 +30,8 @@ struct peer_log {
     int64_t timed_begin, begin_time; /* a start of this log, and the store time of the record there */
     int64_t source_for;              /* start of this log when `source` was chosen */
     atomic_bool unlisted;
-    _Atomic int64_t
-        silent_until_ms;   /* the source has not responded: readers do not wait for it again before this time */
-    pthread_mutex_t lock;  /* guards the members below */
-    struct promise source; /* the replica from which messages are read */
+    pthread_mutex_t lock;           /* guards the members below */
+    struct promise source;          /* the replica from which messages are read */
     struct fetched *pieces[PIECES]; /* the last ones that were fetched */
     size_t fetched;                 /* number of pieces so far */
     bool stopped;

@@ -4,7 +4,6 @@
 
 #include "base/log.h"
 #include "client/admin/replica_data.h"
-#include "os/clock.h"
 #include "serve/ha/peer_log_int.h"
 #include "store/log/commitlog.h"
 #include "store/queue/consumequeue.h"
@@ -90,7 +89,7 @@ static enum older_found fetch(struct peer_log *l, const struct cq *q, const stru
     *out = NULL;
     if (source.address[0] == '\0' || (q == NULL && h->offset < source.begin))
         return OLDER_NONE;
-    bool silent = stopped || clock_mono_ms() < atomic_load(&l->silent_until_ms);
+    bool silent = stopped || peers_is_silent(l->peers, str_from(source.address));
     struct peer *peer = silent ? NULL : peers_take(l->peers, "-", &err);
     if (peer == NULL)
         return OLDER_FAR;
@@ -101,7 +100,7 @@ static enum older_found fetch(struct peer_log *l, const struct cq *q, const stru
     } else {
         LOG_LIMITED(LOG_WARN, "ha", "cannot read old messages from %s: %s", source.address, err.text);
         if (rmq_is_lost(&err))
-            atomic_store(&l->silent_until_ms, clock_mono_ms() + SILENT_MS);
+            peers_note_silent(l->peers, str_from(source.address), SILENT_MS);
     }
     bool ok = r == 0 && (*out || got.records.len == 0);
     peers_give(l->peers, peer, r ? PEER_SILENT : PEER_ANSWERED);
