@@ -100,10 +100,6 @@ void broker_drain(struct broker *b);
 void broker_free(struct broker *b);
 /* Removes what a client registered over this connection, which is closed. Call on the connection's loop. */
 void broker_conn_closed(struct broker *b, struct net_ref conn);
-/* Sets the function that is called when the broker should soon register with all its data, not only with changed
- * topics. It is called on any thread until the event loops and worker threads have stopped. Call before broker_start;
- * fn NULL: the broker does not register. */
-void broker_on_register(struct broker *b, void (*fn)(void *arg), void *arg);
 /* Makes the broker register soon with the name servers, with all its data. Their answers name the master. Any
  * thread. */
 void broker_register_soon(const struct broker *b);

@@ -151,7 +151,7 @@ void new_topic_created(void *broker, struct topic *t)
     if (!group_starts_may_ask(b) || !make_unsure(b, t, TOPIC_INHERITS, clock_wall_ms()))
         return;
     make_due(b->new_topics, t);
-    group_starts_wake(b, START_OF_TOPICS);
+    broker_wake(b, CLUSTER_TOPICS);
 }
 
 /* anew: also those that are sure. */
@@ -178,7 +178,7 @@ static void make_all_due(struct broker *b, bool anew)
     }
     arena_free(&a);
     if (any)
-        group_starts_wake(b, START_OF_TOPICS);
+        broker_wake(b, CLUSTER_TOPICS);
 }
 
 void new_topics_ask_all(struct broker *b)
@@ -232,7 +232,7 @@ void new_topics_added(struct broker *b, const struct start_inquiry *q)
             topic_inherit_modes(b, found->modes, found->mode_count);
         if (q->gap_ms && make_unsure(b, t, inherits ? TOPIC_INHERITS : TOPIC_ADDED, found->assumed_ms)) {
             stay_unsure(b, t, q);
-            group_starts_wake(b, START_OF_TOPICS);
+            broker_wake(b, CLUSTER_TOPICS);
         }
     }
 }

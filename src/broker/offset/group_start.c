@@ -36,8 +36,6 @@ struct start_lookup {
 
 struct group_starts {
     pthread_mutex_t lock;
-    const struct start_host *host;
-    void *arg;
     struct map lookups;
     struct list waiting, done; /* the oldest first */
 };
@@ -69,15 +67,7 @@ void group_starts_free(struct group_starts *s)
     free(s);
 }
 
-/* ---- the host ---- */
-
-void group_starts_set_host(struct broker *b, const struct start_host *host, void *arg)
-{
-    pthread_mutex_lock(&b->starts->lock);
-    b->starts->host = host;
-    b->starts->arg = arg;
-    pthread_mutex_unlock(&b->starts->lock);
-}
+/* ---- other brokers ---- */
 
 bool group_starts_may_ask(struct broker *b)
 {
@@ -86,27 +76,14 @@ bool group_starts_may_ask(struct broker *b)
 
 void group_starts_ask(struct broker *b, struct arena *a, struct start_inquiry *q)
 {
-    pthread_mutex_lock(&b->starts->lock);
-    const struct start_host *host = b->starts->host;
-    void *arg = b->starts->arg;
-    pthread_mutex_unlock(&b->starts->lock);
     if (!group_starts_may_ask(b))
         return;
-    if (host)
-        host->ask(arg, a, q);
-    if (host && arena_ok(a))
+    bool has_asked = b->cluster.ask_starts && b->cluster.ask_starts(b->cluster.arg, a, q);
+    if (has_asked && arena_ok(a))
         return;
-    err_fill(&q->gap, 0, "this broker %s", host ? "is out of memory" : "is starting or stopping");
+    err_fill(&q->gap, 0, "this broker %s", has_asked ? "is out of memory" : "is starting or stopping");
     q->gap_ms = q->gap_ms ? q->gap_ms : clock_wall_ms();
     q->has_failed = true;
-}
-
-void group_starts_wake(struct broker *b, enum start_work work)
-{
-    pthread_mutex_lock(&b->starts->lock);
-    if (b->starts->host)
-        b->starts->host->wake(b->starts->arg, work);
-    pthread_mutex_unlock(&b->starts->lock);
 }
 
 void group_starts_doubt_refusal(struct start_inquiry *q)
@@ -269,7 +246,7 @@ static void find_later(struct broker *b, struct str group, struct str topic, int
     if (l)
         l->asked_ms = earlier_start(l->asked_ms, asked_ms);
     pthread_mutex_unlock(&b->starts->lock);
-    group_starts_wake(b, START_OF_READS);
+    broker_wake(b, CLUSTER_POPS);
 }
 
 int64_t group_start_of_pop(struct broker *b, struct str group, const struct cq *q, int64_t pop_ms)

@@ -54,21 +54,12 @@ struct start_inquiry {
     struct err refusal;
 };
 
-enum start_work { START_OF_READS /* group_starts_step */, START_OF_TOPICS /* new_topics_step */ };
-
-struct start_host {
-    void (*ask)(void *arg, struct arena *a, struct start_inquiry *q); /* blocks; results are in the arena */
-    void (*wake)(void *arg, enum start_work work);
-};
-
 struct group_starts *group_starts_new(void);
 void group_starts_free(struct group_starts *s);
-void group_starts_set_host(struct broker *b, const struct start_host *host, void *arg); /* NULL: none */
 bool group_starts_may_ask(struct broker *b); /* returns whether there can be other brokers */
 void group_starts_ask(struct broker *b, struct arena *a, struct start_inquiry *q);
 /* Counts a broker that has refused the request as missing from now on. */
 void group_starts_doubt_refusal(struct start_inquiry *q);
-void group_starts_wake(struct broker *b, enum start_work work);
 /* Returns for how long a missing broker counts: its groups get as long to start as they would have to read a message. */
 int64_t group_starts_timeout_ms(const struct broker *b);
 

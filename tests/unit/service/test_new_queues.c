@@ -30,7 +30,7 @@ static struct other {
     void (*meanwhile)(void);
 } other;
 
-static void ask(void *arg, struct arena *a, struct start_inquiry *q)
+static bool ask(void *arg, struct arena *a, struct start_inquiry *q)
 {
     q->gap_ms = other.left_ms && clock_wall_ms() - other.left_ms < q->away_ms ? other.left_ms : 0;
     q->members = q->gap_ms ? 2 : 3;
@@ -54,10 +54,7 @@ static void ask(void *arg, struct arena *a, struct start_inquiry *q)
     other.meanwhile = NULL;
     if (fn)
         fn();
-}
-
-static void wake(void *arg, enum start_work work)
-{
+    return true;
 }
 
 static void pass(int64_t ms)
@@ -69,8 +66,7 @@ static void pass(int64_t ms)
 
 static void join(void)
 {
-    static const struct start_host host = {ask, wake};
-    group_starts_set_host(bare.b, &host, NULL);
+    broker_set_cluster(bare.b, &(struct broker_cluster){.ask_starts = ask});
     new_topics_ask_all(bare.b);
 }
 
