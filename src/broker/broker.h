@@ -103,28 +103,16 @@ void broker_conn_closed(struct broker *b, struct net_ref conn);
 /* Makes the broker register soon with the name servers, with all its data. Their answers name the master. Any
  * thread. */
 void broker_register_soon(const struct broker *b);
-/* Sets the function that is called when a name server reports the master of this slave: its replication address and its
- * ordinary address. Call before broker_start; fn is called on any thread. */
-void broker_on_master(struct broker *b, void (*fn)(void *arg, struct str ha_address, struct str address), void *arg);
+/* Reports the master of this slave, as a name server has it: its replication and its ordinary address. Any thread. */
 void broker_master_is(const struct broker *b, struct str ha_address, struct str address);
 /* Notes that the master leads the group again, and has taken over how far this slave has come. Any thread. */
 void broker_master_leads(struct broker *b);
-/* Sets the function that is called each second with the smallest id of the brokers of the group that are alive; only with
- * enableSlaveActingMaster. Call before broker_start; fn is called on any thread. */
-void broker_on_group(struct broker *b, void (*fn)(void *arg, int64_t smallest), void *arg);
+/* Reports the smallest id of the group's live brokers, each second; only with enableSlaveActingMaster. Any thread. */
 void broker_group_is(const struct broker *b, int64_t smallest);
-/* Sets the function that is called when the dead master is back. It returns when this slave has stopped to act for it. Call
- * before broker_start; fn is called on any thread that may block. */
-void broker_on_return(struct broker *b, void (*fn)(void *arg), void *arg);
+/* Reports that the dead master is back, and blocks until this slave has stopped to act for it. */
 void broker_master_returns(const struct broker *b);
-/* Sets the function that is called when a controller reports another master. Call before broker_start; fn is called on
- * any thread. */
-void broker_on_role_changed(struct broker *b, void (*fn)(void *arg), void *arg);
+/* Reports that a controller has named another master. Any thread. */
 void broker_role_changed(const struct broker *b);
-/* Sets the function that fetches a damaged message from another replica (store_events.other_copy). Call before
- * broker_start. */
-void broker_on_damage(struct broker *b, enum read_verdict (*fn)(void *arg, int64_t offset, uint8_t *out, size_t size),
-                      void *arg);
 const struct broker_conf *broker_configuration(const struct broker *b);
 const struct store_conf *broker_store_configuration(const struct broker *b);
 struct access *broker_access(const struct broker *b);

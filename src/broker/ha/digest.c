@@ -24,8 +24,6 @@ struct digest_state {
     atomic_uint wanted_tables; /* a bit for each */
     pthread_mutex_t lock;      /* guards the members below */
     char master[DIGEST_ADDRESS];
-    void (*due)(void *arg);
-    void *due_arg;
 };
 
 static struct digest_state *state_of(const struct broker *b)
@@ -202,22 +200,10 @@ bool digest_has_less(const struct broker *b)
     return digest_fetches(b) || atomic_load(&state_of(b)->completeness) == DIFFERS;
 }
 
-void digest_on_due(struct broker *b, void (*fn)(void *arg), void *arg)
-{
-    struct digest_state *d = state_of(b);
-    pthread_mutex_lock(&d->lock);
-    d->due = fn;
-    d->due_arg = arg;
-    pthread_mutex_unlock(&d->lock);
-}
-
 void digest_is_due(struct broker *b)
 {
-    struct digest_state *d = state_of(b);
-    pthread_mutex_lock(&d->lock);
-    if (d->due)
-        d->due(d->due_arg);
-    pthread_mutex_unlock(&d->lock);
+    if (b->replication)
+        b->replication->verify_soon(b->replication->arg);
 }
 
 void digest_follow(struct broker *b, const char *master)

@@ -63,8 +63,7 @@ bool digest_fetches(const struct broker *b);
 /* Returns whether elections should prefer another replica. */
 bool digest_has_less(const struct broker *b);
 
-/* Sets the function that is called when a comparison is due at once; NULL: none. It must not block. */
-void digest_on_due(struct broker *b, void (*fn)(void *arg), void *arg);
+/* Asks for a comparison at once. Does not block. */
 void digest_is_due(struct broker *b);
 /* Records that this replica has caught up with the master at this address, or (NULL) does not copy any more. */
 void digest_follow(struct broker *b, const char *master);

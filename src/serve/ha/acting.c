@@ -28,9 +28,11 @@ enum {
 
 /* ---- the slave ---- */
 
-static void group_is(void *arg, int64_t smallest)
+void acting_group_is(void *arg, int64_t smallest)
 {
     struct broker_server *s = arg;
+    if (!s->may_act)
+        return;
     atomic_store(&s->smallest, smallest);
     if (smallest != s->options.conf->brokerId)
         broker_master_leads(s->broker);
@@ -39,9 +41,11 @@ static void group_is(void *arg, int64_t smallest)
 }
 
 /* Called when the master is back. Waits until this slave does not act any more. */
-static void returns(void *arg)
+void acting_master_returns(void *arg)
 {
     struct broker_server *s = arg;
+    if (!s->may_act)
+        return;
     int64_t now = clock_mono_ms();
     atomic_store(&s->back_until_ms, now + START_MS);
     repeater_wake(&s->thread);
@@ -83,10 +87,7 @@ int64_t acting_take(struct broker_server *s)
 void acting_open(struct broker_server *s)
 {
     atomic_store(&s->smallest, NOTHING);
-    if (!life_is_slave(s) || s->control || !s->options.conf->enableSlaveActingMaster)
-        return;
-    broker_on_group(s->broker, group_is, s);
-    broker_on_return(s->broker, returns, s);
+    s->may_act = life_is_slave(s) && s->control == NULL && s->options.conf->enableSlaveActingMaster;
 }
 
 /* ---- the master ---- */

@@ -7,6 +7,7 @@
 #ifndef CROCKET_SERVE_HA_BROKER_SERVER_INT_H
 #define CROCKET_SERVE_HA_BROKER_SERVER_INT_H
 
+#include "broker/replication.h"
 #include "client/peers.h"
 #include "os/repeater.h"
 #include "serve/ha/broker_server.h"
@@ -30,6 +31,7 @@ struct broker_server {
     struct otlp_push *push; /* sends metrics to a collector; NULL: there is none */
     struct peers *peers;
     struct compacted_source compacted_source;
+    struct broker_replication replication;
 
     struct repeater thread; /* the role thread, which makes this broker master or slave */
 
@@ -52,6 +54,7 @@ struct broker_server {
     /* Offsets where the log has to begin and end when the broker is opened again; NOTHING: no change. */
     _Atomic int64_t begin_at, cut_at;
 
+    bool may_act; /* for a dead master; constant while the broker is open */
     /* Smallest id of the brokers of this group that are alive; NOTHING: not known (acting.c). */
     _Atomic int64_t smallest;
     _Atomic int64_t back_until_ms; /* until then the master is considered alive, as it has said that it is back */
@@ -102,6 +105,9 @@ void upkeep_stop(struct broker_server *s);
 /* ---- acting for a dead master, with fixed roles: acting.c ---- */
 
 void acting_open(struct broker_server *s); /* call when the broker is open, before it registers */
+/* For struct broker_replication. */
+void acting_group_is(void *arg, int64_t smallest);
+void acting_master_returns(void *arg);
 /* Begins or ends to act. Returns after how many ms to call it again. On the role thread. */
 int64_t acting_take(struct broker_server *s);
 /* Lets a master continue where a slave has come to that acted for it. Call between broker_create and broker_start, when the

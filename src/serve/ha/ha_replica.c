@@ -548,15 +548,6 @@ void ha_replica_master(struct ha_replica *r, struct str ha_address, struct str a
 
 /* ---- starting and stopping ---- */
 
-static void master_is(void *arg, struct str ha_address, struct str address)
-{
-    struct ha_replica *r = arg;
-    char text[sizeof r->address];
-    ha_replica_master(r, ha_address, address);
-    snprintf(text, sizeof text, "%.*s", STR_ARG(address));
-    r->events.master(r->events.arg, text);
-}
-
 int ha_replica_start(struct ha_replica **out, struct broker *b, struct peers *peers,
                      const struct ha_replica_events *events, struct err *err)
 {
@@ -578,10 +569,6 @@ int ha_replica_start(struct ha_replica **out, struct broker *b, struct peers *pe
         ha_replica_free(r);
         return -1;
     }
-    /* Without a controller the master's address comes from name servers. Under one it must not: they may name a former
-     * master, and copying its log would remove messages here. */
-    if (r->epochs == NULL)
-        broker_on_master(b, master_is, r);
     *out = r;
     return 0;
 }

@@ -25,8 +25,6 @@ struct ha_replica_events {
     bool (*may_follow)(void *arg, const char *master, int64_t common_end, struct err *err);
     void (*copies)(void *arg); /* called when a master has accepted this replica; may be NULL */
     void (*lost)(void *arg);   /* called when the connection to the master has ended */
-    /* Called when the name servers have named another master; only with fixed roles. */
-    void (*master)(void *arg, const char *address);
 };
 
 int ha_replica_start(struct ha_replica **out, struct broker *b, struct peers *peers,

@@ -292,9 +292,8 @@ static int64_t step(void *arg)
 
 /* ---- starting and stopping ---- */
 
-static void is_due(void *arg)
+void ha_verify_soon(struct ha_verify *v)
 {
-    struct ha_verify *v = arg;
     atomic_store(&v->due, true);
     repeater_wake(&v->thread);
 }
@@ -315,7 +314,6 @@ int ha_verify_start(struct ha_verify **out, struct broker *b, struct err *err)
     peers_keep_to_cluster(peers, broker_cluster_id(b));
     v->pause_ms = SOON_MS;
     repeater_init(&v->thread);
-    digest_on_due(b, is_due, v);
     return repeater_start(&v->thread, "ha-verify", step, v, err);
 }
 
@@ -329,7 +327,6 @@ void ha_verify_stop(struct ha_verify *v)
 {
     if (v == NULL)
         return;
-    digest_on_due(v->broker, NULL, NULL);
     repeater_stop(&v->thread);
     peer_log_stop(v->log);
 }

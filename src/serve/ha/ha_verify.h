@@ -13,7 +13,8 @@ struct ha_verify;
 
 /* Call before the event loops run. *out is set even if it fails. */
 int ha_verify_start(struct ha_verify **out, struct broker *b, struct err *err);
-void ha_verify_end(struct ha_verify *v); /* tells the thread to stop, without waiting for it */
+void ha_verify_soon(struct ha_verify *v); /* any thread, until ha_verify_free */
+void ha_verify_end(struct ha_verify *v);  /* tells the thread to stop, without waiting for it */
 void ha_verify_stop(struct ha_verify *v);
 void ha_verify_free(struct ha_verify *v);
 

@@ -83,13 +83,6 @@ static void master_is_copied(void *arg)
     backend_master_responds(s->backend);
 }
 
-static void master_is(void *arg, const char *address)
-{
-    const struct broker_server *s = arg;
-    backend_follow_fixed(s->backend, address);
-    ha_answers_follow(s->answers);
-}
-
 int life_follow(struct broker_server *s, struct err *err)
 {
     const struct ha_replica_events events = {.arg = s,
@@ -97,9 +90,30 @@ int life_follow(struct broker_server *s, struct err *err)
                                              .cut_at = cut_at,
                                              .may_follow = follow_check,
                                              .copies = master_is_copied,
-                                             .lost = master_is_lost,
-                                             .master = master_is};
+                                             .lost = master_is_lost};
     return ha_replica_start(&s->ha_replica, s->broker, s->peers, &events, err);
+}
+
+/* ---- callbacks of the broker ---- */
+
+/* Under a controller the name servers do not count: they may name a former master, and copying its log would remove
+ * messages here. */
+static void master_is(void *arg, struct str ha_address, struct str address)
+{
+    const struct broker_server *s = arg;
+    if (broker_epochs(s->broker) || s->ha_replica == NULL)
+        return;
+    char text[128];
+    ha_replica_master(s->ha_replica, ha_address, address);
+    snprintf(text, sizeof text, "%.*s", STR_ARG(address));
+    backend_follow_fixed(s->backend, text);
+    ha_answers_follow(s->answers);
+}
+
+static void verify_soon(void *arg)
+{
+    const struct broker_server *s = arg;
+    ha_verify_soon(s->verify);
 }
 
 /* ---- opening ports ---- */
@@ -148,13 +162,19 @@ static int open_ports(struct broker_server *s, struct err *err)
         open_grpc_port(s, err) || http_face_open(&s->http, s->backend, s->listen_host, err) || open_metrics(s, err))
         return -1;
     broker_face_on_change(s->face, ha_answers_hold, s->answers);
-    broker_on_role_changed(s->broker, look_for_master, s);
-    broker_on_damage(s->broker, fetch_record, s);
+    acting_open(s);
+    s->replication = (struct broker_replication){.arg = s,
+                                                 .master_is = master_is,
+                                                 .group_is = acting_group_is,
+                                                 .master_returns = acting_master_returns,
+                                                 .role_changed = look_for_master,
+                                                 .verify_soon = verify_soon,
+                                                 .other_copy = fetch_record};
+    broker_set_replication(s->broker, &s->replication);
     s->compacted_source = (struct compacted_source){s, fetch_compacted};
     store_set_compacted_source(broker_store(s->broker), &s->compacted_source);
     if (long_lived_parts(s->broker))
         retained_on_damage(long_lived_parts(s->broker), fetch_retained, s);
-    acting_open(s);
     if (!life_is_slave(s))
         return 0;
     backend_await_master(s->backend);
