@@ -107,7 +107,7 @@ int ha_tables_check_master(struct ha_tables *t, struct err *err)
 
 bool ha_tables_foreign(const struct ha_tables *t)
 {
-    return atomic_load(&t->copy.foreign);
+    return atomic_load(&t->copy.master_log) == MASTER_LOG_FOREIGN;
 }
 
 /* What one step of the thread does, and with which master. */
@@ -145,7 +145,7 @@ static int read_tables(struct ha_tables *t, const struct copy_task *k, struct er
     if (r == 0 && k->first &&
         (broker_keep_tables(t->broker, err) || table_copy_ends(&t->copy, client, k->master, k->master_end, err)))
         r = -1;
-    if (r && (rmq_is_lost(err) || !atomic_load(&t->copy.checked)))
+    if (r && (rmq_is_lost(err) || atomic_load(&t->copy.master_log) != MASTER_LOG_CONTINUES))
         return r;
     id.has_settings = r == 0;
     if (table_copy_progress(&t->copy, client, k->master, id, clock_mono_ms() + PAGES_MS, &whole, r ? &why : err))
@@ -224,7 +224,8 @@ static void copy_tables(struct ha_tables *t, const struct copy_task *k, bool rea
             end_first(t, k->first);
         apply_pages(t, k->master);
     }
-    bool responds = !t->reading.has_failed || (!rmq_is_lost(&t->reading.err) && atomic_load(&t->copy.checked));
+    bool responds = !t->reading.has_failed ||
+                    (!rmq_is_lost(&t->reading.err) && atomic_load(&t->copy.master_log) == MASTER_LOG_CONTINUES);
     if (reads && responds && table_copy_retention(&t->copy, client, k->master, &err))
         LOG_LIMITED(LOG_WARN, "ha", "keeping expired log files: cannot ask %s whether it needs them: %s", k->master,
                     err.text);
@@ -243,7 +244,7 @@ static bool is_due(const struct ha_tables *t, int64_t now)
  * as long as that takes little time. */
 static int64_t interval(const struct ha_tables *t)
 {
-    if (atomic_load(&t->copy.by_pages))
+    if (table_copy_by_pages(&t->copy))
         return EVERY_MS;
     int64_t ms = t->took_ms * SHARE;
     if (!broker_configuration(t->broker)->enableSlaveActingMaster || ms > WHOLE_MS)
@@ -310,7 +311,8 @@ int64_t ha_tables_ahead(const struct ha_tables *t)
 
 bool ha_tables_have_versions(const struct ha_tables *t)
 {
-    return atomic_load(&t->copy.versions);
+    enum master_serves serves = atomic_load(&t->copy.serves);
+    return serves == SERVES_PAGES || serves == SERVES_WHOLE_VERSIONED;
 }
 
 uint64_t ha_tables_copied(const struct ha_tables *t)
@@ -366,7 +368,7 @@ void ha_tables_copy_last(struct ha_tables *t)
     rmq_wait_for(&peer->client, LAST_MS);
     if (table_copy_last(&t->copy, &peer->client, master, &err))
         LOG(LOG_INFO, "ha", "positions of consumers may be up to %d s old: %s",
-            (atomic_load(&t->copy.by_pages) ? EVERY_MS : WHOLE_MS) / 1000, err.text);
+            (table_copy_by_pages(&t->copy) ? EVERY_MS : WHOLE_MS) / 1000, err.text);
     else if (table_copy_leases(&t->copy, &peer->client, master, LEASES_MS, &err))
         LOG(LOG_INFO, "ha", "cannot copy the leases of the former master, so the grants are read from the log: %s",
             err.text);

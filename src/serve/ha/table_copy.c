@@ -19,6 +19,7 @@
 #include "os/thread.h"
 #include "serve/ha/same_log.h"
 #include "store/store.h"
+#include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -42,7 +43,7 @@ static const struct {
 
 void table_copy_init(struct table_copy *c, struct broker *b)
 {
-    *c = (struct table_copy){.broker = b, .by_pages = true, .awaited = INT64_MAX};
+    *c = (struct table_copy){.broker = b, .awaited = INT64_MAX};
     list_init(&c->held);
     for (enum copied_table table = 0; table < COPIED_TABLES; table++)
         if (asked[table].page)
@@ -71,11 +72,27 @@ void table_copy_stop(struct table_copy *c)
 void table_copy_begin(struct table_copy *c)
 {
     atomic_fetch_add(&c->connection, 1);
-    atomic_store(&c->by_pages, true);
-    atomic_store(&c->versions, false);
+    atomic_store(&c->serves, SERVES_UNKNOWN);
     atomic_store(&c->without_users, false);
-    atomic_store(&c->checked, false);
-    atomic_store(&c->foreign, false);
+    atomic_store(&c->master_log, MASTER_LOG_UNCHECKED);
+}
+
+bool table_copy_by_pages(const struct table_copy *c)
+{
+    enum master_serves serves = atomic_load(&c->serves);
+    return serves == SERVES_UNKNOWN || serves == SERVES_PAGES;
+}
+
+/* Another state than `from` is no error: table_copy_begin may have run while a request was in flight. */
+bool copying_learn(struct table_copy *c, enum master_serves from, enum master_serves to)
+{
+    static const bool allowed[][SERVES_WHOLE_VERSIONED + 1] = {
+        [SERVES_UNKNOWN] = {[SERVES_PAGES] = true, [SERVES_WHOLE] = true},
+        [SERVES_WHOLE] = {[SERVES_WHOLE_VERSIONED] = true},
+        [SERVES_WHOLE_VERSIONED] = {[SERVES_WHOLE] = true},
+    };
+    assert(allowed[from][to]);
+    return atomic_compare_exchange_strong(&c->serves, &from, to);
 }
 
 /* Returns whether a copy is complete without this table. A master that requires signatures sends users and policies
@@ -92,12 +109,19 @@ bool copying_may_take(const struct copying *y, struct err *err)
 
 /* ---- whose tables are accepted ---- */
 
+/* Has the logs compared again. A foreign log stays foreign until then. */
+static void doubt_log(struct table_copy *c)
+{
+    atomic_compare_exchange_strong(&c->master_log, &(enum master_log){MASTER_LOG_CONTINUES}, MASTER_LOG_UNCHECKED);
+}
+
 int table_copy_check(struct table_copy *c, struct rmq_client *client, const char *master, struct err *err)
 {
     int r = broker_epochs(c->broker) ? 0 : same_log_check(c->broker, client, master, err);
-    atomic_store(&c->checked, r == 0);
     if (r == 0 || err->code == EEXIST)
-        atomic_store(&c->foreign, r != 0);
+        atomic_store(&c->master_log, r ? MASTER_LOG_FOREIGN : MASTER_LOG_CONTINUES);
+    else
+        doubt_log(c);
     return r;
 }
 
@@ -107,9 +131,8 @@ static int check_master(struct copying *y, int64_t own, int64_t master_end, stru
     struct table_copy *c = y->c;
     atomic_store(&c->ahead, own > master_end ? own - master_end : 0);
     if (own <= master_end)
-        return atomic_load(&c->checked) ? 0 : table_copy_check(c, y->client, y->master, err);
-    atomic_store(&c->checked, false);
-    atomic_store(&c->foreign, true);
+        return atomic_load(&c->master_log) == MASTER_LOG_CONTINUES ? 0 : table_copy_check(c, y->client, y->master, err);
+    atomic_store(&c->master_log, MASTER_LOG_FOREIGN);
     return err_set(err, EEXIST, "this log is %" PRId64 " bytes longer", own - master_end);
 }
 
@@ -118,7 +141,7 @@ static int check_other_master(struct copying *y, struct err *err)
 {
     int64_t own = store_log_end(broker_store(y->c->broker));
     struct rmq_ha_status st;
-    atomic_store(&y->c->checked, false);
+    doubt_log(y->c);
     if (rmq_ha_status(y->client, y->master, &st, err))
         return rmq_is_lost(err) ? -1 : check_master(y, own, own, err);
     return check_master(y, own, st.log_end, err);
@@ -201,10 +224,10 @@ int copying_ask_page(struct copying *y, enum copied_table table, const char *sin
     y->refused = r && !rmq_is_lost(err);
     if (r)
         return -1;
-    atomic_store(&y->c->versions, true);
+    copying_learn(y->c, SERVES_UNKNOWN, SERVES_PAGES);
     atomic_store(&y->c->has_origins, page->origin != 0);
     if (page->whole && since[0] && !y->accepted) /* the master may have started again */
-        atomic_store(&y->c->checked, false);
+        doubt_log(y->c);
     return 0;
 }
 
@@ -241,14 +264,13 @@ static int copy_pages(struct copying *y, enum copied_table table, struct err *er
 static int copy_one(struct copying *y, enum copied_table table, struct err *err)
 {
     struct table_copy *c = y->c;
-    if (!atomic_load(&c->by_pages))
+    if (!table_copy_by_pages(c))
         return copy_table(y, table, err);
     if (asked[table].page == 0)
         return 0; /* the pages of another table have it */
     int r = copy_pages(y, table, err);
-    if (r == 0 || !y->refused || atomic_load(&c->versions))
+    if (r == 0 || !y->refused || !copying_learn(c, SERVES_UNKNOWN, SERVES_WHOLE))
         return r;
-    atomic_store(&c->by_pages, false);
     return copy_table(y, table, err);
 }
 
@@ -292,7 +314,7 @@ static int copy_settings(struct copying *y, struct err *err)
             *err = why;
             r = -1;
         }
-        if (r && atomic_load(&y->c->foreign))
+        if (r && atomic_load(&y->c->master_log) == MASTER_LOG_FOREIGN)
             break;
     }
     return r ? r : copying_discards(y, err);

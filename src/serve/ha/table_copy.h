@@ -26,6 +26,21 @@ struct copy_id {
     uint64_t serial, topics; /* set by table_copy_progress: table_copy.copies and .topics */
 };
 
+/* Whether the master's log continues this one. */
+enum master_log {
+    MASTER_LOG_UNCHECKED, /* not compared since the master may last have started */
+    MASTER_LOG_CONTINUES,
+    MASTER_LOG_FOREIGN, /* nothing is copied until a comparison succeeds */
+};
+
+/* How the master serves its tables. Only table_copy_begin leads back to SERVES_UNKNOWN. */
+enum master_serves {
+    SERVES_UNKNOWN,         /* pages are tried first */
+    SERVES_PAGES,           /* and reports versions of its tables */
+    SERVES_WHOLE,           /* as Java's broker */
+    SERVES_WHOLE_VERSIONED, /* whole tables, and reports their versions */
+};
+
 struct table_copy {
     struct broker *broker;
     /* Held while a table is changed. table_copy_stop takes it, so that no table is changed after it. */
@@ -45,18 +60,16 @@ struct table_copy {
     _Atomic int64_t awaited;     /* log offset that the oldest one waits for; INT64_MAX: none */
     _Atomic uint64_t connection; /* counts the connections for the log */
     _Atomic uint64_t topics;     /* changes when a copy brings news of topics */
+    _Atomic enum master_log master_log;
+    _Atomic enum master_serves serves;
     /* These belong to the thread that calls table_copy_progress and table_copy_apply. */
     uint64_t copies;           /* number of calls of table_copy_progress */
     struct copy_id applied;    /* the last copy that was applied to its end */
     bool has_more;             /* there are pages to ask for at once */
     bool has_given;            /* the master was sent this broker's own offsets since the last complete copy */
     bool keeps_up;             /* the log reaches the pages within seconds */
-    atomic_bool by_pages;      /* the master serves pages */
-    atomic_bool versions;      /* it reports versions of its tables */
-    atomic_bool without_users; /* it does not send its users to this replica, so they are not requested again */
+    atomic_bool without_users; /* the master does not send its users to this replica, so they are not requested again */
     atomic_bool has_origins;   /* it tells the origins of its tables, and takes them back if it has lost them */
-    atomic_bool checked;       /* its log was found to continue this one, since it may last have started */
-    atomic_bool foreign;       /* its log does not continue this one, so nothing is copied */
     atomic_bool hurried;       /* ends a copy after the request in flight */
     _Atomic int64_t ahead;     /* by how many bytes this log is longer than the master's */
     atomic_bool has_ends;      /* table_copy_ends has succeeded */
@@ -78,11 +91,12 @@ void table_copy_end(struct table_copy *c);
 void table_copy_stop(struct table_copy *c);
 /* Prepares for another master, or for the same one, which may have been started again. */
 void table_copy_begin(struct table_copy *c);
+bool table_copy_by_pages(const struct table_copy *c);
 
 /* Copies topics, groups, users and policies. Returns -1 if the master does not answer or a table cannot be taken
  * over. */
 int table_copy_settings(struct table_copy *c, struct rmq_client *client, const char *master, struct err *err);
-/* Checks that the master's log continues this one. Returns -1 with err if not, or if it does not answer; `foreign` tells
+/* Checks that the master's log continues this one. Returns -1 with err if not, or if it does not answer; `master_log` tells
  * which. */
 int table_copy_check(struct table_copy *c, struct rmq_client *client, const char *master, struct err *err);
 /* Decides about topics that have messages here and are missing in the master's table. Call when the log has caught up

@@ -20,6 +20,8 @@ int copying_take_table(struct copying *y, enum copied_table table, struct str te
 int copying_take_page(struct copying *y, enum copied_table table, const struct rmq_changes *page, struct err *err);
 /* Returns whether tables may still be changed. Call with `taking` held. */
 bool copying_may_take(const struct copying *y, struct err *err);
+/* Changes table_copy.serves if it is `from`, and returns whether it was. */
+bool copying_learn(struct table_copy *c, enum master_serves from, enum master_serves to);
 /* Notes that the table has all items of the master's. If that may have lost some, first returns them to it. */
 void copying_table_complete(struct copying *y, enum copied_table table, int64_t origin);
 /* since: empty for the first page. */

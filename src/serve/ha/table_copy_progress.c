@@ -27,7 +27,10 @@ static int ask_offsets(struct copying *y, const char *since, struct progress_pag
     if (rmq_table(y->client, y->master, REQ_GET_ALL_CONSUMER_OFFSET, &p->offsets.items, err) ||
         rmq_ha_status(y->client, y->master, &st, err))
         return -1;
-    atomic_store(&y->c->versions, st.tables > 0);
+    if (st.tables > 0)
+        copying_learn(y->c, SERVES_WHOLE, SERVES_WHOLE_VERSIONED);
+    else
+        copying_learn(y->c, SERVES_WHOLE_VERSIONED, SERVES_WHOLE);
     p->offsets.log_end = st.log_end;
     return 0;
 }
@@ -47,7 +50,7 @@ static int read_page(struct copying *y, const char *since, struct progress_page 
 static int read_first_page(struct copying *y, const char *since, struct progress_page *p, struct err *err)
 {
     struct arena kept = {0};
-    p->is_table = !atomic_load(&y->c->by_pages);
+    p->is_table = !table_copy_by_pages(y->c);
     int r = ask_deliveries(y, &kept, p, err) ? -1 : read_page(y, since, p, err);
     p->delays = p->timer = STR_NULL;
     arena_free(&kept);

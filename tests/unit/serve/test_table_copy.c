@@ -72,7 +72,7 @@ static void copy_all(void)
     if (table_copy_settings(&copy, &client, address, &err))
         fail_msg("%s", err.text);
     assert_true(copy_progress());
-    assert_true(atomic_load(&copy.by_pages));
+    assert_true(table_copy_by_pages(&copy));
 }
 
 static struct str numbered(char out[64], const char *what, int i)
@@ -455,7 +455,7 @@ static void test_each_page_is_applied_with_its_log_however_late(void **state)
 /* As from Java's masters. */
 static void test_whole_tables_are_held_like_pages(void **state)
 {
-    atomic_store(&copy.by_pages, false);
+    atomic_store(&copy.serves, SERVES_WHOLE);
     assert_non_null(group_put(master.b->groups, &GROUP_CONFIG_DEFAULT(G), &err));
     int64_t first = hold_offset(0), second = hold_offset(1);
     assert_int_equal(offset_at(first), 0);

@@ -301,7 +301,7 @@ static void test_tables_of_another_log_are_refused(void **state)
     for (int grown = 0; grown < 2; grown++) {
         make_topic(c, "T", "1");
         assert_int_equal(table_copy_settings(&copy, &client, address, &err), -1);
-        assert_true(atomic_load(&copy.foreign));
+        assert_true(atomic_load(&copy.master_log) == MASTER_LOG_FOREIGN);
         assert_int_equal(topic_find(slave.b->topics, T)->read_queues, 2);
         expect_filled(&slave);
         send_some("0", 9); /* its new log has messages at the same offsets */
