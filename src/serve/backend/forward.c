@@ -17,8 +17,6 @@
 
 #include "base/map.h"
 #include "broker/loop/put.h"
-#include "client/admin/broker.h"
-#include "client/peers.h"
 #include "model/client_library.h"
 #include "model/cluster_id.h"
 #include "wire/remoting/signature.h"
@@ -33,8 +31,6 @@ enum {
     BYTES_MAX = 64 << 20,
     HOPS_MAX = 4, /* how often a request follows a queue that has moved again */
 };
-
-enum following { FOLLOWS_NOBODY, FOLLOWS_FIXED, FOLLOWS_ELECTED, FOLLOWS_UNKNOWN };
 
 struct forward_queue {
     struct forward_queue *next;
@@ -60,9 +56,6 @@ struct forward_probe {
 
 struct forwarder {
     struct backend *backend;
-    _Atomic(const struct place *) master; /* NULL if there is none */
-    _Atomic enum following following;
-    atomic_bool unreachable;
     struct forward_queue *queues[NET_MAX_LOOPS];
     size_t master_sends[NET_MAX_LOOPS]; /* waiting or sent */
     struct map channels[NET_MAX_LOOPS]; /* for requests with an address, by address and user */
@@ -340,7 +333,7 @@ static enum lookup address_of(const struct forward_queue *q, const struct place 
     int64_t since_ms = list_empty(&q->waiting) ? 0 : LIST_ENTRY(q->waiting.next, struct forwarded, node)->since_ms;
     if (q->broker[0])
         return metadata_broker(q->forwarder->backend->metadata, str_from(q->broker), since_ms, to);
-    *to = atomic_load(&q->forwarder->master);
+    *to = atomic_load(&q->forwarder->backend->master);
     return *to ? LOOKUP_FOUND : LOOKUP_UNKNOWN;
 }
 
@@ -362,7 +355,7 @@ static struct rem_channel *channel_of(struct forward_queue *q, enum lookup *foun
         q->ready = false;
     /* The master's address is compared for each request, as that is quick. For other brokers it is enough that the
      * connection is open. */
-    if (q->channel && q->ready && (q->broker[0] || q->to == atomic_load(&q->forwarder->master)))
+    if (q->channel && q->ready && (q->broker[0] || q->to == atomic_load(&q->forwarder->backend->master)))
         return q->channel;
     q->ready = false;
     if ((*found = address_of(q, &to)) != LOOKUP_FOUND)
@@ -419,14 +412,14 @@ static void probed(void *arg, const struct rem_command *response, enum rem_lost 
     if (is_outdated)
         return;
     q->probe = NULL;
-    if (q->broker[0] == 0 && q->to != atomic_load(&q->forwarder->master)) /* it is about another broker */
+    if (q->broker[0] == 0 && q->to != atomic_load(&q->forwarder->backend->master)) /* it is about another broker */
         return;
     if (response && response->code == RESP_CONTROLLER_INVALID_REQUEST) /* the address has gone to another cluster */
         response = NULL;
     q->ready = response && !is_not_master(response);
     q->unready_ms = !is_not_master(response) ? 0 : q->unready_ms ? q->unready_ms : net_loop_now_ms(q->loop);
     if (q->ready && q->broker[0] == 0)
-        atomic_store(&q->forwarder->unreachable, false);
+        backend_master_responds(q->forwarder->backend);
     if (!q->ready && q->broker[0])
         metadata_suspect_broker(q->forwarder->backend->metadata, str_from(q->broker));
     /* The machine does not respond: closing the connection ends all sends that wait for a response. */
@@ -474,13 +467,6 @@ static void send_is_late(struct net_loop *loop, struct net_timer *t)
 
 /* ---- waiting ---- */
 
-static void master_is_unreachable(struct forwarder *fw)
-{
-    if (!atomic_load(&fw->unreachable))
-        broker_serve_alone(fw->backend->broker);
-    atomic_store(&fw->unreachable, true);
-}
-
 /* Ends the first waiting request and returns false if it cannot wait any longer. */
 static bool may_wait(struct forward_queue *q, enum lookup found)
 {
@@ -492,7 +478,7 @@ static bool may_wait(struct forward_queue *q, enum lookup found)
     } else if (found == LOOKUP_UNKNOWN || net_loop_now_ms(q->loop) - f->since_ms >= FORWARD_WAIT_MS) {
         /* While a slow master takes over, it would not learn what this slave hands out. */
         if (q->broker[0] == 0 && (q->unready_ms == 0 || net_loop_now_ms(q->loop) - q->unready_ms >= PROMOTION_MS))
-            master_is_unreachable(q->forwarder);
+            following_lose_master(q->forwarder->backend);
         fail(f, FORWARD_NOT_SENT, found == LOOKUP_UNKNOWN ? "its address is unknown" : "it is not ready");
     } else {
         return true;
@@ -595,102 +581,19 @@ void forward_start(struct forwarded *f, struct net_loop *loop)
         net_loop_post(loop, &f->begin);
 }
 
-/* ---- the master of this replica group ---- */
-
-static void set_master(struct forwarder *fw, const char *address, enum following following)
-{
-    const struct place *to = brokers_place(metadata_brokers(fw->backend->metadata), str_from(address));
-    atomic_store(&fw->master, to); /* NULL without memory: requests that need the master fail */
-    atomic_store(&fw->following, following);
-}
-
-/* Requests that wait already go to this broker's own port. */
-void backend_follow(struct backend *be, const char *master)
-{
-    backend_master_responds(be);
-    if (master == NULL)
-        broker_serve_alone(be->broker);
-    set_master(be->forwarder, master ? master : broker_address(be->broker), master ? FOLLOWS_ELECTED : FOLLOWS_NOBODY);
-}
-
-void backend_await_master(struct backend *be)
-{
-    set_master(be->forwarder, broker_address(be->broker),
-               broker_epochs(be->broker) ? FOLLOWS_ELECTED : FOLLOWS_UNKNOWN);
-}
-
-void backend_stop_awaiting(struct backend *be)
-{
-    if (atomic_load(&be->forwarder->following) == FOLLOWS_UNKNOWN)
-        broker_serve_alone(be->broker);
-    atomic_compare_exchange_strong(&be->forwarder->following, &(enum following){FOLLOWS_UNKNOWN}, FOLLOWS_NOBODY);
-}
-
 bool forwarder_has_sends(const struct forwarder *fw, const struct net_loop *loop)
 {
     return fw->master_sends[net_loop_id(loop)] > 0;
 }
 
-const struct place *forwarder_master(const struct forwarder *fw)
+void forwarder_probe_master(struct forwarder *fw)
 {
-    const struct place *at = atomic_load(&fw->following) == FOLLOWS_ELECTED ? atomic_load(&fw->master) : NULL;
-    return at && !str_eqz(at->address, broker_address(fw->backend->broker)) ? at : NULL;
-}
-
-void backend_follow_fixed(struct backend *be, const char *master)
-{
-    set_master(be->forwarder, master, FOLLOWS_FIXED);
-}
-
-void backend_master_responds(struct backend *be)
-{
-    atomic_store(&be->forwarder->unreachable, false);
-}
-
-/* A failure of replication alone is no evidence: the master may still grant locks and hand out messages. */
-void backend_check_master(struct backend *be)
-{
-    struct err err;
-    struct rmq_ha_status status;
-    const struct place *master = atomic_load(&be->forwarder->master);
-    if (master == NULL || atomic_load(&be->forwarder->unreachable))
-        return;
-    struct peer *peer = peers_take(be->peers, be->conf->namesrvAddr, &err);
-    const char *address = peer ? arena_strz(&peer->client.arena, master->address) : NULL;
-    bool is_silent = address && rmq_ha_status(&peer->client, address, &status, &err) && rmq_is_lost(&err);
-    peers_give(be->peers, peer, is_silent ? PEER_SILENT : PEER_ANSWERED);
-    if (is_silent)
-        master_is_unreachable(be->forwarder);
-}
-
-bool backend_goes_to_master(struct backend *be, enum rem_forwarded kind)
-{
-    struct forwarder *fw = be->forwarder;
-    enum following following = atomic_load_explicit(&fw->following, memory_order_acquire);
-    if (__builtin_expect(following == FOLLOWS_NOBODY, 1) || kind == REM_FORWARDED_NEVER)
-        return false;
-    if (kind != REM_FORWARDED_IF_ANSWERED)
-        return following == FOLLOWS_ELECTED || kind == REM_FORWARDED_FOR_GROUP;
-    if (broker_acts(be->broker))
-        return false;
-    if (!atomic_load(&fw->unreachable))
-        return true;
     struct net_loop *loop = net_loop_current();
     struct forward_queue *q = loop ? queue_to(fw, loop, STR_NULL) : NULL;
     if (q) {
         q->ready = false;
         (void)probe(q);
     }
-    return false;
-}
-
-bool backend_refuses_forwarded(const struct backend *be, enum rem_forwarded kind)
-{
-    enum following following = atomic_load(&be->forwarder->following);
-    if (following != FOLLOWS_NOBODY)
-        return following != FOLLOWS_FIXED || kind == REM_FORWARDED_FOR_GROUP;
-    /* A slave under a controller may be about to become the master. */
-    return kind != REM_FORWARDED_NEVER && broker_epochs(be->broker) && broker_role(be->broker) != BROKER_MASTER;
 }
 
 /* ---- creating and freeing ---- */
