@@ -91,8 +91,7 @@ void server_ask(struct server *s, const struct question *q, int64_t timeout_ms, 
 {
     struct rem_call call;
     const char *why = begin_call(s, q, done == NULL, &call);
-    bool is_send = q->code == REQ_SEND_MESSAGE_V2 || q->code == REQ_SEND_BATCH_MESSAGE;
-    if (why == NULL && is_send && timeout_ms <= SEND_SHORT_TIMEOUT_MS)
+    if (why == NULL && rem_is_send(q->code) && timeout_ms <= SEND_SHORT_TIMEOUT_MS)
         call.flags |= SEND_SHORT_TIMEOUT;
     if (why == NULL)
         rem_call_send(&call, q->body, timeout_ms, done, arg);

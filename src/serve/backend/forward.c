@@ -19,6 +19,7 @@
 #include "broker/loop/put.h"
 #include "model/client_library.h"
 #include "model/cluster_id.h"
+#include "wire/remoting/send_flags.h"
 #include "wire/remoting/signature.h"
 #include <stdio.h>
 #include <stdlib.h>
@@ -62,11 +63,6 @@ struct forwarder {
 };
 
 /* ---- requests ---- */
-
-bool forward_is_send(int32_t code)
-{
-    return code == REQ_SEND_MESSAGE || code == REQ_SEND_MESSAGE_V2 || code == REQ_SEND_BATCH_MESSAGE;
-}
 
 bool forward_is_fetch(int32_t code)
 {
@@ -165,7 +161,7 @@ static void leave_queue(struct forwarded *f)
         return;
     list_del(&f->node);
     net_timer_cancel(q->loop, &f->late);
-    q->forwarder->master_sends[net_loop_id(q->loop)] -= q->broker[0] == 0 && forward_is_send(f->request.code);
+    q->forwarder->master_sends[net_loop_id(q->loop)] -= q->broker[0] == 0 && rem_is_send(f->request.code);
     q->count--;
     q->bytes -= f->request.text.len;
     f->queue = NULL;
@@ -307,7 +303,7 @@ static bool follow(struct forwarded *f, const struct rem_command *response)
 static void responded(void *arg, const struct rem_command *response, enum rem_lost lost, const char *why)
 {
     struct forwarded *f = arg;
-    f->queue->sends -= forward_is_send(f->request.code) && f->switches == f->queue->switches;
+    f->queue->sends -= rem_is_send(f->request.code) && f->switches == f->queue->switches;
     /* A failed machine does not close its connections, so its broker gets no more requests until it passes a probe. */
     if (lost == REM_TIMED_OUT)
         f->queue->ready = false;
@@ -382,7 +378,7 @@ static void send_waiting(struct forward_queue *q)
     struct buf note = {0};
     while (q->ready && !list_empty(&q->waiting)) {
         struct forwarded *f = LIST_ENTRY(q->waiting.next, struct forwarded, node);
-        bool is_send = forward_is_send(f->request.code);
+        bool is_send = rem_is_send(f->request.code);
         buf_clear(&note);
         write_note(&note, &f->note);
         if (!buf_ok(&note)) {
@@ -532,7 +528,7 @@ static void join(struct forwarded *f)
     }
     f->number = q->next_number++;
     list_add_tail(&q->waiting, &f->node);
-    q->forwarder->master_sends[net_loop_id(q->loop)] += q->broker[0] == 0 && forward_is_send(f->request.code);
+    q->forwarder->master_sends[net_loop_id(q->loop)] += q->broker[0] == 0 && rem_is_send(f->request.code);
     q->count++;
     q->bytes += f->request.text.len;
     if (q->count > COUNT_MAX || q->bytes > BYTES_MAX)

@@ -94,7 +94,6 @@ void forward_free(struct forwarded *f); /* for one that is not started */
 /* Calls done() exactly once, possibly before it returns. Any thread. */
 void forward_start(struct forwarded *f, struct net_loop *loop);
 
-bool forward_is_send(int32_t code);
 bool forward_is_fetch(int32_t code); /* a pull or pop */
 /* Convert between refusals and the response codes of Remoting. Unknown codes become REFUSED_SYSTEM_ERROR. */
 int32_t code_of_refusal(enum refusal_code code);

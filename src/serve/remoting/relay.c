@@ -6,6 +6,7 @@
 #include "serve/remoting/answer.h"
 #include "serve/remoting/send_status.h"
 #include "wire/remoting/headers/headers_client.h"
+#include "wire/remoting/send_flags.h"
 
 enum {
     CHANGE_MS = 4500,    /* the master responds to a change when its replicas have copied it; tools wait 5 s */
@@ -43,7 +44,7 @@ static bool has_sequence(const struct rem_command *c)
 static bool is_half(const struct rem_command *c)
 {
     int32_t flags;
-    return forward_is_send(c->code) && str_to_i32(rem_ext(c, c->code == REQ_SEND_MESSAGE ? "sysFlag" : "f"), &flags) &&
+    return rem_is_send(c->code) && str_to_i32(rem_ext(c, c->code == REQ_SEND_MESSAGE ? "sysFlag" : "f"), &flags) &&
            (flags & MSG_FLAG_TRANSACTION_MASK) == MSG_FLAG_TRANSACTION_PREPARED;
 }
 
@@ -57,8 +58,7 @@ static void pass_back(struct forwarded *f, const struct forward_result *r)
                              rem_ext(r->response, "msgId"));
     if (r->response)
         face_pass_response(token, relayed->producer, r->response);
-    else if (r->refusal && r->end != FORWARD_STOPPED &&
-             !(r->end == FORWARD_TIMED_OUT && forward_is_send(f->request.code)))
+    else if (r->refusal && r->end != FORWARD_STOPPED && !(r->end == FORWARD_TIMED_OUT && rem_is_send(f->request.code)))
         face_refuse_later(token, r->refusal);
 }
 
@@ -71,7 +71,7 @@ static bool copy_request(struct forwarded *f, struct rem_request *rq)
     f->has_signature = !(rq->nonce[0] && rq->sender && access_is_super(rq->sender));
     /* If the end of a transaction is lost, the broker asks the producer. */
     f->oneway = (c->flag & REM_FLAG_ONEWAY) && c->code == REQ_END_TRANSACTION;
-    f->timeout_ms = forward_is_send(c->code)                         ? FORWARD_SEND_MS
+    f->timeout_ms = rem_is_send(c->code)                             ? FORWARD_SEND_MS
                     : rq->info->forwarded == REM_FORWARDED_FOR_GROUP ? CHANGE_MS
                                                                      : FORWARD_WAIT_MS + poll_ms(c);
     if (has_sequence(c))
@@ -114,7 +114,7 @@ static bool sender_may(const struct rem_request *rq, enum rem_forwarded forwarde
         return rq->info->effect == REM_CONFIGURES
                    ? access_may(rq->sender, rq->peer, MAY_UPDATE, RESOURCE_SERVER, STR_NULL, no)
                    : access_may(rq->sender, rq->peer, MAY_DELETE, RESOURCE_TOPIC, topic, no);
-    if (forward_is_send(c->code) || c->code == REQ_END_TRANSACTION || c->code == REQ_RECALL_MESSAGE)
+    if (rem_is_send(c->code) || c->code == REQ_END_TRANSACTION || c->code == REQ_RECALL_MESSAGE)
         return str_is_null(topic) || access_may(rq->sender, rq->peer, MAY_PUB, RESOURCE_TOPIC, topic, no);
     return str_is_null(group) ||
            access_may(rq->sender, rq->peer, MAY_SUB | MAY_GET | MAY_UPDATE, RESOURCE_GROUP, group, no);

@@ -7,7 +7,7 @@
 
 struct producer_traits producer_traits_of(const struct rem_command *request)
 {
-    if (!forward_is_send(request->code))
+    if (!rem_is_send(request->code))
         return (struct producer_traits){0};
     /* All releases of Crocket name themselves so. RocketMQ's client for C++ reports 4.6.0. */
     bool is_crocket = request->language == REM_LANG_CPP && request->version == ROCKETMQ_VERSION;
