@@ -65,11 +65,7 @@ static struct str all_consumers(const struct queue_head *h)
 
 size_t blocker_count_members(void *broker, struct str group)
 {
-    struct arena a = {0};
-    size_t n;
-    consumer_clients(((struct broker *)broker)->consumers, group, &a, &(struct consumer_client *){0}, &n);
-    arena_free(&a);
-    return n;
+    return consumer_count(((struct broker *)broker)->consumers, group);
 }
 
 static bool is_stopped(const struct queue_head *h)

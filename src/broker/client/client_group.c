@@ -288,7 +288,28 @@ size_t client_address_format(const struct consumer_client *c, char out[64])
     return c->relayed.port ? msg_host_format(&c->relayed, out) : net_address_format(&c->peer, out);
 }
 
-/* An SDK is known through several replicas while its route changes. It is listed once, by its latest heartbeat. */
+/* An SDK is known through several replicas while its route changes. Returns its entry in `seen`; NULL: it is new. */
+static struct consumer_client *same_sdk(struct map *seen, struct consumer_client *c)
+{
+    if (c->face == NULL || c->face->consumer_ids_changed)
+        return NULL;
+    struct consumer_client *same = map_get(seen, c->client_id);
+    if (same == NULL)
+        (void)map_put(seen, c->client_id, c, NULL);
+    return same && str_eq(same->user, c->user) ? same : NULL;
+}
+
+size_t client_group_count(const struct client_group *g)
+{
+    struct map sdks = {0};
+    size_t n = 0;
+    for (size_t i = 0; i < g->count; i++)
+        n += same_sdk(&sdks, &g->clients[i]) == NULL;
+    map_free(&sdks, NULL);
+    return n;
+}
+
+/* An SDK is listed once, by its latest heartbeat. */
 void client_group_copy(const struct client_group *g, struct arena *a, struct consumer_client **clients, size_t *n)
 {
     struct map sdks = {0};
@@ -298,11 +319,8 @@ void client_group_copy(const struct client_group *g, struct arena *a, struct con
         struct consumer_client *c = &(*clients)[*n];
         if (!client_copy(a, &g->clients[i], c))
             continue;
-        bool is_sdk = c->face && c->face->consumer_ids_changed == NULL;
-        struct consumer_client *same = is_sdk ? map_get(&sdks, c->client_id) : NULL;
-        if (is_sdk && same == NULL)
-            (void)map_put(&sdks, c->client_id, c, NULL);
-        if (same == NULL || !str_eq(same->user, c->user))
+        struct consumer_client *same = same_sdk(&sdks, c);
+        if (same == NULL)
             ++*n;
         else if (c->last_update_ms > same->last_update_ms)
             *same = *c;

@@ -409,6 +409,15 @@ struct subscription *consumer_subscription(struct consumer_manager *m, struct st
     return s;
 }
 
+size_t consumer_count(struct consumer_manager *m, struct str group)
+{
+    pthread_mutex_lock(&m->lock);
+    const struct cgroup *g = map_get(&m->groups, group);
+    size_t n = g ? client_group_count(&g->clients) : 0;
+    pthread_mutex_unlock(&m->lock);
+    return n;
+}
+
 void consumer_clients(struct consumer_manager *m, struct str group, struct arena *a, struct consumer_client **clients,
                       size_t *n)
 {

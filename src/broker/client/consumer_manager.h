@@ -69,6 +69,7 @@ bool consumer_group_live(struct consumer_manager *m, struct str group, struct co
  * its subscription is unknown; *group_known tells which. */
 struct subscription *consumer_subscription(struct consumer_manager *m, struct str group, struct str topic,
                                            bool *group_known);
+size_t consumer_count(struct consumer_manager *m, struct str group);
 void consumer_clients(struct consumer_manager *m, struct str group, struct arena *a, struct consumer_client **clients,
                       size_t *n);
 typedef void (*consumer_ids_writer)(struct buf *out, const struct consumer_client *clients, size_t n);

@@ -84,6 +84,7 @@ struct client_group *client_expiry_next(struct client_expiry *e, struct list *al
 /* Copies a client to the arena. */
 bool client_copy(struct arena *a, const struct consumer_client *from, struct consumer_client *to);
 void client_group_copy(const struct client_group *g, struct arena *a, struct consumer_client **clients, size_t *n);
+size_t client_group_count(const struct client_group *g); /* as many as that copies */
 
 /* Returns a group that contains the connection, NULL if there is none. */
 struct client_group *client_conns_first(const struct client_conns *c, struct net_ref conn);
