@@ -90,6 +90,7 @@ int broker_act(struct broker *b, bool acts, int64_t timeout_ms, struct err *err)
 bool broker_is_ahead(const struct broker *b);
 /* Records whether this slave copies the log of a master at present. Any thread. */
 void broker_follows(struct broker *b, bool follows);
+bool broker_is_following(const struct broker *b);
 /* Announces that this process will open the broker again. Call before broker_drain. */
 void broker_comes_again(struct broker *b);
 /* Waits until requests in progress are answered. Call after the protocol servers have stopped accepting connections,

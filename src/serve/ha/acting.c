@@ -13,7 +13,6 @@
 #include "client/admin/broker.h"
 #include "os/clock.h"
 #include "serve/ha/broker_server_int.h"
-#include "serve/ha/ha_replica.h"
 #include "store/replica.h"
 #include <errno.h>
 
@@ -56,7 +55,7 @@ void acting_master_returns(void *arg)
 static bool should_act(const struct broker_server *s)
 {
     return atomic_load(&s->smallest) == s->options.conf->brokerId &&
-           clock_mono_ms() >= atomic_load(&s->back_until_ms) && !ha_replica_copies(s->ha_replica);
+           clock_mono_ms() >= atomic_load(&s->back_until_ms) && !broker_is_following(s->broker);
 }
 
 int64_t acting_take(struct broker_server *s)

@@ -61,7 +61,7 @@ struct ha_replica {
     struct ha_tables *tables;
     struct peers *peers;
     struct repeater thread;
-    atomic_bool copies, refused;
+    atomic_bool refused;
     atomic_bool moved; /* the address of the master has changed */
     _Atomic int64_t again_ms, heard_ms, ended_ms;
     pthread_mutex_t lock; /* guards the members below */
@@ -470,7 +470,6 @@ static void follow(struct ha_replica *r, const char *address)
         going = going && report_end(r, &s, &err) && net_stream_block(&s.net, LOOK_MS, &err) == 0;
         r->complained &= !going;
         began = going ? clock_mono_ms() : 0;
-        atomic_store(&r->copies, going);
         broker_follows(r->broker, going);
     }
     if (began && r->events.copies)
@@ -491,7 +490,6 @@ static void follow(struct ha_replica *r, const char *address)
             atomic_store(&r->again_ms, SOON_MS);
     }
     digest_follow(r->broker, NULL);
-    atomic_store(&r->copies, false);
     broker_follows(r->broker, false);
     tell(r, going || atomic_load(&r->moved) || repeater_stopping(&r->thread) ? NULL : &err);
     /* No warning while the group changes its master, as failures are expected then. */
@@ -573,11 +571,6 @@ int ha_replica_start(struct ha_replica **out, struct broker *b, struct peers *pe
     return 0;
 }
 
-bool ha_replica_copies(const struct ha_replica *r)
-{
-    return atomic_load(&r->copies);
-}
-
 bool ha_replica_is_refused(const struct ha_replica *r)
 {
     return atomic_load(&r->refused);
@@ -591,9 +584,9 @@ static bool is_silent(const struct ha_replica *r)
 void ha_replica_take_over(struct ha_replica *r, int64_t patience_ms)
 {
     int64_t until = clock_mono_ms() + patience_ms;
-    while (atomic_load(&r->copies) && !is_silent(r) && clock_mono_ms() < until)
+    while (broker_is_following(r->broker) && !is_silent(r) && clock_mono_ms() < until)
         thread_sleep_ms(1);
-    bool ended = !atomic_load(&r->copies) && clock_mono_ms() - atomic_load(&r->ended_ms) < ENDED_MS;
+    bool ended = !broker_is_following(r->broker) && clock_mono_ms() - atomic_load(&r->ended_ms) < ENDED_MS;
     ha_replica_stop(r);
     if (ended)
         ha_tables_copy_last(r->tables);

@@ -31,8 +31,6 @@ int ha_replica_start(struct ha_replica **out, struct broker *b, struct peers *pe
                      const struct ha_replica_events *events, struct err *err);
 /* Sets the master's addresses: of its replication port, and of its port for clients. Thread-safe. */
 void ha_replica_master(struct ha_replica *r, struct str ha_address, struct str address);
-/* Returns whether a master has accepted this replica; thread-safe. */
-bool ha_replica_copies(const struct ha_replica *r);
 /* Returns whether the master's machine refuses connections. Thread-safe. */
 bool ha_replica_is_refused(const struct ha_replica *r);
 /* Stops copying because this broker becomes the master. If the former master still runs, first waits until it has sent

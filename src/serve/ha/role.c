@@ -270,7 +270,7 @@ void role_leave(struct broker_server *s)
         return;
     LOG(LOG_INFO, "ha", "this master of %s stops: another broker takes over first", s->options.conf->brokerName);
     ha_control_leave(s->control);
-    while (s->broker && !(life_is_slave(s) && ha_replica_copies(s->ha_replica)) && clock_mono_ms() < until &&
+    while (s->broker && !(life_is_slave(s) && broker_is_following(s->broker)) && clock_mono_ms() < until &&
            clock_mono_ms() - seen < GONE_MS) {
         ha_control_state(s->control, &state, master);
         if (state.master_id >= 0)
