@@ -200,14 +200,8 @@ static bool set_committed(struct offset_manager *m, struct shard *s, struct offs
     q->committed = offset;
     q->moved_ms = clock_mono_ms();
     q->repeats = 0;
-    if (which != COPIED) {
-        q->term = atomic_load_explicit(&m->term, memory_order_relaxed);
-        if (!s->owns)
-            s->own = e->mark.number;
-        s->owns = true;
-        if (!atomic_load_explicit(&m->any_own, memory_order_relaxed))
-            atomic_store(&m->any_own, true);
-    }
+    if (which != COPIED)
+        offset_mark_own(m, s, e, q);
     return true;
 }
 

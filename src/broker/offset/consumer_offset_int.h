@@ -187,6 +187,18 @@ bool offset_names_add(struct shard *s, struct offset_entry *e);
 void offset_names_remove(struct shard *s, struct offset_entry *e); /* call before removing e from s->entries */
 void offset_names_free(struct shard *s);
 
+/* Marks an offset as committed to this broker, not copied. Call after change_order_add, with the shard locked. */
+static inline void offset_mark_own(struct offset_manager *m, struct shard *s, const struct offset_entry *e,
+                                   struct offset_queue *q)
+{
+    q->term = atomic_load_explicit(&m->term, memory_order_relaxed);
+    if (!s->owns)
+        s->own = e->mark.number;
+    s->owns = true;
+    if (!atomic_load_explicit(&m->any_own, memory_order_relaxed))
+        atomic_store(&m->any_own, true);
+}
+
 /* Unlocks the shard s, and locks and returns the next one. Begins with the first if s is NULL; returns NULL after the
  * last. */
 struct shard *offset_next_shard(struct offset_manager *m, struct shard *s);

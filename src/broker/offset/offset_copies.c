@@ -103,13 +103,8 @@ void offset_make_own(struct offset_manager *m, const struct own_offset *o)
 {
     const struct offset_locked at = offset_lock_queue(m, o->group, o->topic, o->queue_id, false);
     if (at.queue && at.queue->committed == o->offset && !offset_is_own(m, at.queue) &&
-        change_order_add(&at.shard->order, &at.entry->mark)) {
-        at.queue->term = atomic_load(&m->term);
-        if (!at.shard->owns)
-            at.shard->own = at.entry->mark.number;
-        at.shard->owns = true;
-        atomic_store(&m->any_own, true);
-    }
+        change_order_add(&at.shard->order, &at.entry->mark))
+        offset_mark_own(m, at.shard, at.entry, at.queue);
     offset_unlock(&at);
 }
 
