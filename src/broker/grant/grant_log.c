@@ -1,6 +1,7 @@
 #include "broker/grant/grant_log.h"
 
 #include "broker/access/master_lease.h"
+#include "broker/loop/own_record.h"
 #include "broker/loop/record_safety.h"
 #include <stdlib.h>
 
@@ -83,14 +84,7 @@ static bool add_record(struct broker *b, struct store_batch *batch, const struct
     buf_clear(body);
     grant_head_write(head, body);
     fill(b, entries, body);
-    const struct store_msg put = {.m = {.topic = STR_LIT(GRANT_TOPIC),
-                                        .body = buf_str(body),
-                                        .born_time = clock_wall_ms(),
-                                        .born_host = b->store_host,
-                                        .store_host = b->store_host},
-                                  .queue = store_queue(b->store, STR_LIT(GRANT_TOPIC), 0, true),
-                                  .accepted = true};
-    return buf_ok(body) && put.queue && store_batch_add(batch, &put, user) == PUT_OK;
+    return buf_ok(body) && own_record_add(b, batch, STR_LIT(GRANT_TOPIC), buf_str(body), user);
 }
 
 static void note_result(void *arg, void *user, const struct put_result *r)

@@ -1,8 +1,8 @@
 #include "broker/ha/marker.h"
 
 #include "broker/broker_int.h"
+#include "broker/loop/own_record.h"
 #include "message/topic_names.h"
-#include "os/clock.h"
 
 enum { MARKER_SIZE_MAX = 160 }; /* with IPv6 hosts and __CRC32# */
 
@@ -16,15 +16,8 @@ int64_t marker_append(struct broker *b)
     struct store_batch *batch = b->epochs && !store_not_writable(b->store) ? store_batch_new(b->store) : NULL;
     if (batch == NULL)
         return 0;
-    const struct store_msg marker = {.m = {.topic = STR_LIT(MARKER_TOPIC),
-                                           .body = STR_LIT(""),
-                                           .born_time = clock_wall_ms(),
-                                           .born_host = b->store_host,
-                                           .store_host = b->store_host},
-                                     .queue = store_queue(b->store, STR_LIT(MARKER_TOPIC), 0, true),
-                                     .accepted = true};
     int64_t end = 0;
-    if (marker.queue && store_batch_add(batch, &marker, NULL) == PUT_OK)
+    if (own_record_add(b, batch, STR_LIT(MARKER_TOPIC), STR_LIT(""), NULL))
         store_batch_commit(batch, note_end, &end);
     store_batch_free(batch);
     return end;
