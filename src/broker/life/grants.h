@@ -17,6 +17,8 @@ struct broker;
 
 /* Call before this broker serves as master. handed_over: it has the leases of the former master, which are complete. */
 void grants_restore(struct broker *b, bool handed_over);
+/* Forgets messages in flight of ordered and lite pops: all, or those that were acknowledged at another broker. */
+void grants_drop(struct broker *b, bool all);
 /* Reads the master's grants if this replica has begun to serve alone, and has not read them since. */
 void grants_read_masters(struct broker *b);
 /* Writes what is due. Call each second, and as soon as a new master can append. */

@@ -221,6 +221,12 @@ void grants_restore(struct broker *b, bool handed_over)
     replay_end(&r);
 }
 
+void grants_drop(struct broker *b, bool all)
+{
+    pop_leases_drop(b, all);
+    lite_leases_drop(b->lite, all);
+}
+
 void grants_read_masters(struct broker *b)
 {
     struct grant_log *g = b->grants;
@@ -232,8 +238,7 @@ void grants_read_masters(struct broker *b)
     if (!broker_leads(b) && read_last(&r) && is_of_last_master(&r)) {
         restore_all(&r);
         g->read_end = r.last_offset + 1;
-        pop_leases_drop(b, false);
-        lite_leases_drop(b->lite, false);
+        grants_drop(b, false);
     }
     atomic_store(&g->is_unread, false);
     pthread_mutex_unlock(&g->lock);

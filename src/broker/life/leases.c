@@ -109,8 +109,7 @@ int leases_take(struct broker *b, struct str page, bool first, struct err *err)
     int r = 0;
     if (first) {
         locks_drop(b->locks);
-        pop_leases_drop(b, true);
-        lite_leases_drop(b->lite, true);
+        grants_drop(b, true);
     }
     for (struct str text; r == 0 && str_split(&page, '\n', &text) && text.len; arena_reset(&a)) {
         const struct json *line = json_parse(&a, text, err);
@@ -138,6 +137,5 @@ void leases_complete(struct broker *b)
 void leases_settle(struct broker *b)
 {
     grants_restore(b, atomic_exchange(&b->leases->taken_at, -1) == store_log_end(b->store));
-    pop_leases_drop(b, false);
-    lite_leases_drop(b->lite, false);
+    grants_drop(b, false);
 }
