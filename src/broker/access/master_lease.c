@@ -1,16 +1,12 @@
 #include "broker/access/master_lease.h"
 
+#include "base/minmax.h"
 #include "broker/broker_int.h"
 #include "os/clock.h"
 
 /* Time between the end of the lease and stepping down. The controllers may have to elect a leader first, who then has to
  * remove a replica that failed with the last one. */
 enum { GRACE_MS = 10000 };
-
-static int64_t larger(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
-}
 
 static void raise_to(_Atomic int64_t *at, int64_t value)
 {
@@ -21,8 +17,8 @@ static void raise_to(_Atomic int64_t *at, int64_t value)
 
 int64_t master_lease_ms(const struct master_lease *l)
 {
-    int64_t interval = larger(l->conf->brokerHeartbeatInterval, l->store_conf->haSendHeartbeatInterval);
-    return larger(l->conf->controllerHeartBeatTimeoutMills, 2 * interval);
+    int64_t interval = max_i64(l->conf->brokerHeartbeatInterval, l->store_conf->haSendHeartbeatInterval);
+    return max_i64(l->conf->controllerHeartBeatTimeoutMills, 2 * interval);
 }
 
 void master_lease_renew(struct master_lease *l, int64_t heard_ms)
@@ -47,7 +43,7 @@ void master_lease_begin(struct master_lease *l, int32_t epoch, int32_t set_epoch
 
 int64_t master_lease_left_ms(const struct master_lease *l)
 {
-    return l->applies ? larger(l->until_ms, l->begun_ms) + GRACE_MS - clock_mono_ms() : GRACE_MS;
+    return l->applies ? max_i64(l->until_ms, l->begun_ms) + GRACE_MS - clock_mono_ms() : GRACE_MS;
 }
 
 bool master_lease_confirmed_since(const struct broker *b, int64_t ms)
@@ -85,7 +81,7 @@ void master_lease_write(const struct broker *b, struct buf *out)
     int32_t set_epoch = l ? l->set_epoch : 0;
     if (l == NULL || l->elected_epoch != l->epoch)
         return;
-    jw_object(&w, JW("setEpoch", set_epoch), JW("grantsIn", larger(l->grants_from_ms - clock_mono_ms(), 0)));
+    jw_object(&w, JW("setEpoch", set_epoch), JW("grantsIn", max_i64(l->grants_from_ms - clock_mono_ms(), 0)));
     buf_add_byte(out, '\n');
 }
 

@@ -1,6 +1,7 @@
 #include "broker/admin/balance.h"
 
 #include "base/arena.h"
+#include "base/minmax.h"
 #include "broker/broker_int.h"
 #include "broker/client/consumer_manager.h"
 #include "broker/discard/discard_consumers.h"
@@ -15,16 +16,6 @@
 #include "broker/topic/topic_manager.h"
 #include "message/multi_dispatch.h"
 #include "message/topic_names.h"
-
-static int64_t least(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
-
-static int64_t most(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
-}
 
 /* Returns up to where the group's consumers have pulled. What those had that are gone is unread again. */
 static int64_t given_to(struct broker *b, struct str group, struct str topic, int32_t id)
@@ -41,28 +32,28 @@ static void add_queue(struct broker *b, struct str group, struct str topic, int3
     struct cq *q = store_queue(b->store, topic, id, false);
     struct pop_order_counts ordered;
     struct str parent, name;
-    int64_t min = q ? most(cq_min(q), 0) : 0, end = q ? most(cq_max(q), min) : 0;
+    int64_t min = q ? max_i64(cq_min(q), 0) : 0, end = q ? max_i64(cq_max(q), min) : 0;
     if (done < 0)
         done = given = min;
-    given = least(most(given, done), most(end, done));
-    popped = least(popped, done);
+    given = min_i64(max_i64(given, done), max_i64(end, done));
+    popped = min_i64(popped, done);
     if (msg_lite_parse(topic, &parent, &name))
-        lite_popped_count(b, group, topic, most(given, min), &ordered);
+        lite_popped_count(b, group, topic, max_i64(given, min), &ordered);
     else
-        pop_ordered_count(b, topic, group, id, most(given, min), &ordered);
+        pop_ordered_count(b, topic, group, id, max_i64(given, min), &ordered);
     const struct missed_messages missed = discard_missed(b, group, topic, id, given),
                                  passed = given > done ? discard_missed(b, group, topic, id, done) : missed;
     int64_t not_consumed = passed.expired + passed.discarded;
-    int64_t foreign = lane_count_foreign(b, group, q, &(int64_t){most(given, min)}, end);
+    int64_t foreign = lane_count_foreign(b, group, q, &(int64_t){max_i64(given, min)}, end);
     out->stored += end;
     out->consumed += done - popped + ordered.acked - not_consumed + foreign;
     out->in_work += popped + ordered.in_work + given - done - (missed.expired + missed.discarded - not_consumed);
     out->discarded += missed.discarded;
     out->retries += ordered.again;
-    out->expired += most(least(min, end) - given, 0) + missed.expired;
+    out->expired += max_i64(min_i64(min, end) - given, 0) + missed.expired;
     *(read ? &out->unread : &out->not_read) +=
-        most(end - most(given, min), 0) - ordered.acked - ordered.in_work - ordered.again - foreign;
-    out->ahead += most(done - end, 0);
+        max_i64(end - max_i64(given, min), 0) - ordered.acked - ordered.in_work - ordered.again - foreign;
+    out->ahead += max_i64(done - end, 0);
 }
 
 static void add_topic(struct broker *b, struct str group, struct str topic, struct balance *out)
@@ -115,7 +106,7 @@ static void add_with_retries(struct broker *b, struct str group, struct str topi
 static void add_dead_letters(struct broker *b, struct str topic, struct balance *out)
 {
     const struct cq *q = store_queue(b->store, topic, 0, false);
-    int64_t dead = q ? most(cq_max(q), 0) : 0;
+    int64_t dead = q ? max_i64(cq_max(q), 0) : 0;
     out->dead += dead;
     out->consumed -= dead;
 }
@@ -152,7 +143,7 @@ bool group_balance(struct broker *b, const struct caller *c, struct str group, s
     arena_free(&a);
     out->held_by = group_held_by(b, group);
     out->held = out->held_by ? out->unread : 0;
-    out->consumed = most(out->consumed, 0); /* negative if an operator has reset the group to an earlier offset */
+    out->consumed = max_i64(out->consumed, 0); /* negative if an operator has reset the group to an earlier offset */
     return ok;
 }
 

@@ -1,5 +1,6 @@
 #include "broker/admin/blocked_queue.h"
 
+#include "base/minmax.h"
 #include "broker/admin/message_delivery.h"
 #include "broker/admin/reset_notice.h"
 #include "broker/broker_int.h"
@@ -37,11 +38,6 @@ struct queue_head {
     struct msg_view v;
 };
 
-static int64_t least(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
-
 static bool read_at(struct queue_head *h, int64_t offset)
 {
     buf_clear(&h->record);
@@ -78,7 +74,7 @@ static bool is_stopped(const struct queue_head *h)
 static bool stands_still(struct queue_head *h, int64_t held_ms, int64_t repeats, bool is_left)
 {
     h->is.is_repeated = repeats >= CRASH_REPEATS && held_ms < BLOCKED_MS;
-    h->is.ms = h->is.is_repeated || (h->named.len && is_left) ? h->at.ms : least(h->at.ms, held_ms);
+    h->is.ms = h->is.is_repeated || (h->named.len && is_left) ? h->at.ms : min_i64(h->at.ms, held_ms);
     return h->is.ms >= BLOCKER_LEAST_MS;
 }
 
@@ -94,7 +90,7 @@ static int64_t fetched_end(const struct queue_head *h)
 /* The committed offset may be that of a message which the consumer never got, because of its filter or lane. */
 static bool find_pulled(struct queue_head *h, struct str holder, int64_t held_ms)
 {
-    int64_t end = least(fetched_end(h), h->at.committed + FILTERED_MAX);
+    int64_t end = min_i64(fetched_end(h), h->at.committed + FILTERED_MAX);
     bool is_held = holder.len && consumer_find(h->b->consumers, h->group, holder, &(struct consumer_client){0}, h->a);
     bool is_left = h->named.len && (h->at.repeats || (holder.len && !is_held) || is_stopped(h));
     if (!stands_still(h, is_held ? held_ms : 0, h->at.repeats, is_left))
@@ -151,7 +147,7 @@ static bool find_blocker(struct queue_head *h)
     h->at = offset_standstill(b->offsets, h->group, cq_topic(h->q), cq_id(h->q));
     if (h->named.len)
         look_past_reset(h);
-    h->at.ms = least(h->at.ms, clock_mono_ms() - atomic_load(&b->master_since_ms));
+    h->at.ms = min_i64(h->at.ms, clock_mono_ms() - atomic_load(&b->master_since_ms));
     if (h->at.ms < BLOCKER_LEAST_MS || h->at.committed >= cq_max(h->q))
         return false;
     const struct message_queue queue = {cq_topic(h->q), str_from(b->conf->brokerName), cq_id(h->q)};
@@ -165,7 +161,7 @@ static bool find_blocker(struct queue_head *h)
         arena_str(h->a, unique.len ? unique : str_make(id, msg_id_format(id, &m->store_host, m->physical_offset)));
     if (h->named.len && !str_eq(h->named, h->is.id))
         return false;
-    h->is.ms = least(h->is.ms, clock_wall_ms() - m->store_time);
+    h->is.ms = min_i64(h->is.ms, clock_wall_ms() - m->store_time);
     /* A compacted queue may return a later message, and a batch stands for several. */
     return h->is.ms >= BLOCKER_LEAST_MS && m->queue_offset == h->is.offset && !(m->sys_flag & MSG_FLAG_INNER_BATCH);
 }

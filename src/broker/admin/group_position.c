@@ -1,5 +1,6 @@
 #include "broker/admin/group_position.h"
 
+#include "base/minmax.h"
 #include "broker/broker_int.h"
 #include "broker/client/consumer_manager.h"
 #include "broker/lane/lanes.h"
@@ -17,16 +18,11 @@ bool group_consumes(struct broker *b, struct str group, struct str topic)
            consumer_subscribes(b->consumers, group, pop_normal_topic(topic, group));
 }
 
-static int64_t most(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
-}
-
 /* An ordered pop moves the group's offset when its messages are acknowledged, any other pop at once. */
 static struct queue_position position_in(struct broker *b, struct str group, struct str topic,
                                          const struct offset_row_queue *offsets, int64_t end)
 {
-    int64_t committed = most(offsets->committed, 0);
+    int64_t committed = max_i64(offsets->committed, 0);
     struct pop_order_counts ordered;
     struct str parent, name;
     if (msg_lite_parse(topic, &parent, &name))
@@ -34,8 +30,8 @@ static struct queue_position position_in(struct broker *b, struct str group, str
     pop_ordered_count(b, topic, group, offsets->queue_id, committed, &ordered);
     return (struct queue_position){
         .end = end,
-        .consumed = most(committed - pop_inflight(b, topic, group, offsets->queue_id), 0),
-        .delivered = most(offsets->pulled, committed + ordered.acked + ordered.in_work),
+        .consumed = max_i64(committed - pop_inflight(b, topic, group, offsets->queue_id), 0),
+        .delivered = max_i64(offsets->pulled, committed + ordered.acked + ordered.in_work),
         .acked = ordered.acked,
     };
 }
@@ -43,14 +39,14 @@ static struct queue_position position_in(struct broker *b, struct str group, str
 /* The messages of other groups count like acknowledged ones, so that a lane's offsets are reported as they are. */
 static void leave_out_foreign(struct broker *b, struct str group, int64_t committed, struct group_position *p)
 {
-    int64_t from = most(committed, p->at.consumed), pulled = most(from, p->at.delivered);
+    int64_t from = max_i64(committed, p->at.consumed), pulled = max_i64(from, p->at.delivered);
     int64_t first = from, first_ready = pulled;
     int64_t delivered = lane_count_foreign(b, group, p->queue, &first, pulled < p->at.end ? pulled : p->at.end);
     int64_t ready = lane_count_foreign(b, group, p->queue, &first_ready, p->at.end);
     if (delivered + ready == 0)
         return;
     if (from == p->at.consumed) /* else a popped message is older */
-        p->oldest = most(p->oldest, first < pulled ? first : first_ready);
+        p->oldest = max_i64(p->oldest, first < pulled ? first : first_ready);
     p->at.acked += delivered + ready;
     p->at.delivered = pulled + ready;
 }
@@ -59,15 +55,15 @@ struct group_position group_position(struct broker *b, struct str group, struct 
                                      const struct offset_row_queue *offsets)
 {
     struct group_position p = {.queue = store_queue(b->store, topic, offsets->queue_id, false)};
-    int64_t min = p.queue ? most(cq_min(p.queue), 0) : 0;
-    p.at = position_in(b, group, topic, offsets, p.queue ? most(cq_max(p.queue), 0) : 0);
+    int64_t min = p.queue ? max_i64(cq_min(p.queue), 0) : 0;
+    p.at = position_in(b, group, topic, offsets, p.queue ? max_i64(cq_max(p.queue), 0) : 0);
     /* What is purged or has expired as the topic says is no lag, also when it has left the disk. */
     const struct topic *t = min > p.at.consumed ? topic_settings(b->topics, topic) : NULL;
     int64_t floor = t == NULL ? 0 : atomic_load(&t->retention_ms) >= 0 ? min : cq_floor(p.queue);
-    p.at.consumed = most(p.at.consumed, floor);
-    p.at.delivered = most(p.at.delivered, floor);
-    p.expired = offsets->committed < 0 ? 0 : most(min - most(offsets->committed, floor), 0);
-    p.oldest = most(p.at.consumed, min);
+    p.at.consumed = max_i64(p.at.consumed, floor);
+    p.at.delivered = max_i64(p.at.delivered, floor);
+    p.expired = offsets->committed < 0 ? 0 : max_i64(min - max_i64(offsets->committed, floor), 0);
+    p.oldest = max_i64(p.at.consumed, min);
     leave_out_foreign(b, group, offsets->committed, &p);
     p.lag = lag_of(&p.at);
     p.expired = p.expired < p.lag.messages ? p.expired : p.lag.messages;

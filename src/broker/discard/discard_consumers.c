@@ -1,6 +1,7 @@
 #include "broker/discard/discard_consumers.h"
 
 #include "base/array.h"
+#include "base/minmax.h"
 #include "broker/broker_int.h"
 #include "broker/discard/discard.h"
 #include "broker/discard/discard_int.h"
@@ -11,16 +12,6 @@
 #include <stdlib.h>
 
 enum { RESET_MS = 10000 /* time in which a tool commits the offsets of a reset */ };
-
-static int64_t least(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
-
-static int64_t most(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
-}
 
 static bool is_compacted(const struct broker *b, struct str topic)
 {
@@ -102,7 +93,7 @@ bool discard_pass_gap(struct broker *b, struct str group, const struct cq *q, co
     struct discard d = {.reason = gap->why == READ_DAMAGED ? DISCARD_DAMAGED : DISCARD_EXPIRED,
                         .topic = cq_topic(q),
                         .queue_id = cq_id(q),
-                        .from = most(gap->from, 0),
+                        .from = max_i64(gap->from, 0),
                         .to = gap->to,
                         .group = group,
                         .log_offset = gap->log_offset,
@@ -113,7 +104,7 @@ bool discard_pass_gap(struct broker *b, struct str group, const struct cq *q, co
         int64_t committed = group.len ? committed_offset(b, group, d.topic, d.queue_id) : -1;
         if (group.len == 0 || (committed < 0 && d.from == 0) || is_compacted(b, d.topic))
             return true;
-        d.from = most(d.from, committed);
+        d.from = max_i64(d.from, committed);
         skip_recorded(b, &d);
         d.detail = why_expired(b, q, d.from);
     }
@@ -132,11 +123,11 @@ static void note_unread(struct broker *b, struct discard d, int64_t until, note_
     struct discard gone = d;
     gone.reason = DISCARD_EXPIRED;
     gone.detail = d.from < cq_min(q) ? why_expired(b, q, d.from) : STR_NULL;
-    gone.to = least(until, cq_min(q));
+    gone.to = min_i64(until, cq_min(q));
     if (gone.from < gone.to && !is_compacted(b, d.topic))
         note(b, &gone);
-    d.from = most(d.from, cq_min(q));
-    d.to = least(until, cq_max(q));
+    d.from = max_i64(d.from, cq_min(q));
+    d.to = min_i64(until, cq_max(q));
     if (d.from < d.to)
         note(b, &d);
 }
@@ -188,8 +179,8 @@ void discard_before_commit(struct broker *b, struct str group, struct str topic,
     struct discard d = {.reason = DISCARD_EXPIRED,
                         .topic = topic,
                         .queue_id = queue_id,
-                        .from = has_offset ? most(before, offset_query_pull(b->offsets, group, topic, queue_id)) : 0,
-                        .to = least(offset, min),
+                        .from = has_offset ? max_i64(before, offset_query_pull(b->offsets, group, topic, queue_id)) : 0,
+                        .to = min_i64(offset, min),
                         .group = group,
                         .detail = why_expired(b, q, before)};
     skip_recorded(b, &d);
@@ -204,7 +195,7 @@ void discard_for_room(struct broker *b, const struct cq *q, int64_t from, int64_
                           DISCARD_PLAIN,
                           cq_topic(q),
                           cq_id(q),
-                          most(from, cq_floor(q)),
+                          max_i64(from, cq_floor(q)),
                           to,
                           .detail = STR_LIT("the disk was full (cleanFileForciblyEnable)")};
     struct arena a = {0};
@@ -214,7 +205,7 @@ void discard_for_room(struct broker *b, const struct cq *q, int64_t from, int64_
     for (size_t i = 0; groups && i < n; i++) {
         struct discard d = all;
         d.group = groups[i];
-        d.from = most(d.from, offset_query(b->offsets, d.group, d.topic, d.queue_id));
+        d.from = max_i64(d.from, offset_query(b->offsets, d.group, d.topic, d.queue_id));
         missed += d.from < to;
         if (d.from < to)
             discard_note(b, &d);
@@ -385,9 +376,9 @@ static void count_record(void *arg, const struct discard_record *r)
     if (d->from == d->to)
         *total += r->count;
     else if (d->from < c->below && ARRAY_ROOM(c->spans, &c->cap, c->count + 1))
-        c->spans[c->count++] = (struct missed_range){d->from, least(d->to, c->below), expired};
+        c->spans[c->count++] = (struct missed_range){d->from, min_i64(d->to, c->below), expired};
     else if (d->from < c->below)
-        *total += least(d->to, c->below) - d->from;
+        *total += min_i64(d->to, c->below) - d->from;
 }
 
 struct missed_messages discard_missed(struct broker *b, struct str group, struct str topic, int32_t queue_id,
@@ -400,8 +391,8 @@ struct missed_messages discard_missed(struct broker *b, struct str group, struct
     if (c.count > 1)
         qsort(c.spans, c.count, sizeof *c.spans, i64_order);
     for (const struct missed_range *s = c.spans; c.count && s < c.spans + c.count; s++) {
-        *(s->expired ? &c.totals.expired : &c.totals.discarded) += most(s->to - most(s->from, counted), 0);
-        counted = most(counted, s->to);
+        *(s->expired ? &c.totals.expired : &c.totals.discarded) += max_i64(s->to - max_i64(s->from, counted), 0);
+        counted = max_i64(counted, s->to);
     }
     free(c.spans);
     return c.totals;

@@ -1,6 +1,7 @@
 #include "broker/discard/discard_set.h"
 
 #include "base/array.h"
+#include "base/minmax.h"
 #include <assert.h>
 #include <stdlib.h>
 
@@ -9,19 +10,9 @@ enum {
     DETAIL_BYTES = 200, /* also for message ids */
 };
 
-static int64_t least(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
-
-static int64_t most(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
-}
-
 static int64_t sum(int64_t a, int64_t b)
 {
-    return least(a + b, INT64_MAX / 4);
+    return min_i64(a + b, INT64_MAX / 4);
 }
 
 /* ---- ranges ---- */
@@ -45,7 +36,7 @@ static int64_t begin_of(const struct discard_record *r)
 static int64_t end_of(const struct discard_record *r)
 {
     enum range_unit unit = unit_of(r);
-    return unit == QUEUE_OFFSETS ? r->what.to : begin_of(r) + (unit == LOG_BYTES ? most(r->what.log_size, 1) : 1);
+    return unit == QUEUE_OFFSETS ? r->what.to : begin_of(r) + (unit == LOG_BYTES ? max_i64(r->what.log_size, 1) : 1);
 }
 
 /* Returns the record with another range. */
@@ -126,7 +117,7 @@ static size_t bytes_of(const struct discard_set *s)
 /* Versions follow the clock, so that those of different brokers can be compared, but they never go back. */
 static int64_t next_version(struct discard_set *s, int64_t now_ms)
 {
-    return s->version = most(s->version + 1, now_ms * 1000);
+    return s->version = max_i64(s->version + 1, now_ms * 1000);
 }
 
 /* Limits a text to its beginning, as far as that is UTF-8. */
@@ -173,7 +164,7 @@ static bool replace(struct discard_set *s, size_t at, size_t gone, const struct 
     assert(n <= 3 && at + gone <= s->count);
     for (size_t i = at; i < at + gone; i++) {
         own |= s->entries[i]->unlogged;
-        wanted_ms = most(wanted_ms, s->entries[i]->wanted_ms);
+        wanted_ms = max_i64(wanted_ms, s->entries[i]->wanted_ms);
     }
     for (size_t i = 0; ok && i < n; i++)
         ok = (made[i] = entry_new(&records[i], own)) != NULL;
@@ -222,13 +213,13 @@ static struct discard_record joined(const struct discard_record *a, const struct
     struct discard_record r = with_range(a, begin_of(a), end_of(b));
     const struct discard *x = &a->what, *y = &b->what;
     r.what.message_id = STR_NULL;
-    r.what.log_offset = least(x->log_offset, y->log_offset);
+    r.what.log_offset = min_i64(x->log_offset, y->log_offset);
     r.what.log_size = x->log_size && y->log_size
-                          ? most(x->log_offset + x->log_size, y->log_offset + y->log_size) - r.what.log_offset
+                          ? max_i64(x->log_offset + x->log_size, y->log_offset + y->log_size) - r.what.log_offset
                           : 0;
-    r.first_ms = least(a->first_ms, b->first_ms);
-    r.last_ms = most(a->last_ms, b->last_ms);
-    r.version = most(a->version, b->version);
+    r.first_ms = min_i64(a->first_ms, b->first_ms);
+    r.last_ms = max_i64(a->last_ms, b->last_ms);
+    r.version = max_i64(a->version, b->version);
     return r;
 }
 
@@ -253,7 +244,7 @@ static bool change_state(struct discard_set *s, size_t at, int64_t begin, int64_
     size_t n = 0;
     changed.state = newer->state;
     changed.version = newer->version;
-    changed.last_ms = most(old->last_ms, newer->last_ms);
+    changed.last_ms = max_i64(old->last_ms, newer->last_ms);
     if (begin_of(old) < begin)
         parts[n++] = with_range(old, begin_of(old), begin);
     parts[n++] = changed;
@@ -286,7 +277,7 @@ static bool apply(struct discard_set *s, const struct discard_record *r, enum ch
         size_t at = find(s, r, offset);
         const struct discard_entry *e = like_at(s, at, r, end);
         if (e && begin_of(&e->record) <= offset) {
-            until = least(end_of(&e->record), end);
+            until = min_i64(end_of(&e->record), end);
             ok = !overrides(origin, r, &e->record) || change_state(s, at, offset, until, r, own);
         } else {
             until = e ? begin_of(&e->record) : end;
@@ -381,7 +372,7 @@ int64_t discard_set_has(struct discard_set *s, const struct discard_record *r, i
             return 0;
         if (e->change > confirmed)
             e->wanted_ms = now_ms;
-        change = most(change, e->change);
+        change = max_i64(change, e->change);
         offset = end_of(&e->record);
     }
     return change;
@@ -415,7 +406,7 @@ bool discard_set_undelete(struct discard_set *s, struct str topic, int64_t now_m
     int64_t last = -1;
     for (; end < s->count && str_eq(record_at(s, end)->what.topic, topic); end++)
         if (is_deleted_range(record_at(s, end)))
-            last = most(last, record_at(s, end)->incarnation);
+            last = max_i64(last, record_at(s, end)->incarnation);
     for (size_t at = first; at < end; at++) {
         struct discard_record r = *record_at(s, at);
         if (!is_deleted_range(&r) || r.incarnation != last || r.state == DISCARD_RECOVERED)
@@ -452,8 +443,8 @@ static bool add_to_total(struct discard_set *s, const struct discard_entry *e, i
     if (old) {
         total.count = sum(total.count, old->record.count);
         total.state = old->record.state == DISCARD_OPEN ? DISCARD_OPEN : total.state;
-        total.first_ms = least(total.first_ms, old->record.first_ms);
-        total.last_ms = most(total.last_ms, old->record.last_ms);
+        total.first_ms = min_i64(total.first_ms, old->record.first_ms);
+        total.last_ms = max_i64(total.last_ms, old->record.last_ms);
     }
     return replace(s, at, old != NULL, &total, 1, e->unlogged);
 }
@@ -548,7 +539,7 @@ struct fold_follower {
 static bool follow(void *arg, const struct discard_fold *f)
 {
     const struct fold_follower *x = arg;
-    x->set->version = most(x->set->version, f->version);
+    x->set->version = max_i64(x->set->version, f->version);
     return discard_folds_have(&x->set->folds, f) || fold(x->set, f, true, x->now_ms);
 }
 
@@ -600,11 +591,11 @@ static bool merge_total(struct discard_set *s, const struct discard_record *r)
     const struct discard_record *old = &e->record;
     if (r->count <= old->count && r->version <= old->version)
         return true;
-    total.count = most(r->count, old->count);
+    total.count = max_i64(r->count, old->count);
     total.state = r->version > old->version ? r->state : old->state;
-    total.version = most(r->version, old->version);
-    total.first_ms = least(r->first_ms, old->first_ms);
-    total.last_ms = most(r->last_ms, old->last_ms);
+    total.version = max_i64(r->version, old->version);
+    total.first_ms = min_i64(r->first_ms, old->first_ms);
+    total.last_ms = max_i64(r->last_ms, old->last_ms);
     return replace(s, at, 1, &total, 1, false);
 }
 
@@ -622,7 +613,7 @@ bool discard_set_merge(struct discard_set *s, const struct discard_record *r)
 {
     if (!is_plausible(r) || discard_folds_took(&s->folds, r))
         return true;
-    s->version = most(s->version, r->version);
+    s->version = max_i64(s->version, r->version);
     if (r->scope == DISCARD_OF_RANGE)
         return apply(s, r, MERGED);
     return r->scope == DISCARD_OF_ORDER ? merge_order(s, r) : is_copy_of_order(s, r) || merge_total(s, r);

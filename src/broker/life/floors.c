@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "base/map_value.h"
+#include "base/minmax.h"
 #include "broker/broker_int.h"
 #include "broker/counts/own_troubles.h"
 #include "broker/ha/long_lived.h"
@@ -182,11 +183,6 @@ struct floor_round {
     struct floors_seen seen;
 };
 
-static int64_t least(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
-
 static void update(void *arg, struct cq *q)
 {
     struct floor_round *r = arg;
@@ -195,7 +191,7 @@ static void update(void *arg, struct cq *q)
     int64_t oldest = read ? store_floor_oldest(q) : -1;
     r->unread |= !read;
     r->seen.is_final &= oldest >= 0;
-    r->seen.oldest_ms = least(r->seen.oldest_ms, oldest > r->rule.expired_ms ? oldest : r->rule.expired_ms);
+    r->seen.oldest_ms = min_i64(r->seen.oldest_ms, oldest > r->rule.expired_ms ? oldest : r->rule.expired_ms);
 }
 
 /* How the messages of a topic age. */
@@ -221,7 +217,7 @@ static int64_t expires_at(const struct expiry *e, int64_t stored_ms)
 {
     if (e->kept_ms < 0 || stored_ms > INT64_MAX / 8)
         return INT64_MAX;
-    return least(stored_ms - stored_ms % e->step_ms + e->step_ms + e->kept_ms, e->changes_at);
+    return min_i64(stored_ms - stored_ms % e->step_ms + e->step_ms + e->kept_ms, e->changes_at);
 }
 
 static bool is_due(const struct floor_round *r, const struct floors_seen *seen, int64_t expired_ms)
@@ -248,10 +244,10 @@ static void visit(struct floor_round *r, const struct topic *t)
     }
     int64_t unseen = expires_at(&e, l.seen.newer_ms);
     f->due.at_once |= !l.seen.is_final;
-    f->due.time = least(f->due.time, expires_at(&e, l.seen.oldest_ms));
-    f->due.if_longer = least(f->due.if_longer, unseen);
+    f->due.time = min_i64(f->due.time, expires_at(&e, l.seen.oldest_ms));
+    f->due.if_longer = min_i64(f->due.if_longer, unseen);
     if (l.seen.log_end != r->log_end)
-        f->due.time = least(f->due.time, unseen);
+        f->due.time = min_i64(f->due.time, unseen);
 }
 
 static bool round_is_due(const struct floor_round *r)

@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "base/map_value.h"
+#include "base/minmax.h"
 #include "broker/client/lock_manager.h"
 #include "broker/grant/grant_log.h"
 #include "broker/ha/epochs.h"
@@ -34,11 +35,6 @@ struct grant_replay {
     bool is_whole;
     bool for_replica;
 };
-
-static int64_t larger(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
-}
 
 /* ---- reading ---- */
 
@@ -78,7 +74,7 @@ static bool is_of_last_master(const struct grant_replay *r)
 static void keep_if_newest(struct grant_replay *r, const struct grant_entry *e, const struct msg *m)
 {
     struct newest_entry *n = map_value(&r->newest, e->key, sizeof *n);
-    r->next_version = larger(r->next_version, e->version + 1);
+    r->next_version = max_i64(r->next_version, e->version + 1);
     r->is_whole &= n != NULL;
     if (n == NULL || n->version > e->version)
         return;
@@ -89,17 +85,17 @@ static void keep_if_newest(struct grant_replay *r, const struct grant_entry *e, 
 
 static void read_all(struct grant_replay *r)
 {
-    for (int64_t at = larger(r->head.from, cq_min(r->queue)); at < cq_next(r->queue); at++) {
+    for (int64_t at = max_i64(r->head.from, cq_min(r->queue)); at < cq_next(r->queue); at++) {
         struct msg_view v;
         struct grant_head head;
         if (!read_record(r, at, &v, &head))
             continue;
-        r->head.grants_since = larger(r->head.grants_since, head.grants_since);
-        r->head.offsets_since = larger(r->head.offsets_since, head.offsets_since);
+        r->head.grants_since = max_i64(r->head.grants_since, head.grants_since);
+        r->head.offsets_since = max_i64(r->head.offsets_since, head.offsets_since);
         for (struct grant_entry e; grant_entry_next(&v.m.body, &e);)
             keep_if_newest(r, &e, &v.m);
     }
-    r->next_version = larger(r->next_version, larger(r->head.grants_since, r->head.offsets_since));
+    r->next_version = max_i64(r->next_version, max_i64(r->head.grants_since, r->head.offsets_since));
 }
 
 /* ---- putting entries into effect ---- */
@@ -109,7 +105,7 @@ static bool restore_lock(const struct grant_replay *r, const struct newest_entry
 {
     int64_t age = json_i64(line, "age", 0);
     bool is_known = age < INT32_MAX && (r->head.is_last || lock_is_overdue(r->b->locks, age));
-    return locks_take(r->b->locks, line, is_known ? age + larger(clock_wall_ms() - n->store_time, 0) : 0);
+    return locks_take(r->b->locks, line, is_known ? age + max_i64(clock_wall_ms() - n->store_time, 0) : 0);
 }
 
 /* The offset only moves forward, and not against a reset. */

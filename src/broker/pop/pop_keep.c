@@ -5,6 +5,7 @@
  */
 #include "broker/pop/pop_revive_int.h"
 
+#include "base/minmax.h"
 #include "broker/loop/put_batch.h"
 #include "broker/loop/undelivered.h"
 #include "broker/loop/waiting.h"
@@ -22,11 +23,6 @@ enum {
     FLOOD_PARTS = 10, /* of a queue's messages */
     WORK_MS = 500,    /* how long retention waits for the revive thread, and then holds it up */
 };
-
-static int64_t lower(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
 
 static void note_place(void *arg, void *user, const struct put_result *res)
 {
@@ -164,14 +160,14 @@ int64_t pop_revive_oldest_waiting(struct broker *b)
     struct err err;
     if (!begin_work(r))
         return WAITING_UNKNOWN;
-    int64_t oldest = lower(r->pending_from, r->stored_from);
+    int64_t oldest = min_i64(r->pending_from, r->stored_from);
     for (int32_t id = 0; id < r->count; id++) {
         const struct revive_queue *q = &r->queues[id];
-        oldest = lower(oldest, q->stuck ? WAITING_UNKNOWN : undelivered_oldest(b->store, q->queue, q->committed + 1));
+        oldest = min_i64(oldest, q->stuck ? WAITING_UNKNOWN : undelivered_oldest(b->store, q->queue, q->committed + 1));
     }
     for (struct map_slot *i = NULL; (i = map_next(&r->open.by_key, i));)
         if (holds_its_file(r, i->value))
-            oldest = lower(oldest, messages_from(r, i->value));
+            oldest = min_i64(oldest, messages_from(r, i->value));
     pthread_mutex_unlock(&r->working);
     return offset_save_changes(b->offsets, &err) < 0 ? WAITING_UNKNOWN : oldest;
 }
@@ -196,7 +192,7 @@ static void keep(struct pop_revive *r, struct open_checkpoint *o, int64_t below)
         copies[i] = at;
         copied = true;
         if (holds_its_file(r, o))
-            r->stored_from = lower(r->stored_from, v.m.physical_offset);
+            r->stored_from = min_i64(r->stored_from, v.m.physical_offset);
     }
     if (copied || o->log_offset < below)
         rewrite(r, o, copied ? copies : o->copies);

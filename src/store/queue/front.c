@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <inttypes.h>
 
+#include "base/minmax.h"
 #include "store/queue/consumequeue_int.h"
 
 enum { PIECE = 1024 }; /* entries */
@@ -39,11 +40,6 @@ static void unlock_appends(const struct cq_set *set)
         set->append_unlock(set->append_arg);
 }
 
-static int64_t least(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
-
 /* The new entries are the last ones if the queue had none, even if it had an offset. Expiry goes by last_end. Call with the
  * append lock held. */
 static void note_last_record(struct cq *q, const struct cq_front *f)
@@ -71,7 +67,7 @@ static int write_backwards(struct cq *q, const struct cq_front *f)
     int r = 0;
     for (const struct cq_run *run = f->runs; r == 0 && run < f->runs + f->n_runs; run++)
         for (int64_t left = run->entries, n; r == 0 && left > 0; left -= n, end -= n) {
-            n = least(least(left, PIECE), (end - 1) % per_file + 1);
+            n = min_i64(min_i64(left, PIECE), (end - 1) % per_file + 1);
             r = fs_read_all(q->set->fs, f->fd, data, (size_t)n * CQ_ENTRY_SIZE, run->at + (left - n) * CQ_ENTRY_SIZE);
             if (r == 0)
                 r = cq_write_entries(q, end - n, data, n);
@@ -152,7 +148,7 @@ static int add_bytes(struct rewrite *w, const uint8_t *data, int64_t n)
     int64_t size = w->q->set->file_size;
     int r = 0;
     for (int64_t part; r == 0 && n > 0; data += part, n -= part, w->bytes += part) {
-        part = least(n, size - w->bytes % size);
+        part = min_i64(n, size - w->bytes % size);
         r = w->bytes % size ? 0 : next_file(w);
         if (r == 0)
             r = fs_write_all(w->q->set->fs, w->fd, data, (size_t)part, w->bytes % size);
@@ -166,7 +162,7 @@ static int add_front(struct rewrite *w, const struct cq_front *f)
     int r = 0;
     for (size_t i = f->n_runs; r == 0 && i-- > 0;)
         for (int64_t done = 0, size = f->runs[i].entries * CQ_BATCH_ENTRY_SIZE, n; r == 0 && done < size; done += n) {
-            n = least(size - done, sizeof data);
+            n = min_i64(size - done, sizeof data);
             r = fs_read_all(w->q->set->fs, f->fd, data, (size_t)n, f->runs[i].at + done);
             if (r == 0)
                 r = add_bytes(w, data, n);
@@ -182,7 +178,7 @@ static int add_own(struct rewrite *w, int64_t *position)
     uint8_t data[AT_ONCE * CQ_BATCH_ENTRY_SIZE];
     int r = 0;
     for (int64_t end = cq_end(w->q); r == 0 && *position < end;) {
-        int n = cq_peek(w->q, *position, e, (int)least(end - *position, AT_ONCE));
+        int n = cq_peek(w->q, *position, e, (int)min_i64(end - *position, AT_ONCE));
         if (n <= 0)
             return n ? n : -ENODATA;
         for (int i = 0; i < n; i++)
