@@ -1,10 +1,9 @@
 #include "serve/backend/client_checks.h"
 
 #include "broker/broker_conf.h"
+#include "model/group_config.h"
 #include "os/clock.h"
 #include "store/store_conf.h"
-
-enum { TOPIC_MAX = 127, GROUP_MAX = 120 };
 
 #define ILLEGAL_CHARACTERS "contains illegal characters, allowing only ^[%%|a-zA-Z0-9_-]+$"
 
@@ -42,8 +41,8 @@ bool check_topic_name(const struct backend *be, struct str space, struct str nam
 {
     if (str_blank(name))
         return FAULT(no, FAULT_TOPIC, "The specified topic is blank");
-    if (name.len > TOPIC_MAX)
-        return FAULT(no, FAULT_TOPIC, "The specified topic is longer than topic max length %d.", TOPIC_MAX);
+    if (name.len > TOPIC_NAME_MAX)
+        return FAULT(no, FAULT_TOPIC, "The specified topic is longer than topic max length %d.", TOPIC_NAME_MAX);
     if (name_has_others(name) || name_has_others(space))
         return FAULT(no, FAULT_TOPIC, "The specified topic[%.*s] " ILLEGAL_CHARACTERS, STR_ARG(name));
     return !topic_is_system(be->topics, name) || FAULT(no, FAULT_TOPIC, "cannot access system topic");
@@ -53,8 +52,9 @@ bool check_group_name(struct str space, struct str name, struct refusal *no)
 {
     if (str_blank(name))
         return FAULT(no, FAULT_GROUP, "the specified group is blank");
-    if (name.len > GROUP_MAX)
-        return FAULT(no, FAULT_GROUP, "the specified group[%.*s] is longer than group max length: 120.", STR_ARG(name));
+    if (name.len > GROUP_NAME_NEW_MAX)
+        return FAULT(no, FAULT_GROUP, "the specified group[%.*s] is longer than group max length: %d.", STR_ARG(name),
+                     GROUP_NAME_NEW_MAX);
     if (name_has_others(name) || name_has_others(space))
         return FAULT(no, FAULT_GROUP, "the specified group[%.*s] " ILLEGAL_CHARACTERS, STR_ARG(name));
     return !str_starts(name, STR_LIT("CID_RMQ_SYS_")) || FAULT(no, FAULT_GROUP, "cannot use system consumer group");
