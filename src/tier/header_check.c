@@ -169,27 +169,33 @@ static int add_record(struct header_check *c, const struct msg *m)
     if (m->topic.len > TOPIC_MAX || misplaced_has(c->out, m->physical_offset))
         return 0;
     if (store_is_queued(m->sys_flag))
-        return add_to_span(c, m);
+        return c->is_sealed ? 0 : add_to_span(c, m); /* sealed records need no confirmation */
     /* If it has an entry, its flags are damaged. */
     return find_entry(c, m) == READ_FOUND ? add_unlisted(c, m->physical_offset) : 0;
 }
 
+/* With is_sealed it ends at the first record that is not, and clears the flag. */
 static int gather(struct header_check *c)
 {
     const struct store_range *r = c->range;
     bool ends_file = r->offset + r->len == r->segment->size;
     c->end = c->from;
+    c->n_spans = c->n_unlisted = 0;
     for (int64_t at = c->from; at < c->from + r->len;) {
         struct msg_view v;
         enum msg_decode_status status = decode_at(c, at, &v);
         if (status == MSG_BLANK || (status == MSG_INCOMPLETE && !ends_file))
             break;
-        if (status != MSG_OK || v.m.physical_offset != at) {
+        bool is_record = status == MSG_OK && v.m.physical_offset == at;
+        if (c->is_sealed && !(is_record && store_is_sealed(c->s, &v))) {
+            c->is_sealed = false;
+            break;
+        }
+        if (!is_record) {
             c->undecodable += at == c->end;
             at++;
             continue;
         }
-        c->is_sealed = c->is_sealed && store_is_sealed(c->s, &v);
         if (add_record(c, &v.m))
             return -1;
         c->end = at += v.size;
@@ -414,13 +420,12 @@ static int compare_with_neighbours(struct header_check *c)
 
 static int check_once(struct header_check *c)
 {
-    c->n_spans = c->n_unlisted = 0;
     c->undecodable = 0;
     c->has_changed = false;
     c->is_sealed = true;
     int r = gather(c);
-    if (c->is_sealed && c->undecodable == 0)
-        c->n_spans = 0; /* they need no confirmation */
+    if (r == 0 && !c->is_sealed)
+        r = gather(c);
     if (r == 0)
         r = compare_with_entries(c);
     if (r == 0 && !c->has_changed && !c->has_repaired)
