@@ -82,7 +82,7 @@ check_python() {
     MYPYPATH=tools:tests:python build/python/bin/mypy --strict --follow-imports=silent --allow-untyped-calls tests/campaign/troubles tests/counts \
         tests/campaign/scenarios/troubles.py tests/campaign/scenarios/healthy.py tests/campaign/scenarios/regions.py \
         tests/harness/cluster.py tests/harness/disks.py tests/harness/far_line.py tests/harness/isolation.py tests/harness/machines.py \
-        tests/harness/peers.py tests/harness/regions.py tests/harness/servers.py tests/harness/users.py
+        tests/harness/brokers.py tests/harness/peers.py tests/harness/regions.py tests/harness/servers.py tests/harness/users.py
 }
 
 # check_tidy [changed]: the analyzer takes ten times as long as all other checks, so changed files are read without it.

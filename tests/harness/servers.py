@@ -5,6 +5,7 @@ import os
 import re
 import signal
 import subprocess
+import time
 from collections.abc import Callable, Hashable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
@@ -114,6 +115,18 @@ def says(pattern: str, source: Text, seconds: float = 0, **more: Any) -> str:
 
 def will_say(pattern: str, source: Text) -> str:
     return says(pattern, source, 90)
+
+
+def exits(code: int, pattern: str, command: str, seconds: float = 0, **more: Any) -> str:
+    """Like says(), and the same run of the command has that exit code."""
+    end = time.monotonic() + seconds
+    while True:
+        done = crocket(command, check=False, **more)
+        text = done.stdout + done.stderr
+        if done.returncode == code and re.search(pattern, text, re.M):
+            return text
+        assert time.monotonic() < end, f'{command} does not end with {code} and say "{pattern}", but with {done.returncode}:\n{text}'
+        time.sleep(0.3)
 
 
 def page(url: str, body: str = "") -> Callable[[], str]:
