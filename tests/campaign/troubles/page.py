@@ -61,7 +61,7 @@ NOT_TRIED = {
     "legacy-server": "takes a cluster in the middle of an upgrade (`tests/e2e/signing.sh`)",
     "reserve-time-old": "takes a topic of the previous release (`tests/unit/broker/test_floors.c`)",
     "messages-hidden": "follows a purge (`tests/program/purge.py`)",
-    "users-off": "takes a store that has had users (`tests/program/closed_ports.sh`)",
+    "users-off": "takes a store that has had users (`tests/program/closed_ports.py`)",
     "value-ignored": "takes a configuration file with such a line (`tests/program/config_lines.py`)",
     "settings-behind": "told beside machines that are away, or have another cluster id (`tests/program/shared_settings.py`)",
     "replica-stuck": "for causes that no other row has",
