@@ -70,7 +70,7 @@ NOT_TRIED = {
     "replica-differs": "passes by itself when the repair is done",
     "replica-contents": "takes a change of a log that no checksum covers (`tests/program/damaged_master.sh`)",
     "disk-will-fill": "takes a flood, and has three remedies (`tests/program/disk_warning.py`)",
-    "replica-log-shorter": "takes a replica that deletes log files earlier than its master (`tests/program/complete_replicas.sh`)",
+    "replica-log-shorter": "takes a replica that deletes log files earlier than its master (`tests/program/complete_replicas.py`)",
     "replica-unheard": "lasts for seconds, until the replica says itself that it does not reach the controllers",
     "copies-slow": "told instead of a slow network card, if copies notice it first",
     "controllers-refuse": "a copy of a machine's data beside the machine (`tests/program/copied_broker.sh`)",
