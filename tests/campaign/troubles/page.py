@@ -73,7 +73,7 @@ NOT_TRIED = {
     "replica-log-shorter": "takes a replica that deletes log files earlier than its master (`tests/program/complete_replicas.py`)",
     "replica-unheard": "lasts for seconds, until the replica says itself that it does not reach the controllers",
     "copies-slow": "told instead of a slow network card, if copies notice it first",
-    "controllers-refuse": "a copy of a machine's data beside the machine (`tests/program/copied_broker.sh`)",
+    "controllers-refuse": "a copy of a machine's data beside the machine (`tests/program/copied_broker.py`)",
     "machine-foreign": "takes a lost machine that returns after a recovery (`tests/program/lost_majority.py`)",
     "machine-twin": "takes a number that release 0.3.0 has guessed (`tests/program/numbers_upgrade.py`)",
     "controller-removed": "a configuration that is left behind when a machine is removed",
