@@ -68,7 +68,7 @@ NOT_TRIED = {
     "replica-lacks": "passes by itself",
     "replicas-joining": "lasts for seconds after a start (`tests/unit/client/test_doctor.c`)",
     "replica-differs": "passes by itself when the repair is done",
-    "replica-contents": "takes a change of a log that no checksum covers (`tests/program/damaged_master.sh`)",
+    "replica-contents": "takes a change of a log that no checksum covers (`tests/program/damaged_records.py`)",
     "disk-will-fill": "takes a flood, and has three remedies (`tests/program/disk_warning.py`)",
     "replica-log-shorter": "takes a replica that deletes log files earlier than its master (`tests/program/complete_replicas.py`)",
     "replica-unheard": "lasts for seconds, until the replica says itself that it does not reach the controllers",
