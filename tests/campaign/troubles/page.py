@@ -48,7 +48,7 @@ NOT_TRIED = {
     "lane-alone": "takes a lane that reads a topic before its base group (`tests/unit/service/test_lanes.c`)",
     "lane-waits": "takes a closed lane whose base group has no consumer (`tests/unit/service/test_lanes.c`)",
     "tier-off": "takes a log that only tiered storage has",
-    "discarded-damaged": "takes a message that is damaged on all replicas (`tests/program/discards.sh`)",
+    "discarded-damaged": "takes a message that is damaged on all replicas (`tests/program/discards.py`)",
     "discarded-forced": "takes a full disk with several files of the log",
     "discarded-given-up": "takes a producer that answers 15 checks without a decision",
     "discarded-late-commit": "takes a producer that commits what it has rolled back (`tests/campaign/kinds/transaction.py`)",
