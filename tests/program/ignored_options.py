@@ -1,0 +1,51 @@
+"""A subcommand warns of an option that it ignores, and refuses it only if ignoring it would do harm."""
+
+import os
+
+from harness.brokers import start_broker
+from harness.servers import NAMES, crocket, says, servers
+
+
+def check(code, text, command):
+    done = crocket(command, check=False)
+    assert done.returncode == code and text in done.stderr, done
+
+
+names = servers.start("names", "namesrv --data names --broker-port 1")
+says("warning: --broker-port has no effect", names.log)
+check(1, "no broker is registered", "send orders -m x")
+start_broker("store", "a", options=f"-n {NAMES}")
+crocket("health --wait")
+crocket("cert server --dir tls")
+
+check(0, "delay level 10, by default 6m", "send orders -q -m x --delay 10")
+check(2, "cannot be combined", "send orders -m x --delay 10 --delay-level 2")
+check(0, "warning: only the last --key has an effect", "send orders -m x --key a --key b")
+check(2, "--broker has no effect with --address", "send orders -m x --address 127.0.0.1:10911 --broker b")
+check(2, "--from has no effect with --from-beginning", "tail orders --from-beginning --from 1h --end")
+check(0, "warning: --raw has no effect with --json", "tail orders --raw --json --end")
+check(0, "warning: --topic has an effect only with dump, export or stats", "store import --namesrvAddr 127.0.0.1:9876 -t other")
+check(2, "--dry-run has no effect with import", "store import --dry-run new")
+check(2, "--topic has no effect with --cut", "store repair --cut -t orders store")
+check(0, "warning: --since has an effect only with", "store backup --since 1h store copy")
+check(0, "warning: --topic has no effect with --queues", "store dump --queues -t orders store")
+check(0, "warning: --all has an effect only with check", "store stats --all store")
+check(0, "warning: --timeout has an effect only with --wait", "health --timeout 5")
+check(0, "warning: --interval has no effect with --once", "top --once -i 5")
+check(0, "warning: --protected has an effect only with add", "context list --protected")
+check(0, "warning: --name has no effect with renew", "cert renew --dir tls --name one")
+check(1, "warning: --change has no effect with --leave", "migrate --leave a --change true")
+check(0, "warning: --seed", "plan --messages 5M --seed 2")
+check(0, "warning: --rate has no effect with consume", "bench consume -t orders --count 1 --rate 1")
+check(0, "warning: --topicName has an effect only with --groupName", "admin consumerProgress -t orders")
+check(0, "warning: --clusterName has no effect with --brokerAddr", "admin updateTopic -b 127.0.0.1:10911 -c DefaultCluster -t orders")
+check(0, "warning: -c is ignored", "admin printMsg -t orders -c GBK")
+check(0, "warning: --namesrv has no effect with --brokerAddr", "health -b 127.0.0.1:10911 --namesrv")
+check(0, "counts only for tiered storage", "admin updateTopic -c DefaultCluster -t table -a +cleanup.policy=COMPACTION,+reserve.time=100")
+check(0, "warning: only the last --tag", "send tagged -m x --tag default --tag override")
+assert "override" in crocket("tail tagged --from-beginning --end --tag default --tag override").stdout
+for tag in "ab":
+    crocket(f"send tagged -m {tag} --tag {tag}")
+got = crocket("consume tagged -g both --tag * --tag a --tag b --count 2 --timeout 60s").stdout
+assert sorted(line.split()[-1] for line in got.splitlines()) == ["a", "b"], got
+assert not os.path.exists("new")
