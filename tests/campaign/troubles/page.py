@@ -56,7 +56,7 @@ NOT_TRIED = {
     "discards-stuck": "told beside a failing disk or missing replicas, while a consumer is in front of expired messages",
     "offset-ahead": "left by lost messages; brokers refuse to set such an offset",
     "replica-old-master": "lasts only while a machine does not reach any controller",
-    "replica-refused": "takes fixed roles: controllers refuse such a broker earlier (`tests/program/refused_replica.sh`)",
+    "replica-refused": "takes fixed roles: controllers refuse such a broker earlier (`tests/program/refused_replica.py`)",
     "brokers-refuse": "takes brokers without replicas, which need no credentials of their own (`tests/program/refused_brokers.py`)",
     "legacy-server": "takes a cluster in the middle of an upgrade (`tests/e2e/signing.sh`)",
     "reserve-time-old": "takes a topic of the previous release (`tests/unit/broker/test_floors.c`)",
