@@ -2,10 +2,11 @@
 #include "admin/admin_int.h"
 #include "base/need.h"
 #include "client/failover.h"
+#include "net/conn.h"
 #include <errno.h>
 #include <stdio.h>
 
-enum { TIMEOUT_MS = 10000 };
+enum { TIMEOUT_MS = 10000, LEARN_MS = 300 };
 
 static void print_failover(struct str group, const char *master)
 {
@@ -15,8 +16,23 @@ static void print_failover(struct str group, const char *master)
         fprintf(stderr, "%.*s has no master: waiting up to %d s for one\n", STR_ARG(group), RMQ_FAILOVER_MS / 1000);
 }
 
+/* A command for one broker needs no name server, but only those know its internal address. */
+static void learn_internal_address(const struct admin *a)
+{
+    const char *broker = args_get(&a->args, "brokerAddr");
+    struct net_address to;
+    struct cluster_info info;
+    struct rmq_client brief;
+    if (broker == NULL || net_address_parse(&to, str_from(broker), IGNORED) || net_address_is_loopback(&to) ||
+        rmq_init(&brief, args_get(&a->args, "namesrvAddr"), LEARN_MS, IGNORED))
+        return;
+    (void)rmq_cluster(&brief, &info, IGNORED);
+    rmq_free(&brief);
+}
+
 int admin_init_client(const struct admin *a, struct rmq_client *c, struct err *err)
 {
+    learn_internal_address(a);
     if (rmq_init_tool(c, args_get(&a->args, "namesrvAddr"), TIMEOUT_MS, err))
         return -1;
     c->change = a->client.change; /* a second client works for the same change */

@@ -9,6 +9,7 @@
 #include "net/held.h"
 #include "net/tls/tls.h"
 #include "os/crash_log.h"
+#include "wire/remoting/internal_address.h"
 
 #include <stdio.h>
 
@@ -268,5 +269,6 @@ int main(int argc, char **argv)
     crash_log_init(argc > 1 ? argv[1] : "server");
     net_held_init();
     tls_stays_until_the_end();
+    internal_enable();
     return cmd_end(rmq_credentials(&err) ? cmd_failf("%s", err.text) : run_command(argc, argv));
 }

@@ -25,4 +25,7 @@ bool net_turn_is_over(struct net_conn *c);
 /* Returns the histogram of the processor time of the loop's rounds, in µs. Any thread. */
 const struct spread *net_loop_rounds(const struct net_loop *l);
 
+/* Reason for closing the connections of a loop that has no further round: open no other one then. */
+extern const char net_stopping[];
+
 #endif

@@ -1,6 +1,7 @@
 /* Remembers the addresses from which other servers have signed, and decides which replicas need not sign. */
 #include "broker/access/access_int.h"
 
+#include "broker/access/known_servers.h"
 #include "net/legacy_servers.h"
 #include <stdio.h>
 
@@ -8,6 +9,27 @@ bool access_is_other_trusted(const struct access *a, const struct net_address *f
 {
     static const struct trusted own_machine;
     return trusted_lists(&a->administration.trusted, from) && !trusted_has(&own_machine, from);
+}
+
+static bool is_bound_to_addresses(struct access *a, struct str user)
+{
+    const struct access_user *u = a->authentication && user.len ? access_find(a, user) : NULL;
+    bool is_bound = u && (u->white.count || (!u->super && rules_name_addresses(u->rules)));
+    access_release(u);
+    return is_bound;
+}
+
+bool access_favours_others(struct access *a, struct str user, const struct net_address *from)
+{
+    const struct trusted *t = &a->administration.trusted;
+    if ((!trusted_is_empty(t) && !trusted_has(t, from)) || is_bound_to_addresses(a, user))
+        return true;
+    pthread_rwlock_rdlock(&a->file.lock);
+    bool has_list = a->authentication && a->white.count + a->kept_white.count > 0;
+    bool is_listed = address_ranges_have(a->white.list, a->white.count, from) ||
+                     address_ranges_have(a->kept_white.list, a->kept_white.count, from);
+    pthread_rwlock_unlock(&a->file.lock);
+    return has_list && !is_listed;
 }
 
 static bool has_host(char list[][64], size_t count, struct str host)

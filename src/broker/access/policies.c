@@ -41,6 +41,7 @@ struct rule_index {
 
 struct rules {
     struct rule_index of[POLICY_TYPES];
+    bool name_addresses;
 };
 
 static const char *const policy_types[POLICY_TYPES] = {"Custom", "Default"};
@@ -366,14 +367,21 @@ struct rules *rules_make(struct arena *a, const struct acl_info *acl)
         struct rule_index *x = &r->of[policy_type(acl->policies[i].type)];
         if (x->buckets == NULL && !index_begin(a, x, count_entries(acl) + 1))
             return NULL;
-        for (size_t j = 0; j < acl->policies[i].entry_count; j++)
+        for (size_t j = 0; j < acl->policies[i].entry_count; j++) {
             if (!index_add(a, x, &acl->policies[i].entries[j]))
                 return NULL;
+            r->name_addresses |= acl->policies[i].entries[j].source_ip_count > 0;
+        }
     }
     for (int type = 0; r && type < POLICY_TYPES; type++)
         if (r->of[type].buckets)
             sort_lengths(&r->of[type]);
     return r;
+}
+
+bool rules_name_addresses(const struct rules *r)
+{
+    return r && r->name_addresses;
 }
 
 static bool same_target(const struct target *x, const struct target *y)

@@ -33,5 +33,6 @@ enum { PERMISSION_NAMES = 64 };
 const char *permission_names(unsigned permissions, char out[PERMISSION_NAMES]);
 /* Returns the name of a resource type, such as "Topic". */
 const char *resource_type_name(enum resource type);
+bool rules_name_addresses(const struct rules *r); /* r may be NULL */
 
 #endif

@@ -4,6 +4,7 @@
  */
 #include "cli/bench/conn.h"
 
+#include "client/broker_port.h"
 #include "os/clock.h"
 #include "wire/remoting/command.h"
 
@@ -20,7 +21,8 @@ int bench_conn_open(struct bench_conn *c, const char *address, int epoll, void *
     memset(c, 0, sizeof *c);
     c->epoll = epoll;
     c->user = user;
-    if (net_stream_open(&c->stream, address, NET_STREAM_AS_CONFIGURED, clock_mono_ms() + 1000 * ANSWER_SECONDS, err))
+    if (broker_port_open(&c->stream, address, address, NET_STREAM_AS_CONFIGURED,
+                         clock_mono_ms() + 1000 * ANSWER_SECONDS, err))
         return -1;
     if (epoll < 0) {
         struct timeval limit = {.tv_sec = ANSWER_SECONDS};

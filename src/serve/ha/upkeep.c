@@ -2,6 +2,7 @@
 #include "base/log.h"
 #include "broker/ha/unconfirmed.h"
 #include "client/admin/broker.h"
+#include "client/broker_port.h"
 #include "net/stream.h"
 #include "net/tls/tls.h"
 #include "os/clock.h"
@@ -62,7 +63,7 @@ static int64_t probe_home(struct broker_server *s)
     if (state.home_id <= 0 || !broker_is_master(s->broker))
         return 0;
     if (find_ha_address(s->peers, state.home_address, port, &err) &&
-        net_stream_open(&stream, port, kind, clock_mono_ms() + ASK_MS, &err) == 0) {
+        broker_port_open(&stream, state.home_address, port, kind, clock_mono_ms() + ASK_MS, &err) == 0) {
         net_stream_close(&stream);
         return 0;
     }

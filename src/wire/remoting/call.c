@@ -7,6 +7,7 @@
  * machine fails without closing the connection, the connection breaks after NET_LOST_MS.
  *
  * A server's first signed request on a connection, and all that follow it, are held until the peer has given its nonce.
+ * At an internal address (internal_address.h) all are held, and move to the advertised one unless the broker confirms it.
  */
 #include "wire/remoting/call.h"
 
@@ -16,6 +17,7 @@
 #include "net/rounds.h"
 #include "os/clock.h"
 #include "wire/remoting/codes.h"
+#include "wire/remoting/internal_address.h"
 #include "wire/remoting/nonce.h"
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -51,7 +53,8 @@ struct rem_calls {
     struct rem_nonce nonce; /* the one that the peer has given to a channel, or that a server has given to its peer */
     enum { NONCE_UNASKED, NONCE_AWAITED, NONCE_SETTLED } nonce_state;
     int32_t nonce_opaque;
-    bool nonce_overdue; /* REM_NONCE_MS have passed */
+    bool nonce_overdue;  /* REM_NONCE_MS have passed */
+    bool is_unconfirmed; /* the connection leads to an internal address */
     struct net_timer nonce_timer;
     struct list held;
 };
@@ -243,12 +246,16 @@ void rem_call_send(struct rem_call *call, struct str body, int64_t timeout_ms, r
     net_timer_set(net_conn_loop(call->conn), &p->timer, timeout_ms);
 }
 
+static bool confirm(struct rem_calls *calls, const struct rem_command *response);
+
 static void take_answer(struct net_conn *c, const struct rem_command *response)
 {
     struct rem_calls *calls = *net_conn_state(c);
     if (calls == NULL)
         return;
     if (calls->nonce_state != NONCE_UNASKED && response->opaque == calls->nonce_opaque) {
+        if (calls->is_unconfirmed && !confirm(calls, response))
+            return;
         rem_nonce_take(&calls->nonce, response);
         release_held(calls, true);
         return;
@@ -319,6 +326,13 @@ struct rem_channel {
     void *on_closed_arg;
     rem_request_fn on_request;
     void *on_request_arg;
+    enum {
+        PATH_ADVERTISED,
+        PATH_AFTER_SILENCE, /* the advertised address, too */
+        PATH_INTERNAL,
+    } path;
+    struct net_addresses *internal; /* NULL until there is one */
+    char address[];
 };
 
 static ptrdiff_t channel_data(struct net_conn *c, uint8_t *data, size_t len, size_t *want)
@@ -354,17 +368,106 @@ static void look_up_again(struct rem_channel *ch)
         ch->lookup = net_lookup_begin(&ch->to, NULL);
 }
 
+static struct net_conn *open_advertised(struct rem_channel *ch)
+{
+    take_lookup(ch);
+    if (ch->to.count == 0 && !may_look_up(ch))
+        return NULL;
+    struct net_conn *c = net_connect(ch->loop, &ch->to, ch->protocol, ch, NULL);
+    if (c == NULL) {
+        internal_note(str_from(ch->address), ADVERTISED_FAILS);
+        look_up_again(ch);
+    }
+    return c;
+}
+
+static const char internal_is_silent[] = "its internal address does not respond";
+
+static void confirmation_is_late(struct net_loop *loop, struct net_timer *t)
+{
+    net_conn_close(LIST_ENTRY(t, struct rem_calls, nonce_timer)->conn, internal_is_silent);
+}
+
+static struct net_conn *open_internal(struct rem_channel *ch)
+{
+    char text[INTERNAL_ADDRESS];
+    if (!internal_find(str_from(ch->address), text))
+        return NULL;
+    if (ch->internal == NULL)
+        ch->internal = malloc(sizeof *ch->internal);
+    if (ch->internal == NULL || !net_addresses_begin(ch->internal, str_from(text)))
+        return NULL;
+    memcpy(ch->internal->host, ch->to.host, sizeof ch->to.host); /* for the certificate */
+    struct net_conn *c = net_connect(ch->loop, ch->internal, ch->protocol, NULL, NULL);
+    if (c == NULL)
+        return NULL;
+    struct rem_calls *calls = calls_of(c);
+    if (calls == NULL) {
+        net_conn_close(c, "out of memory");
+        return NULL;
+    }
+    net_conn_set_user(c, ch);
+    calls->is_unconfirmed = true;
+    calls->nonce_state = NONCE_AWAITED;
+    calls->nonce_opaque = atomic_fetch_add(&next_opaque, 1);
+    calls->nonce_timer.fn = confirmation_is_late;
+    net_timer_set(ch->loop, &calls->nonce_timer, INTERNAL_CONNECT_MS);
+    internal_greet(net_conn_out(c), str_from(ch->address), rem_own_signer(), calls->nonce_opaque);
+    return c;
+}
+
+static bool confirm(struct rem_calls *calls, const struct rem_command *response)
+{
+    struct rem_channel *ch = net_conn_user(calls->conn);
+    if (ch == NULL || !internal_is_confirmed(str_from(ch->address), response)) {
+        net_conn_close(calls->conn, "its internal address is not confirmed");
+        return false;
+    }
+    calls->is_unconfirmed = false;
+    ch->open = true;
+    return true;
+}
+
+/* Moves the calls of an unconfirmed connection, which were never sent, to the advertised address. */
+static bool fall_back(struct rem_channel *ch, struct net_conn *c, const char *why)
+{
+    struct rem_calls *calls = *net_conn_state(c);
+    if (calls == NULL || !calls->is_unconfirmed || list_empty(&calls->held) || why == net_stopping)
+        return false;
+    if ((ch->conn = open_advertised(ch)) == NULL)
+        return false;
+    ch->path = why == internal_is_silent ? PATH_AFTER_SILENCE : PATH_ADVERTISED;
+    *net_conn_state(c) = NULL;
+    *net_conn_state(ch->conn) = calls;
+    calls->conn = ch->conn;
+    calls->is_unconfirmed = false;
+    LIST_EACH(h, &calls->held, struct held_call, node)
+        h->call.conn = ch->conn;
+    ask_for_nonce(calls);
+    return true;
+}
+
 static void channel_opened(struct net_conn *c)
 {
     struct rem_channel *ch = net_conn_user(c);
-    if (ch)
+    struct rem_calls *calls = *net_conn_state(c);
+    if (ch && ch->path == PATH_INTERNAL) {
+        net_timer_set(ch->loop, &calls->nonce_timer, CONNECT_MS);
+    } else if (ch) {
         ch->open = true;
+        internal_note(str_from(ch->address),
+                      ch->path == PATH_AFTER_SILENCE ? ADVERTISED_IS_BETTER : ADVERTISED_CONNECTS);
+    }
 }
 
 static void channel_closed(struct net_conn *c, const char *why)
 {
     struct rem_channel *ch = net_conn_user(c);
     if (ch) {
+        if (fall_back(ch, c, why))
+            return;
+        if (!ch->open && ch->path != PATH_INTERNAL)
+            internal_note(str_from(ch->address), ADVERTISED_FAILS);
         ch->conn = NULL;
         look_up_again(ch);
     }
@@ -380,11 +483,12 @@ const struct net_protocol rem_message_protocol = {channel_opened, channel_data, 
 
 struct rem_channel *rem_channel_new(struct net_loop *loop, struct str address, const struct net_protocol *protocol)
 {
-    struct rem_channel *ch = calloc(1, sizeof *ch);
+    struct rem_channel *ch = calloc(1, sizeof *ch + address.len + 1);
     if (ch == NULL || !net_addresses_begin(&ch->to, address)) {
         free(ch);
         return NULL;
     }
+    memcpy(ch->address, address.ptr, address.len);
     ch->loop = loop;
     ch->protocol = protocol;
     return ch;
@@ -392,13 +496,17 @@ struct rem_channel *rem_channel_new(struct net_loop *loop, struct str address, c
 
 bool rem_channel_seeks(const struct rem_channel *ch)
 {
-    return ch->conn && ch->to.count == 0;
+    return ch->conn && ch->path != PATH_INTERNAL && ch->to.count == 0;
 }
 
 void rem_channel_reset(struct rem_channel *ch, const char *why)
 {
-    if (ch->conn && !rem_channel_seeks(ch))
-        net_conn_close(ch->conn, why);
+    if (ch->conn == NULL || rem_channel_seeks(ch))
+        return;
+    struct rem_calls *calls = *net_conn_state(ch->conn);
+    if (calls && calls->is_unconfirmed)
+        release_held(calls, false); /* so they do not fall back */
+    net_conn_close(ch->conn, why);
 }
 
 bool rem_channel_move(struct rem_channel *ch)
@@ -431,6 +539,7 @@ void rem_channel_free(struct rem_channel *ch)
         net_conn_close(ch->conn, "closed");
     }
     net_lookup_end(ch->lookup);
+    free(ch->internal);
     free(ch);
 }
 
@@ -468,14 +577,10 @@ void rem_channel_on_request(struct rem_channel *ch, rem_request_fn fn, void *arg
 
 static struct net_conn *open_channel(struct rem_channel *ch)
 {
-    take_lookup(ch);
+    struct net_conn *c = open_internal(ch);
     ch->open = false;
-    if (ch->to.count == 0 && !may_look_up(ch))
-        return NULL;
-    struct net_conn *c = net_connect(ch->loop, &ch->to, ch->protocol, ch, NULL);
-    if (c == NULL)
-        look_up_again(ch);
-    return c;
+    ch->path = c ? PATH_INTERNAL : PATH_ADVERTISED;
+    return c ? c : open_advertised(ch);
 }
 
 bool rem_channel_begin(struct rem_channel *ch, struct rem_call *call, int32_t code, bool oneway)

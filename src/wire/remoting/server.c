@@ -13,6 +13,7 @@
 #include "net/limits/limit_rates.h"
 #include "os/workers.h"
 #include "wire/remoting/call.h"
+#include "wire/remoting/internal_address.h"
 #include "wire/remoting/relay.h"
 #include <assert.h>
 #include <errno.h>
@@ -37,7 +38,8 @@ struct rem_server {
     size_t op_count;
     struct arena arenas[NET_MAX_LOOPS];
     struct workers *workers;
-    struct workers *for_replicas; /* NULL: no row has REM_LANE_REPLICAS */
+    struct workers *for_replicas;   /* NULL: no row has REM_LANE_REPLICAS */
+    internal_identify_fn *identify; /* NULL: it is no broker */
 };
 
 /* A request that a worker handles: a copy of the frame, and later the bytes of the answer. */
@@ -446,6 +448,11 @@ void rem_to_lane(struct rem_request *rq, enum rem_lane lane)
     answer_once(rq);
 }
 
+void rem_server_identify_by(struct rem_server *s, internal_identify_fn *fn)
+{
+    s->identify = fn;
+}
+
 /* Answers GET_NONCE, which every port serves to anyone. */
 static void give_nonce(struct rem_request *rq)
 {
@@ -455,6 +462,9 @@ static void give_nonce(struct rem_request *rq)
     rq->op = &row;
     rem_reply_begin(rq, &f, n ? RESP_SUCCESS : RESP_SYSTEM_BUSY);
     rem_frame_str(&f, "nonce", n ? str_from(n->text) : STR_NULL);
+    const struct str expected = rem_ext(rq->cmd, INTERNAL_EXPECTED_FIELD);
+    if (expected.len && rq->server->identify)
+        rem_frame_i64(&f, INTERNAL_IDENTITY_FIELD, rq->server->identify(rq, expected));
     rem_reply_end(rq, &f, STR_NULL, STR_NULL);
 }
 

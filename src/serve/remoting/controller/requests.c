@@ -2,6 +2,7 @@
 #include "base/log.h"
 #include "model/times.h"
 #include "serve/remoting/controller/face_int.h"
+#include "wire/remoting/internal_address.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -253,6 +254,7 @@ static void heartbeat(struct rem_request *rq, const void *header)
     };
     struct buf slow = {0}, sick = {0};
     struct refusal no;
+    internal_learn(rq->cmd);
     if (face_refused(rq, time_check("heartbeatTimeoutMills", b.timeout_ms, &no), &no))
         return;
     if (h->broker_id < 0 || str_blank(h->broker_name)) {

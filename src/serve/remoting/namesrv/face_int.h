@@ -33,6 +33,9 @@ static inline struct namesrv_face *namesrv_face_of(const struct rem_request *rq)
 }
 
 void namesrv_port_set_forms(struct namesrv_port *p);
+/* Sends a response that names brokers, with their internal addresses for those who use them. schema: NULL without a header. */
+void namesrv_reply_brokers(struct rem_request *rq, const struct rem_schema *schema, const void *header,
+                           struct str body);
 
 /* Returns the name server that handles a request. */
 static inline struct namesrv *namesrv_of(const struct rem_request *rq)

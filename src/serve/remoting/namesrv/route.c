@@ -55,7 +55,7 @@ static void get_route(struct rem_request *rq, const void *header)
         early_requests_take(namesrv_face_of(rq)->early, rq, h->topic, zone, form))
         return;
     if (routes_find(namesrv_of(rq)->routes, rq->arena, h->topic, zone, form, &answer, &no))
-        rem_reply_body(rq, RESP_SUCCESS, answer);
+        namesrv_reply_brokers(rq, NULL, NULL, answer);
     else
         face_refuse(rq, &no);
 }
