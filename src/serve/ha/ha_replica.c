@@ -21,6 +21,7 @@
 #include "broker/ha/epochs.h"
 #include "broker/ha/replicas.h"
 #include "client/admin/broker.h"
+#include "client/broker_port.h"
 #include "client/peers.h"
 #include "net/lookup.h"
 #include "net/stream.h"
@@ -453,9 +454,11 @@ static void follow(struct ha_replica *r, const char *address)
     struct err err;
     struct stream s = {0};
     r->failing_ms = r->failing_ms ? r->failing_ms : clock_mono_ms();
-    bool going =
-        net_stream_open(&s.net, address, tls_covers_replication() ? NET_STREAM_AS_CONFIGURED : NET_STREAM_PLAIN,
-                        clock_mono_ms() + DIAL_MS, &err) == 0;
+    char master[128];
+    master_address(r, master);
+    bool going = broker_port_open(&s.net, master, address,
+                                  tls_covers_replication() ? NET_STREAM_AS_CONFIGURED : NET_STREAM_PLAIN,
+                                  clock_mono_ms() + DIAL_MS, &err) == 0;
     int64_t began = 0;
     atomic_store(&r->refused, !going && err.code == ECONNREFUSED);
     set_connection(r, s.net.fd);

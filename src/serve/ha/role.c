@@ -149,6 +149,9 @@ static bool follow(struct broker_server *s, const char *master)
     struct err err;
     backend_follow(s->backend, master);
     if (!find_ha_address(s->peers, master, ha, &err)) {
+        const struct broker_conf *c = s->options.conf;
+        if (c->brokerIP2 && strcmp(c->brokerIP1, c->brokerIP2) != 0)
+            broker_register_soon(s->broker); /* the response has the master's internal address */
         if (++s->failures >= FAILURES_MAX)
             copy_fails(s->broker, COPIED_SETTINGS, &err);
         return false;
