@@ -63,3 +63,8 @@ static const struct attribute_rule of_groups[] = {
 };
 const struct attribute_rules group_attribute_rules = {"subscription group", of_groups,
                                                       sizeof of_groups / sizeof of_groups[0]};
+
+const char *handover_limit_conflict(bool has_handover, bool has_limit)
+{
+    return has_limit && !has_handover ? "handover.limit needs handover=calm. Set or remove both" : NULL;
+}

@@ -13,6 +13,14 @@
 
 enum { PRIORITY_ALWAYS = 100, HANDOVER_MAX_S = 60, CONSUME_WINDOW_MAX = 1000000 };
 
+/* Returns why a group cannot have these of the attributes handover and handover.limit; NULL: it can. */
+const char *handover_limit_conflict(bool has_handover, bool has_limit);
+/* Returns whether a topic with this message.type chooses the queue by a key. */
+static inline bool message_type_is_keyed(struct str type)
+{
+    return str_eqz(type, "FIFO") || str_eqz(type, "LITE");
+}
+
 enum attribute_kind { ATTRIBUTE_ONE_OF, ATTRIBUTE_NUMBER, ATTRIBUTE_BOOLEAN, ATTRIBUTE_TEXT };
 
 struct attribute_rule {

@@ -3,6 +3,7 @@
  * request replaces all but the attributes, so this reads the topic on all masters first, and sends each one what it has
  * with the caller's changes. If a master does not respond to that, nothing is changed.
  */
+#include "model/attributes.h"
 #include "sdk/ask.h"
 #include "sdk/client.h"
 
@@ -71,7 +72,7 @@ static bool read_copy(struct creation *c, size_t i, const crocket_error **err)
     c->copies[i].state = PRESENT;
     c->model = &c->copies[i];
     const struct json *mapping = json_get(c->body, "mappingDetail");
-    bool is_by_key = str_has_item(STR_LIT("FIFO,LITE"), ',', topic_attribute_get(t, STR_LIT("message.type")));
+    bool is_by_key = message_type_is_keyed(topic_attribute_get(t, STR_LIT("message.type")));
     if (t->order || is_by_key || topic_attribute_get(t, STR_LIT(QUEUE_PLACES)).len ||
         (mapping && mapping->kind == JSON_OBJECT))
         c->fixed = "keys would move to other queues";

@@ -23,8 +23,7 @@ static bool check_handover(struct broker *b, const struct group_config *request,
     const struct group_config *now = group_config_of(b->groups, request->name, &a);
     const char *why = NULL;
     if (!will_have(now, request, "+handover"))
-        why = will_have(now, request, "+handover.limit") ? "handover.limit needs handover=calm. Set or remove both"
-                                                         : NULL;
+        why = handover_limit_conflict(false, will_have(now, request, "+handover.limit"));
     else if (group_is_system(request->name))
         why = "tools, the mirror or the broker itself read with it";
     else if (will_have(now, request, "+lite.bind.topic"))

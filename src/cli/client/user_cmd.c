@@ -61,25 +61,20 @@ static void print_permission(struct view *v, const struct policy *p, const struc
 }
 
 /* Brokers show old secrets only to super users. */
-static int print_old_secret(struct view *v, const char *address, struct err *err)
+static void print_old_secret(struct view *v, const struct user_info *u)
 {
-    struct user_info u = {0};
     char text[TIME_TEXT];
     int64_t until = 0;
-    if (rmq_user(&v->client, address, v->name, &u, &(bool){false}, err))
-        return -1;
-    for (size_t i = 0; i < u.old_count; i++)
-        until = u.old[i].until > until ? u.old[i].until : until;
+    for (size_t i = 0; i < u->old_count; i++)
+        until = u->old[i].until > until ? u->old[i].until : until;
     if (until <= clock_wall_ms())
-        return 0;
+        return;
     if (v->out.json)
         output_i64(&v->out, NULL, "oldSecretUntil", until);
     output_text(&v->out, "An old secret works until %s; \"crocket set user %.*s --keep-old 0\" ends that.\n",
                 time_text(until, text), STR_ARG(v->name));
-    return 0;
 }
 
-/* The permissions are read again, since the planner leaves out those of the policy Default. */
 static int print_user(struct view *v, struct err *err)
 {
     static const struct column columns[] = {{"#Option", "option", -7},     {"#Resource", "resource", -32},
@@ -87,16 +82,14 @@ static int print_user(struct view *v, struct err *err)
                                             {"#Policy", "policy", -7},     {"#From", "from", -1}};
     const struct view_master *m = view_masters(v, PLAN_USER, err);
     struct output *o = &v->out;
-    struct acl_info acl = {0};
-    bool found;
-    if (m == NULL || rmq_acl(&v->client, m->broker.address, WORD_TEXT(&v->client.arena, "User:%.*s", STR_ARG(v->name)),
-                             &acl, &found, err))
+    if (m == NULL)
         return -1;
+    const struct stored_user *user = m->stored;
+    const struct acl_info acl = user->acl;
     bool is_super = SETTING(&m->words, "super").len;
     output_str(o, "type:", "type", str_from(is_super ? "super" : "normal"));
     view_flag(v, "paused:", "paused", SETTING(&m->words, "paused").len);
-    if (print_old_secret(v, m->broker.address, err))
-        return -1;
+    print_old_secret(v, &user->info);
     if (is_super || acl.policy_count == 0)
         output_text(o, is_super ? "No permission limits a super user.\n" : "It has no permissions.\n");
     if (acl.policy_count == 0 && !o->json)

@@ -75,6 +75,7 @@ static void read_master(struct view *v, enum plan_kind kind, struct view_master 
     m->has = !m->failed && p.holders;
     if (!m->has)
         return;
+    m->stored = p.masters->stored;
     m->settings = p.masters->now;
     m->words = words_write(&v->client.arena, kind, &m->settings);
     for (struct kv_pair *x = m->words.pairs; x && x < m->words.pairs + m->words.pair_count; x++) {

@@ -31,6 +31,7 @@ struct str view_rate(struct view *v, struct str rate);
 /* What one master has of a group or user. */
 struct view_master {
     struct rmq_broker broker;
+    const void *stored;       /* as in struct plan_master */
     struct kv_table settings; /* of the planner, with the secret */
     struct kv_table words;    /* as words_write returns them, but with the value in place of WORD_KEEP */
     bool has, failed;

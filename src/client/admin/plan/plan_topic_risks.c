@@ -81,8 +81,10 @@ static int judge_pinning(struct plan *p, struct err *err)
 
 static void judge_keys(struct plan *p)
 {
-    if (plan_alters(p, SET_QUEUES) &&
-        (plan_any_has(p, "message.type", "FIFO") || plan_any_has(p, "message.type", "LITE") || topic_plan_is_pinned(p)))
+    bool is_keyed = false;
+    PLAN_EACH(m, p)
+        is_keyed |= m->has && message_type_is_keyed(SETTING(&m->now, "message.type"));
+    if (plan_alters(p, SET_QUEUES) && (is_keyed || topic_plan_is_pinned(p)))
         plan_warn(p, RISK_MOVES_KEYS,
                   "with another number of queues, keys move to other queues: new messages of topic %s can overtake "
                   "unread ones of their key",

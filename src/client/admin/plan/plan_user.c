@@ -5,11 +5,6 @@
 
 #include <stdlib.h>
 
-struct stored_user {
-    struct user_info info;
-    struct acl_info acl;
-};
-
 /* ---- permissions as text ---- */
 
 static const char *const actions[] = {"All", "Pub", "Sub", "Create", "Update", "Delete", "Get", "List"};
