@@ -48,7 +48,7 @@ waits = Path("slave/commitlog", file_with(b"later", "master/commitlog/*").name)
 send("fill", 150, 1000)
 says("success", f"admin deleteExpiredCommitLog -b {REPLICA}")
 until(lambda: not Path("slave", FIRST_LOG).exists(), 90, "the first file expires")  # it is kept until the master has responded
-will_say("keeping the commit log below offset .* until the messages that wait", servers["slave"].log)
+will_say("keeping the expired commit log below offset .* until the messages that wait", servers["slave"].log)
 assert not Path("slave", FIRST_LOG).exists() and waits.exists(), "the slave has deleted the wrong files"
 
 send("orders", 30)
