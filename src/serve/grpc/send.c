@@ -152,6 +152,9 @@ static bool check_request(const struct grpc_call *c, const struct pb_send_messag
         if (!prepare(c, &rq->messages.at[i], topic, s))
             return false;
     const struct topic *t = topic_of(c, topic);
+    /* Such a send fails for its real cause. A conflict of types would tell the client not to repeat it. */
+    if (t == NULL && backend_of(c)->broker == NULL && !metadata_is_absent(backend_of(c)->metadata, topic))
+        return true;
     return !limits_of(c)->enableTopicMessageTypeCheck || (t == NULL && backend_is_balanced(backend_of(c))) ||
            topic_takes(t, message_type_of(rq->messages.at[0].system_properties), s);
 }
