@@ -2,7 +2,6 @@
 #include "admin/admin_int.h"
 #include "base/need.h"
 #include "client/failover.h"
-#include "net/conn.h"
 #include <errno.h>
 #include <stdio.h>
 
@@ -20,10 +19,9 @@ static void print_failover(struct str group, const char *master)
 static void learn_internal_address(const struct admin *a)
 {
     const char *broker = args_get(&a->args, "brokerAddr");
-    struct net_address to;
     struct cluster_info info;
     struct rmq_client brief;
-    if (broker == NULL || net_address_parse(&to, str_from(broker), IGNORED) || net_address_is_loopback(&to) ||
+    if (broker == NULL || strncmp(broker, "127.", strlen("127.")) == 0 ||
         rmq_init(&brief, args_get(&a->args, "namesrvAddr"), LEARN_MS, IGNORED))
         return;
     (void)rmq_cluster(&brief, &info, IGNORED);
