@@ -199,6 +199,8 @@ static void end_wait(void *arg, struct cq *q)
 static bool has_heard_all(struct ha_verify *v, const struct verification *r)
 {
     int64_t known = replicas_known(broker_replicas(v->broker));
+    if (v->master != broker_is_master(v->broker)) /* the round has asked the members of its former role */
+        return false;
     if (!v->master)
         return r->compared > 0;
     if (broker_epochs(v->broker))
