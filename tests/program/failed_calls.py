@@ -38,19 +38,19 @@ namesrv  command         topic                1        1        1       1       
 namesrv  command         create               1        1        1       1       1      1      1      1      1      1
 namesrv  command         delete               1        1        1       1       1      1      1      1      1      1
 namesrv  command         topicStatus          1        1        1       1       1      1      1      1      1      1
-namesrv  console         topic                400      502      502     502     502    404    502    403    404    400
-namesrv  console         config               400      502      502     502     502    404    502    403    404    400
-namesrv  console         create               400      502      502     502     502    404    502    403    404    400
+namesrv  console         topic                502      502      502     502     502    502    502    403    404    400
+namesrv  console         config               502      502      502     502     502    502    502    403    404    400
+namesrv  console         create               502      502      502     502     502    502    502    403    404    400
 namesrv  grpc_admin      GetTopicRoute        50001    50001    50001   50001   50001  42900  50100  40100  40402  50001
 namesrv  grpc_admin      DescribeTopicStatus  50001    50001    50001   50001   50001  42900  50100  40100  40402  50001
-namesrv  grpc_admin      AdminSendMessage     50001    50001    50001   50001   50001  42900  50100  40100  42900  50001
+namesrv  grpc_admin      AdminSendMessage     50001    50001    50001   50001   50001  42900  50100  40100  50001  50001
 namesrv  libcrocket      send                 5/0t     5/0t     6/0t    5/0t    4/1t   4/2t   4/3    3/16   2/0    2/22
 namesrv  libcrocket      create               5/0t     5/0t     5/0t    5/0t    4/1t   4/2t   4/3    3/16   2/17   2/22
 namesrv  proxy_grpc      QueryRoute           50001    50001    50001   50001   50001  50001  50001  50001  40402  50001
-namesrv  proxy_grpc      SendMessage          40014    40014    40014   40014   40014  40014  40014  40014  40014  40014
+namesrv  proxy_grpc      SendMessage          50001    50001    50001   50001   50001  50001  50001  50001  40014  50001
 namesrv  proxy_remoting  route                1        1        1       1       1      1      1      1      17     1
 namesrv  proxy_remoting  send                 1        1        1       1       1      1      1      1      1      1
-namesrv  proxy_http      send                 503      503      503     503     503    404    503    503    404    503
+namesrv  proxy_http      send                 503      503      503     503     503    503    503    503    404    503
 
 broker   command         send                 1        1        1       1       1      1      1      1      1      1
 broker   command         topic                1        1        1       1       1      1      1      1      1      1
@@ -58,8 +58,8 @@ broker   command         create               1        1        1       1       
 broker   command         delete               1        1        1       1       1      1      1      1      1      1
 broker   command         topicStatus          1        1        1       1       1      1      1      1      1      1
 broker   console         topic                200      200      200     200     200    200    200    200    200    200
-broker   console         config               400      502      502     502     502    404    502    403    404    400
-broker   console         create               400      502      502     502     502    404    502    403    404    400
+broker   console         config               502      502      502     502     502    502    502    403    404    400
+broker   console         create               502      502      502     502     502    502    502    403    404    400
 broker   grpc_admin      GetTopicRoute        20000    20000    20000   20000   20000  20000  20000  20000  20000  20000
 broker   grpc_admin      DescribeTopicStatus  50001    50001    50001   50001   50001  42900  50100  40100  40402  50001
 broker   grpc_admin      AdminSendMessage     50001    50001    50001   50001   50001  42900  50100  40100  40402  50001
