@@ -77,7 +77,7 @@ static enum put_status put(struct broker *b)
     char body[512];
     struct store_msg m =
         fixture_msg(b->s, "T", 0, fixture_body(body, "T", b->sent), STR_LIT("UNIQ_KEY\x01u\x02KEYS\x01k\x02"));
-    store_batch_add(b->batch, &m, NULL);
+    b->status = store_batch_add(b->batch, &m, NULL);
     store_batch_commit(b->batch, note_status, b);
     b->sent += b->status == PUT_OK;
     return b->status;
