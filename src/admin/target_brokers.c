@@ -21,7 +21,7 @@ static void learn_internal_address(const struct admin *a)
     const char *broker = args_get(&a->args, "brokerAddr");
     struct cluster_info info;
     struct rmq_client brief;
-    if (broker == NULL || strncmp(broker, "127.", strlen("127.")) == 0 ||
+    if (broker == NULL || strchr(broker, ':') == NULL || strncmp(broker, "127.", strlen("127.")) == 0 ||
         rmq_init(&brief, args_get(&a->args, "namesrvAddr"), LEARN_MS, IGNORED))
         return;
     (void)rmq_cluster(&brief, &info, IGNORED);
