@@ -130,6 +130,7 @@ def closed_public_addresses():
     outside = frames.Connection(NAMES)
     outside.language = "CPP"
     assert two.address not in str(outside.ask(CLUSTER_INFO, {})), "clients learn no internal address"
+    assert '"grpc-port"' not in on(two, "doctor --json", check=False)
 
 
 def closed_internal_ports():

@@ -6,6 +6,7 @@
 #include "client/route.h"
 #include "net/conn.h"
 #include "os/clock.h"
+#include "wire/remoting/internal_address.h"
 
 #include <unistd.h>
 
@@ -23,7 +24,9 @@ static void look_at_port(struct look *l)
 /* Adds a port of a broker that has the trouble if it is closed. Without a port (0 or -1) nothing is added. */
 static void add_port(struct doctor *d, const struct look *broker, int64_t port, enum trouble_id trouble)
 {
-    struct str host = address_host(str_from(broker->address));
+    char internal[INTERNAL_ADDRESS]; /* the advertised address need not admit this machine */
+    struct str host =
+        address_host(str_from(internal_find(str_from(broker->address), internal) ? internal : broker->address));
     const char *address = arena_printf(&d->client.arena, "%.*s:%lld", STR_ARG(host), (long long)port);
     struct look *l = address && port > 0 ? looks_add(&d->ports, str_from(address)) : NULL;
     d->no_memory |= address == NULL || (port > 0 && l == NULL);
