@@ -13,6 +13,7 @@ static const struct {
 } failures[] = {
     {ECONNREFUSED, "", RMQ_NOT_SENT},
     {EDESTADDRREQ, "", RMQ_NOT_SENT}, /* net/dial.c: the name does not resolve */
+    {ETIMEDOUT, "cannot connect to ", RMQ_NOT_CONNECTED},
     {ETIMEDOUT, "", RMQ_SILENT},
     {EHOSTUNREACH, "", RMQ_SILENT},
     {ENETUNREACH, "", RMQ_SILENT},

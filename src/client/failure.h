@@ -8,7 +8,8 @@
 struct rmq_client;
 
 enum rmq_failure {
-    RMQ_NOT_SENT, /* the server is away: its name is unknown, or nothing listens there */
+    RMQ_NOT_SENT,      /* the server is away: its name is unknown, or nothing listens there */
+    RMQ_NOT_CONNECTED, /* nothing was sent either, but the server may run behind a broken link */
     /* With these three the outcome is unknown. */
     RMQ_SILENT,
     RMQ_BROKEN,     /* the connection has ended, or cannot be used */
