@@ -9,7 +9,8 @@
 #include <stdatomic.h>
 #include <stdio.h>
 
-#define LIST_FIELD "internalAddresses" /* "ADVERTISED=INTERNAL;..." */
+#define LIST_FIELD    "internalAddresses" /* "ADVERTISED=INTERNAL;..." */
+#define OWN_NAME_HOST "127.0.1.1"         /* to which Debian resolves a machine's own name */
 
 enum { BROKERS_MAX = 512, REMEMBER_MS = 60000 };
 
@@ -115,6 +116,11 @@ void internal_register(struct str advertised, struct str internal, const struct 
     if (count == 0 && internal.len == 0)
         return;
     const struct str machine = machine_of(from, text);
+    char seen[2 * INTERNAL_ADDRESS];
+    if (machine.len && str_starts(internal, STR_LIT(OWN_NAME_HOST ":"))) {
+        snprintf(seen, sizeof seen, "%.*s%.*s", STR_ARG(machine), STR_ARG(str_skip(internal, strlen(OWN_NAME_HOST))));
+        internal = str_from(seen);
+    }
     pthread_mutex_lock(&lock);
     struct broker_addresses *b = put(advertised, internal);
     if (b) {
