@@ -131,6 +131,13 @@ def closed_public_addresses():
     outside.language = "CPP"
     assert two.address not in str(outside.ask(CLUSTER_INFO, {})), "clients learn no internal address"
     assert '"grpc-port"' not in on(two, "doctor --json", check=False)
+    for host in hosts:
+        host.close(9878, to=[HERE])
+
+    def doctor_outside():
+        return crocket(f"doctor --json -n {public(one)}:9876", check=False).stdout
+
+    until(lambda: '"controllers-unchecked"' in doctor_outside(), START_S, "private controllers are only a note")
 
 
 def closed_internal_ports():

@@ -76,6 +76,7 @@ NOT_TRIED = {
     "controllers-refuse": "a copy of a machine's data beside the machine (`tests/program/copied_broker.py`)",
     "machine-foreign": "takes a lost machine that returns after a recovery (`tests/program/lost_majority.py`)",
     "machine-twin": "takes a number that release 0.3.0 has guessed (`tests/program/numbers_upgrade.py`)",
+    "controllers-unchecked": "takes a doctor outside a NAT (`tests/program/internal_address.py`)",
     "controller-removed": "a configuration that is left behind when a machine is removed",
     "clock-jumped": "takes a clock that jumps by more than a day (`tests/unit/service/test_trash.c`)",
     "queues-emptied": "takes queues that lack what the commit log has (`tests/unit/service/test_trash.c`)",
