@@ -66,7 +66,7 @@ BEFORE = {
     "docs/first-steps.md": "",
     "docs/http.md": "",
     "docs/install.md": DEFAULT + "cp /etc/crocket/broker.conf .",
-    "docs/monitoring.md": MESSAGES,
+    "docs/monitoring.md": MESSAGES + "crocket create topic clicks; crocket send clicks -m hello",
     "docs/replicas.md": MESSAGES,
     "docs/retention.md": MESSAGES,
     "docs/security.md": "",
