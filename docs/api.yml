@@ -284,6 +284,7 @@ paths:
                         queues: {type: integer}
                         messages: {type: integer}
                         bytes: {type: integer, description: "Size of the stored records, without replicas; an estimate for long queues. Absent if a broker does not report it"}
+                        bytesLastHour: {type: integer, description: "How many of them came in the last hour; absent if unknown"}
                         in: {type: number}
                         updated: {type: integer, description: "Store time of the last message; 0: none"}
   /api/topic:
@@ -301,6 +302,8 @@ paths:
                 properties:
                   name: {type: string}
                   in: {type: number}
+                  bytes: {type: integer, description: "As in /api/topics"}
+                  bytesLastHour: {type: integer, description: "As in /api/topics"}
                   attributes: {$ref: "#/components/schemas/Attributes"}
                   retention: {$ref: "#/components/schemas/Retention"}
                   defaultRetention: {$ref: "#/components/schemas/DefaultRetention"}
