@@ -42,7 +42,7 @@ from pathlib import Path
 from harness.machines import suspend, until
 from harness.protocols import Refused, frames, now_ms, patiently
 from harness.protocols.grpc import Grpc
-from harness.protocols.remoting import ACK, COMMIT, HALF, HEARTBEAT, NOT_FOUND, POLLING_TIMEOUT, POP, PULL, SEND, Broker, Remoting
+from harness.protocols.remoting import ACK, COMMIT, HALF, HEARTBEAT, NOT_FOUND, POLLING_TIMEOUT, POP, PULL, RECALL, SEND, Broker, Remoting
 from harness.servers import CROCKET, crocket, output, printed, release, servers
 
 ALL_OFFSETS, TOPIC_CONFIG, ALL_GROUPS, ALL_MODES, FORBIDDEN, MAX_OFFSET, NO_TOPIC = 43, 351, 201, 402, 353, 30, 17
@@ -454,31 +454,37 @@ def recalls_in_pause(east, west):
     """More recalls wait than a broker has workers. None fails, and each has its effect."""
     east.create("orders")
     mirror()
-    stops = False
 
     def send_and_recall():
         client = Remoting(east.names)
-        while not stops:
-            message = client.send("orders", "recalled", at_ms=now_ms() + 6000)
-            time.sleep(random.uniform(0.01, 0.07))
+        for _ in range(10):  # a switch examines each message, and on a busy machine would never catch up with an endless stream
+            message = client.send("orders", "recalled", at_ms=now_ms() + 10000)
+            time.sleep(random.uniform(0.01, 0.05))
+            message.handle = (east.broker, *message.handle[1:])  # also while it is the standby, whose workers the switch needs
             client.recall(message)
 
-    with ThreadPoolExecutor(8) as pool:
-        producers = [pool.submit(send_and_recall) for _ in range(8)]
-        try:
-            for region in west, east, west:
-                time.sleep(1)
-                region.switch()
-        finally:
-            stops = True
-        for producer in producers:
-            producer.result()
-    last = west.send("orders", "not recalled", at_ms=now_ms() + 7000)
+    for region in west, east, west:
+        time.sleep(1)
+        with ThreadPoolExecutor(12) as pool:
+            producers = [pool.submit(send_and_recall) for _ in range(12)]
+            region.switch()
+            for producer in producers:
+                producer.result()
+    last = west.send("orders", "not recalled", at_ms=now_ms() + 11000)
     gets(reader(west, "orders"), [last.body], "timed messages", then_s=1)
 
     end("mirror")
     message = west.send("orders", "left closed", at_ms=now_ms() + 60000)
     west.admin("updateTopic -c DefaultCluster -t orders -r 1 -w 1 -a +mirror.role=closed")
+    forwarded = dict(topic="orders", producerGroup="orders", recallHandle=message.handle[1]["recallHandle"])
+    with ThreadPoolExecutor(12) as pool:
+        for _ in range(12):
+            pool.submit(Remoting(east.names).at, east.broker, RECALL, forwarded)
+        time.sleep(0.3)
+        began = time.monotonic()
+        east.at(east.broker, STORE_PENDING, dict(kind=PENDING_TIMED))
+        if time.monotonic() - began > 1.5:
+            print("missed: a request of the switch waits behind the recalls that the standby forwards")
     began = time.monotonic()
     for _ in range(10):
         try:

@@ -39,6 +39,7 @@ struct rem_server {
     struct arena arenas[NET_MAX_LOOPS];
     struct workers *workers;
     struct workers *for_replicas;   /* NULL: no row has REM_LANE_REPLICAS */
+    struct workers *for_mirror;     /* likewise for REM_LANE_MIRROR */
     internal_identify_fn *identify; /* NULL: it is no broker */
 };
 
@@ -75,6 +76,9 @@ int rem_server_add(struct rem_server *s, const struct rem_op *ops, size_t count,
             continue;
         if (ops[i].lane == REM_LANE_REPLICAS && s->for_replicas == NULL &&
             (s->for_replicas = workers_new("rem-replicas", s->conf.workers, WORKER_QUEUE_MAX, err)) == NULL)
+            return -1;
+        if (ops[i].lane == REM_LANE_MIRROR && s->for_mirror == NULL &&
+            (s->for_mirror = workers_new("rem-mirror", 1, WORKER_QUEUE_MAX, err)) == NULL)
             return -1;
         struct served_op *slot = op_slot(s, ops[i].code);
         if (slot->op == NULL && ++s->op_count > ROW_SLOTS / 2)
@@ -391,7 +395,8 @@ void rem_refuse_held(struct rem_held *h, int32_t code, const char *remark)
 
 bool rem_server_work(struct rem_server *s)
 {
-    return workers_step(s->workers) || (s->for_replicas && workers_step(s->for_replicas));
+    return workers_step(s->workers) || (s->for_replicas && workers_step(s->for_replicas)) ||
+           (s->for_mirror && workers_step(s->for_mirror));
 }
 
 /* Converts a view of the decoded frame to a view of its copy. */
@@ -438,7 +443,12 @@ void rem_to_lane(struct rem_request *rq, enum rem_lane lane)
     j->rq.cmd = &j->cmd;
     j->rq.out = &j->answer;
     j->rq.frame = j->frame;
-    struct workers *pool = lane == REM_LANE_REPLICAS ? s->for_replicas : s->workers;
+    struct workers *const pools[] = {[REM_LANE_LOOP] = s->workers,
+                                     [REM_LANE_WORKER] = s->workers,
+                                     [REM_LANE_REPLICAS] = s->for_replicas,
+                                     [REM_LANE_MIRROR] = s->for_mirror,
+                                     [REM_LANE_URGENT] = s->workers};
+    struct workers *pool = pools[lane];
     if (!(lane == REM_LANE_URGENT ? workers_add_first(pool, &j->work) : workers_add(pool, &j->work))) {
         leave_workers(s, len);
         free(j);
@@ -595,6 +605,7 @@ void rem_server_free(struct rem_server *s)
 {
     if (s == NULL)
         return;
+    workers_free(s->for_mirror);
     workers_free(s->for_replicas);
     workers_free(s->workers);
     for (unsigned i = 0; i < NET_MAX_LOOPS; i++)

@@ -29,6 +29,8 @@ enum rem_lane {
     REM_LANE_WORKER, /* on a worker thread: it may read the disk or wait for a lock */
     /* On a worker that may wait for replicas. These workers are apart, as replicas need the others to copy tables. */
     REM_LANE_REPLICAS,
+    /* On one further worker, for what a switch of regions needs while recalls wait for it on all of those. */
+    REM_LANE_MIRROR,
     /* On a worker, ahead of the requests that wait for one. For what replicas ask while they copy tables: behind many
      * changes they would be too late to confirm any of them. */
     REM_LANE_URGENT,

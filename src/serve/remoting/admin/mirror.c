@@ -54,7 +54,7 @@ static bool handle_set_offsets(struct rem_request *rq, const void *header, struc
 
 static const struct rem_op rows[] = {
     {REM_CODE(READ_PENDING_MESSAGES), .fn = handle_read, .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
-    {REM_CODE(STORE_PENDING_MESSAGES), FACE_WRITE(handle_store), .lane = REM_LANE_REPLICAS, .operation = OP_QUEUES},
+    {REM_CODE(STORE_PENDING_MESSAGES), FACE_WRITE(handle_store), .lane = REM_LANE_MIRROR, .operation = OP_QUEUES},
     {REM_CODE(RELEASE_HALF_MESSAGES), FACE_WRITE(handle_release), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
     {REM_CODE(GET_MIRROR_OFFSETS), FACE_WRITE(handle_get_offsets), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
     {REM_CODE(SET_MIRROR_OFFSETS), FACE_WRITE(handle_set_offsets), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
