@@ -237,10 +237,14 @@ int rmq_user_topics(struct rmq_client *c, struct str **topics, size_t *count, st
 int rmq_delete_topic(struct rmq_client *c, const char *cluster, struct str topic, struct err *err)
 {
     struct rmq_brokers masters;
+    return rmq_masters(c, cluster, &masters, err) ? -1 : rmq_delete_topic_at(c, cluster, &masters, topic, err);
+}
+
+int rmq_delete_topic_at(struct rmq_client *c, const char *cluster, const struct rmq_brokers *masters, struct str topic,
+                        struct err *err)
+{
     struct rmq_tally t = {0};
-    if (rmq_masters(c, cluster, &masters, err))
-        return -1;
-    for (const struct rmq_broker *b = masters.items; b < masters.items + masters.count; b++)
+    for (const struct rmq_broker *b = masters->items; b < masters->items + masters->count; b++)
         rmq_tally(c, &t, b,
                   rmq_ask(c, b->address, REQUEST(REQ_DELETE_TOPIC_IN_BROKER, topic_req, .topic = topic), NULL, &t.why));
     if (rmq_tally_end(&t, err)) /* a running broker that keeps the topic needs its route */

@@ -30,6 +30,9 @@ int rmq_user_topic_configs(struct rmq_client *c, const char *address, bool speci
 int rmq_user_topics(struct rmq_client *c, struct str **topics, size_t *count, struct err *err);
 /* Deletes the topic from the masters of the cluster, then from all name servers, and its order configuration. */
 int rmq_delete_topic(struct rmq_client *c, const char *cluster, struct str topic, struct err *err);
+/* For callers that have the result of rmq_masters. */
+int rmq_delete_topic_at(struct rmq_client *c, const char *cluster, const struct rmq_brokers *masters, struct str topic,
+                        struct err *err);
 /* The retry topic of group A_B has the same name as that for the pops of group A in topic B. Returns -1 with the reason
  * if it may have messages of another group. */
 int rmq_check_retries_are_own(struct rmq_client *c, const char *cluster, struct str group, struct err *why);
