@@ -74,9 +74,6 @@ int rmq_attempt(struct rmq_client *c, const char *address, int32_t code, rmq_att
 /* Notes the replica groups of a list. Returns 1 after a pause if one is electing a master, so that the caller has to ask
  * for the list again; otherwise 0, or -1 with err. since_ms: when it first asked, monotonic. */
 int rmq_await_listed(struct rmq_client *c, const struct cluster_info *info, int64_t since_ms, struct err *err);
-/* Brokers refuse to delete an attribute that is gone, and to set a fixed one again, also if an earlier attempt of the same
- * request is the reason. Returns the attribute that such an error names, as a view of it; null for other errors. */
-struct str rmq_refused_attribute(const struct err *err);
 
 /* ---- changes for a cluster (change.c) ---- */
 

@@ -1,6 +1,7 @@
 #include "client/failure.h"
 
 #include "client/client_int.h"
+#include "model/lane.h"
 #include "wire/remoting/headers/headers_admin.h"
 
 #include <errno.h>
@@ -83,13 +84,39 @@ bool rmq_confirm_unsupported(struct rmq_client *c, const char *address, struct s
            err->code == ERR_RESP(TOPIC_NOT_EXIST);
 }
 
+bool rmq_remark_is(struct str text, enum rmq_remark remark)
+{
+    /* A second text is that of RocketMQ 4. */
+    static const char *const texts[][2] = {
+        [REMARK_UNKNOWN_ATTRIBUTE] = {"unsupported key"},
+        [REMARK_UNKNOWN_VALUE] = {"value is not in set"},
+        [REMARK_NO_RECORD] = {"can not find message by the offset"},
+        [REMARK_NO_PART] = {"no such part"},
+        [REMARK_NO_SQL] = {"SQL92"},
+        [REMARK_DELETED_LANE] = {LANE_WAS_DELETED},
+        [REMARK_USER_EXISTS] = {"The user is existed"},
+        [REMARK_NO_POLICY] = {"The acl is not exist"},
+        [REMARK_UNSIGNED] = {"username cannot be null"},
+        [REMARK_WRONG_SIGNATURE] = {"check signature failed", "Check signature failed"},
+        [REMARK_LACKS_PERMISSION] = {" has no permission to access ", "Need admin permission"},
+    };
+    const char *const *forms = texts[remark];
+    return str_find(text, str_from(forms[0])) >= 0 || (forms[1] && str_find(text, str_from(forms[1])) >= 0);
+}
+
 bool rmq_has_remark(const struct err *err, enum rmq_remark remark)
 {
-    static const char *const texts[] = {
-        [REMARK_UNKNOWN_ATTRIBUTE] = "unsupported key",
-        [REMARK_UNKNOWN_VALUE] = "value is not in set",
-        [REMARK_NO_RECORD] = "can not find message by the offset",
-        [REMARK_NO_PART] = "no such part",
-    };
-    return strstr(err->text, texts[remark]) != NULL;
+    return rmq_remark_is(str_from(err->text), remark);
+}
+
+struct str rmq_refused_attribute(const struct err *err)
+{
+    static const struct str remarks[] = {STR_LIT("attempt to delete a nonexistent key: "),
+                                         STR_LIT("attempt to update an unchangeable attribute. key: ")};
+    for (size_t i = 0; i < sizeof remarks / sizeof remarks[0]; i++) {
+        const char *at = strstr(err->text, remarks[i].ptr);
+        if (at)
+            return str_make(at + remarks[i].len, strcspn(at + remarks[i].len, " ;,"));
+    }
+    return STR_NULL;
 }

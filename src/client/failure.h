@@ -39,7 +39,23 @@ bool rmq_may_be_unsupported(const struct err *err);
 bool rmq_confirm_unsupported(struct rmq_client *c, const char *address, struct str topic, struct err *err);
 
 /* Refusals that only their remarks tell apart. */
-enum rmq_remark { REMARK_UNKNOWN_ATTRIBUTE, REMARK_UNKNOWN_VALUE, REMARK_NO_RECORD, REMARK_NO_PART };
+enum rmq_remark {
+    REMARK_UNKNOWN_ATTRIBUTE,
+    REMARK_UNKNOWN_VALUE,
+    REMARK_NO_RECORD,
+    REMARK_NO_PART,
+    REMARK_NO_SQL,
+    REMARK_DELETED_LANE,
+    REMARK_USER_EXISTS,
+    REMARK_NO_POLICY,
+    REMARK_UNSIGNED,
+    REMARK_WRONG_SIGNATURE,
+    REMARK_LACKS_PERMISSION, /* the signature was accepted */
+};
+bool rmq_remark_is(struct str text, enum rmq_remark remark);
 bool rmq_has_remark(const struct err *err, enum rmq_remark remark);
+/* Brokers refuse to delete an attribute that is gone, and to set a fixed one again, also if an earlier attempt of the same
+ * request is the reason. Returns the attribute that such an error names, as a view of it; null for other errors. */
+struct str rmq_refused_attribute(const struct err *err);
 
 #endif

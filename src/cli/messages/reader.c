@@ -98,7 +98,7 @@ static int retry_overdue(struct reader_loop *g, struct err *err)
 
 static int refused(struct reader_loop *g, struct reader_part *p, const struct err *why, struct err *err)
 {
-    if (g->r->sql && strstr(why->text, "SQL92"))
+    if (g->r->sql && rmq_has_remark(why, REMARK_NO_SQL))
         return err_set(err, why->code,
                        "%s; allow it by enablePropertyFilter=true (crocket server --set, or crocket admin "
                        "updateBrokerConfig)",

@@ -7,9 +7,9 @@
 #include "wire/remoting/headers/headers_admin.h"
 
 /* Returns whether a broker has refused with this remark, perhaps because it has got the same change before. */
-static bool refuses_repetition(const struct rmq_client *c, const struct err *err, const char *remark)
+static bool refuses_repetition(const struct rmq_client *c, const struct err *err, enum rmq_remark remark)
 {
-    return rmq_may_be_repeated(c, rmq_repetitions(c)) && strstr(err->text, remark);
+    return rmq_may_be_repeated(c, rmq_repetitions(c)) && rmq_has_remark(err, remark);
 }
 
 /* ---- users ---- */
@@ -40,7 +40,7 @@ static bool is_created(struct rmq_client *c, const char *address, const struct u
 int rmq_create_user(struct rmq_client *c, const char *address, const struct user_info *u, struct err *err)
 {
     int rc = put_user(c, address, REQ_AUTH_CREATE_USER, u, err);
-    if (rc && refuses_repetition(c, err, "The user is existed") && is_created(c, address, u))
+    if (rc && refuses_repetition(c, err, REMARK_USER_EXISTS) && is_created(c, address, u))
         /* The first attempt may have failed to save it. */
         return rmq_update_user(
             c, address, &(struct user_info){u->username, .status = u->status.len ? u->status : STR_LIT("enable")}, err);
@@ -158,7 +158,7 @@ int rmq_delete_acl(struct rmq_client *c, const char *address, struct str subject
 {
     int rc = rmq_ask(c, address, REQUEST(REQ_AUTH_DELETE_ACL, delete_acl_req, .subject = subject, .resource = resource),
                      NULL, err);
-    return rc && refuses_repetition(c, err, "The acl is not exist") ? 0 : rc;
+    return rc && refuses_repetition(c, err, REMARK_NO_POLICY) ? 0 : rc;
 }
 
 int rmq_acl(struct rmq_client *c, const char *address, struct str subject, struct acl_info *out, bool *found,

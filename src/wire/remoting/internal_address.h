@@ -1,6 +1,6 @@
 /*
  * A broker's advertised address is meant for clients: it may be translated, or closed to the cluster's own machines. Those
- * prefer its internal address. Callers always name the advertised one; sync_client.c and call.c choose when they connect:
+ * prefer its internal address. Callers always name the advertised one; sync_connect.c and call.c choose when they connect:
  *
  *   1. A broker whose two addresses differ registers both. Name servers pass them on to machines of the cluster.
  *   2. A connection to an internal address begins with GET_NONCE, which names the advertised address. The broker confirms
