@@ -31,8 +31,8 @@ can_run() {
     return 1
 }
 
-# again PATTERN LOG: keeps the lines that show a failure.
-again() { grep -aE "$1" "$2" | tail -n 60 >>"$failures"; }
+# again PATTERN LOG: keeps the lines that show a failure, and the indented details that follow them.
+again() { grep -aE -A 3 "$1" "$2" | grep -aE "$1|^ {6}[a-z|]" | tail -n 60 >>"$failures"; }
 
 # logged LOG COMMAND...: shows and keeps its output; returns its exit code.
 logged() {

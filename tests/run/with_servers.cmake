@@ -70,6 +70,9 @@ scenario_test(campaign/matrix "" matrix full-stop:cluster rolling-restart:cluste
 scenario_test(campaign-long/faults patient ${FAULTS} --cycles 4 --longest-ms 4000 --fault freeze --fault unplug --fault full --fault eio)
 scenario_test(campaign-long/matrix patient matrix expiry-with-tier partition replace-machines)
 scenario_test(campaign/clients short clients dies --rows java4,java5,spring,go,java-sdk,go-sdk,python-sdk,node,python,http) # Rust compiles for minutes
+if(CROCKET_ASAN OR CROCKET_TSAN) # each then fills two processors, and would starve the tests beside it
+  set_tests_properties(campaign/matrix campaign/clients PROPERTIES RUN_SERIAL ON)
+endif()
 foreach(COLUMN idle dies hangs cut-off rolling-restart planned-restart restart-of-all scale)
   scenario_test(campaign-long/clients-${COLUMN} patient clients ${COLUMN})
   set_tests_properties(campaign-long/clients-${COLUMN} PROPERTIES RESOURCE_LOCK clients) # each has thirteen clients

@@ -9,6 +9,7 @@ from . import CREATE_GROUP, GRPC, HTTP, POPPING, REMOTING, Kind
 from .deleted_group import DELETE_GROUP
 
 IDLE_S, INVISIBLE_S = 10, 10
+PREPARING_S = 600  # the idle time until the messages are pending: on a busy machine one command can take longer than IDLE_S
 
 
 class Case(Kind):
@@ -28,15 +29,15 @@ class Case(Kind):
         super().create_group()
         self.lane, self.canary, self.member = f"{self.group}-lane", f"{self.group}-canary", self.trial.remoting()
         try:
-            self.set_lane(self.lane, self.homes())
-            self.set_lane(self.canary, self.homes())
+            self.set_lane(self.lane, self.homes(), idle_s=PREPARING_S)
+            self.set_lane(self.canary, self.homes(), idle_s=PREPARING_S)
         except Refused as refusal:  # release 0.1.0
             if "unsupported key" not in str(refusal):
                 raise
             self.has_lane = False
 
-    def set_lane(self, lane, addresses, percent=100):
-        rule = {"of": self.group, "property": "KEYS", "value": lane.replace(self.group, self.topic), "idle": IDLE_S, "percent": percent}
+    def set_lane(self, lane, addresses, percent=100, idle_s=IDLE_S):
+        rule = {"of": self.group, "property": "KEYS", "value": lane.replace(self.group, self.topic), "idle": idle_s, "percent": percent}
         config = dict(groupName=lane, attributes={f"+lane.{name}": str(value) for name, value in rule.items()})
         for address in addresses:
             self.admin.ask(address, CREATE_GROUP, {}, json.dumps(config).encode())
@@ -73,6 +74,8 @@ class Case(Kind):
         if self.has_lane:
             patiently(lambda: self.open(self.canary, self.fail))
             self.failed = self.take_all(self.fail, sort="taken and failed", who="the canary", seconds=30, key=f"{self.topic}-canary")
+            patiently(lambda: self.set_lane(self.lane, self.homes()))
+            patiently(lambda: self.set_lane(self.canary, self.homes()))
         self.is_deleted = self.protocol.endswith("-proxy") and not self.has_older()  # earlier releases would keep its dead letters
         if self.is_deleted:
             patiently(self.delete_canary)

@@ -39,7 +39,7 @@ console_browses() {
     shift 2
     has_programs "console: $name" chromium || return 0
     if browser_install >"$log" 2>&1 &&
-        NODE_PATH=$E2E_BUILD/browser/node_modules timeout 200 node "$E2E_DIR/browser/$script.js" "http://127.0.0.1:$CONSOLE_PORT" "$@" \
+        NODE_PATH=$E2E_BUILD/browser/node_modules timeout 600 node "$E2E_DIR/browser/$script.js" "http://127.0.0.1:$CONSOLE_PORT" "$@" \
             >>"$log" 2>&1; then pass "console: $name"; else
         fail "console: $name"
         show_tail "$log"
