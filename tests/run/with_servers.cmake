@@ -2,9 +2,9 @@
 set(TESTS ${CMAKE_CURRENT_SOURCE_DIR})
 set(CROCKET $<TARGET_FILE:crocket>)
 
-# program/X.py or X.sh is the test program/X, and tools/X.sh tests the scripts in tools. A file may have a line "# label: patient", or be several
+# program/X.py or X.sh is the test program/X, and tools/X tests our scripts. A file may have a line "# label: patient", or be several
 # tests, with lines "# test NAME[, patient]: ARGUMENT...".
-file(GLOB SCRIPTS CONFIGURE_DEPENDS RELATIVE ${TESTS} program/*.py program/*.sh tools/*.sh)
+file(GLOB SCRIPTS CONFIGURE_DEPENDS RELATIVE ${TESTS} program/*.py program/*.sh tools/*.py tools/*.sh)
 foreach(SCRIPT ${SCRIPTS})
   set(RUN sh ${TESTS}/${SCRIPT} ${CROCKET})
   if(SCRIPT MATCHES "\\.py$")
