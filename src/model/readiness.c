@@ -10,6 +10,7 @@ static const struct {
     [READINESS_CLOSED] = {"closed", "the server is starting or stopping"},
     [READINESS_OTHER_IS_HEALTHIER] = {"other-is-healthier", "and another machine is healthier"},
     [READINESS_OTHERS_UNSEEN] = {"others-unseen", "and the machines that do not respond may be healthier"},
+    [READINESS_FORMING] = {"forming", "and its new cluster is still forming"},
 };
 
 void machine_health_add(struct health_report *machine, const struct health_report *broker)
@@ -33,7 +34,7 @@ static bool is_healthier(const struct machine_health *other, const struct machin
 }
 
 enum readiness readiness_of(const struct machine_health *own, const struct peer_health *peers, size_t count,
-                            bool is_founder)
+                            enum membership membership)
 {
     size_t silent = 0, untried = 0, majority = (count + 1) / 2 + 1;
     if (own->report.verdict == HEALTH_OK)
@@ -44,8 +45,11 @@ enum readiness readiness_of(const struct machine_health *own, const struct peer_
         silent += p->contact == CONTACT_SILENT;
         untried += p->contact == CONTACT_UNTRIED;
     }
+    if (membership == MEMBERSHIP_FORMING)
+        return READINESS_FORMING;
     /* Machines out of sight can be healthy only if they are a majority by themselves. */
-    return untried || (silent >= majority && !is_founder) ? READINESS_OTHERS_UNSEEN : READINESS_READY;
+    return untried || (silent >= majority && membership != MEMBERSHIP_FOUNDER) ? READINESS_OTHERS_UNSEEN
+                                                                               : READINESS_READY;
 }
 
 const char *readiness_name(enum readiness r)

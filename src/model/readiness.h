@@ -33,6 +33,7 @@ enum readiness {
     READINESS_CLOSED, /* the server is starting or stopping */
     READINESS_OTHER_IS_HEALTHIER,
     READINESS_OTHERS_UNSEEN,
+    READINESS_FORMING,
     READINESSES
 };
 
@@ -43,9 +44,15 @@ struct readiness_report {
 
 /* Includes a broker in the report on its machine, which begins with the verdict HEALTH_OK. */
 void machine_health_add(struct health_report *machine, const struct health_report *broker);
-/* peers: all other machines of the cluster. is_founder: this one has never been part of a cluster, and has found none. */
+
+enum membership {
+    MEMBERSHIP_ESTABLISHED,
+    MEMBERSHIP_FORMING, /* it is new, and the others seem to be starting with it */
+    MEMBERSHIP_FOUNDER, /* it has never been part of a cluster, and has found none */
+};
+/* peers: all other machines of the cluster. */
 enum readiness readiness_of(const struct machine_health *own, const struct peer_health *peers, size_t count,
-                            bool is_founder);
+                            enum membership membership);
 
 const char *readiness_name(enum readiness r);      /* names never change */
 enum readiness readiness_by_name(struct str name); /* READINESS_CLOSED for a name of a later release */
