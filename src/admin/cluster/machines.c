@@ -98,7 +98,11 @@ bool machines_await_clients(struct machines_restart *m, struct str host, bool ha
         return false;
     output_progress(&m->a->out, "%.*s: %d masters moved away; waiting %d s until clients know the new routes",
                     STR_ARG(host), m->moved, m->clients_s);
-    thread_sleep_ms(m->clients_s * INT64_C(1000));
+    for (int64_t until_ms = clock_mono_ms() + m->clients_s * INT64_C(1000); clock_mono_ms() < until_ms;) {
+        if (m->is_futile && m->is_futile(m, host))
+            return false;
+        thread_sleep_ms(1000);
+    }
     m->routes_known_ms = clock_mono_ms();
     if (m->was_listed && m->clients_s && machines_wait(m, m->back_s, drain_sdks, host, &why))
         output_progress(&m->a->out, "%s. These may come twice; -t sets the time", why.text);

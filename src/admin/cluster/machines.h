@@ -18,9 +18,10 @@ typedef int machines_fn(struct machines_restart *m, struct str host, struct err 
 struct machines_restart {
     struct admin *a;
     struct rmq_client poll;
-    machines_fn *are_well;   /* returns 0 if all machines except `host` are in sync; may update `groups` */
-    machines_fn *needs_it;   /* returns ROLLING_READY if the machine has to restart, or ROLLING_AGAIN to skip it */
-    machines_fn *is_back;    /* returns 0 when the machine has restarted and is in sync */
+    machines_fn *are_well; /* returns 0 if all machines except `host` are in sync; may update `groups` */
+    machines_fn *needs_it; /* returns ROLLING_READY if the machine has to restart, or ROLLING_AGAIN to skip it */
+    machines_fn *is_back;  /* returns 0 when the machine has restarted and is in sync */
+    bool (*is_futile)(struct machines_restart *m, struct str host); /* ends the wait for clients; may be NULL */
     struct str *groups;      /* broker groups whose masters are moved away from a machine before it restarts */
     const struct str *hosts; /* machines to restart */
     size_t group_count, host_count, at;

@@ -6,6 +6,7 @@
 #include "broker/admin/broker_admin.h"
 
 #include "broker/broker_int.h"
+#include "broker/client/sdk_drain.h"
 #include "broker/counts/health.h"
 #include "broker/counts/own_troubles.h"
 #include "broker/counts/stats.h"
@@ -57,6 +58,9 @@ static void put_times(struct jw *w, const struct broker *b, int64_t now)
     put_info(w, "bootTimestamp", "%" PRId64, b->start_time);
     put_info(w, "runtime", "[ %" PRId64 " days, %" PRId64 " hours, %" PRId64 " minutes, %" PRId64 " seconds ]",
              seconds / 86400, seconds / 3600 % 24, seconds / 60 % 60, seconds % 60);
+    int64_t drained_ms = sdk_drain_age_ms(b);
+    if (drained_ms >= 0)
+        put_info(w, "drainedForMillis", "%" PRId64, drained_ms);
     put_info(w, "brokerActive", "true");
     put_info(w, "brokerVersionDesc", ROCKETMQ_VERSION_TEXT);
     put_info(w, "brokerVersion", "%d", ROCKETMQ_VERSION);

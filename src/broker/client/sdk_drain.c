@@ -17,6 +17,12 @@ bool sdk_drain_is_on(const struct broker *b)
     return *consumer_drain_end(b->consumers) != 0;
 }
 
+int64_t sdk_drain_age_ms(const struct broker *b)
+{
+    int64_t end_ms = *consumer_drain_end(b->consumers);
+    return end_ms ? clock_mono_ms() - (end_ms - DRAINED_MS) : -1;
+}
+
 void sdk_drain_expire(struct broker *b, int64_t now_ms)
 {
     int64_t end_ms = *consumer_drain_end(b->consumers);

@@ -12,6 +12,7 @@ struct broker;
 
 void sdk_drain_begin(struct broker *b); /* or prolongs it */
 bool sdk_drain_is_on(const struct broker *b);
+int64_t sdk_drain_age_ms(const struct broker *b);        /* since the last sdk_drain_begin; -1: it is off */
 void sdk_drain_expire(struct broker *b, int64_t now_ms); /* for a machine that has not stopped after all */
 
 #endif

@@ -113,10 +113,9 @@ static void handle_filter_server(struct rem_request *rq, const void *header)
 static bool handle_drain_sdks(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
 {
     const struct backend *be = face_of(rq)->backend;
-    if (be->sdks.arg && backend_is_listed(be)) {
-        sdk_drain_begin(be->broker);
+    sdk_drain_begin(face_of(rq)->broker); /* also where SDKs get no lists: machines that stop together see it */
+    if (be->sdks.arg && backend_is_listed(be))
         jw_ki64(w, "longestRenewedMs", be->sdks.longest_renewed_ms(be->sdks.arg));
-    }
     return true;
 }
 
