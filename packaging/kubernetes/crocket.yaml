@@ -14,6 +14,7 @@ spec:
       app.kubernetes.io/name: crocket
       app.kubernetes.io/instance: rocketmq
       app.kubernetes.io/component: machine
+
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -50,6 +51,7 @@ data:
     timeout 140 crocket admin switchMaster -m "$HOSTNAME" && exit
     # Exit code 2: an upgrade has given this file to a pod of 0.3.0, which lacks the option.
     [ $? = 2 ] && timeout 20 crocket admin switchMaster -b "broker-$(echo abcde | cut -c $((${HOSTNAME##*-} + 1)))" && sleep 35
+
 ---
 # The names of the machines. They need each other before they are ready.
 apiVersion: v1
@@ -87,6 +89,7 @@ spec:
   ports:
     - {name: nameserver, port: 9876}
     - {name: grpc, port: 8081}
+
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -96,6 +99,8 @@ metadata:
     app.kubernetes.io/name: crocket
     app.kubernetes.io/instance: rocketmq
     app.kubernetes.io/version: "0.5.0"
+  annotations:
+    crocket/copies-files: "true"
 spec:
   replicas: 3
   serviceName: rocketmq
@@ -113,7 +118,8 @@ spec:
         app.kubernetes.io/version: "0.5.0"
         app.kubernetes.io/component: machine
       annotations:
-        checksum/config: 7c9443c1eab1a0638bd5583a1aa425dc675712a83122ba2f4433fe052b2df63c
+        checksum/config: e1adb89ff0ed00053729d72788adc38dbe0c71aa2f0b85cfa3d7dd2f193dc61e
+        kubectl.kubernetes.io/default-container: crocket
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -128,6 +134,7 @@ spec:
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
+          nodeTaintsPolicy: Honor # otherwise a tainted node counts as one that has to get a pod first
           whenUnsatisfiable: DoNotSchedule
           labelSelector:
             matchLabels:
@@ -136,12 +143,34 @@ spec:
               app.kubernetes.io/component: machine
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
+          nodeTaintsPolicy: Honor # otherwise a tainted node counts as one that has to get a pod first
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels:
               app.kubernetes.io/name: crocket
               app.kubernetes.io/instance: rocketmq
               app.kubernetes.io/component: machine
+      initContainers:
+        - name: copy-files
+          image: crocket:latest
+          imagePullPolicy: IfNotPresent
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          command:
+            - /bin/sh
+            - -ec
+            - |
+              [ ! -e /etc/crocket/.copied ] || exit 0
+              cd /etc/crocket-newest
+              for file in * next.*; do [ ! -e "$file" ] || cp "$file" "/etc/crocket/${file#next.}"; done
+              sync /etc/crocket/*
+              : >/etc/crocket/.copied
+          resources: {"requests":{"cpu":"500m","memory":"1Gi"}}
+          volumeMounts:
+            - {name: config, mountPath: /etc/crocket-newest}
+            - {name: files, mountPath: /etc/crocket}
       containers:
         - name: crocket
           image: crocket:latest
@@ -202,11 +231,13 @@ spec:
               memory: 1Gi
           volumeMounts:
             - {name: data, mountPath: /var/lib/crocket}
-            - {name: config, mountPath: /etc/crocket}
+            - {name: files, mountPath: /etc/crocket, readOnly: true}
             - {name: tmp, mountPath: /tmp}
       volumes:
         - name: config
           configMap: {name: rocketmq}
+        - name: files
+          emptyDir: {}
         - name: tmp
           emptyDir: {medium: Memory}
   volumeClaimTemplates:

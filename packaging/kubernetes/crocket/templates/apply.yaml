@@ -1,5 +1,6 @@
 {{- /* With --reuse-values, a release of an older chart has no "apply", or only what was set. */}}
 {{- $apply := .Values.apply | default dict }}
+{{- $resources := dict "requests" (dict "cpu" "100m" "memory" "64Mi") "limits" (dict "cpu" "1" "memory" "1Gi") }}
 {{- if $apply.file }}
 # Apart from the machines' configuration, whose changes restart them. As bytes, since YAML in YAML would change line ends and indents.
 apiVersion: v1
@@ -26,9 +27,12 @@ spec:
     metadata:
       labels: {{- include "crocket.labels" . | nindent 8 }}
         app.kubernetes.io/component: apply
+      annotations:
+        kubectl.kubernetes.io/default-container: apply
     spec:
       {{- include "crocket.pod" . | nindent 6 }}
       restartPolicy: Never # keeps the log of each attempt
+      initContainers: {{- include "crocket.copyFiles" (list . $resources) | nindent 8 }}
       containers:
         - name: apply
           {{- include "crocket.container" . | nindent 10 }}
@@ -64,9 +68,7 @@ spec:
             - name: NAMESRV_ADDR # not the service: each name server has to learn the queues of ordered topics
               value: {{ include "crocket.machines" . | replace "," ";" }}
             {{- include "crocket.credentials" . | nindent 12 }}
-          resources: # namespaces with a quota demand them
-            requests: {cpu: 100m, memory: 64Mi}
-            limits: {cpu: "1", memory: 1Gi}
+          resources: {{ toJson $resources }} # namespaces with a quota demand them
           volumeMounts:
             - {name: apply, mountPath: /etc/apply}
             {{- include "crocket.mounts" . | nindent 12 }}

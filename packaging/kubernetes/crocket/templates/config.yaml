@@ -1,32 +1,28 @@
+{{- /*
+Pods of charts before 0.5.0 read this ConfigMap as long as they run. While one may be left, their files stay as they are, and the new ones
+have the prefix "next.".
+*/}}
+{{- $live := (lookup "v1" "ConfigMap" .Release.Namespace .Release.Name).data | default dict }}
+{{- $hasOlderPods := false }}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+{{- $isUpdating := ne (toString .status.currentRevision) (toString .status.updateRevision) }}
+{{- $hasOlderPods = or (not (hasKey (.metadata.annotations | default dict) "crocket/copies-files")) (and $isUpdating (hasKey $live "next.start")) }}
+{{- end -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ .Release.Name }}
   labels: {{- include "crocket.labels" . | nindent 4 }}
 data:
-  broker.conf: |
-    brokerClusterName={{ .Values.clusterName }}
-    metricsExporterType=PROM
-    {{- with .Values.config }}
-    {{- trim . | nindent 4 }}
-    {{- end }}
-  {{- if .Values.tls.secret }}
-  tls.properties: |
-    tls.enable=true
-    tls.test.mode.enable=false
-    tls.server.certPath=/etc/tls/tls.crt
-    tls.server.keyPath=/etc/tls/tls.key
-    tls.server.trustCertPath=/etc/tls/ca.crt
-    tls.client.certPath=/etc/tls/tls.crt
-    tls.client.keyPath=/etc/tls/tls.key
-    tls.client.trustCertPath=/etc/tls/ca.crt
-    tls.client.authServer={{ .Values.tls.only }}
-    {{- if .Values.tls.only }}
-    tls.server.mode=enforcing
-    tls.server.need.client.auth=require
-    {{- end }}
+  {{- if $hasOlderPods }}
+  {{- range $name, $text := $live }}
+  {{- if not (hasPrefix "next." $name) }}
+  {{ $name }}: {{ toJson $text }}
   {{- end }}
-  {{- range $name := list "start" "is-started" "before-stop" }}
-  {{ $name }}: |
-    {{- $.Files.Get (printf "files/%s" $name) | trim | nindent 4 }}
+  {{- end }}
+  {{- range $name, $text := include "crocket.files" . | fromYaml }}
+  next.{{ $name }}: {{ toJson $text }}
+  {{- end }}
+  {{- else }}
+  {{- include "crocket.files" . | nindent 2 }}
   {{- end }}

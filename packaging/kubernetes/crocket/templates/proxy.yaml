@@ -14,16 +14,19 @@ spec:
       labels: {{- include "crocket.labels" . | nindent 8 }}
         app.kubernetes.io/component: proxy
       annotations:
-        checksum/config: {{ include (print $.Template.BasePath "/config.yaml") . | sha256sum }}
+        checksum/config: {{ include "crocket.files" . | sha256sum }}
+        kubectl.kubernetes.io/default-container: proxy
     spec:
       {{- include "crocket.pod" . | nindent 6 }}
+      initContainers: {{- include "crocket.copyFiles" (list . .Values.proxy.resources) | nindent 8 }}
       containers:
         - name: proxy
           {{- include "crocket.container" . | nindent 10 }}
-          args: [crocket, proxy, -n, "{{ .Release.Name }}-nameserver:9876", --listen, 0.0.0.0, --advertise, {{ .Values.proxy.advertise | default (printf "%s-proxy" .Release.Name) }}]
-          {{- with include "crocket.credentials" . }}
-          env: {{- . | nindent 12 }}
-          {{- end }}
+          args: [crocket, proxy, -n, "{{ .Release.Name }}-nameserver:9876", --listen, 0.0.0.0, --advertise, {{ .Values.proxy.advertise | default (printf "%s-proxy.$(NAMESPACE)" .Release.Name) | quote }}]
+          env:
+            - name: NAMESPACE
+              valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+            {{- include "crocket.credentials" . | nindent 12 }}
           ports:
             - {name: remoting, containerPort: 8080}
             - {name: grpc, containerPort: 8081}
