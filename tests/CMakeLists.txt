@@ -18,7 +18,8 @@ find_library(CMOCKA cmocka REQUIRED)
 # Tests with a program of their own: they replace functions (the clock, mostly), link other sources or read their own program.
 set(OWN_PROGRAM broker_test_clock broker_test_moved_queues broker_test_no_memory broker_test_static_topic cli_test_output_texts sdk_test_librocketmq
                 sdk_test_even_load sdk_test_order sdk_test_what_if serve_test_grpc_face serve_test_ha_replica serve_test_no_memory serve_test_proxy_metadata
-                serve_test_renewal service_test_lite service_test_old_store service_test_positions store_test_store)
+                serve_test_renewal service_test_lite service_test_old_store service_test_positions store_test_store
+                base_test_pages store_test_read_faults)
 
 # unit_program(TARGET MODULE ARGUMENT...): the arguments are those of add_executable.
 function(unit_program TARGET MODULE)
@@ -74,6 +75,8 @@ target_link_options(broker_test_static_topic PRIVATE -Wl,--wrap=refuse)
 foreach(TARGET sdk_test_even_load sdk_test_order)
   target_link_options(${TARGET} PRIVATE -Wl,--wrap=connect,--wrap=epoll_wait,--wrap=thread_sleep_ms,--wrap=host_random)
 endforeach()
+target_sources(store_test_read_faults PRIVATE unit/moving_clock.c)
+target_link_options(store_test_read_faults PRIVATE -Wl,--wrap=waker_wait)
 target_sources(sdk_test_librocketmq PRIVATE ${ROCKETMQ_SOURCES}) # which are in no other library
 target_sources(sdk_test_what_if PRIVATE ${CMAKE_SOURCE_DIR}/src/cli/plan/what_if_producers.c ${CMAKE_SOURCE_DIR}/src/cli/plan/what_if_cluster.c
                                         ${CMAKE_SOURCE_DIR}/src/broker/loop/overload.c ${CMAKE_SOURCE_DIR}/src/controller/aside.c)

@@ -4,8 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-
-enum { PAGE = 4096 };
+#include <unistd.h>
 
 #if defined __SANITIZE_ADDRESS__ /* its search for leaks does not look into pages that are mapped directly */
 
@@ -40,10 +39,11 @@ void pages_free(void *memory, size_t size)
 
 void pages_drop(void *from, size_t size)
 {
-    char *begin = from, *first = begin + (PAGE - (uintptr_t)begin % PAGE) % PAGE;
+    const size_t page = (size_t)getpagesize();
+    char *begin = from, *first = begin + (page - (uintptr_t)begin % page) % page;
     size_t skipped = (size_t)(first - begin);
-    if (size >= skipped + PAGE)
-        madvise(first, (size - skipped) / PAGE * PAGE, MADV_DONTNEED);
+    if (size >= skipped + page)
+        madvise(first, (size - skipped) / page * page, MADV_DONTNEED);
 }
 
 #endif

@@ -10,6 +10,7 @@
 
 #include "base/array.h"
 #include "base/str.h"
+#include "os/folio.h"
 
 enum { OFFSET_DIGITS = 20 };
 
@@ -72,14 +73,13 @@ int64_t fs_block_size(void)
 
 ssize_t fs_read_until_bad(const struct fs *fs, int fd, void *buf, size_t n, int64_t at)
 {
-    enum { FOLIO_MAX = 2 << 20 };
     ssize_t got = fs->pread(fs, fd, buf, n, at);
     if (got != -EIO)
         return got;
     /* The kernel fails all the pages that it has read ahead in one piece. Drop these, and ask for single blocks. */
-    int64_t block = fs_block_size(), from = at - at % FOLIO_MAX, to = at + (int64_t)n + FOLIO_MAX - 1;
+    int64_t block = fs_block_size(), folio = folio_max(), from = at - at % folio, to = at + (int64_t)n + folio - 1;
     size_t done = 0;
-    fs->dontneed(fs, fd, from, to - to % FOLIO_MAX - from);
+    fs->dontneed(fs, fd, from, to - to % folio - from);
     fs->scattered(fs, fd, true);
     for (got = 1; got > 0 && done<n; done += got> 0 ? (size_t)got : 0) {
         size_t part = (size_t)(block - (at + (int64_t)done) % block);

@@ -4,7 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { PIECE = 1 << 16, FOLIO_MAX = 2 << 20 };
+#include "os/folio.h"
+
+enum { PIECE = 1 << 16 };
 
 /* Gets n bytes at a position; bytes is NULL if they cannot be read. A result other than 0 ends the walk. */
 typedef int (*piece_fn)(void *arg, const uint8_t *bytes, int64_t at, size_t n);
@@ -49,8 +51,8 @@ int64_t bad_blocks_count(const struct fs *fs, int fd, int64_t from, int64_t to)
 /* Drops the range from memory, with the larger pages that overlap it. */
 static void forget(const struct fs *fs, int fd, int64_t from, int64_t to)
 {
-    int64_t begin = from - from % FOLIO_MAX;
-    fs->dontneed(fs, fd, begin, (to - begin + FOLIO_MAX - 1) / FOLIO_MAX * FOLIO_MAX);
+    int64_t folio = folio_max(), begin = from - from % folio;
+    fs->dontneed(fs, fd, begin, (to - begin + folio - 1) / folio * folio);
 }
 
 bool bad_blocks_disk_reads(const struct fs *fs, int fd, int64_t at)

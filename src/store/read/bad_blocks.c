@@ -7,14 +7,15 @@
  */
 #include <errno.h>
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/log.h"
 #include "os/clock.h"
+#include "os/folio.h"
 #include "store/read/read_int.h"
 
 enum {
-    PIECE = 2 << 20,   /* the largest piece that the kernel caches as a unit */
     RUN_MAX = 32,      /* more adjacent blocks than this do not fail because of a bad spot */
     AGAIN_MS = 500,    /* a block is not read again sooner: a disk can take seconds to fail */
     FORGET_MS = 70000, /* two errors further apart do not show that the error has persisted */
@@ -26,7 +27,8 @@ struct block_reader {
     struct log_segment *seg;
     int fd;
     int64_t end; /* log offset behind its data */
-    uint8_t block[STORE_BLOCK];
+    int64_t block_size;
+    uint8_t *block;
 };
 
 static bool is_io_error(ssize_t r)
@@ -48,7 +50,7 @@ static enum log_read known_failure(struct read_faults *f, int64_t at, int64_t en
         struct bad_block *b = &f->blocks[i];
         if (now - b->last_ms >= FORGET_MS)
             *b = f->blocks[--f->n_blocks];
-        else if (b->at < end && b->at + STORE_BLOCK > at && now - b->last_ms < AGAIN_MS)
+        else if (b->at < end && b->at + fs_block_size() > at && now - b->last_ms < AGAIN_MS)
             result = b->is_damage ? LOG_READ_BAD_BLOCK : LOG_READ_FAILED;
     }
     pthread_mutex_unlock(&f->lock);
@@ -61,7 +63,7 @@ static void forget(struct read_faults *f, int64_t at, int64_t end)
         return;
     pthread_mutex_lock(&f->lock);
     for (size_t i = f->n_blocks; i-- > 0;)
-        if (f->blocks[i].at < end && f->blocks[i].at + STORE_BLOCK > at)
+        if (f->blocks[i].at < end && f->blocks[i].at + fs_block_size() > at)
             f->blocks[i] = f->blocks[--f->n_blocks];
     pthread_mutex_unlock(&f->lock);
 }
@@ -89,7 +91,7 @@ static bool note_failures(struct read_faults *f, int64_t from, int64_t to, int64
     int64_t now = clock_mono_ms();
     bool is_damage = false;
     pthread_mutex_lock(&f->lock);
-    for (; from < to; from += STORE_BLOCK) {
+    for (; from < to; from += fs_block_size()) {
         struct bad_block *b = entry_of(f, from, now);
         b->last_ms = now;
         if (!alone)
@@ -106,14 +108,14 @@ static bool note_failures(struct read_faults *f, int64_t from, int64_t to, int64
 /* Reads the block at this log offset into p->block. Returns 0 or a negative errno value. */
 static int read_block(struct block_reader *p, int64_t at)
 {
-    size_t n = p->end - at < STORE_BLOCK ? (size_t)(p->end - at) : STORE_BLOCK;
+    size_t n = (size_t)(p->end - at < p->block_size ? p->end - at : p->block_size);
     ssize_t got = p->s->fs->pread(p->s->fs, p->fd, p->block, n, at - p->seg->base);
     return got < 0 ? (int)got : got == (ssize_t)n ? 0 : -ENODATA;
 }
 
 static void drop_piece(struct block_reader *p, int64_t at)
 {
-    p->s->fs->dontneed(p->s->fs, p->fd, (at - p->seg->base) / PIECE * PIECE, PIECE);
+    p->s->fs->dontneed(p->s->fs, p->fd, (at - p->seg->base) / folio_max() * folio_max(), folio_max());
 }
 
 /* What lies on one side of a failed block. */
@@ -128,7 +130,7 @@ static struct block_side look_beside(struct block_reader *p, int64_t at, int64_t
 {
     const struct fs *fs = p->s->fs;
     struct block_side side = {0};
-    for (int i = 0; i < PIECE / STORE_BLOCK && !side.from_disk && side.failed < RUN_MAX; i++) {
+    for (int i = 0; i < folio_max() / p->block_size && !side.from_disk && side.failed < RUN_MAX; i++) {
         at += step;
         if (at < p->seg->base || at >= p->end)
             break;
@@ -146,19 +148,20 @@ static struct block_side look_beside(struct block_reader *p, int64_t at, int64_t
 
 static enum log_read judge(struct block_reader *p, int64_t at)
 {
-    struct block_side before = look_beside(p, at, -STORE_BLOCK), behind = look_beside(p, at, STORE_BLOCK);
+    struct block_side before = look_beside(p, at, -p->block_size), behind = look_beside(p, at, p->block_size);
     bool disk_works = before.from_disk || behind.from_disk ||
                       (before.failed + behind.failed == 0 && (before.cached || behind.cached));
     bool alone = disk_works && before.run + behind.run < RUN_MAX;
-    int64_t from = alone ? at - before.run * STORE_BLOCK : at, to = at + (1 + (alone ? behind.run : 0)) * STORE_BLOCK;
+    int64_t from = alone ? at - before.run * p->block_size : at;
+    int64_t to = at + (1 + (alone ? behind.run : 0)) * p->block_size;
     return note_failures(&p->s->reads.faults, from, to, at, alone) ? LOG_READ_BAD_BLOCK : LOG_READ_FAILED;
 }
 
 static enum log_read read_blocks(struct block_reader *p, int64_t at, uint8_t *out, int64_t end)
 {
     while (at < end) {
-        int64_t block = at - (at - p->seg->base) % STORE_BLOCK;
-        int64_t n = (end < block + STORE_BLOCK ? end : block + STORE_BLOCK) - at;
+        int64_t block = at - (at - p->seg->base) % p->block_size;
+        int64_t n = (end < block + p->block_size ? end : block + p->block_size) - at;
         int r = read_block(p, block);
         if (is_io_error(r)) {
             drop_piece(p, block);
@@ -176,18 +179,20 @@ static enum log_read read_blocks(struct block_reader *p, int64_t at, uint8_t *ou
 static enum log_read read_by_blocks(struct store *s, int64_t at, void *out, size_t n)
 {
     char path[FS_PATH_SIZE];
-    struct block_reader p = {.s = s, .seg = clog_pin(s->log, at, true, NULL)};
+    struct block_reader p = {.s = s, .seg = clog_pin(s->log, at, true, NULL), .block_size = fs_block_size()};
     enum log_read result = LOG_READ_FAILED;
     if (p.seg == NULL)
         return result;
     p.end = p.seg->base + p.seg->size < clog_max(s->log) ? p.seg->base + p.seg->size : clog_max(s->log);
     clog_file_path(s->log, at, path, sizeof path);
-    p.fd = s->fs->open(s->fs, path, FS_READ);
+    p.block = malloc((size_t)p.block_size);
+    p.fd = p.block ? s->fs->open(s->fs, path, FS_READ) : -ENOMEM;
     if (p.fd >= 0) {
         s->fs->scattered(s->fs, p.fd, true);
         result = read_blocks(&p, at, out, at + (int64_t)n);
         s->fs->close(s->fs, p.fd);
     }
+    free(p.block);
     seg_release(p.seg);
     return result;
 }

@@ -16,7 +16,7 @@ enum log_read {
     LOG_READ_NO_RECORD, /* the bytes were read, and no record begins there */
 };
 
-enum { STORE_BLOCK = 4096, STORE_BAD_BLOCK_MS = 5000 };
+enum { STORE_BAD_BLOCK_MS = 5000 };
 
 /* Copies n bytes that lie in one file of the log. */
 MUST_USE enum log_read store_read_bytes(struct store *s, int64_t at, void *out, size_t n);

@@ -132,7 +132,7 @@ static bool skip_bytes(struct store *s, struct store_window *w, int64_t *at, boo
     bool blank = p && get_be32(p + MSG_POS_MAGIC) == MSG_MAGIC_BLANK && get_be32(p) == room;
     *damage |= !blank;
     if (blank || p == NULL) {
-        *at += blank ? room : STORE_BLOCK - *at % file % STORE_BLOCK;
+        *at += blank ? room : fs_block_size() - *at % file % fs_block_size();
         return true;
     }
     size_t n = w->len - (size_t)(*at - w->at) - MSG_POS_MAGIC - 1;

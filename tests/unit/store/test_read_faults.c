@@ -2,6 +2,7 @@
 #include "unit/store/store_fixture.h"
 
 #include <errno.h>
+#include <sys/auxv.h>
 #include <unistd.h>
 
 #include "store/read/read_int.h"
@@ -17,12 +18,21 @@ static struct {
     bool is_log[FDS], scattered[FDS];
     int64_t bad_from, bad_to;
     int open_error;
+    _Atomic int failed_blocks;     /* reads without read-ahead */
+    _Atomic int64_t dropped;       /* bytes of the log, by the last call */
     uint8_t copy[FIXTURE_SEGMENT]; /* the log of another replica */
 } disk;
 
 static struct fixture f;
 static struct cq *q;
 static struct store_entry entries[MESSAGES];
+
+static _Atomic int other_page_size;
+
+int getpagesize(void)
+{
+    return other_page_size ? other_page_size : (int)getauxval(AT_PAGESZ);
+}
 
 static bool is_bad(int fd, int64_t from, int64_t to)
 {
@@ -42,8 +52,18 @@ static int disk_open(const struct fs *fs, const char *path, int flags)
 
 static ssize_t disk_pread(const struct fs *fs, int fd, void *buf, size_t n, int64_t at)
 {
-    int64_t ahead = disk.scattered[fd] ? 0 : 4 * STORE_BLOCK;
-    return is_bad(fd, at - ahead, at + (int64_t)n + ahead) ? -EIO : fs_real()->pread(fs, fd, buf, n, at);
+    int64_t ahead = disk.scattered[fd] ? 0 : 4 * fs_block_size();
+    if (!is_bad(fd, at - ahead, at + (int64_t)n + ahead))
+        return fs_real()->pread(fs, fd, buf, n, at);
+    disk.failed_blocks += disk.scattered[fd];
+    return -EIO;
+}
+
+static void disk_dontneed(const struct fs *fs, int fd, int64_t at, int64_t n)
+{
+    if (disk.is_log[fd])
+        disk.dropped = n;
+    fs_real()->dontneed(fs, fd, at, n);
 }
 
 static ssize_t disk_pwrite(const struct fs *fs, int fd, const void *buf, size_t n, int64_t at)
@@ -83,6 +103,7 @@ static int setup(void **state)
     disk.fs.open = disk_open;
     disk.fs.pread = disk_pread;
     disk.fs.pwrite = disk_pwrite;
+    disk.fs.dontneed = disk_dontneed;
     disk.fs.scattered = disk_scattered;
     disk.fs.map_resident = disk_resident;
     fixture_make(&f);
@@ -99,7 +120,7 @@ static int setup(void **state)
 
 static int teardown(void **state)
 {
-    disk.bad_to = disk.open_error = 0;
+    disk.bad_to = disk.open_error = other_page_size = 0;
     fixture_free(&f);
     return 0;
 }
@@ -112,8 +133,8 @@ static void forget_that_it_is_recent(void)
 /* Makes the block of message HIT bad. [*first, *end): the messages that touch it. */
 static void break_block(int64_t *first, int64_t *end)
 {
-    disk.bad_from = entries[HIT].physical_offset / STORE_BLOCK * STORE_BLOCK;
-    disk.bad_to = disk.bad_from + STORE_BLOCK;
+    disk.bad_from = entries[HIT].physical_offset / fs_block_size() * fs_block_size();
+    disk.bad_to = disk.bad_from + fs_block_size();
     for (*first = 0; entries[*first].physical_offset + entries[*first].size <= disk.bad_from;)
         ++*first;
     for (*end = HIT; entries[*end].physical_offset < disk.bad_to;)
@@ -183,6 +204,22 @@ static void a_block_goes_bad_while_the_store_runs(void **state)
 {
     forget_that_it_is_recent();
     pass_bad_block();
+}
+
+/* A disk can take seconds for each read that fails. */
+static void a_large_page_is_one_block(void **state)
+{
+    int64_t first, end;
+    reopen();
+    other_page_size = 16384;
+    break_block(&first, &end);
+    uint8_t byte;
+    assert_int_equal(store_read_bytes(f.s, disk.bad_from, &byte, 1), LOG_READ_FAILED);
+    assert_int_equal(disk.failed_blocks, 2); /* before and after the cache is dropped */
+    assert_int_equal(disk.dropped, 32 << 20);
+    clock_forward(STORE_BAD_BLOCK_MS);
+    assert_int_equal(read_one(HIT), READ_DAMAGED);
+    assert_int_equal(read_one(end), READ_FOUND);
 }
 
 static void the_messages_of_a_bad_block_come_from_a_replica(void **state)
@@ -329,15 +366,11 @@ static void an_unconfirmed_record_is_not_gone(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        T(a_bad_block_costs_only_its_messages),
-        T(a_block_goes_bad_while_the_store_runs),
-        T(the_messages_of_a_bad_block_come_from_a_replica),
-        T(damage_on_all_replicas_is_no_stall),
-        T(a_disk_that_fails_as_a_whole_is_no_damage),
-        T(a_failed_open_is_no_damage),
-        T(a_closed_log_file_without_descriptors_is_no_damage),
-        T(every_reader_checks_the_crc),
-        T(an_unconfirmed_record_is_not_gone),
+        T(a_bad_block_costs_only_its_messages), T(a_block_goes_bad_while_the_store_runs),
+        T(a_large_page_is_one_block),           T(the_messages_of_a_bad_block_come_from_a_replica),
+        T(damage_on_all_replicas_is_no_stall),  T(a_disk_that_fails_as_a_whole_is_no_damage),
+        T(a_failed_open_is_no_damage),          T(a_closed_log_file_without_descriptors_is_no_damage),
+        T(every_reader_checks_the_crc),         T(an_unconfirmed_record_is_not_gone),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
