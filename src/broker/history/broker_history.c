@@ -49,7 +49,7 @@ struct str broker_history_event_line(char out[EVENT_LINE], enum event_id id, con
     for (size_t i = 0; i < n && i < EVENT_WORDS && len + 2 < EVENT_LINE; i++) {
         out[len++] = '\t';
         for (size_t k = 0; k < words[i].len && k < LONGEST_WORD && len + 1 < EVENT_LINE; k++)
-            out[len++] = words[i].ptr[k] >= 0 && words[i].ptr[k] < ' ' ? ' ' : words[i].ptr[k];
+            out[len++] = (unsigned char)words[i].ptr[k] < ' ' ? ' ' : words[i].ptr[k];
     }
     return str_make(out, len);
 }
