@@ -78,6 +78,7 @@ foreach(COLUMN idle dies hangs cut-off rolling-restart planned-restart restart-o
   set_tests_properties(campaign-long/clients-${COLUMN} PROPERTIES RESOURCE_LOCK clients) # each has thirteen clients
 endforeach()
 scenario_test(campaign-long/clients-balancer patient clients dies hangs cut-off --balancer --rows java-sdk,go-sdk,go-sdk-5.1.2,python-sdk,node,rust)
+scenario_test(campaign-long/clients-service patient clients unplugged --balancer silent --rows java-sdk,go-sdk,python-sdk,node)
 scenario_test(campaign-long/lanes patient lanes)
 scenario_test(campaign-long/identity patient identity)
 scenario_test(campaign/floods short floods failover)

@@ -6,6 +6,10 @@ chooses, or the client stops for good. It has missed if sends pause longer than 
 
 rolling-restart only restarts one machine after the other. planned-restart runs the command rollingRestart, while two more processes of each
 client share jobs of 70 s. Its cells also fail if a send fails (except with Rust), or a job overlaps with itself or with the next one of its key.
+
+unplugged is a dead node of Kubernetes, with --balancer silent: the SDKs' endpoint is a service, and the brokers have names and default
+settings. Plain sends have to go on while the machine is away. Ordered sends and deliveries may wait for it, since the SDKs ask for new
+routes on their old connection. With --set grpcBehindBalancer=true plain sends wait too, and the cells fail.
 """
 
 import contextlib
@@ -20,10 +24,11 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from harness.applications import CLIENTS, GRPC, HTTP, NAMES, Application, StartTimedOut, build
-from harness.balancer import start_balancer
+from harness.balancer import CLOSING, SILENT, start_balancer
 from harness.cluster import HERE, Cluster, Setup, until
 from harness.isolation import MISSED, isolated
 from harness.keys import queue_of_key
+from harness.machines import run as run_command
 from harness.users import USERS, secret_of
 
 from . import conclude, number_in, report
@@ -33,6 +38,7 @@ EVERY_S, WATCH_S, DRAIN_S = 0.25, 40, 150
 BROKERS = ["broker-a", "broker-b", "broker-c"]
 IN_FLIGHT = 64  # asynchronous sends
 PLANNED, PLANNED_PAUSE_S = "planned-restart", 3
+UNPLUGGED, UNPLUGGED_S = "unplugged", 150
 JOB_S, JOBS_EVERY_S = 70, 30
 READ_LAG_S = 2  # an application's line may be read so much later
 ROW = "{:15} {:>5} {:>8} {:>5} {:>9} {:>13} {:>14} {:>17}"
@@ -61,6 +67,12 @@ def cut_off(cluster, _):
     time.sleep(60)  # Go asks each name server once
 
 
+def unplugged(cluster, _):
+    cluster[1].unplug()
+    time.sleep(UNPLUGGED_S)
+    cluster[1].plug_in()
+
+
 def rolling_restart(cluster, _):
     for machine in cluster.machines.values():
         machine.restart()
@@ -86,13 +98,14 @@ def scale(cluster, lanes):
     assert not any(move.wait() for move in moves)
 
 
-COLUMNS = {event.__name__.replace("_", "-"): event for event in (idle, dies, hangs, cut_off, rolling_restart, planned_restart, restart_of_all, scale)}
+COLUMNS = {event.__name__.replace("_", "-"): event for event in (idle, dies, hangs, cut_off, unplugged, rolling_restart, planned_restart, restart_of_all, scale)}
 
 
 def add_options(parser):
-    parser.add_argument("columns", nargs="*", metavar="COLUMN", help=f"{', '.join(COLUMNS)} (default all)")
+    parser.add_argument("columns", nargs="*", metavar="COLUMN", help=f"{', '.join(COLUMNS)} (default all but {UNPLUGGED})")
     parser.add_argument("--rows", default=",".join(CLIENTS), help="some of: %(default)s")
-    parser.add_argument("--balancer", action="store_true", help="the SDKs are given a load balancer")
+    parser.add_argument("--balancer", nargs="?", const=CLOSING, choices=(CLOSING, SILENT), help="the SDKs are given a load balancer (default %(const)s)")
+    parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="a setting of all servers")
     parser.add_argument("--at-once", type=number_in(1, len(COLUMNS)), default=1, help="so many columns run at the same time")
 
 
@@ -224,15 +237,28 @@ def processors(options, how):
         yield
 
 
+def use_names(cluster):
+    """As pods do. A route then has only the master of each group, since SDKs take no lists of names."""
+    names = {machine.address: f"{machine.net}.test" for machine in cluster.machines.values()}
+    with open(f"{cluster.folder}/hosts", "w") as hosts:
+        hosts.writelines(f"{address} {name}\n" for address, name in {"127.0.0.1": f"localhost {os.uname().nodename}", **names}.items())
+    run_command("mount", "--bind", hosts.name, "/etc/hosts")
+    for machine in cluster.machines.values():
+        machine.peers = ",".join(f"{name}:{NAMES}" for name in names.values())
+
+
 def start(options, column, rows, folder):
-    settings = USERS | dict(httpPort=HTTP, mappedFileSizeCommitLog=64 << 20) | ({"grpcBehindBalancer": "true"} if options.balancer else {})
+    settings = USERS | dict(httpPort=HTTP, mappedFileSizeCommitLog=64 << 20) | ({"grpcBehindBalancer": "true"} if options.balancer == CLOSING else {})
+    settings |= dict(one.split("=", 1) for one in options.set)
     cluster = Cluster(options.crocket, options.clock, folder, Setup(tuple(f"{k}={v}" for k, v in settings.items()), user="admin", secret=secret_of("admin")))
+    if options.balancer == SILENT:
+        use_names(cluster)
     hosts = [machine.start() or machine.address for machine in cluster.machines.values()]
     until(cluster.is_whole, 90, "the cluster starts")
     cluster.admin("createUser", "-c", "DefaultCluster", "-u", "shop", "-p", secret_of("shop"))
     cluster.admin("createAcl", "-c", "DefaultCluster", "-s", "User:shop", "-r", "Topic:*,Group:*", "-a", "Pub,Sub", "-d", "Allow")
     if options.balancer:
-        start_balancer(HERE, hosts, GRPC)
+        start_balancer(HERE, hosts, GRPC, options.balancer)
     paths = f"{cluster.python_package()}:{os.environ['PYTHONPATH']}"
     environment = os.environ | dict(ROCKETMQ_ACCESS_KEY="shop", ROCKETMQ_SECRET_KEY=secret_of("shop"), PYTHONPATH=paths)
 
@@ -255,6 +281,8 @@ def start(options, column, rows, folder):
 def allowed_pause_s(row, column, has_balancer):
     if column == PLANNED:
         return allowed_wait_s(row, column)
+    if column == UNPLUGGED:
+        return {"go-sdk": 100, "python-sdk": 40}.get(row, 20)  # they keep trying the queues of that machine
     if row == "go-sdk-5.1.2" and column in ("dies", "cut-off") and not has_balancer:
         return math.inf  # it draws an address for each call, and dials a dead one for 5 s under a lock
     if CLIENTS[row].port == NAMES and row != "python":
@@ -321,6 +349,9 @@ def measure(options, column, names, folder):
         if jobs:
             lines[-1] += JOBS_ROW.format(*jobs[row].figures())
             wrong[row] += jobs[row].faults((plain, ordered))
+        if column == UNPLUGGED:
+            sends = sends[:1]
+            wrong[row] += ["its plain sends wait for the machine"] * (sends[0] > UNPLUGGED_S - 10)
         if max(sends) > allowed_pause_s(row, column, options.balancer) or max(waits) > allowed_wait_s(row, column):
             missed.append(f"{column}, {row}: a send took {max(sends):.0f} s, and a delivery {max(waits):.0f} s")
     print("\n".join(lines), flush=True)
@@ -349,9 +380,10 @@ def run_column(options, column, rows):
 def run(options):
     rows = list(filter(build, options.rows.split(",")))
     os.makedirs(options.data, exist_ok=True)
+    columns = options.columns or [column for column in COLUMNS if column != UNPLUGGED]
     failures, late = [], []
     with ThreadPoolExecutor(options.at_once) as pool:
-        for wrong, missed in pool.map(lambda column: run_column(options, column, rows), options.columns or COLUMNS):
+        for wrong, missed in pool.map(lambda column: run_column(options, column, rows), columns):
             failures += wrong
             late += missed
     print("".join(f"missed: {what}\n" for what in late), end="")
