@@ -50,14 +50,14 @@ warn_of_old_openssl() {
     fi
 }
 
-# packaged_build FOLDER CMAKE-OPTION...
+# packaged_build FOLDER TARGET CMAKE-OPTION...
 packaged_build() {
-    folder=$1
-    shift
+    folder=$1 target=$2
+    shift 2
     mkdir -p "$folder"
     say "building in $folder; all output is in $folder.log"
     # shellcheck disable=SC2086
-    { cmake -G Ninja -S . -B "$folder" "$@" ${BUILD_OPTIONS:-} && cmake --build "$folder"; } >"$folder.log" 2>&1 ||
+    { cmake -G Ninja -S . -B "$folder" "$@" ${BUILD_OPTIONS:-} && cmake --build "$folder" --target "$target"; } >"$folder.log" 2>&1 ||
         { tail -n 40 "$folder.log" && die "the build failed; all output is in $folder.log"; }
 }
 
@@ -67,12 +67,12 @@ distribution_build() {
     folder=$1
     if [ ! -e "$folder" ] && [ -e "$2/CMakeCache.txt" ]; then cp -a "$2" "$folder" && rm "$folder/CMakeCache.txt"; fi
     shift 2
-    packaged_build "$folder" -DCROCKET_SHARED_LIBS=ON -DCMAKE_INSTALL_PREFIX=/usr "$@"
+    packaged_build "$folder" all -DCROCKET_SHARED_LIBS=ON -DCMAKE_INSTALL_PREFIX=/usr "$@"
 }
 debian_build() { distribution_build build/package-debian build/release -DCROCKET_CCACHE=ON; }
 
-# arm64_builds: both builds once more. The libraries are those of Debian, unpacked; libraft is compiled.
-arm64_builds() {
+# for_arm64 BUILD ARGUMENT...: one of the builds above, with the cross compiler. The libraries are those of Debian, unpacked; libraft is compiled.
+for_arm64() {
     [ "$(distribution)" = debian ] || die '--arm64 needs a Debian system; on others build on the machine itself'
     system=$root/build/arm64/system raft=$root/build/arm64/raft
     if [ ! -e "$raft/libraft.a" ]; then
@@ -83,9 +83,12 @@ arm64_builds() {
             libraft_compile "$raft" "aarch64-linux-gnu-gcc --sysroot=$system" aarch64-linux-gnu-ar >>build/arm64.log 2>&1 ||
             die 'libraft could not be built; all output is in build/arm64.log'
     fi
-    set -- "-DCMAKE_TOOLCHAIN_FILE=$root/packaging/cross/arm64.cmake" "-DCROCKET_SYSTEM=$system" "-DRAFT_INCLUDE=$raft" "-DLIBRAFT=$raft/libraft.a"
-    packaged_build build/arm64/static "$@"
-    distribution_build build/arm64/shared build/arm64/static "$@"
+    "$@" "-DCMAKE_TOOLCHAIN_FILE=$root/packaging/cross/arm64.cmake" "-DCROCKET_SYSTEM=$system" "-DRAFT_INCLUDE=$raft" "-DLIBRAFT=$raft/libraft.a"
+}
+
+arm64_builds() {
+    for_arm64 packaged_build build/arm64/static all
+    for_arm64 distribution_build build/arm64/shared build/arm64/static
 }
 
 cmd_image() {

@@ -81,7 +81,7 @@ check_python() {
     done
     MYPYPATH=tools:tests:python build/python/bin/mypy --strict --follow-imports=silent --allow-untyped-calls tests/campaign/troubles tests/counts \
         tests/campaign/scenarios/troubles.py tests/campaign/scenarios/healthy.py tests/campaign/scenarios/regions.py \
-        tests/harness/cluster.py tests/harness/disks.py tests/harness/far_line.py tests/harness/isolation.py tests/harness/machines.py \
+        tests/harness/cluster.py tests/harness/counted.py tests/harness/disks.py tests/harness/far_line.py tests/harness/isolation.py tests/harness/machines.py \
         tests/harness/brokers.py tests/harness/peers.py tests/harness/regions.py tests/harness/servers.py tests/harness/users.py
 }
 
@@ -152,6 +152,25 @@ check_packages() {
     return $result
 }
 
+# compose.yaml and the manual's lines on a Docker engine of the test's own, with the release or $CROCKET.
+check_docker() {
+    need bash python ip
+    bash -c '. tests/containers/tools.sh && need_confinement' || return
+    need iptables busybox curl tzdata
+    [ -n "${CROCKET:-}" ] || build_executable release
+    tests/containers/docker.sh "${CROCKET:-build/crocket}" python3 -B "$root/tests/containers/docker_manual.py"
+}
+
+# The server for ARM64 under qemu-user, beside this machine's: the release, or $CROCKET.
+check_arm64() {
+    [ "$(distribution) $(uname -m)" = 'debian x86_64' ] || { say 'skipped: the cross build needs Debian on x86-64' && return 77; }
+    need arm64 qemu dpkg python ip
+    prepare
+    for_arm64 packaged_build build/arm64/server crocket -DCROCKET_LTO=OFF -DCROCKET_CCACHE=ON
+    [ -n "${CROCKET:-}" ] || build_executable release
+    tests/harness/run "${CROCKET:-build/crocket}" tests/packages/arm64.py "$root/build/arm64/server/crocket" "$root/build/arm64/system"
+}
+
 # check_systems [OPTION...]: those of tests/systems/run.sh
 check_systems() {
     need git debootstrap
@@ -191,13 +210,21 @@ cmd_check() {
     for part; do
         case $part in
         tidy) set -- $changed ;;
-        format | includes | code | links | web | python | shell | programs | clang | musl | alerts | cloud | packages | systems) set -- ;;
-        *) die "unknown part \"$part\": the parts of check are format, includes, code, links, web, python, shell, programs, clang, musl, tidy, alerts, cloud, packages and systems" ;;
+        format | includes | code | links | web | python | shell | programs | clang | musl | alerts | arm64 | cloud | docker | packages | systems) set -- ;;
+        *) die "unknown part \"$part\": the parts of check are format, includes, code, links, web, python, shell, programs, clang, musl, tidy, alerts, arm64, cloud, docker, packages and systems" ;;
         esac
-        if ("check_$part" "$@"); then say "check $part: good"; else
+        ("check_$part" "$@")
+        case $? in
+        0) say "check $part: good" ;;
+        77)
+            say "check $part: cannot run here"
+            [ $code -ne 0 ] || code=77
+            ;;
+        *)
             say "check $part: FAILED"
             code=1
-        fi
+            ;;
+        esac
     done
     return $code
 }

@@ -39,6 +39,7 @@ dpkg|cmd:dpkg-deb cmd:dpkg-shlibdeps|dpkg-dev|dpkg-dev|dpkg|dpkg
 rpm|cmd:rpmbuild cmd:rpmsign|rpm|rpm-build rpm-sign|rpm-dev|rpm-tools
 gpg|cmd:gpg cmd:gpg-agent|gpg gpg-agent|gnupg2|gnupg|gnupg
 arm64|cmd:aarch64-linux-gnu-gcc|gcc-aarch64-linux-gnu|gcc-aarch64-linux-gnu||
+qemu|cmd:qemu-aarch64|qemu-user|qemu-user|qemu-aarch64|qemu-user
 bash|cmd:bash|bash|bash|bash|bash
 jdk|cmd:javac|default-jdk-headless|java-devel|openjdk17-jdk|jdk-openjdk
 maven|cmd:mvn|maven|maven|maven|maven
@@ -54,6 +55,7 @@ musl|cmd:musl-gcc|musl-tools|musl-gcc|musl-dev|musl
 clang|cmd:clang|clang|clang|clang|clang
 fuzzer|rt:libclang_rt.fuzzer|libclang-rt-dev|compiler-rt|compiler-rt|compiler-rt
 ip|cmd:ip|iproute2|iproute|iproute2|iproute2
+iptables|cmd:iptables|iptables|iptables-nft|iptables|iptables
 nft|cmd:nft|nftables|nftables|nftables|nftables
 arping|cmd:arping|iputils-arping|iputils|iputils-arping|iputils
 pkgconf|cmd:pkg-config|pkgconf|pkgconf-pkg-config|pkgconf|pkgconf

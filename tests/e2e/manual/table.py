@@ -135,7 +135,7 @@ LEFT_OUT = {
     ("docs/configuration.md", "crocket broker --set key=value"): "stands for the keys below",
     ("docs/consumer-groups.md", "crocket skip"): "needs a queue that has been blocked for a minute",
     ("docs/grpc.md", "example"): "e2e:sdk, with this SDK",
-    ("docs/install.md", "docker"): "needs a Docker engine; e2e:image",
+    ("docs/install.md", "docker"): "needs a Docker engine; ./dev check docker",
     ("docs/upgrades.md", "crocket admin rollingRestart"): ROLES,
     ("docs/upgrades.md", "sudo apt"): PACKAGES,
     ("docs/upgrades.md", "zones="): AWS,
