@@ -66,6 +66,12 @@ need_tools() {
     need_conda_tools
 }
 
+need_kubernetes() {
+    need_tools
+    need_programs mkfs.ext4:e2fsprogs openssl:openssl cc:gcc
+    [ -w /dev/loop-control ] || cannot 'volumes need loop devices'
+}
+
 # make_image EXECUTABLE ARCHIVE [CHECKOUT]: crocket:latest, as "./dev image" makes it in this checkout or another.
 make_image() {
     local checkout=${3:-$(dirname "${BASH_SOURCE[0]}")/../..}
