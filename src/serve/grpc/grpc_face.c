@@ -11,6 +11,7 @@
 #include "serve/grpc/consume/renewal.h"
 #include "serve/grpc/face_int.h"
 #include "serve/grpc/prefetch.h"
+#include <arpa/inet.h>
 #include <errno.h>
 #include <stdlib.h>
 
@@ -73,6 +74,15 @@ static bool is_cut_off(void *face)
     return ms > 0 && (ms < LEAVING_MS || backend_is_balanced(be)) && !broker_leads(be->broker);
 }
 
+/* Brokers with host names cannot be listed in routes, so after a failover an SDK needs a new route. Most have no keepalive,
+ * and would ask on their connection to a dead machine for 15 minutes. So they have to connect anew for each query. */
+static int64_t lookup_idle_ms(const struct backend *be)
+{
+    enum { LOOKUP_IDLE_MS = 300 };
+    return backend_is_listed(be) && inet_pton(AF_INET, be->conf->brokerIP1, &(struct in_addr){0}) != 1 ? LOOKUP_IDLE_MS
+                                                                                                       : 0;
+}
+
 static int start_server(struct grpc_face *f, const char *balancers, struct err *err)
 {
     const struct grpc_server_conf conf = {
@@ -81,6 +91,7 @@ static int start_server(struct grpc_face *f, const char *balancers, struct err *
         .methods = f->methods,
         .method_count = gather_methods(f, f->methods),
         .idle_timeout_ms = IDLE_MS,
+        .lookup_idle_ms = lookup_idle_ms(f->backend),
         .quotas = f->backend->quotas,
         .message_max = (size_t)f->backend->limits->maxMessageSize + OVERHEAD,
         .balancers = &f->balancers,

@@ -29,7 +29,9 @@ void grpc_session_ended(struct grpc_conn *c)
 static void idle(struct net_loop *l, struct net_timer *t)
 {
     struct grpc_conn *c = LIST_ENTRY(t, struct grpc_conn, idle);
-    int64_t left = c->heard_ms + c->server->conf.idle_timeout_ms - net_loop_now_ms(l);
+    int64_t timeout_ms = c->calls == CALLS_LOOKUPS ? c->server->conf.lookup_idle_ms : c->server->conf.idle_timeout_ms;
+    bool is_busy = c->calls == CALLS_LOOKUPS && !list_empty(&c->streams);
+    int64_t left = is_busy ? timeout_ms : c->heard_ms + timeout_ms - net_loop_now_ms(l);
     if (left > 0) {
         net_timer_set(l, t, left);
         return;
@@ -41,6 +43,17 @@ static void idle(struct net_loop *l, struct net_timer *t)
         nghttp2_session_terminate_session(c->session, NGHTTP2_NO_ERROR);
     }
     grpc_conn_flush(c);
+}
+
+void grpc_goodbyes_note_call(const struct grpc_stream *s)
+{
+    struct grpc_conn *c = s->conn;
+    if (!s->method->is_lookup) {
+        c->calls = CALLS_OTHERS;
+    } else if (c->calls == CALLS_NONE && c->server->conf.lookup_idle_ms) {
+        c->calls = CALLS_LOOKUPS;
+        net_timer_set(net_conn_loop(c->conn), &c->idle, c->server->conf.lookup_idle_ms);
+    }
 }
 
 bool grpc_keep_connection(struct net_ref s, int64_t ms)

@@ -266,6 +266,7 @@ void grpc_stream_opened(struct grpc_stream *s)
         grpc_stream_fail(s, GRPC_UNIMPLEMENTED, text);
         return;
     }
+    grpc_goodbyes_note_call(s);
     grpc_deadline_set(s, m.timeout);
 }
 

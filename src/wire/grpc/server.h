@@ -82,6 +82,7 @@ struct grpc_method {
     bool open;                /* the call needs no client id, as tools have none */
     bool answers_many;        /* the answer is a stream of messages */
     bool streams;             /* the request is a stream of messages; fn is called for each */
+    bool is_lookup;           /* it only asks where to send other calls */
     enum operation operation; /* which rules the admission function applies */
 };
 
@@ -94,6 +95,7 @@ struct grpc_server_conf {
     const struct grpc_method *methods;
     size_t method_count;
     int64_t idle_timeout_ms;
+    int64_t lookup_idle_ms;          /* replaces it for a connection that has had only lookups; 0: it does not */
     struct quotas *quotas;           /* see net/limits/limit_rates.h; NULL: no limits */
     const struct trusted *balancers; /* load balancers that may report the addresses of their clients; NULL: none */
     struct latencies *latencies;     /* NULL: they are not counted */

@@ -51,8 +51,9 @@ struct grpc_conn {
     int64_t sent, turn_at;
     struct list node; /* node in the server's list of the loop's connections */
     struct net_timer idle;
-    int64_t heard_ms; /* time when the last bytes arrived */
-    int64_t kept_ms;  /* it is not idle before this time */
+    int64_t heard_ms;                                       /* time when the last bytes arrived */
+    int64_t kept_ms;                                        /* it is not idle before this time */
+    enum { CALLS_NONE, CALLS_LOOKUPS, CALLS_OTHERS } calls; /* those that it has had */
 };
 
 struct grpc_stream {
@@ -117,6 +118,7 @@ void grpc_deadline_set(struct grpc_stream *s, struct str timeout);
 
 /* Close idle connections, and all connections when the server stops (goodbye.c). */
 void grpc_goodbyes_begin(struct grpc_conn *c);
+void grpc_goodbyes_note_call(const struct grpc_stream *s);
 void grpc_goodbyes_end(struct grpc_conn *c);
 /* Called when one side has sent GOAWAY and all streams have ended. */
 void grpc_session_ended(struct grpc_conn *c);

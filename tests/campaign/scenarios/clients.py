@@ -8,8 +8,8 @@ rolling-restart only restarts one machine after the other. planned-restart runs 
 client share jobs of 70 s. Its cells also fail if a send fails (except with Rust), or a job overlaps with itself or with the next one of its key.
 
 unplugged is a dead node of Kubernetes, with --balancer silent: the SDKs' endpoint is a service, and the brokers have names and default
-settings. Plain sends have to go on while the machine is away. Ordered sends and deliveries may wait for it, since the SDKs ask for new
-routes on their old connection. With --set grpcBehindBalancer=true plain sends wait too, and the cells fail.
+settings. Sends and deliveries have to go on while the machine is away, except the ordered sends of Node.js.
+With --set grpcBehindBalancer=true the cells fail.
 """
 
 import contextlib
@@ -282,7 +282,7 @@ def allowed_pause_s(row, column, has_balancer):
     if column == PLANNED:
         return allowed_wait_s(row, column)
     if column == UNPLUGGED:
-        return {"go-sdk": 100, "python-sdk": 40}.get(row, 20)  # they keep trying the queues of that machine
+        return 100  # until their next routes
     if row == "go-sdk-5.1.2" and column in ("dies", "cut-off") and not has_balancer:
         return math.inf  # it draws an address for each call, and dials a dead one for 5 s under a lock
     if CLIENTS[row].port == NAMES and row != "python":
@@ -350,8 +350,8 @@ def measure(options, column, names, folder):
             lines[-1] += JOBS_ROW.format(*jobs[row].figures())
             wrong[row] += jobs[row].faults((plain, ordered))
         if column == UNPLUGGED:
-            sends = sends[:1]
-            wrong[row] += ["its plain sends wait for the machine"] * (sends[0] > UNPLUGGED_S - 10)
+            sends = sends[:1] if row == "node" else sends
+            wrong[row] += ["it waits for the machine"] * (max(*sends, *waits) > UNPLUGGED_S - 10)
         if max(sends) > allowed_pause_s(row, column, options.balancer) or max(waits) > allowed_wait_s(row, column):
             missed.append(f"{column}, {row}: a send took {max(sends):.0f} s, and a delivery {max(waits):.0f} s")
     print("\n".join(lines), flush=True)
