@@ -20,7 +20,7 @@
 
 /* ---- looking up host names ---- */
 
-enum { NAMES_MAX = 32, AGAIN_MS = 1000 };
+enum { NAMES_MAX = 32, AGAIN_MS = 1000, REFRESH_MS = 3000 };
 
 struct trusted_names {
     atomic_int users; /* users of the struct: the owner and the thread that looks up names; the last one frees it */
@@ -110,10 +110,10 @@ static bool knows(const struct trusted_names *n, const struct net_address *a)
     return false;
 }
 
-static bool names_have(struct trusted_names *n, const struct net_address *a)
+static void refresh(struct trusted_names *n, int64_t older_than_ms)
 {
     pthread_mutex_lock(&n->lock);
-    bool known = knows(n, a), look = !known && !n->looking && clock_mono_ms() - n->looked_ms > AGAIN_MS;
+    bool look = !n->looking && clock_mono_ms() - n->looked_ms > older_than_ms;
     n->looking |= look;
     pthread_mutex_unlock(&n->lock);
     if (look) {
@@ -123,7 +123,22 @@ static bool names_have(struct trusted_names *n, const struct net_address *a)
             names_leave(n);
         }
     }
+}
+
+static bool names_have(struct trusted_names *n, const struct net_address *a)
+{
+    pthread_mutex_lock(&n->lock);
+    bool known = knows(n, a);
+    pthread_mutex_unlock(&n->lock);
+    if (!known)
+        refresh(n, AGAIN_MS);
     return known;
+}
+
+void trusted_refresh(const struct trusted *t)
+{
+    if (t->names)
+        refresh(t->names, REFRESH_MS);
 }
 
 /* ---- reading and searching the list ---- */

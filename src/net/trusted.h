@@ -23,6 +23,8 @@ void trusted_free(struct trusted *t);
 bool trusted_has(const struct trusted *t, const struct net_address *a);
 /* Returns whether the address is in the list. The server's own machine does not count. */
 bool trusted_lists(const struct trusted *t, const struct net_address *a);
+/* Call it regularly, so that not even the first request from a name's new address is refused. Does not block. */
+void trusted_refresh(const struct trusted *t);
 bool trusted_is_empty(const struct trusted *t); /* returns whether the list is empty */
 /* Returns the address without its port, as text. */
 struct str net_address_host(const struct net_address *a, char text[64]);

@@ -165,6 +165,7 @@ void background_step(struct background *bg)
             LOG_LIMITED(LOG_ERROR, "broker", "%s", err.text);
     }
     sdk_drain_expire(b, now);
+    access_refresh_trusted(b->access);
     expire_limits(bg, now);
     grants_read_masters(b);
     grants_step(b);

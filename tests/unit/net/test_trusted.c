@@ -55,6 +55,9 @@ static void a_name_is_looked_up_again(void **state)
     AWAIT(trusted_has(&t, &second));
     assert_true(trusted_has(&t, &second));
     assert_false(trusted_has(&t, &first));
+    write_hosts("192.0.2.9");
+    AWAIT((trusted_refresh(&t), !trusted_has(&t, &second))); /* no unknown address has asked */
+    assert_false(trusted_has(&t, &second));
     trusted_free(&t);
     unlink(hosts);
 }
