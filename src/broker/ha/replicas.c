@@ -450,6 +450,17 @@ int64_t replicas_known(const struct replicas *rs)
     return atomic_load(&rs->known);
 }
 
+void replicas_set_usual(struct replicas *rs, int64_t count)
+{
+    atomic_store(&rs->usual, count);
+}
+
+int64_t replicas_known_or_usual(const struct replicas *rs)
+{
+    int64_t known = replicas_known(rs);
+    return known ? known : atomic_load(&rs->usual);
+}
+
 void replicas_write_status(struct replicas *rs, struct jw *w)
 {
     int64_t end = store_log_end(rs->b->store), in_sync = 0;

@@ -160,10 +160,12 @@ struct replica_progress {
 size_t replicas_progress(struct replicas *rs, struct replica_progress out[REPLICAS_MAX]);
 /* Returns the number of copies of the log that are in sync, this broker's included. */
 int64_t replicas_in_sync(struct replicas *rs);
-/* Sets how many copies the group has: the number of its brokers according to the controllers, or without them the most
- * that have been in sync. */
+/* Sets the number of the group's brokers according to the controllers. */
 void replicas_set_known(struct replicas *rs, int64_t count);
 int64_t replicas_known(const struct replicas *rs); /* returns 0 if that is not known yet */
+/* Sets the most that have been in sync. That is a guess for alerts, and no evidence that a replica is gone. */
+void replicas_set_usual(struct replicas *rs, int64_t count);
+int64_t replicas_known_or_usual(const struct replicas *rs);
 /* Writes the members "haConnectionInfo", "inSyncSlaveNums" and "tablesVersion" of HARuntimeInfo. */
 void replicas_write_status(struct replicas *rs, struct jw *w);
 

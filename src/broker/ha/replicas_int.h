@@ -32,6 +32,7 @@ struct replicas {
     /* Number of `members` that are certain to be in the controller's in-sync set, too. */
     size_t sure;
     _Atomic int64_t known;           /* result of replicas_known */
+    _Atomic int64_t usual;           /* of replicas_set_usual */
     _Atomic int64_t expect_until_ms; /* monotonic time until which missing replicas are expected to reconnect */
     /* Monotonic time until which a new replica is expected to join in place of one that leaves. */
     _Atomic int64_t join_until_ms;

@@ -201,12 +201,11 @@ static void look_at_copies(struct broker_history *h, struct watch *w, int64_t no
     char some[24], all[24];
     if (w->slave)
         return;
-    int64_t copies = replicas_in_sync(h->b->replicas), known = h->b->epochs ? replicas_known(h->b->replicas) : 0;
+    int64_t copies = replicas_in_sync(h->b->replicas), known = replicas_known(h->b->replicas);
     if (w->copies == 0)
         w->copies = copies_before(h, w, now);
     w->copies = known ? known : w->copies;
-    if (known == 0)
-        replicas_set_known(h->b->replicas, copies > w->copies ? copies : w->copies);
+    replicas_set_usual(h->b->replicas, copies > w->copies ? copies : w->copies);
     if (!has_lasted(w->begun_ms, now, SETTLE_MS)) { /* one that comes and dies meanwhile is missed afterwards */
         w->copies = copies > w->copies ? copies : w->copies;
         return;

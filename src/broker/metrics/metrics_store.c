@@ -17,7 +17,7 @@ static void replicas(const struct metrics *m)
     for (size_t i = 0; i < n; i++)
         metric_put(m, all[i].behind, {"in_sync", metric_truth(all[i].in_sync)}, {"replica", str_from(all[i].address)});
     if (broker_is_master(m->b)) {
-        int64_t in_sync = replicas_in_sync(m->b->replicas), known = replicas_known(m->b->replicas);
+        int64_t in_sync = replicas_in_sync(m->b->replicas), known = replicas_known_or_usual(m->b->replicas);
         metric_one(m, "crocket_replicas", "Brokers of the group, which have to copy its log; the master included",
                    (double)(known > in_sync ? known : in_sync));
         metric_one(m, "crocket_replicas_in_sync", "Those that have all messages", (double)in_sync);

@@ -203,8 +203,8 @@ static bool has_heard_all(struct ha_verify *v, const struct verification *r)
         return false;
     if (!v->master)
         return r->compared > 0;
-    if (broker_epochs(v->broker))
-        return known > 0 && (int64_t)r->compared + 1 >= known;
+    if (known > 0)
+        return (int64_t)r->compared + 1 >= known;
     return v->waits_ms && clock_mono_ms() - v->waits_ms > GIVE_UP_MS;
 }
 

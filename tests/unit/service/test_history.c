@@ -605,7 +605,8 @@ static void a_missing_copy_is_told_and_its_return(void **state)
     expect_event("\"copies\"", false);
     pass(MINUTE);
     expect_event("\"copies\",\"words\":[\"broker-a\",\"1\",\"2\"]", true);
-    assert_int_equal(replicas_known(rs), 2); /* for the alert RocketMQReplicaMissing */
+    assert_int_equal(replicas_known(rs), 0);          /* a master gives up messages by that number */
+    assert_int_equal(replicas_known_or_usual(rs), 2); /* for the alert RocketMQReplicaMissing */
     assert_int_equal(replicas_in_sync(rs), 1);
     replica_join(rs, &r);
     replica_has(rs, &r, store_log_end(bare.b->store));
