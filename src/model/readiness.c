@@ -34,7 +34,7 @@ static bool is_healthier(const struct machine_health *other, const struct machin
 }
 
 enum readiness readiness_of(const struct machine_health *own, const struct peer_health *peers, size_t count,
-                            enum membership membership)
+                            enum joining joining)
 {
     size_t silent = 0, untried = 0, majority = (count + 1) / 2 + 1;
     if (own->report.verdict == HEALTH_OK)
@@ -45,11 +45,10 @@ enum readiness readiness_of(const struct machine_health *own, const struct peer_
         silent += p->contact == CONTACT_SILENT;
         untried += p->contact == CONTACT_UNTRIED;
     }
-    if (membership == MEMBERSHIP_FORMING)
+    if (joining == JOINING_TOGETHER)
         return READINESS_FORMING;
     /* Machines out of sight can be healthy only if they are a majority by themselves. */
-    return untried || (silent >= majority && membership != MEMBERSHIP_FOUNDER) ? READINESS_OTHERS_UNSEEN
-                                                                               : READINESS_READY;
+    return untried || (silent >= majority && joining != JOINING_AS_FIRST) ? READINESS_OTHERS_UNSEEN : READINESS_READY;
 }
 
 const char *readiness_name(enum readiness r)

@@ -27,7 +27,7 @@ static const struct peer_health states[] = {
 static enum readiness among(enum state own, enum state second, enum state third)
 {
     const struct peer_health peers[] = {states[second], states[third]};
-    return readiness_of(&states[own].machine, peers, 2, MEMBERSHIP_ESTABLISHED);
+    return readiness_of(&states[own].machine, peers, 2, JOINING_DONE);
 }
 
 static bool is_ready(enum state own, enum state second, enum state third)
@@ -48,7 +48,7 @@ static void equal_machines_are_all_ready(void **state)
 {
     for (enum state own = 0; own < STATES; own++) {
         assert_true(is_ready(own, own, own));
-        assert_int_equal(readiness_of(&states[own].machine, states, 0, MEMBERSHIP_ESTABLISHED), READINESS_READY);
+        assert_int_equal(readiness_of(&states[own].machine, states, 0, JOINING_DONE), READINESS_READY);
     }
     assert_true(is_ready(FULL, FILLING, FILLING));
     assert_true(is_ready(HANGS, SLOWING, SLOWING));
@@ -78,16 +78,16 @@ static void the_last_survivor_is_ready_but_not_one_that_is_cut_off(void **state)
     assert_int_equal(among(CUT_OFF, SILENT, SILENT), READINESS_OTHERS_UNSEEN);
     assert_true(is_ready(CUT_OFF, DOWN, DOWN));
     assert_true(is_ready(CUT_OFF, DOWN, SILENT));
-    assert_int_equal(readiness_of(&states[CUT_OFF].machine, five, 4, MEMBERSHIP_ESTABLISHED), READINESS_OTHERS_UNSEEN);
-    assert_int_equal(readiness_of(&states[STARTS].machine, five + 1, 2, MEMBERSHIP_FOUNDER),
+    assert_int_equal(readiness_of(&states[CUT_OFF].machine, five, 4, JOINING_DONE), READINESS_OTHERS_UNSEEN);
+    assert_int_equal(readiness_of(&states[STARTS].machine, five + 1, 2, JOINING_AS_FIRST),
                      READINESS_READY); /* it founds a cluster */
 }
 
 static void a_forming_cluster_is_ready_only_when_it_is_healthy(void **state)
 {
     const struct peer_health peers[] = {states[DOWN], states[STARTS]};
-    assert_int_equal(readiness_of(&states[STARTS].machine, peers, 2, MEMBERSHIP_FORMING), READINESS_FORMING);
-    assert_int_equal(readiness_of(&states[WELL].machine, peers, 2, MEMBERSHIP_FORMING), READINESS_READY);
+    assert_int_equal(readiness_of(&states[STARTS].machine, peers, 2, JOINING_TOGETHER), READINESS_FORMING);
+    assert_int_equal(readiness_of(&states[WELL].machine, peers, 2, JOINING_TOGETHER), READINESS_READY);
 }
 
 static void a_machine_is_as_its_worst_broker(void **state)
