@@ -71,12 +71,12 @@ def build(row):
 
 
 class Application:
-    def __init__(self, row, prefix, hosts, folder, environment, job_s):
+    def __init__(self, row, prefix, hosts, folder, environment, job_s, port=0):
         client = CLIENTS[row]
         self.plain, self.ordered, self.simple = (f"{prefix}-{kind}" for kind in ("plain", "ordered", "simple"))
         self.groups = {self.plain: self.plain, self.ordered: self.ordered} | ({self.simple: self.plain} if client.has_simple else {})
         self.is_ready, self.results, self.got = False, defaultdict(queue.SimpleQueue), defaultdict(list)
-        address = ";".join(f"{host}:{client.port}" for host in hosts[: None if client.takes_list else 1])
+        address = ";".join(f"{host}:{port or client.port}" for host in hosts[: None if client.takes_list else 1])
         environment = {name: value for name, value in environment.items() if not name.lower().endswith("_proxy")}
         os.makedirs(folder)
         self.process = subprocess.Popen(

@@ -1,4 +1,4 @@
-# {{ .Values.machines }} is no template here. run.sh indents this file, and gives it a BOM and CRLF.
+# {{ .Values.machines }} is no template here. parts/secure.py indents this file, and gives it a BOM and CRLF.
 topics:
   orders: {queues: 2, ordered: true}
 groups:

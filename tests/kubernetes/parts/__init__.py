@@ -1,0 +1,1 @@
+"""Each part has a function test(), which finds an empty Kubernetes."""

@@ -1,0 +1,55 @@
+"""What needs no pod: helm's linter, the values' schema, and the API server's verdict on the manifests."""
+
+import re
+from pathlib import Path
+
+from harness.cluster import ROOT
+from harness.machines import run
+
+from ..cluster import CHART, kubectl, shell
+from ..results import check, fails, works
+
+MANIFESTS = Path(ROOT, "packaging/kubernetes/crocket.yaml")
+FILE = "--set-file apply.file=shop.yml"
+ALL_OPTIONS = (
+    f"{FILE} --set machines=5,users.secret=users,tls.secret=certificates,tls.only=true,apply.secret=shop,storage.className=fast"
+    " --set separateNodes=true,proxy.pods=2,proxy.service.type=LoadBalancer,proxy.service.annotations.a=b"
+    " --set 'imagePullSecrets[0].name=key,serviceAccount=rocketmq,nodeSelector.disk=fast,tolerations[0].key=own'"
+)
+
+
+def plain():
+    return re.sub(r"^(# Source: |.*managed-by: Helm).*\n", "", run("helm", "template", "rocketmq", f"{ROOT}/{CHART}").stdout, flags=re.M)
+
+
+def render(options="", chart=CHART, check=False):
+    return shell(f"helm template rocketmq {chart} -n shop {options}", check)
+
+
+def validate(manifests):
+    Path("manifests.yaml").write_text(manifests)
+    return kubectl("apply --dry-run=server --validate=strict --warnings-as-errors -f manifests.yaml", check=False)
+
+
+def documents(options=""):
+    return {document.strip() for document in render(options, check=True).stdout.split("---\n")}
+
+
+def test():
+    works("helm's linter", shell(f"helm lint --strict {CHART}", check=False))
+    check("crocket.yaml is up to date (run.sh write)", MANIFESTS.read_text() == plain())
+
+    kubectl("create namespace shop")
+    kubectl("label namespace shop pod-security.kubernetes.io/warn=restricted")
+    works("the API server takes crocket.yaml, under restricted pod security", validate(MANIFESTS.read_text()))
+    works("and the chart with all options", validate(render(ALL_OPTIONS, check=True).stdout))
+    fails("but no misspelt field", validate(plain().replace("readinessProbe", "readyProbe")), "readyProbe")
+
+    check("a file to apply restarts no machine", documents() < documents(FILE))
+    fails("a misspelt option is refused", render("--set storge.size=1Gi"), "storge")
+    fails("four machines are refused", render("--set machines=4"), "/machines")
+
+    # As with --reuse-values from a release whose chart had no such values.
+    shell(f"cp -r {CHART} older && sed -i '/^apply:/,/^$/d' older/values.yaml")
+    works("it renders with the values of an older chart", render(chart="older"))
+    works("with a file too", render(FILE, "older"))
