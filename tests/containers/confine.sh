@@ -25,6 +25,7 @@ make_groups() {
 # A group is busy until the kernel has ended its last process.
 remove_groups() {
     local group deadline=$((SECONDS + 30))
+    trap '' TERM INT # a signal to the process group comes a second time, from the caller
     for group in "${groups[@]}"; do
         until [ ! -d "$group" ] || find "$group" -depth -type d -delete 2>/dev/null; do
             [ $SECONDS -lt $deadline ] || { echo "the control group $group is still in use" >&2 && break; }
@@ -87,7 +88,7 @@ if [ "$1" != --inside ]; then
     make_groups
     enter "$@" <&0 &
     child=$!
-    trap 'kill -9 $child' TERM INT
+    trap 'kill -9 $child 2>/dev/null || true' TERM INT
     wait $child
     exit
 fi

@@ -232,7 +232,7 @@ case ${1:?usage: kube.sh IMAGES COMMAND...} in
     # With a new environment and home, no tool finds the user's own cluster.
     env -i PATH="$PATH" HOME="$folder" KUBE="$folder" KUBECONFIG="$folder/kubeconfig" CROCKET_CONTAINER_TOOLS="$TOOLS" \
         IMAGES="$(realpath "$1")" WORKERS="${WORKERS:-3}" "$here/confine.sh" "$folder" "$here/kube.sh" --run-cluster "${@:2}" <&0 &
-    trap 'kill $!; wait' TERM INT
+    trap 'kill $! 2>/dev/null || true; wait' TERM INT
     wait $!
     ;;
 esac
