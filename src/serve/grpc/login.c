@@ -64,6 +64,19 @@ enum admitted grpc_admit(struct grpc_call *c, struct refusal *no)
     return result;
 }
 
+/* While users are being turned on, the master may need the sender before this replica does. */
+static void identify_for_master(struct grpc_call *c)
+{
+    const struct backend *be = backend_of(c);
+    struct refusal no;
+    if (c->metadata.authorization.len == 0 || c->method->operation != OP_SEND || be->broker == NULL)
+        return;
+    if (grpc_needs_users(c) || access_checks_permissions(be->access))
+        return;
+    grpc_logout(c);
+    c->sender = signer_of(c, be->access, &no); /* the guest, unless the signature is right */
+}
+
 bool grpc_login(struct grpc_call *c)
 {
     struct refusal no;
@@ -80,6 +93,8 @@ bool grpc_login(struct grpc_call *c)
         reply_status(c, PB_UNAUTHORIZED, "%s", no.text);
     else if (result != ADMITTED)
         reply_refused(c, &no);
+    else
+        identify_for_master(c);
     return result == ADMITTED;
 }
 
