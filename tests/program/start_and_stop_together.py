@@ -21,6 +21,10 @@ assert healthy.count("broker ") == 3, healthy
 crocket(f"create topic orders -n {names}")
 crocket(f"send orders -m hello -n {names}")
 
+crocket(f"admin switchMaster -m {hosts[2].address} -w 0 -n {names}")
+moves = crocket(f"admin switchMaster -m {hosts[1].address} -w 0 -n {names}")
+assert f"{hosts[2].address}:" not in moves.stdout + moves.stderr, f"a master goes to a drained machine: {moves}"
+
 with ThreadPoolExecutor(3) as pool:
     for done in pool.map(lambda host: crocket(f"admin switchMaster -m {host.address} -w 3600 -n {names}", check=False), hosts):
         assert done.returncode == 1 and "all other machines are being drained" in done.stderr, done

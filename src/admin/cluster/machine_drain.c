@@ -69,12 +69,11 @@ static void announce(struct machine_drain *d, struct str host)
 
 static bool is_stopping(struct rmq_client *c, struct str broker)
 {
-    struct kv_table info;
     struct err err;
     int64_t ms;
-    if (rmq_runtime_info(c, need(arena_strz(&c->arena, broker)), &info, &err))
+    if (replica_drained_ms(c, broker, &ms, &err))
         return rmq_failure_of(&err) == RMQ_NOT_SENT;
-    return str_to_i64(kv_table_get(&info, STR_LIT("drainedForMillis")), &ms) && ms < STOPPING_MS;
+    return ms >= 0 && ms < STOPPING_MS;
 }
 
 static bool others_stop(struct machine_drain *d, struct str host)

@@ -28,7 +28,9 @@ const struct rmq_copy *replica_group_by_id(const struct replica_group *g, int64_
  * unless it is a null string. Returns NULL if there is none.
  */
 const struct rmq_copy *replica_group_best(struct rmq_client *c, const struct replica_group *g, struct str but);
-/* Makes the broker that replica_group_best returns the master. Returns NULL with err if there is none, or if the
+/* *ms: how long ago its machine was last drained; -1: it is not. */
+int replica_drained_ms(struct rmq_client *c, struct str address, int64_t *ms, struct err *err);
+/* Makes the best broker master, if possible an undrained one. Returns NULL with err if there is none, or if the
  * election failed. */
 const struct rmq_copy *replica_group_leave(struct rmq_client *c, const struct replica_group *g, struct str but,
                                            struct err *err);
