@@ -24,6 +24,8 @@ metadata:
     app.kubernetes.io/name: crocket
     app.kubernetes.io/instance: rocketmq
     app.kubernetes.io/version: "0.5.0"
+  annotations:
+    crocket/copies-files: "true"
 data:
   broker.conf: |
     brokerClusterName=DefaultCluster
@@ -99,8 +101,6 @@ metadata:
     app.kubernetes.io/name: crocket
     app.kubernetes.io/instance: rocketmq
     app.kubernetes.io/version: "0.5.0"
-  annotations:
-    crocket/copies-files: "true"
 spec:
   replicas: 3
   serviceName: rocketmq
