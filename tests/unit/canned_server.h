@@ -80,7 +80,7 @@ static inline void canned_answer(struct canned_server *s, int fd, const struct r
             a = &s->answers[i];
     s->asked.len--;
     if (a->times)
-        s->given[a - s->answers]++;
+        __atomic_fetch_add(&s->given[a - s->answers], 1, __ATOMIC_RELAXED);
     if (a->silent)
         return;
     usleep((useconds_t)a->delay_ms * 1000);

@@ -108,8 +108,10 @@ bool access_configure(struct access *a, const struct user_info *user, enum confi
     bool differs = there && !str_eq(there->info.password, user->password);
     if (f == NULL || f->name == NULL || (there == NULL && !access_create_user(a, &own, user, no)))
         return false;
-    free(f->secret); /* both settings may name the same user */
+    pthread_rwlock_wrlock(&a->file.lock); /* the file may be being saved */
+    free(f->secret);                      /* both settings may name the same user */
     f->secret = str_dupz(user->password);
+    pthread_rwlock_unlock(&a->file.lock);
     if (f->secret == NULL || (which == CONFIGURED_FOR_SERVERS && (a->servers_user = str_dupz(user->username)) == NULL))
         return refuse(no, REFUSED_SYSTEM_ERROR, "out of memory");
     /* An older release has made the user, so it is not known which of the two secrets is newer. Administrators change

@@ -257,7 +257,8 @@ struct topic_entry *topic_entry_set(struct topic_manager *m, const struct topic_
     e->config = config;
     if (before && ((before->perm & ~config->perm & PERM_READ) || before->read_queue_nums > config->read_queue_nums))
         atomic_fetch_add(&m->withdrawn, 1);
-    e->t.system = e->t.system || topic_is_system(m, c->name);
+    if (!e->t.system && topic_is_system(m, c->name)) /* readers take no lock */
+        e->t.system = true;
     atomic_store(&e->t.perm, c->perm);
     atomic_store(&e->t.read_queues, c->read_queue_nums);
     atomic_store(&e->t.write_queues, c->write_queue_nums);

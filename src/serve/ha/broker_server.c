@@ -177,7 +177,7 @@ const char *broker_server_address(const struct broker_server *s)
 
 uint16_t broker_server_grpc_port(const struct broker_server *s)
 {
-    return s->grpc ? grpc_face_port(s->grpc) : 0;
+    return s->control == NULL && s->grpc ? grpc_face_port(s->grpc) : 0; /* otherwise another thread opens it, later */
 }
 
 uint16_t broker_server_http_port(const struct broker_server *s)

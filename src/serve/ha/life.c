@@ -223,8 +223,10 @@ static int start(struct broker_server *s, const struct own_positions *commits, s
         return -1;
     if (s->control == NULL) /* the name servers have been asked; a controller's answer is taken in role.c */
         backend_stop_awaiting(s->backend);
-    s->port = broker_port(s->broker);
-    snprintf(s->address, sizeof s->address, "%s", broker_address(s->broker));
+    if (strcmp(s->address, broker_address(s->broker)) != 0) { /* under a controller other threads read it already */
+        s->port = broker_port(s->broker);
+        snprintf(s->address, sizeof s->address, "%s", broker_address(s->broker));
+    }
     member_set(&s->member, s->broker);
     return 0;
 }

@@ -5,6 +5,7 @@
 #include "wire/remoting/schema.h"
 
 #include <assert.h>
+#include <pthread.h>
 
 static inline unsigned slot_of(const char *name, size_t len)
 {
@@ -12,10 +13,8 @@ static inline unsigned slot_of(const char *name, size_t len)
     return (first + 7 * last + 13 * (unsigned)len) % REM_SCHEMA_SLOTS;
 }
 
-void rem_schema_ready(struct rem_schema *s)
+static void build_lookup(struct rem_schema *s)
 {
-    if (s->fields)
-        return;
     s->fields = s->table(&s->count);
     assert(s->count < REM_SCHEMA_SLOTS / 2);
     for (size_t i = 0; i < s->count; i++) {
@@ -24,6 +23,15 @@ void rem_schema_ready(struct rem_schema *s)
             at = (at + 1) % REM_SCHEMA_SLOTS;
         s->slot[at] = (uint8_t)(i + 1);
     }
+}
+
+void rem_schema_ready(struct rem_schema *s)
+{
+    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* the brokers of a machine open at the same time */
+    pthread_mutex_lock(&lock);
+    if (s->fields == NULL)
+        build_lookup(s);
+    pthread_mutex_unlock(&lock);
 }
 
 static inline const struct rem_schema_field *find_field(const struct rem_schema *s, struct str key)
