@@ -309,7 +309,9 @@ static int cut_log(struct recovery *r, int64_t end, struct err *err)
     }
     queues_truncate_front(s, clog_min(s->log));
     store_each_queue(s, publish_all, r);
+    pthread_mutex_lock(&s->append.lock); /* after a rebuild other threads run */
     s->append.last_time = r->last_time > s->ckpt.log_time ? r->last_time : s->ckpt.log_time;
+    pthread_mutex_unlock(&s->append.lock);
     return 0;
 }
 
