@@ -34,7 +34,7 @@ static bool is_healthier(const struct machine_health *other, const struct machin
 }
 
 enum readiness readiness_of(const struct machine_health *own, const struct peer_health *peers, size_t count,
-                            enum joining joining)
+                            enum join_stage joining)
 {
     size_t silent = 0, untried = 0, majority = (count + 1) / 2 + 1;
     if (own->report.verdict == HEALTH_OK)

@@ -45,14 +45,14 @@ struct readiness_report {
 /* Includes a broker in the report on its machine, which begins with the verdict HEALTH_OK. */
 void machine_health_add(struct health_report *machine, const struct health_report *broker);
 
-enum joining {
+enum join_stage {
     JOINING_DONE,
     JOINING_TOGETHER, /* it is new, and the others seem to be starting with it */
     JOINING_AS_FIRST, /* it has never been part of a cluster, and has found none */
 };
 /* peers: all other machines of the cluster. */
 enum readiness readiness_of(const struct machine_health *own, const struct peer_health *peers, size_t count,
-                            enum joining joining);
+                            enum join_stage joining);
 
 const char *readiness_name(enum readiness r);      /* names never change */
 enum readiness readiness_by_name(struct str name); /* READINESS_CLOSED for a name of a later release */
