@@ -5,7 +5,7 @@
 #   run.sh write       writes packaging/kubernetes/crocket.yaml, which is what the chart makes of its own values
 #
 # CROCKET names the executable, else build/crocket. CROCKET_RELEASE names the tree of the last release, as ./dev builds it in build/releases.
-# AT_ONCE parts run side by side (3), since they mostly wait. Exit code 77: this machine cannot run it.
+# AT_ONCE parts run side by side (one for each processor). Exit code 77: this machine cannot run it.
 set -u
 E2E_DIR=$(cd "$(dirname "$0")/../e2e" && pwd)
 . "$E2E_DIR/lib.sh"
@@ -15,7 +15,7 @@ release=$(realpath -m "${CROCKET_RELEASE:-$CHECKOUT/build/releases/$(grep -om 1 
 work=$CHECKOUT/build/kubernetes
 
 # The longest ones begin first.
-PARTS='upgrade dead_node wrong_config maintenance secure install chart'
+PARTS='dead_node upgrade wrong_config maintenance secure install chart'
 declare -A WORKERS_OF=([chart]=0 [install]=1 [secure]=1 [wrong_config]=1)
 declare -A CLIENTS_OF=([upgrade]='java5 go-sdk' [install]=java5 [maintenance]='java5 go-sdk' [dead_node]='java5 java-sdk go-sdk python-sdk node')
 
@@ -55,8 +55,9 @@ say "$("$CROCKET" --version | head -n 1), $(kubelet --version), Helm $(helm vers
     "containerd $(containerd --version | cut -d ' ' -f 3), $(coredns -version | head -n 1)"
 
 for part in $parts; do
-    [ "$(jobs -rp | wc -l)" -lt "${AT_ONCE:-3}" ] || wait -n
+    [ "$(jobs -rp | wc -l)" -lt "${AT_ONCE:-$(nproc)}" ] || wait -n
     (trap - INT && run_part "$part") & # or it would ignore Ctrl-C
+    [ "$part" != dead_node ] || wait # its ten clients would starve another part
 done
 wait
 for part in $parts; do

@@ -29,6 +29,7 @@ def fix(name, config, shows):
 
 def test():
     fix("the servers do not start", "storeType=unknown", all_crash)
-    shell("helm uninstall rocketmq -n shop --wait --cascade foreground")
+    shell("helm uninstall rocketmq -n shop")
+    until(lambda: not pods(), 240, "the pods are gone", 3)
     kubectl("delete pvc --all")
     fix("the brokers refuse sends", "minInSyncReplicas=4", refuses_sends)
