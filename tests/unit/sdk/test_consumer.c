@@ -1257,7 +1257,8 @@ static void what_is_popped_after_the_consumer_has_ended_is_given_back(void **sta
         {REQ_CHANGE_MESSAGE_INVISIBLETIME, .times = 1},
         {REQ_POP_MESSAGE, .fields = "popTime=77 invisibleTime=60000 reviveQid=1", .raw = buf_str(&records), .times = 1},
         {REQ_POP_MESSAGE, .fields = "popTime=88 invisibleTime=60000 reviveQid=1", .raw = buf_str(&records),
-         .delay_ms = 300},
+         .delay_ms = 1000, .times = 1},
+        {REQ_POP_MESSAGE, .silent = true},
     };
     canned_start(&s, answers, sizeof answers / sizeof answers[0]);
     crocket_client *client = crocket_client_new();
@@ -1265,6 +1266,7 @@ static void what_is_popped_after_the_consumer_has_ended_is_given_back(void **sta
     crocket_consumer *k = new_consumer(client, &s);
     assert_true(crocket_subscribe(k, "T", "*", NULL));
     assert_true(poll_one(k, "four"));
+    AWAIT(__atomic_load_n(&s.given[6], __ATOMIC_RELAXED)); /* the second pop is in flight */
     crocket_consumer_free(k);
     AWAIT(__atomic_load_n(&s.given[4], __ATOMIC_RELAXED));
     assert_non_null(strstr(canned_stop(&s), "extraInfo=4 88 60000 1 0 b 0 4 offset=4 invisibleTime=1000"));
