@@ -1257,18 +1257,21 @@ static void what_is_popped_after_the_consumer_has_ended_is_given_back(void **sta
         {REQ_CHANGE_MESSAGE_INVISIBLETIME, .times = 1},
         {REQ_POP_MESSAGE, .fields = "popTime=77 invisibleTime=60000 reviveQid=1", .raw = buf_str(&records), .times = 1},
         {REQ_POP_MESSAGE, .fields = "popTime=88 invisibleTime=60000 reviveQid=1", .raw = buf_str(&records),
-         .delay_ms = 1000, .times = 1},
+         .delay_ms = 300, .times = 1},
         {REQ_POP_MESSAGE, .silent = true},
     };
     canned_start(&s, answers, sizeof answers / sizeof answers[0]);
     crocket_client *client = crocket_client_new();
     crocket_set(client, "popConsumer", "true", NULL);
     crocket_consumer *k = new_consumer(client, &s);
+    crocket_consumer *other =
+        crocket_consumer_new(client, "other", NULL); /* keeps the connection, however late the response */
     assert_true(crocket_subscribe(k, "T", "*", NULL));
     assert_true(poll_one(k, "four"));
     AWAIT(__atomic_load_n(&s.given[6], __ATOMIC_RELAXED)); /* the second pop is in flight */
     crocket_consumer_free(k);
     AWAIT(__atomic_load_n(&s.given[4], __ATOMIC_RELAXED));
+    crocket_consumer_free(other);
     assert_non_null(strstr(canned_stop(&s), "extraInfo=4 88 60000 1 0 b 0 4 offset=4 invisibleTime=1000"));
     end(NULL, client, &s, &records);
 }
