@@ -34,6 +34,13 @@ void rem_schema_ready(struct rem_schema *s)
     pthread_mutex_unlock(&lock);
 }
 
+struct rem_schema rem_schema_ready_copy(const struct rem_schema *s)
+{
+    struct rem_schema copy = {s->name, s->table, s->defaults, s->size};
+    build_lookup(&copy);
+    return copy;
+}
+
 static inline const struct rem_schema_field *find_field(const struct rem_schema *s, struct str key)
 {
     if (key.len == 0)

@@ -55,6 +55,7 @@ struct rem_schema {
 #define REM_HEADER_AS(hdr, as, ...) extern struct rem_schema hdr##_schema;
 
 void rem_schema_ready(struct rem_schema *s);
+struct rem_schema rem_schema_ready_copy(const struct rem_schema *s); /* for one caller; takes no lock */
 /* Fills header (s->size bytes). Returns false if a required field is missing or malformed, with its name in *bad. A
  * malformed optional number or boolean keeps its default, as in Java. */
 bool rem_schema_decode(const struct rem_schema *s, const struct rem_command *c, void *header, const char **bad);
