@@ -120,7 +120,8 @@ static int setup(void **state)
 
 static int teardown(void **state)
 {
-    disk.bad_to = disk.open_error = other_page_size = 0;
+    disk.bad_to = disk.open_error = 0;
+    other_page_size = 0;
     fixture_free(&f);
     return 0;
 }
