@@ -69,7 +69,9 @@ files_in_memory() {
 
 # ctest_of NAMES: a job is a tenth of a processor (schedule.cmake). Tests wait for each other's processes, so it takes 15 to fill one.
 ctest_of() {
-    steady ctest --test-dir "build/$preset" --output-on-failure --no-tests=error -j "${CTEST_PARALLEL_LEVEL:-$(($(nproc) * 15))}" \
+    local jobs=15
+    [ "$preset" != tsan ] || jobs=5 # the costs were measured without it
+    steady ctest --test-dir "build/$preset" --output-on-failure --no-tests=error -j "${CTEST_PARALLEL_LEVEL:-$(($(nproc) * jobs))}" \
         -I "0,0,0,$(listed | grep -nxF "$1" | cut -d: -f1 | paste -sd, -)"
 }
 
