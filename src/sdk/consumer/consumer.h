@@ -189,8 +189,10 @@ void offsets_save(crocket_consumer *k);
 /* ---- fetching messages (pull.c) ---- */
 
 /* Sends the next pull, unless one is open, the queue is paused or not locked, or too many messages wait. To be called
- * whenever one of these reasons is gone. */
+ * whenever one of these reasons is gone. A queue that pops may send several requests. */
 void pull_next(struct process_queue *q);
+/* Cancels the queue's open pull or pops. What those pops still bring is given back. */
+void pull_cancel(struct process_queue *q);
 /* Adds a received message to the queue; pop_handle is null for pulls. Returns false when out of memory. */
 bool pull_take_message(struct process_queue *q, const struct msg *m, struct str pop_handle);
 /* Notes an answer to a pull or pop. Normally those wait at the broker until there are messages; if answers without
@@ -242,6 +244,9 @@ void poll_take_back(crocket_consumer *k, crocket_message *m);
 
 /* ---- consuming by pop (pop.c) ---- */
 
+/* Returns whether the queue has room for the messages of one more pop, beside those that the open ones may bring. */
+bool pop_has_room(const struct process_queue *q);
+/* Sends the long poll unless it is open, and as many extra pops as credit and room allow. */
 void pop(struct process_queue *q, struct server *s);
 void pop_acknowledge(const struct held_message *h);
 void pop_acknowledge_unwanted(struct process_queue *q, struct str handle);

@@ -278,7 +278,7 @@ void handle_ended(struct held_message *h, bool consumed)
         return;
     }
     handle_next(q);
-    if (q->full)
+    if (q->full || q->pop_credit)
         pull_next(q);
 }
 

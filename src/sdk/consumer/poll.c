@@ -263,10 +263,8 @@ struct pausing {
 /* Cancels the open pull of a paused queue, as its answer could bring messages. */
 static void forget_pull(struct process_queue *q)
 {
-    if (!q->pulling || q->pop)
-        return;
-    calls_forget(&q->calls);
-    q->pulling = false;
+    if (q->pulling && !q->pop)
+        pull_cancel(q);
 }
 
 static void set_paused(struct core *c, void *arg)

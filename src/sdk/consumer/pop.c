@@ -2,6 +2,9 @@
  * Consuming by pop: the broker assigns queues, often all of them to each member, and hides a message while a member
  * works on it. So a member that hangs delays no other, and this client needs no offsets. Each message is acknowledged
  * by its handle. A message that failed is hidden longer each time, and finally becomes a dead letter.
+ *
+ * Each queue has one long poll. A pop brings at most 32 messages, so from a backlog extra pops are open beside it. Those
+ * do not wait at the broker: none is left when the backlog ends, or when it finds its queue locked by another pop.
  */
 #include "sdk/consumer/consumer.h"
 
@@ -16,6 +19,7 @@ enum {
     WAIT_MS = 15000, /* time for which a pop may wait at the broker */
     ANSWER_MS = 25000,
     BATCH_MAX = 32,
+    POPS_MAX = 16, /* open for one queue */
     ATTEMPTS = 16,
     GIVE_BACK_MS = 1000, /* delay before a message whose handler was not called is delivered again */
 };
@@ -28,7 +32,7 @@ struct pop_source {
     const char *broker_name;
     struct str group, topic;
     int64_t timeout_ms;
-    struct process_queue *acks_of; /* the queue that waits for the response; may be NULL */
+    struct process_queue *acks_of; /* the queue that waits for the response to an acknowledgement */
 };
 
 /* Fills in the header of a request that acknowledges a popped message or hides it longer. Returns false if the handle
@@ -49,8 +53,9 @@ static bool write_place(struct str group, struct str handle, struct str topic, s
 }
 
 /* Ignores the answer: if the request failed, the message is delivered again. */
-static void ignore(void *arg, const struct rem_command *answer, const char *why)
+static void hidden(void *core, const struct rem_command *answer, const char *why)
 {
+    core_count_awaited(core, -1);
 }
 
 /* Acknowledges a message if hide_ms is 0, or else hides it for that time. reason: why it has failed; may be NULL. */
@@ -70,8 +75,12 @@ static void tell_source(const struct pop_source *to, struct str handle, int64_t 
         const struct question hide = {REQ_CHANGE_MESSAGE_INVISIBLETIME, &change_invisible_req_schema, &change, STR_NULL,
                                       to->broker_name};
         struct process_queue *q = to->acks_of;
-        call_server(q ? &q->acks.calls : NULL, to->server, hide_ms ? &hide : &ack, to->timeout_ms,
-                    q ? acks_answered : ignore, q);
+        if (hide_ms == 0) {
+            call_server(&q->acks.calls, to->server, &ack, to->timeout_ms, acks_answered, q);
+        } else if (to->server) {
+            core_count_awaited(to->server->core, 1);
+            call_server(NULL, to->server, &hide, to->timeout_ms, hidden, to->server->core);
+        }
     }
     buf_free(&real);
 }
@@ -133,28 +142,77 @@ static void take_message(struct process_queue *q, const struct rem_command *answ
     buf_free(&text);
 }
 
+static int32_t pop_size(const struct process_queue *q)
+{
+    int32_t wanted = q->k->part.conf.pullBatchSize;
+    return wanted && wanted < BATCH_MAX ? wanted : BATCH_MAX;
+}
+
+/* While the broker has more messages, a full response allows two pops and a shorter one allows one. So the open pops
+ * double in each round trip, and each that brings nothing is one less. Large responses allow none, since those to other
+ * requests would wait behind them. */
+static void add_credit(struct process_queue *q, const struct rem_command *answer, int32_t messages)
+{
+    int64_t rest, size = pop_size(q);
+    if (!str_to_i64(rem_ext(answer, "restNum"), &rest) || rest <= 0 || messages == 0 || answer->body.len > PULL_BYTES) {
+        q->pop_credit = 0;
+        return;
+    }
+    int most = rest < POPS_MAX * size ? (int)((rest + size - 1) / size) : POPS_MAX;
+    int credit = q->pop_credit + (messages < size ? 1 : 2);
+    q->pop_credit = credit < most ? credit : most;
+}
+
+static void take_response(struct process_queue *q, const struct rem_command *answer)
+{
+    struct str body = answer->body;
+    int32_t messages = 0;
+    retry_rule_take(q->k, answer);
+    for (struct msg_view v; body.len && msg_decode((const uint8_t *)body.ptr, body.len, &v) == MSG_OK; messages++) {
+        body = str_skip(body, v.size);
+        take_message(q, answer, &v.m);
+    }
+    add_credit(q, answer, messages);
+}
+
+static bool is_result(const struct rem_command *answer)
+{
+    return answer && (answer->code == RESP_SUCCESS || answer->code == RESP_POLLING_TIMEOUT ||
+                      answer->code == RESP_PULL_NOT_FOUND);
+}
+
 static void popped(void *arg, const struct rem_command *answer, const char *why)
 {
     struct process_queue *q = arg;
-    struct msg_view v;
     q->pulling = false;
-    if (answer == NULL) {
-        pull_failed(q, why);
-        return;
-    }
-    if (answer->code != RESP_SUCCESS && answer->code != RESP_POLLING_TIMEOUT && answer->code != RESP_PULL_NOT_FOUND) {
-        pull_refused(q, answer);
+    if (!is_result(answer)) {
+        q->pop_credit = 0;
+        if (answer)
+            pull_refused(q, answer);
+        else
+            pull_failed(q, why);
         return;
     }
     pull_answered(q, answer->code == RESP_SUCCESS);
     if (answer->code == RESP_SUCCESS)
-        retry_rule_take(q->k, answer);
-    struct str body = answer->code == RESP_SUCCESS ? answer->body : STR_NULL;
-    while (body.len && msg_decode((const uint8_t *)body.ptr, body.len, &v) == MSG_OK) {
-        body = str_skip(body, v.size);
-        take_message(q, answer, &v.m);
-    }
+        take_response(q, answer);
     pull_went_on(q);
+}
+
+/* Only the long poll reports a failure and pauses, or one lost connection would double the pause several times. */
+static void popped_extra(void *arg, const struct rem_command *answer, const char *why)
+{
+    struct process_queue *q = arg;
+    q->extra_pops--;
+    core_count_awaited(q->k->part.core, -1);
+    if (answer && answer->code == RESP_SUCCESS) {
+        take_response(q, answer);
+        pull_went_on(q);
+        return;
+    }
+    if (!is_result(answer))
+        q->pop_credit = 0;
+    pull_next(q);
 }
 
 /* A pop cannot be taken back: it waits at the broker even when its consumer has left. Without this its messages would stay
@@ -172,6 +230,14 @@ static void popped_for_nobody(void *source, const struct rem_command *answer, co
     }
 }
 
+/* Its response comes at once, so a client that ends waits for it. */
+static void popped_extra_for_nobody(void *source, const struct rem_command *answer, const char *why)
+{
+    const struct pop_source *from = source;
+    popped_for_nobody(source, answer, why);
+    core_count_awaited(from->server->core, -1);
+}
+
 /* Returns a source with copies of the names, in one block; NULL if out of memory. */
 static struct pop_source *copy_source(const struct process_queue *q, struct server *s)
 {
@@ -187,22 +253,42 @@ static struct pop_source *copy_source(const struct process_queue *q, struct serv
     return copy;
 }
 
-void pop(struct process_queue *q, struct server *s)
+static void send_pop(struct process_queue *q, int64_t wait_ms, call_fn *answered, call_fn *late)
 {
     const struct client_conf *conf = &q->k->part.conf;
-    q->pulling = true;
+    if (q->pop_credit)
+        q->pop_credit--;
+    call_server_or(&q->calls, q->server,
+                   QUESTION_OF(q->queue, REQ_POP_MESSAGE, pop_req, .consumer_group = q->k->data.group,
+                               .topic = str_from(q->queue->topic), .queue_id = q->queue->id,
+                               .max_msg_nums = pop_size(q), .invisible_time = conf->popInvisibleTime,
+                               .poll_time = wait_ms, .born_time = clock_wall_ms(),
+                               .init_mode = conf->consumeFromWhere == CONSUME_FROM_FIRST ? 0 : 1,
+                               .exp_type = q->topic->data.type, .exp = q->topic->data.expression),
+                   ANSWER_MS, answered, q, late, copy_source(q, q->server));
+}
+
+bool pop_has_room(const struct process_queue *q)
+{
+    int64_t open = q->pulling + q->extra_pops;
+    return open < POPS_MAX && q->count + open * pop_size(q) <= q->k->pop_limits.messages;
+}
+
+void pop(struct process_queue *q, struct server *s)
+{
+    if (s != q->server) /* the former master may never respond */
+        pull_cancel(q);
     q->server = s;
-    q->pulled_ms = clock_mono_ms();
-    call_server_or(
-        &q->calls, s,
-        QUESTION_OF(q->queue, REQ_POP_MESSAGE, pop_req, .consumer_group = q->k->data.group,
-                    .topic = str_from(q->queue->topic), .queue_id = q->queue->id,
-                    .max_msg_nums =
-                        conf->pullBatchSize && conf->pullBatchSize < BATCH_MAX ? conf->pullBatchSize : BATCH_MAX,
-                    .invisible_time = conf->popInvisibleTime, .poll_time = WAIT_MS, .born_time = clock_wall_ms(),
-                    .init_mode = conf->consumeFromWhere == CONSUME_FROM_FIRST ? 0 : 1, .exp_type = q->topic->data.type,
-                    .exp = q->topic->data.expression),
-        ANSWER_MS, popped, q, popped_for_nobody, copy_source(q, s));
+    if (!q->pulling) {
+        q->pulling = true;
+        q->pulled_ms = clock_mono_ms();
+        send_pop(q, WAIT_MS, popped, popped_for_nobody);
+    }
+    while (q->pop_credit && pop_has_room(q)) {
+        q->extra_pops++;
+        core_count_awaited(s->core, 1);
+        send_pop(q, 0, popped_extra, popped_extra_for_nobody);
+    }
 }
 
 /* ---- results ---- */
@@ -211,9 +297,12 @@ static void tell(struct process_queue *q, struct str handle, struct str topic, i
 {
     if (hide_ms == 0 && acks_keep(q, handle))
         return;
-    const struct pop_source to = {
-        queue_server(q, false, ROUTE_MASTER_ID), q->queue->broker_name, q->k->data.group, topic,
-        q->k->part.conf.mqClientApiTimeout,      hide_ms ? NULL : q};
+    const struct pop_source to = {queue_server(q, false, ROUTE_MASTER_ID),
+                                  q->queue->broker_name,
+                                  q->k->data.group,
+                                  topic,
+                                  q->k->part.conf.mqClientApiTimeout,
+                                  q};
     tell_source(&to, handle, hide_ms, reason);
 }
 
@@ -256,6 +345,6 @@ void pop_expire(struct process_queue *q, int64_t now_ms)
     int64_t hidden_ms = q->k->part.conf.popInvisibleTime;
     while (!list_empty(&q->held) && now_ms - LIST_ENTRY(q->held.next, struct held_message, node)->come_ms > hidden_ms)
         held_drop(LIST_ENTRY(q->held.next, struct held_message, node));
-    if (q->full)
+    if (q->full || q->pop_credit)
         pull_next(q);
 }

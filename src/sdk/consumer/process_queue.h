@@ -75,6 +75,8 @@ struct process_queue {
     struct server *server; /* server of the last request */
 
     struct waiting_acks acks;
+    int extra_pops; /* open beside the long poll, for which `pulling` stands */
+    int pop_credit; /* how many more pops the responses from a backlog allow */
 
     bool pop; /* the queue is consumed by pop.c, without offsets */
     bool pulling, full, paused, saving;

@@ -276,10 +276,19 @@ static void pull(struct process_queue *q, struct server *s)
                         ANSWER_MS, pulled, q, count > PULL_USUAL ? &s->large_pulls : NULL);
 }
 
+void pull_cancel(struct process_queue *q)
+{
+    calls_forget(&q->calls);
+    q->pulling = false;
+    q->extra_pops = q->pop_credit = 0;
+}
+
 void pull_next(struct process_queue *q)
 {
     crocket_consumer *k = q->k;
-    if (q->leaving || q->pulling || (!q->pop && q->next_offset < 0) || q->again.heap_index || q->paused || k->paused)
+    if (q->pulling && q->pop_credit == 0)
+        return;
+    if (q->leaving || (!q->pop && q->next_offset < 0) || q->again.heap_index || q->paused || k->paused)
         return;
     if (k->in_order && !k->broadcast && !lock_holds(q))
         return;
@@ -292,6 +301,8 @@ void pull_next(struct process_queue *q)
     if (pull_waits_for_room(q))
         return;
     q->full = false;
+    if (q->pop && !pop_has_room(q))
+        return;
     struct server *s = queue_server(q, !q->pop, q->broker_id);
     if (s && q->pop)
         pop(q, s);

@@ -134,9 +134,9 @@ static void fetch_again(struct process_queue *q, const struct list *last, int64_
 {
     while (q->held.prev != last)
         held_drop(LIST_ENTRY(q->held.prev, struct held_message, node));
-    calls_forget(&q->calls);
+    pull_cancel(q);
     net_timer_cancel(consumer_loop(q->k), &q->again);
-    q->pulling = q->full = false;
+    q->full = false;
     q->next_offset = offset;
     if (offset >= 0)
         pull_next(q);

@@ -37,11 +37,10 @@ void consumer_watch(crocket_consumer *k, int turn)
     size_t n = 0;
     LIST_EACH(q, &k->queues, struct process_queue, node) {
         struct server *s = queue_server(q, !q->pop, q->broker_id);
-        if (!q->pulling)
+        if (!q->pulling && q->extra_pops == 0)
             continue;
         if (s && s != q->server) {
-            calls_forget(&q->calls);
-            q->pulling = false;
+            pull_cancel(q);
             pull_next(q);
         } else if (turn % ASK_EVERY == 0 && is_new(q->server, asked, &n)) {
             call_server(&q->calls, q->server,

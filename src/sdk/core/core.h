@@ -100,6 +100,8 @@ void core_join(struct core *c, struct core_member *m);
 /* Until core_leave, keeps a member that has joined known to all brokers, not only to those of the topics in use. */
 void core_join_everywhere(struct core *c, struct core_member *m);
 void core_leave(struct core *c, struct core_member *m);
+/* Counts requests for whose responses the end of the core waits briefly: 1 when one is sent, -1 when it has ended. */
+void core_count_awaited(struct core *c, int change);
 /* Sends a heartbeat to all brokers now, for example before a request for which brokers must know a new member. */
 void core_tell(struct core *c);
 /* Sends heartbeats if a broker may not know all members yet, or the client id that gets replies. To be called before a

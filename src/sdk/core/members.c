@@ -204,9 +204,14 @@ void members_changed(struct core *c)
         net_timer_set(c->loop, &c->soon, SOON_MS);
 }
 
+void core_count_awaited(struct core *c, int change)
+{
+    atomic_fetch_add(&c->goodbyes, change);
+}
+
 static void heard_goodbye(void *core, const struct rem_command *answer, enum rem_lost lost, const char *why)
 {
-    atomic_fetch_sub(&((struct core *)core)->goodbyes, 1);
+    core_count_awaited(core, -1);
 }
 
 static void say_goodbye(struct server *s, void *arg)
@@ -214,7 +219,7 @@ static void say_goodbye(struct server *s, void *arg)
     const struct question *q = arg;
     if (!s->greeted)
         return;
-    atomic_fetch_add(&s->core->goodbyes, 1);
+    core_count_awaited(s->core, 1);
     server_ask(s, q, ANSWER_MS, heard_goodbye, s->core);
 }
 
