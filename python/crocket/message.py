@@ -159,6 +159,7 @@ class Receipt:
 
 CONTENT, DELIVERY, RESERVED = range(3)
 SHARDING_KEY = b"__SHARDINGKEY"
+UNKEPT_BYTES = 4096  # such a body is copied for each use: keeping those of a list makes the heap grow and shrink
 _body_as_text = ctypes.PYFUNCTYPE(ctypes.c_char_p, ctypes.c_void_p, ctypes.POINTER(ctypes.c_size_t))(
     ctypes.cast(quick.crocket_message_body, ctypes.c_void_p).value or 0
 )
@@ -479,7 +480,8 @@ class Message:
             body = _body_as_text(handle, size)
             if len(body) != size.value:  # it contains a NUL byte
                 body = ctypes.string_at(quick.crocket_message_body(handle, None), size.value)
-            self._read_body = body
+            if len(body) > UNKEPT_BYTES:
+                self._read_body = body
         return body
 
     @property
@@ -548,4 +550,4 @@ class Message:
 
 
 if fast:
-    fast.adopt(Native=Native, Receipt=Receipt, Message=Message)
+    fast.adopt(Native=Native, Receipt=Receipt, Message=Message, UNKEPT_BYTES=UNKEPT_BYTES)

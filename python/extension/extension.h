@@ -34,7 +34,7 @@ extern struct library {
 #define PACKAGE_OBJECTS(X) \
     X(Handle) X(Native) X(Message) X(Receipt) X(Send) X(Submitted) X(Source) X(Delivery) X(HandlerDelivery) \
     X(PENDING) X(FINISHED) X(SMALL_BYTES) X(UNREAD_BYTES) X(ACKNOWLEDGED) X(Context) X(ask_handler) X(log_failure) \
-    X(keep_thread_state) X(Fetch) X(Fetches)
+    X(keep_thread_state) X(Fetch) X(Fetches) X(UNKEPT_BYTES)
 // clang-format on
 
 #define OBJECT(name) PyObject *name;

@@ -193,7 +193,7 @@ static PyObject *get_body(PyObject *original, PyObject *message)
     size_t size;
     const char *data = lib.message_body(m, &size);
     PyObject *body = PyBytes_FromStringAndSize(data, (Py_ssize_t)size);
-    if (body)
+    if (body && size > PyLong_AsSize_t(package.UNKEPT_BYTES))
         replace(&SLOT(message, Message, _read_body), body);
     return body;
 }

@@ -10,6 +10,7 @@ import subprocess
 import sys
 import textwrap
 import time
+import tracemalloc
 from datetime import datetime, timezone
 from decimal import Decimal
 from fractions import Fraction
@@ -60,6 +61,20 @@ def test_a_received_message_is_copied_with_all_it_knows(crocket_server):
         assert other == got
         for name in ("id", "queue", "offset", "offset_id", "born", "stored", "properties", "reconsume_times"):
             assert getattr(other, name) == getattr(got, name)
+
+
+def test_a_received_message_keeps_a_second_copy_only_of_a_large_body(crocket_server):
+    bodies = [b"x" * 4096, b"x\0" * 2048] * 10 + [b"y" * 4097]
+    with Producer() as producer:
+        for body in bodies:
+            producer.send(Message("bodies", body, sharding_key="in order"))
+    *small, large = got = read("bodies", len(bodies))  # their consumer is closed
+    tracemalloc.start()
+    total = sum(len(message.body) for message in small)
+    kept, _ = tracemalloc.get_traced_memory()
+    tracemalloc.stop()
+    assert kept < total / 2 and large.body is large.body
+    assert [message.body for message in got] == bodies
 
 
 def test_unsent_messages_are_distinct_in_a_set(crocket_server):
