@@ -322,6 +322,8 @@ struct rem_channel {
     const struct net_protocol *protocol;
     struct net_conn *conn;
     bool open; /* the current or last connection was established */
+    /* The calls of an established connection are being failed. One callback may connect again before the next runs. */
+    bool fails_sent_calls;
     void (*on_closed)(void *arg);
     void *on_closed_arg;
     rem_request_fn on_request;
@@ -469,10 +471,14 @@ static void channel_closed(struct net_conn *c, const char *why)
         if (!ch->open && ch->path != PATH_INTERNAL)
             internal_note(str_from(ch->address), ADVERTISED_FAILS);
         ch->conn = NULL;
+        ch->fails_sent_calls = ch->open;
         look_up_again(ch);
     }
     rem_calls_closed(c, why);
-    if (ch && ch->on_closed)
+    if (ch == NULL)
+        return;
+    ch->fails_sent_calls = false;
+    if (ch->on_closed)
         ch->on_closed(ch->on_closed_arg);
 }
 
@@ -521,7 +527,7 @@ bool rem_channel_move(struct rem_channel *ch)
 
 bool rem_channel_was_open(const struct rem_channel *ch)
 {
-    return ch->open;
+    return ch->open || ch->fails_sent_calls;
 }
 
 bool rem_channel_is_closing(const struct rem_channel *ch)
