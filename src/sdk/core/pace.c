@@ -3,6 +3,8 @@
 enum {
     FIRST_US = 20000, /* assumed latency before the first answer */
     PACE_MAX_MS = 1000,
+    NEAR_US = 1000,
+    NEAR_FOR_US = 10000000,
     PAUSE_MIN_MS = 10,
     PAUSE_MAX_MS = 500,
     PROBE_MS = 250, /* time until the first probe after a failure; doubles with each unanswered probe, up to 4 s */
@@ -14,6 +16,8 @@ enum {
 void pace_heard(struct server_pace *p, int64_t now_us, int64_t latency_us)
 {
     p->heard_us = now_us;
+    if (latency_us < NEAR_US)
+        p->near_until_us = now_us + NEAR_FOR_US;
     if (p->usual_us == 0) {
         p->usual_us = latency_us + 1;
         p->spread_us = latency_us / 2;
@@ -28,6 +32,11 @@ bool pace_is_silent(const struct server_pace *p, int64_t sent_us, int64_t now_us
 {
     int64_t age_us = now_us - sent_us;
     return p->heard_us <= sent_us && age_us >= PACE_SILENT_MS * 1000 && age_us >= 2 * p->usual_us;
+}
+
+bool pace_is_far(const struct server_pace *p)
+{
+    return p->heard_us > p->near_until_us;
 }
 
 int64_t pace_patience_ms(const struct server_pace *p, int32_t multiple)

@@ -20,6 +20,7 @@ enum {
 struct server_pace {
     int64_t usual_us, spread_us; /* latency and its deviation, smoothed; 0: not known */
     int64_t heard_us;            /* monotonic time of the last answer */
+    int64_t near_until_us;       /* see pace_is_far */
     bool doubt;
     int probes; /* number of unanswered heartbeats */
     struct net_timer probe;
@@ -33,6 +34,8 @@ void pace_heard(struct server_pace *p, int64_t now_us, int64_t latency_us);
 /* Returns whether the server counts as silent: it has sent nothing at all since the request sent at sent_us, for
  * PACE_SILENT_MS or longer. */
 bool pace_is_silent(const struct server_pace *p, int64_t sent_us, int64_t now_us);
+/* Returns whether even the fastest recent answer has taken a millisecond. The average would mostly show the load. */
+bool pace_is_far(const struct server_pace *p);
 /* Returns how long to wait for an answer before asking another server: `multiple` times the usual latency, within
  * limits. */
 int64_t pace_patience_ms(const struct server_pace *p, int32_t multiple);

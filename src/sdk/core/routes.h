@@ -73,6 +73,7 @@ struct route_sending {
     uint32_t turn;         /* number of the next queue, round-robin */
     unsigned stored_alone; /* the kinds of messages that were stored since the route has changed: see producer/pack.c */
     struct route_runs runs;
+    int64_t keys_apart_until_us; /* until then, different sharding keys do not share a request */
 };
 /* The result is valid until the core ends. */
 struct route_sending *route_sending(const struct route *r);

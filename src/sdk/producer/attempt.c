@@ -169,20 +169,29 @@ struct send_req attempt_header(const struct attempt *a)
 
 /* A message is born when its request is written, as in Java's client: a request has one such time for all its
  * messages. */
-void attempt_ask(struct attempt *a)
+void attempt_ask_then(struct attempt *a, rem_done_fn done, void *arg)
 {
     a->born_ms = clock_wall_ms();
     struct send_req header = attempt_header(a);
     const struct question q = {a->send->code, &send_req_v2_schema, &header, a->send->body};
     int64_t left = a->send->until_ms - clock_mono_ms();
-    server_ask(a->server, &q, left > 0 ? left : 0, answered, a);
+    server_ask(a->server, &q, left > 0 ? left : 0, done, arg);
+}
+
+void attempt_ask(struct attempt *a)
+{
+    attempt_ask_then(a, answered, a);
 }
 
 /* Sends the first message of a sequence together with those behind it. Returns false if it has to leave alone. */
 static bool ask_with_followers(struct attempt *a)
 {
     const struct send *sends[PACK_MESSAGES_MAX];
-    size_t n = order_next_pack(a, sends);
+    struct pack_room room = {PACK_MESSAGES_MAX, PACK_BYTES_MAX};
+    if (!pack_admits(a, a->send) || !pack_room_take(&room, a->send))
+        return false;
+    sends[0] = a->send;
+    size_t n = 1 + order_followers(a, &room, sends + 1);
     struct pack_request request;
     if (n < 2 || !pack_request_make(&request, a, sends, n))
         return false;
@@ -219,7 +228,7 @@ void attempt_make(struct send *s, const struct route_place *place, struct server
     list_add_tail(&s->attempts, &a->node);
     list_init(&a->watched);
     begin_watch(a);
-    if (!s->fixed && s->retry.tries == 1 && pack_take(a))
+    if (s->retry.tries == 1 && pack_take(a))
         return;
     if (s->retry.tries == 1)
         pack_flush(&s->p->packs, a->queue);

@@ -1,22 +1,36 @@
 /*
- * Collects messages that may go to any queue into packs. Each message has chosen its queue as if it left alone, so packs
- * do not change the load of the queues.
+ * Collects the messages of each queue into packs. Each message has chosen its queue as if it left alone, so packs do not
+ * change the load of the queues.
  *
- * A pack leaves at the end of the event loop's round, unless another one for its queue is unanswered: then it collects
- * until that one is answered, or it is full. So the more there is to do, the larger packs are, and a message never waits
- * while nothing is in flight.
+ * A pack leaves at the end of the event loop's round, unless enough others for its queue are unanswered. Then it
+ * collects until the last of them is answered, or it is full. So the more there is to do, the larger packs are, and a
+ * message never waits while nothing is in flight. What is enough depends on the broker (pace_is_far):
  *
- * Each message keeps its own attempt, and so its own result, time limit and further attempts, which it makes alone.
+ *   near   one pack: its answer takes mostly processor time, which larger packs save
+ *   far    IN_FLIGHT_FAR requests, and the pack only lingers: waiting for the answer would cost a round trip
+ *
+ * Each message keeps its own attempt, and so its own result, time limit and further attempts, which it makes alone. With
+ * a sharding key that is the first message of its sequence, which takes its followers along (order.h). So a key is never
+ * in two packs, and it does not matter which one is stored first.
  */
 #include "sdk/producer/send.h"
 
 #include "os/clock.h"
+#include "sdk/producer/order.h"
 
 #include <stdlib.h>
+
+enum {
+    IN_FLIGHT_FAR = 8,
+    LINGER_SHARE = 8, /* of the usual latency */
+    LINGER_MAX_MS = 5,
+    OWN_REQUEST_SHARE = 4, /* a key that fills this share of a pack gains little from others */
+};
 
 struct pack {
     struct packs *all;   /* NULL: the producer has been freed */
     struct list node;    /* in all->due or all->others */
+    struct list ring;    /* with the other packs of its queue and server; has no head */
     struct pack *before; /* the pack whose answer this one waits for */
     struct pack *after;  /* the pack that waits for this one's answer */
     struct server *server;
@@ -25,8 +39,11 @@ struct pack {
     bool sent;
     struct net_timer limit; /* for the first time limit of its messages */
     int64_t limit_ms;
-    size_t count, bytes;
+    struct net_timer linger;                     /* ends the wait for `before` */
+    size_t count, bytes;                         /* of the attempts */
+    size_t expected;                             /* followers that they had when they were taken */
     struct attempt *attempts[PACK_MESSAGES_MAX]; /* NULL: its time is over */
+    uint8_t followers[PACK_MESSAGES_MAX];        /* of each attempt in the request; outlasts the attempt */
 };
 
 static struct str key_of(const crocket_queue *const *queue)
@@ -50,6 +67,7 @@ static void wait_no_more(struct pack *k)
     if (k->before)
         k->before->after = NULL;
     k->before = NULL;
+    net_timer_cancel(core_loop(k->server->core), &k->linger);
 }
 
 /* Takes a pack out of everything that knows it. */
@@ -59,6 +77,7 @@ static void detach(struct pack *k)
         map_del(&k->all->newest, key_of(&k->queue));
     k->all = NULL;
     list_del(&k->node);
+    list_del(&k->ring);
     wait_no_more(k);
     net_timer_cancel(core_loop(k->server->core), &k->limit);
 }
@@ -74,13 +93,15 @@ static void answered(void *arg, const struct rem_command *answer, enum rem_lost 
     bool learnt = false;
     detach(k);
     pack_places_read(&places, answer);
-    for (size_t i = 0; i < k->count; i++) {
-        const struct send_resp *place = pack_places_next(&places);
+    int64_t first = 0; /* index of the attempt's message in the request */
+    for (size_t i = 0; i < k->count; first += 1 + k->followers[i++]) {
         struct attempt *a = k->attempts[i];
         if (a == NULL)
             continue;
-        a->place = place;
-        if (place && a->send && !learnt) {
+        while (places.known && places.count < first) /* those of sends that have ended */
+            pack_places_next(&places);
+        a->places = &places;
+        if (places.known && a->send && !learnt) {
             pack_learn(a->send, a, answer);
             learnt = true;
         }
@@ -103,23 +124,46 @@ static void drop_ended(struct pack *k)
     k->count = kept;
 }
 
+/* Lists the messages for the request, each with the followers that there is room for. Returns their number. */
+static size_t list_messages(struct pack *k, const struct send *sends[PACK_MESSAGES_MAX])
+{
+    struct pack_room room = {PACK_MESSAGES_MAX - k->count, k->bytes < PACK_BYTES_MAX ? PACK_BYTES_MAX - k->bytes : 0};
+    size_t n = 0;
+    for (size_t i = 0; i < k->count; i++) {
+        const struct attempt *a = k->attempts[i];
+        sends[n++] = a->send;
+        k->followers[i] = a->send->sequence ? (uint8_t)order_followers(a, &room, sends + n) : 0;
+        n += k->followers[i];
+    }
+    return n;
+}
+
+static void mark_sent(struct pack *k)
+{
+    k->sent = true;
+    move_to(k, &k->all->others);
+}
+
 static bool ask_together(struct pack *k)
 {
     const struct send *sends[PACK_MESSAGES_MAX];
     struct pack_request request;
     int64_t until_ms = 0;
-    for (size_t i = 0; i < k->count; i++) {
-        sends[i] = k->attempts[i]->send;
-        until_ms = sends[i]->until_ms > until_ms ? sends[i]->until_ms : until_ms;
-    }
-    if (!pack_request_make(&request, k->attempts[0], sends, k->count))
+    size_t n = list_messages(k, sends);
+    if (n < 2 || !pack_request_make(&request, k->attempts[0], sends, n))
         return false;
     for (size_t i = 0; i < k->count; i++) {
-        k->attempts[i]->packed = true;
-        k->attempts[i]->born_ms = k->attempts[0]->born_ms;
+        struct attempt *a = k->attempts[i];
+        until_ms = a->send->until_ms > until_ms ? a->send->until_ms : until_ms;
+        a->packed = true;
+        a->born_ms = k->attempts[0]->born_ms;
+        if (a->send->sequence) {
+            a->mixed = k->count > 1;
+            a->followers = k->followers[i];
+            order_carry(a->send, a->followers);
+        }
     }
-    k->sent = true;
-    move_to(k, &k->all->others);
+    mark_sent(k);
     pack_request_send(&request, k->server, until_ms, answered, k);
     return true;
 }
@@ -130,8 +174,14 @@ static void go(struct pack *k)
     drop_ended(k);
     for (size_t i = 0; i < k->count; i++)
         k->attempts[i]->held = false;
-    if (k->count > 1 && ask_together(k))
+    if (ask_together(k))
         return;
+    /* It counts as in flight, or a loop that keeps up with the application would send all messages alone. */
+    if (k->count == 1 && pace_is_far(&k->server->pace)) {
+        mark_sent(k);
+        attempt_ask_then(k->attempts[0], answered, k);
+        return;
+    }
     detach(k);
     for (size_t i = 0; i < k->count; i++)
         attempt_ask(k->attempts[i]);
@@ -148,6 +198,18 @@ static void round_ends(struct net_loop *l, struct net_task *t)
 
 /* ---- time limits ---- */
 
+static void linger_over(struct net_loop *l, struct net_timer *t)
+{
+    go(LIST_ENTRY(t, struct pack, linger));
+}
+
+/* Limits how long the pack waits for the one before it. */
+static void linger(struct pack *k, int64_t ms)
+{
+    if (k->before && k->linger.heap_index == 0)
+        net_timer_set(core_loop(k->server->core), &k->linger, ms < LINGER_MAX_MS ? ms : LINGER_MAX_MS);
+}
+
 static void limit_to(struct pack *k, int64_t until_ms)
 {
     if (k->limit.heap_index && k->limit_ms <= until_ms)
@@ -157,7 +219,8 @@ static void limit_to(struct pack *k, int64_t until_ms)
     net_timer_set(core_loop(k->server->core), &k->limit, left > 0 ? left : 1);
 }
 
-/* Ends the attempts whose time is over. Their sends make no more attempts, so nothing else changes the pack meanwhile. */
+/* Ends the attempts whose time is over. Their sends make no more attempts, and their sequences stop, so nothing
+ * else changes the pack meanwhile. */
 static void limit_reached(struct net_loop *l, struct net_timer *t)
 {
     struct pack *k = LIST_ENTRY(t, struct pack, limit);
@@ -191,6 +254,23 @@ void pack_flush(struct packs *all, const crocket_queue *queue)
         go(k);
 }
 
+/* Puts a new pack behind the last one of its queue, and has it wait if enough are in flight. */
+static void line_up(struct pack *k, struct pack *before)
+{
+    const struct server_pace *pace = &k->server->pace;
+    bool far = pace_is_far(pace);
+    int in_flight = 0;
+    list_add_tail(&before->ring, &k->ring);
+    for (struct list *n = k->ring.next; n != &k->ring && in_flight < IN_FLIGHT_FAR; n = n->next)
+        in_flight++;
+    if (far && in_flight < IN_FLIGHT_FAR)
+        return;
+    k->before = before;
+    before->after = k;
+    if (far)
+        linger(k, 1 + pace->usual_us / 1000 / LINGER_SHARE);
+}
+
 static struct pack *open_new(struct packs *all, const struct attempt *a)
 {
     struct pack *k = malloc(sizeof *k), *before = newest(all, a->queue);
@@ -204,10 +284,10 @@ static struct pack *open_new(struct packs *all, const struct attempt *a)
     k->queue = a->queue;
     k->sys_flag = a->send->sys_flag;
     k->limit.fn = limit_reached;
-    if (before && before->server == k->server) {
-        k->before = before;
-        before->after = k;
-    }
+    k->linger.fn = linger_over;
+    list_init(&k->ring);
+    if (before && before->server == k->server)
+        line_up(k, before);
     list_add_tail(k->before ? &all->others : &all->due, &k->node);
     if (k->before == NULL && !all->posted) {
         all->posted = true;
@@ -216,13 +296,30 @@ static struct pack *open_new(struct packs *all, const struct attempt *a)
     return k;
 }
 
+/* Returns whether a message that has to stay in its queue should share a request with other sequences, and if so, how
+ * many followers it has. A chosen queue has only one sequence. */
+static bool mixes(const struct attempt *a, size_t *followers)
+{
+    const struct send *s = a->send, *behind[PACK_MESSAGES_MAX];
+    struct pack_room room = {PACK_MESSAGES_MAX, PACK_BYTES_MAX};
+    if (s->m->has_queue || !s->is_one_of_many || a->sent_us < s->topic->keys_apart_until_us ||
+        !pack_room_take(&room, s))
+        return false;
+    *followers = order_followers(a, &room, behind);
+    return *followers < PACK_MESSAGES_MAX / OWN_REQUEST_SHARE &&
+           PACK_BYTES_MAX - room.bytes < PACK_BYTES_MAX / OWN_REQUEST_SHARE;
+}
+
 bool pack_take(struct attempt *a)
 {
     struct packs *all = &a->p->packs;
-    if (!pack_admits(a, a->send))
+    size_t followers = 0;
+    if (!pack_admits(a, a->send) || (a->send->fixed && !mixes(a, &followers)))
         return false;
     struct pack *k = newest(all, a->queue);
-    if (k && !k->sent && (k->server != a->server || k->sys_flag != a->send->sys_flag)) {
+    if (k && !k->sent &&
+        (k->server != a->server || k->sys_flag != a->send->sys_flag ||
+         k->count + k->expected + followers >= PACK_MESSAGES_MAX)) {
         go(k);
         k = NULL;
     }
@@ -232,7 +329,10 @@ bool pack_take(struct attempt *a)
     k->attempts[k->count++] = a;
     k->bytes += pack_bytes(a->send);
     limit_to(k, a->send->until_ms);
-    if (k->count == PACK_MESSAGES_MAX || k->bytes >= PACK_BYTES_MAX)
+    k->expected += followers;
+    if (a->send->fixed) /* it has no other broker to go to, and must not fail because another key gets no answer */
+        linger(k, LINGER_MAX_MS);
+    if (k->count + k->expected == PACK_MESSAGES_MAX || k->bytes >= PACK_BYTES_MAX)
         go(k);
     return true;
 }

@@ -251,14 +251,13 @@ void order_reported(struct send *s)
 
 /* ---- several messages in one request ---- */
 
-size_t order_next_pack(const struct attempt *a, const struct send *out[PACK_MESSAGES_MAX])
+size_t order_followers(const struct attempt *a, struct pack_room *room, const struct send **out)
 {
     const struct send *first = a->send;
-    size_t n = 0, bytes = 0;
-    for (struct list *at = first->sequence->sends.next; at != &first->sequence->sends; at = at->next) {
+    size_t n = 0;
+    for (struct list *at = first->in_sequence.next; at != &first->sequence->sends; at = at->next) {
         const struct send *s = send_at(at);
-        bytes += pack_bytes(s);
-        if (n == PACK_MESSAGES_MAX || bytes > PACK_BYTES_MAX || !pack_admits(a, s))
+        if (!pack_admits(a, s) || !pack_room_take(room, s))
             break;
         out[n++] = s;
     }

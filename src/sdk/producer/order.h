@@ -2,7 +2,8 @@
  * Keeps messages in the order of their submission: those for one chosen queue, else with one sharding key, else of one
  * lite topic. They form a sequence. Brokers do not number a producer's messages, so only the first one of a sequence
  * makes attempts, and takes along as many of the next ones as fit into its request. Thus every request begins with the
- * oldest message that is not confirmed, and whatever is refused, lost or repeated, the first copies are in order.
+ * oldest message that is not confirmed, and whatever is refused, lost or repeated, the first copies are in order. That
+ * holds for each sequence by itself, so several of them can share a request (collect.c).
  *
  * If the first one fails for good, the sequence stops: all behind it fail, too, and so do those that are submitted until
  * the application is told of the failure, or with stopUntilFlush until it flushes.
@@ -30,8 +31,8 @@ void order_end_stops(struct core *c, void *producer);
 
 /* ---- several messages of a sequence in one request ---- */
 
-/* Lists the attempt's message and those behind it that fit into one request. Returns their number. */
-size_t order_next_pack(const struct attempt *a, const struct send *out[PACK_MESSAGES_MAX]);
+/* Lists the messages behind the attempt's own that fit into the room, and deducts them from it. Returns their number. */
+size_t order_followers(const struct attempt *a, struct pack_room *room, const struct send **out);
 /* Notes that a request includes the n messages behind the first one, so they may be stored. */
 void order_carry(struct send *first, size_t n);
 /* Notes that such a request has stored nothing. alone: each has to leave in a request of its own. */

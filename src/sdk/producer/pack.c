@@ -42,6 +42,15 @@ size_t pack_bytes(const struct send *s)
     return s->body.len + s->properties.len;
 }
 
+bool pack_room_take(struct pack_room *room, const struct send *s)
+{
+    if (room->messages == 0 || room->bytes < pack_bytes(s))
+        return false;
+    room->messages--;
+    room->bytes -= pack_bytes(s);
+    return true;
+}
+
 static bool copy_text(char *to, size_t size, struct str text)
 {
     if (text.len >= size || (text.len && (memchr(text.ptr, 1, text.len) || memchr(text.ptr, 2, text.len))))
@@ -87,8 +96,9 @@ bool pack_request_make(struct pack_request *r, struct attempt *a, const struct s
     a->born_ms = clock_wall_ms();
     *r = (struct pack_request){.header = attempt_header(a)};
     msg_property_add(&r->properties, STR_LIT(MSG_PROP_WAIT), STR_LIT("true"));
-    /* A proxy takes the type of the messages from the request. Without a chosen queue, all have the same key. */
-    struct str key = m->has_queue ? STR_NULL : str_from(crocket_message_get(m, CROCKET_SHARDING_KEY));
+    /* Java's proxy takes the type of the messages from the request, and brokers give its key to all of them. */
+    bool one_key = !m->has_queue && sends[0]->sequence == sends[n - 1]->sequence;
+    struct str key = one_key ? str_from(crocket_message_get(m, CROCKET_SHARDING_KEY)) : STR_NULL;
     if (key.len)
         msg_property_add(&r->properties, STR_LIT(MSG_PROP_SHARDING_KEY), key);
     r->header.batch = true;
@@ -130,6 +140,7 @@ const struct send_resp *pack_places_next(struct pack_places *p)
     if (!str_split(&p->ids, ',', &p->place.msg_id))
         p->place.msg_id = STR_NULL;
     /* Just after a static topic's queue has moved, its broker does not know the offsets. */
-    p->place.queue_offset = p->first_offset < 0 ? -1 : p->first_offset + p->count++;
+    p->place.queue_offset = p->first_offset < 0 ? -1 : p->first_offset + p->count;
+    p->count++;
     return &p->place;
 }

@@ -8,6 +8,10 @@
  *                                                                     and a proxy checks the type of a topic
  *   the broker has said what it adds to a single message              the pack has that in each entry
  *
+ * Messages with different sharding keys share a pack if they have the same queue. Only the producer maps keys to
+ * queues: brokers and proxies go by the queue in the request. Such a request has no key of its own, which would replace
+ * those of its messages. So Java's proxy refuses it for a FIFO topic, and the keys are then kept apart for a while.
+ *
  * The broker stores a pack as single messages, or nothing of it. Threads: the event loop, unless noted.
  */
 #ifndef CROCKET_SDK_PRODUCER_PACK_H
@@ -31,6 +35,12 @@ bool pack_suits(const struct send *s);
 /* Returns whether s can be in the request of the attempt, which may be its own. */
 bool pack_admits(const struct attempt *a, const struct send *s);
 size_t pack_bytes(const struct send *s);
+/* What a request can still take. */
+struct pack_room {
+    size_t messages, bytes;
+};
+/* Deducts the message from the room. Returns false if it does not fit. */
+bool pack_room_take(struct pack_room *room, const struct send *s);
 /* Takes note of a response that says "stored". */
 void pack_learn(const struct send *s, const struct attempt *a, const struct rem_command *answer);
 
@@ -39,7 +49,7 @@ struct pack_request {
     struct buf properties, body;
 };
 /* Builds the request with n messages for the queue and broker of the first one's attempt, and sets a->born_ms. Returns
- * false when out of memory. */
+ * false when out of memory. The messages of a sequence have to be adjacent. */
 bool pack_request_make(struct pack_request *r, struct attempt *a, const struct send *const *sends, size_t n);
 /* Sends and frees the request. done is called as by server_ask. */
 void pack_request_send(struct pack_request *r, struct server *server, int64_t until_ms, rem_done_fn done, void *arg);
@@ -55,12 +65,12 @@ void pack_places_read(struct pack_places *p, const struct rem_command *answer); 
 /* Returns the place of the next message, or NULL if the response has none. */
 const struct send_resp *pack_places_next(struct pack_places *p);
 
-/* ---- collecting messages that may go to any queue (collect.c) ---- */
+/* ---- collecting the messages of each queue (collect.c) ---- */
 
 /* The packs of a producer. */
 struct packs {
     struct map newest;    /* the last pack of each queue, by the address of the queue */
-    struct list due;      /* those that leave at the end of the round, unless an earlier one is unanswered */
+    struct list due;      /* those that leave at the end of the round */
     struct list others;   /* those that wait, or are in flight */
     struct net_task task; /* runs at the end of the round */
     bool posted;

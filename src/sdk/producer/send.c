@@ -437,12 +437,13 @@ static void succeed_with_followers(struct send *s, const struct attempt *a, int 
                                    const struct rem_command *answer)
 {
     struct sequence *sequence = s->sequence;
-    struct pack_places places;
-    pack_places_read(&places, answer);
+    struct pack_places own, *places = a->places ? a->places : &own;
+    if (places == &own)
+        pack_places_read(&own, answer);
     order_hold(sequence);
     for (size_t i = 0; i <= a->followers; i++) {
         struct send *first = order_first(sequence);
-        note_stored(first, a, status, pack_places_next(&places));
+        note_stored(first, a, status, pack_places_next(places));
         finish_send(first);
     }
     order_resume(sequence);
@@ -452,20 +453,28 @@ static void stored(struct send *s, const struct attempt *a, int status, const st
 {
     struct send_resp place;
     const char *bad;
-    if (a->place == NULL)
+    if (a->places == NULL)
         pack_learn(s, a, answer);
     if (a->followers) {
         succeed_with_followers(s, a, status, answer);
         return;
     }
     if (a->packed)
-        note_stored(s, a, status, a->place);
+        note_stored(s, a, status, pack_places_next(a->places));
     else
         note_stored(s, a, status, rem_schema_decode(&send_resp_schema, answer, &place, &bad) ? &place : NULL);
     if (rem_is_at_risk(answer) && !s->fixed && !s->once)
         retry_at_risk(s, a->server);
     else
         finish_send(s);
+}
+
+/* The refusal says nothing about this message, so it does not use up one of its tries. */
+static void keep_keys_apart(struct send *s)
+{
+    enum { APART_US = 60 * 1000000 };
+    s->topic->keys_apart_until_us = core_now_us(s->p->part.core) + APART_US;
+    s->retry.tries--;
 }
 
 void send_answered(struct send *s, const struct attempt *a, const struct rem_command *answer)
@@ -477,10 +486,14 @@ void send_answered(struct send *s, const struct attempt *a, const struct rem_com
         return;
     }
     error_refused(&why, a->server->address, answer);
-    bool alone = a->packed && !(why.remedy & REM_AGAIN); /* a single message may be the reason */
+    bool divide = a->packed && !(why.remedy & REM_AGAIN); /* a single message may be the reason, or the mix of keys */
+    bool alone = divide && !a->mixed;
     order_not_carried(s, a->followers, alone);
-    if (alone) {
-        s->packs = false;
+    if (divide) {
+        if (alone)
+            s->packs = false;
+        else
+            keep_keys_apart(s);
         send_try(s);
         return;
     }

@@ -13,6 +13,7 @@
 #include "sdk/producer/choose.h"
 #include "sdk/producer/producer.h"
 
+struct pack_places;
 struct sequence;
 
 struct send {
@@ -89,11 +90,12 @@ struct attempt {
     int64_t sent_us;
     bool judged;      /* the broker was too slow, so the message was sent to another one as well */
     bool packed;      /* other messages are in the same request */
+    bool mixed;       /* the message has a sharding key, which others in the request do not have */
     bool held;        /* the message waits in a pack that has not left */
     size_t followers; /* how many of the next messages of its sequence are in the request */
     int64_t born_ms;  /* when the request was written */
-    /* What the answer to a packed request says of this message. Valid while it is read. */
-    const struct send_resp *place;
+    /* While the answer to a collected pack is read: its places, of which the next one is this message's. */
+    struct pack_places *places;
 };
 
 /* Chooses queue and server for the next attempt. sound: only a healthy server. Returns false if there is none now. */
@@ -103,6 +105,7 @@ void attempt_make(struct send *s, const struct route_place *place, struct server
 /* Parts of an attempt for packs (pack.c): its request, and what follows. */
 struct send_req attempt_header(const struct attempt *a);
 void attempt_ask(struct attempt *a);
+void attempt_ask_then(struct attempt *a, rem_done_fn done, void *arg); /* done has to call attempt_answered */
 void attempt_answered(struct attempt *a, const struct rem_command *answer, enum rem_lost lost, const char *why);
 void attempt_end(struct attempt *a);
 /* Separates the open attempts from a send that has ended: their answers are only counted. */

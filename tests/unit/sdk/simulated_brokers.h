@@ -47,11 +47,16 @@ struct record {
 static struct {
     uint64_t random;
     int fault_percent, latency_us;
-    int masters[2]; /* ports of groups a and b: 10 or 11, 20 or 21; or NO_MASTER */
-    bool lacks_b;   /* routes lack group b */
+    int distance_us;       /* added to each latency, which varies by half */
+    enum fault next_fault; /* of the next request only */
+    bool wants_key;        /* refuses requests without a sharding key, as Java's proxy does for a FIFO topic */
+    int masters[2];        /* ports of groups a and b: 10 or 11, 20 or 21; or NO_MASTER */
+    bool lacks_b;          /* routes lack group b */
     bool b_is_read_only;
     bool slave_acts; /* the slave of a group without a master has id 0 */
-    bool hangs;      /* a former master keeps its connections open, and does not answer */
+    /* Gets pops and changes of their invisible time, after the latency; fd 0: the connection has closed. */
+    void (*serve_consumer)(int fd, const struct rem_command *request);
+    bool hangs; /* a former master keeps its connections open, and does not answer */
     struct {
         int fd, port; /* fd 0: free */
         struct buf in, out;
@@ -65,7 +70,8 @@ static struct {
     struct record *records;
     size_t record_count;
     int64_t ends[QUEUES_MAX];
-    int requests, packs;
+    int requests, packs, refused;
+    int mixed; /* packs with different sharding keys */
 } sim;
 
 static int64_t now_ns = INT64_C(1000000000);
@@ -162,6 +168,12 @@ static inline void write_responses(int i)
 
 /* ---- requests ---- */
 
+static inline bool is_topic(struct str name)
+{
+    int32_t queues;
+    return str_to_i32(str_skip(name, 1), &queues);
+}
+
 static inline int queues_of(struct str topic)
 {
     int32_t n = 0;
@@ -210,6 +222,22 @@ static inline size_t numbers_of(const struct rem_command *request, int32_t numbe
     return n;
 }
 
+static inline struct str sharding_key_in(struct str properties)
+{
+    return msg_property(properties, STR_LIT(MSG_PROP_SHARDING_KEY));
+}
+
+static inline bool has_different_keys(struct str entries)
+{
+    struct msg_batch_entry first, e;
+    bool bad = false;
+    assert_true(msg_batch_next(&entries, &first, &bad));
+    while (msg_batch_next(&entries, &e, &bad))
+        if (!str_eq(sharding_key_in(first.properties), sharding_key_in(e.properties)))
+            return true;
+    return false;
+}
+
 static inline void store(int fd, const struct rem_command *request)
 {
     enum fault fault = below(100) < sim.fault_percent ? (enum fault)(1 + below(FAULTS - 1)) : NO_FAULT;
@@ -217,10 +245,17 @@ static inline void store(int fd, const struct rem_command *request)
     int32_t queue = id + (str_eqz(rem_ext(request, "n"), "b") ? (queues_of(rem_ext(request, "b")) + 1) / 2 : 0);
     size_t n = numbers_of(request, numbers);
     char fields[200];
-    bool illegal = false;
+    bool has_key = sharding_key_in(rem_ext(request, "i")).len > 0, illegal = sim.wants_key && !has_key;
+    if (request->code == REQ_SEND_BATCH_MESSAGE && has_different_keys(request->body)) {
+        assert_false(has_key); /* a broker would give it to all messages */
+        sim.mixed++;
+    }
+    fault = sim.next_fault ? sim.next_fault : fault;
+    sim.next_fault = NO_FAULT;
     sim.requests++;
     for (size_t i = 0; i < n; i++)
         illegal |= numbers[i] < 0;
+    sim.refused += illegal;
     snprintf(fields, sizeof fields,
              "\"msgId\":\"00\",\"queueId\":\"%d\",\"queueOffset\":\"%lld\",\"MSG_REGION\":\"R\",\"TRACE_ON\":\"true\"",
              id, (long long)sim.ends[queue]);
@@ -238,19 +273,27 @@ static inline void store(int fd, const struct rem_command *request)
 
 static struct rem_command request;
 
+static inline bool is_of_consumer(const struct rem_command *r)
+{
+    return r->code == REQ_POP_MESSAGE || r->code == REQ_CHANGE_MESSAGE_INVISIBLETIME;
+}
+
 static inline void take_request(int fd, int port, const uint8_t *frame, size_t len)
 {
-    struct pending p = {fd, now_ns + (sim.latency_us / 2 + below(sim.latency_us)) * INT64_C(1000), {0}};
+    struct pending p = {
+        fd, now_ns + (sim.distance_us + sim.latency_us / 2 + below(sim.latency_us)) * INT64_C(1000), {0}};
     const char *why;
     buf_add(&p.frame, frame, len);
     assert_true(rem_decode(p.frame.data, len, &request, &why));
     bool is_send = request.code == REQ_SEND_MESSAGE_V2 || request.code == REQ_SEND_BATCH_MESSAGE;
-    if (request.code == REQ_GET_ROUTEINFO_BY_TOPIC) {
+    if (request.code == REQ_GET_ROUTEINFO_BY_TOPIC && !is_topic(rem_ext(&request, "topic"))) {
+        respond(fd, &request, RESP_TOPIC_NOT_EXIST, "", "");
+    } else if (request.code == REQ_GET_ROUTEINFO_BY_TOPIC) {
         tell_route(fd, &request);
     } else if (port != NAME_SERVER && port != sim.masters[0] && port != sim.masters[1]) {
         if (!sim.hangs)
             hang_up(fd);
-    } else if (!is_send) {
+    } else if (!is_send && !is_of_consumer(&request)) {
         respond(fd, &request, RESP_SUCCESS, "", "");
     } else {
         buf_clear(&p.frame);
@@ -298,7 +341,7 @@ static inline int64_t serve(void)
         }
         sim.pending[i] = sim.pending[--sim.pending_count];
         assert_true(rem_decode(p.frame.data, p.frame.len, &request, &why));
-        store(p.fd, &request);
+        (is_of_consumer(&request) ? sim.serve_consumer : store)(p.fd, &request);
         buf_free(&p.frame);
     }
     for (int i = 0; i < CONNECTIONS; i++)

@@ -1,4 +1,5 @@
-/* Messages that may go to any queue: packing changes neither the load of the queues nor a message's time limit. */
+/* Messages that may go to any queue: packing changes neither the load of the queues nor a message's time limit, and costs
+ * no round trip. */
 #include "unit/sdk/simulated_brokers.h"
 
 enum { TOPICS = 5, EACH = 10000 };
@@ -90,11 +91,91 @@ static void each_message_keeps_its_time_limit(void **state)
     end();
 }
 
+/* ---- requests in flight, and round trips ---- */
+
+static void begin_at(int distance_us, int topic)
+{
+    begin(1, NULL);
+    sim.distance_us = distance_us;
+    for (int i = 0; i < 8; i++)
+        submit(topic, 10);
+    flush();
+    sim.requests = 0;
+}
+
+static void only_a_far_broker_has_several_packs_in_flight(void **state)
+{
+    enum { ALONE = 8 }; /* the first messages are not packed */
+    for (int far = 0; far < 2; far++) {
+        begin_at(far * 40000, 0);
+        sim.distance_us = 40000;
+        for (int i = 1; i <= 100; i++) {
+            submit(0, 10);
+            pass_us(i % 10 ? 0 : 200);
+        }
+        assert_int_equal(sim.pending_count, ALONE + (far ? 8 : 1));
+        pass_us(6000);
+        assert_int_equal(sim.pending_count, ALONE + (far ? 9 : 1));
+        end();
+    }
+}
+
+static struct {
+    int in_flight;
+    int64_t waited_ns; /* by all messages together, once none is in flight */
+} window;
+
+static void leaves_window(void *arg, crocket_message *m, const crocket_error *why)
+{
+    assert_null(why);
+    window.in_flight--;
+    window.waited_ns += now_ns;
+}
+
+/* The application is no faster than the event loop: it submits `step` messages in each round, of 10 us. */
+static void send_with_window(int messages, int size, int step)
+{
+    window.waited_ns = 0;
+    for (; messages || window.in_flight; now_ns += 10000) {
+        for (int i = 0; i < step && messages && window.in_flight < size; i++, messages--, window.in_flight++) {
+            crocket_message *m = numbered("T8", 1, 10);
+            window.waited_ns -= now_ns;
+            assert_true(crocket_send_async(producer, m, leaves_window, NULL, NULL));
+            crocket_message_free(m);
+        }
+        crocket_run(client);
+    }
+}
+
+/* A replicated send needs two round trips, here of 2 ms. */
+static void packs_cost_no_round_trip(void **state)
+{
+    begin_at(4000 - 50, 1);
+    sim.latency_us = 50;
+    send_with_window(EACH, 128, 5);
+    int64_t hundredths = window.waited_ns / EACH / 20000;
+    print_message("%d hundredths of a round trip, %d requests\n", (int)hundredths, sim.requests);
+    assert_in_range(hundredths, 200, 210);
+    end();
+}
+
+static void a_steady_stream_is_packed(void **state)
+{
+    begin_at(4000, 1);
+    send_with_window(EACH, EACH, 1);
+    print_message("%d requests\n", sim.requests);
+    assert_in_range(sim.requests, 1, EACH / 5);
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(any_mix_of_topics_and_bursts_is_even),
         cmocka_unit_test(each_message_keeps_its_time_limit),
+        cmocka_unit_test(only_a_far_broker_has_several_packs_in_flight),
+        cmocka_unit_test(packs_cost_no_round_trip),
+        cmocka_unit_test(a_steady_stream_is_packed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

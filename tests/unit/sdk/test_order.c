@@ -1,7 +1,7 @@
 /* The guarantee of order in docs/client-library.md, under seeded random faults. Arguments: the first seed, and how many. */
 #include "unit/sdk/simulated_brokers.h"
 
-enum { MESSAGES = 400, SEQUENCES = 4, SEEDS = 200 };
+enum { MESSAGES = 400, FEW = 4, SEQUENCES = FEW + 20, SEEDS = 200 };
 
 static struct sent {
     int sequence;
@@ -41,7 +41,7 @@ static void note(void *arg, crocket_message *m, const crocket_error *why)
         sequences[s->sequence].doomed = sequences[s->sequence].submitted;
 }
 
-/* Sequences 0 and 1 have sharding keys, 2 is a chosen queue, 3 a lite topic. */
+/* Sequences 0 and 1 have sharding keys, 2 is a chosen queue, 3 a lite topic. The others have keys of one queue. */
 static crocket_message *of_sequence(int sequence, int number, size_t size)
 {
     crocket_message *m = numbered("T8", number, size);
@@ -49,8 +49,10 @@ static crocket_message *of_sequence(int sequence, int number, size_t size)
         crocket_message_set(m, CROCKET_SHARDING_KEY, sequence ? "order-17" : "order-12");
     else if (sequence == 2)
         crocket_message_set_queue(m, crocket_queue_of("T8", "b", 1));
-    else
+    else if (sequence == 3)
         crocket_message_set(m, CROCKET_LITE_TOPIC, "chat");
+    else /* the hash is 32 times the letter */
+        crocket_message_set(m, CROCKET_SHARDING_KEY, (char[]){(char)('A' + sequence), (char)('A' + sequence), 0});
     return m;
 }
 
@@ -71,13 +73,13 @@ static void begin_order(const char *const *settings)
 
 static void check_store(void)
 {
-    int queues[SEQUENCES] = {-1, -1, -1, -1}, newest[SEQUENCES] = {0};
+    int queues[SEQUENCES] = {0}, newest[SEQUENCES] = {0};
     bool seen[MESSAGES + 1] = {0}, at_its_offset[MESSAGES + 1] = {0};
     for (size_t i = 0; i < sim.record_count; i++) {
         const struct record *r = &sim.records[i];
         const struct sent *s = &sent[r->number];
-        CHECK(queues[s->sequence] < 0 || queues[s->sequence] == r->queue, r->number);
-        queues[s->sequence] = r->queue;
+        CHECK(queues[s->sequence] == 0 || queues[s->sequence] == 1 + r->queue, r->number);
+        queues[s->sequence] = 1 + r->queue;
         CHECK(!s->failed || s->unsure, r->number);
         at_its_offset[r->number] |= r->offset == s->offset;
         if (seen[r->number] || s->failed)
@@ -108,12 +110,13 @@ static void random_faults_keep_the_order(void **state)
 {
     static const char *const settings[][3] = {
         {NULL}, {NULL}, {"sendMsgTimeout", "30000"}, {"autoBatch", "false"}, {"retryTimesWhenSendFailed", "0"}};
-    int safe = 0, failed = 0, packs = 0;
+    int safe = 0, failed = 0, packs = 0, mixed = 0;
     for (seed = first_seed; seed < first_seed + seeds; seed++) {
         begin_order(settings[seed % 5]);
         sim.fault_percent = 1 + below(15);
+        sim.distance_us = seed % 3 ? 0 : 2000;
         for (int number = 1; number <= MESSAGES; number++) {
-            int sequence = below(SEQUENCES);
+            int sequence = below(seed % 2 ? FEW : SEQUENCES);
             crocket_message *m = of_sequence(sequence, below(300) ? number : -1, below(10) ? 10 : 5000);
             if (below(20) == 0)
                 crocket_message_set(m, "TRACE_CONTEXT", "x"); /* leaves alone */
@@ -132,10 +135,11 @@ static void random_faults_keep_the_order(void **state)
             failed += sent[number].failed;
         }
         packs += sim.packs;
+        mixed += sim.mixed;
         end();
     }
-    print_message("%d safe, %d failed, %d packs\n", safe, failed, packs);
-    assert_true(seeds < SEEDS || (safe > seeds * MESSAGES / 4 && failed > 0 && packs > seeds));
+    print_message("%d safe, %d failed, %d packs, %d mixed\n", safe, failed, packs, mixed);
+    assert_true(seeds < SEEDS || (safe > seeds * MESSAGES / 4 && failed > 0 && packs > seeds && mixed > seeds));
 }
 
 static void those_behind_a_refused_message_fail_and_name_it(void **state)
@@ -196,6 +200,121 @@ static void a_sequence_needs_few_requests(void **state)
         end();
     }
 }
+
+/* ---- different keys in one request ---- */
+
+enum { KEYS = SEQUENCES - FEW };
+
+/* Submits messages with the keys of one queue in turn. The broker refuses the one with the number `bad`. */
+static void submit_keys(int first, int last, int bad)
+{
+    for (int number = first; number <= last; number++)
+        submit(number, FEW + number % KEYS, of_sequence(FEW + number % KEYS, number == bad ? -1 : number, 10));
+}
+
+/* Keys are mixed once the broker has stored one, and while many messages are in flight: 2 to 20 remain so for long. */
+static void begin_mixing(const char *const *settings)
+{
+    begin_order(settings);
+    submit_keys(1, 1, 0);
+    flush();
+    sim.distance_us = 100000000;
+    for (int number = 2; number <= 20; number++)
+        submit(number, 3, of_sequence(3, number, 10));
+    pass_us(1000);
+    sim.distance_us = sim.requests = 0;
+}
+
+static void keys_of_one_queue_share_a_request(void **state)
+{
+    begin_mixing(NULL);
+    submit_keys(21, 120, 0);
+    flush();
+    assert_int_equal(sim.requests, 1);
+    for (int number = 21; number <= 120; number++)
+        assert_true(sent[number].safe);
+    check_store();
+    end();
+}
+
+static void each_fault_of_a_mixed_request_keeps_the_order(void **state)
+{
+    for (enum fault fault = BUSY; fault < FAULTS; fault++) {
+        begin_mixing(NULL);
+        sim.next_fault = fault;
+        submit_keys(21, MESSAGES, 0);
+        flush();
+        assert_true(sim.mixed > 0);
+        for (int number = 21; number <= MESSAGES; number++)
+            assert_int_equal(sent[number].safe, fault == BUSY || fault == CLOSES_BEFORE || fault == CLOSES_AFTER);
+        check_store();
+        end();
+    }
+}
+
+static void a_refused_message_stops_only_its_key(void **state)
+{
+    begin_mixing(NULL);
+    submit_keys(21, 120, 70);
+    flush();
+    assert_int_equal(sim.mixed, 1);
+    for (int number = 21; number <= 120; number++) {
+        assert_int_equal(sent[number].safe, number < 70 || number % KEYS != 70 % KEYS);
+        assert_false(sent[number].unsure);
+    }
+    check_store();
+    end();
+}
+
+static void keys_do_not_wait_for_a_lost_request_of_others(void **state)
+{
+    begin_mixing(NULL);
+    sim.next_fault = SILENT_BEFORE;
+    submit_keys(21, 25, 0);
+    pass_us(1000);
+    submit_keys(26, 30, 0);
+    pass_us(9000);
+    assert_int_equal(sim.mixed, 2);
+    for (int number = 21; number <= 30; number++)
+        assert_int_equal(sent[number].safe, number > 25);
+    end();
+}
+
+/* The end of the first request lets a waiting pack connect again, before the second one learns of its own end. */
+static void all_requests_of_a_broken_connection_are_unsure(void **state)
+{
+    begin_mixing((const char *const[]){"retryTimesWhenSendFailed", "0", NULL});
+    sim.next_fault = SILENT_BEFORE;
+    submit_keys(21, 25, 0);
+    pass_us(1000);
+    sim.next_fault = CLOSES_AFTER;
+    crocket_message *m = numbered("T8", 26, 10);
+    crocket_message_set_queue(m, crocket_queue_of("T8", "a", 1));
+    submit(26, 2, m);
+    submit_keys(27, 30, 0);
+    flush();
+    assert_true(sent[26].unsure);
+    check_store();
+    end();
+}
+
+static void a_proxy_that_wants_one_key_refuses_only_once(void **state)
+{
+    begin_mixing((const char *const[]){"retryTimesWhenSendFailed", "0", NULL});
+    sim.wants_key = true;
+    submit_keys(21, 120, 0);
+    pass_us(5000);
+    assert_int_equal(sim.requests, 1 + KEYS);
+    submit_keys(121, MESSAGES, 0);
+    flush();
+    assert_int_equal(sim.refused, 1);
+    for (int number = 21; number <= MESSAGES; number++)
+        assert_true(sent[number].safe);
+    check_store();
+    end();
+}
+
+/* ---- synchronous sends ---- */
 
 static void a_synchronous_send_waits_behind_others_within_its_time(void **state)
 {
@@ -295,6 +414,12 @@ int main(int argc, char **argv)
         cmocka_unit_test(keys_move_when_a_running_broker_has_lost_the_topic),
         cmocka_unit_test(a_long_sequence_does_not_time_out),
         cmocka_unit_test(a_sequence_needs_few_requests),
+        cmocka_unit_test(keys_of_one_queue_share_a_request),
+        cmocka_unit_test(each_fault_of_a_mixed_request_keeps_the_order),
+        cmocka_unit_test(a_refused_message_stops_only_its_key),
+        cmocka_unit_test(keys_do_not_wait_for_a_lost_request_of_others),
+        cmocka_unit_test(all_requests_of_a_broken_connection_are_unsure),
+        cmocka_unit_test(a_proxy_that_wants_one_key_refuses_only_once),
         cmocka_unit_test(a_synchronous_send_waits_behind_others_within_its_time),
     };
     if (argc > 1) {
