@@ -267,7 +267,6 @@ static int load_files(struct store *s, struct err *err)
     /* Without Crocket's offsets in the checkpoint, the files shared by small queues are invalid, and these queues are
      * rebuilt from the log. */
     s->after_crash = s->abort_file == ABORT_NOT_CLEAN || (s->abort_file == ABORT_SHARED && !s->ckpt.have_marks);
-    s->reads.ahead_from = INT64_MIN / 2;
     s->reads.faults_seen = mapping_mark();
     if (open_log(s, err) || queues_open(s, err) || open_index(s, err) || deletions_open(s, err) ||
         store_recover(s, err))
@@ -333,6 +332,7 @@ static void destroy(struct store *s)
         queues_free(s);
     read_faults_free(&s->reads.faults);
     free(s->reads.intact);
+    pthread_mutex_destroy(&s->reads.demand.lock);
     if (s->log)
         clog_close(s->log);
     sync_mark_free(&s->sync_mark, s->fs);
@@ -374,6 +374,7 @@ static void init_locks(struct store *s)
     pthread_mutex_init(&s->conf_lock, NULL);
     sync_mark_init(&s->sync_mark);
     read_faults_init(&s->reads.faults);
+    pthread_mutex_init(&s->reads.demand.lock, NULL);
     pthread_mutex_init(&s->append.put_lock, NULL);
     pthread_mutex_init(&s->flusher.lock, NULL);
     pthread_mutex_init(&s->ckpt_lock, NULL);

@@ -114,10 +114,13 @@ static void warm(struct work *w)
     struct queue_read *q = LIST_ENTRY(w, struct queue_read, work);
     /* the filter needs the messages, not only the entries of the consume queue */
     bool records = q->filter.data != NULL || q->lane;
-    store_warm(q->bl->broker->store, q->queue, q->offset, records ? FILTER_COUNT : q->max_count,
-               records ? FILTER_BYTES : q->max_bytes, q->lane ? NULL : message_filter_of(&q->filter), &q->filter);
+    struct store *store = q->bl->broker->store;
+    struct store_span ahead =
+        store_warm(store, q->queue, q->offset, records ? FILTER_COUNT : q->max_count,
+                   records ? FILTER_BYTES : q->max_bytes, q->lane ? NULL : message_filter_of(&q->filter), &q->filter);
     cq_release(q->queue);
     queue_read_post(q);
+    store_read_ahead(store, ahead);
 }
 
 struct workers *cold_readers_new(unsigned threads, struct err *err)

@@ -37,10 +37,37 @@ MUST_USE enum read_verdict store_time_entry(struct store *s, struct cq *q, int64
 /* Brings [from, to) of the log into memory. False: it cannot be read. */
 MUST_USE bool store_load(struct store *s, int64_t from, int64_t to);
 /* Looks at the log behind what a read has found, before that is used. Returns true if the read should be GET_COLD once, so
- * that store_warm begins to read ahead. */
+ * that store_warm plans the next read-ahead. */
 bool store_look_ahead(struct store *s, const struct get_result *r, bool may_block);
 /* Like store_is_resident for [from, to) of the log, but also asks about its newest part. */
 bool store_is_cached(struct store *s, const struct log_segment *seg, int64_t from, int64_t to);
+/* Notes that [from, to) of the log is about to be read from the disk, and with it what the kernel may add. */
+void store_note_disk_read(struct store *s, int64_t from, int64_t to);
+
+/* ---- plan.c: which parts of the log are read for a queue ---- */
+
+enum { STORE_READ_AHEAD = 4 << 20 }; /* a dense backlog is read ahead in steps of this many bytes */
+
+struct queue_want {
+    struct cq *q;
+    int64_t position; /* -1: unknown */
+    uint32_t count, bytes;
+    store_filter_fn filter;
+    void *filter_arg;
+};
+struct read_plan {
+    int64_t entries;         /* for how many the records were read; at least 1 */
+    struct store_span ahead; /* for store_read_ahead */
+    bool has_failed;         /* something among the records cannot be read */
+};
+/* Brings the first of the wanted records into memory: as many as a consumer should wait for. */
+struct read_plan store_prefetch(struct store *s, const struct queue_want *want);
+
+/* Read-ahead would fail together with a bad block. */
+static inline bool store_may_read_ahead(const struct store *s)
+{
+    return atomic_load_explicit(&s->reads.faults.n_blocks, memory_order_relaxed) == 0;
+}
 
 /* ---- intact.c: records that come from the disk again ---- */
 

@@ -41,8 +41,7 @@ enum log_read store_window_fill(struct store *s, struct store_window *w, int64_t
     w->at = at;
     if (!ARRAY_ROOM(w->data, &w->cap, n > w->want ? n : w->want))
         return LOG_READ_FAILED;
-    bool healthy = atomic_load_explicit(&s->reads.faults.n_blocks, memory_order_relaxed) == 0;
-    ssize_t got = healthy && w->want > n ? clog_read(s->log, at, w->data, w->want) : 0;
+    ssize_t got = store_may_read_ahead(s) && w->want > n ? clog_read(s->log, at, w->data, w->want) : 0;
     /* An error may belong to a later record. */
     enum log_read r = got >= (ssize_t)n ? LOG_READ_OK : store_read_bytes(s, at, w->data, n);
     if (r == LOG_READ_OK)

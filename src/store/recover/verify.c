@@ -11,15 +11,16 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "base/minmax.h"
 #include "os/mapping.h"
 #include "store/queue/consumequeue_int.h"
 #include "store/read/read_int.h"
 
 enum {
     ENTRIES = 64,
-    AHEAD_ENTRIES = 2048, /* maximum number of entries compared ahead of those that a pull needs */
+    AHEAD_ENTRIES = 2048, /* maximum number of entries compared ahead of a pull, if their records are in memory */
     AHEAD_SPAN = 4 << 20, /* bytes of log; entries are compared ahead if their records are within this distance */
-    /* Number of entries compared ahead wherever their records are in the log, if these are in memory. */
+    /* Number of entries compared ahead wherever their records are in the log. */
     AHEAD_WARM = 256,
     PLACE_SIZE = FS_PATH_SIZE + 40,
 };
@@ -193,9 +194,8 @@ static enum cq_check compare(struct verifier *f, int64_t position, const struct 
 
 static bool is_too_far(struct verifier *f, int64_t position, const struct store_entry *e, int64_t limit)
 {
-    return limit < INT64_MAX && (!points_into_log(f, e) ||
-                                 (e->physical_offset > limit &&
-                                  (position >= f->warm_end || !mapped_bytes(f, e->physical_offset, (size_t)e->size))));
+    return limit < INT64_MAX && (!points_into_log(f, e) || (e->physical_offset > limit && position >= f->warm_end) ||
+                                 !mapped_bytes(f, e->physical_offset, (size_t)e->size));
 }
 
 /* Reads entries. If their file is lost or damaged, the result is one invalid entry. */
@@ -312,6 +312,10 @@ static void compare_from(struct verifier *f, int64_t at, uint32_t count, bool ah
             continue;
         }
         int64_t stop = at < needed && needed < end ? needed : end;
+        if (!ahead && count > STORE_GET_FEW) { /* for a pull, store_warm has done this */
+            struct queue_want want = {q, at, (uint32_t)min_i64(stop - at, ENTRIES), .bytes = UINT32_MAX};
+            stop = min_i64(stop, at + store_prefetch(f->s, &want).entries);
+        }
         if (!compare_run(f, &at, to < stop ? to : stop, at < needed ? INT64_MAX : limit))
             break;
     }
