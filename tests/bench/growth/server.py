@@ -57,7 +57,8 @@ class Server:
         words += ["--grpc-port", str(port + 20), "--remoting-port", "-1", "--advertise", host]
         words += ["-n", f"127.0.0.1:{master.names}"] if master else ["--namesrv-port", str(self.names)]
         words += ["--console-port", str(self.http)]
-        for setting in ["mappedFileSizeCommitLog=134217728", *settings]:
+        # Sends that fill it have to wait on a slow machine, and must not be refused.
+        for setting in ["mappedFileSizeCommitLog=134217728", "brokerFastFailureEnable=false", *settings]:
             words += ["--set", setting]
         self.log = os.path.join(self.folder, "log")
         with contextlib.suppress(OSError):
