@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-enum { ACTIVE_MS = 10000 };
+enum { ACTIVE_MS = 3000 }; /* a reader that has not needed the disk for so long may have left, or passed by */
 
 /* Groups that read one queue at about the same place want the same records, so they share an entry. */
 static struct queue_demand *entry_for(struct read_demand *d, const struct queue_demand *mine, int64_t reach)

@@ -90,13 +90,15 @@ static struct queue_demand measure(const struct read_planner *p)
 /* Returns the part of the log that should be read as a whole; it is empty if the wanted records are too far apart. */
 static struct store_span dense_span(const struct read_planner *p)
 {
-    static const double enough = 0.9; /* a queue that has the log to itself comes to 1 at most */
+    /* One queue comes to 1 at most. A sum is too high by the pages that queues share. */
+    static const double enough_alone = 0.9, enough_together = 1.1;
     struct store *s = p->s;
     if (!is_in_log(s, p->entries) || !store_may_read_ahead(s))
         return (struct store_span){0};
     struct queue_demand d = measure(p);
     int64_t reach = min_i64(REACH, max_i64(s->reads.memory_bytes / REACH_SHARE, HORIZON));
-    if (read_demand_add(&s->reads.demand, &d, d.from + STORE_READ_AHEAD, reach) < enough)
+    if (read_demand_add(&s->reads.demand, &d, d.from + STORE_READ_AHEAD, reach) < enough_together &&
+        d.share < enough_alone)
         return (struct store_span){0};
     return (struct store_span){d.from, min_i64(d.end, d.from - d.from % STORE_READ_AHEAD + HORIZON)};
 }

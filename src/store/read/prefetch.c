@@ -1,20 +1,12 @@
 #include "store/read/prefetch.h"
 
-#include <assert.h>
-
 #include "base/minmax.h"
 #include "store/read/read_int.h"
-
-static int64_t cost_of(struct store_span request)
-{
-    return max_i64(request.to - request.from, PREFETCH_REQUEST_COST);
-}
 
 static void wait_for_oldest(struct prefetch *p)
 {
     char last;
     struct store_span request = p->requests[p->ended++ % PREFETCH_REQUESTS];
-    p->in_flight -= cost_of(request);
     /* Usually the last page comes last, and nothing more has to be copied. */
     p->failed =
         p->failed || clog_read(p->s->log, request.to - 1, &last, 1) != 1 || !store_load(p->s, request.from, request.to);
@@ -26,11 +18,9 @@ static void request_piece(struct prefetch *p, const struct log_segment *seg, str
     int64_t at = piece.from - seg->base, n = piece.to - piece.from;
     if (store_is_resident(s, seg, at, (size_t)n))
         return;
-    while (p->in_flight + cost_of(piece) > (store_sync_flush(s) ? PREFETCH_IN_FLIGHT_SYNC : PREFETCH_IN_FLIGHT))
+    if (p->begun - p->ended == (store_sync_flush(s) ? 1 : PREFETCH_REQUESTS))
         wait_for_oldest(p);
-    assert(p->begun - p->ended < PREFETCH_REQUESTS);
     p->requests[p->begun++ % PREFETCH_REQUESTS] = piece;
-    p->in_flight += cost_of(piece);
     store_note_disk_read(s, piece.from, piece.to);
     s->fs->readahead(s->fs, seg->fd, at, n);
 }

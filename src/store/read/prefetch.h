@@ -12,10 +12,7 @@ enum {
     PREFETCH_PIECE = 128 << 10,
     /* A disk with 3,000 IOPS and 125 MB/s transfers this many bytes in the time of one request. */
     PREFETCH_REQUEST_COST = 40 << 10,
-    /* Bytes in flight for each thread that reads; a request counts at least its cost. */
-    PREFETCH_IN_FLIGHT = 1 << 20,
-    PREFETCH_IN_FLIGHT_SYNC = PREFETCH_PIECE, /* the same where sends wait for the disk */
-    PREFETCH_REQUESTS = PREFETCH_IN_FLIGHT / PREFETCH_REQUEST_COST,
+    PREFETCH_REQUESTS = 4, /* in flight for each thread that reads; one where sends wait for the disk */
 };
 
 /* Start with `s` and zeros. */
@@ -24,7 +21,6 @@ struct prefetch {
     struct store_span open; /* not requested yet, since the next range may continue it */
     struct store_span requests[PREFETCH_REQUESTS];
     unsigned begun, ended; /* numbers of requests */
-    int64_t in_flight;
     bool failed;
 };
 

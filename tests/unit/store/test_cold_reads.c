@@ -164,7 +164,7 @@ static void consume(int readers, int queues, store_filter_fn filter)
 static void assert_read_whole(int extra_requests)
 {
     assert_in_range(disk.requests, 1, clog_max(f.s->log) / HINT_MAX + 1 + extra_requests);
-    assert_in_range(disk.most_bytes, HINT_MAX, 1 << 20);
+    assert_in_range(disk.most_bytes, HINT_MAX, 4 * HINT_MAX);
 }
 
 static void assert_read_exactly(int records)
@@ -189,7 +189,7 @@ static void far_records_are_read_exactly_and_together(void **state)
     restart();
     consume(2, 2, NULL);
     assert_read_exactly(200);
-    assert_in_range(disk.most_requests, 16, 32);
+    assert_int_equal(disk.most_requests, 4);
 }
 
 static void a_read_waits_for_the_disk_only_so_often(void **state)
@@ -205,7 +205,7 @@ static void queues_that_are_consumed_together_count_together(void **state)
     fill(QUEUES, 300, 15000);
     evict();
     consume(QUEUES, QUEUES, NULL);
-    assert_read_whole(6 * PULL); /* the first pulls do not know of the others */
+    assert_read_whole(QUEUES * PULL); /* the first pulls do not know of the others */
 }
 
 static void groups_on_one_queue_count_once(void **state)
@@ -221,7 +221,7 @@ static void a_reader_that_has_left_does_not_count(void **state)
     fill(2, 300, 30000);
     evict();
     pull(1, 0, NULL);
-    clock_forward(10000);
+    clock_forward(3000);
     consume(1, 1, NULL);
     assert_read_exactly(300 + PULL);
 }
@@ -256,7 +256,7 @@ static void a_synchronous_flush_finds_few_reads_before_it(void **state)
     restart();
     consume(1, 1, NULL);
     assert_in_range(disk.most_bytes, 1, HINT_MAX + 2 * PAGE);
-    assert_in_range(disk.most_requests, 2, 4);
+    assert_in_range(disk.most_requests, 1, 3); /* pages that are in memory split a piece */
 }
 
 /* Timers, transactions and tiered storage read like this. */
