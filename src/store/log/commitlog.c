@@ -27,7 +27,7 @@ bool clog_add_segment(struct commitlog *log, struct log_segment *seg)
         log->segs[log->count] = seg;
         log->open += seg->map != NULL;
         atomic_store_explicit(&log->count, log->count + 1, memory_order_relaxed);
-        atomic_store_explicit(&log->tail, seg, memory_order_release);
+        clog_set_tail(log, seg);
     }
     pthread_mutex_unlock(&log->table_lock);
     return ok;
@@ -143,8 +143,8 @@ void seg_release(struct log_segment *seg)
 
 int64_t clog_room(const struct commitlog *log)
 {
-    const struct log_segment *tail = clog_tail(log);
-    return tail ? end_of(tail) - clog_max(log) - CLOG_TAIL_RESERVE : 0;
+    int64_t end = atomic_load(&log->tail_end);
+    return end ? end - clog_max(log) - CLOG_TAIL_RESERVE : 0;
 }
 
 static bool have_next(const struct commitlog *log)

@@ -22,6 +22,7 @@ struct commitlog {
     _Atomic size_t count;
     size_t cap;
     _Atomic(struct log_segment *) tail; /* last segment, to which appends go; never removed while the log is open */
+    _Atomic int64_t tail_end;           /* its end, for threads without the append lock: a former tail may be freed */
     _Atomic(struct log_segment *) dead;
 
     pthread_mutex_t open_lock; /* held while a file is opened; taken before table_lock, which guards fd and map */
@@ -85,6 +86,12 @@ void clog_preload(struct commitlog *log); /* reads those pages; on the preparer'
 static inline struct log_segment *clog_tail(const struct commitlog *log)
 {
     return atomic_load(&log->tail);
+}
+
+static inline void clog_set_tail(struct commitlog *log, struct log_segment *seg)
+{
+    atomic_store(&log->tail_end, seg ? seg->base + seg->size : 0);
+    atomic_store(&log->tail, seg);
 }
 
 /* ---- segments.c ---- */

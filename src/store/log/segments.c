@@ -331,7 +331,7 @@ static int remove_last(struct commitlog *log)
     pthread_mutex_lock(&log->table_lock);
     log->open -= seg->map != NULL;
     atomic_store_explicit(&log->count, log->count - 1, memory_order_relaxed);
-    atomic_store_explicit(&log->tail, log->count ? log->segs[log->count - 1] : NULL, memory_order_release);
+    clog_set_tail(log, log->count ? log->segs[log->count - 1] : NULL);
     pthread_mutex_unlock(&log->table_lock);
     seg_release(seg);
     return 0;
