@@ -25,7 +25,7 @@ struct namesrv_double {
     size_t last_topics;
     struct data_version version;
     bool bad_crc;
-    int64_t hold_ms;
+    _Atomic int64_t hold_ms;
     char broker_addr[64], ha_addr[64];
 };
 
@@ -118,6 +118,14 @@ static int queues(const char *topic)
     int n = (int)(intptr_t)map_get(&ns.topics, str_from(topic)) - 1;
     pthread_mutex_unlock(&ns.lock);
     return n;
+}
+
+static bool has_version(void)
+{
+    pthread_mutex_lock(&ns.lock);
+    bool has = ns.version.counter > 0;
+    pthread_mutex_unlock(&ns.lock);
+    return has;
 }
 
 static int registrations(void)
@@ -396,7 +404,7 @@ static void test_new_topic_does_not_wait_for_all_others(void **state)
     pthread_mutex_lock(&ns.lock);
     assert_true(ns.topics.count < MANY);
     pthread_mutex_unlock(&ns.lock);
-    WAIT_UNTIL(ns.version.counter > 0); /* the last page has the version of the table */
+    WAIT_UNTIL(has_version()); /* the last page has the version of the table */
     for (int i = 0; i < MANY; i++)
         assert_int_equal(queues(names[i]), 16);
     assert_int_equal(ns.refusals, 0);

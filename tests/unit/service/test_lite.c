@@ -6,6 +6,7 @@
 #include "broker/client/client_face.h"
 #include "broker/grant/grant_log.h"
 #include "broker/group/subscription_group.h"
+#include "broker/life/background.h"
 #include "broker/lite/lite.h"
 #include "broker/lite/lite_info.h"
 #include "broker/lite/lite_pop.h"
@@ -509,6 +510,7 @@ static void start_with_expiry(void)
 
 static bool survives_expiry(void)
 {
+    background_stop(bare.b); /* the steps are made here */
     atomic_store(&topic_find(bare.b->topics, STR_LIT("T"))->lite_minutes, 60);
     for (int i = 0; i < 3; i++) {
         passed += 1000;
