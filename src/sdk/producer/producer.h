@@ -56,7 +56,7 @@ struct open_transactions {
 
 void open_transactions_free(struct open_transactions *o);
 
-enum { SPARE_SENDS_MAX = 128 };
+enum { SPARE_SENDS_MAX = 2048 }; /* many packs can end before the application sends again */
 
 struct crocket_producer {
     struct client_part part; /* has to be the first member: write_stats casts its address */
@@ -70,7 +70,7 @@ struct crocket_producer {
     struct spare_sends { /* see send.c; any thread */
         pthread_mutex_t lock;
         size_t count;
-        struct send *sends[SPARE_SENDS_MAX];
+        struct send *first; /* linked by their `arg` */
     } spare;
 
     _Atomic int64_t flushed_us; /* when crocket_flush last found all messages sent */

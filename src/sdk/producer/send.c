@@ -72,13 +72,23 @@ static struct send *if_complete(struct send *s, const crocket_error **err)
     return NULL;
 }
 
+static struct send *pop_spare(struct spare_sends *spare)
+{
+    struct send *s = spare->first;
+    if (s) {
+        spare->first = s->arg;
+        spare->count--;
+    }
+    return s;
+}
+
 /* Sends are made on the application's threads and freed on another one, for which malloc is slow. So a producer keeps
  * some, with the memory of their properties. Nobody waits for the lock. */
 static struct send *take_spare(crocket_producer *p)
 {
     struct send *s = NULL;
     if (pthread_mutex_trylock(&p->spare.lock) == 0) {
-        s = p->spare.count ? p->spare.sends[--p->spare.count] : NULL;
+        s = pop_spare(&p->spare);
         pthread_mutex_unlock(&p->spare.lock);
     }
     if (s == NULL)
@@ -95,8 +105,11 @@ static bool keep_spare(struct send *s)
     if (s->properties.cap > PROPERTIES_MOST || pthread_mutex_trylock(&spare->lock))
         return false;
     bool room = spare->count < SPARE_SENDS_MAX;
-    if (room)
-        spare->sends[spare->count++] = s;
+    if (room) {
+        s->arg = spare->first;
+        spare->first = s;
+        spare->count++;
+    }
     pthread_mutex_unlock(&spare->lock);
     return room;
 }
@@ -110,7 +123,7 @@ static void free_memory(struct send *s)
 void sends_free_spare(crocket_producer *p)
 {
     while (p->spare.count)
-        free_memory(p->spare.sends[--p->spare.count]);
+        free_memory(pop_spare(&p->spare));
 }
 
 struct send *send_new(crocket_producer *p, crocket_message *m, int64_t timeout_ms, const crocket_error **err)
