@@ -7,7 +7,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { SLOWEST_US = 1 << 20, STEP_US = 1000 };
+enum { SLOWEST_US = 1 << 22, STEP_US = 1000 };
 
 static atomic_bool measuring;
 static atomic_long warmed, measured, failed;

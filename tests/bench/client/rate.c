@@ -3,10 +3,12 @@
  *
  * topic=       with queues that exist
  * kind=sync    `under` threads, each of which waits for its responses; the default
- *      async   `under` messages in flight, in requests of `batch`
+ *      async   `under` messages in flight, in requests of `batch`; under=0: as many as the client allows
  *      receive what the topic has, from the beginning, as each of `groups` new groups
  *      pop     the same, but the broker hands out single messages, and each is acknowledged
  *      e2e     sends `rate` messages a second and receives them; the latency is from send to receipt
+ * keys=1       each message has a key of its own, beside the tag that all have
+ * shards=N     each has one of so many sharding keys
  * under=32 size=1024 batch=1 rate=5000 groups=1
  * and the arguments of measure.h, and any setting of the library
  */
@@ -24,7 +26,7 @@ enum { MOST_THREADS = 1000, MOST_GROUPS = 100, MOST_MESSAGES = 1024 };
 static const char *topic;
 static char *body;
 static size_t size;
-static long batch, rate;
+static long under, batch, rate, keys, shards;
 static crocket_client *client;
 static crocket_producer *producer;
 static bool pops;
@@ -53,8 +55,15 @@ static void ended(int64_t begun_ns, const crocket_error *err)
 
 static crocket_message *new_message(void)
 {
+    static _Thread_local long number;
+    char key[32];
     crocket_message *m = crocket_message_new(topic, body, size);
     crocket_message_set(m, CROCKET_TAG, "books");
+    if (keys || shards) {
+        snprintf(key, sizeof key, "order-%ld", shards ? number % shards : number);
+        crocket_message_set(m, shards ? CROCKET_SHARDING_KEY : CROCKET_KEYS, key);
+        number++;
+    }
     return m;
 }
 
@@ -95,14 +104,14 @@ static void send_request(void (*done)(void *, crocket_message *, const crocket_e
 static void make_room(void *begun, crocket_message *m, const crocket_error *err)
 {
     ended((int64_t)(intptr_t)begun, err);
-    if (atomic_fetch_add(&room, 1) < 0)
+    if (under && atomic_fetch_add(&room, 1) < 0)
         sem_post(&has_room);
 }
 
 static void *send_on(void *arg)
 {
     while (running()) {
-        if (atomic_fetch_sub(&room, 1) <= 0)
+        if (under && atomic_fetch_sub(&room, 1) <= 0)
             sem_wait(&has_room);
         send_request(make_room, measure_now_ns());
     }
@@ -183,13 +192,14 @@ static const struct kind *kind_of(const char *name)
 
 int main(int argc, char **argv)
 {
-    static const char *const own[] = {"topic", "kind",     "under",   "size",  "batch",  "rate", "groups",
-                                      "warm",  "patience", "seconds", "count", "server", NULL};
+    static const char *const own[] = {"topic",  "kind", "under",    "size",    "batch", "rate",   "groups", "keys",
+                                      "shards", "warm", "patience", "seconds", "count", "server", NULL};
     const crocket_error *err = NULL;
     pthread_t threads[MOST_THREADS + MOST_GROUPS];
     crocket_consumer *consumers[MOST_GROUPS];
     const struct kind *kind = kind_of(argument(argv, "kind", "sync"));
-    long under = atol(argument(argv, "under", "32")), started = 0;
+    long started = 0;
+    under = atol(argument(argv, "under", "32"));
     long senders = kind->send != send_and_wait ? kind->send != NULL : under < MOST_THREADS ? under : MOST_THREADS;
     long groups = kind->receives ? atol(argument(argv, "groups", "1")) : 0;
     groups = groups < MOST_GROUPS ? groups : MOST_GROUPS;
@@ -198,6 +208,8 @@ int main(int argc, char **argv)
     size = (size_t)atol(argument(argv, "size", "1024"));
     batch = atol(argument(argv, "batch", "1"));
     rate = atol(argument(argv, "rate", "5000"));
+    keys = atol(argument(argv, "keys", "0"));
+    shards = atol(argument(argv, "shards", "0"));
     body = malloc(size + sizeof(int64_t));
     memset(body, 'x', size);
     room = under > batch ? under / batch : 1;

@@ -2,7 +2,7 @@
 
 import json
 import select
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Optional, Protocol
 
@@ -63,3 +63,14 @@ def figures_of(line: str) -> Figures:
         "measured": said["messages"],
         "messages": said["messages"] + said.get("warmed", 0),
     }
+
+
+def seconds_of(passes: Sequence[Figures]) -> float:
+    return sum(one["measured"] / one["rate"] for one in passes)
+
+
+def combined(passes: Sequence[Figures]) -> Figures:
+    """Returns the figures of several passes over a backlog as those of one measurement."""
+    sums = {name: sum(one[name] for one in passes) for name in ("measured", "messages", "failed")}
+    means = {name: sum(one[name] * one["measured"] for one in passes) / sums["measured"] for name in ("servers", "client", "read")}
+    return {"rate": sums["measured"] / seconds_of(passes), **means, **sums, "seconds": seconds_of(passes), "passes": len(passes)}

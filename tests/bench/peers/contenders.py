@@ -9,11 +9,12 @@ from typing import Optional
 import host
 import page_cache
 import works
-from clients import Client, Jvm, Program, figures_of
+from clients import Client, Jvm, Program, combined, figures_of, seconds_of
 from systems import Crocket, Floor, JetStream, Kafka, Remoting, RocketMQ, SecureCrocket, Setup, System
 from works import BACKLOG, BATCH, DISK, E2E, FILL, GROUPS, HANDLER, IDLE, LOOP, MANY, ONE, POP, REQUESTS, START, STREAM, SYNC, Arguments, Figures, Stage, Work
 
 LEAST_FROM_DISK = 0.9  # bytes for each byte of a body
+SHORTEST_PASS_SECONDS = 0.5  # some clients count processor time in hundredths
 
 
 @dataclass
@@ -53,12 +54,21 @@ class Contender:
         self.system.check()
         self.system.last_used = time.monotonic()
         if not work.reads:
-            self.system.stored_bytes += int(figures["messages"]) * works.STORED_BYTES * self.system.replicas
+            self.system.stored_bytes += int(figures["messages"]) * (work.size + works.HEAD_BYTES) * self.system.replicas
             return figures
-        read = (host.read_bytes(self.system.processes) - read_before) / (figures["messages"] * works.BODY_BYTES)
+        read = (host.read_bytes(self.system.processes) - read_before) / (figures["messages"] * work.size)
         if work.stage is Stage.DISK and read < LEAST_FROM_DISK:
             raise host.Failure(f"only {read:.0%} of the backlog came from the disk: CROCKET_BENCH_DIR has to be on one")
         return {**figures, "read": read}
+
+    def measure_passes(self, work: Work, seconds: float) -> Figures:
+        """A backlog that fits on the disk can be read in half a second, which says little. So new groups read it again."""
+        passes = [self.measure(work, None, seconds)]
+        while (left := seconds - seconds_of(passes)) > 0.001:
+            if work.stage is Stage.DISK:
+                self.prepare(work)
+            passes.append(self.measure(work, None, max(left, SHORTEST_PASS_SECONDS)))
+        return combined(passes)
 
     def load(self, work: Work, linger: Optional[int], seconds: float) -> Figures:
         assert self.client
@@ -103,14 +113,17 @@ def comparisons(setup: Setup) -> list[list[Contender]]:
     """
     crocket, jetstream, kafka = Crocket(setup), JetStream(setup), Kafka(setup)
     libcrocket = Program(setup.programs / "rate")
+    unlimited = (works.WINDOW, works.SMALL, works.KEYS, works.SHARDS)
+    tuned = Contender("kafka-tuned", kafka, kafka.client, unlimited, warm_seconds=4, arguments=lambda: {**kafka.address(), "batch.size": 256 << 10})
     if setup.replicas == 1:
         common: tuple[Work, ...] = (START, ONE, MANY, BATCH, SYNC, BACKLOG)
         peers = [
-            Contender("crocket", crocket, libcrocket, common),
+            Contender("crocket", crocket, libcrocket, (*common, *unlimited)),
             Contender("python", crocket, python_client(setup, "crocket_rate.py"), (STREAM, BACKLOG, LOOP, HANDLER)),
             Contender("jetstream", jetstream, jetstream.client, common),
             Contender("nats-py", jetstream, python_client(setup, "nats_rate.py"), (STREAM, BACKLOG)),
-            Contender("kafka", kafka, kafka.client, common, warm_seconds=90),
+            Contender("kafka", kafka, kafka.client, (*common, *unlimited), warm_seconds=90),
+            tuned,
             Contender("confluent-kafka", kafka, python_client(setup, "kafka_rate.py"), (STREAM, BACKLOG, LOOP, HANDLER), warm_seconds=4),
         ]
         java = [
@@ -118,11 +131,11 @@ def comparisons(setup: Setup) -> list[list[Contender]]:
             Contender("rocketmq", RocketMQ(setup), None, (START, MANY, E2E, BATCH, BACKLOG), warm_seconds=180),
         ]
         return [peers, java]
-    common = (ONE, E2E, IDLE, MANY, BATCH, BACKLOG, GROUPS, POP, DISK)  # a cluster that has never had a message sleeps more
+    common = (ONE, E2E, IDLE, MANY, BATCH, BACKLOG, GROUPS, POP, DISK, works.FAR, works.FAR_POP)  # a cluster that has never had a message sleeps more
     java_clients = Jvm([*setup.rocketmq_jvm(setup.programs / "rocketmq"), "crocket.e2e.RocketMQRate"], setup.folder / "java-client.log")
     return [
         [
-            Contender("crocket", crocket, libcrocket, (*common, REQUESTS)),
+            Contender("crocket", crocket, libcrocket, (*common, *unlimited, REQUESTS)),
             Contender("grpc", crocket, Program(setup.programs / "grpc_rate"), (REQUESTS,), arguments=crocket.grpc_address),
             Contender("java-client", crocket, java_clients, (ONE, MANY, BACKLOG), warm_seconds=45),
             Contender("java-batch", crocket, java_clients, (MANY,), warm_seconds=10, arguments=lambda: {**crocket.address(), "autoBatch": "true"}),
@@ -130,6 +143,16 @@ def comparisons(setup: Setup) -> list[list[Contender]]:
             Contender("secure", SecureCrocket(setup), libcrocket, (MANY,)),
             Contender("floor", Floor(setup), Program(setup.programs / "floor"), (MANY,)),
             Contender("jetstream", jetstream, jetstream.client, common),
-            Contender("kafka", kafka, kafka.client, common, warm_seconds=180),
+            Contender("kafka", kafka, kafka.client, (*common, *unlimited), warm_seconds=180),
+            tuned,
         ]
     ]
+
+
+def on_counted_disk(setup: Setup) -> list[Contender]:
+    """Returns those that read an interleaved backlog, one after the other."""
+    if setup.replicas > 1:
+        return []
+    libcrocket, kafka = Program(setup.programs / "interleaved"), Kafka(setup)
+    clients: dict[System, Client] = {Crocket(setup): libcrocket, RocketMQ(setup): libcrocket, kafka: kafka.client}
+    return [Contender(system.name, system, client, works.INTERLEAVED) for system, client in clients.items()]

@@ -60,8 +60,7 @@ def _page_out(process: host.Process, folder: Path) -> None:
 
 
 def evict(folder: Path, processes: Iterable[host.Process]) -> None:
-    """The kernel takes all of this as advice, so the caller has to check what is read from the disk."""
-    host.run(["sync", "--file-system", folder])
+    """The files have to be synced. The kernel takes all of this as advice, so the caller has to check what is read from the disk."""
     for process in processes:
         _page_out(process, folder)
     for fd in _open_files(folder):

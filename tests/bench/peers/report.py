@@ -1,5 +1,6 @@
 """From measurements to the tables of docs/performance.md and README.md. A ratio is always that of the two figures as they are printed."""
 
+import functools
 import itertools
 import math
 import re
@@ -9,15 +10,48 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Optional
 
-from works import WORKS
+from works import CONSUMING, INTERLEAVED, SENDING, WORKS, Stage, Work
 
 Measurement = dict[str, Any]  # contender, work, linger, and figures
+Rows = Mapping[str, Sequence[str]]  # the contenders of each work
+
+BOTH = ("crocket", "kafka")
+PYTHON = ("python", "confluent-kafka")
+# What the manual shows, and so what a run measures without --all; by replicas.
+MANUAL: dict[int, Rows] = {
+    3: {
+        "window": (*BOTH, "kafka-tuned"),
+        "many": (*BOTH, "jetstream", "java-client", "java-batch"),
+        "backlog": (*BOTH, "java-client"),
+        **dict.fromkeys(("small", "keys", "shards", "far", "e2e", "disk", "pop", "far-pop"), BOTH),
+    },
+    1: {
+        "start": (*BOTH, "jetstream", "rocketmq"),
+        "window": (*BOTH, "kafka-tuned"),
+        "many": (*BOTH, "generator", "rocketmq"),
+        "sync": BOTH,
+        "stream": PYTHON,
+        "backlog": PYTHON,
+        **{work.name: (*BOTH, "rocketmq") for work in INTERLEAVED},
+    },
+}
+# The rows of README.md: what it says, the replicas, the work, and the contenders of Crocket and of Kafka.
+HEADLINES = (
+    ("Sending as fast as each client does by default", 3, "window", *BOTH),
+    ("The same, with Kafka tuned for large batches", 3, "window", "crocket", "kafka-tuned"),
+    ("Sending 128 at a time, with a network round trip of 2 ms", 3, "far", *BOTH),
+    ("Reading a backlog from memory", 3, "backlog", *BOTH),
+    ("Sending 128 at a time, each in its own request", 1, "many", "generator", "kafka"),
+    ("Sending from Python", 1, "stream", *PYTHON),
+    ("Reading a topic that has 1 % of all messages from a cloud disk (calculated)", 1, "hundredth", *BOTH),
+)
 
 NAMES = {
     "crocket": "Crocket",
     "generator": "Crocket",
     "jetstream": "JetStream",
     "kafka": "Kafka",
+    "kafka-tuned": "Kafka, large batches",
     "rocketmq": "RocketMQ",
     "secure": "TLS and users",
     "java-client": "Java client",
@@ -36,7 +70,7 @@ CLIENTS = {
     "python": "Python",
     **{name: NAMES[name] for name in ("java-client", "java-batch", "java-sdk")},
 }
-RIVALS = {**dict.fromkeys(CLIENTS, ("jetstream", "kafka")), "generator": ("rocketmq",), "python": ("nats-py", "confluent-kafka")}
+RIVALS = {**dict.fromkeys(CLIENTS, ("jetstream", "kafka", "kafka-tuned")), "generator": ("rocketmq",), "python": ("nats-py", "confluent-kafka")}
 UNITS = {
     "rate": "messages/s",
     "p50": "p50, ms",
@@ -44,6 +78,8 @@ UNITS = {
     "servers": "server CPU",
     "client": "client CPU",
     "read": "read from disk",
+    "reads": "reads per message",
+    "bytes": "bytes per message",
     "wakeups": "wake-ups/s",
     "start": "first acknowledged send, ms",
     "memory": "idle memory, MiB",
@@ -69,9 +105,18 @@ def ratio(figure: str, ours: str, theirs: str) -> str:
     return rounded(number(ours) / number(theirs) if figure == "rate" else number(theirs) / number(ours), 2) + "x"
 
 
+def amended(earlier: Sequence[Measurement], new: Sequence[Measurement]) -> list[Measurement]:
+    """A row that is measured again loses all its earlier runs."""
+    repeated = {(m["contender"], m["work"]) for m in new}
+    return [*(m for m in earlier if (m["contender"], m["work"]) not in repeated), *new]
+
+
 @dataclass(frozen=True)
 class Results:
     measurements: Sequence[Measurement]
+
+    def rows(self) -> Rows:
+        return {work: [contender for contender in NAMES if self.of(contender, work)] for work in WORKS}
 
     def of(self, contender: str, work: str) -> list[Measurement]:
         """Returns the runs with the better linger.ms."""
@@ -95,8 +140,8 @@ class Results:
         times = NONE if ours == theirs else self.ratio(ours, theirs, work, figure)
         return self.figure(theirs, work, figure) + ("" if times == NONE else f" ({times})")
 
-    def failed(self, contender: str, works: Iterable[str]) -> str:
-        counts = [m["failed"] for work in works for m in self.of(contender, work) if "failed" in m]
+    def failed(self, contender: str, work: str) -> str:
+        counts = [m["failed"] for m in self.of(contender, work) if "failed" in m]
         return f"{sum(counts):,}" if counts else NONE
 
 
@@ -105,117 +150,109 @@ def table(head: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
     return "\n".join([lines[0], "|" + "---|" * len(head), *lines[1:]]) + "\n"
 
 
-def only_measured(text: str) -> str:
-    """Returns a table without the rows that have no figure; nothing if no row has one."""
-    head, line, *rows = text.splitlines(keepends=True)
-    kept, title = [], ""
-    for row in rows:
-        _, first, rest = row.split("|", 2)
-        title = first if first.strip() else title  # a block has it only in its first row
-        if re.search(r"\| [\d,.]+x?( \(.*?\))? \|", row):
-            kept.append(f"|{title or ' '}|{rest}")
-            title = ""
-    return "".join([head, line, *kept]) if kept else ""
+def has_rows(text: str) -> bool:
+    return text.count("\n") > 2
 
 
 def label(work: str, figure: str) -> str:
     return f"{WORKS[work].title}: {UNITS[figure]}" if WORKS[work].arguments else UNITS[figure]
 
 
-def by_contender(results: Results, title: str, blocks: Mapping[str, Sequence[str]], figures: Sequence[str]) -> str:
-    rows = []
-    for work, others in blocks.items():
-        for contender in ("crocket", *others):
-            linger = next((m["linger"] for m in results.of(contender, work)), None)
-            name = NAMES[contender] + ("" if linger is None else f", `linger.ms={linger}`")
-            with_ratio = compared_figures(work)
-            cells = [results.beside("crocket", contender, work, f) if f in with_ratio else results.figure(contender, work, f) for f in figures]
-            ours = contender == "crocket"
-            rows.append([WORKS[work].title if ours else "", f"**{name}**" if ours else name, *cells, results.failed(contender, [work])])
-    return table([title, "", *(UNITS[figure] for figure in figures), "failed"], rows)
+def rivals(ours: str, work: str) -> Sequence[str]:
+    """RocketMQ is timed with crocket bench. In the other works it stands beside all the rest."""
+    is_timed = WORKS[work] in (*SENDING, *CONSUMING)
+    return RIVALS[ours] if is_timed else (*RIVALS[ours], "rocketmq")
 
 
-def by_figure(results: Results, title: str, contenders: Sequence[str], rows: Sequence[tuple[str, str]]) -> str:
-    lines = []
-    for work, figure in rows:
-        lines.append([label(work, figure), *(results.beside(contenders[0], contender, work, figure) for contender in contenders)])
-    loads = {work for work, _ in rows if WORKS[work].arguments}
-    if loads:
-        lines.append(["failed", *(results.failed(contender, loads) for contender in contenders)])
-    return table([title, *(NAMES[contender] for contender in contenders)], lines)
+def reference(contender: str, work: str) -> str:
+    """Returns the contender of Crocket that its ratios refer to."""
+    return next((ours for ours in ("crocket", "generator", "python") if contender in (ours, *rivals(ours, work))), "crocket")
 
 
-def headlines(results: Results, title: str, rows: Sequence[tuple[str, str, str]]) -> str:
-    labels = {"rate": "messages/s", "p99": "lower p99 latency", "servers": "less server CPU"}
-    others = RIVALS[rows[0][0]]
-    lines = [
-        [f"{CLIENTS[ours]}, {WORKS[work].title}: {labels[figure]}", *(results.ratio(ours, other, work, figure) for other in others)]
-        for ours, work, figure in rows
-    ]
-    return table([title, *(NAMES[other] for other in others)], lines)
+def block_title(work: str, ours: str) -> str:
+    return WORKS[work].title + ("" if ours == "crocket" else f", {CLIENTS[ours]}")
 
 
 def compared_figures(work: str) -> Sequence[str]:
-    """The rate of e2e is given, not measured; and a backlog has no latency."""
-    return ("p99", "servers") if work == "e2e" else ("rate", "servers") if WORKS[work].reads else ("rate", "p99", "servers")
+    """The rate of e2e is given, not measured. A backlog has no latency, and that of a default window only tells how large it is."""
+    if work == "e2e":
+        return ("p99", "servers")
+    has_latency = WORKS[work].stage is Stage.SENDING and WORKS[work].arguments.get("under")
+    return ("rate", "p99", "servers") if has_latency else ("rate", "servers")
+
+
+def cell(results: Results, contender: str, work: str, figure: str) -> str:
+    if figure == "failed":
+        return results.failed(contender, work)
+    if figure in compared_figures(work):
+        return results.beside(reference(contender, work), contender, work, figure)
+    return results.figure(contender, work, figure)
+
+
+def by_contender(results: Results, title: str, rows: Rows, works: Iterable[Work], figures: Sequence[str]) -> str:
+    lines = []
+    for work, ours in itertools.product(works, CLIENTS):
+        block = [contender for contender in rows.get(work.name, ()) if reference(contender, work.name) == ours]
+        for contender in block:
+            linger = next((m["linger"] for m in results.of(contender, work.name)), None)
+            name = NAMES[contender] + (", `linger.ms=0`" if linger == 0 else "")
+            first = block_title(work.name, ours) if contender == block[0] else ""
+            lines.append([first, f"**{name}**" if contender == ours else name, *(cell(results, contender, work.name, one) for one in figures)])
+    return table([title, "", *(UNITS.get(figure, figure) for figure in figures)], lines)
+
+
+def by_figure(results: Results, title: str, rows: Rows, work: str, figures: Sequence[str]) -> str:
+    contenders = rows.get(work, ())
+    lines = [[UNITS[figure], *(results.beside("crocket", one, work, figure) for one in contenders)] for figure in figures if contenders]
+    return table([title, *(NAMES[contender] for contender in contenders)], lines)
 
 
 def behind(results: Results, title: str) -> str:
     """Returns all that was measured in which another broker is better, also what no other table has."""
     rows = []
-    for work, (ours, rivals) in itertools.product(WORKS, RIVALS.items()):
-        for theirs, figure in itertools.product(rivals, (*compared_figures(work), "client", "wakeups", "start", "memory")):
-            times = results.ratio(ours, theirs, work, figure)
-            # Clients are compared only in Python, where they are the limit and all are in one language.
-            if times != NONE and number(times[:-1]) < 1 and (figure != "client" or ours == "python"):
-                mine, other = results.figure(ours, work, figure), results.beside(ours, theirs, work, figure)
-                rows.append([label(work, figure), CLIENTS[ours], mine, NAMES[theirs], other])
-    nowhere = ["nowhere" if results.measurements else NONE, "", "", "", ""]
-    return table([title, "client", "Crocket", "other", "its figure"], rows or [nowhere])
+    for work, ours in itertools.product(WORKS, RIVALS):
+        # Clients are compared only in Python, where they are the limit and all are in one language.
+        figures = (*compared_figures(work), "wakeups", "start", "memory", *(["client"] if ours == "python" else []))
+        for theirs in rivals(ours, work):
+            ratios = {UNITS[figure].split(",")[0]: results.ratio(ours, theirs, work, figure) for figure in figures}
+            if worse := [f"{unit} {times}" for unit, times in ratios.items() if times != NONE and number(times[:-1]) < 1]:
+                rows.append([block_title(work, ours), NAMES[theirs], ", ".join(worse)])
+    return table([title, "other", "in"], rows or [["nowhere" if results.measurements else NONE, "", ""]])
 
 
-PEERS = ("crocket", "jetstream", "kafka")
-JAVA = ("java-client", "java-batch", "java-sdk")
-MANY = [("many", "rate"), ("many", "p99"), ("many", "servers")]
-
-
-def cluster_tables(results: Results) -> dict[str, list[str]]:
-    others = PEERS[1:]
-    sending = {"many": (*others, "secure", *JAVA, "floor"), "batch": others, "one": (*others, "java-client"), "e2e": others, "requests": ("grpc",)}
-    consuming = {"backlog": (*others, "java-client"), **dict.fromkeys(("disk", "groups", "pop"), others)}
-    first = [("crocket", *row) for row in (*MANY, ("batch", "rate"), ("backlog", "rate"))] + [(ours, "many", "rate") for ours in JAVA[:2]]
-    return {
-        "docs/performance.md": [
-            by_contender(results, "three replicas", sending, ("rate", "p50", "p99", "servers", "client")),
-            by_contender(results, "consuming", consuming, ("rate", "servers", "client", "read")),
-            by_figure(results, "idle cluster", PEERS, [("idle", "wakeups")]),
+def tables(results: Results, replicas: int, rows: Rows) -> list[str]:
+    timed = ("rate", "p50", "p99", "servers", "client", "failed")
+    if replicas > 1:
+        found = [
+            by_contender(results, "sending", rows, SENDING, timed),
+            by_contender(results, "consuming", rows, CONSUMING, ("rate", "servers", "client", "read", "failed")),
+            by_figure(results, "idle cluster", rows, "idle", ("wakeups",)),
             behind(results, "behind on three replicas"),
-        ],
-        "README.md": [headlines(results, "three replicas, compared with", first)],
-    }
-
-
-def server_tables(results: Results) -> dict[str, list[str]]:
-    bulk = [("batch", "rate"), ("backlog", "rate")]
-    python = list(itertools.product(("stream", "backlog", "loop", "handler"), ("rate", "client")))
-    return {
-        "docs/performance.md": [
-            by_figure(results, "own clients", PEERS, [*MANY, *bulk, ("one", "rate"), ("sync", "rate")]),
-            by_figure(results, "Python", ("python", *RIVALS["python"]), python),
-            by_figure(results, "same client", ("generator", "rocketmq"), [*MANY, *bulk, ("e2e", "p99")]),
-            by_figure(results, "empty server", (*PEERS, "rocketmq"), [("start", "start"), ("start", "memory")]),
+        ]
+    else:
+        found = [
+            by_contender(results, "one server", rows, (*SENDING, *CONSUMING), timed),
+            by_figure(results, "empty server", rows, "start", ("start", "memory")),
+            by_contender(results, "share of the messages", rows, INTERLEAVED, ("rate", "reads", "bytes")),
             behind(results, "behind on one server"),
-        ],
-        "README.md": [
-            headlines(results, "one server, compared with", [("generator", "many", "rate")]),
-            headlines(results, "Python, compared with", [("python", work, "rate") for work in ("stream", "backlog", "loop")]),
-        ],
-    }
+        ]
+    return list(filter(has_rows, found))
 
 
-def tables(results: Results, replicas: int) -> dict[str, list[str]]:
-    """Returns the tables of each file."""
-    return cluster_tables(results) if replicas > 1 else server_tables(results)
+def with_headlines(text: str, results: Results, replicas: int) -> str:
+    """The table of README.md has rows of both runs, so each replaces only its own."""
+    for title, its_replicas, work, ours, kafka in HEADLINES:
+        if its_replicas == replicas:
+            theirs = (results.figure(other, work, "rate") if other in rivals(ours, work) else NONE for other in (kafka, "rocketmq"))
+            row = " | ".join([title, str(replicas), results.figure(ours, work, "rate"), *theirs])
+            text, count = re.subn(rf"^\| {re.escape(title)} \|.*", f"| {row} |", text, flags=re.MULTILINE)
+            if count != 1:
+                raise SystemExit(f'{count} rows of README.md begin with "{title}", not one')
+    return text
+
+
+def missing(results: Results, replicas: int) -> list[str]:
+    return [f"{one} {work}" for work, contenders in MANUAL[replicas].items() for one in contenders if not results.of(one, work)]
 
 
 def replace_table(text: str, new: str) -> str:
@@ -228,16 +265,15 @@ def replace_table(text: str, new: str) -> str:
 
 
 def update_manual(results: Results, replicas: int, checkout: Path) -> None:
-    for name, new in tables(results, replicas).items():
-        text = (checkout / name).read_text()
-        for one in new:
-            text = replace_table(text, one)
-        (checkout / name).write_text(text)
+    page, readme = checkout / "docs/performance.md", checkout / "README.md"
+    page.write_text(functools.reduce(replace_table, tables(results, replicas, MANUAL[replicas]), page.read_text()))
+    readme.write_text(with_headlines(readme.read_text(), results, replicas))
 
 
 # Work, figure, ours, theirs, and how many times better ours is to be. None: the figure itself is to be at most that.
 AIMS: dict[int, list[tuple[str, str, str, Optional[str], float]]] = {
     3: [
+        ("window", "rate", "crocket", "kafka", 1.5),
         ("many", "rate", "crocket", "kafka", 5),
         ("many", "rate", "java-client", "kafka", 2),
         ("many", "rate", "java-batch", "kafka", 2),
@@ -255,11 +291,12 @@ AIMS: dict[int, list[tuple[str, str, str, Optional[str], float]]] = {
         ("idle", "wakeups", "crocket", None, 300),
     ],
     1: [
+        *((work, "rate", "crocket", "rocketmq", aim) for work, aim in (("tenth", 1), ("hundredth", 2), ("five", 1))),
         *((work, "rate", "crocket", "kafka", 2) for work in ("many", "backlog", "batch", "sync")),
         *((work, figure, "python", "confluent-kafka", 1) for work in ("stream", "backlog", "loop") for figure in ("rate", "client")),
         *((work, "rate", "crocket", "jetstream", 3) for work in ("many", "batch", "sync")),
-        *((work, "p99", "crocket", peer, 1) for work in ("one", "many", "sync") for peer in PEERS[1:]),
-        *((work, "servers", "crocket", peer, 2) for work in ("many", "batch") for peer in PEERS[1:]),
+        *((work, "p99", "crocket", peer, 1) for work in ("one", "many", "sync") for peer in ("jetstream", "kafka")),
+        *((work, "servers", "crocket", peer, 2) for work in ("many", "batch") for peer in ("jetstream", "kafka")),
         ("start", "memory", "crocket", None, 4),
     ],
 }

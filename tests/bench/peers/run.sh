@@ -55,6 +55,8 @@ mkdir -p "$PEERS_BUILD"
     client_program "$PEERS_BUILD/rate" "$BENCH_DIR/client/rate.c" "$BENCH_DIR/client/measure.c"
     client_program "$PEERS_BUILD/grpc_rate" "$BENCH_DIR/client/grpc_rate.c" "$BENCH_DIR/client/measure.c" -lnghttp2
     client_program "$PEERS_BUILD/floor" "$PEERS_DIR/floor.c" "$BENCH_DIR/client/measure.c" -D_GNU_SOURCE
+    client_program "$PEERS_BUILD/interleaved" "$BENCH_DIR/client/interleaved.c"
+    client_program "$PEERS_BUILD/delay" "$PEERS_DIR/delay.c" -D_GNU_SOURCE
     python_package || die 'the Python package cannot be installed with its extension, which needs the headers of Python'
 } >&2
 export CROCKET PEERS_BUILD E2E_JAVA

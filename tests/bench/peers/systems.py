@@ -98,7 +98,12 @@ class System:
     def evict(self) -> None:
         """Leaves its messages only on the disk."""
         time.sleep(max(0, self.last_used + self.cache_seconds - time.monotonic()))
-        page_cache.evict(self.data, self.processes)
+        host.run(["sync", "--file-system", self.data])
+        for folder in self.message_folders():
+            page_cache.evict(folder, self.processes)
+
+    def message_folders(self) -> list[Path]:
+        return [self.data]
 
     def empty(self) -> None:
         """Frees the disk, and waits until that is done: it would slow the next measurement."""
@@ -156,6 +161,18 @@ class Remoting(System):
     def address(self) -> Arguments:
         return {"namesrvAddr": self.namesrv}
 
+    def configure(self, name: str, value: object) -> None:
+        self.tool("admin", "updateBrokerConfig", "-c", "DefaultCluster", "-k", name, "-v", value)
+
+    def evict(self) -> None:
+        """A backlog is on the disk because it is large. This one is smaller than the memory, so the brokers are told that nothing is recent."""
+        self.configure("accessMessageInMemoryMaxRatio", 0)
+        super().evict()
+
+    def message_folders(self) -> list[Path]:
+        """Not the timer wheel, for example, which RocketMQ would read again at once."""
+        return [*self.data.rglob("commitlog"), *self.data.rglob("consumequeue")]
+
 
 class Crocket(Remoting):
     name, first_port = "crocket", 0
@@ -182,10 +199,14 @@ class Crocket(Remoting):
         states = (json.loads(self.tool("admin", "haStatus", "-b", master, "--json")) for master in self.masters)
         return all(f'"inSyncSlaveNum": {self.replicas - 1}' in json.dumps(state) for state in states)
 
-    def evict(self) -> None:
-        """A backlog is on the disk because it is large. This one is smaller than the memory, so the brokers are told that nothing is recent."""
-        self.tool("admin", "updateBrokerConfig", "-c", "DefaultCluster", "-k", "accessMessageInMemoryMaxRatio", "-v", "0")
-        super().evict()
+    def restart(self) -> None:
+        for process in self.processes:
+            process.terminate()
+        host.wait_until("Crocket to stop", lambda: all(process.poll() is not None for process in self.processes))
+        host.end(self.processes)
+        self.processes = []
+        self.launch()
+        self.create("first")
 
     def grpc_address(self) -> Arguments:
         masters = (master.split(":") for master in self.masters)
@@ -309,6 +330,10 @@ class Kafka(System):
             "share.coordinator.state.topic.replication.factor": self.replicas,
             "share.coordinator.state.topic.min.isr": min(2, self.replicas),
             "share.coordinator.state.topic.num.partitions": 8,
+            # The kernel sizes the buffers. The defaults of 64 and 100 KiB would limit what a round trip can carry.
+            "socket.send.buffer.bytes": -1,
+            "socket.receive.buffer.bytes": -1,
+            "replica.socket.receive.buffer.bytes": -1,
             # A consumer starts at once, and a deleted topic leaves the disk at once.
             "group.initial.rebalance.delay.ms": 0,
             "group.share.heartbeat.interval.ms": 500,

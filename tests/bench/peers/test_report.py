@@ -1,44 +1,83 @@
 """Is run by tests/tools/bench_tables.sh."""
 
 import re
+import shutil
+import tempfile
 import unittest
 from pathlib import Path
 
+import clients
+import cloud
+import contenders
 import report
+import systems
+import works
 
 CHECKOUT = Path(__file__).resolve().parents[3]
-BEHIND = ("behind on three replicas", "behind on one server")
+BLOCKS = {"sending": 3, "consuming": 3, "one server": 1, "share of the messages": 1}  # tables, and their replicas
 
 
 def runs(contender, work, figure, values, linger=None):
     return [{"contender": contender, "work": work, "linger": linger, figure: value} for value in values]
 
 
-def tables_of(name):
+def tables_of(file):
     """Returns the rows of each table, by its first cell."""
-    found = re.findall(r"(?:^\|.*\n)+", (CHECKOUT / name).read_text(), re.MULTILINE)
+    found = re.findall(r"(?:^\|.*\n)+", file.read_text(), re.MULTILINE)
     tables = [[[cell.strip() for cell in line.split("|")[1:-1]] for line in text.splitlines()] for text in found]
     return {rows[0][0]: [rows[0], *rows[2:]] for rows in tables}
 
 
-def compared_cells():
-    """Yields the work, the unit, who is compared, Crocket's figure and the other's cell, for all of performance.md."""
-    tables = tables_of("docs/performance.md")
-    for title in ("three replicas", "consuming"):
+def compared_cells(checkout):
+    """Yields the replicas, the work, the unit and who is compared; Crocket's figure; and the other's cell, for all of performance.md."""
+    tables = tables_of(checkout / "docs/performance.md")
+    for title, replicas in BLOCKS.items():
         head, *rows = tables[title]
         for row in rows:
             if row[0]:
                 ours = row
             for unit, mine, theirs in zip(head[2:], ours[2:], row[2:]):
-                yield ("three replicas", f"{ours[0]}: {unit}", row[1].split(",")[0]), mine, theirs
-    for title in BEHIND:
-        for row in tables[title][1:]:
-            yield (title, row[0], row[3]), row[2], row[4]
-    for title in ("idle cluster", "own clients", "Python", "same client", "empty server"):
-        head, *rows = tables[title]
-        for row in rows:
-            for name, theirs in zip(head[2:], row[2:]):
-                yield (title, row[0], name), row[1], theirs
+                yield (replicas, ours[0], unit, row[1].strip("*").split(", `")[0]), mine, theirs
+    head, *rows = tables["empty server"]
+    for row in rows:
+        for name, theirs in zip(head[2:], row[2:]):
+            yield (1, "start", row[0], name), row[1], theirs
+
+
+def setup_of(replicas):
+    return systems.Setup(Path(), Path(), Path(), Path(), replicas, 0, (), {}, 1000)
+
+
+class Measuring(unittest.TestCase):
+    def test_passes_count_by_their_messages_and_time(self):
+        fast = {"rate": 300, "measured": 300, "messages": 330, "servers": 1, "client": 2, "read": 0, "failed": 1}
+        both = clients.combined([fast, {**fast, "rate": 25, "measured": 100, "servers": 5}])
+        self.assertEqual([both[name] for name in ("seconds", "rate", "servers", "failed")], [5, 80, 2, 2])
+
+    def test_a_backlog_is_read_for_three_seconds_and_evicted_between_passes(self):
+        one, evicted = contenders.comparisons(setup_of(3))[0][0], []
+        one.measure = lambda *_: {"rate": 1000, "measured": 700, "messages": 800, "servers": 1, "client": 1, "read": 1, "failed": 0}
+        one.prepare = evicted.append
+        self.assertEqual((one.measure_passes(works.DISK, works.BACKLOG_SECONDS)["passes"], len(evicted)), (5, 4))
+
+    def test_a_disk_is_limited_by_reads_or_by_bytes(self):
+        self.assertEqual((cloud.allowed_rate(1, 5000), cloud.allowed_rate(0.01, 1250)), (3000, 100_000))
+
+    def test_topics_have_the_shares_that_the_titles_say(self):
+        shares = [sum(works.TOPIC_SHARES[topic] for topic in work.topics) / sum(works.TOPIC_SHARES) for work in works.INTERLEAVED]
+        self.assertEqual(shares, [0.1, 0.01, 0.222])
+
+    def test_each_row_of_the_manual_can_be_measured(self):
+        for replicas in report.MANUAL:
+            groups = [*contenders.comparisons(setup_of(replicas)), contenders.on_counted_disk(setup_of(replicas))]
+            possible = [runs(one.name, work.name, "rate", [1])[0] for group in groups for one in group for work in one.works]
+            self.assertEqual(report.missing(report.Results(possible), replicas), [])
+            self.assertIn("kafka window", report.missing(report.Results([]), replicas))
+
+    def test_a_repeated_row_replaces_only_its_own_runs(self):
+        kept = runs("crocket", "far", "rate", [1]) + runs("kafka", "many", "rate", [2], 5)
+        new = runs("kafka", "far", "rate", [3], 0)
+        self.assertEqual(report.amended(kept + runs("kafka", "far", "rate", [4, 5], 5), new), kept + new)
 
 
 class Ratios(unittest.TestCase):
@@ -77,8 +116,8 @@ class Verdicts(unittest.TestCase):
         self.assertEqual(
             report.behind(self.RESULTS, "behind").splitlines()[2:],
             [
-                "| 128 in flight: messages/s | Java client | 15,000 | Kafka | 20,000 (0.75x) |",
-                "| end to end: server CPU | libcrocket | 143 | Kafka | 130 (0.91x) |",
+                "| 128 in flight, Java client | Kafka | messages/s 0.75x |",
+                "| end to end | Kafka | server CPU 0.91x |",
             ],
         )
 
@@ -93,46 +132,61 @@ class Verdicts(unittest.TestCase):
         self.assertIn("| Java client to Kafka | 0.75x | 2x | missed |", aims)
 
     def test_a_partial_run_prints_only_what_it_measured(self):
-        sending, consuming, *_ = map(report.only_measured, report.tables(self.RESULTS, 3)["docs/performance.md"])
-        self.assertEqual((len(sending.splitlines()), consuming), (2 + 6, ""))
-        alone = report.tables(report.Results(runs("kafka", "pop", "rate", [3])), 3)["docs/performance.md"][1]
-        self.assertEqual(report.only_measured(alone).splitlines()[2:], ["| pop and acknowledge | Kafka | 3.00 | - | - | - | - |"])
+        sending, _behind = report.tables(self.RESULTS, 3, self.RESULTS.rows())
+        self.assertEqual(len(sending.splitlines()), 2 + 6)
+        alone = report.Results(runs("kafka", "pop", "rate", [3]))
+        self.assertEqual(report.tables(alone, 3, alone.rows())[0].splitlines()[2:], ["| pop | Kafka | 3.00 | - | - | - | - |"])
+
+    def test_rocketmq_is_compared_with_the_same_client(self):
+        self.assertEqual([report.reference("rocketmq", work) for work in ("many", "tenth")], ["generator", "crocket"])
+        results = report.Results(runs("crocket", "tenth", "rate", [1]) + runs("rocketmq", "tenth", "rate", [5]))
+        self.assertIn("| 1 in 10, 200 B | RocketMQ | messages/s 0.20x |", report.behind(results, "behind"))
 
 
 class Manual(unittest.TestCase):
+    checkout = CHECKOUT
+
     def test_each_ratio_is_that_of_its_two_figures(self):
         checked = 0
-        for where, ours, cell in compared_cells():
+        for where, ours, cell in compared_cells(self.checkout):
             if match := re.fullmatch(r"(\S+) \((\S+)x\)", cell):
                 mine, theirs, said = (float(text.replace(",", "")) for text in (ours, *match.groups()))
-                times = mine / theirs if where[1].endswith("messages/s") else theirs / mine
+                times = mine / theirs if "messages/s" in where else theirs / mine
                 self.assertEqual(float(f"{times:.2g}"), said, where)
                 checked += 1
         self.assertGreater(checked, 20)
 
-    def test_the_readme_has_the_same_ratios(self):
-        cells = {where: (ours, cell.split(" (")[0]) for where, ours, cell in compared_cells()}
-        units = {"lower p99 latency": "p99, ms", "less server CPU": "server CPU"}
-        sources = {"three replicas, compared with": "three replicas", "one server, compared with": "same client", "Python, compared with": "Python"}
-        for title, source in sources.items():
-            head, *rows = tables_of("README.md")[title]
-            for row in rows:
-                client, work, unit = re.split(", |: ", row[0])
-                what = f"{work}: {units.get(unit, unit)}"
-                for name, times in zip(head[1:], row[1:]):
-                    ours, theirs = cells[source, what, name]
-                    if client.startswith("Java"):
-                        ours = cells[source, what, client][1]
-                    self.assertEqual(times, report.ratio("rate" if unit == "messages/s" else unit, ours, theirs), row[0])
+    def test_the_readme_has_the_same_rates(self):
+        cells = {where: cell.split(" (")[0] for where, _, cell in compared_cells(self.checkout)}
+        head, *rows = tables_of(self.checkout / "README.md")["messages per second"]
+        expected = []
+        for title, replicas, work, ours, kafka in report.HEADLINES:
+            names = [name.replace("Kafka", report.NAMES[kafka]) for name in head[2:]]
+            expected.append([title, str(replicas), *(cells.get((replicas, report.block_title(work, ours), "messages/s", name), "-") for name in names)])
+        self.assertEqual(rows, expected)
 
     def test_it_has_the_tables_that_the_benchmark_prints(self):
-        for replicas in (1, 3):
-            for name, tables in report.tables(report.Results([]), replicas).items():
-                text = (CHECKOUT / name).read_text()
-                for table in tables:
-                    lines = report.replace_table(text, table).count("\n")
-                    if not table.startswith("| behind"):  # these have as many rows as there is to say
-                        self.assertEqual(lines, text.count("\n"), table)
+        text = (self.checkout / "docs/performance.md").read_text()
+        for replicas, rows in report.MANUAL.items():
+            for table in report.tables(report.Results([]), replicas, rows):
+                lines = report.replace_table(text, table).count("\n")
+                if not table.startswith("| behind"):  # these have as many rows as there is to say
+                    self.assertEqual(lines, text.count("\n"), table)
+
+
+class UpdatedManual(Manual):
+    """The same holds after both runs have written their figures."""
+
+    def setUp(self):
+        self.checkout = Path(tempfile.mkdtemp())
+        self.addCleanup(shutil.rmtree, self.checkout)
+        (self.checkout / "docs").mkdir()
+        for name in ("README.md", "docs/performance.md"):
+            shutil.copy(CHECKOUT / name, self.checkout / name)
+        for replicas, rows in report.MANUAL.items():
+            pairs = [(one, work) for work in rows for one in rows[work]]
+            figures = [{**runs(*pair, "failed", [0])[0], **dict.fromkeys(report.UNITS, 100 * replicas + i)} for i, pair in enumerate(pairs)]
+            report.update_manual(report.Results(figures), replicas, self.checkout)
 
 
 unittest.main()

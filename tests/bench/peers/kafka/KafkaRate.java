@@ -1,5 +1,6 @@
 package crocket.e2e;
 
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -9,7 +10,10 @@ import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -26,13 +30,14 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
  * How fast one client of Apache Kafka sends or receives: the same as tests/bench/client/rate.c does with libcrocket. More arguments:
- * address=HOST:PORT,... linger=MS. kind=create makes the topic with streams=8 partitions, replicas=1 and flush=sync or async as soon as the
+ * address=HOST:PORT,... linger=MS batch.size=BYTES. kind=create makes the topic with streams=8 partitions, replicas=1 and flush=sync or async as soon as the
  * brokers can, and sends a message to each partition. kind=delete deletes all topics. kind=load only loads the classes, so that
- * the start of a broker is measured without that of its client.
+ * the start of a broker is measured without that of its client. kind=write and kind=read are those of tests/bench/client/interleaved.c.
  */
 public final class KafkaRate {
     private static final int RECORD_HEAD = 12; // at most, with small time and offset differences
     private static final int BATCH_HEAD = 61;
+    private static final byte[] TAG = "books".getBytes(StandardCharsets.UTF_8);
 
     private KafkaRate() {
     }
@@ -44,6 +49,8 @@ public final class KafkaRate {
             case "delete" -> delete(arguments);
             case "receive" -> receive(arguments);
             case "pop" -> share(arguments);
+            case "write" -> write(arguments);
+            case "read" -> read(arguments);
             default -> send(arguments);
         });
     }
@@ -51,6 +58,8 @@ public final class KafkaRate {
     private static Properties defaults(Arguments arguments) {
         Properties settings = new Properties();
         settings.put("bootstrap.servers", arguments.text("address"));
+        settings.put("send.buffer.bytes", -1); // as in the brokers: see systems.py
+        settings.put("receive.buffer.bytes", -1);
         return settings;
     }
 
@@ -104,13 +113,69 @@ public final class KafkaRate {
         return new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer());
     }
 
-    private static String send(Arguments arguments) throws Exception {
+    private static byte[] key(long number) {
+        return ("order-" + number).getBytes(StandardCharsets.UTF_8);
+    }
+
+    private static ProducerRecord<byte[], byte[]> withKeyAndTag(String topic, long number, byte[] body) {
+        ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(topic, key(number), body);
+        record.headers().add("tag", TAG);
+        return record;
+    }
+
+    private static Function<byte[], ProducerRecord<byte[], byte[]>> records(Arguments arguments) {
         String topic = arguments.text("topic");
+        int shards = arguments.number("shards", 0);
+        AtomicLong number = new AtomicLong();
+        if (shards > 0) {
+            return body -> new ProducerRecord<>(topic, key(number.getAndIncrement() % shards), body);
+        }
+        if (arguments.number("keys", 0) > 0) {
+            return body -> withKeyAndTag(topic, number.getAndIncrement(), body);
+        }
+        return body -> new ProducerRecord<>(topic, body);
+    }
+
+    private static String write(Arguments arguments) throws Exception {
+        String[] topics = arguments.text("topic").split(",");
+        byte[] body = new byte[arguments.number("size")];
+        List<Future<?>> sends = new ArrayList<>();
+        try (KafkaProducer<byte[], byte[]> producer = producer(defaults(arguments))) {
+            for (int i = 0, count = arguments.number("count"); i < count; i++) {
+                sends.add(producer.send(withKeyAndTag(topics[i % topics.length], i, body)));
+            }
+        }
+        for (Future<?> send : sends) {
+            send.get();
+        }
+        return "{}";
+    }
+
+    private static String read(Arguments arguments) throws TimeoutException {
+        try (KafkaConsumer<byte[], byte[]> consumer = subscribed(arguments)) {
+            for (int left = arguments.number("count"); left > 0;) {
+                ConsumerRecords<byte[], byte[]> records = consumer.poll(Duration.ofSeconds(30));
+                if (records.isEmpty()) {
+                    throw new TimeoutException(left + " messages do not come");
+                }
+                for (ConsumerRecord<byte[], byte[]> record : records) {
+                    left -= record.value().length > 0 ? 1 : 0; // the others are from kind=create
+                }
+            }
+        }
+        return "{}";
+    }
+
+    private static String send(Arguments arguments) throws Exception {
+        Function<byte[], ProducerRecord<byte[], byte[]>> message = records(arguments);
         Properties settings = defaults(arguments);
         int batch = arguments.number("batch", 1);
         if (batch > 1) {
             settings.put("batch.size", BATCH_HEAD + batch * (arguments.number("size", 1024) + RECORD_HEAD));
+        } else if (arguments.number("batch.size", 0) > 0) {
+            settings.put("batch.size", arguments.number("batch.size"));
         }
+        settings.put("partitioner.ignore.keys", arguments.number("keys", 0) > 0); // in Crocket only a sharding key chooses the queue
         settings.put("linger.ms", arguments.text("linger", "0"));
         try (KafkaProducer<byte[], byte[]> producer = producer(settings)) {
             Rate rate = new Rate(arguments);
@@ -126,8 +191,8 @@ public final class KafkaRate {
                 }));
                 joined.await(60, TimeUnit.SECONDS); // or it would begin with a backlog
             }
-            rate.send(body -> producer.send(new ProducerRecord<>(topic, body)).get(),
-                (body, done) -> producer.send(new ProducerRecord<>(topic, body), (metadata, why) -> done.accept(why)));
+            rate.send(body -> producer.send(message.apply(body)).get(),
+                (body, done) -> producer.send(message.apply(body), (metadata, why) -> done.accept(why)));
             return rate.measure();
         }
     }
@@ -166,12 +231,17 @@ public final class KafkaRate {
         }
     }
 
-    private static void poll(Arguments arguments, Rate rate, Consumer<ConsumerRecords<byte[], byte[]>> take) {
+    private static KafkaConsumer<byte[], byte[]> subscribed(Arguments arguments) {
         Properties settings = defaults(arguments);
         settings.put("group.id", "rate-" + UUID.randomUUID()); // that of an earlier run has consumed the topic
         settings.put("auto.offset.reset", "earliest");
-        try (KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
-            consumer.subscribe(List.of(arguments.text("topic")));
+        KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+        consumer.subscribe(List.of(arguments.text("topic").split(",")));
+        return consumer;
+    }
+
+    private static void poll(Arguments arguments, Rate rate, Consumer<ConsumerRecords<byte[], byte[]>> take) {
+        try (KafkaConsumer<byte[], byte[]> consumer = subscribed(arguments)) {
             while (rate.running()) {
                 ConsumerRecords<byte[], byte[]> records = consumer.poll(Duration.ofMillis(100));
                 if (!records.isEmpty()) {

@@ -36,14 +36,14 @@ final class Rate {
         String run(Arguments arguments) throws Exception;
     }
 
-    private static final int SLOWEST_US = 1 << 20;
+    private static final int SLOWEST_US = 1 << 22;
     private final AtomicLong warmed = new AtomicLong();
     private final AtomicLong stored = new AtomicLong();
     private final AtomicLong failed = new AtomicLong();
     private final AtomicIntegerArray took = new AtomicIntegerArray(SLOWEST_US);
     private final Arguments arguments;
     private final byte[] body;
-    private final Semaphore room;
+    private final Semaphore room; // null: only the client limits what is in flight
     private final List<Thread> threads = new ArrayList<>();
     private volatile boolean measuring;
     private volatile boolean running = true;
@@ -52,7 +52,8 @@ final class Rate {
         this.arguments = arguments;
         body = new byte[arguments.number("size", 1024)];
         Arrays.fill(body, (byte) 'x');
-        room = new Semaphore(arguments.number("under", 32));
+        int under = arguments.number("under", 32);
+        room = under > 0 ? new Semaphore(under) : null;
     }
 
     /**
@@ -122,11 +123,15 @@ final class Rate {
 
     private void sendOn(Asynchronous asynchronous) {
         while (running) {
-            room.acquireUninterruptibly();
+            if (room != null) {
+                room.acquireUninterruptibly();
+            }
             long begun = System.nanoTime();
             Consumer<Throwable> done = why -> {
                 ended(begun, why);
-                room.release();
+                if (room != null) {
+                    room.release();
+                }
             };
             try {
                 asynchronous.send(body, done);
