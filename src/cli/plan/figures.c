@@ -7,7 +7,7 @@
 enum { DAY = 86400 };
 
 static const double AVERAGE_LOAD = 1.0 / 3; /* average load as a part of the peak */
-/* From the server CPU of unbatched sends, with three replicas and with one server (docs/performance.md). */
+/* From the server CPU of unbatched sends, with three replicas and with one server (./dev bench --peers --all). */
 static const double COPY_OF_SEND = 1.8;
 
 const struct figure_row figure_rows[FIGURES] = {
