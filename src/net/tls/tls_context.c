@@ -391,11 +391,9 @@ int tls_use(const struct tls_conf *conf, struct err *err)
 
 int tls_watch(struct err *err)
 {
+    tell_expiry(&all.server, all.conf.server.cert); /* before the thread can replace the context */
     repeater_init(&all.thread);
-    if (repeater_start(&all.thread, "tls-files", watch_files, NULL, err))
-        return -1;
-    tell_expiry(&all.server, all.conf.server.cert);
-    return 0;
+    return repeater_start(&all.thread, "tls-files", watch_files, NULL, err) ? -1 : 0;
 }
 
 void tls_end(void)
