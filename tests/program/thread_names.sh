@@ -21,7 +21,7 @@ done
 
 main=$(cat /proc/$server/comm)
 # ThreadSanitizer has a thread, too.
-own=$((1 + $(ldd "$crocket" | grep -c libtsan)))
+own=$((1 + $(grep -c -m 1 __tsan_init "$crocket")))
 # A thread takes its name when it first gets a processor, which can be after "ready".
 tries=0
 until names=$(sort /proc/$server/task/*/comm) && [ "$(echo "$names" | grep -cx "$main")" = "$own" ]; do

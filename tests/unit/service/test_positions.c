@@ -20,6 +20,9 @@ static bool is_small;
 
 long __sysconf(int name); /* the C library's */
 
+#if __has_attribute(disable_sanitizer_instrumentation) /* clang's ThreadSanitizer calls it before it is ready */
+__attribute__((disable_sanitizer_instrumentation))
+#endif
 long sysconf(int name)
 {
     return is_small && name == _SC_PHYS_PAGES ? 100 : __sysconf(name);
