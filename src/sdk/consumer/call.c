@@ -29,7 +29,7 @@ static void answered(void *arg, const struct rem_command *answer, enum rem_lost 
 static void start_call(struct list *owner, struct server *s, const struct question *q, int64_t timeout_ms,
                        struct consumer_call call)
 {
-    struct consumer_call *c = s ? malloc(sizeof *c) : NULL;
+    struct consumer_call *c = s && (call.late == NULL || call.late_arg) ? malloc(sizeof *c) : NULL;
     if (c == NULL) {
         free(call.late_arg);
         call.fn(call.arg, NULL, s ? "out of memory" : "the name servers know no address of it now");

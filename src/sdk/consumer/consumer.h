@@ -321,7 +321,7 @@ typedef void call_fn(void *arg, const struct rem_command *answer, const char *wh
  * NULL: it cannot be cancelled. s NULL: the broker has no known address, so the call fails. */
 void call_server(struct list *owner, struct server *s, const struct question *q, int64_t timeout_ms, call_fn *fn,
                  void *arg);
-/* The same, but if the call is cancelled, `late` gets the response, unless late_arg is NULL. That is freed in any case. */
+/* The same, but if the call is cancelled, `late` gets the response. Frees late_arg; NULL fails as out of memory. */
 void call_server_or(struct list *owner, struct server *s, const struct question *q, int64_t timeout_ms, call_fn *fn,
                     void *arg, call_fn *late, void *late_arg);
 /* Like call_server. Unless `open` is NULL, it counts the call until that has ended, even if it is cancelled. */
