@@ -327,8 +327,7 @@ const void *crocket_message_body(const crocket_message *m, size_t *size)
 
 void crocket_message_set_queue(crocket_message *m, const crocket_queue *queue)
 {
-    m->queue = queue;
-    m->has_queue = queue != NULL;
+    m->queue = m->chosen = queue;
 }
 
 const char *crocket_message_id(const crocket_message *m)

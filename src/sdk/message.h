@@ -25,11 +25,12 @@ struct crocket_message {
     struct property_list properties;
     int32_t flag, sys_flag, reconsume_times;
     enum crocket_status status;
-    bool is_batch, has_queue; /* has_queue: the application has chosen the queue */
-    bool stored;              /* the message was sent already: the next send gives it a new id */
-    char id[33];              /* id of a message to send; if empty, the property UNIQ_KEY is the id */
+    bool is_batch;
+    bool stored; /* the message was sent already: the next send gives it a new id */
+    char id[33]; /* id of a message to send; if empty, the property UNIQ_KEY is the id */
     char offset_id[MSG_ID_MAX + 1];
     const crocket_queue *queue;
+    const crocket_queue *chosen; /* by the application, or NULL; after a move it is stored in another queue */
     int64_t queue_offset, physical_offset, born_ms, store_ms;
     struct msg_host born_host; /* host of the producer; only for received messages, like the next two members */
     int64_t prepared_offset;

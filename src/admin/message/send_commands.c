@@ -66,7 +66,7 @@ static int send_message(struct admin *a, struct err *err)
     if (rc)
         return -1;
     output_table(&a->out, "sent", columns, 4);
-    output_cells(&a->out, CELL(to->broker_name), CELL(sent.queue_id), CELL(sent.status), CELL(sent.msg_id));
+    output_cells(&a->out, CELL(sent.broker_name), CELL(sent.queue_id), CELL(sent.status), CELL(sent.msg_id));
     return output_table_end(&a->out);
 }
 
@@ -169,9 +169,9 @@ static int send_status(struct admin *a, struct err *err)
         output_line(
             &a->out,
             "rt=%lldms, SendResult=SendResult [sendStatus=%s, msgId=%s, offsetMsgId=%s, messageQueue=MessageQueue "
-            "[topic=%.*s, brokerName=%.*s, queueId=%d], queueOffset=%lld, recallHandle=null]",
-            (long long)(took / NS_A_MS), sent.status, sent.msg_id, sent.offset_id, STR_ARG(q.topic),
-            STR_ARG(q.broker_name), sent.queue_id, (long long)sent.queue_offset);
+            "[topic=%.*s, brokerName=%s, queueId=%d], queueOffset=%lld, recallHandle=null]",
+            (long long)(took / NS_A_MS), sent.status, sent.msg_id, sent.offset_id, STR_ARG(q.topic), sent.broker_name,
+            sent.queue_id, (long long)sent.queue_offset);
     }
     return 0;
 }

@@ -58,6 +58,8 @@ struct send_result {
     struct str batch_id;       /* UNIQ_KEY of a batch that is stored as one record; otherwise null */
     struct str broker;         /* name of the broker that has stored it; null: this replica group has */
     struct str recall_handle;  /* handle to recall a message that waits for its delivery time; otherwise null */
+    /* After a move, the queue that queue_offset belongs to. Without a broker: queue_id, where the producer has sent it. */
+    struct queue_holder stored_in;
     /* For a message that is stored with a refusal (ha/unconfirmed.h): */
     bool is_at_risk;
     int64_t log_end; /* log offset behind it; 0: it is on another broker */

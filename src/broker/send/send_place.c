@@ -15,6 +15,8 @@ static void sent(struct broker_loop *bl, struct send_op *op, const struct send_r
      * they are stored in a system topic, and a producer needs the offset there to end its transaction. */
     if (op->at.segment && atomic_load_explicit(&op->topic->mapping, memory_order_relaxed))
         asked.queue_offset = segment_to_logical_within(op->at.segment, r->queue_offset);
+    if (op->at.segment == NULL)
+        asked.stored_in = (struct queue_holder){str_from(bl->broker->conf->brokerName), r->queue_id};
     op->done = op->asked_done;
     op->done(bl, op, &asked);
 }

@@ -25,8 +25,8 @@
 static bool choose_fixed(struct send *s, const struct route *r, struct route_place *place)
 {
     const char *key = crocket_message_get(s->m, CROCKET_SHARDING_KEY);
-    if (s->m->has_queue) {
-        *place = (struct route_place){s->m->queue, broker_with(s->p->part.core, s->m->queue)};
+    if (s->m->chosen) {
+        *place = (struct route_place){s->m->chosen, broker_with(s->p->part.core, s->m->chosen)};
         return place->broker != NULL;
     }
     const struct route *whole = route_for_keys(r);

@@ -302,8 +302,7 @@ static bool mixes(const struct attempt *a, size_t *followers)
 {
     const struct send *s = a->send, *behind[PACK_MESSAGES_MAX];
     struct pack_room room = {PACK_MESSAGES_MAX, PACK_BYTES_MAX};
-    if (s->m->has_queue || !s->is_one_of_many || a->sent_us < s->topic->keys_apart_until_us ||
-        !pack_room_take(&room, s))
+    if (s->m->chosen || !s->is_one_of_many || a->sent_us < s->topic->keys_apart_until_us || !pack_room_take(&room, s))
         return false;
     *followers = order_followers(a, &room, behind);
     return *followers < PACK_MESSAGES_MAX / OWN_REQUEST_SHARE &&

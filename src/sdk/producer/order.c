@@ -38,9 +38,9 @@ static struct str key_of(const struct send *s)
     const char *sharding_key = crocket_message_get(s->m, CROCKET_SHARDING_KEY);
     buf_clear(key);
     buf_add(key, s->m->topic, strlen(s->m->topic) + 1);
-    buf_add_byte(key, s->m->has_queue ? 'q' : sharding_key ? 'k' : 'l');
-    if (s->m->has_queue)
-        buf_add(key, &s->m->queue, sizeof(crocket_queue *)); /* equal queues have the same address */
+    buf_add_byte(key, s->m->chosen ? 'q' : sharding_key ? 'k' : 'l');
+    if (s->m->chosen)
+        buf_add(key, &s->m->chosen, sizeof(crocket_queue *)); /* equal queues have the same address */
     else
         buf_add_str(key, str_from(sharding_key ? sharding_key : crocket_message_get(s->m, CROCKET_LITE_TOPIC)));
     return buf_ok(key) ? buf_str(key) : STR_NULL;

@@ -97,7 +97,7 @@ bool pack_request_make(struct pack_request *r, struct attempt *a, const struct s
     *r = (struct pack_request){.header = attempt_header(a)};
     msg_property_add(&r->properties, STR_LIT(MSG_PROP_WAIT), STR_LIT("true"));
     /* Java's proxy takes the type of the messages from the request, and brokers give its key to all of them. */
-    bool one_key = !m->has_queue && sends[0]->sequence == sends[n - 1]->sequence;
+    bool one_key = !m->chosen && sends[0]->sequence == sends[n - 1]->sequence;
     struct str key = one_key ? str_from(crocket_message_get(m, CROCKET_SHARDING_KEY)) : STR_NULL;
     if (key.len)
         msg_property_add(&r->properties, STR_LIT(MSG_PROP_SHARDING_KEY), key);

@@ -286,10 +286,10 @@ bool crocket_flush(crocket_producer *p, int64_t timeout_ms, const crocket_error 
 /* Returns why a message cannot be in the batch, or NULL. queue: that of the earlier messages, or NULL. */
 static const char *unfit(const crocket_message *first, const crocket_message *m, const crocket_queue **queue)
 {
-    if (m->has_queue && *queue && *queue != m->queue)
+    if (m->chosen && *queue && *queue != m->chosen)
         return "they are for different queues";
-    if (m->has_queue)
-        *queue = m->queue;
+    if (m->chosen)
+        *queue = m->chosen;
     if (m->problem)
         return m->problem;
     if (m->is_batch)

@@ -142,8 +142,7 @@ struct send *send_new(crocket_producer *p, crocket_message *m, int64_t timeout_m
     s->m = crocket_message_keep(m);
     s->code = is_reply(m) ? REQ_SEND_REPLY_MESSAGE_V2 : m->is_batch ? REQ_SEND_BATCH_MESSAGE : REQ_SEND_MESSAGE_V2;
     s->body = str_make(m->body, m->size);
-    s->fixed =
-        m->has_queue || crocket_message_get(m, CROCKET_SHARDING_KEY) || crocket_message_get(m, CROCKET_LITE_TOPIC);
+    s->fixed = m->chosen || crocket_message_get(m, CROCKET_SHARDING_KEY) || crocket_message_get(m, CROCKET_LITE_TOPIC);
     s->once = p->part.conf.retryTimesWhenSendFailed == 0;
     s->until_ms = clock_mono_ms() + timeout_ms;
     compress(s);
@@ -413,9 +412,11 @@ void send_one_way(struct send *s, struct server *server, const struct question *
 
 static void take_place(crocket_message *m, const struct attempt *a, const struct send_resp *place)
 {
-    m->queue = place->queue_id == a->queue->id
-                   ? a->queue
-                   : queue_of(str_from(m->topic), str_from(a->queue->broker_name), place->queue_id);
+    m->queue = a->queue;
+    if (place->stored_broker.len)
+        m->queue = queue_of(str_from(m->topic), place->stored_broker, place->stored_queue_id);
+    else if (place->queue_id != a->queue->id)
+        m->queue = queue_of(str_from(m->topic), str_from(a->queue->broker_name), place->queue_id);
     m->queue_offset = place->queue_offset;
     /* Leave out the ids of a batch, which are a list. */
     size_t n = place->msg_id.len < sizeof m->offset_id ? place->msg_id.len : 0;

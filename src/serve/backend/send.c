@@ -58,6 +58,8 @@ static void sent(struct forwarded *f, const struct forward_result *r)
         result.message_ids = h.msg_id;
         result.queue_id = s->asked_queue >= 0 ? s->asked_queue : h.queue_id;
         result.queue_offset = h.queue_offset;
+        if (!f->leaves_region)
+            result.stored_in = (struct queue_holder){h.stored_broker, h.stored_queue_id};
         result.transaction_id = h.transaction_id;
         result.batch_id = h.batch_uniq_id;
         result.recall_handle = h.recall_handle;

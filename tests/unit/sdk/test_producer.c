@@ -33,6 +33,23 @@ static void a_sent_message_knows_its_place(void **state)
     assert_non_null(strstr(crocket_stats(client), "\"group\":\"shop\",\"sent\":2,\"failed\":0"));
 }
 
+static void a_forwarded_message_knows_its_place_and_keeps_its_chosen_queue(void **state)
+{
+    crocket_message *m = crocket_message_new("T", "hello", 5);
+    const crocket_queue *chosen = crocket_queue_of("T", "a", 1);
+    at_a[0] =
+        (struct canned_answer){REQ_SEND_MESSAGE_V2, .fields = PLACE " storedBroker=b storedQueueId=5", .times = 1};
+    stores(at_a + 1);
+    begin(b.address);
+    make_producer();
+    crocket_message_set_queue(m, chosen);
+    assert_true(crocket_send(producer, m, &err));
+    assert_ptr_equal(crocket_message_queue(m), crocket_queue_of("T", "b", 5));
+    assert_true(crocket_send(producer, m, &err));
+    assert_ptr_equal(crocket_message_queue(m), chosen);
+    crocket_message_free(m);
+}
+
 static void a_handle_that_its_broker_refuses_is_none(void **state)
 {
     crocket_message *m = crocket_message_new("T", "hello", 5);
@@ -706,6 +723,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_sent_message_knows_its_place),
+        TEST(a_forwarded_message_knows_its_place_and_keeps_its_chosen_queue),
         TEST(a_handle_that_its_broker_refuses_is_none),
         TEST(a_message_without_its_replicas_is_a_warning),
         TEST(a_message_at_risk_goes_elsewhere_unless_it_has_a_queue),

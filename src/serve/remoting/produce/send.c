@@ -58,6 +58,11 @@ static void write_result(struct rem_frame *f, const struct send_result *r, const
     rem_frame_str(f, "msgId", r->message_ids);
     rem_frame_i64(f, "queueId", r->queue_id);
     rem_frame_i64(f, "queueOffset", r->queue_offset);
+    /* queueId stays as it was asked, since other clients combine it with the broker that they have chosen. */
+    if (r->stored_in.broker.len) {
+        rem_frame_str(f, "storedBroker", r->stored_in.broker);
+        rem_frame_i64(f, "storedQueueId", r->stored_in.queue_id);
+    }
     if (r->transaction_id.len)
         rem_frame_str(f, "transactionId", r->transaction_id);
     if (!str_is_null(r->batch_id))
@@ -91,8 +96,11 @@ static void send_done(struct broker_loop *bl, struct send_op *op, const struct s
 
 static void forwarded_done(struct broker_loop *bl, struct send_op *op, const struct send_result *r)
 {
+    const struct rem_send *s = LIST_ENTRY(op, struct rem_send, op);
     struct send_result asked = *r;
-    asked.queue_id = LIST_ENTRY(op, struct rem_send, op)->asked_queue;
+    asked.queue_id = s->asked_queue;
+    if (!op->at.is_mapped)
+        asked.stored_in = (struct queue_holder){str_from(broker_configuration(s->broker)->brokerName), r->queue_id};
     send_done(bl, op, &asked);
 }
 
