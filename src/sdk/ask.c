@@ -61,8 +61,7 @@ static void answered(void *arg, const struct rem_command *answer, enum rem_lost 
         return;
     }
     error_set(&k->why, lost == REM_TIMED_OUT ? CROCKET_TIMED_OUT : CROCKET_UNREACHABLE,
-              server_may_know(k->server) ? TEMPORARY_UNSURE : TEMPORARY, "%s does not answer: %s", k->server->address,
-              why);
+              lost == REM_NOT_SENT ? TEMPORARY : TEMPORARY_UNSURE, "%s does not answer: %s", k->server->address, why);
     try_later(k);
 }
 

@@ -96,7 +96,7 @@ void server_ask(struct server *s, const struct question *q, int64_t timeout_ms, 
     if (why == NULL)
         rem_call_send(&call, q->body, timeout_ms, done, arg);
     else if (done)
-        done(arg, NULL, REM_CLOSED, why);
+        done(arg, NULL, REM_NOT_SENT, why);
 }
 
 /* ---- one-way requests ---- */
@@ -138,11 +138,6 @@ const char *server_tell(struct server *s, const struct question *q, struct told 
     if (first)
         left(s);
     return NULL;
-}
-
-bool server_may_know(const struct server *s)
-{
-    return s->channel ? rem_channel_was_open(s->channel) : s->was_open;
 }
 
 /* ---- latency and probes ---- */
@@ -225,7 +220,6 @@ struct server *server_at(struct core *c, struct str address)
 
 void server_close(struct server *s)
 {
-    s->was_open = server_may_know(s);
     rem_channel_free(s->channel);
     s->channel = NULL;
 }

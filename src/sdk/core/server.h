@@ -22,7 +22,6 @@ struct server {
     struct rem_channel *channel; /* NULL before the first request */
     bool is_broker;              /* true for a broker, false for a name server */
     bool greeted;                /* the broker knows this client's groups, from a heartbeat on this connection */
-    bool was_open;               /* was connected when server_close was called */
     bool given_up;               /* no route has this broker and it does not answer, so it gets no more heartbeats */
     int in_vain;                 /* successive requests that this name server has not answered */
     int large_pulls;             /* open pulls that ask for more than usual (consumer/pull_size.c) */
@@ -69,9 +68,6 @@ const char *server_tell(struct server *s, const struct question *q, struct told 
 /* Sends a request and calls done once, perhaps before this returns. If there is no answer, done gets the reason in
  * `why`. done NULL: a one-way request. */
 void server_ask(struct server *s, const struct question *q, int64_t timeout_ms, rem_done_fn done, void *arg);
-/* To be called in `done` after a request without an answer: returns whether the server may have received the
- * request. */
-bool server_may_know(const struct server *s);
 /* Records an answer and its latency: the server is healthy. */
 void server_heard(struct server *s, int64_t latency_us);
 /* Records that the server does not answer or cannot be reached. Other servers are preferred until it answers again. */

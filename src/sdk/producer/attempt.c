@@ -113,18 +113,18 @@ void attempt_answered(struct attempt *a, const struct rem_command *answer, enum 
     attempt_end(a);
     if (answer)
         server_heard(was.server, now - was.sent_us);
-    else if (lost == REM_CLOSED)
+    else if (lost == REM_CLOSED || lost == REM_NOT_SENT)
         server_doubt(was.server);
     if (s == NULL && was.p && is_stored(answer))
         atomic_fetch_add(&was.p->counts.duplicates, 1);
     if (s == NULL)
         return;
     if (answer && rem_is_at_risk(answer) && rem_ext(answer, SEND_TIMED_OUT).len)
-        send_lost(s, &was, true, REM_AT_RISK_TEXT);
+        send_lost(s, &was, REM_TIMED_OUT, REM_AT_RISK_TEXT);
     else if (answer)
         send_answered(s, &was, answer);
     else
-        send_lost(s, &was, lost == REM_TIMED_OUT, why);
+        send_lost(s, &was, lost, why);
 }
 
 static void answered(void *arg, const struct rem_command *answer, enum rem_lost lost, const char *why)
@@ -221,7 +221,7 @@ void attempt_make(struct send *s, const struct route_place *place, struct server
         return;
     }
     if (a == NULL) {
-        send_lost(s, &(struct attempt){.server = server}, false, "out of memory");
+        send_lost(s, &(struct attempt){.server = server}, REM_NOT_SENT, "out of memory");
         return;
     }
     *a = first;

@@ -405,7 +405,7 @@ void send_one_way(struct send *s, struct server *server, const struct question *
     if (why == NULL)
         return;
     net_timer_cancel(core_loop(s->p->part.core), &s->timer); /* or the timer would prevent the next attempt */
-    send_lost(s, &(struct attempt){.server = server}, false, why);
+    send_lost(s, &(struct attempt){.server = server}, REM_NOT_SENT, why);
 }
 
 /* ---- answers ---- */
@@ -514,14 +514,14 @@ void send_answered(struct send *s, const struct attempt *a, const struct rem_com
     try_later(s, &why, s->fixed ? why.remedy & REM_AGAIN : why.remedy);
 }
 
-void send_lost(struct send *s, const struct attempt *a, bool timed_out, const char *why)
+void send_lost(struct send *s, const struct attempt *a, enum rem_lost lost, const char *why)
 {
     crocket_error e;
-    bool known = !a->held && server_may_know(a->server);
+    bool known = !a->held && lost != REM_NOT_SENT;
     s->unsure |= known;
     if (!known)
         order_not_carried(s, a->followers, false);
-    error_set(&e, timed_out ? CROCKET_TIMED_OUT : CROCKET_UNREACHABLE, TEMPORARY,
+    error_set(&e, lost == REM_TIMED_OUT ? CROCKET_TIMED_OUT : CROCKET_UNREACHABLE, TEMPORARY,
               known     ? "broker %s did not answer, so the message for topic %s may be stored or not: %s"
               : a->held ? "broker %s has not answered earlier messages, so the one for topic %s was not sent: %s"
                         : "cannot connect to broker %s for a message to topic %s: %s",

@@ -120,6 +120,6 @@ void attempts_forget(crocket_producer *p);
 void send_one_way(struct send *s, struct server *server, const struct question *q);
 
 void send_answered(struct send *s, const struct attempt *a, const struct rem_command *answer);
-void send_lost(struct send *s, const struct attempt *a, bool timed_out, const char *why);
+void send_lost(struct send *s, const struct attempt *a, enum rem_lost lost, const char *why);
 
 #endif

@@ -48,6 +48,7 @@ struct held_call {
 
 struct rem_calls {
     struct list waiting;
+    bool is_connecting;
     bool goes_away; /* the peer has refused a call because it ends */
     struct net_conn *conn;
     struct rem_nonce nonce; /* the one that the peer has given to a channel, or that a server has given to its peer */
@@ -306,8 +307,9 @@ void rem_calls_closed(struct net_conn *c, const char *why)
         return;
     *net_conn_state(c) = NULL;
     release_held(calls, false);
+    enum rem_lost lost = calls->is_connecting || calls->is_unconfirmed ? REM_NOT_SENT : REM_CLOSED;
     while (!list_empty(&calls->waiting))
-        finish_call(net_conn_loop(c), LIST_ENTRY(calls->waiting.next, struct pending, node), NULL, REM_CLOSED, why);
+        finish_call(net_conn_loop(c), LIST_ENTRY(calls->waiting.next, struct pending, node), NULL, lost, why);
     free(calls);
 }
 
@@ -322,8 +324,6 @@ struct rem_channel {
     const struct net_protocol *protocol;
     struct net_conn *conn;
     bool open; /* the current or last connection was established */
-    /* The calls of an established connection are being failed. One callback may connect again before the next runs. */
-    bool fails_sent_calls;
     void (*on_closed)(void *arg);
     void *on_closed_arg;
     rem_request_fn on_request;
@@ -442,6 +442,7 @@ static bool fall_back(struct rem_channel *ch, struct net_conn *c, const char *wh
     *net_conn_state(c) = NULL;
     *net_conn_state(ch->conn) = calls;
     calls->conn = ch->conn;
+    calls->is_connecting = true;
     calls->is_unconfirmed = false;
     LIST_EACH(h, &calls->held, struct held_call, node)
         h->call.conn = ch->conn;
@@ -453,6 +454,8 @@ static void channel_opened(struct net_conn *c)
 {
     struct rem_channel *ch = net_conn_user(c);
     struct rem_calls *calls = *net_conn_state(c);
+    if (calls)
+        calls->is_connecting = false;
     if (ch && ch->path == PATH_INTERNAL) {
         net_timer_set(ch->loop, &calls->nonce_timer, CONNECT_MS);
     } else if (ch) {
@@ -471,14 +474,10 @@ static void channel_closed(struct net_conn *c, const char *why)
         if (!ch->open && ch->path != PATH_INTERNAL)
             internal_note(str_from(ch->address), ADVERTISED_FAILS);
         ch->conn = NULL;
-        ch->fails_sent_calls = ch->open;
         look_up_again(ch);
     }
     rem_calls_closed(c, why);
-    if (ch == NULL)
-        return;
-    ch->fails_sent_calls = false;
-    if (ch->on_closed)
+    if (ch && ch->on_closed)
         ch->on_closed(ch->on_closed_arg);
 }
 
@@ -527,7 +526,7 @@ bool rem_channel_move(struct rem_channel *ch)
 
 bool rem_channel_was_open(const struct rem_channel *ch)
 {
-    return ch->open || ch->fails_sent_calls;
+    return ch->open;
 }
 
 bool rem_channel_is_closing(const struct rem_channel *ch)
@@ -586,7 +585,11 @@ static struct net_conn *open_channel(struct rem_channel *ch)
     struct net_conn *c = open_internal(ch);
     ch->open = false;
     ch->path = c ? PATH_INTERNAL : PATH_ADVERTISED;
-    return c ? c : open_advertised(ch);
+    c = c ? c : open_advertised(ch);
+    struct rem_calls *calls = c ? calls_of(c) : NULL;
+    if (calls)
+        calls->is_connecting = true;
+    return c;
 }
 
 bool rem_channel_begin(struct rem_channel *ch, struct rem_call *call, int32_t code, bool oneway)

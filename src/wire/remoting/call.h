@@ -16,8 +16,9 @@ struct map;
 struct rem_nonce;
 struct rem_signer;
 
-/* Outcome of a request: answered, or the reason why there is no answer. */
-enum rem_lost { REM_ANSWERED, REM_TIMED_OUT, REM_CLOSED, REM_NO_MEMORY };
+/* Outcome of a request: answered, or the reason why there is no answer. Only REM_NOT_SENT rules out that the peer gets
+ * it: a request that times out while its channel connects is still sent afterwards. */
+enum rem_lost { REM_ANSWERED, REM_TIMED_OUT, REM_CLOSED, REM_NO_MEMORY, REM_NOT_SENT };
 
 /* Receives the answer to a request. response is NULL if there is none; `lost` and `why` have the reason then. */
 typedef void (*rem_done_fn)(void *arg, const struct rem_command *response, enum rem_lost lost, const char *why);
@@ -61,8 +62,7 @@ extern const struct net_protocol rem_channel_protocol;
 /* Protocol of channels for messages: a healthy broker may read nothing for some seconds, because it pauses or a quota
  * is used up. */
 extern const struct net_protocol rem_message_protocol;
-/* Returns whether the channel was connected. If not, the peer has not seen a request without an answer. For the
- * callbacks of calls. */
+/* Returns whether the current or last connection was established. */
 bool rem_channel_was_open(const struct rem_channel *ch);
 /* Returns whether the host name is still being looked up. */
 bool rem_channel_seeks(const struct rem_channel *ch);

@@ -15,6 +15,7 @@
 #include "wire/remoting/command.h"
 #include <crocket/crocket.h>
 
+#include <errno.h>
 #include <netinet/in.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -51,7 +52,9 @@ static struct {
     enum fault next_fault; /* of the next request only */
     bool wants_key;        /* refuses requests without a sharding key, as Java's proxy does for a FIFO topic */
     int masters[2];        /* ports of groups a and b: 10 or 11, 20 or 21; or NO_MASTER */
-    bool lacks_b;          /* routes lack group b */
+    bool goes_away;        /* the next send gets GO_AWAY, and then connections are refused */
+    bool refuses;
+    bool lacks_b; /* routes lack group b */
     bool b_is_read_only;
     bool slave_acts; /* the slave of a group without a master has id 0 */
     /* Gets pops and changes of their invisible time, after the latency; fd 0: the connection has closed. */
@@ -113,6 +116,10 @@ void __wrap_host_random(void *out, size_t n)
 int __wrap_connect(int fd, const struct sockaddr *to, socklen_t len)
 {
     int pair[2], i = 0;
+    if (sim.refuses) {
+        errno = ECONNREFUSED;
+        return -1;
+    }
     while (sim.connections[i].fd)
         assert_true(++i < CONNECTIONS);
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, pair), 0);
@@ -293,6 +300,10 @@ static inline void take_request(int fd, int port, const uint8_t *frame, size_t l
     } else if (port != NAME_SERVER && port != sim.masters[0] && port != sim.masters[1]) {
         if (!sim.hangs)
             hang_up(fd);
+    } else if (is_send && sim.goes_away) {
+        sim.goes_away = false;
+        sim.refuses = true;
+        respond(fd, &request, RESP_GO_AWAY, "", "");
     } else if (!is_send && !is_of_consumer(&request)) {
         respond(fd, &request, RESP_SUCCESS, "", "");
     } else {

@@ -298,6 +298,31 @@ static void all_requests_of_a_broken_connection_are_unsure(void **state)
     end();
 }
 
+/* The old connection closes or stays silent, and no new one can be opened. */
+static void requests_before_go_away_are_unsure(void **state)
+{
+    for (int closes = 0; closes < 2; closes++) {
+        begin_mixing((const char *const[]){"retryTimesWhenSendFailed", "0", NULL});
+        sim.next_fault = SILENT_AFTER;
+        submit_keys(21, 25, 0);
+        pass_us(1000);
+        sim.goes_away = true;
+        for (int number = 26; number <= 27; number++) {
+            crocket_message *m = numbered("T8", number, 10);
+            crocket_message_set_queue(m, crocket_queue_of("T8", "a", 1));
+            submit(number, 2, m);
+            pass_us(1000);
+        }
+        for (int i = 0; closes && i < CONNECTIONS; i++)
+            hang_up(sim.connections[i].fd);
+        flush();
+        check_store();
+        assert_true(sent[21].unsure);
+        assert_true(sent[27].failed && !sent[27].unsure);
+        end();
+    }
+}
+
 static void a_proxy_that_wants_one_key_refuses_only_once(void **state)
 {
     begin_mixing((const char *const[]){"retryTimesWhenSendFailed", "0", NULL});
@@ -419,6 +444,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_refused_message_stops_only_its_key),
         cmocka_unit_test(keys_do_not_wait_for_a_lost_request_of_others),
         cmocka_unit_test(all_requests_of_a_broken_connection_are_unsure),
+        cmocka_unit_test(requests_before_go_away_are_unsure),
         cmocka_unit_test(a_proxy_that_wants_one_key_refuses_only_once),
         cmocka_unit_test(a_synchronous_send_waits_behind_others_within_its_time),
     };
