@@ -13,6 +13,7 @@
 #include "sdk/producer/send.h"
 
 #include "base/javahash.h"
+#include "base/minmax.h"
 #include "os/clock.h"
 #include "sdk/blocks.h"
 #include "sdk/producer/order.h"
@@ -278,6 +279,14 @@ static void try_another(struct attempt *a, bool silent)
     attempt_make(s, &o.place, o.server);
 }
 
+/* The usual latency says little about a large message, which also waits behind others on the connection, and a copy
+ * would delay them all. So it gets half of its time, unless the broker stops responding. */
+static bool needs_longer(const struct attempt *a, int64_t now_us)
+{
+    return a->send && a->send->body.len > PACK_BYTES_MAX && now_us < (a->sent_us + a->send->until_ms * 1000) / 2 &&
+           now_us - max_i64(a->sent_us, a->server->pace.heard_us) < PACE_SILENT_MS * 1000;
+}
+
 static void watch(struct net_loop *l, struct net_timer *t)
 {
     struct server *server = LIST_ENTRY(t, struct server, pace.watch);
@@ -295,7 +304,8 @@ static void watch(struct net_loop *l, struct net_timer *t)
         bool silent = pace_is_silent(pace, a->sent_us, now);
         if (pace->heard_us <= a->sent_us)
             server_doubt(server);
-        try_another(a, silent);
+        if (!needs_longer(a, now))
+            try_another(a, silent);
     }
     if (!list_empty(&pace->unanswered))
         net_timer_set(l, t, next > 0 ? next : 1);

@@ -168,9 +168,35 @@ static void a_steady_stream_is_packed(void **state)
     end();
 }
 
+/* Returns how often a message is stored whose response takes much longer than usual. */
+static size_t copies_of(size_t size, int response_ms)
+{
+    static const char body[2 << 20];
+    enum { USUAL = 40 };
+    begin(1, (const char *const[]){"compressMsgBodyOverHowmuch", "16777216", NULL});
+    for (int i = 0; i <= USUAL; i++) {
+        crocket_message *m = crocket_message_new("T8", body, i < USUAL ? 10 : size);
+        sim.distance_us = i < USUAL ? 0 : response_ms * 1000;
+        assert_true(crocket_send(producer, m, NULL));
+        crocket_message_free(m);
+    }
+    pass_us(1000000);
+    size_t copies = sim.record_count - USUAL;
+    end();
+    return copies;
+}
+
+static void a_large_message_is_not_sent_twice_for_taking_longer(void **state)
+{
+    assert_int_equal(copies_of(10, 300), 2);
+    assert_int_equal(copies_of(2 << 20, 300), 1);
+    assert_int_equal(copies_of(2 << 20, 600), 2); /* the broker is silent */
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_large_message_is_not_sent_twice_for_taking_longer),
         cmocka_unit_test(any_mix_of_topics_and_bursts_is_even),
         cmocka_unit_test(each_message_keeps_its_time_limit),
         cmocka_unit_test(only_a_far_broker_has_several_packs_in_flight),
