@@ -14,6 +14,7 @@ QUICK = {
     "docs/http.md",
     "docs/install.md",
     "docs/java.md",
+    "docs/production.md",
     "docs/security.md",
     "docs/testing.md",
     "docs/tutorial.md",
