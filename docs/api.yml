@@ -59,7 +59,7 @@ paths:
                         address: {type: string}
                         error: {type: string}
                         version: {type: string, description: "The release of RocketMQ that it is, or stands for"}
-                        crocketVersion: {type: string, description: "Absent for Apache RocketMQ, and for Crocket before 0.3.0"}
+                        crocketVersion: {type: string, description: "Absent for Apache RocketMQ, and for early releases of Crocket"}
                         in: {type: number, description: Messages per second}
                         out: {type: number}
                         inToday: {type: integer}
