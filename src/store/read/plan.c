@@ -27,12 +27,6 @@ struct read_planner {
     int64_t end;        /* position at which that ends */
 };
 
-static bool is_in_log(const struct store *s, const struct store_entry *e)
-{
-    return cq_entry_valid(e) && !cq_entry_blank(e) && e->physical_offset >= clog_min(s->log) &&
-           e->physical_offset <= clog_max(s->log) - e->size;
-}
-
 static bool read_entries(struct read_planner *p, int64_t position)
 {
     p->position = position;
@@ -48,7 +42,7 @@ static bool is_selected(const struct queue_want *w, const struct store_entry *e)
 /* An unchecked entry is compared with its record even if the filter refuses it, since its tag may be wrong. */
 static bool needs_record(const struct read_planner *p, const struct store_entry *e)
 {
-    return is_in_log(p->s, e) && (p->what == CQ_UNCHECKED || is_selected(p->want, e));
+    return store_is_in_log(p->s, e) && (p->what == CQ_UNCHECKED || is_selected(p->want, e));
 }
 
 /* ---- how dense the records are ---- */
@@ -73,12 +67,12 @@ static struct queue_demand measure(const struct read_planner *p)
     struct queue_demand d = {q, p->entries[0].physical_offset, INT64_MAX, .seen_ms = clock_mono_ms()};
     struct store_entry e = p->entries[p->n - 1];
     int64_t left = cq_behind(q) - p->position, n = p->n;
-    while (n < left && is_in_log(p->s, &e) && e.physical_offset - d.from < HORIZON) {
+    while (n < left && store_is_in_log(p->s, &e) && e.physical_offset - d.from < HORIZON) {
         n = min_i64(2 * n, left);
         if (cq_read(q, p->position + n - 1, &e, 1, true) != 1)
             return d;
     }
-    if (!is_in_log(p->s, &e) || e.physical_offset < d.from)
+    if (!store_is_in_log(p->s, &e) || e.physical_offset < d.from)
         return d;
     int64_t end = e.physical_offset + e.size;
     if (n == left)
@@ -93,7 +87,7 @@ static struct store_span dense_span(const struct read_planner *p)
     /* One queue comes to 1 at most. A sum is too high by the pages that queues share. */
     static const double enough_alone = 0.9, enough_together = 1.1;
     struct store *s = p->s;
-    if (!is_in_log(s, p->entries) || !store_may_read_ahead(s))
+    if (!store_is_in_log(s, p->entries) || !store_may_read_ahead(s))
         return (struct store_span){0};
     struct queue_demand d = measure(p);
     int64_t reach = min_i64(REACH, max_i64(s->reads.memory_bytes / REACH_SHARE, HORIZON));
@@ -117,9 +111,10 @@ static bool is_restored(struct store *s, const struct store_entry *e)
 static int64_t fetch_records(struct read_planner *p, struct prefetch *disk, int64_t grain)
 {
     const struct queue_want *w = p->want;
-    int64_t count = 0, bytes = 0, requests = 0, fetched = 0, end = -PREFETCH_REQUEST_COST;
+    int64_t count = 0, bytes = 0;
     int64_t at = w->position, limit = at + store_pull_entries(p->s, w->q, w->count, w->filter);
-    for (; at < limit && count < w->count && bytes < w->bytes && requests < STORE_GET_FEW && fetched < WAIT_BYTES;
+    for (;
+         at < limit && count < w->count && bytes < w->bytes && disk->ranges < STORE_GET_FEW && disk->bytes < WAIT_BYTES;
          at++) {
         if (at == p->position + p->n && !read_entries(p, at))
             break;
@@ -129,11 +124,7 @@ static int64_t fetch_records(struct read_planner *p, struct prefetch *disk, int6
         int64_t size = p->what == CQ_GOOD ? e->size : min_i64(e->size, WAIT_BYTES);
         int64_t from = e->physical_offset / grain * grain;
         int64_t to = (e->physical_offset + size + grain - 1) / grain * grain;
-        bool continues = to >= end && from - end < PREFETCH_REQUEST_COST;
         prefetch_add(disk, from, to);
-        requests += !continues;
-        fetched += to - (continues ? end : from);
-        end = to;
         if (p->what == CQ_GOOD || is_selected(w, e)) {
             count += e->messages;
             bytes += e->size;

@@ -46,12 +46,14 @@ static void request_open(struct prefetch *p)
 void prefetch_add(struct prefetch *p, int64_t from, int64_t to)
 {
     int64_t gap = store_may_read_ahead(p->s) ? PREFETCH_REQUEST_COST : 0;
-    if (p->open.to && from >= p->open.from && from - p->open.to <= gap) {
-        p->open.to = max_i64(p->open.to, to);
-        return;
+    if (p->ranges == 0 || from < p->open.from || from - p->open.to > gap) {
+        request_open(p);
+        p->open = (struct store_span){from, from};
+        p->ranges++;
     }
-    request_open(p);
-    p->open = (struct store_span){from, to};
+    int64_t more = max_i64(to - p->open.to, 0);
+    p->open.to += more;
+    p->bytes += more;
 }
 
 bool prefetch_finish(struct prefetch *p)

@@ -21,6 +21,7 @@ struct prefetch {
     struct store_span open; /* not requested yet, since the next range may continue it */
     struct store_span requests[PREFETCH_REQUESTS];
     unsigned begun, ended; /* numbers of requests */
+    int64_t ranges, bytes; /* added so far, after joining */
     bool failed;
 };
 

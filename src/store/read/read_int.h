@@ -105,6 +105,11 @@ struct log_segment *store_pin_restored(struct store *s, int64_t offset);
 
 /* ---- verify.c, reindex.c: queue entries ---- */
 
+static inline bool store_is_in_log(const struct store *s, const struct store_entry *e)
+{
+    return cq_entry_valid(e) && !cq_entry_blank(e) && e->physical_offset >= clog_min(s->log) &&
+           e->physical_offset <= clog_max(s->log) - e->size;
+}
 /* Returns whether a record may be delivered: it matches its checksums. */
 bool store_record_intact(const struct store *s, const struct msg_view *v);
 /* Logs and counts a message that cannot be delivered. v: the readable part of its record, or NULL. */

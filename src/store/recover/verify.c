@@ -121,12 +121,6 @@ static bool is_expired(const struct verifier *f, const struct store_entry *e)
            cq_read(f->q, cq_first(f->q), &first, 1, true) == 1 && first.physical_offset < min;
 }
 
-static bool points_into_log(const struct verifier *f, const struct store_entry *e)
-{
-    return cq_entry_valid(e) && e->physical_offset >= clog_min(f->s->log) &&
-           e->physical_offset <= clog_max(f->s->log) - e->size;
-}
-
 /* Returns whether the record is in memory, intact and the entry's. Nothing follows from false. */
 static bool is_good_in_memory(struct verifier *f, int64_t position, const struct store_entry *e)
 {
@@ -177,9 +171,9 @@ static enum cq_check compare(struct verifier *f, int64_t position, const struct 
     enum cq_check what = CQ_BAD;
     if ((cq_entry_blank(e) && !cq_is_batch(f->q)) || is_expired(f, e))
         return CQ_GOOD; /* the entry is right in that there is no record */
-    if (points_into_log(f, e) && is_good_in_memory(f, position, e))
+    if (store_is_in_log(f->s, e) && is_good_in_memory(f, position, e))
         return CQ_GOOD;
-    if (points_into_log(f, e) && compare_record(f, position, e, &what))
+    if (store_is_in_log(f->s, e) && compare_record(f, position, e, &what))
         return what;
     enum read_verdict verdict = store_reindex(f->s, f->q, position, f->log_end);
     f->reindexed = verdict == READ_FOUND;
@@ -188,13 +182,13 @@ static enum cq_check compare(struct verifier *f, int64_t position, const struct 
     char place[PLACE_SIZE], why[PLACE_SIZE + 64];
     cq_entry_place(f->q, position, place, sizeof place);
     snprintf(why, sizeof why, "the log has no record for the queue entry in %s", place);
-    store_report_damage(f->s, points_into_log(f, e) ? e->physical_offset : clog_min(f->s->log), NULL, why);
+    store_report_damage(f->s, store_is_in_log(f->s, e) ? e->physical_offset : clog_min(f->s->log), NULL, why);
     return CQ_BAD;
 }
 
 static bool is_too_far(struct verifier *f, int64_t position, const struct store_entry *e, int64_t limit)
 {
-    return limit < INT64_MAX && (!points_into_log(f, e) || (e->physical_offset > limit && position >= f->warm_end) ||
+    return limit < INT64_MAX && (!store_is_in_log(f->s, e) || (e->physical_offset > limit && position >= f->warm_end) ||
                                  !mapped_bytes(f, e->physical_offset, (size_t)e->size));
 }
 
@@ -298,7 +292,7 @@ static void compare_from(struct verifier *f, int64_t at, uint32_t count, bool ah
     int64_t to, needed = at + count, end = needed, limit = INT64_MAX;
     if (cq_check(q, at, &to) != CQ_UNCHECKED && to >= end)
         return;
-    if (ahead && cq_read(q, at, &first, 1, true) == 1 && points_into_log(f, &first)) {
+    if (ahead && cq_read(q, at, &first, 1, true) == 1 && store_is_in_log(f->s, &first)) {
         limit = first.physical_offset + AHEAD_SPAN;
         end = at + AHEAD_ENTRIES;
         f->warm_end = needed + AHEAD_WARM;
