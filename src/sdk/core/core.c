@@ -236,11 +236,11 @@ struct core *core_new(const struct core_conf *conf, struct err *err)
 
 /* Waits until brokers have answered that they know which producers and consumers have left. Closing a connection with
  * unread answers would discard data that the broker has not read yet, such as one-way messages. */
-static void wait_for_goodbyes(struct core *c)
+static void wait_for_responses(struct core *c)
 {
     enum { MOST_MS = 500 };
     int64_t end = clock_mono_ms() + MOST_MS;
-    while (atomic_load(&c->goodbyes) && clock_mono_ms() < end) {
+    while (atomic_load(&c->awaited) && clock_mono_ms() < end) {
         thread_sleep_ms(1);
         if (c->conf.driven)
             net_loop_round(c->loop, false);
@@ -251,7 +251,7 @@ void core_free(struct core *c)
 {
     if (c == NULL)
         return;
-    wait_for_goodbyes(c);
+    wait_for_responses(c);
     if (c->thread.running) {
         net_loop_stop(c->loop);
         thread_join(&c->thread);

@@ -27,7 +27,7 @@ struct core {
     struct callbacks callbacks;
     struct net_timer rest; /* makes the descriptor of core_fd readable if callbacks are left */
     atomic_int visitors;   /* number of threads in core_post and core_visit */
-    atomic_int goodbyes;   /* open requests that tell of a member's end, or others of core_count_awaited */
+    atomic_int awaited;    /* see core_count_awaited */
     bool ending;           /* no more requests are sent */
     struct map servers;    /* struct server by address */
     struct map brokers;    /* struct core_broker by name */

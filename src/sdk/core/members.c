@@ -206,7 +206,7 @@ void members_changed(struct core *c)
 
 void core_count_awaited(struct core *c, int change)
 {
-    atomic_fetch_add(&c->goodbyes, change);
+    atomic_fetch_add(&c->awaited, change);
 }
 
 static void heard_goodbye(void *core, const struct rem_command *answer, enum rem_lost lost, const char *why)
