@@ -29,7 +29,8 @@ purpose() {
     case $1 in
     checked) echo 'saved order-1 COMMIT_MESSAGE' ;;
     tested) echo 'SEND_OK received a lamp' ;;
-    order | shop) echo 'order-1 created.* order-1 paid.* order-1 shipped.*' ;;
+    order) echo 'order-1 created.* order-1 paid.* order-1 shipped.*' ;;
+    shop) echo "failover settings apply.* $(purpose order)" ;;
     delay) echo 'received after [2-9][.][0-9] s: remind me' ;;
     transaction | transactions) echo 'rolled back order-1 committed order-2 received order-2' ;;
     retry) echo 'attempt 1 failed attempt 2 failed dead letter: unreadable' ;;
@@ -61,8 +62,9 @@ run_java() {
     timeout 90 java -cp "$work/classes:$EXAMPLES_JAVA/*" "$(basename "$1" .java)"
 }
 run_spring() {
-    javac -nowarn -cp "$EXAMPLES_JAVA-spring/*" -d "$work/spring" "$1" &&
-        NAMESRV_ADDR=127.0.0.1:9876 timeout 180 java -XX:TieredStopAtLevel=1 -cp "$work/spring:spring/src/main/resources:$EXAMPLES_JAVA-spring/*" shop.Shop
+    javac -nowarn -cp "$EXAMPLES_JAVA-spring/*" -d "$work/spring" "$1" ../tests/e2e/spring/FailoverCheck.java &&
+        NAMESRV_ADDR=127.0.0.1:9876 timeout 180 java -XX:TieredStopAtLevel=1 \
+            -cp "$work/spring:spring/src/main/resources:../tests/e2e/spring:$EXAMPLES_JAVA-spring/*" shop.Shop
 }
 run_go() { timeout 90 "$EXAMPLES_GO/$2"; } # built before, since that needs the network
 run_node() { timeout 90 node "$1"; }

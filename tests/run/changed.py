@@ -24,6 +24,7 @@ OWNERS = {
     "packaging/gateway/*": "gateway",
     "compose.yaml": "image",
     "examples/*": "examples",
+    "tests/e2e/spring/*": "examples",
     "python/*": "clib_python",
     "web/*": "console",
     "tests/e2e/java/src/test/*": "java",

@@ -2,35 +2,76 @@ package shop;
 
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import org.apache.rocketmq.client.producer.*;
 import org.apache.rocketmq.spring.annotation.*;
 import org.apache.rocketmq.spring.core.*;
+import org.apache.rocketmq.spring.support.DefaultRocketMQListenerContainer;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
-import org.springframework.stereotype.Service;
+import org.springframework.messaging.MessagingException;
+import org.springframework.stereotype.*;
 
 /** Spring Boot: the steps of an order arrive in the order in which they were sent. */
 @SpringBootApplication
 public class Shop {
     static final CountDownLatch missing = new CountDownLatch(3);
 
-    public record Step(String order, String name) {}
-
-    @Service
-    @RocketMQMessageListener(topic = "spring-order", consumerGroup = "spring-billing", consumeMode = ConsumeMode.ORDERLY)
-    public static class Billing implements RocketMQListener<Step> {
-        @Override
-        public void onMessage(Step step) { // after an exception it comes again
-            System.out.println(step.order() + " " + step.name());
-            missing.countDown();
-        }
+    static void bill(Step step) {
+        System.out.println(step.order() + " " + step.name());
+        missing.countDown();
     }
 
     public static void main(String[] args) throws Exception {
         var application = SpringApplication.run(Shop.class, args);
         for (String step : List.of("created", "paid", "shipped")) {
-            application.getBean(RocketMQTemplate.class).syncSendOrderly("spring-order", new Step("order-1", step), "order-1");
+            application.getBean(Orders.class).send(new Step("order-1", step));
         }
         missing.await();
         System.exit(SpringApplication.exit(application));
+    }
+}
+
+record Step(String order, String name) {}
+
+@Service
+class Orders {
+    @Autowired RocketMQTemplate mq;
+
+    void send(Step step) throws InterruptedException {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                var status = mq.syncSendOrderly("spring-order", step, step.order()).getSendStatus();
+                if (status == SendStatus.SEND_OK) return;
+                throw new MessagingException("not confirmed: " + status);
+            } catch (MessagingException failure) {
+                if (attempt == 30) throw failure;
+                Thread.sleep(1000);
+            }
+        }
+    }
+}
+
+@Service
+@RocketMQMessageListener(topic = "spring-order", consumerGroup = "spring-billing", consumeMode = ConsumeMode.ORDERLY)
+class Billing implements RocketMQListener<Step> {
+    @Override
+    public void onMessage(Step step) {
+        Shop.bill(step);
+    }
+}
+
+@Component
+class Failover implements BeanPostProcessor {
+    @Override
+    public Object postProcessAfterInitialization(Object bean, String name) {
+        if (bean instanceof DefaultMQProducer producer) {
+            producer.setSendLatencyFaultEnable(true);
+            producer.setPollNameServerInterval(3000);
+        } else if (bean instanceof DefaultRocketMQListenerContainer listener) {
+            listener.getConsumer().setPollNameServerInterval(3000);
+        }
+        return bean;
     }
 }
