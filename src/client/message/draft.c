@@ -192,7 +192,7 @@ int rmq_draft_send(struct rmq_client *c, const struct rmq_draft *d, const struct
 }
 
 int rmq_draft_send_to_topic(struct rmq_client *c, const struct rmq_draft *d, struct str topic, struct str body,
-                            const struct rmq_queue **to, struct rmq_sent *out, struct err *err)
+                            struct rmq_sent *out, struct err *err)
 {
     struct rmq_queue *queues;
     size_t count, turn;
@@ -201,6 +201,5 @@ int rmq_draft_send_to_topic(struct rmq_client *c, const struct rmq_draft *d, str
     if (count == 0)
         return err_set(err, ENOENT, "topic %.*s does not accept messages", STR_ARG(topic));
     host_random(&turn, sizeof turn);
-    *to = rmq_draft_queue(d, queues, count, turn);
-    return rmq_draft_send(c, d, *to, body, NULL, out, err);
+    return rmq_draft_send(c, d, rmq_draft_queue(d, queues, count, turn), body, NULL, out, err);
 }

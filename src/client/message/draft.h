@@ -46,6 +46,6 @@ int rmq_draft_send(struct rmq_client *c, const struct rmq_draft *d, const struct
                    struct buf *stamp, struct rmq_sent *out, struct err *err);
 /* The same, to a queue that it chooses. */
 int rmq_draft_send_to_topic(struct rmq_client *c, const struct rmq_draft *d, struct str topic, struct str body,
-                            const struct rmq_queue **to, struct rmq_sent *out, struct err *err);
+                            struct rmq_sent *out, struct err *err);
 
 #endif

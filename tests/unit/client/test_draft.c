@@ -159,12 +159,11 @@ static int send_during_failover(int perm, const char *key)
     struct canned_server server;
     struct rmq_client client;
     struct rmq_sent sent;
-    const struct rmq_queue *to;
     struct rmq_draft d = draft_with(RMQ_ORDER, key);
     canned_start(&server, answers, 2);
     assert_int_equal(rmq_init(&client, server.address, 5000, &err), 0);
     assert_int_equal(rmq_draft_finish(&d, &err), 0);
-    int rc = rmq_draft_send_to_topic(&client, &d, STR_LIT("T"), STR_LIT("x"), &to, &sent, &err);
+    int rc = rmq_draft_send_to_topic(&client, &d, STR_LIT("T"), STR_LIT("x"), &sent, &err);
     rmq_free(&client);
     canned_stop(&server);
     buf_free(&server.asked);

@@ -48,9 +48,8 @@ static int read_draft(struct api *a, struct rmq_draft *d)
 
 static int send_draft(struct api *a, struct str topic, struct str body, const struct rmq_draft *d)
 {
-    const struct rmq_queue *to;
     struct rmq_sent sent;
-    if (rmq_draft_send_to_topic(a->client, d, topic, body, &to, &sent, &a->err))
+    if (rmq_draft_send_to_topic(a->client, d, topic, body, &sent, &a->err))
         return -1;
     jw_members(&a->out, JW("id", sent.msg_id), JW("status", sent.status), JW("broker", sent.broker_name),
                JW("queue", sent.queue_id), JW("offset", sent.queue_offset));

@@ -125,12 +125,11 @@ static bool admin_send_message(struct admin_ask *a, const void *request, void *r
     struct pb_admin_send_message_response *r = response;
     struct rmq_draft d = {.group = "ADMIN_SEND_PRODUCER_GROUP", .names = names};
     struct str topic = admin_name(a, rq->topic, "topic");
-    const struct rmq_queue *to;
     struct rmq_sent sent;
     if (str_is_null(topic))
         return false;
     bool valid = draft(a, rq, &d) == 0 || status_set(&a->status, PB_BAD_REQUEST, "%s", a->err.text);
-    bool done = valid && rmq_draft_send_to_topic(a->client, &d, topic, rq->body, &to, &sent, &a->err) == 0;
+    bool done = valid && rmq_draft_send_to_topic(a->client, &d, topic, rq->body, &sent, &a->err) == 0;
     rmq_draft_free(&d);
     if (!done)
         return valid ? admin_failed(a) : false;
