@@ -3,7 +3,7 @@
 # Part of "cmake --install"; packaging/image/tree runs it with "cmake -P".
 cmake_policy(VERSION 3.22)
 get_filename_component(SOURCE ${SOURCE} ABSOLUTE)
-file(GLOB PAGES ${SOURCE}/README.md ${SOURCE}/docs/*.md ${SOURCE}/examples/README.md)
+file(GLOB PAGES ${SOURCE}/README.md ${SOURCE}/docs/*.md ${SOURCE}/docs/zh/*.md ${SOURCE}/examples/README.md)
 file(GLOB FILES ${SOURCE}/examples/topics.sh ${SOURCE}/examples/java/pom.xml ${SOURCE}/examples/node/package.json ${SOURCE}/examples/go/go.*)
 list(APPEND FILES ${PAGES})
 foreach(PAGE ${PAGES})

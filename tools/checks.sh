@@ -56,7 +56,9 @@ check_code() {
 }
 check_links() {
     need python
-    tools/check-links
+    wrong=0
+    for check in links chinese-pages; do tools/check-$check || wrong=1; done
+    return $wrong
 }
 
 check_programs() {

@@ -32,12 +32,26 @@ for word in $(grep -rhoE --include='*.c' 'crocket help [a-z-]+' "$top/src" | cut
     "$crocket" help "$word" >/dev/null 2>&1 || wrong "a message says \"crocket help $word\", which shows nothing"
 done
 
+# The README has the present version, and only the upgrade notes name others.
+version=$("$crocket" --version | cut -d' ' -f2)
+for page in README.md docs/zh/README.md docs/upgrades.md; do
+    grep -qFw "$version" "$top/$page" || wrong "$page does not name the version, $version"
+done
+releases=$({ sed -n 's/^[0-9a-f]* //p' "$top/tests/releases/commits.txt" && echo "$version"; } | sed 's/\./\\./g' | paste -sd '|')
+grep -rnIoE "(^|[^0-9.])($releases)\b" "$top/README.md" "$top/docs" --exclude=upgrades.md | grep -v "/README.md:.*$version" &&
+    wrong 'these pages name a release: move that to docs/upgrades.md'
+
+# The manual's code for Spring is that of the example, which e2e:examples runs.
+example=$(cd "$top/examples/spring" && sed 's/^ *//' pom.xml src/main/resources/application.properties src/main/java/shop/Shop.java)
+sed -n '/^## Spring Boot/,/^## /p; /^## Speed and failover/,/^## /p' "$top/docs/java.md" | sed -nE '/^```(xml|properties|java)/,/^```$/{/^```/d;s/^ *//;p;}' |
+    grep -vxF "$example" && wrong 'these lines of docs/java.md are not in examples/spring'
+
 # Packages have the pages, and what they link to.
 installed=$(mktemp -d)
 trap 'rm -rf "$installed"' EXIT
 cmake -DSOURCE="$top" -DTO="$installed" -P "$top/cmake/InstallManual.cmake" >/dev/null || wrong 'the manual cannot be installed'
 [ -f "$installed/docs/cluster.md" ] && [ -f "$installed/packaging/gateway/nginx.conf" ] || wrong 'files of the manual are not installed'
-"$top/tools/check-links" "$installed" | grep -E '^(README|docs/[^/]*|examples/README)\.md' | grep -vE ' (LICENSE|NOTICE) ' && wrong 'these links of installed pages lead nowhere'
+"$top/tools/check-links" "$installed" | grep -E '^(README|docs/(zh/)?[^/]*|examples/README)\.md' | grep -vE ' [./]*(LICENSE|NOTICE) ' && wrong 'these links of installed pages lead nowhere'
 
 # In a terminal the page goes through the pager.
 if command -v script >/dev/null; then
