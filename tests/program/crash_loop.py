@@ -44,8 +44,10 @@ assert not list(grpc.receive("orders", "popping", 10))
 first, poison, last = (crocket(f"send orders --order key -m {body}").stdout.split()[0] for body in ("1", "malformed", "3"))
 assert consume("stopped").stdout == "1\n"
 until(lambda: bool(list(grpc.receive("orders", "popping", 10))), 90, "a pop gets the messages")
-for group in CRASHING * 7:
-    assert consume(group).returncode == 1
+for start in range(7):
+    for group in CRASHING:
+        done = consume(group)
+        assert (done.returncode, done.stdout) == (1, "" if start else "1\n"), done
 
 for group in CRASHING:
     will_say(

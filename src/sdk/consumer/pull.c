@@ -258,7 +258,8 @@ static void pull(struct process_queue *q, struct server *s)
 {
     const crocket_consumer *k = q->k;
     int64_t offset = offset_now(q);
-    bool commit = !k->broadcast && offset > 0 && s == queue_server(q, false, ROUTE_MASTER_ID);
+    /* Before the first response, 0 only stands for the oldest message. Later the group's window counts from it. */
+    bool commit = !k->broadcast && offset >= 0 && q->next_offset > 0 && s == queue_server(q, false, ROUTE_MASTER_ID);
     bool tell = k->way != BY_HANDLER; /* the broker may not have the subscription from a heartbeat yet */
     int32_t count = pull_size(q, s);
     q->pulling = true;
