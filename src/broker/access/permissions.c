@@ -5,6 +5,7 @@
 #include "broker/access/access_int.h"
 
 #include "base/log.h"
+#include "broker/access/users.h"
 #include "message/multi_dispatch.h"
 #include "message/topic_names.h"
 
@@ -68,6 +69,22 @@ bool access_may(const struct access_user *u, const struct net_address *from, uns
         return true;
     LOG_LIMITED(LOG_WARN, "audit", "refused: %s", no->text);
     return false;
+}
+
+bool access_lets_all(const struct access_user *u, const struct net_address *from, const struct json *wanted,
+                     struct refusal *no)
+{
+    JSON_EACH(one, wanted) {
+        const unsigned permissions = permissions_read(json_str(one, "action"));
+        enum resource type;
+        if (permissions == 0 || !resource_type_read(json_str(one, "type"), &type))
+            return refuse(no, REFUSED_INVALID_PARAMETER, "each permission needs a known action and type");
+        /* With authorizationWhitelist, the real request may need none. */
+        if (u->access->without_permission.count == 0 &&
+            !access_lets(u, from, permissions, type, json_str(one, "name"), no))
+            return false;
+    }
+    return true;
 }
 
 struct str access_holder(const struct access_user *u)

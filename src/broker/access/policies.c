@@ -77,7 +77,7 @@ const char *permission_names(unsigned permissions, char out[PERMISSION_NAMES])
 
 /* ---- reading ---- */
 
-static bool read_type(struct str name, enum resource *out)
+bool resource_type_read(struct str name, enum resource *out)
 {
     for (int i = 0; i < (int)(sizeof resource_types / sizeof resource_types[0]); i++) {
         if (str_ieq(name, str_from(resource_types[i]))) {
@@ -96,7 +96,7 @@ static bool read_target(struct str text, struct target *out)
         return true;
     const char *colon = text.len ? memchr(text.ptr, ':', text.len) : NULL;
     size_t type = colon ? (size_t)(colon - text.ptr) : text.len;
-    if (!read_type(str_make(text.ptr, type), &out->type))
+    if (!resource_type_read(str_make(text.ptr, type), &out->type))
         return false;
     struct str name = str_skip(text, type + 1);
     const char *star = name.len && name.ptr[name.len - 1] == '*' ? memchr(name.ptr, '*', name.len) : NULL;
@@ -121,6 +121,16 @@ static int find_action(struct str name)
         if (str_ieq(name, str_from(actions[i].name)))
             return i;
     return -1;
+}
+
+unsigned permissions_read(struct str names)
+{
+    unsigned all = 0;
+    for (struct str name; str_item(&names, '|', &name);) {
+        int i = find_action(name);
+        all |= i < 0 ? 0 : actions[i].permissions;
+    }
+    return all;
 }
 
 static int policy_type(struct str name)

@@ -28,6 +28,10 @@ enum verdict { VERDICT_NONE, VERDICT_ALLOW, VERDICT_DENY };
 enum verdict rules_judge(const struct rules *r, enum resource type, struct str name, unsigned permissions,
                          const struct net_address *from);
 
+/* Parse "Topic" and "Sub|Update". The latter returns 0 if it knows none of the names. */
+bool resource_type_read(struct str name, enum resource *out);
+unsigned permissions_read(struct str names);
+
 enum { PERMISSION_NAMES = 64 };
 /* Writes the names of the permissions: "Pub", "Pub or Sub". */
 const char *permission_names(unsigned permissions, char out[PERMISSION_NAMES]);

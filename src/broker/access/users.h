@@ -64,4 +64,9 @@ int access_follow_users(struct access *a, const struct json *list, struct err *e
 /* Replaces the policies by those in `list`, a master's answer to AUTH_LIST_ACL. */
 int access_follow_acls(struct access *a, struct arena *arena, const struct json *list, struct err *err);
 
+/* Fails unless the user has all these permissions: [{"action":"Sub|Update","type":"Topic","name":"orders"}]. Without a
+ * name it is one for this cluster. */
+bool access_lets_all(const struct access_user *u, const struct net_address *from, const struct json *wanted,
+                     struct refusal *no);
+
 #endif

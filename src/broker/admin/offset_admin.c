@@ -8,20 +8,24 @@
  */
 #include "broker/admin/offset_admin.h"
 
+#include "base/minmax.h"
 #include "broker/admin/group_position.h"
 #include "broker/admin/reset_notice.h"
 #include "broker/broker_int.h"
 #include "broker/client/consumer_manager.h"
 #include "broker/discard/discard_consumers.h"
+#include "broker/group/consume_check.h"
 #include "broker/group/subscription_group.h"
 #include "broker/ha/kept.h"
 #include "broker/lane/lanes.h"
 #include "broker/lite/lite.h"
 #include "broker/loop/wait_list.h"
 #include "broker/offset/consumer_offset.h"
+#include "broker/offset/group_start.h"
 #include "broker/offset/queue_offset.h"
 #include "broker/topic/topic_manager.h"
 #include "message/topic_names.h"
+#include "model/mirrored.h"
 
 enum { CLIENT_KNOWS_RESET = 27 /* V3_0_7_SNAPSHOT */ };
 
@@ -59,6 +63,12 @@ static int64_t until_end(struct broker *b, const struct reset_args *args)
     return args->offset < end || (q && args->offset <= cq_next(q)) ? args->offset : end;
 }
 
+static void note_start(struct broker *b, const struct reset_args *args)
+{
+    if (args->queue_id < 0 && args->timestamp >= 0)
+        offset_note_start(b->offsets, args->group, args->topic, args->timestamp ? args->timestamp : 1);
+}
+
 /* Records the messages that the new offsets skip, and the time from which on the group reads. */
 static bool record_reset(struct broker *b, const struct reset_args *args, const struct queue_offset *queues, size_t n,
                          struct refusal *no)
@@ -69,8 +79,7 @@ static bool record_reset(struct broker *b, const struct reset_args *args, const 
         discard_reset(b, args->group, args->topic, queues[i].queue.id, queues[i].offset);
     if (!discard_order_is_kept(b, no))
         return false;
-    if (args->queue_id < 0 && args->timestamp >= 0)
-        offset_note_start(b->offsets, args->group, args->topic, args->timestamp ? args->timestamp : 1);
+    note_start(b, args);
     return true;
 }
 
@@ -198,6 +207,40 @@ bool offsets_reset(struct broker *b, const struct caller *c, const struct reset_
     for (size_t i = 0; i < *n; i++)
         (*queues)[i].queue = (struct message_queue){.topic = args->topic, .broker_name = str_from(b->conf->brokerName)};
     return here ? reset_here(b, args, *queues, *n, a, no) : reset_in_clients(b, c, args, *queues, *n, no);
+}
+
+/* ---- first offsets ---- */
+
+bool offsets_set_first(struct broker *b, const struct caller *c, const struct reset_args *args, struct arena *a,
+                       struct refusal *no)
+{
+    if (!consume_may(b, c, MAY_SUB | MAY_UPDATE, args->topic, args->group, no) || !check_role(b, "set", no) ||
+        !lane_may_set_offsets(b, args->group, no))
+        return false;
+    const struct topic *t = topic_find(b->topics, args->topic);
+    if (t == NULL)
+        return refuse(no, REFUSED_TOPIC_NOT_EXIST, "Topic %.*s does not exist", STR_ARG(args->topic));
+    if (atomic_load(&t->mapping) || atomic_load(&t->places) || !mirror_delivers(atomic_load(&t->mirror_role)))
+        return refuse(
+            no, REFUSED_ILLEGAL_OPERATION,
+            "other brokers may have offsets of group %.*s for these queues of topic %.*s: use crocket reset group",
+            STR_ARG(args->group), STR_ARG(args->topic));
+    const int32_t n = atomic_load(&t->read_queues);
+    int64_t *offsets = arena_calloc(a, ((size_t)n + 1) * sizeof *offsets);
+    if (offsets == NULL)
+        return refuse(no, REFUSED_SYSTEM_ERROR, "out of memory for %d queues", n);
+    for (int32_t id = 0; id < n; id++) {
+        const struct cq *q = store_queue(b->store, args->topic, id, false);
+        if (q == NULL)
+            continue;
+        if (!offset_at(b, args, id, &offsets[id], no))
+            return false;
+        offsets[id] = cq_within(q, min_i64(offsets[id], group_start_offset(b, args->group, q)));
+    }
+    note_start(b, args);
+    for (int32_t id = 0; id < n; id++)
+        offset_commit_first(b->offsets, args->group, args->topic, id, offsets[id]);
+    return positions_are_kept(b, no);
 }
 
 /* ---- clone ---- */

@@ -22,6 +22,11 @@ struct reset_args {
 bool offsets_reset(struct broker *b, const struct caller *c, const struct reset_args *args, struct arena *a,
                    struct queue_offset **queues, size_t *n, struct refusal *no);
 
+/* Gives the group the offset of args->timestamp in each queue where it has none. A group that has begun elsewhere gets no
+ * later one than it is owed (offset/group_start.h). */
+bool offsets_set_first(struct broker *b, const struct caller *c, const struct reset_args *args, struct arena *a,
+                       struct refusal *no);
+
 /* Copies the offsets of one group to another. topic blank: all topics for which the first group has offsets.
  * even_unsubscribed: as in struct progress_args. */
 bool offsets_clone(struct broker *b, const struct caller *c, struct str from_group, struct str to_group,

@@ -3,6 +3,8 @@
 #include "base/log.h"
 #include "broker/access/founders.h"
 #include "broker/access/local_users.h"
+#include "broker/access/users.h"
+#include "namesrv/kv_config.h"
 #include "net/legacy_servers.h"
 #include "net/trusted.h"
 #include "serve/remoting/answer.h"
@@ -54,6 +56,44 @@ bool server_login(struct rem_request *rq, const struct founders *f, bool with_br
     else if (is_of_server(rq, p.name))
         legacy_servers_note_signature(rq->peer);
     return true;
+}
+
+static bool may_change_topic(const struct access_user *u, const struct rem_request *rq)
+{
+    static const struct {
+        int32_t code;
+        unsigned permissions;
+        bool is_pinned_list;
+    } rows[] = {{REQ_PUT_KV_CONFIG, MAY_CREATE, true},
+                {REQ_DELETE_KV_CONFIG, MAY_CREATE | MAY_DELETE, true},
+                {REQ_REGISTER_TOPIC_IN_NAMESRV, MAY_CREATE},
+                {REQ_DELETE_TOPIC_IN_NAMESRV, MAY_DELETE}};
+    struct refusal no;
+    if (rq->cmd->code == REQ_CHECK_PERMISSIONS)
+        return access_lets_all(u, rq->peer, json_parse(rq->arena, rq->cmd->body, NULL), &no);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        const struct str topic = rem_ext(rq->cmd, rows[i].is_pinned_list ? "key" : "topic");
+        if (rows[i].code == rq->cmd->code)
+            return topic.len &&
+                   (!rows[i].is_pinned_list || str_eq(rem_ext(rq->cmd, "namespace"), KV_NAMESPACE_ORDER)) &&
+                   access_lets(u, rq->peer, rows[i].permissions, RESOURCE_TOPIC, topic, &no);
+    }
+    return false;
+}
+
+static bool owner_may(struct access *a, void *proof)
+{
+    const struct access_proof *p = proof;
+    const struct access_user *u = access_signer(a, p);
+    bool may = u && may_change_topic(u, p->request);
+    access_release(u);
+    return may;
+}
+
+bool topic_owner_login(struct rem_request *rq)
+{
+    struct access_proof p = face_proof(rq);
+    return local_users_any(owner_may, &p);
 }
 
 static bool turn_away(struct rem_request *rq, const struct refusal *no)

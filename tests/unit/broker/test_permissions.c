@@ -273,6 +273,10 @@ static bool check(const struct row *r)
     ask(r, "user", "wrong-secret");
     if (!answered(STR_LIT("check signature failed.")))
         return wrong(r, "with a wrong signature");
+    if (str_eqz(r->needs, "login")) {
+        ask(r, "user", "user-secret");
+        return c->answer.code == RESP_SUCCESS || wrong(r, "by a user");
+    }
     return str_eqz(r->needs, "message") || check_rights(r);
 }
 

@@ -27,6 +27,13 @@ static bool handle_reset(struct rem_request *rq, const void *header, struct jw *
     return true;
 }
 
+static bool handle_first(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
+{
+    const struct reset_offset_req *h = header;
+    const struct reset_args args = {h->group, h->topic, -1, -1, h->timestamp};
+    return offsets_set_first(face_of(rq)->broker, CALLER(rq), &args, rq->arena, no);
+}
+
 static bool handle_clone(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
 {
     const struct clone_offset_req *h = header;
@@ -100,6 +107,7 @@ static const struct rem_op rows[] = {
     {REM_CODE(KEEP_RESENT), FACE_WRITE(handle_keep_marks), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
     {REM_CODE(INVOKE_BROKER_TO_RESET_OFFSET), FACE_MEMBERS(handle_reset), .lane = REM_LANE_WORKER,
      .operation = OP_QUEUES},
+    {REM_CODE(SET_FIRST_OFFSETS), FACE_WRITE(handle_first), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
     {REM_CODE(QUERY_CORRECTION_OFFSET), FACE_MEMBERS(handle_least), .lane = REM_LANE_WORKER},
     {REM_CODE(CLONE_GROUP_OFFSET), FACE_WRITE(handle_clone), .lane = REM_LANE_WORKER},
 };

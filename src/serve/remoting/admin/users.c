@@ -158,7 +158,14 @@ static bool list_acls(struct rem_request *rq, const void *header, struct jw *w, 
     return true;
 }
 
+static bool check_permissions(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
+{
+    const struct json *body = face_json(rq, no);
+    return body && (rq->sender == NULL || access_lets_all(rq->sender, rq->peer, body, no));
+}
+
 static const struct rem_op rows[] = {
+    {REM_CODE(CHECK_PERMISSIONS), FACE_WRITE(check_permissions), .lane = REM_LANE_WORKER},
     {REM_CODE(AUTH_CREATE_USER), FACE_WRITE(put_user), .lane = REM_LANE_WORKER},
     {REM_CODE(AUTH_UPDATE_USER), FACE_WRITE(put_user), .lane = REM_LANE_WORKER},
     {REM_CODE(AUTH_DELETE_USER), FACE_WRITE(delete_user), .lane = REM_LANE_WORKER},

@@ -131,7 +131,14 @@ static bool get_readiness(struct rem_request *rq, const void *header, struct jw 
     return true;
 }
 
+/* Admission has checked them. */
+static void check_permissions(struct rem_request *rq, const void *header)
+{
+    rem_reply(rq, RESP_SUCCESS, NULL);
+}
+
 const struct rem_op namesrv_admin_rows[] = {
+    {REM_CODE(CHECK_PERMISSIONS), .fn = check_permissions, .lane = REM_LANE_WORKER},
     {REM_CODE(PUT_KV_CONFIG), FACE_WRITE(put_kv), .lane = REM_LANE_WORKER},
     {REM_CODE(GET_KV_CONFIG), .fn = get_kv},
     {REM_CODE(DELETE_KV_CONFIG), FACE_WRITE(delete_kv), .lane = REM_LANE_WORKER},

@@ -1,7 +1,7 @@
 /*
  * The port of a name server. With authenticationEnabled, requests that change something need the signature of a
- * configured user or a trusted address; reading is always allowed. When a connection closes, the name server removes
- * the brokers that registered over it.
+ * configured user or of a topic's owner, or a trusted address; reading is always allowed. When a connection closes, the
+ * name server removes the brokers that registered over it.
  */
 #include "serve/remoting/namesrv/face.h"
 
@@ -62,7 +62,7 @@ static bool admit(struct rem_request *rq)
     mark_if_cut_off(rq);
     return ns->founders == NULL || rq->info->permission == REM_FOR_ANYONE || server_login(rq, ns->founders, false) ||
            trusted_has(&ns->administration.trusted, rq->peer) || legacy_servers_let(rq->peer, false) ||
-           server_login_refuse(rq, "from its own machine, from trustedAddresses");
+           topic_owner_login(rq) || server_login_refuse(rq, "from its own machine, from trustedAddresses");
 }
 
 static struct rem_server *new_server(struct namesrv_port *p, struct err *err)
