@@ -1,6 +1,6 @@
 /*
  * What "crocket set group --retries" and "--retry-delays" have set beats the defaults of clients. Two attributes repeat these
- * values, and count only while the group still has them: what mqadmin sets does not bind. Thread-safe.
+ * values, and count only while the group still has them: mqadmin makes no bound, and only moves one. Thread-safe.
  */
 #ifndef CROCKET_MODEL_RETRY_RULE_H
 #define CROCKET_MODEL_RETRY_RULE_H

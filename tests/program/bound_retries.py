@@ -1,4 +1,4 @@
-"""--retries and --retry-delays beat the defaults of clients, but not what an application has chosen. Values of mqadmin do not."""
+"""--retries and --retry-delays beat the defaults of clients, but not what an application has chosen. Other tools only move such a bound."""
 
 from harness.machines import until
 from harness.protocols.remoting import SEND_BACK, Remoting
@@ -35,7 +35,7 @@ crocket("create group older --retries 0")
 servers["a"].end()
 servers.start("a", "server --data a --advertise 127.0.0.1", timerPrecisionMs=100)
 assert not java_gives_up("bound", 5) and java_gives_up("bound")
-assert not java_gives_up("changed") and not java_gives_up("older")
+assert java_gives_up("changed") and not java_gives_up("older")
 crocket("set group older --retries 0")
 assert java_gives_up("older")
 assert attempts("pulls", "") == attempts("pops", "--pop") == 3

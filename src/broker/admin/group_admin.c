@@ -13,6 +13,7 @@
 #include "broker/discard/discard_consumers.h"
 #include "broker/group/group_decisions.h"
 #include "broker/group/request_mode.h"
+#include "broker/group/retry_bounds.h"
 #include "broker/group/subscription_group.h"
 #include "broker/ha/kept.h"
 #include "broker/ha/tables.h"
@@ -80,11 +81,12 @@ static const struct group_config *as_changes(struct broker *b, struct arena *a, 
 {
     struct group_config *out = arena_alloc(a, (n + 1) * sizeof *out);
     for (size_t i = 0; out && i < n; i++) {
-        const struct group_config *now =
-            configs[i].attribute_count ? group_config_of(b->groups, configs[i].name, a) : NULL;
+        const struct group_config *now = group_config_of(b->groups, configs[i].name, a);
         struct attributes changes = attributes_requested(
             a, now ? (struct attributes){now->attributes, now->attribute_count} : (struct attributes){0},
             (struct attributes){configs[i].attributes, configs[i].attribute_count});
+        if (now)
+            changes = retry_bounds_follow(a, now, &configs[i], changes);
         out[i] = configs[i];
         out[i].attributes = changes.pairs;
         out[i].attribute_count = changes.count;
