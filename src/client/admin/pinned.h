@@ -20,7 +20,12 @@ int pinned_without_former(struct rmq_client *c, struct str *list, bool is_asked,
 /* Returns the list with this broker's write queues, and all other entries as they are; NULL if out of memory. adds: also
  * if the list lacks the broker. Only `scale` changes the list of a topic that it has moved. */
 const char *pinned_with(struct arena *a, struct str list, struct str broker, const struct topic_config *t, bool adds);
-/* Makes that change on all name servers, if the topic is ordered. */
+/* Returns the list without this broker; null if out of memory. */
+struct str pinned_without(struct arena *a, struct str list, struct str broker);
+int32_t pinned_queues_of(struct str list, struct str broker); /* 0: it is not in the list */
+/* Removes the list of a topic that is deleted in a cluster (NULL: in all), except for the brokers of other clusters. */
+int rmq_unpin(struct rmq_client *c, const char *cluster, struct str topic, struct err *err);
+/* Makes the change of pinned_with on all name servers, if the topic is ordered. */
 int rmq_pin_queues(struct rmq_client *c, struct str broker, const struct topic_config *t, bool adds, struct err *err);
 
 /* Of one name server. A null list removes it. */

@@ -250,7 +250,7 @@ int rmq_delete_topic_at(struct rmq_client *c, const char *cluster, const struct 
     if (rmq_tally_end(&t, err)) /* a running broker that keeps the topic needs its route */
         return -1;
     int rc = rmq_delete_route(c, cluster, topic, err);
-    return rmq_set_order_conf(c, topic, NULL, rc ? IGNORED : err) ? -1 : rc;
+    return rmq_unpin(c, cluster, topic, rc ? IGNORED : err) ? -1 : rc;
 }
 
 int rmq_check_retries_are_own(struct rmq_client *c, const char *cluster, struct str group, struct err *why)
