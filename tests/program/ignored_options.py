@@ -24,7 +24,7 @@ check(0, "warning: only the last --key has an effect", "send orders -m x --key a
 check(2, "--broker has no effect with --address", "send orders -m x --address 127.0.0.1:10911 --broker b")
 check(2, "--from has no effect with --from-beginning", "tail orders --from-beginning --from 1h --end")
 check(0, "warning: --raw has no effect with --json", "tail orders --raw --json --end")
-check(0, "warning: --topic has an effect only with dump, export or stats", "store import --namesrvAddr 127.0.0.1:9876 -t other")
+check(0, "warning: --key has an effect only with dump, export or stats", "store import --namesrvAddr 127.0.0.1:9876 -k other")
 check(2, "--dry-run has no effect with import", "store import --dry-run new")
 check(2, "--topic has no effect with --cut", "store repair --cut -t orders store")
 check(0, "warning: --since has an effect only with", "store backup --since 1h store copy")

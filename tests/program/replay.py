@@ -132,8 +132,13 @@ def every_kind_of_message_arrives_at_once_and_unchanged():
     replay("kinds --from-beginning --to by_replay")
     crocket("send by_send --json", input=lines)
     crocket("send by_export --json", input=crocket("store export -t kinds a").stdout)
-    crocket(f"store import --namesrvAddr {NAMES}", input=lines.replace('"topic":"kinds"', '"topic":"by_import"'))
+    crocket(f"store import --namesrvAddr {NAMES} -t by_import", input=lines)
+    crocket("store import imported --log-size 1048576 --slots 100 --entries 100 -t other", input=lines)
+    assert [json.loads(line)["topic"] for line in crocket("store export imported").stdout.splitlines()] == ["other"] * 5
+    for wrong in "", "a/b", "SCHEDULE_TOPIC_XXXX":
+        assert run(CROCKET, "store", "import", "imported", "-t", wrong, input=lines, check=False).returncode, wrong
     until(lambda: Remoting(NAMES).brokers("by_import"), 30, "the import has created its topic")
+    assert content("kinds") == wanted
     for topic in "by_replay", "by_send", "by_export", "by_import":
         assert content(topic) == wanted, topic
         assert not [name for m in read(topic) for name in m["properties"] if name.startswith(("TIMER", "DELAY", "TRAN", "REAL"))]

@@ -91,11 +91,22 @@ static bool take_message(struct arena *a, const struct json *doc, struct msg *m)
            take_host(doc, "storeHost", &m->store_host);
 }
 
+static bool is_internal(struct str topic)
+{
+    return topic_send_forbidden(topic) || str_starts(topic, STR_LIT(SYSTEM_TOPIC_PREFIX)) || topic_is_retry(topic);
+}
+
+int exported_check_target(const char *topic, struct err *err)
+{
+    const struct str name = str_from(topic);
+    const char *why = is_internal(name) ? "belongs to the broker" : name_illegal(name, topic_name_max(name));
+    return topic && why ? err_set(err, EINVAL, "nothing was imported: the topic '%s' %s", topic, why) : 0;
+}
+
 static bool is_left_out(const struct json *doc, const struct msg *m)
 {
     int transaction = m->sys_flag & MSG_FLAG_TRANSACTION_MASK;
-    return topic_send_forbidden(m->topic) || str_starts(m->topic, STR_LIT(SYSTEM_TOPIC_PREFIX)) ||
-           topic_is_retry(m->topic) || (m->sys_flag & MSG_FLAG_INNER_BATCH) ||
+    return is_internal(m->topic) || (m->sys_flag & MSG_FLAG_INNER_BATCH) ||
            transaction == MSG_FLAG_TRANSACTION_PREPARED || transaction == MSG_FLAG_TRANSACTION_ROLLBACK ||
            !json_bool(doc, "bodyCRCMatches", true);
 }

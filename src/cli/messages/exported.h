@@ -16,6 +16,8 @@ enum exported {
  * broker: unless NULL, gets the broker's name; an export has none. */
 enum exported exported_read(struct arena *arena, struct str line, int64_t number, struct msg *out, struct str *broker,
                             struct err *err);
+/* Fails if nothing may be imported into this topic, which may be NULL. */
+int exported_check_target(const char *topic, struct err *err);
 /* Returns whether the line has all members that these commands write, so that it is not an application's own JSON. */
 bool exported_is_message(struct str line);
 

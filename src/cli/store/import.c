@@ -6,6 +6,7 @@
 #include "cli/cmd.h"
 #include "cli/messages/exported.h"
 #include "cli/store/store_tool.h"
+#include "message/resend.h"
 #include "os/fs.h"
 #include "store/store.h"
 
@@ -21,6 +22,8 @@ struct import {
     struct store *store;
     struct topic_manager *topics;
     struct arena arena; /* memory for one line */
+    struct buf properties;
+    struct str topic; /* null: that of each message */
     int64_t stored, left_out;
 };
 
@@ -48,6 +51,13 @@ static int import_line(void *arg, struct str line, int64_t number, struct err *e
     im->left_out += kind == EXPORTED_LEFT_OUT;
     if (kind != EXPORTED_MESSAGE)
         return kind == EXPORTED_WRONG ? -1 : 0;
+    if (im->topic.len && !str_eq(im->topic, m.topic)) {
+        buf_clear(&im->properties);
+        msg_resend_properties(&im->properties, &m, im->topic);
+        m.properties = need_text(&im->properties);
+        m.topic = im->topic;
+        m.reconsume_times = 0;
+    }
     struct store_msg put = {.m = m, .queue = queue_of(im, &m, err), .tags_code = msg_tags_code(m.properties)};
     if (put.queue == NULL)
         return -1;
@@ -117,7 +127,7 @@ static int open_store(struct import *im, const struct args *a, const char *dir, 
 
 int store_tool_import(const struct args *a, const char *dir)
 {
-    struct import im = {.stored = 0};
+    struct import im = {.topic = str_from(args_get(a, "topic"))};
     struct err err = {0}, other = {0};
     if (args_has(a, "namesrvAddr"))
         return cmd_failf("name a running cluster with --namesrvAddr, or a directory, not both");
@@ -137,6 +147,7 @@ int store_tool_import(const struct args *a, const char *dir)
     topic_manager_free(im.topics);
     conf_free(&store_conf_table, &im.conf);
     arena_free(&im.arena);
+    buf_free(&im.properties);
     if (args_has(a, "json"))
         printf("{\"imported\":%" PRId64 ",\"leftOut\":%" PRId64 "}\n", im.stored, im.left_out);
     else

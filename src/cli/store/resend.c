@@ -35,6 +35,7 @@ struct store_resend {
     struct map topics;                /* topic name -> struct targets */
     struct arena arena;               /* memory for one line */
     struct buf properties;
+    struct str topic; /* null: that of each message */
     int64_t sent, left_out;
 };
 
@@ -74,8 +75,9 @@ static int resend_line(void *arg, struct str line, int64_t number, struct err *e
     if (kind != EXPORTED_MESSAGE)
         return kind == EXPORTED_WRONG ? -1 : 0;
     buf_clear(&r->properties);
-    msg_resend_properties(&r->properties, &m, m.topic);
-    const struct targets *t = targets_of(r, m.topic, &why);
+    const struct str topic = r->topic.len ? r->topic : m.topic;
+    msg_resend_properties(&r->properties, &m, topic);
+    const struct targets *t = targets_of(r, topic, &why);
     const struct rmq_message out = {.group = "crocket_import",
                                     .body = m.body,
                                     .properties = need_text(&r->properties),
@@ -90,7 +92,7 @@ static int resend_line(void *arg, struct str line, int64_t number, struct err *e
 
 int store_tool_resend(const struct args *a)
 {
-    struct store_resend r = {.sent = 0};
+    struct store_resend r = {.topic = str_from(args_get(a, "topic"))};
     struct err err = {0};
     const char *servers = args_get(a, "namesrvAddr");
     if (isatty(0))

@@ -1,6 +1,7 @@
 /* "crocket store": options and help of the tools for store directories. */
 #include "admin/option_rules.h"
 #include "cli/cmd.h"
+#include "cli/messages/exported.h"
 #include "cli/store/store_tool.h"
 #include "client/admin/retained.h"
 #include "client/tls_option.h"
@@ -17,7 +18,7 @@ static const struct arg_option options[] = {
     {NULL, "slots", "N", false, "check, import: maxHashSlotNum of the store (default 5000000)"},
     {NULL, "entries", "N", false, "check, import: maxIndexNum of the store (default 20000000)"},
     {NULL, "all", NULL, false, "check: show all findings, not only the first 100"},
-    {"t", "topic", "TOPIC", false, "dump, export, stats: only messages of this topic"},
+    {"t", "topic", "TOPIC", false, "dump, export, stats: only messages of this topic; import: put all into it"},
     {"q", "queue", "ID", false, "dump, export, stats: only messages of this queue ID"},
     {"k", "key", "KEY", false, "dump, export, stats: only messages with this key or unique key"},
     {NULL, "from", "OFFSET", false, "dump, export, stats: start at this commit log offset"},
@@ -43,8 +44,7 @@ static const struct arg_option options[] = {
 enum { OPTIONS = sizeof options / sizeof options[0] };
 
 static const struct option_rule rules[] = {
-    {"topic", .only = "dump export stats",
-     .advice = "crocket send TOPIC --json sends exported messages to another topic"},
+    {"topic", .only = "dump export stats import"},
     {"queue key from to since until count", .only = "dump export stats"},
     {"topic queue key from to since until count", .not_with = "--queues --index --checkpoint", .once = true},
     {"queues index checkpoint", .only = "dump"},
@@ -171,6 +171,8 @@ int cmd_store(int argc, char **argv)
         if (strcmp(a.plain[0], tools[i].name) != 0)
             continue;
         if (option_rules_check(&a, rules, &err))
+            return cmd_fail(&err);
+        if (tools[i].run == store_tool_import && exported_check_target(args_get(&a, "topic"), &err))
             return cmd_fail(&err);
         if (tools[i].run == store_tool_import && a.plain_count == 1 && args_has(&a, "namesrvAddr"))
             return store_tool_resend(&a);
