@@ -20,13 +20,27 @@ static const struct arg_option options[] = {
 };
 enum { OPTION_COUNT = sizeof options / sizeof options[0] - 1 };
 
+/* Without a type, a topic with KEY_HASH takes normal messages among others. */
+static void accept_as_normal(struct plain *p, struct kv_table *wanted)
+{
+    const struct str type = STR_LIT("message.type");
+    if (!str_eqz(kv_table_get(wanted, type), "NORMAL") || !plan_any_has(&p->plan, type.ptr, "") ||
+        !plan_any_has(&p->plan, KEY_HASH, KEY_HASH_JAVA))
+        return;
+    settings_put(&p->a->client.arena, wanted, type, STR_NULL);
+    plain_warn(PLAIN_TEXT(p->a, "topic %s takes other types, too. To refuse them: crocket set topic %s --type normal",
+                          p->name, p->name));
+}
+
 static int create(struct admin *a, struct err *err)
 {
     struct plain p;
     struct kv_table wanted;
     bool has_pinned = false;
-    if (plain_wanted(a, PLAN_TOPIC, &wanted, err) || plain_find(&p, a, PLAN_TOPIC, true, err) ||
-        plain_check_unchanged(&p, &wanted, err))
+    if (plain_wanted(a, PLAN_TOPIC, &wanted, err) || plain_find(&p, a, PLAN_TOPIC, true, err))
+        return -1;
+    accept_as_normal(&p, &wanted);
+    if (plain_check_unchanged(&p, &wanted, err))
         return -1;
     if (p.plan.holders == 0)
         return plain_change(&p, &wanted, REACH_LACKING, err) ? -1 : plain_result(&p, "created");
@@ -114,9 +128,8 @@ static void warn_of_unpinned(struct admin *a)
     if (plain_find(&p, a, PLAN_TOPIC, false, IGNORED) || rmq_pinned(&a->client, str_from(p.name), &list, IGNORED) ||
         list.len == 0)
         return;
-    list = str_from(PLAIN_TEXT(a, ";%.*s", STR_ARG(list)));
     PLAN_EACH(m, &p.plan)
-        if (m->has && str_find(list, str_from(PLAIN_TEXT(a, ";%.*s:", STR_ARG(m->broker.name)))) < 0)
+        if (m->has && pinned_queues_of(list, m->broker.name) == 0)
             plain_warn(PLAIN_TEXT(
                 a,
                 "the queues of %.*s are not pinned, so keys may have moved to other queues. To pin them: crocket set topic %s --ordered",
