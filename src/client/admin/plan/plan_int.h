@@ -8,7 +8,7 @@
 struct plan_item {
     struct str name;
     const void *stored;
-    bool is_system;
+    bool is_system, is_customized;
 };
 struct plan_listing {
     struct plan_item *items; /* sorted by name */
@@ -51,6 +51,9 @@ int plan_refuse(struct plan *p, enum plan_risk risk, struct err *err, const char
 /* Returns a broker before 0.4.0, or of Java; NULL if there is none. */
 const char *planner_older_broker(struct planner *r);
 void plan_check_trash(struct plan *p);
+/* Returns the groups that have not read all of the plan's topic, with the numbers: "billing 5, audit unknown". Null if the
+ * topic has no groups. */
+struct str plan_unread_by_groups(const struct plan *p);
 
 /* Returns the changes of a master's attributes as requests have them: "+a" with its value, and "-b". */
 struct attributes plan_attribute_changes(const struct plan *p, const struct plan_master *m);

@@ -1,7 +1,9 @@
 /* Plans for users and their permissions. Policies of the type Default, which only plain_acl.yml makes, are left alone. */
+#include "base/codec/hmac.h"
 #include "client/admin/access.h"
 #include "client/admin/plan/plan_int.h"
 #include "client/client_int.h"
+#include "wire/remoting/signature.h"
 
 #include <stdlib.h>
 
@@ -110,9 +112,42 @@ static void describe(struct plan *p, struct plan_master *m)
 
 /* ---- judging ---- */
 
+static bool is_caller(const struct plan *p)
+{
+    return str_eqz(p->planner->caller, p->name);
+}
+
+static bool signs_with(struct str secret)
+{
+    struct hmac_key *key = hmac_key_new(secret);
+    uint8_t own[HMAC_SIZE], other[HMAC_SIZE];
+    bool same = key && rem_own_signer() && hmac_sign(rem_own_signer()->key, &secret, 1, own) &&
+                hmac_sign(key, &secret, 1, other) && memcmp(own, other, HMAC_SIZE) == 0;
+    hmac_key_free(key);
+    return same;
+}
+
+/* No broker is asked to compare a secret that it hides, as that would be a way to guess it. */
+static void prepare_secret(struct plan *p)
+{
+    const struct str secret = SETTING(&p->wanted, SET_SECRET);
+    PLAN_EACH(m, p) {
+        if (!m->has || secret.len == 0 || SETTING(&m->now, SET_SECRET).len || p->planner->resends)
+            continue;
+        if (!is_caller(p))
+            p->hides_secret = true;
+        else if (signs_with(secret))
+            plan_put(p, &m->now, SET_SECRET, secret);
+    }
+    if (p->hides_secret)
+        plan_warn(p, RISK_NONE, "the secret of user %s is set without being compared: only super users see secrets",
+                  p->name);
+}
+
 /* Masters that lack a user of the cluster get it as another has it, also its secret. */
 static int prepare(struct plan *p, struct err *err)
 {
+    prepare_secret(p);
     PLAN_TARGETS(m, p) {
         if (!m->has && p->holders)
             m->now = plan_holder(p)->now;
@@ -121,11 +156,6 @@ static int prepare(struct plan *p, struct err *err)
                            STR_ARG(m->broker.name));
     }
     return 0;
-}
-
-static bool is_caller(const struct plan *p)
-{
-    return str_eqz(p->planner->caller, p->name);
 }
 
 /* Brokers do not tell which super user they sign as. instead: the command of "crocket admin" that does not refuse. */
@@ -154,7 +184,7 @@ static int check_dispensable(struct plan *p, const char *instead, struct err *er
 static int judge_secret(struct plan *p, struct err *err)
 {
     bool is_super = plan_any_has(p, SET_USER_TYPE, "Super");
-    if (plan_alters(p, SET_SECRET) == NULL || p->keep_hours > 0)
+    if (plan_alters(p, SET_SECRET) == NULL || p->hides_secret || p->keep_hours > 0)
         return 0;
     if (is_caller(p))
         return plan_refuse(p, RISK_LOCKS_OUT, err, "you sign as %s, and would be locked out halfway: add --keep-old 1h",

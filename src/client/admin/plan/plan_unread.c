@@ -1,0 +1,60 @@
+/* The unread messages that a plan can lose. */
+#include "client/admin/offset.h"
+#include "client/admin/overview.h"
+#include "client/admin/plan/plan_int.h"
+#include "client/admin/topic.h"
+#include "client/client_int.h"
+
+static const char *count_text(const struct plan *p, int64_t n)
+{
+    const char *text = n < 0 ? NULL : PLAN_TEXT(p, "%lld", (long long)n).ptr;
+    return text ? text : "unknown";
+}
+
+/* Returns -1 if it is not known. */
+static int64_t count_unread(const struct plan *p, struct str group, struct str topic)
+{
+    struct rmq_progress progress;
+    struct err why;
+    if (rmq_group_lag(p->planner->client, group, topic, &progress, &why) && why.code != ERR_RESP(TOPIC_NOT_EXIST))
+        return -1;
+    return rmq_progress_lag(&progress).messages;
+}
+
+struct str plan_unread_by_groups(const struct plan *p)
+{
+    struct str *groups, unread = STR_LIT("");
+    size_t n;
+    if (rmq_topic_groups(p->planner->client, str_from(p->name), &groups, &n, IGNORED))
+        return STR_LIT("unknown");
+    for (size_t i = 0; i < n; i++) {
+        const int64_t lag = count_unread(p, groups[i], str_from(p->name));
+        if (lag)
+            unread = PLAN_TEXT(p, "%.*s%s%.*s %s", STR_ARG(unread), unread.len ? ", " : "", STR_ARG(groups[i]),
+                               count_text(p, lag));
+    }
+    return n ? unread : STR_NULL;
+}
+
+static void warn_of_topic(struct plan *p)
+{
+    const struct str unread = plan_unread_by_groups(p);
+    const struct rmq_brokers holders = plan_holders(p);
+    struct rmq_topic_stats stats;
+    if (!str_is_null(unread)) {
+        plan_warn(p, RISK_NONE, "unread messages: %.*s", STR_ARG(unread.len ? unread : STR_LIT("0")));
+        return;
+    }
+    int rc = rmq_topic_stats(p->planner->client, &holders, str_from(p->name), &stats, IGNORED);
+    plan_warn(p, RISK_NONE, "unread messages: %s, as no group reads the topic", count_text(p, rc ? -1 : stats.stored));
+}
+
+void plan_warn_of_unread(struct plan *p)
+{
+    const struct str name = str_from(p->name);
+    if (p->kind == PLAN_TOPIC)
+        warn_of_topic(p);
+    if (p->kind == PLAN_GROUP)
+        plan_warn(p, RISK_NONE, "unread messages: %s; dead letters: %s", count_text(p, count_unread(p, name, STR_NULL)),
+                  count_text(p, rmq_count_dead_letters(p->planner->client, name, true)));
+}
