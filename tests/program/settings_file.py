@@ -190,9 +190,11 @@ def many():
 
 
 def machine_dies(text):
+    late = "groups: {late: {start: {mails: start}}}"
+    assert changes(late, "") == {"create group late": {"start in mails": (None, "start")}}
     servers[1].crash()
     assert set(changes(text.replace("9/s", "7/s"), "")) == {"change group billing"}
-    assert changes(text.replace("9/s", "7/s")) == {}
+    assert changes(text.replace("9/s", "7/s")) == {} and changes(late) == {}
 
 
 os.environ.update(ROCKETMQ_ACCESS_KEY="admin", ROCKETMQ_SECRET_KEY="a-long-secret", SHOP_SECRET="its secret")

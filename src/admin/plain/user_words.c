@@ -91,17 +91,69 @@ static int read_permission(struct wording *w, const struct kv_pair *x, struct er
     return check_ranges(w, e.source_ips, e.source_ip_count, err);
 }
 
+/* Returns the word that gives this permission, and its addresses; NULL if there is none. */
+static const struct grant_word *word_for(const struct kv_pair *x, struct str *name, struct str *from)
+{
+    ptrdiff_t at = str_find(x->value, STR_LIT(" from "));
+    struct str actions = at < 0 ? x->value : str_make(x->value.ptr, (size_t)at), type = STR_NULL;
+    *from = at < 0 ? STR_LIT("") : str_skip(x->value, (size_t)at + strlen(" from "));
+    *name = x->key;
+    (void)str_split(name, ':', &type);
+    for (const struct grant_word *g = grants; g->may; g++)
+        if (str_eqz(type, g->type) && str_eqz(actions, allowed[g->may]) && name->len && !check_pattern(*name, IGNORED))
+            return g;
+    return NULL;
+}
+
+static bool keeps(const struct wording *w, const char *word)
+{
+    return w->plan && str_eqz(kv_table_get(&w->words, str_from(word)), WORD_KEEP);
+}
+
+/* Leaves the user what the word g gives of the present permission x. Its addresses stay, unless the entry has others. */
+static void keep_grant(struct wording *w, const struct grant_word *g, const struct kv_pair *x, bool has_from)
+{
+    struct str name, from;
+    const struct grant_word *now = word_for(x, &name, &from);
+    if (now == NULL || strcmp(now->type, g->type) != 0 || (now->may & g->may) != g->may)
+        return;
+    const struct str raw = WORD_TEXT(w->arena, "%c%.*s", WORD_RAW, STR_ARG(x->key));
+    bool is_whole = now == g || (keeps(w, "produce") && keeps(w, "consume"));
+    if (settings_find(&w->words, raw))
+        return;
+    if (has_from || settings_find(&w->wanted, x->key))
+        (void)read_grant(w, g, name, IGNORED);
+    else
+        settings_put(w->arena, &w->words, raw,
+                     is_whole
+                         ? STR_LIT(WORD_KEEP)
+                         : WORD_TEXT(w->arena, "%s%s%.*s", allowed[g->may], from.len ? " from " : "", STR_ARG(from)));
+}
+
+static int read_grants(struct wording *w, bool has_from, bool *allows, struct err *err)
+{
+    for (const struct grant_word *g = grants; g < grants + GRANTS; g++) {
+        w->at = str_from(g->name);
+        for (struct str rest = kv_table_get(&w->words, w->at), name; str_item(&rest, ',', &name);
+             *allows |= g->may != 0)
+            if (!keeps(w, g->name) && read_grant(w, g, name, err))
+                return -1;
+    }
+    for (const struct grant_word *g = grants; g->may; g++)
+        if (keeps(w, g->name))
+            PLAN_EACH(m, w->plan)
+                SETTINGS_EACH(x, &m->now)
+                    keep_grant(w, g, x, has_from);
+    return 0;
+}
+
 static int read_all(struct wording *w, struct err *err)
 {
     struct str *ranges;
     size_t n = arena_items(w->arena, SETTING(&w->words, "from"), ',', &ranges);
     bool allows = false;
-    for (const struct grant_word *g = grants; g < grants + GRANTS; g++) {
-        w->at = str_from(g->name);
-        for (struct str rest = kv_table_get(&w->words, w->at), name; str_item(&rest, ',', &name); allows |= g->may != 0)
-            if (read_grant(w, g, name, err))
-                return -1;
-    }
+    if (read_grants(w, n > 0, &allows, err))
+        return -1;
     w->at = str_from(n ? "from" : "super");
     if (str_eqz(SETTING(&w->wanted, SET_USER_TYPE), "Super") && (allows || n))
         return err_set(err, ARGS_WRONG,
@@ -121,20 +173,6 @@ static int read_all(struct wording *w, struct err *err)
         if (*x->key.ptr == WORD_RAW && !str_eqz(x->value, WORD_KEEP) && read_permission(w, x, err))
             return -1;
     return 0;
-}
-
-/* Returns the word that gives this permission, and its addresses; NULL if there is none. */
-static const struct grant_word *word_for(const struct kv_pair *x, struct str *name, struct str *from)
-{
-    ptrdiff_t at = str_find(x->value, STR_LIT(" from "));
-    struct str actions = at < 0 ? x->value : str_make(x->value.ptr, (size_t)at), type = STR_NULL;
-    *from = at < 0 ? STR_LIT("") : str_skip(x->value, (size_t)at + strlen(" from "));
-    *name = x->key;
-    (void)str_split(name, ':', &type);
-    for (const struct grant_word *g = grants; g->may; g++)
-        if (str_eqz(type, g->type) && str_eqz(actions, allowed[g->may]) && name->len && !check_pattern(*name, IGNORED))
-            return g;
-    return NULL;
 }
 
 static int by_key(const void *a, const void *b)

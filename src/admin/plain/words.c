@@ -200,6 +200,7 @@ int words_read_whole(struct wording *w, const struct plan *p, struct err *err)
 {
     const struct vocabulary *v = vocabularies[p->kind];
     struct kv_table all;
+    w->plan = p;
     if (words_read(w, v, err))
         return -1;
     add_unnamed(w, v);

@@ -16,10 +16,11 @@
 /* Words on their way to settings. */
 struct wording {
     struct arena *arena;
-    const char *dashes;     /* before words in errors: "--" on a command line, "" in a file */
-    struct kv_table words;  /* lists have commas; options without a value are "true" or "false" */
-    struct kv_table wanted; /* the result */
-    struct str at;          /* the word that an error is about */
+    const char *dashes;      /* before words in errors: "--" on a command line, "" in a file */
+    struct kv_table words;   /* lists have commas; options without a value are "true" or "false" */
+    struct kv_table wanted;  /* the result */
+    struct str at;           /* the word that an error is about */
+    const struct plan *plan; /* has the settings that WORD_KEEP stands for; NULL outside files */
 };
 
 struct word {

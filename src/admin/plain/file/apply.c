@@ -2,26 +2,30 @@
  * crocket apply: makes topics, groups and users as files describe them.
  *
  *   1. Read the files, and plan every change. A mistake or refusal ends the command here, with its line.
- *   2. Print the plans. If one can lose messages or move keys, ask.
+ *   2. Print the plans, and check their permissions. If one deletes, or can lose messages or move keys, ask.
  *   3. Run them: topics, groups, users, and last the deletions of --prune.
  */
 #include "admin/admin.h"
-#include "admin/plain/file/settings_file.h"
-#include "admin/plain/plain.h"
-#include "admin/print/safe_text.h"
+#include "admin/plain/file/plan_report.h"
+#include "admin/plain/file/scope.h"
+#include "admin/print/time_text.h"
 #include "base/time_read.h"
 #include "model/lane.h"
+#include "os/clock.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 enum { EXIT_DIFFERS = 3, HOUR_MS = 3600000 };
 
 static const struct arg_option options[] = {
-    {"f", "file", "FILE", true, "YAML, as crocket export writes it; - reads standard input; repeatable"},
+    {"f", "file", "FILE", true,
+     "YAML, as crocket export writes it, or a folder of it; - reads standard input; repeatable"},
+    {OPT_PREFIX},
     {NULL, "prune", NULL, false, "delete what the files do not have, of the sections that they have"},
-    {NULL, "accept-risks", NULL, false, "do not ask before changes that can lose messages or move keys"},
+    {NULL, "accept-risks", NULL, false, "do not ask before changes that delete, or can lose messages or move keys"},
     {NULL, "optional-secrets", NULL, false, "for tests: a secret may be missing; a new user then gets a random one"},
     {NULL, "exit-code", NULL, false, "with --dry-run: exit with 3 if there is a difference"},
     {OPT_PLAIN_CLUSTER},
@@ -31,29 +35,13 @@ struct apply {
     struct admin *a;
     struct file_entries file;
     struct planner planner;
-    struct plan *plans; /* those that change something */
+    struct plan *plans; /* those that send something */
     size_t count, unchanged;
-    enum plan_risk risk;
-    struct buf text; /* describes them */
+    struct plan_report shown;
+    bool has_warned; /* in an earlier planning */
 };
 
 /* ---- planning ---- */
-
-static int read_files(struct apply *x, struct err *err)
-{
-    struct admin *a = x->a;
-    const char *path;
-    for (size_t at = 0; (path = args_next(&a->args, "file", &at));) {
-        bool is_input = strcmp(path, "-") == 0;
-        struct str text;
-        if (admin_file(a, is_input ? "/dev/stdin" : path, &text, err) ||
-            settings_file_parse(&a->client.arena, is_input ? "standard input" : path, text, &x->file, err))
-            return -1;
-    }
-    if (!x->file.has[PLAN_TOPIC] && !x->file.has[PLAN_GROUP] && !x->file.has[PLAN_USER])
-        return err_set(err, EINVAL, "%s has no section topics:, groups: or users:", args_get(&a->args, "file"));
-    return settings_file_sort(&x->file, err);
-}
 
 /* A relative path begins at the folder of the file that has it. */
 static int read_secret(struct admin *a, const struct file_entry *e, struct wording *w, struct err *err)
@@ -104,6 +92,23 @@ static int read_login(struct admin *a, const struct file_entry *e, struct wordin
     return secret ? 0 : -1;
 }
 
+static int read_start(struct apply *x, struct plan *p, struct plan_start start, struct err *err)
+{
+    struct plan topic;
+    start.ms = strcmp(start.text, "end") == 0 ? -1 : 0;
+    if (start.ms == 0 && strcmp(start.text, "start") != 0 &&
+        (time_parse(start.text, &start.ms, IGNORED) || start.ms > clock_wall_ms()))
+        return err_set(
+            err, EINVAL,
+            "a start cannot be \"%s\"; write start, end, 2h (that long ago), or a past time such as 2026-01-31T12:00",
+            start.text);
+    if (plan_read(&topic, &x->planner, PLAN_TOPIC, start.topic, err))
+        return -1;
+    if (topic.holders == 0 && settings_file_find(&x->file, PLAN_TOPIC, str_from(start.topic)) == NULL)
+        return err_set(err, ENOENT, "group %s cannot start in topic %s, which does not exist", p->name, start.topic);
+    return plan_add_start(p, &topic, start, err);
+}
+
 static int plan_entry(struct apply *x, const struct file_entry *e, struct err *err)
 {
     struct wording w = {&x->a->client.arena, "", e->words};
@@ -117,29 +122,40 @@ static int plan_entry(struct apply *x, const struct file_entry *e, struct err *e
     p->orders_as_new = true; /* a file gives the same topic on every cluster */
     if (plan_change(p, &w.wanted, REACH_ALL, err))
         return file_entry_fail(e, STR_NULL, err);
-    x->count += p->action != PLAN_NOTHING;
+    SETTINGS_EACH(s, &e->words)
+        if (str_starts(s->key, STR_LIT(WORD_START " ")) &&
+            read_start(x, p, (struct plan_start){.topic = s->key.ptr + strlen(WORD_START " "), .text = s->value.ptr},
+                       err))
+            return file_entry_fail(e, s->key, err);
+    if (p->action == PLAN_NOTHING && !x->has_warned)
+        plain_print_warnings(p);
+    x->count += p->action != PLAN_NOTHING || p->hides_secret;
     x->unchanged += p->action == PLAN_NOTHING;
     return 0;
 }
 
-/* Lanes go before their base groups. Super users stay: the servers and this command may sign as one. */
+/* Lanes go before their base groups. Super users stay: the servers may sign as one. */
 static int plan_pruning(struct apply *x, enum plan_kind kind, const struct str *names, size_t n, struct err *err)
 {
     size_t lanes_end = x->count;
     struct err why;
     for (size_t i = 0; i < n; i++) {
         struct plan *p = &x->plans[x->count];
-        if (settings_file_find(&x->file, kind, names[i]))
+        if (settings_file_find(&x->file, kind, names[i]) || !scope_has(x->a, names[i]))
             continue;
         if (plan_read(p, &x->planner, kind, need(arena_strz(&x->a->client.arena, names[i])), err))
             return -1;
-        if (plan_any_has(p, SET_USER_TYPE, "Super")) {
-            plain_warn(PLAIN_TEXT(x->a, "user %s stays: --prune deletes no super user", p->name));
+        bool is_super = plan_any_has(p, SET_USER_TYPE, "Super");
+        if (is_super || (kind == PLAN_USER && str_eq(x->planner.caller, names[i]))) {
+            if (!x->has_warned)
+                plain_warn(PLAIN_TEXT(x->a, "user %s stays: --prune %s", p->name,
+                                      is_super ? "deletes no super user" : "never deletes the user who runs it"));
             continue;
         }
         if (plan_deletion(p, &why))
             return err_set(err, why.code, "--prune cannot delete %s %s, so nothing was changed: %s",
                            plan_kind_names[kind], p->name, why.text);
+        plan_warn_of_unread(p);
         if (kind == PLAN_GROUP && !plan_any_has(p, LANE_OF, "")) {
             const struct plan lane = *p;
             *p = x->plans[lanes_end];
@@ -173,128 +189,70 @@ static int plan_all(struct apply *x, struct err *err)
     for (int kind = PLAN_KINDS; prunes && kind-- > 0;)
         if (plan_pruning(x, (enum plan_kind)kind, names[kind], counts[kind], err))
             return -1;
+    x->shown = plans_report(&x->a->client.arena, x->plans, x->count);
     return 0;
 }
 
-/* ---- printing ---- */
-
-static const char *const actions[] = {[PLAN_CREATE] = "create", [PLAN_CHANGE] = "change", [PLAN_DELETE] = "delete"};
-static const struct {
-    const char *name, *text;
-} risks[] = {[RISK_NONE] = {"none", "safe"},
-             [RISK_NO_EFFECT] = {"no-effect", "may have no effect"},
-             [RISK_LOCKS_OUT] = {"locks-out", "can lock clients out"},
-             [RISK_MOVES_KEYS] = {"moves-keys", "CAN MOVE KEYS"},
-             [RISK_LOSES_MESSAGES] = {"loses-messages", "CAN LOSE MESSAGES"}};
-
-/* A master that lacks it has the settings of a copy, or the defaults. */
-static void find_differences(struct arena *a, const struct plan *p, const struct plan_master *m, struct kv_table *old,
-                             struct kv_table *new)
-{
-    const struct kv_table before = p->holders ? words_write(a, p->kind, &m->now) : (struct kv_table){0};
-    const struct kv_table after = words_write(a, p->kind, &m->then), *sides[] = {&after, &before};
-    for (size_t i = 0; i < 2; i++)
-        SETTINGS_EACH(x, sides[i]) {
-            const struct str from = kv_table_get(&before, x->key), to = kv_table_get(&after, x->key);
-            const struct str name = str_skip(x->key, *x->key.ptr == WORD_RAW);
-            bool stays_default = (from.len == 0 || to.len == 0) && str_eqz(from.len ? from : to, "default");
-            if (str_eq(from, to) || stays_default || settings_find(new, name))
-                continue;
-            settings_put(a, old, name, str_eqz(from, WORD_KEEP) ? STR_LIT("(other)") : from);
-            settings_put(a, new, name, str_eqz(to, WORD_KEEP) ? STR_LIT("(other)") : to);
-        }
-    if (m->has && !str_eq(SETTING(&m->now, SET_SECRET), SETTING(&m->then, SET_SECRET))) {
-        settings_put(a, old, STR_LIT("secret"), str_from(SETTING(&m->now, SET_SECRET).len ? "(old)" : "(not shown)"));
-        settings_put(a, new, STR_LIT("secret"), STR_LIT("(new)"));
-    }
-}
-
-static void add_line(struct buf *out, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-static void add_line(struct buf *out, const char *fmt, ...)
-{
-    va_list args;
-    va_start(args, fmt);
-    safe_vformat(out, fmt, args);
-    va_end(args);
-}
-
-/* Writes a plan both as text and as JSON. */
-static void describe(struct apply *x, const struct plan *p, struct jw *w)
-{
-    struct kv_table old = {0}, new = {0};
-    const char *none = p->kind == PLAN_USER ? "none" : "default";
-    PLAN_EACH(m, p)
-        if (m->is_target && p->action != PLAN_DELETE)
-            find_differences(&x->a->client.arena, p, m, &old, &new);
-    add_line(&x->text, "%s %s %s (%s)\n", actions[p->action], plan_kind_names[p->kind], p->name, risks[p->risk].text);
-    jw_begin_object(w);
-    jw_members(w, JW("action", actions[p->action]), JW("kind", plan_kind_names[p->kind]), JW("name", p->name),
-               JW("risk", risks[p->risk].name), JW("addedToBrokers", p->added));
-    if (p->action == PLAN_DELETE && p->kind != PLAN_USER)
-        add_line(&x->text, "    with its %s\n", p->kind == PLAN_TOPIC ? "messages" : "retries and dead letters");
-    if (p->holders && p->added)
-        add_line(&x->text, "    %zu of %zu brokers lack it\n", p->added, x->planner.masters.count);
-    jw_karray(w, "settings");
-    SETTINGS_EACH(s, &new) {
-        const struct str from = kv_table_get(&old, s->key);
-        add_line(&x->text, "    %.*s: %.*s%s%.*s\n", STR_ARG(s->key),
-                 STR_ARG(from.len || !p->holders ? from : str_from(none)), p->holders ? " -> " : "",
-                 STR_ARG(s->value.len ? s->value : str_from(none)));
-        jw_object(w, JW("name", s->key), JW("old", from), JW("new", s->value));
-    }
-    jw_end_array(w);
-    jw_karray(w, "warnings");
-    for (const struct plan_warning *warning = p->warnings; warning; warning = warning->next) {
-        add_line(&x->text, "    ! %s\n", warning->text);
-        jw_str(w, str_from(warning->text));
-    }
-    jw_end_array(w);
-    jw_end_object(w);
-}
-
-/* Fills x->text and x->risk, and returns the changes as JSON. */
-static struct str describe_all(struct apply *x)
-{
-    struct buf json = {0};
-    struct jw w = jw_to(&json);
-    buf_clear(&x->text);
-    jw_begin_array(&w);
-    for (struct plan *p = x->plans; p < x->plans + x->count; p++) {
-        describe(x, p, &w);
-        x->risk = p->risk > x->risk ? p->risk : x->risk;
-        p->warnings = NULL;
-    }
-    jw_end_array(&w);
-    return need_str(buf_keep(&json, &x->a->client.arena));
-}
-
 /* ---- running ---- */
+
+static bool deletes_users(const struct apply *x)
+{
+    for (size_t i = 0; i < x->count; i++)
+        if (x->plans[i].action == PLAN_DELETE && x->plans[i].kind == PLAN_USER)
+            return true;
+    return false;
+}
+
+/* A script that prunes users goes on without a question: it may be revoking access. */
+static bool needs_consent(const struct apply *x)
+{
+    const struct args *args = &x->a->args;
+    bool is_attended =
+        isatty(strcmp(args_get(args, "file"), "-") == 0 ? STDOUT_FILENO : STDIN_FILENO) && !args_has(args, "yes");
+    return !args_has(args, "accept-risks") && (x->shown.risk >= RISK_MOVES_KEYS || (is_attended && deletes_users(x)));
+}
 
 /* The plans overwrite what they were made from, so they must still be the same after the wait. */
 static int confirm(struct apply *x, struct err *err)
 {
     char line[16] = "";
-    const struct str shown = need_str(arena_str(&x->a->client.arena, need_text(&x->text)));
-    if (x->risk < RISK_MOVES_KEYS || args_has(&x->a->args, "accept-risks"))
+    const struct str agreed = x->shown.changes;
+    bool is_risky = x->shown.risk >= RISK_MOVES_KEYS;
+    if (!needs_consent(x))
         return 0;
     FILE *terminal = x->a->out.json ? NULL : fopen("/dev/tty", "r+e");
+    if (terminal == NULL && !is_risky)
+        return 0;
     if (terminal == NULL)
         return err_set(err, EPERM,
                        "nothing was changed: some changes can lose messages or move keys, as --dry-run shows. "
                        "To make them without a question, add --accept-risks");
     fflush(stdout);
-    fputs("Some of these changes can lose messages or move keys. Type yes to make them: ", terminal);
+    fprintf(terminal, "Some of these changes %s. Type yes to make them: ",
+            is_risky ? "can lose messages or move keys" : "delete users for good");
     fflush(terminal);
     bool agrees = fgets(line, sizeof line, terminal) && str_eqz(str_trim(str_from(line)), "yes");
     fclose(terminal);
     if (!agrees)
         return err_set(err, ECANCELED, "nothing was changed");
+    x->has_warned = true;
     if (plan_all(x, err))
         return -1;
-    (void)describe_all(x);
-    return str_eq(shown, need_text(&x->text))
+    return str_eq(agreed, x->shown.changes)
                ? 0
                : err_set(err, EAGAIN, "nothing was changed: the cluster is no longer as shown. Repeat the command");
+}
+
+/* A check for drift may run as a user who can only read. */
+static int check_permissions(struct apply *x, bool is_dry, struct err *err)
+{
+    struct err why;
+    if (plans_check_permissions(x->plans, x->count, &why) == 0)
+        return 0;
+    if (!is_dry)
+        return err_set(err, why.code, "nothing was changed: %s", why.text);
+    plain_warn(PLAIN_TEXT(x->a, "without --dry-run this would be refused: %s", why.text));
+    return 0;
 }
 
 static int run_plans(struct apply *x, struct err *err)
@@ -310,38 +268,31 @@ static int run_plans(struct apply *x, struct err *err)
                    is_unconfirmed ? "" : ". Some changes may have been made; repeating the command makes the others");
 }
 
-static int apply_files(struct apply *x, struct err *err)
+static int apply(struct admin *a, struct err *err)
 {
-    struct admin *a = x->a;
+    struct apply *x = &(struct apply){a};
     bool is_dry = args_has(&a->args, "dry-run");
     if (a->args.plain_count)
         return err_set(err, ARGS_WRONG, "each file needs its own -f: -f %s", a->args.plain[0]);
     if (args_has(&a->args, "exit-code") && !is_dry)
         return err_set(err, ARGS_WRONG, "--exit-code needs --dry-run");
-    if (read_files(x, err) || plan_all(x, err))
+    if (scope_check(a, err) || scope_read_files(a, &x->file, err) || plan_all(x, err))
         return -1;
-    const struct str changes = describe_all(x);
-    output_lines(&a->out, need_text(&x->text));
-    if (!is_dry && (confirm(x, err) || run_plans(x, err)))
+    output_lines(&a->out, x->shown.text);
+    if (deletes_users(x) && !args_has(&a->args, "prefix"))
+        plain_warn("--prune deletes users of the whole cluster, for good; --prefix limits it to those of one team");
+    if (check_permissions(x, is_dry, err) || (!is_dry && (confirm(x, err) || run_plans(x, err))))
         return -1;
     if (a->out.json) {
-        output_raw(&a->out, "changes", changes);
+        output_raw(&a->out, "changes", x->shown.json);
         jw_members(&a->out.w, JW("unchanged", x->unchanged), JW_BOOL("dryRun", is_dry));
     }
-    output_text(&a->out, "%s%zu %s, %zu unchanged.\n", is_dry ? "Dry run: " : "", x->count,
+    output_text(&a->out, "%s%zu %s, %zu unchanged.\n", is_dry ? "Dry run: " : "", x->shown.count,
                 is_dry ? "to change" : "changed", x->unchanged);
     if (args_has(&a->args, "exit-code") && a->client.change->missed.len)
         return err_set(err, EHOSTDOWN, "it is not known whether there is a difference, as a broker is away");
-    a->exit_code = x->count && args_has(&a->args, "exit-code") ? EXIT_DIFFERS : 0;
+    a->exit_code = x->shown.count && args_has(&a->args, "exit-code") ? EXIT_DIFFERS : 0;
     return 0;
-}
-
-static int apply(struct admin *a, struct err *err)
-{
-    struct apply x = {a};
-    int rc = apply_files(&x, err);
-    buf_free(&x.text);
-    return rc;
 }
 
 int admin_apply_main(int argc, char **argv)

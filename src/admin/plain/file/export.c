@@ -1,7 +1,6 @@
 /* crocket export: prints topics, groups and users as the file with which "crocket apply" changes nothing. */
 #include "admin/admin.h"
-#include "admin/plain/file/settings_file.h"
-#include "admin/plain/plain.h"
+#include "admin/plain/file/scope.h"
 
 #include <errno.h>
 
@@ -23,15 +22,30 @@ static void write_json(struct jw *w, enum plan_kind kind, struct str name, const
     jw_end_object(w);
 }
 
+static void write_entry(struct admin *a, const struct plan *p, struct buf *text)
+{
+    const struct kv_table words = words_of_plan(p);
+    const struct str left = plan_undescribed(p);
+    if (a->out.json)
+        write_json(&a->out.w, p->kind, str_from(p->name), &words);
+    else
+        settings_file_write(text, p->kind, str_from(p->name), &words);
+    if (left.len)
+        plain_warn(PLAIN_TEXT(a, "%s %s is exported without %s", plan_kind_names[p->kind], p->name, left.ptr));
+}
+
 static int export_kind(struct admin *a, struct planner *r, enum plan_kind kind, struct buf *text, struct err *err)
 {
     const char *section = vocabularies[kind]->plural;
     struct str *names;
     struct err why;
-    size_t n;
-    if (planner_list(r, kind, &names, &n, &why))
+    size_t all, n = 0;
+    if (planner_list(r, kind, &names, &all, &why))
         return err_set(err, why.code, "cannot list the %s: %s%s", section, why.text,
                        kind == PLAN_USER ? ". Without them: crocket export topics groups" : "");
+    for (size_t i = 0; i < all; i++)
+        if (scope_has(a, names[i]))
+            names[n++] = names[i];
     if (n == 0 && kind == PLAN_USER && a->args.plain_count == 0)
         return 0;
     buf_printf(text, "%s%s:%s\n", text->len ? "\n" : "", section, n ? "" : " {}");
@@ -44,11 +58,7 @@ static int export_kind(struct admin *a, struct planner *r, enum plan_kind kind, 
         struct plan p;
         if (plan_read(&p, r, kind, need(arena_strz(&a->client.arena, names[i])), err))
             return -1;
-        const struct kv_table words = words_of_plan(&p);
-        if (a->out.json)
-            write_json(&a->out.w, kind, names[i], &words);
-        else
-            settings_file_write(text, kind, names[i], &words);
+        write_entry(a, &p, text);
     }
     if (a->out.json)
         jw_end_object(&a->out.w);
@@ -81,10 +91,14 @@ static int export(struct admin *a, struct err *err)
                            a->args.plain[i]);
         is_named[kind] = true;
     }
-    int rc = plain_planner(a, &r, err) || check_whole(a, &r, err) ? -1 : 0;
+    int rc = scope_check(a, err) || plain_planner(a, &r, err) || check_whole(a, &r, err) ? -1 : 0;
+    r.lists_customized = true;
     for (int kind = 0; rc == 0 && kind < PLAN_KINDS; kind++)
         if (is_named[kind] || a->args.plain_count == 0)
             rc = export_kind(a, &r, (enum plan_kind)kind, &text, err);
+    buf_add_lit(
+        &text,
+        "# Not exported: offsets, consume modes, topics forbidden to a group, the brokers of each topic, mirroring.\n");
     if (rc == 0)
         output_lines(&a->out, need_text(&text));
     buf_free(&text);
@@ -93,7 +107,7 @@ static int export(struct admin *a, struct err *err)
 
 int admin_export_main(int argc, char **argv)
 {
-    static const struct arg_option options[] = {{OPT_PLAIN_CLUSTER}};
+    static const struct arg_option options[] = {{OPT_PREFIX}, {OPT_PLAIN_CLUSTER}};
     static const struct admin_command command = {"export", "print topics, groups and users as YAML for crocket apply",
                                                  OPTIONS(options), export, .operand = "[topics] [groups] [users]"};
     return admin_run_line(&command, argc, argv);

@@ -105,7 +105,8 @@ static int read_value(struct file_reading *r, struct file_entry *e, struct str w
             buf_printf(&items, "%s%.*s", items.len ? "," : "", STR_ARG(one));
         }
     if (is_flat && (items.len || is_list))
-        text = WORD_TEXT(r->arena, "%.*s", STR_ARG(need_text(&items)));
+        /* The comma makes [keep] a name. */
+        text = WORD_TEXT(r->arena, "%.*s%s", STR_ARG(need_text(&items)), is_list ? "," : "");
     buf_free(&items);
     if (text.len == 0 && !(is_list && is_flat))
         return fail(r, key, "%.*s needs a value, or a list of them", STR_ARG(text_of(r, key)));
@@ -132,16 +133,19 @@ static int check_once(struct file_reading *r, const yaml_node_t *mapping, const 
     return 0;
 }
 
-static int read_raw(struct file_reading *r, struct file_entry *e, const yaml_node_t *key, const yaml_node_t *all)
+/* Makes each line of a mapping a word, whose name begins with `prefix`. */
+static int read_lines(struct file_reading *r, struct file_entry *e, const yaml_node_t *key, const yaml_node_t *all,
+                      const char *prefix)
 {
     if (is_empty(r, all))
         return 0;
     if (all->type != YAML_MAPPING_NODE)
-        return fail(r, key, "%s needs lines of the form NAME: VALUE", vocabularies[e->kind]->raw_name);
+        return fail(r, key, "%s needs lines of the form %s", text_of(r, key).ptr,
+                    *prefix == WORD_RAW ? "NAME: VALUE" : "TOPIC: TIME");
     PAIRS_EACH(pair, all) {
         const yaml_node_t *name = node_at(r, pair->key);
         if (check_once(r, all, pair) ||
-            read_value(r, e, WORD_TEXT(r->arena, "%c%.*s", WORD_RAW, STR_ARG(text_of(r, name))), name,
+            read_value(r, e, WORD_TEXT(r->arena, "%s%.*s", prefix, STR_ARG(text_of(r, name))), name,
                        node_at(r, pair->value)))
             return -1;
     }
@@ -179,7 +183,9 @@ static int read_settings(struct file_reading *r, struct file_entry *e, const yam
         const struct str word = text_of(r, key);
         int rc = 0;
         if (str_eqz(word, vocabularies[e->kind]->raw_name))
-            rc = read_raw(r, e, key, value);
+            rc = read_lines(r, e, key, value, (const char[]){WORD_RAW, '\0'});
+        else if (e->kind == PLAN_GROUP && str_eqz(word, WORD_START))
+            rc = read_lines(r, e, key, value, WORD_START " ");
         else if (is_word(e->kind, word))
             rc = read_value(r, e, word, key, value);
         else if (!str_eqz(word, "<<"))

@@ -4,7 +4,8 @@
 
 #include "admin/plain/words.h"
 
-/* Words of a user that only files have. */
+/* Words that only files have. */
+#define WORD_START       "start" /* of a group; its lines become the words "start TOPIC" */
 #define WORD_SECRET_ENV  "secret-env"
 #define WORD_SECRET_FILE "secret-file"
 #define WORD_KEEP_OLD    "keep-old"
