@@ -14,7 +14,6 @@ QUICK = {
     "docs/http.md",
     "docs/install.md",
     "docs/java.md",
-    "docs/production.md",
     "docs/security.md",
     "docs/testing.md",
     "docs/tutorial.md",
