@@ -9,7 +9,8 @@ bool topic_plan_is_leaving(const struct plan_master *m);
 bool topic_plan_has_moved(const struct plan *p); /* it is ordered, and `scale` has placed its queues */
 bool topic_plan_orders(const struct plan *p);    /* it is to be ordered, anew or again */
 bool topic_plan_is_pinned(struct plan *p);
-bool topic_plan_read_pins(struct plan *p); /* returns whether p->pins is known */
+void topic_plan_check_routes(struct plan *p); /* warns if they lack the pinned queues */
+bool topic_plan_read_pins(struct plan *p);    /* returns whether p->pins is known */
 /* Returns the pinned queues with those of the masters that have the change. adds: also of masters that they lack. */
 struct str topic_plan_pins_then(struct plan *p, struct str pins, bool adds);
 

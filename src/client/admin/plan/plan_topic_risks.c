@@ -1,7 +1,6 @@
 /* What a change of a topic can lose, and which changes cannot be made safely. */
 #include "client/admin/broker.h"
 #include "client/admin/namesrv.h"
-#include "client/admin/offset.h"
 #include "client/admin/plan/plan_topic_int.h"
 #include "client/admin/topic.h"
 #include "message/topic_names.h"
@@ -103,14 +102,13 @@ static void judge_keys(struct plan *p)
                   "the topic now refuses the message groups of SDKs; --type mixed or fifo allows them");
 }
 
-static void judge_routes(struct plan *p)
+void topic_plan_check_routes(struct plan *p)
 {
     const struct plan_master *m = p->holders ? plan_holder(p) : p->masters;
     struct str config;
     if (SETTING(&m->then, KEY_HASH).len || p->planner->masters.count < 2)
         return;
-    if ((topic_plan_orders(p) || (plan_alters(p, KEY_HASH) && topic_plan_is_pinned(p))) &&
-        rmq_namesrv_config(p->planner->client, NULL, &config, IGNORED) == 0 &&
+    if (rmq_namesrv_config(p->planner->client, NULL, &config, IGNORED) == 0 &&
         !str_eqz(rmq_config_value(config, "orderMessageEnable"), "true"))
         plan_warn(
             p, RISK_NONE,
@@ -152,28 +150,31 @@ static bool shortens_at(struct plan *p, const struct plan_master *m)
     return old < 0 ? now < log_ms : log_ms < old;
 }
 
+/* Returns false in doubt. Whoever may change a topic may give up what its reserve.time keeps beyond the log. */
+static bool needs_delete_at(struct plan *p, const struct plan_master *m)
+{
+    int64_t old = plan_retention_ms(&m->now), now = plan_retention_ms(&m->then);
+    int32_t hours = 0;
+    (void)str_to_i32(planner_config(p->planner, (size_t)(m - p->masters), "fileReservedTime"), &hours);
+    if (now > 0 && now < old && SETTING(&m->then, EXPIRE_AFTER).len)
+        return true;
+    return now > 0 && now < (int64_t)hours * HOUR_MS && (old < 0 || now < old);
+}
+
 static void judge_retention(struct plan *p)
 {
-    struct rmq_client *c = p->planner->client;
-    struct rmq_progress progress;
-    struct str *groups, unread = STR_NULL;
     bool shortens = false;
-    size_t n;
     PLAN_TARGETS(m, p)
-        shortens = shortens || (m->has && shortens_at(p, m));
+        if (m->has && shortens_at(p, m)) {
+            shortens = true;
+            p->shortens |= needs_delete_at(p, m);
+        }
     if (!shortens)
         return;
-    if (rmq_topic_groups(c, str_from(p->name), &groups, &n, IGNORED))
-        n = 0;
-    for (size_t i = 0; i < n; i++)
-        if (rmq_group_lag(c, groups[i], str_from(p->name), &progress, IGNORED) == 0 &&
-            rmq_progress_lag(&progress).messages > 0)
-            unread = PLAN_TEXT(p, "%.*s%s%.*s %lld", STR_ARG(unread),
-                               unread.len ? ", " : ". Unread, of any age: ", STR_ARG(groups[i]),
-                               (long long)rmq_progress_lag(&progress).messages);
+    const struct str unread = plan_unread_by_groups(p);
     plan_warn(p, RISK_LOSES_MESSAGES,
-              "messages of topic %s that are older than the new retention go, consumed or not%.*s", p->name,
-              STR_ARG(unread));
+              "messages of topic %s that are older than the new retention go, consumed or not%s%.*s", p->name,
+              unread.len ? ". Unread, of any age: " : "", STR_ARG(unread));
 }
 
 static void judge_type(struct plan *p)
@@ -228,7 +229,8 @@ int topic_plan_judge(struct plan *p, struct err *err)
     judge_hidden_queues(p);
     judge_retention(p);
     judge_keys(p);
-    judge_routes(p);
+    if (str_eqz(SETTING(&p->wanted, SET_ORDER), "true") || (plan_alters(p, KEY_HASH) && topic_plan_is_pinned(p)))
+        topic_plan_check_routes(p);
     judge_type(p);
     return judge_attributes(p, err);
 }
