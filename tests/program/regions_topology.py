@@ -40,6 +40,8 @@ for name in "orders", "ord_fewer", "ord_keys":
     await_copied(name)
 says("is a copy of one in another region", "send --address 127.0.0.3:10911 orders -m 0")
 will_say("west:4", f"admin updateOrderConf -n {west} -t ord_conf -m get")
+for region in east, west:
+    assert "pinned-list" not in says("findings", f"doctor -n {region} --json")
 
 # The copies were all stored after that time.
 assert numbers(page(f"127.0.0.3:8080/api/messages?topic=orders&size=100&to={between}")) == list(range(1, 41))

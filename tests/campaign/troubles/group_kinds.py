@@ -81,6 +81,17 @@ def write_more_queues(cluster: Cluster) -> None:
     cluster.admin("updateTopic", "-c", "DefaultCluster", "-t", "orders", "-r", "4", "-w", "8")
 
 
+def change_pinned_lists(cluster: Cluster) -> None:
+    cluster.tool("create", "topic", "accounts", "--ordered", "--queues", "4")
+    for topic in "accounts", "deleted":
+        cluster.admin("updateOrderConf", "-m", "put", "-t", topic, "-v", "broker-a:8;broker-b:8;broker-c:8")
+
+
+def mend_pinned_lists(cluster: Cluster) -> None:
+    cluster.tool("set", "topic", "accounts", "--ordered", "--queues", "8")
+    cluster.admin("updateOrderConf", "-m", "delete", "-t", "deleted")
+
+
 def leave_long_ago(cluster: Cluster) -> None:
     leave(cluster)
     time.sleep(5)  # for messages that the group has not consumed
@@ -175,6 +186,14 @@ KINDS = (
         change_retention_on_one_broker,
         "syncSettings",
         lambda cluster: cluster[1].admin("syncSettings", "--from", one_master(cluster)),
+    ),
+    Kind(
+        "pinned-list-differs",
+        "an ordered topic has fewer queues than its pinned list, and a deleted one has left a list",
+        ("pinned-list-differs", "pinned-list-unused"),
+        change_pinned_lists,
+        "crocket set topic accounts --ordered --queues 8",
+        mend_pinned_lists,
     ),
     Kind(
         "same-client-id",

@@ -1,6 +1,9 @@
-/* Finds settings that are not the same on all servers of a cluster, by the rows of model/state_kinds.def. */
+/* Finds settings that are not the same on all servers of a cluster, by the rows of model/state_kinds.def, and
+ * pinned lists that differ from their topics. */
 #include "client/admin/doctor/doctor_int.h"
+#include "client/admin/pinned.h"
 #include "client/admin/settings/settings.h"
+#include "client/route.h"
 #include "client/sync_client.h"
 #include "model/attribute_copy.h"
 #include <errno.h>
@@ -19,6 +22,7 @@ struct settings_check {
     struct doctor *doctor;
     struct rmq_client client; /* forgets each table once it is read, as they can be large */
     bool is_admin;            /* others would only be refused */
+    bool lists_differ;        /* between name servers, so it is not known which pinned list is right */
     size_t found;
 };
 
@@ -34,6 +38,7 @@ static void report(void *arg, const struct setting_difference *d)
     struct arena *a = c->doctor->arena;
     const struct setting_change *worst = d->changes;
     const char *sides[2];
+    c->lists_differ |= d->kind == SETTING_PINNED_QUEUES;
     if (c->found++ >= FINDINGS_MAX)
         return;
     if (trouble_of[d->kind] == TROUBLE_GROUP_SETTINGS_DIFFER) {
@@ -68,6 +73,74 @@ static void read_server(struct settings_check *c, struct rmq_settings *s, enum s
         doctor_finds_silent(c->doctor, &l, s->address);
 }
 
+static bool has_key_hash(const struct setting_item *topic)
+{
+    return kv_table_get(&topic->fields, STR_LIT(KEY_HASH)).len;
+}
+
+static void check_list(struct settings_check *c, const struct rmq_settings *masters, size_t n, struct str cluster,
+                       struct str topic, struct str list)
+{
+    struct arena *a = c->doctor->arena;
+    struct topic_route route;
+    struct str odd = STR_NULL, unasked = list;
+    int32_t queues = 0, most = 0;
+    bool exists = false, is_used = false;
+    for (const struct rmq_settings *m = masters; m < masters + n; m++) {
+        const struct setting_item *t = map_get(&m->items[SETTING_TOPICS], topic);
+        int32_t has = t ? t->queues : 0, pinned = pinned_queues_of(list, m->name);
+        if (has < 0 || !m->known[SETTING_TOPICS])
+            return;
+        exists |= t != NULL;
+        is_used |= t && has_key_hash(t);
+        unasked = pinned_without(&c->client.arena, unasked, m->name);
+        most = pinned > most ? pinned : most;
+        if (has != pinned && odd.len == 0) {
+            odd = m->name;
+            queues = has;
+        }
+    }
+    if (odd.len == 0 || (!exists && unasked.len) || c->found++ >= FINDINGS_MAX)
+        return;
+    if (exists && !is_used)
+        is_used = rmq_route(&c->client, topic, &route, IGNORED) || route.order_topic_conf.len;
+    /* Keys stay where they are if the side that producers follow wins. */
+    struct buf mend = {0};
+    buf_printf(&mend, exists ? "crocket set topic %.*s --ordered" : "crocket admin updateOrderConf -m delete -t %.*s",
+               STR_ARG(topic));
+    if (is_used && most)
+        buf_printf(&mend, " --queues %d", most);
+    if (exists && c->doctor->info->cluster_count > 1)
+        buf_printf(&mend, " --cluster %.*s", STR_ARG(cluster));
+    c->doctor->no_memory |= !buf_ok(&mend);
+    doctor_finds(c->doctor, is_used ? TROUBLE_PINNED_DIFFERS : TROUBLE_PINNED_UNUSED, OF(topic), OF(queues), OF(odd),
+                 OF(pinned_queues_of(list, odd)), OF(arena_str(a, buf_str(&mend))));
+    buf_free(&mend);
+}
+
+/* RocketMQ's tools change the queues of a topic without its list, and the reverse. */
+static void check_lists(struct settings_check *c, struct rmq_settings *masters, size_t n, struct str cluster)
+{
+    struct kv_table lists;
+    struct map seen = {0};
+    if (c->lists_differ || rmq_all_pinned(&c->client, NULL, &lists, IGNORED))
+        return;
+    if (n == 1 && lists.pair_count) /* it was not compared */
+        (void)rmq_settings_read(&c->client, masters, SETTING_TOPICS, IGNORED);
+    for (size_t i = 0; i < lists.pair_count; i++)
+        if (map_put(&seen, lists.pairs[i].key, c, NULL))
+            check_list(c, masters, n, cluster, lists.pairs[i].key, lists.pairs[i].value);
+    for (size_t i = 0; n > 1 && i < n; i++)
+        for (struct map_slot *s = NULL; (s = map_next(&masters[i].items[SETTING_TOPICS], s));) {
+            const struct setting_item *t = s->value;
+            if (has_key_hash(t) && kv_table_get(&t->fields, STR_LIT("order")).len && !map_get(&seen, t->name) &&
+                map_put(&seen, t->name, c, NULL))
+                check_list(c, masters, n, cluster, t->name, STR_NULL);
+        }
+    map_free(&seen, NULL);
+    c->found = 0;
+}
+
 static void compare(struct settings_check *c, const struct looks *all, enum setting_holders holders, struct str cluster)
 {
     struct rmq_settings *servers = calloc(all->count + 1, sizeof *servers);
@@ -84,6 +157,8 @@ static void compare(struct settings_check *c, const struct looks *all, enum sett
         read_server(c, &servers[i], holders);
     for (enum setting_kind kind = 0; n > 1 && kind < SETTING_KINDS; kind++, c->found = 0)
         c->doctor->no_memory |= !rmq_settings_compare(servers, n, kind, report, c);
+    if (holders == HELD_BY_MASTERS)
+        check_lists(c, servers, n, cluster);
     while (n)
         rmq_settings_free(&servers[--n]);
     free(servers);
@@ -98,17 +173,20 @@ void doctor_finds_ignored(struct doctor *d, struct str name, const char *address
 void doctor_checks_settings(struct doctor *d)
 {
     struct settings_check c = {d};
-    if (rmq_init(&c.client, d->client.namesrv, TABLE_MS, IGNORED)) {
+    const char *namesrv = d->client.namesrv;
+    for (size_t i = d->namesrvs.count; i-- > 0;)
+        namesrv = d->namesrvs.items[i].err.code ? namesrv : d->namesrvs.items[i].address;
+    if (rmq_init(&c.client, namesrv, TABLE_MS, IGNORED)) {
         d->no_memory = true;
         return;
     }
     sync_client_sign_like(c.client.connections, d->client.connections);
     for (size_t i = 0; i < d->brokers.count; i++)
         c.is_admin |= d->brokers.items[i].config.len > 0;
+    compare(&c, &d->namesrvs, HELD_BY_NAMESRVS, STR_NULL);
     for (size_t i = 0; i < d->info->cluster_count; i++) {
         compare(&c, &d->brokers, HELD_BY_MASTERS, d->info->clusters[i].cluster);
         compare(&c, &d->brokers, HELD_BY_BROKERS, d->info->clusters[i].cluster);
     }
-    compare(&c, &d->namesrvs, HELD_BY_NAMESRVS, STR_NULL);
     rmq_free(&c.client);
 }

@@ -26,6 +26,7 @@ struct setting_item {
     struct str topic, group; /* that it is about, or null. With a topic it counts only on brokers that have the topic */
     struct kv_table fields;  /* those that do not have their default */
     const void *whole;       /* its struct of src/model; valid until the client forgets its results */
+    int32_t queues;          /* write queues of a topic; -1: a move or the mirror sets them */
 };
 
 /* Of one server. It owns the items: end it with rmq_settings_free. */
