@@ -199,7 +199,9 @@ void history_text_events(struct rmq_client *c, const struct rmq_events *events, 
         const struct rmq_event *e = &events->items[i];
         printf("%s  %-4s  ", time_text(e->at_ms, time), kinds[event_info[e->id].kind]);
         history_text_print(rmq_event_text(c, e));
-        printf("\n%27s%s\n", "", event_info[e->id].mend);
+        printf("\n");
+        if (event_info[e->id].mend[0])
+            printf("%27s%s\n", "", event_info[e->id].mend);
     }
     if (events->count > most)
         printf("... and %zu older ones: --events shows all\n", events->count - most);

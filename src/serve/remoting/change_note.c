@@ -8,6 +8,7 @@
 #include "serve/remoting/change_note.h"
 
 #include "base/conf/properties.h"
+#include "base/log.h"
 #include "broker/config/config_change.h"
 #include "broker/group/subscription_group.h"
 #include "broker/history/broker_history.h"
@@ -39,16 +40,17 @@ static const struct noted_change changes[] = {
     {REQ_DELETE_SUBSCRIPTIONGROUP, "group", "groupName", NULL, NULL, "deleted"},
     {REQ_DELETE_SUBSCRIPTION_GROUP_LIST, "group", NULL, "groupNameList", NULL, "deleted"},
     {REQ_INVOKE_BROKER_TO_RESET_OFFSET, "group", "group", NULL, "topic,queueId,offset,timestamp", "offsets reset"},
+    {REQ_SET_FIRST_OFFSETS, "group", "group", NULL, "topic,timestamp", "start set"},
     {REQ_SKIP_BLOCKER, "group", "consumerGroup", NULL, "topic,queueId,offset,msgId", "message skipped"},
     {REQ_CLONE_GROUP_OFFSET, "group", "destGroup", NULL, "srcGroup,topic", "offsets copied"},
     {REQ_SET_MESSAGE_REQUEST_MODE, "group", "consumerGroup", NULL, "topic,mode,popShareQueueNum", NULL},
     {REQ_AUTH_CREATE_USER, "user", "username", NULL, NULL, "created"},
-    {REQ_AUTH_UPDATE_USER, "user", "username", NULL, NULL, "changed"},
-    {REQ_AUTH_CHANGE_SECRET, "user", "username", NULL, NULL, "changed"},
+    {REQ_AUTH_UPDATE_USER, "user", "username", NULL, "userType,userStatus", "changed"},
+    {REQ_AUTH_CHANGE_SECRET, "user", "username", NULL, NULL, "secrets"},
     {REQ_AUTH_DELETE_USER, "user", "username", NULL, NULL, "deleted"},
-    {REQ_AUTH_CREATE_ACL, "permissions", "subject", NULL, NULL, "created"},
-    {REQ_AUTH_UPDATE_ACL, "permissions", "subject", NULL, NULL, "changed"},
-    {REQ_AUTH_DELETE_ACL, "permissions", "subject", NULL, NULL, "deleted"},
+    {REQ_AUTH_CREATE_ACL, "permissions of", "subject", NULL, NULL, "created"},
+    {REQ_AUTH_UPDATE_ACL, "permissions of", "subject", NULL, NULL, "changed"},
+    {REQ_AUTH_DELETE_ACL, "permissions of", "subject", NULL, "resource", "deleted"},
 };
 
 static const struct noted_change *change_of(int32_t code)
@@ -80,32 +82,28 @@ static struct str value_of(const struct rem_request *rq, const struct json *body
     return STR_NULL;
 }
 
-static void add_names(const struct noted_change *c, const struct json *list, struct buf *out)
+static void add_permissions(const struct json *policies, struct buf *how)
 {
-    size_t n = 0;
-    JSON_EACH(item, list) {
-        struct str name = c->name ? json_str(item, c->name) : json_text(item);
-        if (n++ < NAMES_MOST)
-            buf_printf(out, "%s%.*s", n > 1 ? ", " : " ", STR_ARG(name));
-    }
-    if (n > NAMES_MOST)
-        buf_printf(out, " and %zu more", n - NAMES_MOST);
+    JSON_EACH(policy, policies)
+        JSON_EACH(entry, json_get(policy, "entries")) {
+            add_item(how, json_str(entry, "resource"), json_str(entry, "decision"));
+            JSON_EACH(action, json_get(entry, "actions"))
+                buf_printf(how, " %.*s", STR_ARG(json_text(action)));
+            JSON_EACH(address, json_get(entry, "sourceIps"))
+                buf_printf(how, " from %.*s", STR_ARG(json_text(address)));
+        }
 }
 
 static void describe(struct rem_request *rq, const struct noted_change *c, struct buf *what, struct buf *how)
 {
-    struct err err;
-    struct str text = rq->cmd->body, rest = str_from(c->values), name;
-    const struct json *body = text.len ? json_parse(rq->arena, text, &err) : NULL;
-    buf_printf(what, "%s", c->what);
-    if (c->list)
-        add_names(c, json_get(body, c->list), what);
-    else
-        buf_printf(what, " %.*s", STR_ARG(value_of(rq, body, str_from(c->name))));
+    struct str rest = str_from(c->values), name;
+    const struct json *body = rq->cmd->body.len ? json_parse(rq->arena, rq->cmd->body, NULL) : NULL;
+    buf_printf(what, "%s %.*s", c->what, STR_ARG(value_of(rq, body, str_from(c->name))));
     if (c->how)
         buf_printf(how, "%s", c->how);
     while (c->values && str_split(&rest, ',', &name))
         add_item(how, name, value_of(rq, body, name));
+    add_permissions(json_get(body, "policies"), how);
 }
 
 /* ---- changes of the configuration ---- */
@@ -141,11 +139,34 @@ static void record(struct rem_request *rq, struct buf *what, struct buf *how)
 {
     struct buf who = {0};
     add_sender(rq, &who);
-    if (buf_ok(&who) && buf_ok(what) && buf_ok(how) && how->len)
+    if (buf_ok(&who) && buf_ok(what) && buf_ok(how) && how->len) {
         broker_history_changed(face_of(rq)->broker, buf_str(&who), buf_str(what), buf_str(how));
+        if (rq->cmd->body.len && access_user_name(rq->sender).len) /* face_audit has only the header */
+            LOG(LOG_INFO, "audit", "%.*s: %.*s: %.*s", STR_ARG(buf_str(&who)), STR_ARG(buf_str(what)),
+                STR_ARG(buf_str(how)));
+    }
     buf_free(&who);
     buf_free(what);
     buf_free(how);
+}
+
+/* Records each of the first items, unless its handler has compared it, and describes the rest. */
+static void describe_list(struct rem_request *rq, const struct noted_change *c, struct buf *what, struct buf *how)
+{
+    const struct json *list = json_get(json_parse(rq->arena, rq->cmd->body, NULL), c->list);
+    size_t n = 0;
+    JSON_EACH(item, list) {
+        struct str name = c->name ? json_str(item, c->name) : json_text(item);
+        if (++n > NOTED_MOST + NAMES_MOST || (n <= NOTED_MOST && c->name))
+            continue;
+        buf_printf(what, "%s %.*s", what->len ? "," : c->what, STR_ARG(name));
+        if (how->len == 0)
+            buf_printf(how, "%s", c->how);
+        if (n <= NOTED_MOST)
+            record(rq, what, how);
+    }
+    if (n > NOTED_MOST + NAMES_MOST)
+        buf_printf(what, " and %zu more", n - NOTED_MOST - NAMES_MOST);
 }
 
 void note_change(struct rem_request *rq)
@@ -154,7 +175,9 @@ void note_change(struct rem_request *rq)
     const struct noted_change *c = change_of(rq->cmd->code);
     if (rq->answer != RESP_SUCCESS || rq->unchanged || (c == NULL && rq->cmd->code != REQ_UPDATE_BROKER_CONFIG))
         return;
-    if (c)
+    if (c && c->list)
+        describe_list(rq, c, &what, &how);
+    else if (c)
         describe(rq, c, &what, &how);
     else
         describe_settings(rq, &what, &how);

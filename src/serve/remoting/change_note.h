@@ -1,10 +1,12 @@
-/* Records in the history what a request has changed of a topic or group. Memory is in the request's arena. */
+/* Records in the history and the log what a request has changed of a topic or group. Memory is in the request's arena. */
 #ifndef CROCKET_SERVE_REMOTING_CHANGE_NOTE_H
 #define CROCKET_SERVE_REMOTING_CHANGE_NOTE_H
 
 #include "base/json/json.h"
 
 struct rem_request;
+
+enum { NOTED_MOST = 100 }; /* items of a list with a note of their own; note_change sums up the rest */
 
 enum noted_kind { NOTED_TOPIC, NOTED_GROUP };
 struct noted_config {

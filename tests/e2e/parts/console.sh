@@ -172,7 +172,7 @@ console_controls() {
     console_browses 'its pages change retention, rate, hand-over and lanes, and purge' controls kept kept_group ${CROCKET_E2E_PICTURES:+"$CROCKET_E2E_PICTURES"}
     CONSOLE_SENDS='{"name":"kept_group","attributes":{"consume.window":"7"}}' console_says 'changes a group' /api/group/change '"to":"7"'
     CONSOLE_SENDS='{"name":"kept"}' console_says 'purges a topic' /api/topic/purge '"preview":false'
-    console_says 'its events have both' "/api/events?from=$(($(date +%s) - 60))000&to=$(($(date +%s) + 5))000" 'group kept_group: consume.window=7"' 'topic kept: purged'
+    console_says 'its events have both' "/api/events?from=$(($(date +%s) - 60))000&to=$(($(date +%s) + 5))000" 'group kept_group: consume.window=7"' 'purged topic kept"'
     # Last, since a broker has events only for the first 20 changes of a minute.
     CONTROLS=pause console_browses 'its pages change pause and order' controls kept kept_group ${CROCKET_E2E_PICTURES:+"$CROCKET_E2E_PICTURES"}
     for pid in $pids; do

@@ -148,13 +148,27 @@ static struct str plain_reason(struct arena *a, struct str reason)
     return reason;
 }
 
+/* If the values of a change begin with a verb, that becomes the verb of the sentence. */
+static bool add_with_verb(struct buf *out, const struct str *words)
+{
+    const struct str verbs[] = {STR_LIT("created"), STR_LIT("changed"), STR_LIT("created or changed"),
+                                STR_LIT("deleted"), STR_LIT("purged")};
+    struct str rest = words[2], verb;
+    if (!str_split(&rest, ',', &verb) || !str_among(verbs, sizeof verbs / sizeof verbs[0], verb))
+        return false;
+    buf_printf(out, "%.*s %.*s %.*s%s%.*s", STR_ARG(words[0]), STR_ARG(verb), STR_ARG(words[1]), rest.len ? ":" : "",
+               STR_ARG(rest));
+    return true;
+}
+
 struct str rmq_event_text(struct rmq_client *c, const struct rmq_event *e)
 {
     struct buf text = {0};
     struct rmq_event shown = *e;
     if (e->id == EVENT_REFUSED)
         shown.words[2] = plain_reason(&c->arena, e->words[2]);
-    buf_add_filled(&text, event_info[e->id].text, shown.words, EVENT_WORDS);
+    if (e->id != EVENT_CHANGED || !add_with_verb(&text, e->words))
+        buf_add_filled(&text, event_info[e->id].text, shown.words, EVENT_WORDS);
     struct str all = buf_keep(&text, &c->arena);
     return str_is_null(all) ? STR_LIT("") : all;
 }

@@ -50,7 +50,14 @@ static bool create_groups(struct rem_request *rq, const void *header, struct jw 
             return false;
         note_policy(rq, &groups[n++], false);
     }
-    return groups_update(face_of(rq)->broker, CALLER(rq), groups, n, no);
+    struct noted_config before[NOTED_MOST];
+    for (size_t i = 0; i < n && i < NOTED_MOST; i++)
+        before[i] = noted_config(rq, NOTED_GROUP, groups[i].name);
+    if (!groups_update(face_of(rq)->broker, CALLER(rq), groups, n, no))
+        return false;
+    for (size_t i = 0; i < n && i < NOTED_MOST; i++)
+        note_config_change(rq, &before[i]);
+    return true;
 }
 
 static bool delete_group(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)

@@ -92,9 +92,16 @@ static bool create_topics(struct rem_request *rq, const void *header, struct jw 
             return refuse(no, REFUSED_SYSTEM_ERROR,
                           "topicConfigList holds something that is not a topic configuration");
     }
-    rq->unchanged = n == 0; /* tools have earlier changes confirmed by this */
-    return n ? topics_update_in_cluster(face_of(rq)->broker, CALLER(rq), topics, n, no)
-             : change_is_kept(face_of(rq)->broker, no);
+    if (n == 0) /* tools have earlier changes confirmed by this */
+        return change_is_kept(face_of(rq)->broker, no);
+    struct noted_config before[NOTED_MOST];
+    for (size_t i = 0; i < n && i < NOTED_MOST; i++)
+        before[i] = noted_config(rq, NOTED_TOPIC, topics[i].name);
+    if (!topics_update_in_cluster(face_of(rq)->broker, CALLER(rq), topics, n, no))
+        return false;
+    for (size_t i = 0; i < n && i < NOTED_MOST; i++)
+        note_config_change(rq, &before[i]);
+    return true;
 }
 
 static bool delete_topic(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
