@@ -50,9 +50,8 @@ for start in range(7):
         assert (done.returncode, done.stdout) == (1, "" if start else "1\n"), done
 
 for group in CRASHING:
-    will_say(
-        rf"message {poison} \(offset 1\) may crash the consumers of group {group}: .* of topic orders has stood still for \d", "doctor"
-    )
+    text = will_say(rf"may crash the consumers of group {group}: .* of topic orders has stood still at offset 1 for \d", "doctor")
+    assert f"crocket skip group {group} --id {poison}" in text, text
     says("no message with this id blocks", f"skip group {group} --id {last}")
     assert printed(f"skip group {group} --id {poison}")["result"] == "skipped"
     assert consume(group).stdout == "3\n"

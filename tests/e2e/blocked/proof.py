@@ -48,7 +48,7 @@ def poison(name):
 
 
 def found(name):
-    text = will_say(rf"message {poison(name)} \(offset 2\) has blocked .* broker-a:0 of topic {name} .* consumer \S+@\S+ of group {name} ", "doctor")
+    text = will_say(rf"group {name} has been blocked .* of topic {name}: the consumer \S+@\S+ .* offset 2 of .* broker-a:0", "doctor")
     assert f"crocket skip group {name} --id {poison(name)}" in text and "Add consumers" not in text, text
     assert not any(f"skip group {other}" in text for other in NOT_BLOCKED), text
     says(f"Message {poison(name)} blocks", f"group {name}")
@@ -83,7 +83,7 @@ def reset(name):
 
 def frees_others(name):
     """The SDK has not tried the messages that came behind the failing one, and keeps them in its batch."""
-    text = will_say(rf"message {poison(name)} .* of topic {name} ", "doctor")
+    text = will_say(f"skip group {name} --id {poison(name)}", "doctor")
     assert text.count(f"skip group {name} ") == 1, text
     crocket(f"skip group {name}")
     until(lambda: sorted(consumed(name)) == ["a", "b", "c"], 90, f"{name} goes on")
