@@ -155,7 +155,7 @@ paths:
                         kind: {type: string, enum: [good, note, bad]}
                         broker: {type: string}
                         text: {type: string}
-                        mend: {type: string, description: What to do}
+                        mend: {type: string, description: What to do; empty for a change}
                         words: {type: array, items: {type: string}, description: 'What the text says of this event: names, addresses, numbers'}
                   older: {type: integer, description: 'Number of events that are left out, as there are more than 1,000'}
                   silent: {$ref: "#/components/schemas/Silent"}
@@ -397,6 +397,7 @@ paths:
                         out: {$ref: "#/components/schemas/Fetched"}
                         acked: {$ref: "#/components/schemas/Acked"}
                         growing: {$ref: "#/components/schemas/Growing"}
+                        blockedQueues: {$ref: "#/components/schemas/BlockedQueues"}
                         error: {type: string}
   /api/groups:
     get:
@@ -441,6 +442,7 @@ paths:
                   out: {$ref: "#/components/schemas/Fetched"}
                   acked: {$ref: "#/components/schemas/Acked"}
                   growing: {$ref: "#/components/schemas/Growing"}
+                  blockedQueues: {$ref: "#/components/schemas/BlockedQueues"}
                   note: {type: string}
                   clients:
                     type: array
@@ -1436,6 +1438,7 @@ components:
         out: {$ref: "#/components/schemas/Fetched"}
         acked: {$ref: "#/components/schemas/Acked"}
         growing: {$ref: "#/components/schemas/Growing"}
+        blockedQueues: {$ref: "#/components/schemas/BlockedQueues"}
         topics: {type: array, items: {type: string}}
         note: {type: string, description: Reason for a missing lag}
         rateLimit: {type: string, description: Its attribute consume.rate}
@@ -1454,6 +1457,7 @@ components:
     GroupOrdered: {type: boolean, description: Its gRPC consumers get FIFO topics in order}
     Fetched: {type: number, description: "Messages delivered to consumers per second, over the last minute"}
     Acked: {type: number, description: "Messages acknowledged per second, over the last minute. Absent if a broker does not measure it"}
+    BlockedQueues: {type: integer, description: Queues that a message has blocked for a minute or more}
     Growing: {type: boolean, description: "The lag keeps growing, by the rule of the finding lag-grows"}
     ScaleStep: {type: string, enum: [open, switch], description: "open: consumers can read the new queues, and nothing else changes. Absent: both at once"}
     Perm: {type: integer, description: "2: write, 4: read, 6: both"}

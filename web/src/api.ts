@@ -124,6 +124,7 @@ export interface Progress {
   out?: number;
   acked?: number;
   growing?: boolean;
+  blockedQueues?: number;
 }
 
 export interface Flow {

@@ -34,6 +34,8 @@ export interface Wish<T> {
   done: (answer: T) => ComponentChildren;
   /** Shows the effect before the change. */
   preview?: boolean;
+  /** It deletes or skips something, and looks like it. */
+  danger?: boolean;
   /** Must be typed to confirm. */
   typed?: string;
   /** Called after the change. */
@@ -62,7 +64,7 @@ function Input(props: { field: Field }): JSX.Element {
 }
 
 /** The preview, with the button to confirm. */
-function Confirm(props: { title: string; effect: Effect; typed?: string; busy: boolean; act: () => void; back: () => void }): JSX.Element {
+function Confirm(props: { title: string; effect: Effect; danger?: boolean; typed?: string; busy: boolean; act: () => void; back: () => void }): JSX.Element {
   const [typed, setTyped] = useState("");
   const at = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => at.current?.focus(), []);
@@ -77,7 +79,7 @@ function Confirm(props: { title: string; effect: Effect; typed?: string; busy: b
             <input value={typed} autocomplete="off" onInput={(event) => setTyped(event.currentTarget.value)} />
           </label>
         )}
-        <button class={props.typed === undefined && !props.effect.warnings?.length ? "main" : "danger"} disabled={props.busy || (props.typed !== undefined && typed !== props.typed)}>
+        <button class={props.danger || props.effect.warnings?.length ? "danger" : "main"} disabled={props.busy || (props.typed !== undefined && typed !== props.typed)}>
           {props.title}
         </button>
         <button type="button" onClick={props.back}>{t("Back")}</button>
@@ -153,10 +155,10 @@ function Open<T>(props: Wish<T>): JSX.Element {
             <Input field={field} />
           </label>
         ))}
-        <button class={props.fields.length > 0 ? "main" : undefined} disabled={busy}>{props.preview ? `${props.title} …` : props.title}</button>
+        <button class={props.fields.length > 0 && !props.danger ? "main" : undefined} disabled={busy}>{props.preview ? `${props.title} …` : props.title}</button>
       </form>
       {would !== undefined && (
-        <Confirm title={props.title} effect={would.effect} typed={props.typed} busy={busy} act={() => void change(would.given)} back={() => setWould(undefined)} />
+        <Confirm title={props.title} effect={would.effect} danger={props.danger} typed={props.typed} busy={busy} act={() => void change(would.given)} back={() => setWould(undefined)} />
       )}
       {said !== undefined && <p ref={outcome} tabIndex={-1} class={said.bad ? "alarm" : "good"} role={said.bad ? "alert" : "status"}>{said.text}</p>}
       <Warnings texts={said?.warnings} />
@@ -168,7 +170,7 @@ function Open<T>(props: Wish<T>): JSX.Element {
 export function Change<T>(props: Wish<T>): JSX.Element {
   if (!allowed) return <></>;
   return (
-    <details class="change">
+    <details class={props.danger ? "change danger" : "change"}>
       <summary>{props.title}</summary>
       <Form {...props} />
     </details>

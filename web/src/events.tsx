@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import type { Happening } from "./api";
 import { count, moment } from "./format";
-import { link } from "./parts";
+import { Advice, link } from "./parts";
 import { eventTexts } from "./sentences";
 import { t } from "./words";
 
@@ -97,7 +97,9 @@ export function Timeline(props: Shown & { point: (at?: number) => void }): JSX.E
           <button title={t("Show the charts at this time")}><span aria-hidden="true">{signs[event.kind]}</span> {moment(event.at)}</button>
           <p><Text event={event} /></p>
           {others.length > 0 && <Others first={nameOf(event)} events={others} />}
-          <p class="soft">{eventTexts(event)[1]}{discarding.includes(event.event) && <> · <a href={link("discards")}>{t("Discards")}</a></>}</p>
+          {event.kind !== "good" && event.mend !== "" && (
+            <p class="soft"><Advice text={eventTexts(event)[1]} />{discarding.includes(event.event) && <> · <a href={link("discards")}>{t("Discards")}</a></>}</p>
+          )}
         </li>
       ))}
     </ol>

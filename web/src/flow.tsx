@@ -9,7 +9,7 @@ interface Box {
   title: string;
   note: string;
   href?: string;
-  bad?: boolean;
+  state?: "blocked" | "behind";
 }
 
 const HEIGHT = 46;
@@ -32,13 +32,17 @@ function senders(flow: Flow): Box[] {
   }));
 }
 
+function consumer(g: Flow["groups"][number]): Box {
+  const box = { title: g.name, href: link("group", { name: g.name }) };
+  const lag = `${t("Lag")}: ${count(g.lag)}`;
+  if (g.error !== undefined) return { ...box, note: t("has not consumed yet") };
+  if (g.blockedQueues) return { ...box, note: `${t("blocked")} · ${lag}`, state: "blocked" };
+  return { ...box, note: `${lag} · ${rate(g.acked ?? g.out)}/s`, state: g.growing ? "behind" : undefined };
+}
+
+/** Blocked groups come first, so that they are not cut off. */
 function consumers(flow: Flow): Box[] {
-  return flow.groups.map((g) => ({
-    title: g.name,
-    note: g.error !== undefined ? t("has not consumed yet") : `${t("Lag")}: ${count(g.lag)} · ${rate(g.acked ?? g.out)}/s`,
-    href: link("group", { name: g.name }),
-    bad: g.growing,
-  }));
+  return [...flow.groups].sort((a, b) => (b.blockedQueues ?? 0) - (a.blockedQueues ?? 0)).map(consumer);
 }
 
 function cut(boxes: Box[]): Box[] {
@@ -48,7 +52,7 @@ function cut(boxes: Box[]): Box[] {
 function Drawn(props: { box: Box; x: number; y: number }): JSX.Element {
   const { box, x, y } = props;
   const inside = (
-    <g class={box.bad ? "behind" : undefined}>
+    <g class={box.state}>
       <title>{box.title}</title>
       <rect x={x + 1} y={y + 1} width={WIDTH - 2} height={HEIGHT - 2} rx={8} />
       <text x={x + 12} y={y + 20} class="title">{short(box.title)}</text>

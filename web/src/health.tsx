@@ -3,18 +3,20 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { Health } from "./api";
 import { count } from "./format";
-import { useAnswer } from "./parts";
-import { findingTexts } from "./sentences";
+import { Advice, link, useAnswer } from "./parts";
+import { findingTexts, groupOf } from "./sentences";
 import { t } from "./words";
 
 const AGAIN_MS = 15_000;
 
 function Finding(props: { of: Health["findings"][number] }): JSX.Element {
   const [text, mend] = findingTexts(props.of);
+  const name = groupOf(props.of);
   return (
     <>
       <strong>{text}</strong>
-      <span>{mend}</span>
+      <Advice text={mend} />
+      {name !== undefined && <a class="button" href={link("group", { name })}>{t("Open the group")}</a>}
     </>
   );
 }

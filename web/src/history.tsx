@@ -1,12 +1,12 @@
 /** The history of a cluster, or of one of its brokers, topics or groups: charts, and the events beside them. */
 import type { JSX } from "preact";
-import { useEffect, useMemo, useState } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
 import type { Happening, Happenings, Past, Unit } from "./api";
 import { Chart, type Course } from "./chart";
 import { Marks, Timeline } from "./events";
 import { measure, moment } from "./format";
 import { Table, useAnswer } from "./parts";
-import { around, lastHour, Picker, sinceWeekBefore, useRange, type Range } from "./range";
+import { around, Picker, sinceWeekBefore, useRange, type Range } from "./range";
 import { t } from "./words";
 
 const AGAIN_MS = 15_000;
@@ -54,21 +54,12 @@ function usePast(wanted: Wanted, subject: string, from: number, to: number): { v
   return { value: useMemo(() => value && inWantedUnits(value, wanted), [value]), error };
 }
 
-/** Nothing is known of the time before the last hour, as on a new server. */
-function isYoung(past: Past): boolean {
-  const first = Math.min(...past.series.map((one) => one.values.findIndex((value) => value !== null)).filter((i) => i >= 0));
-  return past.from + first * past.step >= lastHour().from - past.step;
-}
-
 /** subject: the name of a broker, topic or group; empty: all. group, concerns: which events are shown. */
 export function History(props: { wanted: Wanted; subject?: string; group?: string; concerns?: (event: Happening) => boolean }): JSX.Element {
   const { wanted, subject = "" } = props;
   const [range, go] = useRange();
   const [at, point] = useState<number | undefined>();
   const past = usePast(wanted, subject, range.from, range.to);
-  useEffect(() => {
-    if (range.unasked && past.value && isYoung(past.value)) go(lastHour(), true);
-  }, [past.value]);
   const week = sinceWeekBefore(range.to);
   const before = usePast(wanted, subject, range.from - week, range.to - week).value;
   const happened = useAnswer<Happenings>("events", { from: range.from, to: range.to, group: props.group }, range.live ? AGAIN_MS : 0, true);

@@ -66,6 +66,14 @@ export function Name(props: { text: string }): JSX.Element {
   return <span class={props.text.length > SHORT ? "long-name" : undefined}>{props.text.split(/(?<=[_.@%-])/).map((part, i) => <>{i > 0 && <wbr />}{part}</>)}</span>;
 }
 
+/** After a colon a command lasts to the end of its clause. Within a sentence it has no arguments. */
+const COMMAND = /((?<=: |：)crocket .*?(?=[.,;] | \(|[^ -~]|$)|\bcrocket (?:(?:admin|store|cert) \w+|mirror switch|\w+)(?: --[\w-]+)*)/;
+
+/** The server's advice, with its commands set apart. */
+export function Advice(props: { text: string }): JSX.Element {
+  return <span class="advice">{props.text.split(COMMAND).map((part, i) => (i % 2 === 1 ? <code>{part}</code> : part))}</span>;
+}
+
 /** Shows an answer. An error does not hide the previous answer. */
 export function Loaded<T>(props: { answer: Answer<T>; children: (value: T) => ComponentChildren }): JSX.Element {
   const { value, error } = props.answer;

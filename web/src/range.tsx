@@ -4,6 +4,7 @@
  */
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
+import { get, type Past } from "./api";
 import { period } from "./format";
 import { t } from "./words";
 
@@ -20,12 +21,11 @@ export interface Range {
   from: number;
   to: number;
   live: boolean;
-  /** Nobody chose it. */
+  /** Nobody chose it, so it grows with the history of a new cluster. */
   unasked?: boolean;
 }
 
-/** replaced: "back" does not lead to the range before. */
-export type Go = (range: Range, replaced?: boolean) => void;
+export type Go = (range: Range) => void;
 
 function untilNow(span: number): Range {
   const to = Math.ceil(Date.now() / MINUTE) * MINUTE;
@@ -44,8 +44,11 @@ export function sinceWeekBefore(at: number): number {
   return at - before.getTime();
 }
 
-export function lastHour(): Range {
-  return untilNow(HOUR);
+/** The shortest round time that has all that is known of the last day. A broker starts before its first value. */
+function fitting({ from, step, series }: Past): number {
+  const first = series[0]?.values.findIndex((value) => value !== null) ?? -1;
+  const age = first < 0 ? 0 : Date.now() - (from + first * step) + 3 * MINUTE;
+  return [HOUR / 4, HOUR / 2, HOUR, 3 * HOUR, 6 * HOUR, 12 * HOUR].find((span) => span >= age) ?? DAY;
 }
 
 /** The hour in which something happened. */
@@ -54,13 +57,13 @@ export function around(at: number): Range {
 }
 
 /** What the last page showed: the next one goes on with it. */
-let latest: Range | undefined;
+let latest: Range = { ...untilNow(DAY), unasked: true };
 
 function fromAddress(): Range {
   const given = new URLSearchParams(location.hash.split("?")[1]).get("range") ?? "";
   const [from = 0, to = 0] = given.split("-").map(Number);
-  const range = from > 0 && to > from && to <= LAST ? { from, to, live: (history.state as Range | null)?.live === true } : latest;
-  return range === undefined ? { ...untilNow(DAY), unasked: true } : range.live ? untilNow(range.to - range.from) : range;
+  const range = from > 0 && to > from && to <= LAST ? { live: false, ...(history.state as Range | null), from, to } : latest;
+  return range.live ? { ...range, ...untilNow(range.to - range.from) } : range;
 }
 
 function toAddress(range: Range): string {
@@ -74,17 +77,23 @@ export function useRange(): [Range, Go] {
   const [range, show] = useState(fromAddress);
   useEffect(() => {
     latest = range;
-    history.replaceState({ live: range.live }, "", toAddress(range));
+    history.replaceState(range, "", toAddress(range));
     const moved = (): void => show(fromAddress());
     const timer = range.live ? window.setTimeout(moved, MINUTE) : 0;
     window.addEventListener("hashchange", moved);
+    let shown = true;
+    const fit = (span: number): void => {
+      if (shown && span !== range.to - range.from) show((now) => (now.unasked ? { ...now, ...untilNow(span) } : now));
+    };
+    if (range.unasked) get<Past>("history", { series: "broker.in" }).then(fitting).then(fit, () => {}); // the charts show errors
     return () => {
+      shown = false;
       window.clearTimeout(timer);
       window.removeEventListener("hashchange", moved);
     };
   }, [range]);
-  const go: Go = (next, replaced) => {
-    history[replaced ? "replaceState" : "pushState"]({ live: next.live }, "", toAddress(next));
+  const go: Go = (next) => {
+    history.pushState(next, "", toAddress(next));
     show(next);
   };
   return [range, go];

@@ -13,6 +13,13 @@ for (const [, name = "", text = "", mend = ""] of table.matchAll(/^EVENT\(\w+, *
 const troubles: Record<string, [text: string, mend: string]> = {};
 for (const [, name = "", text = "", mend = ""] of listed.matchAll(/^TROUBLE\(\w+, *"(.*?)".*\n.*\n.*\n *"(.*)",\n *"(.*)"\)$/gm)) troubles[name] = [text, mend];
 
+/** Which value of a trouble names a consumer group. */
+const groupPlaces = new Map([...listed.matchAll(/^TROUBLE\(\w+, *"(.*?)".*\n.*?(?<!replica |producer of the )group \{(\d)\}/gm)].map(([, name, place]) => [name, Number(place)]));
+
+export function groupOf(finding: Health["findings"][number]): string | undefined {
+  return finding.words[groupPlaces.get(finding.name) ?? -1];
+}
+
 /** Reasons of the server, which are values of both. */
 const reasons: Record<string, string> = {
   "the name server {0}": "NameServer {0}",
@@ -59,10 +66,29 @@ function readable(text: string): string {
   return text.replace(/(?<==)\d{13}\b/g, (ms) => time(Number(ms)));
 }
 
+/** The words of src/serve/remoting/change_note.c. */
+const verbs = new Map([["created", "创建"], ["changed", "修改"], ["created or changed", "创建或修改"], ["deleted", "删除"], ["purged", "清空"]]);
+const actions = new Map([
+  ["offsets reset", "重置位点"], ["offsets copied", "复制位点"], ["start set", "设置起始位点"], ["message skipped", "跳过消息"],
+  ["retained messages given up", "放弃保留的消息"], ["secrets", "密钥"],
+]);
+const objects: [RegExp, string][] = [
+  [/^topic /, "主题 "], [/^group /, "消费组 "], [/^user /, "用户 "], [/^permissions (?:of )?(.*)/, " $1 的权限"], [/^the configuration of (.*)/, " $1 的配置"],
+  [/ and (\d+) more$/, " 及另外 $1 个"], [/^(\d+) more$/, "另外 $1 项"],
+];
+
+function changeInChinese([who = "", what = "", how = ""]: string[]): string {
+  const [first = "", ...rest] = how.split(", ");
+  const values = (verbs.has(first) ? rest : [actions.get(first) ?? first, ...rest]).map((one) => one.replace(/ removed$/, " 已移除")).join(", ");
+  const object = objects.reduce((text, [english, chinese]) => text.replace(english, chinese), what);
+  return `${who} ${verbs.get(first) ?? "修改"}了${object}${first === "purged" ? " 的消息" : ""}${values && "："}${values}`;
+}
+
 /** What happened, and what to do. */
 export function eventTexts(event: Happening): [text: string, mend: string] {
   const chinese = currentLanguage() === "en" ? undefined : events[event.event];
-  return chinese === undefined ? [readable(event.text), event.mend] : [readable(fill(chinese[0], event.words)), chinese[1]];
+  if (chinese === undefined) return [readable(event.text), event.mend];
+  return [readable(event.event === "changed" ? changeInChinese(event.words) : fill(chinese[0], event.words)), chinese[1]];
 }
 
 /** What "crocket doctor" has found, and what to do. */

@@ -1,6 +1,6 @@
 /** Settings that are attributes of a topic or group: their values, and the form that changes them. */
 import type { JSX } from "preact";
-import type { Attributes, Effect, Given, Modes, Parameters } from "./api";
+import type { Attributes, Effect, Given, Modes, Parameters, Progress } from "./api";
 import { Change, type Field } from "./change";
 import { settings, t } from "./words";
 
@@ -12,8 +12,15 @@ export function Facts(props: { names: string[]; now: Attributes; more?: [title: 
 }
 
 /** Follows the name of a topic or group. */
-export function Badges(props: { of?: Modes }): JSX.Element {
-  return <>{props.of?.paused && <> <small class="badge paused">{t("paused")}</small></>}{props.of?.ordered && <> <small class="badge">{t("ordered")}</small></>}</>;
+export function Badges(props: { of?: Modes & Progress }): JSX.Element {
+  const { blockedQueues = 0, paused, ordered } = props.of ?? {};
+  return (
+    <>
+      {blockedQueues > 0 && <> <small class="badge blocked">{t("blocked")}</small></>}
+      {paused && <> <small class="badge paused">{t("paused")}</small></>}
+      {ordered && <> <small class="badge">{t("ordered")}</small></>}
+    </>
+  );
 }
 
 /** Pauses a topic or group, or resumes it. about: what a pause does. */

@@ -81,6 +81,8 @@ const chinese: Record<string, string> = {
   "write only": "只写",
   "Order": "消费顺序",
   "Pause": "暂停",
+  "blocked": "已阻塞",
+  "Open the group": "打开消费组",
   "paused": "已暂停",
   "Resume": "恢复",
   "Resumed": "已恢复",

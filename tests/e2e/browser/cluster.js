@@ -67,7 +67,7 @@ async function healthyGroup(page) {
     const warnings = ["--warn", "--bad"].map((name) => (probe.style.color = `var(${name})`) && getComputedStyle(probe).color);
     return [...document.querySelectorAll("main *")].filter((one) => warnings.includes(getComputedStyle(one).color)).map((one) => one.outerHTML);
   });
-  assert.deepStrictEqual(coloured, []);
+  assert.deepStrictEqual(coloured, ["<summary>Skip all waiting messages</summary>", "<summary>Delete group</summary>"]); // only the dangerous buttons
 }
 
 /** @param {Page} page */

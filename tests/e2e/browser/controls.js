@@ -65,6 +65,7 @@ async function order(page) {
   await picture(page, "topics");
   await page.goto(`${url}/#/topic?name=${name}`);
   await says(page, "h1", `${name} ordered`);
+  assert.strictEqual(await page.$("::-p-xpath(//summary[.='Pause'])"), null);
   await fill(page, "Change topic", { writeQueues: "8" });
   await says(page, ".preview [role=alert]", "Warning", "keys");
   await picture(page, "warning");

@@ -154,6 +154,33 @@ async function keepsWhatIsTyped(page) {
   await page.waitForSelector("::-p-xpath(//td/a[.='typed_before'])", { timeout: 20_000 });
 }
 
+/** The charts of a new server are short, also after a reload that came before the first response. A chosen time stays. @param {Page} page */
+async function fitsChartsToItsAge(page) {
+  /** @param {number} least @param {number} most */
+  const showsHours = (least, most) => page.waitForFunction((a, b) => {
+    const [, from, to] = /range=(\d+)-(\d+)/.exec(location.hash) ?? [];
+    const hours = (Number(to) - Number(from)) / 3_600_000;
+    return hours >= a && hours <= b;
+  }, {}, least, most);
+  const network = await page.createCDPSession();
+  await network.send("Network.enable");
+  await network.send("Network.setBlockedURLs", { urls: ["*/api/history*"] });
+  await page.goto(`${url}/#/overview`);
+  await showsHours(24, 24);
+  await network.detach();
+  await page.reload();
+  await showsHours(0.25, 1);
+  await page.click(".range button:nth-of-type(3)");
+  await page.reload({ waitUntil: "networkidle0" });
+  await showsHours(24, 24);
+}
+
+/** A change is one sentence, without advice. @param {Page} page @param {string} text */
+async function tellsChanges(page, text) {
+  await page.goto(`${url}/#/overview`);
+  await page.waitForSelector(`::-p-xpath(//ol/li[count(p) = 1][contains(p, "${text}")])`);
+}
+
 const kinds = /** @type {const} */ ([
   { language: "en", theme: "light", width: 1366, height: 800 },
   { language: "zh", theme: "dark", width: 390, height: 844 },
@@ -172,6 +199,8 @@ async function main() {
       await page.emulateMediaFeatures([{ name: "prefers-color-scheme", value: theme }]);
       await page.setBypassCSP(true); // for axe-core
       await page.evaluateOnNewDocument((chosen) => localStorage.setItem("language", chosen), language);
+      await fitsChartsToItsAge(page);
+      await tellsChanges(page, `${language === "en" ? "created topic" : "创建了主题"} ${known}`);
       await looksRight(page);
       await showsNumbersWhole(page);
       await leads(page);

@@ -29,7 +29,7 @@ const events = [
   { at: free, event: "accepts", kind: "good", broker: "broker-c", text: "Broker broker-c accepts all messages again", mend: "Nothing to do", words: ["broker-c"] },
   { at: full, event: "refused", kind: "bad", broker: "broker-c", text: "Broker broker-c refused messages (48213): the disk is full", mend: "Fix the cause; crocket doctor may show more", words: ["broker-c", "48213", "the disk is full"] },
   { at: left, event: "group-left", kind: "bad", broker: "broker-a", text: "The group billing lost its last consumer", mend: "Start its consumers, unless they were stopped on purpose", words: ["billing"] },
-  { at: now - 20 * HOUR, event: "changed", kind: "note", broker: "broker-a", text: "rita changed topic orders: writeQueueNums=16", mend: "Nothing to do if it was intended", words: ["rita", "topic orders", "writeQueueNums=16"] },
+  { at: now - 20 * HOUR, event: "changed", kind: "note", broker: "broker-a", text: "rita changed topic orders: writeQueueNums=16", mend: "", words: ["rita", "topic orders", "writeQueueNums=16"] },
 ];
 
 /** Between 0 and 1, the same for the same number. @param {number} n */
@@ -47,7 +47,7 @@ const behind = (at) => (at > left && at < caughtUp ? (2600 * Math.min(at - left,
 const lags = {
   search: (at) => Math.max(0, 9736 - (now - at) / 270),
   accounting: (at) => 1700 + 400 * noise(at),
-  warehouse: (at) => Math.max(0, 946 + (now - at) / 900),
+  warehouse: (at) => Math.max(0, 946 - (now - at) / 900),
   mail: (at) => 30 * noise(at),
   analytics: () => 0,
 };
@@ -67,8 +67,8 @@ const series = {
 
 /** @param {URLSearchParams} given */
 function past(given) {
-  const from = Number(given.get("from"));
-  const to = Number(given.get("to"));
+  const to = Number(given.get("to") ?? now);
+  const from = Number(given.get("from") ?? to - 24 * HOUR);
   const step = Math.max(MINUTE, (to - from) / 288);
   const values = (/** @type {string} */ name) =>
     Array.from({ length: Math.floor((to - from) / step) }, (_, i) => {
@@ -91,7 +91,7 @@ const brokers = [0, 1, 2].flatMap((i) => [0, 1, 2].map((machine) => ({
 const groups = [
   { name: "search", topics: ["orders", "invoices"], lag: 9736, growing: true, out: 87, acked: 83, clients: 1, dead: 0 },
   { name: "accounting", topics: ["payments"], lag: 1967, out: 83, acked: 82, clients: 2, dead: 5 },
-  { name: "warehouse", topics: ["orders"], lag: 946, out: 304, acked: 304, clients: 2, dead: 0 },
+  { name: "warehouse", topics: ["orders"], lag: 946, blockedQueues: 1, out: 304, acked: 304, clients: 2, dead: 0 },
   { name: "mail", topics: ["orders"], lag: 12, out: 301, acked: 301, clients: 2, dead: 0, rateLimit: "500" },
   { name: "billing", topics: ["orders"], lag: 3, out: 68, acked: 68, clients: 4, dead: 0, lanes: [{ name: "billing_blue", laneOf: "billing", topics: ["orders"], lag: 1, out: 7, acked: 7, clients: 1, dead: 0 }] },
   { name: "analytics", topics: ["orders", "payments"], lag: 0, out: 386, acked: 386, clients: 1, dead: 0 },
@@ -120,8 +120,8 @@ const answers = {
   events: (given) => ({ items: events.filter((one) => (given.get("group") ?? one.words[0]) === one.words[0] && one.at >= Number(given.get("from")) && one.at < Number(given.get("to"))), silent: [] }),
   cluster: () => ({ nameServers: "10.0.0.1:9876;10.0.0.2:9876;10.0.0.3:9876", brokers, mirrored: [] }),
   topics: () => listed([]),
-  topic: () => ({ name: "orders", in: 612, retention: 30 * 24 * HOUR, attributes: {}, queues: [], routes: [], groups: ["billing", "mail", "search"] }),
-  flow: () => ({ producers: [{ address: "10.0.0.9:1", group: "shop", client: "10.0.0.9@1" }, { address: "10.0.0.8:1", group: "shop", client: "10.0.0.8@1" }], in: 612, groups: ["billing", "mail", "analytics"].map((name) => groups.find((one) => one.name === name)) }),
+  topic: () => ({ name: "orders", in: 612, bytes: 412e9, bytesLastHour: 590e6, retention: 30 * 24 * HOUR, attributes: {}, queues: [], routes: [], groups: ["billing", "mail", "search"] }),
+  flow: () => ({ producers: [{ address: "10.0.0.9:1", group: "shop", client: "10.0.0.9@1" }, { address: "10.0.0.8:1", group: "shop", client: "10.0.0.8@1" }], in: 612, groups: ["billing", "mail", "warehouse"].map((name) => groups.find((one) => one.name === name)) }),
   groups: () => listed(groups),
   group: () => ({ ...groups[4], clients: [{ id: "10.0.0.7@billing", address: "10.0.0.7:40112", language: "JAVA", version: "V5_3_3" }], subscriptions: [{ topic: "orders", expression: "*", type: "TAG" }], queues: [] }),
   "group/holders": () => ({ clients: [] }),
@@ -143,7 +143,7 @@ const move = {
 const pictures = [
   { name: "overview", place: "overview", width: 1240, height: 882 },
   { name: "phone", place: "groups?sort=-lag", width: 390, height: 720, theme: "dark" },
-  { name: "groups", place: "groups?sort=-lag", height: 556 },
+  { name: "groups", place: "groups?sort=-lag", width: 1240, height: 556 },
   { name: "topic", place: "topic?name=orders", height: 824 },
   { name: "messages", place: "messages?topic=payments", height: 760, theme: "dark", act: async (page) => { await (await page.waitForSelector("main > details:nth-of-type(4) summary"))?.click(); } },
   { name: "scaling", place: "scaling", height: 820 },

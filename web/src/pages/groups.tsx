@@ -82,33 +82,35 @@ function Changes(props: { group: Group; settings?: GroupSettings }): JSX.Element
   return (
     <div class="changes">
       {topics.length > 0 && (
-        <>
-          <Change<Effect>
-            title={t("Reset to a time")}
-            call="group/reset"
-            fixed={{ group: props.group.name }}
-            fields={[{ name: "topic", title: t("Topic"), choices: topics }, { name: "time", title: t("Time"), time: true }]}
-            prepare={(given) => ({ ...given, time: given["time"] === undefined ? undefined : new Date(String(given["time"])).getTime() })}
-            preview
-            done={moved}
-          />
-          <Change<Effect>
-            title={t("Skip all waiting messages")}
-            call="group/reset"
-            fixed={{ group: props.group.name, time: -1 }}
-            fields={[{ name: "topic", title: t("Topic"), choices: topics }]}
-            preview
-            done={moved}
-          />
-        </>
+        <Change<Effect>
+          title={t("Reset to a time")}
+          call="group/reset"
+          fixed={{ group: props.group.name }}
+          fields={[{ name: "topic", title: t("Topic"), choices: topics }, { name: "time", title: t("Time"), time: true }]}
+          prepare={(given) => ({ ...given, time: given["time"] === undefined ? undefined : new Date(String(given["time"])).getTime() })}
+          preview
+          done={moved}
+        />
       )}
       {props.settings !== undefined && <ControlChanges group={props.group} of={props.settings} />}
+      {topics.length > 0 && (
+        <Change<Effect>
+          title={t("Skip all waiting messages")}
+          call="group/reset"
+          fixed={{ group: props.group.name, time: -1 }}
+          fields={[{ name: "topic", title: t("Topic"), choices: topics }]}
+          preview
+          danger
+          done={moved}
+        />
+      )}
       <Change<Effect>
         title={t("Delete group")}
         call="group/delete"
         fixed={{ name: props.group.name }}
         fields={[]}
         preview
+        danger
         typed={props.group.name}
         done={() => t("Deleted")}
       />
@@ -208,7 +210,7 @@ export function GroupPage(props: { name: string }): JSX.Element {
   return (
     <>
       <p><a href={link("groups")}>{t("Back to list")}</a></p>
-      <h1><Name text={props.name} /><Badges of={settings} /></h1>
+      <h1><Name text={props.name} /><Badges of={{ ...answer.value, ...settings }} /></h1>
       <Loaded answer={answer}>
         {(group) => (
           <>

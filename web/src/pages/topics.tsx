@@ -79,9 +79,9 @@ function TopicChange(props: { topic: Topic }): JSX.Element {
   );
 }
 
-/** One form per change, filled with the current values. */
+/** One form per change, filled with the current values. An ordered topic cannot be paused: producers keep sending to its pinned queues. */
 function Changes(props: { topic: Topic }): JSX.Element {
-  const { name, paused } = props.topic;
+  const { name, paused, ordered } = props.topic;
   return (
     <div class="changes">
       <Change<{ status: string; id: string }>
@@ -100,7 +100,7 @@ function Changes(props: { topic: Topic }): JSX.Element {
         done={(sent) => <>{sent.status} <a href={link("messages", { topic: name, id: sent.id })}>{sent.id}</a></>}
       />
       <TopicChange topic={props.topic} />
-      <Pause call="topic/change" name={name} paused={paused} about={t("Sends are refused, and consumers go on. Running producers notice it within about 30 seconds")} />
+      {(paused || !ordered) && <Pause call="topic/change" name={name} paused={paused} about={t("Sends are refused, and consumers go on. Running producers notice it within about 30 seconds")} />}
       <RetentionChange topic={props.topic} />
       <Change<Effect>
         title={t("Purge messages")}
@@ -111,6 +111,7 @@ function Changes(props: { topic: Topic }): JSX.Element {
         ]}
         prepare={(given) => ({ name, before: given["all"] === "true" ? undefined : new Date(String(given["time"])).getTime() })}
         preview
+        danger
         typed={name}
         done={(effect) => `${t("Messages deleted")}: ${count(effect.messages)}`}
       />
@@ -120,6 +121,7 @@ function Changes(props: { topic: Topic }): JSX.Element {
         fixed={{ name }}
         fields={[]}
         preview
+        danger
         typed={name}
         done={() => <>{t("Deleted")} · <a href={link("trash")}>{t("Trash")}</a></>}
       />

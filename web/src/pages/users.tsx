@@ -62,7 +62,7 @@ function One(props: { user: User }): JSX.Element {
         />
         <Change title={t("New secret key")} call="user/change" fixed={{ name: user.name }} fields={[{ name: "secret", title: t("Secret key"), needed: true }]} done={() => t("Done")} />
         <Act title={user.enabled ? t("Lock") : t("Unlock")} call={user.enabled ? "user/lock" : "user/unlock"} given={{ name: user.name }} done={t("Done")} />
-        <Change<Effect> title={t("Delete user")} call="user/delete" fixed={{ name: user.name }} fields={[]} preview typed={user.name} done={() => t("Deleted")} />
+        <Change<Effect> title={t("Delete user")} call="user/delete" fixed={{ name: user.name }} fields={[]} preview danger typed={user.name} done={() => t("Deleted")} />
       </div>
     </details>
   );

@@ -73,6 +73,10 @@ void api_write_progress(struct jw *w, const struct rmq_progress *p)
                JW_BOOL("growing", rmq_progress_keeps_growing(p)));
     if (!p->lacks_trend)
         jw_kdouble(w, "acked", p->trend.ack_tps);
+    int64_t blocked = 0;
+    for (size_t i = 0; i < p->count; i++)
+        blocked += p->queues[i].blocker.ms >= BLOCKED_MS;
+    jw_ki64(w, "blockedQueues", blocked);
 }
 
 static void write_topics(struct api *a, const struct rmq_progress *p)
