@@ -80,7 +80,7 @@ def pruning():
     crocket("send shop-old -q", input=lines(1, 3))
     Path("shop/old/all.YAML").unlink()
     said = as_user("shop-ci", "apply -f shop --prefix shop- --prune", 1, "--accept-risks")
-    assert "unread messages: shop-reader 3" in said and "unread messages: 3; dead letters: 0" in said, said
+    assert "unread messages: shop-reader 3" in said and "unread messages: 3; dead letters: 0" in said and "Stop its producers" in said, said
     as_user("shop-ci", f"apply -f shop --prefix shop- {PRUNE}", says="^2 changed")
     assert names("topics") == {"shop-orders", "bank-orders", "bank-old"} and names("groups") == {"bank-reader"}
     assert ":8" not in pins("shop-old")
@@ -100,6 +100,7 @@ def starts():
     assert lags() == [5, 1, 5]
     apply(text.replace(": start}", ": end}"), says="^0 changed")
     assert lags() == [5, 1, 5]
+    apply("groups: {first: {start: {shop-old: start}}}", says="warning: .*does not exist")
     for start, cause in {"{none: end}": "does not exist", "{shop-orders: 2999-01-01}": "past time", "end": "TOPIC: TIME"}.items():
         apply(f"groups: {{g: {{start: {start}}}}}", code=1, says=f"line 1: .*{cause}")
 
@@ -107,9 +108,9 @@ def starts():
 def warnings_and_exports():
     apply("groups: {first: {retries: 2}}", says="! after the last retry")
     assert "retry" not in apply("groups: {first: {retries: 2}}")
-    crocket(f"admin updateSubGroup {ADMIN} -g unbound -r 5 -q 3")
+    crocket(f"admin updateSubGroup {ADMIN} -g unbound -r 5 -q 3 -p", '{"type":"EXPONENTIAL"}')
     done = crocket("export groups --prefix unbound")
-    assert "group unbound is exported without" in done.stderr and "retryQueueNums=3" in done.stderr, done
+    assert "group unbound is exported without" in done.stderr and "retryQueueNums=3, its value of retry-delays" in done.stderr, done
     apply(done.stdout.replace("retries: 5", "retries: 2"), says="may have no effect")
     apply('topics: {"%DLQ%shop-x": {retention: 90d}, "%DLQ%shop-y": {}}', user="shop-ci")
     done = crocket("export --prefix shop- --json")

@@ -92,6 +92,12 @@ static int read_login(struct admin *a, const struct file_entry *e, struct wordin
     return secret ? 0 : -1;
 }
 
+static void warn_once(const struct apply *x, const char *text)
+{
+    if (!x->has_warned)
+        plain_warn(text);
+}
+
 static int read_start(struct apply *x, struct plan *p, struct plan_start start, struct err *err)
 {
     struct plan topic;
@@ -104,9 +110,13 @@ static int read_start(struct apply *x, struct plan *p, struct plan_start start, 
             start.text);
     if (plan_read(&topic, &x->planner, PLAN_TOPIC, start.topic, err))
         return -1;
-    if (topic.holders == 0 && settings_file_find(&x->file, PLAN_TOPIC, str_from(start.topic)) == NULL)
-        return err_set(err, ENOENT, "group %s cannot start in topic %s, which does not exist", p->name, start.topic);
-    return plan_add_start(p, &topic, start, err);
+    if (topic.holders || settings_file_find(&x->file, PLAN_TOPIC, str_from(start.topic)))
+        return plan_add_start(p, &topic, start, err);
+    const char *why = PLAIN_TEXT(x->a, "group %s cannot start in topic %s, which does not exist", p->name, start.topic);
+    if (p->holders == 0)
+        return err_set(err, ENOENT, "%s", why);
+    warn_once(x, why); /* its team may have deleted it since */
+    return 0;
 }
 
 static int plan_entry(struct apply *x, const struct file_entry *e, struct err *err)
@@ -147,9 +157,8 @@ static int plan_pruning(struct apply *x, enum plan_kind kind, const struct str *
             return -1;
         bool is_super = plan_any_has(p, SET_USER_TYPE, "Super");
         if (is_super || (kind == PLAN_USER && str_eq(x->planner.caller, names[i]))) {
-            if (!x->has_warned)
-                plain_warn(PLAIN_TEXT(x->a, "user %s stays: --prune %s", p->name,
-                                      is_super ? "deletes no super user" : "never deletes the user who runs it"));
+            warn_once(x, PLAIN_TEXT(x->a, "user %s stays: --prune %s", p->name,
+                                    is_super ? "deletes no super user" : "never deletes the user who runs it"));
             continue;
         }
         if (plan_deletion(p, &why))

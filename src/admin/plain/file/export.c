@@ -25,7 +25,11 @@ static void write_json(struct jw *w, enum plan_kind kind, struct str name, const
 static void write_entry(struct admin *a, const struct plan *p, struct buf *text)
 {
     const struct kv_table words = words_of_plan(p);
-    const struct str left = plan_undescribed(p);
+    struct str left = plan_undescribed(p);
+    SETTINGS_EACH(x, &words)
+        if (str_eqz(x->value, WORD_KEEP))
+            left = str_from(PLAIN_TEXT(a, "%.*s%sits value of %.*s", STR_ARG(left), left.len ? ", " : "",
+                                       STR_ARG(str_skip(x->key, *x->key.ptr == WORD_RAW))));
     if (a->out.json)
         write_json(&a->out.w, p->kind, str_from(p->name), &words);
     else

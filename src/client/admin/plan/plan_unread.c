@@ -4,6 +4,9 @@
 #include "client/admin/plan/plan_int.h"
 #include "client/admin/topic.h"
 #include "client/client_int.h"
+#include "os/clock.h"
+
+enum { LATELY_MS = 5 * 60000 };
 
 static const char *count_text(const struct plan *p, int64_t n)
 {
@@ -41,12 +44,16 @@ static void warn_of_topic(struct plan *p)
     const struct str unread = plan_unread_by_groups(p);
     const struct rmq_brokers holders = plan_holders(p);
     struct rmq_topic_stats stats;
-    if (!str_is_null(unread)) {
-        plan_warn(p, RISK_NONE, "unread messages: %.*s", STR_ARG(unread.len ? unread : STR_LIT("0")));
-        return;
-    }
     int rc = rmq_topic_stats(p->planner->client, &holders, str_from(p->name), &stats, IGNORED);
-    plan_warn(p, RISK_NONE, "unread messages: %s, as no group reads the topic", count_text(p, rc ? -1 : stats.stored));
+    if (str_is_null(unread))
+        plan_warn(p, RISK_NONE, "unread messages: %s, as no group reads the topic",
+                  count_text(p, rc ? -1 : stats.stored));
+    else
+        plan_warn(p, RISK_NONE, "unread messages: %.*s", STR_ARG(unread.len ? unread : STR_LIT("0")));
+    if (rc == 0 && stats.updated_ms > clock_wall_ms() - LATELY_MS)
+        plan_warn(
+            p, RISK_NONE,
+            "it got messages in the last 5 minutes. Stop its producers first: they may create it again, without its settings");
 }
 
 void plan_warn_of_unread(struct plan *p)
