@@ -80,6 +80,12 @@ int time_parse(const char *text, int64_t *ms, struct err *err)
                    text);
 }
 
+bool time_parse_position(const char *text, int64_t *ms)
+{
+    *ms = strcmp(text, "end") == 0 ? -1 : 0;
+    return *ms || strcmp(text, "start") == 0 || time_parse(text, ms, &(struct err){0}) == 0;
+}
+
 int time_span(const char *text, int64_t *ms, struct err *err)
 {
     return span_read(str_from(text), ms) && *ms > 0

@@ -108,6 +108,14 @@ static bool same_key(const struct hmac_key *x, const struct hmac_key *y)
     return hmac_sign(x, NULL, 0, of_x) && hmac_sign(y, NULL, 0, of_y) && memcmp(of_x, of_y, HMAC_SIZE) == 0;
 }
 
+bool rem_signs_with(struct str secret_key)
+{
+    struct hmac_key *key = hmac_key_new(secret_key);
+    bool same = key && own && same_key(own->key, key);
+    hmac_key_free(key);
+    return same;
+}
+
 void rem_sign_also(struct str access_key, struct str secret_key)
 {
     static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;

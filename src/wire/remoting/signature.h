@@ -39,6 +39,7 @@ bool rem_sign_as(struct str access_key, struct str secret_key);
 void rem_sign_with_nonces(void);
 const struct rem_signer *rem_own_signer(void); /* returns NULL if requests are not signed */
 struct str rem_own_user(void);                 /* its name; null then */
+bool rem_signs_with(struct str secret_key);    /* whether that is its secret; false when out of memory */
 /* Signs all requests of this process with this secret, too: while a secret changes, some servers know only the old one.
  * Does nothing for another access key, or for a secret that it signs with already. */
 void rem_sign_also(struct str access_key, struct str secret_key);

@@ -101,9 +101,7 @@ static void warn_once(const struct apply *x, const char *text)
 static int read_start(struct apply *x, struct plan *p, struct plan_start start, struct err *err)
 {
     struct plan topic;
-    start.ms = strcmp(start.text, "end") == 0 ? -1 : 0;
-    if (start.ms == 0 && strcmp(start.text, "start") != 0 &&
-        (time_parse(start.text, &start.ms, IGNORED) || start.ms > clock_wall_ms()))
+    if (!time_parse_position(start.text, &start.ms) || start.ms > clock_wall_ms())
         return err_set(
             err, EINVAL,
             "a start cannot be \"%s\"; write start, end, 2h (that long ago), or a past time such as 2026-01-31T12:00",

@@ -23,8 +23,10 @@ int scope_check(const struct admin *a, struct err *err)
 bool scope_has(const struct admin *a, struct str name)
 {
     const char *prefix;
-    if (topic_is_retry(name) || topic_is_dead_letter(name))
-        name = str_skip(name, strlen(topic_is_retry(name) ? RETRY_PREFIX : DEAD_LETTER_PREFIX));
+    if (topic_is_retry(name))
+        name = retry_topic_rest(name);
+    else if (topic_is_dead_letter(name))
+        name = dead_letter_group(name);
     for (size_t at = 0; (prefix = args_next(&a->args, "prefix", &at));)
         if (str_starts(name, str_from(prefix)))
             return true;

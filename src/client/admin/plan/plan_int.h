@@ -43,6 +43,8 @@ void plan_put(const struct plan *p, struct kv_table *t, const char *key, struct 
 const struct plan_master *plan_alters(const struct plan *p, const char *key);
 /* Returns a holder where the key changes to this value. */
 const struct plan_master *plan_alters_to(const struct plan *p, const char *key, const char *value);
+/* Returns whether the plan sends this setting: one that changes, or that is named again. */
+bool plan_sends(const struct plan *p, const char *key);
 
 void plan_warn(struct plan *p, enum plan_risk risk, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 /* Returns -1 with err, unless the planner only warns. */

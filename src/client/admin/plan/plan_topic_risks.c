@@ -105,11 +105,14 @@ static void judge_keys(struct plan *p)
 void topic_plan_check_routes(struct plan *p)
 {
     const struct plan_master *m = p->holders ? plan_holder(p) : p->masters;
-    struct str config;
-    if (SETTING(&m->then, KEY_HASH).len || p->planner->masters.count < 2)
+    struct planner *r = p->planner;
+    struct str config = r->namesrv_config;
+    if (SETTING(&m->then, KEY_HASH).len || r->masters.count < 2)
         return;
-    if (rmq_namesrv_config(p->planner->client, NULL, &config, IGNORED) == 0 &&
-        !str_eqz(rmq_config_value(config, "orderMessageEnable"), "true"))
+    if (str_is_null(config) && rmq_namesrv_config(r->client, NULL, &config, IGNORED))
+        return;
+    r->namesrv_config = config;
+    if (!str_eqz(rmq_config_value(config, "orderMessageEnable"), "true"))
         plan_warn(
             p, RISK_NONE,
             "producers learn of the pinned queues only after: crocket set topic %s --key-hash java. That moves the keys "

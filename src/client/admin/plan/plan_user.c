@@ -1,5 +1,4 @@
 /* Plans for users and their permissions. Policies of the type Default, which only plain_acl.yml makes, are left alone. */
-#include "base/codec/hmac.h"
 #include "client/admin/access.h"
 #include "client/admin/plan/plan_int.h"
 #include "client/client_int.h"
@@ -117,16 +116,6 @@ static bool is_caller(const struct plan *p)
     return str_eqz(p->planner->caller, p->name);
 }
 
-static bool signs_with(struct str secret)
-{
-    struct hmac_key *key = hmac_key_new(secret);
-    uint8_t own[HMAC_SIZE], other[HMAC_SIZE];
-    bool same = key && rem_own_signer() && hmac_sign(rem_own_signer()->key, &secret, 1, own) &&
-                hmac_sign(key, &secret, 1, other) && memcmp(own, other, HMAC_SIZE) == 0;
-    hmac_key_free(key);
-    return same;
-}
-
 /* No broker is asked to compare a secret that it hides, as that would be a way to guess it. */
 static void prepare_secret(struct plan *p)
 {
@@ -136,7 +125,7 @@ static void prepare_secret(struct plan *p)
             continue;
         if (!is_caller(p))
             p->hides_secret = true;
-        else if (signs_with(secret))
+        else if (rem_signs_with(secret))
             plan_put(p, &m->now, SET_SECRET, secret);
     }
     if (p->hides_secret)
