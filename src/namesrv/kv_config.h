@@ -10,8 +10,7 @@
 #include "model/refusal.h"
 #include "model/topic_list.h"
 
-/* Namespace with the queues of order topics: "broker-a:4;broker-b:4". */
-#define KV_NAMESPACE_ORDER STR_LIT("ORDER_TOPIC_CONFIG")
+#define KV_NAMESPACE_ORDER STR_LIT(ORDER_NAMESPACE)
 
 struct kv_config;
 struct settings;

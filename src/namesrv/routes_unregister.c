@@ -273,7 +273,10 @@ void routes_delete_topic(struct routes *r, struct str topic, struct str cluster)
     }
     bool unpins = pinned.len && deletion_covers(r, pinned, cluster);
     routes_unlock(r);
-    if (unpins) { /* or the next topic of this name would look ordered */
+    /* The order of its brokers cannot be derived. A tool may remove the list also where this does not. */
+    if (pinned.len && !kv_config_put(r->kv, STR_LIT(DELETED_ORDER_NAMESPACE), topic, pinned, &no))
+        LOG(LOG_WARN, "namesrv", "the deleted topic %.*s keeps its pinned queues: %s", STR_ARG(topic), no.text);
+    else if (unpins) { /* or the next topic of this name would look ordered */
         bool is_saved = kv_config_delete(r->kv, KV_NAMESPACE_ORDER, topic, &no);
         LOG(is_saved ? LOG_INFO : LOG_WARN, "namesrv", "%s the pinned queues %.*s of the deleted topic %.*s",
             is_saved ? "removed" : "may keep", STR_ARG(pinned), STR_ARG(topic));

@@ -8,8 +8,6 @@
 #include "client/client.h"
 #include "model/topic_config.h"
 
-#define ORDER_NAMESPACE "ORDER_TOPIC_CONFIG" /* in the key-value table of name servers */
-
 /* Sets *out to the empty string if the topic has none. */
 int rmq_pinned(struct rmq_client *c, struct str topic, struct str *out, struct err *err);
 /* Asks each name server: one may have missed an earlier attempt to remove them. Null or blank: none has any. */
@@ -25,8 +23,9 @@ struct str pinned_without(struct arena *a, struct str list, struct str broker);
 int32_t pinned_queues_of(struct str list, struct str broker); /* 0: it is not in the list */
 /* Removes the list of a topic that is deleted in a cluster (NULL: in all), except for the brokers of other clusters. */
 int rmq_unpin(struct rmq_client *c, const char *cluster, struct str topic, struct err *err);
-/* Makes the change of pinned_with on all name servers, if the topic is ordered. */
-int rmq_pin_queues(struct rmq_client *c, struct str broker, const struct topic_config *t, bool adds, struct err *err);
+/* Gives an ordered topic that is restored at a broker the list that it had. Java's and older name servers do not keep that,
+ * so the broker is added, if its name is known. */
+int rmq_pin_restored(struct rmq_client *c, struct str broker, const struct topic_config *t, struct err *err);
 
 /* Of one name server. A null list removes it. */
 int rmq_all_pinned(struct rmq_client *c, const char *address, struct kv_table *out, struct err *err);
