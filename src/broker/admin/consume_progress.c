@@ -8,6 +8,7 @@
 #include "broker/admin/blocked_queue.h"
 #include "broker/admin/group_position.h"
 #include "broker/admin/topic_admin.h"
+#include "broker/admin/unread_queues.h"
 #include "broker/broker_int.h"
 #include "broker/counts/stats.h"
 #include "broker/counts/trends.h"
@@ -187,7 +188,8 @@ static bool add_named_topic(struct measuring *m, const struct progress_args *arg
 {
     const struct topic *t =
         args->even_unsubscribed || group_consumes(m->b, args->group, topic) ? topic_find(m->b->topics, topic) : NULL;
-    return t == NULL || add_topic(m, topic, t->read_queues);
+    int32_t end = args->even_unsubscribed && args->whole_lag ? unread_queues_end(m->b, topic) : 0;
+    return t == NULL || add_topic(m, topic, end ? end : t->read_queues);
 }
 
 static bool add_named(struct measuring *m, const struct progress_args *args)

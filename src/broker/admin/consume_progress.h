@@ -58,7 +58,7 @@ struct progress_args {
     struct str group;
     const struct str *topics;
     size_t topic_count;
-    bool even_unsubscribed;
+    bool even_unsubscribed; /* with whole_lag also queues that consumers cannot read */
     /* Reports all that counts as lag in the topics: also their retries of popped messages, and lite topics instead of
      * the queues of their parent. Without `topics` that is always so. */
     bool whole_lag;

@@ -12,6 +12,7 @@ struct unread_search {
     struct broker *b;
     struct cq **found;
     size_t n, cap;
+    int32_t end;
     bool failed;
 };
 
@@ -24,10 +25,19 @@ static void look(void *arg, struct cq *q)
     const struct topic *t = topic_find(s->b->topics, cq_topic(q));
     if (t == NULL || t->system || cq_id(q) < atomic_load(&t->read_queues) || topic_is_due_queue(t, cq_id(q)))
         return;
+    s->end = cq_id(q) < s->end ? s->end : cq_id(q) + 1;
     if (!ARRAY_ROOM(s->found, &s->cap, s->n + 1))
         s->failed = true;
     else
         s->found[s->n++] = q;
+}
+
+int32_t unread_queues_end(struct broker *b, struct str topic)
+{
+    struct unread_search s = {.b = b};
+    store_each_queue_of(b->store, topic, look, &s);
+    free(s.found);
+    return s.end;
 }
 
 /* Returns the offset up to which all groups of the topic have consumed the queue; -1: there are no groups. */

@@ -18,5 +18,7 @@ enum { UNREAD_TOPICS_MAX = 100 };
 /* Lists the topics with unread messages in queues that consumers do not read, at most UNREAD_TOPICS_MAX, in the arena.
  * Visits all queues of the store: for operators only. Any thread. Returns false if out of memory. */
 bool unread_queues(struct broker *b, struct arena *a, struct unread_queues **out, size_t *n);
+/* Returns one more than the highest id of such a queue of the topic that has any messages; 0: it has none. */
+int32_t unread_queues_end(struct broker *b, struct str topic);
 
 #endif

@@ -30,6 +30,7 @@ struct rmq_progress {
     size_t elsewhere_count;
     const char *home;
     struct str blocker_id; /* of rmq_group_blockers */
+    bool counts_all;       /* of rmq_group_unread */
 };
 /* Returns the progress of a group on all brokers of the topic; topic null: for all topics that the group consumes. */
 int rmq_group_progress(struct rmq_client *c, struct str group, struct str topic, struct rmq_progress *out,
@@ -38,6 +39,9 @@ int rmq_group_progress(struct rmq_client *c, struct str group, struct str topic,
  * popped messages, lite topics, and the homes of mirrored topics. If a broker does not answer or has died, the lag is unknown: this then returns -1 with
  * err, and *out has the queues of the other brokers. */
 int rmq_group_lag(struct rmq_client *c, struct str group, struct str topic, struct rmq_progress *out, struct err *err);
+/* Like rmq_group_lag, but a topic counts also if no member subscribes to it, and with the queues that consumers cannot read. */
+int rmq_group_unread(struct rmq_client *c, struct str group, struct str topic, struct rmq_progress *out,
+                     struct err *err);
 /* Like rmq_group_lag for all topics. The message with this id, if any, also counts as a blocker of a stopped group. */
 int rmq_group_blockers(struct rmq_client *c, struct str group, struct str id, struct rmq_progress *out,
                        struct err *err);

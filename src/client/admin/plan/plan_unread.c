@@ -19,7 +19,7 @@ static int64_t count_unread(const struct plan *p, struct str group, struct str t
 {
     struct rmq_progress progress;
     struct err why;
-    if (rmq_group_lag(p->planner->client, group, topic, &progress, &why) && why.code != ERR_RESP(TOPIC_NOT_EXIST))
+    if (rmq_group_unread(p->planner->client, group, topic, &progress, &why) && why.code != ERR_RESP(TOPIC_NOT_EXIST))
         return -1;
     return rmq_progress_lag(&progress).messages;
 }
