@@ -5,7 +5,7 @@ import os
 
 from harness.machines import until
 from harness.protocols.remoting import Remoting
-from harness.servers import NAMES, crocket, exits, says, servers
+from harness.servers import NAMES, crocket, exits, lines, says, servers
 
 UPDATE_TOPIC, GET_KV, UPDATE_GROUP, DELETE_AT_BROKER, DELETE_ROUTE, GET_GROUP, NOT_FOUND = 17, 101, 200, 215, 216, 352, 22
 BROKERS = dict(a="127.0.0.1:10911", b="127.0.0.1:10921", c="127.0.0.1:10931")
@@ -99,15 +99,43 @@ def queues_differ() -> None:
     for _ in "queues", "producers":
         crocket("admin scale moved --brokers b -w 0")
         nothing_is_found()
+    exits(1, "queues: keep", "apply -f -", input="topics: {moved: {ordered: true, queues: 8}}")
+    exits(0, "^0 changed", "apply -f -", input="topics: {moved: {ordered: true, queues: keep}}")
+
+
+def restores_keep_the_list() -> None:
+    crocket("create topic back --ordered")
+    crocket("admin updateOrderConf -m put -t back -v b:8;a:8")  # mqadmin's order is that of a hash table
+    before = {topic: lists(topic) for topic in ("back", "moved")}
+    for topic in [*before] * 2:
+        delete(topic)
+        assert lists(topic) == [None, None]
+    for at in NAMESRVS:
+        servers[at].crash()
+        start_namesrv(at)
+    await_masters("ab")
+    for topic, pinned in before.items():
+        crocket(f"restore topic {topic}")
+        assert lists(topic) == pinned and None not in pinned
+    crocket("delete topic back")
+    for name in "ab":
+        crocket(f"admin restoreTrash -t back -b {BROKERS[name]}")
+        assert lists("back") == before["back"]
+
+
+def plans_count_all_unread() -> None:
+    crocket("apply -f -", input="{topics: {unread: {}, read: {}}, groups: {reader: {start: {unread: start}}}}")
+    crocket("send unread -q", input=lines(1, 64))
+    member = Remoting(NAMES)
+    member.join("read", "reader")
+    for queues in 8, 1:
+        save_form("unread", queues)
+        exits(0, "unread messages: reader 64", "apply -f - --prune --prefix unread --dry-run", input="topics: {}")
+    member.close()
 
 
 def deletions() -> None:
     crocket("create topic gone --ordered")
-    delete("gone")
-    assert lists("gone") == [None, None]
-    crocket("restore topic gone")
-    assert lists("gone") == BOTH
-
     delete("gone", namesrvs=(NAMES,))
     servers[NAMES].crash()
     start_namesrv(NAMES)
@@ -151,5 +179,7 @@ for name in "ab":
 await_masters("ab")
 bounds_follow()
 queues_differ()
+restores_keep_the_list()
+plans_count_all_unread()
 deletions()
 other_brokers_keep_the_list()

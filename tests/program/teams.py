@@ -1,13 +1,16 @@
 """Two teams with the manual's limited users keep their topics and groups in two folders. The server does not trust their machine."""
+# test teams: current
+# test teams_older, patient: older
 
 import json
 import os
 import pty
 import re
+import sys
 from pathlib import Path
 
 from harness.machines import Host, make_bridge
-from harness.servers import CROCKET, crocket, exits, lines, output, printed, servers, will_say
+from harness.servers import CROCKET, crocket, exits, lines, output, printed, release, servers, will_say
 from harness.users import USERS, environment, secret_of
 
 CI_USER = re.findall(r"```yaml\n(.*?)```", (Path(__file__).resolve().parents[2] / "docs/apply.md").read_text(), re.S)[1]
@@ -37,8 +40,8 @@ def pins(topic):
     return output(f"admin updateOrderConf -t {topic} -m get")
 
 
-def start_server():
-    servers.start("server", f"server --listen {host.address} --data data", inside=host.inside, mappedFileSizeCommitLog=1 << 20, **USERS)
+def start_server(program=CROCKET):
+    servers.start("server", f"server --listen {host.address} --data data", program=program, inside=host.inside, mappedFileSizeCommitLog=1 << 20, **USERS)
 
 
 def each_applies_its_folder():
@@ -128,6 +131,8 @@ def keeping_permissions():
         apply("users: {app: {secret-env: SHOP_SECRET, topic: both, produce: out, consume: in, group: g}}")
         apply(f"users: {{app: {{{words}}}}}")
         assert printed("export users")["users"]["app"] == left, words
+    apply("users: {app: {produce: out, from: 10.0.0.0/8}}")
+    apply("users: {app: {produce: keep, consume: out}}", code=1, says="cannot keep the addresses")
 
 
 def declines_in_terminal():
@@ -152,6 +157,13 @@ def a_limited_user_keeps_users():
     as_user("app", "send shop-orders -m x")
     assert apply(both, "--dry-run --exit-code", "hr") == with_wrong_secret
 
+    apply("users: {root: {super: true, secret-env: APP}}")
+    before = crocket("export users").stdout
+    for entry in "hr: {super: true}", "root: {super: true, secret-env: APP}", "new: {super: true, secret-env: APP}":
+        apply(f"users: {{app: {{}}, {entry}}}", user="hr", code=1, says="nothing was changed.*only a super user")
+    apply("users: {root: {super: true}}", user="hr", says="^0 changed")
+    assert crocket("export users").stdout == before
+
     assert "whole cluster" not in apply("users: {}", "--prune --prefix bank-", "hr")
     declines_in_terminal()
     assert {"app", "hr", "shop-ci"} < names("users") and "bank-ci" not in names("users")
@@ -159,14 +171,31 @@ def a_limited_user_keeps_users():
     assert names("users") & {"app", "hr", "shop-ci"} == {"hr"}
 
 
+def an_older_server_is_refused_first():
+    os.environ["SHOP_SECRET"] = secret_of("shop-ci")
+    apply(CI_USER)
+    apply("topics: {shop-old: {}}", user="shop-ci")
+    ordered = "topics: {shop-orders: {ordered: true}}"
+    for text, options in (ordered, ""), ("topics: {}", f"--prefix shop- {PRUNE}"):
+        apply(text, options, "shop-ci", 1, "nothing was changed.*name servers")
+    apply("groups: {shop-reader: {start: {shop-old: start}}}", code=1, says="a start needs")
+    assert names("topics") == {"shop-old"} and not names("groups")
+    apply(ordered)
+    assert ":8" in pins("shop-orders")
+
+
 make_bridge()
 host = Host(1)
 os.environ.update(environment("admin", f"{host.address}:9876"))
-start_server()
-each_applies_its_folder()
-neither_touches_the_other()
-pruning()
-starts()
-warnings_and_exports()
-keeping_permissions()
-a_limited_user_keeps_users()
+if sys.argv[1:] == ["older"]:
+    start_server(release("CROCKET_0_4_0"))
+    an_older_server_is_refused_first()
+else:
+    start_server()
+    each_applies_its_folder()
+    neither_touches_the_other()
+    pruning()
+    starts()
+    warnings_and_exports()
+    keeping_permissions()
+    a_limited_user_keeps_users()

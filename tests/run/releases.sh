@@ -50,7 +50,7 @@ want_release() {
 export_release() { [ -n "$(printenv "$1")" ] || { want_release "$(released_commit "${2:-}")" && export "$1=$release"; }; }
 
 # The newest release, and those for the tests of what only they do.
-want_older_release() { export_release CROCKET_OLDER && export_release CROCKET_0_3_0 0.3.0 && export_release CROCKET_0_2_0 0.2.0 && export_release CROCKET_0_1_0 0.1.0; }
+want_older_release() { export_release CROCKET_OLDER && export_release CROCKET_0_4_0 0.4.0 && export_release CROCKET_0_3_0 0.3.0 && export_release CROCKET_0_2_0 0.2.0 && export_release CROCKET_0_1_0 0.1.0; }
 
 # test_releases PRESET [JOB...]: only the cluster has the executable of the preset. The release's own tests load libcrocket into Python, and
 # some of them cannot with a sanitizer. JOB: only those of tests/releases with this in their names.

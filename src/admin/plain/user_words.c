@@ -111,23 +111,29 @@ static bool keeps(const struct wording *w, const char *word)
 }
 
 /* Leaves the user what the word g gives of the present permission x. Its addresses stay, unless the entry has others. */
-static void keep_grant(struct wording *w, const struct grant_word *g, const struct kv_pair *x, bool has_from)
+static int keep_grant(struct wording *w, const struct grant_word *g, const struct kv_pair *x, bool has_from,
+                      struct err *err)
 {
     struct str name, from;
     const struct grant_word *now = word_for(x, &name, &from);
     if (now == NULL || strcmp(now->type, g->type) != 0 || (now->may & g->may) != g->may)
-        return;
+        return 0;
     const struct str raw = WORD_TEXT(w->arena, "%c%.*s", WORD_RAW, STR_ARG(x->key));
     bool is_whole = now == g || (keeps(w, "produce") && keeps(w, "consume"));
     if (settings_find(&w->words, raw))
-        return;
+        return 0;
+    w->at = str_from(g->name);
+    if (!has_from && from.len && settings_find(&w->wanted, x->key))
+        return err_set(
+            err, ARGS_WRONG,
+            "%s cannot keep the addresses of %.*s, which this entry allows from anywhere: add \"from: [%.*s]\"",
+            g->name, STR_ARG(x->key), STR_ARG(from));
     if (has_from || settings_find(&w->wanted, x->key))
-        (void)read_grant(w, g, name, IGNORED);
-    else
-        settings_put(w->arena, &w->words, raw,
-                     is_whole
-                         ? STR_LIT(WORD_KEEP)
-                         : WORD_TEXT(w->arena, "%s%s%.*s", allowed[g->may], from.len ? " from " : "", STR_ARG(from)));
+        return read_grant(w, g, name, err);
+    settings_put(w->arena, &w->words, raw,
+                 is_whole ? STR_LIT(WORD_KEEP)
+                          : WORD_TEXT(w->arena, "%s%s%.*s", allowed[g->may], from.len ? " from " : "", STR_ARG(from)));
+    return 0;
 }
 
 static int read_grants(struct wording *w, bool has_from, bool *allows, struct err *err)
@@ -143,7 +149,8 @@ static int read_grants(struct wording *w, bool has_from, bool *allows, struct er
         if (keeps(w, g->name))
             PLAN_EACH(m, w->plan)
                 SETTINGS_EACH(x, &m->now)
-                    keep_grant(w, g, x, has_from);
+                    if (keep_grant(w, g, x, has_from, err))
+                        return -1;
     return 0;
 }
 

@@ -71,6 +71,11 @@ bool access_may(const struct access_user *u, const struct net_address *from, uns
     return false;
 }
 
+bool access_manages_supers(const struct access_user *u)
+{
+    return u == NULL || u->kind == USER_GUEST || access_is_super(u);
+}
+
 bool access_lets_all(const struct access_user *u, const struct net_address *from, const struct json *wanted,
                      struct refusal *no)
 {
@@ -79,6 +84,12 @@ bool access_lets_all(const struct access_user *u, const struct net_address *from
         enum resource type;
         if (permissions == 0 || !resource_type_read(json_str(one, "type"), &type))
             return refuse(no, REFUSED_INVALID_PARAMETER, "each permission needs a known action and type");
+        const struct str super = json_str(one, "superUser");
+        if (super.len && !access_manages_supers(u))
+            return refuse(
+                no, REFUSED_NO_PERMISSION,
+                "User:%.*s has no permission to access User:%.*s: only a super user may create one, or set its type, state or secret",
+                STR_ARG(access_user_name(u)), STR_ARG(super));
         /* With authorizationWhitelist, the real request may need none. */
         if (u->access->without_permission.count == 0 &&
             !access_lets(u, from, permissions, type, json_str(one, "name"), no))

@@ -75,18 +75,11 @@ static bool replace_user(struct access *a, const struct user_info *info, const s
     return access_set_user(a, info, acl, no) && make_durable(a, no);
 }
 
-/* Returns whether the caller may change super users. Without authentication, everyone who may change users may also
- * change super users. */
-static bool may_touch_super(const struct caller *c)
-{
-    return c->user == NULL || c->user->kind == USER_GUEST || access_is_super(c->user);
-}
-
 static bool check_user(const struct caller *c, const struct user_info *user, const char *what, struct refusal *no)
 {
     if (str_blank(user->username))
         return refuse(no, REFUSED_INVALID_PARAMETER, "The username is blank");
-    return !str_ieq(user->type, STR_LIT("Super")) || may_touch_super(c) ||
+    return !str_ieq(user->type, STR_LIT("Super")) || access_manages_supers(c->user) ||
            refuse(no, REFUSED_SYSTEM_ERROR, "The super user can only be %s by super user", what);
 }
 
@@ -131,7 +124,7 @@ static const struct access_user *changeable(struct access *a, const struct calle
     const struct access_user *old = find_user(a, name);
     if (old == NULL)
         refuse(no, REFUSED_NO_PERMISSION, "The user is not exist");
-    else if (old->super && !may_touch_super(c))
+    else if (old->super && !access_manages_supers(c->user))
         refuse(no, REFUSED_NO_PERMISSION, "The super user can only be update by super user");
     else
         return old;
@@ -214,7 +207,7 @@ static bool remove_user(struct access *a, const struct caller *c, struct str nam
         return refuse(no, REFUSED_NO_PERMISSION,
                       "User:%.*s is an account of plain_acl.yml or of a file in conf/acl: delete it there",
                       STR_ARG(name));
-    if (old->super && !may_touch_super(c))
+    if (old->super && !access_manages_supers(c->user))
         return refuse(no, REFUSED_NO_PERMISSION, "The super user can only be update by super user");
     access_unset_user(a, name);
     return make_durable(a, no);
@@ -339,7 +332,7 @@ bool access_users(struct access *a, const struct caller *c, struct str filter, b
 {
     /* Without authentication, everyone who may read the list could make himself a super user anyway; and replicas need
      * the secrets. */
-    bool secrets = may_touch_super(c);
+    bool secrets = access_manages_supers(c->user);
     *count = 0;
     if (!may_read(a, c, no))
         return false;
@@ -428,7 +421,7 @@ bool access_write_page(struct access *a, const struct caller *c, struct change_p
 {
     if (!may_read(a, c, no))
         return false;
-    saved_table_write_page(&a->file, write_user, may_touch_super(c) ? a : NULL, p, out);
+    saved_table_write_page(&a->file, write_user, access_manages_supers(c->user) ? a : NULL, p, out);
     return true;
 }
 
@@ -442,5 +435,6 @@ bool access_has_user(struct access *a, struct str name)
 
 bool access_may_set_any_user(const struct caller *c, struct refusal *no)
 {
-    return may_touch_super(c) || refuse(no, REFUSED_NO_PERMISSION, "only a super user may add users of any type");
+    return access_manages_supers(c->user) ||
+           refuse(no, REFUSED_NO_PERMISSION, "only a super user may add users of any type");
 }

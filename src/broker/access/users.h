@@ -64,8 +64,10 @@ int access_follow_users(struct access *a, const struct json *list, struct err *e
 /* Replaces the policies by those in `list`, a master's answer to AUTH_LIST_ACL. */
 int access_follow_acls(struct access *a, struct arena *arena, const struct json *list, struct err *err);
 
+/* Returns whether a user may change super users. Without authentication (u may be NULL), everyone who may change users may. */
+bool access_manages_supers(const struct access_user *u);
 /* Fails unless the user has all these permissions: [{"action":"Sub|Update","type":"Topic","name":"orders"}]. Without a
- * name it is one for this cluster. */
+ * name it is one for this cluster. "superUser" names one that is to be changed. */
 bool access_lets_all(const struct access_user *u, const struct net_address *from, const struct json *wanted,
                      struct refusal *no);
 

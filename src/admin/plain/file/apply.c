@@ -268,8 +268,10 @@ static int run_plans(struct apply *x, struct err *err)
     int rc = plans_run(x->plans, x->count, &why);
     for (size_t i = 0; i < x->count; i++)
         plain_print_warnings(&x->plans[i]);
+    if (rc == 0 && planner_confirm(&x->planner, &why))
+        return err_set(err, why.code, "%s. Repeat the command to confirm its changes", why.text);
     if (rc == 0)
-        return planner_confirm(&x->planner, err);
+        return 0;
     bool is_unconfirmed = why.code > ARGS_WRONG; /* by a protected context, before the first change */
     return err_set(err, why.code, "%s%s", why.text,
                    is_unconfirmed ? "" : ". Some changes may have been made; repeating the command makes the others");

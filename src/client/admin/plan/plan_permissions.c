@@ -4,6 +4,7 @@
 #include "client/admin/plan/plan_topic_int.h"
 #include "client/client_int.h"
 #include "model/lane.h"
+#include "wire/remoting/headers/headers_namesrv.h"
 
 enum { PLANS_A_REQUEST = 500 };
 
@@ -38,7 +39,9 @@ static void needs_of_brokers(struct jw *w, const struct plan *p)
         add_deletion(w, p);
     else if (plan_next_target(p, NULL))
         add(w, "Create", plan_kind_names[p->kind], name);
-    if (p->shortens)
+    if (p->needs_super)
+        jw_object(w, JW("action", "Update"), JW("type", "Cluster"), JW("superUser", name));
+    if (p->needs_delete)
         add(w, "Delete", "Topic", name);
     add_named(w, p, LANE_OF, "Create", "Group");
     add_named(w, p, "lite.bind.topic", "Sub|Create|Update", "Topic");
@@ -75,6 +78,26 @@ static int ask(const char *address, const struct plan *plans, size_t n, needs_fn
     return rc;
 }
 
+/* An older name server lets a user make all changes or none. A route without queues changes nothing. */
+static int ask_older_namesrv(const struct plan *p, const char *address, struct err *err)
+{
+    struct rmq_client *c = p->planner->client;
+    struct request *nothing = REQUEST(REQ_REGISTER_TOPIC_IN_NAMESRV, namesrv_topic_req, .topic = str_from(p->name));
+    const struct rmq_gate gate = c->gate;
+    nothing->body = STR_LIT("{\"queueDatas\":[]}");
+    c->gate = (struct rmq_gate){0};
+    int rc = rmq_ask(c, address, nothing, NULL, err);
+    c->gate = gate;
+    return rc;
+}
+
+static int ask_namesrv(const char *address, const struct plan *plans, size_t n, struct err *err)
+{
+    if (ask(address, plans, n, needs_of_namesrvs, err) == 0)
+        return 0;
+    return rmq_is_unsupported(err) && !plans->planner->is_preview ? ask_older_namesrv(plans, address, err) : -1;
+}
+
 /* Other failures are left to the changes themselves. */
 int plans_check_permissions(const struct plan *plans, size_t n, struct err *err)
 {
@@ -88,7 +111,7 @@ int plans_check_permissions(const struct plan *plans, size_t n, struct err *err)
             rmq_has_remark(&why, REMARK_LACKS_PERMISSION))
             return err_set(err, why.code, "%s", why.text);
     for (const char *address; (address = rmq_next_namesrv(r->client, &rest));)
-        if (ask(address, plans, n, needs_of_namesrvs, &why) && rmq_failure_of(&why) == RMQ_FORBIDDEN)
+        if (ask_namesrv(address, plans, n, &why) && rmq_failure_of(&why) == RMQ_FORBIDDEN)
             return err_set(err, why.code, "ordered topics and deletions change the name servers: %s", why.text);
     return 0;
 }

@@ -170,7 +170,7 @@ static void judge_retention(struct plan *p)
     PLAN_TARGETS(m, p)
         if (m->has && shortens_at(p, m)) {
             shortens = true;
-            p->shortens |= needs_delete_at(p, m);
+            p->needs_delete |= needs_delete_at(p, m);
         }
     if (!shortens)
         return;
@@ -226,8 +226,10 @@ int topic_plan_judge(struct plan *p, struct err *err)
     if (judge_pause(p, err) || judge_pinning(p, err))
         return -1;
     if (topic_plan_has_moved(p) && (plan_alters(p, SET_QUEUES) || plan_alters(p, SET_PERM)) &&
-        plan_refuse(p, RISK_NO_EFFECT, err, "topic %s is ordered and has moved, so only crocket admin scale changes %s",
-                    p->name, PLAN_WANTS(p, SET_QUEUES) ? "its queues" : "where it accepts messages"))
+        plan_refuse(p, RISK_NO_EFFECT, err,
+                    "topic %s is ordered and has moved, so only crocket admin scale changes %s%s", p->name,
+                    PLAN_WANTS(p, SET_QUEUES) ? "its queues" : "where it accepts messages",
+                    p->planner->checks_first && PLAN_WANTS(p, SET_QUEUES) ? ": write \"queues: keep\"" : ""))
         return -1;
     judge_hidden_queues(p);
     judge_retention(p);
@@ -245,7 +247,7 @@ int topic_plan_judge_deletion(struct plan *p, struct err *err)
     if (!rmq_change_is_partial(p->planner->client) || !topic_plan_is_pinned(p))
         return 0;
     return plan_refuse(p, RISK_MOVES_KEYS, err,
-                       "%stopic %s is ordered, and a restore would not pin the queues of a broker that is away%s",
+                       "%stopic %s is ordered, and a restore may not pin the queues of a broker that is away%s",
                        p->planner->only_warns ? "" : "nothing was deleted: ", p->name,
                        p->planner->only_warns ? "" : ". Repeat this when it is back, or add --skip-missing");
 }

@@ -223,6 +223,10 @@ static int judge(struct plan *p, struct err *err)
                 m->has && !str_starts(x->key, STR_LIT("-")) && narrows(p, kv_table_get(&m->now, x->key), x->value);
     if (pauses || revokes)
         p->risk = RISK_LOCKS_OUT;
+    PLAN_TARGETS(m, p)
+        if (plan_any_has(p, SET_USER_TYPE, "Super") || str_eqz(SETTING(&m->then, SET_USER_TYPE), "Super"))
+            p->needs_super |=
+                !m->has || plan_alters(p, SET_USER_TYPE) || plan_alters(p, SET_PAUSED) || plan_alters(p, SET_SECRET);
     return judge_secret(p, err);
 }
 
