@@ -37,10 +37,8 @@ struct rem_server {
     struct served_op ops[ROW_SLOTS]; /* hash table with open addressing, by code */
     size_t op_count;
     struct arena arenas[NET_MAX_LOOPS];
-    struct workers *workers;
-    struct workers *for_replicas;   /* NULL: no row has REM_LANE_REPLICAS */
-    struct workers *for_mirror;     /* likewise for REM_LANE_MIRROR */
-    internal_identify_fn *identify; /* NULL: it is no broker */
+    struct workers *pools[REM_LANES]; /* NULL: no row has the lane, or it uses the pool of REM_LANE_WORKER */
+    internal_identify_fn *identify;   /* NULL: it is no broker */
 };
 
 /* A request that a worker handles: a copy of the frame, and later the bytes of the answer. */
@@ -66,6 +64,16 @@ static struct served_op *op_slot(struct rem_server *s, int32_t code)
     return &s->ops[i];
 }
 
+static int start_pool(struct rem_server *s, enum rem_lane lane, struct err *err)
+{
+    static const char *const names[REM_LANES] = {
+        [REM_LANE_WORKER] = "rem-worker", [REM_LANE_REPLICAS] = "rem-replicas", [REM_LANE_MIRROR] = "rem-mirror"};
+    if (names[lane] == NULL || s->pools[lane])
+        return 0;
+    s->pools[lane] = workers_new(names[lane], lane == REM_LANE_MIRROR ? 1 : s->conf.workers, WORKER_QUEUE_MAX, err);
+    return s->pools[lane] ? 0 : -1;
+}
+
 int rem_server_add(struct rem_server *s, const struct rem_op *ops, size_t count, struct err *err)
 {
     for (size_t i = 0; i < count; i++) {
@@ -74,11 +82,7 @@ int rem_server_add(struct rem_server *s, const struct rem_op *ops, size_t count,
             return err_set(err, EINVAL, "request %d (%s) is missing in requests.def", ops[i].code, ops[i].name);
         if (s->conf.fast_port && ops[i].main_port)
             continue;
-        if (ops[i].lane == REM_LANE_REPLICAS && s->for_replicas == NULL &&
-            (s->for_replicas = workers_new("rem-replicas", s->conf.workers, WORKER_QUEUE_MAX, err)) == NULL)
-            return -1;
-        if (ops[i].lane == REM_LANE_MIRROR && s->for_mirror == NULL &&
-            (s->for_mirror = workers_new("rem-mirror", 1, WORKER_QUEUE_MAX, err)) == NULL)
+        if (start_pool(s, ops[i].lane, err))
             return -1;
         struct served_op *slot = op_slot(s, ops[i].code);
         if (slot->op == NULL && ++s->op_count > ROW_SLOTS / 2)
@@ -395,8 +399,10 @@ void rem_refuse_held(struct rem_held *h, int32_t code, const char *remark)
 
 bool rem_server_work(struct rem_server *s)
 {
-    return workers_step(s->workers) || (s->for_replicas && workers_step(s->for_replicas)) ||
-           (s->for_mirror && workers_step(s->for_mirror));
+    for (int lane = 0; lane < REM_LANES; lane++)
+        if (s->pools[lane] && workers_step(s->pools[lane]))
+            return true;
+    return false;
 }
 
 /* Converts a view of the decoded frame to a view of its copy. */
@@ -443,12 +449,7 @@ void rem_to_lane(struct rem_request *rq, enum rem_lane lane)
     j->rq.cmd = &j->cmd;
     j->rq.out = &j->answer;
     j->rq.frame = j->frame;
-    struct workers *const pools[] = {[REM_LANE_LOOP] = s->workers,
-                                     [REM_LANE_WORKER] = s->workers,
-                                     [REM_LANE_REPLICAS] = s->for_replicas,
-                                     [REM_LANE_MIRROR] = s->for_mirror,
-                                     [REM_LANE_URGENT] = s->workers};
-    struct workers *pool = pools[lane];
+    struct workers *pool = s->pools[s->pools[lane] ? lane : REM_LANE_WORKER];
     if (!(lane == REM_LANE_URGENT ? workers_add_first(pool, &j->work) : workers_add(pool, &j->work))) {
         leave_workers(s, len);
         free(j);
@@ -589,8 +590,7 @@ struct rem_server *rem_server_new(const struct rem_server_conf *conf, const stru
         .frames = &s->frames,
         .quotas = conf->quotas,
     };
-    s->workers = workers_new("rem-worker", conf->workers, WORKER_QUEUE_MAX, err);
-    if (s->workers && rem_server_add(s, ops, count, err) == 0)
+    if (start_pool(s, REM_LANE_WORKER, err) == 0 && rem_server_add(s, ops, count, err) == 0)
         return s;
     rem_server_free(s);
     return NULL;
@@ -605,9 +605,8 @@ void rem_server_free(struct rem_server *s)
 {
     if (s == NULL)
         return;
-    workers_free(s->for_mirror);
-    workers_free(s->for_replicas);
-    workers_free(s->workers);
+    for (int lane = REM_LANES; lane-- > 0;)
+        workers_free(s->pools[lane]);
     for (unsigned i = 0; i < NET_MAX_LOOPS; i++)
         arena_free(&s->arenas[i]);
     free(s);

@@ -34,6 +34,7 @@ enum rem_lane {
     /* On a worker, ahead of the requests that wait for one. For what replicas ask while they copy tables: behind many
      * changes they would be too late to confirm any of them. */
     REM_LANE_URGENT,
+    REM_LANES,
 };
 
 /* Handles a request. header: the decoded struct of the request's schema, or NULL if it has none. */
