@@ -52,6 +52,9 @@ int plan_refuse(struct plan *p, enum plan_risk risk, struct err *err, const char
     __attribute__((format(printf, 4, 5)));
 /* Returns a broker before 0.4.0, or of Java; NULL if there is none. */
 const char *planner_older_broker(struct planner *r);
+struct request;
+/* Sends a change that has no effect, so there is nothing to ask the user. */
+int planner_probe(struct planner *r, const char *address, const struct request *nothing, struct err *err);
 void plan_check_trash(struct plan *p);
 /* Returns the groups that have not read all of the plan's topic, with the numbers: "billing 5, audit unknown". Null if the
  * topic has no groups. */

@@ -78,24 +78,16 @@ static int ask(const char *address, const struct plan *plans, size_t n, needs_fn
     return rc;
 }
 
-/* An older name server lets a user make all changes or none. A route without queues changes nothing. */
-static int ask_older_namesrv(const struct plan *p, const char *address, struct err *err)
-{
-    struct rmq_client *c = p->planner->client;
-    struct request *nothing = REQUEST(REQ_REGISTER_TOPIC_IN_NAMESRV, namesrv_topic_req, .topic = str_from(p->name));
-    const struct rmq_gate gate = c->gate;
-    nothing->body = STR_LIT("{\"queueDatas\":[]}");
-    c->gate = (struct rmq_gate){0};
-    int rc = rmq_ask(c, address, nothing, NULL, err);
-    c->gate = gate;
-    return rc;
-}
-
 static int ask_namesrv(const char *address, const struct plan *plans, size_t n, struct err *err)
 {
     if (ask(address, plans, n, needs_of_namesrvs, err) == 0)
         return 0;
-    return rmq_is_unsupported(err) && !plans->planner->is_preview ? ask_older_namesrv(plans, address, err) : -1;
+    if (!rmq_is_unsupported(err) || plans->planner->is_preview)
+        return -1;
+    /* An older name server lets a user make all changes or none. */
+    struct request *nothing = REQUEST(REQ_REGISTER_TOPIC_IN_NAMESRV, namesrv_topic_req, .topic = str_from(plans->name));
+    nothing->body = STR_LIT("{\"queueDatas\":[]}");
+    return planner_probe(plans->planner, address, nothing, err);
 }
 
 /* Other failures are left to the changes themselves. */
