@@ -2,6 +2,7 @@
 
 import json
 import os
+import pty
 import re
 import signal
 import subprocess
@@ -127,6 +128,19 @@ def exits(code: int, pattern: str, command: str, seconds: float = 0, **more: Any
             return text
         assert time.monotonic() < end, f'{command} does not end with {code} and say "{pattern}", but with {done.returncode}:\n{text}'
         time.sleep(0.3)
+
+
+def in_terminal(command: str, question: bytes, reply: Callable[[], bytes]) -> int:
+    """Returns the exit code of a command that asks its user. reply is called while the command waits."""
+    pid, terminal = pty.fork()
+    if pid == 0:
+        os.execv(CROCKET, [CROCKET, *command.split()])
+    with open(terminal, "r+b", buffering=0) as user:
+        said = b""
+        while question not in said:
+            said += user.read(4096)
+        user.write(reply() + b"\n")
+        return os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])
 
 
 def page(url: str, body: str = "") -> Callable[[], str]:

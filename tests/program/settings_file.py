@@ -2,7 +2,6 @@
 
 import json
 import os
-import pty
 import re
 import subprocess
 import time
@@ -10,7 +9,7 @@ from pathlib import Path
 
 from harness.machines import until
 from harness.peers import master_of, start_cluster
-from harness.servers import CROCKET, crocket, printed, servers
+from harness.servers import CROCKET, crocket, in_terminal, printed, servers
 
 CLUSTER = "-c DefaultCluster"
 MANUAL = re.search(r"```yaml\n(.*?)```", (Path(__file__).resolve().parents[2] / "docs/apply.md").read_text(), re.S)[1]
@@ -107,15 +106,7 @@ def what_only_mqadmin_sets():
 def answer(text, word):
     """Returns the exit code of apply on a terminal."""
     Path("shop.yml").write_text(text)
-    pid, terminal = pty.fork()
-    if pid == 0:
-        os.execv(CROCKET, [CROCKET, "apply", "-f", "shop.yml", "--prune"])
-    with open(terminal, "r+b", buffering=0) as user:
-        said = b""
-        while b"Type yes" not in said:
-            said += user.read(4096)
-        user.write(word() + b"\n")
-        return os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])
+    return in_terminal("apply -f shop.yml --prune", b"Type yes", word)
 
 
 def pruning(text):

@@ -4,13 +4,12 @@
 
 import json
 import os
-import pty
 import re
 import sys
 from pathlib import Path
 
 from harness.machines import Host, make_bridge
-from harness.servers import CROCKET, crocket, exits, lines, output, printed, release, servers, will_say
+from harness.servers import CROCKET, crocket, exits, in_terminal, lines, output, printed, release, servers, will_say
 from harness.users import USERS, environment, secret_of
 
 CI_USER = re.findall(r"```yaml\n(.*?)```", (Path(__file__).resolve().parents[2] / "docs/apply.md").read_text(), re.S)[1]
@@ -135,18 +134,6 @@ def keeping_permissions():
     apply("users: {app: {produce: keep, consume: out}}", code=1, says="cannot keep the addresses")
 
 
-def declines_in_terminal():
-    pid, terminal = pty.fork()
-    if pid == 0:
-        os.execv(CROCKET, [CROCKET, "apply", "-f", "one.yml", "--prune"])
-    with open(terminal, "r+b", buffering=0) as user:
-        said = b""
-        while b"Type yes" not in said:
-            said += user.read(4096)
-        user.write(b"no\n")
-        assert os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]) == 1
-
-
 def a_limited_user_keeps_users():
     os.environ.update(HR=secret_of("hr"), APP=secret_of("app"))
     own, app = "hr: {secret-env: HR, permissions: {'Cluster:*': 'Allow Get,Update'}}", "app: {secret-env: APP, topic: shop-orders}"
@@ -165,7 +152,7 @@ def a_limited_user_keeps_users():
     assert crocket("export users").stdout == before
 
     assert "whole cluster" not in apply("users: {}", "--prune --prefix bank-", "hr")
-    declines_in_terminal()
+    assert in_terminal("apply -f one.yml --prune", b"Type yes", lambda: b"no") == 1
     assert {"app", "hr", "shop-ci"} < names("users") and "bank-ci" not in names("users")
     apply("users: {}", "--prune", "hr", says="whole cluster.*--prefix")
     assert names("users") & {"app", "hr", "shop-ci"} == {"hr"}
