@@ -92,6 +92,9 @@ struct routes {
 void routes_lock(struct routes *r);
 void routes_unlock(struct routes *r);
 
+/* Removes the pinned queues of a deleted topic, and keeps them for a restore. Takes the lock itself, and may block. */
+void routes_unpin_deleted(struct routes *r, struct str topic, struct str cluster);
+
 /* Call the functions below with the lock held. */
 
 struct route_live *route_live_find(const struct routes *r, struct str cluster, struct str addr);

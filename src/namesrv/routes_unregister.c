@@ -238,23 +238,8 @@ int32_t routes_set_write_perm(struct routes *r, struct str broker_name, bool wri
     return topics;
 }
 
-/* Tools delete a topic at the masters of one cluster, and may not name it here. Any other broker still has the topic. */
-static bool deletion_covers(const struct routes *r, struct str pinned, struct str cluster)
-{
-    for (struct str entry, name; str_item(&pinned, ';', &entry) && str_split(&entry, ':', &name);) {
-        const struct route_broker *b = map_get(&r->brokers, name);
-        if (b == NULL || route_broker_addr(b, ROUTE_MASTER_ID).len == 0 ||
-            (cluster.len ? !str_eqz(cluster, b->cluster) : r->clusters.count > 1))
-            return false;
-    }
-    return true;
-}
-
 void routes_delete_topic(struct routes *r, struct str topic, struct str cluster)
 {
-    struct arena arena = {0};
-    struct refusal no;
-    const struct str pinned = kv_config_value(r->kv, &arena, KV_NAMESPACE_ORDER, topic);
     routes_lock(r);
     struct route_topic *t = map_get(&r->topics, topic);
     const struct map *names = map_get(&r->clusters, cluster);
@@ -271,17 +256,8 @@ void routes_delete_topic(struct routes *r, struct str topic, struct str cluster)
         route_mappings_forget(r, topic);
         route_away_forget(r, topic);
     }
-    bool unpins = pinned.len && deletion_covers(r, pinned, cluster);
     routes_unlock(r);
-    /* The order of its brokers cannot be derived. A tool may remove the list also where this does not. */
-    if (pinned.len && !kv_config_put(r->kv, STR_LIT(DELETED_ORDER_NAMESPACE), topic, pinned, &no))
-        LOG(LOG_WARN, "namesrv", "the deleted topic %.*s keeps its pinned queues: %s", STR_ARG(topic), no.text);
-    else if (unpins) { /* or the next topic of this name would look ordered */
-        bool is_saved = kv_config_delete(r->kv, KV_NAMESPACE_ORDER, topic, &no);
-        LOG(is_saved ? LOG_INFO : LOG_WARN, "namesrv", "%s the pinned queues %.*s of the deleted topic %.*s",
-            is_saved ? "removed" : "may keep", STR_ARG(pinned), STR_ARG(topic));
-    }
-    arena_free(&arena);
+    routes_unpin_deleted(r, topic, cluster);
 }
 
 bool routes_register_topic(struct routes *r, struct str topic, const struct queue_data *queues, size_t count,

@@ -7,7 +7,7 @@ from harness.machines import until
 from harness.protocols.remoting import Remoting
 from harness.servers import NAMES, crocket, exits, lines, says, servers
 
-UPDATE_TOPIC, GET_KV, UPDATE_GROUP, DELETE_AT_BROKER, DELETE_ROUTE, GET_GROUP, NOT_FOUND = 17, 101, 200, 215, 216, 352, 22
+UPDATE_TOPIC, PUT_KV, GET_KV, UPDATE_GROUP, DELETE_AT_BROKER, DELETE_ROUTE, GET_GROUP, NOT_FOUND = 17, 100, 101, 200, 215, 216, 352, 22
 BROKERS = dict(a="127.0.0.1:10911", b="127.0.0.1:10921", c="127.0.0.1:10931")
 NAMESRVS = NAMES, "127.0.0.1:9886"
 BOTH = ["a:8;b:8"] * 2
@@ -103,6 +103,21 @@ def queues_differ() -> None:
     exits(0, "^0 changed", "apply -f -", input="topics: {moved: {ordered: true, queues: keep}}")
 
 
+def java_keeps_the_order() -> None:
+    def put(pinned: str) -> list[str | None]:
+        for at in NAMESRVS:
+            ask(at, PUT_KV, namespace="ORDER_TOPIC_CONFIG", key="again", value=pinned)
+        return lists("again")
+
+    crocket("create topic again --ordered")
+    assert put("b:8;a:8") == BOTH
+    assert put("b:4;a:4") == ["b:4;a:4"] * 2
+    crocket("delete topic again")
+    put("a:8;b:8")  # of a topic without a key hash
+    assert put("b:8;a:8") == ["b:8;a:8"] * 2
+    crocket("admin updateOrderConf -m delete -t again")
+
+
 def restores_keep_the_list() -> None:
     crocket("create topic back --ordered")
     crocket("admin updateOrderConf -m put -t back -v b:8;a:8")  # mqadmin's order is that of a hash table
@@ -179,6 +194,7 @@ for name in "ab":
 await_masters("ab")
 bounds_follow()
 queues_differ()
+java_keeps_the_order()
 restores_keep_the_list()
 plans_count_all_unread()
 deletions()

@@ -9,7 +9,11 @@
 static bool put_kv(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
 {
     const struct kv_config_req *h = header;
-    return kv_config_put(namesrv_of(rq)->kv, h->kv_namespace, h->key, h->value, no);
+    struct namesrv *ns = namesrv_of(rq);
+    struct str value = h->value;
+    if (rq->cmd->language == REM_LANG_JAVA && str_eq(h->kv_namespace, KV_NAMESPACE_ORDER))
+        value = routes_keep_pinned_order(ns->routes, rq->arena, h->key, value);
+    return kv_config_put(ns->kv, h->kv_namespace, h->key, value, no);
 }
 
 static void get_kv(struct rem_request *rq, const void *header)
