@@ -157,6 +157,11 @@ def a_limited_user_keeps_users():
     apply("users: {}", "--prune", "hr", says="whole cluster.*--prefix")
     assert names("users") & {"app", "hr", "shop-ci"} == {"hr"}
 
+    apply(f"users: {{{app}}}")
+    apply("users: {hr: {}, new: {secret-env: APP}}", "--prune", "hr", says="take permissions from yourself")
+    users = printed("export users")["users"]
+    assert "new" in users and "app" not in users and users["hr"] == {}, users
+
 
 def an_older_server_is_refused_first():
     os.environ["SHOP_SECRET"] = secret_of("shop-ci")

@@ -173,6 +173,17 @@ static int plan_pruning(struct apply *x, enum plan_kind kind, const struct str *
     return 0;
 }
 
+/* The other changes may need the permissions that the caller takes from itself. */
+static void put_own_revocation_last(struct apply *x)
+{
+    for (struct plan *p = x->plans; p + 1 < x->plans + x->count; p++)
+        if (p->kind == PLAN_USER && p->risk == RISK_LOCKS_OUT && str_eqz(x->planner.caller, p->name)) {
+            const struct plan own = *p;
+            p[0] = p[1];
+            p[1] = own;
+        }
+}
+
 static int plan_all(struct apply *x, struct err *err)
 {
     bool prunes = args_has(&x->a->args, "prune");
@@ -196,6 +207,7 @@ static int plan_all(struct apply *x, struct err *err)
     for (int kind = PLAN_KINDS; prunes && kind-- > 0;)
         if (plan_pruning(x, (enum plan_kind)kind, names[kind], counts[kind], err))
             return -1;
+    put_own_revocation_last(x);
     x->shown = plans_report(&x->a->client.arena, x->plans, x->count);
     return 0;
 }

@@ -223,6 +223,10 @@ static int judge(struct plan *p, struct err *err)
                 m->has && !str_starts(x->key, STR_LIT("-")) && narrows(p, kv_table_get(&m->now, x->key), x->value);
     if (pauses || revokes)
         p->risk = RISK_LOCKS_OUT;
+    if (revokes && is_caller(p) && !plan_any_has(p, SET_USER_TYPE, "Super"))
+        plan_warn(p, RISK_LOCKS_OUT,
+                  "you sign as %s and take permissions from yourself: it may need another user to finish or undo that",
+                  p->name);
     PLAN_TARGETS(m, p)
         if (plan_any_has(p, SET_USER_TYPE, "Super") || str_eqz(SETTING(&m->then, SET_USER_TYPE), "Super"))
             p->needs_super |=
