@@ -18,7 +18,7 @@ int scale_update(struct rmq_client *c, struct rmq_scale *s, struct rmq_carrier *
                  struct err *err);
 
 /* Lists the queues of an ordered topic that has never moved: each is on the broker that created it. */
-int places_begin(struct rmq_client *c, struct rmq_scale *s, struct err *err);
+int places_begin(struct rmq_client *c, struct rmq_scale *s, struct str pinned, struct err *err);
 /* Finds out where each queue of an ordered topic is, from its home: the broker to which producers send its messages. */
 int places_join(struct rmq_client *c, struct rmq_scale *s, struct err *err);
 void places_count(struct rmq_scale *s);            /* counts the queues of each broker */
