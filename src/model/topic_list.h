@@ -26,11 +26,6 @@ struct kv_table {
     size_t pair_count;
 };
 
-/* Namespaces of a name server's table: the pinned queues of ordered topics, "broker-a:4;broker-b:4", and those that a topic had
- * at its last deletion, for a restore. */
-#define ORDER_NAMESPACE         "ORDER_TOPIC_CONFIG"
-#define DELETED_ORDER_NAMESPACE "DELETED_ORDER_TOPIC_CONFIG"
-
 bool kv_table_read(struct arena *arena, const struct json *json, struct kv_table *out);
 void kv_table_write(struct jw *w, const struct kv_table *t);
 struct str kv_table_get(const struct kv_table *t, struct str key); /* returns a null string if the key is absent */

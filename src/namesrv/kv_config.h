@@ -7,6 +7,7 @@
 
 #include "base/arena.h"
 #include "base/err.h"
+#include "model/pinned_list.h"
 #include "model/refusal.h"
 #include "model/topic_list.h"
 

@@ -164,9 +164,10 @@ void routes_each_expired(struct routes *r, routes_leaving_fn fn, void *arg);
 /* Takes write permission from all queues of the broker, or gives read and write. Returns the number of topics. */
 int32_t routes_set_write_perm(struct routes *r, struct str broker_name, bool writable);
 void routes_delete_topic(struct routes *r, struct str topic, struct str cluster); /* cluster: empty for all clusters */
-/* Returns the pinned queues to store for a list from a Java tool. mqadmin updateTopic writes the brokers in the order of a hash
- * table, so a topic with a key hash keeps its list if only the order differs. */
-struct str routes_keep_pinned_order(struct routes *r, struct arena *arena, struct str topic, struct str list);
+/* Stores a pinned list from a Java tool; may block. mqadmin updateTopic lists all brokers of the cluster in the order of a hash
+ * table. So that no key moves, a topic with a key hash keeps the order of its brokers, and one that has moved its whole list. */
+bool routes_put_pinned_from_java(struct routes *r, struct arena *arena, struct str topic, struct str list,
+                                 struct refusal *no);
 /* Adds queues to a topic. As in Java, the first queue of an unknown broker and all after it are ignored, and a new
  * topic with such a queue is not created. Void queues take their broker out of the route, unless it is the last one. */
 bool routes_register_topic(struct routes *r, struct str topic, const struct queue_data *queues, size_t count,

@@ -48,6 +48,7 @@ struct route_queues {
     int32_t topic_sys_flag;
     bool is_unconfirmed; /* a slave has registered it, or its topic may have been deleted */
     bool has_key_hash;
+    bool has_moved; /* it is ordered, and has QUEUE_PLACES */
 };
 
 /* An encoded route, kept until the topic or any broker changes. */

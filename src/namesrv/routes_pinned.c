@@ -1,41 +1,30 @@
 /* Keeps the pinned queues of ordered topics right when RocketMQ's tools change or delete a topic. */
 #include "base/log.h"
 #include "namesrv/routes_int.h"
-#include <stdlib.h>
 
-static bool has_key_hash(struct routes *r, struct str topic)
+bool routes_put_pinned_from_java(struct routes *r, struct arena *arena, struct str topic, struct str list,
+                                 struct refusal *no)
 {
-    bool has = false;
+    bool has_key_hash = false, has_moved = false;
     routes_look_begin(r);
     const struct route_topic *t = map_get(&r->topics, topic);
-    for (uint32_t i = 0; t && i < t->queue_count; i++)
-        has |= t->queues[i].has_key_hash;
+    for (uint32_t i = 0; t && i < t->queue_count; i++) {
+        has_key_hash |= t->queues[i].has_key_hash;
+        has_moved |= t->queues[i].has_moved;
+    }
     routes_look_end(r);
-    return has;
-}
-
-/* Returns a null string for an empty list, and when out of memory. */
-static struct str sorted(struct arena *arena, struct str list)
-{
-    struct str *entries;
-    size_t n = arena_items(arena, list, ';', &entries);
-    if (n == 0)
-        return STR_NULL;
-    qsort(entries, n, sizeof *entries, str_order);
-    return arena_join(arena, ";", entries, n);
-}
-
-struct str routes_keep_pinned_order(struct routes *r, struct arena *arena, struct str topic, struct str list)
-{
+    if (list.len == 0 || (!has_key_hash && !has_moved))
+        return kv_config_put(r->kv, KV_NAMESPACE_ORDER, topic, list, no);
     const struct str old = kv_config_value(r->kv, arena, KV_NAMESPACE_ORDER, topic);
-    const struct str entries = sorted(arena, old);
-    if (entries.len == 0 || str_eq(old, list) || !str_eq(entries, sorted(arena, list)) || !has_key_hash(r, topic))
-        return list;
-    LOG(LOG_WARN, "namesrv",
-        "topic %.*s keeps its pinned queues %.*s, as the order %.*s would move its keys. If you want that, use crocket admin "
-        "updateOrderConf",
-        STR_ARG(topic), STR_ARG(old), STR_ARG(list));
-    return old;
+    const struct str kept = has_moved ? old : pinned_ordered(arena, list, old);
+    if (!arena_ok(arena))
+        return refuse(no, REFUSED_SYSTEM_ERROR, "out of memory for the pinned queues");
+    if (!str_eq(kept, list))
+        LOG(LOG_WARN, "namesrv",
+            "the pinned queues of topic %.*s are \"%.*s\", as %.*s would move its keys. If you want that, use crocket admin "
+            "updateOrderConf",
+            STR_ARG(topic), STR_ARG(kept), STR_ARG(list));
+    return kv_config_put(r->kv, KV_NAMESPACE_ORDER, topic, kept, no);
 }
 
 /* Tools delete a topic at the masters of one cluster, and may not name it here. Any other broker still has the topic. */

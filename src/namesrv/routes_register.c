@@ -12,6 +12,7 @@
  * changes made so far stay, and the broker's next registration completes them.
  */
 #include "base/map_value.h"
+#include "model/queue_places.h"
 #include "namesrv/routes_int.h"
 #include "os/clock.h"
 #include <stdlib.h>
@@ -270,7 +271,8 @@ static bool put_topics(struct routes *r, struct route_broker *b, const struct ro
                                  read_only ? c->perm & ~TOPIC_PERM_WRITE : c->perm,
                                  c->topic_sys_flag,
                                  in->broker_id != ROUTE_MASTER_ID,
-                                 topic_has_key_hash(c)};
+                                 topic_has_key_hash(c),
+                                 topic_attribute_get(c, STR_LIT(QUEUE_PLACES)).len > 0};
         if (!route_topic_put(r, c->name, &q) || !route_away_put(r, c))
             return false;
     }

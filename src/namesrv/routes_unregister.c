@@ -276,6 +276,9 @@ bool routes_register_topic(struct routes *r, struct str topic, const struct queu
         struct route_queues q = {map_get(&r->brokers, d->broker_name), d->read_queue_nums, d->write_queue_nums, d->perm,
                                  d->topic_sys_flag};
         struct route_topic *t = map_get(&r->topics, topic);
+        const struct route_queues *old = t ? route_queues_of(t, q.broker) : NULL;
+        q.has_key_hash = old && old->has_key_hash; /* only brokers send attributes */
+        q.has_moved = old && old->has_moved;
         if (t && t->queue_count > 1 && queue_data_is_void(d))
             route_topic_drop(t, q.broker);
         else

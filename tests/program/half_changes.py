@@ -2,12 +2,15 @@
 
 import json
 import os
+from typing import Any
 
 from harness.machines import until
+from harness.protocols import frames
 from harness.protocols.remoting import Remoting
-from harness.servers import NAMES, crocket, exits, lines, says, servers
+from harness.servers import NAMES, crocket, exits, lines, printed, says, servers
 
 UPDATE_TOPIC, PUT_KV, GET_KV, UPDATE_GROUP, DELETE_AT_BROKER, DELETE_ROUTE, GET_GROUP, NOT_FOUND = 17, 100, 101, 200, 215, 216, 352, 22
+ROUTE, SET_ROUTE = 105, 217
 BROKERS = dict(a="127.0.0.1:10911", b="127.0.0.1:10921", c="127.0.0.1:10931")
 NAMESRVS = NAMES, "127.0.0.1:9886"
 BOTH = ["a:8;b:8"] * 2
@@ -103,19 +106,47 @@ def queues_differ() -> None:
     exits(0, "^0 changed", "apply -f -", input="topics: {moved: {ordered: true, queues: keep}}")
 
 
-def java_keeps_the_order() -> None:
-    def put(pinned: str) -> list[str | None]:
-        for at in NAMESRVS:
-            ask(at, PUT_KV, namespace="ORDER_TOPIC_CONFIG", key="again", value=pinned)
-        return lists("again")
+def put_as_java(topic: str, pinned: str) -> list[str | None]:
+    for at in NAMESRVS:
+        ask(at, PUT_KV, namespace="ORDER_TOPIC_CONFIG", key=topic, value=pinned)
+    return lists(topic)
 
-    crocket("create topic again --ordered")
-    assert put("b:8;a:8") == BOTH
-    assert put("b:4;a:4") == ["b:4;a:4"] * 2
-    crocket("delete topic again")
-    put("a:8;b:8")  # of a topic without a key hash
-    assert put("b:8;a:8") == ["b:8;a:8"] * 2
-    crocket("admin updateOrderConf -m delete -t again")
+
+def route(topic: str, at: str = NAMES) -> dict[str, Any]:
+    return frames.loads(ask(at, ROUTE, topic=topic)[2])
+
+
+def await_key_hash(topic: str) -> None:
+    until(lambda: all("keyHash" in route(topic, at) for at in NAMESRVS), 30, f"{topic} has a key hash")
+
+
+def mqadmin_moves_no_keys() -> None:
+    """It lists all brokers in the order of a hash table."""
+    save_form("again", 8)
+    assert put_as_java("again", "b:8;a:8") == ["b:8;a:8"] * 2
+    crocket("set topic again --ordered --key-hash java")
+    await_key_hash("again")
+    assert lists("again") == put_as_java("again", "b:8;a:8") == BOTH
+    assert put_as_java("again", "b:4;a:4") == ["a:4;b:4"] * 2
+    assert put_as_java("again", "b:8;c:8;a:8") == ["a:8;b:8;c:8"] * 2
+    crocket("admin updateOrderConf -m put -t again -v b:4;a:4")
+    assert put_as_java("again", "a:8;b:8") == ["b:8;a:8"] * 2
+    assert lists("moved") == put_as_java("moved", "b:16;a:16") == ["a:16"] * 2
+
+    ask(NAMES, SET_ROUTE, json.dumps(dict(queueDatas=route("again")["queueDatas"])).encode(), topic="again")  # a step of scale
+    assert "keyHash" in route("again")
+
+
+def scale_follows_the_list() -> None:
+    def queue_of(key: str) -> tuple[str, int]:
+        sent = printed(f"send again -m x --order {key}")
+        return sent["brokerName"], sent["queueId"]
+
+    assert (queue_of("a"), queue_of("i")) == (("b", 1), ("a", 1))
+    for _ in "queues", "producers":
+        crocket("admin scale again --brokers b -w 0")
+    assert lists("again") == ["b:16"] * 2
+    assert (queue_of("a"), queue_of("i")) == (("b", 1), ("b", 9))
 
 
 def restores_keep_the_list() -> None:
@@ -130,12 +161,16 @@ def restores_keep_the_list() -> None:
         start_namesrv(at)
     await_masters("ab")
     for topic, pinned in before.items():
-        crocket(f"restore topic {topic}")
+        assert "keys" not in crocket(f"restore topic {topic}").stderr
         assert lists(topic) == pinned and None not in pinned
     crocket("delete topic back")
     for name in "ab":
         crocket(f"admin restoreTrash -t back -b {BROKERS[name]}")
         assert lists("back") == before["back"]
+    delete("back")
+    ask(BROKERS["a"], UPDATE_TOPIC, topic="back", defaultTopic="TBW102", readQueueNums=4, writeQueueNums=4, perm=6, topicFilterType="SINGLE_TAG", order="true")
+    delete("back", "a")
+    exits(0, "had the pinned queues b:8;a:8 and now has b:8;a:4", "restore topic back")
 
 
 def plans_count_all_unread() -> None:
@@ -194,7 +229,8 @@ for name in "ab":
 await_masters("ab")
 bounds_follow()
 queues_differ()
-java_keeps_the_order()
+mqadmin_moves_no_keys()
+scale_follows_the_list()
 restores_keep_the_list()
 plans_count_all_unread()
 deletions()

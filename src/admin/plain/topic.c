@@ -120,16 +120,22 @@ static const struct arg_option restore_options[] = {
     {OPT_PLAIN_CLUSTER},
 };
 
-/* A broker that has missed the deletion has the topic, but nothing to restore, so its queues are not pinned again. */
-static void warn_of_unpinned(struct admin *a)
+/* Brokers can have restored different deletions. One that has missed the deletion has the topic, but nothing to restore, so its
+ * queues may not be pinned again. */
+static void warn_of_moved_keys(struct admin *a)
 {
     struct plain p;
     struct str list;
     if (plain_find(&p, a, PLAN_TOPIC, false, IGNORED) || rmq_pinned(&a->client, str_from(p.name), &list, IGNORED) ||
         list.len == 0)
         return;
+    const struct str before = rmq_pinned_at_deletion(&a->client, str_from(p.name));
+    if (before.len && !str_eq(before, list))
+        plain_warn(
+            PLAIN_TEXT(a, "topic %s had the pinned queues %.*s and now has %.*s, so keys have moved to other queues",
+                       p.name, STR_ARG(before), STR_ARG(list)));
     PLAN_EACH(m, &p.plan)
-        if (m->has && pinned_queues_of(list, m->broker.name) == 0)
+        if (m->has && kv_table_i64(&m->now, SET_QUEUES) && pinned_queues_of(list, m->broker.name) == 0)
             plain_warn(PLAIN_TEXT(
                 a,
                 "the queues of %.*s are not pinned, so keys may have moved to other queues. To pin them: crocket set topic %s --ordered",
@@ -164,7 +170,7 @@ static int purge_or_restore(struct admin *a, struct err *err)
     if (plain_begin(&p, a, err) || run_as(&p, purges ? "purgeTopic" : "restoreTrash", err))
         return -1;
     if (!purges && !args_has(&a->args, "as"))
-        warn_of_unpinned(a);
+        warn_of_moved_keys(a);
     return plain_result(&p, purges ? "purged" : "restored");
 }
 

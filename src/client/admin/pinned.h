@@ -6,12 +6,15 @@
 #define CROCKET_CLIENT_ADMIN_PINNED_H
 
 #include "client/client.h"
+#include "model/pinned_list.h"
 #include "model/topic_config.h"
 
 /* Sets *out to the empty string if the topic has none. */
 int rmq_pinned(struct rmq_client *c, struct str topic, struct str *out, struct err *err);
 /* Asks each name server: one may have missed an earlier attempt to remove them. Null or blank: none has any. */
 struct str rmq_pinned_anywhere(struct rmq_client *c, struct str topic);
+/* The same for those that the topic had at its last deletion. */
+struct str rmq_pinned_at_deletion(struct rmq_client *c, struct str topic);
 /* Removes brokers that the cluster no longer has from *list, as producers fail for their keys. Where the name server cannot
  * tell them from those that are away, only if is_asked. */
 int pinned_without_former(struct rmq_client *c, struct str *list, bool is_asked, struct err *err);

@@ -10,10 +10,9 @@ static bool put_kv(struct rem_request *rq, const void *header, struct jw *w, str
 {
     const struct kv_config_req *h = header;
     struct namesrv *ns = namesrv_of(rq);
-    struct str value = h->value;
     if (rq->cmd->language == REM_LANG_JAVA && str_eq(h->kv_namespace, KV_NAMESPACE_ORDER))
-        value = routes_keep_pinned_order(ns->routes, rq->arena, h->key, value);
-    return kv_config_put(ns->kv, h->kv_namespace, h->key, value, no);
+        return routes_put_pinned_from_java(ns->routes, rq->arena, h->key, h->value, no);
+    return kv_config_put(ns->kv, h->kv_namespace, h->key, h->value, no);
 }
 
 static void get_kv(struct rem_request *rq, const void *header)
