@@ -158,9 +158,18 @@ def a_limited_user_keeps_users():
     assert names("users") & {"app", "hr", "shop-ci"} == {"hr"}
 
     apply(f"users: {{{app}}}")
-    apply("users: {hr: {}, new: {secret-env: APP}}", "--prune", "hr", says="take permissions from yourself")
+    apply("users: {hr: {}, new: {secret-env: APP}}", "--prune", "hr", says="can no longer change users")
     users = printed("export users")["users"]
     assert "new" in users and "app" not in users and users["hr"] == {}, users
+
+
+def several_brokers_refuse_an_own_revocation():
+    line = f"broker -n {host.address}:9876 --listen {host.address} --data second --broker-port 10921 --grpc-port 8091"
+    servers.start("second", line, inside=host.inside, brokerName="second", mappedFileSizeCommitLog=1 << 20, **USERS)
+    will_say("second", "admin clusterList")
+    apply("users: {hr: {secret-env: HR, group: g, permissions: {'Cluster:*': 'Allow Get,Update'}}}")
+    apply("users: {hr: {permissions: {'Cluster:*': 'Allow Get'}}}", user="hr", code=1, says="locked out halfway")
+    apply("users: {hr: {permissions: {'Cluster:*': 'Allow Get,Update'}}}", user="hr", says="^1 changed")
 
 
 def an_older_server_is_refused_first():
@@ -191,3 +200,4 @@ else:
     warnings_and_exports()
     keeping_permissions()
     a_limited_user_keeps_users()
+    several_brokers_refuse_an_own_revocation()

@@ -129,8 +129,8 @@ static void prepare_secret(struct plan *p)
             plan_put(p, &m->now, SET_SECRET, secret);
     }
     if (p->hides_secret)
-        plan_warn(p, RISK_NONE, "the secret of user %s is set without being compared: only super users see secrets",
-                  p->name);
+        plan_warn(p, RISK_NONE, "the secret of user %s is set without being compared: only super users see secrets%s",
+                  p->name, p->keep_hours > 0 ? "" : ". If it differs, programs with the old one are refused at once");
 }
 
 /* Masters that lack a user of the cluster get it as another has it, also its secret. */
@@ -210,6 +210,30 @@ static bool narrows(struct plan *p, struct str now, struct str then)
     return !keeps;
 }
 
+static bool may_change_users(struct plan *p, const struct kv_table *settings)
+{
+    struct policy_entry e;
+    bool may = str_eqz(SETTING(settings, SET_USER_TYPE), "Super");
+    SETTINGS_EACH(x, settings)
+        if ((str_starts(x->key, STR_LIT("Cluster:")) || str_eqz(x->key, "*")) &&
+            plan_permission_read(PLAN_ARENA(p), x->value, &e) && str_ieq(e.decision, STR_LIT("Allow")))
+            may |= str_among(e.actions, e.action_count, STR_LIT("Update")) || str_eqz(e.actions[0], "All");
+    return may;
+}
+
+/* Once one broker has taken the caller's permission, others refuse the same change. A single one makes at least a part of it. */
+static int judge_own_revocation(struct plan *p, struct err *err)
+{
+    const struct plan_master *m = plan_holder(p);
+    if (!may_change_users(p, &m->now) || may_change_users(p, &m->then))
+        return 0;
+    if (p->planner->masters.count > 1)
+        return check_dispensable(p, "deleteAcl", err);
+    plan_warn(p, RISK_LOCKS_OUT,
+              "you sign as %s and can no longer change users then: another user may have to finish this", p->name);
+    return 0;
+}
+
 static int judge(struct plan *p, struct err *err)
 {
     bool pauses = plan_alters_to(p, SET_PAUSED, "true");
@@ -223,10 +247,8 @@ static int judge(struct plan *p, struct err *err)
                 m->has && !str_starts(x->key, STR_LIT("-")) && narrows(p, kv_table_get(&m->now, x->key), x->value);
     if (pauses || revokes)
         p->risk = RISK_LOCKS_OUT;
-    if (revokes && is_caller(p) && !plan_any_has(p, SET_USER_TYPE, "Super"))
-        plan_warn(p, RISK_LOCKS_OUT,
-                  "you sign as %s and take permissions from yourself: it may need another user to finish or undo that",
-                  p->name);
+    if (revokes && is_caller(p) && judge_own_revocation(p, err))
+        return -1;
     PLAN_TARGETS(m, p)
         if (plan_any_has(p, SET_USER_TYPE, "Super") || str_eqz(SETTING(&m->then, SET_USER_TYPE), "Super"))
             p->needs_super |=
