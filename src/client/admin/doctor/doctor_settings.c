@@ -78,6 +78,28 @@ static bool has_key_hash(const struct setting_item *topic)
     return kv_table_get(&topic->fields, STR_LIT(KEY_HASH)).len;
 }
 
+/* Scale writes the list of a topic that has moved. mqadmin updateTopic creates the topic again on a broker that it has left. */
+static void check_moved(struct settings_check *c, const struct rmq_settings *masters, size_t n, struct str topic,
+                        struct str list)
+{
+    struct arena *a = c->doctor->arena;
+    struct str brokers = STR_NULL, odd = STR_NULL;
+    int32_t queues = 0;
+    for (const struct rmq_settings *m = masters; m < masters + n; m++) {
+        const struct setting_item *t = map_get(&m->items[SETTING_TOPICS], topic);
+        if (t && t->has_moved) {
+            brokers =
+                str_from(arena_printf(a, "%.*s%s%.*s", STR_ARG(brokers), brokers.len ? "," : "", STR_ARG(m->name)));
+        } else if (t && t->queues > 0 && pinned_queues_of(list, m->name) == 0) {
+            odd = m->name;
+            queues = t->queues;
+        }
+    }
+    if (list.len && brokers.len && odd.len && c->found++ < FINDINGS_MAX)
+        doctor_finds(c->doctor, TROUBLE_PINNED_DIFFERS, OF(topic), OF(queues), OF(odd), OF(0),
+                     OF(arena_printf(a, "crocket admin scale %.*s --brokers %.*s", STR_ARG(topic), STR_ARG(brokers))));
+}
+
 static void check_list(struct settings_check *c, const struct rmq_settings *masters, size_t n, struct str cluster,
                        struct str topic, struct str list)
 {
@@ -89,6 +111,8 @@ static void check_list(struct settings_check *c, const struct rmq_settings *mast
     for (const struct rmq_settings *m = masters; m < masters + n; m++) {
         const struct setting_item *t = map_get(&m->items[SETTING_TOPICS], topic);
         int32_t has = t ? t->queues : 0, pinned = pinned_queues_of(list, m->name);
+        if (has < 0)
+            check_moved(c, masters, n, topic, list);
         if (has < 0 || !m->known[SETTING_TOPICS])
             return;
         exists |= t != NULL;

@@ -27,6 +27,7 @@ struct setting_item {
     struct kv_table fields;  /* those that do not have their default */
     const void *whole;       /* its struct of src/model; valid until the client forgets its results */
     int32_t queues;          /* write queues of a topic; -1: a move or the mirror sets them */
+    bool has_moved;          /* an ordered topic with QUEUE_PLACES */
 };
 
 /* Of one server. It owns the items: end it with rmq_settings_free. */
