@@ -73,6 +73,8 @@ def bounds_follow() -> None:
     crocket("create group billing --retries 2 --retry-delays 1s,2s")
     form = json.loads(ask(BROKERS["a"], GET_GROUP, group="billing")[2])
     assert saved(retryMaxTimes=3) == saved(retryMaxTimes=3) == {times: "3", delays: "1000/2000"}
+    repeating = dict(type="CUSTOMIZED", customizedRetryPolicy=dict(next=[3000, 5000, 5000]))
+    assert saved(groupRetryPolicy=repeating, attributes={})[delays] == "3000/5000/5000"  # as an export has the policy
     growing = dict(type="EXPONENTIAL", exponentialRetryPolicy=dict(initial=100, max=500, multiplier=2))
     assert saved(groupRetryPolicy=growing, attributes={}) == {times: "2", delays: "100/200/400/500"}
     assert saved(retryMaxTimes=5, groupRetryPolicy=dict(type="CUSTOMIZED"), attributes={f"+{times}": "7"}) == {times: "7"}
@@ -147,6 +149,12 @@ def scale_follows_the_list() -> None:
         crocket("admin scale again --brokers b -w 0")
     assert lists("again") == ["b:16"] * 2
     assert (queue_of("a"), queue_of("i")) == (("b", 1), ("b", 9))
+
+    ask(BROKERS["a"], DELETE_AT_BROKER, topic="again")  # as --finish does
+    save_form("again", 8)
+    crocket("set topic again --ordered")
+    assert lists("again") == ["b:16"] * 2
+    mend("differs", "admin scale again --brokers b")
 
 
 def restores_keep_the_list() -> None:

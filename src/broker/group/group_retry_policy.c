@@ -35,14 +35,15 @@ bool group_policy_is_set(struct group_manager *m, const struct group_config *req
     return is_set;
 }
 
-/* The value of RETRY_BOUND_DELAYS, whose last delay repeats. */
+/* The value of RETRY_BOUND_DELAYS, whose last delay repeats. A list stays as it is written, as with --retry-delays. */
 static struct str delays_of(struct arena *a, const struct json *policy)
 {
     struct str all[ATTEMPTS_COMPARED];
-    size_t n = 1;
+    const struct json *list = json_get(json_get(policy, "customizedRetryPolicy"), "next");
+    size_t n = 1, listed = list && !str_eqz(json_str(policy, "type"), "EXPONENTIAL") ? list->count : 0;
     for (int32_t i = 0; i < ATTEMPTS_COMPARED; i++) {
         all[i] = str_from(arena_printf(a, "%lld", (long long)retry_policy_delay_ms(policy, i + 1)));
-        n = i && !str_eq(all[i], all[i - 1]) ? (size_t)i + 1 : n;
+        n = (size_t)i < listed || (i && !str_eq(all[i], all[i - 1])) ? (size_t)i + 1 : n;
     }
     return arena_join(a, "/", all, n);
 }
