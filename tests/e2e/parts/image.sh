@@ -94,9 +94,10 @@ part_image() {
     wait_until 10 image_holder_runs
     image_check 'the folder is made' "$CHECKOUT/packaging/image/tree" "$CROCKET" "$notice" "$image_dir/root"
     image_check 'and packed' "$CHECKOUT/packaging/image/oci" "$image_dir/root" "$image_dir/image.tar"
-    size=$(du -sm "$image_dir/root" | cut -f1)
-    most=${E2E_SANITIZER:+80} # a sanitizer brings its libraries, and triples the code
-    image_check "it has $size MB, less than ${most:-22}" [ "$size" -lt "${most:-22}" ]
+    # The executable here is a debug build. The part install limits that of a release to 10 MiB.
+    size=$(du -sm --exclude='*/bin/crocket' "$image_dir/root" | cut -f1)
+    most=${E2E_SANITIZER:+40} # a sanitizer brings its libraries
+    image_check "beside the executable it has $size MB, less than ${most:-12}" [ "$size" -lt "${most:-12}" ]
     tar -C "$image_dir/layout" -xf "$image_dir/image.tar"
     image_check 'it unpacks' umoci unpack --image "$image_dir/layout:latest" "$image_dir/bundle" || return
     image_read_config
