@@ -46,13 +46,17 @@ def send_with_grpc(port):
         return refusal
 
 
+def hang(*names):
+    for name in names:
+        servers[name].send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, servers[name].pid, os.WSTOPPED)
+
+
 def hang_replicas():
     servers.start("proxy", f"proxy -n {NAMES} --grpc-port {PROXY + GRPC} --remoting-port {PROXY} --http-port {PROXY + HTTP}")
     until(lambda: send(PROXY, JAVA) == 0, START_S, "the proxy knows the master")
     master = master_among(PORTS)
-    for port in set(PORTS) - {master}:
-        servers[port].send_signal(signal.SIGSTOP)
-        os.waitid(os.P_PID, servers[port].pid, os.WSTOPPED)
+    hang(*set(PORTS) - {master})
     return master
 
 
@@ -75,6 +79,13 @@ servers.start("controller", "controller --data controller", slowMasterStepsAside
 for port in PORTS:
     start(port)
 crocket(f"admin updateTopic -b 127.0.0.1:{master_among(PORTS)} -t orders -r 1 -w 1")
+
+master = master_among(PORTS)
+cut_off = "controller", max(set(PORTS) - {master})
+hang(*cut_off)
+assert send(master, JAVA) == ERROR, "two of three have the message, but the controller can elect the third"
+for name in cut_off:
+    servers[name].send_signal(signal.SIGCONT)
 
 master = hang_replicas()
 for port in master, PROXY:

@@ -31,33 +31,41 @@ static int teardown(void **state)
     return bare_teardown(state);
 }
 
+/* When the lease was last confirmed, in ms after the send came. It has waited for WAIT_MS. */
+enum { BEFORE = -1, EARLY = 5, LATE = 59000, WAIT_MS = 60000 };
+
 static void a_send_fails_unless_merely_a_replica_is_missing(void **state)
 {
     static const struct {
-        size_t members, copies;
-        int32_t least;
-        bool is_confirmed, fails;
+        size_t members, sure, copies;
+        int32_t least, confirmed;
+        bool fails;
     } cases[] = {
-        {3, 1, 2, false, true},  {3, 1, 2, true, true},   {3, 2, 2, false, false}, {5, 2, 3, true, true},
-        {5, 3, 3, false, false}, {5, 2, 2, false, true},  {5, 2, 2, true, false},  {2, 1, 1, false, true},
-        {2, 1, 1, true, false},  {2, 2, 1, false, false}, {3, 2, 1, false, true},  {1, 1, 1, true, true},
-        {2, 3, 3, true, true}, /* a copy outside the in-sync set does not count */
+        {3, 3, 2, 2, LATE, false},   {5, 5, 2, 2, LATE, false},  {2, 2, 1, 1, LATE, false},
+        {2, 2, 2, 1, BEFORE, false}, /* whoever is elected has it */
+        {3, 3, 2, 2, BEFORE, true},  /* the replica that lacks it can be elected, although a majority has it */
+        {5, 5, 4, 3, BEFORE, true},  {3, 3, 2, 1, BEFORE, true}, {2, 2, 1, 1, BEFORE, true},
+        {3, 3, 2, 2, EARLY, true}, /* it was on its way to that replica when the link was cut */
+        {3, 3, 1, 2, LATE, true},    {5, 5, 2, 3, LATE, true},   {1, 1, 1, 1, LATE, true},
+        {2, 2, 3, 3, LATE, true}, /* a copy outside the in-sync set does not count */
+        {3, 2, 3, 3, LATE, true}, /* while the controllers' set is too small, brokers outside it can be elected */
     };
     static struct master_lease lease = {&bare.conf, &bare.store_conf};
-    int64_t end = store_log_end(bare.b->store), confirmed_ms = clock_mono_ms();
-    master_lease_confirm(&lease, 0, confirmed_ms);
+    int64_t end = store_log_end(bare.b->store), came_ms = clock_mono_ms() - WAIT_MS;
+    bare.conf.controllerHeartBeatTimeoutMills = 10 * WAIT_MS;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         bare.store_conf.minInSyncReplicas = cases[i].least;
-        replicas_set_members(bare.b->replicas, 1, ids, cases[i].members);
+        replicas_await_members(bare.b->replicas, 1, ids, cases[i].members, cases[i].sure);
         for (size_t k = 0; k < 4; k++)
             replica_has(bare.b->replicas, &others[k], k + 1 < cases[i].copies ? end : 0);
+        lease.until_ms = came_ms + cases[i].confirmed + master_lease_ms(&lease);
         bare.b->lease = &lease;
-        if (unconfirmed_is_at_risk(bare.b, end, confirmed_ms - cases[i].is_confirmed) != cases[i].fails)
+        if (unconfirmed_is_at_risk(bare.b, end, came_ms) != cases[i].fails)
             fail_msg("case %zu", i);
         bare.b->lease = NULL;
     }
     bare.conf.failUnconfirmedSends = false;
-    assert_false(unconfirmed_is_at_risk(bare.b, end, confirmed_ms));
+    assert_false(unconfirmed_is_at_risk(bare.b, end, came_ms));
 }
 
 static void with_fewer_replicas_than_wanted_a_send_waits_for_the_rest(void **state)
