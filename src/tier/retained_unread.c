@@ -70,7 +70,7 @@ int64_t retained_unwanted_below(void *tier, struct str topic, int32_t id)
     if (q == NULL)
         return 0;
     int64_t read = t->conf.store->cleanFileForciblyEnable ? retained_read_below(t->retained, q) : 0;
-    return max_i64(cq_purged(q), read && !retained_is_long_lived(t->retained, topic) ? read : 0);
+    return max_i64(cq_purged(q), read && !t->retained->host.has_own_time(t->retained->host.arg, topic) ? read : 0);
 }
 
 /* The offsets of a queue say nothing about the messages that it had before a deletion. */

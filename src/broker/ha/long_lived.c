@@ -158,6 +158,11 @@ static bool outlives_log(void *arg, struct str topic)
     return long_lived_ms(arg, topic) > 0;
 }
 
+static bool has_own_time(void *arg, struct str topic)
+{
+    return long_lived_kept_ms(arg, topic, &(struct retention_defaults){.keeps_dead_letters = true}) > 0;
+}
+
 static void each_deleted(void *arg, retained_deleted_fn *fn, void *fn_arg)
 {
     struct broker *b = arg;
@@ -186,8 +191,8 @@ static void fails(void *arg, const char *why)
 
 int long_lived_open(struct broker *b, struct err *err)
 {
-    const struct retained_host host = {b,          keep_ms, outlives_log, each_deleted,
-                                       forced_out, fails,   is_internal,  unread_each_queue};
+    const struct retained_host host = {b,     keep_ms,     outlives_log,      each_deleted, forced_out,
+                                       fails, is_internal, unread_each_queue, has_own_time};
     char path[FS_PATH_SIZE];
     struct fs_stat st;
     int r = file_path(b, path);

@@ -66,8 +66,8 @@ static bool each_read(void *arg, retained_read_offset_fn *fn, void *fn_arg)
 
 static void open_member(struct member *m)
 {
-    const struct retained_host host = {m,          keep_ms, outlives_log, each_deleted,
-                                       forced_out, fails,   is_internal,  each_read};
+    const struct retained_host host = {m,     keep_ms,     outlives_log, each_deleted, forced_out,
+                                       fails, is_internal, each_read,    outlives_log};
     struct err err = {0};
     fixture_open(&m->f, false);
     m->r = retained_open(m->f.s, &m->f.conf, m->f.fs, &host, 1 << 20, &err);

@@ -70,8 +70,8 @@ static void on_fatal(void *arg, const char *text)
 
 static void open_kept(struct kept *k)
 {
-    const struct retained_host host = {k,          keep_ms, outlives_log, each_deleted,
-                                       forced_out, fails,   is_internal,  each_read};
+    const struct retained_host host = {k,     keep_ms,     outlives_log, each_deleted, forced_out,
+                                       fails, is_internal, each_read,    outlives_log};
     struct err err = {0};
     fixture_open(&k->f, false);
     k->r = retained_open(k->f.s, &k->f.conf, k->f.fs, &host, 1 << 20, &err);
