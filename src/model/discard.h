@@ -20,6 +20,8 @@ enum discard_reason {
 /* Details of DISCARD_EXPIRED for messages below the floor of their queue. Older replicas know no other reasons. */
 #define DISCARD_PURGED  "purged by an operator"
 #define DISCARD_TOO_OLD "older than the topic's retention"
+/* The detail that tells log files which went early from those which expired. */
+#define DISCARD_FILES_EARLY "commit log files deleted to make room"
 
 /* What the messages were waiting for. */
 enum discard_kind { DISCARD_PLAIN, DISCARD_DELAYED, DISCARD_TIMED, DISCARD_HALF, DISCARD_POPPED, DISCARD_KINDS };

@@ -6,8 +6,9 @@
 
 /* Parts of the disk. */
 #define OVERRUN         0.04 /* brokers that begin their files together pass both limits before one file can be deleted */
-#define FOR_TABLES      0.03 /* stays free for tables, controllers and the copies of one file */
-#define FOR_MAKING_ROOM 0.06 /* due messages leave this much, or they could use up what making room needs */
+#define RESUME_MARGIN   0.005 /* usages are whole percents, so sends resume one percent below the limit */
+#define FOR_TABLES      0.03  /* stays free for tables, controllers and the copies of one file */
+#define FOR_MAKING_ROOM 0.06  /* due messages leave this much, or they could use up what making room needs */
 
 double clean_ratio(int64_t total, int64_t usable)
 {
@@ -43,12 +44,21 @@ static bool is_above(const struct clean_state *state, double limit)
 
 bool clean_disk_lacks_room(const struct clean_rules *rules, const struct clean_state *state)
 {
-    return is_above(state, disk_limit_oldest(rules->forcibly_percent)) || state->no_room;
+    return is_above(state, disk_limit_oldest(rules->forcibly_percent)) || state->no_room || state->is_tight;
 }
 
 bool clean_lacks_room(const struct clean_rules *rules, const struct clean_state *state)
 {
     return clean_disk_lacks_room(rules, state) || state->share_ratio > rules->share_forcibly;
+}
+
+bool clean_may_force(const struct clean_rules *rules, const struct clean_state *state)
+{
+    double limit = disk_limit_oldest(rules->forcibly_percent);
+    /* On a disk of a few files, a single one passes both limits. */
+    bool next_is_above =
+        state->is_tight && clean_ratio(state->total, max_i64(state->usable - state->file_size, 0)) > limit;
+    return rules->may_force && (is_above(state, limit) || state->no_room || next_is_above);
 }
 
 bool clean_is_expired(const struct clean_rules *rules, const struct clean_state *state, int64_t mtime)
@@ -69,12 +79,12 @@ int64_t clean_soon_needed(const struct clean_rules *rules, const struct clean_st
     return state->total ? max_i64(state->total - state->usable + state->coming - limit, 0) : 0;
 }
 
-/* The gap between the two limits prevents frequent changes. */
 bool clean_is_full(const struct clean_rules *rules, const struct clean_state *state, bool makes_room)
 {
-    if (state->was_full && is_above(state, disk_limit_oldest(rules->forcibly_percent)))
-        return true;
-    return is_above(state, disk_limit_refuses(rules->warning_percent) + (makes_room ? OVERRUN : 0));
+    double limit = disk_limit_refuses(rules->warning_percent);
+    if (state->was_full)
+        return is_above(state, limit - RESUME_MARGIN);
+    return is_above(state, limit + (makes_room ? OVERRUN : 0));
 }
 
 int64_t clean_reserve(const struct clean_state *state, bool for_room)

@@ -1,7 +1,7 @@
 /*
  * Retention: when commit log files are deleted. The limits are Java's. Files older than fileReservedTime are deleted at the
  * hours of deleteWhen, and at any hour if the disk is fuller than diskMaxUsedSpaceRatio or an administrator asks for it.
- * Above diskSpaceCleanForciblyRatio the disk lacks room, and above diskSpaceWarningLevelRatio messages are refused.
+ * Above diskSpaceCleanForciblyRatio, or with less than two files free, the disk lacks room. Above diskSpaceWarningLevelRatio messages are refused.
  *
  * With replicasPerDiskPartition each broker has an equal share of the disk, and lacks room when its own log fills that.
  *
@@ -32,9 +32,13 @@ struct clean_state {
     double log_ratio, queue_ratio;
     double share_ratio;    /* the log as a part of the broker's share of the disk; 0: it has no share */
     int64_t total, usable; /* bytes of the log's disk */
-    int64_t other_bytes;   /* used there, but not by closed log files or copies */
+    int64_t file_size;     /* of a log file */
+    int64_t size;          /* of the disks of all its folders */
+    int64_t other_bytes;   /* used on the log's disk, but not by log files or copies */
+    int64_t unreleased;    /* bytes that were deleted, and that the disk does not show as free */
     int64_t coming;        /* bytes that its logs will take in the next seconds */
     bool no_room;          /* the next commit log file could not be created */
+    bool is_tight;         /* after one more file, the copies of another one might not fit */
     bool is_exact;         /* the ratios show a deletion at once */
 };
 
@@ -46,6 +50,8 @@ bool clean_is_hour(const char *delete_when, int hour);
 bool clean_is_expired(const struct clean_rules *rules, const struct clean_state *state, int64_t mtime);
 bool clean_disk_lacks_room(const struct clean_rules *rules, const struct clean_state *state);
 bool clean_lacks_room(const struct clean_rules *rules, const struct clean_state *state); /* the disk, or the share */
+/* Returns whether the disk is so full that held messages (room_rule.h) may go for a new log file. */
+bool clean_may_force(const struct clean_rules *rules, const struct clean_state *state);
 /* Returns how many bytes have to be freed in the next seconds, as the logs grow. */
 int64_t clean_soon_needed(const struct clean_rules *rules, const struct clean_state *state);
 /* Returns whether messages have to be refused. makes_room: cleaning is about to free some space. */

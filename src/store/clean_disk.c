@@ -3,18 +3,22 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/list.h"
+#include "base/map_value.h"
 #include "base/minmax.h"
 #include "model/disk_limits.h"
 #include "os/clock.h"
-#include "store/flood.h"
+#include "store/census.h"
 #include "store/store_int.h"
 
 enum {
     AHEAD_MS = 15000,   /* the time in which waiting messages are stored anew, and the replicas learn of that */
     TURN_MS = 10000,    /* for how long the others wait for a store whose turn it is */
     RELEASE_MS = 10000, /* for how long readers or the file system may hold the space of a deleted file */
-    MEMBERS_MAX = 256,  /* that are searched for floods */
+    RECENT_MS = 30000,  /* for how long a census counts; a store takes none while it copies a file */
+    /* If the space is not released, held messages stay for so long, and for twice as long after each further try. */
+    FIRST_PAUSE_MS = 60000,
 };
 
 #define TURN_GROWTH 0.015 /* if the disk fills by a larger part, the others do not wait for a store any longer */
@@ -23,17 +27,14 @@ struct shared_disk {
     struct list node;
     const struct fs *fs;
     uint64_t device;
-    int users; /* guarded by disks_lock */
-    /* Held while logs are sampled, which can take seconds. It guards `verdict` and the samples, and is taken first. */
-    pthread_mutex_t judging;
-    struct flood_verdict verdict;
-    int64_t forced_until;
-    pthread_mutex_t lock; /* guards the rest, and the members; `members` changes only under both */
+    int users;               /* guarded by disks_lock */
+    pthread_mutex_t judging; /* guards the census and the judged topics of the members, and is taken first */
+    pthread_mutex_t lock;    /* guards the rest, and the members; `members` changes only under both */
     struct list members;
-    uint64_t offers;                  /* counts them */
-    int64_t other_bytes, other_until; /* what was not logs or copies before the last deletions */
-    int64_t freed;                    /* by those, at most */
-    int64_t progress_ms;              /* when it began to lack room, or last got some */
+    uint64_t offers, deletions; /* they are counted */
+    int64_t progress_ms;        /* when it began to lack room, or last got some */
+    /* What was deleted and is not free yet, what other files had without it, since when it is awaited, and for how long. */
+    int64_t unreleased, other_bytes, unreleased_since, pause_ms;
 };
 
 struct disk_member {
@@ -41,9 +42,14 @@ struct disk_member {
     struct shared_disk *disk;
     struct store *store;
     atomic_bool is_due;
-    struct log_samples samples;
-    int64_t seen_end, seen_ms; /* only for its own thread */
-    _Atomic int64_t growth;    /* of the log, in about AHEAD_MS */
+    struct census census;
+    int64_t census_ms;
+    struct map judged;            /* all topics of the disk, as in a census, with the results of its last verdict */
+    _Atomic int64_t kept_backlog; /* of that verdict */
+    struct log_samples samples;   /* only for its own thread, like seen_end */
+    int64_t seen_end;
+    _Atomic int64_t seen_ms; /* 0: its cleaner has not started */
+    _Atomic int64_t growth;  /* of the log, in about AHEAD_MS */
     struct room_offer offer;
     uint64_t offered_at, changed_at, lacks_since; /* values of shared_disk.offers; lacks_since 0: it has room */
     int64_t turn_ms;                              /* since when others have waited for it; 0: they do not */
@@ -84,7 +90,7 @@ static void set_member(struct disk_member *m, bool is_member)
         list_add_tail(&m->disk->members, &m->node);
     else
         list_del(&m->node);
-    m->disk->other_until = 0;
+    m->disk->unreleased = 0;
     pthread_mutex_unlock(&m->disk->lock);
     pthread_mutex_unlock(&m->disk->judging);
 }
@@ -105,6 +111,7 @@ int clean_disk_join(struct store *s, struct err *err)
     }
     *m = (struct disk_member){.disk = d, .store = s, .seen_end = clog_max(s->log), .offer.source = ROOM_NONE};
     s->cleaner.member = m;
+    s->cleaner.prepared_in = m->seen_end / clog_segment_size(s->log);
     set_member(m, true);
     return 0;
 }
@@ -117,11 +124,12 @@ void clean_disk_leave(struct store *s)
     struct shared_disk *d = m->disk;
     set_member(m, false);
     free(m->samples.items);
+    map_free(&m->census.topics, free);
+    map_free(&m->judged, free);
     free(m);
     pthread_mutex_lock(&disks_lock);
     if (--d->users == 0) {
         list_del(&d->node);
-        map_free(&d->verdict.topics, free);
         pthread_mutex_destroy(&d->judging);
         pthread_mutex_destroy(&d->lock);
         free(d);
@@ -150,19 +158,29 @@ void clean_disk_wake(struct store *s)
     pthread_mutex_unlock(&d->lock);
 }
 
+void clean_disk_need_room(struct store *s)
+{
+    struct shared_disk *d = lock_disk(s);
+    LIST_EACH(m, &d->members, struct disk_member, node) {
+        m->store->cleaner.needs++;
+        wake(m);
+    }
+    pthread_mutex_unlock(&d->lock);
+}
+
 /* ---- measuring ---- */
 
 /* Sums over the stores of a disk, in bytes. */
 struct disk_sums {
-    int64_t closed_files, copies, unread_copies;
-    int64_t coming;             /* the files that will be created within AHEAD_MS */
-    int64_t other_bytes, freed; /* as in struct shared_disk */
+    int64_t closed_files, files, copies;
+    int64_t coming;     /* the files that will be created within AHEAD_MS */
+    uint64_t deletions; /* as in struct shared_disk */
 };
 
 static struct disk_sums sums_of(const struct store *of)
 {
     struct shared_disk *d = lock_disk(of);
-    struct disk_sums sums = {.other_bytes = d->other_bytes, .freed = clock_mono_ms() < d->other_until ? d->freed : 0};
+    struct disk_sums sums = {.deletions = d->deletions};
     LIST_EACH(m, &d->members, struct disk_member, node) {
         const struct store *s = m->store;
         const struct store_keeper *k = s->cleaner.keeper;
@@ -170,7 +188,7 @@ static struct disk_sums sums_of(const struct store *of)
         sums.closed_files += max_i64((int64_t)clog_segments(s->log) - 1, 0) * size;
         sums.coming += (clog_max(s->log) % size + m->growth) / size * size;
         sums.copies += k ? k->bytes : 0;
-        sums.unread_copies += k ? k->unread_bytes : 0;
+        sums.files += (int64_t)clog_files(s->log) * size;
     }
     pthread_mutex_unlock(&d->lock);
     return sums;
@@ -233,89 +251,227 @@ static bool has_one_disk(const struct store *s)
            st.device == s->cleaner.member->disk->device;
 }
 
+/* One file may just be held by a reader. */
+static bool is_futile(const struct store *s, int64_t unreleased)
+{
+    return unreleased > clog_segment_size(s->log) / 2 * 3;
+}
+
+/* Deleted bytes count as other files until they are released. So they stay unreleased if a snapshot keeps them, or if
+ * another program takes all that is freed. Sets state->unreleased, and returns whether they may still be on their way. */
+static bool follow_release(struct store *s, const struct disk_sums *sums, struct clean_state *state)
+{
+    struct shared_disk *d = lock_disk(s);
+    int64_t left = state->other_bytes - d->other_bytes, waited_ms = clock_mono_ms() - d->unreleased_since;
+    if (d->unreleased && sums->deletions == d->deletions) {
+        /* The indexes of copies count as other files, too. */
+        d->unreleased = left < d->unreleased / 4 ? 0 : min_i64(left, d->unreleased);
+        if (d->unreleased == 0)
+            d->pause_ms = 0;
+    }
+    if (d->unreleased && waited_ms >= RELEASE_MS && !is_futile(s, d->unreleased)) {
+        d->unreleased = 0;
+    } else if (d->unreleased && waited_ms >= d->pause_ms + FIRST_PAUSE_MS) {
+        d->unreleased = 0;
+        d->pause_ms = 2 * d->pause_ms + FIRST_PAUSE_MS;
+    }
+    state->unreleased = d->unreleased;
+    pthread_mutex_unlock(&d->lock);
+    return waited_ms < RELEASE_MS;
+}
+
 void clean_disk_measure(struct store *s, const struct clean_rules *rules, struct clean_state *state)
 {
     const struct store_keeper *k = s->cleaner.keeper;
-    int64_t all = measure_log(s, rules->forcibly_percent, state), shares = s->conf.replicasPerDiskPartition;
     const struct disk_sums sums = sums_of(s);
+    int64_t shares = s->conf.replicasPerDiskPartition;
+    state->file_size = clog_segment_size(s->log);
+    state->size = measure_log(s, rules->forcibly_percent, state);
     state->no_room = clean_disk_lacks_next_file(s);
     state->coming = sums.coming;
-    state->other_bytes = state->total - state->usable - sums.closed_files - sums.copies;
+    state->other_bytes = state->total - state->usable - sums.files - sums.copies;
     state->is_exact = state->log_ratio >= 0 && has_one_disk(s);
+    int64_t usable = state->usable;
     /* Space that is not released yet counts as free, or the next file would go for nothing. */
-    int64_t unreleased = min_i64(state->other_bytes - sums.other_bytes, sums.freed);
-    if (state->is_exact && unreleased > 0) {
-        int64_t usable = min_i64(state->usable + unreleased, state->total);
+    if (follow_release(s, &sums, state) && state->is_exact && state->unreleased) {
+        usable = min_i64(usable + state->unreleased, state->total);
         state->log_ratio = clean_ratio(state->total, usable);
-        state->no_room &= !disk_fits_log_file(state->total, usable, clog_segment_size(s->log));
+        state->no_room &= !disk_fits_log_file(state->total, usable, state->file_size);
     }
+    state->is_tight = k && state->is_exact && usable < 2 * state->file_size;
     state->queue_ratio = state->is_exact ? state->log_ratio : clean_disk_ratio(s->fs, s->conf.storePathRootDir);
     int64_t own = clog_max(s->log) - clog_min(s->log) + (k ? k->bytes : 0);
-    state->share_ratio = shares > 1 && all > 0 ? (double)own * (double)shares / (double)all : 0;
+    state->share_ratio = shares > 1 && state->size > 0 ? (double)own * (double)shares / (double)state->size : 0;
 }
 
-/* ---- floods ---- */
+/* ---- who pays ---- */
 
-/* Copies are on the disk of the store's folder, which need not be that of the log. */
-static bool is_over_quota(const struct store *s, int64_t more)
+/* The censuses of the stores that one of them judges together. */
+struct joint_census {
+    struct map topics;
+    int64_t spare;
+    struct new_sample *newest;
+    size_t n_newest, cap;
+};
+
+/* Returns false when out of memory. is_own_guess: the store that judges has only assumed its offsets. */
+static bool add_census(struct joint_census *all, const struct census *c, bool is_own_guess)
 {
-    const struct store_keeper *k = s->cleaner.keeper;
-    int64_t total, usable;
-    if (k == NULL || s->fs->space(s->fs, s->conf.storePathRootDir, &total, &usable))
+    /* No store loses messages because another one only assumes that its messages are unread. */
+    bool counts_as_held = c->offsets == OFFSETS_KNOWN || is_own_guess;
+    all->spare += c->spare;
+    for (struct map_slot *slot = NULL; (slot = map_next(&c->topics, slot));) {
+        const struct holding *own = slot->value;
+        struct holding *t = map_value(&all->topics, slot->key, sizeof *t);
+        if (t == NULL)
+            return false;
+        t->stored += own->stored;
+        t->read += own->read;
+        if (!counts_as_held)
+            continue;
+        t->held += own->held;
+        t->backlog += own->backlog;
+        t->waiting += own->waiting;
+        t->byte_ms += own->byte_ms;
+    }
+    if (!ARRAY_ROOM(all->newest, &all->cap, all->n_newest + CENSUS_NEWEST))
         return false;
-    return max_i64(sums_of(s).unread_copies, k->unread_bytes * s->conf.replicasPerDiskPartition) + more >
-           total / QUOTA_PARTS;
+    memcpy(all->newest + all->n_newest, c->newest, c->n_newest * sizeof *c->newest);
+    all->n_newest += c->n_newest;
+    return true;
+}
+
+/* Returns false if a census is missing. */
+static bool join_censuses(struct joint_census *all, const struct disk_member *own, int64_t size)
+{
+    bool is_whole = true;
+    LIST_EACH(m, &own->disk->members, struct disk_member, node) {
+        if (m->seen_ms == 0) /* it rebuilds its queues, and all that it has may be read */
+            all->spare += size;
+        else if (m->census.offsets == OFFSETS_UNKNOWN || clock_mono_ms() - m->census_ms > RECENT_MS)
+            is_whole = false;
+        else
+            is_whole &= add_census(all, &m->census, own->census.offsets == OFFSETS_ASSUMED);
+    }
+    return is_whole;
+}
+
+static int newest_first(const void *a, const void *b)
+{
+    return i64_order(&((const struct new_sample *)b)->time, &((const struct new_sample *)a)->time);
+}
+
+/* Returns false when out of memory. */
+static bool judge(struct joint_census *all, int64_t size, struct room_verdict *out)
+{
+    struct holding **topics = calloc(all->topics.count + 1, sizeof(struct holding *));
+    size_t n = 0;
+    if (topics == NULL)
+        return false;
+    for (struct map_slot *slot = NULL; (slot = map_next(&all->topics, slot));)
+        topics[n++] = slot->value;
+    if (all->n_newest)
+        qsort(all->newest, all->n_newest, sizeof *all->newest, newest_first);
+    int64_t left = size / ROOM_NEWEST_PARTS;
+    for (size_t i = 0; i < all->n_newest && left > 0; left -= all->newest[i++].bytes) {
+        struct holding *t = census_find(&all->topics, all->newest[i].topic);
+        if (t)
+            t->newest += all->newest[i].bytes;
+    }
+    *out = room_judge(topics, n, all->spare, size);
+    free(topics);
+    return true;
+}
+
+/* Publishes the store's census, and sets its member's `judged`. While a census is missing, nobody pays. */
+static struct room_verdict judge_with(struct disk_member *own, const struct census *c, int64_t size)
+{
+    struct joint_census all = {0};
+    struct room_verdict v;
+    pthread_mutex_lock(&own->disk->judging);
+    map_free(&own->census.topics, free);
+    own->census = *c;
+    own->census_ms = clock_mono_ms();
+    bool is_whole = join_censuses(&all, own, size);
+    if (!judge(&all, size, &v) || !is_whole)
+        v = (struct room_verdict){.keeps_small = true, .read = size};
+    map_free(&own->judged, free);
+    own->judged = all.topics;
+    own->kept_backlog = v.kept_backlog;
+    pthread_mutex_unlock(&own->disk->judging);
+    free(all.newest);
+    return v;
 }
 
 struct disk_verdict clean_disk_judge(struct store *s, const struct clean_state *state, bool is_forced)
 {
-    const struct disk_member *own = s->cleaner.member;
-    struct shared_disk *d = own->disk;
-    const struct log_samples *logs[MEMBERS_MAX];
-    size_t n = 0;
-    pthread_mutex_lock(&d->judging);
-    LIST_EACH(m, &d->members, struct disk_member, node)
-        if (n < MEMBERS_MAX && state->total > 0 && !store_rebuilding(m->store)) {
-            flood_sample(&m->samples, m->store, state->total);
-            logs[n++] = &m->samples;
-        }
-    if (n)
-        flood_judge(&d->verdict, logs, n, state->total, is_forced);
-    if (is_forced)
-        d->forced_until = clock_mono_ms() + AHEAD_MS;
-    /* A replica's master may have room, and then discards nothing. */
-    bool discards = clock_mono_ms() < d->forced_until && s->cleaner.keeper && !(s->flags & STORE_FENCED);
-    const struct disk_verdict v = {
-        own->samples.has_hidden, own->samples.is_all_waiting, d->verdict.any_waiting, is_over_quota(s, 0),
-        flood_clear_limit(&own->samples, discards ? &d->verdict : NULL, s->fs->now_ms(s->fs))};
-    pthread_mutex_unlock(&d->judging);
+    struct cleaner *c = &s->cleaner;
+    struct disk_member *own = c->member;
+    struct census census = {0};
+    if (state->size > 0)
+        census_take(&census, &own->samples, s, state->size);
+    struct disk_verdict v = {judge_with(own, &census, state->size), KEEP_HELD, is_futile(s, state->unreleased),
+                             census.has_hidden};
+
+    int64_t now = clock_mono_ms();
+    if (state->usable >= state->file_size && (v.rule.keeps_small || !is_forced))
+        v.keep |= KEEP_SMALL;
+    if (is_forced && v.rule.someone_pays && c->keeper && !v.is_futile) {
+        v.keep |= KEEP_NO_PAYER;
+        c->pays_until = now + AHEAD_MS;
+        if (v.rule.waiting_pays)
+            c->wants_discards_until = now + AHEAD_MS;
+    }
+    bool discards = now < c->wants_discards_until && now < c->discards_until;
+    const struct log_prospect next =
+        census_prospect(&own->samples, &own->judged, KEEP_NO_PAYER | (v.rule.keeps_small ? KEEP_SMALL : 0), discards);
+    v.log_gives = census_prospect(&own->samples, &own->judged, v.keep, discards).makes_room;
+    v.log_would_give = v.log_gives || next.makes_room;
+    v.clear_limit = next.clear_limit;
     return v;
 }
 
-enum eviction_rank store_eviction_rank(struct store *s, struct str topic, int64_t copies)
+static struct holding judged_topic(struct store *s, struct str topic)
 {
-    struct shared_disk *d = s->cleaner.member->disk;
-    pthread_mutex_lock(&d->judging);
-    enum eviction_rank rank = flood_rank(&d->verdict, topic, copies);
-    pthread_mutex_unlock(&d->judging);
-    return rank;
+    const struct disk_member *m = s->cleaner.member;
+    pthread_mutex_lock(&m->disk->judging);
+    const struct holding *found = census_find(&m->judged, str_hash(topic));
+    const struct holding t = found ? *found : (struct holding){.is_small = true};
+    pthread_mutex_unlock(&m->disk->judging);
+    return t;
+}
+
+bool store_topic_pays(struct store *s, struct str topic)
+{
+    return s->cleaner.is_urgent && s->conf.cleanFileForciblyEnable && judged_topic(s, topic).pays;
+}
+
+bool store_topic_is_small(struct store *s, struct str topic)
+{
+    return judged_topic(s, topic).is_small;
 }
 
 bool store_loses_to_flood(struct store *s, struct str topic)
 {
-    return s->cleaner.is_urgent && s->cleaner.keeper && s->conf.cleanFileForciblyEnable &&
-           store_eviction_rank(s, topic, 0) == RANK_FLOOD;
+    return clock_mono_ms() < s->cleaner.pays_until && store_topic_pays(s, topic);
+}
+
+bool store_wants_discards(struct store *s)
+{
+    return s->cleaner.is_urgent && clock_mono_ms() < s->cleaner.wants_discards_until;
+}
+
+void store_allow_discards(struct store *s)
+{
+    int64_t now = clock_mono_ms();
+    if (atomic_exchange(&s->cleaner.discards_until, now + RELEASE_MS) <= now)
+        clean_disk_wake(s);
 }
 
 bool store_floods_with_waiting(struct store *s, struct str topic)
 {
-    struct shared_disk *d = s->cleaner.member->disk;
-    if (!store_loses_to_flood(s, topic))
-        return false;
-    pthread_mutex_lock(&d->judging);
-    bool floods = clock_mono_ms() < d->forced_until && flood_is_waiting(&d->verdict, topic);
-    pthread_mutex_unlock(&d->judging);
-    return floods;
+    return store_wants_discards(s) && clock_mono_ms() < s->cleaner.discards_until && s->conf.cleanFileForciblyEnable &&
+           judged_topic(s, topic).loses_waiting;
 }
 
 int store_room_for_copy(struct store *s, int64_t size, int64_t unread)
@@ -325,7 +481,7 @@ int store_room_for_copy(struct store *s, int64_t size, int64_t unread)
     clean_disk_wake(s);
     if (s->fs->space(s->fs, s->conf.storePathRootDir, &total, &usable) || sums_of(s).closed_files < size)
         return -ENOSPC;
-    if (unread && may_force && is_over_quota(s, unread))
+    if (unread && may_force && s->cleaner.member->kept_backlog + unread > total / ROOM_QUARTER)
         return -ENOSPC;
     if (usable > size && clean_ratio(total, usable - size) < disk_limit_refuses(s->conf.diskSpaceWarningLevelRatio))
         return 0;
@@ -338,11 +494,7 @@ int store_room_for_copy(struct store *s, int64_t size, int64_t unread)
 /* Returns less than 0 if a goes first. */
 static int64_t compare_offers(const struct room_offer *a, const struct room_offer *b)
 {
-    if (a->source != b->source)
-        return (int64_t)a->source - b->source;
-    if (a->copies.rank != b->copies.rank)
-        return (int64_t)a->copies.rank - b->copies.rank;
-    return a->copies.bytes != b->copies.bytes ? b->copies.bytes - a->copies.bytes : a->mtime - b->mtime;
+    return a->source != b->source ? (int64_t)a->source - b->source : a->time - b->time;
 }
 
 static bool has_to_wait(const struct disk_member *own, struct disk_member *other, double ratio)
@@ -350,7 +502,7 @@ static bool has_to_wait(const struct disk_member *own, struct disk_member *other
     int64_t now = clock_mono_ms(), order = compare_offers(&other->offer, &own->offer);
     bool goes_before = order ? order < 0 : other->lacks_since < own->lacks_since;
     /* Before a topic that does not flood loses messages, all stores have looked again for something better. */
-    bool is_costly = own->offer.copies.rank > RANK_FLOOD;
+    bool is_costly = own->offer.is_costly;
     if (other->offered_at >= (is_costly ? own->changed_at : own->lacks_since) && !goes_before)
         return false;
     if (other->turn_ms == 0) {
@@ -369,7 +521,7 @@ bool clean_disk_offer(struct store *s, const struct clean_state *state, const st
     bool is_turn = offer != NULL, is_new = offer && own->lacks_since == 0;
     uint64_t before = own->offered_at;
     own->offered_at = ++d->offers;
-    if (is_new || compare_offers(&own->offer, &next))
+    if (is_new || compare_offers(&own->offer, &next) || own->offer.is_costly != next.is_costly)
         own->changed_at = d->offers;
     own->offer = next;
     if (is_new || offer == NULL)
@@ -390,17 +542,16 @@ bool clean_disk_offer(struct store *s, const struct clean_state *state, const st
     return is_turn;
 }
 
-void clean_disk_freed(struct store *s, const struct clean_state *state)
+void clean_disk_freed(struct store *s, const struct clean_state *state, int64_t bytes)
 {
     struct shared_disk *d = lock_disk(s);
     s->cleaner.member->turn_ms = 0;
     d->progress_ms = clock_mono_ms();
-    if (state->is_exact && d->progress_ms >= d->other_until) {
-        d->other_bytes = state->other_bytes;
-        d->other_until = d->progress_ms + RELEASE_MS;
-        d->freed = 0;
-    }
-    d->freed += clog_segment_size(s->log);
+    d->deletions++;
+    if (d->unreleased == 0)
+        d->unreleased_since = d->progress_ms;
+    d->other_bytes = state->other_bytes - state->unreleased;
+    d->unreleased += state->is_exact ? bytes : 0;
     pthread_mutex_unlock(&d->lock);
 }
 

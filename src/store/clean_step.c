@@ -19,7 +19,7 @@
 
 enum {
     FIRST_ROUND_MS = 60000, /* delay between the start and the first round of cleaning, as in Java */
-    NO_SPACE_MS = 10000,    /* for how long a file waits for the space to copy its unread messages */
+    REFUSALS = 16,          /* a full disk begins no new file, so this many refused messages stand for one */
     MANUAL_ROUNDS = 20,
     SLICE_MS = 50,
     MISSING_MS = 60000, /* time after which a log file without a name counts as deleted */
@@ -32,7 +32,8 @@ struct cleaning_round {
     bool is_regular;     /* its interval is over, or an administrator has asked for it */
     bool answered;       /* the broker has said where messages wait */
     int64_t needed_from; /* its answer */
-    bool has_no_space;   /* not even for the least copies of the oldest file */
+    uint64_t needs;      /* cleaner.needs before the last measurement */
+    bool has_no_space;   /* for the copies of the oldest file */
     bool is_held;        /* a file waits for the broker */
 };
 
@@ -119,9 +120,7 @@ static void ask_ahead(const struct cleaning_round *r, const struct disk_verdict 
     int64_t size = clog_segment_size(s->log), begin = clog_min(s->log);
     int64_t bytes = min_i64(size + clean_soon_needed(&r->rules, &r->state), (clog_max(s->log) - begin) / 4 * 3);
     bytes = min_i64(bytes, v->clear_limit - begin) / size * size;
-    /* Messages that fill the disk are not copied on a mere forecast. */
-    if (bytes > 0 || !v->floods_with_waiting)
-        atomic_store(&s->cleaner.question, begin + max_i64(bytes, size));
+    atomic_store(&s->cleaner.question, begin + max_i64(bytes, size));
 }
 
 static bool nothing_waits(struct cleaning_round *r)
@@ -149,59 +148,44 @@ static int remove_for_room(struct cleaning_round *r, bool is_expired, const stru
     if (!nothing_waits(r)) {
         /* Tiered storage has the waiting messages too, though only for its own retention. */
         bool is_tiered = s->older && s->cleaner.keeper == NULL;
-        bool hurries = v->floods_with_waiting || clean_is_full(&r->rules, &r->state, false);
+        bool hurries = v->rule.waiting_pays || clean_is_full(&r->rules, &r->state, false);
         return is_tiered && r->rules.may_force && hurries ? remove_first(s, RETENTION_FORCED, 0) : -EAGAIN;
     }
-    if (!r->rules.may_force)
-        return is_expired ? remove_first(s, RETENTION_EXPIRED, KEEP_TRASH)
-                          : remove_first(s, RETENTION_EARLY, KEEP_TRASH | KEEP_ALL);
-    int e = is_expired ? remove_first(s, RETENTION_EXPIRED, KEEP_TRASH)
-                       : remove_first(s, RETENTION_EARLY, KEEP_UNREAD | KEEP_NO_FLOOD);
+    if (!is_expired)
+        return remove_first(s, RETENTION_EARLY, r->rules.may_force ? v->keep : KEEP_TRASH | KEEP_ALL);
+    int e = remove_first(s, RETENTION_EXPIRED, KEEP_TRASH);
     /* The trash is emptied only when its own disk fills. The log may be on another one, or have only a share of it. */
-    if (e == -EBUSY)
-        return remove_first(s, RETENTION_FORCED, 0);
-    int64_t *since = &s->cleaner.no_space_since;
-    if (e != -ENOSPC || *since == 0)
-        *since = e == -ENOSPC ? clock_mono_ms() : 0;
-    if (e != -ENOSPC || clock_mono_ms() - *since < NO_SPACE_MS)
-        return e;
-    /* A replica could be elected with that hole. It waits, at worst until it has to start over. */
-    if (!is_expired && s->flags & STORE_FENCED)
-        return e;
-    e = remove_first(s, RETENTION_EARLY, KEEP_NO_FLOOD);
-    r->has_no_space = e == -ENOSPC;
-    return e;
+    return e == -EBUSY && r->rules.may_force ? remove_first(s, RETENTION_FORCED, 0) : e;
 }
 
 /* ---- what goes next ---- */
 
-/* Returns whether the oldest file may go before its time, and that makes room sooner or later. */
-static bool log_can_give(const struct cleaning_round *r, const struct disk_verdict *v)
+/* Returns whether the oldest file may go before its time. makes_room: by the disk's verdict. */
+static bool log_may_go(const struct cleaning_round *r, const struct disk_verdict *v, bool makes_room)
 {
-    if (r->rules.may_force)
-        return !v->is_all_waiting || r->s->cleaner.keeper == NULL;
-    return v->has_hidden && r->s->cleaner.keeper;
+    if (r->s->cleaner.keeper == NULL)
+        return r->rules.may_force;
+    return r->rules.may_force ? makes_room : v->has_hidden;
 }
 
 /* mtime: of the oldest file; -1: none can go. */
 static struct room_offer offer_of(const struct cleaning_round *r, const struct disk_verdict *v, int64_t mtime)
 {
     const struct store_keeper *k = r->s->cleaner.keeper;
-    const struct eviction none = {RANK_NONE};
-    bool evicts = k && r->rules.may_force;
+    bool pays = v->keep & KEEP_NO_PAYER, is_costly = pays && !v->rule.flood_pays;
     /* Copies on another disk than the log give it no room. */
     bool helps = r->state.queue_ratio > disk_limit_oldest(r->rules.forcibly_percent) || r->state.is_exact;
+    bool evicts = k && r->rules.may_force && helps;
     if (mtime >= 0 && clean_is_expired(&r->rules, &r->state, mtime))
-        return (struct room_offer){ROOM_EXPIRED_FILE, .mtime = mtime};
-    struct eviction next = evicts ? k->next_eviction(k->arg, true) : none;
-    if ((next.rank == RANK_FLOOD && helps) || (next.rank != RANK_NONE && v->is_over_quota))
-        return (struct room_offer){ROOM_EXCESS_COPIES, next};
-    if (mtime >= 0 && log_can_give(r, v))
-        return (struct room_offer){ROOM_LOG_FILE, .mtime = mtime};
-    next = evicts && helps ? k->next_eviction(k->arg, false) : none;
-    bool refuses = clean_is_full(&r->rules, &r->state, false) || (r->state.no_room && next.rank == RANK_OTHER);
-    if (next.rank < RANK_OTHER || (next.rank != RANK_NONE && refuses))
-        return (struct room_offer){ROOM_LAST_COPIES, next};
+        return (struct room_offer){ROOM_EXPIRED_FILE, mtime};
+    int64_t time = evicts ? k->oldest_copies(k->arg, ROOM_READ_COPIES, v->keep) : -1;
+    if (time >= 0)
+        return (struct room_offer){ROOM_READ_COPIES, time};
+    time = evicts && pays ? k->oldest_copies(k->arg, ROOM_PAYER_COPIES, v->keep) : -1;
+    if (time >= 0)
+        return (struct room_offer){ROOM_PAYER_COPIES, time, is_costly};
+    if (mtime >= 0 && log_may_go(r, v, v->log_gives))
+        return (struct room_offer){ROOM_LOG_FILE, mtime, is_costly};
     return (struct room_offer){ROOM_NONE};
 }
 
@@ -213,14 +197,17 @@ static bool make_room(struct cleaning_round *r, const struct disk_verdict *v, in
     bool is_shared = clean_disk_lacks_room(&r->rules, &r->state); /* otherwise only its own share is full */
     if (!clean_disk_offer(s, &r->state, is_shared ? &offer : NULL) && is_shared)
         return false;
-    if (offer.source == ROOM_EXCESS_COPIES || offer.source == ROOM_LAST_COPIES)
-        return k->evict(k->arg, offer.source == ROOM_EXCESS_COPIES);
-    if (offer.source != ROOM_NONE)
-        return remove_for_room(r, offer.source == ROOM_EXPIRED_FILE, v) == 0;
+    if (offer.source == ROOM_READ_COPIES || offer.source == ROOM_PAYER_COPIES)
+        return k->evict(k->arg, offer.source, v->keep);
+    if (offer.source != ROOM_NONE) {
+        int e = remove_for_room(r, offer.source == ROOM_EXPIRED_FILE, v);
+        r->has_no_space = e == -ENOSPC;
+        return e == 0;
+    }
     if (r->rules.may_force && r->is_regular)
-        LOG_LIMITED(LOG_WARN, "store",
-                    "the disk of %s is nearly full, and no commit log file is left to delete; free some space",
-                    clog_dirs_text(s->log));
+        LOG_LIMITED(LOG_WARN, "store", "the disk of %s is nearly full, and %s; free some space", clog_dirs_text(s->log),
+                    v->is_futile ? "deleting files frees none of it, so a snapshot or another program takes the space"
+                                 : "no more messages may be deleted now");
     return false;
 }
 
@@ -228,15 +215,21 @@ static bool make_room(struct cleaning_round *r, const struct disk_verdict *v, in
 static bool delete_next(struct cleaning_round *r)
 {
     struct store *s = r->s;
+    struct cleaner *c = &s->cleaner;
     int64_t mtime = clog_first_mtime(s->log, r->state.now_ms);
     bool lacks_room = clean_lacks_room(&r->rules, &r->state);
     bool is_expired = mtime >= 0 && clean_is_expired(&r->rules, &r->state, mtime);
+    bool is_forced = clean_may_force(&r->rules, &r->state) && (r->needs != c->needs_met || r->state.no_room);
     struct disk_verdict v = {0};
-    if (s->cleaner.is_urgent) {
-        v = clean_disk_judge(s, &r->state, lacks_room && r->rules.may_force);
-        if (mtime >= 0 && (is_expired || log_can_give(r, &v)))
+    if (c->is_urgent) {
+        v = clean_disk_judge(s, &r->state, is_forced);
+        c->asks_only = !is_expired && !log_may_go(r, &v, v.log_would_give);
+        /* Only its master can tell a replica that the messages in its files have stopped waiting. */
+        if (mtime >= 0 && (!c->asks_only || s->flags & STORE_FENCED))
             ask_ahead(r, &v);
     }
+    if (!lacks_room || !(v.rule.someone_pays || v.rule.read))
+        c->needs_met = r->needs;
     if (lacks_room)
         return make_room(r, &v, mtime) || (r->has_no_space && make_room(r, &v, -1));
     (void)clean_disk_offer(s, &r->state, NULL);
@@ -298,6 +291,11 @@ static void read_clocks(struct store *s, struct clean_state *state)
 static void measure(struct cleaning_round *r)
 {
     struct cleaner *c = &r->s->cleaner;
+    if (c->refused >= REFUSALS) {
+        c->refused = 0;
+        clean_disk_need_room(r->s);
+    }
+    r->needs = c->needs;
     clean_disk_measure(r->s, &r->rules, &r->state);
     r->state.was_full = atomic_load(&r->s->flags) & STORE_DISK_FULL;
     c->is_urgent = clean_lacks_room(&r->rules, &r->state) || clean_soon_needed(&r->rules, &r->state) > 0;
@@ -314,6 +312,7 @@ static void set_limits(struct cleaning_round *r)
     int64_t size = clog_segment_size(s->log), reserve = clean_reserve(state, r->is_held);
     s->cleaner.reserve_end = reserve > 0 || r->is_held ? (clog_max(s->log) / size + 1 + (reserve >= size)) * size : 0;
     if (full && !state->was_full) {
+        s->cleaner.refused = 0;
         store_flag_set(s, STORE_DISK_FULL);
         LOG(LOG_ERROR, "store",
             "the disk of %s is %.0f%% full (diskSpaceWarningLevelRatio): refusing messages until there is room again",
@@ -417,9 +416,12 @@ static void run_round(struct cleaning_round *r)
             return;
         measure(r);
     }
-    for (int n = 1; delete_next(r); n++) {
+    for (int n = 1;; n++) {
+        int64_t begin = clog_min(s->log), copies = k ? k->bytes : 0;
+        if (!delete_next(r))
+            break;
         bool hurries = s->cleaner.is_urgent && r->state.is_exact;
-        clean_disk_freed(s, &r->state);
+        clean_disk_freed(s, &r->state, clog_min(s->log) - begin + max_i64(k ? copies - k->bytes : 0, 0));
         if (!pause_removing(s, hurries ? 0 : r->rules.pause_ms))
             return;
         measure(r);
@@ -475,6 +477,11 @@ int64_t store_retention_question(struct store *s)
 bool store_retention_is_urgent(struct store *s)
 {
     return s->cleaner.is_urgent || clock_mono_ms() < s->cleaner.urged_until;
+}
+
+bool store_retention_wants_anew(struct store *s)
+{
+    return s->cleaner.is_urgent && !s->cleaner.asks_only;
 }
 
 void store_retention_urge(struct store *s, int64_t ms)

@@ -8,6 +8,7 @@
 
 #include "base/str.h"
 
+struct cq;
 struct store;
 
 enum retention_cause {
@@ -20,45 +21,64 @@ enum retention_cause {
 /* Called on the cleaner's thread when the log file [from, to) is given up. Must not block. */
 typedef void retention_deleted_fn(void *arg, int64_t from, int64_t to, enum retention_cause cause);
 
-/* ---- floods ---- */
+/* ---- who pays for a full disk (room_rule.h), as of the last time that it lacked room ---- */
 
-/* The order in which topics lose their copies on a full disk. */
-enum eviction_rank {
-    RANK_FLOOD,     /* has most of the recent growth of the disk's logs, and has had it for a while */
-    RANK_TOO_LARGE, /* would not fit into the quota */
-    RANK_GROWING,   /* has most of the latest growth */
-    RANK_OTHER,
-    RANK_LONG_LIVED, /* only from the keeper: outlives the log by its retention */
-    RANK_NONE,
-};
-
-/* Returns a topic's rank as of the last time that the disk lacked room. copies: its bytes outside of the log. */
-enum eviction_rank store_eviction_rank(struct store *s, struct str topic, int64_t copies);
-/* Returns whether the topic floods, and is about to lose its oldest messages for that. */
+/* Returns whether the topic would lose its oldest held messages if a new log file needed room. */
+bool store_topic_pays(struct store *s, struct str topic);
+bool store_topic_is_small(struct store *s, struct str topic);
+/* Returns whether the topic is losing its oldest held messages now. */
 bool store_loses_to_flood(struct store *s, struct str topic);
-/* Returns whether the messages that wait for this topic fill the disk now, so that storing them anew makes no room. */
+/* Returns whether the messages that wait for this topic are discarded now instead of being stored anew. */
 bool store_floods_with_waiting(struct store *s, struct str topic);
+/* Returns whether waiting messages have to go to make room. Discarding them is a loss on all replicas, so it begins only
+ * with store_allow_discards, which counts for some seconds. */
+bool store_wants_discards(struct store *s);
+void store_allow_discards(struct store *s);
 /* Returns 0 if cleaning can make up for a copy of this size without deleting other copies; -EBUSY if it has to make room
- * first; otherwise -ENOSPC. unread: the part that counts towards the quota. */
+ * first; otherwise -ENOSPC. unread: the part that would add to the backlog. */
 int store_room_for_copy(struct store *s, int64_t size, int64_t unread);
 
 /* ---- the keeper ---- */
 
 /* What is kept of a log file, besides long-lived topics. */
 enum keep_flag {
-    KEEP_TRASH = 1, /* deleted long-lived topics that may come back */
-    KEEP_UNREAD = 2,
-    KEEP_ALL = 4,      /* whatever a client can still read */
-    KEEP_NO_FLOOD = 8, /* leave out topics of RANK_FLOOD, and report all losses */
+    KEEP_TRASH = 1,     /* deleted long-lived topics that may come back */
+    KEEP_HELD = 2,      /* and all losses are reported */
+    KEEP_SMALL = 4,     /* the read messages of small topics */
+    KEEP_ALL = 8,       /* whatever a client can still read */
+    KEEP_NO_PAYER = 16, /* leave out the topics that pay */
 };
 
-/* The copies that go next. */
-struct eviction {
-    enum eviction_rank rank;
-    int64_t bytes; /* of the largest topic of that rank */
+/* What a message counts as on a full disk. Those from STORED_UNREAD on are held. */
+enum stored_as {
+    STORED_SPARE, /* no client can read it */
+    STORED_READ,  /* it outlives its log file only if its topic is small */
+    STORED_UNREAD,
+    STORED_PROMISED, /* by its topic's retention, or as a dead letter */
+    STORED_WAITING,
 };
 
-/* Keeps messages that outlive their log file on the same disk (tier/retained.h). Called on the cleaner's thread. */
+/* Whether it is known how far the groups have read. */
+enum read_offsets {
+    OFFSETS_UNKNOWN,
+    OFFSETS_KNOWN,
+    OFFSETS_ASSUMED, /* a replica that was away takes all messages for unread */
+};
+
+/* What a store can delete, in the order in which it goes. */
+enum room_source {
+    ROOM_EXPIRED_FILE,
+    ROOM_READ_COPIES,
+    ROOM_PAYER_COPIES,
+    ROOM_LOG_FILE,
+    ROOM_NONE,
+};
+
+/* time: the mean store time of the bytes. */
+typedef void keeper_copies_fn(void *arg, struct str topic, enum stored_as state, int64_t bytes, int64_t time);
+
+/* Keeps messages that outlive their log file on the same disk (tier/retained.h). Called on the cleaner's thread. `flags` are
+ * bits of enum keep_flag. */
 struct store_keeper {
     void *arg;
     /* Makes what it keeps of the log file [from, to) durable. Returns 0, or a negative errno value: the file stays.
@@ -66,11 +86,15 @@ struct store_keeper {
     int (*keep)(void *arg, int64_t from, int64_t to, unsigned flags);
     /* Called in each round of cleaning; now: an administrator has asked for that. */
     void (*tend)(void *arg, bool now);
-    /* for_quota: only unread copies and those of floods count. */
-    struct eviction (*next_eviction)(void *arg, bool for_quota);
-    bool (*evict)(void *arg, bool for_quota); /* deletes the oldest part of those; false: it could not */
-    /* The size of its copies, and of those that it has only because they are unread. */
-    _Atomic int64_t bytes, unread_bytes;
+    /* The functions below go by the offsets that this one has found. */
+    enum read_offsets (*update_offsets)(void *arg);
+    enum stored_as (*state_of)(void *arg, const struct cq *q, int64_t offset); /* for a message in the log */
+    void (*each_copy)(void *arg, keeper_copies_fn *fn, void *fn_arg);
+    /* Returns the store time of the oldest part with such copies; -1: there is none. */
+    int64_t (*oldest_copies)(void *arg, enum room_source which, unsigned flags);
+    bool (*evict)(void *arg, enum room_source which,
+                  unsigned flags); /* deletes them from that part; false: it could not */
+    _Atomic int64_t bytes;         /* of its copies */
 };
 
 /* Call before store_start. The keeper must exist until store_close has returned. */
@@ -86,6 +110,8 @@ int64_t store_retention_question(struct store *s);
  * one round of cleaning. */
 bool store_retention_is_urgent(struct store *s);
 void store_retention_urge(struct store *s, int64_t ms); /* makes that true for so long, as a replica lacks room */
+/* Returns whether it would make room on such a disk if the master stored the waiting messages anew. */
+bool store_retention_wants_anew(struct store *s);
 /* Puts a question back, to be taken again. */
 void store_retention_postpone(struct store *s, int64_t question);
 /* Answers: nothing waits below this log offset. */

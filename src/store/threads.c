@@ -74,10 +74,6 @@ static int64_t prepare(void *arg)
 {
     struct store *s = arg;
     preparer_step(s);
-    if (s->cleaner.prepared_in != last_file(s)) { /* a new file has taken its space */
-        s->cleaner.prepared_in = last_file(s);
-        clean_disk_wake(s);
-    }
     int64_t due_ms = disk_probe_step(s);
     return due_ms < RETRY_MS ? due_ms : RETRY_MS;
 }
@@ -101,13 +97,19 @@ int preparer_step(struct store *s)
 {
     assert(store_on_thread(s, STORE_PREPARER));
     store_keep_files(s);
+    int64_t last = last_file(s);
     int r = clog_prepare(s->log);
+    if (s->cleaner.prepared_in != last) { /* a new file has taken its space */
+        s->cleaner.prepared_in = last;
+        clean_disk_need_room(s);
+    }
     if (r)
         LOG_LIMITED(
             LOG_ERROR, "store",
             "cannot create the next commit log file in %s: %s; messages are refused when the current one is full",
             clog_dirs_text(s->log), strerror(-r));
-    clog_reclaim(s->log);
+    if (clog_reclaim(s->log)) /* the cleaners may be waiting for the space of a deleted file */
+        clean_disk_wake(s);
     return r;
 }
 
@@ -132,7 +134,6 @@ int store_start_threads(struct store *s, struct err *err)
     if (s->sync_flush)
         clog_prewrite(s->log);
     s->running = true;
-    s->cleaner.prepared_in = last_file(s);
     s->flusher.last_ms = clock_mono_ms();
     for (int i = 0; i < STORE_THREADS; i++) {
         bool wanted = i == STORE_INDEXER ? s->index != NULL : i != STORE_COMPACTOR || s->compaction;

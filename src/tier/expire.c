@@ -82,19 +82,19 @@ int tier_scratch_file(const struct tier *t)
     return fd;
 }
 
-static bool stays(struct tier *t, struct part *p, const struct part_queue *q, const struct map *without)
+static bool stays(struct tier *t, struct part *p, uint32_t row, const bool *without)
 {
-    return map_get(without, q->topic) == NULL && catalogue_is_live(t->catalogue, &(struct row){p, q});
+    return !(without && without[row]) && catalogue_is_live(t->catalogue, &(struct row){p, &p->footer.queues[row]});
 }
 
-static int rewrite(struct tier *t, struct part *p, const struct map *without, struct err *err)
+static int rewrite(struct tier *t, struct part *p, const bool *without, struct err *err)
 {
     int64_t size = 0;
     int r = 0, fd = tier_scratch_file(t);
     if (fd < 0)
         return err_sys(err, -fd, "cannot rewrite a part in %s", t->dir);
     for (uint32_t i = 0; r == 0 && i < p->footer.n_queues; i++)
-        if (stays(t, p, &p->footer.queues[i], without))
+        if (stays(t, p, i, without))
             r = copy_queue(t, p, &p->footer.queues[i], fd, &size, err);
     if (r == 0 && size > 0)
         r = build(t, p, fd, size, err);
@@ -102,10 +102,10 @@ static int rewrite(struct tier *t, struct part *p, const struct map *without, st
     return r;
 }
 
-int tier_shrink_part(struct tier *t, struct part *p, const struct map *without, struct err *err)
+int tier_shrink_part(struct tier *t, struct part *p, const bool *without, struct err *err)
 {
     for (uint32_t i = 0; i < p->footer.n_queues; i++)
-        if (stays(t, p, &p->footer.queues[i], without))
+        if (stays(t, p, i, without))
             return rewrite(t, p, without, err);
     catalogue_drop(t->catalogue, str_from(p->name));
     return tier_remove_part(t, str_from(p->name), err);
@@ -128,7 +128,7 @@ static int expire_part(struct tier *t, struct part *p, struct err *err)
     if (!(t->retained && retained_has_nothing_to_restore(t, p)) &&
         !tier_grace_is_over(t, p->name, p->footer.bytes, live))
         return 0;
-    if (tier_shrink_part(t, p, &(struct map){0}, err))
+    if (tier_shrink_part(t, p, NULL, err))
         return -1;
     if (live == 0)
         LOG(LOG_INFO, "tier", "deleted the expired part %s from %s", p->name, t->retained ? t->dir : "tiered storage");

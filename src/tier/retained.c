@@ -10,7 +10,7 @@
 
 enum {
     EXPIRE_EVERY_MS = 600000,
-    SOON_MS = 5000,       /* the interval while copies wait to be read, or room is lacking */
+    SOON_MS = 5000,       /* the interval while room is lacking */
     EXPIRE_FOR_MS = 1000, /* of one round of cleaning, which may have to make room */
 };
 
@@ -69,16 +69,13 @@ static void expire(struct retained *r, bool now)
     struct err err;
     int64_t began = clock_mono_ms();
     int more = 1;
-    bool has_unread = r->keeper.unread_bytes || r->had_unread;
-    int64_t every_ms = has_unread || store_retention_is_urgent(t->store) ? SOON_MS : EXPIRE_EVERY_MS;
+    int64_t every_ms = store_retention_is_urgent(t->store) ? SOON_MS : EXPIRE_EVERY_MS;
     if (t->expire_from == 0 && !now && t->expired_ms && began - t->expired_ms < every_ms)
         return;
     if (t->expire_from == 0)
         t->expire_from = -1;
     if (now)
         r->read_until_ms = 0;
-    if (has_unread && !retained_update_read(r))
-        return;
     (void)tier_refresh(t);
     while (more && clock_mono_ms() - began < EXPIRE_FOR_MS)
         if ((more = tier_expire(t, &err)) < 0)
@@ -87,7 +84,6 @@ static void expire(struct retained *r, bool now)
         return;
     tier_grace_end_round(t);
     t->expired_ms = began;
-    r->had_unread = false;
     t->expire_from = 0;
     retained_look(r); /* removes the parts that were written again */
 }
@@ -95,15 +91,12 @@ static void expire(struct retained *r, bool now)
 void retained_report(struct retained *r)
 {
     struct part *p;
-    int64_t bytes = 0, unread = 0;
+    int64_t bytes = 0;
     for (size_t i = 0; (p = catalogue_newest(r->t->catalogue, i)) != NULL; i++) {
         bytes += p->footer.bytes;
-        unread += (int64_t)retained_unread_bytes(r, p);
         part_release(p);
     }
-    r->had_unread |= r->keeper.unread_bytes > unread;
     r->keeper.bytes = bytes;
-    r->keeper.unread_bytes = unread;
     const struct err *why = r->not_saved.code ? &r->not_saved : r->not_listed.code ? &r->not_listed : &r->t->lacks;
     r->host.fails(r->host.arg, why->code ? why->text : NULL);
 }
@@ -143,20 +136,45 @@ static void tend(void *arg, bool now)
     pthread_mutex_unlock(&r->changing);
 }
 
-static struct eviction next_eviction(void *arg, bool for_quota)
+static enum read_offsets update_offsets(void *arg)
 {
     struct retained *r = arg;
     pthread_mutex_lock(&r->changing);
-    const struct eviction next = retained_next_eviction(r, for_quota);
+    enum read_offsets offsets = retained_update_read(r);
     pthread_mutex_unlock(&r->changing);
-    return next;
+    return offsets;
 }
 
-static bool evict(void *arg, bool for_quota)
+static void each_copy(void *arg, keeper_copies_fn *fn, void *fn_arg)
+{
+    struct retained *r = arg;
+    struct catalogue *c = r->t->catalogue;
+    struct part *p;
+    pthread_mutex_lock(&r->changing);
+    for (size_t i = 0; (p = catalogue_newest(c, i)) != NULL; i++, part_release(p))
+        for (const struct part_queue *row = p->footer.queues; row < p->footer.queues + p->footer.n_queues; row++) {
+            bool is_live = catalogue_is_live(c, &(struct row){p, row});
+            if (p->to <= store_log_begin(r->t->store) && (is_live || r->t->purging))
+                fn(fn_arg, row->topic, is_live ? retained_state_of_row(r, row) : STORED_SPARE, row->size,
+                   row->marks[0].time / 2 + row->last_time / 2);
+        }
+    pthread_mutex_unlock(&r->changing);
+}
+
+static int64_t oldest_copies(void *arg, enum room_source which, unsigned flags)
 {
     struct retained *r = arg;
     pthread_mutex_lock(&r->changing);
-    bool done = retained_evict(r, for_quota);
+    int64_t time = retained_oldest_copies(r, which, flags);
+    pthread_mutex_unlock(&r->changing);
+    return time;
+}
+
+static bool evict(void *arg, enum room_source which, unsigned flags)
+{
+    struct retained *r = arg;
+    pthread_mutex_lock(&r->changing);
+    bool done = retained_evict(r, which, flags);
     retained_look(r); /* removes the part that was written again */
     retained_report(r);
     pthread_mutex_unlock(&r->changing);
@@ -227,7 +245,8 @@ struct retained *retained_open(struct store *s, const struct store_conf *conf, c
     const struct tier_conf place = {.folder = conf->storePathRootDir, .store = conf, .memory = memory};
     if (r == NULL)
         return err_set(err, ENOMEM, "out of memory") ? NULL : r;
-    *r = (struct retained){.host = *host, .keeper = {r, keep, tend, next_eviction, evict}};
+    *r = (struct retained){
+        .host = *host, .keeper = {r, keep, tend, update_offsets, retained_state_of, each_copy, oldest_copies, evict}};
     pthread_mutex_init(&r->read_lock, NULL);
     pthread_mutex_init(&r->changing, NULL);
     r->t = tier_make(&place, &(struct tier_host){r, is_master, keep_ms}, fs, r, err);

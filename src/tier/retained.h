@@ -1,7 +1,7 @@
 /*
  * Retained messages: those that outlive their commit log file on a broker without tiered storage (docs/adr/0010). Just
  * before a file is deleted, each replica writes the records of such topics as parts (part.h) to STORE/retained/log.
- * They are read like those in a bucket. A file that goes before its time also leaves its unread messages there
+ * They are read like those in a bucket. A file that goes before its time also leaves its held messages there
  * (docs/adr/0033).
  *
  * There is no thread: the store's cleaning does the work (struct store_keeper). Until the first part there is no folder
@@ -15,6 +15,7 @@
 
 #include "base/buf.h"
 #include "store/read/tier_hook.h"
+#include "store/retention.h"
 
 #define RETAINED_FOLDER "retained"
 
@@ -35,8 +36,8 @@ struct retained_host {
                        int64_t to);                   /* these offsets were deleted for room */
     void (*fails)(void *arg, const char *why);        /* NULL: all is well */
     bool (*is_internal)(void *arg, struct str topic); /* no client reads it */
-    /* Calls fn with the offset of each queue below which all groups are done. False: that is not known now. May block. */
-    bool (*each_read)(void *arg, retained_read_offset_fn *fn, void *fn_arg);
+    /* Calls fn with the offset of each queue below which all groups are done. May block. */
+    enum read_offsets (*each_read)(void *arg, retained_read_offset_fn *fn, void *fn_arg);
     /* Returns whether the topic has a retention of its own. Unlike outlives_log, that does not depend on fileReservedTime. */
     bool (*has_own_time)(void *arg, struct str topic);
 };
@@ -64,7 +65,7 @@ void retained_set_replica_min(struct retained *r, struct cq *q, int64_t offset);
 int64_t retained_digest(struct retained *r);
 /* Appends up to max bytes of a part from `at` on. With a null name, appends the list for retained_fetch: a line
  * "BYTES SIZE NAME" for each part, an empty line, and the file CATALOGUE_DELETED. BYTES leaves out what is kept only
- * because it is unread: older releases replace their part by any that has more. */
+ * because its log file went early: older releases replace their part by any that has more. */
 int retained_export(struct retained *r, struct str name, int64_t at, size_t max, struct buf *out, struct err *err);
 
 /* A range of a part that is damaged here. */

@@ -12,6 +12,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+enum { HOUR_MS = 3600 * 1000 };
+
 /* The deleted topics that may still come back. */
 struct restorable {
     struct map ends; /* topic -> int64_t: the log offset of its last deletion that is in the trash */
@@ -62,6 +64,18 @@ int64_t retained_digest(struct retained *r)
 
 /* ---- sending ---- */
 
+/* Returns the size of the copies that are there only because their log file went early. */
+static uint64_t early_bytes(const struct retained *r, struct part *p)
+{
+    int64_t log_ms = (int64_t)r->t->conf.store->fileReservedTime * HOUR_MS;
+    uint64_t bytes = 0;
+    for (const struct part_queue *row = p->footer.queues; row < p->footer.queues + p->footer.n_queues; row++)
+        if (r->host.keep_ms(r->host.arg, row->topic) <= log_ms &&
+            catalogue_is_live(r->t->catalogue, &(struct row){p, row}))
+            bytes += row->size;
+    return bytes;
+}
+
 static int list_parts(struct retained *r, struct buf *out, struct err *err)
 {
     struct tier *t = r->t;
@@ -74,9 +88,9 @@ static int list_parts(struct retained *r, struct buf *out, struct err *err)
     for (size_t i = 0; (p = catalogue_newest(t->catalogue, i)) != NULL; i++) {
         uint64_t live = needed_bytes(t->catalogue, p, &restorable);
         int64_t size = live ? retained_size_of(r, p) : -1;
-        uint64_t unread = retained_unread_bytes(r, p);
+        uint64_t early = early_bytes(r, p);
         if (size >= 0)
-            buf_printf(out, "%" PRIu64 " %" PRId64 " %s\n", live > unread ? live - unread : 0, size, p->name);
+            buf_printf(out, "%" PRIu64 " %" PRId64 " %s\n", live > early ? live - early : 0, size, p->name);
         part_release(p);
     }
     pthread_mutex_unlock(&r->changing);
@@ -273,10 +287,10 @@ static int read_footer(const struct fetching *f, int64_t size, struct part_foote
 
 /* What another replica's part would add here, in bytes. */
 struct part_gain {
-    int64_t all, unread, flood;
+    int64_t all, unread, of_payers;
 };
 
-/* Replicas choose their copies each for itself, so a part takes the place of the own one only if it has all of its live
+/* Replicas choose their copies each for itself, so a part takes the place of the own one only if it has all of its held
  * messages. own: NULL if there is none. */
 static struct part_gain gain_of(struct retained *r, struct part *own, const struct part_footer *theirs)
 {
@@ -294,9 +308,9 @@ static struct part_gain gain_of(struct retained *r, struct part *own, const stru
         if (own && retention_may_go(keep_ms, part_queue_expiry_time(row), t->fs->now_ms(t->fs)))
             continue;
         gain.all += row->size;
-        if (store_eviction_rank(t->store, row->topic, 0) == RANK_FLOOD && t->conf.store->cleanFileForciblyEnable)
-            gain.flood += row->size;
-        else if (!retained_is_long_lived(r, row->topic))
+        if (store_topic_pays(t->store, row->topic))
+            gain.of_payers += row->size;
+        else if (retained_state_of_row(r, row) == STORED_UNREAD)
             gain.unread += row->size;
     }
     return gain;
@@ -316,7 +330,7 @@ static int is_wanted(struct retained *r, const struct fetching *f, struct part *
         return -1;
     const struct part_gain gain = gain_of(r, own, &theirs);
     part_footer_free(&theirs);
-    if (gain.all == (lacks_room ? gain.flood : 0))
+    if (gain.all == (lacks_room ? gain.of_payers : 0))
         return 0;
     int e = lacks_room ? store_room_for_copy(r->t->store, size, gain.unread) : 0;
     return e ? err_set(err, -e, "this disk is too full") : 1;
@@ -376,8 +390,10 @@ int retained_fetch(struct retained *r, struct str list, retained_read_fn *read, 
         continue;
     bool has_parts = list.len && list.ptr[0] != '\n';
     pthread_mutex_lock(&r->changing);
-    if (has_parts)
+    if (has_parts) {
         result = retained_activate(r, err);
+        (void)retained_update_read(r);
+    }
     pthread_mutex_unlock(&r->changing);
     if (result || !atomic_load(&r->is_active))
         return result;

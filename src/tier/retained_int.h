@@ -2,7 +2,6 @@
 #ifndef CROCKET_TIER_RETAINED_INT_H
 #define CROCKET_TIER_RETAINED_INT_H
 
-#include "store/retention.h"
 #include "tier/retained.h"
 #include "tier/tier_int.h"
 
@@ -24,8 +23,8 @@ struct retained {
     struct err not_saved;      /* why the oldest log file has no parts; code 0: it has not failed */
     struct err not_listed;     /* why the folder could not be compared with the catalogue */
     int64_t read_until_ms;     /* monotonic time until which `read` is recent enough */
-    bool had_unread;           /* copies have been read since the last round of expiry */
-    int64_t evict_from_ms;     /* until this monotonic time no part is rewritten, since that has failed */
+    enum read_offsets offsets; /* what `read` is worth */
+    int64_t evict_from_ms;     /* until this monotonic time nothing is evicted, since that has failed */
 };
 
 struct store_tier_hook retained_hook(struct retained *r);
@@ -38,29 +37,30 @@ int retained_save(struct retained *r, int64_t from, int64_t to, unsigned keep, s
 /* Returns the size of a part's file; -1: it cannot be found. */
 int64_t retained_size_of(const struct retained *r, const struct part *p);
 
-/* ---- retained_unread.c: copies that are kept only until they are read ---- */
+/* ---- retained_held.c: which messages a topic holds (store/room_rule.h) ---- */
 
 static inline struct str retained_read_key(const struct cq *const *q)
 {
     return str_make(q, sizeof(const struct cq *));
 }
 
-bool retained_is_long_lived(const struct retained *r, struct str topic); /* also if that is not known */
-/* Asks how far the queues are read, and hides what is. False: it is not known now. Call with `changing` held. */
-bool retained_update_read(struct retained *r);
+/* Asks how far the queues are read. Call with `changing` held. */
+enum read_offsets retained_update_read(struct retained *r);
 int64_t retained_read_below(struct retained *r, const struct cq *q);
-int64_t retained_unwanted_below(void *tier, struct str topic, int32_t id); /* for struct catalogue_rules */
-/* Returns whether all of a part's messages are live or unwanted, so that it needs no grace period. */
+enum stored_as retained_state_of(void *retained, const struct cq *q, int64_t offset); /* for struct store_keeper */
+enum stored_as retained_state_of_row(struct retained *r, const struct part_queue *row);
+int64_t retained_held_from(struct retained *r, const struct cq *q);      /* returns the offset of the first held copy */
+int64_t retained_purged_below(void *tier, struct str topic, int32_t id); /* for struct catalogue_rules */
+/* Returns whether all of a part's messages are live or purged, so that it needs no grace period. */
 bool retained_has_nothing_to_restore(struct tier *t, struct part *p);
-uint64_t retained_unread_bytes(const struct retained *r, struct part *p);
-/* Returns whether a footer has all messages of a row that are still wanted. */
-bool retained_has_row(const struct retained *r, const struct part_footer *f, const struct part_queue *row);
+/* Returns whether a footer has all held messages of a row. */
+bool retained_has_row(struct retained *r, const struct part_footer *f, const struct part_queue *row);
 
 /* ---- retained_light.c: light message queues; call with `changing` held ---- */
 
 struct log_range;
 /* Makes a light queue's unread messages in a log file count as unread in their parents. False: they cannot be read now. */
-bool light_mark_parents(struct retained *r, struct cq *q, const struct log_range *file);
+bool light_mark_parents(struct retained *r, struct cq *q, const struct log_range *file, unsigned keep);
 /* Does the same for the parts, and gives an offset to parents that are read only as lite topics. False: out of memory. */
 bool light_update_read(struct tier *t, struct map *read);
 int light_load(void *tier, struct part *p, size_t footer_size, struct err *err); /* for struct catalogue_rules */
@@ -69,7 +69,7 @@ int64_t light_kept_end(struct tier *t, const struct cq *q, int64_t from);
 
 /* ---- retained_evict.c: as in struct store_keeper; call with `changing` held ---- */
 
-struct eviction retained_next_eviction(struct retained *r, bool for_quota);
-bool retained_evict(struct retained *r, bool for_quota);
+int64_t retained_oldest_copies(struct retained *r, enum room_source which, unsigned flags);
+bool retained_evict(struct retained *r, enum room_source which, unsigned flags);
 
 #endif

@@ -27,7 +27,7 @@ static void mark_unread(struct retained *r, struct str topic, int32_t id, int64_
     pthread_mutex_unlock(&r->read_lock);
 }
 
-bool light_mark_parents(struct retained *r, struct cq *q, const struct log_range *file)
+bool light_mark_parents(struct retained *r, struct cq *q, const struct log_range *file, unsigned keep)
 {
     struct store *s = r->t->store;
     struct str parent, name;
@@ -35,7 +35,7 @@ bool light_mark_parents(struct retained *r, struct cq *q, const struct log_range
     struct msg_view v;
     struct buf copy = {0};
     enum read_verdict verdict = READ_FOUND;
-    if (msg_lite_parse(cq_topic(q), &parent, &name) && store_eviction_rank(s, parent, 0) == RANK_FLOOD)
+    if (msg_lite_parse(cq_topic(q), &parent, &name) && keep & KEEP_NO_PAYER && store_topic_pays(s, parent))
         return true;
     if (cq_bounds_in(q, file, &in))
         return false;
@@ -124,7 +124,7 @@ int light_load(void *tier, struct part *p, size_t footer_size, struct err *err)
 
 int64_t light_kept_end(struct tier *t, const struct cq *q, int64_t from)
 {
-    int64_t at = max_i64(from, retained_unwanted_below(t, cq_topic(q), cq_id(q)));
+    int64_t at = max_i64(from, retained_held_from(t->retained, q));
     struct row r;
     for (bool whole = true; whole && catalogue_find(t->catalogue, cq_topic(q), cq_id(q), at, &r); part_release(r.part))
         if ((whole = r.queue->first <= at && r.queue->records >= r.queue->next - at))

@@ -66,27 +66,29 @@ static int64_t kept_from(const struct file_saving *v, struct cq *q)
     struct row row;
     if (msg_is_lmq(topic)) /* its records are copied with their parents */
         return INT64_MAX;
-    /* A queue that has retained messages goes on, also if its topic is missing from the table: it would get a hole. Only
-     * without KEEP_UNREAD, KEEP_NO_FLOOD means that there is no space for that. */
+    /* A queue that has retained messages goes on, also if its topic is missing from the table: it would get a hole. */
     if (catalogue_find(r->t->catalogue, topic, cq_id(q), 0, &row)) {
         part_release(row.part);
-        if (v->keep != KEEP_NO_FLOOD || retained_is_long_lived(r, topic))
-            return 0;
-    }
-    if (v->keep & KEEP_NO_FLOOD && store_eviction_rank(v->store, topic, 0) == RANK_FLOOD)
-        return INT64_MAX;
-    if (r->host.outlives_log(r->host.arg, topic))
         return 0;
-    if (!(v->keep & (KEEP_UNREAD | KEEP_ALL)) || r->host.is_internal(r->host.arg, topic))
+    }
+    if (v->keep & KEEP_NO_PAYER && store_topic_pays(v->store, topic))
         return INT64_MAX;
-    return v->keep & KEEP_ALL ? 0 : retained_read_below(r, q);
+    if (!(v->keep & (KEEP_HELD | KEEP_ALL)))
+        return r->host.outlives_log(r->host.arg, topic) ? 0 : INT64_MAX;
+    enum stored_as state = retained_state_of(r, q, 0);
+    if (state == STORED_SPARE)
+        return INT64_MAX;
+    if (state == STORED_PROMISED || v->keep & KEEP_ALL ||
+        (v->keep & KEEP_SMALL && store_topic_is_small(v->store, topic)))
+        return 0;
+    return retained_read_below(r, q);
 }
 
 static void mark_parents(void *arg, struct cq *q)
 {
     struct file_saving *v = arg;
     if (msg_is_lmq(cq_topic(q)) && !v->is_unknown)
-        v->is_unknown = !light_mark_parents(v->r, q, &(struct log_range){v->file, v->end});
+        v->is_unknown = !light_mark_parents(v->r, q, &(struct log_range){v->file, v->end}, v->keep);
 }
 
 static void choose_queue(void *arg, struct cq *q)
@@ -96,7 +98,7 @@ static void choose_queue(void *arg, struct cq *q)
         return;
     int64_t from = kept_from(v, q);
     if (from == INT64_MAX &&
-        (!(v->keep & (KEEP_NO_FLOOD | KEEP_ALL)) || v->r->host.is_internal(v->r->host.arg, cq_topic(q))))
+        (!(v->keep & (KEEP_HELD | KEEP_ALL)) || v->r->host.is_internal(v->r->host.arg, cq_topic(q))))
         return;
     if (ARRAY_ROOM(v->queues, &v->cap, v->n + 1))
         v->queues[v->n++] = (struct saved_queue){q, from};
@@ -221,7 +223,7 @@ static int add_deleted(struct file_saving *v, const struct log_range *range, str
 }
 
 /* Returns the generation of a new part; -1: an earlier try has written one that has all its messages. */
-static int32_t generation_of(const struct retained *r, const struct part_footer *f)
+static int32_t generation_of(struct retained *r, const struct part_footer *f)
 {
     struct part *p = catalogue_find_log(r->t->catalogue, f->from);
     if (p == NULL)
@@ -344,7 +346,7 @@ int retained_save(struct retained *r, int64_t from, int64_t to, unsigned keep, s
 {
     struct file_saving v = {.r = r, .store = r->t->store, .file = from, .end = to, .keep = keep, .searched = from};
     int64_t last_deletion = store_last_deletion(v.store);
-    if (keep & KEEP_UNREAD && !(v.is_unknown = !retained_update_read(r)))
+    if (keep & KEEP_HELD && !(v.is_unknown = retained_update_read(r) == OFFSETS_UNKNOWN))
         store_each_queue(v.store, mark_parents, &v);
     if (v.is_unknown)
         return err_set(err, EAGAIN, "it is not known yet which of its messages are unread");
@@ -363,7 +365,7 @@ int retained_save(struct retained *r, int64_t from, int64_t to, unsigned keep, s
     }
     if (result == 0)
         result = report_losses(&v, err);
-    if (result && err->code == ENOSPC && keep & (KEEP_UNREAD | KEEP_ALL))
+    if (result && err->code == ENOSPC && keep & (KEEP_HELD | KEEP_ALL))
         remove_parts_from(r->t, from);
     free(v.queues);
     free(v.misplaced.at);

@@ -334,7 +334,7 @@ struct tier *tier_make(const struct tier_conf *conf, const struct tier_host *hos
                                           needed_from,
                                           oldest_other,
                                           begins,
-                                          retained ? retained_unwanted_below : NULL,
+                                          retained ? retained_purged_below : NULL,
                                           retained ? light_load : NULL};
     bool ok = (retained ? asprintf(&t->prefix, RETAINED_FOLDER)
                         : asprintf(&t->prefix, "%s/%s", conf->cluster, conf->broker)) > 0 &&

@@ -138,9 +138,9 @@ int tier_expire_tables(struct tier *t, struct err *err);
 int tier_learn_deleted(struct tier *t, struct err *err);
 #define TIER_ENDS "ends" /* file in STORE/tier after a restore: the ends of queues, a line "OFFSET ID TOPIC" for each */
 int tier_load_ends(struct tier *t, struct err *err);
-/* Writes the part again without the messages that are not live, and those of the topics in `without`; removes it if none is
- * left. */
-int tier_shrink_part(struct tier *t, struct part *p, const struct map *without, struct err *err);
+/* Writes the part again without the messages that are not live, and without the rows that are marked in `without`, which may
+ * be NULL. Removes the part if no message is left. */
+int tier_shrink_part(struct tier *t, struct part *p, const bool *without, struct err *err);
 /* Removes or rewrites the next part with expired messages. Returns 1 if it did, 0 if there is no such part, or -1 with
  * err: the next call then continues behind this part. */
 int tier_expire(struct tier *t, struct err *err);

@@ -5,6 +5,7 @@
 #include "broker/broker_int.h"
 #include "broker/discard/discard.h"
 #include "broker/discard/discard_int.h"
+#include "broker/ha/long_lived.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/topic/topic_manager.h"
 #include "message/multi_dispatch.h"
@@ -12,6 +13,8 @@
 #include <stdlib.h>
 
 enum { RESET_MS = 10000 /* time in which a tool commits the offsets of a reset */ };
+
+#define DISK_WAS_FULL "the disk was full (cleanFileForciblyEnable)"
 
 static bool is_compacted(const struct broker *b, struct str topic)
 {
@@ -31,7 +34,8 @@ static int64_t committed_offset(struct broker *b, struct str group, struct str t
 struct last_deleted {
     int64_t log_begin;
     bool forced;
-    int64_t expired_ms; /* when it was deleted for its age; 0: it was not */
+    int64_t expired_ms; /* when it was deleted with nothing waiting in it; 0: it was not */
+    bool was_early;     /* that was to make room */
 };
 
 static void find_last_deleted(void *arg, const struct discard_record *r)
@@ -40,8 +44,10 @@ static void find_last_deleted(void *arg, const struct discard_record *r)
     if (r->what.log_offset >= l->log_begin || r->what.log_offset + r->what.log_size < l->log_begin)
         return;
     l->forced |= r->what.reason == DISCARD_FORCED;
-    if (discard_is_routine(r))
+    if (discard_is_routine(r)) {
         l->expired_ms = r->last_ms;
+        l->was_early = str_eqz(r->what.detail, DISCARD_FILES_EARLY);
+    }
 }
 
 /* What the journal says of the log file that was deleted last. */
@@ -59,16 +65,6 @@ const char *discard_why_hidden(const struct cq *q, int64_t offset)
                                                             : DISCARD_TOO_OLD;
 }
 
-/* A queue does not know in which files its deleted messages were, so this is all that can be said of them. */
-static struct str why_expired(struct broker *b, const struct cq *q, int64_t offset)
-{
-    const char *hidden = discard_why_hidden(q, offset);
-    if (hidden)
-        return str_from(hidden);
-    return last_deleted(b).forced ? STR_LIT("maybe early: the last log file was deleted because the disk was full")
-                                  : STR_NULL;
-}
-
 bool discard_log_expired_before(struct broker *b, int64_t time_ms)
 {
     struct last_deleted last = last_deleted(b);
@@ -82,10 +78,25 @@ static void pass_forced(void *from, const struct discard_record *r)
         *offset = r->what.to;
 }
 
-/* Leaves out the messages that were recorded when they were deleted for room. */
-static void skip_recorded(struct broker *b, struct discard *d)
+/* Says why the messages of a range are gone. A queue does not know in which files they were, so the file that was deleted last
+ * stands for them: if that one went early, they may have too, unless they would have expired by now. */
+static void explain_gone(struct broker *b, const struct cq *q, struct discard *d)
 {
+    const char *hidden = discard_why_hidden(q, d->from);
+    const struct last_deleted last = last_deleted(b);
+    int64_t log_ms = long_lived_defaults(b).log_ms;
+    bool has_copies = b->tier || long_lived_ms(b, d->topic);
+    if (!hidden && !has_copies && last.was_early && !retention_may_go(log_ms, last.expired_ms, clock_wall_ms())) {
+        d->reason = DISCARD_FORCED;
+        d->detail = STR_LIT(DISK_WAS_FULL);
+        return;
+    }
+    /* Those that were recorded when they were deleted for room are left out. */
     discard_each_in(b, d->topic, d->group, d->queue_id, pass_forced, &d->from);
+    d->reason = DISCARD_EXPIRED;
+    d->detail = hidden ? str_from(hidden) : STR_NULL;
+    if (!hidden && last.forced)
+        d->detail = STR_LIT("maybe early: the last log file was deleted because the disk was full");
 }
 
 bool discard_pass_gap(struct broker *b, struct str group, const struct cq *q, const struct read_gap *gap)
@@ -105,8 +116,7 @@ bool discard_pass_gap(struct broker *b, struct str group, const struct cq *q, co
         if (group.len == 0 || (committed < 0 && d.from == 0) || is_compacted(b, d.topic))
             return true;
         d.from = max_i64(d.from, committed);
-        skip_recorded(b, &d);
-        d.detail = why_expired(b, q, d.from);
+        explain_gone(b, q, &d);
     }
     return d.from >= d.to || discard_pass(b, &d);
 }
@@ -121,9 +131,9 @@ static void note_unread(struct broker *b, struct discard d, int64_t until, note_
     if (q == NULL || d.from < 0)
         return;
     struct discard gone = d;
-    gone.reason = DISCARD_EXPIRED;
-    gone.detail = d.from < cq_min(q) ? why_expired(b, q, d.from) : STR_NULL;
     gone.to = min_i64(until, cq_min(q));
+    if (gone.from < gone.to)
+        explain_gone(b, q, &gone);
     if (gone.from < gone.to && !is_compacted(b, d.topic))
         note(b, &gone);
     d.from = max_i64(d.from, cq_min(q));
@@ -176,14 +186,12 @@ void discard_before_commit(struct broker *b, struct str group, struct str topic,
         return;
     /* Without a stored offset the consumer has begun to pull wherever the queue began. */
     bool has_offset = offset_query(b->offsets, group, topic, queue_id) >= 0;
-    struct discard d = {.reason = DISCARD_EXPIRED,
-                        .topic = topic,
+    struct discard d = {.topic = topic,
                         .queue_id = queue_id,
                         .from = has_offset ? max_i64(before, offset_query_pull(b->offsets, group, topic, queue_id)) : 0,
                         .to = min_i64(offset, min),
-                        .group = group,
-                        .detail = why_expired(b, q, before)};
-    skip_recorded(b, &d);
+                        .group = group};
+    explain_gone(b, q, &d);
     /* The log of a slave may begin later than that of the master, which has delivered these messages. */
     if (d.from < d.to && broker_leads(b))
         discard_note(b, &d);
@@ -197,7 +205,7 @@ void discard_for_room(struct broker *b, const struct cq *q, int64_t from, int64_
                           cq_id(q),
                           max_i64(from, cq_floor(q)),
                           to,
-                          .detail = STR_LIT("the disk was full (cleanFileForciblyEnable)")};
+                          .detail = STR_LIT(DISK_WAS_FULL)};
     struct arena a = {0};
     struct str *groups;
     size_t n, missed = 0;

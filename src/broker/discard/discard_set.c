@@ -205,6 +205,7 @@ static bool can_join(const struct discard_set *s, const struct discard_record *a
 {
     return compare(a, b) == 0 && end_of(a) == begin_of(b) && unit_of(a) != ONE_IN_LOG && a->state == b->state &&
            str_eq(a->what.real_topic, b->what.real_topic) &&
+           (unit_of(a) != LOG_BYTES || str_eq(a->what.detail, b->what.detail)) && /* see DISCARD_FILES_EARLY */
            (a->what.message_id.len + b->what.message_id.len == 0 || bytes_of(s) > DISCARD_SET_BYTES / 2);
 }
 

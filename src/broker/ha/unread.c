@@ -72,21 +72,21 @@ static void add_pops(void *arg, struct cq *q)
     }
 }
 
-bool unread_each_queue(void *broker, retained_read_offset_fn *fn, void *arg)
+enum read_offsets unread_each_queue(void *broker, retained_read_offset_fn *fn, void *arg)
 {
     struct broker *b = broker;
     struct read_search u = {b, fn, arg};
     const struct topic *revive = b->pop ? b->pop->revive_topic : NULL;
     if (revive == NULL)
-        return false;
+        return OFFSETS_UNKNOWN;
     /* A replica that was away may have missed a reset or a new group. It must not wait: it gets the offsets only with the
      * log, for which it may lack the room. */
     if (!broker_leads(b) && !offset_were_copied(b->offsets))
-        return true;
+        return OFFSETS_ASSUMED;
     /* In this order: a pop that has moved an offset has its record by now. */
     store_each_queue(b->store, add_queue, &u);
     store_each_queue_of(b->store, revive->name, add_pops, &u);
     store_window_free(&u.window);
     arena_free(&u.arena);
-    return !u.is_unknown;
+    return u.is_unknown ? OFFSETS_UNKNOWN : OFFSETS_KNOWN;
 }

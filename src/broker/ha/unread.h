@@ -7,6 +7,6 @@
 
 #include "tier/retained.h"
 
-bool unread_each_queue(void *broker, retained_read_offset_fn *fn, void *arg); /* retained_host.each_read */
+enum read_offsets unread_each_queue(void *broker, retained_read_offset_fn *fn, void *arg); /* retained_host.each_read */
 
 #endif

@@ -3,8 +3,10 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "base/log.h"
 #include "base/minmax.h"
 #include "broker/broker_int.h"
+#include "broker/counts/health.h"
 #include "broker/counts/own_troubles.h"
 #include "broker/discard/discard.h"
 #include "broker/ha/oldest_waiting.h"
@@ -17,9 +19,6 @@
 #include "store/retention.h"
 
 enum { HOUR_MS = 3600 * 1000 };
-
-/* Adjacent files share a record. It proves that nothing waited in them; their unread messages have records of their own. */
-#define ROUTINE "commit log files older than fileReservedTime, or deleted to make room"
 
 static const struct {
     waiting_oldest_fn *oldest;
@@ -34,12 +33,13 @@ static const struct {
 
 static void on_deleted(void *arg, int64_t from, int64_t to, enum retention_cause cause)
 {
+    /* A record with DISCARD_EXPIRED proves that nothing waited in the files. Their unread messages get records of their own. */
     static const struct {
         enum discard_reason reason;
         const char *detail;
     } causes[] = {
-        [RETENTION_EXPIRED] = {DISCARD_EXPIRED, ROUTINE},
-        [RETENTION_EARLY] = {DISCARD_EXPIRED, ROUTINE},
+        [RETENTION_EXPIRED] = {DISCARD_EXPIRED, "commit log files older than fileReservedTime"},
+        [RETENTION_EARLY] = {DISCARD_EXPIRED, DISCARD_FILES_EARLY},
         [RETENTION_FORCED] = {DISCARD_FORCED, "commit log files deleted on a full disk (cleanFileForciblyEnable)"},
         [RETENTION_LOST] = {DISCARD_FORCED, "commit log files deleted by another program"},
     };
@@ -76,9 +76,26 @@ static void report_pause(struct broker *b)
     own_trouble(b, TROUBLE_CLOCK_JUMPED, pause.left_ms > 0 ? hours : NULL);
 }
 
+/* Waiting messages that a master discards are lost on all replicas. So it steps aside for a replica that has room. */
+static void decide_on_discards(struct broker *b)
+{
+    bool is_wanted = broker_is_master(b) && store_wants_discards(b->store);
+    enum replica_room room =
+        is_wanted && b->replication ? b->replication->replica_room(b->replication->arg) : NO_REPLICA_HAS_ROOM;
+    health_note_yields(b, room == A_REPLICA_HAS_ROOM);
+    if (room == A_REPLICA_HAS_ROOM)
+        LOG_LIMITED(LOG_WARN, "broker",
+                    "waiting messages fill the disk of %s. They are kept, because a replica has room for them. "
+                    "Controllers make that replica the master; without controllers, free some space on this disk",
+                    b->conf->brokerName);
+    else if (room == NO_REPLICA_HAS_ROOM && is_wanted)
+        store_allow_discards(b->store);
+}
+
 void retention_step(struct broker *b)
 {
     report_pause(b);
+    decide_on_discards(b);
     if (broker_is_slave(b)) /* its master answers: serve/ha/table_copy_retention.c */
         return;
     int64_t below = store_retention_question(b->store);

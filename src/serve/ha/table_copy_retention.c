@@ -46,7 +46,7 @@ int table_copy_retention(struct table_copy *c, struct rmq_client *client, const 
     struct table_copy_expiry *e = &c->expiry;
     struct rmq_oldest_waiting w;
     int64_t question = store_retention_question(s);
-    bool is_urgent = store_retention_is_urgent(s);
+    bool is_urgent = store_retention_wants_anew(s);
     e->file_end = question > 0 ? question : e->file_end;
     if (e->file_end == 0)
         return 0;

@@ -56,6 +56,7 @@ const struct clog_dirs *clog_dirs(const struct commitlog *log);
 /* Builds the path of the file that holds the offset, or would hold it. */
 void clog_file_path(struct commitlog *log, int64_t offset, char *out, size_t size);
 size_t clog_segments(const struct commitlog *log);
+size_t clog_files(const struct commitlog *log); /* also counts the next segment, which is prepared */
 
 /* Pins the segment that holds the offset and opens its file. NULL: there is no such segment, the file cannot be opened,
  * or it is closed and may_block is false. *closed (may be NULL): the segment exists but its file is not open. */
@@ -91,7 +92,7 @@ void clog_on_need(struct commitlog *log, void (*fn)(void *arg), void *arg);
  * zeros, so that a sync writes data but need not record new blocks (docs/adr/0002). Call before the first append. */
 void clog_prewrite(struct commitlog *log);
 /* Unmaps and closes removed segments that nobody uses any more. Takes time, so call it on a background thread. */
-void clog_reclaim(struct commitlog *log);
+bool clog_reclaim(struct commitlog *log); /* returns whether it has closed a removed one */
 /* Returns why appends are refused now; NULL: they are not. */
 const char *clog_problem(const struct commitlog *log);
 int clog_error(const struct commitlog *log); /* the same as a negative errno value; 0: none */

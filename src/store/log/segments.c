@@ -257,15 +257,22 @@ int clog_prepare(struct commitlog *log)
     return r;
 }
 
-void clog_reclaim(struct commitlog *log)
+bool clog_reclaim(struct commitlog *log)
 {
     struct log_segment *seg = atomic_exchange(&log->dead, NULL);
+    bool any = seg != NULL;
     while (seg) {
         struct log_segment *next = seg->next_dead;
         clog_segment_free(seg);
         seg = next;
     }
     close_some(log);
+    return any;
+}
+
+size_t clog_files(const struct commitlog *log)
+{
+    return clog_segments(log) + (atomic_load(&log->next) != NULL);
 }
 
 /* ---- opening and closing the log ---- */

@@ -104,13 +104,13 @@ static void test_shared_disk(void **state)
     assert_true(lacks_room(s) && !clean_disk_lacks_room(&DEFAULTS, &s) && !is_full(s, false, false));
 }
 
-/* Above the warning level messages are refused until the use is below the forced level again. */
+/* Above the warning level messages are refused until the use is a percent below it. */
 static void test_full(void **state)
 {
     assert_false(is_full(at(0.90, 0.5), false, false));
     assert_true(is_full(at(0.91, 0.5), false, false) && is_full(at(0.5, 0.95), false, false));
-    assert_true(is_full(at(0.86, 0.5), true, true));
-    assert_false(is_full(at(0.85, 0.5), true, false));
+    assert_true(is_full(at(0.90, 0.5), true, true));
+    assert_false(is_full(at(0.89, 0.5), true, false));
     assert_false(is_full(at(0.93, 0.5), false, true));
     assert_true(is_full(at(0.95, 0.5), false, true));
 }

@@ -1,4 +1,5 @@
-/* A flood fills a simulated disk, which two stores share. Topics whose names begin with L are long-lived. */
+/* A flood fills a simulated disk, which two stores share. Topics whose names begin with L are long-lived, and those
+ * that begin with A are read as they come. */
 #include <errno.h>
 
 #include "simdisk/fs_sim.h"
@@ -16,22 +17,28 @@ struct member {
     struct fixture f;
     struct retained *r;
     int64_t read; /* offset up to which the topic Read is consumed */
-    bool read_is_unknown;
+    enum read_offsets offsets;
     int64_t lost[128]; /* by the last letter of the topic */
 };
 
 static struct fs_sim *disk;
 static struct member a, b;
 static int64_t now_ms, pause_ms;
+static bool log_lives_as_long; /* fileReservedTime has been raised to the retention of the long-lived topics */
 
-static bool outlives_log(void *arg, struct str topic)
+static bool has_own_time(void *arg, struct str topic)
 {
     return topic.ptr[0] == 'L';
 }
 
+static bool outlives_log(void *arg, struct str topic)
+{
+    return has_own_time(arg, topic) && !log_lives_as_long;
+}
+
 static int64_t keep_ms(void *arg, struct str topic)
 {
-    return (int64_t)HOUR * (outlives_log(arg, topic) ? 1000 : 72);
+    return (int64_t)HOUR * (has_own_time(arg, topic) ? 1000 : 72);
 }
 
 static void each_deleted(void *arg, retained_deleted_fn *fn, void *fn_arg)
@@ -57,17 +64,32 @@ static struct cq *queue(struct member *m, const char *topic)
     return store_queue(m->f.s, str_from(topic), 0, true);
 }
 
-static bool each_read(void *arg, retained_read_offset_fn *fn, void *fn_arg)
+struct reading {
+    retained_read_offset_fn *fn;
+    void *arg;
+};
+
+static void read_to_the_end(void *arg, struct cq *q)
+{
+    const struct reading *r = arg;
+    if (cq_topic(q).ptr[0] == 'A' || str_eqz(cq_topic(q), "LA"))
+        r->fn(r->arg, q, cq_max(q));
+}
+
+static enum read_offsets each_read(void *arg, retained_read_offset_fn *fn, void *fn_arg)
 {
     struct member *m = arg;
+    if (m->offsets == OFFSETS_ASSUMED)
+        return m->offsets;
     fn(fn_arg, queue(m, "Read"), m->read);
-    return !m->read_is_unknown;
+    store_each_queue(m->f.s, read_to_the_end, &(struct reading){fn, fn_arg});
+    return m->offsets;
 }
 
 static void open_member(struct member *m)
 {
     const struct retained_host host = {m,     keep_ms,     outlives_log, each_deleted, forced_out,
-                                       fails, is_internal, each_read,    outlives_log};
+                                       fails, is_internal, each_read,    has_own_time};
     struct err err = {0};
     fixture_open(&m->f, false);
     m->r = retained_open(m->f.s, &m->f.conf, m->f.fs, &host, 1 << 20, &err);
@@ -84,7 +106,7 @@ static void close_member(struct member *m)
 
 static void make_member(struct member *m, const char *folder)
 {
-    *m = (struct member){.f.fs = fs_sim_fs(disk)};
+    *m = (struct member){.f.fs = fs_sim_fs(disk), .offsets = OFFSETS_KNOWN};
     fixture_conf(&m->f.conf, folder);
     m->f.conf.messageIndexEnable = false;
     m->f.conf.enableLmq = m->f.conf.enableMultiDispatch = true;
@@ -98,6 +120,7 @@ static int setup(void **state)
     log_set_fd(-1); /* the full disk is meant */
     disk = fs_sim_new(1);
     pause_ms = 1;
+    log_lives_as_long = false;
     fs_sim_clock(disk, now_ms = 1700000000000);
     fs_sim_space(disk, (int64_t)FILES * FIXTURE_SEGMENT);
     make_member(&a, "/a");
@@ -123,6 +146,7 @@ static int usage(void)
 static void clean_member(struct member *m)
 {
     flusher_step(m->f.s);
+    m->r->read_until_ms = 0;
     store_clean_now(m->f.s);
     clean_step(m->f.s);
     preparer_step(m->f.s);
@@ -185,15 +209,33 @@ static void the_oldest_file_of_any_store_goes_and_no_more(void **state)
     assert_int_equal(a.lost['F'], begin_of(&a, "F"));
 }
 
-static void space_that_a_reader_holds_is_not_freed_twice(void **state)
+static int (*really_unlink)(const struct fs *fs, const char *path);
+
+static int unlink_into_snapshot(const struct fs *fs, const char *path)
 {
-    struct get_result r;
-    fill(&a, "F", 1, NULL);
-    store_get(a.f.s, queue(&a, "F"), 0, 1, 1 << 20, NULL, NULL, true, &r);
+    char kept[FS_PATH_SIZE];
+    if (strstr(path, "/commitlog/") == NULL)
+        return really_unlink(fs, path);
+    assert_int_equal(fs_path(kept, "/snapshot%s", strrchr(path, '/')), 0);
+    return fs->rename(fs, path, kept);
+}
+
+/* While there is one, deleted log files keep their space. */
+static void snapshot(bool exists)
+{
+    struct fs *fs = (struct fs *)(uintptr_t)fs_sim_fs(disk);
+    if (exists)
+        really_unlink = fs->unlink;
+    fs->unlink = exists ? unlink_into_snapshot : really_unlink;
+    assert_int_equal(exists ? fs_mkdirs(fs, "/snapshot") : fs_remove_tree(fs, "/snapshot"), 0);
+}
+
+static void space_that_is_released_late_is_not_freed_twice(void **state)
+{
+    snapshot(true);
     while (clog_min(a.f.s->log) == 0)
         fill(&a, "F", 1, NULL);
-    store_release(a.f.s, &r);
-    preparer_step(a.f.s);
+    snapshot(false);
     assert_in_range(usage(), 84, 85);
 }
 
@@ -205,7 +247,8 @@ static void only_the_flood_loses_unread_messages(void **state)
     close_member(&a);
     open_member(&a);
     fill(&a, "F", FILES, "Q");
-    assert_true(cq_log_min(queue(&a, "Q")) > 0 && cq_log_min(queue(&b, "Q")) > 0 && begin_of(&a, "F") > 0);
+    assert_true(cq_log_min(queue(&a, "Q")) > 0 && begin_of(&a, "F") > 0);
+    assert_int_equal(retained_bytes(b.r), 0); /* copying that log would make no room */
     assert_int_equal(begin_of(&a, "Q") + begin_of(&b, "Q") + a.lost['Q'] + b.lost['Q'], 0);
 }
 
@@ -221,29 +264,51 @@ static void a_topic_that_goes_on_after_a_flood_is_not_blamed(void **state)
     assert_in_range(usage(), 80, 85);
 }
 
-static void a_flood_pays_until_its_files_are_gone(void **state)
+static void a_flood_that_has_ended_pays_for_a_slow_topic(void **state)
 {
     fill(&a, "LF", FILES, "LS");
-    pause_ms = 20;
-    fill(&a, "LS", 25, NULL);
+    pause_ms = HOUR / PER_FILE;
+    fill(&a, "LS", 12, NULL);
     assert_int_equal(begin_of(&a, "LS"), 0);
-    assert_int_equal(begin_of(&a, "LF"), cq_log_min(queue(&a, "LF")));
+    assert_int_equal(begin_of(&a, "LF"), a.lost['F']);
 }
 
-static void copies_go_when_they_are_read_or_expire(void **state)
+/* A file of another program brings the disk to that usage; 0: it is emptied. */
+static void other_file(int percent)
+{
+    const struct fs *fs = fs_sim_fs(disk);
+    int64_t total, usable;
+    (void)fs->unlink(fs, "/other");
+    int fd = fs->open(fs, "/other", FS_WRITE | FS_CREATE);
+    assert_int_equal(fs->space(fs, "/", &total, &usable), 0);
+    if (percent)
+        assert_int_equal(fs->allocate(fs, fd, (usable - total * (100 - percent) / 100) / 4096 * 4096 - 4096), 0);
+    fs->close(fs, fd);
+    assert_true(percent == 0 || usage() == percent);
+}
+
+static void keep_sending(struct member *m, const char *topic)
+{
+    for (int i = 0; i < 100 && put(m, topic, false) != PUT_OK; i++)
+        clean();
+}
+
+static void read_copies_go_when_room_is_lacking_or_they_expire(void **state)
 {
     a.read = 20;
-    fill(&a, "Read", 4, NULL);
+    fill(&a, "Read", 6, NULL);
     fill(&a, "F", FILES, NULL);
     assert_int_equal(begin_of(&a, "Read"), 20);
     a.read = 3 * PER_FILE + 1;
-    a.read_is_unknown = true;
     clean();
     assert_int_equal(begin_of(&a, "Read"), 20);
-    a.read_is_unknown = false;
-    clean();
+    a.offsets = OFFSETS_UNKNOWN;
+    int64_t lost = a.lost['F'];
+    fill(&a, "F", 1, NULL);
+    assert_true(begin_of(&a, "Read") == 20 && a.lost['F'] == lost);
+    a.offsets = OFFSETS_KNOWN;
+    fill(&a, "F", 3, NULL);
     assert_int_equal(begin_of(&a, "Read"), 3 * PER_FILE);
-    assert_in_range(retained_bytes(a.r), 1, FIXTURE_SEGMENT);
     a.f.conf.deleteGraceHours = 0;
     clock_forward(73L * HOUR);
     fs_sim_clock(disk, now_ms += 73L * HOUR);
@@ -251,15 +316,127 @@ static void copies_go_when_they_are_read_or_expire(void **state)
     assert_int_equal(retained_bytes(a.r) + a.lost['d'], 0);
 }
 
-static void the_largest_backlog_pays_for_the_quota(void **state)
+static void a_running_flood_pays_before_a_large_backlog(void **state)
+{
+    fill(&a, "B", 16, "Q");
+    fill(&a, "F", 2 * FILES, NULL);
+    assert_int_equal(begin_of(&a, "B") + begin_of(&a, "Q"), 0);
+}
+
+static void the_largest_backlog_pays_beyond_a_quarter(void **state)
 {
     fill(&b, "Q", 4, NULL);
     fill(&a, "B", 16, "Q");
-    fill(&a, "F", 2 * FILES, NULL);
+    fill(&a, "A", 2 * FILES, NULL);
     assert_int_equal(begin_of(&a, "Q") + begin_of(&b, "Q"), 0);
     assert_int_equal(begin_of(&a, "B"), a.lost['B']);
-    assert_in_range(retained_bytes(a.r) + retained_bytes(b.r), (FILES / 4 - 1) * FIXTURE_SEGMENT,
-                    FILES * FIXTURE_SEGMENT / 4);
+    assert_in_range(cq_max(queue(&a, "B")) - a.lost['B'], 6 * PER_FILE, 8 * PER_FILE); /* Q has five files */
+}
+
+static void a_store_without_offsets_costs_the_others_nothing(void **state)
+{
+    b.offsets = OFFSETS_ASSUMED;
+    fill(&a, "B", 10, NULL);
+    fill(&b, "A1", 8, NULL);
+    fill(&a, "A2", 2 * FILES, NULL);
+    assert_int_equal(begin_of(&a, "B"), 0);
+}
+
+static void small_topics_keep_their_read_messages_in_a_flood(void **state)
+{
+    fill(&a, "A-small", 1, NULL);
+    fill(&a, "A-large", 3, NULL);
+    fill(&a, "F", 2 * FILES, NULL);
+    assert_true(begin_of(&a, "A-small") == 0 && cq_log_min(queue(&a, "A-small")) == PER_FILE);
+    assert_true(begin_of(&a, "A-large") >= PER_FILE);
+}
+
+static void read_copies_go_before_a_backlog_pays(void **state)
+{
+    fill(&a, "A-small", 1, NULL);
+    fill(&a, "F", FILES, NULL);
+    assert_int_equal(begin_of(&a, "A-small"), 0);
+    fill(&a, "A-large", 2, NULL); /* the flood has ended */
+    assert_int_equal(begin_of(&a, "A-small"), PER_FILE);
+}
+
+static void thousands_of_small_topics_are_not_all_copied(void **state)
+{
+    static const char body[400];
+    char name[16];
+    for (int i = 0; clog_min(a.f.s->log) < 5L * FIXTURE_SEGMENT; i++) {
+        snprintf(name, sizeof name, "A%d", i % 1500);
+        struct store_msg msg = fixture_msg(a.f.s, name, 0, str_make(body, sizeof body), STR_LIT(""));
+        assert_int_equal(store_put(a.f.s, &msg, NULL), PUT_OK);
+        preparer_step(a.f.s);
+        if (i % 64 == 0 && usage() > 85)
+            clean();
+    }
+    assert_true(retained_bytes(a.r) < FIXTURE_SEGMENT);
+}
+
+static void a_longer_life_of_the_log_does_not_give_up_promised_copies(void **state)
+{
+    fill(&a, "LA", 5, NULL);
+    fill(&a, "A", FILES, NULL);
+    log_lives_as_long = true;
+    fill(&a, "A", FILES, "LA");
+    assert_int_equal(begin_of(&a, "LA"), 0);
+}
+
+static void other_files_cost_no_held_message_of_a_small_store(void **state)
+{
+    fill(&a, "B", 3, "Q");
+    fill(&a, "LS", 2, "Q");
+    fill(&a, "B", 1, "Q");
+    other_file(93);
+    clean();
+    keep_sending(&a, "B");
+    assert_int_equal(put(&a, "B", false), PUT_SERVICE_NOT_AVAILABLE);
+    other_file(89);
+    clean();
+    assert_int_equal(put(&a, "B", false), PUT_OK);
+    assert_int_equal(begin_of(&a, "B") + begin_of(&a, "Q") + begin_of(&a, "LS"), 0);
+}
+
+static void a_flood_pays_only_when_a_new_file_needs_room(void **state)
+{
+    fill(&a, "F", 20, "Q");
+    clean();
+    other_file(93);
+    clean();
+    assert_int_equal(put(&a, "F", false), PUT_SERVICE_NOT_AVAILABLE);
+    clean();
+    assert_int_equal(begin_of(&a, "F"), 0);
+    keep_sending(&a, "F");
+    assert_true(usage() <= 87 && begin_of(&a, "F") > 0 && begin_of(&a, "Q") == 0);
+}
+
+static void held_messages_stay_when_deleting_frees_nothing(void **state)
+{
+    fill(&a, "F", 36, NULL);
+    snapshot(true);
+    for (int i = 0; i < 200; i++) {
+        (void)put(&a, "F", false);
+        clean_member(&a);
+        clean_member(&b);
+        clock_forward(250);
+    }
+    assert_int_equal(put(&a, "F", false), PUT_SERVICE_NOT_AVAILABLE);
+    assert_in_range(a.lost['F'], PER_FILE, 3 * PER_FILE);
+    snapshot(false);
+    keep_sending(&a, "F");
+    fill(&a, "F", 5, NULL);
+}
+
+static void a_small_disk_is_cleaned_while_a_copy_still_fits(void **state)
+{
+    fs_sim_space(disk, 12L * FIXTURE_SEGMENT - FIXTURE_SEGMENT / 16);
+    for (int i = 0; i < 20 * PER_FILE; i++) {
+        assert_int_equal(put(&a, i < 2 * PER_FILE ? "Q" : "F", false), PUT_OK);
+        clean();
+    }
+    assert_true(begin_of(&a, "Q") == 0 && retained_bytes(a.r) > FIXTURE_SEGMENT);
 }
 
 static void a_slow_long_lived_topic_outlasts_a_long_lived_flood(void **state)
@@ -335,19 +512,18 @@ static void the_log_never_takes_the_last_of_the_disk(void **state)
     assert_int_equal(begin_of(&a, "Q"), 0);
 }
 
-static void without_space_for_copies_only_a_master_gives_them_up(void **state)
+static void without_space_for_its_copies_a_file_stays(void **state)
 {
     fill(&a, "Q", 2, NULL);
     fill(&a, "F", 30, NULL);
     fs_sim_space(disk, fs_sim_used(disk) + FIXTURE_SEGMENT / 2);
-    store_flag_set(a.f.s, STORE_FENCED);
     clean();
     clock_forward(11000);
-    clean();
+    keep_sending(&a, "F");
     assert_int_equal(clog_min(a.f.s->log), 0);
-    store_flag_clear(a.f.s, STORE_FENCED);
-    clean();
-    assert_true(begin_of(&a, "Q") == PER_FILE && a.lost['Q'] == PER_FILE && usage() <= 85);
+    fs_sim_space(disk, fs_sim_used(disk) + 2L * FIXTURE_SEGMENT);
+    keep_sending(&a, "F");
+    assert_true(begin_of(&a, "Q") == 0 && usage() <= 89);
 }
 
 static void the_broker_is_asked_before_room_is_lacking(void **state)
@@ -383,16 +559,16 @@ static int fetch(struct member *m, struct member *from)
     return n;
 }
 
-static void a_part_is_replaced_only_by_one_with_all_its_live_messages(void **state)
+static void a_part_is_replaced_only_by_one_with_all_its_held_messages(void **state)
 {
     struct buf list = {0};
     struct err err;
-    b.read = 1;
     fill(&a, "B", 1, "Read");
     fill(&b, "B", 1, "Read");
     /* So a's part is the smaller one, and has a message that b's lacks. */
     const struct floor_rule hides = {1, .expired_ms = now_ms, .log_end = INT64_MAX};
     assert_true(store_floor_update(a.f.s, queue(&a, "B"), &hides, true));
+    assert_true(store_floor_update(b.f.s, queue(&b, "Read"), &hides, true));
     for (int i = 0; i < FILES; i++)
         fill(i % 2 ? &a : &b, "F", 1, NULL);
     assert_int_equal(fetch(&a, &b) + fetch(&b, &a), 0);
@@ -432,7 +608,7 @@ static void a_light_queue_keeps_the_copies_of_a_parent_that_is_read(void **state
     assert_int_equal(cq_log_min(queue(&a, "%LMQ%x")), 5);
     assert_int_equal(begin_of(&a, "%LMQ%x") + begin_of(&a, "%LMQ%y") + a.lost['x'] + a.lost['y'], 0);
     assert_true(store_delete_topic(a.f.s, STR_LIT("%LMQ%x")) && store_delete_topic(a.f.s, STR_LIT("%LMQ%y")));
-    clean();
+    fill(&a, "A", 3, NULL); /* the flood ends, so read copies go */
     assert_int_equal(retained_bytes(a.r), 0);
     for (int hours = 0; hours <= 73; hours += 73) {
         clock_forward((int64_t)hours * HOUR);
@@ -520,19 +696,29 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
         TEST(the_oldest_file_of_any_store_goes_and_no_more),
-        TEST(space_that_a_reader_holds_is_not_freed_twice),
+        TEST(space_that_is_released_late_is_not_freed_twice),
         TEST(only_the_flood_loses_unread_messages),
         TEST(a_topic_that_goes_on_after_a_flood_is_not_blamed),
-        TEST(a_flood_pays_until_its_files_are_gone),
-        TEST(copies_go_when_they_are_read_or_expire),
-        TEST(the_largest_backlog_pays_for_the_quota),
+        TEST(a_flood_that_has_ended_pays_for_a_slow_topic),
+        TEST(read_copies_go_when_room_is_lacking_or_they_expire),
+        TEST(a_running_flood_pays_before_a_large_backlog),
+        TEST(the_largest_backlog_pays_beyond_a_quarter),
+        TEST(a_store_without_offsets_costs_the_others_nothing),
+        TEST(small_topics_keep_their_read_messages_in_a_flood),
+        TEST(read_copies_go_before_a_backlog_pays),
+        TEST(thousands_of_small_topics_are_not_all_copied),
+        TEST(a_longer_life_of_the_log_does_not_give_up_promised_copies),
+        TEST(other_files_cost_no_held_message_of_a_small_store),
+        TEST(a_flood_pays_only_when_a_new_file_needs_room),
+        TEST(held_messages_stay_when_deleting_frees_nothing),
+        TEST(a_small_disk_is_cleaned_while_a_copy_still_fits),
         TEST(a_slow_long_lived_topic_outlasts_a_long_lived_flood),
         TEST(without_force_a_purge_makes_room),
         TEST(own_records_use_the_reserve_but_not_all_of_it),
         TEST(the_log_never_takes_the_last_of_the_disk),
-        TEST(without_space_for_copies_only_a_master_gives_them_up),
+        TEST(without_space_for_its_copies_a_file_stays),
         TEST(the_broker_is_asked_before_room_is_lacking),
-        TEST(a_part_is_replaced_only_by_one_with_all_its_live_messages),
+        TEST(a_part_is_replaced_only_by_one_with_all_its_held_messages),
         TEST(a_light_queue_keeps_the_copies_of_a_parent_that_is_read),
         TEST(a_new_replica_gets_lite_topics_but_not_deleted_ones),
         TEST(a_message_without_a_lite_topic_stays_unread),

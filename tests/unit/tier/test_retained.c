@@ -2,6 +2,7 @@
 #include <errno.h>
 
 #include "simdisk/fs_sim.h"
+#include "store/clean_disk.h"
 #include "store/deletion.h"
 #include "store/floor.h"
 #include "store/offline/backup.h"
@@ -53,9 +54,9 @@ static bool is_internal(void *arg, struct str topic)
     return topic.ptr[0] != 'L';
 }
 
-static bool each_read(void *arg, retained_read_offset_fn *fn, void *fn_arg)
+static enum read_offsets each_read(void *arg, retained_read_offset_fn *fn, void *fn_arg)
 {
-    return true;
+    return OFFSETS_KNOWN;
 }
 
 static void fails(void *arg, const char *why)
@@ -391,18 +392,22 @@ static void a_full_disk_takes_the_log_first(void **state)
     put(&k, "L", 600, 610);
     fill(&k);
     fill(&k);
-    for (size_t files = clog_segments(k.f.s->log); files > 1; files--) {
+    clean(&k);
+    while (clog_segments(k.f.s->log) > 1) {
+        size_t files = clog_segments(k.f.s->log);
         fs_sim_space(k.disk, fs_sim_used(k.disk) * 100 / 92);
         clean(&k);
-        assert_int_equal(clog_segments(k.f.s->log), files - 1);
+        assert_true(clog_segments(k.f.s->log) < files);
     }
     assert_int_equal(k.forced, 0);
     fixture_expect(&k.f, "L", 0, 0, 610);
     fs_sim_space(k.disk, fs_sim_used(k.disk) * 100 / 95);
     k.f.s->conf.cleanFileForciblyEnable = false;
+    clean_disk_need_room(k.f.s);
     clean(&k);
     assert_int_equal(k.forced, 0);
     k.f.s->conf.cleanFileForciblyEnable = true;
+    clean_disk_need_room(k.f.s);
     clean(&k);
     assert_true(k.forced > 0 && cq_min(queue(&k, "L")) > 0 && cq_min(queue(&k, "L")) < 600);
     fixture_expect(&k.f, "L", 0, cq_min(queue(&k, "L")), 610);
