@@ -208,15 +208,16 @@ static bool goes_with_its_file(const struct log_sample *x, const struct map *jud
 struct log_prospect census_prospect(const struct log_samples *l, const struct map *judged, unsigned keep, bool discards)
 {
     struct log_prospect p = {.clear_limit = INT64_MAX};
-    int freed = 0, anew = 0;
+    int closed = 0, freed = 0, anew = 0;
     for (const struct log_sample *x = l->items; l->n && x < l->items + l->n; x++) {
         if (!x->is_in_closed_file)
             continue;
+        closed++;
         if (goes_with_its_file(x, judged, keep, discards))
             freed++;
         else if (x->state == STORED_WAITING && anew++ == CENSUS_SAMPLES / ANEW_PARTS)
             p.clear_limit = x->offset;
     }
-    p.makes_room = freed * ROOM_ANEW_PER_FREED > anew;
+    p.makes_room = freed * ROOM_ANEW_PER_FREED > anew || closed == 0; /* a short log is worth a try */
     return p;
 }

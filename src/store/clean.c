@@ -58,7 +58,8 @@ bool clean_may_force(const struct clean_rules *rules, const struct clean_state *
     /* On a disk of a few files, a single one passes both limits. */
     bool next_is_above =
         state->is_tight && clean_ratio(state->total, max_i64(state->usable - state->file_size, 0)) > limit;
-    return rules->may_force && (is_above(state, limit) || state->no_room || next_is_above);
+    return rules->may_force &&
+           (is_above(state, limit) || state->no_room || next_is_above || state->share_ratio > rules->share_forcibly);
 }
 
 bool clean_is_expired(const struct clean_rules *rules, const struct clean_state *state, int64_t mtime)

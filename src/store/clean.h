@@ -50,7 +50,7 @@ bool clean_is_hour(const char *delete_when, int hour);
 bool clean_is_expired(const struct clean_rules *rules, const struct clean_state *state, int64_t mtime);
 bool clean_disk_lacks_room(const struct clean_rules *rules, const struct clean_state *state);
 bool clean_lacks_room(const struct clean_rules *rules, const struct clean_state *state); /* the disk, or the share */
-/* Returns whether the disk is so full that held messages (room_rule.h) may go for a new log file. */
+/* Returns whether the disk, or the share, is so full that held messages (room_rule.h) may go for a new log file. */
 bool clean_may_force(const struct clean_rules *rules, const struct clean_state *state);
 /* Returns how many bytes have to be freed in the next seconds, as the logs grow. */
 int64_t clean_soon_needed(const struct clean_rules *rules, const struct clean_state *state);

@@ -383,17 +383,18 @@ static bool judge(struct joint_census *all, int64_t size, struct room_verdict *o
     return true;
 }
 
-/* Publishes the store's census, and sets its member's `judged`. While a census is missing, nobody pays. */
-static struct room_verdict judge_with(struct disk_member *own, const struct census *c, int64_t size)
+/* Publishes the store's census, and sets its member's `judged`. While a census is missing, nobody pays. share: the store has
+ * filled its share of the disk, of this size; 0: the whole disk counts. */
+static struct room_verdict judge_with(struct disk_member *own, const struct census *c, int64_t size, int64_t share)
 {
-    struct joint_census all = {0};
+    struct joint_census all = {.spare = share}; /* the disk has room, so only a flood or a backlog pays for a share */
     struct room_verdict v;
     pthread_mutex_lock(&own->disk->judging);
     map_free(&own->census.topics, free);
     own->census = *c;
     own->census_ms = clock_mono_ms();
-    bool is_whole = join_censuses(&all, own, size);
-    if (!judge(&all, size, &v) || !is_whole)
+    bool is_whole = share ? add_census(&all, c, true) : join_censuses(&all, own, size);
+    if (!judge(&all, share ? share : size, &v) || !is_whole)
         v = (struct room_verdict){.keeps_small = true, .read = size};
     map_free(&own->judged, free);
     own->judged = all.topics;
@@ -403,14 +404,17 @@ static struct room_verdict judge_with(struct disk_member *own, const struct cens
     return v;
 }
 
-struct disk_verdict clean_disk_judge(struct store *s, const struct clean_state *state, bool is_forced)
+struct disk_verdict clean_disk_judge(struct store *s, const struct clean_rules *rules, const struct clean_state *state,
+                                     bool is_forced)
 {
     struct cleaner *c = &s->cleaner;
     struct disk_member *own = c->member;
     struct census census = {0};
     if (state->size > 0)
         census_take(&census, &own->samples, s, state->size);
-    struct disk_verdict v = {judge_with(own, &census, state->size), KEEP_HELD, is_futile(s, state->unreleased),
+    bool only_share = clean_lacks_room(rules, state) && !clean_disk_lacks_room(rules, state);
+    int64_t share = only_share ? state->size / max_i64(s->conf.replicasPerDiskPartition, 1) + 1 : 0;
+    struct disk_verdict v = {judge_with(own, &census, state->size, share), KEEP_HELD, is_futile(s, state->unreleased),
                              census.has_hidden};
 
     int64_t now = clock_mono_ms();

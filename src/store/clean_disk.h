@@ -39,7 +39,8 @@ bool clean_disk_lacks_next_file(struct store *s); /* for lack of space, and not 
 /* Sets the members of *state that are about space. */
 void clean_disk_measure(struct store *s, const struct clean_rules *rules, struct clean_state *state);
 /* Counts what the store has, and judges the disk. is_forced: held messages may be deleted now. */
-struct disk_verdict clean_disk_judge(struct store *s, const struct clean_state *state, bool is_forced);
+struct disk_verdict clean_disk_judge(struct store *s, const struct clean_rules *rules, const struct clean_state *state,
+                                     bool is_forced);
 /* Publishes what the store would delete; NULL: it does not lack room. Returns whether it is its turn. */
 bool clean_disk_offer(struct store *s, const struct clean_state *state, const struct room_offer *offer);
 /* Records the deletion of so many bytes. state: as measured before it. */

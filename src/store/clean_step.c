@@ -222,7 +222,7 @@ static bool delete_next(struct cleaning_round *r)
     bool is_forced = clean_may_force(&r->rules, &r->state) && (r->needs != c->needs_met || r->state.no_room);
     struct disk_verdict v = {0};
     if (c->is_urgent) {
-        v = clean_disk_judge(s, &r->state, is_forced);
+        v = clean_disk_judge(s, &r->rules, &r->state, is_forced);
         c->asks_only = !is_expired && !log_may_go(r, &v, v.log_would_give);
         /* Only its master can tell a replica that the messages in its files have stopped waiting. */
         if (mtime >= 0 && (!c->asks_only || s->flags & STORE_FENCED))

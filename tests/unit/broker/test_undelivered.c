@@ -719,7 +719,7 @@ static void note_read(void *lowest, const struct cq *q, int64_t offset)
 static int64_t read_below(void)
 {
     int64_t lowest = INT64_MAX;
-    assert_true(unread_each_queue(f.b, note_read, &lowest));
+    assert_int_equal(unread_each_queue(f.b, note_read, &lowest), OFFSETS_KNOWN);
     return lowest;
 }
 

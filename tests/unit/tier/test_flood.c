@@ -429,6 +429,16 @@ static void held_messages_stay_when_deleting_frees_nothing(void **state)
     fill(&a, "F", 5, NULL);
 }
 
+static void a_flood_stays_within_the_share_of_its_store(void **state)
+{
+    a.f.s->conf.replicasPerDiskPartition = 2;
+    for (int i = 0; i < FILES; i++) {
+        fill(&a, "F", 1, "Q");
+        clean();
+    }
+    assert_true(usage() < 55 && begin_of(&a, "Q") == 0);
+}
+
 static void a_small_disk_is_cleaned_while_a_copy_still_fits(void **state)
 {
     fs_sim_space(disk, 12L * FIXTURE_SEGMENT - FIXTURE_SEGMENT / 16);
@@ -711,6 +721,7 @@ int main(void)
         TEST(other_files_cost_no_held_message_of_a_small_store),
         TEST(a_flood_pays_only_when_a_new_file_needs_room),
         TEST(held_messages_stay_when_deleting_frees_nothing),
+        TEST(a_flood_stays_within_the_share_of_its_store),
         TEST(a_small_disk_is_cleaned_while_a_copy_still_fits),
         TEST(a_slow_long_lived_topic_outlasts_a_long_lived_flood),
         TEST(without_force_a_purge_makes_room),
