@@ -338,6 +338,52 @@ def waiting(run: Run, **delay: int) -> None:
     run.take("popped", lambda: client.receive("popped", "g-popped", WAIT_S, ahead_s=WAIT_S))
 
 
+def full_master(run: Run) -> None:
+    """Delayed messages flood the disk of machine 1, which has all masters. The replicas have room, so none is discarded."""
+    run.start(FLOOD, large=(2, 3))
+    run.properties.update(clicks=dict(DELAY=WAIT_LEVEL))
+    run.write(0.6 * DISK, clicks=1)
+    for group in GROUPS:
+        run.make_master(run.cluster[1], group)
+    run.pace = Pace(files_per_s=WAITING_FILES_PER_S)
+    run.write(0.3 * DISK, clicks=1)
+    run.expect("a replica has room" in Path(run.cluster[1].log).read_text(), "no master of machine 1 has stepped aside")
+    run.expect(not run.failures["full"], f"{run.failures['full']} sends were refused for a full disk")
+    written = sum(len(log_files(run.cluster[2], group)) for group in GROUPS) * FILE
+    run.expect(written < 1.2 * DISK, f"the messages were stored anew, so a large disk has {written / DISK:.1f} times a small one")
+    run.cluster.pass_time(WAIT_S)
+    run.take(FLOOD, lambda: run.client.consume(FLOOD, "g-clicks"))
+
+
+def other_files(run: Run) -> None:
+    """Another program fills all disks. Sends are refused until it leaves a little room, and nothing held is lost."""
+    run.start("orders", "audit", "ledger --retention 30d", "jobs")
+    dead_letters = run.make_dead_letters("jobs")
+    run.stop_group("orders")
+    run.write(0.15 * DISK, orders=1, audit=1, ledger=1)
+
+    def fill(percent: int) -> None:
+        for machine in run.machines:
+            with open(f"{machine.data}/other-program.log", "wb") as other:
+                os.posix_fallocate(other.fileno(), 0, int(DISK * (percent - machine.disk.percent()) / 100))
+
+    def is_refused() -> bool:
+        try:
+            put(run.client, run.master(GROUPS[0]), "jobs", b"probe")
+        except FAILURES as failure:
+            run.masters = {}
+            return is_full_disk(failure)
+        return False
+
+    fill(93)
+    for _ in range(50):
+        until(is_refused, 2 * START_S, "a send is refused")
+        time.sleep(0.1)
+    fill(87)
+    run.write(1, orders=1)
+    run.check("orders", "audit", "ledger", dead_letters, losing=())
+
+
 def popped_flood(run: Run) -> None:
     """The flood is popped and never acknowledged. So are a few messages of another topic, which have to come again."""
     client = run.client
@@ -357,7 +403,7 @@ def popped_flood(run: Run) -> None:
 
 
 def mixed(run: Run) -> None:
-    """Machine 3 has the previous release. Its retained parts may lack the unread messages, and must not replace those of the others."""
+    """Machine 3 has the previous release. Its retained parts may lack some messages, and must not replace those of the others."""
     run.cluster[3].crocket = run.options.older
     run.start(FLOOD, "orders", "audit", "ledger --retention 30d")
     flood_once(run, ledger=1)
@@ -394,6 +440,8 @@ CASES: dict[str, Callable[[Run], None]] = {
     "waiting": waiting,
     "timed-flood": lambda run: waiting(run, TIMER_DELIVER_MS=now_ms() + 86400_000),
     "delayed-flood": lambda run: waiting(run, DELAY=WAIT_LEVEL),
+    "full-master": full_master,
+    "other-files": other_files,
     "popped-flood": popped_flood,
     "mixed": mixed,
     "way-back": way_back,
