@@ -868,6 +868,14 @@ static void a_subscriber_gets_messages_that_have_left_memory(void **state)
     assert_string_equal(p.bodies, "a0 a1 ");
 }
 
+static void evict_read_copies(void)
+{
+    const struct store_keeper *k = &bare.b->retained->keeper;
+    tend_copies();
+    assert_int_equal(k->update_offsets(k->arg), OFFSETS_KNOWN);
+    (void)k->evict(k->arg, ROOM_READ_COPIES, KEEP_HELD);
+}
+
 static void unread_messages_outlive_an_early_deletion(void **state)
 {
     struct sender elsewhere = sender("a1", "__LITE_TOPIC\1a");
@@ -877,18 +885,18 @@ static void unread_messages_outlive_an_early_deletion(void **state)
     elsewhere.args.queue.id = 1;
     bare_expect_sent(&elsewhere);
     send_to("a", "a2");
-    delete_early(KEEP_UNREAD | KEEP_NO_FLOOD);
+    delete_early(KEEP_HELD);
     bare_close();
     bare_open();
     struct popper p = read_from_start("a", "a0 a1 a2 ");
     for (int i = 0; i < 3; i++)
         expect_acked(&p, "a", i);
-    tend_copies();
+    evict_read_copies();
     p = read_from_start("b", "b0 ");
-    tend_copies();
+    evict_read_copies();
     assert_true(retained_bytes(bare.b->retained) > 0);
     expect_acked(&p, "b", 0);
-    tend_copies();
+    evict_read_copies();
     assert_int_equal(retained_bytes(bare.b->retained), 0);
     assert_int_equal(discarded(bare.b, DISCARD_FORCED, DISCARD_PLAIN), 0);
 }
@@ -911,18 +919,18 @@ static void copies_of_an_expired_lite_topic_stay_deleted(void **state)
     bare_put(bare_topic("Unread"), "keeps the part", "");
     bare_put(bare_topic("Unread"), "from being rewritten", "");
     bare_put(bare_topic("Unread"), "without the lite topic", "");
-    delete_early(KEEP_UNREAD | KEEP_NO_FLOOD);
+    delete_early(KEEP_HELD);
     passed += 30 * 60000;
     assert_true(survives_expiry());
     passed += 31 * 60000;
     assert_false(survives_expiry());
-    delete_early(KEEP_UNREAD | KEEP_NO_FLOOD);
+    delete_early(KEEP_HELD);
     bare_close();
     bare_open();
     assert_null(store_queue(bare.b->store, STR_LIT("%LMQ%$T$a"), MSG_LMQ_QUEUE_ID, false));
     passed += 1000;
     send_to("a", "new");
-    delete_early(KEEP_UNREAD | KEEP_NO_FLOOD);
+    delete_early(KEEP_HELD);
     read_from_start("a", "new ");
 }
 
@@ -936,7 +944,7 @@ static void copies_come_back_with_their_parent(void **state)
     size_t n;
     prepare();
     send_to("a", "a0");
-    delete_early(KEEP_UNREAD | KEEP_NO_FLOOD);
+    delete_early(KEEP_HELD);
     assert_true(topics_remove(bare.b, &bare_caller, &STR_LIT("T"), 1, &no));
     tend_copies();
     retained_rebuilt(bare.b->retained);

@@ -231,8 +231,8 @@ static void issue_2138_4707_2398_a_full_disk_and_back(void **state)
     free_broker(&b);
 }
 
-/* The same by the watermarks, before anything fails: refused above diskSpaceWarningLevelRatio, taken again below
- * diskSpaceCleanForciblyRatio. */
+/* The same by the watermarks, before anything fails: refused above diskSpaceWarningLevelRatio, taken again a little
+ * below it. */
 static void issue_2138_4707_2398_by_the_watermarks(void **state)
 {
     struct broker b;
@@ -245,10 +245,10 @@ static void issue_2138_4707_2398_by_the_watermarks(void **state)
     assert_int_equal(put(&b), PUT_SERVICE_NOT_AVAILABLE);
     assert_string_equal(store_not_writable(b.s), "the disk is full");
     expect_messages(&b, 10);
-    fs_sim_space(b.disk, used * 100 / 88); /* between the two: it stays so */
+    fs_sim_space(b.disk, used * 1000 / 895); /* within the margin: it stays so */
     clean_now(&b);
     assert_int_equal(put(&b), PUT_SERVICE_NOT_AVAILABLE);
-    fs_sim_space(b.disk, used * 2);
+    fs_sim_space(b.disk, used * 100 / 88);
     clean_now(&b);
     put_many(&b, 1);
     free_broker(&b);
