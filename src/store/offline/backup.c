@@ -5,34 +5,57 @@
  *
  *   1. The checkpoint. All data that it declares durable was on the disk before the other files are read.
  *   2. The files under config/, so that no consumer offset is ahead of the messages.
- *   3. The timer wheel, the index and the queues.
- *   4. The timer log, then the commit log. So the other files only refer to messages that the copy has.
- *   5. The parts of retained messages that are new since then: they have what the log has lost meanwhile.
+ *   3. The timer wheel, the index, the queues and the timer log.
+ *   4. The offset at which the commit log begins now. What the cleaner has saved from older files is in 5 and 6.
+ *   5. Compaction logs and retained messages.
+ *   6. The commit log from that offset on. So the other files only refer to messages that the copy has.
  *
  * Changes during the copy:
- * - Files that are removed are left out: their messages have expired. If that happens in the middle of the commit log,
- *   the files in front of it are removed from the copy, too.
+ * - If the cleaner deletes a log file before it is copied, the messages that outlive it are in places that were read too
+ *   early. Then all steps are repeated. The copy has the oldest log files by then, so it is ahead of the cleaner.
+ * - Other files that are removed are left out. Each folder is read from its newest file on, so that leaves no gap.
  * - Some files belong together (a table and its journal, the files of a compacted queue). Their folder is copied again
  *   if one of them was replaced.
  * - The timer wheel and its checkpoint are written in place, so they are read until two reads agree.
  */
 #include "store/offline/backup.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/minmax.h"
 #include "base/need.h"
 #include "base/str.h"
+#include "store/checkpoint.h"
 #include "store/log/files.h"
 #include "store/log_ids.h"
 #include "store/offline/new_dir.h"
 #include "store/store_int.h"
 #include "store/trash.h"
 
-enum { BUFFER = 1 << 20, BLOCK = 4096, TRIES = 20, CHECKPOINT_MAX = 65536 };
+enum { BUFFER = 1 << 20, BLOCK = 4096, TRIES = 20, PASSES = 5, CHECKPOINT_MAX = 65536 };
+
+enum how {
+    LEFT_OUT,
+    LOG_BEGIN,   /* not copied yet; only its first offset is noted */
+    COPIED,      /* copied once; files that the broker deletes meanwhile are left out */
+    COPIED_ALL,  /* copied again until no file was added, removed or replaced during the copy */
+    COPIED_NEW,  /* likewise, but a file that is named after an offset never changes, and is copied only once */
+    COPIED_SAME, /* copied again until no file was written during the copy */
+};
+
+/* A commit log that is being copied. */
+struct log_copy {
+    char from[FS_PATH_SIZE], to[FS_PATH_SIZE]; /* `from` may name several folders */
+    struct checkpoint marks;                   /* at the start of this pass */
+    int64_t begin;                             /* the first offset that the copy needs */
+    int64_t copied;                            /* earlier passes have copied the closed files below this offset */
+    bool is_overtaken;                         /* by the cleaner, in this pass */
+};
 
 struct backup {
     const struct fs *fs;
@@ -40,7 +63,7 @@ struct backup {
     struct backup_report *report;
     struct err *err;
     uint8_t *buf, *again; /* buffers of BUFFER bytes; `again` is for reading a range a second time */
-    bool new_parts;       /* the last pass of copy_new_parts has found some */
+    enum how how;         /* of the folder that is being copied */
 };
 
 static int fail(struct backup *b, int error, const char *path)
@@ -122,7 +145,8 @@ static int copy_file(struct backup *b, const char *from, const char *to, bool st
 
 typedef int (*name_fn)(struct backup *b, const char *from, const char *to, const char *name, bool is_dir);
 
-/* Calls fn for the files of a folder, then for its folders. */
+/* Calls fn for the files of a folder, the last one first, and then for its folders. The root of a file system has
+ * lost+found, which only root can read. */
 static int each_name(struct backup *b, const char *from, const char *to, name_fn fn)
 {
     int r = 0;
@@ -132,8 +156,11 @@ static int each_name(struct backup *b, const char *from, const char *to, name_fn
         int e = fs_list_sorted(b->fs, from, dirs, &names, &n);
         if (e)
             return e == -ENOENT ? 0 : fail(b, e, from);
-        for (size_t i = 0; i < n && r == 0; i++)
-            r = fn(b, from, to, names[i], dirs);
+        for (size_t i = 0; i < n && r == 0; i++) {
+            const char *name = names[dirs ? i : n - 1 - i];
+            if (strcmp(name, "lost+found") != 0)
+                r = fn(b, from, to, name, dirs);
+        }
         fs_names_free(names, n);
     }
     return r;
@@ -141,18 +168,43 @@ static int each_name(struct backup *b, const char *from, const char *to, name_fn
 
 static int copy_name(struct backup *b, const char *from, const char *to, const char *name, bool is_dir);
 
+static int remove_if_gone(struct backup *b, const char *copy, const char *original, const char *name, bool is_dir)
+{
+    char path[FS_PATH_SIZE];
+    struct fs_stat st;
+    if (fs_path(path, "%s/%s", original, name) || b->fs->stat(b->fs, path, &st) != -ENOENT)
+        return 0;
+    int e = fs_path(path, "%s/%s", copy, name);
+    if (e == 0)
+        e = fs_remove_tree(b->fs, path);
+    return e ? fail(b, e, path) : 0;
+}
+
+/* `to` may have an earlier copy of the folder. */
 static int copy_folder(struct backup *b, const char *from, const char *to)
 {
     int e = fs_exists(b->fs, from) ? fs_mkdirs(b->fs, to) : 0;
     if (e)
         return fail(b, e, from);
-    return each_name(b, from, to, copy_name);
+    return each_name(b, from, to, copy_name) || each_name(b, to, from, remove_if_gone) ? -1 : 0;
 }
 
 /* Returns whether a broker overwrites parts of the file. All other files only grow, or are replaced as a whole. */
 static bool is_written_in_place(const char *name)
 {
     return strcmp(name, "timerwheel") == 0 || strcmp(name, "timercheck") == 0;
+}
+
+static bool is_same_size(const struct fs *fs, const char *a, const char *b)
+{
+    struct fs_stat of_a, of_b;
+    return fs->stat(fs, a, &of_a) == 0 && fs->stat(fs, b, &of_b) == 0 && of_a.size == of_b.size;
+}
+
+/* A part of retained messages has such a name while it is written. */
+static bool is_unfinished(const char *name)
+{
+    return str_ends(str_from(name), STR_LIT(".unfinished"));
 }
 
 static int copy_name(struct backup *b, const char *from, const char *to, const char *name, bool is_dir)
@@ -165,6 +217,8 @@ static int copy_name(struct backup *b, const char *from, const char *to, const c
         return fail(b, e, from);
     if (is_dir)
         return copy_folder(b, in, out);
+    if (b->how == COPIED_NEW && (is_unfinished(name) || (isdigit((uint8_t)*name) && is_same_size(b->fs, in, out))))
+        return 0;
     e = copy_file(b, in, out, is_written_in_place(name));
     return e == 0 || e == -ENOENT ? 0 : -1;
 }
@@ -183,6 +237,8 @@ static uint64_t state_of(const struct fs *fs, const char *dir, bool times)
             struct fs_stat st = {0};
             struct str name = str_from(names[i]);
             bool ignored = times ? str_ends(name, STR_LIT(".changes")) || is_written_in_place(names[i]) : i + 1 == n;
+            if (is_unfinished(names[i]))
+                continue;
             for (size_t k = 0; k <= name.len; k++)
                 state = (state ^ (uint8_t)names[i][k]) * 1099511628211u;
             if (fs_path(path, "%s/%s", dir, names[i]))
@@ -197,18 +253,14 @@ static uint64_t state_of(const struct fs *fs, const char *dir, bool times)
     return state;
 }
 
-/* Copies a folder, again and again until no file was replaced during the copy. times: until no file was written,
- * either. */
-static int copy_together(struct backup *b, const char *from, const char *to, bool times)
+/* Copies a folder, again and again until it has not changed during the copy. */
+static int copy_together(struct backup *b, const char *from, const char *to)
 {
     for (int i = 0; i < TRIES; i++) {
-        uint64_t before = state_of(b->fs, from, times);
-        int e = fs_remove_tree(b->fs, to);
-        if (e)
-            return fail(b, e, to);
+        uint64_t before = state_of(b->fs, from, b->how == COPIED_SAME);
         if (copy_folder(b, from, to))
             return -1;
-        if (state_of(b->fs, from, times) == before)
+        if (state_of(b->fs, from, b->how == COPIED_SAME) == before)
             return 0;
     }
     return err_set(b->err, EBUSY, "%s changes faster than it can be copied: try again when less is going on", from);
@@ -216,37 +268,49 @@ static int copy_together(struct backup *b, const char *from, const char *to, boo
 
 /* ---- the commit log ---- */
 
-static int remove_first(struct backup *b, const struct clog_files *files, size_t n, const char *to)
+/* Notes where the log begins, and removes older files from the copy. */
+static int note_log_begin(struct backup *b, struct log_copy *log)
 {
-    char path[FS_PATH_SIZE];
+    struct clog_files *files;
+    if (clog_files_open(&files, b->fs, log->from, b->err))
+        return -1;
+    /* The queues of the copy need the records behind their mark. */
+    log->is_overtaken = log->marks.have_marks && clog_files_min(files) > max_i64(log->marks.queues_mark, log->begin);
+    log->begin = clog_files_min(files);
+    clog_files_close(files);
+    if (clog_files_open(&files, b->fs, log->to, b->err))
+        return -1;
     int e = 0;
-    for (size_t i = 0; i < n && e == 0; i++) {
-        e = fs_path(path, "%s/%020" PRId64, to, clog_files_at(files, i)->base);
-        if (e == 0)
-            e = b->fs->unlink(b->fs, path);
-        if (e == -ENOENT)
-            e = 0;
-    }
-    return e ? fail(b, e, to) : 0;
+    for (size_t i = 0; e == 0 && i < clog_files_count(files) && clog_files_at(files, i)->base < log->begin; i++)
+        e = b->fs->unlink(b->fs, clog_files_at(files, i)->path);
+    clog_files_close(files);
+    return e ? fail(b, e, log->to) : 0;
 }
 
-/* Copies the commit log files from several folders into one. */
-static int copy_log_files(struct backup *b, const struct clog_files *files, const char *to)
+/* Copies the commit log files from several folders into one. It goes on when it is overtaken, for the next pass. */
+static int copy_log_files(struct backup *b, const struct clog_files *files, struct log_copy *log)
 {
     char path[FS_PATH_SIZE];
-    int64_t total = clog_files_end(files) - clog_files_min(files);
-    int e = fs_mkdirs(b->fs, to);
+    int64_t total = clog_files_end(files) - clog_files_min(files), next = max_i64(log->begin, log->copied);
+    int e = fs_mkdirs(b->fs, log->to);
     if (e)
-        return fail(b, e, to);
+        return fail(b, e, log->to);
     for (size_t i = 0; i < clog_files_count(files); i++) {
         const struct clog_file *f = clog_files_at(files, i);
-        e = fs_path(path, "%s/%020" PRId64, to, f->base) ? -ENAMETOOLONG : copy_file(b, f->path, path, false);
-        if (e == -ENOENT && remove_first(b, files, i, to))
-            return -1;
+        if (f->base < log->copied)
+            continue;
+        e = fs_path(path, "%s/%020" PRId64, log->to, f->base);
+        if (e)
+            return fail(b, e, log->to);
+        e = copy_file(b, f->path, path, false);
         if (e && e != -ENOENT)
             return -1;
+        log->is_overtaken |= e || f->base > next;
+        next = f->base + f->size;
+        if (log->marks.have_marks && next <= log->marks.log_mark)
+            log->copied = next;
         if (b->o->progress)
-            b->o->progress(b->o->arg, f->base + f->size - clog_files_min(files), total);
+            b->o->progress(b->o->arg, next - clog_files_min(files), total);
     }
     return 0;
 }
@@ -267,70 +331,22 @@ static bool has_had_messages(const struct fs *fs, const char *store, const char 
     return has;
 }
 
-/* Copies the commit log of the store called `name`; ".": of the store in the directory itself. */
-static int copy_log(struct backup *b, const char *from, const char *to, const char *name)
+static int copy_log(struct backup *b, const char *store, struct log_copy *log)
 {
-    char dir[FS_PATH_SIZE], out[FS_PATH_SIZE];
     struct clog_files *files;
-    const char *logs = b->o->commitlog;
-    int e = logs == NULL             ? fs_path(dir, "%s/commitlog", from)
-            : strcmp(name, ".") == 0 ? fs_path(dir, "%s", logs)
-                                     : machine_log(logs, name, dir);
-    if (e == 0)
-        e = fs_path(out, "%s/commitlog", to);
-    if (e)
-        return fail(b, e, from);
-    if (clog_files_open(&files, b->fs, dir, b->err))
+    if (clog_files_open(&files, b->fs, log->from, b->err))
         return -1;
     int r =
-        clog_files_count(files) == 0 && has_had_messages(b->fs, from, dir)
+        clog_files_count(files) == 0 && has_had_messages(b->fs, store, log->from)
             ? err_set(b->err, ENOENT,
                       "there is no commit log in %s. If storePathCommitLog is set, name its folders with --commitlog",
-                      dir)
-            : copy_log_files(b, files, out);
+                      log->from)
+            : copy_log_files(b, files, log);
     clog_files_close(files);
     return r;
 }
 
-/* ---- retained messages ---- */
-
-static int copy_if_new(struct backup *b, const char *from, const char *to, const char *name, bool is_dir)
-{
-    char path[FS_PATH_SIZE];
-    if (str_ends(str_from(name), STR_LIT(".unfinished")) ||
-        (fs_path(path, "%s/%s", to, name) == 0 && fs_exists(b->fs, path)))
-        return 0;
-    b->new_parts = true;
-    return copy_name(b, from, to, name, is_dir);
-}
-
-/* Copies parts (tier/retained.h) until no new one is found: one that vanishes may have been replaced by another. */
-static int copy_new_parts(struct backup *b, const char *from, const char *to)
-{
-    char in[FS_PATH_SIZE], out[FS_PATH_SIZE];
-    int e = fs_path(in, "%s/retained/log", from);
-    if (e == 0 && !fs_exists(b->fs, in))
-        return 0;
-    if (e || (e = fs_path(out, "%s/retained/log", to)) || (e = fs_mkdirs(b->fs, out)))
-        return fail(b, e, from);
-    for (int i = 0; i < TRIES; i++) {
-        b->new_parts = false;
-        if (each_name(b, in, out, copy_if_new))
-            return -1;
-        if (!b->new_parts)
-            return 0;
-    }
-    return err_set(b->err, EBUSY, "%s changes faster than it can be copied: try again when less is going on", in);
-}
-
 /* ---- copying one store ---- */
-
-enum how {
-    LEFT_OUT,
-    COPIED,      /* copied in one pass; files that the broker deletes meanwhile are left out */
-    COPIED_ALL,  /* copied again until no file was added, removed or replaced during the copy */
-    COPIED_SAME, /* copied again until no file was written during the copy */
-};
 
 /* Parts of a store directory in the order of copying. All other files are copied before them, the commit log after
  * them. */
@@ -345,11 +361,11 @@ static const struct backup_part {
     {"consumequeue", COPIED},
     {"batchconsumequeue", COPIED},
     {"sharedqueues", COPIED_ALL},
-    {"compaction", COPIED_ALL},
     {"timerlog", COPIED},
     {"stranded", COPIED},
-    {"retained", COPIED},
-    {"commitlog", LEFT_OUT},
+    {"commitlog", LOG_BEGIN},
+    {"compaction", COPIED_ALL},
+    {"retained", COPIED_NEW},
     {LOG_IDS_FILE, LEFT_OUT},
     {"checkpoint", LEFT_OUT},
     {"abort", LEFT_OUT},
@@ -389,8 +405,10 @@ static int copy_part(struct backup *b, const char *from, const char *to, const s
         return fail(b, e, from);
     if (p->how == LEFT_OUT || b->fs->stat(b->fs, in, &st))
         return 0;
-    return st.is_dir && p->how != COPIED ? copy_together(b, in, out, p->how == COPIED_SAME)
-                                         : copy_name(b, from, to, p->name, st.is_dir);
+    b->how = p->how;
+    int r = st.is_dir && p->how != COPIED ? copy_together(b, in, out) : copy_name(b, from, to, p->name, st.is_dir);
+    b->how = COPIED;
+    return r;
 }
 
 static bool is_running(const struct fs *fs, const char *dir)
@@ -464,24 +482,48 @@ static int end_store(struct backup *b, const char *from, const char *to, bool ru
     return has(b->fs, from, "abort") ? copy_name(b, from, to, "abort", false) : 0;
 }
 
-static int copy_store(struct backup *b, const char *from, const char *to, const char *name)
+static int copy_once(struct backup *b, const char *from, const char *to, struct log_copy *log)
 {
-    char *text;
+    char path[FS_PATH_SIZE], *text;
     size_t n;
     bool running = is_running(b->fs, from);
+    (void)fs_path(path, "%s/checkpoint", from); /* load_checkpoint reports that */
     if (load_checkpoint(b, from, &text, &n))
         return -1;
-    int r = each_name(b, from, to, copy_other);
+    int r = checkpoint_read(&log->marks, b->fs, path, b->err) || each_name(b, from, to, copy_other);
     for (size_t i = 0; i < PARTS && r == 0; i++)
-        r = copy_part(b, from, to, &parts[i]);
-    if (r == 0)
-        r = copy_log(b, from, to, name) || copy_new_parts(b, from, to) ||
-                    end_store(b, from, to, running, str_make(text, n))
-                ? -1
-                : 0;
-    b->report->stores++;
+        r = parts[i].how == LOG_BEGIN ? note_log_begin(b, log) : copy_part(b, from, to, &parts[i]);
+    r = r || copy_log(b, from, log) || (!log->is_overtaken && end_store(b, from, to, running, str_make(text, n)));
     free(text);
-    return r;
+    return r ? -1 : 0;
+}
+
+/* Copies the store called `name`; ".": the store in the directory itself. */
+static int copy_store(struct backup *b, const char *from, const char *to, const char *name)
+{
+    struct log_copy log = {0};
+    int e;
+    if (b->o->commitlog == NULL)
+        e = fs_path(log.from, "%s/commitlog", from);
+    else if (strcmp(name, ".") == 0)
+        e = fs_path(log.from, "%s", b->o->commitlog);
+    else
+        e = machine_log(b->o->commitlog, name, log.from);
+    if (e == 0)
+        e = fs_path(log.to, "%s/commitlog", to);
+    if (e)
+        return fail(b, e, from);
+    b->report->stores++;
+    for (int i = 0; i < PASSES; i++) {
+        if (copy_once(b, from, to, &log))
+            return -1;
+        if (!log.is_overtaken)
+            return 0;
+    }
+    return err_set(b->err, EBUSY,
+                   "the broker deletes the commit log in %s faster than it can be copied: back up to a faster disk, "
+                   "or when fewer messages arrive",
+                   log.from);
 }
 
 /* ---- copying all stores of a machine ---- */

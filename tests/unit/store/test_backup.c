@@ -1,4 +1,5 @@
 /* Copies of a store directory, most of them made while somebody writes to it. */
+#include "store/log/files.h"
 #include "store/offline/backup.h"
 #include "store/offline/check.h"
 #include "unit/store/store_fixture.h"
@@ -13,6 +14,7 @@ struct test {
     char to[300];
     _Atomic int64_t sent[QUEUES]; /* acknowledged messages of each topic */
     atomic_bool stop;
+    int cleanings; /* that are still to overtake a backup */
 };
 
 static int setup(void **state)
@@ -166,35 +168,6 @@ static void copy_of_a_stopped_store_starts_without_recovery(void **state)
     expect_in_copy(t, sent);
 }
 
-/* As the cleaner does while the log is copied. */
-static void remove_next_file(void *arg, int64_t done, int64_t total)
-{
-    struct test *t = arg;
-    char path[400];
-    if (done != FIXTURE_SEGMENT)
-        return;
-    snprintf(path, sizeof path, "%s/commitlog/%020d", t->f.dir.path, FIXTURE_SEGMENT);
-    assert_int_equal(fs_real()->unlink(fs_real(), path), 0);
-}
-
-static void log_without_a_gap_if_files_expire_meanwhile(void **state)
-{
-    struct test *t = *state;
-    struct backup_report r;
-    struct err err = {0};
-    char **names;
-    size_t n;
-    fill_and_stop(t);
-    const struct backup_options o = {.from = t->f.dir.path, .to = t->to, .arg = t, .progress = remove_next_file};
-    assert_int_equal(store_backup(fs_real(), &o, &r, &err), 0);
-    char path[400], second[32];
-    snprintf(path, sizeof path, "%s/commitlog", t->to);
-    snprintf(second, sizeof second, "%020d", 2 * FIXTURE_SEGMENT);
-    assert_int_equal(fs_list_sorted(fs_real(), path, false, &names, &n), 0);
-    assert_string_equal(names[0], second);
-    fs_names_free(names, n);
-}
-
 static void write_file(struct test *t, const char *name, const char *text)
 {
     char path[400], parent[FS_PATH_SIZE];
@@ -216,25 +189,151 @@ static bool copied(struct test *t, const char *name, const char *text)
     return same;
 }
 
-/* Once, between the queue files and the log files, a compaction replaces both under the same names. */
-struct compacting_fs {
+static struct clog_files *log_of(const char *store)
+{
+    struct clog_files *files;
+    struct err err;
+    char path[400];
+    snprintf(path, sizeof path, "%s/commitlog", store);
+    assert_int_equal(clog_files_open(&files, fs_real(), path, &err), 0);
+    return files;
+}
+
+/* As the cleaner does: it stores messages in new log files and in a part, and deletes the old files. */
+static void overtake(void *arg, int64_t done, int64_t total)
+{
+    struct test *t = arg;
+    if (done == total || t->cleanings == 0)
+        return;
+    t->cleanings--;
+    struct clog_files *old = log_of(t->f.dir.path);
+    fill_and_stop(t);
+    write_file(t, "retained/log/1", "saved");
+    write_file(t, "compaction/saved", "saved");
+    write_file(t, "config/delayOffset.json", "{}");
+    for (size_t i = 0; i + 1 < clog_files_count(old); i++)
+        assert_int_equal(fs_real()->unlink(fs_real(), clog_files_at(old, i)->path), 0);
+    clog_files_close(old);
+}
+
+static int back_up_overtaken(struct test *t, int cleanings, struct err *err)
+{
+    const struct backup_options o = {.from = t->f.dir.path, .to = t->to, .arg = t, .progress = overtake};
+    fill_and_stop(t);
+    t->cleanings = cleanings;
+    return store_backup(fs_real(), &o, &(struct backup_report){0}, err);
+}
+
+static void overtaken_copy_has_what_the_cleaner_has_moved(void **state)
+{
+    struct test *t = *state;
+    struct err err = {0};
+    assert_int_equal(back_up_overtaken(t, 1, &err), 0);
+    struct clog_files *original = log_of(t->f.dir.path), *copy = log_of(t->to);
+    assert_true(clog_files_min(original) > FIXTURE_SEGMENT);
+    assert_int_equal(clog_files_min(copy), clog_files_min(original));
+    assert_int_equal(clog_files_count(copy), clog_files_count(original));
+    clog_files_close(original);
+    clog_files_close(copy);
+    assert_true(copied(t, "retained/log/1", "saved"));
+    assert_true(copied(t, "compaction/saved", "saved"));
+    assert_true(copied(t, "config/delayOffset.json", "{}"));
+    expect_sound(t->to);
+}
+
+static void copy_that_never_catches_up_fails(void **state)
+{
+    struct test *t = *state;
+    struct err err = {0};
+    assert_int_equal(back_up_overtaken(t, 100, &err), -1);
+    assert_non_null(strstr(err.text, "faster than it can be copied"));
+    assert_false(fs_exists(fs_real(), t->to));
+}
+
+/* Changes the store once, just before a file whose path has `at` in it is opened. */
+struct changing_fs {
     struct fs fs;
     struct test *t;
-    bool done;
+    const char *at;
+    void (*change)(struct test *t);
 };
+
+static int open_while_changing(const struct fs *fs, const char *path, int flags)
+{
+    struct changing_fs *c = (struct changing_fs *)(uintptr_t)fs;
+    if (c->at && strstr(path, c->at) && flags == FS_READ) {
+        c->at = NULL;
+        c->change(c->t);
+    }
+    return fs_real()->open(fs_real(), path, flags);
+}
+
+static void back_up_with_change(struct test *t, const char *at, void (*change)(struct test *t))
+{
+    struct err err = {0};
+    struct changing_fs c = {*fs_real(), t, at, change};
+    c.fs.open = open_while_changing;
+    write_file(t, "commitlog/00000000000000000000", "x");
+    if (store_backup(&c.fs, &(struct backup_options){.from = t->f.dir.path, .to = t->to}, &(struct backup_report){0},
+                     &err))
+        fail_msg("%s", err.text);
+    assert_null(c.at);
+}
+
+static void remove_file(struct test *t, const char *name)
+{
+    char path[400];
+    snprintf(path, sizeof path, "%s/%s", t->f.dir.path, name);
+    assert_int_equal(fs_real()->unlink(fs_real(), path), 0);
+}
+
+static void evict_and_rewrite(struct test *t)
+{
+    remove_file(t, "retained/1-0");
+    remove_file(t, "retained/log/1-0");
+    write_file(t, "retained/log/2-1", "less");
+    remove_file(t, "retained/log/2-0");
+}
+
+/* Consumers would wait for the part of such a footer. */
+static void no_footer_is_left_without_its_part(void **state)
+{
+    struct test *t = *state;
+    write_file(t, "retained/1-0", "footer");
+    write_file(t, "retained/log/1-0", "part");
+    write_file(t, "retained/log/2-0", "part");
+    write_file(t, "retained/log/3-0.unfinished", "pa");
+    back_up_with_change(t, "retained/log/", evict_and_rewrite);
+    assert_true(copied(t, "retained/1-0", NULL));
+    assert_true(copied(t, "retained/log/2-1", "less"));
+    assert_true(copied(t, "retained/log/3-0.unfinished", NULL));
+}
+
+static void trim_queue(struct test *t)
+{
+    remove_file(t, "consumequeue/T/0/1");
+    remove_file(t, "consumequeue/T/0/2");
+}
+
+static void queue_without_a_gap_if_files_go_meanwhile(void **state)
+{
+    struct test *t = *state;
+    write_file(t, "consumequeue/T/0/1", "old");
+    write_file(t, "consumequeue/T/0/2", "old");
+    write_file(t, "consumequeue/T/0/3", "new");
+    back_up_with_change(t, "consumequeue/T/0/2", trim_queue);
+    assert_true(copied(t, "consumequeue/T/0/1", NULL));
+    assert_true(copied(t, "consumequeue/T/0/3", "new"));
+}
 
 #define COMPACTED_QUEUE "compaction/compactionCq/T/0/00000000000000000000"
 #define COMPACTED_LOG   "compaction/compactionLog/T/0/00000000000000000000"
 
-static int open_while_compacting(const struct fs *fs, const char *path, int flags)
+/* Between the queue files and the log files, a compaction replaces both under the same names. */
+static void compact(struct test *t)
 {
-    struct compacting_fs *c = (struct compacting_fs *)(uintptr_t)fs;
-    if (!c->done && strstr(path, COMPACTED_LOG) && flags == FS_READ) {
-        c->done = true;
-        write_file(c->t, COMPACTED_QUEUE, "new queue");
-        write_file(c->t, COMPACTED_LOG, "new log");
-    }
-    return fs_real()->open(fs_real(), path, flags);
+    write_file(t, COMPACTED_QUEUE, "new queue");
+    write_file(t, COMPACTED_LOG, "new log");
 }
 
 static void refuses_a_store_whose_log_is_elsewhere(void **state)
@@ -259,18 +358,11 @@ static void refuses_a_store_whose_log_is_elsewhere(void **state)
 static void files_of_a_compacted_queue_belong_together(void **state)
 {
     struct test *t = *state;
-    struct backup_report r;
-    struct err err = {0};
-    struct compacting_fs c = {*fs_real(), t, false};
-    const struct backup_options o = {.from = t->f.dir.path, .to = t->to};
-    c.fs.open = open_while_compacting;
-    write_file(t, "commitlog/00000000000000000000", "x");
     write_file(t, COMPACTED_QUEUE, "old");
     write_file(t, COMPACTED_LOG, "old");
     write_file(t, "compaction/compactionCq/T/0/00000000000000001000", "last");
     write_file(t, "compaction/compactionLog/T/0/00000000000000001000", "last");
-    assert_int_equal(store_backup(&c.fs, &o, &r, &err), 0);
-    assert_true(c.done);
+    back_up_with_change(t, COMPACTED_LOG, compact);
     assert_true(copied(t, COMPACTED_QUEUE, "new queue"));
     assert_true(copied(t, COMPACTED_LOG, "new log"));
 }
@@ -402,7 +494,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(copy_of_a_busy_store_has_what_was_acknowledged),
         T(copy_of_a_stopped_store_starts_without_recovery),
-        T(log_without_a_gap_if_files_expire_meanwhile),
+        T(overtaken_copy_has_what_the_cleaner_has_moved),
+        T(copy_that_never_catches_up_fails),
+        T(no_footer_is_left_without_its_part),
+        T(queue_without_a_gap_if_files_go_meanwhile),
         T(copy_of_a_machine_begins_a_new_cluster),
         T(the_home_of_a_former_single_server_gets_a_folder),
         T(commit_logs_elsewhere_are_copied_too),
