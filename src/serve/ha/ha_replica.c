@@ -343,8 +343,8 @@ static bool agree(struct ha_replica *r, struct stream *s, struct err *err)
                        g.last_epoch, last) == 0;
     if (common < 0)
         return err_set(err, EEXIST,
-                       "this broker has messages that the master's group never had; to let it join, move its data "
-                       "directory away") == 0;
+                       "this broker has messages that the master's group never had; to let it join, move the "
+                       "contents of its data directory away") == 0;
     master_address(r, master);
     if (!r->events.may_follow(r->events.arg, master, common, err))
         return false;

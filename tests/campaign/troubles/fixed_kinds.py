@@ -173,7 +173,7 @@ KINDS = (
         "a master with a fixed role comes back with an empty disk",
         ("replica-foreign",),
         lose_master_data,
-        "move its data directory away and start it",
+        "move the contents of its data directory away and start it",
         lambda cluster: cluster[4].lose_data(),
         also=("RocketMQReplicaMissing",),
         has_event=False,

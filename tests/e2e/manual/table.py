@@ -92,7 +92,7 @@ MEMBER = """crocket broker -n 127.0.0.1:9876 --data member --broker-port 11011 -
 WHEN = {
     ("docs/access.md", "crocket set user shop --new-secret"): "export ROCKETMQ_ACCESS_KEY=admin ROCKETMQ_SECRET_KEY='a long secret'",
     ("docs/access.md", "properties"): "cat properties >>/etc/crocket/broker.conf; systemctl start crocket",
-    ("docs/backup.md", "rm -rf"): "systemctl stop crocket",
+    ("docs/backup.md", "find"): "systemctl stop crocket",
     ("docs/backup.md", "crocket store export"): "systemctl start crocket",
     ("docs/cluster.md", "crocket admin switchMaster"): IN_SYNC,
     ("docs/replicas.md", "properties"): CONTROLLERS,
