@@ -122,7 +122,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The disk of {{ $labels.node_id }} is {{ $value | humanizePercentage }} full"
-          description: "Old messages are deleted early, and above diskSpaceWarningLevelRatio new ones are refused. Add disk space, or purge the largest topic: crocket topics"
+          description: "Old messages are deleted early, the read ones first, and above diskSpaceWarningLevelRatio new ones are refused. Add disk space; crocket doctor says what takes it"
       - alert: RocketMQReplicaBehind
         expr: crocket_replica_behind_bytes > 268435456
         for: 5m

@@ -33,6 +33,18 @@ static inline double disk_limit_refuses(int percent)
     return disk_limit(percent, 35, 90);
 }
 
+static inline bool disk_is_above(int64_t total, int64_t usable, double limit)
+{
+    return (double)(total - usable) > limit * (double)total;
+}
+
+/* Returns the percentage of the disk that other files take, if they take more than the server's `own` bytes; otherwise 0. */
+static inline int disk_other_files_percent(int64_t total, int64_t usable, int64_t own)
+{
+    int64_t others = total - usable - own;
+    return others > own ? (int)(others * 100 / total) : 0;
+}
+
 /* Returns whether another log file leaves enough for tables, controllers, and the copies that making room needs. Nothing else
  * stops a replica that catches up. */
 static inline bool disk_fits_log_file(int64_t total, int64_t usable, int64_t size)

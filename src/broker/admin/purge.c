@@ -29,13 +29,19 @@ struct purging {
     bool unread, too_far;
 };
 
+const char *purge_obstacle(struct broker *b, struct str topic, struct arena *a)
+{
+    const struct topic *t = topic_settings(b->topics, topic);
+    struct topic_config config;
+    if (t == NULL || t->system || !topic_config_of(b->topics, topic, a, &config))
+        return "it is a system topic or a light message queue";
+    return topic_floor_obstacle(&config);
+}
+
 static bool check(struct broker *b, const struct topic *t, const struct purge_order *order, struct arena *a,
                   struct refusal *no)
 {
-    struct topic_config config;
-    const char *why = t->system || !topic_config_of(b->topics, t->name, a, &config)
-                          ? "it is a system topic or a light message queue"
-                          : topic_floor_obstacle(&config);
+    const char *why = purge_obstacle(b, t->name, a);
     if (why)
         return refuse(no, REFUSED_INVALID_PARAMETER, "topic %s cannot be purged: %s", t->name.ptr, why);
     if (order->before_ms < 0 || order->before_ms > clock_wall_ms() + AHEAD_MS)

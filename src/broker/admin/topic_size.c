@@ -3,7 +3,7 @@
 #include "broker/broker_int.h"
 #include "store/queue/consumequeue.h"
 
-enum { RUNS = 4, RUN = 32, HOUR_MS = 3600000, CACHED_MS = 60000 };
+enum { RUNS = 4, RUN = 32, HOUR_MS = 3600000, CACHED_MS = 60000, READ_MS = 100 };
 
 static const struct topic_size unknown = {-1, -1};
 
@@ -92,4 +92,18 @@ struct topic_size topic_size_cached(struct broker *b, struct topic *t, bool may_
     int64_t mean = t->size.mean, bytes = messages * mean, added = ends - t->size.ends;
     int64_t recent = t->size.last_hour + (added > 0 ? added * mean : 0);
     return mean == 0 ? unknown : (struct topic_size){bytes, recent < bytes ? recent : bytes};
+}
+
+struct topic_size *topic_sizes(struct broker *b, struct arena *a, struct str **names, size_t *n)
+{
+    topic_names(b->topics, a, names, n);
+    struct topic_size *sizes = arena_calloc(a, (*n + 1) * sizeof *sizes);
+    int64_t began = clock_mono_ms();
+    for (size_t k = 0; sizes && k < *n; k++) {
+        size_t i = (k + (size_t)began * 7919) % *n;
+        struct topic *t = topic_find(b->topics, (*names)[i]);
+        if (t)
+            sizes[i] = topic_size_cached(b, t, clock_mono_ms() - began < READ_MS);
+    }
+    return sizes;
 }

@@ -13,5 +13,8 @@ struct topic_size {
 struct topic_size topic_size(struct broker *b, struct topic *t);
 /* Scales the last result to the present number of messages. may_read: renews one that is older than a minute. */
 struct topic_size topic_size_cached(struct broker *b, struct topic *t, bool may_read);
+/* Returns the cached sizes of all n topics; NULL: out of memory. Reads the disk only for a moment, and begins with another
+ * topic each time, so that all have their turn. */
+struct topic_size *topic_sizes(struct broker *b, struct arena *a, struct str **names, size_t *n);
 
 #endif

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-enum { HOUR_MS = 3600000, DAY_MS = 24 * HOUR_MS, LATEST_POINTS = 64, MOST_DAYS = 30 };
+enum { HOUR_MS = 3600000, DAY_MS = 24 * HOUR_MS, LONGEST_PERIOD_MS = 30 * HOUR_MS, LATEST_POINTS = 64, MOST_DAYS = 30 };
 
 static void drop(struct log_growth *g, size_t i)
 {
@@ -46,19 +46,42 @@ static int64_t written(const struct log_growth *g, int64_t from, int64_t to)
     return log_growth_at(g, to).offset - log_growth_at(g, from).offset;
 }
 
+/* A periodic load has come within some span, and also within the span before it, with a pause between. Subtracting the bytes
+ * of that pause leaves nothing of an even load, or of a single flood. */
+void log_growth_find_period(struct log_growth *g, int64_t now)
+{
+    g->period_ms = g->period_bytes = 0;
+    for (int64_t span = GROWTH_PRESENT_MS; span < LONGEST_PERIOD_MS && now - span > g->limited_ms; span += span / 8) {
+        int64_t pause_from = now - span - span / 2, in_pause = written(g, pause_from, now - span);
+        int64_t before = written(g, now - 2 * span, pause_from);
+        int64_t bytes = min_i64(written(g, now - span, now) - 2 * in_pause, before - in_pause);
+        if (before > 2 * in_pause && bytes > g->period_bytes + g->period_bytes / 2 + g->file_size) {
+            g->period_ms = min_i64(span + span / 3, DAY_MS); /* the first span that fits is 1/2 to 1 period */
+            g->period_bytes = bytes;
+        }
+    }
+}
+
 /* These return the bytes of the next `ms`. */
 typedef int64_t load_fn(const struct log_growth *g, int64_t now, int64_t ms);
 
+/* A periodic load is due at yesterday's time, which may be before the files of an earlier day expire. */
+static int64_t due_load(const struct log_growth *g, int64_t now, int64_t ms)
+{
+    return min_i64(g->period_bytes, written(g, now - DAY_MS, now - DAY_MS + ms));
+}
+
 static int64_t present_load(const struct log_growth *g, int64_t now, int64_t ms)
 {
-    return written(g, now - GROWTH_PRESENT_MS, now) * (ms / GROWTH_PRESENT_MS);
+    int64_t periodic = g->period_ms ? max_i64(g->period_bytes * (ms / g->period_ms), due_load(g, now, ms)) : 0;
+    return written(g, now - GROWTH_PRESENT_MS, now) * (ms / GROWTH_PRESENT_MS) + periodic;
 }
 
 /* A load that also came at about this time yesterday goes on as it did then, unless that has cost unexpired files. */
 static int64_t likely_load(const struct log_growth *g, int64_t now, int64_t ms)
 {
     int64_t yesterday = now - DAY_MS, lately = written(g, now - ms, now),
-            most = min_i64(lately, present_load(g, now, ms));
+            most = min_i64(max_i64(lately, due_load(g, now, ms)), present_load(g, now, ms));
     if (ms >= DAY_MS || g->log_min > log_growth_at(g, now - g->kept_ms).offset + g->file_size)
         return most;
     int64_t usual = min_i64(lately, written(g, yesterday - ms - HOUR_MS, yesterday + HOUR_MS));

@@ -1,6 +1,8 @@
 #include "broker/life/disk_forecast.h"
 
 #include "base/map_value.h"
+#include "broker/admin/purge.h"
+#include "broker/admin/topic_size.h"
 #include "broker/broker_int.h"
 #include "broker/counts/health.h"
 #include "broker/counts/own_troubles.h"
@@ -13,53 +15,102 @@
 
 #include <stdlib.h>
 
-enum { FILES_A_STEP = 64, SAMPLES = 64, SAMPLE_EVERY_MS = 10000, TOPICS_NAMED = 3 };
+enum { FILES_A_STEP = 64, SAMPLES = 64, SAMPLE_EVERY_MS = 10000, TOPICS_NAMED = 3, LARGE_PERCENT = 10 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* guards the list, and the logs in it */
 static struct disk_forecast *all;
 
-static int64_t sample_from(const struct log_growth *g, int64_t now, int64_t since)
+/* A periodic load may have a pause now. */
+static int64_t sample_from(const struct log_growth *g, int64_t now, int64_t ms)
 {
-    int64_t from = log_growth_at(g, since).offset, expired = log_growth_expired(g, now);
-    return from > expired ? from : expired;
+    return max_i64(log_growth_at(g, now - max_i64(ms, g->period_ms)).offset, log_growth_expired(g, now));
 }
 
-/* Adds the topics with most of the unexpired bytes since that time to the text. Returns the bytes of purged and deleted
- * messages. The sampled offsets stay the same as the logs grow, so they are in memory the next time. */
-static int64_t name_topics(const struct log_growth *logs, int64_t now, int64_t since, struct buf *text)
+static void add_bytes(struct map *sizes, struct str name, int64_t bytes)
 {
-    struct map topics = {0};
+    int64_t *sum = map_value(sizes, name, sizeof *sum);
+    if (sum)
+        *sum += bytes;
+}
+
+/* Samples the unexpired bytes of the last `ms`, and adds them to the topics for which they were sent; `topics` may be NULL.
+ * Returns the bytes of purged and deleted messages. The sampled offsets stay the same as the logs grow, so they are in
+ * memory the next time. */
+static int64_t sample_logs(const struct log_growth *logs, int64_t now, int64_t ms, struct map *topics)
+{
     struct buf bytes = {0};
     struct msg_view v;
     int64_t size = 0, stride = 1, unwanted = 0;
-    int samples = 0;
     for (const struct log_growth *g = logs; g; g = g->next)
-        size += log_growth_at(g, now).offset - sample_from(g, now, since);
+        size += log_growth_at(g, now).offset - sample_from(g, now, ms);
     while (stride * SAMPLES < size)
         stride *= 2;
     for (const struct log_growth *g = logs; g; g = g->next) {
         const struct disk_forecast *f = (const struct disk_forecast *)g;
-        for (int64_t i = sample_from(g, now, since) / stride; i * stride < f->log_end; i++) {
+        for (int64_t i = sample_from(g, now, ms) / stride; i * stride < f->log_end; i++) {
             if (!store_record_around(f->b->store, i * stride + stride * (i * 61 % 97) / 97, &bytes, &v))
                 continue;
             const struct cq *q = store_queue(f->b->store, v.m.topic, v.m.queue_id, false);
             struct str real = msg_property(v.m.properties, STR_LIT(MSG_PROP_REAL_TOPIC));
-            int *n = map_value(&topics, real.len && topic_holds_waiting(v.m.topic) ? real : v.m.topic, sizeof *n);
-            samples++;
             if (q == NULL || v.m.queue_offset < cq_floor(q) ||
                 store_deleted_at(f->b->store, v.m.topic) > v.m.physical_offset)
                 unwanted += stride;
-            if (n)
-                ++*n;
+            if (topics)
+                add_bytes(topics, real.len && topic_holds_waiting(v.m.topic) ? real : v.m.topic, stride);
         }
     }
-    for (int n = samples, named = 0; n > 0; n--)
-        for (struct map_slot *s = NULL; named < TOPICS_NAMED && (s = map_next(&topics, s));)
-            if (*(int *)s->value == n && (named == 0 || n * 10 >= samples))
-                buf_printf(text, "%s%.*s (%d %%)", named++ ? ", " : "", STR_ARG(s->key), n * 100 / samples);
-    map_free(&topics, free);
     buf_free(&bytes);
     return unwanted;
+}
+
+/* Adds the sizes of a broker's topics. With tiered storage a purge frees nothing here: files go when the bucket has them. */
+static void add_topics(struct broker *b, struct map *stored, struct map *purgeable)
+{
+    struct arena a = {0};
+    struct str *names;
+    size_t n;
+    const struct topic_size *sizes = topic_sizes(b, &a, &names, &n);
+    for (size_t i = 0; sizes && i < n; i++) {
+        if (sizes[i].bytes <= 0)
+            continue;
+        add_bytes(stored, names[i], sizes[i].bytes);
+        if (b->tier == NULL && purge_obstacle(b, names[i], &a) == NULL)
+            add_bytes(purgeable, names[i], sizes[i].bytes);
+    }
+    arena_free(&a);
+}
+
+/* Adds the largest entries to the text, as parts of `whole` or of their sum, whichever is more, and frees the map. Returns
+ * whether the first one is large. */
+static bool name_largest(struct map *sizes, int64_t whole, struct buf *text)
+{
+    int64_t sum = 0;
+    bool is_large = false;
+    for (struct map_slot *s = NULL; (s = map_next(sizes, s));)
+        sum += *(int64_t *)s->value;
+    whole = max_i64(whole, sum);
+    for (int named = 0; named < TOPICS_NAMED; named++) {
+        struct map_slot *largest = NULL;
+        int64_t bytes = 0;
+        for (struct map_slot *s = NULL; (s = map_next(sizes, s));)
+            if (*(int64_t *)s->value > bytes) {
+                largest = s;
+                bytes = *(int64_t *)s->value;
+            }
+        int percent = largest ? (int)(bytes * 100 / whole) : 0;
+        if (largest == NULL || (named && percent < LARGE_PERCENT))
+            break;
+        buf_printf(text, "%s%.*s (%d %%)", named ? ", " : "", STR_ARG(largest->key), percent);
+        is_large |= percent >= LARGE_PERCENT;
+        *(int64_t *)largest->value = 0;
+    }
+    map_free(sizes, free);
+    return is_large;
+}
+
+static const char *first_folder(struct broker *b)
+{
+    return store_log_dir(b->store, 0, &(double){0});
 }
 
 static uint64_t device_of(const char *dir)
@@ -82,32 +133,75 @@ static int64_t room_of(const struct disk_forecast *f)
     return room;
 }
 
+/* Reports the trouble with this text if it lasts, and frees the text. */
+static void set_trouble(struct disk_forecast *f, enum trouble_id trouble, bool lasts, struct buf *text)
+{
+    buf_printf(text, "%c", 0);
+    own_trouble(f->b, trouble, lasts && buf_ok(text) ? buf_str(text).ptr : NULL);
+    buf_free(text);
+}
+
+/* minutes: until the limit is reached; 0: that is not expected. */
+static void report_causes(struct disk_forecast *f, const struct log_growth *logs, int64_t now, int minutes,
+                          int64_t total, int64_t usable)
+{
+    struct map growing = {0}, stored = {0}, purgeable = {0};
+    struct buf text = {0};
+    int64_t own = 0;
+    for (const struct disk_forecast *other = all; other; other = other->next)
+        if (other->device == f->device) {
+            own += other->bytes;
+            add_topics(other->b, &stored, &purgeable);
+        }
+    int others = disk_other_files_percent(total, usable, own);
+    if (others)
+        add_bytes(&stored, STR_LIT("other files"), total - usable - own);
+    buf_printf(&text, "%d", others);
+    set_trouble(f, TROUBLE_DISK_OTHER_FILES, others > 0, &text);
+
+    bool purge_helps = name_largest(&purgeable, total, &text) && others == 0;
+    set_trouble(f, TROUBLE_DISK_LARGE_TOPICS, purge_helps, &text);
+
+    buf_printf(&text, "within %d %s; growing: ", minutes < 120 ? minutes : minutes / 60, minutes < 120 ? "min" : "h");
+    (void)sample_logs(logs, now, GROWTH_PRESENT_MS, &growing);
+    (void)name_largest(&growing, 0, &text);
+    buf_printf(&text, "; largest: ");
+    (void)name_largest(&stored, total, &text);
+    set_trouble(f, TROUBLE_DISK_WILL_FILL, minutes > 0, &text);
+}
+
 static void report(struct disk_forecast *f, int64_t now)
 {
+    const struct store_conf *c = f->b->store_conf;
+    const struct disk_forecast *reporter = NULL;
     struct log_growth *logs = NULL;
-    for (struct disk_forecast *other = all; other; other = other->next)
-        if (other->device == f->device) {
+    /* An early deletion loses nothing that tiered storage has. */
+    bool forecasts = f->b->tier == NULL || !c->cleanFileForciblyEnable;
+    for (struct disk_forecast *other = all; other; other = other->next) {
+        if (other->device != f->device)
+            continue;
+        reporter = other;
+        if (forecasts && other->log.count) {
             other->log.next = logs;
             logs = &other->log;
         }
-    int64_t room = logs == &f->log ? room_of(f) : 0;
-    /* An early deletion loses nothing that tiered storage has. */
-    if (logs != &f->log || (f->b->tier && f->b->store_conf->cleanFileForciblyEnable) ||
-        log_growth_fills(logs, now, room) == 0) {
-        own_trouble_is_over(f->b, TROUBLE_DISK_WILL_FILL);
-        return;
     }
-    if (!clock_due(clock_mono_ms(), &f->next_sample_ms, SAMPLE_EVERY_MS))
-        return;
-    struct buf largest = {0}, text = {0};
-    int minutes = (int)(log_growth_fills(logs, now, room + name_topics(logs, now, 0, &largest)) / 60000);
-    buf_printf(&text, "within %d %s; growing: ", minutes < 120 ? minutes : minutes / 60, minutes < 120 ? "min" : "h");
-    (void)name_topics(logs, now, now - GROWTH_PRESENT_MS, &text);
-    buf_printf(&text, "; largest: %.*s%c", STR_ARG(buf_str(&largest)), 0);
-    if (buf_ok(&text))
-        own_trouble(f->b, TROUBLE_DISK_WILL_FILL, minutes ? buf_str(&text).ptr : NULL);
-    buf_free(&largest);
-    buf_free(&text);
+    int64_t total = 0, usable = 0;
+    bool reports = reporter == f && fs_real()->space(fs_real(), first_folder(f->b), &total, &usable) == 0;
+    bool is_above = reports && disk_is_above(total, usable, disk_limit_oldest(c->diskSpaceCleanForciblyRatio));
+    int64_t room = reports ? room_of(f) : 0;
+    if (is_above || (reports && log_growth_fills(logs, now, room))) {
+        if (!clock_due(clock_mono_ms(), &f->next_sample_ms, SAMPLE_EVERY_MS))
+            return;
+        int minutes = (int)(log_growth_fills(logs, now, room + sample_logs(logs, now, now, NULL)) / 60000);
+        if (is_above || minutes) {
+            report_causes(f, logs, now, minutes, total, usable);
+            return;
+        }
+    }
+    own_trouble_is_over(f->b, TROUBLE_DISK_WILL_FILL);
+    own_trouble_is_over(f->b, TROUBLE_DISK_OTHER_FILES);
+    own_trouble_is_over(f->b, TROUBLE_DISK_LARGE_TOPICS);
 }
 
 /* Adds the files that have begun since the last step, and the end. */
@@ -131,7 +225,7 @@ void disk_forecast_step(struct disk_forecast *f, struct broker *b)
 {
     if (broker_waits(b) || broker_disk_hangs(b))
         return;
-    uint64_t device = f->device ? f->device : device_of(store_log_dir(b->store, 0, &(double){0}));
+    uint64_t device = f->device ? f->device : device_of(first_folder(b));
     int64_t end = store_log_end(b->store), last = end > f->log_end ? store_last_time(b->store) : 0;
     int64_t now = clock_wall_ms();
     if (device == 0 || pthread_mutex_trylock(&lock)) /* another broker may be waiting for its disk */
@@ -140,10 +234,17 @@ void disk_forecast_step(struct disk_forecast *f, struct broker *b)
     f->log.file_size = b->store_conf->mappedFileSizeCommitLog;
     f->log.kept_ms = b->store_conf->fileReservedTime * INT64_C(3600000);
     f->log.log_min = store_log_begin(b->store);
+    int64_t retained = b->retained ? retained_bytes(b->retained) : 0;
+    f->bytes = (end / f->log.file_size + 2) * f->log.file_size - f->log.log_min + retained; /* with the next file */
     if (last > 0) /* the master's clock may be ahead of ours */
-        follow_log(f,
-                   (struct growth_point){last < now ? last : now, end, b->retained ? retained_bytes(b->retained) : 0});
-    if (f->device == 0 && f->log.count) {
+        follow_log(f, (struct growth_point){min_i64(last, now), end, retained});
+    if (f->quota != b->conf->addressBytesPerSecond) {
+        f->quota = b->conf->addressBytesPerSecond;
+        f->log.limited_ms = f->quota > 0 ? now : 0;
+    }
+    if (f->log.count)
+        log_growth_find_period(&f->log, now);
+    if (f->device == 0) {
         f->device = device;
         f->next = all;
         all = f;

@@ -1,4 +1,4 @@
-/* Reports TROUBLE_DISK_WILL_FILL. One broker does so for all in the process that share its disk. */
+/* Reports that a disk will fill, and what takes its space. One broker does so for all in the process that share its disk. */
 #ifndef CROCKET_BROKER_LIFE_DISK_FORECAST_H
 #define CROCKET_BROKER_LIFE_DISK_FORECAST_H
 
@@ -11,6 +11,8 @@ struct disk_forecast {
     struct broker *b;
     struct disk_forecast *next; /* in the process */
     uint64_t device;            /* 0: it is not in that list yet */
+    int64_t bytes;              /* of the log files and the retained messages */
+    int64_t quota;              /* addressBytesPerSecond at the last step */
     int64_t next_file, log_end, next_sample_ms;
 };
 

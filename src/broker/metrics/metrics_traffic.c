@@ -58,23 +58,13 @@ static void put_sizes(const struct metrics *m, const struct incoming *in)
     m->to->histogram(m->to->arg, in->labels, 3, &b);
 }
 
-/* Reads the disk only for a moment, and begins with another topic each time, so that all have their turn. */
 void metrics_stored(struct metrics *m)
 {
-    enum { READ_MS = 100 };
     struct str *names;
     size_t n;
-    topic_names(m->b->topics, &m->arena, &names, &n);
-    struct topic_size *sizes = arena_calloc(&m->arena, (n + 1) * sizeof *sizes);
-    int64_t began = clock_mono_ms();
+    const struct topic_size *sizes = topic_sizes(m->b, &m->arena, &names, &n);
     if (sizes == NULL)
         return;
-    for (size_t k = 0; k < n; k++) {
-        size_t i = (k + (size_t)began * 7919) % n;
-        struct topic *t = topic_find(m->b->topics, names[i]);
-        if (t)
-            sizes[i] = topic_size_cached(m->b, t, clock_mono_ms() - began < READ_MS);
-    }
     metric_begin(m, "crocket_topic_stored_bytes", METRIC_GAUGE, "Estimated size of a topic's messages");
     for (size_t i = 0; i < n; i++)
         if (sizes[i].bytes > 0)

@@ -16,7 +16,7 @@ def small_disks(cluster: Cluster) -> None:
 
 
 DEFAULTS = Setup(("slowMasterStepsAside=true",))  # which the scenario turns off for other kinds
-NO_ROOM = ("disk-will-fill", "RocketMQDiskWillFill")  # for the next log file
+NO_ROOM = ("disk-will-fill", "RocketMQDiskWillFill", "disk-other-files")  # for the next log file
 SMALL_DISK = Setup(prepare=lambda cluster: cluster[1].disk.make_in_memory("400m"))
 
 

@@ -70,6 +70,8 @@ NOT_TRIED = {
     "replica-differs": "passes by itself when the repair is done",
     "replica-contents": "takes a change of a log that no checksum covers (`tests/program/damaged_records.py`)",
     "disk-will-fill": "takes a flood, and has three remedies (`tests/program/disk_warning.py`)",
+    "disk-other-files": "told beside a disk that fills (`tests/program/disk_causes.py`)",
+    "disk-large-topics": "told beside a disk that fills (`tests/program/disk_causes.py`)",
     "replica-log-shorter": "takes a replica that deletes log files earlier than its master (`tests/program/complete_replicas.py`)",
     "replica-unheard": "lasts for seconds, until the replica says itself that it does not reach the controllers",
     "copies-slow": "told instead of a slow network card, if copies notice it first",

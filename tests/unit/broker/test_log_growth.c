@@ -14,13 +14,14 @@ typedef double load_fn(int minute); /* part of the disk that a day at this rate 
 
 struct outcome {
     int warned, foretold, last_warned, filled; /* minutes */
+    int last_quiet;
     double peak;
 };
 
 static struct outcome run(load_fn *load, int files, int hours, int days)
 {
     struct log_growth logs[BROKERS];
-    struct outcome o = {NEVER, NEVER, NEVER, NEVER, 0};
+    struct outcome o = {NEVER, NEVER, NEVER, NEVER, NEVER, 0};
     int64_t ends[BROKERS] = {0}, disk = files * FILE_SIZE, used = 0;
     for (int i = 0; i < BROKERS; i++) {
         logs[i] = (struct log_growth){i + 1 < BROKERS ? &logs[i + 1] : NULL, FILE_SIZE, MINUTE_MS * HOUR * hours};
@@ -37,6 +38,8 @@ static struct outcome run(load_fn *load, int files, int hours, int days)
                 log_growth_add(&logs[i], (struct growth_point){now, ends[i] = end});
             if (before > disk * 3 / 4 || minute % DAY / HOUR == 4)
                 logs[i].log_min = log_growth_expired(&logs[i], now);
+            if (minute % 7 == 0)
+                log_growth_find_period(&logs[i], now);
             used += (end / FILE_SIZE + 2) * FILE_SIZE - logs[i].log_min;
         }
         int64_t room = disk * 85 / 100 - used, ms = minute % 7 ? 0 : log_growth_fills(logs, now, room);
@@ -46,6 +49,8 @@ static struct outcome run(load_fn *load, int files, int hours, int days)
         }
         if (ms)
             o.last_warned = minute;
+        else if (minute % 7 == 0)
+            o.last_quiet = minute;
         if (room < 0)
             o.filled = minute;
         if ((double)used / (double)disk > o.peak)
@@ -153,6 +158,35 @@ static void the_report_ends_with_the_flood(void **state)
     assert_in_range(o.last_warned, FLOOD_BEGINS, FLOOD_BEGINS + 4 * HOUR);
 }
 
+static double hourly_batch(int minute)
+{
+    return minute % HOUR < 3 ? 20 : 0;
+}
+
+static double large_nightly_batch(int minute)
+{
+    return minute % DAY / HOUR == 2 ? 24 * 0.33 : 0.01;
+}
+
+static void a_periodic_load_is_reported_in_its_pauses(void **state)
+{
+    struct outcome o = run(hourly_batch, 500, 72, 10);
+    assert_int_not_equal(o.filled, NEVER);
+    assert_in_range(o.last_quiet, o.filled / 3, o.filled * 2 / 3);
+    o = run(large_nightly_batch, 500, 72, 10);
+    assert_in_range(o.last_quiet, DAY, o.filled - 8 * HOUR);
+}
+
+static double batches_that_end(int minute)
+{
+    return minute < 15 * HOUR ? hourly_batch(minute) : 0;
+}
+
+static void and_forgotten_when_it_stays_away(void **state)
+{
+    assert_in_range(run(batches_that_end, 500, 72, 3).last_warned, 15 * HOUR, 18 * HOUR);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -162,6 +196,8 @@ int main(void)
         cmocka_unit_test(a_flood_is_reported_halfway),
         cmocka_unit_test(so_is_a_retention_that_does_not_fit),
         cmocka_unit_test(the_report_ends_with_the_flood),
+        cmocka_unit_test(a_periodic_load_is_reported_in_its_pauses),
+        cmocka_unit_test(and_forgotten_when_it_stays_away),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
