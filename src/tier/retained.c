@@ -224,6 +224,7 @@ static int load(struct retained *r, struct err *err)
         return -1;
     if (!store_rebuilding(t->store)) /* while queues are rebuilt, they only seem to be empty */
         retained_rebuilt(r);
+    retained_report(r); /* the first round of cleaning is a minute away */
     return 0;
 }
 
