@@ -53,6 +53,18 @@ void retained_refresh(struct retained *r)
         (void)tier_refresh(r->t);
 }
 
+int64_t retained_unwanted_bytes(struct retained *r)
+{
+    struct part *p;
+    int64_t bytes = 0;
+    retained_refresh(r);
+    for (size_t i = 0; (p = catalogue_newest(r->t->catalogue, i)) != NULL; i++) {
+        bytes += p->footer.bytes - (int64_t)catalogue_live_bytes(r->t->catalogue, p);
+        part_release(p);
+    }
+    return bytes;
+}
+
 /* ---- cleaning; `changing` is held ---- */
 
 void retained_look(struct retained *r)

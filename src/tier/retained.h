@@ -51,6 +51,8 @@ void retained_free(struct retained *r);
 int64_t retained_bytes(const struct retained *r); /* does not block */
 void retained_purge(struct retained *r);          /* as tier_purge, in the next round of cleaning */
 void retained_refresh(struct retained *r);        /* as tier_refresh */
+/* Returns the bytes of expired, purged and deleted messages, which go when their room is needed. */
+int64_t retained_unwanted_bytes(struct retained *r);
 
 /* ---- messages that only another replica's log has (serve/ha/peer_log.h) ---- */
 

@@ -64,10 +64,14 @@ old = sorted(glob.glob("long/data/commitlog/0*"))[:-3]
 for path in old:
     os.utime(path, (time.time() - 96 * 3600,) * 2)
 until(lambda: crocket("admin deleteExpiredCommitLog -c DefaultCluster") and not os.path.exists(old[-1]), 60, "the log expires")
-send("orders", 10)
+send("orders", 12)
+server.end()  # the forecast forgets how fast the archive has come
+servers.start("long", "server --data long/data", **KEYS)
 await_finding("disk-will-fill", r"largest: archive \(6\d %\), orders \(1\d %\)")
 await_finding("disk-large-topics", "archive")
 says("crocket purge topic TOPIC", "doctor")
+crocket("purge topic archive")
+until(lambda: not {"disk-will-fill", "disk-large-topics"} & set(findings()), 40, "the purge ends the warning")
 
 print("open transactions")
 start("open")

@@ -63,6 +63,16 @@ static int64_t sample_logs(const struct log_growth *logs, int64_t now, int64_t m
     return unwanted;
 }
 
+static int64_t unwanted_bytes(const struct log_growth *logs, int64_t now)
+{
+    int64_t bytes = sample_logs(logs, now, now, NULL);
+    for (const struct log_growth *g = logs; g; g = g->next) {
+        struct retained *r = ((const struct disk_forecast *)g)->b->retained;
+        bytes += r ? retained_unwanted_bytes(r) : 0;
+    }
+    return bytes;
+}
+
 /* Adds the sizes of a broker's topics. With tiered storage a purge frees nothing here: files go when the bucket has them. */
 static void add_topics(struct broker *b, struct map *stored, struct map *purgeable)
 {
@@ -193,7 +203,7 @@ static void report(struct disk_forecast *f, int64_t now)
     if (is_above || (reports && log_growth_fills(logs, now, room))) {
         if (!clock_due(clock_mono_ms(), &f->next_sample_ms, SAMPLE_EVERY_MS))
             return;
-        int minutes = (int)(log_growth_fills(logs, now, room + sample_logs(logs, now, now, NULL)) / 60000);
+        int minutes = (int)(log_growth_fills(logs, now, room + unwanted_bytes(logs, now)) / 60000);
         if (is_above || minutes) {
             report_causes(f, logs, now, minutes, total, usable);
             return;
