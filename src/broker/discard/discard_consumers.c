@@ -5,14 +5,17 @@
 #include "broker/broker_int.h"
 #include "broker/discard/discard.h"
 #include "broker/discard/discard_int.h"
-#include "broker/ha/long_lived.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/topic/topic_manager.h"
 #include "message/multi_dispatch.h"
 #include "message/topic_names.h"
+#include "model/retention.h"
 #include <stdlib.h>
 
-enum { RESET_MS = 10000 /* time in which a tool commits the offsets of a reset */ };
+enum {
+    RESET_MS = 10000, /* time in which a tool commits the offsets of a reset */
+    HOUR_MS = 3600 * 1000,
+};
 
 #define DISK_WAS_FULL "the disk was full (cleanFileForciblyEnable)"
 
@@ -84,8 +87,9 @@ static void explain_gone(struct broker *b, const struct cq *q, struct discard *d
 {
     const char *hidden = discard_why_hidden(q, d->from);
     const struct last_deleted last = last_deleted(b);
-    int64_t log_ms = long_lived_defaults(b).log_ms;
-    bool has_copies = b->tier || long_lived_ms(b, d->topic);
+    const struct topic *t = topic_settings(b->topics, d->topic);
+    int64_t log_ms = (int64_t)b->store_conf->fileReservedTime * HOUR_MS;
+    bool has_copies = b->tier || (t && (t->dlq || atomic_load(&t->retention_ms) > log_ms));
     if (!hidden && !has_copies && last.was_early && !retention_may_go(log_ms, last.expired_ms, clock_wall_ms())) {
         d->reason = DISCARD_FORCED;
         d->detail = STR_LIT(DISK_WAS_FULL);
