@@ -4,9 +4,10 @@ import os
 import shutil
 from pathlib import Path
 
+from harness.brokers import ELECTED, start_broker, start_controller, start_name_server
 from harness.machines import until
 from harness.peers import await_replicas, disk_command
-from harness.servers import NAMES, crocket, output, says, servers, will_say
+from harness.servers import NAMES, crocket, exits, output, says, servers, will_say
 
 RISKY = "fileReservedTime=1d\nmaxMessageSize=1024 # small\n"
 
@@ -43,13 +44,30 @@ def used_store():
     expect(fileReservedTime=24)
 
 
+def misspelt_keys():
+    start("used", 'authenticationEnable=true\ninitAuthenticationUsers={"password":"hidden"}\nkeyOfAnotherProgram=1\n')
+    will_say(r'"authenticationEnable"; did you mean authenticationEnabled\? \(.*b.conf, line 2\)', "doctor")
+    said = exits(1, "initAuthenticationUsers", "doctor")
+    assert "hidden" not in said and "keyOfAnotherProgram" not in said, said
+
+
 def name_server_alone():
     servers.stop()
-    Path("n.conf").write_text("orderMessageEnable=yes\n")
+    Path("n.conf").write_text("orderMessageEnable=yes\nlistenPrt=1\n")
     servers.start("names", "namesrv -c n.conf --data names")
     says('orderMessageEnable=false is in effect, not "yes"', "doctor")
+    says('"listenPrt"; did you mean listenPort', "doctor")
     crocket("admin updateNamesrvConfig -k scanNotActiveBrokerInterval -v 7s")
     says("^scanNotActiveBrokerInterval += +7000$", "admin getNamesrvConfig")
+
+
+def broker_under_controllers():
+    servers.stop()
+    Path("e.conf").write_text("allAckInSyncStateSets=true\n")
+    start_name_server()
+    start_controller()
+    start_broker("elected", "pair", options="-c e.conf", **ELECTED)
+    will_say('"allAckInSyncStateSets"; did you mean', "doctor")
 
 
 def start_machines(*numbers):
@@ -60,13 +78,14 @@ def start_machines(*numbers):
 def cluster():
     """The last machine of a new cluster, and a replaced one, do as the others."""
     servers.stop()
-    Path("c.conf").write_text("mappedFileSizeCommitLog=1048576\nfileReservedTime=1d\n")
+    Path("c.conf").write_text("mappedFileSizeCommitLog=1048576\nfileReservedTime=1d\nflushDiskTyp=SYNC_FLUSH\n")
     start_machines(1, 2)
     will_say("broker-a +0 ", "admin clusterList")
     start_machines(3)
     await_replicas((1, 2, 3))
     for number in (1, 2, 3):
         expect(f"127.0.0.{number}:10911", fileReservedTime=24)
+    until(lambda: output("doctor").count('"flushDiskTyp"') == 3, 60, "each machine reports its misspelt key once")
     Path("c.conf").write_text("mappedFileSizeCommitLog=1048576\n" + RISKY)
     servers[1].end()
     start_machines(1)
@@ -80,5 +99,7 @@ def cluster():
 os.environ["NAMESRV_ADDR"] = NAMES
 new_store()
 used_store()
+misspelt_keys()
 name_server_alone()
+broker_under_controllers()
 cluster()

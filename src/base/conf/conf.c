@@ -220,7 +220,7 @@ struct str conf_plain_value(const struct conf_table *t, struct str key, struct s
 
 void conf_ignored_tell(const struct conf_ignored *line, const void *conf, struct buf *out)
 {
-    if (conf_number(line->key, conf) == line->in_effect)
+    if (line->key == NULL || conf_number(line->key, conf) == line->in_effect)
         buf_printf(out, "%s%s", out->len ? " | " : "", line->about);
 }
 

@@ -21,7 +21,7 @@ struct str conf_plain_value(const struct conf_table *t, struct str key, struct s
 struct conf_ignored {
     struct conf_ignored *next;
     const struct conf_table *table;
-    const struct conf_key *key;
+    const struct conf_key *key;  /* NULL: it is misspelt, and only `about` is set */
     const void *conf;            /* the struct for which the line was read */
     int64_t in_effect;           /* what the key had instead */
     char plain[CONF_PLAIN_SIZE]; /* what the line means; empty if it cannot be read */

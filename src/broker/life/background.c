@@ -79,12 +79,12 @@ static void look_at_ignored(const struct broker *b)
     buf_free(&about);
 }
 
-/* Reports that the configuration still has an old secret, no users any more or ignored lines, and legacy servers. All brokers of a machine have the same configuration, so only
+/* Reports that the configuration still has an old secret, no users any more or ignored lines, and legacy servers. With --peers, all brokers of a machine have the same configuration, so only
  * the one whose home it is does that. */
 static void look_at_secret(const struct broker *b)
 {
     char about[SIGNS_TEXT];
-    bool is_home = b->epochs == NULL || b->conf->brokerElectionPriority == 0;
+    bool is_home = b->settings == NULL || b->conf->brokerElectionPriority == 0;
     if (is_home && access_signs_with_old(b->access, about))
         own_trouble(b, TROUBLE_SECRET_OLD, about);
     else

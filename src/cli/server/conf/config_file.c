@@ -12,6 +12,7 @@
 
 #include "base/conf/properties.h"
 #include "broker/broker_conf.h"
+#include "cli/server/config_help.h"
 #include "net/tls/tls_conf.h"
 #include "os/fs.h"
 
@@ -54,12 +55,22 @@ static void report_unusual(const struct config_reading *r, const struct property
            now);
 }
 
-/* Keeps a line for "crocket doctor". Call it when the key has the value that counts instead. */
+static void keep_for_doctor(struct server_conf *c, const struct conf_ignored *line)
+{
+    struct conf_ignored *kept = malloc(sizeof *kept);
+    c->no_memory |= kept == NULL;
+    if (kept == NULL)
+        return;
+    *kept = *line;
+    kept->next = c->ignored;
+    c->ignored = kept;
+}
+
+/* Call it when the key has the value that counts instead. */
 static void keep_ignored(const struct config_reading *r, const struct property *p, struct conf_ignored *line,
                          const char *why)
 {
     struct buf now = {0};
-    struct conf_ignored *kept;
     if (r->args && server_options_set(r->args, line->key->name))
         return;
     line->in_effect = conf_number(line->key, line->conf);
@@ -67,12 +78,16 @@ static void keep_ignored(const struct config_reading *r, const struct property *
     snprintf(line->about, sizeof line->about, "%s=%.*s is in effect, not \"%.*s\" (%s, line %zu): %s", line->key->name,
              STR_ARG(buf_str(&now)), STR_ARG(p->value), r->path, p->line, why);
     buf_free(&now);
-    r->server->no_memory |= (kept = malloc(sizeof *kept)) == NULL;
-    if (kept == NULL)
-        return;
-    *kept = *line;
-    kept->next = r->server->ignored;
-    r->server->ignored = kept;
+    keep_for_doctor(r->server, line);
+}
+
+/* The value may be a secret, so it is left out. Keys that resemble none are probably meant for other programs. */
+static void keep_misspelt(const struct config_reading *r, const struct property *p, const char *why)
+{
+    struct conf_ignored line = {0};
+    snprintf(line.about, sizeof line.about, "%.200s (%s, line %zu)", why, r->path, p->line);
+    if (r->server && config_similar(p->key))
+        keep_for_doctor(r->server, &line);
 }
 
 static int take_property(const struct config_reading *r, const struct property *p, struct err *err)
@@ -99,7 +114,9 @@ static int take_property(const struct config_reading *r, const struct property *
                                                                  : "the default is used, as in Java's servers",
            why.text);
     ++*r->skipped;
-    if (is_located)
+    if (why.code == ENOENT)
+        keep_misspelt(r, p, why.text);
+    else if (is_located)
         keep_ignored(r, p, &line, why.text);
     return 0;
 }

@@ -99,7 +99,8 @@ static void write_ignored(const struct namesrv *ns, struct jw *w)
     struct buf about = {0};
     jw_kobject(w, "ignoredKeys");
     for (const struct conf_ignored *line = ns->ignored; line; line = line->next) {
-        jw_kbool(w, line->key->name, true);
+        if (line->key)
+            jw_kbool(w, line->key->name, true);
         if (ns->tells_ignored)
             conf_ignored_tell(line, line->table == &namesrv_conf_table ? &ns->conf : line->conf, &about);
     }
