@@ -30,7 +30,7 @@ struct look {
     struct kv_table state;               /* from a broker: runtime information */
     int64_t clock_ms;                    /* from a broker: how far its clock is ahead; CLOCK_UNKNOWN: it does not say */
     int64_t up_ms;                       /* from a broker: how long it has run; INT64_MAX: it does not say */
-    struct str config;                   /* from a broker; null view if only administrators may read it */
+    struct str config;                   /* from a broker or controller; null view if only administrators may read it */
     struct rmq_ha_status ha;             /* from a master: state of its replicas */
     struct rmq_broker_progress progress; /* from a broker: progress of its consumer groups */
     struct rmq_controllers controllers;  /* from a controller: leader and members */

@@ -24,7 +24,8 @@ def with_master(settings: str = "", viewer: int = 4) -> Setup:
 FIXED = with_master()
 FIXED_SLAVE = with_master(viewer=3)  # for faults of the slave
 NO_BROKERS = with_master(viewer=1)
-MEMBER = f"broker -n {address(1)}:9876 --set brokerName=pair --set enableControllerMode=true --set controllerAddr={address(2)}:9878"
+SAFE = "--set allAckInSyncStateSet=true --set minInSyncReplicas=2"
+MEMBER = f"broker -n {address(1)}:9876 --set brokerName=pair --set enableControllerMode=true --set controllerAddr={address(2)}:9878 {SAFE}"
 CONTROLLED = Setup(roles={1: "namesrv --console-port 8080", 2: "controller", 3: MEMBER, 4: MEMBER}, viewer=1)
 CLONED = FIXED._replace(roles={**FIXED.roles, 5: FIXED.roles[3]}, spare=(5,))
 TWO_COPIES = with_master("--set minInSyncReplicas=2 --set inSyncReplicas=2", viewer=3)

@@ -67,6 +67,7 @@ NOT_TRIED = {
     "replica-stuck": "for causes that no other row has",
     "replica-lacks": "passes by itself",
     "replicas-joining": "lasts for seconds after a start (`tests/unit/client/test_doctor.c`)",
+    "failover-unsafe": "no fault: an operator has set it (`tests/program/safe_settings.py`)",
     "replica-differs": "passes by itself when the repair is done",
     "replica-contents": "takes a change of a log that no checksum covers (`tests/program/damaged_records.py`)",
     "disk-will-fill": "takes a flood, and has three remedies (`tests/program/disk_warning.py`)",

@@ -42,9 +42,9 @@ def commands(page: str, folder: Path) -> list[str]:
                 name = named[1] if named else f"{number}.py"
                 (folder / name).write_text("\n" * (number - len(block) - 1) + "\n".join(block))
                 here = "" if named else f"example {name}"
-            elif language == "properties":
-                (folder / "properties").write_text("\n".join(block) + "\n")
-                here = WHEN.get((page, "properties"), "")
+            elif language == "properties" and (page, language) in WHEN:
+                (folder / f"{number}.properties").write_text("\n".join(block) + "\n")
+                here = f"cp {number}.properties properties; {WHEN[page, language]}"
             language, block = (line[3:] or "sh") if language is None else None, []
         elif language == "sh":
             here = line

@@ -95,7 +95,7 @@ WHEN = {
     ("docs/backup.md", "find"): "systemctl stop crocket",
     ("docs/backup.md", "crocket store export"): "systemctl start crocket",
     ("docs/cluster.md", "crocket admin switchMaster"): IN_SYNC,
-    ("docs/replicas.md", "properties"): CONTROLLERS,
+    ("docs/replicas.md", "properties"): f'if grep -q DLeger properties; then {CONTROLLERS}; else "$CROCKET" broker -c properties --check-config; fi',
     ("docs/replicas.md", "crocket admin getSyncStateSet"): "until crocket admin getControllerMetaData -a HOST:9878 | grep 'LeaderId.n[0-9]'; do sleep 0.2; done; "
     + MEMBER,
     ("docs/security.md", "sudo systemctl"): END_THEM,

@@ -193,13 +193,36 @@ static bool has_controllers(const struct doctor *d, struct str name)
     return others;
 }
 
+static bool finds_unsafe(struct doctor *d, struct str group, const struct look *l, const char *key, const char *value)
+{
+    bool is_set = str_eqz(rmq_config_value(l->config, key), value);
+    if (is_set)
+        doctor_finds(d, TROUBLE_FAILOVER_UNSAFE, OF(group), OF(l->address), OF(key), OF(value));
+    return is_set;
+}
+
+/* Reports the first such setting. Those of replicas count too, since each can become master. A broker that is alone cannot
+ * wait for a second copy. */
+static void check_failover(struct doctor *d, struct str group)
+{
+    for (const struct look *l = d->brokers.items; l < d->brokers.items + d->brokers.count; l++)
+        if (str_eq(l->name, group) && (finds_unsafe(d, group, l, "allAckInSyncStateSet", "false") ||
+                                       (running(d, group) > 1 && finds_unsafe(d, group, l, "minInSyncReplicas", "1"))))
+            return;
+    for (const struct look *l = d->controllers.items; l < d->controllers.items + d->controllers.count; l++)
+        if (finds_unsafe(d, group, l, "enableElectUncleanMaster", "true"))
+            return;
+}
+
 void doctor_checks_brokers(struct doctor *d)
 {
     for (size_t i = 0; i < d->info->broker_count; i++) {
         const struct broker_data *b = &d->info->brokers[i];
+        bool is_elected = has_controllers(d, b->broker_name);
         if (str_is_null(broker_data_master(b)))
-            doctor_finds(d, has_controllers(d, b->broker_name) ? TROUBLE_NO_MASTER_ELECTED : TROUBLE_NO_MASTER,
-                         OF(b->broker_name));
+            doctor_finds(d, is_elected ? TROUBLE_NO_MASTER_ELECTED : TROUBLE_NO_MASTER, OF(b->broker_name));
+        if (is_elected)
+            check_failover(d, b->broker_name);
     }
     for (size_t i = 0; i < d->brokers.count; i++)
         check_broker(d, &d->brokers.items[i]);
