@@ -78,6 +78,25 @@ def neither_touches_the_other():
     assert crocket("export").stdout == before and ":2" in pins("bank-orders")
 
 
+def other_files_delete_nothing():
+    def planned(text, says=""):
+        write("shop/more.yml", text)
+        return re.findall(r"delete (\w+ \S+)", as_user("admin", "apply -f shop --prefix shop- --prune --dry-run", says=says))
+
+    assert planned("users: {bank-ci: {}}") == planned("{topics: {bank-orders: {}}, users: {}}") == []
+    assert planned("{topics: {shop-new: {}}, users: {bank-ci: {}}}") == []
+    assert planned("users: {}") == planned("{topics: {shop-new: {}}, users: {}}") == ["user shop-ci"]
+    crocket("create topic shop-exported")
+    for text in "", "# a comment\n":
+        assert planned(text, "deletes nothing, because shop/more.yml is empty") == []
+    write("shop/new.yml", "topics: {shop-new: {}}")
+    as_user("admin", f"apply -f shop --prefix shop- {PRUNE}", says="^1 changed")
+    assert {"shop-exported", "shop-new"} < names("topics")
+    Path("shop/more.yml").unlink()
+    Path("shop/new.yml").unlink()
+    as_user("admin", f"apply -f shop --prefix shop- {PRUNE}", says="^2 changed")
+
+
 def pruning():
     crocket("send shop-old -q", input=lines(1, 3))
     Path("shop/old/all.YAML").unlink()
@@ -195,6 +214,7 @@ else:
     start_server()
     each_applies_its_folder()
     neither_touches_the_other()
+    other_files_delete_nothing()
     pruning()
     starts()
     warnings_and_exports()

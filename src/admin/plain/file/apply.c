@@ -186,7 +186,7 @@ static void put_own_revocation_last(struct apply *x)
 
 static int plan_all(struct apply *x, struct err *err)
 {
-    bool prunes = args_has(&x->a->args, "prune");
+    bool prunes = args_has(&x->a->args, "prune") && x->file.empty_path == NULL;
     struct str *names[PLAN_KINDS] = {NULL};
     size_t counts[PLAN_KINDS] = {0}, most = x->file.count + 1;
     x->count = x->unchanged = 0;

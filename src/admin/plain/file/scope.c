@@ -58,6 +58,35 @@ static bool is_settings_file(const char *path)
     return str_ieq(end, STR_LIT(".yml")) || str_ieq(end, STR_LIT(".yaml")) || str_ieq(end, STR_LIT(".json"));
 }
 
+static bool has_section(const struct file_entries *f)
+{
+    return f->has[PLAN_TOPIC] || f->has[PLAN_GROUP] || f->has[PLAN_USER];
+}
+
+/* --prune covers a section only for a file that speaks for the prefix: with an entry of it in that section, or with an empty
+ * section in a file that is not another team's. */
+static int read_file(struct admin *a, const char *path, struct str text, struct file_entries *out, struct err *err)
+{
+    struct file_entries f = {out->entries, out->count};
+    if (settings_file_parse(&a->client.arena, path, text, &f, err))
+        return -1;
+    if (!has_section(&f))
+        out->empty_path = path;
+    bool is_own = f.count == out->count;
+    for (size_t i = out->count; i < f.count; i++) {
+        const struct file_entry *e = &f.entries[i];
+        bool is_in_scope = scope_has(a, e->name);
+        f.has[e->kind] = false; /* leaves the empty sections */
+        out->has[e->kind] |= is_in_scope;
+        is_own |= is_in_scope;
+    }
+    for (int kind = 0; is_own && kind < PLAN_KINDS; kind++)
+        out->has[kind] |= f.has[kind];
+    out->entries = f.entries;
+    out->count = f.count;
+    return 0;
+}
+
 /* What cannot be examined is an error: it may be a folder, whose entries --prune would delete. */
 static int read_path(struct admin *a, const char *path, int depth, struct file_entries *out, struct err *err)
 {
@@ -70,7 +99,7 @@ static int read_path(struct admin *a, const char *path, int depth, struct file_e
         return 0;
     if (admin_file(a, is_input ? "/dev/stdin" : path, &text, err))
         return -1;
-    return settings_file_parse(&a->client.arena, is_input ? "standard input" : path, text, out, err);
+    return read_file(a, is_input ? "standard input" : path, text, out, err);
 }
 
 int scope_read_files(struct admin *a, struct file_entries *out, struct err *err)
@@ -81,7 +110,7 @@ int scope_read_files(struct admin *a, struct file_entries *out, struct err *err)
         if (read_path(a, path, 0, out, err))
             return -1;
     path = args_get(&a->args, "file");
-    if (!out->has[PLAN_TOPIC] && !out->has[PLAN_GROUP] && !out->has[PLAN_USER])
+    if (out->count == 0 && !has_section(out))
         return err_set(err, EINVAL, "%s has no section topics:, groups: or users:", path);
     for (size_t i = 0; i < out->count; i++) {
         const struct file_entry e = out->entries[i];
@@ -95,5 +124,11 @@ int scope_read_files(struct admin *a, struct file_entries *out, struct err *err)
         return err_set(err, EINVAL, "nothing was changed: no name in %s begins with %s", path,
                        args_get(&a->args, "prefix"));
     out->count = kept;
+    if (out->empty_path && args_has(&a->args, "prune"))
+        plain_warn(
+            PLAIN_TEXT(a,
+                       "--prune deletes nothing, because %s is empty, as after a failed export. Restore or remove "
+                       "that file",
+                       out->empty_path));
     return settings_file_sort(out, err);
 }

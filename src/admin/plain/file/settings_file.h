@@ -22,7 +22,8 @@ struct file_entry {
 struct file_entries {
     struct file_entry *entries;
     size_t count;
-    bool has[PLAN_KINDS]; /* sections, also empty ones */
+    bool has[PLAN_KINDS];   /* sections, also empty ones */
+    const char *empty_path; /* of a file without any section, whose entries may have been lost */
 };
 
 /* Adds the entries of a text, which is UTF-8. Checks their form and the names of their words, but not the values. */
