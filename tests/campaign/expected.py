@@ -11,9 +11,7 @@ class Known(NamedTuple):
     only: str = ""  # the one way in which the check may fail; empty: any
 
 
-EXPECTED: tuple[Known, ...] = tuple(
-    Known("flood", f"where:{kind}:*", "`crocket where` does not find a retry once its first attempt is deleted") for kind in ("retry", "popped", "lane")
-)
+EXPECTED: tuple[Known, ...] = ()
 
 
 def known(name, result):

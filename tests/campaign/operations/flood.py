@@ -4,10 +4,11 @@ import time
 
 from harness.protocols import FAILURES, patiently
 
-from ..flood import DISK, FILE, Pace, is_full_disk, log_start, put
+from ..flood import DISK, FILE, FILES_PER_S, Pace, is_full_disk, log_start, put
 from . import PEERS, SINGLE, Operation, runtime
 
 REAL_FILE, REAL_DISK = 1 << 30, 24 << 30
+REAL_FILES_PER_S = 1 / 8  # a flood that outruns the disk for long has to be refused, since the cleaner waits for syncs
 UNPACED_PERCENT = 70  # so that retries and pops still wait when the disk is full
 STALL_S = 90
 
@@ -17,7 +18,7 @@ class Row(Operation):
     seconds = 30
     is_random = False
     drops_consumed = True
-    limit = "the flooding topic loses its oldest messages, and the others what all their groups have read"
+    limit = "the flooding topic loses its oldest messages, and other large topics what all their groups have read"
     findings = ("discarded-forced", "disk-will-fill")
 
     def prepare(self, trial):
@@ -33,7 +34,8 @@ class Row(Operation):
 
     def flood(self, trial, most, is_done=lambda: False):
         """Sends at most so many bytes. Returns the refusal of a full disk, or nothing."""
-        client, pace, body = trial.remoting(), Pace(self.file), bytes(min(self.file // 32, 1 << 20))
+        client, body = trial.remoting(), bytes(min(self.file // 32, 1 << 20))
+        pace = Pace(self.file, REAL_FILES_PER_S if trial.options.real_size else FILES_PER_S)
         limit = time.monotonic() + STALL_S
         while most > 0 and not is_done():
             if any(machine.disk.percent() > UNPACED_PERCENT for machine in trial.servers()):
