@@ -86,6 +86,9 @@ def other_files_delete_nothing():
     assert planned("users: {bank-ci: {}}") == planned("{topics: {bank-orders: {}}, users: {}}") == []
     assert planned("{topics: {shop-new: {}}, users: {bank-ci: {}}}") == []
     assert planned("users: {}") == planned("{topics: {shop-new: {}}, users: {}}") == ["user shop-ci"]
+    write("shop/bank.yml", "topics: {bank-orders: {}}")
+    assert planned("users: {}") == planned("users:\n  # bank-ci: {}") == []
+    Path("shop/bank.yml").unlink()
     crocket("create topic shop-exported")
     for text in "", "# a comment\n":
         assert planned(text, "deletes nothing, because shop/more.yml is empty") == []

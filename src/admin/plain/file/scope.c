@@ -64,7 +64,7 @@ static bool has_section(const struct file_entries *f)
 }
 
 /* --prune covers a section only for a file that speaks for the prefix: with an entry of it in that section, or with an empty
- * section in a file that is not another team's. */
+ * section in such a file. A file without entries may be any team's, so it counts only if no other team has files here. */
 static int read_file(struct admin *a, const char *path, struct str text, struct file_entries *out, struct err *err)
 {
     struct file_entries f = {out->entries, out->count};
@@ -72,16 +72,19 @@ static int read_file(struct admin *a, const char *path, struct str text, struct 
         return -1;
     if (!has_section(&f))
         out->empty_path = path;
-    bool is_own = f.count == out->count;
+    bool is_own = false;
     for (size_t i = out->count; i < f.count; i++) {
         const struct file_entry *e = &f.entries[i];
         bool is_in_scope = scope_has(a, e->name);
         f.has[e->kind] = false; /* leaves the empty sections */
         out->has[e->kind] |= is_in_scope;
         is_own |= is_in_scope;
+        out->has_other_team |= !is_in_scope;
     }
-    for (int kind = 0; is_own && kind < PLAN_KINDS; kind++)
-        out->has[kind] |= f.has[kind];
+    for (int kind = 0; kind < PLAN_KINDS; kind++) {
+        out->has[kind] |= is_own && f.has[kind];
+        out->has_unowned[kind] |= f.count == out->count && f.has[kind];
+    }
     out->entries = f.entries;
     out->count = f.count;
     return 0;
@@ -109,6 +112,8 @@ int scope_read_files(struct admin *a, struct file_entries *out, struct err *err)
     for (size_t at = 0; (path = args_next(&a->args, "file", &at));)
         if (read_path(a, path, 0, out, err))
             return -1;
+    for (int kind = 0; kind < PLAN_KINDS && !out->has_other_team; kind++)
+        out->has[kind] |= out->has_unowned[kind];
     path = args_get(&a->args, "file");
     if (out->count == 0 && !has_section(out))
         return err_set(err, EINVAL, "%s has no section topics:, groups: or users:", path);

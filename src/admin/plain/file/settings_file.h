@@ -22,8 +22,10 @@ struct file_entry {
 struct file_entries {
     struct file_entry *entries;
     size_t count;
-    bool has[PLAN_KINDS];   /* sections, also empty ones */
-    const char *empty_path; /* of a file without any section, whose entries may have been lost */
+    bool has[PLAN_KINDS];         /* sections, also empty ones */
+    const char *empty_path;       /* of a file without any section, whose entries may have been lost */
+    bool has_unowned[PLAN_KINDS]; /* sections of files without entries */
+    bool has_other_team;          /* an entry is outside --prefix */
 };
 
 /* Adds the entries of a text, which is UTF-8. Checks their form and the names of their words, but not the values. */
