@@ -46,6 +46,7 @@ struct disk_member {
     int64_t census_ms;
     struct map judged;            /* all topics of the disk, as in a census, with the results of its last verdict */
     _Atomic int64_t kept_backlog; /* of that verdict */
+    atomic_bool has_payer;        /* likewise */
     struct log_samples samples;   /* only for its own thread, like seen_end */
     int64_t seen_end;
     _Atomic int64_t seen_ms; /* 0: its cleaner has not started */
@@ -399,6 +400,7 @@ static struct room_verdict judge_with(struct disk_member *own, const struct cens
     map_free(&own->judged, free);
     own->judged = all.topics;
     own->kept_backlog = v.kept_backlog;
+    own->has_payer = v.someone_pays;
     pthread_mutex_unlock(&own->disk->judging);
     free(all.newest);
     return v;
@@ -418,7 +420,7 @@ struct disk_verdict clean_disk_judge(struct store *s, const struct clean_rules *
                              census.has_hidden};
 
     int64_t now = clock_mono_ms();
-    if (state->usable >= state->file_size && (v.rule.keeps_small || !is_forced))
+    if (v.rule.keeps_small || !is_forced || v.is_futile)
         v.keep |= KEEP_SMALL;
     if (is_forced && v.rule.someone_pays && c->keeper && !v.is_futile) {
         v.keep |= KEEP_NO_PAYER;
@@ -448,6 +450,11 @@ static struct holding judged_topic(struct store *s, struct str topic)
 bool store_topic_pays(struct store *s, struct str topic)
 {
     return s->cleaner.is_urgent && s->conf.cleanFileForciblyEnable && judged_topic(s, topic).pays;
+}
+
+bool store_has_payer(struct store *s)
+{
+    return s->cleaner.is_urgent && s->conf.cleanFileForciblyEnable && s->cleaner.member->has_payer;
 }
 
 bool store_topic_is_small(struct store *s, struct str topic)

@@ -230,8 +230,12 @@ static bool delete_next(struct cleaning_round *r)
     }
     if (!lacks_room || !(v.rule.someone_pays || v.rule.read))
         c->needs_met = r->needs;
-    if (lacks_room)
-        return make_room(r, &v, mtime) || (r->has_no_space && make_room(r, &v, -1));
+    if (lacks_room) {
+        if (make_room(r, &v, mtime))
+            return true;
+        v.keep &= ~(unsigned)KEEP_SMALL;
+        return r->has_no_space && (make_room(r, &v, mtime) || make_room(r, &v, -1));
+    }
     (void)clean_disk_offer(s, &r->state, NULL);
     return is_expired && (r->is_regular || r->answered) && nothing_waits(r) &&
            remove_first(s, RETENTION_EXPIRED, KEEP_TRASH) == 0;

@@ -25,6 +25,7 @@ typedef void retention_deleted_fn(void *arg, int64_t from, int64_t to, enum rete
 
 /* Returns whether the topic would lose its oldest held messages if a new log file needed room. */
 bool store_topic_pays(struct store *s, struct str topic);
+bool store_has_payer(struct store *s); /* returns whether that is so for any topic */
 bool store_topic_is_small(struct store *s, struct str topic);
 /* Returns whether the topic is losing its oldest held messages now. */
 bool store_loses_to_flood(struct store *s, struct str topic);

@@ -80,16 +80,13 @@ struct room_verdict room_judge(struct holding **topics, size_t n, int64_t spare,
         flood->pays = v.flood_pays = true;
     else if (backlog > quarter)
         largest_pay(topics, n, true, percent);
-    else if (v.read > worth)
-        v.keeps_small = read_of_large > worth;
-    else if (held <= quarter && flood)
+    else if (v.read <= worth && held <= quarter && flood)
         flood->pays = true;
-    else if (held > quarter && fastest)
+    else if (v.read <= worth && held > quarter && fastest)
         fastest->pays = true;
-    else if (held > quarter)
+    else if (v.read <= worth && held > quarter)
         largest_pay(topics, n, false, percent);
 
-    v.keeps_small |= v.flood_pays;
     for (size_t i = 0; i < n; i++) {
         struct holding *t = topics[i];
         /* A decided transaction is in the log twice, so up to half of the bytes only seem to wait. */
@@ -98,5 +95,6 @@ struct room_verdict room_judge(struct holding **topics, size_t n, int64_t spare,
         v.someone_pays |= t->pays;
         v.waiting_pays |= t->loses_waiting;
     }
+    v.keeps_small = v.flood_pays || (!v.someone_pays && (read_of_large > worth || v.read <= worth));
     return v;
 }

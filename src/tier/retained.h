@@ -38,8 +38,8 @@ struct retained_host {
     bool (*is_internal)(void *arg, struct str topic); /* no client reads it */
     /* Calls fn with the offset of each queue below which all groups are done. May block. */
     enum read_offsets (*each_read)(void *arg, retained_read_offset_fn *fn, void *fn_arg);
-    /* Returns whether the topic has a retention of its own. Unlike outlives_log, that does not depend on fileReservedTime. */
-    bool (*has_own_time)(void *arg, struct str topic);
+    /* Returns whether the topic holds its read messages too. Unlike outlives_log, that stays when fileReservedTime grows. */
+    bool (*is_promised)(void *arg, struct str topic);
 };
 
 /* memory: bytes for messages that are being read. Returns NULL with err. */

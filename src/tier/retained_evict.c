@@ -17,7 +17,7 @@ static bool goes(struct retained *r, struct part *p, const struct part_queue *ro
         return which == ROOM_READ_COPIES && r->t->purging;
     if (which == ROOM_PAYER_COPIES)
         return store_topic_pays(s, row->topic);
-    return retained_state_of_row(r, row) == STORED_READ && !(flags & KEEP_SMALL && store_topic_is_small(s, row->topic));
+    return retained_state_of_row(r, row) <= STORED_READ && !(flags & KEEP_SMALL && store_topic_is_small(s, row->topic));
 }
 
 /* Returns the oldest part with copies that go, or NULL. A part whose log file still exists would only be written again. */

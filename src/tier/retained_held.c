@@ -4,7 +4,6 @@
 
 #include "base/map_value.h"
 #include "base/minmax.h"
-#include "message/topic_names.h"
 #include "os/clock.h"
 #include "store/deletion.h"
 #include "store/queue/consumequeue.h"
@@ -59,40 +58,32 @@ int64_t retained_read_below(struct retained *r, const struct cq *q)
     return offset;
 }
 
-/* A copy stays held when fileReservedTime is raised to its topic's own retention, or beyond it. */
-static enum stored_as state_of(const struct retained *r, struct str topic, bool is_read, bool has_copies)
+static enum stored_as state_of(const struct retained *r, struct str topic, bool is_read)
 {
     const struct retained_host *h = &r->host;
-    if (h->outlives_log(h->arg, topic) || topic_is_dead_letter(topic))
-        return STORED_PROMISED;
     if (h->is_internal(h->arg, topic))
-        return has_copies ? STORED_READ : STORED_SPARE;
-    if (!is_read)
-        return STORED_UNREAD;
-    return has_copies && h->has_own_time(h->arg, topic) ? STORED_PROMISED : STORED_READ;
+        return STORED_SPARE;
+    if (h->is_promised(h->arg, topic))
+        return STORED_PROMISED;
+    return is_read ? STORED_READ : STORED_UNREAD;
 }
 
 enum stored_as retained_state_of(void *retained, const struct cq *q, int64_t offset)
 {
-    struct retained *r = retained;
-    struct row row;
     if (cq_compacted(q)) /* its messages have a log of their own */
         return STORED_SPARE;
-    bool has_copies = catalogue_find(r->t->catalogue, cq_topic(q), cq_id(q), 0, &row);
-    if (has_copies)
-        part_release(row.part);
-    return state_of(r, cq_topic(q), offset < retained_read_below(r, q), has_copies);
+    return state_of(retained, cq_topic(q), offset < retained_read_below(retained, q));
 }
 
 enum stored_as retained_state_of_row(struct retained *r, const struct part_queue *row)
 {
     const struct cq *q = store_queue(r->t->store, row->topic, row->id, false);
-    return state_of(r, row->topic, q && row->next <= retained_read_below(r, q), true);
+    return state_of(r, row->topic, q && row->next <= retained_read_below(r, q));
 }
 
 int64_t retained_held_from(struct retained *r, const struct cq *q)
 {
-    bool may_go = r->t->conf.store->cleanFileForciblyEnable && state_of(r, cq_topic(q), true, true) == STORED_READ;
+    bool may_go = r->t->conf.store->cleanFileForciblyEnable && state_of(r, cq_topic(q), true) == STORED_READ;
     return max_i64(cq_purged(q), may_go ? retained_read_below(r, q) : 0);
 }
 

@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "base/log.h"
+#include "base/minmax.h"
 #include "broker/broker_int.h"
 #include "broker/counts/own_troubles.h"
 #include "broker/discard/discard_consumers.h"
@@ -16,7 +17,7 @@
 #include "tier/retained.h"
 #include "tier/tier.h"
 
-enum { HOUR_MS = 3600 * 1000, READ_MEMORY = 64 << 20 };
+enum { HOUR_MS = 3600 * 1000, USUAL_LOG_MS = 72 * HOUR_MS, READ_MEMORY = 64 << 20 };
 
 /* ---- dead letters ---- */
 
@@ -158,9 +159,11 @@ static bool outlives_log(void *arg, struct str topic)
     return long_lived_ms(arg, topic) > 0;
 }
 
-static bool has_own_time(void *arg, struct str topic)
+/* The default of fileReservedTime is the most that a topic has to ask for, so raising the key takes nothing away. */
+static bool is_promised(void *arg, struct str topic)
 {
-    return long_lived_kept_ms(arg, topic, &(struct retention_defaults){.keeps_dead_letters = true}) > 0;
+    int64_t own_ms = long_lived_kept_ms(arg, topic, &(struct retention_defaults){.keeps_dead_letters = true});
+    return own_ms > 0 && own_ms >= min_i64(long_lived_defaults(arg).log_ms, USUAL_LOG_MS);
 }
 
 static void each_deleted(void *arg, retained_deleted_fn *fn, void *fn_arg)
@@ -171,11 +174,14 @@ static void each_deleted(void *arg, retained_deleted_fn *fn, void *fn_arg)
     trash_needs_each(trash, b->store, fn, fn_arg);
 }
 
-/* A replica's master may still have the messages. If it takes over, its consumers record what they miss. */
+/* Other replicas may still have the messages, and a master reads them from one that has room. A consumer that misses them
+ * after all is recorded then. */
 static void forced_out(void *arg, const struct cq *q, int64_t from, int64_t to)
 {
-    if (broker_leads(arg))
-        discard_for_room(arg, q, from, to, outlives_log(arg, cq_topic(q)));
+    struct broker *b = arg;
+    bool promised = is_promised(b, cq_topic(q));
+    if (broker_leads(b) && (promised || b->replica_room != A_REPLICA_HAS_ROOM))
+        discard_for_room(b, q, from, to, promised);
 }
 
 static bool is_internal(void *arg, struct str topic)
@@ -192,7 +198,7 @@ static void fails(void *arg, const char *why)
 int long_lived_open(struct broker *b, struct err *err)
 {
     const struct retained_host host = {b,     keep_ms,     outlives_log,      each_deleted, forced_out,
-                                       fails, is_internal, unread_each_queue, has_own_time};
+                                       fails, is_internal, unread_each_queue, is_promised};
     char path[FS_PATH_SIZE];
     struct fs_stat st;
     int r = file_path(b, path);

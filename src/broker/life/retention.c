@@ -79,16 +79,17 @@ static void report_pause(struct broker *b)
 /* Waiting messages that a master discards are lost on all replicas. So it steps aside for a replica that has room. */
 static void decide_on_discards(struct broker *b)
 {
-    bool is_wanted = broker_is_master(b) && store_wants_discards(b->store);
-    enum replica_room room =
-        is_wanted && b->replication ? b->replication->replica_room(b->replication->arg) : NO_REPLICA_HAS_ROOM;
-    health_note_yields(b, room == A_REPLICA_HAS_ROOM);
-    if (room == A_REPLICA_HAS_ROOM)
+    bool asks = broker_is_master(b) && b->replication && store_has_payer(b->store);
+    enum replica_room room = asks ? b->replication->replica_room(b->replication->arg) : NO_REPLICA_HAS_ROOM;
+    bool is_wanted = broker_is_master(b) && (asks || b->replication == NULL) && store_wants_discards(b->store);
+    b->replica_room = room;
+    health_note_yields(b, is_wanted && room == A_REPLICA_HAS_ROOM);
+    if (is_wanted && room == A_REPLICA_HAS_ROOM)
         LOG_LIMITED(LOG_WARN, "broker",
                     "waiting messages fill the disk of %s. They are kept, because a replica has room for them. "
                     "Controllers make that replica the master; without controllers, free some space on this disk",
                     b->conf->brokerName);
-    else if (room == NO_REPLICA_HAS_ROOM && is_wanted)
+    else if (is_wanted && room == NO_REPLICA_HAS_ROOM)
         store_allow_discards(b->store);
 }
 

@@ -7,6 +7,10 @@
 #include "model/health.h"
 #include "serve/ha/broker_server_int.h"
 
+enum {
+    SILENT_MS = 10000
+}; /* the caller also stores waiting messages anew, and must not wait for a replica each time */
+
 static enum replica_room ask_members(struct rmq_client *c, const struct broker_server *s, int64_t others_in_sync)
 {
     double limit = disk_limit_expired(broker_store_configuration(s->broker)->diskMaxUsedSpaceRatio);
@@ -19,8 +23,12 @@ static enum replica_room ask_members(struct rmq_client *c, const struct broker_s
         const struct rmq_member *replica = &group->replicas[i];
         struct kv_table info;
         if (replica->presence != RMQ_PRESENT || strcmp(replica->address, broker_address(s->broker)) == 0 ||
-            rmq_runtime_info(c, replica->address, &info, &ignored))
+            peers_is_silent(s->peers, str_from(replica->address)))
             continue;
+        if (rmq_runtime_info(c, replica->address, &info, &ignored)) {
+            peers_note_silent(s->peers, str_from(replica->address), SILENT_MS);
+            continue;
+        }
         enum health health = health_by_name(kv_table_get(&info, STR_LIT("health")));
         if (health <= HEALTH_OK && kv_table_double(&info, "commitLogDiskRatio") < limit &&
             kv_table_double(&info, "consumeQueueDiskRatio") < limit)

@@ -250,6 +250,15 @@ def full_replica(run: Run) -> None:
     run.check("orders", "audit", FLOOD, at=(1, 2), losing=())
 
 
+def master_reads_replicas(run: Run) -> None:
+    """Only machine 1 fills. Its master serves the flood from the replicas, and reports no loss."""
+    run.start(FLOOD, "orders", "audit", large=(2, 3))
+    flood_once(run)
+    run.check_disks(1)
+    run.take(FLOOD, lambda: run.client.consume(FLOOD, "g-clicks"))
+    run.expect("forced" not in run.cluster.tool("admin", "listDiscards", "-c", "DefaultCluster", "-t", FLOOD).stdout, "a loss is reported")
+
+
 def machine_away(run: Run) -> None:
     """A machine with a full disk misses more than it has room for, and then more than the logs of the others still have."""
     run.start(FLOOD, "orders", "audit")
@@ -433,6 +442,7 @@ CASES: dict[str, Callable[[Run], None]] = {
     "twice-over": twice_over,
     "failover": failover,
     "full-replica": full_replica,
+    "master-reads-replicas": master_reads_replicas,
     "machine-away": machine_away,
     "new-replicas": new_replicas,
     "long-retention": lambda run: long_retention(run, has_expired=False),

@@ -260,6 +260,12 @@ static void only_a_flood_pays_before_small_topics(void **state)
     assert_true(!judge_all(t, 2).keeps_small && !t[1].pays);
 }
 
+static void small_topics_keep_what_would_make_no_room(void **state)
+{
+    struct holding t[] = {{2, .read = 2}, {40, 40, 40}};
+    assert_true(judge_all(t, 2).keeps_small);
+}
+
 static void waiting_messages_go_only_if_they_are_most_of_the_payer(void **state)
 {
     struct holding t[] = {{800, 800, 400, 400, .newest = 50}, {40, 40, 0, 40}};
@@ -276,10 +282,11 @@ static void messages_that_wait_are_no_backlog(void **state)
 
 int main(void)
 {
-    enum { SINGLE = 4, SITUATIONS = sizeof situations / sizeof situations[0] };
+    enum { SINGLE = 5, SITUATIONS = sizeof situations / sizeof situations[0] };
     struct CMUnitTest tests[SINGLE + SITUATIONS] = {
         cmocka_unit_test(the_smallest_topics_keep_their_read_messages),
         cmocka_unit_test(only_a_flood_pays_before_small_topics),
+        cmocka_unit_test(small_topics_keep_what_would_make_no_room),
         cmocka_unit_test(waiting_messages_go_only_if_they_are_most_of_the_payer),
         cmocka_unit_test(messages_that_wait_are_no_backlog),
     };

@@ -26,19 +26,19 @@ static struct member a, b;
 static int64_t now_ms, pause_ms;
 static bool log_lives_as_long; /* fileReservedTime has been raised to the retention of the long-lived topics */
 
-static bool has_own_time(void *arg, struct str topic)
+static bool is_promised(void *arg, struct str topic)
 {
     return topic.ptr[0] == 'L';
 }
 
 static bool outlives_log(void *arg, struct str topic)
 {
-    return has_own_time(arg, topic) && !log_lives_as_long;
+    return is_promised(arg, topic) && !log_lives_as_long;
 }
 
 static int64_t keep_ms(void *arg, struct str topic)
 {
-    return (int64_t)HOUR * (has_own_time(arg, topic) ? 1000 : 72);
+    return (int64_t)HOUR * (is_promised(arg, topic) ? 1000 : 72);
 }
 
 static void each_deleted(void *arg, retained_deleted_fn *fn, void *fn_arg)
@@ -89,7 +89,7 @@ static enum read_offsets each_read(void *arg, retained_read_offset_fn *fn, void 
 static void open_member(struct member *m)
 {
     const struct retained_host host = {m,     keep_ms,     outlives_log, each_deleted, forced_out,
-                                       fails, is_internal, each_read,    has_own_time};
+                                       fails, is_internal, each_read,    is_promised};
     struct err err = {0};
     fixture_open(&m->f, false);
     m->r = retained_open(m->f.s, &m->f.conf, m->f.fs, &host, 1 << 20, &err);
@@ -375,10 +375,9 @@ static void thousands_of_small_topics_are_not_all_copied(void **state)
     assert_true(retained_bytes(a.r) < FIXTURE_SEGMENT);
 }
 
-static void a_longer_life_of_the_log_does_not_give_up_promised_copies(void **state)
+static void a_longer_life_of_the_log_does_not_give_up_promised_messages(void **state)
 {
     fill(&a, "LA", 5, NULL);
-    fill(&a, "A", FILES, NULL);
     log_lives_as_long = true;
     fill(&a, "A", FILES, "LA");
     assert_int_equal(begin_of(&a, "LA"), 0);
@@ -397,6 +396,17 @@ static void other_files_cost_no_held_message_of_a_small_store(void **state)
     clean();
     assert_int_equal(put(&a, "B", false), PUT_OK);
     assert_int_equal(begin_of(&a, "B") + begin_of(&a, "Q") + begin_of(&a, "LS"), 0);
+}
+
+static void a_tiny_topic_is_not_given_up_for_nothing(void **state)
+{
+    fill(&a, "B", 1, NULL);
+    fill(&a, "LS", 1, "A-tiny");
+    fill(&a, "Q", 1, NULL);
+    other_file(96);
+    clean();
+    keep_sending(&a, "Q");
+    assert_int_equal(begin_of(&a, "A-tiny"), 0);
 }
 
 static void a_flood_pays_only_when_a_new_file_needs_room(void **state)
@@ -717,8 +727,9 @@ int main(void)
         TEST(small_topics_keep_their_read_messages_in_a_flood),
         TEST(read_copies_go_before_a_backlog_pays),
         TEST(thousands_of_small_topics_are_not_all_copied),
-        TEST(a_longer_life_of_the_log_does_not_give_up_promised_copies),
+        TEST(a_longer_life_of_the_log_does_not_give_up_promised_messages),
         TEST(other_files_cost_no_held_message_of_a_small_store),
+        TEST(a_tiny_topic_is_not_given_up_for_nothing),
         TEST(a_flood_pays_only_when_a_new_file_needs_room),
         TEST(held_messages_stay_when_deleting_frees_nothing),
         TEST(a_flood_stays_within_the_share_of_its_store),
