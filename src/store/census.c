@@ -28,6 +28,7 @@ struct log_sample {
     bool is_copy;   /* the broker has stored it anew */
     /* As of the last census. */
     bool is_in_closed_file;
+    bool is_cleared; /* it is not due, but the broker has stored it anew or discarded it */
     enum stored_as state;
 };
 
@@ -140,7 +141,7 @@ static enum stored_as state_of(struct store *s, const struct log_sample *x, int6
     if (x->offset < clog_min(s->log) || is_hidden(s, x))
         return STORED_SPARE;
     if (x->due_ms)
-        return x->due_ms > now_ms && x->offset >= s->cleaner.cleared ? STORED_WAITING : STORED_SPARE;
+        return x->due_ms > now_ms && !x->is_cleared ? STORED_WAITING : STORED_SPARE;
     return k && x->read_from ? k->state_of(k->arg, x->read_from, x->read_offset) : STORED_SPARE;
 }
 
@@ -170,10 +171,12 @@ void census_take(struct census *c, struct log_samples *l, struct store *s, int64
     int closed = 0, hidden = 0;
     sample_log(l, s, disk_size);
     int64_t end = clog_max(s->log), open_file = end - end % clog_segment_size(s->log);
+    int64_t cleared = s->cleaner.cleared - s->cleaner.cleared % clog_segment_size(s->log);
     *c = (struct census){.now_ms = s->fs->now_ms(s->fs), .offsets = k ? k->update_offsets(k->arg) : OFFSETS_KNOWN};
     for (size_t i = l->n; i-- > 0;) {
         struct log_sample *x = &l->items[i];
         x->is_in_closed_file = x->offset >= clog_min(s->log) && x->offset < open_file;
+        x->is_cleared = x->due_ms > c->now_ms && x->offset < cleared;
         x->state = state_of(s, x, c->now_ms);
         add(c, x->topic, x->state, l->stride, x->time, x->is_in_closed_file);
         if (x->offset >= clog_min(s->log))
@@ -196,15 +199,16 @@ void census_take(struct census *c, struct log_samples *l, struct store *s, int64
 static bool goes_with_its_file(const struct log_sample *x, const struct map *judged, unsigned keep, bool discards)
 {
     const struct holding *t = census_find(judged, x->topic);
+    if (x->state == STORED_WAITING || x->is_cleared)
+        return discards && t && t->loses_waiting;
     if (x->state == STORED_SPARE || t == NULL)
         return x->state == STORED_SPARE;
-    if (x->state == STORED_WAITING)
-        return discards && t->loses_waiting;
     if (t->pays && keep & KEEP_NO_PAYER)
         return true;
     return x->state == STORED_READ && !(t->is_small && keep & KEEP_SMALL);
 }
 
+/* What was stored anew does not count as freed, or storing anew would be a reason to go on with it. */
 struct log_prospect census_prospect(const struct log_samples *l, const struct map *judged, unsigned keep, bool discards)
 {
     struct log_prospect p = {.clear_limit = INT64_MAX};
@@ -213,9 +217,10 @@ struct log_prospect census_prospect(const struct log_samples *l, const struct ma
         if (!x->is_in_closed_file)
             continue;
         closed++;
+        p.has_cleared |= x->is_cleared;
         if (goes_with_its_file(x, judged, keep, discards))
             freed++;
-        else if (x->state == STORED_WAITING && anew++ == CENSUS_SAMPLES / ANEW_PARTS)
+        else if ((x->state == STORED_WAITING || x->is_cleared) && anew++ == CENSUS_SAMPLES / ANEW_PARTS)
             p.clear_limit = x->offset;
     }
     p.makes_room = freed * ROOM_ANEW_PER_FREED > anew || closed == 0; /* a short log is worth a try */

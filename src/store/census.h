@@ -43,6 +43,7 @@ void census_take(struct census *c, struct log_samples *l, struct store *s, int64
 /* What deleting the closed log files would mean. */
 struct log_prospect {
     bool makes_room;     /* it frees far more than is stored anew */
+    bool has_cleared;    /* the oldest ones have messages that were stored anew or discarded already */
     int64_t clear_limit; /* log offset below which so little waits that its copies do not fill the disk */
 };
 

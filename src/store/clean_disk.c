@@ -431,8 +431,9 @@ struct disk_verdict clean_disk_judge(struct store *s, const struct clean_rules *
     bool discards = now < c->wants_discards_until && now < c->discards_until;
     const struct log_prospect next =
         census_prospect(&own->samples, &own->judged, KEEP_NO_PAYER | (v.rule.keeps_small ? KEEP_SMALL : 0), discards);
-    v.log_gives = census_prospect(&own->samples, &own->judged, v.keep, discards).makes_room;
-    v.log_would_give = v.log_gives || next.makes_room;
+    const struct log_prospect present = census_prospect(&own->samples, &own->judged, v.keep, discards);
+    v.log_gives = present.makes_room || present.has_cleared;
+    v.log_would_give = present.makes_room || next.makes_room;
     v.clear_limit = next.clear_limit;
     return v;
 }

@@ -24,7 +24,7 @@ struct disk_verdict {
     bool is_futile;      /* deleting frees no space, so nobody pays */
     bool has_hidden;     /* as in census.h */
     bool log_gives;      /* deleting its log files makes room now */
-    bool log_would_give; /* or when the next file needs room */
+    bool log_would_give; /* it is worth storing their waiting messages anew, now or when the next file needs room */
     int64_t clear_limit; /* as in census.h */
 };
 

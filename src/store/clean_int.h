@@ -14,7 +14,6 @@ struct cleaner {
     _Atomic int64_t question;                  /* store_retention_question */
     _Atomic int64_t answer; /* store_retention_answer, plus 1; 0: there is none since the last round */
     _Atomic bool is_urgent; /* for this store's own disk */
-    _Atomic bool asks_only; /* it has a question, but storing messages anew would make no room */
     _Atomic uint64_t needs; /* counts how often a new log file on the disk has needed room */
     atomic_uint refused;    /* messages that were refused for the full disk since the last such need */
     _Atomic int64_t pays_until, wants_discards_until, discards_until; /* monotonic times */

@@ -223,9 +223,7 @@ static bool delete_next(struct cleaning_round *r)
     struct disk_verdict v = {0};
     if (c->is_urgent) {
         v = clean_disk_judge(s, &r->rules, &r->state, is_forced);
-        c->asks_only = !is_expired && !log_may_go(r, &v, v.log_would_give);
-        /* Only its master can tell a replica that the messages in its files have stopped waiting. */
-        if (mtime >= 0 && (!c->asks_only || s->flags & STORE_FENCED))
+        if (mtime >= 0 && (is_expired || log_may_go(r, &v, v.log_would_give)))
             ask_ahead(r, &v);
     }
     if (!lacks_room || !(v.rule.someone_pays || v.rule.read))
@@ -481,11 +479,6 @@ int64_t store_retention_question(struct store *s)
 bool store_retention_is_urgent(struct store *s)
 {
     return s->cleaner.is_urgent || clock_mono_ms() < s->cleaner.urged_until;
-}
-
-bool store_retention_wants_anew(struct store *s)
-{
-    return s->cleaner.is_urgent && !s->cleaner.asks_only;
 }
 
 void store_retention_urge(struct store *s, int64_t ms)

@@ -111,8 +111,6 @@ int64_t store_retention_question(struct store *s);
  * one round of cleaning. */
 bool store_retention_is_urgent(struct store *s);
 void store_retention_urge(struct store *s, int64_t ms); /* makes that true for so long, as a replica lacks room */
-/* Returns whether it would make room on such a disk if the master stored the waiting messages anew. */
-bool store_retention_wants_anew(struct store *s);
 /* Puts a question back, to be taken again. */
 void store_retention_postpone(struct store *s, int64_t question);
 /* Answers: nothing waits below this log offset. */

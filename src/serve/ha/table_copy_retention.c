@@ -46,14 +46,16 @@ int table_copy_retention(struct table_copy *c, struct rmq_client *client, const 
     struct table_copy_expiry *e = &c->expiry;
     struct rmq_oldest_waiting w;
     int64_t question = store_retention_question(s);
-    bool is_urgent = store_retention_wants_anew(s);
+    bool is_urgent = store_retention_is_urgent(s);
     e->file_end = question > 0 ? question : e->file_end;
-    if (e->file_end == 0)
+    /* Without a question nothing is to be stored anew, but the store wants to know what has stopped waiting. */
+    if (e->file_end == 0 && !is_urgent)
         return 0;
     if (rmq_oldest_waiting(client, master, is_urgent ? e->file_end : 0, &w, err))
         return -1;
     /* Such a master would keep the file for days. It has the messages, and this disk must not run full. */
-    bool is_forced = is_urgent && !w.clears && broker_store_configuration(c->broker)->cleanFileForciblyEnable;
+    bool is_forced =
+        is_urgent && e->file_end && !w.clears && broker_store_configuration(c->broker)->cleanFileForciblyEnable;
     int64_t offset = is_forced ? e->file_end : unneeded_below(c, &w);
     if (offset < 0)
         return 0;

@@ -2,6 +2,7 @@
  * that begin with A are read as they come. */
 #include <errno.h>
 
+#include "message/topic_names.h"
 #include "simdisk/fs_sim.h"
 #include "store/clean.h"
 #include "store/deletion.h"
@@ -557,6 +558,23 @@ static void the_broker_is_asked_before_room_is_lacking(void **state)
     assert_in_range(usage(), 83, 85);
 }
 
+static void storing_anew_is_no_reason_to_store_more_anew(void **state)
+{
+    static const char body[BODY - 100];
+    char properties[100];
+    snprintf(properties, sizeof properties, "REAL_TOPIC\1F\2TIMER_OUT_MS\1%lld\2", (long long)now_ms + HOUR);
+    store_retention_attach(a.f.s, ignore_deletion, NULL);
+    while (usage() < 80) {
+        struct store_msg msg = fixture_msg(a.f.s, TIMER_TOPIC, 0, str_make(body, sizeof body), str_from(properties));
+        assert_int_equal(store_put(a.f.s, &msg, NULL), PUT_OK);
+        preparer_step(a.f.s);
+    }
+    store_retention_answer(a.f.s, 6L * FIXTURE_SEGMENT);
+    clean();
+    assert_true(store_retention_is_urgent(a.f.s));
+    assert_int_equal(store_retention_question(a.f.s), 0);
+}
+
 /* ---- replicas ---- */
 
 static int read_other(void *arg, struct str name, int64_t at, void *to, size_t n, struct err *err)
@@ -740,6 +758,7 @@ int main(void)
         TEST(the_log_never_takes_the_last_of_the_disk),
         TEST(without_space_for_its_copies_a_file_stays),
         TEST(the_broker_is_asked_before_room_is_lacking),
+        TEST(storing_anew_is_no_reason_to_store_more_anew),
         TEST(a_part_is_replaced_only_by_one_with_all_its_held_messages),
         TEST(a_light_queue_keeps_the_copies_of_a_parent_that_is_read),
         TEST(a_new_replica_gets_lite_topics_but_not_deleted_ones),
