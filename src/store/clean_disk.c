@@ -396,7 +396,7 @@ static struct room_verdict judge_with(struct disk_member *own, const struct cens
     own->census_ms = clock_mono_ms();
     bool is_whole = share ? add_census(&all, c, true) : join_censuses(&all, own, size);
     if (!judge(&all, share ? share : size, &v) || !is_whole)
-        v = (struct room_verdict){.keeps_small = true, .read = size};
+        v = (struct room_verdict){.keeps_small = true};
     map_free(&own->judged, free);
     own->judged = all.topics;
     own->kept_backlog = v.kept_backlog;

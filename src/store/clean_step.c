@@ -226,7 +226,7 @@ static bool delete_next(struct cleaning_round *r)
         if (mtime >= 0 && (is_expired || log_may_go(r, &v, v.log_would_give)))
             ask_ahead(r, &v);
     }
-    if (!lacks_room || !(v.rule.someone_pays || v.rule.read))
+    if (!lacks_room || v.rule.is_exhausted)
         c->needs_met = r->needs;
     if (lacks_room) {
         if (make_room(r, &v, mtime))

@@ -95,6 +95,7 @@ struct room_verdict room_judge(struct holding **topics, size_t n, int64_t spare,
         v.someone_pays |= t->pays;
         v.waiting_pays |= t->loses_waiting;
     }
-    v.keeps_small = v.flood_pays || (!v.someone_pays && (read_of_large > worth || v.read <= worth));
+    v.is_exhausted = !v.someone_pays && v.read <= worth;
+    v.keeps_small = v.flood_pays || v.is_exhausted || (!v.someone_pays && read_of_large > worth);
     return v;
 }

@@ -43,6 +43,7 @@ struct holding {
 struct room_verdict {
     bool flood_pays; /* by the first step */
     bool someone_pays, waiting_pays;
+    bool is_exhausted;    /* nobody pays, and too little is read to make room */
     bool keeps_small;     /* small topics keep their read messages even if a new log file needs room */
     int64_t read;         /* of all topics */
     int64_t kept_backlog; /* of those that do not pay */

@@ -263,7 +263,7 @@ static void only_a_flood_pays_before_small_topics(void **state)
 static void small_topics_keep_what_would_make_no_room(void **state)
 {
     struct holding t[] = {{2, .read = 2}, {40, 40, 40}};
-    assert_true(judge_all(t, 2).keeps_small);
+    assert_true(judge_all(t, 2).keeps_small && judge_all(t, 2).is_exhausted);
 }
 
 static void waiting_messages_go_only_if_they_are_most_of_the_payer(void **state)
