@@ -38,6 +38,7 @@ struct clean_state {
     int64_t unreleased;    /* bytes that were deleted, and that the disk does not show as free */
     int64_t coming;        /* bytes that its logs will take in the next seconds */
     bool no_room;          /* the next commit log file could not be created */
+    bool is_futile;        /* so much is unreleased that deleting frees no space */
     bool is_tight;         /* after one more file, the copies of another one might not fit */
     bool is_exact;         /* the ratios show a deletion at once */
 };

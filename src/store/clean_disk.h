@@ -21,7 +21,6 @@ struct room_offer {
 struct disk_verdict {
     struct room_verdict rule;
     unsigned keep;       /* bits of enum keep_flag, for what is deleted now */
-    bool is_futile;      /* deleting frees no space, so nobody pays */
     bool has_hidden;     /* as in census.h */
     bool log_gives;      /* deleting its log files makes room now */
     bool log_would_give; /* it is worth storing their waiting messages anew, now or when the next file needs room */

@@ -206,8 +206,9 @@ static bool make_room(struct cleaning_round *r, const struct disk_verdict *v, in
     }
     if (r->rules.may_force && r->is_regular)
         LOG_LIMITED(LOG_WARN, "store", "the disk of %s is nearly full, and %s; free some space", clog_dirs_text(s->log),
-                    v->is_futile ? "deleting files frees none of it, so a snapshot or another program takes the space"
-                                 : "no more messages may be deleted now");
+                    r->state.is_futile
+                        ? "deleting files frees none of it, so a snapshot or another program takes the space"
+                        : "no more messages may be deleted now");
     return false;
 }
 

@@ -55,16 +55,16 @@ static double pile_rate(const struct holding *t)
 struct room_verdict room_judge(struct holding **topics, size_t n, int64_t spare, int64_t disk_size)
 {
     const int64_t percent = disk_size / 100, quarter = disk_size / ROOM_QUARTER;
-    struct room_verdict v = {.read = spare};
+    struct room_verdict v = {0};
     struct holding *flood = NULL, *fastest = NULL; /* both only among the large topics */
-    int64_t held = 0, backlog = 0, waiting = 0;
+    int64_t read = spare, held = 0, backlog = 0, waiting = 0;
     for (size_t i = 0; i < n; i++) {
         struct holding *t = topics[i];
         assert(t->backlog + t->waiting <= t->held && t->held + t->read <= t->stored);
         t->pays = false;
         held += t->held;
         waiting += t->waiting;
-        v.read += t->read;
+        read += t->read;
         backlog += t->backlog;
         if (t->held <= LARGE_TOPIC * percent)
             continue;
@@ -73,18 +73,18 @@ struct room_verdict room_judge(struct holding **topics, size_t n, int64_t spare,
         if (fastest == NULL || pile_rate(t) > pile_rate(fastest))
             fastest = t;
     }
-    int64_t read_of_large = v.read - mark_small(topics, n, percent);
+    int64_t read_of_large = read - mark_small(topics, n, percent);
     int64_t worth = max_i64(disk_size / WORTH_DELETING_PARTS, waiting / ROOM_ANEW_PER_FREED);
 
     if (flood && flood->held > quarter)
         flood->pays = v.flood_pays = true;
     else if (backlog > quarter)
         largest_pay(topics, n, true, percent);
-    else if (v.read <= worth && held <= quarter && flood)
+    else if (read <= worth && held <= quarter && flood)
         flood->pays = true;
-    else if (v.read <= worth && held > quarter && fastest)
+    else if (read <= worth && held > quarter && fastest)
         fastest->pays = true;
-    else if (v.read <= worth && held > quarter)
+    else if (read <= worth && held > quarter)
         largest_pay(topics, n, false, percent);
 
     for (size_t i = 0; i < n; i++) {
@@ -95,7 +95,7 @@ struct room_verdict room_judge(struct holding **topics, size_t n, int64_t spare,
         v.someone_pays |= t->pays;
         v.waiting_pays |= t->loses_waiting;
     }
-    v.is_exhausted = !v.someone_pays && v.read <= worth;
+    v.is_exhausted = !v.someone_pays && read <= worth;
     v.keeps_small = v.flood_pays || v.is_exhausted || (!v.someone_pays && read_of_large > worth);
     return v;
 }

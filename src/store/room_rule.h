@@ -45,8 +45,7 @@ struct room_verdict {
     bool someone_pays, waiting_pays;
     bool is_exhausted;    /* nobody pays, and too little is read to make room */
     bool keeps_small;     /* small topics keep their read messages even if a new log file needs room */
-    int64_t read;         /* of all topics */
-    int64_t kept_backlog; /* of those that do not pay */
+    int64_t kept_backlog; /* of the topics that do not pay */
 };
 
 /* Sets the results in the topics, and reorders the array. spare: bytes in closed log files that no client can read. */

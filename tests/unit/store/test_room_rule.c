@@ -130,7 +130,7 @@ static void make_room(void)
         const struct room_verdict v = judge();
         if (evict())
             continue;
-        if (d.first_file == d.last_file || !(v.someone_pays || v.read))
+        if (d.first_file == d.last_file || v.is_exhausted)
             return;
         delete_file(true);
     }
