@@ -1,7 +1,7 @@
-include(run/schedule.cmake)
+include(harness/runner/schedule.cmake)
 
-# tests/simdisk: a disk in memory that loses, fails and runs full.
-file(GLOB SIMDISK_SOURCES CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/simdisk/*.c)
+# tests/sim/simdisk: a disk in memory that loses, fails and runs full.
+file(GLOB SIMDISK_SOURCES CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/sim/simdisk/*.c)
 add_library(simdisk STATIC ${SIMDISK_SOURCES})
 crocket_target(simdisk)
 target_include_directories(simdisk PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
@@ -91,10 +91,10 @@ judged_test(check-includes ${CMAKE_CURRENT_SOURCE_DIR}/unit/test_check_includes.
 judged_test(check-translations ${CMAKE_SOURCE_DIR}/tools/check-translations)
 judged_test(check-role ${CMAKE_SOURCE_DIR}/tools/check-role)
 judged_test(check-troubles ${CMAKE_SOURCE_DIR}/tools/check-troubles)
-judged_test(check-mistakes ${CMAKE_CURRENT_SOURCE_DIR}/mutants/run.py --places)
+judged_test(check-mistakes ${CMAKE_CURRENT_SOURCE_DIR}/harness/mutants/run.py --places)
 
-# tests/fuzz/fuzz_X.c: with CROCKET_FUZZ a libFuzzer program, otherwise a test that replays the seeds of tests/fuzz/corpus/X.
-file(GLOB FUZZ_TARGETS CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/fuzz_*.c)
+# tests/unit/fuzz/fuzz_X.c: with CROCKET_FUZZ a libFuzzer program, otherwise a test that replays the seeds of tests/unit/fuzz/corpus/X.
+file(GLOB FUZZ_TARGETS CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/unit/fuzz/fuzz_*.c)
 if(NOT (RAFT_FITS AND CROCKET_CONTROLLER))
   list(FILTER FUZZ_TARGETS EXCLUDE REGEX "fuzz_raft")
 endif()
@@ -105,14 +105,14 @@ foreach(SOURCE ${FUZZ_TARGETS})
     add_executable(${TARGET} ${SOURCE})
     target_link_options(${TARGET} PRIVATE -fsanitize=fuzzer)
   else()
-    add_executable(${TARGET} ${SOURCE} fuzz/replay.c)
-    judged_test(fuzz/${WHAT} ${TARGET} ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/corpus/${WHAT})
+    add_executable(${TARGET} ${SOURCE} unit/fuzz/replay.c)
+    judged_test(fuzz/${WHAT} ${TARGET} ${CMAKE_CURRENT_SOURCE_DIR}/unit/fuzz/corpus/${WHAT})
   endif()
   crocket_target(${TARGET})
   target_include_directories(${TARGET} PRIVATE ${CMAKE_SOURCE_DIR}/tests)
   target_link_libraries(${TARGET} PRIVATE simdisk crocket_sdk crocket_admin crocket_serve crocket_filtersrv)
 endforeach()
-file(GLOB HANDLERS_SOURCES CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/handlers/*.c)
+file(GLOB HANDLERS_SOURCES CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/unit/fuzz/handlers/*.c)
 target_sources(fuzz_handlers PRIVATE ${HANDLERS_SOURCES})
 target_link_options(fuzz_handlers PRIVATE -Wl,--wrap=connect -Wl,--wrap=getaddrinfo)
 target_link_options(fuzz_http_client PRIVATE -Wl,--wrap=net_stream_open)
@@ -143,8 +143,8 @@ crocket_target(scale_bench)
 target_link_libraries(scale_bench PRIVATE crocket_store)
 add_dependencies(bench_programs scale_bench)
 
-# tests/model: a broker on a simulated machine against a naive model (./dev model).
-file(GLOB MODEL_SOURCES CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/model/*.c)
+# tests/sim/model: a broker on a simulated machine against a naive model (./dev model).
+file(GLOB MODEL_SOURCES CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/sim/model/*.c)
 add_executable(model ${MODEL_SOURCES})
 crocket_target(model)
 target_link_libraries(model PRIVATE simdisk crocket_serve)
@@ -157,19 +157,19 @@ foreach(SEED 2642 7918)
   judged_test(model/seed-${SEED} model --seed ${SEED})
 endforeach()
 
-# tests/deliveries: consumers of the SDKs that crash, hang and come back, in the same world.
-file(GLOB DELIVERIES_SOURCES CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/deliveries/*.c)
-add_executable(deliveries ${DELIVERIES_SOURCES} model/world.c model/sim_os.c)
+# tests/sim/deliveries: consumers of the SDKs that crash, hang and come back, in the same world.
+file(GLOB DELIVERIES_SOURCES CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/sim/deliveries/*.c)
+add_executable(deliveries ${DELIVERIES_SOURCES} sim/model/world.c sim/model/sim_os.c)
 crocket_target(deliveries)
-target_include_directories(deliveries PRIVATE ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/model)
+target_include_directories(deliveries PRIVATE ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/sim/model)
 target_link_libraries(deliveries PRIVATE simdisk crocket_serve)
 judged_test(deliveries/seeds deliveries --share 150)
 judged_test(deliveries/cases deliveries --cases)
 
-# tests/group: controllers and brokers on simulated machines (./dev sim --group). What the C library would do for the server is done by
+# tests/sim/group: controllers and brokers on simulated machines (./dev sim --group). What the C library would do for the server is done by
 # os.c. ThreadSanitizer does not follow a thread that changes its stack.
 if(RAFT_FITS AND NOT CROCKET_TSAN)
-  file(GLOB GROUP_SOURCES CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/group/*.c)
+  file(GLOB GROUP_SOURCES CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/sim/group/*.c)
   add_executable(group ${GROUP_SOURCES} ${SIMDISK_SOURCES})
   crocket_target(group)
   target_compile_options(group PRIVATE -Wno-missing-prototypes -O2) # __wrap_NAME
@@ -195,23 +195,23 @@ if(RAFT_FITS AND NOT CROCKET_TSAN)
   endforeach()
 endif()
 
-# tests/fault: drives the real process through deaths and losses of power ("./dev kill", target fault_kill).
-file(GLOB FAULT_SOURCES CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/fault/*.c)
+# tests/server/fault: drives the real process through deaths and losses of power ("./dev kill", target fault_kill).
+file(GLOB FAULT_SOURCES CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/server/fault/*.c)
 add_executable(fault_kill EXCLUDE_FROM_ALL ${FAULT_SOURCES})
 crocket_target(fault_kill)
 target_include_directories(fault_kill PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(fault_kill PRIVATE crocket_sdk crocket_admin crocket_serve)
 
-# tests/crowd: thousands of clients that do not behave ("./dev crowd", target crowd)
-set(FAULT ${CMAKE_CURRENT_SOURCE_DIR}/fault)
-file(GLOB CROWD_SOURCES CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/crowd/*.c)
+# tests/server/crowd: thousands of clients that do not behave ("./dev crowd", target crowd)
+set(FAULT ${CMAKE_CURRENT_SOURCE_DIR}/server/fault)
+file(GLOB CROWD_SOURCES CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/server/crowd/*.c)
 add_executable(crowd EXCLUDE_FROM_ALL ${CROWD_SOURCES} ${FAULT}/server.c)
 crocket_target(crowd)
 target_include_directories(crowd PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(crowd PRIVATE crocket_client)
 
-# tests/cluster: what the scenarios of tests/campaign need in C, and the test of the checker of histories.
-set(CLUSTER ${CMAKE_CURRENT_SOURCE_DIR}/cluster)
+# tests/server/cluster: what the scenarios of tests/server/campaign need in C, and the test of the checker of histories.
+set(CLUSTER ${CMAKE_CURRENT_SOURCE_DIR}/server/cluster)
 add_executable(cluster_load EXCLUDE_FROM_ALL ${CLUSTER}/load.c ${CLUSTER}/clients.c ${CLUSTER}/operators.c ${CLUSTER}/history.c ${FAULT}/packer.c)
 crocket_target(cluster_load)
 target_include_directories(cluster_load PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
@@ -231,9 +231,9 @@ crocket_target(cluster_test_history)
 target_include_directories(cluster_test_history PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(cluster_test_history PRIVATE crocket_base ${CMOCKA})
 judged_test(cluster/history cluster_test_history)
-judged_test(cluster/results python3 -B -m doctest ${CMAKE_CURRENT_SOURCE_DIR}/campaign/results.py)
+judged_test(cluster/results python3 -B -m doctest ${CMAKE_CURRENT_SOURCE_DIR}/server/campaign/results.py)
 # Each row of troubles.def has a kind in the scenario, or a reason in page.py.
-judged_test(cluster/troubles-tried python3 -B -c "from campaign.troubles import KINDS, page\nexit(page.missing(KINDS.values()) or 0)")
+judged_test(cluster/troubles-tried python3 -B -c "from server.campaign.troubles import KINDS, page\nexit(page.missing(KINDS.values()) or 0)")
 set_tests_properties(cluster/troubles-tried PROPERTIES ENVIRONMENT PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}:${CMAKE_SOURCE_DIR}/tools)
 
-include(run/with_servers.cmake)
+include(harness/runner/with_servers.cmake)

@@ -2,7 +2,7 @@
 #ifndef CROCKET_TESTS_SOURCES_H
 #define CROCKET_TESTS_SOURCES_H
 
-/* Returns the path of a file in the source tree, for example "tests/data/permissions.tsv". Valid until the next call. */
+/* Returns the path of a file in the source tree, for example "tests/harness/data/permissions.tsv". Valid until the next call. */
 char *source_file(const char *name);
 
 /* Returns the path of the cmake that configured this build. */

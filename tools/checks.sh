@@ -78,11 +78,11 @@ check_shell() {
 check_python() {
     python_tools ruff==0.17.8 mypy==2.5.0 pytest==9.2.0 types-gdb==16.3.0.20260712 || return 1
     scripts 'python3*' .py | xargs build/python/bin/ruff check || return 1
-    for program in python/crocket $(scripts 'python3*' .py | grep -E '^(packaging|tools|tests/run)/'); do
+    for program in python/crocket $(scripts 'python3*' .py | grep -E '^(packaging|tools|tests/harness/runner)/'); do
         MYPYPATH=tools:tests:python build/python/bin/mypy --strict "$program" || return 1
     done
-    MYPYPATH=tools:tests:python build/python/bin/mypy --strict --follow-imports=silent --allow-untyped-calls tests/campaign/troubles tests/counts \
-        tests/campaign/scenarios/troubles.py tests/campaign/scenarios/healthy.py tests/campaign/scenarios/regions.py \
+    MYPYPATH=tools:tests:python build/python/bin/mypy --strict --follow-imports=silent --allow-untyped-calls tests/server/campaign/troubles tests/bench/counts \
+        tests/server/campaign/scenarios/troubles.py tests/server/campaign/scenarios/healthy.py tests/server/campaign/scenarios/regions.py \
         tests/harness/cluster.py tests/harness/counted.py tests/harness/disks.py tests/harness/far_line.py tests/harness/isolation.py tests/harness/machines.py \
         tests/harness/brokers.py tests/harness/peers.py tests/harness/regions.py tests/harness/servers.py tests/harness/users.py
 }
@@ -131,7 +131,7 @@ check_cloud() {
     packaging/release $test_folder build/package-debian || return 1
     for certificate in '' verified; do
         # shellcheck disable=SC2086
-        tests/cloud/start.sh build/package-debian/crocket $test_folder/*.deb $tools/bin/python $certificate
+        tests/install/cloud/start.sh build/package-debian/crocket $test_folder/*.deb $tools/bin/python $certificate
         case $? in
         0) ;;
         77) say 'skipped: the machines of the template cannot be made here' ;;
@@ -147,7 +147,7 @@ check_packages() {
     { [ -x $tools/bin/python ] || python3 -m venv $tools; } && $tools/bin/pip install -q 'cyclonedx-python-lib[json-validation]==11.12.0' auditwheel==6.8.2 || return 1
     GNUPGHOME=$(mktemp -d) && export GNUPGHOME || return 1
     gpg --batch --quiet --passphrase '' --quick-generate-key 'Crocket test' ed25519 sign never 2>/dev/null
-    (package_folder=$test_folder && cmd_package --key 'Crocket test' "$@") && as_root tests/packages/run.sh $test_folder $tools/bin/python
+    (package_folder=$test_folder && cmd_package --key 'Crocket test' "$@") && as_root tests/install/packages/run.sh $test_folder $tools/bin/python
     result=$?
     gpgconf --kill all
     rm -rf "$GNUPGHOME"
@@ -157,10 +157,10 @@ check_packages() {
 # compose.yaml and the manual's lines on a Docker engine of the test's own, with the release or $CROCKET.
 check_docker() {
     need bash python ip
-    bash -c '. tests/containers/tools.sh && need_confinement' || return
+    bash -c '. tests/install/containers/tools.sh && need_confinement' || return
     need iptables busybox curl tzdata
     [ -n "${CROCKET:-}" ] || build_executable release
-    tests/containers/docker.sh "${CROCKET:-build/crocket}" python3 -B "$root/tests/containers/docker_manual.py"
+    tests/install/containers/docker.sh "${CROCKET:-build/crocket}" python3 -B "$root/tests/install/containers/docker_manual.py"
 }
 
 # The server for ARM64 under qemu-user, beside this machine's: the release, or $CROCKET.
@@ -170,14 +170,14 @@ check_arm64() {
     prepare
     for_arm64 packaged_build build/arm64/server crocket -DCROCKET_LTO=OFF -DCROCKET_CCACHE=ON
     [ -n "${CROCKET:-}" ] || build_executable release
-    tests/harness/run "${CROCKET:-build/crocket}" tests/packages/arm64.py "$root/build/arm64/server/crocket" "$root/build/arm64/system"
+    tests/harness/run "${CROCKET:-build/crocket}" tests/install/packages/arm64.py "$root/build/arm64/server/crocket" "$root/build/arm64/system"
 }
 
-# check_systems [OPTION...]: those of tests/systems/run.sh
+# check_systems [OPTION...]: those of tests/install/systems/run.sh
 check_systems() {
     need git debootstrap
     may_be_root || die 'check systems needs root or sudo, to make a system'
-    as_root tests/systems/run.sh "$@"
+    as_root tests/install/systems/run.sh "$@"
 }
 
 # Types of the console's pages.
@@ -189,8 +189,8 @@ check_web() {
 check_alerts() {
     need go
     want_prometheus
-    "$(dirname "$prometheus")/promtool" test rules tests/monitoring/alerts_test.yml || return 1
-    (cd tests/monitoring/board && go run . ../../../packaging/monitoring/grafana.json)
+    "$(dirname "$prometheus")/promtool" test rules tests/install/monitoring/alerts_test.yml || return 1
+    (cd tests/install/monitoring/board && go run . ../../../packaging/monitoring/grafana.json)
 }
 
 cmd_check() {

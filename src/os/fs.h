@@ -1,5 +1,5 @@
 /*
- * File system as a table of functions. fs_real() is the kernel's file system; tests/simdisk has a simulated one that
+ * File system as a table of functions. fs_real() is the kernel's file system; tests/sim/simdisk has a simulated one that
  * can crash, tear writes, run out of space and fail. Code above this layer must not call open, write or mmap itself.
  *
  * Every function returns a negative errno value on failure (-ENOENT, -EIO, -ENOSPC ...) and does not retry: the caller

@@ -22,7 +22,7 @@ die() { printf 'e2e: %s\n' "$*" >&2; exit 1; }
 # harness_python ARGUMENT...: Python that finds the package tests/harness.
 harness_python() { PYTHONPATH=$CHECKOUT/tests python3 -B "$@"; }
 
-# costs PART SECONDS PROCESSOR_SECONDS [QUICK_SECONDS QUICK_PROCESSOR_SECONDS] [alone]: an estimate, until ../run/costs.txt has the part.
+# costs PART SECONDS PROCESSOR_SECONDS [QUICK_SECONDS QUICK_PROCESSOR_SECONDS] [alone]: an estimate, until ../harness/runner/costs.txt has the part.
 # alone: nothing else may run beside its long form, since the product promises a time there, or a client has a short time-out.
 E2E_COSTS=
 costs() {
@@ -49,7 +49,7 @@ missed() { E2E_MISSED=$((E2E_MISSED + 1)); say "missed: $1: $2"; }
 # skip NAME REASON: a check that cannot run here.
 skip() { E2E_SKIPPED=$((E2E_SKIPPED + 1)); say "skipped: $1: $2"; }
 
-# step NAME COMMAND...: a check that passes if the command succeeds. The command may also end as tests/run/judge describes.
+# step NAME COMMAND...: a check that passes if the command succeeds. The command may also end as tests/harness/runner/judge describes.
 step() {
     local name=$1 out=$E2E_WORK/step.out status
     shift

@@ -85,7 +85,7 @@ set -u
 
 E2E_DIR=$(cd "$(dirname "$0")" && pwd)
 . "$E2E_DIR/lib.sh"
-. "$E2E_DIR/../run/crashes.sh"
+. "$E2E_DIR/../harness/runner/crashes.sh"
 . "$E2E_DIR/programs.sh"
 . "$E2E_DIR/junit.sh"
 . "$E2E_DIR/oracle.sh"

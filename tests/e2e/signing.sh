@@ -134,7 +134,7 @@ proxy() {
     ROCKETMQ_ACCESS_KEY=$1 ROCKETMQ_SECRET_KEY=${1:+secret} ip netns exec m5 "$crocket" proxy -n "$NAMESRV_ADDR" >"$dir/5/log" 2>&1 &
     echo $! >"$dir/5/pid"
 }
-sdk() { PYTHONPATH=$hosts_tests on 5 python3 -B -m tenants.sdk_sender "$@"; }
+sdk() { PYTHONPATH=$hosts_tests on 5 python3 -B -m server.tenants.sdk_sender "$@"; }
 if [ -z "$older" ]; then
     host_add 5
     mkdir "$dir/5"

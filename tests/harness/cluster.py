@@ -42,7 +42,7 @@ def java_command(program: str) -> list[str]:
 
 
 def set_clock(path: str, seconds: int = 0, flush_ms: int = 0, write_ms: int = 0) -> None:
-    """Writes the file that tests/cluster/stepped_clock.c reads all the time."""
+    """Writes the file that tests/server/cluster/stepped_clock.c reads all the time."""
     with open(path, "r+b" if os.path.exists(path) else "wb") as file:
         file.write(struct.pack("qqq", seconds, flush_ms, write_ms))
 

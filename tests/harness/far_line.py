@@ -1,4 +1,4 @@
-"""A long line between the bridge and some of its machines, by the program tests/cluster/far_line.c."""
+"""A long line between the bridge and some of its machines, by the program tests/server/cluster/far_line.c."""
 
 import subprocess
 from collections.abc import Sequence

@@ -15,7 +15,7 @@ from typing import Any, NoReturn, TypeVar
 
 ALONE: tuple[str, ...] = ("setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc")
 ALONE += ("--map-root-user",) if os.geteuid() else ()  # who is not root may be it in a user namespace
-MISSED = 75  # exit code if only a time or a rate was not as promised: see tests/run/judge
+MISSED = 75  # exit code if only a time or a rate was not as promised: see tests/harness/runner/judge
 CANNOT = 77  # exit code on a machine that does not allow that
 Result = TypeVar("Result")
 

@@ -1,4 +1,4 @@
-/* What a case can say beside passing and failing. tests/run/judge reads these lines. */
+/* What a case can say beside passing and failing. tests/harness/runner/judge reads these lines. */
 #ifndef CROCKET_TESTS_UNIT_OUTCOME_H
 #define CROCKET_TESTS_UNIT_OUTCOME_H
 

@@ -1,6 +1,6 @@
 /*
  * Metrics under the names of apache/rocketmq-exporter, which queries brokers as an administrator does. Missing are the
- * values that the exporter requests from clients, and the time taken to store messages. tests/data/exporter.tsv lists
+ * values that the exporter requests from clients, and the time taken to store messages. tests/harness/data/exporter.tsv lists
  * all of them.
  */
 #include "broker/client/consumer_manager.h"

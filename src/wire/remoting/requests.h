@@ -42,7 +42,7 @@ enum rem_forwarded {
 enum rem_permission {
     REM_FOR_NOBODY, /* no server answers it */
     REM_FOR_ANYONE, /* needs no login: routes, and hints that only make a broker ask again */
-    /* Needs a login. The service then checks each topic and group that it touches (tests/data/permissions.tsv). */
+    /* Needs a login. The service then checks each topic and group that it touches (tests/harness/data/permissions.tsv). */
     REM_FOR_OBJECT,
     REM_FOR_CLUSTER_GET, /* needs Cluster=Get; the service may ask for more */
     REM_FOR_CLUSTER_UPDATE,

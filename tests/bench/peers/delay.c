@@ -1,5 +1,5 @@
 /*
- * Holds each packet of netfilter's queue 0 for a time. The kernel may have no netem. Unlike a line between taps (../../cluster/far_line.c),
+ * Holds each packet of netfilter's queue 0 for a time. The kernel may have no netem. Unlike a line between taps (tests/server/cluster/far_line.c),
  * this copies no packet, and can be put between servers that are running on loopback, so that their JVMs stay warm.
  *
  * usage: delay MICROSECONDS     prints a line when it is ready

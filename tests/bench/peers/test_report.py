@@ -1,4 +1,4 @@
-"""Is run by tests/tools/bench_tables.sh."""
+"""Is run by tests/unit/tools/bench_tables.sh."""
 
 import re
 import shutil

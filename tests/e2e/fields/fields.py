@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """What a server makes of header fields that are missing, sent twice, empty or of another type.
 
-fields.py write BROKER_PORT NAMESRV_PORT    writes the answers to the record, tests/data/header-fields/answers.tsv
+fields.py write BROKER_PORT NAMESRV_PORT    writes the answers to the record, tests/harness/data/header-fields/answers.tsv
 fields.py compare BROKER_PORT NAMESRV_PORT  compares them with it; differences.tsv beside it has those that are meant
 
 The record has the answers of Java's servers: the code, the header fields and what the body is. The text that explains an error is left out, since
@@ -20,7 +20,7 @@ from pathlib import Path
 from harness.protocols.frames import ANY_CODE, Connection
 from table import REQUESTS, SEND, TOPIC, Request
 
-DATA = Path(__file__).resolve().parents[2] / "data" / "header-fields"
+DATA = Path(__file__).resolve().parents[2] / "harness" / "data" / "header-fields"
 CREATE_TOPIC, SEND_MESSAGE = 17, 10
 FOUND_MESSAGES = {11, 361, 12, 33, 200050, 200052}  # requests whose answer's body is messages
 MESSAGES = 10

@@ -1,11 +1,11 @@
-# Every command of mqadmin 5.5.0, by Java's tool and by "crocket admin", on our server and on Java's: tests/data/mqadmin. Sourced by run.sh.
+# Every command of mqadmin 5.5.0, by Java's tool and by "crocket admin", on our server and on Java's: tests/harness/data/mqadmin. Sourced by run.sh.
 #
 # On Crocket both tools are compared with the record of Java's tool on Java's broker; "run.sh oracle commands" compares that record and
 # our tool with the real thing. CROCKET_E2E_RECORD=yes with the oracle writes the record.
 
 costs commands 51 12
 
-COMMANDS_DATA=$CHECKOUT/tests/data/mqadmin
+COMMANDS_DATA=$CHECKOUT/tests/harness/data/mqadmin
 
 commands_settings() {
     printf '%s\n' enableLmq=true enableMultiDispatch=true traceTopicEnable=true

@@ -1,4 +1,4 @@
-# What monitoring gets: names, types and labels of RocketMQ's exporter (tests/data/metrics.tsv), and numbers that agree with what clients
+# What monitoring gets: names, types and labels of RocketMQ's exporter (tests/harness/data/metrics.tsv), and numbers that agree with what clients
 # counted. Sourced by run.sh.
 
 costs metrics 46 12 9 1
@@ -121,10 +121,10 @@ metrics_exporter() {
     local unknown
     "$CROCKET" admin updateBrokerConfig -n "$NAMESRV" -b "127.0.0.1:$BROKER_PORT" -k metricsExporterNames -v EXPORTER >"$E2E_WORK/config.out" 2>&1 &&
         metrics_scrape || { fail 'metrics: other names'; show_tail "$E2E_WORK/config.out"; return; }
-    awk -F '\t' '/^[^#]/ && $3 == "" { print $1 }' "$CHECKOUT/tests/data/exporter.tsv" | sort >"$E2E_WORK/wanted"
+    awk -F '\t' '/^[^#]/ && $3 == "" { print $1 }' "$CHECKOUT/tests/harness/data/exporter.tsv" | sort >"$E2E_WORK/wanted"
     metrics_names "$E2E_WORK/scrape" >"$E2E_WORK/found"
     same_lines 'metrics: names of rocketmq-exporter' "$E2E_WORK/wanted" "$E2E_WORK/found"
-    awk -F '\t' '/^[^#]/ { print $1, "gauge", $2 }' "$CHECKOUT/tests/data/exporter.tsv" | sort >"$E2E_WORK/wanted"
+    awk -F '\t' '/^[^#]/ { print $1, "gauge", $2 }' "$CHECKOUT/tests/harness/data/exporter.tsv" | sort >"$E2E_WORK/wanted"
     metrics_shape "$E2E_WORK/scrape" >"$E2E_WORK/found"
     unknown=$(comm -13 "$E2E_WORK/wanted" "$E2E_WORK/found")
     same 'metrics: labels of rocketmq-exporter' '' "$unknown"
@@ -206,7 +206,7 @@ part_metrics() {
     metrics_load >"$E2E_WORK/load.out" 2>&1 || { fail 'metrics: clients send and consume'; show_tail "$E2E_WORK/load.out"; return; }
     wait_until 30 metrics_have_clients
     metrics_scrape || { fail 'metrics: they are served'; return; }
-    awk -F '\t' '/^[^#]/ { print $1, $2, $3 }' "$CHECKOUT/tests/data/metrics.tsv" | sort >"$E2E_WORK/wanted"
+    awk -F '\t' '/^[^#]/ { print $1, $2, $3 }' "$CHECKOUT/tests/harness/data/metrics.tsv" | sort >"$E2E_WORK/wanted"
     metrics_shape "$E2E_WORK/scrape" >"$E2E_WORK/found"
     same_lines 'metrics: names, types and labels' "$E2E_WORK/wanted" "$E2E_WORK/found"
     metrics_values <<'END'
@@ -255,7 +255,7 @@ quick_metrics() {
         metricsPromExporterPort=$((NAMESRV_PORT + 2)) || return
     step 'metrics: clients send and consume' metrics_quick_load || return
     wait_until 30 metrics_have_clients
-    awk -F '\t' '/^[^#]/ { print $1, $2, $3 }' "$CHECKOUT/tests/data/metrics.tsv" | sort >"$E2E_WORK/wanted"
+    awk -F '\t' '/^[^#]/ { print $1, $2, $3 }' "$CHECKOUT/tests/harness/data/metrics.tsv" | sort >"$E2E_WORK/wanted"
     metrics_shape "$E2E_WORK/scrape" >"$E2E_WORK/found"
     same_lines 'metrics: names, types and labels' "$E2E_WORK/wanted" "$E2E_WORK/found"
     metrics_values <<'END'

@@ -1,6 +1,6 @@
 /*
  * Every request that a broker serves, asked for by nobody, with a wrong signature, by a user without rights, with all but
- * one of the needed rights, and with exactly these: tests/data/permissions.tsv says which.
+ * one of the needed rights, and with exactly these: tests/harness/data/permissions.tsv says which.
  */
 #include "unit/broker/broker_fixture.h"
 
@@ -292,11 +292,12 @@ static struct str read_file(const char *path, char *to, size_t size)
 static void test_every_request_needs_its_rights(void **state)
 {
     static char table[65536], served[65536];
-    struct str rest = read_file(source_file("tests/data/permissions.tsv"), table, sizeof table), line;
+    struct str rest = read_file(source_file("tests/harness/data/permissions.tsv"), table, sizeof table), line;
     int rows = 0, bad = 0, wanted = 0;
     while (str_split(&rest, '\n', &line)) {
         struct str columns[COLUMNS] = {{0}};
-        if (line.len == 0 || line.ptr[0] < '0' || line.ptr[0] > '9') /* comments, and gRPC calls: tests/tenants */
+        if (line.len == 0 || line.ptr[0] < '0' ||
+            line.ptr[0] > '9') /* comments, and gRPC calls: tests/server/tenants */
             continue;
         for (size_t i = 0; i < COLUMNS && str_split(&line, '\t', &columns[i]); i++)
             ;
@@ -305,7 +306,7 @@ static void test_every_request_needs_its_rights(void **state)
         bad += !check(&r);
         rows++;
     }
-    rest = read_file(source_file("tests/data/request-codes.tsv"), served, sizeof served);
+    rest = read_file(source_file("tests/harness/data/request-codes.tsv"), served, sizeof served);
     while (str_split(&rest, '\n', &line))
         wanted += str_find(line, STR_LIT("\tbroker\tserved")) > 0;
     assert_int_equal(bad, 0);

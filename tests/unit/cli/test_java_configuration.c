@@ -1,6 +1,6 @@
 /*
  * The configurations that people write for Java's broker have the same effect here, or are refused with the reason.
- * tests/data/java-configuration holds them and what Java's broker makes of each.
+ * tests/harness/data/java-configuration holds them and what Java's broker makes of each.
  */
 #include "base/conf/properties.h"
 #include "cli/server/conf/server_conf.h"
@@ -26,7 +26,7 @@ static void add_file(struct buf *out, const char *name, const char *kind)
 {
     char path[512], *text;
     size_t len;
-    snprintf(path, sizeof path, "tests/data/java-configuration/%s%s", name, kind);
+    snprintf(path, sizeof path, "tests/harness/data/java-configuration/%s%s", name, kind);
     if (fs_load(fs_real(), source_file(path), 1 << 20, &text, &len))
         fail_msg("cannot read %s", path);
     buf_add(out, text, len);

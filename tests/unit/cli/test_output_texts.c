@@ -1,4 +1,4 @@
-/* What scripts look for in the output is still printed: tests/data/output-texts.tsv against a running server. */
+/* What scripts look for in the output is still printed: tests/harness/data/output-texts.tsv against a running server. */
 #include "admin/admin.h"
 #include "sources.h"
 #include "unit/cli/own_server.h"
@@ -58,7 +58,7 @@ static void texts_that_scripts_look_for_are_printed(void **state)
 {
     char line[1024];
     int checked = 0, missing = 0;
-    FILE *f = fopen(source_file("tests/data/output-texts.tsv"), "r");
+    FILE *f = fopen(source_file("tests/harness/data/output-texts.tsv"), "r");
     assert_non_null(f);
     while (fgets(line, sizeof line, f)) {
         char *save, *by = strtok_r(line, "\t", &save), *what = strtok_r(NULL, "\t", &save);

@@ -1,4 +1,4 @@
-/* Every request of RocketMQ is served, or refused with a reason: tests/data/request-codes.tsv says which. */
+/* Every request of RocketMQ is served, or refused with a reason: tests/harness/data/request-codes.tsv says which. */
 #include "client/sync_client.h"
 #include "sources.h"
 #include "unit/cli/own_server.h"
@@ -91,7 +91,7 @@ static bool check(const struct row *r, struct sync_client *c)
 static void every_request_is_answered_as_the_table_says(void **state)
 {
     static char table[65536];
-    FILE *f = fopen(source_file("tests/data/request-codes.tsv"), "r");
+    FILE *f = fopen(source_file("tests/harness/data/request-codes.tsv"), "r");
     assert_non_null(f);
     struct str rest = str_make(table, fread(table, 1, sizeof table, f)), line;
     fclose(f);

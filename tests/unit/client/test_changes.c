@@ -22,7 +22,7 @@ static void no_request_that_needs_a_right_to_change_passes_as_reading(void **sta
     static const char *const changing[] = {"Create", "Update", "Delete", "Pub"};
     char line[4096], rights[256];
     int code, rows = 0;
-    FILE *table = fopen(source_file("tests/data/permissions.tsv"), "r");
+    FILE *table = fopen(source_file("tests/harness/data/permissions.tsv"), "r");
     assert_non_null(table);
     while (fgets(line, sizeof line, table)) {
         if (sscanf(line, "%d\t%*[^\t]\t%255[^\t\n]", &code, rights) != 2)

@@ -10,7 +10,7 @@
 #include "base/log.h"
 #include "controller/takeover.h"
 #include "raft/group.h"
-#include "simdisk/fs_sim.h"
+#include "sim/simdisk/fs_sim.h"
 
 enum { MEMBERS = 3 };
 

@@ -12,7 +12,7 @@
 
 #include "base/log.h"
 #include "history/history.h"
-#include "simdisk/fs_sim.h"
+#include "sim/simdisk/fs_sim.h"
 
 #define MINUTE (int64_t) HISTORY_MINUTE_MS
 #define HOUR   (int64_t) HISTORY_HOUR_MS

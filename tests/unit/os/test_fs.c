@@ -13,7 +13,7 @@
 #include <string.h>
 #include <sys/mman.h>
 
-#include "simdisk/fs_sim.h"
+#include "sim/simdisk/fs_sim.h"
 #include "unit/os/counting_fs.h"
 
 #include <unistd.h>

@@ -13,7 +13,7 @@
 #include "base/bytes.h"
 #include "raft/group.h"
 #include "share.h"
-#include "simdisk/fs_sim.h"
+#include "sim/simdisk/fs_sim.h"
 #include "unit/outcome.h"
 #include <errno.h>
 #include <stdlib.h>

@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "raft/journal.h"
-#include "simdisk/fs_sim.h"
+#include "sim/simdisk/fs_sim.h"
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>

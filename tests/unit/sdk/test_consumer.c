@@ -35,7 +35,7 @@ static void queues_are_shared_as_java_does(void **state)
     struct assigned_queue all[100], mine[100];
     char line[2000];
     int lines = 0;
-    FILE *f = fopen(source_file("tests/data/assignment.tsv"), "r");
+    FILE *f = fopen(source_file("tests/harness/data/assignment.tsv"), "r");
     assert_non_null(f);
     for (size_t i = 0; i < 100; i++)
         all[i] = (struct assigned_queue){STR_LIT("b"), (int32_t)i};

@@ -1,6 +1,6 @@
 /*
  * Stores of earlier versions open as they were left: messages, topics, groups and progress are there, and what waited for
- * its time or its producer continues. tests/data/store-format-1/README.md tells what is in the store.
+ * its time or its producer continues. tests/harness/data/store-format-1/README.md tells what is in the store.
  */
 #include "base/conf/properties.h"
 #include "broker/admin/message_query.h"
@@ -18,7 +18,7 @@
 
 #include <time.h>
 
-#define DATA "tests/data/store-format-1/"
+#define DATA "tests/harness/data/store-format-1/"
 
 /* ---- the clock: a day after the store was made, so that all delays are over, however wrong this machine's is ---- */
 

@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-#include "simdisk/fs_sim.h"
+#include "sim/simdisk/fs_sim.h"
 #include "store/log/commitlog_int.h"
 #include "store/log/cursor.h"
 

@@ -10,7 +10,7 @@
 #include <errno.h>
 
 #include "share.h"
-#include "simdisk/fs_sim.h"
+#include "sim/simdisk/fs_sim.h"
 
 enum { KEYS = 12, LIVES = 6, STEPS = 70, MESSAGES_MAX = CTEST_MAX, SEEDS = 400 };
 

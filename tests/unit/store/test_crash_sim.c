@@ -18,7 +18,7 @@
 
 #include "os/clock.h"
 #include "share.h"
-#include "simdisk/fs_sim.h"
+#include "sim/simdisk/fs_sim.h"
 #include "store/log/cursor.h"
 #include "unit/store_reads.h"
 

@@ -6,7 +6,7 @@
 #include "unit/store/store_fixture.h"
 
 #include "share.h"
-#include "simdisk/fs_sim.h"
+#include "sim/simdisk/fs_sim.h"
 #include "unit/store_reads.h"
 
 enum {

@@ -2,7 +2,7 @@
 #include <errno.h>
 #include <fcntl.h>
 
-#include "simdisk/fs_sim.h"
+#include "sim/simdisk/fs_sim.h"
 #include "store/deletion_int.h"
 #include "store/offline/repair.h"
 #include "store/recover/rebuild.h"

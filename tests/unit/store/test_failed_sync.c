@@ -1,7 +1,7 @@
 /* A sync fails, the broker is started again on the same machine, and later the power fails. */
 #include <errno.h>
 
-#include "simdisk/fs_sim.h"
+#include "sim/simdisk/fs_sim.h"
 #include "store/trash.h"
 #include "unit/store/store_fixture.h"
 

@@ -6,7 +6,7 @@
 
 #include <errno.h>
 
-#include "simdisk/fs_sim.h"
+#include "sim/simdisk/fs_sim.h"
 
 enum { SEGMENT = 16 * 1024, SEEDS = 40 };
 

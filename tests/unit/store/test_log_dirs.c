@@ -12,7 +12,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
-#include "simdisk/fs_sim.h"
+#include "sim/simdisk/fs_sim.h"
 #include "store/log/commitlog.h"
 
 enum { SIZE = 4096, RECORD = 1000, KEEP_OPEN = 2 };

@@ -3,7 +3,7 @@
 #include <errno.h>
 
 #include "message/topic_names.h"
-#include "simdisk/fs_sim.h"
+#include "sim/simdisk/fs_sim.h"
 #include "store/clean.h"
 #include "store/deletion.h"
 #include "store/floor.h"

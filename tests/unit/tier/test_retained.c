@@ -1,7 +1,7 @@
 /* Messages that outlive their log file without a bucket, on the simulated disk. Topic L is long-lived, T is not. */
 #include <errno.h>
 
-#include "simdisk/fs_sim.h"
+#include "sim/simdisk/fs_sim.h"
 #include "store/clean_disk.h"
 #include "store/deletion.h"
 #include "store/floor.h"

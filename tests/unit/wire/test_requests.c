@@ -16,7 +16,7 @@ static void names_and_effects_are_those_of_the_served_requests(void **state)
 {
     char line[1024], name[100], asked[20], expected[500];
     int code, rows = 0;
-    FILE *table = fopen(source_file("tests/data/request-codes.tsv"), "r");
+    FILE *table = fopen(source_file("tests/harness/data/request-codes.tsv"), "r");
     assert_non_null(table);
     while (fgets(line, sizeof line, table)) {
         if (sscanf(line, "%d\t%99[^\t]\t%19[^\t]\t%499[^\n]", &code, name, asked, expected) != 4)
@@ -58,7 +58,7 @@ static void permissions_agree_with_those_of_the_broker(void **state)
 {
     char line[1024], name[100], needs[200];
     int code, rows = 0;
-    FILE *table = fopen(source_file("tests/data/permissions.tsv"), "r");
+    FILE *table = fopen(source_file("tests/harness/data/permissions.tsv"), "r");
     assert_non_null(table);
     while (fgets(line, sizeof line, table)) {
         if (sscanf(line, "%d\t%99[^\t]\t%199[^\t\n]", &code, name, needs) != 3)
