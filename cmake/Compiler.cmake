@@ -42,6 +42,10 @@ if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
   # Assertions protect stored messages from our own mistakes: they stay on in every build.
   list(APPEND CROCKET_COMPILE_OPTIONS -UNDEBUG)
 endif()
+if(CROCKET_ASAN OR CROCKET_TSAN)
+  # A report needs only lines, and the rest of the debug information takes a fifth of the build's time.
+  list(APPEND CROCKET_COMPILE_OPTIONS -g1)
+endif()
 if((CROCKET_ASAN OR CROCKET_TSAN) AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
   # Instrumentation hides the ranges that this warning judges by.
   list(APPEND CROCKET_COMPILE_OPTIONS -Wno-format-truncation)

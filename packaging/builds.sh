@@ -2,6 +2,18 @@
 
 package_folder=build/package
 
+package_usage() {
+    cat <<'END'
+usage: ./dev package [OPTION...]
+
+Writes a tarball, packages for Debian and RPM, an image and a wheel for Python to build/package, which is an apt repository too.
+
+  --arm64     also for AArch64, with Debian's cross compiler
+  --key KEY   signed with this key of gpg
+  --url URL   where the folder will be, for the formula of brew
+END
+}
+
 cmd_package() {
     foreign=
     while [ $# -gt 0 ]; do
@@ -12,6 +24,7 @@ cmd_package() {
             [ "$1" = --key ] && export RELEASE_KEY="$2" || export RELEASE_URL="$2"
             shift
             ;;
+        -h | --help) package_usage && return ;;
         *) die "package: there is no option \"$1\"; options are --arm64, --key KEY and --url URL" ;;
         esac
         shift

@@ -143,7 +143,7 @@ crocket_target(scale_bench)
 target_link_libraries(scale_bench PRIVATE crocket_store)
 add_dependencies(bench_programs scale_bench)
 
-# tests/sim/model: a broker on a simulated machine against a naive model (./dev model).
+# tests/sim/model: a broker on a simulated machine against a naive model (./dev search model).
 file(GLOB MODEL_SOURCES CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/sim/model/*.c)
 add_executable(model ${MODEL_SOURCES})
 crocket_target(model)
@@ -166,7 +166,7 @@ target_link_libraries(deliveries PRIVATE simdisk crocket_serve)
 judged_test(deliveries/seeds deliveries --share 150)
 judged_test(deliveries/cases deliveries --cases)
 
-# tests/sim/group: controllers and brokers on simulated machines (./dev sim --group). What the C library would do for the server is done by
+# tests/sim/group: controllers and brokers on simulated machines (./dev search group). What the C library would do for the server is done by
 # os.c. ThreadSanitizer does not follow a thread that changes its stack.
 if(RAFT_FITS AND NOT CROCKET_TSAN)
   file(GLOB GROUP_SOURCES CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/sim/group/*.c)
@@ -195,14 +195,14 @@ if(RAFT_FITS AND NOT CROCKET_TSAN)
   endforeach()
 endif()
 
-# tests/server/fault: drives the real process through deaths and losses of power ("./dev kill", target fault_kill).
+# tests/server/fault: drives the real process through deaths and losses of power ("./dev search kill", target fault_kill).
 file(GLOB FAULT_SOURCES CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/server/fault/*.c)
 add_executable(fault_kill EXCLUDE_FROM_ALL ${FAULT_SOURCES})
 crocket_target(fault_kill)
 target_include_directories(fault_kill PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(fault_kill PRIVATE crocket_sdk crocket_admin crocket_serve)
 
-# tests/server/crowd: thousands of clients that do not behave ("./dev crowd", target crowd)
+# tests/server/crowd: thousands of clients that do not behave ("./dev search crowd", target crowd)
 set(FAULT ${CMAKE_CURRENT_SOURCE_DIR}/server/fault)
 file(GLOB CROWD_SOURCES CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/server/crowd/*.c)
 add_executable(crowd EXCLUDE_FROM_ALL ${CROWD_SOURCES} ${FAULT}/server.c)
@@ -237,3 +237,4 @@ judged_test(cluster/troubles-tried python3 -B -c "from server.campaign.troubles 
 set_tests_properties(cluster/troubles-tried PROPERTIES ENVIRONMENT PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}:${CMAKE_SOURCE_DIR}/tools)
 
 include(harness/runner/with_servers.cmake)
+include(harness/runner/long_jobs.cmake)

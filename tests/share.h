@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Returns n for every n-th repetition: 1 with CROCKET_TEST_ALL=yes in the environment, as "./dev test --all" sets it.
+/* Returns n for every n-th repetition: 1 with CROCKET_TEST_ALL=yes in the environment, as "./dev test --long" sets it.
  * ThreadSanitizer makes programs twenty times slower, and finds in the first repetitions what it finds at all. */
 static inline unsigned test_share(void)
 {

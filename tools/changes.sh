@@ -15,5 +15,5 @@ changes_base() {
     fi
 }
 
-# changed_files PATTERN
-changed_files() { git diff --name-only --diff-filter=d "$(changes_base)" -- "$1" && git ls-files --others --exclude-standard -- "$1"; }
+# changed_files PATTERN: a file that has only moved has not changed.
+changed_files() { git diff --name-only --find-renames=100% --diff-filter=dr "$(changes_base)" -- "$1" && git ls-files --others --exclude-standard -- "$1"; }

@@ -61,12 +61,26 @@ check_links() {
     return $wrong
 }
 
+# check_programs [changed]
 check_programs() {
     need python
     need ip procps
     want pyyaml
     configure dev
-    tools/check-programs
+    if [ $# -eq 0 ]; then
+        tools/check-programs
+    elif names=$(changed_files 'tests/server/program/*' | python3 -B tests/harness/runner/changed.py | sed -n 's|^program/||p' | paste -sd '|' -) && [ -n "$names" ]; then
+        tools/check-programs "($names)\$"
+    fi
+}
+
+MOST_BYTES=$((12 * 1024 * 1024))
+
+check_size() {
+    build_executable release
+    strip -o build/crocket.stripped build/crocket && bytes=$(wc -c <build/crocket.stripped) || return
+    say "the stripped executable has $bytes bytes, and may have $MOST_BYTES"
+    [ "$bytes" -le $MOST_BYTES ]
 }
 
 check_shell() {
@@ -87,16 +101,19 @@ check_python() {
         tests/harness/brokers.py tests/harness/peers.py tests/harness/regions.py tests/harness/servers.py tests/harness/users.py
 }
 
-# check_tidy [changed]: the analyzer takes ten times as long as all other checks, so changed files are read without it.
+# check_tidy [changed|K/N]: the analyzer takes ten times as long as all other checks, so changed files are read without it.
+# 2/4 is every fourth file of src, from the second on.
 check_tidy() {
+    case ${1:-} in changed) without='--checks=-clang-analyzer-*' ;; *) without= ;; esac
     python_tools $CLANG_TIDY || return
     # The command of that package needs pkg_resources, which Python 3.12 and later lack.
     tidy=$(ls build/python/lib/*/site-packages/clang_tidy/data/bin/clang-tidy) || return
     configure_and_build dev
     sed -n 's/^ *"file": "\(.*\)",*$/\1/p' build/dev/compile_commands.json | sort -u >build/tidy.known
-    if [ $# -eq 0 ]; then find src -name '*.c'; else changed_files '*.c'; fi | sed "s|^|$root/|" | sort | comm -12 - build/tidy.known |
-        xargs -r -P "$(getconf _NPROCESSORS_ONLN)" -n 8 "$tidy" -p build/dev --quiet --warnings-as-errors='*' \
-            ${1:+'--checks=-clang-analyzer-*'} 2>build/tidy.err
+    share=${1:-1/1}
+    if [ -n "$without" ]; then changed_files '*.c'; else find src -name '*.c' | sort | awk "NR % ${share#*/} == ${share%/*} - 1"; fi |
+        sed "s|^|$root/|" | sort | comm -12 - build/tidy.known |
+        xargs -r -P "$(getconf _NPROCESSORS_ONLN)" -n 8 "$tidy" -p build/dev --quiet --warnings-as-errors='*' ${without:+"$without"} 2>build/tidy.err
 }
 
 # Every other build is made by the distribution's own compiler, gcc as a rule.
@@ -193,11 +210,33 @@ check_alerts() {
     (cd tests/install/monitoring/board && go run . ../../../packaging/monitoring/grafana.json)
 }
 
+check_usage() {
+    cat <<'END'
+usage: ./dev check [--changed] [PART...]
+
+Without a part it runs those down to tidy. --changed leaves out clang and musl, and gives programs and tidy only the files
+that have changed since CHANGED_SINCE, origin/main, or else the day before the last commit.
+
+  format, includes, code      the C files: format, layers, long and unused functions
+  links, web, python, shell   the manual's links, and the linters of the other languages
+  programs                    no test of tests/server/program passes with /bin/false in place of Crocket
+  clang, musl                 the sources compile with clang, and with musl's headers
+  tidy [K/N]                  clang-tidy with its analyzer; 2/4 is the second of four shares
+  size                        the stripped executable has 12 MiB at most
+  alerts                      the rules for Prometheus, and the board for Grafana
+  docker, arm64, packages, cloud, systems
+                              the ways to install Crocket: tests/install/README.md
+END
+}
+
 cmd_check() {
     changed=
-    case "${1:-} ${2:-}" in 'systems -'*)
+    case "${1:-} ${2:-}" in
+    '--help '* | '-h '*) check_usage && return ;;
+    'systems -'* | 'tidy '[1-9]/[1-9])
+        part=$1
         shift
-        check_systems "$@"
+        "check_$part" "$@"
         return
         ;;
     esac
@@ -205,15 +244,15 @@ cmd_check() {
         changed=changed
         changes_base >/dev/null || die 'CHANGED_SINCE is not a commit'
         shift
-        [ $# -gt 0 ] || set -- format includes code links web python shell tidy
+        [ $# -gt 0 ] || set -- format includes code links web python shell programs tidy
     fi
     [ $# -gt 0 ] || set -- format includes code links web python shell programs clang musl tidy
     code=0
     for part; do
         case $part in
-        tidy) set -- $changed ;;
-        format | includes | code | links | web | python | shell | programs | clang | musl | alerts | arm64 | cloud | docker | packages | systems) set -- ;;
-        *) die "unknown part \"$part\": the parts of check are format, includes, code, links, web, python, shell, programs, clang, musl, tidy, alerts, arm64, cloud, docker, packages and systems" ;;
+        tidy | programs) set -- $changed ;;
+        format | includes | code | links | web | python | shell | clang | musl | size | alerts | arm64 | cloud | docker | packages | systems) set -- ;;
+        *) die "check: there is no part \"$part\"; ./dev check --help lists them" ;;
         esac
         ("check_$part" "$@")
         case $? in

@@ -22,14 +22,6 @@ die() { printf 'e2e: %s\n' "$*" >&2; exit 1; }
 # harness_python ARGUMENT...: Python that finds the package tests/harness.
 harness_python() { PYTHONPATH=$CHECKOUT/tests python3 -B "$@"; }
 
-# costs PART SECONDS PROCESSOR_SECONDS [QUICK_SECONDS QUICK_PROCESSOR_SECONDS] [alone]: an estimate, until ../harness/runner/costs.txt has the part.
-# alone: nothing else may run beside its long form, since the product promises a time there, or a client has a short time-out.
-E2E_COSTS=
-costs() {
-    E2E_COSTS="$E2E_COSTS$*
-"
-}
-
 # seconds: wall clock, for the durations in the result lines.
 seconds() { date +%s; }
 

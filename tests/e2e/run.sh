@@ -104,23 +104,9 @@ parts() {
     done
 }
 
-# print_costs: for ctest, a line for each part of this run: PART IS_ALONE SECONDS PROCESSOR_SECONDS
-print_costs() {
-    local name
-    for name in $(parts); do
-        printf '%s\n' "$E2E_COSTS" | awk -v name="$name" -v quick="${CROCKET_E2E_QUICK:-no}" '
-            $1 == name { found = 1; at = quick == "yes" && $4 + 0 ? 4 : 2; print name, (at == 2 && $NF == "alone"), $at, $(at + 1) }
-            END { if (!found) print name, 0, 100, 50 }'
-    done
-}
-
 kind=crocket
 [ "${ORACLE:-}" != java ] || kind=oracle
 case ${1:-} in
---costs)
-    print_costs
-    exit
-    ;;
 oracle | crocket)
     kind=$1
     shift

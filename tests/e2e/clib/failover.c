@@ -1,5 +1,5 @@
 /*
- * As Java's FailOver, for "CLIENT=c ./dev campaign failover": three producers that go on while servers come and go, each with one send
+ * As Java's FailOver, for "CLIENT=c ./dev search failover": three producers that go on while servers come and go, each with one send
  * after another. The first chooses the queue, the others send to one queue of the group.
  *
  * namesrv= topic= group=. Prints a line for each acknowledged send: which producer, and the times (Unix, ms) before and after it; with

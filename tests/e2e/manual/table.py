@@ -115,7 +115,7 @@ PACKAGES = "./dev check packages"
 ROLES = "needs several machines; e2e:machines, e2e:controller"
 README = "builds or downloads; e2e:readme runs it"
 AWS = "needs an account; ./dev check cloud"
-KUBERNETES = "needs a cluster; ./dev kubernetes"
+KUBERNETES = "needs a cluster; ./dev test kubernetes"
 LEFT_OUT = {
     ("README.md", "./dev run"): README,
     ("README.md", "python3 -m venv"): README,

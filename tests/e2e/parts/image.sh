@@ -1,8 +1,6 @@
 # The image that takes the place of apache/rocketmq: made without Docker, unpacked, and started by the commands that compose files, charts,
 # operators and Testcontainers publish for RocketMQ's image. Sourced by run.sh.
 
-costs image 75 25 75 25
-
 # The containers share namespaces with nothing but loopback and their own processes, so that all have RocketMQ's usual ports.
 image_enter() { nsenter -t "$image_inside" -n -m -p "$@"; }
 image_holder_runs() { image_inside=$(ps -o pid= --ppid "$image_holder" | tr -d ' ') && [ -n "$image_inside" ]; }

@@ -1,8 +1,6 @@
 # From the sources to a running server as a stranger does it: git clone, CMake, install or package; then an ordinary user starts it
 # elsewhere, sends and receives. Sourced by run.sh. "./dev check packages" tests the packages with apt and rpm.
 
-costs install 100 90 165 7
-
 # as_user COMMAND...: as nobody with a home of its own; whoever is not root stays who he is.
 as_user() {
     local user=

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
 """Applies the mutants of table.txt, one after the other, to a copy of the tree in build/mistakes, and shows whether their checker catches them.
 
-    run.py unit|store|group|cluster [SEEDS] [WORD...] [OPTION...]
-    run.py --places     only whether every patch still applies
+    ./dev search mutants unit|store|group|cluster [SEEDS] [WORD...] [OPTION...]
+    tests/harness/mutants/run.py --places     only whether every patch still applies
 
-Words choose mutants by a part of their file name or description. Options go to the cluster's scenario.
+Words choose mutants by a part of their file name or description, and "2/4" every fourth one, from the second on. Options go to the cluster's scenario.
 A mutant is caught if it compiles, a run fails with it, and the same run passes without it.
 """
 
@@ -160,7 +160,7 @@ def unit(folders: str, _: Wishes) -> Iterator[Run]:
     for targets, choice in (" ".join(f"{folder}_tests" for folder in folders.split()), f"-R {own}"), ("all", f"-E {own}'|^check-mistakes'"):
         build(targets)
         for stop in "--stop-on-failure", "":
-            code, output = run(f"{CTEST} {stop} -j {15 * (os.cpu_count() or 1)} {choice}")
+            code, output = run(f"{CTEST} {stop} -j {10 * (os.cpu_count() or 1)} {choice}")
             if code == 0:
                 break
             for name in re.findall(r"^\s*\d+ - (\S+) \(", output, re.MULTILINE):
@@ -237,6 +237,8 @@ def main(arguments: list[str]) -> int:
     if words and (seeds := re.fullmatch(r"(?:SEEDS=)?(\d+)", words[0])):
         wishes.seeds, words = int(seeds[1]), words[1:]
     chosen = [m for m in read_table() if m.checker == arguments[0]]
+    if share := re.fullmatch(r"([1-9]\d*)/([1-9]\d*)", " ".join(words)):
+        chosen, words = chosen[int(share[1]) - 1 :: int(share[2])], []
     chosen = [m for m in chosen if not words or any(word in f"{m.what} {[p.file for p in m.patches]}" for word in words)]
     if not chosen:
         print(f"no mutant has {' or '.join(words)} in its file name or description")
@@ -244,7 +246,7 @@ def main(arguments: list[str]) -> int:
         return 2
     LOG.write_text("")
     copy_tree()
-    if run("cmake --preset dev -DTEST_SECONDS=120")[0]:
+    if run("cmake --preset dev -DTEST_SECONDS=120 $BUILD_OPTIONS")[0]:
         print(f"cmake cannot configure {COPY}: see {LOG}")
         return 2
     caught = 0

@@ -1,7 +1,7 @@
-"""Reads the names of changed files, and prints the long tests that belong to them, for "./dev test --changed".
+"""Reads the names of changed files, and prints the tests that belong to them, for "./dev test --changed".
 
-A line is the name of a test, or the file of a page of the manual.
-A change of src or of the harness belongs to all of them, and so selects none: the quick tests and the shares cover it.
+A line is the name of a test, or the file of a page of the manual. A file of src chooses the short end-to-end tests of its subsystem,
+and a file of a long test chooses that test. The harness belongs to all tests, and so chooses none: "./dev test --long" covers it.
 """
 
 import re
@@ -32,6 +32,42 @@ OWNERS = {
     "tests/e2e/go/*": "go",
 }
 
+# The short end-to-end tests of each subsystem. Those that "./dev test --ci" always runs are left out.
+SUBSYSTEMS = {
+    "src/admin/*": "tools scale backup machines",
+    "src/broker/access/*": "refusals",
+    "src/broker/admin/*": "refusals tables",
+    "src/broker/grant/*": "handover blocked",
+    "src/broker/ha/*": "replicas tables",
+    "src/broker/loop/*": "busy",
+    "src/broker/metrics/*": "metrics",
+    "src/broker/mirror/*": "mirror",
+    "src/broker/pop/*": "handover blocked",
+    "src/broker/schedule/*": "timer",
+    "src/broker/send/*": "refusals busy",
+    "src/broker/timer/*": "timer",
+    "src/broker/topic/*": "statictopic scale",
+    "src/cli/*": "tools manual",
+    "src/cli/server/*": "image",
+    "src/client/*": "tools examples",
+    "src/controller/*": "controller takeover machines",
+    "src/filtersrv/*": "filterserver",
+    "src/mirror/*": "mirror",
+    "src/namesrv/*": "address scale",
+    "src/net/*": "tls gateway",
+    "src/raft/*": "controller machines",
+    "src/sdk/*": "examples wheel",
+    "src/serve/console/*": "console",
+    "src/serve/grpc/*": "gateway dashboard handover",
+    "src/serve/ha/*": "replicas tables",
+    "src/serve/metrics/*": "metrics",
+    "src/serve/remoting/*": "refusals fields",
+    "src/store/*": "rebuild backup",
+    "src/tier/*": "tier",
+    "src/wheel/*": "timer",
+    "src/wire/*": "fields gateway",
+}
+
 
 def naming(pattern: str, files: str) -> list[Path]:
     return [file for file in TOP.glob(files) if re.search(rf"(?<!\w){pattern}\b", file.read_text())]
@@ -54,6 +90,7 @@ def parts_of(file: Path) -> set[str]:
 
 def tests_of(file: Path) -> set[str]:
     found = {f"e2e-long/{part}" for part in parts_of(file)}
+    found |= {f"e2e/{part}" for pattern, parts in SUBSYSTEMS.items() if fnmatch(str(file), pattern) for part in parts.split()}
     if file.suffix == ".md" and str(file.parent) in (".", "docs"):
         found.add(str(file))
     if str(file.parent) in ("tests/server/program", "tests/unit/tools"):

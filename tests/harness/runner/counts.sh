@@ -13,7 +13,7 @@ test_counts() {
     *) configure_and_build release crocket crocket_shared ;;
     esac
     results_begin
-    log=build/counts.log
+    log=$results/counts.log
     run_test counts "$log" env PYTHONPATH=tests python3 -B -m bench.counts "$@"
     code=$?
     good=$(awk '/^[0-9]+ passed, [0-9]+ failed$/ { n = $1 } END { print n + 0 }' "$log")

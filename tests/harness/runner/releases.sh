@@ -1,4 +1,4 @@
-# The released commits: their builds, and the part releases of "./dev test" (tests/releases/README.md). Sourced by ./dev, whose functions it uses.
+# The released commits: their builds (tests/releases/README.md). Sourced by ./dev, whose functions it uses.
 # shellcheck shell=sh disable=SC2034,SC2154
 
 # released_commit [VERSION]: the newest one, or the newest of that version.
@@ -49,26 +49,14 @@ want_release() {
 # export_release VARIABLE [VERSION]: unless it is set.
 export_release() { [ -n "$(printenv "$1")" ] || { want_release "$(released_commit "${2:-}")" && export "$1=$release"; }; }
 
-# The newest release, and those for the tests of what only they do.
-want_older_release() { export_release CROCKET_OLDER && export_release CROCKET_0_4_0 0.4.0 && export_release CROCKET_0_3_0 0.3.0 && export_release CROCKET_0_2_0 0.2.0 && export_release CROCKET_0_1_0 0.1.0; }
+want_older_release() { export_release CROCKET_OLDER; }
 
-# test_releases PRESET [JOB...]: only the cluster has the executable of the preset. The release's own tests load libcrocket into Python, and
-# some of them cannot with a sanitizer. JOB: only those of tests/releases with this in their names.
-test_releases() {
-    if ! want_release "$(released_commit)"; then
-        skip releases "$no_release"
-        return
-    fi
-    # shellcheck disable=SC2086
-    can_run releases $E2E_NEEDS ip nft nginx || return 0
-    configure_and_build "$1" crocket
-    CROCKET=$root/build/$1/crocket
-    shift
-    [ $# -gt 0 ] || count_test 'releases, upgrade and back' build/releases-upgrade.log \
-        env CROCKET="$CROCKET" ./dev campaign matrix --older "$release" --at-once 4 upgrade downgrade
-    configure_and_build dev crocket crocket_shared crocket_archive rocketmq_shared crocket_man crocket_bill # all that is installed
-    want_java_programs
-    java=$(E2E_DIR=$root/tests/e2e && . "$E2E_DIR/lib.sh" && say "$E2E_JAVA/lib")
-    count_test releases build/releases.log env PYTHONPATH=tests python3 -B -m releases --release "$release_tree" --built build/dev --java "$java" \
-        --work build/releases/run "$@"
+# want_releases FILE...: those whose variables stand in these tests, such as CROCKET_0_3_0. Without its release a test skips.
+want_releases() {
+    for variable in $(cat /dev/null "$@" | grep -oE 'CROCKET_(OLDER|[0-9]+_[0-9]+_[0-9]+)' | sort -u); do
+        case $variable in
+        CROCKET_OLDER) want_older_release ;;
+        *) export_release "$variable" "$(say "${variable#CROCKET_}" | tr _ .)" ;;
+        esac || say "$no_release"
+    done
 }

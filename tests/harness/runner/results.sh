@@ -5,10 +5,12 @@ MOST_RETRIED=3
 
 # results_begin: $failures is a file with lines to repeat at the end, where people look first. $notes has a line "skipped: NAME: REASON" or
 # "retried: NAME: WHAT" for each such test, and $ended those lines of judge.
+# A long job that runs tests itself keeps these files apart from those of the run around it, in CROCKET_TEST_RESULTS.
 results_begin() {
-    passed=0 failed=0 began=$(date +%s)
-    failures=$root/build/failures.log notes=$root/build/notes.log ended=$root/build/ended.log
-    mkdir -p "$root/build" && : >"$failures" && : >"$notes" && : >"$ended"
+    passed=0 failed=0 began=$(date +%s) results=${CROCKET_TEST_RESULTS:-build}
+    unset CROCKET_TEST_RESULTS
+    failures=$root/$results/failures.log notes=$root/$results/notes.log ended=$root/$results/ended.log
+    mkdir -p "$root/$results" && : >"$failures" && : >"$notes" && : >"$ended"
 }
 
 # count PASSED FAILED NAME
@@ -102,7 +104,7 @@ results_end() {
         say "FAIL  $retried tests needed a second try, more than $MOST_RETRIED"
         failed=$((failed + 1))
     fi
-    if [ -n "${CI:-}" ] && unexpected_skips >/dev/null; then
+    if [ -n "${CI:-}" ] && [ -z "${may_skip:-}" ] && unexpected_skips >/dev/null; then
         unexpected_skips | sed 's/^/FAIL  CI may skip only what tests\/run\/expected_skips.txt lists, not /'
         failed=$((failed + $(unexpected_skips | wc -l)))
     fi

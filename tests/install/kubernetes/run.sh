@@ -1,5 +1,5 @@
 #!/bin/bash
-# The chart and docs/kubernetes.md on a real Kubernetes (../containers/kube.sh). "./dev kubernetes" runs this.
+# The chart and docs/kubernetes.md on a real Kubernetes (../containers/kube.sh). "./dev test kubernetes" runs this.
 #
 #   run.sh [PART...]   those of parts/, each on a Kubernetes of its own; without a name all of them. Logs stay in build/kubernetes/PART
 #   run.sh write       writes packaging/kubernetes/crocket.yaml, which is what the chart makes of its own values
@@ -25,7 +25,7 @@ prepare() {
     for client in ${CLIENTS_OF[$1]-}; do "$E2E_DIR/clients/build.sh" "$client" || exit; done
     [ -e "$images/current.tar" ] || make_image "$CROCKET" "$images/current.tar" || die 'the image cannot be made'
     [ "$1" = upgrade ] || return 0
-    [ -x "$release/build/dev/crocket" ] || die "the last release is not built in $release: ./dev kubernetes does that"
+    [ -x "$release/build/dev/crocket" ] || die "the last release is not built in $release: ./dev test kubernetes does that"
     make_image "$release/build/dev/crocket" "$images/released.tar" "$release" || die 'the image of the last release cannot be made'
 }
 

@@ -1,4 +1,4 @@
-"""Whether Crocket keeps its promises when things happen to it: ./dev campaign NAME."""
+"""Whether Crocket keeps its promises when things happen to it: ./dev search NAME."""
 
 import importlib
 import pkgutil

@@ -17,7 +17,7 @@ SCENARIOS = modules_of(scenarios)
 
 
 def read_options():
-    parser = argparse.ArgumentParser(prog="./dev campaign", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser = argparse.ArgumentParser(prog="./dev search", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     names = parser.add_subparsers(dest="scenario", required=True, metavar="NAME")
     for name, module in SCENARIOS.items():
         one = names.add_parser(name, help=module.__doc__.splitlines()[0].replace("%", "%%"), description=module.__doc__, formatter_class=parser.formatter_class)

@@ -1,5 +1,5 @@
 /*
- * The clients and operators of "./dev campaign cluster", and the check of what they were told. They begin at once.
+ * The clients and operators of "./dev search cluster", and the check of what they were told. They begin at once.
  *
  * usage: cluster_load HISTORY NAMESRV NAMESRV NAMESRV
  *

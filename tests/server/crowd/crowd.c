@@ -1,5 +1,5 @@
 /*
- * "./dev crowd": a server with little memory and thousands of clients that do not behave. What others send meanwhile is
+ * "./dev search crowd": a server with little memory and thousands of clients that do not behave. What others send meanwhile is
  * taken as fast as in the pauses between.
  *
  * Exit code 0: it was. 75: it was slower. 1: sends failed, or the server died. 2: could not be run.

@@ -1,5 +1,5 @@
 #!/bin/sh
-# ./dev flood: a broker with half a processor core gets more messages than it can take, in two steps.
+# ./dev search flood: a broker with half a processor core gets more messages than it can take, in two steps.
 #
 #   - Twice what producers that wait for answers can send at most. All is stored, since the broker takes more of them at a time.
 #   - More than it can store in any way, from 256 clients with 64 messages under way each, who send the next one as soon as one is stored or

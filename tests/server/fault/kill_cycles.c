@@ -1,5 +1,5 @@
 /*
- * "./dev kill": lets a server die again and again under full load of synchronous sends, starts it again and reads back
+ * "./dev search kill": lets a server die again and again under full load of synchronous sends, starts it again and reads back
  * every message it had acknowledged. With --power the file system under it loses at each death what was not synced.
  *
  * Exit code 0: nothing lost, nothing twice, nothing out of place. 1: something was; 2: could not be run; 77: this

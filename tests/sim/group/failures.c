@@ -4,7 +4,7 @@
  *
  *   group --failures [--seed N] [INTERRUPTION [KIND]]   every call
  *   group --failures --places ...                       the first call from each place in the code
- *   group --failures --share ...                        a share of those; in "./dev test --all" every call
+ *   group --failures --share ...                        a share of those; in "./dev test --long" every call
  *   group --failures --lasts MS ...                     all such calls of the broker then fail for so long
  *   group --failures ... INTERRUPTION KIND N            one run, telling what happens; N = 0: no call fails
  */

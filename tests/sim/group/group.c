@@ -44,7 +44,7 @@ void sim_fail(const char *file, int line, const char *format, ...)
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
     snprintf(sim_found_text, SIM_FOUND_MAX,
-             "seed %" PRIu64 " fails at %" PRId64 " ms: %s\n(%s:%d; again: ./dev sim --group --seed %" PRIu64 ")",
+             "seed %" PRIu64 " fails at %" PRId64 " ms: %s\n(%s:%d; again: ./dev search group --seed %" PRIu64 ")",
              world.seed, sim_now() / MS, text, file, line, world.seed);
     if (world.verbose)
         fprintf(stderr, "%s\n", sim_found_text);

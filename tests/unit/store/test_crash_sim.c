@@ -6,8 +6,8 @@
  * runs full, some lose folders of queues or the index between two lives and rebuild them piece by piece. After each
  * life the store is opened again and compared with what was promised.
  *
- * SIM_SEEDS=n runs n seeds, SIM_SECONDS=t as many as fit, both on SIM_JOBS processes (default: one a core); SIM_SEED=s
- * only that one, with a report of what happens.
+ * SIM_SEEDS=n runs n seeds, SIM_SECONDS=t as many as fit, both from SIM_FIRST on, in SIM_JOBS processes (default: one a core).
+ * SIM_SEED=s runs only that one, with a report of what happens.
  */
 #include "unit/store/store_fixture.h"
 
@@ -614,7 +614,8 @@ static uint64_t number_from(const char *name, uint64_t otherwise)
 
 static void run_job(const struct course *c, uint64_t job)
 {
-    for (uint64_t seed = 1 + job; c->seeds == 0 || seed <= c->seeds; seed += c->jobs) {
+    uint64_t first = number_from("SIM_FIRST", 1);
+    for (uint64_t seed = first + job; c->seeds == 0 || seed < first + c->seeds; seed += c->jobs) {
         if (__atomic_load_n(c->failed, __ATOMIC_RELAXED) ||
             (c->seconds && clock_mono_ms() - c->began >= (int64_t)c->seconds * 1000))
             return;

@@ -9,6 +9,7 @@ trap 'rm -rf "$root"' EXIT
 cd "$root" || exit 2
 . "$top/tools/packages.sh"
 . "$top/tests/harness/runner/results.sh"
+. "$top/tests/harness/runner/needs.sh"
 . "$top/tests/harness/runner/ctest.sh"
 
 os_release() { eval "say \"\${$1:-}\""; }

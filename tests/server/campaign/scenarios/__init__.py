@@ -4,6 +4,8 @@ The first line of a file describes it in the driver's help. A scenario makes its
 """
 
 import argparse
+import re
+from collections.abc import Iterable
 
 
 def number_in(least, most):
@@ -15,6 +17,13 @@ def number_in(least, most):
         return int(text)
 
     return number
+
+
+def chosen_of(words: list[str], names: Iterable[str]) -> list[str]:
+    """Returns the names that a command line chooses: all without words, and for "2/4" every fourth one, from the second on."""
+    if share := re.fullmatch(r"([1-9]\d*)/([1-9]\d*)", " ".join(words)):
+        return list(names)[int(share[1]) - 1 :: int(share[2])]
+    return words or list(names)
 
 
 def report(label, wrong):

@@ -23,7 +23,7 @@ from harness.protocols.remoting import Broker, Remoting
 
 from ..flood import DISK, FILE, Pace, is_full_disk, log_files, log_start, put, stored
 from ..operations import SMALL_FILES
-from . import conclude, report
+from . import chosen_of, conclude, report
 
 GROUPS = ("broker-a", "broker-b", "broker-c")
 SETTINGS = (*SMALL_FILES, f"mappedFileSizeCommitLog={FILE}", "slowMasterStepsAside=false")  # other tests share the processors
@@ -493,7 +493,8 @@ def add_options(parser: argparse.ArgumentParser) -> None:
 
 def run(options: argparse.Namespace) -> int:
     possible = [name for name in CASES if options.older or name not in NEED_OLDER]
-    if unknown := set(options.cases) - set(possible):
+    cases = chosen_of(options.cases, possible)
+    if unknown := set(cases) - set(possible):
         raise SystemExit(f"floods: there is no case {', '.join(sorted(unknown))}, or it needs --older; there are {', '.join(possible)}")
     with ThreadPoolExecutor(options.at_once) as pool:
-        return conclude(list(pool.map(lambda name: try_case(options, name), options.cases or possible)))
+        return conclude(list(pool.map(lambda name: try_case(options, name), cases)))

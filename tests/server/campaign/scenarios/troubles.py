@@ -17,7 +17,7 @@ from harness.isolation import MISSED, Aborted, isolated
 
 from ..troubles import KINDS, faces, page
 from ..troubles.trial import LATE, WATCHED_S, Result, Seen, Trial
-from . import conclude, report
+from . import chosen_of, conclude, report
 
 
 def add_options(parser: argparse.ArgumentParser) -> None:
@@ -73,13 +73,14 @@ def write_page(options: argparse.Namespace) -> None:
 
 
 def run(options: argparse.Namespace) -> int:
-    if unknown := set(options.kinds) - set(KINDS):
+    kinds = chosen_of(options.kinds, KINDS)
+    if unknown := set(kinds) - set(KINDS):
         sys.exit(f"troubles: there is no kind {', '.join(sorted(unknown))}; there are {', '.join(KINDS)}")
     if missing := page.missing(KINDS.values()):
         sys.exit(f"troubles: page.py and the kinds do not agree about {', '.join(sorted(missing))}")
     os.makedirs(options.data, exist_ok=True)
     with ThreadPoolExecutor(options.at_once) as pool:
-        failures = list(pool.map(lambda name: try_kind(options, name), options.kinds or KINDS))
+        failures = list(pool.map(lambda name: try_kind(options, name), kinds))
     write_page(options)
     code = conclude(failures)
     wrong = [line for lines in failures for line in lines]

@@ -7,10 +7,10 @@ import troubles
 
 from .trial import Kind, Result, Seen
 
-HEAD = """<!-- Written by ./dev campaign troubles. -->
+HEAD = """<!-- Written by ./dev search troubles. -->
 # Troubles, tried
 
-What was said of [troubles](../docs/troubles.md), and after how many seconds. `./dev campaign troubles` injects each into a cluster of its own, under load, and asks `crocket doctor`, the
+What was said of [troubles](../docs/troubles.md), and after how many seconds. `./dev search troubles` injects each into a cluster of its own, under load, and asks `crocket doctor`, the
 [console](../docs/console.md), the [alerts](../docs/monitoring.md#prometheus) of a Prometheus that looks every 10 s, and `crocket history`. Each of them has to name the trouble in time and nothing
 else that is not so. Then the advice is followed, after which all have to be silent.
 
@@ -36,7 +36,7 @@ NOT_TRIED = {
     "hangs-up": "only the one who looks has it: his tool lacks a certificate (`tests/server/program/only_tls.sh`)",
     "not-signed-in": "only the one who looks has it",
     "own-certificate-expired": "only the one who looks has it",
-    "messages-refused": "told beside a cause that has a row of its own, or when a server gets more than it can store (`./dev flood`)",
+    "messages-refused": "told beside a cause that has a row of its own, or when a server gets more than it can store (`./dev search flood`)",
     "disk-unwritable": "takes a file system that fails under a running server (`tests/unit/client/test_doctor.c`)",
     "tables-unsaved": "takes a folder that the server may not write (`tests/unit/client/test_doctor.c`)",
     "queues-behind": "takes more messages than a disk can index",
@@ -123,7 +123,7 @@ def row(kind: Kind, result: Result) -> str:
 def write(path: str, kinds: Iterable[Kind], results: list[tuple[Kind, Result]]) -> None:
     """results: the good ones."""
     tried = {name for kind, _ in results for name in kind.finds}
-    others = {name: f"`./dev campaign troubles {kind.name}` does it" for kind in kinds for name in kind.finds if name not in tried}
+    others = {name: f"`./dev search troubles {kind.name}` does it" for kind in kinds for name in kind.finds if name not in tried}
     with open(path, "w", encoding="utf-8") as page:
         page.write(HEAD + "".join(row(kind, result) for kind, result in results))
         page.write(OTHERS + "".join(f"| `{name}` | {why} |\n" for name, why in {**others, **NOT_TRIED}.items()))
