@@ -93,7 +93,7 @@ static void write_founders(struct jw *w, const struct access *a)
 {
     jw_kobject(w, "fromConfiguration");
     for (const struct founder *f = a->founders; f < a->founders + FOUNDERS_MAX; f++)
-        if (f->secret && f->settled)
+        if (f->settled)
             write_secret(w, a, f->name, str_from(f->name), str_from(f->settled));
     jw_end_object(w);
 }

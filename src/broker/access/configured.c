@@ -121,6 +121,19 @@ bool access_configure(struct access *a, const struct user_info *user, enum confi
     return true;
 }
 
+void access_forget_unconfigured(struct access *a)
+{
+    pthread_rwlock_wrlock(&a->file.lock);
+    for (struct founder *f = a->founders; f < a->founders + FOUNDERS_MAX; f++) {
+        if (f->secret)
+            continue;
+        free(f->name);
+        free(f->settled);
+        *f = (struct founder){0};
+    }
+    pthread_rwlock_unlock(&a->file.lock);
+}
+
 bool access_settle(struct access *a, struct refusal *no)
 {
     for (struct founder *f = a->founders; f < a->founders + FOUNDERS_MAX; f++) {

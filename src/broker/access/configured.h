@@ -21,6 +21,9 @@ enum configured_user {
 /* Creates the user unless it exists, and keeps it even if the master does not have it. Call before other threads use the
  * table. */
 bool access_configure(struct access *a, const struct user_info *user, enum configured_user which, struct refusal *no);
+/* Forgets the settled secrets of users whom the configuration no longer names. Call it after the last access_configure:
+ * the file may be saved at any time after it is loaded, and has to keep them until then. */
+void access_forget_unconfigured(struct access *a);
 /* Gives users the secrets that have changed in the configuration. Call it on a master; may block. */
 bool access_settle(struct access *a, struct refusal *no);
 /* Finds the next user, from entry *from on, whose changed secret the group does not have yet. */

@@ -157,7 +157,10 @@ int broker_open_access(struct broker *b, const char *folder, struct err *err)
     b->access = access_new(&conf, err);
     if (b->access == NULL || access_load(b->access, err) || (migrates(c) && access_migrate(b->access, plain, err)) ||
         make_user(b->access, FIRST_USER, CONFIGURED_FIRST, err) ||
-        make_user(b->access, SERVERS_USER, CONFIGURED_FOR_SERVERS, err) || access_save(b->access, err))
+        make_user(b->access, SERVERS_USER, CONFIGURED_FOR_SERVERS, err))
+        return -1;
+    access_forget_unconfigured(b->access);
+    if (access_save(b->access, err))
         return -1;
     if (!c->enableControllerMode && broker_is_master(b) && !access_settle(b->access, &no))
         return err_set(err, EIO, "%s", no.text);

@@ -52,7 +52,7 @@ struct world {
     do {                                                                                                               \
         fprintf(stderr, "seed %" PRIu64 " fails: ", (w)->seed);                                                        \
         fprintf(stderr, __VA_ARGS__);                                                                                  \
-        fprintf(stderr, "\n(%s:%d; again: ./dev search model --seed %" PRIu64 ")\n", __FILE__, __LINE__, (w)->seed);          \
+        fprintf(stderr, "\n(%s:%d; again: ./dev search model --seed %" PRIu64 ")\n", __FILE__, __LINE__, (w)->seed);   \
         exit(1);                                                                                                       \
     } while (0)
 #define CHECK(w, ok, ...)                                                                                              \

@@ -111,6 +111,26 @@ static void an_unchanged_file_brings_no_old_secret_back(void **state)
     assert_false(counts("inner", "one"));
 }
 
+/* After a crash the saver's thread writes the restored changes, perhaps before the configuration is read. */
+static void an_early_save_brings_no_old_secret_back(void **state)
+{
+    struct err err;
+    const struct user_info other = {STR_LIT("other"), STR_LIT("secret")};
+    char *folder = strdup(f.b->access->file.path);
+    *strrchr(folder, '/') = '\0';
+    assert_true(change("inner", "theirs", 0));
+    fixture_end(&f);
+    struct access *a = access_new(&(struct access_conf){.folder = folder}, &err);
+    assert_int_equal(access_load(a, &err), 0);
+    assert_true(access_create_user(a, &own, &other, &no));
+    assert_int_equal(access_save(a, &err), 0);
+    access_free(a);
+    free(folder);
+    fixture_run(&f);
+    assert_true(counts("inner", "theirs"));
+    assert_false(counts("inner", "one"));
+}
+
 static void old_secrets_are_there_after_a_restart(void **state)
 {
     assert_true(change("admin", "two", 60000) && change("admin", "three", 60000) && change("admin", "two", 60000));
@@ -176,6 +196,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_new_secret_in_the_file_counts_beside_the_old_one, setup, teardown),
         cmocka_unit_test_setup_teardown(an_unchanged_file_brings_no_old_secret_back, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_early_save_brings_no_old_secret_back, setup, teardown),
         cmocka_unit_test_setup_teardown(old_secrets_are_there_after_a_restart, setup, teardown),
         cmocka_unit_test_setup_teardown(a_slave_tells_its_master, setup, teardown),
     };
