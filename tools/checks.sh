@@ -210,6 +210,16 @@ check_alerts() {
     (cd tests/install/monitoring/board && go run . ../../../packaging/monitoring/grafana.json)
 }
 
+# The workflow for GitHub, with conda-forge's build of actionlint.
+check_workflow() {
+    actionlint=$(command -v actionlint || say build/actionlint/bin/actionlint)
+    if [ ! -x "$actionlint" ]; then
+        has cmd:micromamba || { say 'skipped: it needs actionlint, or micromamba to install it' && return 77; }
+        micromamba create -y -q -p "$root/build/actionlint" -c conda-forge actionlint=1.7 || return
+    fi
+    python_tools $SHELLCHECK && "$actionlint" -shellcheck build/python/bin/shellcheck
+}
+
 check_usage() {
     cat <<'END'
 usage: ./dev check [--changed] [PART...]
@@ -223,6 +233,7 @@ that have changed since CHANGED_SINCE, origin/main, or else the day before the l
   clang, musl                 the sources compile with clang, and with musl's headers
   tidy [K/N]                  clang-tidy with its analyzer; 2/4 is the second of four shares
   size                        the stripped executable has 12 MiB at most
+  workflow                    the workflow for GitHub Actions, with actionlint
   alerts                      the rules for Prometheus, and the board for Grafana
   docker, arm64, packages, cloud, systems
                               the ways to install Crocket: tests/install/README.md
@@ -251,7 +262,7 @@ cmd_check() {
     for part; do
         case $part in
         tidy | programs) set -- $changed ;;
-        format | includes | code | links | web | python | shell | clang | musl | size | alerts | arm64 | cloud | docker | packages | systems) set -- ;;
+        format | includes | code | links | web | python | shell | clang | musl | size | workflow | alerts | arm64 | cloud | docker | packages | systems) set -- ;;
         *) die "check: there is no part \"$part\"; ./dev check --help lists them" ;;
         esac
         ("check_$part" "$@")

@@ -44,7 +44,7 @@ dev_job(asan/clients "./dev test --asan campaign/matrix campaign/clients")
 # Starved threads have shown real defects, so one run books each core three times.
 dev_job(overload/unit-and-program "CTEST_PARALLEL_LEVEL=$(($(nproc) * 30)) ./dev test unit program")
 
-foreach(NAME clang musl programs alerts)
+foreach(NAME clang musl programs alerts workflow)
   dev_job(check/${NAME} "./dev check ${NAME}")
 endforeach()
 shared_job(check/analyzer 4 "./dev check tidy @K@/@N@")
