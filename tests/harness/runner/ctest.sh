@@ -1,5 +1,5 @@
 # Runs the tests in $chosen with ctest, and counts them. Sourced by ./dev, whose functions it uses.
-# shellcheck shell=sh disable=SC2034,SC2154,SC2046,SC2086
+# shellcheck shell=sh disable=SC2034,SC2120,SC2154,SC2046,SC2086
 
 # listed [OPTION...]: names of tests, one in each line, as $chosen has them.
 listed() { ctest --test-dir "build/$preset" -N "$@" | sed -n 's/^ *Test *#[0-9]*: //p'; }
