@@ -309,7 +309,8 @@ static bool is_in_turns(const struct net_loop *l)
     return l->ready_next < l->ready_count || !list_empty(&l->turns);
 }
 
-/* Returns how long the loop may sleep, and sets `sleeping` for threads that post tasks. */
+/* Returns how long the loop may sleep, and sets `sleeping` for threads that post tasks. This runs without the lock: once
+ * `sleeping` is set, another thread may run a round, so only atomic members may be read after that. */
 static int go_to_sleep(struct net_loop *l)
 {
     if (l->again || has_tasks(l) || !list_empty(&l->put_off) || !list_empty(&l->unfinished) || is_in_turns(l))
@@ -357,6 +358,12 @@ static void run_neighbour(struct net_loop *l)
         return; /* the loop is awake, and checks for tasks before it sleeps */
     if (pthread_mutex_trylock(&l->lock) != 0) {
         wake_loop(l);
+        return;
+    }
+    /* The loop may have woken and ended a round since the check above. It then uses its timers and lists without the
+     * lock, until it sets `sleeping` again. Only a round or a wake-up clears that, and no round can begin now. */
+    if (!atomic_load(&l->sleeping)) {
+        pthread_mutex_unlock(&l->lock);
         return;
     }
     struct net_loop *own = current;
