@@ -139,6 +139,7 @@ include(cmake/Commit.cmake)
 add_executable(crocket src/cli/main.c ${COMMIT_SOURCE})
 crocket_target(crocket)
 target_link_libraries(crocket PRIVATE crocket_cli)
+target_link_options(crocket PRIVATE -Wl,--build-id) # by which the report of a crash names its debug file
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
   # Tables for exceptions, which C has not, and their index. Debuggers follow the frame pointers.
   target_link_options(crocket PRIVATE -fno-asynchronous-unwind-tables -fno-unwind-tables -Wl,--no-eh-frame-hdr)

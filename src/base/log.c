@@ -29,6 +29,11 @@ void log_set_fd(int fd)
     log_fd = fd;
 }
 
+int log_get_fd(void)
+{
+    return log_fd;
+}
+
 void log_set_sink(void (*fn)(enum log_level level, const char *text))
 {
     __atomic_store_n(&log_sink, fn, __ATOMIC_RELEASE);

@@ -15,6 +15,7 @@ void log_set_level(enum log_level level);
 bool log_level_parse(struct str name, enum log_level *out);
 bool log_enabled(enum log_level level);
 void log_set_fd(int fd); /* sets the descriptor that lines are written to; default 2, stderr */
+int log_get_fd(void);    /* it stays the same when the file is rotated; safe in a signal handler */
 /* Passes the texts of log_write to fn instead of writing them to the file, without time and level. fn = NULL: to the
  * file again. */
 void log_set_sink(void (*fn)(enum log_level level, const char *text));

@@ -4,11 +4,11 @@
 #include "cli/cmd.h"
 #include "cli/completion/completion.h"
 #include "cli/context/context.h"
+#include "cli/crash_log.h"
 #include "cli/help/manual.h"
 #include "client/credentials.h"
 #include "net/held.h"
 #include "net/tls/tls.h"
-#include "os/crash_log.h"
 #include "wire/remoting/internal_address.h"
 
 #include <stdio.h>
@@ -262,11 +262,25 @@ static int run_command(int argc, char **argv)
     return argv[1][0] == '-' ? cmd_server(argc, argv) : run_subcommand(argc - 1, argv + 1);
 }
 
+#ifdef __GLIBC__
+typedef unsigned assertion_line;
+#else
+typedef int assertion_line;
+#endif
+_Noreturn void __assert_fail(const char *condition, const char *file, assertion_line line, const char *function);
+
+/* Replaces the C library's function behind assert, whose message would not reach the log file. It is in this file so that
+ * no library or test links it. */
+void __assert_fail(const char *condition, const char *file, assertion_line line, const char *function)
+{
+    crash_log_assertion(condition, file, (unsigned)line, function);
+}
+
 int main(int argc, char **argv)
 {
     struct err err;
     cmd_begin(); /* before anything opens a file */
-    crash_log_init(argc > 1 ? argv[1] : "server");
+    crash_log_init(argc > 1 ? argv[1] : "server", CROCKET_VERSION, crocket_commit);
     net_held_init();
     tls_stays_until_the_end();
     internal_enable();

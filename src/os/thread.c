@@ -8,6 +8,7 @@
 #include "os/deadline.h"
 #include "os/grace.h"
 #include "os/mapping.h"
+#include "os/signal_stack.h"
 #include "os/thread_end.h"
 
 static _Thread_local const struct thread *current;
@@ -15,10 +16,12 @@ static _Thread_local const struct thread *current;
 static void *thread_main(void *arg)
 {
     struct thread *t = arg;
+    signal_stack_begin();
     current = t;
     pthread_setname_np(pthread_self(), t->name);
     thread_end_after(t->fn, t->arg);
     grace_leave();
+    signal_stack_end();
     return NULL;
 }
 

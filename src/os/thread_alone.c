@@ -1,6 +1,7 @@
 /* Starts threads that are never joined. Not in thread.c, because simulations of servers replace that file as a
  * whole. */
 #include "os/mapping.h"
+#include "os/signal_stack.h"
 #include "os/thread.h"
 
 #include <errno.h>
@@ -15,8 +16,10 @@ struct alone {
 static void *run_alone(void *arg)
 {
     struct alone a = *(struct alone *)arg;
+    signal_stack_begin();
     free(arg);
     a.fn(a.arg);
+    signal_stack_end();
     return NULL;
 }
 
