@@ -145,6 +145,7 @@ LEFT_OUT = {
     ("docs/kubernetes.md", "for number"): KUBERNETES,
     ("docs/kubernetes.md", "helm"): KUBERNETES,
     ("docs/kubernetes.md", "kubectl"): KUBERNETES,
+    ("docs/monitoring.md", "grep -o"): "needs the report of a crash; program/crash_report runs it",
     ("docs/replicas.md", "crocket container -c"): "needs the files of its brokers; e2e:container",
     ("docs/replicas.md", "crocket controller -c controller.conf --take-over"): "needs Java's controllers; e2e:takeover",
     ("docs/testing.md", "crocket server --ephemeral"): NAMED,

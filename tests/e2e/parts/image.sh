@@ -92,7 +92,7 @@ part_image() {
     wait_until 10 image_holder_runs
     image_check 'the folder is made' "$CHECKOUT/packaging/image/tree" "$CROCKET" "$notice" "$image_dir/root"
     image_check 'and packed' "$CHECKOUT/packaging/image/oci" "$image_dir/root" "$image_dir/image.tar"
-    # The executable here is a debug build. The part install limits that of a release to 10 MiB.
+    # The executable here is a debug build. The part install limits that of a release to 12 MiB.
     size=$(du -sm --exclude='*/bin/crocket' "$image_dir/root" | cut -f1)
     most=${E2E_SANITIZER:+40} # a sanitizer brings its libraries
     image_check "beside the executable it has $size MB, less than ${most:-12}" [ "$size" -lt "${most:-12}" ]

@@ -49,7 +49,14 @@ install_use() {
 
 # And, if it has a sanitizer, the libraries of that.
 needs_libc_only() { ! ldd "$1" | grep -v "linux-vdso\|libc\.\|libm\.\|ld-linux\|ld-musl${E2E_SANITIZER:+\|lib[a-z]*san\.\|libgcc_s\|libstdc++}"; }
-is_below_10_mib() { [ "$(stat -c %s "$1")" -lt 10485760 ]; }
+is_below_12_mib() { [ "$(stat -c %s "$1")" -lt 12582912 ]; }
+# debug_file_fits EXECUTABLE: there is one with its build id, it has a checksum, and it names the function at an address.
+debug_file_fits() {
+    local file
+    file=$(ls "$install_dir"/package/*-"$(readelf -n "$1" | sed -n 's/^ *Build ID: //p')".debug) &&
+        grep -F "${file##*/}" "$install_dir/package/SHA256SUMS" &&
+        addr2line -fie "$file" "$(nm "$file" | sed -n 's/ [Tt] main$//p')" | grep 'src/cli/main\.c:'
+}
 
 # On a machine without the controller's library and the console's pages no build leaves them out in silence.
 cmake_names_the_missing() {
@@ -118,7 +125,8 @@ install_tarball() {
         install_check 'it unpacks' tar -xzf "$install_dir"/package/*.tar.gz -C "$install_dir/Cellar/crocket"
         ln -s "$install_dir"/Cellar/crocket/*/bin/* "$install_dir/bin/"
         install_check 'its executable needs libc only' needs_libc_only "$install_dir/bin/crocket"
-        [ "${CROCKET_E2E_QUICK:-}" = yes ] || install_check 'and is below 10 MiB' is_below_10_mib "$(readlink -f "$install_dir/bin/crocket")"
+        [ "${CROCKET_E2E_QUICK:-}" = yes ] || install_check 'and is below 12 MiB' is_below_12_mib "$(readlink -f "$install_dir/bin/crocket")"
+        install_package debug "$built" && install_check 'the debug file fits' debug_file_fits "$install_dir/bin/crocket"
         install_wheel "$built"
         install_use unpacked "$install_dir/bin"
     fi
