@@ -126,7 +126,7 @@ check_clang() {
 check_musl() {
     need musl
     prepare
-    find src -name '*.c' | sort | xargs musl-gcc -std=c17 -D_GNU_SOURCE -DCROCKET_VERSION='"0"' -DCROCKET_SANDBOX=1 -Wall -Wextra -Werror -Wno-unused-parameter \
+    find src -name '*.c' | sort | xargs musl-gcc -std=c17 -D_GNU_SOURCE -DCROCKET_VERSION='"0"' -DCROCKET_MANUAL='""' -DCROCKET_SANDBOX=1 -Wall -Wextra -Werror -Wno-unused-parameter \
         -Wno-missing-field-initializers -fsyntax-only -Isrc -Iinclude -idirafter /usr/include -idirafter "/usr/include/$(cc -print-multiarch)" \
         -idirafter /usr/include/lua5.4 -idirafter build/raft
 }

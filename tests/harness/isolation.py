@@ -5,9 +5,11 @@ import os
 import pickle
 import resource
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
+import time
 import traceback
 from collections.abc import Callable
 from pathlib import Path
@@ -75,6 +77,17 @@ def isolated(function: Callable[..., Result], *arguments: Any, own_session: bool
         return result
 
 
+def end_all_processes() -> None:
+    """For the first process of a namespace. The kernel would end the others too, but their processor time would then count for no test."""
+    if os.getpid() != 1:
+        return
+    with contextlib.suppress(ProcessLookupError, ChildProcessError):
+        while True:  # a thread may still start one
+            os.kill(-1, signal.SIGKILL)
+            if os.waitpid(-1, os.WNOHANG)[0] == 0:
+                time.sleep(0.01)
+
+
 def main() -> None:
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)  # for the connections of clients
     try:
@@ -85,6 +98,7 @@ def main() -> None:
     with open(sys.argv[1], "wb") as file:
         file.write(outcome)
     sys.stdout.flush()
+    end_all_processes()
     os._exit(code)  # threads of clients may still run; they end with the namespace
 
 
