@@ -207,7 +207,7 @@ check_alerts() {
     need go
     want_prometheus
     "$(dirname "$prometheus")/promtool" test rules tests/install/monitoring/alerts_test.yml || return 1
-    (cd tests/install/monitoring/board && go run . ../../../packaging/monitoring/grafana.json)
+    (cd tests/install/monitoring/board && go run . ../../../../packaging/monitoring/grafana.json)
 }
 
 # The workflow for GitHub, with conda-forge's build of actionlint.

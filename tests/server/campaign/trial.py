@@ -194,8 +194,9 @@ class Trial:
     def findings(self):
         found = self.cluster.json("doctor").get("findings", [{"kind": "problem", "name": "no-answer", "text": "doctor fails"}])
         expected = {name for operation in self.operations for name in operation.findings} | {"discarded-late-commit"}  # of kinds/transaction.py
-        # These consumers hold their queues, and nobody polls them during an operation.
-        idle = [f for f in found if f.get("name") == "queue-blocked" and "-libcrocket-" in f["text"]]
+        # The consumers of real libraries hold their queues, and are paused during an operation.
+        paused = [f"-{library}-" for library in ("libcrocket", *libraries.LIBRARIES)]
+        idle = [f for f in found if f.get("name") == "queue-blocked" and any(word in f["text"] for word in paused)]
         return [f["text"] for f in found if f["kind"] != "note" and f.get("name") not in expected and f not in idle]
 
     def ask_doctor(self, when):
