@@ -38,6 +38,21 @@ ptrdiff_t str_not_utf8(struct str s)
     return -1;
 }
 
+size_t utf8_repair(char *to, struct str s)
+{
+    size_t len = 0;
+    while (s.len) {
+        ptrdiff_t at = str_not_utf8(s);
+        size_t valid = at < 0 ? s.len : (size_t)at;
+        struct str piece = valid ? str_make(s.ptr, valid) : STR_LIT(UTF8_REPLACEMENT);
+        if (to)
+            memcpy(to + len, piece.ptr, piece.len);
+        len += piece.len;
+        s = str_skip(s, valid ? valid : 1);
+    }
+    return len;
+}
+
 void utf8_add_valid(struct buf *out, struct str s)
 {
     for (ptrdiff_t at; (at = str_not_utf8(s)) >= 0; s = str_skip(s, (size_t)at + 1)) {

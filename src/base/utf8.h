@@ -8,7 +8,9 @@
 
 /* Decodes the first character of a text that is not empty. Returns its length, or 0 if it is not well-formed. */
 size_t utf8_decode(struct str s, uint32_t *cp);
-/* Appends the text, with U+FFFD in place of each byte that is not UTF-8. */
+/* Copies the text, with U+FFFD in place of each byte that is not UTF-8. Returns the new length; with NULL it only measures. */
+size_t utf8_repair(char *to, struct str s);
+/* Appends the text, repaired in the same way. */
 void utf8_add_valid(struct buf *out, struct str s);
 
 static inline bool is_utf8(struct str s)

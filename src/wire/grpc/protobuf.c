@@ -9,6 +9,7 @@
  */
 #include "wire/grpc/protobuf.h"
 
+#include "base/utf8.h"
 #include <assert.h>
 #include <stdlib.h>
 
@@ -291,9 +292,22 @@ static inline size_t write_head(struct pb_room room, size_t len, const struct pb
     return write_key(room, write_varint(room, len, len - behind), f, BYTES);
 }
 
+/* Writes the text with U+FFFD in place of each byte that is not UTF-8. */
+static size_t write_repaired(struct pb_room room, size_t len, struct str text)
+{
+    size_t n = utf8_repair(NULL, text);
+    len += n;
+    if (len <= room.size)
+        utf8_repair((char *)room.end - len, text);
+    return len;
+}
+
+/* A string must be UTF-8, whatever a message has stored: most parsers refuse the whole response otherwise. */
 static size_t write_text(struct pb_room room, size_t len, const struct pb_field *f, struct str text)
 {
-    return write_head(room, write_bytes(room, len, text.ptr, text.len), f, len);
+    if (f->kind == PB_BYTES || is_utf8(text))
+        return write_head(room, write_bytes(room, len, text.ptr, text.len), f, len);
+    return write_head(room, write_repaired(room, len, text), f, len);
 }
 
 static size_t write_message(struct pb_room room, size_t len, const struct pb_type *t, const void *message);

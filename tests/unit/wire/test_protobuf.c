@@ -64,6 +64,25 @@ static void test_message(void **state)
 
 /* Bytes as protoc's own library writes them: Status{code: 20000, message: "OK"}, unknown fields of each wire type around
  * it. */
+static void strings_are_repaired_and_bytes_are_not(void **state)
+{
+    struct arena a = {0};
+    struct buf out = {0};
+    const struct str gbk = STR_LIT("a\xC9\xCF\xFF"), cut = STR_LIT("\xE4\xB8\x8A\xE6\xB5");
+    const struct pb_pair pairs[] = {{gbk, cut}};
+    const struct pb_system_properties p = {.tag = cut, .keys = {1, &gbk}, .message_id = STR_LIT("id")};
+    const struct pb_message m = {NULL, {1, pairs}, &p, gbk};
+    struct pb_message got;
+    assert_true(pb_read(&pb_message_type, written(&out, &pb_message_type, &m), &a, &got));
+    assert_text(got.user_properties.at[0].key, "a\uFFFD\uFFFD\uFFFD");
+    assert_text(got.user_properties.at[0].value, "\u4E0A\uFFFD\uFFFD");
+    assert_text(got.system_properties->tag, "\u4E0A\uFFFD\uFFFD");
+    assert_text(got.system_properties->keys.at[0], "a\uFFFD\uFFFD\uFFFD");
+    assert_true(str_eq(got.body, gbk));
+    buf_free(&out);
+    arena_free(&a);
+}
+
 static void test_bytes_of_others(void **state)
 {
     static const char bytes[] = "\xA0\x06\x01"              /* 100: varint */
@@ -148,9 +167,13 @@ static void test_codes(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_message), cmocka_unit_test(test_bytes_of_others),
-        cmocka_unit_test(test_enums),   cmocka_unit_test(numbers_may_have_fractions),
-        cmocka_unit_test(test_codes),   cmocka_unit_test(messages_of_every_length_are_read_back),
+        cmocka_unit_test(test_message),
+        cmocka_unit_test(strings_are_repaired_and_bytes_are_not),
+        cmocka_unit_test(test_bytes_of_others),
+        cmocka_unit_test(test_enums),
+        cmocka_unit_test(numbers_may_have_fractions),
+        cmocka_unit_test(test_codes),
+        cmocka_unit_test(messages_of_every_length_are_read_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
