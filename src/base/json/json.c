@@ -8,12 +8,16 @@ const struct json *json_get(const struct json *obj, const char *name)
     if (obj == NULL || obj->kind != JSON_OBJECT)
         return NULL;
     struct str wanted = str_from(name);
-    const struct json *found = NULL;
+    const struct json *found = NULL, *similar = NULL;
     JSON_EACH(child, obj) {
-        if (child->key->kind != JSON_OBJECT && str_eq(child->key->text, wanted))
+        if (child->key->kind == JSON_OBJECT || child->key->text.len != wanted.len)
+            continue;
+        if (str_eq(child->key->text, wanted))
             found = child;
+        else if (obj->ignores_case && str_ieq(child->key->text, wanted))
+            similar = child;
     }
-    return found;
+    return found ? found : similar;
 }
 
 struct str json_text(const struct json *node)

@@ -17,11 +17,12 @@
 enum json_kind { JSON_NULL, JSON_BOOL, JSON_INT, JSON_DOUBLE, JSON_STRING, JSON_ARRAY, JSON_OBJECT };
 
 struct json {
-    enum json_kind kind;
-    uint32_t count;    /* children of an array or object */
-    struct json *key;  /* in an object: a STRING, INT or OBJECT node; NULL elsewhere */
-    struct json *next; /* next child of the same parent */
-    struct str text;   /* STRING: the unescaped value; all others: the source text */
+    enum json_kind kind : 8;
+    bool ignores_case : 1; /* an object of json_parse_request */
+    uint32_t count;        /* children of an array or object */
+    struct json *key;      /* in an object: a STRING, INT or OBJECT node; NULL elsewhere */
+    struct json *next;     /* next child of the same parent */
+    struct str text;       /* STRING: the unescaped value; all others: the source text */
     union {
         bool b;
         int64_t i;
@@ -35,6 +36,9 @@ struct json {
  * set (position and reason) if the text is not acceptable.
  */
 struct json *json_parse(struct arena *arena, struct str text, struct err *err);
+/* Parses the body of a request. As with fastjson, json_get then finds a field whose name differs only in case, unless
+ * one matches exactly. Walk maps of topics or groups with JSON_EACH, as their names must be exact. */
+struct json *json_parse_request(struct arena *arena, struct str text, struct err *err);
 /* Parses a file that this server wrote. The number of nodes is unlimited, as the server's tables grow with the
  * cluster. */
 struct json *json_parse_own(struct arena *arena, struct str text, struct err *err);

@@ -24,6 +24,7 @@ struct json_parser {
     struct err *err;
     size_t nodes, most;
     unsigned depth;
+    bool ignores_case;
     struct json_ref *refs, *last_ref; /* references {"$ref":path}, in the order of the text */
     struct json *slots;               /* one for each depth, while skimming; otherwise NULL */
 };
@@ -464,6 +465,7 @@ static struct json *parse_container(struct json_parser *ps, enum json_kind kind)
         return NULL;
     if (ps->depth == JSON_DEPTH_MAX)
         return fail_at(ps, start, E2BIG, "more than 64 levels deep");
+    node->ignores_case = ps->ignores_case;
     ps->depth++;
     bool good = parse_children(ps, node);
     node->text = str_make(start, (size_t)(ps->p - start));
@@ -511,14 +513,25 @@ static bool skip_to_end(struct json_parser *ps)
     return ps->p == ps->end;
 }
 
-struct json *json_parse_within(struct arena *arena, struct str text, size_t nodes, struct err *err)
+static struct json *parse_text(struct json_parser ps)
 {
-    struct json_parser ps = parser_of(text, arena, nodes, err);
     struct json *root = skip_to_root(&ps) ? parse_value(&ps) : NULL;
     if (root == NULL || !skip_to_end(&ps))
         return NULL;
-    size_t most = nodes == SIZE_MAX ? ps.nodes + JSON_NODES_MAX : nodes;
-    return json_refs_resolve(root, ps.refs, ps.nodes, most, ps.start, err) < 0 ? NULL : root;
+    size_t most = ps.most == SIZE_MAX ? ps.nodes + JSON_NODES_MAX : ps.most;
+    return json_refs_resolve(root, ps.refs, ps.nodes, most, ps.start, ps.err) < 0 ? NULL : root;
+}
+
+struct json *json_parse_within(struct arena *arena, struct str text, size_t nodes, struct err *err)
+{
+    return parse_text(parser_of(text, arena, nodes, err));
+}
+
+struct json *json_parse_request(struct arena *arena, struct str text, struct err *err)
+{
+    struct json_parser ps = parser_of(text, arena, JSON_NODES_MAX, err);
+    ps.ignores_case = true;
+    return parse_text(ps);
 }
 
 struct json *json_parse(struct arena *arena, struct str text, struct err *err)

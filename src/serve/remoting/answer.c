@@ -50,7 +50,7 @@ const struct json *face_json(struct rem_request *rq, struct refusal *no)
     struct err err;
     if (!face_body_is_utf8(rq, no))
         return NULL;
-    const struct json *body = json_parse(rq->arena, rq->cmd->body, &err);
+    const struct json *body = json_parse_request(rq->arena, rq->cmd->body, &err);
     if (body == NULL)
         refuse(no, REFUSED_SYSTEM_ERROR, "%s: the body is not JSON: %s", rq->op->name, err.text);
     return body;

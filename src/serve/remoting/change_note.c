@@ -97,7 +97,7 @@ static void add_permissions(const struct json *policies, struct buf *how)
 static void describe(struct rem_request *rq, const struct noted_change *c, struct buf *what, struct buf *how)
 {
     struct str rest = str_from(c->values), name;
-    const struct json *body = rq->cmd->body.len ? json_parse(rq->arena, rq->cmd->body, NULL) : NULL;
+    const struct json *body = rq->cmd->body.len ? json_parse_request(rq->arena, rq->cmd->body, NULL) : NULL;
     buf_printf(what, "%s %.*s", c->what, STR_ARG(value_of(rq, body, str_from(c->name))));
     if (c->how)
         buf_printf(how, "%s", c->how);
@@ -153,7 +153,7 @@ static void record(struct rem_request *rq, struct buf *what, struct buf *how)
 /* Records each of the first items, unless its handler has compared it, and describes the rest. */
 static void describe_list(struct rem_request *rq, const struct noted_change *c, struct buf *what, struct buf *how)
 {
-    const struct json *list = json_get(json_parse(rq->arena, rq->cmd->body, NULL), c->list);
+    const struct json *list = json_get(json_parse_request(rq->arena, rq->cmd->body, NULL), c->list);
     size_t n = 0;
     JSON_EACH(item, list) {
         struct str name = c->name ? json_str(item, c->name) : json_text(item);

@@ -70,7 +70,7 @@ static bool may_change_topic(const struct access_user *u, const struct rem_reque
                 {REQ_DELETE_TOPIC_IN_NAMESRV, MAY_DELETE}};
     struct refusal no;
     if (rq->cmd->code == REQ_CHECK_PERMISSIONS)
-        return access_lets_all(u, rq->peer, json_parse(rq->arena, rq->cmd->body, NULL), &no);
+        return access_lets_all(u, rq->peer, json_parse_request(rq->arena, rq->cmd->body, NULL), &no);
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const struct str topic = rem_ext(rq->cmd, rows[i].is_pinned_list ? "key" : "topic");
         if (rows[i].code == rq->cmd->code)

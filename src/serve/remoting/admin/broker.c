@@ -180,7 +180,7 @@ static bool handle_mirror_report(struct rem_request *rq, const void *header, str
     struct broker *b = face_of(rq)->broker;
     struct err err;
     size_t n;
-    const struct json *json = json_parse(rq->arena, rq->cmd->body, &err);
+    const struct json *json = json_parse_request(rq->arena, rq->cmd->body, &err);
     if (!mirror_lags_read(rq->arena, json, &lags, &n) || !mirror_audit_read(rq->arena, json, &audit))
         return refuse(no, REFUSED_SYSTEM_ERROR, "out of memory for the report of a mirror");
     if (!mirror_lags_report(b, CALLER(rq), h->source, lags, n, no) ||

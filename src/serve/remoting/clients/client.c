@@ -1,4 +1,5 @@
 /* Requests of clients and brokers: heartbeats, the members of a consumer group, checks of filters, filter servers. */
+#include "base/log.h"
 #include "broker/client/clients.h"
 #include "broker/client/consumer_manager.h"
 #include "broker/client/sdk_drain.h"
@@ -9,24 +10,37 @@
 #include "serve/remoting/relay.h"
 #include "wire/remoting/headers/headers_client.h"
 
+/* Most clients ignore the response to a heartbeat, so only the log can say why a group has no members. */
+static void refuse_heartbeat(struct rem_request *rq, const struct refusal *no)
+{
+    char from[64];
+    net_address_format(rq->peer, from);
+    LOG_LIMITED(LOG_WARN, "broker", "a heartbeat from %s is refused: %s", from, no->text);
+    face_refuse(rq, no);
+}
+
+static bool read_heartbeat(struct rem_request *rq, struct heartbeat *h, struct refusal *no)
+{
+    struct err err;
+    const struct json *body = json_parse_request(rq->arena, rq->cmd->body, &err);
+    if (body == NULL)
+        return refuse(no, REFUSED_SYSTEM_ERROR, "cannot read the heartbeat: %s", err.text);
+    return heartbeat_read(rq->arena, body, h) ||
+           refuse(no, REFUSED_SYSTEM_ERROR, "cannot read the heartbeat: not a JSON object, or out of memory");
+}
+
 static void handle_heartbeat(struct rem_request *rq, const void *header)
 {
     struct caller c = face_caller(rq);
     struct heartbeat h;
     struct refusal no;
-    struct err err;
     bool again;
     if (rq->conn && rq->cmd->body.len > CLIENT_LONG_HEARTBEAT) {
         rem_to_worker(rq);
         return;
     }
-    const struct json *body = json_parse(rq->arena, rq->cmd->body, &err);
-    if (body == NULL) {
-        rem_reply(rq, RESP_SYSTEM_ERROR, "cannot read the heartbeat: %s", err.text);
-        return;
-    }
-    if (!heartbeat_read(rq->arena, body, &h)) {
-        rem_reply(rq, RESP_SYSTEM_ERROR, "cannot read the heartbeat: not a JSON object, or out of memory");
+    if (!read_heartbeat(rq, &h, &no)) {
+        refuse_heartbeat(rq, &no);
         return;
     }
     int32_t language;
@@ -39,8 +53,10 @@ static void handle_heartbeat(struct rem_request *rq, const void *header)
             access_knows_server(broker_access(face_of(rq)->broker), rq->peer))
             c.client = &sdk;
     }
-    if (face_refused(rq, client_heartbeat(face_of(rq)->broker, &c, &h, &again, &no), &no))
+    if (!client_heartbeat(face_of(rq)->broker, &c, &h, &again, &no)) {
+        refuse_heartbeat(rq, &no);
         return;
+    }
     struct rem_frame f;
     rem_reply_begin(rq, &f, RESP_SUCCESS);
     rem_frame_bool(&f, "IS_SUPPORT_HEART_BEAT_V2", true);
@@ -90,7 +106,7 @@ static bool handle_check_config(struct rem_request *rq, const void *header, stru
 {
     struct caller c = face_caller(rq);
     struct subscription_data sub;
-    const struct json *body = json_parse(rq->arena, rq->cmd->body, NULL);
+    const struct json *body = json_parse_request(rq->arena, rq->cmd->body, NULL);
     /* A request without subscription data is for a subscription by tags, which is always valid. */
     (void)subscription_data_read(rq->arena, json_get(body, "subscriptionData"), &sub);
     return client_check_filter(face_of(rq)->broker, &c, json_str(body, "group"), &sub, no);

@@ -24,7 +24,7 @@ static void write_assignment(struct jw *w, const struct assignment *as, struct s
 
 static bool handle_query(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
 {
-    const struct json *j = json_parse(rq->arena, rq->cmd->body, NULL);
+    const struct json *j = json_parse_request(rq->arena, rq->cmd->body, NULL);
     const struct assign_args args = {
         .topic = json_str(j, "topic"),
         .group = json_str(j, "consumerGroup"),
@@ -43,7 +43,7 @@ static bool handle_query(struct rem_request *rq, const void *header, struct jw *
 
 static bool handle_set(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
 {
-    const struct json *j = json_parse(rq->arena, rq->cmd->body, NULL);
+    const struct json *j = json_parse_request(rq->arena, rq->cmd->body, NULL);
     return face_body_is_utf8(rq, no) &&
            request_mode_set(face_of(rq)->broker, CALLER(rq), json_str(j, "topic"), json_str(j, "consumerGroup"),
                             json_str(j, "mode"), json_i64(j, "popShareQueueNum", 0), no);

@@ -46,7 +46,8 @@ static bool handle_subscribe(struct rem_request *rq, const void *header, struct 
         return refuse(no, REFUSED_ILLEGAL_OPERATION, "Request body is null.");
     if (!face_body_is_utf8(rq, no))
         return false;
-    const struct json *body = json_parse(rq->arena, rq->cmd->body, &err), *set = json_get(body, "subscriptionSet");
+    const struct json *body = json_parse_request(rq->arena, rq->cmd->body, &err),
+                      *set = json_get(body, "subscriptionSet");
     if (body == NULL)
         return refuse(no, REFUSED_SYSTEM_ERROR, "cannot read the subscriptions: %s", err.text);
     if (set == NULL || set->kind != JSON_ARRAY || set->count == 0)

@@ -30,7 +30,7 @@ static bool read_body(struct rem_request *rq, struct lock_body *out)
     struct refusal no;
     if (face_refused(rq, face_body_is_utf8(rq, &no), &no))
         return false;
-    const struct json *body = json_parse(rq->arena, rq->cmd->body, &err), *set = json_get(body, "mqSet");
+    const struct json *body = json_parse_request(rq->arena, rq->cmd->body, &err), *set = json_get(body, "mqSet");
     if (body == NULL) {
         rem_reply(rq, RESP_SYSTEM_ERROR, "the body is not a list of queues: %s", err.text);
         return false;

@@ -117,7 +117,7 @@ static void handle_change(struct rem_request *rq, const void *header)
 
 static void handle_batch_ack(struct rem_request *rq, const void *header)
 {
-    const struct json *body = json_parse(rq->arena, rq->cmd->body, NULL), *acks = json_get(body, "acks");
+    const struct json *body = json_parse_request(rq->arena, rq->cmd->body, NULL), *acks = json_get(body, "acks");
     struct popped_messages *batch;
     struct refusal no;
     size_t n = 0;

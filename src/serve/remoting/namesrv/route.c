@@ -111,7 +111,7 @@ static bool register_topic(struct rem_request *rq, const void *header, struct jw
     const struct namesrv_topic_req *h = header;
     struct topic_route route;
     struct err err = {0};
-    struct json *json = json_parse(rq->arena, rq->cmd->body, &err);
+    struct json *json = json_parse_request(rq->arena, rq->cmd->body, &err);
     if (json == NULL || !topic_route_read(rq->arena, json, &route))
         return refuse(no, REFUSED_SYSTEM_ERROR, "the body is not a route of topic %.*s: %s", STR_ARG(h->topic),
                       json ? "expected an object with queueDatas" : err.text);
