@@ -25,7 +25,7 @@ struct grpc_server {
     _Atomic int64_t held; /* bytes of incomplete requests */
     struct list conns[NET_MAX_LOOPS];
     atomic_int unanswered; /* calls that do not wait for messages and have no answer yet */
-    atomic_int goodbyes;   /* loops that have not sent GOAWAY to their clients yet */
+    atomic_int goodbyes;   /* when stopping: loops and connections that have not sent their GOAWAY frames yet */
 };
 
 struct grpc_conn {
@@ -51,9 +51,11 @@ struct grpc_conn {
     int64_t sent, turn_at;
     struct list node; /* node in the server's list of the loop's connections */
     struct net_timer idle;
-    int64_t heard_ms;                                       /* time when the last bytes arrived */
-    int64_t kept_ms;                                        /* it is not idle before this time */
-    enum { CALLS_NONE, CALLS_LOOKUPS, CALLS_OTHERS } calls; /* those that it has had */
+    int64_t heard_ms;                                        /* time when the last bytes arrived */
+    int64_t kept_ms;                                         /* it is not idle before this time */
+    enum { CALLS_NONE, CALLS_LOOKUPS, CALLS_OTHERS } calls;  /* those that it has had */
+    enum { GOAWAY_NONE, GOAWAY_FIRST, GOAWAY_FINAL } goaway; /* the last such frame that it has sent */
+    bool is_stopping; /* the server stops, and waits for the final GOAWAY frame */
 };
 
 struct grpc_stream {
@@ -119,6 +121,7 @@ void grpc_deadline_set(struct grpc_stream *s, struct str timeout);
 /* Close idle connections, and all connections when the server stops (goodbye.c). */
 void grpc_goodbyes_begin(struct grpc_conn *c);
 void grpc_goodbyes_note_call(const struct grpc_stream *s);
+void grpc_goodbyes_note_ping(struct grpc_conn *c, const nghttp2_ping *ping);
 void grpc_goodbyes_end(struct grpc_conn *c);
 /* Called when one side has sent GOAWAY and all streams have ended. */
 void grpc_session_ended(struct grpc_conn *c);

@@ -47,7 +47,9 @@ static struct {
     struct grpc_server *server;
     nghttp2_session *client;
     int fd;
-    int status[CALLS]; /* by number of the call; -1: it goes on */
+    int status[CALLS];  /* by number of the call; -1: it goes on */
+    int32_t goaways[4]; /* the last stream that each GOAWAY frame has named */
+    unsigned goaway_count;
 } line;
 
 /* ---- the client ---- */
@@ -57,6 +59,13 @@ static int on_header(nghttp2_session *session, const nghttp2_frame *frame, const
 {
     if (str_eqz(str_make(name, name_len), "grpc-status"))
         line.status[frame->hd.stream_id / 2] = atoi((const char *)value);
+    return 0;
+}
+
+static int on_frame(nghttp2_session *session, const nghttp2_frame *frame, void *arg)
+{
+    if (frame->hd.type == NGHTTP2_GOAWAY && line.goaway_count < 4)
+        line.goaways[line.goaway_count++] = frame->goaway.last_stream_id;
     return 0;
 }
 
@@ -136,8 +145,13 @@ static bool admit(struct grpc_call *c)
 
 static int start(void **state)
 {
-    const struct grpc_server_conf conf = {
-        .admit = admit, .service = "Service", .methods = methods, .method_count = 1, .message_max = 1000, .workers = 1};
+    const struct grpc_server_conf conf = {.idle_timeout_ms = *state ? *(int64_t *)*state : 0,
+                                          .admit = admit,
+                                          .service = "Service",
+                                          .methods = methods,
+                                          .method_count = 1,
+                                          .message_max = 1000,
+                                          .workers = 1};
     struct err err;
     struct net_address from;
     nghttp2_session_callbacks *callbacks;
@@ -152,6 +166,8 @@ static int start(void **state)
     net_conn_adopt(line.loop, pair[1], &from, NULL, grpc_server_protocol(line.server), line.server);
     nghttp2_session_callbacks_new(&callbacks);
     nghttp2_session_callbacks_set_on_header_callback(callbacks, on_header);
+    nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks, on_frame);
+    line.goaway_count = 0;
     nghttp2_session_client_new(&line.client, callbacks, NULL);
     nghttp2_session_callbacks_del(callbacks);
     nghttp2_submit_settings(line.client, 0, NULL, 0);
@@ -265,8 +281,37 @@ static void a_go_client_leaves_without_a_warning(void **state)
     assert_int_equal(lines_logged, 0);
 }
 
+static bool server_has_written(void)
+{
+    char byte;
+    net_loop_round(line.loop, false);
+    return recv(line.fd, &byte, 1, MSG_PEEK) >= 0;
+}
+
+static void a_call_on_its_way_is_served_when_an_idle_connection_closes(void **state)
+{
+    turn();
+    turn();
+    AWAIT(server_has_written()); /* the client has not read it yet */
+    int number = call(NULL, empty_message);
+    TURN_UNTIL(line.goaway_count == 2);
+    answer(last, 1);
+    TURN_UNTIL(line.status[number] >= 0);
+    assert_int_equal(line.status[number], GRPC_OK);
+    assert_int_equal(line.goaways[0], INT32_MAX);
+    assert_int_equal(line.goaways[1], 2 * number + 1);
+}
+
+static void a_silent_client_is_closed_too(void **state)
+{
+    char bytes[4096];
+    call(NULL, nothing_yet);
+    AWAIT((net_loop_round(line.loop, false), recv(line.fd, bytes, sizeof bytes, 0) == 0));
+}
+
 int main(void)
 {
+    static int64_t idle_ms = 500;
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_call_ends_at_its_deadline, start, stop),
         cmocka_unit_test_setup_teardown(an_answer_in_time_stays, start, stop),
@@ -275,6 +320,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_short_answer_passes_a_long_one, start, stop),
         cmocka_unit_test_setup_teardown(a_long_answer_does_not_wait_for_ever, start, stop),
         cmocka_unit_test_setup_teardown(a_go_client_leaves_without_a_warning, start, stop),
+        cmocka_unit_test_prestate_setup_teardown(a_call_on_its_way_is_served_when_an_idle_connection_closes, start,
+                                                 stop, &idle_ms),
+        cmocka_unit_test_prestate_setup_teardown(a_silent_client_is_closed_too, start, stop, &idle_ms),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
