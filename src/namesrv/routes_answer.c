@@ -158,15 +158,18 @@ static bool lacks_topics_of(const void *routes, struct str broker_name)
     return b == NULL || b->awaits_master;
 }
 
-bool routes_may_get_topic(struct routes *r, struct str topic)
+bool routes_may_be_incomplete(struct routes *r, struct str topic)
 {
-    /* Crocket's brokers reconnect within a second. One that has died meanwhile must not delay new topics for long. */
-    enum { REGISTERED_MS = 10000 };
-    int64_t now = clock_mono_ms();
-    if (now - r->started_ms > REGISTERED_MS)
+    /* Crocket's brokers reconnect within a second. One that has died meanwhile must not delay new topics for long, and
+     * known topics even less. */
+    enum { UNKNOWN_TOPIC_MS = 10000, KNOWN_TOPIC_MS = 3000 };
+    int64_t now = clock_mono_ms(), first_ms = atomic_load(&r->first_topics_ms);
+    bool others_may_follow = first_ms == 0 || now - first_ms <= KNOWN_TOPIC_MS;
+    if (!others_may_follow && now - r->started_ms > UNKNOWN_TOPIC_MS)
         return false;
     pthread_rwlock_rdlock(&r->lock);
-    bool may = map_get(&r->topics, topic) == NULL && gone_any_expected(&r->gone, now, lacks_topics_of, r);
+    bool is_known = map_get(&r->topics, topic) != NULL;
+    bool may = (others_may_follow || !is_known) && gone_any_expected(&r->gone, now, lacks_topics_of, r);
     pthread_rwlock_unlock(&r->lock);
     return may;
 }

@@ -77,14 +77,15 @@ struct routes {
     bool changing; /* whether the lock is held for a change; for assertions */
     const struct namesrv_conf *conf;
     struct kv_config *kv;
-    int64_t started_ms;   /* monotonic time of the start */
-    struct map topics;    /* struct route_topic by topic name */
-    struct map brokers;   /* struct route_broker by broker name */
-    struct map clusters;  /* set of broker names (struct map) by cluster name */
-    struct map lives;     /* struct route_live by "CLUSTER NUL ADDRESS" */
-    struct map mappings;  /* struct route_mappings by topic name */
-    struct map away;      /* struct route_away by topic name */
-    atomic_bool has_away; /* `away` is not empty; may be read without the lock */
+    int64_t started_ms;              /* monotonic time of the start */
+    _Atomic int64_t first_topics_ms; /* monotonic time at which a master first sent its topics; 0: none has */
+    struct map topics;               /* struct route_topic by topic name */
+    struct map brokers;              /* struct route_broker by broker name */
+    struct map clusters;             /* set of broker names (struct map) by cluster name */
+    struct map lives;                /* struct route_live by "CLUSTER NUL ADDRESS" */
+    struct map mappings;             /* struct route_mappings by topic name */
+    struct map away;                 /* struct route_away by topic name */
+    atomic_bool has_away;            /* `away` is not empty; may be read without the lock */
     struct gone gone;
     uint32_t mark;
 };

@@ -255,6 +255,8 @@ static void drop_unconfirmed(struct routes *r, struct route_broker *b, const str
 static bool put_topics(struct routes *r, struct route_broker *b, const struct routes_registration *in, bool changed)
 {
     const struct topic_config_wrapper *topics = in->topics;
+    if (in->broker_id == ROUTE_MASTER_ID && atomic_load(&r->first_topics_ms) == 0)
+        atomic_store(&r->first_topics_ms, clock_mono_ms());
     bool read_only = b->wiped || (is_prime_slave(b, in) && b->enable_acting_master);
     if (r->conf->deleteTopicWithBrokerRegistration && topics->mapping_info_count == 0)
         drop_missing_topics(r, b, topics);

@@ -134,6 +134,36 @@ static void who_does_not_come_back_is_missing(void **state)
 }
 
 /* A second restart soon after the first one does not make it forget them either. */
+static bool waits(const char *topic)
+{
+    return routes_may_be_incomplete(routes, str_from(topic));
+}
+
+static void a_route_waits_for_expected_groups_but_not_for_long(void **state)
+{
+    start(0);
+    add("a");
+    add("b");
+    add("down");
+    AWAIT(is_saved("down"));
+    stop();
+    start(HOUR_MS);
+    clock_forward(60000); /* all machines have restarted, and the elections take their time */
+    assert_true(waits("T"));
+    add("a");
+    assert_true(waits("T"));
+    add("b");
+    clock_forward(4000);
+    assert_false(waits("T") || waits("unknown"));
+    stop();
+    start(HOUR_MS);
+    add("a");
+    add("b");
+    add("down");
+    assert_false(waits("T") || waits("unknown"));
+    stop();
+}
+
 static void all_have_time_to_come_back(void **state)
 {
     start(0);
@@ -262,6 +292,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(who_does_not_come_back_is_missing, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_route_waits_for_expected_groups_but_not_for_long, setup, teardown),
         cmocka_unit_test_setup_teardown(all_have_time_to_come_back, setup, teardown),
         cmocka_unit_test_setup_teardown(a_broker_that_was_shut_down_stays_a_member, setup, teardown),
         cmocka_unit_test_setup_teardown(the_names_in_the_file_of_an_older_release_are_taken_over, setup, teardown),

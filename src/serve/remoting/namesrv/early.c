@@ -1,7 +1,8 @@
 /*
  * Holds requests for routes that a name server may not know yet, because it has just started. "No such topic" would let a
- * producer create the topic on another broker, without its attributes. An error would keep clients from asking the next
- * name server, so the response waits for the brokers instead.
+ * producer create the topic on another broker, without its attributes. A partial route would move sharding keys, and
+ * stop the other queues' consumers. An error would keep clients from asking the next name server, so the response waits
+ * for the brokers instead.
  */
 #include "serve/remoting/namesrv/face_int.h"
 
@@ -61,7 +62,7 @@ static void check(struct net_loop *loop, struct net_timer *timer)
     struct early_request *q = LIST_ENTRY(timer, struct early_request, timer);
     struct refusal no;
     struct str route;
-    if (clock_mono_ms() < q->until_ms && routes_may_get_topic(q->all->routes, q->topic)) {
+    if (clock_mono_ms() < q->until_ms && routes_may_be_incomplete(q->all->routes, q->topic)) {
         net_timer_set(loop, timer, CHECK_MS);
         return;
     }
@@ -83,7 +84,7 @@ static void hold(struct net_loop *loop, struct net_task *task)
 bool early_requests_take(struct early_requests *all, struct rem_request *rq, struct str topic, struct str zone,
                          const struct route_form *form)
 {
-    struct early_request *q = routes_may_get_topic(all->routes, topic) ? malloc(sizeof *q) : NULL;
+    struct early_request *q = routes_may_be_incomplete(all->routes, topic) ? malloc(sizeof *q) : NULL;
     if (q == NULL)
         return false;
     *q = (struct early_request){
