@@ -326,6 +326,16 @@ void balance_now(struct net_loop *l, struct net_timer *t)
         look_at(LIST_ENTRY(n, struct consumer_subscription, node));
 }
 
+void balance_route_changed(struct core_member *m, struct str topic)
+{
+    enum { TOGETHER_MS = 50 }; /* a broker that comes or goes changes the routes of many topics */
+    crocket_consumer *k = LIST_ENTRY(m, crocket_consumer, member);
+    LIST_EACH(s, &k->topics, struct consumer_subscription, node) {
+        if (str_eq(s->data.topic, topic))
+            balance_within(k, TOGETHER_MS);
+    }
+}
+
 void balance_asked(const struct core_asked *a)
 {
     struct core_member *m = core_find_member(a->core, rem_ext(a->request, "consumerGroup"), true, NULL);

@@ -122,7 +122,8 @@ static void init(crocket_consumer *k)
         .model = k->broadcast ? MODEL_BROADCASTING : MODEL_CLUSTERING,
         .from_where = str_from(client_conf_word("consumeFromWhere", conf->consumeFromWhere)),
     };
-    k->member = (struct core_member){.group = k->data.group, .consumer = &k->data};
+    k->member =
+        (struct core_member){.group = k->data.group, .consumer = &k->data, .route_changed = balance_route_changed};
 }
 
 crocket_consumer *crocket_consumer_new(crocket_client *client, const char *group, const crocket_error **err)

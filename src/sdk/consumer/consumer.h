@@ -120,6 +120,7 @@ void consumer_check_end(crocket_consumer *k);
 /* Assigns the queues of all topics again, after `ms` at the latest. */
 void balance_within(crocket_consumer *k, int64_t ms);
 void balance_now(struct net_loop *l, struct net_timer *t);
+void balance_route_changed(struct core_member *m, struct str topic);
 void balance_asked(const struct core_asked *a); /* handles NOTIFY_CONSUMER_IDS_CHANGED */
 
 /* ---- adding and removing queues (queues.c) ---- */

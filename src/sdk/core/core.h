@@ -95,6 +95,7 @@ struct core_member {
     struct str group;
     const struct consumer_data *consumer; /* subscriptions and settings of a consumer; NULL for a producer */
     bool is_everywhere;                   /* core_join_everywhere was called */
+    void (*route_changed)(struct core_member *m, struct str topic); /* may be NULL */
 };
 void core_join(struct core *c, struct core_member *m);
 /* Until core_leave, keeps a member that has joined known to all brokers, not only to those of the topics in use. */

@@ -65,6 +65,7 @@ void members_start(struct core *c);
 void members_stop(struct core *c);
 /* Sends a heartbeat to all brokers soon. */
 void members_changed(struct core *c);
+void members_note_route(struct core *c, struct str topic);
 /* Sends a heartbeat, the first request on a new connection. done NULL: the answer is ignored. */
 void members_greet(struct server *s, rem_done_fn done);
 

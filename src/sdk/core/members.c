@@ -204,6 +204,14 @@ void members_changed(struct core *c)
         net_timer_set(c->loop, &c->soon, SOON_MS);
 }
 
+void members_note_route(struct core *c, struct str topic)
+{
+    LIST_EACH(m, &c->members, struct core_member, node) {
+        if (m->route_changed)
+            m->route_changed(m, topic);
+    }
+}
+
 void core_count_awaited(struct core *c, int change)
 {
     atomic_fetch_add(&c->awaited, change);

@@ -314,6 +314,8 @@ static void take_answer(struct core_topic *t, struct str body, crocket_error *wh
     if (r || same)
         absence_update(&t->absence, t->route, r ? r : t->route);
     if (r) {
+        if (t->route)
+            members_note_route(t->core, str_from(t->name));
         route_drop(t->route);
         t->route = r;
         t->text = text;

@@ -720,6 +720,39 @@ static void who_cannot_choose_queues_leaves_that_to_the_members(void **state)
     end(NULL, client, &s, &records);
 }
 
+/* The periodic rebalance comes after 20 s, and the poll waits for 5 s. */
+static void a_queue_that_a_new_route_brings_is_read_at_once(void **state)
+{
+    static const char wider[] = "{'brokerDatas':[{'brokerAddrs':{'0':'HERE'},'brokerName':'b','cluster':'C'}],"
+                                "'queueDatas':[{'brokerName':'b','perm':6,'readQueueNums':2,'writeQueueNums':2}]}";
+    struct canned_server s;
+    struct buf records = {0};
+    char members[200];
+    write_record(&records, "zero", 0);
+    const struct canned_answer answers[] = {
+        {REQ_GET_ROUTEINFO_BY_TOPIC, "topic=T", .body = route, .times = 5},
+        {REQ_GET_ROUTEINFO_BY_TOPIC, "topic=T", .body = wider},
+        {REQ_GET_ROUTEINFO_BY_TOPIC, .body = route},
+        {REQ_GET_CONSUMER_LIST_BY_GROUP, .body = members},
+        {REQ_QUERY_CONSUMER_OFFSET, .fields = "offset=0"},
+        {REQ_UPDATE_CONSUMER_OFFSET},
+        {REQ_HEART_BEAT},
+        {REQ_PULL_MESSAGE, "queueId=1 ", .fields = PLACE("1"), .raw = buf_str(&records), .times = 1},
+        {REQ_PULL_MESSAGE, .silent = true},
+    };
+    const crocket_error *err;
+    canned_start(&s, answers, sizeof answers / sizeof answers[0]);
+    crocket_client *client = crocket_client_new();
+    crocket_set(client, "pollNameServerInterval", "100", NULL);
+    crocket_consumer *k = new_consumer(client, &s);
+    snprintf(members, sizeof members, "{'consumerIdList':['%.*s']}", STR_ARG(core_client_id(k->part.core)));
+    assert_true(crocket_subscribe(k, "T", "*", &err));
+    assert_true(poll_one(k, "zero"));
+    crocket_consumer_free(k);
+    canned_stop(&s);
+    end(NULL, client, &s, &records);
+}
+
 static void look_later(struct core *c, void *consumer)
 {
     crocket_consumer *k = consumer;
@@ -1511,6 +1544,7 @@ int main(void)
         cmocka_unit_test(nothing_comes_during_a_pause),
         cmocka_unit_test(a_handler_may_send_its_message_again),
         cmocka_unit_test(who_cannot_choose_queues_leaves_that_to_the_members),
+        cmocka_unit_test(a_queue_that_a_new_route_brings_is_read_at_once),
         cmocka_unit_test(a_handler_that_takes_too_long_does_not_hold_up_the_offset),
         cmocka_unit_test(a_message_that_is_never_acknowledged_does_not_hold_up_the_offset),
         cmocka_unit_test(a_message_that_its_broker_does_not_take_back_is_sent_as_a_retry),
