@@ -167,8 +167,12 @@ CROCKET_API bool crocket_message_next(const crocket_message *message, size_t *at
 /* The functions below return what is known only after the message was sent or received. */
 /* Returns the unique id; NULL before the message was sent. */
 CROCKET_API const char *crocket_message_id(const crocket_message *message);
+/* Returns the queue that the message was sent to or received from. Another send to this queue follows the message. */
 CROCKET_API const crocket_queue *crocket_message_queue(const crocket_message *message);
-/* Returns the message's offset in its queue; -1 before the message was sent. */
+/* Returns the queue that stores the message. It differs from crocket_message_queue only if a broker has forwarded the
+ * send, because the topic was moved. Use it to read the message, not to send. */
+CROCKET_API const crocket_queue *crocket_message_stored_queue(const crocket_message *message);
+/* Returns the message's offset in the queue that stores it; -1 before the message was sent. */
 CROCKET_API int64_t crocket_message_offset(const crocket_message *message);
 /* Returns the id by which tools find the message on its broker; NULL if it is not known yet. */
 CROCKET_API const char *crocket_message_offset_id(const crocket_message *message);

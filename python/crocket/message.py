@@ -108,6 +108,7 @@ class Receipt:
     __slots__ = ("__dict__", "in_flight", "unread")
     id: bytes | None = None
     queue: Queue | None = None
+    stored_queue: Queue | None = None
     offset: int = -1
     offset_id: bytes | None = None
     born_ms: int = 0
@@ -151,6 +152,8 @@ class Receipt:
     def read_sent(self, handle: int) -> None:
         """Read what a message knows when its send has ended."""
         self.read(handle)
+        stored_in = quick.crocket_message_stored_queue(handle)
+        self.stored_queue = queue_of(stored_in) if stored_in else None
         self.in_flight = None
         self.status = quick.crocket_message_status(handle)
         self.recall_handle = quick.crocket_message_recall_handle(handle)
@@ -508,12 +511,17 @@ class Message:
 
     @property
     def queue(self) -> Queue | None:
-        """Where it is."""
+        """The queue that it was sent to or received from. Another send to this queue follows it."""
         return self._receipt.queue
 
     @property
+    def stored_queue(self) -> Queue | None:
+        """The queue that stores it. This differs from `queue` only if its topic was moved; do not send to it."""
+        return self._receipt.stored_queue or self._receipt.queue
+
+    @property
     def offset(self) -> int:
-        """The place in its queue; -1: not sent yet."""
+        """The place in the queue that stores it; -1: not sent yet."""
         return self._receipt.offset
 
     @property

@@ -328,6 +328,7 @@ const void *crocket_message_body(const crocket_message *m, size_t *size)
 void crocket_message_set_queue(crocket_message *m, const crocket_queue *queue)
 {
     m->queue = m->chosen = queue;
+    m->stored_in = NULL;
 }
 
 const char *crocket_message_id(const crocket_message *m)
@@ -338,6 +339,11 @@ const char *crocket_message_id(const crocket_message *m)
 const crocket_queue *crocket_message_queue(const crocket_message *m)
 {
     return m->queue;
+}
+
+const crocket_queue *crocket_message_stored_queue(const crocket_message *m)
+{
+    return m->stored_in ? m->stored_in : m->queue;
 }
 
 int64_t crocket_message_offset(const crocket_message *m)

@@ -30,7 +30,8 @@ struct crocket_message {
     char id[33]; /* id of a message to send; if empty, the property UNIQ_KEY is the id */
     char offset_id[MSG_ID_MAX + 1];
     const crocket_queue *queue;
-    const crocket_queue *chosen; /* by the application, or NULL; after a move it is stored in another queue */
+    const crocket_queue *chosen;    /* by the application, or NULL */
+    const crocket_queue *stored_in; /* if the broker has forwarded the send after a move; otherwise NULL */
     int64_t queue_offset, physical_offset, born_ms, store_ms;
     struct msg_host born_host; /* host of the producer; only for received messages, like the next two members */
     int64_t prepared_offset;

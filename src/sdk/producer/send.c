@@ -412,9 +412,11 @@ void send_one_way(struct send *s, struct server *server, const struct question *
 
 static void take_place(crocket_message *m, const struct attempt *a, const struct send_resp *place)
 {
+    /* Programs send to the queue of a result. The queue that stores a forwarded message would mean another one there. */
     m->queue = a->queue;
+    m->stored_in = NULL;
     if (place->stored_broker.len)
-        m->queue = queue_of(str_from(m->topic), place->stored_broker, place->stored_queue_id);
+        m->stored_in = queue_of(str_from(m->topic), place->stored_broker, place->stored_queue_id);
     else if (place->queue_id != a->queue->id)
         m->queue = queue_of(str_from(m->topic), str_from(a->queue->broker_name), place->queue_id);
     m->queue_offset = place->queue_offset;

@@ -186,7 +186,8 @@ static bool send_decision(crocket_producer *p, const crocket_message *m, const s
                           const crocket_error **err)
 {
     const crocket_error *refused;
-    const struct ask a = {.core = p->part.core, .queue = m->queue, .timeout_ms = p->part.conf.mqClientApiTimeout};
+    const struct ask a = {
+        .core = p->part.core, .queue = crocket_message_stored_queue(m), .timeout_ms = p->part.conf.mqClientApiTimeout};
     if (ask_blocking(&a, &(struct question){REQ_END_TRANSACTION, &end_transaction_req_schema, header, STR_NULL},
                      &refused))
         return error_give(err, NULL);

@@ -44,9 +44,11 @@ static void a_forwarded_message_knows_its_place_and_keeps_its_chosen_queue(void 
     make_producer();
     crocket_message_set_queue(m, chosen);
     assert_true(crocket_send(producer, m, &err));
-    assert_ptr_equal(crocket_message_queue(m), crocket_queue_of("T", "b", 5));
+    assert_ptr_equal(crocket_message_queue(m), chosen); /* programs send the next message there */
+    assert_ptr_equal(crocket_message_stored_queue(m), crocket_queue_of("T", "b", 5));
     assert_true(crocket_send(producer, m, &err));
     assert_ptr_equal(crocket_message_queue(m), chosen);
+    assert_ptr_equal(crocket_message_stored_queue(m), chosen);
     crocket_message_free(m);
 }
 
