@@ -71,6 +71,7 @@ endforeach()
 target_link_options(broker_test_no_memory PRIVATE -Wl,--wrap=calloc)
 target_link_options(serve_test_no_memory PRIVATE
                     -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=arena_alloc,--wrap=arena_calloc,--wrap=arena_strz,--wrap=arena_str,--wrap=arena_printf)
+target_link_options(serve_test_renewal PRIVATE -Wl,--wrap=backend_client_gone,--wrap=backend_find_consumer)
 target_link_options(broker_test_static_topic PRIVATE -Wl,--wrap=refuse)
 foreach(TARGET sdk_test_even_load sdk_test_order sdk_test_pops_in_flight)
   target_link_options(${TARGET} PRIVATE -Wl,--wrap=connect,--wrap=epoll_wait,--wrap=thread_sleep_ms,--wrap=host_random)

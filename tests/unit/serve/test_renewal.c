@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "broker/broker_conf.h"
 #include "broker/group/subscription_group.h"
 #include "os/clock.h"
 #include "serve/backend/backend_int.h"
@@ -55,7 +56,8 @@ bool backend_change_invisible(struct backend *be, struct net_loop *loop, const s
     t.changes++;
     t.invisible_ms = invisible_ms;
     t.suspend = suspend;
-    op->done(NULL, op, &(struct pop_ack_result){.pop_time = now, .invisible_ms = invisible_ms});
+    op->done(NULL, op,
+             &(struct pop_ack_result){.pop_time = now, .invisible_ms = invisible_ms, .revive_queue = m->revive_queue});
     return true;
 }
 
@@ -70,6 +72,17 @@ bool backend_send_back(struct backend *be, const struct caller *c, struct str br
                        const struct send_back_args *a, struct refusal *no)
 {
     return refuse(no, REFUSED_SYSTEM_ERROR, "not in this test");
+}
+
+void __wrap_backend_client_gone(struct backend *be, struct net_ref stream);
+void __wrap_backend_client_gone(struct backend *be, struct net_ref stream)
+{
+}
+
+void __wrap_backend_find_consumer(struct backend *be, struct str broker, struct str group, struct str client_id);
+void __wrap_backend_find_consumer(struct backend *be, struct str broker, struct str group, struct str client_id)
+{
+    renewal_master_hears(&t.face, client_id);
 }
 
 static void pass(int64_t ms)
@@ -243,6 +256,43 @@ static void a_consumer_that_is_heard_of_keeps_them_too(void **state)
     assert_int_equal(t.invisible_ms, SECOND);
 }
 
+/* The client goes on at another broker behind the same load balancer, and the master hears of it. */
+static void move_and_work(int64_t ms)
+{
+    static struct broker_conf conf = {.grpcBehindBalancer = true};
+    t.backend.broker = (struct broker *)&conf; /* only compared with NULL */
+    t.backend.conf = &conf;
+    leave(1);
+    pass(ms);
+}
+
+/* The other server refuses its result, so a failed job would wait for the end of the renewals. */
+static void a_plain_message_of_a_consumer_that_has_moved_is_renewed_a_last_time(void **state)
+{
+    for (int64_t job_ms = 50 * SECOND; job_ms < 60 * MINUTE; job_ms *= 8) {
+        const struct receipt m = handle("a");
+        give(&m, 1);
+        pass(job_ms);
+        move_and_work(50 * SECOND);
+        int changes = t.changes;
+        assert_int_equal(t.invisible_ms, 3 * MINUTE);
+        pass(10 * MINUTE);
+        assert_int_equal(t.changes, changes);
+        teardown(state);
+        setup(state);
+    }
+}
+
+static void an_ordered_message_of_a_consumer_that_has_moved_is_renewed(void **state)
+{
+    struct receipt m = handle("a");
+    m.pop.revive_queue = POP_ORDER_QUEUE;
+    give(&m, 1);
+    pass(50 * SECOND);
+    move_and_work(12 * MINUTE);
+    assert_int_equal(t.invisible_ms, 10 * MINUTE);
+}
+
 /* The delay grows with the attempts, and the delivery counts as one. Whoever comes back too late has lost the message. */
 static void a_consumer_that_is_gone_loses_them(void **state)
 {
@@ -369,6 +419,8 @@ int main(void)
         TEST(a_broker_that_restarts_is_asked_again),
         TEST(a_consumer_that_comes_back_keeps_its_messages),
         TEST(a_consumer_that_is_heard_of_keeps_them_too),
+        TEST(a_plain_message_of_a_consumer_that_has_moved_is_renewed_a_last_time),
+        TEST(an_ordered_message_of_a_consumer_that_has_moved_is_renewed),
         TEST(a_consumer_that_is_gone_loses_them),
         TEST(a_message_sent_just_before_a_break_is_not_renewed),
         TEST(a_message_sent_over_a_dead_connection_is_not_renewed),

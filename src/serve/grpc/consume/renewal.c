@@ -14,7 +14,9 @@
  *   the connection broke soon after   the message may not have arrived, so it is not renewed. Otherwise it would stay
  *                                     invisible
  *   the message was sent              to all consumers for hours
- *   the client uses another server    the message is renewed while the master hears of the client, if it has arrived
+ *   the client uses another server    the message is renewed while the master hears of the client, if it has arrived.
+ *                                     The other server refuses the result of a plain message, so that is renewed
+ *                                     by the minute, and a last time once its connection is closed
  */
 
 #include "serve/grpc/consume/renewal.h"
@@ -37,7 +39,8 @@ enum {
     LOST_MS = 5000, /* messages sent within this time before a connection broke may not have arrived */
     MINUTE_MS = 60000,
     QUERY_MS = 2000, /* between two queries for a client at its master; a new master learns of it in this time */
-    STOP_MS = 500,   /* how long a stopping server waits for its last renewals */
+    LAST_MS = 3 * MINUTE_MS, /* the last renewal: a running job may end, and a failed one is soon retried */
+    STOP_MS = 500,           /* how long a stopping server waits for its last renewals */
 };
 
 /* Invisible times of successive renewals. The last one is repeated. */
@@ -78,6 +81,7 @@ struct renewed_message {
     int32_t attempt;
     bool may_be_lost, has_arrived;
     bool gone;      /* the consumer has left */
+    bool is_last;   /* no renewal follows the running one */
     bool releasing; /* the running request makes the message visible to other consumers */
     /* since_ms: when the message was sent; due_ms: when the next request is due; visible_ms: when other consumers get
      * the message. */
@@ -147,6 +151,13 @@ static void try_again(struct renewal *r, struct renewed_message *e)
 {
     e->due_ms = clock_mono_ms() + AGAIN_MS;
     move(&r->again, e, WAITING);
+}
+
+/* Returns whether only this server can end the message, although its client uses another one. An ordered message keeps
+ * its handle through renewals, so any server takes its result. */
+static bool is_stranded(const struct renewed_message *e)
+{
+    return e->receipt.pop.revive_queue != POP_ORDER_QUEUE && !list_empty(&e->owner->node);
 }
 
 static void forget(struct renewal *r, struct renewed_message *e)
@@ -270,7 +281,7 @@ static void renewed(struct renewal *r, struct renewed_message *e)
     if (e->state != CHANGING) {
         end_renewed(r, e);
         forget(r, e);
-    } else if (e->releasing) { /* the entry stays in the table, so that a late acknowledgement is refused */
+    } else if (e->releasing || (e->is_last && !e->gone)) { /* the entry stays, for a late acknowledgement */
         e->visible_ms = clock_mono_ms() + e->next_ms;
         move(&r->taken, e, TAKEN);
     } else if (e->gone) {
@@ -317,6 +328,9 @@ static bool confirm_arrival(struct renewal *r, struct renewed_message *e)
     bool is_open = backend_is_listed(r->face->backend) && grpc_keep_connection(e->stream, e->next_ms);
     pthread_mutex_lock(&r->lock);
     e->has_arrived |= is_open;
+    e->is_last = !is_open && is_stranded(e);
+    if (e->is_last)
+        e->next_ms = LAST_MS;
     bool goes_on = e->has_arrived || (!e->may_be_lost && list_empty(&e->owner->node));
     if (!goes_on) {
         r->changing--;
@@ -357,6 +371,8 @@ static void take_due(struct renewal *r, struct list *from, int64_t now_ms, struc
             return;
         e->releasing = e->gone || now_ms - e->since_ms >= TOTAL_MS;
         e->may_be_lost |= clients_may_have_missed(r->face->clients, e->owner->id, e->since_ms);
+        if (is_stranded(e))
+            e->step = 0;
         /* Changing the invisible time of a message that other consumers may already have would deliver it once more. */
         if (e->visible_ms - now_ms < TICK_MS) {
             move(&r->taken, e, TAKEN);
@@ -384,6 +400,10 @@ static void seek_elsewhere(struct renewal *r, struct str client_id, int64_t now_
         o->query_ms = now_ms;
         o->gone_ms = now_ms + 2 * QUERY_MS;
         list_add_tail(r->elsewhere.next, &o->node);
+        LIST_EACH(e, &o->entries, struct renewed_message, of_owner) {
+            if (e->state == WAITING && steps[e->step] > MINUTE_MS && is_stranded(e))
+                change_soon(r, e);
+        }
     }
     pthread_mutex_unlock(&r->lock);
 }
