@@ -60,10 +60,12 @@ static const char *read_key_hash(struct wording *w, const struct word *word, con
     return word_is_off(text) || strcmp(text, KEY_HASH_JAVA) == 0 ? NULL : "it must be java or default";
 }
 
-/* A new ordered topic would get it unless the words say otherwise. */
+/* A new ordered or FIFO topic would get it unless the words say otherwise. */
 static struct str write_key_hash(struct arena *a, const struct word *word, const struct kv_table *settings)
 {
-    bool lacks = SETTING(settings, KEY_HASH).len == 0 && str_eqz(SETTING(settings, SET_ORDER), "true");
+    bool keeps_order =
+        str_eqz(SETTING(settings, SET_ORDER), "true") || str_eqz(SETTING(settings, "message.type"), "FIFO");
+    bool lacks = SETTING(settings, KEY_HASH).len == 0 && keeps_order;
     return lacks ? STR_LIT("default") : SETTING(settings, KEY_HASH);
 }
 

@@ -167,6 +167,7 @@ struct sdk {
         LISTS_AS_TARGET, /* it joins them to a target of gRPC, without the scheme that a list needs */
     } lists;
     bool is_hashed_after_move;  /* otherwise the queue id in its message counts */
+    bool scatters_keys;         /* its choice of a broker is not stable, so the server chooses with queue_of_group */
     bool counts_brokers;        /* instead of queues, for queue_of_group */
     bool misses_settings;       /* its start waits for them, and ignores those that come before its last route */
     bool ignores_new_addresses; /* of a queue that was assigned to it before */

@@ -83,6 +83,9 @@ const struct sdk *sdk_of(struct str language)
         {"HTTP", choice_of_node, LISTS_AS_TARGET, .counts_brokers = true, .misses_settings = true,
          .ignores_new_addresses = true, .omits_namespace = true}, /* as that for Node.js calls itself */
         {"RUST", choice_of_rust, LISTS_NONE},
+        /* That for C++ ignores the key, and that for C# hashes it differently in each process. */
+        {"CPP", choice_of_java, LISTS_SORTED, .is_hashed_after_move = true, .scatters_keys = true},
+        {"DOTNET", choice_of_java, LISTS_NONE, .is_hashed_after_move = true, .scatters_keys = true},
         {NULL, choice_of_java, LISTS_NONE},
     };
     const struct sdk *s = all;

@@ -121,7 +121,8 @@ static bool choose_by_route(const struct grpc_call *c, const struct topic *t, co
         *out = (struct queue_choice){CHOOSE_BY_KEY_HASH, p->message_group};
     else
         *out = (struct queue_choice){CHOOSE_AS_SDK, p->message_group, sdk->queue_of_group, sdk->counts_brokers};
-    return out->rule == CHOOSE_AS_LITE || out->rule == CHOOSE_BY_KEY_HASH || backend_is_balanced(backend_of(c));
+    return out->rule == CHOOSE_AS_LITE || out->rule == CHOOSE_BY_KEY_HASH || (sdk && sdk->scatters_keys) ||
+           backend_is_balanced(backend_of(c));
 }
 
 static struct buf *properties_of(const struct grpc_call *c)

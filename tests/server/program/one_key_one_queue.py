@@ -58,6 +58,24 @@ send_every_way("new", "first")
 send_every_way("old", "first")
 assert queues("new", "first") == wanted and all(len(some) > 1 for some in queues("old", "first").values())
 
+
+def send_as(language, port, topic, step):
+    """The SDKs for C++ and C# send a key to any broker."""
+    client = Grpc(NAMES, f"127.0.0.1:{port}")
+    client.channel(client.routes.writer(topic)).headers["x-mq-language"] = language
+    for key in KEYS:
+        client.send(topic, f"{step}/{key}", order=key)
+
+
+create("create topic --queues 2 --type fifo fifo")
+send_every_way("fifo", "first")
+for language, port in ("CPP", 8081), ("CPP", 8091), ("DOTNET", 8101):
+    send_as(language, port, "fifo", "first")
+    send_as(language, port, "old", "scattered")
+assert queues("fifo", "first") == wanted
+scattered = queues("old", "scattered")
+assert [len(some) for some in scattered.values()] == [1] * len(KEYS), scattered
+
 servers[2].end()
 away = [key for key in KEYS if queue_of_key(key, BROKERS, 2)[0] == "broker-c"]
 try:
