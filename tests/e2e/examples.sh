@@ -8,6 +8,7 @@ crocket=$1
 work=$2
 shift 2
 cd "$(dirname "$0")/../../examples" || exit 2
+examples=$PWD
 ip link set lo up || exit 2
 mkdir -p "$work" || exit 2
 "$crocket" server --data "$work/data" --set mappedFileSizeCommitLog=67108864 --set enableLmq=true \
@@ -61,10 +62,26 @@ run_java() {
     [ -d "$work/classes" ] || javac -nowarn -cp "$EXAMPLES_JAVA/*" -d "$work/classes" java/*.java || return
     timeout 90 java -cp "$work/classes:$EXAMPLES_JAVA/*" "$(basename "$1" .java)"
 }
+start_spring() {
+    timeout 180 java -XX:TieredStopAtLevel=1 -cp "$work/spring:$examples/spring/src/main/resources:$examples/../tests/e2e/spring:$EXAMPLES_JAVA-spring/*" "$@" shop.Shop
+}
+# With a server that takes only TLS, and the options that "crocket cert client" prints for Java.
+start_spring_with_tls() (
+    mkdir "$work/tls" && cd "$work/tls" && crocket cert server --name broker 127.0.0.1 >/dev/null || exit
+    options=$(crocket cert client alice | sed -n 's/^Java  *//p')
+    crocket server --port-offset 100 --listen 127.0.0.1 --set tls.server.mode=enforcing \
+        --set tls.config.file=crocket-certs/broker.properties --set mappedFileSizeCommitLog=1048576 >server.log 2>&1 &
+    secure=$!
+    trap 'kill $secure; wait' EXIT
+    until grep -qsx ready server.log; do kill -0 $secure && sleep 0.05 || exit; done
+    export NAMESRV_ADDR=127.0.0.1:9976
+    crocket create topic spring-order --ordered --tls-config crocket-certs/alice.properties >/dev/null || exit
+    # shellcheck disable=SC2086
+    start_spring $options
+)
 run_spring() {
     javac -nowarn -cp "$EXAMPLES_JAVA-spring/*" -d "$work/spring" "$1" ../tests/e2e/spring/FailoverCheck.java &&
-        NAMESRV_ADDR=127.0.0.1:9876 timeout 180 java -XX:TieredStopAtLevel=1 \
-            -cp "$work/spring:spring/src/main/resources:../tests/e2e/spring:$EXAMPLES_JAVA-spring/*" shop.Shop
+        NAMESRV_ADDR=127.0.0.1:9876 start_spring && start_spring_with_tls
 }
 run_go() { timeout 90 "$EXAMPLES_GO/$2"; } # built before, since that needs the network
 run_node() { timeout 90 node "$1"; }

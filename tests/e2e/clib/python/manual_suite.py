@@ -37,6 +37,16 @@ ENDS = [
     (r"received \d+", None),
 ]
 DJANGO_COMMAND = "accounts/management/commands/consume_signups.py"
+DJANGO_CACHE = """
+from django.core.cache.backends.locmem import LocMemCache
+
+class Counted(LocMemCache):
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        os.write(1, b"a new cache\\n")
+
+CACHES = {"default": {"BACKEND": "settings.Counted"}}
+"""
 DJANGO_SETTINGS = """
 import os
 from django.db.backends.signals import connection_created
@@ -101,7 +111,7 @@ def test_django(crocket_server, tmp_path, max_age):
         return [sys.executable, "-m", "django", command, "--settings", "settings", "--skip-checks"]
 
     write_files(tmp_path)
-    (tmp_path / "settings.py").write_text(DJANGO_SETTINGS % max_age)
+    (tmp_path / "settings.py").write_text(DJANGO_SETTINGS % max_age + DJANGO_CACHE)
     subprocess.run(django("migrate"), cwd=tmp_path, check=True)
     with Producer(sendMsgTimeout=PATIENCE_S * 1000) as producer:
         producer.send_batch([Message("signups", f"user{number}") for number in range(20)])
@@ -113,7 +123,9 @@ def test_django(crocket_server, tmp_path, max_age):
                     time.sleep(0.1)
         finally:
             worker.terminate()
-        connections = worker.stdout.read().count("connected")
+        output = worker.stdout.read()
+    connections = output.count("connected")
+    assert 1 <= output.count("a new cache") <= 4, "Django's cache for Redis has one pool of connections in each such object"
     assert worker.returncode == 0
     assert connections <= 4 if max_age else connections >= 20
 

@@ -54,7 +54,8 @@ class Orders {
 }
 
 @Service
-@RocketMQMessageListener(topic = "spring-order", consumerGroup = "spring-billing", consumeMode = ConsumeMode.ORDERLY)
+@RocketMQMessageListener(topic = "spring-order", consumerGroup = "spring-billing", consumeMode = ConsumeMode.ORDERLY,
+        tlsEnable = "${tls.enable:false}")
 class Billing implements RocketMQListener<Step> {
     @Override
     public void onMessage(Step step) {
