@@ -135,6 +135,60 @@ enum filter_verdict message_filter_wants(const struct message_filter *f, const s
     return f->of_topic ? of_retry(f, record) : by_expression(f->data, record);
 }
 
+/* ---- records that hold a whole batch ---- */
+
+enum selection { SELECTS_NONE, SELECTS_SOME, SELECTS_ALL };
+
+/* The properties of the record itself apply to all its messages. A compressed batch may have any. */
+static enum selection select_in_batch(struct message_filter *f, const struct store_entry *e,
+                                      const struct msg_view *record)
+{
+    if (message_filter_wants(f, e, record) == FILTER_YES)
+        return SELECTS_ALL;
+    if (message_filter_is_tag(f) && msg_tags_code(record->m.properties))
+        return SELECTS_NONE;
+    struct msg_view one = *record;
+    struct msg_batch_entry inner;
+    struct str rest = record->m.body;
+    bool is_unreadable = record->m.sys_flag & MSG_FLAG_COMPRESSED, any = false, all = true;
+    while (!is_unreadable && (all || !any) && msg_batch_next(&rest, &inner, &is_unreadable)) {
+        one.m.properties = inner.properties;
+        const struct store_entry entry = {.tags_code = msg_tags_code(inner.properties)};
+        bool is_wanted = message_filter_wants(f, &entry, &one) == FILTER_YES;
+        any |= is_wanted;
+        all &= is_wanted;
+        f->steps += f->data && f->data->sql ? sql_steps(f->data->sql) : 1;
+    }
+    if (is_unreadable || (any && !all))
+        return SELECTS_SOME;
+    return any ? SELECTS_ALL : SELECTS_NONE;
+}
+
+/* Clients that unpack a batch drop the messages with other tags, but they evaluate no SQL. */
+static enum filter_verdict of_batch(struct message_filter *f, const struct store_entry *e,
+                                    const struct msg_view *record)
+{
+    enum selection selected = select_in_batch(f, e, record);
+    if (selected == SELECTS_NONE)
+        return FILTER_NO;
+    if (f->batches == BATCHES_UNPACKED && (selected == SELECTS_ALL || message_filter_is_tag(f)))
+        return FILTER_YES;
+    f->met_batch = true;
+    return FILTER_LATER;
+}
+
+bool message_filter_refuse_batch(const struct message_filter *f, struct str group, struct str topic, struct refusal *no)
+{
+    refuse(
+        no, REFUSED_ILLEGAL_OPERATION,
+        "group %.*s cannot read the next batch of topic %.*s, which is stored as one record (queue.type=BatchCQ): %s",
+        STR_ARG(group), STR_ARG(topic),
+        f->batches == BATCHES_REFUSED ? "only Remoting consumers that pull can unpack it"
+                                      : "the SQL filter may select only some of its messages; filter by tags instead");
+    LOG_LIMITED(LOG_WARN, "broker", "%s", no->text); /* push consumers show no error */
+    return false;
+}
+
 /* Evaluates the filter for store_get. The number of evaluation steps in one read is limited, because other connections
  * wait meanwhile; so a long expression gets fewer messages at a time than a short one. */
 enum filter_verdict message_filter_fn(void *arg, const struct store_entry *e, const struct msg_view *record)
@@ -146,5 +200,9 @@ enum filter_verdict message_filter_fn(void *arg, const struct store_entry *e, co
         f->steps = 0;
         return FILTER_LATER;
     }
+    if (f->batches != BATCHES_NONE && record == NULL)
+        return FILTER_NEED_RECORD;
+    if (f->batches != BATCHES_NONE && (record->m.sys_flag & MSG_FLAG_INNER_BATCH))
+        return of_batch(f, e, record);
     return message_filter_wants(f, e, record);
 }

@@ -113,7 +113,7 @@ static void warm(struct work *w)
 {
     struct queue_read *q = LIST_ENTRY(w, struct queue_read, work);
     /* the filter needs the messages, not only the entries of the consume queue */
-    bool records = q->filter.data != NULL || q->lane;
+    bool records = q->filter.data != NULL || q->lane || (q->filter.batches && message_filter_of(&q->filter));
     struct store *store = q->bl->broker->store;
     struct store_span ahead =
         store_warm(store, q->queue, q->offset, records ? FILTER_COUNT : q->max_count,

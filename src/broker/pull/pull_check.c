@@ -245,6 +245,8 @@ bool pull_check(struct broker_loop *bl, const struct pull_args *a, struct pull_o
         message_filter_done(&filter);
         return refuse(no, REFUSED_SYSTEM_BUSY, "[OVERLOAD]system busy, out of memory for a pull");
     }
+    if (t->batch)
+        filter.batches = a->cannot_unpack ? BATCHES_REFUSED : BATCHES_UNPACKED;
     segment.face = op->face;
     *op = (struct pull_op){
         .face = segment.at ? &pull_segment_face : op->face,

@@ -27,7 +27,7 @@ void pull_drop(struct pull_op *op); /* ends the pull without a result, because t
 /* Ends the pull if the group's offset was reset: the client gets the new offset. a: arguments of a new pull; NULL if
  * the pull has waited. Returns false if there was no reset. */
 bool pull_tell_reset(struct pull_op *op, const struct pull_args *a);
-void pull_tell_to_repeat(struct pull_op *op); /* with an error if the broker stops */
+void pull_tell_to_repeat(struct pull_op *op); /* with an error if the broker stops, or the read has met a batch */
 /* Ends the pull if the queue has moved to another broker or permissions have changed while it waited. The client then
  * pulls again, and gets the new route or a refusal. */
 bool pull_tell_to_ask(struct pull_op *op);

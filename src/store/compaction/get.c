@@ -83,7 +83,11 @@ static enum compaction_take take_entry(struct creader *r, const struct store_ent
     uint32_t mark = mapping_mark();
     if (!cfile_record_ok(r->q, u, r->f->log->map + at, &v))
         return mapping_intact(mark) ? DAMAGED : COLD;
-    if (wanted == FILTER_NEED_RECORD && r->filter(r->arg, &e, &v) != FILTER_YES)
+    if (wanted == FILTER_NEED_RECORD)
+        wanted = r->filter(r->arg, &e, &v);
+    if (wanted == FILTER_LATER)
+        return FULL;
+    if (wanted != FILTER_YES)
         return mapping_intact(mark) ? SKIPPED : COLD;
     return add_record(r, u) ? TAKEN : FULL;
 }

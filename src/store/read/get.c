@@ -145,8 +145,9 @@ static enum get_take take_entry(struct get_reader *r, const struct store_entry *
             return COLD;
         if (!store_decode_intact(r->s, r->seg->map + at, (size_t)e->size, e->physical_offset, &v))
             return SUSPECT;
-        if (filter(arg, e, &v) != FILTER_YES)
-            return SKIPPED;
+        wanted = filter(arg, e, &v);
+        if (wanted != FILTER_YES)
+            return wanted == FILTER_LATER ? LATER : SKIPPED;
     }
     return add_record(r, e) ? TAKEN : FULL;
 }
