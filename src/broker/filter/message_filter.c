@@ -137,11 +137,11 @@ enum filter_verdict message_filter_wants(const struct message_filter *f, const s
 
 /* ---- records that hold a whole batch ---- */
 
-enum selection { SELECTS_NONE, SELECTS_SOME, SELECTS_ALL };
+enum batch_selection { SELECTS_NONE, SELECTS_SOME, SELECTS_ALL };
 
 /* The properties of the record itself apply to all its messages. A compressed batch may have any. */
-static enum selection select_in_batch(struct message_filter *f, const struct store_entry *e,
-                                      const struct msg_view *record)
+static enum batch_selection select_in_batch(struct message_filter *f, const struct store_entry *e,
+                                            const struct msg_view *record)
 {
     if (message_filter_wants(f, e, record) == FILTER_YES)
         return SELECTS_ALL;
@@ -168,7 +168,7 @@ static enum selection select_in_batch(struct message_filter *f, const struct sto
 static enum filter_verdict of_batch(struct message_filter *f, const struct store_entry *e,
                                     const struct msg_view *record)
 {
-    enum selection selected = select_in_batch(f, e, record);
+    enum batch_selection selected = select_in_batch(f, e, record);
     if (selected == SELECTS_NONE)
         return FILTER_NO;
     if (f->batches == BATCHES_UNPACKED && (selected == SELECTS_ALL || message_filter_is_tag(f)))

@@ -251,9 +251,6 @@ bool lane_get(struct broker *b, struct lane_reader *reader, struct message_filte
               may_block, out);
     if (lf.stop_at < 0)
         return true;
-    /* The store takes FILTER_LATER for a refusal once it has read the record. */
-    if (lf.stop_at < out->next_offset)
-        out->next_offset = lf.stop_at > offset ? lf.stop_at : offset;
     if (own != withdrawn_filter_fn) /* else the thread watches anyway, and may have to wait for long */
         repeater_wake(&b->lanes->repeater);
     return out->count || out->next_offset > offset;
