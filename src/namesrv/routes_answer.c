@@ -164,8 +164,9 @@ bool routes_may_be_incomplete(struct routes *r, struct str topic)
      * known topics even less. */
     enum { UNKNOWN_TOPIC_MS = 10000, KNOWN_TOPIC_MS = 3000 };
     int64_t now = clock_mono_ms(), first_ms = atomic_load(&r->first_topics_ms);
-    bool others_may_follow = first_ms == 0 || now - first_ms <= KNOWN_TOPIC_MS;
-    if (!others_may_follow && now - r->started_ms > UNKNOWN_TOPIC_MS)
+    bool is_young = now - r->started_ms <= UNKNOWN_TOPIC_MS;
+    bool others_may_follow = first_ms ? now - first_ms <= KNOWN_TOPIC_MS : is_young;
+    if (!others_may_follow && !is_young)
         return false;
     pthread_rwlock_rdlock(&r->lock);
     bool is_known = map_get(&r->topics, topic) != NULL;

@@ -148,8 +148,9 @@ static void a_route_waits_for_expected_groups_but_not_for_long(void **state)
     AWAIT(is_saved("down"));
     stop();
     start(HOUR_MS);
-    clock_forward(60000); /* all machines have restarted, and the elections take their time */
     assert_true(waits("T"));
+    clock_forward(60000); /* all brokers are down for a while */
+    assert_false(waits("T"));
     add("a");
     assert_true(waits("T"));
     add("b");
