@@ -72,7 +72,7 @@ struct group_config *group_config_copy(struct arena *arena, const struct group_c
 
 /* ---- reading ---- */
 
-static bool is_known(struct str key)
+static bool is_known(struct str key, bool ignores_case)
 {
     static const char *const names[] = {
         "attributes",
@@ -93,7 +93,7 @@ static bool is_known(struct str key)
         "whichBrokerWhenConsumeSlowly",
     };
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
-        if (str_eqz(key, names[i]))
+        if (ignores_case ? str_ieq(key, str_from(names[i])) : str_eqz(key, names[i]))
             return true;
     return false;
 }
@@ -123,7 +123,7 @@ static bool read_others(struct arena *arena, const struct json *json, struct str
     struct jw w = jw_to(&text);
     jw_begin_object(&w);
     JSON_EACH(member, json) {
-        if (is_known(json_text(member->key)) || member->kind == JSON_NULL)
+        if (is_known(json_text(member->key), json->ignores_case) || member->kind == JSON_NULL)
             continue;
         jw_key(&w, json_text(member->key));
         jw_node(&w, member);

@@ -12,7 +12,7 @@ from harness.servers import crocket, says, servers
 from harness.users import USERS, environment, secret_of
 from server.tenants.clients import Grpc, Remoting
 
-MEMBERS, NO_PERMISSION = 38, 16
+MEMBERS, CREATE_GROUP, GET_GROUP, NO_PERMISSION = 38, 200, 352, 16
 
 servers.start("server", "server", **USERS)
 os.environ.update(environment("admin"))
@@ -54,6 +54,9 @@ os.environ.pop("ROCKETMQ_SECRET_KEY")
 crocket("create topic orders --queues 1")
 crocket("create group shop")
 Gbk(10911, "shop").ask(SEND, dict(a="shop", b="orders", c="TBW102", d=1, e=0, f=0, g=0, h=0, i="KEYS\x01????\x02UNIQ_KEY\x01AB\x02"), b"lamp")
+Remoting(10911, "shop").ask(CREATE_GROUP, {}, json.dumps(dict(GroupName="capitals", RetryMaxTimes=3)).encode())
+group = Remoting(10911, "shop").ask(GET_GROUP, dict(group="capitals"))[2]
+assert json.loads(group)["retryMaxTimes"] == 3 and b"RetryMaxTimes" not in group, "a field is stored once, by its own name"
 sdk = Grpc(8081, "shop")
 request = {1: {2: "shop"}, 2: {1: {2: "orders"}, 2: -1, 4: {1: "broker-a"}}, 3: {1: 1, 2: "*"}, 4: 1, 5: duration(60000), 7: duration(5000)}
 keys = []
