@@ -230,6 +230,9 @@ def catches(mutant: Mutant, wishes: Wishes, passing: set[Run]) -> str | None:
 def main(arguments: list[str]) -> int:
     if arguments == ["--places"]:
         return 0 if all([applies(mutant) for mutant in read_table()]) else 1
+    if "--help" in arguments[:2]:
+        print(__doc__)
+        return 0
     if not arguments or arguments[0] not in CHECKERS:
         sys.exit(__doc__)
     words = list(itertools.takewhile(lambda word: not word.startswith("-"), arguments[1:]))

@@ -48,7 +48,7 @@ test_chosen() {
     *)
         build_for_chosen
         files_in_memory
-        run_and_count
+        [ -z "$chosen" ] || run_and_count
         ;;
     esac
 }

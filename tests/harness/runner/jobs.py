@@ -1,7 +1,7 @@
 """Reads and writes tests/jobs.txt, for "./dev test --long". The standard input is what "ctest --show-only=json-v1" prints.
 
     jobs.py choose ROUND LEFT NAME...             the oldest of these jobs that fill ROUND seconds; none may take more than LEFT
-    jobs.py record COMMIT ENDED NOTES NAME...     notes these jobs, with the files of results.sh. COMMIT "-": only their durations
+    jobs.py record COMMIT ENDED NOTES NAME...     notes how these jobs have ended, by the files of results.sh. COMMIT "-": only their durations
     jobs.py overdue NAME...                       those of these jobs that are overdue, the oldest first
 """
 
@@ -20,6 +20,7 @@ OVERDUE_COMMITS = 300
 LONGEST_S = 600
 HEAD = """\
 # Every test: its seconds and its seconds of processor time on two cores, and the commit and time (UTC) of its last pass in "./dev test --long".
+# A commit without a time means that the test has failed since.
 # Only that command writes this file. The durations decide how many tests run side by side.
 """
 
@@ -29,7 +30,7 @@ class Row:
     seconds: int
     processor_seconds: int
     commit: str = NEVER
-    passed: str = NEVER  # sorts before every time
+    passed: str = NEVER  # also after a failure. It sorts before every time
 
 
 @dataclass(frozen=True)
@@ -91,8 +92,14 @@ def record(names: list[str], known: set[str], commit: str, ended: Path, notes: P
     rows = {name: row for name, row in read_table().items() if name in known}
     now = datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%M")
     left_out = incomplete(notes)
-    for name, checks, seconds, used in map(str.split, ended.read_text().splitlines()):
-        if name not in names or checks == "0":
+    outcomes = {name: rest for name, *rest in map(str.split, ended.read_text().splitlines())}
+    for name in names:
+        if name not in outcomes:
+            if commit != NEVER and name in rows:
+                rows[name].passed = NEVER
+            continue
+        checks, seconds, used = outcomes[name]
+        if checks == "0":
             continue
         row = rows.setdefault(name, Row(0, 0))
         row.seconds, row.processor_seconds = max(1, int(seconds)), int(used)
@@ -109,6 +116,14 @@ def commit_times(*arguments: str) -> list[str]:
     return subprocess.run(command, capture_output=True, text=True, env={**os.environ, "TZ": "UTC"}).stdout.split()
 
 
+def history_of(row: Row) -> str:
+    if row.commit == NEVER:
+        return "has never passed"
+    if row.passed == NEVER:
+        return f"has failed; it last passed at {row.commit}"
+    return f"last passed at {row.commit}, {row.passed}"
+
+
 def print_overdue(names: list[str], bookings: dict[str, Booking]) -> None:
     """A job is overdue if it has not passed since the newest release, or for many commits. Times, unlike ids, survive a rebase."""
     newest_release = next(line.split()[0] for line in (TESTS / "releases/commits.txt").read_text().splitlines() if line[:1].isalnum())
@@ -116,8 +131,7 @@ def print_overdue(names: list[str], bookings: dict[str, Booking]) -> None:
     rows = read_table()
     late = [name for name in oldest_first(names, rows) if name not in rows or rows[name].passed < limit]
     for name in late:
-        row = rows.get(name, Row(0, 0))
-        print(f"{name:<44} {'has never passed' if row.passed == NEVER else f'last passed at {row.commit}, {row.passed}'}")
+        print(f"{name:<44} {history_of(rows.get(name, Row(0, 0)))}")
     minutes = sum(bookings[name].seconds * bookings[name].share for name in late) / 60
     print(f"{len(late)} of {len(set(names))} jobs are overdue" + (f", and need about {minutes:.0f} minutes" if late else ""))
 

@@ -7,8 +7,9 @@ ROUND_SECONDS=900
 # jobs_table ARGUMENT...: jobs.py, which reads the tests from ctest.
 jobs_table() { ctest --test-dir build/dev --show-only=json-v1 | python3 -B tests/harness/runner/jobs.py "$@"; }
 
-# tested_commit: prints HEAD, or nothing if the files differ from it. The two files that the run itself writes do not count.
+# tested_commit: prints HEAD, or nothing if the run tests something else. The two files that the run itself writes do not count.
 tested_commit() {
+    ! env | grep -vE '^CROCKET_E2E_(BUILD|KEEP|PORT_BASE)=' | grep -qE '^(CROCKET|CROCKET_E2E_[A-Z_]+|ONLY|ORACLE|ROCKETMQ_VERSION)=' || return 0
     changes=$(git status --porcelain -- . ':!tests/jobs.txt' ':!tests/server/campaign/MATRIX.md' 2>/dev/null) && [ -z "$changes" ] && git rev-parse --short=9 HEAD
 }
 
@@ -22,28 +23,35 @@ run_round() {
     round=$((round + 1))
     say "==== round $round: $(say "$chosen" | grep -c .) of $(say "$waiting" | grep -c .) waiting jobs"
     waiting=$(say "$waiting" | grep -vxF "$chosen")
-    commit=$(tested_commit)
+    commit=$(tested_commit) taken=$chosen
     install_for_chosen
-    [ -n "$chosen" ] || return 0
-    build_for_chosen
+    [ -z "$chosen" ] || build_for_chosen
     results=build/long/$round && mkdir -p $results
-    run_and_count
+    [ -z "$chosen" ] || run_and_count
     if [ -z "$commit" ] || [ "$commit" != "$(tested_commit)" ]; then
-        say 'tests/jobs.txt gets only the durations: a pass counts for a commit, and the checkout has changes that are not committed'
+        say 'tests/jobs.txt gets only the durations: the checkout has uncommitted changes, or a variable such as CROCKET changes what is tested'
         commit=-
     fi
-    say "$chosen" | grep -Fx "$(cut -d' ' -f1 "$ended")" >$results/ended.names
-    jobs_table record "$commit" "$ended" "$notes" $(cat $results/ended.names) || die 'tests/jobs.txt could not be written'
+    jobs_table record "$commit" "$ended" "$notes" $taken || die 'tests/jobs.txt could not be written'
 }
 
-# test_long [MINUTES] [WORD...]: words limit the run to the jobs that have one in their names.
+# jobs_named WORD: all jobs of that part, else the job called so, else those with the word in their names.
+jobs_named() {
+    case " $PARTS " in *" $1 "*) listed -L "^$1\$" && return ;; esac
+    listed | grep -xF -e "$1" || listed | grep -F -e "$1" || die "there is no job \"$1\"; ./dev test --list has them all"
+}
+
+# test_long WORD...: a number is the minutes, and other words limit the run to some jobs.
 test_long() {
-    minutes=100000
-    case ${1:-x} in *[!0-9]*) ;; *) minutes=$1 && shift ;; esac
-    waiting=$(listed)
-    if [ $# -gt 0 ]; then
-        waiting=$(for word; do listed | grep -xF -e "$word" || listed | grep -F -e "$word" || die "there is no job \"$word\"; ./dev test --list has them all"; done) || exit
-    fi
+    minutes=100000 names=''
+    for word; do
+        case $word in
+        *[!0-9]*) names="$names $word" ;;
+        0* | ??????*) die "test: --long needs minutes from 1 to 99999, not $word" ;;
+        *) minutes=$word ;;
+        esac
+    done
+    waiting=$(if [ -z "$names" ]; then listed; else for name in $names; do jobs_named "$name"; done; fi) || exit
     if [ $only_list = yes ]; then
         jobs_table overdue $waiting
         return

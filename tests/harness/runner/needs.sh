@@ -49,26 +49,40 @@ targets_of() {
     esac
 }
 
-# The scripts of the chosen tests that may name an older release.
+# The scripts of the chosen tests that may name an older release. Quick forms do without: a release builds for minutes.
 scripts_of_chosen() {
-    for name in $(listed -L patient | grep -xF "$chosen"); do
+    for name in $(if [ "$CROCKET_TEST_ALL" = yes ]; then listed; else listed -L patient; fi | grep -xF "$chosen"); do
         case $name in
         e2e-long/*) echo "tests/e2e/parts/${name#*/}.sh" ;;
+        program/growth) ;;
         program/*) grep -lE "^# test ${name#*/}[,:]" tests/server/program/*.* || ls "tests/server/$name".* ;;
         esac
     done
 }
 
+# build_needed PATTERN COMMAND...: if a build fails, the tests that need it have failed, and the others run.
+build_needed() {
+    pattern=$1
+    shift
+    any_chosen "$pattern" || return 0
+    ("$@") && return
+    for name in $(say "$chosen" | grep -E "$pattern"); do
+        say "FAIL  $name was left out: \"$*\" has failed" >>"$failures"
+        count 0 1 "$name"
+    done
+    chosen=$(say "$chosen" | grep -vE "$pattern")
+}
+
 build_for_chosen() {
     build_configured "$preset" $(for name in $chosen; do targets_of "$name"; done | sort -u)
     if [ "$preset" != dev ]; then
-        if any_chosen "$WITH_SCENARIO"; then configure_and_build dev stepped_clock crocket_shared far_line; fi
-    elif [ -z "${CROCKET:-}" ] && any_chosen "$WITH_RELEASE_BUILD"; then
-        build_executable release
+        build_needed "$WITH_SCENARIO" configure_and_build dev stepped_clock crocket_shared far_line
+    elif [ -z "${CROCKET:-}" ]; then
+        build_needed "$WITH_RELEASE_BUILD" build_executable release
     fi
-    if any_chosen ^fuzzing/; then configure_and_build fuzz $(say "$chosen" | sed -n 's|^fuzzing/|fuzz_|p'); fi
-    if any_chosen ^tsan/; then configure_and_build tsan; fi
-    if any_chosen ^asan/; then configure_and_build asan crocket; fi
+    build_needed ^fuzzing/ configure_and_build fuzz $(say "$chosen" | sed -n 's|^fuzzing/|fuzz_|p')
+    build_needed ^tsan/ configure_and_build tsan
+    build_needed ^asan/ configure_and_build asan crocket
     if any_chosen "$WITH_OLDER_RELEASE"; then want_older_release || say "$no_release"; fi
     want_releases $(scripts_of_chosen)
 }

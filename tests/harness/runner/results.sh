@@ -105,7 +105,7 @@ results_end() {
         failed=$((failed + 1))
     fi
     if [ -n "${CI:-}" ] && [ -z "${may_skip:-}" ] && unexpected_skips >/dev/null; then
-        unexpected_skips | sed 's/^/FAIL  CI may skip only what tests\/run\/expected_skips.txt lists, not /'
+        unexpected_skips | sed 's/^/FAIL  CI may skip only what tests\/harness\/runner\/expected_skips.txt lists, not /'
         failed=$((failed + $(unexpected_skips | wc -l)))
     fi
     # A package that none of the chosen tests has missed does not count.

@@ -84,9 +84,10 @@ search_seeds() {
     case "$search ${1:-}" in
     *' ') set -- --minutes 1 ;;
     *' --seed' | *' --minutes') whole_number "$1" "${2:-}" ;;
-    'group -'*) ;;
+    'group -'*) is_own=yes ;;
     *) whole_number SEEDS "$1" && whole_number FIRST "${2:-1}" ;;
     esac
+    [ $# -le 2 ] || [ -n "${is_own:-}" ] || die "search: \"$3\" cannot be combined with \"$1 $2\"; ./dev search $search --help has the forms"
     target=$search
     [ "$search" != store ] || target=store_test_crash_sim
     configure_and_build dev "$target"

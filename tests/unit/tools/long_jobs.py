@@ -22,10 +22,10 @@ def jobs(*words):
     return subprocess.run(command, input=json.dumps(CTEST), stdout=subprocess.PIPE, text=True, check=True).stdout
 
 
-def record(commit, ended, notes=""):
+def record(commit, ended, notes="", failed=()):
     Path("ended").write_text(ended)
     Path("notes").write_text(notes)
-    jobs("record", commit, "ended", "notes", *SECONDS)
+    jobs("record", commit, "ended", "notes", *(line.split()[0] for line in ended.splitlines()), *failed)
     return {name: rest for name, *rest in (line.split() for line in TABLE.read_text().splitlines() if line[0] != "#")}
 
 
@@ -49,3 +49,7 @@ subprocess.run([*git, "commit", "-q", "--allow-empty", "-m", "release"], check=T
 Path("tests/releases/commits.txt").write_text(f"# a comment\n{subprocess.check_output(['git', 'rev-parse', 'HEAD'], text=True).strip()} 0.1.0\n")
 *late, summary = jobs("overdue", *SECONDS).splitlines()
 assert [line.split()[0] for line in late] == ["huge", "old"] and summary.startswith("2 of 4 jobs are overdue"), (late, summary)
+
+record("ddd", "", failed=["recent"])
+assert "has failed; it last passed at bbb" in jobs("overdue", "recent"), "a failure makes a job overdue"
+assert jobs("choose", 200, 200, *SECONDS).split() == ["recent", "old"]
