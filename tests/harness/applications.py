@@ -43,7 +43,7 @@ class Client(NamedTuple):
 
 
 def java(row, *program):
-    return "java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Duser.home=.", "-cp", f"{BUILT}/clients/{row}:{BUILT}/clients/{row}/lib/*", *program
+    return "java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-Duser.home=.", "-cp", f"{BUILT}/clients/{row}:{BUILT}/clients/{row}/lib/*", *program
 
 
 CLIENTS = {

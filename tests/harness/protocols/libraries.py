@@ -17,7 +17,8 @@ from . import Message, Refused
 
 LIBRARIES = ("java", "java-sdk", "go")  # rocketmq-client (Remoting), rocketmq-client-java (gRPC), rocketmq-client-go (Remoting)
 BUILT = os.environ.get("CROCKET_E2E_BUILD", f"{ROOT}/build/e2e")
-JAVA = ("java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", f"{BUILT}/sdk-java/classes:{BUILT}/sdk-java/lib/*")
+# JVMs in different namespaces can have the same process id. With performance data, the second one warns on its standard output.
+JAVA = ("java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp", f"{BUILT}/sdk-java/classes:{BUILT}/sdk-java/lib/*")
 RESPONSE_S = 60
 SET_REQUEST_MODE = 401
 
