@@ -22,6 +22,11 @@ die() { printf 'e2e: %s\n' "$*" >&2; exit 1; }
 # harness_python ARGUMENT...: Python that finds the package tests/harness.
 harness_python() { PYTHONPATH=$CHECKOUT/tests python3 -B "$@"; }
 
+# costs PART SECONDS PROCESSOR_SECONDS [QUICK_SECONDS QUICK_PROCESSOR_SECONDS] [alone]: CMake reads this line of a part. The numbers are
+# estimates, until tests/jobs.txt has the part. alone: nothing else may run beside its long form, since the product promises a time there, or a
+# client has a short timeout.
+costs() { :; }
+
 # seconds: wall clock, for the durations in the result lines.
 seconds() { date +%s; }
 

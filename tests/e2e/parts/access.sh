@@ -1,5 +1,7 @@
 # Users, policies and signed requests: what clients with access keys may do, and the commands that say so.
 
+costs access 100 90 25 2
+
 ACCESS_PROVIDERS=org.apache.rocketmq.auth
 access_settings() {
     printf '%s\n' authenticationEnabled=true authorizationEnabled=true \

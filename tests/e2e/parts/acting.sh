@@ -1,5 +1,7 @@
 # A slave acts for its dead master (enableSlaveActingMaster), and the master comes back. Sourced by run.sh, after replicas.sh (with its functions).
 
+costs acting 50 20
+
 ACTING_SETTINGS='enableSlaveActingMaster=true enableRemoteEscape=true totalReplicas=2 transactionCheckInterval=2000 transactionTimeOut=8000 transactionOpBatchInterval=500
 timerPrecisionMs=1000 brokerIP2=127.0.0.1'
 ACTING_TOPICS='DELAYED TIMED UNDECIDED RETRIED POPPED LEFT ORDERED LATER'

@@ -1,6 +1,8 @@
 # A machine of a cluster hangs, then it is cut off: with floating addresses a Java producer with its defaults goes on after seconds.
 # Sourced by run.sh.
 
+costs address 43 14 25 9
+
 # address_run SILENT END...: leaves what floating.sh says in the file address.
 address_run() {
     local out=$E2E_WORK/address silent=$1

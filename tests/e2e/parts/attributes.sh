@@ -1,6 +1,8 @@
 # Retention, rate, hand-over and lanes: Java's mqadmin sets and shows their attributes, they reach other brokers, and Java's broker opens a store that has used them all.
 # Sourced by run.sh.
 
+costs attributes 120 90
+
 ATTRIBUTES_POLICY='{"type":"CUSTOMIZED","customizedRetryPolicy":{"next":[1234]}}'
 
 # attributes_tool TEXT... -- ARGS...: mqadmin prints all these texts.

@@ -1,6 +1,8 @@
 # A cluster is copied while it is in use, and restored on empty machines; a deleted topic comes back. With the commands of
 # docs/backup.md and the machines of cluster.sh. Sourced by run.sh.
 
+costs backup 100 90 69 5
+
 backup_machine() { echo "$E2E_WORK/cluster/m$1/data"; }
 
 # backup_has TOPIC COUNT: the messages 1 to COUNT are there; more may be.

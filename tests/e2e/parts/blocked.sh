@@ -1,5 +1,7 @@
 # A message blocks an ordered queue of real consumers: it is found and skipped, and they go on. Sourced by run.sh.
 
+costs blocked 200 65 25 12
+
 blocked_proof() {
     local step=$1
     shift

@@ -1,5 +1,7 @@
 # One of two brokers gets more messages than it can take: producers that it refuses send to the other one. Sourced by run.sh.
 
+costs busy 17 7
+
 # busy_other: a second broker, twenty ports above the first one.
 busy_other() {
     local dir=$E2E_WORK/busy-other

@@ -1,5 +1,7 @@
 # libcrocket: its producers against the server under test, read back by the Java client. Sourced by run.sh after exchange.sh, whose step it uses.
 
+costs clib 100 90 50 2
+
 # clib_library: the folder with libcrocket.so that belongs to the executable, or the newest build's.
 clib_library() {
     local dir

@@ -3,6 +3,8 @@
 # All members of a group write to one file, a line for each message before it counts as consumed: MEMBER QUEUE OFFSET NUMBER. So the
 # file tells who got what, and in which order.
 
+costs clib_consume 79 13
+
 clib_consume() { "$E2E_WORK/clib-consume" namesrvAddr="$NAMESRV" consumeFromWhere=CONSUME_FROM_FIRST_OFFSET mqClientApiTimeout=20000 "$@"; }
 
 # clib_join LOG NAME COMMAND...: a member in the background. Leaves its process id in CLIB_PID.

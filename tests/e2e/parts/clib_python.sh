@@ -1,6 +1,8 @@
 # What stands on libcrocket: the package crocket for Python, and librocketmq.so, with the unmodified package that RocketMQ has for it. Programs
 # run outside of the checkout, with what was installed. Sourced by run.sh after clib.sh, whose library it uses.
 
+costs clib_python 150 85
+
 clib_python_home=$E2E_BUILD/clib-python
 clib_python_files=$E2E_DIR/clib/python
 

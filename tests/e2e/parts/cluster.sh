@@ -1,5 +1,7 @@
 # Three machines started with the same --peers, here as processes: a producer goes on when one of them dies. Sourced by run.sh.
 
+costs cluster 237 50 40 7
+
 # The machines' name servers: an address for each, so that they are machines to tools, and thirty ports in all.
 cluster_peers() { echo "127.0.0.1:$NAMESRV_PORT,127.0.0.2:$((NAMESRV_PORT + 30)),127.0.0.3:$((NAMESRV_PORT + 60))"; }
 

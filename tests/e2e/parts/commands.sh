@@ -3,6 +3,8 @@
 # On Crocket both tools are compared with the record of Java's tool on Java's broker; "run.sh oracle commands" compares that record and
 # our tool with the real thing. CROCKET_E2E_RECORD=yes with the oracle writes the record.
 
+costs commands 51 12
+
 COMMANDS_DATA=$CHECKOUT/tests/harness/data/mqadmin
 
 commands_settings() {

@@ -1,5 +1,7 @@
 # The console: what its pages ask, and, where there is a browser, that they show it. Sourced by run.sh.
 
+costs console 280 72 5 1
+
 # console_says NAME CALL TEXT...: the answer to the call has the texts. CONSOLE_SENDS is the body of a change.
 console_says() {
     local name=$1 answer text

@@ -1,5 +1,7 @@
 # The console of three machines with an application at work: its pages show what the brokers know. Sourced by run.sh.
 
+costs console_cluster 60 45
+
 console_cluster_admin() { "$CROCKET" admin "$@" -c DefaultCluster -n "$NAMESRV"; }
 
 console_cluster_setup() {

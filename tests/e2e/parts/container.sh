@@ -1,6 +1,8 @@
 # Two containers, each with the master of one group and the slave of the other, as Java's mqadmin adds and removes a broker and one of them dies.
 # Sourced by run.sh.
 
+costs container 20 6
+
 # container_broker FOLDER NAME PORT [key=value ...]: writes the broker's file, NAME.conf.
 container_broker() {
     local folder=$1 name=$2 port=$3 setting

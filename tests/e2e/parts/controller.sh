@@ -2,6 +2,8 @@
 #
 # The ten ports of a run: name server 0, brokers 3 and 7 with their neighbours, controllers 2, 6 and 9.
 
+costs controller 140 32 31 14
+
 CONTROLLER_PORTS='2 6 9'
 
 controller_peers() {

@@ -1,6 +1,8 @@
 # The Admin service, asked by a client that is made from RocketMQ's interface, as dashboards do. No release of RocketMQ has the service yet, so
 # nothing runs with the oracle. Sourced by run.sh.
 
+costs dashboard 4 1
+
 # dashboard_admin COMMAND ARGS...: our tool, as the user admin.
 dashboard_admin() { ROCKETMQ_ACCESS_KEY=admin ROCKETMQ_SECRET_KEY=admin-secret "$CROCKET" admin "$@"; }
 

@@ -3,6 +3,8 @@
 # A message takes 50 ms, and one in 200 takes 1 s. With libcrocket that is 3 s, as its new owner of a queue waits for the former one by itself.
 # deployment/replace.py does the replacing and the counting.
 
+costs deployment 540 300
+
 # deployment_broker NAME NUMBER
 deployment_broker() {
     local dir=$E2E_WORK/broker-$1 port=$((BROKER_PORT + $2 * 10))

@@ -1,6 +1,8 @@
 # Configurations of RocketMQ's DLedger groups: three members elect a master, lose it and go on. Then the store of Java's own group is
 # converted. Sourced by run.sh.
 
+costs dledger 187 31
+
 # member_port NUMBER: 0 to 2, each in a block of ten ports of its own: the broker there, and the choice of the master three above.
 member_port() { echo $((BROKER_PORT + 10 + $1 * 100)); }
 

@@ -1,6 +1,8 @@
 # The programs of examples/, as they are. Sourced by run.sh after clib.sh and sdk.sh, whose SDKs they use.
 
 # Six languages fill two cores. Beside another part, a JVM that has just started misses its client's time-out of 3 s.
+costs examples 90 55 16 1 alone
+
 # examples_run LANGUAGE...: the programs in these languages.
 examples_run() {
     local line log=$E2E_WORK/examples.log user=

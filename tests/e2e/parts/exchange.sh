@@ -1,5 +1,7 @@
 # One store directory, opened in turn by the Java broker and by the server under test. Sourced by run.sh.
 
+costs exchange 300 170 155 31
+
 # Small files, so that a few thousand messages roll all of them over: log 8 MiB, queue 1000 entries, index 2000 entries.
 EXCHANGE_SETTINGS='mappedFileSizeCommitLog=8388608 mappedFileSizeConsumeQueue=20000 maxHashSlotNum=1000 maxIndexNum=2000'
 # Undecided half messages are found soon, and never given up.

@@ -1,6 +1,8 @@
 # Every feature with the death of its master in the middle (FeaturesOverRestart): another machine goes on, and the dead one comes back as its
 # replica. CROCKET_E2E_FAILOVER=switch: it hands over in good order instead. Sourced by run.sh, after cluster.sh and restart.sh.
 
+costs failover 394 62 85 12
+
 cluster_moved() { cluster_master broker-a | grep -v '^127\.0\.0\.1:' | grep -q .; }
 
 # failover_by HOW: dies, or hands over in good order.

@@ -1,6 +1,8 @@
 # Header fields that are missing, sent twice, empty or of another type, compared with what Java's servers answer: tests/e2e/fields. Sourced by run.sh.
 # CROCKET_E2E_RECORD=yes with the oracle writes the record.
 
+costs fields 4 1
+
 fields_compare() {
     local kind=$1 dir=$E2E_WORK/fields what=compare
     [ "${CROCKET_E2E_RECORD:-no}-$kind" != yes-oracle ] || what=write

@@ -1,5 +1,7 @@
 # The SDKs, a probe and a browser through nginx, with the file of the manual. Sourced by run.sh, after sdk.sh.
 
+costs gateway 100 90 58 5
+
 GATEWAY_QUIET=65 # seconds; nginx ends streams that are quiet for 60 unless it is told otherwise
 
 # gateway_file DIR: the file of the manual with the addresses, ports and paths of this run. Its second server does not answer.

@@ -3,6 +3,8 @@
 # The SDKs for Java, Python and Node connect to the brokers' gRPC ports. Each has a producer and two consumers that compete for one queue, and
 # prints what happens, for sdk/held_once.py. The Go client consumes with queue locks, over Remoting.
 
+costs handover 90 48 35 12
+
 HANDOVER_NAME=handover
 
 # handover_broker NUMBER [OPTION...]: 0 to 2.

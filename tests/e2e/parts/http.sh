@@ -1,6 +1,8 @@
 # The HTTP port: curl, the clouds' unmodified SDKs and a browser, on machines made of namespaces. The checks are in http/. Sourced by run.sh.
 # CROCKET_E2E_TEST: only the checks with this in their names.
 
+costs http 240 55
+
 http_install() {
     local sdks=$E2E_DIR/http/sdks
     python_install "$E2E_BUILD/http-python" "$sdks/python/requirements.txt" &&

@@ -1,5 +1,7 @@
 # The JUnit suite with the Java client, and the same client's ordinary work with binary headers. Sourced by run.sh.
 
+costs java 100 90 70 12
+
 # java_junit LOG [TESTS [OPTION...]], java_tests NAME LOG [TESTS [OPTION...]]: the suite of the Java client against NAMESRV.
 java_junit() { java_target junit_run "$E2E_JAVA" "$@"; }
 java_tests() {

@@ -3,6 +3,8 @@
 # CROCKET_E2E_KILL_CYCLES (default 2) is how often, for each of asynchronous and synchronous flush; CROCKET_E2E_KILL_AFTER (default 2) is
 # how many seconds of production come before each death; CROCKET_E2E_KILL_FLUSH is for only one of the two.
 
+costs kill 100 90 88 8
+
 # loaded_and_killed KIND DIR TOPIC ACKED: killed_while_producing, while the load generator sends as fast as it can to another topic. The Java
 # client alone does not keep the server busy, so its deaths would hardly ever meet a large batch, a new segment or a checkpoint.
 loaded_and_killed() {

@@ -2,6 +2,8 @@
 # access.sh, controller.sh and replicas.sh. No setting has a blank.
 # shellcheck disable=SC2046
 
+costs legacy 160 80
+
 LEGACY_LISTED=legacyServers=127.0.0.1
 
 # Without the servers' user, Java's broker signs nothing.

@@ -1,6 +1,8 @@
 # Machines of a --peers cluster come and go: lists in any order, a configuration file with paths, addMachine and removeMachine, unread
 # messages of a group whose machine is gone, a second server on the same data. Sourced by run.sh, after cluster.sh.
 
+costs machines 330 75 61 8
+
 machines_address() { echo "127.0.0.$(($1 + 1)):$((NAMESRV_PORT + $1 * 30))"; }
 
 # machines_list NUMBER...: as --peers takes it.

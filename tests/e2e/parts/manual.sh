@@ -1,5 +1,7 @@
 # The commands and programs of the manual, as they stand there, page by page. Sourced by run.sh.
 
+costs manual 450 70 130 20
+
 manual_pages() {
     local page
     [ "$1" = crocket ] || return 0

@@ -1,6 +1,8 @@
 # What monitoring gets: names, types and labels of RocketMQ's exporter (tests/harness/data/metrics.tsv), and numbers that agree with what clients
 # counted. Sourced by run.sh.
 
+costs metrics 46 12 9 1
+
 # metrics_shape FILE: a line "NAME TYPE LABEL,LABEL" for each metric of a scrape that has a value, without the labels that all have.
 metrics_shape() {
     awk '

@@ -1,6 +1,8 @@
 # crocket mirror: the topics of one cluster in another one, over deaths of the mirror and of the target, from Crocket and from Java's broker.
 # Sourced by run.sh after exchange.sh.
 
+costs mirror 60 40 25 18
+
 # to_target COMMAND...: with the ports of the target.
 to_target() { NAMESRV=127.0.0.1:$((NAMESRV_PORT + 100)) NAMESRV_PORT=$((NAMESRV_PORT + 100)) BROKER_PORT=$((BROKER_PORT + 100)) "$@"; }
 

@@ -1,5 +1,7 @@
 # What came with the newest release that the tests know, with its client, also against its broker. Sourced by run.sh after java.sh.
 
+costs newest 17 2
+
 newest_suite() {
     local kind=$1 dir=$E2E_WORK/newest
     build_java

@@ -1,6 +1,8 @@
 # Back to an older release and forward again on one store directory: every feature over each change, messages of all kinds that one leaves to
 # the other, and users. CROCKET_OLDER names the executable of that release; without it the part is skipped. Sourced by run.sh.
 
+costs older 240 60
+
 older_start() {
     local CROCKET=$CROCKET_OLDER E2E_CONSOLE_PORT=0 # the oldest releases cannot do without a console
     crocket_start "$@"

@@ -1,6 +1,8 @@
 # consume.rate, consume.window and groupRetryPolicy, with unmodified clients on three brokers and a slave. Sourced by run.sh.
 # rate/proof.py starts the servers and the clients, and prints a line for each check.
 
+costs rate 160 60 alone
+
 rate_build_go() { (cd "$E2E_DIR/go" && go build -buildvcs=false -o "$E2E_BUILD/go-limited" ./limited); }
 
 part_rate() {

@@ -1,5 +1,7 @@
 # The README's commands as they stand there, from "./dev run" to the first program, in a copy of the checkout. Sourced by run.sh.
 
+costs readme 240 400
+
 readme_copy() { mkdir "$1" && (cd "$CHECKOUT" && git ls-files -z | xargs -0 cp -P --parents -t "$1"); }
 
 # readme_step NAME: one of tests/install/systems/steps.sh

@@ -1,6 +1,8 @@
 # Lost folders of a store: consume queues and key index are built from the log again, while old messages are read already
 # (ReadWhileRebuilding), also after a kill -9 in the middle. Sourced by run.sh.
 
+costs rebuild 100 90 52 5
+
 # So slow that there is time to look, and faster when that is done.
 REBUILD_SLOWLY='rebuildInBackgroundFrom=1000000 rebuildMaxBytesPerSecond=1000000'
 REBUILD_OLD=2000

@@ -1,5 +1,7 @@
 # What must not be served: bad requests of every feature, against a broker that makes no topics and no groups by itself. Sourced by run.sh.
 
+costs refusals 21 3 16 2
+
 part_refusals() {
     local kind=$1 dir=$E2E_WORK/refusals
     build_java

@@ -1,6 +1,8 @@
 # Topics move to a second region and back while unmodified clients use them: as planned, and by force while the first region hangs.
 # Sourced by run.sh. Uses the clients of scale.sh, which ask for routes as rarely as they do by default.
 
+costs regions 260 50
+
 # in_region NAME COMMAND...: with the broker and the ports of east or west.
 in_region() {
     local name=$1 above=0

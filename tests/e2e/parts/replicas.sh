@@ -1,5 +1,7 @@
 # Masters and slaves, each of them Crocket or Java's broker, and what is left when the master dies. Sourced by run.sh.
 
+costs replicas 100 90 18 3
+
 REPLICA_NAMESRV_PID=
 
 # replica_namesrv [OPTION...]: a name server of its own for the group: that of the server under test would die with its broker.

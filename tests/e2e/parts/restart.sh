@@ -1,6 +1,8 @@
 # Every feature with a restart in its middle (FeaturesOverRestart): in good order, by kill -9, and over to the other broker with the same
 # store directory. Sourced by run.sh.
 
+costs restart 100 90 110 15
+
 RESTART_SETTINGS='transactionCheckInterval=2000 transactionTimeOut=2000 transactionOpBatchInterval=500 enablePropertyFilter=true
 recallMessageEnable=true traceTopicEnable=true transactionCheckMax=1000 timerPrecisionMs=1000 timerFlushIntervalMs=1000'
 

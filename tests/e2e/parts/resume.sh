@@ -1,5 +1,7 @@
 # Remoting's consumers go on after a restart and after a reset, with exactly their messages. Sourced by run.sh.
 
+costs resume 130 50
+
 resume_build() {
     "$E2E_DIR/clients/build.sh" java4 && "$E2E_DIR/clients/build.sh" java5 &&
         javac -nowarn -proc:none -cp "$E2E_BUILD/clients/java4/lib/*" -d "$E2E_BUILD/resume" "$E2E_DIR/resume/Member.java" &&

@@ -1,6 +1,8 @@
 # Messages expire in front of slow consumers, and a purge outlives its master. With Java's client 4.9, Go's, the SDK for Python, and HTTP.
 # Sourced by run.sh. The replica group is that of parts/handover.sh.
 
+costs retention 90 35
+
 RETENTION_CLIENTS='java go sdk http'
 RETENTION_SECONDS=5
 

@@ -5,6 +5,8 @@
 # CROCKET_E2E_MOVE_MB: messages behind 100 queues that move at once; 100 MB unless set, 10000 for the full proof.
 # CROCKET_E2E_SCALE_CLIENTS: who uses the topics; java go sdk unless set.
 
+costs scale 172 45 59 3
+
 SCALE_BROKERS='broker-a broker-b broker-c broker-d broker-e'
 
 scale_port() {

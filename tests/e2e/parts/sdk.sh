@@ -1,5 +1,7 @@
 # The unmodified SDKs of RocketMQ 5, which speak gRPC. Each language has its suite in sdk/. Sourced by run.sh.
 
+costs sdk 100 90 60 6
+
 # All that the scenarios need; orphans of transactions are asked about after 2 s.
 SDK_SETTINGS='enableLmq=true enableMultiDispatch=true recallMessageEnable=true enablePropertyFilter=true transactionCheckInterval=2000
 transactionTimeOut=2000 transactionOpBatchInterval=500'

@@ -1,6 +1,8 @@
 # A static topic's queues move between two brokers of the kind under test and one of Java's, while unmodified clients send to and consume
 # from them. Sourced by run.sh after replicas.sh.
 
+costs statictopic 104 43 22 5
+
 STATIC_OUT=
 STATIC_TOPIC=fixed
 

@@ -1,5 +1,7 @@
 # A group of three brokers with very many topics, positions of consumers and users changes its master. Sourced by run.sh.
 
+costs tables 60 35 10 6
+
 # tables_broker NUMBER: 0 to 2.
 tables_broker() {
     local dir=$E2E_WORK/brokers/$1 port=$((BROKER_PORT + $1 * 10))

@@ -1,5 +1,7 @@
 # A controller of ours takes the place of Java's, under Java brokers that go on running. Sourced by run.sh, after controller.sh.
 
+costs takeover 100 90 40 7
+
 takeover_peers() { echo "n0-127.0.0.1:$((NAMESRV_PORT + 2))"; }
 
 # java_controller_start DIR

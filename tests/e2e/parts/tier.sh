@@ -2,6 +2,8 @@
 # clients; the server breaks, hangs and refuses; the broker loses its disk. The S3 server is versitygw. Then buckets as each cloud has them
 # (buckets/buckets.py). Sourced by run.sh.
 
+costs tier 100 90 105 11
+
 TIER_GATEWAY=v1.8.0
 TIER_KEY=tier-access-key
 TIER_SECRET=tier-secret-of-the-test

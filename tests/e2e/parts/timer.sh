@@ -1,5 +1,7 @@
 # Messages with a delivery time over stops and deaths of the server: none is lost. Sourced by run.sh after exchange.sh, whose step it uses.
 
+costs timer 42 9 6 1
+
 # timed TOPIC MS: 300 messages of the topic for later. Each death gets a topic of its own: a broker forgets the last seconds of offsets.
 timed() { java_run Produce topic="$1" count=300 later="$2" acked="$E2E_WORK/timer.acked"; }
 

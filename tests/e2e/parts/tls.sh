@@ -1,5 +1,7 @@
 # TLS with Java's clients and tools: out of the box, with certificates on both sides, and with new certificates under load. Sourced by run.sh.
 
+costs tls 100 90 80 14
+
 # tls_java OPTIONS PROGRAM ARGS...: a program of tests/e2e/java with the client's TLS options.
 tls_java() {
     local JAVA_RUN_OPTIONS=$1

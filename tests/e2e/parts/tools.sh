@@ -1,5 +1,7 @@
 # Crocket's own tools as scripts use them: exit codes, what is printed where, files of every kind. Sourced by run.sh.
 
+costs tools 100 90 12 1
+
 # gives NAME STATUS PATTERN COMMAND...: the command ends with that exit status, and what it prints has a line for the extended regular
 # expression.
 gives() {

@@ -1,6 +1,8 @@
 # The wheel for Python, built once, on other interpreters in their development mode. Sourced by run.sh after clib_python.sh, whose functions it uses.
 # shellcheck disable=SC2154
 
+costs wheel 100 70 50 35
+
 # wheel_test VERSION: the interpreter's own pip installs it.
 wheel_test() {
     local clib_python_home clib_python_package=python-$1
