@@ -133,10 +133,11 @@ static void flush(struct consumer *c)
 void consumer_read(struct consumer *c)
 {
     uint8_t bytes[65536];
-    ssize_t n;
+    ssize_t n = 0;
     while (c->fd >= 0 && (n = read(c->fd, bytes, sizeof bytes)) > 0)
         CHECK(&c->s->w, nghttp2_session_mem_recv(c->h2, bytes, (size_t)n) == n, "an answer is not HTTP/2");
-    flush(c);
+    if (n != 0) /* a server that has closed the connection takes no response to its ping */
+        flush(c);
 }
 
 void consumer_connect(struct consumer *c, struct server *s, const char *id)
