@@ -481,7 +481,7 @@ def a_pause_survives_scaling():
     crocket("create topic held-fifo --type fifo")
     crocket("pause topic held-fifo")
     refused("admin scale held-fifo --brokers b -w 0", 1, "resume it first")
-    expect_topic("held-fifo", 8, 8, False, 4, {"message.type": "FIFO"})
+    expect_topic("held-fifo", 8, 8, False, 4, {"message.type": "FIFO", "key.hash": "java"})
 
 
 def name_servers_differ():
