@@ -113,7 +113,7 @@ def replica_away():
     damage(0, 3)
     damage(0, 6)
     damage(1, 6)
-    relay = servers.spawn("relay", "-Bm program.support.late_response 9877 9876 clusterAddrTable", program=sys.executable)
+    relay = servers.spawn("relay", "-Bm server.program.support.late_response 9877 9876 clusterAddrTable", program=sys.executable)
     will_say("listening", relay.log)
     restarted = start(0, env=os.environ | dict(NAMESRV_ADDR="127.0.0.1:9877"))
     await_topic("orders")
