@@ -42,11 +42,14 @@ function(judged_test NAME PROGRAM)
   elseif(patient IN_LIST GIVEN_LABELS OR e2e IN_LIST GIVEN_LABELS)
     set(COST 200 160) # a whole core, until "./dev test --long" has measured it
   else()
-    set(COST 3 1)
+    set(COST 4 1)
   endif()
   list(POP_FRONT COST SECONDS PROCESSOR_SECONDS)
+  # A sanitizer makes the work take longer, but not the waiting.
+  math(EXPR SECONDS "${SECONDS} + (${SLOWDOWN} - 1) * ${PROCESSOR_SECONDS}")
+  math(EXPR PROCESSOR_SECONDS "${SLOWDOWN} * ${PROCESSOR_SECONDS}")
   # ctest's jobs are tenths of a core (ctest.sh). Two more are for the start of a test, which is its busiest time.
-  math(EXPR TENTHS "2 + 10 * ${SLOWDOWN} * ${PROCESSOR_SECONDS} / ${SECONDS}")
+  math(EXPR TENTHS "2 + 10 * ${PROCESSOR_SECONDS} / ${SECONDS}")
   add_test(NAME ${NAME} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/harness/runner/judge ${NAME} ${PROGRAM} ${GIVEN_UNPARSED_ARGUMENTS})
   set_tests_properties(${NAME} PROPERTIES LABELS "${GIVEN_LABELS}" TIMEOUT ${TEST_SECONDS} SKIP_RETURN_CODE 77 COST ${SECONDS} PROCESSORS ${TENTHS}
                                           ${GIVEN_PROPERTIES})
