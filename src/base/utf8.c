@@ -55,9 +55,7 @@ size_t utf8_repair(char *to, struct str s)
 
 void utf8_add_valid(struct buf *out, struct str s)
 {
-    for (ptrdiff_t at; (at = str_not_utf8(s)) >= 0; s = str_skip(s, (size_t)at + 1)) {
-        buf_add(out, s.ptr, (size_t)at);
-        buf_add_lit(out, UTF8_REPLACEMENT);
-    }
-    buf_add_str(out, s);
+    uint8_t *to = s.len ? buf_extend(out, utf8_repair(NULL, s)) : NULL;
+    if (to)
+        utf8_repair((char *)to, s);
 }
