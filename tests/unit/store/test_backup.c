@@ -207,6 +207,8 @@ static void overtake(void *arg, int64_t done, int64_t total)
         return;
     t->cleanings--;
     struct clog_files *old = log_of(t->f.dir.path);
+    /* A pass over a log of two files is never overtaken, since the newest file stays. One filling may leave only two. */
+    fill_and_stop(t);
     fill_and_stop(t);
     write_file(t, "retained/log/1", "saved");
     write_file(t, "compaction/saved", "saved");
