@@ -1,7 +1,6 @@
 /* Warns of what a command of mqadmin can lose, as the planner sees it. The command then does as Java's tool would. */
 #include "admin/risks.h"
 
-#include "admin/print/safe_text.h"
 #include "base/need.h"
 #include "model/attribute_times.h"
 #include "model/group_config.h"
@@ -37,7 +36,7 @@ void risks_warn(struct planner *r, enum plan_kind kind, struct str name, const s
         out->action = PLAN_NOTHING;
     for (const struct plan_warning *w = out->warnings; w; w = w->next)
         if (w->risk != RISK_NONE)
-            safe_print(stderr, "crocket: warning: %s\n", w->text);
+            admin_warn(w->text);
 }
 
 void risks_of_groups(struct admin *a, const struct rmq_brokers *brokers, const struct json *configs)

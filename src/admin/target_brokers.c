@@ -1,5 +1,6 @@
 /* Finds the brokers that a command has to change, and applies the change to each of them. */
 #include "admin/admin_int.h"
+#include "admin/print/safe_text.h"
 #include "base/need.h"
 #include "client/failover.h"
 #include <errno.h>
@@ -28,11 +29,17 @@ static void learn_internal_address(const struct admin *a)
     rmq_free(&brief);
 }
 
+void admin_warn(const char *text)
+{
+    safe_print(stderr, "crocket: warning: %s\n", text);
+}
+
 int admin_init_client(const struct admin *a, struct rmq_client *c, struct err *err)
 {
     learn_internal_address(a);
     if (rmq_init_tool(c, args_get(&a->args, "namesrvAddr"), TIMEOUT_MS, err))
         return -1;
+    c->warn = admin_warn;
     c->change = a->client.change; /* a second client works for the same change */
     if (!admin_follows_masters(a->command) || rmq_await_failovers(c, print_failover, err) == 0)
         return 0;

@@ -3,6 +3,7 @@
 
 #include "base/log.h"
 #include "base/need.h"
+#include "client/admin/pinned.h"
 #include <stdlib.h>
 
 #define EACH_BROKER(b, region)                                                                                         \
@@ -228,18 +229,17 @@ static void find_leftovers(struct mirror_audit *a, int region, bool any_has_move
 
 /* ---- topics as a whole ---- */
 
-/* Translates "broker:queues;broker:queues" for the other region. Returns NULL if a broker has no counterpart. */
-static const char *translate_order(struct mirror_audit *a, int home, struct str rest)
+/* Translates a pinned list for the other region. Returns an empty one if a broker has no counterpart. */
+static struct str translate_order(struct mirror_audit *a, int home, struct str rest)
 {
-    const char *out = "";
-    for (struct str item, name; str_item(&rest, ';', &item) && str_split(&item, ':', &name);) {
-        const struct audit_broker *other = audit_counterpart(a, home, &(struct audit_broker){.side.broker = name});
+    struct str out = STR_NULL;
+    for (struct pinned_entry e; pinned_next(&rest, &e);) {
+        const struct audit_broker *other = audit_counterpart(a, home, &(struct audit_broker){.side.broker = e.broker});
         if (other == NULL)
-            return NULL;
-        out = need(
-            arena_printf(&a->arena, "%s%s%.*s:%.*s", out, *out ? ";" : "", STR_ARG(other->side.broker), STR_ARG(item)));
+            return STR_NULL;
+        out = need_str(pinned_apply(&a->arena, out, PINNED_EVENT(PINNED_APPEND, other->side.broker, e.queues)).list);
     }
-    return *out ? out : NULL;
+    return out;
 }
 
 /* Name servers keep the queues among which the producers of an ordered topic choose. */
@@ -254,11 +254,11 @@ static void check_order(struct audit_part *part)
     if (c == NULL || !c->order || part->lag.uncounted || !mirror_can_move(a->args.conf) ||
         (part->brokers[0] && part->brokers[0]->java && part->back) || rmq_order_conf(home, c->name, &text, IGNORED))
         return;
-    const char *wanted = translate_order(a, part->back, text);
-    if (wanted == NULL || (rmq_order_conf(other, c->name, &there, IGNORED) == 0 && str_eqz(there, wanted)))
+    const struct str wanted = translate_order(a, part->back, text);
+    if (wanted.len == 0 || (rmq_order_conf(other, c->name, &there, IGNORED) == 0 && str_eq(there, wanted)))
         return;
-    if (!a->args.mends || rmq_set_order_conf(other, c->name, wanted, &err))
-        audit_finds(part, CHECK_SETTINGS, "the order configuration in %s is not \"%s\": %s", other->namesrv, wanted,
+    if (!a->args.mends || rmq_set_pinned(other, c->name, wanted, &err))
+        audit_finds(part, CHECK_SETTINGS, "the order configuration in %s is not \"%s\": %s", other->namesrv, wanted.ptr,
                     err.text);
 }
 

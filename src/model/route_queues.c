@@ -3,6 +3,7 @@
  * on it: queues are sorted by the names of the brokers, or as the topic's order configuration lists them. A static
  * topic has one order for all brokers.
  */
+#include "model/pinned_list.h"
 #include "model/route.h"
 #include "model/topic_config.h"
 
@@ -60,34 +61,22 @@ static void add_broker(struct route_queue_list *l, const struct topic_route *r, 
     }
 }
 
-/* Takes the next "broker-a:4" from "broker-a:4;broker-b:4". */
-static bool next_configured(struct str *rest, struct str *name, int32_t *queues)
-{
-    struct str one;
-    while (str_split(rest, ';', &one))
-        if (str_split(&one, ':', name) && str_to_i32(one, queues) && *queues > 0)
-            return true;
-    return false;
-}
-
 /* Adds the queues of the topic's order configuration, also those whose master is not available: a hash must select the
  * same queue then. */
 static void add_configured(struct route_queue_list *l, const struct topic_route *r)
 {
-    struct str rest = r->order_topic_conf, name;
-    int32_t n;
-    while (next_configured(&rest, &name, &n))
-        for (int32_t id = 0; id < n; id++)
-            l->items[l->count++] = (struct route_queue){name, address_of(r, name, TOPIC_PERM_WRITE), id, id};
+    struct str rest = r->order_topic_conf;
+    for (struct pinned_entry e; pinned_next(&rest, &e);)
+        for (int32_t id = 0; id < e.queues; id++)
+            l->items[l->count++] = (struct route_queue){e.broker, address_of(r, e.broker, TOPIC_PERM_WRITE), id, id};
 }
 
 static int64_t count_queues(const struct topic_route *r, int32_t perm, bool configured)
 {
-    struct str rest = r->order_topic_conf, name;
+    struct str rest = r->order_topic_conf;
     int64_t all = 0;
-    int32_t n;
-    while (configured && next_configured(&rest, &name, &n))
-        all += n;
+    for (struct pinned_entry e; configured && pinned_next(&rest, &e);)
+        all += e.queues;
     for (size_t i = 0; !configured && i < r->queue_count; i++)
         all += queues_of(&r->queues[i], perm);
     return all;

@@ -109,9 +109,9 @@ static int resend(struct admin *a, struct err *err)
     struct dead_letter_resend r = {a, str_from(p.name), admin_text(a, "id"), .once = !args_has(&a->args, "again")};
     int rc = dead_letters_resend(&r, err);
     if (r.lacks_marks)
-        plain_warn("a broker may not remember which dead letters were resent; the next call then sends them again");
+        admin_warn("a broker may not remember which dead letters were resent; the next call then sends them again");
     if (rc && r.sent)
-        plain_warn(PLAIN_TEXT(a, "dead letters that were resent before the failure: %zu", r.sent));
+        admin_warn(PLAIN_TEXT(a, "dead letters that were resent before the failure: %zu", r.sent));
     if (rc)
         return -1;
     if (a->out.json)

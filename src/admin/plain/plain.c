@@ -199,15 +199,10 @@ int plain_pause(struct plain *p, enum plan_reach reach, struct err *err)
 
 /* ---- output ---- */
 
-void plain_warn(const char *text)
-{
-    safe_print(stderr, "crocket: warning: %s\n", text);
-}
-
 void plain_print_warnings(struct plan *plan)
 {
     for (; plan->warnings; plan->warnings = plan->warnings->next)
-        plain_warn(plan->warnings->text);
+        admin_warn(plan->warnings->text);
 }
 
 int plain_result(struct plain *p, const char *result)

@@ -51,8 +51,6 @@ const char *plain_new_secret(struct admin *a, struct err *err); /* user.c; NULL:
 int plain_result(struct plain *p, const char *result);
 /* Prints the result of "set", with old and new values. Returns 0. */
 int plain_print_changes(struct plain *p);
-/* Prints to standard error, which --dry-run and --json show, too. */
-void plain_warn(const char *text);
 void plain_print_warnings(struct plan *plan); /* and forgets them */
 #define PLAIN_TEXT(a, ...) ((const char *)need(arena_printf(&(a)->client.arena, __VA_ARGS__)))
 

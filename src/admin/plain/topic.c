@@ -28,7 +28,7 @@ static void accept_as_normal(struct plain *p, struct kv_table *wanted)
         !plan_any_has(&p->plan, KEY_HASH, KEY_HASH_JAVA))
         return;
     settings_put(&p->a->client.arena, wanted, type, STR_NULL);
-    plain_warn(PLAIN_TEXT(p->a, "topic %s takes other types, too. To refuse them: crocket set topic %s --type normal",
+    admin_warn(PLAIN_TEXT(p->a, "topic %s takes other types, too. To refuse them: crocket set topic %s --type normal",
                           p->name, p->name));
 }
 
@@ -120,8 +120,7 @@ static const struct arg_option restore_options[] = {
     {OPT_PLAIN_CLUSTER},
 };
 
-/* Brokers can have restored different deletions. One that has missed the deletion has the topic, but nothing to restore, so its
- * queues may not be pinned again. */
+/* A broker that has missed the deletion has the topic, but nothing to restore, so its queues may not be pinned again. */
 static void warn_of_moved_keys(struct admin *a)
 {
     struct plain p;
@@ -129,14 +128,9 @@ static void warn_of_moved_keys(struct admin *a)
     if (plain_find(&p, a, PLAN_TOPIC, false, IGNORED) || rmq_pinned(&a->client, str_from(p.name), &list, IGNORED) ||
         list.len == 0)
         return;
-    const struct str before = rmq_pinned_at_deletion(&a->client, str_from(p.name));
-    if (before.len && !str_eq(before, list))
-        plain_warn(
-            PLAIN_TEXT(a, "topic %s had the pinned queues %.*s and now has %.*s, so keys have moved to other queues",
-                       p.name, STR_ARG(before), STR_ARG(list)));
     PLAN_EACH(m, &p.plan)
         if (m->has && kv_table_i64(&m->now, SET_QUEUES) && pinned_queues_of(list, m->broker.name) == 0)
-            plain_warn(PLAIN_TEXT(
+            admin_warn(PLAIN_TEXT(
                 a,
                 "the queues of %.*s are not pinned, so keys may have moved to other queues. To pin them: crocket set topic %s --ordered",
                 STR_ARG(m->broker.name), p.name));

@@ -110,7 +110,7 @@ static void note_secret(struct admin *a, const char *secret)
 static void warn_unless_enabled(struct plain *p, const char *key)
 {
     if (p->masters.count && str_eqz(planner_config(&p->planner, 0, key), "false"))
-        plain_warn(PLAIN_TEXT(p->a, "this limits nobody while %.*s has %s=false; see crocket help access",
+        admin_warn(PLAIN_TEXT(p->a, "this limits nobody while %.*s has %s=false; see crocket help access",
                               STR_ARG(p->masters.items->name), key));
 }
 
@@ -221,7 +221,7 @@ static int set(struct admin *a, struct err *err)
     if (plain_run(&p, err))
         return -1;
     if (p.plan.holders < p.masters.count)
-        plain_warn(PLAIN_TEXT(
+        admin_warn(PLAIN_TEXT(
             a, "only %zu of %zu brokers have user %s; crocket create user with its permissions adds it to the others",
             p.plan.holders, p.masters.count, p.name));
     return print_user(&p, "changed");

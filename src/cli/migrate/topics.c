@@ -9,6 +9,7 @@
 #include "base/need.h"
 #include "client/admin/connection.h"
 #include "client/admin/group.h"
+#include "client/admin/pinned.h"
 #include "client/admin/topic.h"
 #include "os/clock.h"
 

@@ -282,19 +282,6 @@ int rmq_delete_group_topics(struct rmq_client *c, const char *cluster, struct st
     return rmq_delete_topic(c, cluster, rmq_dead_letter_topic(c, group), rc ? IGNORED : err) ? -1 : rc;
 }
 
-/* ---- order configuration ---- */
-
-int rmq_set_order_conf(struct rmq_client *c, struct str topic, const char *conf, struct err *err)
-{
-    return conf ? rmq_put_kv(c, ORDER_NAMESPACE, topic, str_from(conf), err)
-                : rmq_delete_kv(c, ORDER_NAMESPACE, topic, err);
-}
-
-int rmq_order_conf(struct rmq_client *c, struct str topic, struct str *out, struct err *err)
-{
-    return rmq_get_kv(c, ORDER_NAMESPACE, topic, out, err);
-}
-
 /* ---- offsets and groups, from brokers ---- */
 
 static int add_ranges(struct rmq_client *c, const struct json *map, struct rmq_topic_stats *out, struct err *err)

@@ -41,11 +41,6 @@ int rmq_check_retries_are_own(struct rmq_client *c, const char *cluster, struct 
 int rmq_delete_group_topics(struct rmq_client *c, const char *cluster, struct str group, struct err *kept,
                             struct err *err);
 
-/* Set and read the order configuration, "broker:queues;broker:queues", which name servers keep. conf NULL removes
- * it. */
-int rmq_set_order_conf(struct rmq_client *c, struct str topic, const char *conf, struct err *err);
-int rmq_order_conf(struct rmq_client *c, struct str topic, struct str *out, struct err *err);
-
 struct rmq_queue_range {
     struct message_queue queue;
     int64_t min_offset, max_offset, updated_ms; /* updated_ms: time of the last message; 0: none yet */

@@ -178,7 +178,7 @@ def restores_keep_the_list() -> None:
     delete("back")
     ask(BROKERS["a"], UPDATE_TOPIC, topic="back", defaultTopic="TBW102", readQueueNums=4, writeQueueNums=4, perm=6, topicFilterType="SINGLE_TAG", order="true")
     delete("back", "a")
-    exits(0, "had the pinned queues b:8;a:8 and now has b:8;a:4", "restore topic back")
+    exits(0, 'changes from "b:8;a:8" to "b:8;a:4", so keys move', "restore topic back")
 
 
 def plans_count_all_unread() -> None:

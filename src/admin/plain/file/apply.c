@@ -95,7 +95,7 @@ static int read_login(struct admin *a, const struct file_entry *e, struct wordin
 static void warn_once(const struct apply *x, const char *text)
 {
     if (!x->has_warned)
-        plain_warn(text);
+        admin_warn(text);
 }
 
 static int read_start(struct apply *x, struct plan *p, struct plan_start start, struct err *err)
@@ -270,7 +270,7 @@ static int check_permissions(struct apply *x, bool is_dry, struct err *err)
         return 0;
     if (!is_dry)
         return err_set(err, why.code, "nothing was changed: %s", why.text);
-    plain_warn(PLAIN_TEXT(x->a, "without --dry-run this would be refused: %s", why.text));
+    admin_warn(PLAIN_TEXT(x->a, "without --dry-run this would be refused: %s", why.text));
     return 0;
 }
 
@@ -301,7 +301,7 @@ static int apply(struct admin *a, struct err *err)
         return -1;
     output_lines(&a->out, x->shown.text);
     if (deletes_users(x) && !args_has(&a->args, "prefix"))
-        plain_warn("--prune deletes users of the whole cluster, for good; --prefix limits it to those of one team");
+        admin_warn("--prune deletes users of the whole cluster, for good; --prefix limits it to those of one team");
     if (check_permissions(x, is_dry, err) || (!is_dry && (confirm(x, err) || run_plans(x, err))))
         return -1;
     if (a->out.json) {

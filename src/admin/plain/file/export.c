@@ -35,7 +35,7 @@ static void write_entry(struct admin *a, const struct plan *p, struct buf *text)
     else
         settings_file_write(text, p->kind, str_from(p->name), &words);
     if (left.len)
-        plain_warn(PLAIN_TEXT(a, "%s %s is exported without %s", plan_kind_names[p->kind], p->name, left.ptr));
+        admin_warn(PLAIN_TEXT(a, "%s %s is exported without %s", plan_kind_names[p->kind], p->name, left.ptr));
 }
 
 static int export_kind(struct admin *a, struct planner *r, enum plan_kind kind, struct buf *text, struct err *err)

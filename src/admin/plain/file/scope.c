@@ -122,7 +122,7 @@ int scope_read_files(struct admin *a, struct file_entries *out, struct err *err)
         if (scope_has(a, e.name))
             out->entries[kept++] = e;
         else
-            plain_warn(PLAIN_TEXT(a, "%s, line %zu: %s %s is left alone, as it is outside --prefix", e.path, e.line,
+            admin_warn(PLAIN_TEXT(a, "%s, line %zu: %s %s is left alone, as it is outside --prefix", e.path, e.line,
                                   plan_kind_names[e.kind], e.name.ptr));
     }
     if (out->count && kept == 0) /* with another team's folder, --prune would delete all that has the prefix */
@@ -130,7 +130,7 @@ int scope_read_files(struct admin *a, struct file_entries *out, struct err *err)
                        args_get(&a->args, "prefix"));
     out->count = kept;
     if (out->empty_path && args_has(&a->args, "prune"))
-        plain_warn(
+        admin_warn(
             PLAIN_TEXT(a,
                        "--prune deletes nothing, because %s is empty, as after a failed export. Restore or remove "
                        "that file",

@@ -117,7 +117,7 @@ static void check_list(struct settings_check *c, const struct rmq_settings *mast
             return;
         exists |= t != NULL;
         is_used |= t && has_key_hash(t);
-        unasked = pinned_without(&c->client.arena, unasked, m->name);
+        unasked = pinned_apply(&c->client.arena, unasked, PINNED_EVENT(PINNED_REMOVE, m->name)).list;
         most = pinned > most ? pinned : most;
         if (has != pinned && odd.len == 0) {
             odd = m->name;

@@ -48,6 +48,7 @@ struct rmq_scale {
     bool paused;          /* no broker takes messages, though the topic is not leaving all of them */
     bool has_lite_groups; /* groups read its lite topics, and the brokers count what is left for them */
     struct str order_conf;
+    bool is_unsorted;            /* producers follow a pinned list that is not in the order of the brokers' names */
     struct rmq_carrier *brokers; /* all masters, sorted by name */
     size_t count;
     struct str *groups;

@@ -6,12 +6,17 @@
 
 /* ---- key-value table ---- */
 
+static bool pin(struct rem_request *rq, struct str topic, struct str list, struct refusal *no)
+{
+    return routes_pin(namesrv_of(rq)->routes, rq->arena, topic, list, rq->cmd->language == REM_LANG_JAVA, no);
+}
+
 static bool put_kv(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
 {
     const struct kv_config_req *h = header;
     struct namesrv *ns = namesrv_of(rq);
-    if (rq->cmd->language == REM_LANG_JAVA && str_eq(h->kv_namespace, KV_NAMESPACE_ORDER))
-        return routes_put_pinned_from_java(ns->routes, rq->arena, h->key, h->value, no);
+    if (str_eq(h->kv_namespace, KV_NAMESPACE_ORDER) && !str_is_null(h->value))
+        return pin(rq, h->key, h->value, no);
     return kv_config_put(ns->kv, h->kv_namespace, h->key, h->value, no);
 }
 
@@ -29,6 +34,8 @@ static void get_kv(struct rem_request *rq, const void *header)
 static bool delete_kv(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
 {
     const struct kv_config_req *h = header;
+    if (str_eq(h->kv_namespace, KV_NAMESPACE_ORDER))
+        return pin(rq, h->key, STR_NULL, no);
     return kv_config_delete(namesrv_of(rq)->kv, h->kv_namespace, h->key, no);
 }
 
