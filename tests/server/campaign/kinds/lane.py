@@ -93,6 +93,9 @@ class Case(Kind):
         self.has_messages &= not self.has_0_1_0()
         for body in self.failed if type(operation).__module__.endswith("mirror_switch_forced") else ():  # it takes no dead letters along
             self.ledger.promise(body, Must.NOTHING)
+        # If the canary closes while the topic is deleted, its dead letters become those of the base group, as dead_letters says.
+        for body in self.failed if type(operation).__module__.endswith("undelete") else ():
+            self.ledger.promises[body].key = ""
 
     def dead_letters(self, group):
         """The canary's messages are dead letters of the base group if that could not take them. crocket where then does not say "consumed"."""
