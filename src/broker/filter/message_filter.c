@@ -139,26 +139,36 @@ enum filter_verdict message_filter_wants(const struct message_filter *f, const s
 
 enum batch_selection { SELECTS_NONE, SELECTS_SOME, SELECTS_ALL };
 
-/* The properties of the record itself apply to all its messages. A compressed batch may have any. */
+/* The properties of the record itself apply to all its messages. A compressed batch may have any others. */
 static enum batch_selection select_in_batch(struct message_filter *f, const struct store_entry *e,
                                             const struct msg_view *record)
 {
-    if (message_filter_wants(f, e, record) == FILTER_YES)
+    const bool is_by_tag = message_filter_wants_all(f) || message_filter_is_tag(f);
+    bool is_unreadable = record->m.sys_flag & MSG_FLAG_COMPRESSED, any = false, all = true;
+    /* An expression such as "n IS NULL" is true for the record, although its messages have the property. */
+    if ((is_by_tag || is_unreadable) && message_filter_wants(f, e, record) == FILTER_YES)
         return SELECTS_ALL;
-    if (message_filter_is_tag(f) && msg_tags_code(record->m.properties))
+    if (is_by_tag && msg_tags_code(record->m.properties))
         return SELECTS_NONE;
     struct msg_view one = *record;
     struct msg_batch_entry inner;
     struct str rest = record->m.body;
-    bool is_unreadable = record->m.sys_flag & MSG_FLAG_COMPRESSED, any = false, all = true;
+    struct buf both = {0};
     while (!is_unreadable && (all || !any) && msg_batch_next(&rest, &inner, &is_unreadable)) {
-        one.m.properties = inner.properties;
+        buf_clear(&both);
+        buf_add_str(&both, inner.properties);
+        if (inner.properties.len && inner.properties.ptr[inner.properties.len - 1] != '\2')
+            buf_add_byte(&both, '\2');
+        buf_add_str(&both, record->m.properties);
+        is_unreadable |= !buf_ok(&both);
+        one.m.properties = buf_str(&both);
         const struct store_entry entry = {.tags_code = msg_tags_code(inner.properties)};
         bool is_wanted = message_filter_wants(f, &entry, &one) == FILTER_YES;
         any |= is_wanted;
         all &= is_wanted;
         f->steps += f->data && f->data->sql ? sql_steps(f->data->sql) : 1;
     }
+    buf_free(&both);
     if (is_unreadable || (any && !all))
         return SELECTS_SOME;
     return any ? SELECTS_ALL : SELECTS_NONE;
@@ -183,7 +193,7 @@ bool message_filter_refuse_batch(const struct message_filter *f, struct str grou
         no, REFUSED_ILLEGAL_OPERATION,
         "group %.*s cannot read the next batch of topic %.*s, which is stored as one record (queue.type=BatchCQ): %s",
         STR_ARG(group), STR_ARG(topic),
-        f->batches == BATCHES_REFUSED ? "only Remoting consumers that pull can unpack it"
+        f->batches == BATCHES_REFUSED ? "only Remoting consumers of version 5 that pull can unpack it"
                                       : "the SQL filter may select only some of its messages; filter by tags instead");
     LOG_LIMITED(LOG_WARN, "broker", "%s", no->text); /* push consumers show no error */
     return false;

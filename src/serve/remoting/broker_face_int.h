@@ -53,6 +53,8 @@ void face_free_pins(struct face_loop *fl);
 void face_free_sends(struct face_loop *fl);
 
 struct caller face_caller(struct rem_request *rq);
+/* Returns whether the client is older than RocketMQ 5, or follows such a client, as that for Go does. */
+bool face_is_before_5(const struct rem_command *c);
 /* Returns which queue ids the client uses: those of single brokers (clients before RocketMQ 5, and those in other
  * languages that follow them), or those of a whole static topic. logical: header field `lo`. */
 enum queue_kind face_queue_kind(const struct rem_command *c, bool logical);

@@ -37,7 +37,7 @@ def bodies(group):
 for group in READERS:
     assert bodies(group) == ["single"]
     for _ in range(2):
-        assert "only Remoting consumers that pull" in (text := refusal_of(lambda group=group: bodies(group))), text
+        assert "only Remoting consumers of version 5 that pull" in (text := refusal_of(lambda group=group: bodies(group))), text
 says("cannot read the next batch of topic stream", servers["server"].log, 10)
 
 
@@ -53,3 +53,7 @@ def pull(kind, expression):
 assert pull("TAG", "*") and pull("TAG", "t1") and not pull("TAG", "other")
 assert pull("SQL92", "n >= 0") and not pull("SQL92", "n > 5")
 assert "only some of its messages" in (text := refusal_of(lambda: pull("SQL92", "n = 1"))), text
+assert not pull("SQL92", "n IS NULL") and pull("SQL92", "n >= 0 AND UNIQ_KEY IS NOT NULL")
+
+client.connections[client.writer("stream").address].version = 409  # Java 4.9 would take the batch for one message
+assert "of version 5" in (text := refusal_of(lambda: pull("TAG", "*"))), text
