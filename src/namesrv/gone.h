@@ -33,9 +33,10 @@ void gone_add(struct gone *g, const struct gone_broker *b, enum gone_how how, in
 void gone_tell(struct gone *g, const struct gone_broker *b, int64_t now_ms);
 /* Returns whether a broker of this name and address (null: any) is in the list, and was registered before. */
 bool gone_has(const struct gone *g, struct str broker_name, struct str addr);
-/* Returns whether a broker is still expected to register, among those whose name is wanted. */
-bool gone_any_expected(const struct gone *g, int64_t now_ms, bool (*wanted)(const void *arg, struct str broker_name),
-                       const void *arg);
+/* Returns whether a broker is still expected to register, among those whose name is wanted. or_stopped: those that were shut
+ * down count too. */
+bool gone_any_expected(const struct gone *g, int64_t now_ms, bool or_stopped,
+                       bool (*wanted)(const void *arg, struct str broker_name), const void *arg);
 /* A broker with an unknown address has registered. It may be the group's former master, whose id as a slave is unknown. */
 void gone_note_newcomer(struct gone *g, struct str broker_name);
 /* Gives the group's master GONE_NO_ID, because a slave has become master. It is still a replica. */

@@ -170,7 +170,9 @@ bool routes_may_be_incomplete(struct routes *r, struct str topic)
         return false;
     pthread_rwlock_rdlock(&r->lock);
     bool is_known = map_get(&r->topics, topic) != NULL;
-    bool may = (others_may_follow || !is_known) && gone_any_expected(&r->gone, now, lacks_topics_of, r);
+    /* When a whole cluster restarts, its brokers were shut down before their name server. */
+    bool may =
+        (others_may_follow || !is_known) && gone_any_expected(&r->gone, now, others_may_follow, lacks_topics_of, r);
     pthread_rwlock_unlock(&r->lock);
     return may;
 }

@@ -165,6 +165,24 @@ static void a_route_waits_for_expected_groups_but_not_for_long(void **state)
     stop();
 }
 
+static void a_route_waits_for_groups_that_were_shut_down_with_the_name_server(void **state)
+{
+    start(0);
+    add("a");
+    add("b");
+    leave("a", ROUTES_LEAVE_ASKED);
+    leave("b", ROUTES_LEAVE_ASKED);
+    AWAIT(is_saved("\"b\""));
+    stop();
+    start(HOUR_MS);
+    assert_true(waits("T"));
+    add("a");
+    assert_true(waits("T"));
+    clock_forward(4000); /* the other one may be retired */
+    assert_false(waits("T") || waits("unknown"));
+    stop();
+}
+
 static void all_have_time_to_come_back(void **state)
 {
     start(0);
@@ -294,6 +312,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(who_does_not_come_back_is_missing, setup, teardown),
         cmocka_unit_test_setup_teardown(a_route_waits_for_expected_groups_but_not_for_long, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_route_waits_for_groups_that_were_shut_down_with_the_name_server, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(all_have_time_to_come_back, setup, teardown),
         cmocka_unit_test_setup_teardown(a_broker_that_was_shut_down_stays_a_member, setup, teardown),
         cmocka_unit_test_setup_teardown(the_names_in_the_file_of_an_older_release_are_taken_over, setup, teardown),
