@@ -6,6 +6,7 @@
 #include "base/need.h"
 #include "client/admin/broker.h"
 #include "client/admin/namesrv.h"
+#include "client/admin/pinned.h"
 #include "client/shared_settings.h"
 
 #include <errno.h>
@@ -187,10 +188,20 @@ static const struct arg_option put_options[] = {
     {"v", "value", "VALUE", true, "value"},
 };
 
+/* A null value removes the key. */
+static int write_kv(struct admin *a, struct str value, struct err *err)
+{
+    const char *space = admin_option(a, "namespace");
+    const struct str key = admin_text(a, "key");
+    if (strcmp(space, ORDER_NAMESPACE) == 0)
+        return rmq_set_pinned(&a->client, key, value, PINNED_BY_HAND, err);
+    return str_is_null(value) ? rmq_delete_kv(&a->client, space, key, err)
+                              : rmq_put_kv(&a->client, space, key, value, err);
+}
+
 static int update_kv(struct admin *a, struct err *err)
 {
-    if (rmq_put_kv(&a->client, admin_option(a, "namespace"), admin_text(a, "key"),
-                   str_from(args_get(&a->args, "value")), err))
+    if (write_kv(a, str_from(args_get(&a->args, "value")), err))
         return -1;
     return output_line(&a->out, "create or update kv config to namespace success.");
 }
@@ -202,7 +213,7 @@ static const struct arg_option delete_options[] = {
 
 static int delete_kv(struct admin *a, struct err *err)
 {
-    if (rmq_delete_kv(&a->client, admin_option(a, "namespace"), admin_text(a, "key"), err))
+    if (write_kv(a, STR_NULL, err))
         return -1;
     return output_line(&a->out, "delete kv config from namespace success.");
 }

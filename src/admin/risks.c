@@ -59,7 +59,7 @@ void risks_of_groups(struct admin *a, const struct rmq_brokers *brokers, const s
     }
 }
 
-void risks_of_options(struct admin *a, const struct rmq_brokers *brokers, enum plan_kind kind)
+bool risks_of_options(struct admin *a, const struct rmq_brokers *brokers, enum plan_kind kind)
 {
     static const char *const names[PLAN_KINDS] = {"topic", "groupName", "username"};
     static const struct {
@@ -75,7 +75,7 @@ void risks_of_options(struct admin *a, const struct rmq_brokers *brokers, enum p
                    {"userType", SET_USER_TYPE, "Normal", "Normal"}};
     struct planner r = risks_planner(a, brokers);
     struct kv_table wanted = {0};
-    struct plan p;
+    struct plan p = {0};
     for (size_t i = 0; i < sizeof options / sizeof options[0]; i++) {
         const struct str value = admin_text(a, options[i].option);
         if (value.len && (options[i].when == NULL || str_ieq(value, str_from(options[i].when))))
@@ -86,4 +86,5 @@ void risks_of_options(struct admin *a, const struct rmq_brokers *brokers, enum p
     bool deletes = str_starts(str_from(a->command->name), STR_LIT("delete"));
     if (deletes || wanted.pair_count)
         risks_warn(&r, kind, admin_text(a, names[kind]), deletes ? NULL : &wanted, &p);
+    return p.warns_of_keys;
 }

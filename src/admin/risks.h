@@ -5,8 +5,8 @@
 #include "admin/admin_int.h"
 #include "client/admin/plan/plan.h"
 
-/* For the topic, group or user that the running command changes or deletes. */
-void risks_of_options(struct admin *a, const struct rmq_brokers *brokers, enum plan_kind kind);
+/* For the topic, group or user that the running command changes or deletes. Returns whether it has warned that keys move. */
+bool risks_of_options(struct admin *a, const struct rmq_brokers *brokers, enum plan_kind kind);
 
 /* For commands that take them from a file. */
 void risks_of_groups(struct admin *a, const struct rmq_brokers *brokers, const struct json *configs);

@@ -257,7 +257,7 @@ static void check_order(struct audit_part *part)
     const struct str wanted = translate_order(a, part->back, text);
     if (wanted.len == 0 || (rmq_order_conf(other, c->name, &there, IGNORED) == 0 && str_eq(there, wanted)))
         return;
-    if (!a->args.mends || rmq_set_pinned(other, c->name, wanted, &err))
+    if (!a->args.mends || rmq_set_pinned(other, c->name, wanted, PINNED_COMPUTED, &err))
         audit_finds(part, CHECK_SETTINGS, "the order configuration in %s is not \"%s\": %s", other->namesrv, wanted.ptr,
                     err.text);
 }

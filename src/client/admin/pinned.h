@@ -22,11 +22,14 @@ int pinned_without_former(struct rmq_client *c, struct str *list, bool is_asked,
  * `scale` changes the list of a topic that it has moved. */
 struct str pinned_with(struct arena *a, struct str list, struct str broker, const struct topic_config *t, bool adds);
 
+enum pinned_source {
+    PINNED_COMPUTED,  /* from the topic's queues */
+    PINNED_BY_HAND,   /* the user has written the list */
+    PINNED_ANNOUNCED, /* the caller has warned that keys move, or knows that no producer gets the list */
+};
 /* Both change the list on all name servers. An empty list is removed. */
 int rmq_change_pinned(struct rmq_client *c, struct str topic, const struct pinned_event *e, struct err *err);
-int rmq_set_pinned(struct rmq_client *c, struct str topic, struct str list, struct err *err);
-/* Sorts a list that no producer gets, so no key moves. */
-int rmq_sort_unused_pinned(struct rmq_client *c, struct str topic, struct str list, struct err *err);
+int rmq_set_pinned(struct rmq_client *c, struct str topic, struct str list, enum pinned_source source, struct err *err);
 /* Removes the list of a topic that is deleted in a cluster (NULL: in all), except for the brokers of other clusters. */
 int rmq_unpin(struct rmq_client *c, const char *cluster, struct str topic, struct err *err);
 /* Gives an ordered topic that is restored at a broker the list that it had. Java's and older name servers do not keep that,

@@ -68,7 +68,8 @@ class Walk:
         return self.tool(f"set topic {self.topic} --key-hash java")
 
     def write_list(self):
-        return self.tool(f"admin updateOrderConf -m put -t {self.topic} -v {self.list_of(2)}")
+        command = self.random.choice(["updateOrderConf -m put -t", "updateKvConfig -s ORDER_TOPIC_CONFIG -k"])
+        return self.tool(f"admin {command} {self.topic} -v {self.list_of(2)}")
 
     def move(self):
         return self.tool(f"admin scale {self.topic} --brokers {','.join(self.random.sample(BROKERS, 2))} -w 0")
@@ -94,8 +95,8 @@ class Walk:
         after = queues(self.topic)
         said += servers["names"].log()[logged:]
         print(self.topic, step.__name__, after, said)
-        if not has_list and step in (self.mqadmin_updates, self.write_list):
-            return  # these give a topic its first list, so no key was pinned
+        if not has_list and step == self.mqadmin_updates:
+            return  # mqadmin changes the queues before the name server gets a list, and no key was pinned
         if step == self.restore:
             before = self.at_deletion
         if before and after and step == self.move:  # brokers forward each queue, so only its number counts
