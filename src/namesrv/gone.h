@@ -12,7 +12,7 @@
 #include "model/gone_broker.h"
 
 enum {
-    GONE_MAX = 1000,                     /* when there are more, the oldest are forgotten */
+    GONE_MAX = 5000,                     /* when there are more, the oldest are forgotten */
     GONE_DEAD_MS = 3 * 24 * 3600 * 1000, /* from then on a dead broker is listed as stopped */
     GONE_TOLD_MS = 30000,                /* a broker that cannot open its ports says so more often than that */
     GONE_NO_ID = -1,                     /* of a former master. It is listed as stopped: its controllers report it */

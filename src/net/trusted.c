@@ -20,7 +20,7 @@
 
 /* ---- looking up host names ---- */
 
-enum { NAMES_MAX = 32, AGAIN_MS = 1000, REFRESH_MS = 3000 };
+enum { NAMES_MAX = 512, AGAIN_MS = 1000, REFRESH_MS = 3000 };
 
 struct trusted_names {
     atomic_int users; /* users of the struct: the owner and the thread that looks up names; the last one frees it */

@@ -80,6 +80,7 @@ void access_free(struct access *a)
     saved_table_end(&a->file);
     access_free_users(a);
     pthread_mutex_destroy(&a->changing);
+    map_free(&a->servers, NULL);
     pthread_mutex_destroy(&a->signers_lock);
     access_free_founders(a);
     free(a->cluster);

@@ -44,7 +44,7 @@ struct code_list {
 
 bool access_has_code(const struct code_list *l, int32_t code);
 
-enum { FOUNDERS_MAX = 4, SIGNERS_MAX = 16, TICKETS_MAX = 32 };
+enum { FOUNDERS_MAX = 4, SIGNERS_MAX = 16, SERVERS_MAX = 4096, TICKETS_MAX = 32 };
 
 struct ticket {
     uint8_t bytes[TICKET_SIZE];
@@ -87,10 +87,9 @@ struct access {
     char signers[SIGNERS_MAX][64];
     size_t signer_count;
     char *servers_user; /* user with which other servers sign; NULL: none */
-    /* Addresses outside of trustedAddresses from which servers_user has signed requests; a new one replaces the
-     * oldest. */
-    char servers[SIGNERS_MAX][64];
-    size_t server_count;
+    /* Addresses outside of trustedAddresses from which servers_user has signed requests, such as those of other shards.
+     * When it has SERVERS_MAX, it begins anew. */
+    struct map servers;
     struct ticket tickets[TICKETS_MAX]; /* a new one replaces the oldest; protected by signers_lock */
     size_t ticket_count;
     struct access *next_local; /* next in the list of local_users.c */

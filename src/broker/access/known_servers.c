@@ -47,10 +47,11 @@ static bool has_server(struct access *a, const struct net_address *from, bool ad
     char text[64];
     struct str host = net_address_host(from, text);
     pthread_mutex_lock(&a->signers_lock);
-    size_t most = a->server_count < SIGNERS_MAX ? a->server_count : SIGNERS_MAX;
-    bool found = has_host(a->servers, most, host);
+    bool found = map_get(&a->servers, host) != NULL;
+    if (!found && add && a->servers.count == SERVERS_MAX)
+        map_clear(&a->servers, NULL);
     if (!found && add)
-        snprintf(a->servers[a->server_count++ % SIGNERS_MAX], sizeof a->servers[0], "%.*s", STR_ARG(host));
+        (void)map_put(&a->servers, host, a, NULL);
     pthread_mutex_unlock(&a->signers_lock);
     return found;
 }

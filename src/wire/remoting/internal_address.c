@@ -1,5 +1,6 @@
 #include "wire/remoting/internal_address.h"
 
+#include "base/map.h"
 #include "net/lookup.h"
 #include "net/trusted.h"
 #include "os/clock.h"
@@ -12,7 +13,7 @@
 #define LIST_FIELD    "internalAddresses" /* "ADVERTISED=INTERNAL;..." */
 #define OWN_NAME_HOST "127.0.1.1"         /* to which Debian resolves a machine's own name */
 
-enum { BROKERS_MAX = 512, REMEMBER_MS = 60000 };
+enum { BROKERS_MAX = 4096, REMEMBER_MS = 60000 };
 
 struct broker_addresses {
     char advertised[NET_HOST_PORT], internal[INTERNAL_ADDRESS]; /* "": the entry is unused */
@@ -28,7 +29,8 @@ static char peer_host[NET_HOST_PORT];
 static bool is_enabled;
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct broker_addresses brokers[BROKERS_MAX];
-static atomic_size_t count; /* while it is 0, nobody takes the lock */
+static struct map by_advertised; /* the entries in use */
+static atomic_size_t count;      /* while it is 0, nobody takes the lock */
 
 /* ---- a broker's own address ---- */
 
@@ -64,10 +66,13 @@ bool internal_choose(const char *ip1, const char *ip2, const char *listen_host, 
 
 static struct broker_addresses *find(struct str advertised)
 {
-    for (struct broker_addresses *b = brokers; b < brokers + count; b++)
-        if (str_eqz(advertised, b->advertised))
-            return b;
-    return NULL;
+    return map_get(&by_advertised, advertised);
+}
+
+static void clear(struct broker_addresses *b)
+{
+    map_del(&by_advertised, str_from(b->advertised));
+    *b = (struct broker_addresses){0};
 }
 
 static struct broker_addresses *oldest(void)
@@ -86,11 +91,14 @@ static struct broker_addresses *put(struct str advertised, struct str internal)
     struct net_addresses to;
     if (b == NULL || !str_eqz(internal, b->internal)) {
         if (b)
-            *b = (struct broker_addresses){0};
+            clear(b);
         if (advertised.len == 0 || advertised.len >= NET_HOST_PORT || !net_addresses_begin(&to, internal) || !to.count)
             return NULL;
         if (b == NULL)
             b = count < BROKERS_MAX ? &brokers[count++] : oldest();
+        clear(b);
+        if (!map_put(&by_advertised, advertised, b, NULL))
+            return NULL;
         *b = (struct broker_addresses){.is_loopback = net_address_is_loopback(to.list),
                                        .is_own = trusted_has(&own_machine, to.list)};
         memcpy(b->advertised, advertised.ptr, advertised.len);
