@@ -74,6 +74,11 @@ static void print_result(const struct figures *f, const struct sizing *s)
     if (value(f, ZONES) > 1)
         printf(", %s in each of %s zones,", text(s->per_zone, AMOUNT_COUNT), text(value(f, ZONES), AMOUNT_COUNT));
     printf(" for %s messages/s of %s\n", text(s->messages, AMOUNT_COUNT), text(value(f, SIZE), AMOUNT_BYTES));
+    if (s->shards > 1)
+        printf("These are %s shards of %s machines: start one with --peers, and add each other with addShard.\n",
+               text(s->shards, AMOUNT_COUNT), text(value(f, COPIES), AMOUNT_COUNT));
+    else if (s->shards == 0 && s->machines > value(f, COPIES))
+        printf("A shard has 3 or 5 machines, one for each copy, so this layout needs replica groups made by hand.\n");
     if (!is_enough(s))
         printf("THAT IS NOT ENOUGH: it takes %s machines.\n", text(s->limits[s->decides].machines, AMOUNT_COUNT));
 }
@@ -232,7 +237,7 @@ void plan_print_json(const struct capacity_plan *p)
     struct jw w = jw_to(&out);
     const struct sizing *s = p->sizing;
     jw_begin_object(&w);
-    jw_members(&w, JW("machines", s->machines), JW("machinesPerZone", s->per_zone),
+    jw_members(&w, JW("machines", s->machines), JW("machinesPerZone", s->per_zone), JW("shards", s->shards),
                JW("machinesLeft", s->machines_left), JW("copiesLeft", s->copies_left),
                JW_DOUBLE("messagesPerSecond", s->messages), JW_BOOL("enough", is_enough(s)),
                JW("decidedBy", limit_rows[s->decides].json));

@@ -108,12 +108,22 @@ static double needed(struct sizing *s, const struct figures *f)
     return most;
 }
 
+/* Each machine of a shard has one copy of all the shard's messages. */
+static bool has_shards(const struct figures *f)
+{
+    return get(f, COPIES) == 3 || get(f, COPIES) == 5;
+}
+
 static void choose_machines(struct sizing *s, struct figures *f)
 {
     double zones = get(f, ZONES), given = get(f, MACHINES);
     if (f->all[MACHINES].source == FIGURE_ABSENT) {
         s->per_zone = fmax(ceil(needed(s, f) / zones - 1e-9), ceil(get(f, COPIES) / zones));
         s->machines = s->per_zone * zones;
+        if (has_shards(f)) {
+            s->machines = ceil(s->machines / get(f, COPIES)) * get(f, COPIES);
+            s->per_zone = ceil(s->machines / zones);
+        }
         return;
     }
     s->machines = given;
@@ -139,6 +149,7 @@ void sizing_make(struct sizing *s, struct figures *f)
     *s = (struct sizing){0};
     choose_machines(s, f);
     double zones = get(f, ZONES);
+    s->shards = has_shards(f) && fmod(s->machines, get(f, COPIES)) == 0 ? s->machines / get(f, COPIES) : 0;
     s->messages = get(f, MESSAGES);
     s->machines_left = zones > 1 ? s->machines - s->per_zone : 0;
     s->copies_left = (int)(get(f, COPIES) - ceil(get(f, COPIES) / zones));

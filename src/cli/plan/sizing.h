@@ -20,9 +20,10 @@ enum machine_limit {
 
 struct sizing {
     double machines, per_zone;
-    double messages;            /* messages per second at the peak */
-    double machines_left;       /* number of machines after the loss of the largest zone; 0: there is only one zone */
-    int copies_left;            /* number of copies of each message that are left at least after the loss of a zone */
+    double shards;        /* lists of --peers, with one machine for each copy; 0: they cannot build this cluster */
+    double messages;      /* messages per second at the peak */
+    double machines_left; /* number of machines after the loss of the largest zone; 0: there is only one zone */
+    int copies_left;      /* number of copies of each message that are left at least after the loss of a zone */
     enum machine_limit decides; /* resource that needs the most machines */
     struct limit_use {
         double limit;     /* capacity of one machine */
