@@ -239,7 +239,7 @@ static void describe_place(const struct discard_record *r, struct buf *out)
                    (long long)d->to - 1);
     else if (d->topic.len)
         buf_printf(out, " (log offset %lld)", (long long)d->log_offset);
-    else
+    else if (d->log_offset < DISCARD_SHARD_OFFSETS)
         buf_printf(out, " between the log offsets %lld and %lld", (long long)d->log_offset,
                    (long long)d->log_offset + d->log_size);
 }

@@ -22,6 +22,10 @@ enum discard_reason {
 #define DISCARD_TOO_OLD "older than the topic's retention"
 /* The detail that tells log files which went early from those which expired. */
 #define DISCARD_FILES_EARLY "commit log files deleted to make room"
+/* The messages of a lost shard were in no log of the broker that records them. Their record has this detail, followed by the
+ * shard's name, and a log offset of its own beyond any real log. */
+#define DISCARD_LOST_SHARD    "given up with the lost shard "
+#define DISCARD_SHARD_OFFSETS (INT64_C(1) << 59)
 
 /* What the messages were waiting for. */
 enum discard_kind { DISCARD_PLAIN, DISCARD_DELAYED, DISCARD_TIMED, DISCARD_HALF, DISCARD_POPPED, DISCARD_KINDS };

@@ -4,6 +4,7 @@
  * with the caller's changes. If a master does not respond to that, nothing is changed.
  */
 #include "model/attributes.h"
+#include "model/shard.h"
 #include "sdk/ask.h"
 #include "sdk/client.h"
 
@@ -18,7 +19,8 @@
 enum { READ_WRITE = TOPIC_PERM_READ | TOPIC_PERM_WRITE };
 
 struct topic_at_master {
-    enum { LACKING, PRESENT, UNREADABLE } state; /* UNREADABLE: the user lacks Get, or it is a broker of RocketMQ 4 */
+    /* UNREADABLE: the user lacks Get, or it is a broker of RocketMQ 4. ELSEWHERE: the topic uses other shards. */
+    enum { LACKING, PRESENT, UNREADABLE, ELSEWHERE } state;
     struct topic_config config;
 };
 
@@ -81,6 +83,15 @@ static bool read_copy(struct creation *c, size_t i, const crocket_error **err)
     return true;
 }
 
+static bool uses_shard_of(const struct creation *c, const struct topic_route *route, struct str broker)
+{
+    const struct str shard = shard_of_broker(broker);
+    for (size_t i = 0; i < route->queue_count; i++)
+        if (str_eq(shard_of_broker(route->queues[i].broker_name), shard))
+            return true;
+    return route->queue_count == 0 || c->model == NULL;
+}
+
 /* Anyone may read routes. They show the topic on unreadable masters, and on brokers that have no master now. */
 static bool read_route(struct creation *c, const crocket_error **err)
 {
@@ -95,6 +106,8 @@ static bool read_route(struct creation *c, const crocket_error **err)
     for (size_t i = 0; i < c->masters.count; i++) {
         if (c->copies[i].state == UNREADABLE && !topic_route_has(&route, c->masters.items[i].name))
             c->copies[i].state = LACKING;
+        if (c->copies[i].state == LACKING && !uses_shard_of(c, &route, c->masters.items[i].name))
+            c->copies[i].state = ELSEWHERE;
         c->lacking += c->copies[i].state == LACKING;
         c->unreadable += c->copies[i].state == UNREADABLE;
     }

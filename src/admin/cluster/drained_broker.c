@@ -73,7 +73,7 @@ static int find_retained(struct admin *a, const struct rmq_broker *b, struct rmq
     return 0;
 }
 
-static int check_retained(struct admin *a, const struct rmq_broker *b, struct err *err)
+int drained_broker_check_retained(struct admin *a, const struct rmq_broker *b, bool must_stop, struct err *err)
 {
     bool discards = args_has(&a->args, DISCARD_RETAINED);
     struct rmq_retained *retained;
@@ -85,7 +85,7 @@ static int check_retained(struct admin *a, const struct rmq_broker *b, struct er
         output_progress(&a->out, "%.*s retains %s: %s", STR_ARG(b->name), rmq_retained_text(&retained[i], text),
                         discards ? "they are discarded with the broker"
                                  : "its server has to run so long, unless you add --" DISCARD_RETAINED);
-    if (count && !discards && args_has(&a->args, "finish"))
+    if (count && !discards && must_stop)
         return err_set(err, ENOTSUP,
                        "the server of %.*s must not stop, as it retains messages of %zu topics, such as %.*s. "
                        "resendDeadLetters --purge returns dead letters to their group; --" DISCARD_RETAINED
@@ -102,7 +102,7 @@ int drained_broker_preview(struct admin *a, struct str name, struct err *err)
     const struct rmq_broker *b;
     if (find_master(a, name, &b, err))
         return -1;
-    return b ? check_retained(a, b, err) : 0;
+    return b ? drained_broker_check_retained(a, b, args_has(&a->args, "finish"), err) : 0;
 }
 
 int drained_broker_report(struct admin *a, struct str name, struct err *err)
@@ -119,23 +119,22 @@ int drained_broker_report(struct admin *a, struct str name, struct err *err)
     if (count_topics(a, b, &topics, &topic, err) || rmq_rest(&a->client, b->address, &rest, err))
         return -1;
     if (topics)
-        output_line(&a->out,
-                    "%.*s still has %zu topics, such as %.*s. New ones move when you run this again, static ones with "
-                    "\"scale\"; delete unused ones. Its server must not stop before",
-                    STR_ARG(name), topics, STR_ARG(topic));
-    else if (rest)
-        output_line(
-            &a->out,
-            "%.*s still has %lld messages: retries, delayed ones, or of static topics. Run this again before its "
-            "server stops",
+        return err_set(
+            err, EBUSY,
+            "%.*s still has %zu topics, such as %.*s. New ones move when you run this again, static ones with "
+            "\"scale\"; delete unused ones. Its server must not stop before",
+            STR_ARG(name), topics, STR_ARG(topic));
+    if (rest)
+        return err_set(
+            err, EBUSY,
+            "%.*s still has %lld messages: retries, delayed ones, or of static topics. Run this again before "
+            "its server stops",
             STR_ARG(name), (long long)rest);
-    else if (check_retained(a, b, err))
+    if (drained_broker_check_retained(a, b, true, err))
         return -1;
-    else
-        output_line(
-            &a->out,
-            "%.*s has nothing left for consumers: its server can stop. Then run cleanGoneBrokers; removeMachine takes a machine out of "
-            "--peers",
-            STR_ARG(name));
-    return 0;
+    return output_line(
+        &a->out,
+        "%.*s has nothing left for consumers: its server can stop. Then run cleanGoneBrokers; removeMachine "
+        "takes a machine out of --peers",
+        STR_ARG(name));
 }

@@ -4,9 +4,12 @@
 
 #include "admin/admin_int.h"
 
-/* Prints whether the broker's server can stop. Fails if only the retention of its messages forbids that. */
+/* Fails unless the broker has nothing left, so that its server can stop. */
 int drained_broker_report(struct admin *a, struct str name, struct err *err);
 /* For --dry-run: prints the promised messages that no move concerns, and fails if --finish would. */
 int drained_broker_preview(struct admin *a, struct str name, struct err *err);
+/* Prints the promised messages that no move concerns, and gives them up with --discard-retained. Otherwise it fails for such
+ * messages, if the server must_stop. */
+int drained_broker_check_retained(struct admin *a, const struct rmq_broker *b, bool must_stop, struct err *err);
 
 #endif

@@ -4,9 +4,11 @@
 #include "client/admin/pinned.h"
 #include "client/admin/topic.h"
 
-/* "create" takes all but the last, "set" all but the first. */
+/* "create" takes all but the last, "set" all but the first two. */
 static const struct arg_option options[] = {
     {NULL, "compact", NULL, false, "keep the last message of each key for ever"},
+    {NULL, "shards", "LIST", false,
+     "names of its shards, such as first,two, or all (default: the three with most free space)"},
     {NULL, "queues", "N", false, "queues on each broker (of a new topic 8)"},
     {NULL, "retention", "TIME", false,
      "keep messages for this time: 15m, 12h, 30d, 1y, forever, or default (the broker's time)"},
@@ -42,6 +44,7 @@ static int create(struct admin *a, struct err *err)
     accept_as_normal(&p, &wanted);
     if (plain_check_unchanged(&p, &wanted, err))
         return -1;
+    p.plan.shards = admin_text(a, "shards");
     if (p.plan.holders == 0)
         return plain_change(&p, &wanted, REACH_LACKING, err) ? -1 : plain_result(&p, "created");
     if (args_has(&a->args, "ordered") && plan_finish_pinning(&p.plan, &has_pinned, err))
@@ -50,9 +53,9 @@ static int create(struct admin *a, struct err *err)
     plain_result(&p, has_pinned ? "changed" : "unchanged");
     if (has_pinned)
         output_line(&a->out, "It existed, but not all name servers had its pinned queues.");
-    if (p.plan.holders < p.masters.count)
+    if (p.plan.holders < plan_topic_masters(&p.plan))
         output_line(&a->out, "It is on %zu of %zu brokers; crocket admin scale adds others.", p.plan.holders,
-                    p.masters.count);
+                    plan_topic_masters(&p.plan));
     return 0;
 }
 
@@ -172,8 +175,8 @@ static int purge_or_restore(struct admin *a, struct err *err)
 static const struct admin_command commands[] = {
     {"create topic", "create a topic, with its queues, retention and order", options, OPTION_COUNT, create, OF_TOPIC,
      .notes = topic_attribute_help},
-    {"set topic", "change the queues, retention or order of a topic; the rest stays", options + 1, OPTION_COUNT, set,
-     OF_TOPIC, .notes = topic_attribute_help},
+    {"set topic", "change the queues, retention or order of a topic; the rest stays", options + 2, OPTION_COUNT - 1,
+     set, OF_TOPIC, .notes = topic_attribute_help},
     {"delete topic", "delete a topic and its messages; the trash keeps them for deleteGraceHours",
      OPTIONS(cluster_options), delete_topic, OF_TOPIC},
     {"pause topic", "stop its producers when they next fetch the route; consumers go on", OPTIONS(cluster_options),

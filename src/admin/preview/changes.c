@@ -195,6 +195,7 @@ static const struct change_row {
     {REQ_MARK_RESENT, "mark", "dead letter of group", "consumerGroup", .brief = true},
     {REQ_ADD_GROUP_STARTS, "copy", "start times of groups", NULL},
     {REQ_GIVE_UP_RETAINED, "discard", "retained messages of topic", "topic", .brief = true},
+    {REQ_GIVE_UP_SHARD, "discard", "messages of shard", "shard", .brief = true},
     {REQ_RESUME_RETENTION, "end", "pause of retention", NULL},
     {REQ_REBUILD_QUEUES, "dismiss", "finding about emptied queues", "topic", .brief = true},
     {REQ_CLEAN_UNUSED_TOPIC, "delete", "consume queues of deleted topics", NULL},

@@ -10,6 +10,8 @@
 #include "model/retention.h"
 #include "store/queue/consumequeue.h"
 
+#include <stdio.h>
+
 static const char *const details[] = {
     [GIVEN_UP_WITH_TOPIC] = DISCARD_TOPIC_DELETED,
     [GIVEN_UP_WITH_BROKER] = "given up with the drained broker, before the end of their retention",
@@ -51,5 +53,18 @@ bool topic_give_up(struct broker *b, const struct caller *c, struct str topic, e
     if (!caller_may(c, MAY_DELETE, RESOURCE_TOPIC, topic, no) || topic_require(b, topic, no) == NULL)
         return false;
     store_each_queue_of(b->store, topic, note_queue, &(struct giving_up){b, what});
+    return discard_order_is_kept(b, no);
+}
+
+bool shard_give_up(struct broker *b, struct str shard, int64_t id, struct refusal *no)
+{
+    char detail[128];
+    if (shard.len > 100 || id <= 0)
+        return refuse(no, REFUSED_INVALID_PARAMETER, "that is not the name and the id of a shard");
+    snprintf(detail, sizeof detail, DISCARD_LOST_SHARD "%.*s", STR_ARG(shard));
+    discard_note(b, &(struct discard){.reason = DISCARD_DELETED,
+                                      .log_offset = DISCARD_SHARD_OFFSETS + 2 * (id % INT32_MAX),
+                                      .log_size = 1,
+                                      .detail = str_from(detail)});
     return discard_order_is_kept(b, no);
 }

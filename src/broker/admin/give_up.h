@@ -21,5 +21,7 @@ enum given_up {
 bool topic_has_promise(struct broker *b, struct str topic);
 /* Records the messages as discarded, durably. Deletes nothing. */
 bool topic_give_up(struct broker *b, const struct caller *c, struct str topic, enum given_up what, struct refusal *no);
+/* Records that the messages of another, lost shard are given up. id: that of the shard's entry. */
+bool shard_give_up(struct broker *b, struct str shard, int64_t id, struct refusal *no);
 
 #endif

@@ -122,6 +122,7 @@ static void put_store(struct jw *w, struct broker *b, const struct store_stats *
     put_info(w, "commitLogMaxOffset", "%" PRId64, st->log_max);
     put_info(w, "commitLogDirCapacity", "Total : %s, Free : %s.", human(st->disk_total, one),
              human(st->disk_free, two));
+    put_info(w, "commitLogDiskFreeBytes", "%" PRId64, st->disk_free);
     put_info(w, "remainHowManyDataToFlush", "%s", human(st->log_max - st->flushed, one));
     put_info(w, "remainHowManyDataToCommit", "%s", human(0, one));
     put_info(w, "remainTransientStoreBufferNumbs", "%d", INT32_MAX);

@@ -3,6 +3,7 @@
 #include "admin/print/time_text.h"
 #include "base/log.h"
 #include "cli/cmd.h"
+#include "client/admin/shards.h"
 #include "client/client.h"
 #include "client/tls_option.h"
 #include "mirror/audit.h"
@@ -261,10 +262,24 @@ static int print_status(const struct args *a, const struct mirror_conf *conf, st
     return incomplete ? -1 : 0;
 }
 
+/* A region that cannot be asked now may be the one that is lost, which is no reason to refuse. */
+static int check_no_shards(const char *namesrv, struct err *err)
+{
+    enum { ASK_MS = 1000 };
+    struct rmq_client c;
+    if (rmq_init(&c, namesrv, ASK_MS, err))
+        return -1;
+    const bool has_shards = rmq_check_no_shards(&c, "a mirror", err) && err->code == ENOTSUP;
+    rmq_free(&c);
+    return has_shards ? -1 : 0;
+}
+
 /* Mirrors until a signal ends the process. */
 static int run(const struct mirror_conf *conf, struct err *err)
 {
     sigset_t ends;
+    if (check_no_shards(conf->source, err) || check_no_shards(conf->target, err))
+        return -1;
     sigemptyset(&ends);
     sigaddset(&ends, SIGTERM);
     sigaddset(&ends, SIGINT);

@@ -28,14 +28,14 @@ static int ask_each(struct rmq_client *c, const struct request *rq, struct err *
     return rmq_tally_end(&t, err);
 }
 
-void rmq_tell_trouble(struct rmq_client *c, struct str cluster, const struct gone_broker *self)
+void rmq_tell_trouble(struct rmq_client *c, struct str cluster, struct str shard, const struct gone_broker *self)
 {
     struct str rest = str_from(c->namesrv);
     for (const char *address; (address = rmq_next_namesrv(c, &rest));)
         (void)rmq_ask(c, address,
                       REQUEST(REQ_BROKER_HEARTBEAT, broker_heartbeat_req, .cluster_name = cluster,
                               .broker_addr = self->addr, .broker_name = self->broker_name, .broker_id = self->id,
-                              .trouble = self->trouble),
+                              .trouble = self->trouble, .shard = shard),
                       NULL, IGNORED);
 }
 

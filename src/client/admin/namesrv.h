@@ -10,7 +10,7 @@
 const char *rmq_next_namesrv(struct rmq_client *c, struct str *rest);
 
 /* Tells all name servers why this broker runs, but cannot open its ports. Ignores name servers that do not answer. */
-void rmq_tell_trouble(struct rmq_client *c, struct str cluster, const struct gone_broker *self);
+void rmq_tell_trouble(struct rmq_client *c, struct str cluster, struct str shard, const struct gone_broker *self);
 int rmq_forget_gone_broker(struct rmq_client *c, const char *address, const struct gone_broker *b, struct err *err);
 
 /* Returns the configuration as lines of key=value. */

@@ -17,6 +17,6 @@ void closed_broker_tells(struct peers *peers, const struct broker_conf *conf, co
     if (peer == NULL)
         return;
     const struct gone_broker self = {str_from(conf->brokerName), str_from(address), NO_ID, .trouble = str_from(why)};
-    rmq_tell_trouble(&peer->client, str_from(conf->brokerClusterName), &self);
+    rmq_tell_trouble(&peer->client, str_from(conf->brokerClusterName), str_from(conf->shardName), &self);
     peers_give(peers, peer, PEER_ANSWERED);
 }

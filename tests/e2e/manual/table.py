@@ -28,6 +28,7 @@ PAGES_LEFT_OUT = {
     "docs/mirror.md": "two clusters; e2e:mirror and e2e:regions",
     "docs/performance.md": "measures for minutes",
     "docs/python-client.md": "needs packages of PyPI; e2e:clib_python runs its programs",
+    "docs/scaling.md": "six machines; program/shards",
     "docs/tiered-storage.md": "needs a bucket; e2e:tier",
 }
 

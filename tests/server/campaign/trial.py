@@ -123,6 +123,8 @@ class Trial:
             if machine not in self.late:
                 machine.start()
         self.wait_until_whole()
+        for operation in self.operations:
+            operation.begin(self)
         if not self.options.defaults:
             self.start_proxy()
 
@@ -141,6 +143,7 @@ class Trial:
             for kind, module in KINDS.items()
             for protocol in module.Case.protocols + (module.Case.libraries() if self.options.long else ())
             if not self.options.only or {kind, protocol} & set(self.options.only)
+            if kind not in self.operation.left_out
             if not (self.options.defaults and {kind, protocol} & NEED_SETTINGS)
         ]
         assert wave, "--only leaves no kind of message: the unmodified clients need --long"

@@ -4,6 +4,7 @@
  * gone. Replica groups are left to the controllers, which know the missing replicas.
  */
 #include "client/admin/doctor/doctor_int.h"
+#include "client/admin/shards.h"
 #include "client/route.h"
 
 /* Returns whether any broker with the same broker name is running. *back: the broker itself is back, or another one has
@@ -87,6 +88,22 @@ static void tell_closed(struct doctor *d, const struct gone_broker *g)
         doctor_finds(d, TROUBLE_GROUP_UNKNOWN, OF(g->broker_name));
 }
 
+/* One finding stands for all brokers of a shard that is down. */
+static void check_shards(struct doctor *d)
+{
+    struct rmq_shards all;
+    if (rmq_shards(&d->client, &all, IGNORED))
+        return;
+    for (size_t i = 0; i < all.count; i++)
+        if (shard_is_admitted(&all.items[i]) && !rmq_shard_runs(&all.items[i], d->info))
+            doctor_finds(d, TROUBLE_SHARD_DOWN, OF(all.items[i].name));
+}
+
+static bool is_down_with_shard(const struct doctor *d, const struct gone_broker *g)
+{
+    return was_found(d, TROUBLE_SHARD_DOWN, shard_of_broker(g->broker_name));
+}
+
 static bool check_gone(struct doctor *d, const struct gone_broker *g)
 {
     char age[DOCTOR_AGE];
@@ -95,7 +112,7 @@ static bool check_gone(struct doctor *d, const struct gone_broker *g)
         tell_closed(d, g);
         return true;
     }
-    if (back || was_told(d, g))
+    if (back || was_told(d, g) || is_down_with_shard(d, g))
         return false;
     doctor_finds(d, has_others ? TROUBLE_BROKER_GONE : TROUBLE_LAST_BROKER_GONE, OF(g->broker_name), OF(g->addr),
                  OF(doctor_age(age, g->for_ms)));
@@ -106,7 +123,7 @@ static void check_stopped(struct doctor *d, const struct gone_broker *g)
 {
     char age[DOCTOR_AGE];
     bool back;
-    if (g->for_ms < GONE_RESTART_MS || has_group(d, g, &back))
+    if (g->for_ms < GONE_RESTART_MS || has_group(d, g, &back) || is_down_with_shard(d, g))
         return;
     if (!was_found(d, TROUBLE_LAST_BROKER_GONE, g->broker_name) &&
         !was_found(d, TROUBLE_BROKER_STOPPED, g->broker_name))
@@ -116,6 +133,7 @@ static void check_stopped(struct doctor *d, const struct gone_broker *g)
 void doctor_checks_gone(struct doctor *d)
 {
     bool told = false;
+    check_shards(d);
     for (size_t i = 0; i < d->namesrvs.count; i++) {
         const struct gone_brokers *gone = &d->namesrvs.items[i].gone;
         for (size_t k = 0; k < gone->count; k++)

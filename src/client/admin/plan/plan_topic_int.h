@@ -5,6 +5,8 @@
 
 /* ---- plan_topic.c ---- */
 
+/* Returns a master that has the topic, or else one that gets it. */
+const struct plan_master *topic_plan_model(const struct plan *p);
 bool topic_plan_is_leaving(const struct plan_master *m);
 bool topic_plan_has_moved(const struct plan *p); /* it is ordered, and `scale` has placed its queues */
 bool topic_plan_orders(const struct plan *p);    /* it is to be ordered, anew or again */
@@ -13,6 +15,11 @@ void topic_plan_check_routes(struct plan *p); /* warns if they lack the pinned q
 bool topic_plan_read_pins(struct plan *p);    /* returns whether p->pins is known */
 /* Returns the pinned queues with those of the masters that have the change. adds: also of masters that they lack. */
 struct str topic_plan_pins_then(struct plan *p, struct str pins, bool adds);
+
+/* ---- plan_topic_shards.c ---- */
+
+/* Leaves only the masters of its shards as the targets of a new topic. */
+int topic_plan_choose_shards(struct plan *p, struct err *err);
 
 /* ---- plan_topic_risks.c ---- */
 

@@ -104,7 +104,7 @@ static void judge_keys(struct plan *p)
 
 void topic_plan_check_routes(struct plan *p)
 {
-    const struct plan_master *m = p->holders ? plan_holder(p) : p->masters;
+    const struct plan_master *m = topic_plan_model(p);
     struct planner *r = p->planner;
     struct str config = r->namesrv_config;
     if (SETTING(&m->then, KEY_HASH).len || r->masters.count < 2)
@@ -198,7 +198,7 @@ static void judge_type(struct plan *p)
 
 static int judge_attributes(struct plan *p, struct err *err)
 {
-    const struct plan_master *m = p->holders ? plan_holder(p) : p->masters;
+    const struct plan_master *m = topic_plan_model(p);
     const struct kv_pair *all = m->then.pairs, *end = all + m->then.pair_count;
     const struct topic_config t = {.attributes = all, .attribute_count = m->then.pair_count};
     for (const struct kv_pair *x = all; x < end && p->planner->checks_first; x++)

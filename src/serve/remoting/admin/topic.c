@@ -119,6 +119,12 @@ static bool give_up(struct rem_request *rq, const void *header, struct jw *w, st
                          h->outside_log ? GIVEN_UP_OUTSIDE_LOG : GIVEN_UP_WITH_BROKER, no);
 }
 
+static bool give_up_shard(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
+{
+    const struct give_up_shard_req *h = header;
+    return shard_give_up(face_of(rq)->broker, h->shard, h->id, no);
+}
+
 static bool delete_topics(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
 {
     const struct json *body = face_json(rq, no);
@@ -270,6 +276,7 @@ static const struct rem_op rows[] = {
     {REM_CODE(DELETE_TOPIC_IN_BROKER), FACE_WRITE(delete_topic), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
     {REM_CODE(DELETE_TOPIC_IN_BROKER_LIST), FACE_WRITE(delete_topics), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
     {REM_CODE(GIVE_UP_RETAINED), FACE_WRITE(give_up), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
+    {REM_CODE(GIVE_UP_SHARD), FACE_WRITE(give_up_shard), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
     {REM_CODE(GET_GROUP_STARTS), .fn = group_starts, .write = write_group_starts},
     {REM_CODE(ADD_GROUP_STARTS), FACE_WRITE(add_group_starts), .lane = REM_LANE_WORKER},
     {REM_CODE(QUERY_TOPIC_CONSUME_BY_WHO), FACE_MEMBERS(consumers_of_topic), .lane = REM_LANE_WORKER},

@@ -78,7 +78,24 @@ REGION_ROLES = {
     4: f"server --listen {address(4)} --advertise {address(4)} --set brokerName=west",
 }
 REGIONS = Topology("two regions", Setup(roles=REGION_ROLES), MACHINES, ("broker-a",), lambda trial: len(trial.cluster.in_sync()) == GROUPS * len(MACHINES))
-TOPOLOGIES = {topology.name.replace(" ", "-"): topology for topology in (PEERS, FIXED, ACTING, SINGLE, REGIONS)}
+SHARD = (4, 5, 6)
+SHARD_ROLES = {
+    **dict.fromkeys(MACHINES, f"server --peers {EAST.replace(';', ',')}"),
+    **dict.fromkeys(SHARD, f"server --peers {','.join(f'{address(machine)}:9876' for machine in SHARD)} --shard two --join {EAST.replace(';', ',')}"),
+}
+
+
+def shards_are_whole(trial):
+    def is_whole(machine, prefix):
+        asked = ("admin", "getSyncStateSet", "-a", f"{address(machine)}:9878", "-b")
+        return all(trial.cluster.tool(*asked, f"{prefix}broker-{letter}", check=False).stdout.count("\nInSync") == len(MACHINES) for letter in "abc")
+
+    return is_whole(1, "") and (trial.cluster[4].process is None or is_whole(4, "two-"))
+
+
+BESIDE_SHARD = Topology("two shards", Setup(roles=SHARD_ROLES), MACHINES, ("broker-a",), shards_are_whole)
+ON_SHARD = Topology("second shard", Setup(roles=SHARD_ROLES), SHARD, ("two-broker-a",), shards_are_whole)
+TOPOLOGIES = {topology.name.replace(" ", "-"): topology for topology in (PEERS, FIXED, ACTING, SINGLE, REGIONS, BESIDE_SHARD, ON_SHARD)}
 
 
 class Operation:
@@ -95,10 +112,14 @@ class Operation:
     needs_disks = False  # a file system for each machine
     needs_older = False  # the executable of the previous release
     findings = ()  # names of the findings that it rightly causes
+    left_out = ()  # kinds of message; `limit` says why
     limit = ""  # the documented limit by which `excuse` releases promises
 
     def prepare(self, trial):
         """Called before the machines start."""
+
+    def begin(self, trial):
+        """Called when the machines run, before the first message."""
 
     def run(self, trial):
         raise NotImplementedError
@@ -175,6 +196,31 @@ def change_machines(trial, command, machine, peers):
     trial.cluster.environment["NAMESRV_ADDR"] = ";".join(f"{peer.address}:9876" for peer in peers)
     numbers = tuple(peer.number for peer in peers)
     trial.topology = trial.topology._replace(brokers=numbers, is_whole=lambda _: True)  # the command has waited for that
+
+
+def shard_command(trial, *words):
+    """Starts the command on one of the first machines, which the shard trusts."""
+    line = [*trial.cluster[2].inside, trial.options.crocket, "admin", *words, "-w", "0"]
+    return subprocess.Popen(line, env=trial.cluster.environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+
+
+def finish(command):
+    said = command.communicate()[0]
+    assert command.returncode == 0, said[-1500:]
+
+
+def kill_during_move(trial, command):
+    """Kills the first machine of each shard when the command has printed its plan, and the command a moment later."""
+    next(line for line in command.stdout if line.startswith("#Topic"))
+    time.sleep(0.3)
+    for number in 1, 4:
+        trial.cluster[number].kill()
+    time.sleep(3)
+    command.kill()
+    command.communicate()
+    for number in 1, 4:
+        trial.cluster[number].start()
+    trial.wait_until_whole()
 
 
 def remove_folders(machine, name):

@@ -140,9 +140,9 @@ OTHERS = {
         getBrokerLiteInfo getColdDataFlowCtrInfo getConsumerConfig getControllerConfig getControllerMetaData getLiteClientInfo getLiteGroupInfo
         getLiteTopicInfo getNamesrvConfig getParentTopicInfo getSyncStateSet getUser haStatus laneStatus listAcl listDiscards listTrash listUser
         printMsg printMsgByQueue producer producerConnection queryCq queryMsgById queryMsgByKey queryMsgByOffset queryMsgByUniqueKey
-        queryMsgTraceById rocksDBConfigToJson startMonitoring statsAll topicClusterList topicList topicRoute topicStatus""",
+        queryMsgTraceById rocksDBConfigToJson shardList startMonitoring statsAll topicClusterList topicList topicRoute topicStatus""",
     "they send messages": "checkMsgSendRT clusterRT sendMessage sendMsgStatus",
     "they concern connected clients": "retireConsumer triggerLiteDispatch",
     "they are for one process": "addBroker removeBroker resetMasterFlushOffset",
-    "they change roles or members": "addMachine cleanBrokerMetadata cleanGoneBrokers electMaster removeMachine rollingRestart switchMaster",
+    "they change roles or members": "addMachine addShard cleanBrokerMetadata cleanGoneBrokers electMaster removeMachine removeShard rollingRestart switchMaster",
 }

@@ -1,0 +1,494 @@
+#include "admin/cluster/moves.h"
+
+#include "base/minmax.h"
+#include "base/need.h"
+#include "client/admin/scale/awaited.h"
+#include "client/admin/scale/lacking_users.h"
+#include "client/admin/scale/waiting.h"
+#include "client/failover.h"
+#include "model/attribute_copy.h"
+#include "os/clock.h"
+#include "os/thread.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+
+enum { CLIENTS_S = 35, FINISH_S = 5, ROUNDS = 3, OTHERS_MAX = 10, RESTART_S = 120, STUCK_MAX = 10, NAMED_MAX = 5 };
+enum { PAUSE_MAX_MS = 15000 };
+
+/* ---- printing the brokers of topics ---- */
+
+static const struct column columns[] = {
+    {"#Topic", "topic", -32}, {"#Broker", "broker", -20}, {"#Queues", "queues", -8},     {"#Then", "then", -8},
+    {"#Part", "part", -8},    {"#Stored", "stored", -12}, {"#Not consumed", "left", -0}, {NULL, "leaving", 0},
+};
+
+static void print_brokers(struct admin *a, const struct rmq_scale *s)
+{
+    for (size_t i = 0; i < s->count; i++) {
+        const struct rmq_carrier *b = &s->brokers[i];
+        char part[24];
+        if (!b->has_topic && b->next == 0)
+            continue;
+        snprintf(part, sizeof part, "%.1f%%", rmq_scale_part(s, b, true));
+        output_cells(&a->out, CELL(s->topic), CELL(b->name), CELL(b->queues), CELL(b->next),
+                     CELL(need_str(arena_str(&a->client.arena, str_from(part)))), CELL(b->stored), CELL(b->left),
+                     CELL_BOOL(rmq_scale_is_leaving(s, b)));
+    }
+}
+
+/* ---- moving topics ---- */
+
+/* Static topics get no plan, so they stay unchanged. One that was deleted meanwhile has no brokers, so nothing waits for it. */
+static int look_at_topic(struct admin *a, struct moves *m, size_t i, struct err *err)
+{
+    struct rmq_scale *s = &m->all[i];
+    if (rmq_scale_look(&m->client, m->topics[i], s, err)) {
+        if (err->code != ERR_RESP(TOPIC_NOT_EXIST) || m->masters == NULL ||
+            !rmq_scale_is_deleted(s, m->masters, m->master_count))
+            return -1;
+        s->count = 0;
+        return 0;
+    }
+    if (args_has(&a->args, DISCARD_RETAINED))
+        rmq_scale_discard_retained(s);
+    return s->is_static ? 0 : m->plan(a, m, s, err);
+}
+
+static void note_masters(struct admin *a, struct moves *m, const struct rmq_scale *s)
+{
+    m->masters = need(arena_calloc(&a->client.arena, (s->count + 1) * sizeof *m->masters));
+    for (size_t i = 0; i < s->count; i++)
+        if (s->brokers[i].address)
+            m->masters[m->master_count++] = need_str(arena_str(&a->client.arena, s->brokers[i].name));
+}
+
+int moves_look(struct admin *a, struct moves *m, struct err *err)
+{
+    rmq_free(&m->client);
+    if (admin_init_client(a, &m->client, err))
+        return -1;
+    m->all = need(arena_calloc(&m->client.arena, (m->count + 1) * sizeof *m->all));
+    for (size_t i = 0; i < m->count; i++)
+        if (look_at_topic(a, m, i, err))
+            return -1;
+    if (m->masters == NULL && m->count)
+        note_masters(a, m, &m->all[0]);
+    return 0;
+}
+
+int moves_print(struct admin *a, const struct moves *m)
+{
+    for (size_t i = 0; i < m->count; i++)
+        if (m->all[i].is_static)
+            output_line(&a->out, "%.*s is a static topic: move it with remappingStaticTopic", STR_ARG(m->topics[i]));
+    output_table(&a->out, "brokers", columns, sizeof columns / sizeof columns[0]);
+    for (size_t i = 0; i < m->count; i++)
+        if (!m->all[i].is_static && !(m->stuck && m->stuck[i]))
+            print_brokers(a, &m->all[i]);
+    int rc = output_table_end(&a->out);
+    fflush(stdout);
+    return rc;
+}
+
+static bool any_changes(const struct moves *m)
+{
+    for (size_t i = 0; i < m->count; i++)
+        if (!m->stuck[i] && rmq_scale_changes(&m->all[i]))
+            return true;
+    return false;
+}
+
+static void skip_topic(struct moves *m, size_t i, const struct err *why)
+{
+    if (m->stuck_count++ == 0)
+        m->why = *why;
+    m->stuck[i] = true;
+}
+
+/* Returns whether another command has moved or deleted a topic during a step, so that the plan is outdated. */
+static bool is_overtaken(const struct err *err)
+{
+    return err->code == ERR_RESP(SYSTEM_BUSY) || err->code == ERR_RESP(TOPIC_NOT_EXIST);
+}
+
+/* Skips a topic after a failed step, so that the others continue. Returns -1 if the others cannot continue: the step
+ * has to be repeated for all topics, or the command has to end. */
+static int set_aside(struct moves *m, size_t i, const struct err *err)
+{
+    if (is_overtaken(err) || m->count == 1 || m->failures++ == STUCK_MAX)
+        return -1;
+    skip_topic(m, i, err);
+    return 0;
+}
+
+/* Skips the topics that must not move. Returns -1 if no others are left. */
+static int skip_refused(struct admin *a, struct moves *m, struct err *err)
+{
+    m->stuck = need(arena_calloc(&a->client.arena, (m->count + 1) * sizeof *m->stuck));
+    for (size_t i = 0; i < m->count; i++)
+        if (rmq_scale_check(&m->all[i], err))
+            skip_topic(m, i, err);
+    return m->count && m->stuck_count == m->count ? -1 : 0;
+}
+
+static int check_users(struct admin *a, struct moves *m, struct err *err)
+{
+    struct err why;
+    if (rmq_scale_check_users(&m->client, m->all, m->count, &why) == 0)
+        return 0;
+    if (!args_has(&a->args, "accept-risks"))
+        return err_set(err, why.code, "%s. If that user no longer needs the topic, add --accept-risks", why.text);
+    admin_warn(why.text);
+    return 0;
+}
+
+/* Only a user who names such a topic gets here. */
+static void warn_of_compaction(struct admin *a, const struct moves *m)
+{
+    for (size_t i = 0; i < m->count; i++)
+        if (!m->stuck[i] && m->all[i].compacted && rmq_scale_changes(&m->all[i]))
+            admin_warn(
+                need(arena_printf(&a->client.arena,
+                                  "%.*s is a compaction topic: with other queues its keys move, their old values "
+                                  "stay in the old queues, and no broker that has it can be drained",
+                                  STR_ARG(m->topics[i]))));
+}
+
+/* Skips the topics that cannot leave a broker, because controllers have given it no master. */
+static void skip_masterless(struct moves *m)
+{
+    struct err why;
+    for (size_t i = 0; i < m->count; i++)
+        for (size_t k = 0; k < m->all[i].count && !m->stuck[i]; k++) {
+            const struct rmq_carrier *b = &m->all[i].brokers[k];
+            if (!b->out || !b->away || !rmq_gave_up(&m->client, b->name))
+                continue;
+            err_fill(&why, EAGAIN, "%.*s has no master, and keeps %.*s", STR_ARG(b->name), STR_ARG(m->topics[i]));
+            skip_topic(m, i, &why);
+        }
+}
+
+static int say_stuck(const struct moves *m, struct err *err)
+{
+    return m->stuck_count == 0 ? 0
+                               : err_set(err, m->why.code, "%zu topics have not moved, the first one because: %s",
+                                         m->stuck_count, m->why.text);
+}
+
+static int each_change(struct moves *m, int (*step)(struct rmq_client *c, struct rmq_scale *s, struct err *err),
+                       struct err *err)
+{
+    for (size_t i = 0; i < m->count; i++)
+        if (!m->stuck[i] && rmq_scale_changes(&m->all[i]) && step(&m->client, &m->all[i], err) && set_aside(m, i, err))
+            return -1;
+    return 0;
+}
+
+/* Moves the writes of a topic to its new queues. Signals are blocked meanwhile, as the queues of an ordered topic
+ * refuse messages between the steps. */
+static int switch_whole(struct rmq_client *c, struct rmq_scale *s, struct err *err)
+{
+    sigset_t ends, before;
+    sigemptyset(&ends);
+    sigaddset(&ends, SIGINT);
+    sigaddset(&ends, SIGTERM);
+    sigaddset(&ends, SIGHUP);
+    pthread_sigmask(SIG_BLOCK, &ends, &before);
+    int rc = rmq_scale_switch(c, s, err);
+    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    return rc;
+}
+
+static int interrupted(struct err *err)
+{
+    const struct err why = *err;
+    return err_set(err, why.code, "%s; the same command continues", why.text);
+}
+
+/* Moves the queues of all topics as planned. An ordered topic can need a second round, if its producers have to change
+ * to another broker twice. */
+static int change(struct admin *a, struct moves *m, int32_t wait_s, struct err *err)
+{
+    for (int round = 0; round < ROUNDS && any_changes(m); round++) {
+        int64_t began = clock_mono_ms();
+        if (each_change(m, rmq_scale_open, err))
+            return -1;
+        if (wait_s) {
+            output_progress(&a->out, "new queues can be read; waiting %d s until clients know them", wait_s);
+            thread_sleep_ms(wait_s * INT64_C(1000));
+            began = clock_mono_ms();
+        }
+        if (each_change(m, switch_whole, err))
+            return -1;
+        output_progress(&a->out, "new messages go to the new places, after %lld ms",
+                        (long long)(clock_mono_ms() - began));
+        m->changed_ms = clock_mono_ms();
+        if (moves_look(a, m, err))
+            return -1;
+    }
+    return 0;
+}
+
+/* What keeps topics on the brokers that they leave. */
+struct remains {
+    size_t brokers;
+    int64_t unread;    /* in their queues */
+    int64_t waiting;   /* to be delivered later; counted where none are unread */
+    bool may_be_more;  /* a broker has not told them */
+    int64_t expiring;  /* messages whose retention ends within minutes */
+    bool has_retained; /* a longer one keeps a topic on a broker, which is not among `brokers` */
+};
+
+static void add_remains(struct moves *m, struct rmq_scale *s, struct remains *r)
+{
+    for (struct rmq_carrier *b = s->brokers; b < s->brokers + s->count; b++) {
+        if (!rmq_scale_goes(s, b))
+            continue;
+        if (rmq_scale_stays(s, b) && !rmq_scale_forwards(s, b)) {
+            r->has_retained = true;
+            continue;
+        }
+        r->brokers++;
+        r->expiring += s->discards_retained || rmq_scale_stays(s, b) ? 0 : rmq_scale_retained(s, b).messages;
+        /* rmq_scale_clean counts them only when nothing else keeps the topic. */
+        if (b->left == 0 && b->waiting == 0 &&
+            rmq_waiting_of(&m->client, b->address, s->topic, s->groups, s->group_count, &b->waiting, IGNORED))
+            r->may_be_more = true;
+        r->unread += b->left;
+        r->waiting += b->waiting;
+    }
+}
+
+/* Deletes each topic from brokers that it has left and that have no more messages of it. */
+static int clean(struct moves *m, struct remains *r, struct err *err)
+{
+    /* Java's brokers do not record when they stopped taking messages, so wait until all clients know the new route. */
+    bool early = m->changed_ms && clock_mono_ms() - m->changed_ms < CLIENTS_S * 1000;
+    int64_t began = clock_mono_ms();
+    *r = (struct remains){0};
+    for (size_t i = 0; i < m->count; i++) {
+        struct rmq_scale *s = &m->all[i];
+        size_t removed;
+        if (!early && !m->stuck[i] && rmq_scale_clean(&m->client, s, &removed, err) && set_aside(m, i, err))
+            return -1;
+        if (!m->stuck[i])
+            add_remains(m, s, r);
+    }
+    /* The looks should keep brokers busy for a tenth of the time at most. With many topics that would mean hours. */
+    m->pause_ms = FINISH_S * 1000 + min_i64(10 * (clock_mono_ms() - began), PAUSE_MAX_MS);
+    return 0;
+}
+
+/* Reads the state of the topics again, while --finish waits until the messages on the former brokers are consumed.
+ * Retries while brokers restart. Fails if another command has moved a topic. */
+static int look_later(struct admin *a, struct moves *m, struct err *err)
+{
+    for (int64_t until_ms = clock_mono_ms() + RESTART_S * 1000; moves_look(a, m, err);) {
+        if (clock_mono_ms() >= until_ms)
+            return interrupted(err);
+        thread_sleep_ms(FINISH_S * 1000);
+    }
+    for (size_t i = 0; i < m->count; i++)
+        for (size_t k = 0; !m->stuck[i] && k < m->all[i].count; k++)
+            if (m->all[i].brokers[k].next != m->all[i].brokers[k].queues)
+                return err_set(err, EAGAIN,
+                               "another command has moved topic %.*s meanwhile, so this one ends; repeat it if its "
+                               "plan still holds",
+                               STR_ARG(m->topics[i]));
+    return 0;
+}
+
+/* Prints how many of the remaining messages no group reads, as they stay until they expire. */
+static void say_unread(struct admin *a, const struct moves *m)
+{
+    const struct str *topic = NULL;
+    int64_t count = 0;
+    for (size_t i = 0; i < m->count; i++) {
+        int64_t unread = m->stuck[i] ? 0 : rmq_scale_unread(&m->all[i]);
+        topic = unread && topic == NULL ? &m->topics[i] : topic;
+        count += unread;
+    }
+    if (topic && rmq_check_none_dead(&a->client, IGNORED) == 0) /* a dead broker may know a group */
+        output_progress(
+            &a->out,
+            "%lld of them only expire, after fileReservedTime or their topic's own time, as no group reads their topic, such as %.*s. "
+            "If nobody needs them, delete the topic",
+            (long long)count, STR_ARG(*topic));
+}
+
+static void say_unsure_at(struct admin *a, struct str topic, const struct rmq_carrier *b)
+{
+    output_progress(
+        &a->out,
+        "%.*s started, or got topics such as %.*s, while another broker was missing, and keeps the messages for groups that it could "
+        "not ask for. This ends when that broker is back, or after fileReservedTime (3 days at "
+        "least). If it is gone for good, run cleanGoneBrokers. If no such group needs them: crocket admin updateTopic -b %s -t %.*s -a -" LOCAL_UNASKED,
+        STR_ARG(b->name), STR_ARG(topic), b->address, STR_ARG(topic));
+}
+
+static void say_unsure(struct admin *a, const struct moves *m)
+{
+    for (const struct rmq_scale *s = m->all; s < m->all + m->count; s++)
+        for (const struct rmq_carrier *b = s->brokers; !m->stuck[s - m->all] && b < s->brokers + s->count; b++)
+            if (b->is_unsure && b->left && rmq_scale_goes(s, b)) {
+                say_unsure_at(a, s->topic, b);
+                return;
+            }
+}
+
+static void say_groups(struct admin *a, struct moves *m)
+{
+    struct rmq_awaited_groups all = {0};
+    struct err err;
+    for (size_t i = 0; i < m->count; i++)
+        if (!m->stuck[i] && rmq_awaited_add(&m->client, &m->all[i], &all, &err)) {
+            output_progress(&a->out, "cannot list the groups that have messages there: %s", err.text);
+            return;
+        }
+    rmq_awaited_end(&m->client, &all);
+    for (size_t i = 0; i < all.count && i < NAMED_MAX; i++) {
+        const struct rmq_awaited *g = &all.items[i];
+        if (g->is_deleted)
+            output_progress(
+                &a->out,
+                "group %.*s was deleted, but its offsets keep %lld messages, such as of %.*s. If it will not "
+                "come back: crocket admin deleteSubGroup -c %.*s -g %.*s -r true",
+                STR_ARG(g->group), (long long)g->messages, STR_ARG(g->topic), STR_ARG(g->cluster), STR_ARG(g->group));
+        else
+            output_progress(&a->out,
+                            "group %.*s has %lld messages to consume, such as of %.*s: its consumers have to run",
+                            STR_ARG(g->group), (long long)g->messages, STR_ARG(g->topic));
+    }
+    if (all.count > NAMED_MAX)
+        output_progress(&a->out, "%zu more groups have messages there", all.count - NAMED_MAX);
+}
+
+static void say_remains(struct admin *a, struct moves *m, const struct remains *r)
+{
+    if (r->unread) {
+        output_progress(&a->out, "%lld messages still wait to be consumed where it leaves", (long long)r->unread);
+        say_unread(a, m);
+        say_unsure(a, m);
+    }
+    if (r->waiting)
+        output_progress(&a->out,
+                        "%lld messages are still to come where it leaves: retries of groups or their lanes, or popped, "
+                        "delayed or transactional ones",
+                        (long long)r->waiting);
+    say_groups(a, m);
+    if (r->may_be_more)
+        output_progress(&a->out, "a broker that it leaves has not told its retries and delayed messages");
+    else if (r->expiring)
+        output_progress(&a->out, "%lld messages stay where it leaves until their retention ends",
+                        (long long)r->expiring);
+    else if (r->unread == 0 && r->waiting == 0)
+        output_progress(&a->out, "no message is left where it leaves; it stays there until clients know the new route");
+}
+
+/* Prints the promised messages on brokers that topics leave, and what becomes of them. */
+static void say_retained(struct admin *a, const struct moves *m)
+{
+    char text[RETAINED_TEXT];
+    size_t count = 0;
+    for (size_t i = 0; i < m->count; i++)
+        for (size_t k = 0; !m->stuck[i] && k < m->all[i].count; k++) {
+            const struct rmq_carrier *b = &m->all[i].brokers[k];
+            const struct rmq_retained r = rmq_scale_retained(&m->all[i], b);
+            if (r.messages && count++ < NAMED_MAX)
+                output_progress(&a->out, "%.*s retains %s: %s", STR_ARG(b->name), rmq_retained_text(&r, text),
+                                m->all[i].discards_retained
+                                    ? "they are discarded when no group waits for them"
+                                    : "the topic stays there so long, unless you add --" DISCARD_RETAINED);
+        }
+    if (count > NAMED_MAX)
+        output_progress(&a->out, "%zu more topics have retained messages where they leave", count - NAMED_MAX);
+}
+
+/* Only --finish claims that the topics have left. */
+static int check_retained(const struct moves *m, struct err *err)
+{
+    for (size_t i = 0; m->finishes && i < m->count; i++)
+        if (!m->stuck[i] && rmq_scale_check_retained(&m->all[i], err))
+            return -1;
+    return 0;
+}
+
+static int end_moves(struct admin *a, const struct moves *m, const struct remains *last, bool has_waited,
+                     struct err *err)
+{
+    if (say_stuck(m, err))
+        return interrupted(err);
+    if (check_retained(m, err))
+        return -1;
+    output_progress(&a->out, "%s",
+                    last->has_retained ? "done, except for the retained messages; consumers still get them"
+                    : has_waited       ? "done: everything is consumed or has expired where it left"
+                                       : "done");
+    return 0;
+}
+
+/* Moves the topics. With --finish, repeats that until they have left their former brokers, as producers of an ordered
+ * topic may have to wait before they change to another broker. */
+int moves_run(struct admin *a, struct moves *m, struct err *err)
+{
+    int32_t wait_s = CLIENTS_S;
+    struct remains now, told = {0};
+    if (admin_i32(a, "wait", 0, 3600, &wait_s, err))
+        return -1;
+    if (skip_refused(a, m, err) || check_users(a, m, err))
+        return -1;
+    warn_of_compaction(a, m);
+    moves_print(a, m);
+    say_retained(a, m);
+    if (args_has(&a->args, "dry-run"))
+        return say_stuck(m, err) ? -1 : check_retained(m, err);
+    for (int others = 0;;) {
+        if (change(a, m, wait_s, err) || clean(m, &now, err)) {
+            if (!is_overtaken(err) || others++ == OTHERS_MAX || moves_look(a, m, err))
+                return interrupted(err);
+            continue;
+        }
+        skip_masterless(m);
+        if (now.brokers == 0)
+            return end_moves(a, m, &now, told.brokers > 0, err);
+        if (told.brokers == 0 || now.unread != told.unread || now.waiting != told.waiting ||
+            now.may_be_more != told.may_be_more)
+            say_remains(a, m, &now);
+        told = now;
+        if (!m->finishes) {
+            output_progress(
+                &a->out,
+                "consumers still get them; the same command removes the topic there when they are done (--finish waits)");
+            return say_stuck(m, err) ? interrupted(err) : 0;
+        }
+        thread_sleep_ms(m->pause_ms);
+        m->plan = m->later ? m->later : m->plan;
+        if (look_later(a, m, err))
+            return -1;
+    }
+}
+
+int moves_make(struct admin *a, struct moves *m, struct err *err)
+{
+    int rc = moves_look(a, m, err) ? -1 : moves_run(a, m, err);
+    rmq_free(&m->client);
+    return rc;
+}
+
+/* ---- plans that several commands have ---- */
+
+int moves_of_all_topics(struct admin *a, struct moves *m, struct err *err)
+{
+    struct str *topics;
+    if (rmq_scale_topics(&a->client, &topics, &m->count, err))
+        return -1;
+    m->topics = topics;
+    return 0;
+}
+
+int moves_without_brokers(struct admin *a, const struct moves *m, struct rmq_scale *s, struct err *err)
+{
+    return rmq_scale_without(s, m->brokers, err);
+}

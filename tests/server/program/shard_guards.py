@@ -1,0 +1,79 @@
+"""Machines that do not fit are refused as a shard. A shard that is down gives one finding, and is restored or given up."""
+# label: patient
+
+import json
+import shutil
+
+from harness.machines import address, until
+from harness.servers import START_S, crocket, exits, printed, says, servers
+from server.program.support import shard_machines as machines
+from server.program.support.shard_machines import FIRST, masters, shards_of
+
+TWO = (4, 5, 6)
+ADD = f"admin addShard -m {address(4)}:9876 -w 0"
+
+
+def start_from(backup, shard):
+    machines.stop_all(TWO)
+    for number in TWO:
+        shutil.rmtree(f"data{number}")
+        if backup:
+            shutil.copytree(backup, f"data{number}")
+    machines.start_all(TWO, shard)
+
+
+def is_refused(reason):
+    exits(1, reason, ADD)
+    assert len(masters()) == 3
+
+
+machines.begin(6)
+machines.start_all(FIRST)
+machines.start_all(TWO, "two", flushDiskType="SYNC_FLUSH")
+crocket("health --wait")
+crocket("create topic orders --queues 1")
+crocket("create topic moved --queues 2 --ordered")
+is_refused("flushDiskType=SYNC_FLUSH")
+machines.stop_all(TWO)
+machines.start_all(TWO, "two", join=(1, 2))
+is_refused("runs with --join")
+exits(1, "runs without --shard", f"admin addShard -m {address(2)}:9876")
+exits(1, "belongs to a shard", f"topics -n {address(4)}:9876")
+
+crocket("store backup data1 first")
+start_from("first", "two")
+is_refused("a clone or belong to another cluster")
+
+start_from(None, "two")
+crocket(ADD)
+crocket("create topic pinned --queues 1 --ordered")
+crocket("send orders --broker two-broker-a -m kept")
+says("two-broker-a", f"admin topicRoute -t orders -n {address(5)}:9876")
+exits(1, "two-broker-a runs", "admin removeShard two --give-up")
+crocket("store backup data4 two")
+
+machines.stop_all(TWO)
+exits(1, "no broker of shard two runs", "health", 30)
+assert [finding["name"] for finding in json.loads(crocket("doctor --json", check=False).stdout)["findings"]] == ["shard-down"]
+exits(1, "it is unknown what it holds", "admin removeShard two --timeout 1")
+for shard in "three", "":
+    assert machines.start(4, TWO, shard).wait(START_S) != 0 and "has the data of shard two" in servers[4].log()
+
+start_from("two", "two")
+is_refused("add --replace")
+crocket(f"{ADD} --replace")
+says("kept", "tail orders --from-beginning --end")
+
+machines.stop_all(TWO)
+until(lambda: len(masters()) == 3, 30, "the name servers notice")
+assert "keys move" in crocket("admin removeShard two --give-up -w 0").stderr
+says("given up with the lost shard two", "admin listDiscards -c DefaultCluster")
+for topic in "orders", "moved", "pinned":
+    assert shards_of(topic) == {"first"}
+    for key in range(12):
+        crocket(f"send {topic} --order {key} -m afterwards")
+    crocket(f"consume {topic} -g shop --count 12 --timeout 60s")
+exits(0, "", "doctor", 60)
+machines.start_all(TWO, "two")
+until(lambda: "is not part of this cluster" in servers[4].log(), START_S, "its machines are refused when they come back")
+assert len(masters()) == 3 and [row["shard"] for row in printed("admin shardList")["shards"]] == ["first"]
