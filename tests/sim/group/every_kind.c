@@ -162,6 +162,15 @@ static void asked(const struct msg *half)
         STR_LIT(PRODUCER_GROUP), half->physical_offset, half->queue_offset, m->kind->answer, true, str_from(m->id)};
 }
 
+/* A message in flight outlives its log file. But a new master may lack the checkpoint of a pop, so that the message is an
+ * unread one there, which expires. */
+static void excuse_unknown_pops(const struct discard *d)
+{
+    EACH_MESSAGE(m)
+        m->excused |= m->expired && str_eqz(d->topic, m->kind->name) && str_eqz(d->group, m->kind->name) &&
+                      m->sent.queue_offset >= d->from && m->sent.queue_offset < d->to;
+}
+
 /* Nothing is damaged, and what waits is stored anew before it expires. So the true reasons are an operator's order, the age
  * of a message in its topic, and that a producer was asked about a half message and has not decided. */
 static void judge_discard(void *arg, const struct discard_record *r)
@@ -175,6 +184,8 @@ static void judge_discard(void *arg, const struct discard_record *r)
                                str_ends(d->real_topic, str_from(kinds[k].name)) || str_eqz(d->group, kinds[k].name));
     if (d->reason == DISCARD_EXPIRED)
         known = world.expires && (d->kind == DISCARD_PLAIN || d->kind == DISCARD_POPPED);
+    if (d->reason == DISCARD_EXPIRED && d->kind == DISCARD_PLAIN)
+        excuse_unknown_pops(d);
     if (d->reason == DISCARD_SKIPPED) /* by operators.c */
         known = str_eqz(d->topic, TOPIC);
     if (d->reason == DISCARD_DAMAGED) /* it excuses no message: another replica has them */
