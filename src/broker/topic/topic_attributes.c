@@ -145,7 +145,8 @@ static struct attributes with_reserve_mark(struct attributes now, struct attribu
     bool is_copy = attribute_of(changes, "+" MOVE_STEP).len || attribute_of(changes, "+" MIRROR_ROLE).len,
          named = false;
     size_t n = 0;
-    for (const struct kv_pair *p = changes.pairs; p < changes.pairs + changes.count; p++) {
+    for (size_t i = 0; i < changes.count; i++) {
+        const struct kv_pair *p = &changes.pairs[i];
         bool is_mark = str_eqz(str_skip(p->key, 1), RESERVE_APPLIED);
         named |= is_mark;
         if (!is_mark || !str_eqz(p->value, RESERVE_UNCHANGED))
