@@ -19,6 +19,7 @@ struct sender {
     bool quiet, json;
     struct rmq_queue *queues;
     size_t queue_count, next;
+    int64_t route_ms;      /* when the queues were found */
     struct map stamps;     /* what each broker adds to a single message, by its address: NUL-terminated texts */
     uint64_t sent, unsafe; /* unsafe: stored with fewer guarantees than configured, for example not on a slave */
     char status[32];       /* status of the last message that was stored with fewer guarantees */
