@@ -466,14 +466,14 @@ def a_pause_survives_scaling():
     crocket("pause topic held")
     await_routes("held", 1, perm=4)
     for _ in "first", "repeated":
-        crocket("admin scale held --brokers a,b -w 0")
+        crocket("admin scale held --brokers a,b -w 0 --accept-risks")  # b lacks the users of earlier steps
         assert [writes(A), writes(B)] == [(3, 4), (3, 4)]
     crocket("admin scale held --brokers b -w 0")
     assert [writes(A), writes(B)] == [(0, 4), (3, 4)]
     crocket("resume topic held")
     assert [writes(A), writes(B)] == [(0, 4), (3, 6)]
     crocket("pause topic held")
-    crocket("admin scale held --brokers a,b -w 0")
+    crocket("admin scale held --brokers a,b -w 0 --accept-risks")  # b lacks the users of earlier steps
     assert [writes(A), writes(B)] == [(3, 4), (3, 4)]
     crocket("resume topic held")
     assert [writes(A), writes(B)] == [(3, 6), (3, 6)]
