@@ -195,7 +195,7 @@ class Cluster:
         self.clock = os.path.join(folder, "clock")  # of the tools and clients
         os.makedirs(folder)
         set_clock(self.clock)
-        names = [machine for machine, role in setup.roles.items() if role.startswith(("namesrv", "server"))] or MACHINES
+        names = [machine for machine, role in setup.roles.items() if role.startswith(("namesrv", "server")) and "--shard" not in role] or MACHINES
         self.name_servers = ";".join(f"{address(machine)}:9876" for machine in names)
         self.environment = {
             **os.environ,

@@ -16,9 +16,10 @@ class Case(Kind):
     has_messages = False
 
     def machines(self):
-        """Those that run a name server."""
+        """Those that run a name server of the cluster."""
         cluster = self.trial.cluster
-        return [m for number, m in cluster.machines.items() if m.process and not cluster.setup.roles.get(number, "").startswith("broker")]
+        roles = {machine: cluster.setup.roles.get(number, "") for number, machine in cluster.machines.items()}
+        return [machine for machine, role in roles.items() if machine.process and not role.startswith("broker") and "--shard" not in role]
 
     def ask_each(self, code, key):
         fields = dict(namespace=self.topic, key=key, value="1")
