@@ -84,7 +84,7 @@ bool gone_any_expected(const struct gone *g, int64_t now_ms, bool or_stopped,
                        bool (*wanted)(const void *arg, struct str broker_name), const void *arg)
 {
     LIST_EACH(m, &g->all, struct missed, node)
-        if ((m->since_ms > now_ms || (or_stopped && m->how == GONE_STOPPED)) && wanted(arg, m->broker_name))
+        if ((m->since_ms > now_ms || (or_stopped && m->how == GONE_STOPPED_EARLIER)) && wanted(arg, m->broker_name))
             return true;
     return false;
 }

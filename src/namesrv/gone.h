@@ -18,7 +18,7 @@ enum {
     GONE_NO_ID = -1,                     /* of a former master. It is listed as stopped: its controllers report it */
 };
 
-enum gone_how { GONE_DIED, GONE_STOPPED };
+enum gone_how { GONE_DIED, GONE_STOPPED, GONE_STOPPED_EARLIER /* before this name server started */ };
 
 struct gone {
     struct list all; /* gone brokers, oldest first */
@@ -34,7 +34,7 @@ void gone_tell(struct gone *g, const struct gone_broker *b, int64_t now_ms);
 /* Returns whether a broker of this name and address (null: any) is in the list, and was registered before. */
 bool gone_has(const struct gone *g, struct str broker_name, struct str addr);
 /* Returns whether a broker is still expected to register, among those whose name is wanted. or_stopped: those that were shut
- * down count too. */
+ * down before this name server started count too. */
 bool gone_any_expected(const struct gone *g, int64_t now_ms, bool or_stopped,
                        bool (*wanted)(const void *arg, struct str broker_name), const void *arg);
 /* A broker with an unknown address has registered. It may be the group's former master, whose id as a slave is unknown. */

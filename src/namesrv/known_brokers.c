@@ -116,7 +116,7 @@ static void miss(struct routes *r, const struct gone_brokers *all, int64_t since
 {
     const struct gone_broker *b;
     for (size_t i = 0; (b = gone_broker_at(all, i)); i++)
-        routes_miss(r, b, i < all->count ? GONE_DIED : GONE_STOPPED, since_ms - limited(b->for_ms));
+        routes_miss(r, b, i < all->count ? GONE_DIED : GONE_STOPPED_EARLIER, since_ms - limited(b->for_ms));
 }
 
 /* *json is NULL if the file is missing or damaged. *saved_ms: monotonic. */
