@@ -66,7 +66,7 @@ static void note_masters(struct admin *a, struct moves *m, const struct rmq_scal
 
 int moves_look(struct admin *a, struct moves *m, struct err *err)
 {
-    rmq_free(&m->client);
+    moves_free(m);
     if (admin_init_client(a, &m->client, err))
         return -1;
     m->all = need(arena_calloc(&m->client.arena, (m->count + 1) * sizeof *m->all));
@@ -177,11 +177,34 @@ static int say_stuck(const struct moves *m, struct err *err)
                                          m->stuck_count, m->why.text);
 }
 
-static int each_change(struct moves *m, int (*step)(struct rmq_client *c, struct rmq_scale *s, struct err *err),
-                       struct err *err)
+static bool is_due(const struct moves *m, size_t i)
 {
+    return !m->stuck[i] && rmq_scale_changes(&m->all[i]);
+}
+
+static int change_together(struct admin *a, struct moves *m, move_step_fn *step, struct err *err)
+{
+    for (size_t next = 0; next < m->count;) {
+        size_t count = 0;
+        for (; next < m->count && count < MOVERS_MAX; next++)
+            if (is_due(m, next))
+                m->movers[count++].topic = &m->all[next];
+        movers_run(a, m->movers, count, step);
+        for (const struct mover *one = m->movers; one < m->movers + count; one++)
+            if (one->rc && set_aside(m, (size_t)(one->topic - m->all), &one->err)) {
+                *err = one->err;
+                return -1;
+            }
+    }
+    return 0;
+}
+
+static int each_change(struct admin *a, struct moves *m, move_step_fn *step, struct err *err)
+{
+    if (m->is_parallel)
+        return change_together(a, m, step, err);
     for (size_t i = 0; i < m->count; i++)
-        if (!m->stuck[i] && rmq_scale_changes(&m->all[i]) && step(&m->client, &m->all[i], err) && set_aside(m, i, err))
+        if (is_due(m, i) && step(&m->client, &m->all[i], err) && set_aside(m, i, err))
             return -1;
     return 0;
 }
@@ -213,14 +236,14 @@ static int change(struct admin *a, struct moves *m, int32_t wait_s, struct err *
 {
     for (int round = 0; round < ROUNDS && any_changes(m); round++) {
         int64_t began = clock_mono_ms();
-        if (each_change(m, rmq_scale_open, err))
+        if (each_change(a, m, rmq_scale_open, err))
             return -1;
         if (wait_s) {
             output_progress(&a->out, "new queues can be read; waiting %d s until clients know them", wait_s);
             thread_sleep_ms(wait_s * INT64_C(1000));
             began = clock_mono_ms();
         }
-        if (each_change(m, switch_whole, err))
+        if (each_change(a, m, switch_whole, err))
             return -1;
         output_progress(&a->out, "new messages go to the new places, after %lld ms",
                         (long long)(clock_mono_ms() - began));
@@ -473,8 +496,14 @@ int moves_run(struct admin *a, struct moves *m, struct err *err)
 int moves_make(struct admin *a, struct moves *m, struct err *err)
 {
     int rc = moves_look(a, m, err) ? -1 : moves_run(a, m, err);
-    rmq_free(&m->client);
+    moves_free(m);
     return rc;
+}
+
+void moves_free(struct moves *m)
+{
+    rmq_free(&m->client);
+    movers_free(m->movers);
 }
 
 /* ---- plans that several commands have ---- */

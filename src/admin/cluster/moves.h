@@ -15,14 +15,13 @@
 #ifndef CROCKET_ADMIN_CLUSTER_MOVES_H
 #define CROCKET_ADMIN_CLUSTER_MOVES_H
 
-#include "admin/admin_int.h"
-#include "client/admin/scale/scale.h"
+#include "admin/cluster/movers.h"
 
 struct moves;
 /* Plans on which brokers the queues of a topic will be. */
 typedef int moves_plan_fn(struct admin *a, const struct moves *m, struct rmq_scale *s, struct err *err);
 
-/* The caller sets the members up to `finishes`. */
+/* The caller sets the members up to `is_parallel`. */
 struct moves {
     const struct str *topics;
     size_t count;
@@ -30,10 +29,12 @@ struct moves {
     moves_plan_fn *plan;
     moves_plan_fn *later; /* for repetitions while the move waits; NULL: the same as `plan` */
     bool finishes;
+    bool is_parallel; /* it changes several topics at a time */
 
     struct rmq_client client; /* client whose arena owns the memory of `all` */
-    struct rmq_scale *all;    /* state of each topic when the brokers were last asked, and its plan */
-    struct str *masters;      /* brokers that had a master at the start; NULL before that */
+    struct mover movers[MOVERS_MAX];
+    struct rmq_scale *all; /* state of each topic when the brokers were last asked, and its plan */
+    struct str *masters;   /* brokers that had a master at the start; NULL before that */
     size_t master_count;
     int64_t changed_ms; /* time when queues were last moved; 0: never */
     /* pause between requests for the state of the topics; it is long, as brokers read all delayed messages to answer */
@@ -49,9 +50,10 @@ moves_plan_fn moves_without_brokers;                                        /* t
 /* Plans the moves and carries them out. */
 int moves_make(struct admin *a, struct moves *m, struct err *err);
 
-/* The same in steps, for commands that look at the plan first. They end with rmq_free(&m->client). */
+/* The same in steps, for commands that look at the plan first. */
 int moves_look(struct admin *a, struct moves *m, struct err *err);
 int moves_print(struct admin *a, const struct moves *m);
 int moves_run(struct admin *a, struct moves *m, struct err *err);
+void moves_free(struct moves *m);
 
 #endif

@@ -95,7 +95,7 @@ static int check_retained(struct shard *s, struct err *err)
 
 static int move_topics(struct shard *s, struct err *err)
 {
-    struct moves m = {.brokers = s->brokers, .plan = moves_without_brokers, .finishes = true};
+    struct moves m = {.brokers = s->brokers, .plan = moves_without_brokers, .finishes = true, .is_parallel = true};
     return moves_of_all_topics(s->a, &m, err) ? -1 : moves_make(s->a, &m, err);
 }
 

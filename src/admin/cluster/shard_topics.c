@@ -214,7 +214,7 @@ int shard_take_topics(struct shard *s, const struct rmq_shards *all, struct err 
                     some_of(&a->client, names, moving));
     if (args_has(&a->args, "dry-run"))
         return 0;
-    return moves_make(a, &(struct moves){names, moving, s->brokers, with_shard}, err);
+    return moves_make(a, &(struct moves){names, moving, s->brokers, with_shard, .is_parallel = true}, err);
 }
 
 /* ---- removing a shard ---- */
