@@ -2,8 +2,10 @@
 #include "unit/admin/run_admin.h"
 
 #define GROUP                                                                                                          \
-    {REQ_GET_BROKER_CLUSTER_INFO,                                                                                      \
-     .body = "{'brokerAddrTable':{'b1':{'brokerAddrs':{0:'HERE',1:'127.0.0.2:1'},'brokerName':'b1','cluster':'C'}},"   \
+    {REQ_GET_KVLIST_BY_NAMESPACE, .response = RESP_QUERY_NOT_FOUND},                                                   \
+        {REQ_GET_BROKER_CLUSTER_INFO,                                                                                  \
+         .body =                                                                                                       \
+             "{'brokerAddrTable':{'b1':{'brokerAddrs':{0:'HERE',1:'127.0.0.2:1'},'brokerName':'b1','cluster':'C'}},"   \
              "'clusterAddrTable':{'C':['b1']}}"},                                                                      \
     {                                                                                                                  \
         REQ_CONTROLLER_GET_METADATA_INFO, .fields = "controllerLeaderAddress=HERE"                                     \
@@ -89,6 +91,7 @@ static void a_group_whose_only_machine_begins_again_is_not_lost(void **state)
              "{'brokerAddrTable':{'b0':{'brokerAddrs':{0:'HERE'},'brokerName':'b0','cluster':'C'},"
              "'b1':{'brokerAddrs':{0:'HERE'},'brokerName':'b1','cluster':'C'}},'clusterAddrTable':{'C':['b0','b1']}}"},
         {REQ_CONTROLLER_GET_METADATA_INFO, .fields = "controllerLeaderAddress=HERE"},
+        {REQ_GET_KVLIST_BY_NAMESPACE, .response = RESP_QUERY_NOT_FOUND},
         {REQ_GET_BROKER_CONFIG, .body = "controllerAddr=HERE\nnamesrvAddr=HERE;127.0.0.2:1;127.0.0.3:1\n"},
         {REQ_CONTROLLER_GET_SYNC_STATE_DATA, "b0",
          .body = "{'replicasInfoTable':{'b0':{'inSyncReplicas':[" COPY(

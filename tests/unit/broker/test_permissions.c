@@ -114,6 +114,8 @@ static const char *const fields[][2] = {
     {"requestSource", "0"},
     {"reviveQid", "0"},
     {"setZeroIfNotFound", "false"},
+    {"shard", "two"},
+    {"shardId", "1"},
     {"srcGroup", "G"},
     {"statsKey", "x"},
     {"statsName", "x"},

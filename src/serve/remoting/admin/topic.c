@@ -122,7 +122,7 @@ static bool give_up(struct rem_request *rq, const void *header, struct jw *w, st
 static bool give_up_shard(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
 {
     const struct give_up_shard_req *h = header;
-    return shard_give_up(face_of(rq)->broker, h->shard, h->id, no);
+    return shard_give_up(face_of(rq)->broker, h->shard, h->shard_id, no);
 }
 
 static bool delete_topics(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
