@@ -56,20 +56,20 @@ static bool have_same_queues(struct str x, struct str y)
 
 /* ---- changing ---- */
 
-struct entries {
+struct pinned_entries {
     struct pinned_entry *at; /* has room for one more; NULL if memory has run out */
     size_t count;
 };
 
-static struct entries read_entries(struct arena *a, struct str list)
+static struct pinned_entries read_entries(struct arena *a, struct str list)
 {
-    struct entries all = {arena_calloc(a, (pinned_count(list) + 1) * sizeof *all.at)};
+    struct pinned_entries all = {arena_calloc(a, (pinned_count(list) + 1) * sizeof *all.at)};
     while (all.at && pinned_next(&list, &all.at[all.count]))
         all.count++;
     return all;
 }
 
-static struct str write_entries(struct arena *a, const struct entries *all)
+static struct str write_entries(struct arena *a, const struct pinned_entries *all)
 {
     struct str *texts = arena_calloc(a, (all->count + 1) * sizeof *texts);
     if (texts == NULL)
@@ -85,7 +85,7 @@ static int by_broker(const void *x, const void *y)
 }
 
 /* `sorted` gets the order of `like`, if both have the same brokers. */
-static void take_order(struct entries *sorted, struct entries like)
+static void take_order(struct pinned_entries *sorted, struct pinned_entries like)
 {
     if (like.at == NULL || like.count != sorted->count)
         return;
@@ -98,13 +98,13 @@ static void take_order(struct entries *sorted, struct entries like)
     *sorted = like;
 }
 
-static void insert(struct entries *all, size_t at, struct pinned_entry e)
+static void insert(struct pinned_entries *all, size_t at, struct pinned_entry e)
 {
     memmove(all->at + at + 1, all->at + at, (all->count++ - at) * sizeof e);
     all->at[at] = e;
 }
 
-static bool replace(struct entries *all, struct pinned_entry e)
+static bool replace(struct pinned_entries *all, struct pinned_entry e)
 {
     for (size_t i = 0; i < all->count; i++)
         if (str_eq(all->at[i].broker, e.broker)) {
@@ -114,7 +114,7 @@ static bool replace(struct entries *all, struct pinned_entry e)
     return false;
 }
 
-static size_t first_after(const struct entries *all, struct str broker)
+static size_t first_after(const struct pinned_entries *all, struct str broker)
 {
     size_t i = 0;
     while (i < all->count && str_cmp(all->at[i].broker, broker) < 0)
@@ -122,7 +122,7 @@ static size_t first_after(const struct entries *all, struct str broker)
     return i;
 }
 
-static void remove_broker(struct entries *all, struct str broker)
+static void remove_broker(struct pinned_entries *all, struct str broker)
 {
     size_t kept = 0;
     for (size_t i = 0; i < all->count; i++)
@@ -133,7 +133,7 @@ static void remove_broker(struct entries *all, struct str broker)
 
 static struct str list_after(struct arena *a, struct str old, const struct pinned_event *e)
 {
-    struct entries all = read_entries(a, e->kind == PINNED_UPDATE ? e->list : old);
+    struct pinned_entries all = read_entries(a, e->kind == PINNED_UPDATE ? e->list : old);
     const char *text = arena_printf(a, "%.*s:%d", STR_ARG(e->broker), e->queues);
     const struct pinned_entry named = {e->broker, e->queues, str_from(text)};
     if (all.at == NULL || text == NULL)

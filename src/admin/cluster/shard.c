@@ -12,12 +12,12 @@
 
 enum { GROUPS_MAX = 5, TIMEOUT_S = 120, AGAIN_MS = 500 };
 
-const char *shard_text(const struct shard *s, struct str text)
+const char *shard_text(const struct shard_change *s, struct str text)
 {
     return need(arena_strz(&s->a->client.arena, text));
 }
 
-int shard_await(struct shard *s, int (*step)(struct shard *s, struct err *err), struct err *err)
+int shard_await(struct shard_change *s, int (*step)(struct shard_change *s, struct err *err), struct err *err)
 {
     int32_t seconds = TIMEOUT_S;
     if (admin_i32(s->a, "timeout", 1, 86400, &seconds, err))
@@ -28,7 +28,7 @@ int shard_await(struct shard *s, int (*step)(struct shard *s, struct err *err), 
     return 0;
 }
 
-static int ask_controller(struct shard *s, const char *address, struct err *err)
+static int ask_controller(struct shard_change *s, const char *address, struct err *err)
 {
     struct rmq_client *c = &s->a->client;
     struct rmq_controllers told;
@@ -44,7 +44,7 @@ static int ask_controller(struct shard *s, const char *address, struct err *err)
     return rmq_copies(c, address, names, GROUPS_MAX, &s->groups, &s->count, err);
 }
 
-int shard_find_masters(struct shard *s, struct err *err)
+int shard_find_masters(struct shard_change *s, struct err *err)
 {
     struct str rest = s->controllers, one, names[GROUPS_MAX];
     int rc = err_set(err, EAGAIN, "no controller of shard %.*s is known", STR_ARG(s->entry.name));
@@ -64,14 +64,14 @@ int shard_find_masters(struct shard *s, struct err *err)
     return 0;
 }
 
-int shard_set_state(struct shard *s, enum shard_state state, struct err *err)
+int shard_set_state(struct shard_change *s, enum shard_state state, struct err *err)
 {
     s->entry.state = state;
     s->entry.controllers = state == SHARD_CLOSED ? s->controllers : STR_NULL;
     return rmq_set_shard(&s->a->client, &s->entry, err);
 }
 
-int shard_set_key(struct shard *s, const char *key, const char *value, struct err *err)
+int shard_set_key(struct shard_change *s, const char *key, const char *value, struct err *err)
 {
     struct str note;
     for (const struct rmq_copies *g = s->groups; g < s->groups + s->count; g++)
@@ -81,13 +81,13 @@ int shard_set_key(struct shard *s, const char *key, const char *value, struct er
     return 0;
 }
 
-int shard_refuse_sends(struct shard *s, bool refuses, struct err *err)
+int shard_refuse_sends(struct shard_change *s, bool refuses, struct err *err)
 {
     static const char year_9999[] = "253402214400000";
     return shard_set_key(s, "startAcceptSendRequestTimeStamp", refuses ? year_9999 : "0", err);
 }
 
-int shard_count_topics(struct shard *s, size_t *count, struct str *first, struct err *err)
+int shard_count_topics(struct shard_change *s, size_t *count, struct str *first, struct err *err)
 {
     struct map seen = {0};
     int rc = 0;

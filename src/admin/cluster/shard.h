@@ -10,7 +10,7 @@
 #include "client/admin/controller.h"
 #include "client/admin/shards.h"
 
-struct shard {
+struct shard_change {
     struct admin *a;
     struct shard_entry entry;
     struct str controllers; /* "a:1;b:2" */
@@ -23,32 +23,32 @@ struct shard {
 
 #define OPT_SHARD_TIMEOUT NULL, "timeout", "SECONDS", false, "seconds to wait for the shard's machines (default 120)"
 
-const char *shard_text(const struct shard *s, struct str text);
+const char *shard_text(const struct shard_change *s, struct str text);
 /* Repeats a step until it succeeds, for --timeout seconds at most. EINVAL and a refused login end the wait at once. */
-int shard_await(struct shard *s, int (*step)(struct shard *s, struct err *err), struct err *err);
-int shard_find_masters(struct shard *s, struct err *err);
-int shard_set_state(struct shard *s, enum shard_state state, struct err *err);
+int shard_await(struct shard_change *s, int (*step)(struct shard_change *s, struct err *err), struct err *err);
+int shard_find_masters(struct shard_change *s, struct err *err);
+int shard_set_state(struct shard_change *s, enum shard_state state, struct err *err);
 /* Sets a key on all replicas in sync. Their machines pass it on to the others. */
-int shard_set_key(struct shard *s, const char *key, const char *value, struct err *err);
+int shard_set_key(struct shard_change *s, const char *key, const char *value, struct err *err);
 /* Makes the shard's brokers refuse all sends, or accept them again. */
-int shard_refuse_sends(struct shard *s, bool refuses, struct err *err);
+int shard_refuse_sends(struct shard_change *s, bool refuses, struct err *err);
 /* Counts the topics of users at the shard's masters. *first is one of them. */
-int shard_count_topics(struct shard *s, size_t *count, struct str *first, struct err *err);
+int shard_count_topics(struct shard_change *s, size_t *count, struct str *first, struct err *err);
 
 /* ---- shard_topics.c ---- */
 
 /* Gives a new shard its part of the topics. */
-int shard_take_topics(struct shard *s, const struct rmq_shards *all, struct err *err);
+int shard_take_topics(struct shard_change *s, const struct rmq_shards *all, struct err *err);
 /* Warns of the topics on the shard whose sharding keys move when it leaves. */
-int shard_warn_of_keys(struct shard *s, struct err *err);
+int shard_warn_of_keys(struct shard_change *s, struct err *err);
 
 /* ---- shard_settings.c ---- */
 
 /* Fails if a setting of the shard differs from the cluster's, and shard_give_keys would not fix it. model: a master of the
  * first machines; peers: their name servers. */
-int shard_check_settings(struct shard *s, const char *model, struct str peers, struct err *err);
-int shard_give_keys(struct shard *s, struct err *err);
+int shard_check_settings(struct shard_change *s, const char *model, struct str peers, struct err *err);
+int shard_give_keys(struct shard_change *s, struct err *err);
 /* Gives the shard the users, permissions and groups of the model. */
-int shard_give_tables(struct shard *s, const char *model, struct err *err);
+int shard_give_tables(struct shard_change *s, const char *model, struct err *err);
 
 #endif

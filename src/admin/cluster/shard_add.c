@@ -16,13 +16,12 @@
 #include "client/admin/namesrv.h"
 #include "client/admin/topic.h"
 #include "model/mirrored.h"
-#include "net/conn.h"
 
 #include <errno.h>
 #include <stdlib.h>
 
 struct addition {
-    struct shard shard;
+    struct shard_change shard;
     struct rmq_shards all;
     struct str peers; /* the name servers of the first machines */
 };
@@ -100,14 +99,22 @@ static int find_model(struct addition *n, const char **out, struct err *err)
 
 /* ---- the shard ---- */
 
-static int find_new(struct shard *s, struct err *err)
+/* Returns 0 unless the address is HOST:PORT. */
+static int32_t port_of(struct str address)
+{
+    size_t skipped = address_host(address).len + 1;
+    int32_t port;
+    if (skipped >= address.len || !str_to_i32(str_make(address.ptr + skipped, address.len - skipped), &port))
+        return 0;
+    return port;
+}
+
+static int find_new(struct shard_change *s, struct err *err)
 {
     const char *address = admin_option(s->a, "machine");
     struct rmq_machine machine;
     struct buf controllers = {0};
-    struct str host;
-    int32_t port;
-    if (!net_address_split(str_from(address), &host, &port) || port <= 0)
+    if (port_of(str_from(address)) <= 0)
         return err_set(err, EINVAL, "-m %s: write HOST:PORT, as in --peers", address);
     if (rmq_machine(&s->a->client, address, &machine, err))
         return -1;
@@ -115,16 +122,16 @@ static int find_new(struct shard *s, struct err *err)
         return err_set(err, EAGAIN, "%s waits for its peers, runs without --peers, or has an older release", address);
     if (machine.shard.len == 0)
         return err_set(err, EINVAL, "%s runs without --shard and --join", address);
-    for (struct str rest = machine.peers, one; str_item(&rest, ';', &one) && net_address_split(one, &host, &port);)
+    for (struct str rest = machine.peers, one; str_item(&rest, ';', &one);)
         buf_printf(&controllers, "%s%.*s:%d", controllers.len ? ";" : "", STR_ARG(address_host(one)),
-                   port + CONTROLLER_ABOVE);
+                   port_of(one) + CONTROLLER_ABOVE);
     s->entry.name = machine.shard;
     s->controllers = need_str(arena_str(&s->a->client.arena, need_text(&controllers)));
     buf_free(&controllers);
     return shard_find_masters(s, err);
 }
 
-static int is_whole(struct shard *s, struct err *err)
+static int is_whole(struct shard_change *s, struct err *err)
 {
     if (shard_find_masters(s, err))
         return -1;
@@ -137,7 +144,7 @@ static int is_whole(struct shard *s, struct err *err)
 
 static int check_identity(struct addition *n, struct err *err)
 {
-    struct shard *s = &n->shard;
+    struct shard_change *s = &n->shard;
     const struct shard_entry *known = rmq_shard(&n->all, s->entry.name);
     const struct str name = s->entry.name;
     struct cluster_info info;
@@ -182,7 +189,7 @@ static int explain_refusal(struct err *err)
 
 static int check_fits(struct addition *n, const char *model, struct err *err)
 {
-    struct shard *s = &n->shard;
+    struct shard_change *s = &n->shard;
     struct rmq_brokers masters;
     if (check_versions(n, err) || rmq_masters(&s->a->client, NULL, &masters, err) ||
         check_no_mirror(&s->a->client, &masters, err) || check_identity(n, err) || shard_await(s, is_whole, err))
@@ -193,7 +200,7 @@ static int check_fits(struct addition *n, const char *model, struct err *err)
 /* ---- admitting ---- */
 
 /* A name server that is down learns of the brokers when it is back. */
-static int is_listed(struct shard *s, struct err *err)
+static int is_listed(struct shard_change *s, struct err *err)
 {
     struct rmq_client *c = &s->a->client;
     const char *all = c->namesrv;
@@ -215,7 +222,7 @@ static int is_listed(struct shard *s, struct err *err)
     return rc;
 }
 
-static int give_all(struct shard *s, struct err *err)
+static int give_all(struct shard_change *s, struct err *err)
 {
     const char *model;
     if (shard_find_masters(s, err) || find_model(LIST_ENTRY(s, struct addition, shard), &model, err))
@@ -225,7 +232,7 @@ static int give_all(struct shard *s, struct err *err)
 
 static int admit(struct addition *n, struct err *err)
 {
-    struct shard *s = &n->shard;
+    struct shard_change *s = &n->shard;
     const struct shard_entry *known = rmq_shard(&n->all, s->entry.name);
     const bool is_admitted = known && known->id == s->id && shard_is_admitted(known);
     const char *model;

@@ -24,7 +24,7 @@
 enum { CLIENTS_S = 35, ROUND_MS = 5000, UNREGISTER_MS = 500, STUCK_ROUNDS = 3 };
 
 struct removal {
-    struct shard shard;
+    struct shard_change shard;
     int32_t clients_s;
     /* What the last look has found. */
     size_t topics;
@@ -34,7 +34,7 @@ struct removal {
 
 /* ---- looking at the shard ---- */
 
-static int find_controllers(struct shard *s, struct err *err)
+static int find_controllers(struct shard_change *s, struct err *err)
 {
     struct cluster_info info;
     struct str config;
@@ -56,7 +56,7 @@ static int find_controllers(struct shard *s, struct err *err)
 }
 
 /* The look counts only if the same machines answer, and their masters stay the same throughout. */
-static int look(struct shard *s, struct err *err)
+static int look(struct shard_change *s, struct err *err)
 {
     struct removal *r = LIST_ENTRY(s, struct removal, shard);
     if (shard_find_masters(s, err))
@@ -82,7 +82,7 @@ static int look(struct shard *s, struct err *err)
 }
 
 /* Dead letters belong to no topic that a drain moves. */
-static int check_retained(struct shard *s, struct err *err)
+static int check_retained(struct shard_change *s, struct err *err)
 {
     for (const struct rmq_copies *g = s->groups; g < s->groups + s->count; g++)
         if (drained_broker_check_retained(s->a, &(struct rmq_broker){shard_text(s, g->master_address), g->broker_name},
@@ -93,7 +93,7 @@ static int check_retained(struct shard *s, struct err *err)
 
 /* ---- draining ---- */
 
-static int move_topics(struct shard *s, struct err *err)
+static int move_topics(struct shard_change *s, struct err *err)
 {
     struct moves m = {.brokers = s->brokers, .plan = moves_without_brokers, .finishes = true, .is_parallel = true};
     return moves_of_all_topics(s->a, &m, err) ? -1 : moves_make(s->a, &m, err);
@@ -102,7 +102,7 @@ static int move_topics(struct shard *s, struct err *err)
 /* mqadmin and producers can still create topics there, so it drains until it finds nothing. */
 static int drain(struct removal *r, struct err *err)
 {
-    struct shard *s = &r->shard;
+    struct shard_change *s = &r->shard;
     struct str stuck = STR_NULL;
     int64_t told = -1;
     for (int rounds = 0;; thread_sleep_ms(ROUND_MS)) {
@@ -129,7 +129,7 @@ static int drain(struct removal *r, struct err *err)
 /* ---- closing ---- */
 
 /* A name server that is down loses the brokers with their connections. */
-static int leave_routes(struct shard *s, struct err *err)
+static int leave_routes(struct shard_change *s, struct err *err)
 {
     struct rmq_client *c = &s->a->client;
     struct cluster_info info;
@@ -145,7 +145,7 @@ static int leave_routes(struct shard *s, struct err *err)
 }
 
 /* Otherwise all changes for the cluster would fail, as they miss these brokers. */
-static int forget(struct shard *s, struct err *err)
+static int forget(struct shard_change *s, struct err *err)
 {
     struct rmq_client *c = &s->a->client;
     const struct gone_broker *b;
@@ -162,19 +162,19 @@ static int forget(struct shard *s, struct err *err)
     return 0;
 }
 
-static int refuse_sends(struct shard *s, struct err *err)
+static int refuse_sends(struct shard_change *s, struct err *err)
 {
     return shard_find_masters(s, err) ? -1 : shard_refuse_sends(s, true, err);
 }
 
-static int accept_sends(struct shard *s, struct err *err)
+static int accept_sends(struct shard_change *s, struct err *err)
 {
     return shard_find_masters(s, err) ? -1 : shard_refuse_sends(s, false, err);
 }
 
 static int close_and_look(struct removal *r, struct err *err)
 {
-    struct shard *s = &r->shard;
+    struct shard_change *s = &r->shard;
     if (shard_set_state(s, SHARD_CLOSED, err) || leave_routes(s, err) || forget(s, err))
         return -1;
     output_progress(&s->a->out, "shard %.*s is in no route; waiting %d s until clients know that",
@@ -184,7 +184,7 @@ static int close_and_look(struct removal *r, struct err *err)
     return shard_await(s, look, err) || shard_await(s, refuse_sends, err) || shard_await(s, look, err) ? -1 : 0;
 }
 
-static int is_registered(struct shard *s, struct err *err)
+static int is_registered(struct shard_change *s, struct err *err)
 {
     struct cluster_info info;
     if (rmq_cluster(&s->a->client, &info, err))
@@ -197,7 +197,7 @@ static int is_registered(struct shard *s, struct err *err)
     return 0;
 }
 
-static int open_again(struct shard *s, struct err *err)
+static int open_again(struct shard_change *s, struct err *err)
 {
     output_progress(&s->a->out, "shard %.*s has got a topic or a message meanwhile, so it is drained again",
                     STR_ARG(s->entry.name));
@@ -208,7 +208,7 @@ static int open_again(struct shard *s, struct err *err)
 
 static int empty_shard(struct removal *r, struct err *err)
 {
-    struct shard *s = &r->shard;
+    struct shard_change *s = &r->shard;
     struct err why;
     for (;;) {
         if ((s->entry.state != SHARD_CLOSED && drain(r, err)) || close_and_look(r, err))
@@ -235,7 +235,7 @@ static int without_lost(struct admin *a, const struct moves *m, struct rmq_scale
 }
 
 /* Sends fail for the keys whose pinned queues are on the shard. A topic that has moved gets its list from `scale`. */
-static int unpin(struct shard *s, struct str topic, struct err *err)
+static int unpin(struct shard_change *s, struct str topic, struct err *err)
 {
     struct rmq_client *c = &s->a->client;
     struct str old;
@@ -248,7 +248,7 @@ static int unpin(struct shard *s, struct str topic, struct err *err)
     return str_eq(old, list) ? 0 : rmq_set_pinned(c, topic, list, PINNED_COMPUTED, err);
 }
 
-static int release_ordered_topics(struct shard *s, struct err *err)
+static int release_ordered_topics(struct shard_change *s, struct err *err)
 {
     struct moves m = {.plan = without_lost};
     if (moves_of_all_topics(s->a, &m, err) || moves_make(s->a, &m, err))
@@ -260,7 +260,7 @@ static int release_ordered_topics(struct shard *s, struct err *err)
 }
 
 /* Queues on any broker that is away would count as lost. */
-static int check_only_it_is_away(struct shard *s, struct rmq_brokers *masters, struct err *err)
+static int check_only_it_is_away(struct shard_change *s, struct rmq_brokers *masters, struct err *err)
 {
     struct rmq_client *c = &s->a->client;
     struct rmq_members all;
@@ -280,7 +280,7 @@ static int check_only_it_is_away(struct shard *s, struct rmq_brokers *masters, s
     return rmq_masters(c, NULL, masters, err);
 }
 
-static int give_up(struct shard *s, struct err *err)
+static int give_up(struct shard_change *s, struct err *err)
 {
     struct rmq_client *c = &s->a->client;
     struct rmq_brokers masters;
@@ -311,7 +311,7 @@ static const struct arg_option options[] = {
     {NULL, "give-up", NULL, false, "the shard is lost for good: give up all its messages"},
 };
 
-static int find_entry(struct shard *s, struct err *err)
+static int find_entry(struct shard_change *s, struct err *err)
 {
     struct admin *a = s->a;
     const struct str name = a->args.plain_count ? str_from(a->args.plain[0]) : admin_text(a, "shard");
@@ -332,7 +332,7 @@ static int find_entry(struct shard *s, struct err *err)
     return 0;
 }
 
-static int preview(struct shard *s, struct err *err)
+static int preview(struct shard_change *s, struct err *err)
 {
     if (s->entry.state == SHARD_CLOSED)
         return output_progress(&s->a->out, "shard %.*s is drained, and only the last look is left",
@@ -343,7 +343,7 @@ static int preview(struct shard *s, struct err *err)
 static int remove_shard(struct admin *a, struct err *err)
 {
     struct removal r = {{a}, CLIENTS_S};
-    struct shard *s = &r.shard;
+    struct shard_change *s = &r.shard;
     if (admin_i32(a, "wait", 0, 3600, &r.clients_s, err) || find_entry(s, err))
         return -1;
     if (args_has(&a->args, "give-up"))

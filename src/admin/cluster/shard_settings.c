@@ -11,7 +11,7 @@
 /* ---- keys ---- */
 
 /* Returns the brokers' keys that commands have set for the whole cluster; NULL with err. */
-static const struct json *shared_keys(struct shard *s, struct err *err)
+static const struct json *shared_keys(struct shard_change *s, struct err *err)
 {
     static const struct json none = {.kind = JSON_OBJECT};
     const struct json *table = rmq_shared_settings(&s->a->client, NULL, "-", 0, 0, err);
@@ -28,7 +28,7 @@ static bool is_copied(const struct json *entry)
            !str_eqz(key, "brokerPermission");
 }
 
-int shard_give_keys(struct shard *s, struct err *err)
+int shard_give_keys(struct shard_change *s, struct err *err)
 {
     const struct json *keys = shared_keys(s, err);
     if (keys == NULL || shard_refuse_sends(s, false, err)) /* as removeShard has left it */
@@ -84,7 +84,7 @@ static int check_keys(const struct rmq_copy *r, struct str config, struct str wa
     return 0;
 }
 
-int shard_check_settings(struct shard *s, const char *model, struct str peers, struct err *err)
+int shard_check_settings(struct shard_change *s, const char *model, struct str peers, struct err *err)
 {
     const struct json *shared = shared_keys(s, err);
     struct str wanted, config;
@@ -150,7 +150,7 @@ static void give_to_master(struct giving *g, struct rmq_settings *from, const ch
 }
 
 /* Another command may change a user meanwhile, so it compares again after each change. */
-int shard_give_tables(struct shard *s, const char *model, struct err *err)
+int shard_give_tables(struct shard_change *s, const char *model, struct err *err)
 {
     enum { ROUNDS = 3 };
     struct giving g = {&s->a->client, err, .changes = 1};

@@ -17,7 +17,7 @@ enum {
     NAMED_MAX = 20,
 };
 
-struct candidate {
+struct shard_topic {
     struct str topic;
     struct rmq_topic_stats stats;
     struct rmq_brokers carriers;
@@ -41,7 +41,7 @@ static const char *address_of(const struct rmq_brokers *all, struct str name)
 }
 
 /* An ordered topic keeps its number of queues, so its keys stay. */
-static int moves_keys(struct rmq_client *c, const struct candidate *t, bool *out, struct err *err)
+static int moves_keys(struct rmq_client *c, const struct shard_topic *t, bool *out, struct err *err)
 {
     *out = false;
     for (size_t i = 0; !t->is_ordered && !*out && i < t->stats.count; i++) {
@@ -86,9 +86,9 @@ static bool uses_all_others(const struct rmq_scale *s, const struct rmq_shards *
     return uses(s, all, STR_LIT(FIRST_SHARD));
 }
 
-static int describe(struct rmq_client *c, const struct rmq_scale *s, struct candidate *out, struct err *err)
+static int describe(struct rmq_client *c, const struct rmq_scale *s, struct shard_topic *out, struct err *err)
 {
-    *out = (struct candidate){s->topic, .is_ordered = s->ordered};
+    *out = (struct shard_topic){s->topic, .is_ordered = s->ordered};
     out->carriers.items = need(arena_calloc(&c->arena, (s->count + 1) * sizeof *out->carriers.items));
     for (const struct rmq_carrier *b = s->brokers; b < s->brokers + s->count; b++)
         if (b->has_topic)
@@ -106,13 +106,13 @@ static int look(struct rmq_client *c, struct str topic, struct rmq_scale *out, s
 
 static int by_bytes(const void *x, const void *y)
 {
-    const struct candidate *a = x, *b = y;
+    const struct shard_topic *a = x, *b = y;
     const int order = i64_order(&b->stats.last_hour_bytes, &a->stats.last_hour_bytes);
     return order ? order : str_cmp(a->topic, b->topic);
 }
 
 /* Sorts the topics, and returns how many of the first ones have most of the bytes. */
-static size_t count_busiest(struct candidate *all, size_t n)
+static size_t count_busiest(struct shard_topic *all, size_t n)
 {
     int64_t total = 0, taken = 0;
     size_t count = 0;
@@ -124,8 +124,8 @@ static size_t count_busiest(struct candidate *all, size_t n)
     return count;
 }
 
-static int find_candidates(struct shard *s, const struct rmq_shards *all, struct candidate **out, size_t *count,
-                           struct err *err)
+static int find_candidates(struct shard_change *s, const struct rmq_shards *all, struct shard_topic **out,
+                           size_t *count, struct err *err)
 {
     struct rmq_client *c = &s->a->client;
     struct str *topics;
@@ -167,7 +167,7 @@ static int with_shard(struct admin *a, const struct moves *m, struct rmq_scale *
     return rc;
 }
 
-static bool has_shard(const struct candidate *t, struct str shard)
+static bool has_shard(const struct shard_topic *t, struct str shard)
 {
     for (size_t i = 0; i < t->carriers.count; i++)
         if (str_eq(shard_of_broker(t->carriers.items[i].name), shard))
@@ -183,10 +183,10 @@ static const char *some_of(struct rmq_client *c, const struct str *topics, size_
     return need(arena_printf(&c->arena, "%.*s and %zu more", STR_ARG(named), n - NAMED_MAX));
 }
 
-int shard_take_topics(struct shard *s, const struct rmq_shards *all, struct err *err)
+int shard_take_topics(struct shard_change *s, const struct rmq_shards *all, struct err *err)
 {
     struct admin *a = s->a;
-    struct candidate *found;
+    struct shard_topic *found;
     size_t n, moving = 0, keyed = 0;
     if (find_candidates(s, all, &found, &n, err))
         return -1;
@@ -219,7 +219,7 @@ int shard_take_topics(struct shard *s, const struct rmq_shards *all, struct err 
 
 /* ---- removing a shard ---- */
 
-int shard_warn_of_keys(struct shard *s, struct err *err)
+int shard_warn_of_keys(struct shard_change *s, struct err *err)
 {
     struct rmq_client *c = &s->a->client;
     struct str *topics;
@@ -228,7 +228,7 @@ int shard_warn_of_keys(struct shard *s, struct err *err)
         return -1;
     for (size_t i = 0; i < n; i++) {
         struct rmq_scale t;
-        struct candidate one;
+        struct shard_topic one;
         bool is_risky = false;
         const int found = look(c, topics[i], &t, err);
         if (found < 0)

@@ -30,7 +30,7 @@ static const struct shard_entry *shard_of(const struct plan *p, const struct pla
 
 /* ---- by their free space ---- */
 
-struct candidate {
+struct shard_room {
     const struct shard_entry *shard;
     const char *master;
     int64_t free_bytes;
@@ -38,11 +38,11 @@ struct candidate {
 
 static int by_room(const void *x, const void *y)
 {
-    const struct candidate *a = x, *b = y;
+    const struct shard_room *a = x, *b = y;
     return a->free_bytes != b->free_bytes ? i64_order(&b->free_bytes, &a->free_bytes) : str_order(a->shard, b->shard);
 }
 
-static bool is_among(const struct candidate *all, size_t n, const struct shard_entry *shard)
+static bool is_among(const struct shard_room *all, size_t n, const struct shard_entry *shard)
 {
     for (size_t i = 0; i < n; i++)
         if (all[i].shard == shard)
@@ -52,7 +52,7 @@ static bool is_among(const struct candidate *all, size_t n, const struct shard_e
 
 /* A user who may create topics need not be allowed to read a broker's state. The shards then have an order that depends on
  * the topic's name, so that such topics still spread. */
-static int64_t room_of(struct plan *p, const struct candidate *c)
+static int64_t room_of(struct plan *p, const struct shard_room *c)
 {
     struct kv_table state;
     if (rmq_runtime_info(p->planner->client, c->master, &state, IGNORED) == 0)
@@ -63,13 +63,13 @@ static int64_t room_of(struct plan *p, const struct candidate *c)
 
 static int keep_roomiest(struct plan *p, struct err *err)
 {
-    struct candidate *all = arena_calloc(PLAN_ARENA(p), (p->planner->shards.count + 1) * sizeof *all);
+    struct shard_room *all = arena_calloc(PLAN_ARENA(p), (p->planner->shards.count + 1) * sizeof *all);
     size_t n = 0;
     if (all == NULL)
         return rmq_no_memory(err);
     PLAN_TARGETS(m, p)
         if (!is_among(all, n, shard_of(p, m)))
-            all[n++] = (struct candidate){shard_of(p, m), m->broker.address};
+            all[n++] = (struct shard_room){shard_of(p, m), m->broker.address};
     if (n <= SHARDS_OF_NEW_TOPIC)
         return 0;
     for (size_t i = 0; i < n; i++)
