@@ -110,7 +110,7 @@ int drained_broker_report(struct admin *a, struct str name, struct err *err)
     const struct rmq_broker *b;
     struct str topic;
     size_t topics;
-    int64_t rest;
+    int64_t rest, given_up;
     if (find_master(a, name, &b, err))
         return -1;
     if (b == NULL)
@@ -132,6 +132,9 @@ int drained_broker_report(struct admin *a, struct str name, struct err *err)
             STR_ARG(name), (long long)rest);
     if (drained_broker_check_retained(a, b, true, err))
         return -1;
+    if (rmq_given_up_transactions(&a->client, b, &given_up, IGNORED) == 0 && given_up)
+        admin_warn(
+            "it keeps transactions that no producer has decided: run recheckTransactions before its server stops");
     return output_line(
         &a->out,
         "%.*s has nothing left for consumers: its server can stop. Then run cleanGoneBrokers; removeMachine "

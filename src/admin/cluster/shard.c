@@ -10,7 +10,7 @@
 
 #include <errno.h>
 
-enum { GROUPS_MAX = 5, TIMEOUT_S = 120, AGAIN_MS = 500 };
+enum { GROUPS_MAX = 5, TIMEOUT_S = 120, AGAIN_MS = 500, SILENT_TRIES = 4 };
 
 const char *shard_text(const struct shard_change *s, struct str text)
 {
@@ -22,9 +22,14 @@ int shard_await(struct shard_change *s, int (*step)(struct shard_change *s, stru
     int32_t seconds = TIMEOUT_S;
     if (admin_i32(s->a, "timeout", 1, 86400, &seconds, err))
         return -1;
-    for (int64_t until_ms = clock_mono_ms() + seconds * INT64_C(1000); step(s, err); thread_sleep_ms(AGAIN_MS))
+    const int64_t until_ms = clock_mono_ms() + seconds * INT64_C(1000);
+    for (int tries = 1; step(s, err); tries++) {
         if (clock_mono_ms() >= until_ms || err->code == EINVAL || err->code == ERR_RESP(NO_PERMISSION))
             return -1;
+        if (tries == SILENT_TRIES)
+            output_progress(&s->a->out, "waiting for up to %d s, because %s", seconds, err->text);
+        thread_sleep_ms(AGAIN_MS);
+    }
     return 0;
 }
 

@@ -42,6 +42,13 @@ int shard_take_topics(struct shard_change *s, const struct rmq_shards *all, stru
 /* Warns of the topics on the shard whose sharding keys move when it leaves. */
 int shard_warn_of_keys(struct shard_change *s, struct err *err);
 
+/* ---- shard_risks.c ---- */
+
+/* Fails without --accept-risks if groups that broadcast, or seem to, have read from the shard. */
+int shard_check_broadcasters(struct shard_change *s, struct err *err);
+/* Warns of the deleted topics in the shard's trash. */
+int shard_warn_of_trash(struct shard_change *s, struct err *err);
+
 /* ---- shard_settings.c ---- */
 
 /* Fails if a setting of the shard differs from the cluster's, and shard_give_keys would not fix it. model: a master of the

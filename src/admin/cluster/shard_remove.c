@@ -81,13 +81,22 @@ static int look(struct shard_change *s, struct err *err)
     return 0;
 }
 
-/* Dead letters belong to no topic that a drain moves. */
+/* Dead letters and given-up transactions belong to no topic that a drain moves. */
 static int check_retained(struct shard_change *s, struct err *err)
 {
-    for (const struct rmq_copies *g = s->groups; g < s->groups + s->count; g++)
-        if (drained_broker_check_retained(s->a, &(struct rmq_broker){shard_text(s, g->master_address), g->broker_name},
-                                          true, err))
+    for (const struct rmq_copies *g = s->groups; g < s->groups + s->count; g++) {
+        const struct rmq_broker master = {shard_text(s, g->master_address), g->broker_name};
+        int64_t given_up;
+        if (rmq_given_up_transactions(&s->a->client, &master, &given_up, err))
             return -1;
+        if (given_up && !args_has(&s->a->args, DISCARD_RETAINED))
+            return err_set(err, ENOTSUP,
+                           "%.*s keeps %lld transactions that no producer has decided. Start their producers and run "
+                           "recheckTransactions, or add --" DISCARD_RETAINED,
+                           STR_ARG(master.name), (long long)given_up);
+        if (drained_broker_check_retained(s->a, &master, true, err))
+            return -1;
+    }
     return 0;
 }
 
@@ -306,8 +315,9 @@ static const struct arg_option options[] = {
     {"w", "wait", "SECONDS", false, "seconds for clients to update their routes (default 35)"},
     {OPT_SHARD_TIMEOUT},
     {NULL, DISCARD_RETAINED, NULL, false,
-     "do not keep dead letters, or messages that only their retention holds there"},
-    {NULL, "accept-risks", NULL, false, "move topics also to a broker that lacks some users"},
+     "do not keep dead letters, given-up transactions, or messages that only their retention holds there"},
+    {NULL, "accept-risks", NULL, false,
+     "go on although groups broadcast, or a broker that takes topics lacks some users"},
     {NULL, "give-up", NULL, false, "the shard is lost for good: give up all its messages"},
 };
 
@@ -319,6 +329,8 @@ static int find_entry(struct shard_change *s, struct err *err)
     struct rmq_machine any;
     if (name.len == 0)
         return err_set(err, ARGS_WRONG, "removeShard needs a shard: crocket admin removeShard NAME");
+    if (a->args.plain_count > 1)
+        return err_set(err, ARGS_WRONG, "removeShard takes one shard: remove %s afterwards", a->args.plain[1]);
     if (str_eqz(name, FIRST_SHARD))
         return err_set(err, EINVAL, "the first machines have the name servers, and stay; \"drain\" moves their topics");
     if (rmq_shards(&a->client, &all, err) || rmq_machine(&a->client, NULL, &any, err))
@@ -348,7 +360,10 @@ static int remove_shard(struct admin *a, struct err *err)
         return -1;
     if (args_has(&a->args, "give-up"))
         return give_up(s, err);
-    if (s->entry.state != SHARD_CLOSED && (shard_await(s, find_controllers, err) || shard_warn_of_keys(s, err)))
+    if (s->entry.state != SHARD_CLOSED &&
+        (shard_await(s, find_controllers, err) || shard_warn_of_keys(s, err) || shard_warn_of_trash(s, err)))
+        return -1;
+    if (s->entry.state == SHARD_ACTIVE && shard_check_broadcasters(s, err))
         return -1;
     if (args_has(&a->args, "dry-run"))
         return preview(s, err);

@@ -6,6 +6,7 @@
 #define CROCKET_CLIENT_ADMIN_WAITING_H
 
 #include "client/client.h"
+#include "client/route.h"
 
 struct rmq_timed {
     struct str topic;
@@ -22,6 +23,8 @@ struct rmq_waiting {
 int rmq_waiting(struct rmq_client *c, const char *address, struct rmq_waiting *out, struct err *err);
 /* Counts all messages that a broker still has to deliver: waiting ones, and those that its groups have not consumed. */
 int rmq_rest(struct rmq_client *c, const char *address, int64_t *rest, struct err *err);
+/* Counts the half messages that the broker has given up, and that recheckTransactions can still bring back. */
+int rmq_given_up_transactions(struct rmq_client *c, const struct rmq_broker *b, int64_t *count, struct err *err);
 
 /* Counts the waiting messages of one topic, and those that its groups will retry. Java's brokers do not tell the
  * topics, so all their waiting messages count, except timed ones of other topics. */
