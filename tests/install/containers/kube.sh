@@ -3,7 +3,7 @@
 #
 # node-0 has the taint of a control plane, and WORKERS nodes (3) take pods. Each has kubelet, kube-proxy and containerd. Nothing is pulled: each
 # archive IMAGES/TAG.tar of make_image is there as crocket:TAG. The command resolves names as a pod of the namespace "default" does, and reaches
-# services through node-0's kube-proxy. The logs are in $KUBE while it runs, and it may call:
+# services through node-0's kube-proxy. Each of the VOLUMES disks (8) serves one claim. The logs are in $KUBE while it runs, and it may call:
 #
 #   kube.sh --kill-node NUMBER    the node stops without a word, and what is sent to it gets no answer
 #   kube.sh --start-node NUMBER   it boots again
@@ -14,7 +14,6 @@ here=$(cd "$(dirname "$0")" && pwd)
 HOST=192.0.2.1 # the API server, DNS and the command
 SERVICES=203.0.113.0/24
 PODS=198.18.0.0/16
-VOLUMES=8
 address_of() { echo "192.0.2.1$1"; }
 pods_of() { echo "198.18.$1.0/24"; }
 nodes() { seq 0 "$WORKERS"; }
@@ -142,7 +141,7 @@ provisioner: kubernetes.io/no-provisioner
 allowVolumeExpansion: true
 volumeBindingMode: WaitForFirstConsumer
 END
-    for disk in $(seq -f disk-%g $VOLUMES); do
+    for disk in $(seq -f disk-%g "$VOLUMES"); do
         truncate -s 50G "$KUBE/$disk.ext4"
         mkfs.ext4 -q -T largefile -J size=16 -E lazy_itable_init,lazy_journal_init "$KUBE/$disk.ext4"
         mkdir "$KUBE/$disk"
@@ -231,7 +230,8 @@ case ${1:?usage: kube.sh IMAGES COMMAND...} in
     chmod 755 "$folder"
     # With a new environment and home, no tool finds the user's own cluster.
     env -i PATH="$PATH" HOME="$folder" KUBE="$folder" KUBECONFIG="$folder/kubeconfig" CROCKET_CONTAINER_TOOLS="$TOOLS" \
-        IMAGES="$(realpath "$1")" WORKERS="${WORKERS:-3}" "$here/confine.sh" "$folder" "$here/kube.sh" --run-cluster "${@:2}" <&0 &
+        IMAGES="$(realpath "$1")" WORKERS="${WORKERS:-3}" VOLUMES="${VOLUMES:-8}" \
+        "$here/confine.sh" "$folder" "$here/kube.sh" --run-cluster "${@:2}" <&0 &
     trap 'kill $! 2>/dev/null || true; wait' TERM INT
     wait $!
     ;;

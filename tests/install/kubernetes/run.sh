@@ -15,9 +15,10 @@ release=$(realpath -m "${CROCKET_RELEASE:-$CHECKOUT/build/releases/$(grep -om 1 
 work=$CHECKOUT/build/kubernetes
 
 # The longest ones begin first.
-PARTS='dead_node upgrade wrong_config maintenance secure install chart'
-declare -A WORKERS_OF=([chart]=0 [install]=1 [secure]=1 [wrong_config]=1)
-declare -A CLIENTS_OF=([upgrade]='java5 go-sdk' [install]=java5 [maintenance]='java5 go-sdk' [dead_node]='java5 java-sdk go-sdk python-sdk node')
+PARTS='dead_node shards upgrade wrong_config maintenance secure_shards secure install chart'
+declare -A WORKERS_OF=([chart]=0 [install]=1 [secure]=1 [shards]=1 [secure_shards]=1 [wrong_config]=1)
+declare -A VOLUMES_OF=([shards]=9)
+declare -A CLIENTS_OF=([upgrade]='java5 go-sdk' [install]=java5 [shards]=java5 [maintenance]='java5 go-sdk' [dead_node]='java5 java-sdk go-sdk python-sdk node')
 
 # prepare PART: what needs the network, or is shared by the parts.
 prepare() {
@@ -32,7 +33,7 @@ prepare() {
 run_part() {
     local folder=$work/$1
     rm -rf "$folder" && mkdir -p "$folder"
-    WORKERS=${WORKERS_OF[$1]-3} "$CHECKOUT/tests/install/containers/kube.sh" "$images" \
+    WORKERS=${WORKERS_OF[$1]-3} VOLUMES=${VOLUMES_OF[$1]-} "$CHECKOUT/tests/install/containers/kube.sh" "$images" \
         env PYTHONPATH="$CHECKOUT/tests" CROCKET="$CROCKET" CROCKET_RELEASE="$release" CROCKET_E2E_BUILD="$E2E_BUILD" \
         "$python" -B -m install.kubernetes "$1" "$folder" 2>&1 | tee "$folder/out"
     [ "${PIPESTATUS[0]}" = 0 ] || say "FAIL  kubernetes, $1: ended early" | tee -a "$folder/out"

@@ -1,7 +1,7 @@
 {{- /* With --reuse-values, a release of an older chart has no "apply", or only what was set. */}}
 {{- $apply := .Values.apply | default dict }}
 {{- $resources := dict "requests" (dict "cpu" "100m" "memory" "64Mi") "limits" (dict "cpu" "1" "memory" "1Gi") }}
-{{- if $apply.file }}
+{{- if and $apply.file (not (include "crocket.shardName" .)) }}
 # Apart from the machines' configuration, whose changes restart them. As bytes, since YAML in YAML would change line ends and indents.
 apiVersion: v1
 kind: ConfigMap

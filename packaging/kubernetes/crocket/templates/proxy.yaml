@@ -1,4 +1,4 @@
-{{- if .Values.proxy.pods }}
+{{- if and .Values.proxy.pods (not (include "crocket.shardName" .)) }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:

@@ -11,6 +11,7 @@ spec:
     app.kubernetes.io/component: machine
   ports:
     - {name: nameserver, port: 9876}
+{{- if not (include "crocket.shardName" .) }}
 ---
 # For clients: any machine that is ready.
 apiVersion: v1
@@ -24,3 +25,4 @@ spec:
   ports:
     - {name: nameserver, port: 9876}
     - {name: grpc, port: 8081}
+{{- end }}

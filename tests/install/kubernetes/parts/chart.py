@@ -16,6 +16,7 @@ ALL_OPTIONS = (
     " --set separateNodes=true,proxy.pods=2,proxy.service.type=LoadBalancer,proxy.service.annotations.a=b"
     " --set 'imagePullSecrets[0].name=key,serviceAccount=rocketmq,nodeSelector.disk=fast,tolerations[0].key=own'"
 )
+SHARD = "--set shard.name=two,shard.of=main"
 
 
 def plain():
@@ -35,6 +36,29 @@ def documents(options=""):
     return {document.strip() for document in render(options, check=True).stdout.split("---\n")}
 
 
+def check_shard():
+    manifests = render(f"{ALL_OPTIONS} {SHARD}", check=True).stdout
+    works("helm's linter takes a shard", shell(f"helm lint --strict {CHART} {ALL_OPTIONS} {SHARD}", check=False))
+    works("and so does the API server", validate(manifests))
+    kinds = sorted(re.findall(r"^kind: (\w+)", manifests, re.M))
+    wanted = ["ConfigMap", "Job", "Job", "PodDisruptionBudget", "Service", "StatefulSet"]
+    check("a shard has no proxy, no service for clients and no file to apply", kinds == wanted, why_not=str(kinds))
+    for options, count in ("machines=3", 3), ("machines=5", 5), ("machines=3,shard.firstMachines=5", 5), ("machines=5,shard.firstMachines=3", 3):
+        joined = re.findall(r'--join, "(.*)"', render(f"{SHARD},users.secret=users,{options}").stdout)
+        hosts = ",".join(f"main-{number}.main.$(NAMESPACE).svc.cluster.local:9876" for number in range(count))
+        check(f"with {options} it joins {count} machines", joined == [hosts], why_not=str(joined))
+    fails("a shard whose Jobs would not be trusted is refused", render(SHARD), "trustedAddresses")
+    works("the pods' range is enough for them", render(f"{SHARD},config=trustedAddresses=198.18.0.0/16"))
+    for options, reason in (
+        ("shard.name=two", "shard.of has to name"),
+        ("shard.of=main", "needs shard.name"),
+        ("shard.name=two,shard.of=rocketmq", "not this one"),
+        ("shard.name=first,shard.of=main", "/shard/name"),
+        ("shard.name=Two,shard.of=main", "/shard/name"),
+    ):
+        fails(f"{options} is refused", render(f"--set users.secret=users,{options}"), reason)
+
+
 def test():
     works("helm's linter", shell(f"helm lint --strict {CHART}", check=False))
     check("crocket.yaml is up to date (run.sh write)", MANIFESTS.read_text() == plain())
@@ -48,8 +72,9 @@ def test():
     check("a file to apply restarts no machine", documents() < documents(FILE))
     fails("a misspelt option is refused", render("--set storge.size=1Gi"), "storge")
     fails("four machines are refused", render("--set machines=4"), "/machines")
+    check_shard()
 
     # As with --reuse-values from a release whose chart had no such values.
-    shell(f"cp -r {CHART} older && sed -i '/^apply:/,/^$/d' older/values.yaml")
+    shell(f"cp -r {CHART} older && sed -i '/^apply:/,/^$/d; /^shard:/,/^$/d' older/values.yaml")
     works("it renders with the values of an older chart", render(chart="older"))
     works("with a file too", render(FILE, "older"))
