@@ -1,25 +1,21 @@
 #include "base/javahash.h"
 
-/* Hashes eight ASCII characters at once: the processor computes the products in parallel. */
-static uint32_t hash_ascii_8(uint32_t h, const unsigned char *c)
+#include <endian.h>
+
+/* Hashes eight ASCII characters at once, the first one in the lowest byte: first pairs, then fours. No sum overflows
+ * into its neighbour. */
+static uint32_t hash_ascii_8(uint32_t h, uint64_t eight)
 {
-    return h * 2487512833u + c[0] * 1742810335u + c[1] * 887503681u + c[2] * 28629151u + c[3] * 923521u +
-           c[4] * 29791u + c[5] * 961u + c[6] * 31u + c[7];
+    const uint64_t bytes = UINT64_C(0x00FF00FF00FF00FF), pairs = UINT64_C(0x0000FFFF0000FFFF);
+    uint64_t twos = (eight & bytes) * 31 + (eight >> 8 & bytes);
+    uint64_t fours = (twos & pairs) * 961 + (twos >> 16 & pairs);
+    return h * 2487512833u + (uint32_t)fours * 923521u + (uint32_t)(fours >> 32);
 }
 
-int32_t java_hash_more(int32_t start, struct str s)
+/* Continues a hash with a text of any characters. */
+__attribute__((noinline)) static int32_t hash_utf8(uint32_t h, struct str s)
 {
-    uint32_t h = (uint32_t)start;
     for (size_t i = 0; i < s.len;) {
-        uint64_t eight;
-        if (s.len - i >= sizeof eight) {
-            memcpy(&eight, s.ptr + i, sizeof eight);
-            if ((eight & 0x8080808080808080u) == 0) {
-                h = hash_ascii_8(h, (const unsigned char *)s.ptr + i);
-                i += sizeof eight;
-                continue;
-            }
-        }
         unsigned char c = (unsigned char)s.ptr[i];
         if (c < 0x80) {
             h = 31 * h + c;
@@ -49,6 +45,21 @@ int32_t java_hash_more(int32_t start, struct str s)
         }
     }
     return (int32_t)h;
+}
+
+int32_t java_hash_more(int32_t start, struct str s)
+{
+    uint32_t h = (uint32_t)start;
+    size_t i = 0;
+    for (uint64_t eight; s.len - i >= sizeof eight; i += sizeof eight) {
+        memcpy(&eight, s.ptr + i, sizeof eight);
+        if (eight & UINT64_C(0x8080808080808080))
+            break;
+        h = hash_ascii_8(h, le64toh(eight));
+    }
+    for (; i < s.len && (unsigned char)s.ptr[i] < 0x80; i++)
+        h = 31 * h + (unsigned char)s.ptr[i];
+    return i == s.len ? (int32_t)h : hash_utf8(h, str_skip(s, i));
 }
 
 int32_t java_hash(struct str s)

@@ -33,17 +33,36 @@ bool msg_batch_next(struct str *rest, struct msg_batch_entry *out, bool *bad)
     return true;
 }
 
+size_t msg_batch_begin(struct buf *out, int32_t flag, struct str body)
+{
+    size_t begin = out->len;
+    uint8_t *at = buf_extend(out, MSG_BATCH_ENTRY_FIXED + body.len);
+    if (at == NULL)
+        return begin;
+    put_be64(at + 4, 0);
+    put_be32(at + 12, (uint32_t)flag);
+    put_be32(at + 16, (uint32_t)body.len);
+    if (body.len)
+        memcpy(at + 20, body.ptr, body.len);
+    return begin;
+}
+
+void msg_batch_end(struct buf *out, size_t begin)
+{
+    if (!buf_ok(out))
+        return;
+    uint8_t *at = out->data + begin;
+    size_t size = out->len - begin, body_len = get_be32(at + 16);
+    put_be32(at, (uint32_t)size);
+    put_be16(at + 20 + body_len, (uint16_t)(size - MSG_BATCH_ENTRY_FIXED - body_len));
+}
+
 void msg_batch_add_stamped(struct buf *out, int32_t flag, struct str body, struct str properties, struct str stamp)
 {
-    buf_add_be32(out, (uint32_t)(MSG_BATCH_ENTRY_FIXED + body.len + properties.len + stamp.len));
-    buf_add_be32(out, 0);
-    buf_add_be32(out, 0);
-    buf_add_be32(out, (uint32_t)flag);
-    buf_add_be32(out, (uint32_t)body.len);
-    buf_add_str(out, body);
-    buf_add_be16(out, (uint16_t)(properties.len + stamp.len));
+    size_t begin = msg_batch_begin(out, flag, body);
     buf_add_str(out, properties);
     buf_add_str(out, stamp);
+    msg_batch_end(out, begin);
 }
 
 void msg_batch_add(struct buf *out, int32_t flag, struct str body, struct str properties)

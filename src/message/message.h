@@ -158,6 +158,8 @@ enum { MSG_ID_MAX = 56 };
 /* Writes an offset message id: store host and physical offset in upper-case hex, 32 or 56 characters. Returns its
  * length. */
 size_t msg_id_format(char out[MSG_ID_MAX], const struct msg_host *store_host, int64_t physical_offset);
+/* Turns an id of that length into that of another message of the same broker. */
+void msg_id_set_offset(char *id, size_t len, int64_t physical_offset);
 bool msg_id_parse(struct str id, struct msg_host *host, int64_t *physical_offset);
 
 /* Writes an address as "1.2.3.4:10911" or "[::1]:10911". Returns its length. */
@@ -181,6 +183,9 @@ void msg_batch_add(struct buf *out, int32_t flag, struct str body, struct str pr
 void msg_stamp_add(struct buf *out, struct str region, struct str trace_on, struct str cluster);
 /* stamp: more properties, from msg_stamp_add. */
 void msg_batch_add_stamped(struct buf *out, int32_t flag, struct str body, struct str properties, struct str stamp);
+/* The same in steps: the caller appends the properties to `out` between the two calls. Returns where the entry begins. */
+size_t msg_batch_begin(struct buf *out, int32_t flag, struct str body);
+void msg_batch_end(struct buf *out, size_t begin);
 
 #define MSG_PROP_KEYS              "KEYS"
 #define MSG_PROP_TAGS              "TAGS"

@@ -11,24 +11,38 @@
 #include "os/clock.h"
 #include "os/host.h"
 
-static size_t hex(char *out, const uint8_t *bytes, size_t n)
+/* Writes the eight digits of a number. */
+static inline void hex_of_32(char *out, uint64_t digits)
 {
-    static const char digits[] = "0123456789ABCDEF";
-    for (size_t i = 0; i < n; i++) {
-        out[2 * i] = digits[bytes[i] >> 4];
-        out[2 * i + 1] = digits[bytes[i] & 15];
-    }
-    return 2 * n;
+    const uint64_t ones = UINT64_C(0x0101010101010101);
+    /* Spread the number out, until each byte has one digit. */
+    digits = (digits | digits << 16) & UINT64_C(0x0000FFFF0000FFFF);
+    digits = (digits | digits << 8) & UINT64_C(0x00FF00FF00FF00FF);
+    digits = (digits | digits << 4) & 15 * ones;
+    uint64_t are_letters = (digits + 6 * ones) >> 4 & ones;
+    put_be64(out, digits + '0' * ones + are_letters * ('A' - '9' - 1));
+}
+
+/* Both kinds of ids end with such a number. */
+static void hex_of_64(char *out, uint64_t number)
+{
+    hex_of_32(out, number >> 32);
+    hex_of_32(out + 8, number & UINT32_MAX);
 }
 
 size_t msg_id_format(char out[MSG_ID_MAX], const struct msg_host *store_host, int64_t physical_offset)
 {
-    uint8_t bytes[28];
     size_t n = store_host->addr_len == 16 ? 16 : 4;
-    memcpy(bytes, store_host->addr, n);
-    put_be32(bytes + n, (uint32_t)store_host->port);
-    put_be64(bytes + n + 4, (uint64_t)physical_offset);
-    return hex(out, bytes, n + 12);
+    for (size_t i = 0; i < n; i += 4)
+        hex_of_32(out + 2 * i, get_be32(store_host->addr + i));
+    hex_of_32(out + 2 * n, (uint32_t)store_host->port);
+    hex_of_64(out + 2 * n + 8, (uint64_t)physical_offset);
+    return 2 * (n + 12);
+}
+
+void msg_id_set_offset(char *id, size_t len, int64_t physical_offset)
+{
+    hex_of_64(id + len - 16, (uint64_t)physical_offset);
 }
 
 bool msg_id_parse(struct str id, struct msg_host *host, int64_t *physical_offset)
@@ -57,6 +71,7 @@ size_t msg_host_format(const struct msg_host *h, char out[64])
 
 /* Constant part of this process's message ids: address, process id, random number. */
 static uint8_t id_prefix[10];
+static char id_digits[16]; /* of its first eight bytes */
 static _Atomic uint32_t id_counter;
 static _Atomic int64_t month_begin, month_end;
 
@@ -65,6 +80,7 @@ static void make_prefix(void)
     host_ipv4(id_prefix);
     put_be16(id_prefix + 4, (uint16_t)host_pid());
     host_random(id_prefix + 6, 4);
+    hex_of_64(id_digits, get_be64(id_prefix));
     uint16_t first;
     host_random(&first, sizeof first);
     id_counter = first;
@@ -101,9 +117,9 @@ void msg_unique_id_after_fork(void)
 size_t msg_unique_id(char out[32])
 {
     pthread_once(&once, make_prefix);
-    uint8_t bytes[16];
-    memcpy(bytes, id_prefix, sizeof id_prefix);
-    put_be32(bytes + 10, in_month(clock_wall_ms()));
-    put_be16(bytes + 14, (uint16_t)atomic_fetch_add_explicit(&id_counter, 1, memory_order_relaxed));
-    return hex(out, bytes, sizeof bytes);
+    uint64_t time = in_month(clock_wall_ms()),
+             count = (uint16_t)atomic_fetch_add_explicit(&id_counter, 1, memory_order_relaxed);
+    memcpy(out, id_digits, sizeof id_digits);
+    hex_of_64(out + sizeof id_digits, (uint64_t)get_be16(id_prefix + 8) << 48 | time << 16 | count);
+    return 32;
 }

@@ -47,7 +47,9 @@ size_t msg_record_size(const struct msg *m)
 static uint8_t *put_host(uint8_t *at, const struct msg_host *h)
 {
     size_t n = h->addr_len == 16 ? 16 : 4;
-    memcpy(at, h->addr, n);
+    memcpy(at, h->addr, 4); /* copies of a constant size need no call */
+    if (n == 16)
+        memcpy(at + 4, h->addr + 4, 12);
     put_be32(at + n, (uint32_t)h->port);
     return at + n + 4;
 }
@@ -59,7 +61,7 @@ static uint8_t *put_bytes(uint8_t *at, struct str s)
     return at + s.len;
 }
 
-void msg_encode(uint8_t *at, const struct msg *m)
+__attribute__((flatten)) void msg_encode(uint8_t *at, const struct msg *m)
 {
     bool v2 = m->topic.len > V2_TOPIC_LEN;
     uint32_t sys_flag = (uint32_t)m->sys_flag & ~(uint32_t)(MSG_FLAG_BORNHOST_V6 | MSG_FLAG_STOREHOST_V6);
@@ -67,7 +69,6 @@ void msg_encode(uint8_t *at, const struct msg *m)
         sys_flag |= MSG_FLAG_BORNHOST_V6;
     if (m->store_host.addr_len == 16)
         sys_flag |= MSG_FLAG_STOREHOST_V6;
-    put_be32(at, (uint32_t)msg_record_size(m));
     put_be32(at + MSG_POS_MAGIC, v2 ? MSG_MAGIC_V2 : MSG_MAGIC_V1);
     put_be32(at + MSG_POS_BODY_CRC, crc32_message(m->body.ptr, m->body.len));
     put_be32(at + MSG_POS_QUEUE_ID, (uint32_t)m->queue_id);
@@ -92,7 +93,7 @@ void msg_encode(uint8_t *at, const struct msg *m)
     p = put_bytes(p, m->topic);
     struct str properties = msg_properties_own(m->properties);
     put_be16(p, (uint16_t)properties.len);
-    put_bytes(p + 2, properties);
+    put_be32(at, (uint32_t)(put_bytes(p + 2, properties) - at));
 }
 
 void msg_patch(uint8_t *record, int64_t queue_offset, int64_t physical_offset, int64_t store_time)

@@ -75,15 +75,22 @@ static bool has(const char *const *names, size_t n, struct str name)
     return false;
 }
 
+/* Returns whether it is one of the names that most messages have, and that need no search. */
+static bool is_content(struct str name)
+{
+    return str_eq(name, STR_LIT(MSG_PROP_TAGS)) || str_eq(name, STR_LIT(MSG_PROP_KEYS)) ||
+           str_eq(name, STR_LIT(MSG_PROP_SHARDING_KEY));
+}
+
 bool msg_property_is_reserved(struct str name)
 {
-    return has(of_rocketmq, sizeof of_rocketmq / sizeof of_rocketmq[0], name);
+    bool is_lowercase = name.len && name.ptr[0] >= 'a'; /* none of RocketMQ's is */
+    return !is_lowercase && !is_content(name) && has(of_rocketmq, sizeof of_rocketmq / sizeof of_rocketmq[0], name);
 }
 
 bool msg_property_may_be_packed(struct str name)
 {
-    static const char *const harmless[] = {MSG_PROP_KEYS, MSG_PROP_TAGS, MSG_PROP_SHARDING_KEY};
-    if (has(harmless, sizeof harmless / sizeof harmless[0], name))
+    if (is_content(name))
         return true;
     for (size_t i = 0; i < name.len && name.ptr[0] != '_'; i++)
         if ((name.ptr[i] >= 'a' && name.ptr[i] <= 'z') || (uint8_t)name.ptr[i] >= 0x80)

@@ -91,14 +91,15 @@ static void durable(struct broker_loop *bl, struct loop_put *put, bool safe)
 
 static void add_ids(struct buf *out, const struct broker *b, const struct put_result *r)
 {
+    char id[MSG_ID_MAX + 1] = {0};
+    size_t len = msg_id_format(id, &b->store_host, 0);
+    id[len] = ',';
     buf_clear(out);
-    for (uint32_t i = 0; i < r->count; i++) {
-        if (i)
-            buf_add_lit(out, ",");
-        uint8_t *at = buf_extend(out, MSG_ID_MAX);
-        if (at)
-            out->len -= MSG_ID_MAX - msg_id_format((char *)at, &b->store_host, r->physical_offsets[i]);
-    }
+    if (r->count == 0 || !buf_reserve(out, r->count * (len + 1) + sizeof id))
+        return;
+    for (uint32_t i = 0; i < r->count; i++, out->len += len + 1)
+        msg_id_set_offset(memcpy(out->data + out->len, id, sizeof id), len, r->physical_offsets[i]);
+    out->len--; /* the last comma */
 }
 
 static void appended(struct broker_loop *bl, struct loop_put *put, const struct put_result *r)

@@ -9,37 +9,48 @@
 
 /* ---- hashes ---- */
 
-static int32_t hash(int32_t of_topic, struct str separator, struct str key)
+/* Keys are hashed as "TOPIC#KEY", and tags as "TOPIC#T#TAGS". Returns the hash of "TOPIC#". */
+static int32_t hash_topic(struct str topic)
 {
-    int32_t h = java_hash_more(java_hash_more(of_topic, separator), key);
-    return h == INT32_MIN ? 0 : h < 0 ? -h : h;
+    return (int32_t)((uint32_t)java_hash(topic) * 31 + '#');
+}
+
+static int32_t hash_key(int32_t of_topic, struct str key)
+{
+    int32_t h = java_hash_more(of_topic, key);
+    return h == INT32_MIN ? 0 : abs(h);
+}
+
+static int32_t hash_tags(int32_t of_topic, struct str tags)
+{
+    return hash_key((int32_t)(((uint32_t)of_topic * 31 + 'T') * 31 + '#'), tags);
 }
 
 int32_t index_key_hash(struct str topic, struct str key)
 {
-    return hash(java_hash(topic), STR_LIT("#"), key);
+    return hash_key(hash_topic(topic), key);
 }
 
 int32_t index_tags_hash(struct str topic, struct str tags)
 {
-    return hash(java_hash(topic), STR_LIT("#T#"), tags);
+    return hash_tags(hash_topic(topic), tags);
 }
 
-bool index_key_list_add(struct index_key_list *l, struct str topic, const struct msg_keys *k, int64_t offset,
-                        int64_t store_time)
+__attribute__((flatten)) bool index_key_list_add(struct index_key_list *l, struct str topic, const struct msg_keys *k,
+                                                 int64_t offset, int64_t store_time)
 {
     /* Each of KEYS but the last takes at least two bytes. */
     if (!ARRAY_ROOM(l->items, &l->cap, l->count + 3 + k->keys.len / 2))
         return false;
-    int32_t of_topic = java_hash(topic);
+    int32_t of_topic = hash_topic(topic);
     struct str rest = k->keys, key;
     if (!str_is_null(k->unique))
-        l->items[l->count++] = (struct index_key){offset, store_time, hash(of_topic, STR_LIT("#"), k->unique)};
+        l->items[l->count++] = (struct index_key){offset, store_time, hash_key(of_topic, k->unique)};
     while (rest.len && str_split(&rest, ' ', &key))
         if (key.len)
-            l->items[l->count++] = (struct index_key){offset, store_time, hash(of_topic, STR_LIT("#"), key)};
+            l->items[l->count++] = (struct index_key){offset, store_time, hash_key(of_topic, key)};
     if (k->tags.len)
-        l->items[l->count++] = (struct index_key){offset, store_time, hash(of_topic, STR_LIT("#T#"), k->tags)};
+        l->items[l->count++] = (struct index_key){offset, store_time, hash_tags(of_topic, k->tags)};
     return true;
 }
 
