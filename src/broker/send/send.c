@@ -11,7 +11,7 @@
 #include "broker/topic/queue_owner.h"
 #include "message/multi_dispatch.h"
 
-void send_look(struct str text, struct send_seen *s)
+__attribute__((flatten)) void send_look(struct str text, struct send_seen *s)
 {
     struct str rest = text, name, value;
     *s = (struct send_seen){0};

@@ -2,6 +2,7 @@
 #include "broker/send/send_int.h"
 
 #include "base/javahash.h"
+#include "message/keys.h"
 #include "message/multi_dispatch.h"
 #include "message/topic_names.h"
 
@@ -98,7 +99,7 @@ static struct str with_stamp(struct broker_loop *bl, struct str given, struct se
     return buf_ok(&bl->scratch) ? arena_str(&bl->arena, buf_str(&bl->scratch)) : STR_NULL;
 }
 
-static size_t count_entries(struct str body)
+__attribute__((flatten)) static size_t count_entries(struct str body)
 {
     struct msg_batch_entry e;
     bool bad = false;
@@ -114,11 +115,12 @@ static bool put_entries(struct broker_loop *bl, const struct caller *c, const st
 {
     size_t entries = common->queue ? count_entries(a->body) : 0, n = 0;
     struct store_msg *puts = entries ? arena_alloc(&bl->arena, entries * sizeof *puts) : NULL;
+    struct msg_keys *keys = puts ? arena_alloc(&bl->arena, entries * sizeof *keys) : NULL;
     struct str rest = a->body;
     struct msg_batch_entry e;
     struct common_properties of_all;
     bool bad = false, memory = find_common(bl, a->properties, &of_all);
-    while (memory && puts && n < entries && msg_batch_next(&rest, &e, &bad)) {
+    while (memory && keys && n < entries && msg_batch_next(&rest, &e, &bad)) {
         struct send_seen s;
         struct str properties = with_common(bl, &of_all, e.properties);
         memory = (properties.ptr || (e.properties.len == 0 && of_all.count == 0)) &&
@@ -136,9 +138,11 @@ static bool put_entries(struct broker_loop *bl, const struct caller *c, const st
         puts[n].m.body = e.body;
         puts[n].m.flag = e.flag;
         puts[n].m.properties = properties;
+        keys[n] = (struct msg_keys){s.uniq_key, s.keys, s.tags};
+        puts[n].keys = s.uniq_key.len ? &keys[n] : NULL; /* otherwise the broker has added an id */
         puts[n++].tags_code = s.tags.len ? java_hash(s.tags) : 0;
     }
-    if (common->queue == NULL || !memory || (entries && puts == NULL))
+    if (common->queue == NULL || !memory || (entries && keys == NULL))
         return refuse(no, REFUSED_SYSTEM_BUSY, "[OVERLOAD]system busy, out of memory for a batch");
     if (n == 0)
         return refuse(no, REFUSED_MESSAGE_ILLEGAL, "the batch for topic %.*s is malformed or empty", STR_ARG(a->topic));
