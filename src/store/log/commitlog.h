@@ -71,6 +71,7 @@ int clog_set_end(struct commitlog *log, int64_t end, int64_t flushed, bool rest_
 
 /* Returns the bytes left for records in the last segment, without the room for the blank record. */
 int64_t clog_room(const struct commitlog *log);
+void clog_note_wait(struct commitlog *log); /* an append has to wait for another one; any thread */
 /* Waits until the next segment is ready. Returns 0, or why there is none (-ENOSPC ...). */
 int clog_ensure_next(struct commitlog *log);
 /* Writes n bytes at the end of the log; n <= clog_room. roll: closes the segment with a blank record and continues in

@@ -48,6 +48,7 @@ struct commitlog {
     _Atomic int64_t zero_from; /* log offset from which zeros are being written; 0: none are being written */
 
     int64_t measured_end, measured_ms; /* end of the log when its speed was last measured; under the append lock */
+    atomic_uint waits;                 /* of appends for the append lock, since then */
     _Atomic int64_t preload_to;        /* log offset up to which appends want pages in memory */
     int64_t preloaded;                 /* log offset up to which the preparer has read them */
 
@@ -72,6 +73,7 @@ enum {
     PREWRITE_APART = 2 << 10,
     PRELOAD_WINDOW = 8 << 20, /* size of the range ahead of the append position that is brought into memory */
     PRELOAD_MS = 50,          /* that is done while appends fill half of it in this time: from 80 MiB/s on */
+    PRELOAD_WAITS = 4,        /* and so many of them have had to wait for another one */
     /* Smaller appends do not ask for that: they gain little, and lose if the kernel chooses very large pages. */
     PRELOAD_APPEND = 8 << 10,
 };

@@ -1,7 +1,8 @@
 /*
  * Preloading: brings the pages ahead of the append position into the page cache, for asynchronous flush. Otherwise an
  * append has to allocate them while it holds the append lock, which takes longer than copying its records. The work
- * only moves to another thread, and grows a little, so it is done only while the log grows fast.
+ * only moves to another thread, and grows a little, so it is done only while the log grows fast and appends wait for
+ * each other.
  *
  * The pages are read, never written. Blocks that are only reserved read as zeros without the disk, the pages stay clean,
  * and a read does not take the file's lock. So appends need not know how far this has come, and a failure only makes
@@ -13,6 +14,11 @@
 
 enum { PRELOAD_READ = 256 << 10 };
 
+void clog_note_wait(struct commitlog *log)
+{
+    atomic_fetch_add_explicit(&log->waits, 1, memory_order_relaxed);
+}
+
 void clog_want_preload(struct commitlog *log, const struct log_segment *seg, int64_t end)
 {
     if (end - log->measured_end < PRELOAD_WINDOW / 2 || log->need_fn == NULL)
@@ -20,7 +26,7 @@ void clog_want_preload(struct commitlog *log, const struct log_segment *seg, int
     int64_t now = log->fs->now_ms(log->fs), took = now - log->measured_ms, last = seg->base + seg->size;
     log->measured_end = end;
     log->measured_ms = now;
-    if (took > PRELOAD_MS)
+    if (atomic_exchange(&log->waits, 0) < PRELOAD_WAITS || took > PRELOAD_MS)
         return;
     atomic_store(&log->preload_to, end + PRELOAD_WINDOW < last ? end + PRELOAD_WINDOW : last);
     log->need_fn(log->need_arg);

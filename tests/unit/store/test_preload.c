@@ -11,7 +11,7 @@ static struct fs fs;
 static struct commitlog *the_log;
 static struct {
     int64_t wakes, read_bytes, read_to, written, now_ms;
-    bool reads_fail;
+    bool reads_fail, has_one_appender;
 } seen;
 
 static ssize_t watched_pread(const struct fs *f, int fd, void *buf, size_t n, int64_t at)
@@ -72,6 +72,8 @@ static void append(size_t n)
     int64_t wakes = seen.wakes;
     if ((int64_t)n > clog_room(the_log))
         assert_int_equal(clog_append(the_log, NULL, 0, true), 0);
+    if (!seen.has_one_appender)
+        clog_note_wait(the_log);
     assert_int_equal(clog_append(the_log, bytes, n, false), 0);
     if (seen.wakes > wakes)
         assert_int_equal(clog_prepare(the_log), 0);
@@ -113,6 +115,14 @@ static void a_slow_log_asks_for_nothing(void **state)
     assert_int_equal(seen.wakes + seen.read_bytes, 0);
 }
 
+static void appends_that_do_not_wait_ask_for_nothing(void **state)
+{
+    seen.has_one_appender = true;
+    append_up_to(2 * PRELOAD_WINDOW, LARGE);
+    assert_int_equal(clog_prepare(the_log), 0);
+    assert_int_equal(seen.wakes + seen.read_bytes, 0);
+}
+
 static void a_failed_read_refuses_no_message(void **state)
 {
     seen.reads_fail = true;
@@ -128,6 +138,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(pages_are_read_ahead_of_a_fast_log_once, open_log, close_log),
         cmocka_unit_test_setup_teardown(small_appends_ask_for_nothing, open_log, close_log),
         cmocka_unit_test_setup_teardown(a_slow_log_asks_for_nothing, open_log, close_log),
+        cmocka_unit_test_setup_teardown(appends_that_do_not_wait_ask_for_nothing, open_log, close_log),
         cmocka_unit_test_setup_teardown(a_failed_read_refuses_no_message, open_log, close_log),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
