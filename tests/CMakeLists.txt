@@ -19,7 +19,7 @@ find_library(CMOCKA cmocka REQUIRED)
 set(OWN_PROGRAM broker_test_clock broker_test_moved_queues broker_test_no_memory broker_test_static_topic cli_test_output_texts sdk_test_librocketmq
                 sdk_test_even_load sdk_test_order sdk_test_what_if serve_test_grpc_face serve_test_ha_replica serve_test_no_memory serve_test_proxy_metadata
                 serve_test_renewal service_test_lite service_test_old_store service_test_positions store_test_store
-                base_test_pages sdk_test_pops_in_flight store_test_read_faults)
+                base_test_pages sdk_test_packs_under_faults sdk_test_pops_in_flight store_test_read_faults)
 
 # unit_program(TARGET MODULE ARGUMENT...): the arguments are those of add_executable.
 function(unit_program TARGET MODULE)
@@ -73,7 +73,7 @@ target_link_options(serve_test_no_memory PRIVATE
                     -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=arena_alloc,--wrap=arena_calloc,--wrap=arena_strz,--wrap=arena_str,--wrap=arena_printf)
 target_link_options(serve_test_renewal PRIVATE -Wl,--wrap=backend_client_gone,--wrap=backend_find_consumer)
 target_link_options(broker_test_static_topic PRIVATE -Wl,--wrap=refuse)
-foreach(TARGET sdk_test_even_load sdk_test_order sdk_test_pops_in_flight)
+foreach(TARGET sdk_test_even_load sdk_test_order sdk_test_packs_under_faults sdk_test_pops_in_flight)
   target_link_options(${TARGET} PRIVATE -Wl,--wrap=connect,--wrap=epoll_wait,--wrap=thread_sleep_ms,--wrap=host_random)
 endforeach()
 target_sources(store_test_read_faults PRIVATE unit/moving_clock.c)
@@ -217,6 +217,9 @@ add_executable(cluster_load EXCLUDE_FROM_ALL ${CLUSTER}/load.c ${CLUSTER}/client
 crocket_target(cluster_load)
 target_include_directories(cluster_load PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(cluster_load PRIVATE crocket_sdk)
+add_executable(cluster_senders ${CLUSTER}/senders.c)
+crocket_target(cluster_senders)
+target_link_libraries(cluster_senders PRIVATE crocket_sdk)
 add_executable(clib_failover EXCLUDE_FROM_ALL ${CMAKE_CURRENT_SOURCE_DIR}/e2e/clib/failover.c)
 target_include_directories(clib_failover PRIVATE ${CMAKE_SOURCE_DIR}/include)
 target_compile_definitions(clib_failover PRIVATE _GNU_SOURCE)

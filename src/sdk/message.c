@@ -224,7 +224,8 @@ bool message_put(crocket_message *m, const char *name, struct str value)
         *p = (struct property_list){memcpy(larger, before.data, before.len), before.len, 2 * needed};
     }
     append_property(p, str_from(name), value);
-    drop(m, p->data + before.len, before.len);
+    if (before.len)
+        drop(m, p->data + before.len, before.len);
     if (p->data != before.data)
         free_properties(m, before.data);
     return true;
@@ -294,11 +295,46 @@ int crocket_message_flag(const crocket_message *m)
     return m->flag;
 }
 
+struct message_traits message_traits(const crocket_message *m)
+{
+    struct message_traits t = {.are_harmless = true};
+    for (const char *at = m->properties.data, *end = at + m->properties.len; at < end;) {
+        struct str name = str_from(at), value = str_from(at + name.len + 1);
+        at = value.ptr + value.len + 1;
+        if (str_eq(name, STR_LIT(CROCKET_KEYS))) {
+            t.has_keys = !str_blank(value);
+        } else if (str_eq(name, STR_LIT(CROCKET_SHARDING_KEY))) {
+            t.sharding_key = t.sharding_key ? t.sharding_key : value.ptr;
+        } else if (!msg_property_may_be_packed(name) && !(message_is_received(m) && msg_property_is_reserved(name))) {
+            t.are_harmless = false;
+            t.has_wait |= str_eq(name, STR_LIT(MSG_PROP_WAIT));
+            t.is_reply |= str_eq(name, STR_LIT("MSG_TYPE")) && str_eq(value, STR_LIT("reply"));
+            if (t.lite_topic == NULL && str_eq(name, STR_LIT(CROCKET_LITE_TOPIC)))
+                t.lite_topic = value.ptr;
+        }
+    }
+    return t;
+}
+
+/* Copies the properties as a whole, and turns their NUL bytes into separators. */
+static void write_own_properties(const struct property_list *p, struct buf *out)
+{
+    char *to = p->len ? (char *)buf_extend(out, p->len) : NULL, separator = '\x01';
+    for (size_t at = 0; to && at < p->len; separator ^= '\x01' ^ '\x02') {
+        at = (size_t)(stpcpy(to + at, p->data + at) - to);
+        to[at++] = separator;
+    }
+}
+
 void message_write_properties(const crocket_message *m, struct buf *out)
 {
     const char *name, *value;
+    if (!message_is_received(m)) {
+        write_own_properties(&m->properties, out);
+        return;
+    }
     for (size_t at = 0; crocket_message_next(m, &at, &name, &value);)
-        if (!message_is_received(m) || !msg_property_is_reserved(str_from(name)))
+        if (!msg_property_is_reserved(str_from(name)))
             msg_property_add(out, str_from(name), str_from(value));
 }
 

@@ -64,6 +64,21 @@ static inline void message_prefetch(const crocket_message *next, const crocket_m
     for (size_t at = 0; at < before->block_size && at < MOST_BYTES; at += CACHE_LINE)
         __builtin_prefetch((const char *)next + at);
 }
+/* The same for the members that a result is written to. */
+static inline void message_prefetch_head(const crocket_message *m)
+{
+    enum { CACHE_LINE = 64 };
+    for (size_t at = 0; at < sizeof *m; at += CACHE_LINE)
+        __builtin_prefetch((const char *)m + at, 1);
+}
+
+/* What a producer has to know of a message's properties. The texts belong to the message. */
+struct message_traits {
+    const char *sharding_key, *lite_topic; /* NULL: none */
+    bool has_keys, has_wait, is_reply;
+    bool are_harmless; /* all that are sent: see msg_property_may_be_packed */
+};
+struct message_traits message_traits(const crocket_message *m);
 /* Appends the properties for sending. If a received message is sent again, the properties that RocketMQ has added are
  * left out. */
 void message_write_properties(const crocket_message *m, struct buf *out);

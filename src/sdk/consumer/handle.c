@@ -262,7 +262,7 @@ void handle_in(struct held_message *h, int64_t ms)
 void handle_ended(struct held_message *h, bool consumed)
 {
     struct process_queue *q = h->q;
-    q->consumed_ms = clock_mono_ms();
+    q->consumed_ms = net_loop_now_ms(consumer_loop(q->k));
     if (consumed && q->pop)
         pop_acknowledge(h);
     if (h->stale) {

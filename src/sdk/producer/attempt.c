@@ -25,7 +25,7 @@
 
 static bool choose_fixed(struct send *s, const struct route *r, struct route_place *place)
 {
-    const char *key = crocket_message_get(s->m, CROCKET_SHARDING_KEY);
+    const char *key = s->traits.sharding_key;
     if (s->m->chosen) {
         *place = (struct route_place){s->m->chosen, broker_with(s->p->part.core, s->m->chosen)};
         return place->broker != NULL;
@@ -36,13 +36,13 @@ static bool choose_fixed(struct send *s, const struct route *r, struct route_pla
         return false;
     /* A lite topic goes where RocketMQ's proxy sends it. */
     int32_t at = key ? route_key_queue(str_from(key), count)
-                     : java_consistent_hash(java_hash(str_from(crocket_message_get(s->m, CROCKET_LITE_TOPIC))), count);
+                     : java_consistent_hash(java_hash(str_from(s->traits.lite_topic)), count);
     *place = whole->by_key[at];
     return whole == r || route_has_broker(r, place->broker);
 }
 
 struct looking {
-    const struct send *send;
+    const struct send *send; /* NULL for the first attempt of a submission */
     const struct route *route;
 };
 
@@ -60,16 +60,19 @@ static struct choice look_at_broker(const void *arg, size_t queue)
 {
     const struct looking *l = arg;
     const struct server *server = broker_server(l->route->to[queue].broker, ROUTE_MASTER_ID);
-    bool known = server && !has_it(l->send, server);
-    return (struct choice){known, known && !server->pace.doubt, server == l->send->last};
+    bool known = server && !(l->send && has_it(l->send, server));
+    return (struct choice){known, known && !server->pace.doubt, l->send && server == l->send->last};
 }
 
-/* Returns whether the next message goes to the same queue as this one. */
-static bool keeps_turn(const struct send *s, const struct route *r)
+/* Counts a message that has got the queue `at` for its first attempt. Returns whether the next one gets the same queue. */
+static bool go_on_with_run(const crocket_producer *p, const struct route *r, size_t at, int64_t in_flight)
 {
-    const struct run_case m = {s->begun_us, atomic_load_explicit(&s->p->flushed_us, memory_order_relaxed), s->in_flight,
-                               r->to_count, r->broker_count};
-    return s->retry.tries == 0 && s->p->part.conf.autoBatch && run_goes_on(&s->topic->runs, &m);
+    struct route_sending *topic = route_sending(r);
+    const struct run_case m = {core_now_us(p->part.core), atomic_load_explicit(&p->flushed_us, memory_order_relaxed),
+                               in_flight, r->to_count, r->broker_count};
+    bool goes_on = p->part.conf.autoBatch && run_goes_on(&topic->runs, &m);
+    topic->turn = (uint32_t)at + !goes_on;
+    return goes_on;
 }
 
 static bool choose_any(struct send *s, const struct route *r, bool sound, struct route_place *place)
@@ -77,9 +80,25 @@ static bool choose_any(struct send *s, const struct route *r, bool sound, struct
     size_t at = choose_queue(&s->topic->turn, r->to_count, sound, look_at_broker, &(struct looking){s, r});
     if (at == r->to_count)
         return false;
-    if (keeps_turn(s, r))
-        s->topic->turn = (uint32_t)at;
+    if (s->retry.tries == 0)
+        go_on_with_run(s->p, r, at, s->in_flight);
     *place = r->to[at];
+    return true;
+}
+
+bool attempt_choose_first(crocket_producer *p, struct route *r, int64_t in_flight, struct first_choice *c)
+{
+    if (!c->goes_on) {
+        c->at = choose_queue(&route_sending(r)->turn, r->to_count, false, look_at_broker, &(struct looking){NULL, r});
+        if (c->at == r->to_count)
+            return false;
+        c->attempt = (struct attempt){.p = p,
+                                      .server = broker_server(r->to[c->at].broker, ROUTE_MASTER_ID),
+                                      .broker = r->to[c->at].broker,
+                                      .queue = r->to[c->at].queue,
+                                      .sent_us = core_now_us(p->part.core)};
+    }
+    c->goes_on = go_on_with_run(p, r, c->at, in_flight);
     return true;
 }
 
@@ -135,10 +154,11 @@ static void answered(void *arg, const struct rem_command *answer, enum rem_lost 
 
 static void watch(struct net_loop *l, struct net_timer *t);
 
-static void begin_watch(struct attempt *a)
+void attempt_watch(struct attempt *a)
 {
     struct server_pace *pace = &a->server->pace;
     int32_t multiple = a->p->part.conf.sendElsewhereAfter;
+    list_init(&a->watched);
     if (multiple == 0)
         return;
     list_add_tail(&pace->unanswered, &a->watched);
@@ -149,23 +169,27 @@ static void begin_watch(struct attempt *a)
 
 struct send_req attempt_header(const struct attempt *a)
 {
-    const struct send *s = a->send;
-    const struct client_conf *conf = &s->p->part.conf;
-    return (struct send_req){
-        .producer_group = str_from(s->p->part.group),
-        .topic = str_from(s->m->topic),
+    const struct client_conf *conf = &a->p->part.conf;
+    struct send_req header = {
+        .producer_group = str_from(a->p->part.group),
+        .topic = a->queue->name.topic,
         .default_topic = str_from(conf->createTopicKey),
         .default_topic_queue_nums = conf->defaultTopicQueueNums,
         .queue_id = a->queue->id,
-        .sys_flag = s->sys_flag,
         .born_timestamp = a->born_ms,
-        .flag = s->m->flag,
-        .properties = buf_str(&s->properties),
-        .batch = s->m->is_batch,
         .max_reconsume_times = -1,
         .logical = true,
         .bname = str_from(a->broker->name),
     };
+    const struct send *s = a->send;
+    if (s) {
+        header.topic = str_from(s->m->topic);
+        header.sys_flag = s->sys_flag;
+        header.flag = s->m->flag;
+        header.properties = buf_str(&s->properties);
+        header.batch = s->m->is_batch;
+    }
+    return header;
 }
 
 /* A message is born when its request is written, as in Java's client: a request has one such time for all its
@@ -227,8 +251,7 @@ void attempt_make(struct send *s, const struct route_place *place, struct server
     }
     *a = first;
     list_add_tail(&s->attempts, &a->node);
-    list_init(&a->watched);
-    begin_watch(a);
+    attempt_watch(a);
     if (s->retry.tries == 1 && pack_take(a))
         return;
     if (s->retry.tries == 1)
@@ -300,6 +323,12 @@ static void watch(struct net_loop *l, struct net_timer *t)
         if (age < patience) {
             next = patience - age < next ? patience - age : next;
             break; /* the following requests are newer */
+        }
+        if (a->whole) { /* look at the attempts that take its place */
+            struct list *before = n->prev;
+            pack_split(a->whole);
+            after = before->next;
+            continue;
         }
         bool silent = pace_is_silent(pace, a->sent_us, now);
         if (pace->heard_us <= a->sent_us)

@@ -9,13 +9,18 @@
  *   near   one pack: its answer takes mostly processor time, which larger packs save
  *   far    IN_FLIGHT_FAR requests, and the pack only lingers: waiting for the answer would cost a round trip
  *
- * Each message keeps its own attempt, and so its own result, time limit and further attempts, which it makes alone. With
- * a sharding key that is the first message of its sequence, which takes its followers along (order.h). So a key is never
- * in two packs, and it does not matter which one is stored first.
+ * A pack of submissions is whole: it has one attempt and one result for all its messages. When anything else happens than
+ * a timely success, the pack is split. Then each message has a send and an attempt, and so its own result, time limit and
+ * further attempts, which it makes alone.
+ *
+ * A pack is also split when it takes a send, such as one with a sharding key. That is the first message of its sequence,
+ * which takes its followers along (order.h). So a key is never in two packs, and it does not matter which one is stored
+ * first.
  */
 #include "sdk/producer/send.h"
 
 #include "os/clock.h"
+#include "sdk/blocks.h"
 #include "sdk/producer/order.h"
 
 #include <stdlib.h>
@@ -28,6 +33,12 @@ enum {
 };
 
 struct pack {
+    /* While the pack is whole, `count` of the items are its messages. Afterwards submitted.count are those that found no memory. */
+    struct submissions submitted;
+    struct attempt as_one;       /* the pack is whole while as_one.whole is set */
+    struct route_sending *topic; /* of a whole pack */
+    int64_t last_us, waited_us;  /* when it took its last submission; and all those times, after as_one.sent_us */
+
     struct packs *all;   /* NULL: the producer has been freed */
     struct list node;    /* in all->due or all->others */
     struct list ring;    /* with the other packs of its queue and server; has no head */
@@ -53,6 +64,8 @@ static struct str key_of(const crocket_queue *const *queue)
 
 static struct pack *newest(const struct packs *all, const crocket_queue *queue)
 {
+    if (all->last && all->last->queue == queue)
+        return all->last;
     return all->newest.count ? map_get(&all->newest, key_of(&queue)) : NULL;
 }
 
@@ -75,6 +88,8 @@ static void detach(struct pack *k)
 {
     if (k->all && newest(k->all, k->queue) == k)
         map_del(&k->all->newest, key_of(&k->queue));
+    if (k->all && k->all->last == k)
+        k->all->last = NULL;
     k->all = NULL;
     list_del(&k->node);
     list_del(&k->ring);
@@ -82,34 +97,111 @@ static void detach(struct pack *k)
     net_timer_cancel(core_loop(k->server->core), &k->limit);
 }
 
+static void pack_free(struct pack *k)
+{
+    submissions_give_up(&k->submitted);
+}
+
+/* ---- whole packs ---- */
+
+static struct attempt *attempt_of(struct pack *k, const struct submission *one)
+{
+    struct attempt *a = block_new(sizeof *a);
+    struct send *s = a ? send_resume(k->as_one.p, one, k->as_one.sent_us) : NULL;
+    if (s == NULL) {
+        block_free(a, sizeof *a);
+        return NULL;
+    }
+    s->topic = k->topic;
+    s->retry.tries = 1;
+    s->last = k->server;
+    *a = k->as_one;
+    a->send = s;
+    list_add_tail(&s->attempts, &a->node);
+    list_init(&a->watched);
+    if (!list_empty(&k->as_one.watched))
+        list_add_tail(&k->as_one.watched, &a->watched);
+    return a;
+}
+
+void pack_split(struct pack *k)
+{
+    if (k->as_one.whole == NULL)
+        return;
+    k->as_one.whole = NULL;
+    k->as_one.held = !k->sent;
+    k->as_one.packed = k->sent;
+    for (size_t i = 0; i < k->count; i++) {
+        k->followers[i] = 0;
+        k->attempts[i] = attempt_of(k, &k->submitted.items[i]);
+        if (k->attempts[i] == NULL)
+            k->submitted.items[k->submitted.count++] = k->submitted.items[i];
+    }
+    list_del(&k->as_one.watched);
+}
+
+/* Returns false if the pack has to be split. */
+static bool note_success(struct pack *k, const struct rem_command *answer, const struct pack_places *places)
+{
+    struct submissions *all = &k->submitted;
+    int64_t now = core_now_us(k->server->core), n = (int64_t)k->count;
+    if (k->as_one.whole == NULL || !places->known || answer->code != RESP_SUCCESS)
+        return false;
+    all->place = send_place_of(&k->as_one, k->queue->topic, &places->place);
+    all->place.offset = places->first_offset < 0 ? -1 : places->first_offset;
+    if (all->place.queue == NULL || (all->ids = str_dupz(places->ids)) == NULL)
+        return false;
+    all->born_ms = k->as_one.born_ms;
+    all->count = k->count;
+    list_del(&k->as_one.watched);
+    server_heard(k->server, now - k->last_us);
+    pack_learn_stamp(k->server, answer);
+    sends_count_stored(all->p, n, now - k->as_one.sent_us - k->waited_us / n);
+    atomic_fetch_add_explicit(&all->p->counts.packed, n, memory_order_relaxed);
+    return true;
+}
+
 /* ---- sending ---- */
 
 static void go(struct pack *k);
 
-static void answered(void *arg, const struct rem_command *answer, enum rem_lost lost, const char *why)
+static void answer_each(struct pack *k, struct pack_places *places, const struct rem_command *answer,
+                        enum rem_lost lost, const char *why)
 {
-    struct pack *k = arg;
-    struct pack_places places;
     bool learnt = false;
-    detach(k);
-    pack_places_read(&places, answer);
     int64_t first = 0; /* index of the attempt's message in the request */
     for (size_t i = 0; i < k->count; first += 1 + k->followers[i++]) {
         struct attempt *a = k->attempts[i];
         if (a == NULL)
             continue;
-        while (places.known && places.count < first) /* those of sends that have ended */
-            pack_places_next(&places);
-        a->places = &places;
-        if (places.known && a->send && !learnt) {
+        while (places->known && places->count < first) /* those of sends that have ended */
+            pack_places_next(places);
+        a->places = places;
+        if (places->known && a->send && !learnt) {
             pack_learn(a->send, a, answer);
             learnt = true;
         }
         attempt_answered(a, answer, lost, why);
     }
+}
+
+static void answered(void *arg, const struct rem_command *answer, enum rem_lost lost, const char *why)
+{
+    struct pack *k = arg;
+    struct pack_places places;
+    detach(k);
+    pack_places_read(&places, answer);
+    bool is_whole = note_success(k, answer, &places);
+    if (!is_whole) {
+        pack_split(k);
+        answer_each(k, &places, answer, lost, why);
+    }
     if (k->after)
         go(k->after);
-    free(k);
+    if (is_whole)
+        submissions_report(&k->submitted);
+    else
+        pack_free(k);
 }
 
 /* Removes attempts whose time is over, or whose messages have been stored elsewhere meanwhile. */
@@ -168,9 +260,26 @@ static bool ask_together(struct pack *k)
     return true;
 }
 
+static bool ask_as_one(struct pack *k)
+{
+    const struct submission *items = k->submitted.items;
+    struct pack_request request;
+    int64_t until_ms = 0;
+    if (k->as_one.whole == NULL || k->count < 2 || !pack_request_of_submissions(&request, &k->as_one, items, k->count))
+        return false;
+    for (size_t i = 0; i < k->count; i++)
+        until_ms = items[i].until_ms > until_ms ? items[i].until_ms : until_ms;
+    mark_sent(k);
+    pack_request_send(&request, k->server, until_ms, answered, k);
+    return true;
+}
+
 static void go(struct pack *k)
 {
     wait_no_more(k);
+    if (ask_as_one(k))
+        return;
+    pack_split(k);
     drop_ended(k);
     for (size_t i = 0; i < k->count; i++)
         k->attempts[i]->held = false;
@@ -185,7 +294,7 @@ static void go(struct pack *k)
     detach(k);
     for (size_t i = 0; i < k->count; i++)
         attempt_ask(k->attempts[i]);
-    free(k);
+    pack_free(k);
 }
 
 static void round_ends(struct net_loop *l, struct net_task *t)
@@ -225,6 +334,7 @@ static void limit_reached(struct net_loop *l, struct net_timer *t)
 {
     struct pack *k = LIST_ENTRY(t, struct pack, limit);
     int64_t now = clock_mono_ms();
+    pack_split(k);
     for (size_t i = 0; i < k->count; i++) {
         struct attempt *a = k->attempts[i];
         if (a == NULL || a->send == NULL)
@@ -271,18 +381,21 @@ static void line_up(struct pack *k, struct pack *before)
         linger(k, 1 + pace->usual_us / 1000 / LINGER_SHARE);
 }
 
-static struct pack *open_new(struct packs *all, const struct attempt *a)
+static struct pack *open_new(struct packs *all, const struct attempt *a, int32_t sys_flag)
 {
     struct pack *k = malloc(sizeof *k), *before = newest(all, a->queue);
     if (k == NULL || !map_put(&all->newest, key_of(&a->queue), k, NULL)) {
         free(k);
         return NULL;
     }
-    memset(k, 0, offsetof(struct pack, attempts));
+    memset(&k->as_one, 0, offsetof(struct pack, attempts) - offsetof(struct pack, as_one));
+    k->submitted.p = a->p;
+    k->submitted.count = 0;
+    all->last = k;
     k->all = all;
     k->server = a->server;
     k->queue = a->queue;
-    k->sys_flag = a->send->sys_flag;
+    k->sys_flag = sys_flag;
     k->limit.fn = limit_reached;
     k->linger.fn = linger_over;
     list_init(&k->ring);
@@ -309,30 +422,62 @@ static bool mixes(const struct attempt *a, size_t *followers)
            PACK_BYTES_MAX - room.bytes < PACK_BYTES_MAX / OWN_REQUEST_SHARE;
 }
 
-bool pack_take(struct attempt *a)
+/* Returns the pack that collects for the attempt's queue, if it has room for the message and its followers. Otherwise
+ * sends that pack, and opens an empty one. Returns NULL when out of memory. */
+static inline struct pack *collecting(const struct attempt *a, int32_t sys_flag, size_t followers)
 {
     struct packs *all = &a->p->packs;
+    struct pack *k = newest(all, a->queue);
+    if (k == NULL || k->sent)
+        return open_new(all, a, sys_flag);
+    if (k->server == a->server && k->sys_flag == sys_flag && k->count + k->expected + followers < PACK_MESSAGES_MAX)
+        return k;
+    go(k);
+    return open_new(all, a, sys_flag);
+}
+
+static inline void count_in(struct pack *k, size_t bytes, int64_t until_ms)
+{
+    k->count++;
+    k->bytes += bytes;
+    limit_to(k, until_ms);
+    if (k->count + k->expected == PACK_MESSAGES_MAX || k->bytes >= PACK_BYTES_MAX)
+        go(k);
+}
+
+bool pack_take(struct attempt *a)
+{
     size_t followers = 0;
     if (!pack_admits(a, a->send) || (a->send->fixed && !mixes(a, &followers)))
         return false;
-    struct pack *k = newest(all, a->queue);
-    if (k && !k->sent &&
-        (k->server != a->server || k->sys_flag != a->send->sys_flag ||
-         k->count + k->expected + followers >= PACK_MESSAGES_MAX)) {
-        go(k);
-        k = NULL;
-    }
-    if ((k == NULL || k->sent) && (k = open_new(all, a)) == NULL)
+    struct pack *k = collecting(a, a->send->sys_flag, followers);
+    if (k == NULL)
         return false;
+    pack_split(k);
     a->held = true;
-    k->attempts[k->count++] = a;
-    k->bytes += pack_bytes(a->send);
-    limit_to(k, a->send->until_ms);
+    k->attempts[k->count] = a;
     k->expected += followers;
     if (a->send->fixed) /* it has no other broker to go to, and must not fail because another key gets no answer */
         linger(k, LINGER_MAX_MS);
-    if (k->count + k->expected == PACK_MESSAGES_MAX || k->bytes >= PACK_BYTES_MAX)
-        go(k);
+    count_in(k, pack_bytes(a->send), a->send->until_ms);
+    return true;
+}
+
+bool pack_take_submission(const struct attempt *first, struct route_sending *topic, const struct submission *one)
+{
+    struct pack *k = pack_admits_kind(topic, first->server, one->kind) ? collecting(first, 0, 0) : NULL;
+    if (k == NULL || (k->count > 0 && k->as_one.whole == NULL))
+        return false;
+    if (k->count == 0) {
+        k->as_one = *first;
+        k->as_one.whole = k;
+        k->topic = topic;
+        attempt_watch(&k->as_one);
+    }
+    k->last_us = first->sent_us;
+    k->waited_us += first->sent_us - k->as_one.sent_us;
+    k->submitted.items[k->count] = *one;
+    count_in(k, one->bytes, one->until_ms);
     return true;
 }
 

@@ -94,6 +94,16 @@ bool gate_leave(struct gate *g, int64_t bytes)
     return last;
 }
 
+void gate_leave_some(struct gate *g, int64_t messages, int64_t bytes)
+{
+    pthread_mutex_lock(&g->lock);
+    g->bytes -= bytes;
+    g->messages -= messages;
+    assert(g->messages > 0);
+    wake(g);
+    pthread_mutex_unlock(&g->lock);
+}
+
 void gate_shut(struct gate *g)
 {
     pthread_mutex_lock(&g->lock);

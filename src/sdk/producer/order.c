@@ -35,14 +35,16 @@ struct send *order_first(struct sequence *q)
 static struct str key_of(const struct send *s)
 {
     struct buf *key = &s->p->sequence_key;
-    const char *sharding_key = crocket_message_get(s->m, CROCKET_SHARDING_KEY);
+    const char *sharding_key = s->traits.sharding_key;
     buf_clear(key);
     buf_add(key, s->m->topic, strlen(s->m->topic) + 1);
-    buf_add_byte(key, s->m->chosen ? 'q' : sharding_key ? 'k' : 'l');
-    if (s->m->chosen)
+    if (s->m->chosen) {
+        buf_add_byte(key, 'q');
         buf_add(key, &s->m->chosen, sizeof(crocket_queue *)); /* equal queues have the same address */
-    else
-        buf_add_str(key, str_from(sharding_key ? sharding_key : crocket_message_get(s->m, CROCKET_LITE_TOPIC)));
+    } else {
+        buf_add_byte(key, sharding_key ? 'k' : 'l');
+        buf_add_str(key, str_from(sharding_key ? sharding_key : s->traits.lite_topic));
+    }
     return buf_ok(key) ? buf_str(key) : STR_NULL;
 }
 
@@ -246,7 +248,7 @@ void order_reported(struct send *s)
     if (s->sequence == NULL)
         return;
     s->sequence->reported.fn = was_reported;
-    core_post(s->p->part.core, &s->sequence->reported);
+    outbox_post(s->p, &s->sequence->reported, false);
 }
 
 /* ---- several messages in one request ---- */

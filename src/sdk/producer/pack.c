@@ -2,39 +2,58 @@
 
 #include "os/clock.h"
 
+#define ID_NAME   MSG_PROP_UNIQ_KEY "\x01"
+#define WAIT_PAIR MSG_PROP_WAIT "\x01true\x02"
+
 enum {
+    ID_BYTES = 32,
+    ADDED_PROPERTIES = sizeof ID_NAME - 1 + ID_BYTES + 1 + sizeof WAIT_PAIR - 1, /* by pack_write_properties */
     BODY_MAX = 16 * 1024, /* larger ones gain nothing, unless each has to wait for the one before it */
     PROPERTIES_MAX = MSG_PROPERTIES_MAX / 2, /* leaves room for what is added */
 };
 
 /* ---- which messages are packed ---- */
 
-uint8_t pack_kind(const crocket_message *m)
+uint8_t pack_kind(const struct message_traits *traits)
 {
-    bool keys = !str_blank(str_from(crocket_message_get(m, CROCKET_KEYS)));
-    bool ordered = crocket_message_get(m, CROCKET_SHARDING_KEY) != NULL;
-    return (uint8_t)(1 << (keys + 2 * ordered));
+    return (uint8_t)(1 << (traits->has_keys + 2 * (traits->sharding_key != NULL)));
+}
+
+static bool suits(const crocket_message *m, const struct message_traits *traits, size_t properties)
+{
+    return traits->are_harmless && !m->is_batch && properties <= PROPERTIES_MAX && m->topic[0] != '%';
 }
 
 bool pack_suits(const struct send *s)
 {
-    const char *name, *value;
-    if (s->code != REQ_SEND_MESSAGE_V2 || s->oneway || s->sys_flag & ~MSG_COMPRESSION_BITS ||
-        (s->body.len > BODY_MAX && !s->fixed) || s->properties.len > PROPERTIES_MAX || s->m->topic[0] == '%')
+    return suits(s->m, &s->traits, s->properties.len) && !s->oneway && !(s->sys_flag & ~MSG_COMPRESSION_BITS) &&
+           (s->body.len <= BODY_MAX || s->fixed);
+}
+
+bool pack_suits_submission(const crocket_producer *p, struct submission *one, const struct message_traits *traits)
+{
+    const struct client_conf *conf = &p->part.conf;
+    const crocket_message *m = one->m;
+    size_t properties = m->properties.len + ADDED_PROPERTIES;
+    bool needs_send = p->trace || m->chosen || traits->sharding_key || m->recall_handle ||
+                      m->size >= (size_t)conf->compressMsgBodyOverHowmuch;
+    if (!conf->autoBatch || needs_send || m->size > BODY_MAX || !suits(m, traits, properties))
         return false;
-    /* What RocketMQ has added to a received message is not sent again. */
-    for (size_t at = 0; crocket_message_next(s->m, &at, &name, &value);)
-        if (!msg_property_may_be_packed(str_from(name)) &&
-            !(message_is_received(s->m) && msg_property_is_reserved(str_from(name))))
-            return false;
+    one->size = (uint32_t)m->size;
+    one->bytes = (uint32_t)(m->size + properties);
+    one->kind = pack_kind(traits);
     return true;
+}
+
+bool pack_admits_kind(const struct route_sending *topic, const struct server *server, uint8_t kind)
+{
+    return topic->stored_alone & kind && server->stamp.known;
 }
 
 /* The system flag of a request, which says how bodies are compressed, holds for all its messages. */
 bool pack_admits(const struct attempt *a, const struct send *s)
 {
-    return s->packs && s->sys_flag == a->send->sys_flag && a->send->topic->stored_alone & s->kind &&
-           a->server->stamp.known;
+    return s->packs && s->sys_flag == a->send->sys_flag && pack_admits_kind(a->send->topic, a->server, s->kind);
 }
 
 size_t pack_bytes(const struct send *s)
@@ -61,54 +80,100 @@ static bool copy_text(char *to, size_t size, struct str text)
     return true;
 }
 
-void pack_learn(const struct send *s, const struct attempt *a, const struct rem_command *answer)
+void pack_learn_stamp(struct server *server, const struct rem_command *answer)
 {
-    struct server_stamp *stamp = &a->server->stamp;
-    /* Other messages, such as replies and half messages, do not pass the same checks. */
-    if (!a->packed && s->code == REQ_SEND_MESSAGE_V2 && !(s->sys_flag & ~MSG_COMPRESSION_BITS) &&
-        !(s->topic->stored_alone & s->kind) && pack_suits(s))
-        s->topic->stored_alone |= s->kind;
+    struct server_stamp *stamp = &server->stamp;
     stamp->known = copy_text(stamp->region, sizeof stamp->region, rem_ext(answer, MSG_PROP_MSG_REGION)) &&
                    copy_text(stamp->trace_on, sizeof stamp->trace_on, rem_ext(answer, MSG_PROP_TRACE_ON));
 }
 
-/* ---- requests ---- */
-
-/* Writes the entries. Crocket's brokers recognize their own stamp at the end, and store such entries as they are. */
-static bool write_entries(struct buf *body, const struct attempt *a, const struct send *const *sends, size_t n)
+void pack_learn(const struct send *s, const struct attempt *a, const struct rem_command *answer)
 {
-    struct buf stamp = {0};
-    size_t bytes = 0;
-    msg_stamp_add(&stamp, str_from(a->server->stamp.region), str_from(a->server->stamp.trace_on),
-                  str_from(a->broker->cluster));
-    for (size_t i = 0; i < n; i++)
-        bytes += MSG_BATCH_ENTRY_FIXED + pack_bytes(sends[i]) + stamp.len;
-    bool ok = buf_ok(&stamp) && stamp.len <= MSG_PROPERTIES_MAX - PROPERTIES_MAX && buf_reserve(body, bytes);
-    for (size_t i = 0; ok && i < n; i++)
-        msg_batch_add_stamped(body, sends[i]->m->flag, sends[i]->body, buf_str(&sends[i]->properties), buf_str(&stamp));
-    buf_free(&stamp);
-    return ok && buf_ok(body);
+    /* Other messages, such as replies and half messages, do not pass the same checks. */
+    if (!a->packed && pack_suits(s))
+        s->topic->stored_alone |= s->kind;
+    pack_learn_stamp(a->server, answer);
 }
 
-bool pack_request_make(struct pack_request *r, struct attempt *a, const struct send *const *sends, size_t n)
+/* ---- requests ---- */
+
+void pack_write_properties(const crocket_message *m, bool has_wait, struct buf *out)
 {
-    const crocket_message *m = a->send->m;
+    message_write_properties(m, out);
+    if (!m->is_batch) {
+        buf_add_lit(out, ID_NAME);
+        buf_add(out, m->id, ID_BYTES);
+        buf_add_byte(out, '\x02');
+    }
+    if (!has_wait)
+        buf_add_lit(out, WAIT_PAIR);
+}
+
+/* Begins a request for n messages with so many bytes. key: their sharding key, if they have the same. Each entry has to
+ * end with the stamp: Crocket's brokers recognize their own, and store such entries as they are. */
+static void begin_request(struct pack_request *r, struct attempt *a, struct str key, size_t n, size_t bytes)
+{
     a->born_ms = clock_wall_ms();
     *r = (struct pack_request){.header = attempt_header(a)};
-    msg_property_add(&r->properties, STR_LIT(MSG_PROP_WAIT), STR_LIT("true"));
-    /* Java's proxy takes the type of the messages from the request, and brokers give its key to all of them. */
-    bool one_key = !m->chosen && sends[0]->sequence == sends[n - 1]->sequence;
-    struct str key = one_key ? str_from(crocket_message_get(m, CROCKET_SHARDING_KEY)) : STR_NULL;
+    buf_add_lit(&r->properties, WAIT_PAIR);
     if (key.len)
         msg_property_add(&r->properties, STR_LIT(MSG_PROP_SHARDING_KEY), key);
     r->header.batch = true;
     r->header.flag = 0;
     r->header.properties = buf_str(&r->properties);
-    if (buf_ok(&r->properties) && write_entries(&r->body, a, sends, n))
-        return true;
-    buf_free(&r->properties);
-    buf_free(&r->body);
-    return false;
+    msg_stamp_add(&r->stamp, str_from(a->server->stamp.region), str_from(a->server->stamp.trace_on),
+                  str_from(a->broker->cluster));
+    (void)buf_reserve(&r->body, bytes + n * (MSG_BATCH_ENTRY_FIXED + r->stamp.len));
+}
+
+static bool end_request(struct pack_request *r)
+{
+    bool ok = buf_ok(&r->properties) && buf_ok(&r->body) && buf_ok(&r->stamp) &&
+              r->stamp.len <= MSG_PROPERTIES_MAX - PROPERTIES_MAX;
+    buf_free(&r->stamp);
+    if (!ok) {
+        buf_free(&r->properties);
+        buf_free(&r->body);
+    }
+    return ok;
+}
+
+bool pack_request_make(struct pack_request *r, struct attempt *a, const struct send *const *sends, size_t n)
+{
+    size_t bytes = 0;
+    for (size_t i = 0; i < n; i++)
+        bytes += pack_bytes(sends[i]);
+    /* Java's proxy takes the type of the messages from the request, and brokers give its key to all of them. */
+    bool one_key = !a->send->m->chosen && sends[0]->sequence == sends[n - 1]->sequence;
+    begin_request(r, a, one_key ? str_from(a->send->traits.sharding_key) : STR_NULL, n, bytes);
+    for (size_t i = 0; i < n; i++)
+        msg_batch_add_stamped(&r->body, sends[i]->m->flag, sends[i]->body, buf_str(&sends[i]->properties),
+                              buf_str(&r->stamp));
+    return end_request(r);
+}
+
+/* Most of this is small appends, which cost less than the calls would. */
+__attribute__((flatten)) static void write_submissions(struct pack_request *r, const struct submission *items, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        const crocket_message *m = items[i].m;
+        if (i + 2 < n)
+            message_prefetch(items[i + 2].m, m);
+        size_t at = msg_batch_begin(&r->body, m->flag, str_make(m->body, m->size));
+        pack_write_properties(m, false, &r->body);
+        buf_add_str(&r->body, buf_str(&r->stamp));
+        msg_batch_end(&r->body, at);
+    }
+}
+
+bool pack_request_of_submissions(struct pack_request *r, struct attempt *a, const struct submission *items, size_t n)
+{
+    size_t bytes = 0;
+    for (size_t i = 0; i < n; i++)
+        bytes += items[i].bytes;
+    begin_request(r, a, STR_NULL, n, bytes);
+    write_submissions(r, items, n);
+    return end_request(r);
 }
 
 void pack_request_send(struct pack_request *r, struct server *server, int64_t until_ms, rem_done_fn done, void *arg)

@@ -22,16 +22,26 @@
 #include "wire/remoting/headers/headers_client.h"
 
 struct attempt;
+struct message_traits;
+struct pack;
+struct route_sending;
 struct send;
+struct submission;
 
 enum { PACK_MESSAGES_MAX = 128, PACK_BYTES_MAX = 256 * 1024 };
 
 /* ---- rules, requests and responses (pack.c) ---- */
 
 /* Returns one bit, which is the same for messages that brokers and proxies accept in the same topics. Threads: any. */
-uint8_t pack_kind(const crocket_message *m);
+uint8_t pack_kind(const struct message_traits *traits);
+/* Appends the properties with which a message is sent, alone or in a pack. Threads: any. */
+void pack_write_properties(const crocket_message *m, bool has_wait, struct buf *out);
 /* Returns whether the message itself allows packing. Threads: any. */
 bool pack_suits(const struct send *s);
+/* Returns whether it can be in a pack without a send of its own, and fills the members that a pack needs. Threads: any. */
+bool pack_suits_submission(const crocket_producer *p, struct submission *one, const struct message_traits *traits);
+/* Returns whether a message of this kind can be in a pack for the server. */
+bool pack_admits_kind(const struct route_sending *topic, const struct server *server, uint8_t kind);
 /* Returns whether s can be in the request of the attempt, which may be its own. */
 bool pack_admits(const struct attempt *a, const struct send *s);
 size_t pack_bytes(const struct send *s);
@@ -43,14 +53,17 @@ struct pack_room {
 bool pack_room_take(struct pack_room *room, const struct send *s);
 /* Takes note of a response that says "stored". */
 void pack_learn(const struct send *s, const struct attempt *a, const struct rem_command *answer);
+void pack_learn_stamp(struct server *server, const struct rem_command *answer);
 
 struct pack_request {
     struct send_req header;
-    struct buf properties, body;
+    struct buf properties, body, stamp;
 };
 /* Builds the request with n messages for the queue and broker of the first one's attempt, and sets a->born_ms. Returns
  * false when out of memory. The messages of a sequence have to be adjacent. */
 bool pack_request_make(struct pack_request *r, struct attempt *a, const struct send *const *sends, size_t n);
+/* The same for submissions. */
+bool pack_request_of_submissions(struct pack_request *r, struct attempt *a, const struct submission *items, size_t n);
 /* Sends and frees the request. done is called as by server_ask. */
 void pack_request_send(struct pack_request *r, struct server *server, int64_t until_ms, rem_done_fn done, void *arg);
 
@@ -70,6 +83,7 @@ const struct send_resp *pack_places_next(struct pack_places *p);
 /* The packs of a producer. */
 struct packs {
     struct map newest;    /* the last pack of each queue, by the address of the queue */
+    struct pack *last;    /* the one of them that was opened last, which a run finds without the map; or NULL */
     struct list due;      /* those that leave at the end of the round */
     struct list others;   /* those that wait, or are in flight */
     struct net_task task; /* runs at the end of the round */
@@ -79,6 +93,10 @@ struct packs {
 void packs_init(struct packs *all);
 /* Has the attempt leave with others. Returns false if it has to leave alone. */
 bool pack_take(struct attempt *a);
+/* The same for a submission and its first attempt, which is copied. Returns false if the message needs a send. */
+bool pack_take_submission(const struct attempt *first, struct route_sending *topic, const struct submission *one);
+/* Gives each message of a whole pack a send, and an attempt in the place of the pack's. */
+void pack_split(struct pack *k);
 /* Sends what is collected for the queue, so that a message that leaves alone does not overtake it. */
 void pack_flush(struct packs *all, const crocket_queue *queue);
 /* Separates packs from a producer that is freed. */

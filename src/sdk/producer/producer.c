@@ -8,10 +8,7 @@
 
 /* ---- creating and freeing ---- */
 
-enum {
-    FEW = 8,          /* up to this many messages, the calling thread may run the sleeping event loop itself */
-    STORED_MAX = 512, /* most sends in one call of a crocket_stored_fn */
-};
+enum { FEW = 8 }; /* up to this many messages, the calling thread may run the sleeping event loop itself */
 
 static const struct spread_limits latencies = SPREAD_OF_WAITS_US;
 
@@ -56,6 +53,7 @@ crocket_producer *crocket_producer_new(crocket_client *client, const char *group
     gate_init(&p->gate, conf->backPressureForAsyncSendNum, conf->backPressureForAsyncSendSize);
     pthread_mutex_init(&p->spare.lock, NULL);
     pthread_mutex_init(&p->open.lock, NULL);
+    pthread_mutex_init(&p->outbox.lock, NULL);
     list_init(&p->late);
     list_init(&p->stopped);
     packs_init(&p->packs);
@@ -84,6 +82,7 @@ static void end(crocket_producer *p)
     gate_free(&p->gate);
     sends_free_spare(p);
     pthread_mutex_destroy(&p->spare.lock);
+    pthread_mutex_destroy(&p->outbox.lock);
     open_transactions_free(&p->open);
     map_free(&p->requests, NULL);
     map_free(&p->sequences, NULL);
@@ -163,74 +162,39 @@ bool crocket_send(crocket_producer *p, crocket_message *m, const crocket_error *
     return producer_send(p, send_new(p, m, p->part.conf.sendMsgTimeout, err), err);
 }
 
-/* Call it after the application's callback, as that may free the producer. */
-static void release(struct send *s)
-{
-    crocket_producer *p = s->p;
-    int64_t size = (int64_t)s->m->size;
-    send_free(s);
-    producer_let_go(p, size);
-}
-
-static bool is_stored_likewise(struct core_callback *next, void *first)
-{
-    const struct send *s = send_of_callback(next), *like = first;
-    return s && s->p == like->p && s->stored == like->stored && s->why == NULL;
-}
-
-/* Reports a successful send together with those whose callbacks would follow directly, so results keep their order. */
-static void tell_stored(struct send *first)
-{
-    struct send *sends[STORED_MAX];
-    void *args[STORED_MAX];
-    size_t n = 0;
-    for (struct core_callback *cb = &first->callback; cb;) {
-        sends[n] = send_of_callback(cb);
-        args[n] = sends[n]->arg;
-        __builtin_prefetch(sends[n]->m, 1); /* another thread has written it, and the callback reads and frees it */
-        __builtin_prefetch(&sends[n]->m->stop);
-        order_reported(sends[n++]);
-        cb = n < STORED_MAX ? core_next_callback(first->p->part.core, is_stored_likewise, first) : NULL;
-    }
-    /* The callback may send as many again, and cannot wait for room. The first keeps crocket_flush waiting. */
-    for (size_t i = 1; i < n; i++)
-        gate_leave(&first->p->gate, (int64_t)sends[i]->m->size);
-    first->stored(args, n);
-    for (size_t i = 1; i < n; i++) /* only now: an argument may be the message, which its sender has freed */
-        send_free(sends[i]);
-    release(first);
-}
-
-static void tell(struct send *s)
-{
-    if (s->stored && s->why == NULL) {
-        tell_stored(s);
-        return;
-    }
-    order_reported(s);
-    if (s->tell)
-        s->tell(s->arg, s->m, s->why);
-    release(s);
-}
-
-static bool begin_send(crocket_producer *p, struct send *s, const crocket_error **err)
+/* Counts an asynchronous send. Returns the number of messages in flight; 0 with err. */
+static int64_t enter(crocket_producer *p, const struct submission *one, const crocket_error **err)
 {
     const struct client_conf *conf = &p->part.conf;
-    if (s == NULL)
+    bool may_wait = conf->blockWhenFull && !one->stored && !core_in_callback() && !core_is_driven(p->part.core);
+    int64_t n = gate_enter(&p->gate, p->part.core, (int64_t)one->m->size, may_wait ? conf->sendMsgTimeout : 0);
+    if (n == 0)
+        fail(err, CROCKET_FULL, TEMPORARY,
+             "too many messages of group %s are under way: send slower, or raise backPressureForAsyncSendNum and "
+             "backPressureForAsyncSendSize",
+             p->part.group);
+    return n;
+}
+
+static bool submit(crocket_producer *p, struct submission *one, bool oneway, const crocket_error **err)
+{
+    crocket_message *m = one->m;
+    if (!send_accept(p, m, err))
         return false;
-    bool may_wait = conf->blockWhenFull && !s->stored && !core_in_callback() && !core_is_driven(p->part.core);
-    int64_t wait = may_wait ? conf->sendMsgTimeout : 0;
-    s->done = tell;
-    s->keeps_order = s->fixed && !s->oneway;
-    int64_t n = gate_enter(&p->gate, p->part.core, (int64_t)s->m->size, wait);
-    if (n == 0) {
-        send_free(s);
-        return fail(
-            err, CROCKET_FULL, TEMPORARY,
-            "too many messages of group %s are under way: send slower, or raise backPressureForAsyncSendNum and "
-            "backPressureForAsyncSendSize",
-            p->part.group);
+    one->until_ms = clock_mono_ms() + p->part.conf.sendMsgTimeout;
+    int64_t n = enter(p, one, err);
+    if (n == 0)
+        return false;
+    const struct message_traits traits = message_traits(m);
+    if (n > FEW && !oneway && pack_suits_submission(p, one, &traits) && outbox_submit(p, one, n))
+        return error_give(err, NULL);
+    struct send *s = send_of_submission(p, one, &traits, err);
+    if (s == NULL) {
+        producer_let_go(p, (int64_t)m->size);
+        return false;
     }
+    s->oneway = oneway;
+    s->keeps_order = s->fixed && !oneway;
     together(s, n);
     send_begin(s);
     return error_give(err, NULL);
@@ -239,32 +203,18 @@ static bool begin_send(crocket_producer *p, struct send *s, const crocket_error 
 bool crocket_send_async(crocket_producer *p, crocket_message *m, crocket_done_fn *done, void *arg,
                         const crocket_error **err)
 {
-    struct send *s = send_new(p, m, p->part.conf.sendMsgTimeout, err);
-    if (s) {
-        s->tell = done;
-        s->arg = arg;
-    }
-    return begin_send(p, s, err);
+    return submit(p, &(struct submission){.m = m, .tell = done, .arg = arg}, false, err);
 }
 
 bool crocket_try_send(crocket_producer *p, crocket_message *m, crocket_stored_fn *stored, crocket_done_fn *failed,
                       void *arg)
 {
-    struct send *s = stored ? send_new(p, m, p->part.conf.sendMsgTimeout, NULL) : NULL;
-    if (s) {
-        s->stored = stored;
-        s->tell = failed;
-        s->arg = arg;
-    }
-    return begin_send(p, s, NULL);
+    return stored && submit(p, &(struct submission){.m = m, .tell = failed, .stored = stored, .arg = arg}, false, NULL);
 }
 
 bool crocket_send_oneway(crocket_producer *p, crocket_message *m, const crocket_error **err)
 {
-    struct send *s = send_new(p, m, p->part.conf.sendMsgTimeout, err);
-    if (s)
-        s->oneway = true;
-    return begin_send(p, s, err);
+    return submit(p, &(struct submission){.m = m}, true, err);
 }
 
 bool crocket_flush(crocket_producer *p, int64_t timeout_ms, const crocket_error **err)

@@ -16,6 +16,7 @@
 #include "sdk/producer/choose.h"
 #include "sdk/producer/pack.h"
 #include "sdk/producer/send.h"
+#include "sdk/producer/submission.h"
 
 struct send;
 struct trace;
@@ -44,6 +45,8 @@ void gate_close(struct gate *g); /* calls gate_shut, and makes the last call of 
 /* Ends a call of gate_enter or gate_join. Returns true if it was the last one after gate_close: the caller has to free
  * the producer. */
 bool gate_leave(struct gate *g, int64_t bytes);
+/* Ends several calls of gate_enter. The caller has to be counted once more. */
+void gate_leave_some(struct gate *g, int64_t messages, int64_t bytes);
 /* Waits until all messages are sent, for `ms` at most; below 0: without a limit. Returns false if some are left. */
 bool gate_wait_empty(struct gate *g, struct core *c, int64_t ms);
 
@@ -62,6 +65,7 @@ struct crocket_producer {
     struct client_part part; /* has to be the first member: write_stats casts its address */
     struct core_member member;
     struct gate gate;
+    struct outbox outbox;
     _Atomic(crocket_check_fn *) check; /* function that tells how a transaction ended, or NULL */
     void *check_arg;
     struct open_transactions open;

@@ -16,7 +16,7 @@
 
 #include "sdk/core/routes.h"
 
-enum { RUNS_CROWDED = 100, RUNS_PAUSE_US = 50000, RUNS_LONGEST = 16 };
+enum { RUNS_CROWDED = 100, RUNS_PAUSE_US = 50000, RUNS_LONGEST = 128 };
 
 /* A message that has got its queue. */
 struct run_case {

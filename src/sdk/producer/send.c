@@ -14,18 +14,11 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-/* Error for a failed send when there is no memory for the real one. */
-static crocket_error no_memory = {.cause = CROCKET_NO_MEMORY,
-                                  .remedy = REM_AGAIN | REM_PERHAPS_STORED,
-                                  .text = "out of memory for a message that failed"};
+crocket_error send_no_memory = {.cause = CROCKET_NO_MEMORY,
+                                .remedy = REM_AGAIN | REM_PERHAPS_STORED,
+                                .text = "out of memory while a message was being sent"};
 
 /* ---- preparing, on the caller's thread ---- */
-
-static bool is_reply(const crocket_message *m)
-{
-    const char *type = crocket_message_get(m, "MSG_TYPE");
-    return type && strcmp(type, "reply") == 0 && !message_is_received(m);
-}
 
 static bool check_message(const crocket_producer *p, const crocket_message *m, const crocket_error **err)
 {
@@ -126,33 +119,56 @@ void sends_free_spare(crocket_producer *p)
         free_memory(pop_spare(&p->spare));
 }
 
-struct send *send_new(crocket_producer *p, crocket_message *m, int64_t timeout_ms, const crocket_error **err)
+bool send_accept(crocket_producer *p, crocket_message *m, const crocket_error **err)
 {
     if (!cores_usable(p->part.share, err) || !check_message(p, m, err))
-        return NULL;
+        return false;
+    message_name(m);
+    m->stop = 0;
+    return true;
+}
+
+static int32_t code_of(const crocket_message *m, const struct message_traits *traits)
+{
+    if (traits->is_reply)
+        return REQ_SEND_REPLY_MESSAGE_V2;
+    return m->is_batch ? REQ_SEND_BATCH_MESSAGE : REQ_SEND_MESSAGE_V2;
+}
+
+struct send *send_of_submission(crocket_producer *p, const struct submission *one, const struct message_traits *traits,
+                                const crocket_error **err)
+{
+    crocket_message *m = one->m;
     struct send *s = take_spare(p);
     if (s == NULL) {
         fail(err, CROCKET_NO_MEMORY, TEMPORARY, "out of memory for a message");
         return NULL;
     }
-    message_name(m);
     m->born_ms = clock_wall_ms();
-    m->stop = 0;
     s->p = p;
     s->m = crocket_message_keep(m);
-    s->code = is_reply(m) ? REQ_SEND_REPLY_MESSAGE_V2 : m->is_batch ? REQ_SEND_BATCH_MESSAGE : REQ_SEND_MESSAGE_V2;
+    s->traits = *traits;
+    s->code = code_of(m, traits);
     s->body = str_make(m->body, m->size);
-    s->fixed = m->chosen || crocket_message_get(m, CROCKET_SHARDING_KEY) || crocket_message_get(m, CROCKET_LITE_TOPIC);
+    s->fixed = m->chosen || traits->sharding_key || traits->lite_topic;
     s->once = p->part.conf.retryTimesWhenSendFailed == 0;
-    s->until_ms = clock_mono_ms() + timeout_ms;
+    s->until_ms = one->until_ms;
+    s->done = send_report;
+    s->tell = one->tell;
+    s->stored = one->stored;
+    s->arg = one->arg;
     compress(s);
-    s->kind = pack_kind(m);
-    message_write_properties(m, &s->properties);
-    if (!m->is_batch)
-        msg_property_add(&s->properties, STR_LIT(MSG_PROP_UNIQ_KEY), str_from(m->id));
-    if (crocket_message_get(m, MSG_PROP_WAIT) == NULL)
-        msg_property_add(&s->properties, STR_LIT(MSG_PROP_WAIT), STR_LIT("true"));
+    s->kind = pack_kind(traits);
+    pack_write_properties(m, traits->has_wait, &s->properties);
     return if_complete(s, err);
+}
+
+struct send *send_new(crocket_producer *p, crocket_message *m, int64_t timeout_ms, const crocket_error **err)
+{
+    if (!send_accept(p, m, err))
+        return NULL;
+    const struct message_traits traits = message_traits(m);
+    return send_of_submission(p, &(struct submission){.m = m, .until_ms = clock_mono_ms() + timeout_ms}, &traits, err);
 }
 
 struct send *send_mark(struct send *s, const char *const (*marks)[2], const crocket_error **err)
@@ -166,7 +182,7 @@ struct send *send_mark(struct send *s, const char *const (*marks)[2], const croc
 
 static void forget_error(struct send *s)
 {
-    if (s->why != &no_memory)
+    if (s->why != &send_no_memory)
         free(s->why);
     s->why = NULL;
 }
@@ -193,19 +209,25 @@ struct send *send_of_callback(struct core_callback *cb)
     return cb->fn == call_done ? LIST_ENTRY(cb, struct send, callback) : NULL;
 }
 
+void sends_count_stored(crocket_producer *p, int64_t n, int64_t latency_us)
+{
+    atomic_fetch_add_explicit(&p->counts.sent, n, memory_order_relaxed);
+    spread_add(&p->counts.latency, latency_us, n);
+    budget_earn(&p->budget, (int32_t)n * p->part.conf.sendElsewherePercent);
+}
+
 static void count(struct send *s)
 {
     crocket_producer *p = s->p;
     if (s->why) {
         atomic_fetch_add_explicit(&p->counts.failed, 1, memory_order_relaxed);
         atomic_fetch_add_explicit(&p->counts.unsure, s->unsure, memory_order_relaxed);
+        budget_earn(&p->budget, p->part.conf.sendElsewherePercent);
     } else {
-        atomic_fetch_add_explicit(&p->counts.sent, 1, memory_order_relaxed);
-        spread_add(&p->counts.latency, core_now_us(p->part.core) - s->begun_us, 1);
+        sends_count_stored(p, 1, core_now_us(p->part.core) - s->begun_us);
     }
     if (s->retry.tries > 1)
         atomic_fetch_add_explicit(&p->counts.retried, s->retry.tries - 1, memory_order_relaxed);
-    budget_earn(&p->budget, p->part.conf.sendElsewherePercent);
 }
 
 /* Wakes the waiting thread at the end of the event loop's round. If the thread woke earlier, it would take the
@@ -231,7 +253,7 @@ static void finish_send(struct send *s)
                     s->m->topic, s->m->status == CROCKET_FLUSH_DISK_TIMEOUT ? "on its disk" : "on a replica");
     struct sequence *sequence = order_leave(s);
     s->unsure |= s->carried > 0;
-    if (s->unsure && s->why && s->why != &no_memory)
+    if (s->unsure && s->why && s->why != &send_no_memory)
         s->why->remedy |= REM_PERHAPS_STORED;
     if (!s->is_trace)
         count(s);
@@ -253,8 +275,8 @@ static void keep_error(struct send *s, const crocket_error *why)
     if (s->why == NULL)
         s->why = malloc(sizeof *s->why);
     if (s->why == NULL)
-        s->why = &no_memory;
-    else if (s->why != &no_memory)
+        s->why = &send_no_memory;
+    else if (s->why != &send_no_memory)
         *s->why = *why;
 }
 
@@ -367,17 +389,32 @@ static void start(struct net_loop *l, struct net_task *t)
         send_try(s);
 }
 
-void send_begin(struct send *s)
+static void init_for_loop(struct send *s)
 {
-    s->task.fn = start;
     s->callback.fn = call_done;
     list_init(&s->attempts);
     list_init(&s->told.node);
     list_init(&s->in_sequence);
-    if (s->is_one_of_many)
-        core_post_one_of_many(s->p->part.core, &s->task);
-    else
-        core_post(s->p->part.core, &s->task);
+}
+
+void send_begin(struct send *s)
+{
+    s->task.fn = start;
+    init_for_loop(s);
+    outbox_post(s->p, &s->task, s->is_one_of_many);
+}
+
+struct send *send_resume(crocket_producer *p, const struct submission *one, int64_t begun_us)
+{
+    const struct message_traits traits = message_traits(one->m);
+    struct send *s = send_of_submission(p, one, &traits, NULL);
+    if (s == NULL)
+        return NULL;
+    crocket_message_free(one->m);
+    init_for_loop(s);
+    s->is_one_of_many = s->packs = true;
+    s->begun_us = begun_us;
+    return s;
 }
 
 /* ---- one-way messages ---- */
@@ -410,21 +447,21 @@ void send_one_way(struct send *s, struct server *server, const struct question *
 
 /* ---- answers ---- */
 
-static void take_place(crocket_message *m, const struct attempt *a, const struct send_resp *place)
+struct stored_place send_place_of(const struct attempt *a, const char *topic, const struct send_resp *response)
 {
     /* Programs send to the queue of a result. The queue that stores a forwarded message would mean another one there. */
-    m->queue = a->queue;
-    m->stored_in = NULL;
-    if (place->stored_broker.len)
-        m->stored_in = queue_of(str_from(m->topic), place->stored_broker, place->stored_queue_id);
-    else if (place->queue_id != a->queue->id)
-        m->queue = queue_of(str_from(m->topic), str_from(a->queue->broker_name), place->queue_id);
-    m->queue_offset = place->queue_offset;
-    /* Leave out the ids of a batch, which are a list. */
-    size_t n = place->msg_id.len < sizeof m->offset_id ? place->msg_id.len : 0;
-    if (n)
-        memcpy(m->offset_id, place->msg_id.ptr, n);
-    m->offset_id[n] = '\0';
+    struct stored_place place = {.queue = a->queue, .offset = response->queue_offset};
+    if (response->stored_broker.len)
+        place.stored_in = queue_of(str_from(topic), response->stored_broker, response->stored_queue_id);
+    else if (response->queue_id != a->queue->id)
+        place.queue = queue_of(str_from(topic), str_from(a->queue->broker_name), response->queue_id);
+    return place;
+}
+
+static void take_place(crocket_message *m, const struct attempt *a, const struct send_resp *place)
+{
+    const struct stored_place stored = send_place_of(a, m->topic, place);
+    message_note_place(m, &stored, place->msg_id);
     free(m->recall_handle);
     m->recall_handle = str_is_null(place->recall_handle) || !place->recalls ? NULL : str_dupz(place->recall_handle);
 }

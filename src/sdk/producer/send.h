@@ -12,7 +12,9 @@
 #include "sdk/core/server.h"
 #include "sdk/producer/choose.h"
 #include "sdk/producer/producer.h"
+#include "sdk/producer/submission.h"
 
+struct pack;
 struct pack_places;
 struct sequence;
 
@@ -23,6 +25,7 @@ struct send {
     int32_t code, sys_flag;
     struct str body;
     struct buf compressed, properties;
+    struct message_traits traits;
     bool oneway;
     bool fixed;    /* the message must go to one particular queue */
     bool once;     /* the message is not sent again if a broker may have stored it */
@@ -61,7 +64,15 @@ struct send {
     bool is_stored; /* the message has a place and a status, which stand unless a retry gets better ones */
 };
 
-/* Prepares a message for sending. timeout_ms: for all tries together. Returns NULL with err if it cannot be sent, or
+/* The error of a send when there is no memory for it, or for its real error. */
+extern crocket_error send_no_memory;
+
+/* Checks a message and gives it its id. Returns false with err if it cannot be sent. */
+bool send_accept(crocket_producer *p, crocket_message *m, const crocket_error **err);
+/* Prepares an accepted message, with a reference of its own. Returns NULL with err when out of memory. */
+struct send *send_of_submission(crocket_producer *p, const struct submission *one, const struct message_traits *traits,
+                                const crocket_error **err);
+/* Accepts and prepares a message. timeout_ms: for all tries together. Returns NULL with err if it cannot be sent, or
  * when out of memory. */
 struct send *send_new(crocket_producer *p, crocket_message *m, int64_t timeout_ms, const crocket_error **err);
 /* Adds properties for this send only, as pairs of name and value; {NULL} ends them. Returns NULL with err when out of
@@ -73,6 +84,11 @@ struct send *send_of_callback(struct core_callback *cb); /* NULL: it is not that
 void sends_free_spare(crocket_producer *p);
 
 /* On the event loop: */
+/* Replaces a submission from the outbox by a send that has begun, and has made no attempt. Returns NULL when out of
+ * memory. */
+struct send *send_resume(crocket_producer *p, const struct submission *one, int64_t begun_us);
+/* Counts successful sends, which have taken latency_us on average. */
+void sends_count_stored(crocket_producer *p, int64_t n, int64_t latency_us);
 void send_try(struct send *s);                            /* makes the next attempt */
 void send_fail(struct send *s, const crocket_error *why); /* ends a send that has no open attempt */
 
@@ -82,7 +98,8 @@ void send_fail(struct send *s, const crocket_error *why); /* ends a send that ha
 struct attempt {
     struct list node;    /* in send->attempts, or in the producer's list `late` */
     struct list watched; /* in the server's list of unanswered requests, oldest first */
-    struct send *send;   /* NULL: the send has ended */
+    struct send *send;   /* NULL: the send has ended, or `whole` is set */
+    struct pack *whole;  /* the attempt stands for all messages of this pack; otherwise NULL */
     crocket_producer *p; /* NULL: the producer has been freed */
     struct server *server;
     const struct core_broker *broker;
@@ -100,10 +117,19 @@ struct attempt {
 
 /* Chooses queue and server for the next attempt. sound: only a healthy server. Returns false if there is none now. */
 bool attempt_choose(struct send *s, struct route *r, bool sound, struct route_place *place, struct server **server);
+/* The same for a submission. The caller keeps *c for the next one of the topic, or clears goes_on. */
+struct first_choice {
+    struct attempt attempt; /* belongs to no send */
+    size_t at;              /* the queue's place in the route */
+    bool goes_on;           /* the next message gets the same queue */
+};
+bool attempt_choose_first(crocket_producer *p, struct route *r, int64_t in_flight, struct first_choice *c);
+/* Lets the attempt's server be watched until the attempt ends. */
+void attempt_watch(struct attempt *a);
 /* Sends the message to the server. Then send_answered or send_lost is called, perhaps before this returns. */
 void attempt_make(struct send *s, const struct route_place *place, struct server *server);
 /* Parts of an attempt for packs (pack.c): its request, and what follows. */
-struct send_req attempt_header(const struct attempt *a);
+struct send_req attempt_header(const struct attempt *a); /* without a send: only what the queue decides */
 void attempt_ask(struct attempt *a);
 void attempt_ask_then(struct attempt *a, rem_done_fn done, void *arg); /* done has to call attempt_answered */
 void attempt_answered(struct attempt *a, const struct rem_command *answer, enum rem_lost lost, const char *why);
@@ -119,6 +145,8 @@ void attempts_forget(crocket_producer *p);
  * nothing cannot fill the memory. */
 void send_one_way(struct send *s, struct server *server, const struct question *q);
 
+/* Reads where a response says that the message of an attempt is stored. */
+struct stored_place send_place_of(const struct attempt *a, const char *topic, const struct send_resp *response);
 void send_answered(struct send *s, const struct attempt *a, const struct rem_command *answer);
 void send_lost(struct send *s, const struct attempt *a, enum rem_lost lost, const char *why);
 

@@ -54,7 +54,8 @@ static struct {
     int masters[2];        /* ports of groups a and b: 10 or 11, 20 or 21; or NO_MASTER */
     bool goes_away;        /* the next send gets GO_AWAY, and then connections are refused */
     bool refuses;
-    bool lacks_b; /* routes lack group b */
+    bool keeps_order; /* with a latency of 1 us, requests are stored in the order of their arrival */
+    bool lacks_b;     /* routes lack group b */
     bool b_is_read_only;
     bool slave_acts; /* the slave of a group without a master has id 0 */
     /* Gets pops and changes of their invisible time, after the latency; fd 0: the connection has closed. */
@@ -350,7 +351,10 @@ static inline int64_t serve(void)
             i++;
             continue;
         }
-        sim.pending[i] = sim.pending[--sim.pending_count];
+        if (sim.keeps_order)
+            memmove(sim.pending + i, sim.pending + i + 1, (--sim.pending_count - i) * sizeof p);
+        else
+            sim.pending[i] = sim.pending[--sim.pending_count];
         assert_true(rem_decode(p.frame.data, p.frame.len, &request, &why));
         (is_of_consumer(&request) ? sim.serve_consumer : store)(p.fd, &request);
         buf_free(&p.frame);

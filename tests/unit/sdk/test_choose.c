@@ -79,8 +79,8 @@ static void only_sustained_load_has_runs(void **state)
         load.m.now_us += n % 2 ? 0 : RUNS_PAUSE_US;
         assert_in_range(send_burst(100, 100, &(int){0}), 0, 1);
     }
+    assert_in_range(send_burst(100000, 10000, &run), 0, RUNS_LONGEST);
     assert_int_equal(run, RUNS_LONGEST);
-    assert_in_range(send_burst(100000, 128, &run), 0, RUNS_LONGEST);
 }
 
 static void the_runs_of_a_broker_fit_into_what_is_in_flight(void **state)

@@ -1,0 +1,116 @@
+/*
+ * The application's threads list their submissions on a sheet, which is one task of the event loop. The sheet is posted
+ * with its first line, so no message waits for others. The busier the loop is, the more lines a sheet gets.
+ */
+#include "sdk/producer/send.h"
+
+#include <stdlib.h>
+
+struct sheet {
+    struct submissions lines; /* a line without a message has a task as its `arg` */
+    struct net_task task;
+    int64_t in_flight;
+    const char *last_topic;
+};
+
+/* Returns false when out of memory. r: NULL if the topic has no route yet. */
+static bool deal(const struct sheet *sheet, const struct submission *one, struct route *r, struct first_choice *choice)
+{
+    crocket_producer *p = sheet->lines.p;
+    const struct attempt *first = &choice->attempt;
+    bool has_queue = r && attempt_choose_first(p, r, sheet->in_flight, choice);
+    if (has_queue && pack_take_submission(first, route_sending(r), one))
+        return true;
+    struct send *s = send_resume(p, one, core_now_us(p->part.core));
+    if (s == NULL)
+        return false;
+    if (has_queue) {
+        s->topic = route_sending(r);
+        attempt_make(s, &(struct route_place){first->queue, first->broker}, first->server);
+    } else {
+        send_try(s);
+    }
+    return true;
+}
+
+static void take_sheet(struct net_loop *l, struct net_task *t)
+{
+    struct sheet *sheet = LIST_ENTRY(t, struct sheet, task);
+    struct submissions *lines = &sheet->lines;
+    crocket_producer *p = lines->p;
+    struct route *r = NULL;
+    struct first_choice choice = {0};
+    size_t failed = 0;
+    pthread_mutex_lock(&p->outbox.lock);
+    if (p->outbox.open == sheet)
+        p->outbox.open = NULL;
+    pthread_mutex_unlock(&p->outbox.lock);
+    for (const struct submission *one = lines->items; one < lines->items + lines->count; one++) {
+        if (one->m == NULL) {
+            struct net_task *task = one->arg;
+            task->fn(l, task);
+            continue;
+        }
+        if (!one->has_same_topic)
+            r = route_now(p->part.core, str_from(one->m->topic));
+        choice.goes_on &= one->has_same_topic;
+        if (!deal(sheet, one, r, &choice))
+            lines->items[failed++] = *one;
+    }
+    lines->count = failed;
+    submissions_give_up(lines);
+}
+
+/* The caller holds the lock, so whatever a thread posts after it has written a line runs after that line. */
+static struct sheet *open_sheet(crocket_producer *p)
+{
+    struct sheet *sheet = malloc(sizeof *sheet);
+    if (sheet == NULL)
+        return NULL;
+    sheet->lines.p = p;
+    sheet->lines.count = 0;
+    sheet->task = (struct net_task){.fn = take_sheet};
+    sheet->last_topic = NULL;
+    core_post_one_of_many(p->part.core, &sheet->task);
+    return p->outbox.open = sheet;
+}
+
+static void add_line(struct outbox *o, const struct submission *one)
+{
+    struct submissions *lines = &o->open->lines;
+    lines->items[lines->count++] = *one;
+    if (lines->count == PACK_MESSAGES_MAX)
+        o->open = NULL;
+}
+
+bool outbox_submit(crocket_producer *p, struct submission *one, int64_t in_flight)
+{
+    pthread_mutex_lock(&p->outbox.lock);
+    struct sheet *sheet = p->outbox.open ? p->outbox.open : open_sheet(p);
+    if (sheet) {
+        one->has_same_topic = sheet->last_topic && strcmp(sheet->last_topic, one->m->topic) == 0;
+        sheet->last_topic = crocket_message_keep(one->m)->topic;
+        sheet->in_flight = in_flight;
+        add_line(&p->outbox, one);
+    }
+    pthread_mutex_unlock(&p->outbox.lock);
+    return sheet != NULL;
+}
+
+void outbox_post(crocket_producer *p, struct net_task *t, bool is_one_of_many)
+{
+    struct core *core = p->part.core;
+    pthread_mutex_lock(&p->outbox.lock);
+    bool is_listed = p->outbox.open != NULL;
+    if (is_listed) {
+        p->outbox.open->last_topic = NULL; /* the task may change the route */
+        add_line(&p->outbox, &(struct submission){.arg = t});
+    }
+    pthread_mutex_unlock(&p->outbox.lock);
+    if (is_listed)
+        return;
+    if (is_one_of_many)
+        core_post_one_of_many(core, t);
+    else
+        core_post(core, t);
+}
