@@ -9,6 +9,7 @@ All classes can be used by several threads at a time. crocket.aio has the same f
 from crocket.client import Client, Consumer, Producer, Transaction
 from crocket.library import Cause, Error, version
 from crocket.message import Message, Queue, Status
+from crocket.produced import SendError
 from crocket.settings import Settings
 
 __version__ = version()
@@ -20,6 +21,7 @@ __all__ = [
     "Message",
     "Producer",
     "Queue",
+    "SendError",
     "Settings",
     "Status",
     "Transaction",

@@ -11,10 +11,11 @@ from crocket.callbacks import COMMIT, ROLLBACK, UNKNOWN
 from crocket.library import Cause, Error, ProducerHandle, c_text, expect, fast, lib, quick
 from crocket.logs import log
 from crocket.message import Message, Native, body_bytes, needed
+from crocket.produced import OnResult, Produced
 from crocket.sending import Batch, Send, submitted
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Iterable, Mapping, Sequence
     from concurrent.futures import Future
     from types import TracebackType
 
@@ -47,6 +48,8 @@ class Producer(Client):
         super().__init__(**{**settings, "stopUntilFlush": True})  # the library cannot know when a failure is seen
         producer = self._client.call(lib.crocket_producer_new, c_text(group, "group"))
         self._producer = self._own(producer, lib.crocket_producer_free, ProducerHandle)
+        self._produced = Produced(self._producer, stops_until_flush=self._stops_until_flush)
+        self._checked_callback: OnResult | None = None
         self._checks = False
         if check is not None:
             self._on_check(lambda message: callbacks.check_result(check(message)))
@@ -90,6 +93,33 @@ class Producer(Client):
             raise
         return future
 
+    def produce(
+        self,
+        topic: str,
+        body: bytes | bytearray | memoryview | str,
+        *,
+        tag: str | None = None,
+        keys: str | Iterable[str] = (),
+        sharding_key: str | None = None,
+        properties: Mapping[str, str] | None = None,
+        on_result: OnResult | None = None,
+    ) -> None:
+        """Send without waiting, like submit(), but faster: this makes neither a Message nor a future.
+
+        on_result: called on another thread, with None when the message is stored, or with a SendError. Without it, the
+        next flush() or close() raises a SendError for the messages that have failed.
+        """
+        if on_result is not None and on_result != self._checked_callback:
+            callbacks.expect_function("on_result", on_result, may_be_async=False)
+            self._checked_callback = on_result
+        produced = self._produced
+        if fast and fast.try_produce(
+            self._producer, produced, on_result, topic, body, tag, keys, sharding_key, properties
+        ):
+            return
+        send = Send(Message(topic, body, tag=tag, keys=keys, sharding_key=sharding_key, properties=properties))
+        self._begin(send, lambda _, error: produced.end(on_result, send.native.handle, error))
+
     def _begin(self, send: Send, done: Callable[..., None], request_ms: int | None = None) -> None:
         number = callbacks.remember(done)
         try:
@@ -110,8 +140,20 @@ class Producer(Client):
         self._run(Batch(messages), lib.crocket_send)
 
     def flush(self, timeout: float = 60) -> None:
-        """Wait until nothing is in flight."""
+        """Wait until nothing is in flight. Raises SendError if messages of produce() without a callback have failed."""
         self._producer.call(lib.crocket_flush, milliseconds(timeout))
+        self._produced.raise_failures()
+
+    def close(self) -> None:
+        """Wait for messages in flight, and end it. Raises SendError as flush() does."""
+        super().close()
+        if hasattr(self, "_produced"):  # the constructor may have failed
+            self._produced.raise_failures()
+
+    def _renew_locks(self) -> None:
+        super()._renew_locks()
+        if hasattr(self, "_produced"):
+            self._produced.renew()
 
     def transaction(self, message: Message, *, check_after: ExceptionClasses = ()) -> Transaction:
         """Send a message that consumers get only if the work that belongs to it succeeds.

@@ -20,7 +20,8 @@
 // clang-format off
 #define LIBRARY_FUNCTIONS(X) \
     X(ack) X(message_body) X(message_free) X(message_id) X(message_keep) X(message_new) X(message_next) \
-    X(message_offset) X(message_set) X(message_stop) X(message_topic) X(property_kind) X(take_many) X(try_send)
+    X(message_offset) X(message_set) X(message_status) X(message_stop) X(message_topic) X(property_kind) \
+    X(take_many) X(try_send)
 // clang-format on
 
 #define POINTER_TO(name) __typeof__(crocket_##name) *name;
@@ -72,7 +73,7 @@ struct shortcut {
 };
 /* Each ends with a row of zeros. */
 extern struct shortcut call_shortcuts[], message_shortcuts[], send_shortcuts[], delivery_shortcuts[];
-extern PyMethodDef call_functions[], message_functions[], send_functions[], delivery_functions[];
+extern PyMethodDef call_functions[], message_functions[], send_functions[], produce_functions[], delivery_functions[];
 
 /* Calls without a tuple. They work alike since Python 3.7, but the limited headers name the flag only since 3.10. */
 #ifndef METH_FASTCALL
@@ -151,5 +152,21 @@ extern PyType_Spec reference_spec;
 
 /* Returns a Message whose members are all None but _native, which is borrowed. */
 PyObject *message_received(PyObject *native);
+/* Makes a message of the library from bytes and a dict of bytes, which may be None. Returns NULL if the library refuses it. */
+crocket_message *library_message(PyObject *topic, PyObject *body, PyObject *properties);
+/* The same from topic, body, tag, keys, sharding_key and properties as Message() takes them. Returns NULL if the body is
+ * large, or Message.__init__ has to look at them. */
+crocket_message *small_library_message(PyObject *const arguments[6]);
+
+/* ---- sends.c ---- */
+
+struct ended_sends {
+    void (*end)(void *send, const crocket_error *err);
+    void *const *sends;
+    size_t count;
+};
+/* For callbacks of the library: takes the GIL, and ends the sends without context variables. */
+void end_sends(struct ended_sends sends, const crocket_error *err);
+void log_exception(void);
 
 #endif

@@ -146,6 +146,36 @@ static PyObject *fill(PyObject *module, PyObject *const *arguments, Py_ssize_t c
     return ref(is_filled);
 }
 
+crocket_message *library_message(PyObject *topic, PyObject *body, PyObject *properties)
+{
+    PyObject *name, *value;
+    crocket_message *m = lib.message_new(PyBytes_AsString(topic), PyBytes_AsString(body), (size_t)PyBytes_Size(body));
+    for (Py_ssize_t at = 0; m && properties != Py_None && PyDict_Next(properties, &at, &name, &value);)
+        if (!lib.message_set(m, PyBytes_AsString(name), PyBytes_AsString(value))) {
+            lib.message_free(m);
+            return NULL;
+        }
+    return m;
+}
+
+crocket_message *small_library_message(PyObject *const arguments[6])
+{
+    PyObject *tag = arguments[2], *keys = arguments[3], *sharding_key = arguments[4], *own = arguments[5];
+    bool is_bare = tag == Py_None && PyTuple_CheckExact(keys) && PyTuple_Size(keys) == 0 && sharding_key == Py_None &&
+                   own == Py_None;
+    PyObject *properties = is_bare ? ref(Py_None) : new_properties(tag, keys, sharding_key, own);
+    PyObject *topic = properties ? plain_text(arguments[0]) : NULL;
+    PyObject *body = topic ? new_body(arguments[1]) : NULL;
+    bool is_small = body && PyBytes_Size(body) <= PyLong_AsSsize_t(package.SMALL_BYTES);
+    crocket_message *m = is_small ? library_message(topic, body, properties) : NULL;
+    if (m == NULL)
+        PyErr_Clear();
+    Py_DecRef(properties);
+    Py_DecRef(topic);
+    Py_DecRef(body);
+    return m;
+}
+
 /* ---- a received message ---- */
 
 PyObject *message_received(PyObject *native)

@@ -126,7 +126,8 @@ PyMODINIT_FUNC PyInit__fast(void)
     static PyMethodDef own[] = {
         {"bind", bind, METH_O, NULL}, {"adopt", AS_METHOD(adopt), METH_VARARGS | METH_KEYWORDS, NULL}, {0}};
     static PyModuleDef definition = {PyModuleDef_HEAD_INIT, .m_name = "crocket._fast", .m_size = -1, .m_methods = own};
-    static PyMethodDef *const tables[] = {call_functions, message_functions, send_functions, delivery_functions};
+    static PyMethodDef *const tables[] = {call_functions, message_functions, send_functions, produce_functions,
+                                          delivery_functions};
 
     PyObject *module = PyModule_Create(&definition), *reference = module ? PyType_FromSpec(&reference_spec) : NULL;
     bool ok = reference && PyObject_SetAttrString(module, "Reference", reference) == 0;

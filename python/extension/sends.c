@@ -15,20 +15,6 @@ static bool is_unsent(PyObject *m)
            SLOT(m, Message, _read_flag) == zero;
 }
 
-/* Returns the library's message for an unsent one, or NULL if the library refuses it. */
-static crocket_message *library_message(PyObject *message)
-{
-    PyObject *body = SLOT(message, Message, _read_body), *name, *value;
-    crocket_message *m = lib.message_new(PyBytes_AsString(SLOT(message, Message, _read_topic)), PyBytes_AsString(body),
-                                         (size_t)PyBytes_Size(body));
-    for (Py_ssize_t at = 0; m && PyDict_Next(SLOT(message, Message, _read_properties), &at, &name, &value);)
-        if (!lib.message_set(m, PyBytes_AsString(name), PyBytes_AsString(value))) {
-            lib.message_free(m);
-            return NULL;
-        }
-    return m;
-}
-
 /* For objects that cannot be part of a cycle. Each collection would visit those of thousands of sends in flight. */
 static void hide_from_collector(PyObject *o)
 {
@@ -40,7 +26,10 @@ static void hide_from_collector(PyObject *o)
 static bool fill_send(PyObject *send, PyObject *message)
 {
     PyObject *native = allocate(package.Native), *receipt = native ? allocate(package.Receipt) : NULL;
-    bool ok = receipt && is_unsent(message) && (HANDLE_OF(native) = library_message(message));
+    bool ok =
+        receipt && is_unsent(message) &&
+        (HANDLE_OF(native) = library_message(SLOT(message, Message, _read_topic), SLOT(message, Message, _read_body),
+                                             SLOT(message, Message, _read_properties)));
     if (ok) {
         replace(&SLOT(receipt, Receipt, in_flight), native);
         replace(&SLOT(receipt, Receipt, unread), Py_None);
@@ -113,7 +102,7 @@ static PyObject *end_stored(PyObject *future)
     return PyObject_CallMethodObjArgs(future, name, NULL);
 }
 
-static void log_exception(void)
+void log_exception(void)
 {
     PyObject *type, *error, *trace;
     PyErr_Fetch(&type, &error, &trace);
@@ -143,7 +132,7 @@ static void take_back(PyObject *future)
     Py_DecRef(future);
 }
 
-static void end_send(PyObject *future, const crocket_error *err)
+static void end_send(void *future, const crocket_error *err)
 {
     PyObject *result =
         err ? PyObject_CallMethod(future, "fail", "N", PyLong_FromVoidPtr((void *)(uintptr_t)err)) : end_stored(future);
@@ -153,15 +142,10 @@ static void end_send(PyObject *future, const crocket_error *err)
     take_back(future);
 }
 
-struct ended_sends {
-    void *const *futures;
-    size_t count;
-};
-
 static void end_each(struct ended_sends *sends, const crocket_error *err)
 {
     for (; sends->count; sends->count--)
-        end_send(*sends->futures++, err);
+        sends->end(*sends->sends++, err);
 }
 
 /* The same for Context.run, as the stable ABI has no other way into a context. */
@@ -171,7 +155,7 @@ static PyObject *end_each_at(PyObject *unused, PyObject *const *addresses, Py_ss
     return ref(Py_None);
 }
 
-static void end_sends(struct ended_sends sends, const crocket_error *err)
+void end_sends(struct ended_sends sends, const crocket_error *err)
 {
     static PyMethodDef definition = {"end_each_at", POSITIONAL(end_each_at), NULL};
     PyGILState_STATE gil = take_gil();
@@ -188,12 +172,12 @@ static void end_sends(struct ended_sends sends, const crocket_error *err)
 
 static void on_stored(void *const *futures, size_t count)
 {
-    end_sends((struct ended_sends){futures, count}, NULL);
+    end_sends((struct ended_sends){end_send, futures, count}, NULL);
 }
 
 static void on_failed(void *future, crocket_message *m, const crocket_error *err)
 {
-    end_sends((struct ended_sends){&future, 1}, err);
+    end_sends((struct ended_sends){end_send, &future, 1}, err);
 }
 
 /* ---- Submitted ---- */

@@ -29,6 +29,7 @@ WHOLE_LINES = "import sys; sys.stdout.reconfigure(line_buffering=True, write_thr
 ENDS = [
     ("received Hello, world", None),
     ("stored 100", None),
+    ("all are stored", None),
     ("handling 17", 0),
     ("shipping 17", -15),
     ("archiving [12]", -15),
