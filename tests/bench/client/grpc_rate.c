@@ -25,7 +25,6 @@ enum {
     MESSAGE_SYSTEM_PROPERTIES = 3 << 3 | 2,
     MESSAGE_BODY = 4 << 3 | 2,
     RESOURCE_NAME = 2 << 3 | 2,
-    PROPERTY_TAG = 1 << 3 | 2,
     PROPERTY_MESSAGE_ID = 3 << 3 | 2,
     PROPERTY_QUEUE_ID = 13 << 3
 };
@@ -76,7 +75,7 @@ static void write_request(struct call *c, size_t number)
     snprintf(id, sizeof id, "0102FC00000001%04X%016zX", (unsigned)getpid() & 0xffff, number);
     end = put_bytes(part, RESOURCE_NAME, topic, strlen(topic));
     at = put_bytes(head, MESSAGE_TOPIC, part, (size_t)(end - part));
-    end = put_bytes(put_bytes(part, PROPERTY_TAG, "books", 5), PROPERTY_MESSAGE_ID, id, ID_DIGITS);
+    end = put_bytes(part, PROPERTY_MESSAGE_ID, id, ID_DIGITS);
     end = put_number(put_number(end, PROPERTY_QUEUE_ID), number / brokers % queues);
     at = put_bytes(at, MESSAGE_SYSTEM_PROPERTIES, part, (size_t)(end - part));
     size_t head_size = (size_t)(put_number(put_number(at, MESSAGE_BODY), size) - head);

@@ -7,7 +7,7 @@
  *      receive what the topic has, from the beginning, as each of `groups` new groups
  *      pop     the same, but the broker hands out single messages, and each is acknowledged
  *      e2e     sends `rate` messages a second and receives them; the latency is from send to receipt
- * keys=1       each message has a key of its own, beside the tag that all have
+ * keys=1       each message has a key of its own, and a tag
  * shards=N     each has one of so many sharding keys
  * under=32 size=1024 batch=1 rate=5000 groups=1
  * and the arguments of measure.h, and any setting of the library
@@ -58,7 +58,8 @@ static crocket_message *new_message(void)
     static _Thread_local long number;
     char key[32];
     crocket_message *m = crocket_message_new(topic, body, size);
-    crocket_message_set(m, CROCKET_TAG, "books");
+    if (keys)
+        crocket_message_set(m, CROCKET_TAG, "books");
     if (keys || shards) {
         snprintf(key, sizeof key, "order-%ld", shards ? number % shards : number);
         crocket_message_set(m, shards ? CROCKET_SHARDING_KEY : CROCKET_KEYS, key);

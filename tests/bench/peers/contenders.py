@@ -119,12 +119,12 @@ def comparisons(setup: Setup) -> list[list[Contender]]:
         common: tuple[Work, ...] = (START, ONE, MANY, BATCH, SYNC, BACKLOG)
         peers = [
             Contender("crocket", crocket, libcrocket, (*common, *unlimited)),
-            Contender("python", crocket, python_client(setup, "crocket_rate.py"), (STREAM, BACKLOG, LOOP, HANDLER)),
+            Contender("python", crocket, python_client(setup, "crocket_rate.py"), (works.PRODUCE, STREAM, BACKLOG, LOOP, HANDLER)),
             Contender("jetstream", jetstream, jetstream.client, common),
             Contender("nats-py", jetstream, python_client(setup, "nats_rate.py"), (STREAM, BACKLOG)),
             Contender("kafka", kafka, kafka.client, (*common, *unlimited), warm_seconds=90),
             tuned,
-            Contender("confluent-kafka", kafka, python_client(setup, "kafka_rate.py"), (STREAM, BACKLOG, LOOP, HANDLER), warm_seconds=4),
+            Contender("confluent-kafka", kafka, python_client(setup, "kafka_rate.py"), (works.PRODUCE, STREAM, BACKLOG, LOOP, HANDLER), warm_seconds=4),
         ]
         java = [
             Contender("generator", crocket, None, (MANY, E2E, BATCH, BACKLOG)),

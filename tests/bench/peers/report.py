@@ -30,6 +30,7 @@ MANUAL: dict[int, Rows] = {
         "window": (*BOTH, "kafka-tuned"),
         "many": (*BOTH, "generator", "rocketmq"),
         "sync": BOTH,
+        "produce": PYTHON,
         "stream": PYTHON,
         "backlog": PYTHON,
         **{work.name: (*BOTH, "rocketmq") for work in INTERLEAVED},
@@ -42,7 +43,7 @@ HEADLINES = (
     ("Sending 128 at a time, with a network round trip of 2 ms", 3, "far", *BOTH),
     ("Reading a backlog from memory", 3, "backlog", *BOTH),
     ("Sending 128 at a time, each in its own request", 1, "many", "generator", "kafka"),
-    ("Sending from Python", 1, "stream", *PYTHON),
+    ("Sending from Python", 1, "produce", *PYTHON),
     ("Reading a topic that has 1 % of all messages from a cloud disk (calculated)", 1, "hundredth", *BOTH),
 )
 
@@ -293,7 +294,7 @@ AIMS: dict[int, list[tuple[str, str, str, Optional[str], float]]] = {
     1: [
         *((work, "rate", "crocket", "rocketmq", aim) for work, aim in (("tenth", 1), ("hundredth", 2), ("five", 1))),
         *((work, "rate", "crocket", "kafka", 2) for work in ("many", "backlog", "batch", "sync")),
-        *((work, figure, "python", "confluent-kafka", 1) for work in ("stream", "backlog", "loop") for figure in ("rate", "client")),
+        *((work, figure, "python", "confluent-kafka", 1) for work in ("produce", "backlog", "loop") for figure in ("rate", "client")),
         *((work, "rate", "crocket", "jetstream", 3) for work in ("many", "batch", "sync")),
         *((work, "p99", "crocket", peer, 1) for work in ("one", "many", "sync") for peer in ("jetstream", "kafka")),
         *((work, "servers", "crocket", peer, 2) for work in ("many", "batch") for peer in ("jetstream", "kafka")),

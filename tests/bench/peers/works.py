@@ -64,7 +64,8 @@ E2E = Work("e2e", "end to end", {"kind": "e2e", "rate": 5000}, ("e2e", "--rate",
 SYNC = Work("sync", "synchronous flush", IN_FLIGHT, synchronous_flush=True)
 FAR = Work("far", "128 in flight, 2 ms", IN_FLIGHT, round_trip_ms=2)
 # As many in flight as the client allows by default, so a batch never waits for linger.ms.
-STREAM = Work("stream", "sending", {"kind": "async"}, lingers=(5,))
+STREAM = Work("stream", "sending with futures", {"kind": "async"}, lingers=(5,))
+PRODUCE = Work("produce", "sending", {"kind": "produce"}, lingers=(5,))
 WINDOW = Work("window", "default window", UNLIMITED, lingers=(5,))
 SMALL = Work("small", "100 B", {**UNLIMITED, "size": 100}, lingers=(5,))
 KEYS = Work("keys", "100 B, key and tag", {**SMALL.arguments, "keys": 1}, lingers=(5,))
@@ -85,7 +86,7 @@ INTERLEAVED = (
     Work("five", "five topics, 22 in 100, 1 KiB", {"size": 1024}, stage=Stage.INTERLEAVED, topics=(2, 3, 4, 5, 6)),
 )
 
-SENDING = (WINDOW, SMALL, KEYS, SHARDS, MANY, FAR, REQUESTS, BATCH, ONE, E2E, SYNC, STREAM)
+SENDING = (WINDOW, SMALL, KEYS, SHARDS, MANY, FAR, REQUESTS, BATCH, ONE, E2E, SYNC, PRODUCE, STREAM)
 CONSUMING = (BACKLOG, DISK, LOOP, HANDLER, GROUPS, POP, FAR_POP)
 WORKS = {work.name: work for work in (START, IDLE, *SENDING, *CONSUMING, *INTERLEAVED)}
 

@@ -1,8 +1,8 @@
-"""How fast the package crocket sends (kind=async) or receives (kind=receive, loop or handler). Arguments that are settings go to the client."""
+"""How fast the package crocket sends (kind=async or produce) or receives (kind=receive, loop or handler). Arguments that are settings go to the client."""
 
 import os
 from concurrent.futures import Future
-from typing import Any
+from typing import Any, Optional
 
 from measure import ARGUMENTS, BODY, FETCHED, TOPIC, Counts, main
 
@@ -22,6 +22,18 @@ def send(counts: Counts) -> None:
     producer = crocket.Producer("rate", **SETTINGS)
     while True:
         producer.submit(crocket.Message(TOPIC, BODY)).add_done_callback(done)
+
+
+def produce(counts: Counts) -> None:
+    def done(error: Optional[crocket.SendError]) -> None:
+        if error:
+            counts.fail(error)
+        else:
+            counts.messages += 1
+
+    producer = crocket.Producer("rate", **SETTINGS)
+    while True:
+        producer.produce(TOPIC, BODY, on_result=done)
 
 
 def new_consumer() -> crocket.Consumer:
@@ -45,4 +57,4 @@ def handler(counts: Counts) -> None:
     consumer.wait()
 
 
-main({"async": send, "receive": receive, "loop": loop, "handler": handler})
+main({"async": send, "produce": produce, "receive": receive, "loop": loop, "handler": handler})

@@ -48,4 +48,4 @@ def loop(counts: Counts) -> None:
 
 
 # The client has no handlers: a program calls its own from the loop.
-main({"async": send, "receive": receive, "loop": loop, "handler": loop})
+main({"async": send, "produce": send, "receive": receive, "loop": loop, "handler": loop})

@@ -21,7 +21,6 @@ import org.apache.rocketmq.common.consumer.ConsumeFromWhere;
  * kind=receive is its push consumer.
  */
 public final class RocketMQRate {
-    private static final String TAG = "books";
 
     private RocketMQRate() {
     }
@@ -57,7 +56,7 @@ public final class RocketMQRate {
         String topic = arguments.text("topic");
         ClientServiceProvider provider = ClientServiceProvider.loadService();
         ClientConfiguration server = ClientConfiguration.newBuilder().setEndpoints(arguments.text("address").replace(',', ';')).enableSsl(false).build();
-        Function<byte[], Message> message = body -> provider.newMessageBuilder().setTopic(topic).setTag(TAG).setBody(body).build();
+        Function<byte[], Message> message = body -> provider.newMessageBuilder().setTopic(topic).setBody(body).build();
         try (Producer producer = provider.newProducerBuilder().setClientConfiguration(server).setTopics(topic).build()) {
             Rate rate = new Rate(arguments);
             rate.send(body -> producer.send(message.apply(body)),
@@ -76,8 +75,8 @@ public final class RocketMQRate {
         producer.start();
         try {
             Rate rate = new Rate(arguments);
-            rate.send(body -> producer.send(new org.apache.rocketmq.common.message.Message(topic, TAG, body)),
-                (body, done) -> producer.send(new org.apache.rocketmq.common.message.Message(topic, TAG, body), callback(done)));
+            rate.send(body -> producer.send(new org.apache.rocketmq.common.message.Message(topic, body)),
+                (body, done) -> producer.send(new org.apache.rocketmq.common.message.Message(topic, body), callback(done)));
             return rate.measure();
         } finally {
             producer.shutdown();
