@@ -385,8 +385,18 @@ static void run_neighbour(struct net_loop *l)
 
 void net_loop_post_near(struct net_loop *l, struct net_task *t)
 {
-    struct net_loop *own = current;
+    net_loop_queue_near(l, t);
+    net_loop_run_near(l);
+}
+
+void net_loop_queue_near(struct net_loop *l, struct net_task *t)
+{
     push_task(&l->near, t);
+}
+
+void net_loop_run_near(struct net_loop *l)
+{
+    struct net_loop *own = current;
     if (own == l) {
         return; /* the loop runs the task before it sleeps */
     } else if (own == NULL) {

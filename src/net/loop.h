@@ -72,6 +72,9 @@ void net_loop_post(struct net_loop *l, struct net_task *t);
  * round of the sleeping loop, at the end of its own round, or at once if it runs no loop: waking a thread costs more
  * than the work. fn must not free anything that the loop's epoll knows. */
 void net_loop_post_near(struct net_loop *l, struct net_task *t);
+/* The two halves of net_loop_post_near, for a caller that queues the task under a lock which the work may need. */
+void net_loop_queue_near(struct net_loop *l, struct net_task *t);
+void net_loop_run_near(struct net_loop *l);
 /* Posts work that has to stay in order with that of net_loop_post_near, but never runs it on the posting thread. */
 void net_loop_post_behind_near(struct net_loop *l, struct net_task *t);
 /* Calls fn on the loop, later, with a copy of the data. Nothing happens when out of memory. */

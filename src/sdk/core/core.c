@@ -44,6 +44,20 @@ void core_post(struct core *c, struct net_task *t)
     atomic_fetch_sub(&c->visitors, 1);
 }
 
+void core_post_and_unlock(struct core *c, struct net_task *t, pthread_mutex_t *held)
+{
+    atomic_fetch_add(&c->visitors, 1);
+    if (c->conf.driven) {
+        net_loop_post(c->loop, t);
+        pthread_mutex_unlock(held);
+    } else {
+        net_loop_queue_near(c->loop, t);
+        pthread_mutex_unlock(held);
+        net_loop_run_near(c->loop);
+    }
+    atomic_fetch_sub(&c->visitors, 1);
+}
+
 void core_post_one_of_many(struct core *c, struct net_task *t)
 {
     if (c->conf.driven)

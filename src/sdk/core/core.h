@@ -64,7 +64,9 @@ struct str core_client_id(const struct core *c);
 
 /* Runs t->fn on the event loop, often before this returns. */
 void core_post(struct core *c, struct net_task *t);
-/* The same, and in the same order, but on the loop's own thread, which takes many tasks at once. */
+/* The same, but the task gets its place in the queue while the caller still holds a lock that tasks may need. */
+void core_post_and_unlock(struct core *c, struct net_task *t, pthread_mutex_t *held);
+/* Like core_post, and in the same order, but on the loop's own thread, which takes many tasks at once. */
 void core_post_one_of_many(struct core *c, struct net_task *t);
 /* Runs fn on the event loop and waits until it returns. */
 void core_visit(struct core *c, void (*fn)(struct core *c, void *arg), void *arg);

@@ -97,20 +97,28 @@ bool outbox_submit(crocket_producer *p, struct submission *one, int64_t in_fligh
     return sheet != NULL;
 }
 
+/* The task is queued under the lock. Otherwise another thread could open a sheet ahead of the task, and this thread's next
+ * message would be listed on that sheet and overtake the task. */
 void outbox_post(crocket_producer *p, struct net_task *t, bool is_one_of_many)
 {
-    struct core *core = p->part.core;
-    pthread_mutex_lock(&p->outbox.lock);
-    bool is_listed = p->outbox.open != NULL;
-    if (is_listed) {
-        p->outbox.open->last_topic = NULL; /* the task may change the route */
-        add_line(&p->outbox, &(struct submission){.arg = t});
+    struct outbox *o = &p->outbox;
+    pthread_mutex_lock(&o->lock);
+    if (o->open) {
+        o->open->last_topic = NULL; /* the task may change the route */
+        add_line(o, &(struct submission){.arg = t});
+        pthread_mutex_unlock(&o->lock);
+    } else if (is_one_of_many) {
+        core_post_one_of_many(p->part.core, t);
+        pthread_mutex_unlock(&o->lock);
+    } else {
+        core_post_and_unlock(p->part.core, t, &o->lock);
     }
-    pthread_mutex_unlock(&p->outbox.lock);
-    if (is_listed)
-        return;
-    if (is_one_of_many)
-        core_post_one_of_many(core, t);
-    else
-        core_post(core, t);
+}
+
+void outbox_free(struct outbox *o)
+{
+    /* The thread that posted the last send may still hold the lock when that send has been reported. */
+    pthread_mutex_lock(&o->lock);
+    pthread_mutex_unlock(&o->lock);
+    pthread_mutex_destroy(&o->lock);
 }

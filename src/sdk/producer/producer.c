@@ -82,7 +82,7 @@ static void end(crocket_producer *p)
     gate_free(&p->gate);
     sends_free_spare(p);
     pthread_mutex_destroy(&p->spare.lock);
-    pthread_mutex_destroy(&p->outbox.lock);
+    outbox_free(&p->outbox);
     open_transactions_free(&p->open);
     map_free(&p->requests, NULL);
     map_free(&p->sequences, NULL);

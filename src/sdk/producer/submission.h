@@ -60,5 +60,6 @@ struct outbox {
 bool outbox_submit(crocket_producer *p, struct submission *one, int64_t in_flight);
 /* Runs a task on the event loop, in order with what is submitted. is_one_of_many: as in struct send. */
 void outbox_post(crocket_producer *p, struct net_task *t, bool is_one_of_many);
+void outbox_free(struct outbox *o);
 
 #endif
