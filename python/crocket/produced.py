@@ -11,10 +11,11 @@ from crocket.logs import log
 from crocket.message import Message, Native, Status
 
 if TYPE_CHECKING:
+    from collections.abc import Sequence
+
     from crocket.library import Handle
 
 KEPT_FAILURES = 10000  # a producer that is never flushed must not fill the memory
-_UNCONFIRMED = (Status.FLUSH_DISK_TIMEOUT, Status.FLUSH_SLAVE_TIMEOUT)
 
 
 class SendError(Error):
@@ -23,7 +24,7 @@ class SendError(Error):
     def __init__(self, text: str, first: Error, messages: list[Message]) -> None:
         super().__init__(text, first.cause, code=first.code, is_temporary=first.is_temporary, is_unsure=first.is_unsure)
         self.messages = messages
-        """The messages, for sending them again. Only the first 10,000 are kept."""
+        """The messages, for sending them again. Each message is in one SendError only."""
 
     def __reduce__(self) -> tuple[Any, ...]:
         first = Error("", self.cause, code=self.code, is_temporary=self.is_temporary, is_unsure=self.is_unsure)
@@ -33,22 +34,51 @@ class SendError(Error):
 OnResult = Callable[[Optional[SendError]], object]
 
 
-class Produced:
-    """Passes each result to its callback, and keeps the failures that have none."""
+class Failures:
+    """A producer's failures that have no callback, until a call raises them."""
 
-    def __init__(self, producer: Handle, *, stops_until_flush: bool) -> None:
-        self._producer, self._stops_until_flush = producer, stops_until_flush
-        self.renew()
-
-    def renew(self) -> None:
-        """Begin without failures. A forked child needs that, because the failures and the lock are its parent's."""
+    def __init__(self) -> None:
         self._lock = threading.RLock()  # a signal handler may flush
-        self._unreported: SendError | None = None
-        self._count = 0
+        self._kept: SendError | None = None
+        self.is_full = False
+
+    def keep(self, caller: Produced, error: Error, message: Message) -> None:
+        """Keep a failure for the next flush() of any thread, and remember it for the thread that sent the message."""
+        with self._lock:
+            kept = self._kept = self._kept or SendError(str(error), error, [])
+            kept.is_unsure |= error.is_unsure
+            kept.messages.append(message)
+            self.is_full = len(kept.messages) >= KEPT_FAILURES
+            is_first = len(kept.messages) == 1
+            caller.own_failure = SendError(str(error), kept, [])
+        if is_first:
+            log.error("a message of produce() has failed, and the next flush() or close() raises that: %s", error)
+
+    def raise_for(self, caller: Produced, unsent: Sequence[Message] = ()) -> None:
+        """Raise the kept failures. Raise also if another thread has taken those of the caller's thread."""
+        with self._lock:
+            kept, own = self._kept, caller.own_failure
+            self._kept, self.is_full, caller.own_failure = None, False, None
+        if kept:
+            messages = [*kept.messages, *unsent]
+            text = f"{len(messages)} messages have failed. The first one: {kept}" if len(messages) > 1 else str(kept)
+            raise SendError(text, kept, messages)
+        if own:
+            text = f"messages of this thread have failed, and another thread's SendError has them: {own}"
+            raise SendError(text, own, list(unsent))
+
+
+class Produced:
+    """Takes the results of one thread's messages, and passes each to its callback or to the failures."""
+
+    def __init__(self, producer: Handle, failures: Failures, *, stops_until_flush: bool) -> None:
+        self._producer, self._stops_until_flush = producer, stops_until_flush
+        self.failures = failures
+        self.own_failure: SendError | None = None
 
     def end(self, on_result: OnResult | None, handle: int, error: Error | None) -> None:
         """Take the result for a message of the library."""
-        if error is None and quick.crocket_message_status(handle) in _UNCONFIRMED:
+        if error is None and quick.crocket_message_status(handle) != Status.SEND_OK:
             text = "the message is stored, but its broker's disk or replicas have not confirmed it: send it again"
             error = Error(text, Cause.TIMED_OUT, is_temporary=True, is_unsure=True)
         if error is None:
@@ -57,7 +87,7 @@ class Produced:
             return
         message = Message._received(Native(quick.crocket_message_keep(handle)))
         if on_result is None:
-            self._keep(error, message)  # its key stays stopped until flush() tells the application
+            self.failures.keep(self, error, message)  # its key stays stopped until flush() tells the application
             return
         stop = quick.crocket_message_stop(handle)
         if stop and not self._stops_until_flush:
@@ -69,22 +99,13 @@ class Produced:
         """Take a result from the extension."""
         self.end(on_result, handle, error_of(error) if error else None)
 
-    def _keep(self, error: Error, message: Message) -> None:
-        with self._lock:
-            failures = self._unreported = self._unreported or SendError(str(error), error, [])
-            failures.is_unsure |= error.is_unsure
-            self._count += 1
-            is_first = self._count == 1
-            if len(failures.messages) < KEPT_FAILURES:
-                failures.messages.append(message)
-        if is_first:
-            log.error("a message of produce() has failed, and the next flush() or close() raises that: %s", error)
+    def raise_failures(self, unsent: Sequence[Message] = ()) -> None:
+        """Raise what this thread has to know. unsent: messages to add to the error, if there is one."""
+        self.failures.raise_for(self, unsent)
 
-    def raise_failures(self) -> None:
-        """Raise the failures since the last call."""
-        with self._lock:
-            failures, count, self._unreported, self._count = self._unreported, self._count, None, 0
-        if failures and count > 1:
-            raise SendError(f"{count} messages have failed. The first one: {failures}", failures, failures.messages)
-        if failures:
-            raise failures
+
+class ForEachThread(threading.local):
+    """Gives each thread its own Produced. Python runs the constructor again in each thread, with the same arguments."""
+
+    def __init__(self, producer: Handle, failures: Failures, *, stops_until_flush: bool) -> None:
+        self.produced = Produced(producer, failures, stops_until_flush=stops_until_flush)

@@ -11,7 +11,7 @@ from crocket.callbacks import COMMIT, ROLLBACK, UNKNOWN
 from crocket.library import Cause, Error, ProducerHandle, c_text, expect, fast, lib, quick
 from crocket.logs import log
 from crocket.message import Message, Native, body_bytes, needed
-from crocket.produced import OnResult, Produced
+from crocket.produced import Failures, ForEachThread, OnResult
 from crocket.sending import Batch, Send, submitted
 
 if TYPE_CHECKING:
@@ -48,11 +48,14 @@ class Producer(Client):
         super().__init__(**{**settings, "stopUntilFlush": True})  # the library cannot know when a failure is seen
         producer = self._client.call(lib.crocket_producer_new, c_text(group, "group"))
         self._producer = self._own(producer, lib.crocket_producer_free, ProducerHandle)
-        self._produced = Produced(self._producer, stops_until_flush=self._stops_until_flush)
+        self._forget_failures()
         self._checked_callback: OnResult | None = None
         self._checks = False
         if check is not None:
             self._on_check(lambda message: callbacks.check_result(check(message)))
+
+    def _forget_failures(self) -> None:
+        self._thread = ForEachThread(self._producer, Failures(), stops_until_flush=self._stops_until_flush)
 
     def _on_check(self, check: Callable[[Message], int]) -> None:
         number = self._target(lambda handle: check(kept(handle)))
@@ -107,12 +110,16 @@ class Producer(Client):
         """Send without waiting, like submit(), but faster: this makes neither a Message nor a future.
 
         on_result: called on another thread, with None when the message is stored, or with a SendError. Without it, the
-        next flush() or close() raises a SendError for the messages that have failed.
+        next flush() or close() raises a SendError for the messages that have failed. When 10,000 failures wait, this call
+        raises them, together with its own message, which it does not send.
         """
         if on_result is not None and on_result != self._checked_callback:
             callbacks.expect_function("on_result", on_result, may_be_async=False)
             self._checked_callback = on_result
-        produced = self._produced
+        produced = self._thread.produced
+        if on_result is None and produced.failures.is_full:
+            unsent = Message(topic, body, tag=tag, keys=keys, sharding_key=sharding_key, properties=properties)
+            produced.raise_failures([unsent])
         if fast and fast.try_produce(
             self._producer, produced, on_result, topic, body, tag, keys, sharding_key, properties
         ):
@@ -142,18 +149,18 @@ class Producer(Client):
     def flush(self, timeout: float = 60) -> None:
         """Wait until nothing is in flight. Raises SendError if messages of produce() without a callback have failed."""
         self._producer.call(lib.crocket_flush, milliseconds(timeout))
-        self._produced.raise_failures()
+        self._thread.produced.raise_failures()
 
     def close(self) -> None:
         """Wait for messages in flight, and end it. Raises SendError as flush() does."""
         super().close()
-        if hasattr(self, "_produced"):  # the constructor may have failed
-            self._produced.raise_failures()
+        if hasattr(self, "_thread"):  # the constructor may have failed
+            self._thread.produced.raise_failures()
 
     def _renew_locks(self) -> None:
         super()._renew_locks()
-        if hasattr(self, "_produced"):
-            self._produced.renew()
+        if hasattr(self, "_thread"):
+            self._forget_failures()  # they and their lock are the parent's
 
     def transaction(self, message: Message, *, check_after: ExceptionClasses = ()) -> Transaction:
         """Send a message that consumers get only if the work that belongs to it succeeds.

@@ -4,10 +4,12 @@ import pickle
 import queue
 import subprocess
 import sys
+from concurrent.futures import ThreadPoolExecutor
 
+import crocket.produced
 import crocket.producer
 import pytest
-from crocket import Cause, Consumer, Message, Producer, SendError
+from crocket import Cause, Consumer, Message, Producer, SendError, Status
 
 PATIENCE_S = 60
 TOO_LARGE = {"note": "x" * 40000}  # the broker refuses such properties
@@ -58,6 +60,44 @@ def test_flush_raises_failures_once(producer, caplog):
     assert caplog.text.count("the next flush() or close() raises") == 1
     producer.flush()
     assert len(stored(98)) == 98
+
+
+def test_a_thread_hears_of_its_failure_although_another_has_flushed(producer):
+    with ThreadPoolExecutor(1) as worker, ThreadPoolExecutor(1) as innocent:
+        worker.submit(producer.produce, "t", "bad", properties=TOO_LARGE).result()
+        innocent.submit(producer.produce, "t", "good").result()
+        with pytest.raises(SendError) as raised:
+            producer.flush()
+        assert [message.body for message in raised.value.messages] == [b"bad"]
+        assert worker.submit(producer.flush).exception().messages == []
+        assert worker.submit(producer.flush).exception() is None
+        assert innocent.submit(producer.flush).exception() is None
+
+
+def test_no_failed_message_is_dropped_when_too_many_wait(producer, monkeypatch):
+    monkeypatch.setattr(crocket.produced, "KEPT_FAILURES", 5)
+    errors = []
+    for number in range(1000):
+        try:
+            producer.produce("t", str(number), properties=TOO_LARGE)
+        except SendError as error:
+            errors.append(error)
+    assert errors
+    try:
+        producer.flush()
+    except SendError as error:
+        errors.append(error)
+    assert sorted(int(message.body) for error in errors for message in error.messages) == list(range(1000))
+
+
+@pytest.mark.parametrize("status", [status for status in Status if status != Status.SEND_OK])
+def test_only_send_ok_is_a_success(producer, monkeypatch, status):
+    monkeypatch.setattr(crocket.producer, "fast", None)  # the extension reads the status by itself
+    monkeypatch.setattr(crocket.produced.quick, "crocket_message_status", lambda _: status)
+    producer.produce("t", "unconfirmed")
+    with pytest.raises(SendError) as raised:
+        producer.flush()
+    assert raised.value.is_unsure
 
 
 def test_close_raises_failures(producer):
