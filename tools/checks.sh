@@ -134,13 +134,13 @@ check_musl() {
 # Checks write packages to a folder of their own: that of ./dev package may have been signed for an upload.
 test_folder=build/package-test
 
-# The template for AWS: cfn-lint, a stack on moto, and its machines as namespaces, with certificates of their own and with a given one.
+# The templates for AWS: cfn-lint, their stacks on moto, and their machines as namespaces, with certificates of their own and with a given one.
 check_cloud() {
     need python bash jdk maven curl ip nft
     tools=build/cloud
     { [ -x $tools/bin/cfn-lint ] || python3 -m venv $tools; } &&
         $tools/bin/pip install -q cfn-lint==1.64.0 'moto[cloudformation,ec2]==5.2.7' &&
-        $tools/bin/cfn-lint packaging/aws/cluster.yaml || return 1
+        $tools/bin/cfn-lint packaging/aws/*.yaml || return 1
     prepare
     need dpkg
     debian_build

@@ -317,3 +317,24 @@ Outputs:
   ClientGroup:
     Description: Security group for the machines of producers and consumers
     Value: !Ref ClientGroup
+  # For shard.yaml. While a shard imports them, AWS refuses to delete this stack.
+  Network:
+    Description: First three numbers of all addresses
+    Value: !Ref Network
+    Export: {Name: !Sub '${AWS::StackName}-Network'}
+  MachineGroup:
+    Description: Security group of the machines of all shards
+    Value: !Ref MachineGroup
+    Export: {Name: !Sub '${AWS::StackName}-MachineGroup'}
+  Subnet1:
+    Description: Subnet of the first machine of each shard
+    Value: !Ref Subnet1
+    Export: {Name: !Sub '${AWS::StackName}-Subnet1'}
+  Subnet2:
+    Description: Subnet of the second machine of each shard
+    Value: !Ref Subnet2
+    Export: {Name: !Sub '${AWS::StackName}-Subnet2'}
+  Subnet3:
+    Description: Subnet of the third machine of each shard
+    Value: !Ref Subnet3
+    Export: {Name: !Sub '${AWS::StackName}-Subnet3'}

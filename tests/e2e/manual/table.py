@@ -124,6 +124,7 @@ LEFT_OUT = {
     ("docs/access.md", "crocket admin copyUser"): "needs a Java broker with users",
     ("docs/aws.md", "./dev package"): PACKAGES,
     ("docs/aws.md", "aws"): AWS,
+    ("docs/aws.md", "crocket admin removeShard"): AWS,
     ("docs/aws.md", "secret="): AWS,
     ("docs/aws.md", "ssh"): AWS,
     ("docs/client-library.md", "cc shop.c"): "e2e:clib_python, with an installed library",

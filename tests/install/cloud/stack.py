@@ -1,8 +1,9 @@
-"""Creates packaging/aws on moto, and writes what the machines get: stack.py CERTIFICATE PACKAGE CHECKSUM FOLDER
+"""Creates packaging/aws on moto, and writes what the machines get: stack.py CERTIFICATE SHARD_CERTIFICATE PACKAGE CHECKSUM FOLDER
 
-FOLDER/machines   their addresses, in the order of --peers
-FOLDER/rules      their security group, for nft; the bastion is BASTION, a producer's or consumer's machine CLIENT
-FOLDER/user-data  their start-up script
+FOLDER/machines         their addresses, in the order of --peers; the last three are those of a shard
+FOLDER/rules            their security group, for nft; the bastion is BASTION, a producer's or consumer's machine CLIENT
+FOLDER/user-data        the start-up script of the first machines
+FOLDER/shard-user-data  that of the shard's machines, which have SHARD_CERTIFICATE
 
 What moto cannot create is a failure, not a warning.
 """
@@ -26,6 +27,7 @@ NETWORK = "198.51.100"
 SECRET = "a-long-secret"
 ZONES = ["us-east-1d", "us-east-1b", "us-east-1c"]
 REPORTS = "http://203.0.113.1/reports?stack=mq&key=a%2Fb"
+SHARD_LINE = b"diskMaxUsedSpaceRatio=74\n"  # start.sh looks for it
 BASTION, CLIENT = NETWORK + ".10", NETWORK + ".100"
 
 
@@ -52,33 +54,20 @@ class Refuse(logging.Handler):
         sys.exit("moto: " + record.getMessage())
 
 
-def create(certificate: str, package: str, checksum: str) -> tuple[dict[str, str], dict[str, str]]:
+def create(name: str, file_name: str, parameters: dict[str, str]) -> tuple[dict[str, str], dict[str, str]]:
     """Returns the ids of the stack's resources by their names, and its outputs."""
-    ec2, stacks = boto3.client("ec2"), boto3.client("cloudformation")
-    ec2.create_key_pair(KeyName="key")
-    parameters = {
-        "Package": package,
-        "Checksum": checksum,
-        "AdminSecret": SECRET,
-        "Certificate": certificate,
-        "Image": ec2.describe_images()["Images"][0]["ImageId"],
-        "KeyName": "key",
-        "Administrators": "203.0.113.7/32",
-        "Zones": ",".join(ZONES),
-        "Network": NETWORK,
-        "DiskSize": "10",
-    }
-    with open(os.path.join(os.path.dirname(__file__), "../../../packaging/aws/cluster.yaml"), encoding="utf-8") as file:
+    stacks = boto3.client("cloudformation")
+    with open(os.path.join(os.path.dirname(__file__), "../../../packaging/aws", file_name), encoding="utf-8") as file:
         template = file.read()
-    assert template.count("HttpTokens: required") == 2  # moto forgets it for the bastion
+    assert template.count("HttpTokens: required") == 1 + ("Bastion:" in template)  # moto forgets it for the bastion
     stacks.create_stack(
-        StackName="mq",
+        StackName=name,
         TemplateBody=template,
         Parameters=[{"ParameterKey": key, "ParameterValue": value} for key, value in parameters.items()],
     )
-    stack = stacks.describe_stacks(StackName="mq")["Stacks"][0]
+    stack = stacks.describe_stacks(StackName=name)["Stacks"][0]
     assert stack["StackStatus"] == "CREATE_COMPLETE", stack
-    resources = stacks.describe_stack_resources(StackName="mq")["StackResources"]
+    resources = stacks.describe_stack_resources(StackName=name)["StackResources"]
     assert all(r["ResourceStatus"] == "CREATE_COMPLETE" for r in resources), resources
     return (
         {r["LogicalResourceId"]: r.get("PhysicalResourceId") for r in resources},
@@ -102,23 +91,22 @@ def machines(ids: dict[str, str]) -> list[str]:
         answer = boto3.client("ec2").describe_instances(InstanceIds=[ids[name]])
         found.append(answer["Reservations"][0]["Instances"][0])
     assert [m["Placement"]["AvailabilityZone"] for m in found] == ZONES
-    assert zones() == ZONES
     return [m["PrivateIpAddress"] for m in found]
 
 
-def replace(ids: dict[str, str], template: dict[str, Any]) -> None:
-    """The command of docs/aws.md for a lost machine. Moto keeps the address of the old one, so this takes the next."""
+def replace(stack: str, ids: dict[str, str], template: dict[str, Any], address: str) -> None:
+    """The command of docs/aws.md for a lost machine. Moto keeps the address of the old one, so this takes another."""
     ec2 = boto3.client("ec2")
     lost = ec2.describe_instances(InstanceIds=[ids["Machine2"]])["Reservations"][0]["Instances"][0]
     new = ec2.run_instances(
-        LaunchTemplate={"LaunchTemplateName": "mq-machine", "Version": "$Latest"},
+        LaunchTemplate={"LaunchTemplateName": f"{stack}-machine", "Version": "$Latest"},
         ImageId=lost["ImageId"],
         SubnetId=lost["SubnetId"],
-        PrivateIpAddress=NETWORK + ".141",
+        PrivateIpAddress=address,
         MinCount=1,
         MaxCount=1,
     )["Instances"][0]
-    assert new["PrivateIpAddress"] == NETWORK + ".141", new
+    assert new["PrivateIpAddress"] == address, new
     assert new["InstanceType"] == template["InstanceType"], new
     assert [group["GroupId"] for group in new["SecurityGroups"]] == template["SecurityGroupIds"], new
     script = ec2.describe_instance_attribute(InstanceId=new["InstanceId"], Attribute="userData")["UserData"]
@@ -135,30 +123,68 @@ def rules(group: str, members: dict[str, list[str]]) -> Iterator[str]:
             yield f"ip saddr {{ {addresses} }} tcp dport {rule['FromPort']}-{rule['ToPort']} accept"
 
 
-def main(certificate: str, package: str, checksum: str, folder: str) -> None:
-    ids, outputs = create(certificate, package, checksum)
+def launch_template(ids: dict[str, str], group: str) -> dict[str, Any]:
+    versions = boto3.client("ec2").describe_launch_template_versions(LaunchTemplateId=ids["Machine"], Versions=["1"])
+    template = versions["LaunchTemplateVersions"][0]["LaunchTemplateData"]
+    assert template["SecurityGroupIds"] == [group], template
+    return template
+
+
+def script_of(template: dict[str, Any]) -> str:
+    script = base64.b64decode(template["UserData"]).decode()
+    assert len(script) < 16384  # what AWS takes
+    return script
+
+
+def compare(first: str, shard: str) -> None:
+    """A change of the first script has to be made in the shard's too."""
+    differ = ("secret=", "machines=", 'echo "export NAMESRV_ADDR', "ExecStart=/", "crocket health")
+    lacking = [line for line in first.splitlines() if line not in shard.splitlines() and not line.startswith(differ)]
+    assert not lacking, lacking
+
+
+def main(certificate: str, shard_certificate: str, package: str, checksum: str, folder: str) -> None:
+    ec2 = boto3.client("ec2")
+    ec2.create_key_pair(KeyName="key")
+    common = {
+        "Package": package,
+        "Checksum": checksum,
+        "AdminSecret": SECRET,
+        "Image": ec2.describe_images()["Images"][0]["ImageId"],
+        "KeyName": "key",
+        "DiskSize": "10",
+    }
+    own = {"Certificate": certificate, "Administrators": "203.0.113.7/32", "Zones": ",".join(ZONES), "Network": NETWORK}
+    ids, outputs = create("mq", "cluster.yaml", common | own)
     addresses = machines(ids)
+    assert zones() == ZONES
     assert outputs["NameServers"] == ";".join(a + ":9876" for a in addresses), outputs
     assert outputs["Bastion"], outputs
-    template = boto3.client("ec2").describe_launch_template_versions(LaunchTemplateId=ids["Machine"], Versions=["1"])
-    template = template["LaunchTemplateVersions"][0]["LaunchTemplateData"]
-    assert template["SecurityGroupIds"] == [ids["MachineGroup"]], template
-    replace(ids, template)
+    template = launch_template(ids, ids["MachineGroup"])
+    replace("mq", ids, template, NETWORK + ".150")
+
+    own = {"Certificate": shard_certificate, "Cluster": "mq", "Name": "two", "Configuration": base64.b64encode(SHARD_LINE).decode()}
+    shard_ids, outputs = create("mq-two", "shard.yaml", common | own)
+    addresses += machines(shard_ids)
+    assert outputs["Machines"] == ",".join(addresses[3:]), outputs
+    shard_template = launch_template(shard_ids, ids["MachineGroup"])
+    replace("mq-two", shard_ids, shard_template, NETWORK + ".151")
+
     members = {ids["MachineGroup"]: addresses, ids["BastionGroup"]: [BASTION], ids["ClientGroup"]: [CLIENT]}
     files = {
         "machines": "\n".join(addresses),
         "rules": "\n".join(rules(ids["MachineGroup"], members)),
-        "user-data": base64.b64decode(template["UserData"]).decode(),
+        "user-data": script_of(template),
+        "shard-user-data": script_of(shard_template),
     }
-    # What AWS takes.
-    assert len(files["user-data"]) < 16384
+    compare(files["user-data"], files["shard-user-data"])
     for name, text in files.items():
         with open(os.path.join(folder, name), "w", encoding="utf-8") as file:
             file.write(text + "\n")
 
 
 if __name__ == "__main__":
-    if len(sys.argv) != 5:
+    if len(sys.argv) != 6:
         sys.exit(__doc__)
     logging.getLogger("moto").addHandler(Refuse(logging.WARNING))
     warnings.filterwarnings("error", module="moto")

@@ -1,5 +1,6 @@
 #!/bin/bash
-# Starts the machines of packaging/aws as AWS would, uses the cluster, and replaces a machine. Exit code 77: not possible here.
+# Starts the machines of packaging/aws as AWS would, uses the cluster, replaces a machine, and adds and removes a shard.
+# Exit code 77: not possible here.
 #
 #   start.sh CROCKET PACKAGE PYTHON [verified]     PYTHON has moto; verified: with a certificate that clients check, and the new
 #                                                  machine gets the disk of the old one
@@ -42,7 +43,7 @@ finish() {
 trap finish EXIT
 die() {
     echo "cloud: FAILED: $*"
-    for file in "$dir"/[1-3]/out/*; do echo "== $file" && tail -n 15 "$file"; done
+    for file in "$dir"/[1-6]/out/*; do echo "== $file" && tail -n 15 "$file"; done
     exit 1
 }
 
@@ -97,7 +98,7 @@ boot() {
         ln -s "/dev/${device#*:}" "$root/dev/disk/by-id/nvme-Amazon_Elastic_Block_Store_${device%:*}"
     done
     mkdir "$root/out" && mount --bind "$1/out" "$root/out"
-    prepare "$root" "$1/../user-data"
+    prepare "$root" "$1/user-data"
     cd "$root" && container=cloud exec chroot . setpriv --bounding-set -sys_module,-sys_time,-mknod /lib/systemd/systemd
 }
 
@@ -122,10 +123,11 @@ prepare() {
 }
 export -f boot prepare
 
-# start NUMBER
+# start NUMBER: 1 to 3 are the first machines, and 4 to 6 the shard's.
 start() {
-    local disk
-    mkdir -p "$dir/$1/root" "$dir/$1/out" "$cgroup/$1"
+    local disk script=user-data
+    [ "$1" -le 3 ] || script=shard-user-data
+    mkdir -p "$dir/$1/root" "$dir/$1/out" "$cgroup/$1" && cp "$dir/$script" "$dir/$1/user-data"
     truncate -s 10G "$dir/$1/disk" && disk=$(losetup -f --show "$dir/$1/disk") || exit $impossible
     (
         echo $BASHPID >"$cgroup/$1/cgroup.procs"
@@ -155,7 +157,7 @@ must() {
     die "$name"
 }
 
-# java_sends: mqadmin, unmodified. It gives up after 3 s, which a busy machine may need to start it.
+# java_sends [OPTION...]: mqadmin, unmodified. It gives up after 3 s, which a busy machine may need to start it.
 java_sends() {
     local E2E_DIR=$here/../../e2e
     . "$E2E_DIR/lib.sh"
@@ -165,7 +167,7 @@ java_sends() {
         # shellcheck disable=SC2086
         ip netns exec client env ROCKETMQ_HOME="$dir/java" java -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Duser.home="$dir/java" \
             -Dtls.enable=true $java_tls -Drocketmq.namesrv.addr="$NAMESRV_ADDR" -Drmq.logback.configurationFile="$E2E_DIR/logback-quiet.xml" \
-            -cp "$E2E_JAVA/lib/*" org.apache.rocketmq.tools.command.MQAdminStartup sendMessage -t orders -p Java >"$dir/java/out" 2>&1
+            -cp "$E2E_JAVA/lib/*" org.apache.rocketmq.tools.command.MQAdminStartup sendMessage -t orders -p Java "$@" >"$dir/java/out" 2>&1
         cat "$dir/java/out"
         ! grep -q SEND_OK "$dir/java/out" || return 0
     done
@@ -187,11 +189,13 @@ says_why_it_fails() {
     rm -r "$dir/reports" "$dir/1" && mv "$dir/right" "$dir/user-data"
 }
 
+# all_report SECONDS ADDRESS...
 all_report() {
     local all
-    all=$(printf '%s\n' "${addresses[@]}" | sort)
-    for _ in $(seq 60); do
-        [ "$(reported SUCCESS '')" != "$all" ] || return 0
+    all=$(printf '%s\n' "${@:2}" | sort)
+    for _ in $(seq "$1"); do
+        [ "$(reported SUCCESS '')" != "$all" ] || { rm "$dir/reports" && return; }
+        [ -z "$(reported FAILURE '')" ] || break
         sleep 1
     done
     cat "$dir/reports"
@@ -212,11 +216,11 @@ log_in() {
         -d "{\"name\":\"$ROCKETMQ_ACCESS_KEY\",\"secret\":\"$ROCKETMQ_SECRET_KEY\"}" https://localhost:8080/api/login
 }
 
-# open NAME PORT...
+# open NAME PORT...: of the machine at $probed.
 open() {
     local name=$1 port
     shift
-    for port; do ip netns exec "$name" timeout 3 bash -c "</dev/tcp/${addresses[1]}/$port" || return; done
+    for port; do ip netns exec "$name" timeout 3 bash -c "</dev/tcp/$probed/$port" || return; done
 }
 
 # closed NAME PORT...
@@ -224,7 +228,7 @@ closed() {
     local name=$1 port
     shift
     for port; do
-        if ip netns exec "$name" timeout 1 bash -c "</dev/tcp/${addresses[1]}/$port"; then
+        if ip netns exec "$name" timeout 1 bash -c "</dev/tcp/$probed/$port"; then
             echo "$name reaches port $port"
             return 1
         fi
@@ -233,12 +237,12 @@ closed() {
 
 # ---- a machine is replaced, as docs/aws.md says ----
 
-# Until it is killed a client sends numbers, and notes those that were acknowledged.
+# keep_sending [PREFIX]: until it is killed a client sends numbers, and notes those that were acknowledged.
 keep_sending() {
     local i
     for ((i = 1; ; i++)); do
         # shellcheck disable=SC2086
-        ip netns exec client "$crocket" send numbers $tls -q -m $i && echo $i >>"$dir/acknowledged"
+        ip netns exec client "$crocket" send numbers $tls -q -m "${1-}$i" && echo "${1-}$i" >>"$dir/acknowledged"
     done
 }
 
@@ -276,21 +280,58 @@ nothing_is_lost() {
     [ -s "$dir/acknowledged" ] && [ ! -s "$dir/lost" ]
 }
 
+# ---- a shard, as docs/aws.md says ----
+
+# as_client ARGUMENT...: of crocket.
+# shellcheck disable=SC2086
+as_client() { ip netns exec client "$crocket" "$@" $tls; }
+
+# on_shard TOPIC COLUMN: whether "scale" shows more than 0 for a broker of the shard.
+on_shard() {
+    as_client admin scale "$1" --json >"$dir/scale" || die "the brokers of $1 are unknown"
+    python3 -c 'import json, sys; sys.exit(not any(b[sys.argv[1]] for b in json.load(sys.stdin)["brokers"] if b["broker"].startswith("two-")))' \
+        "$2" <"$dir/scale"
+}
+
+# The client sends to the first machines, where the topic was created.
+is_forwarded() {
+    local key
+    for key in $(seq 30); do as_client send ordered -q --order "$key" -m "$key" || return; done
+    on_shard ordered stored
+}
+
+# A second addShard would widen the topic. The new machine gets the disk of the old one.
+adds_only_once() {
+    on 1 'crocket create topic narrow --shards first' && lose 4 || return
+    plug m4 "${addresses[3]}" && guard m4 && start 4
+    all_report 180 "${addresses[3]}" && ! on_shard narrow queues
+}
+
+consumes_all() {
+    local topic
+    for topic in orders ordered numbers; do as_client consume $topic -g last --timeout 10s --json >"$dir/consumed" || return; done
+    python3 -c 'import json, sys; print("\n".join(json.loads(line)["body"] for line in sys.stdin))' <"$dir/consumed" | LC_ALL=C sort -u >"$dir/stored"
+    LC_ALL=C sort "$dir/acknowledged" | LC_ALL=C comm -23 - "$dir/stored" | { ! grep .; }
+}
+
 export NAMESRV_ADDR ROCKETMQ_ACCESS_KEY=admin ROCKETMQ_SECRET_KEY=a-long-secret # as in stack.py
-certificate='' tls=--tls java_tls='' curl_tls=-k
+certificate='' shard_certificate='' tls=--tls java_tls='' curl_tls=-k
 if [ -n "$verified" ]; then
     "$crocket" cert server --dir "$dir/certs" --name cluster 198.51.100.80 198.51.100.140 198.51.100.200 localhost >/dev/null &&
+        "$crocket" cert server --dir "$dir/certs" --name two 198.51.100.81 198.51.100.141 198.51.100.201 localhost >/dev/null &&
         "$crocket" cert client --dir "$dir/certs" shop >/dev/null || exit 1
     certificate=$(cat "$dir"/certs/{cluster-key,cluster,ca}.pem | base64 -w 0)
+    shard_certificate=$(cat "$dir"/certs/{two-key,two,ca}.pem | base64 -w 0)
     printf 'tls.test.mode.enable=false\ntls.client.authServer=true\ntls.client.trustCertPath=%s\n' "$dir/certs/ca.pem" >"$dir/java.properties"
     tls="--tls-config $dir/certs/shop.properties" java_tls=-Dtls.config.file=$dir/java.properties curl_tls="--cacert $dir/certs/ca.pem"
 fi
 mkdir "$dir/internet" && cp "$package" "$dir/internet/crocket.deb"
-"$python" "$here/stack.py" "$certificate" "http://$internet/crocket.deb" "$(sha256sum <"$package" | cut -c 1-64)" "$dir" || exit 1
+"$python" "$here/stack.py" "$certificate" "$shard_certificate" "http://$internet/crocket.deb" "$(sha256sum <"$package" | cut -c 1-64)" "$dir" || exit 1
 python3 "$here/internet.py" $internet "$dir/internet" "$dir/reports" >"$dir/internet.log" 2>&1 &
 pids[0]=$!
 
 mapfile -t addresses <"$dir/machines"
+probed=${addresses[1]}
 plug bastion $bastion
 plug client $client
 must 'a machine that cannot start tells the stack why' says_why_it_fails
@@ -306,7 +347,7 @@ until on 1 'crocket health -q' 2>/dev/null; do
 done
 echo "cloud: it takes messages after $(($(date +%s) - began)) s"
 impossible=1
-must 'the stack is complete when all three run' all_report
+must 'the stack is complete when all three run' all_report 60 "${addresses[@]:0:3}"
 
 must 'topic and message from a machine' on 1 'crocket admin updateTopic -c DefaultCluster -t orders && crocket send orders -m "from a machine"'
 NAMESRV_ADDR=$(on 1 'echo "$NAMESRV_ADDR"')
@@ -325,13 +366,42 @@ seq -f 'before %.0f' 5000 >"$dir/acknowledged"
 # shellcheck disable=SC2086
 must 'messages for the new machine to copy' ip netns exec client "$crocket" send numbers $tls -q "$dir/acknowledged"
 keep_sending >"$dir/sending" 2>&1 &
-pids[4]=$!
+pids[9]=$!
 sleep 5
 must 'a machine is lost' lose 2
 sleep 10
 must 'another one takes its place' replace
-kill "${pids[4]}" && wait "${pids[4]}" 2>/dev/null
-unset 'pids[4]'
+kill "${pids[9]}" && wait "${pids[9]}" 2>/dev/null
+unset 'pids[9]'
 must 'nothing that was acknowledged is lost' nothing_is_lost
 must 'the controllers forget the lost machine' on 1 'crocket admin cleanGoneBrokers'
 must 'the doctor finds nothing again' on 1 'crocket doctor >/tmp/doctor; cat /tmp/doctor; grep -q "^Nothing found" /tmp/doctor'
+
+must 'an ordered topic for the shard' on 1 'crocket create topic ordered --ordered'
+rm -f "$dir/reports" # that of the new machine
+keep_sending 'growing ' >"$dir/sending" 2>&1 &
+pids[9]=$!
+for i in 4 5 6; do
+    plug m$i "${addresses[i - 1]}"
+    guard m$i
+    start $i
+done
+must "the shard's stack is complete when all three run" all_report 400 "${addresses[@]:3}"
+must 'the shard is in the cluster by then' on 5 'crocket admin shardList | grep "^two  *active  *3 "'
+must 'it has the lines of Configuration' on 5 "crocket admin getBrokerConfig -b ${addresses[4]}:10911 | grep 'diskMaxUsedSpaceRatio.* 74'"
+must 'a client sends to it' as_client send numbers --broker two-broker-c -m 'to the shard'
+must 'and so does Java' eval '(java_sends -b two-broker-a -i 0)'
+must 'the first machines forward ordered messages to it' is_forwarded
+kill "${pids[9]}" && wait "${pids[9]}" 2>/dev/null
+unset 'pids[9]'
+must 'no send has failed meanwhile' eval '! grep . "$dir/sending"'
+probed=${addresses[4]}
+must "the first machines reach the shard's servers" open m1 9876 9878 8081 8101 10911 10931
+must 'clients reach its brokers, also those of the SDKs' open client 8081 8091 8101 10911 10921 10931
+must 'but nothing else' closed client 22 8080 9878 10912 10922 10932
+must 'the doctor finds nothing with a shard' on 4 'crocket doctor'
+must 'a machine that replaces its first one does not add it again' adds_only_once
+must 'a consumer gets all that was acknowledged' consumes_all
+must 'the shard is removed' on 1 'timeout 400 crocket admin removeShard two'
+for i in 4 5 6; do must "its machine $((i - 3)) is deleted" lose $i; done
+must 'the cluster is healthy without it' on 1 'crocket health && crocket doctor'
