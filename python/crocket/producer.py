@@ -110,8 +110,8 @@ class Producer(Client):
         """Send without waiting, like submit(), but faster: this makes neither a Message nor a future.
 
         on_result: called on another thread, with None when the message is stored, or with a SendError. Without it, the
-        next flush() or close() raises a SendError for the messages that have failed. When 10,000 failures wait, this call
-        raises them, together with its own message, which it does not send.
+        next flush() or close() raises a SendError for the messages that have failed. When 10,000 failures wait, this
+        call raises them, together with its own message, which it does not send.
         """
         if on_result is not None and on_result != self._checked_callback:
             callbacks.expect_function("on_result", on_result, may_be_async=False)
