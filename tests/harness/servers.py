@@ -1,11 +1,15 @@
 """Servers and commands for tests that harness/run starts. Command lines are split at spaces; keyword arguments are keys of the configuration."""
 
+import contextlib
+import fcntl
 import json
 import os
 import pty
 import re
 import signal
+import struct
 import subprocess
+import termios
 import time
 from collections.abc import Callable, Hashable, Mapping, Sequence
 from pathlib import Path
@@ -141,6 +145,22 @@ def in_terminal(command: str, question: bytes, reply: Callable[[], bytes]) -> in
             said += user.read(4096)
         user.write(reply() + b"\n")
         return os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])
+
+
+def screen(command: str, *words: str, columns: int = 100, **variables: str) -> str:
+    """Returns what a command shows in a terminal, until it ends or a server is ready."""
+    user, terminal = pty.openpty()
+    fcntl.ioctl(terminal, termios.TIOCSWINSZ, struct.pack("4H", 24, columns, 0, 0))
+    environment = os.environ | {"TERM": "xterm", "NO_COLOR": "1"} | variables
+    process = subprocess.Popen([CROCKET, *command.split(), *words], stdout=terminal, stderr=terminal, env=environment)
+    os.close(terminal)
+    shown = b""
+    with open(user, "rb", buffering=0) as reader, contextlib.suppress(OSError):  # reading fails when the command has ended
+        while b"\nready\r\n" not in shown:
+            shown += reader.read(4096)
+        process.terminate()
+    process.wait()
+    return shown.decode().replace("\r\n", "\n")
 
 
 def page(url: str, body: str = "") -> Callable[[], str]:

@@ -23,6 +23,13 @@ void output_begin(struct output *o, bool json)
     jw_begin_object(&o->w);
 }
 
+void output_begin_plain(struct output *o, bool json)
+{
+    output_begin(o, json);
+    if (!json)
+        o->terminal = terminal_of_stdout();
+}
+
 static void write_list(struct output *o, enum output_list list)
 {
     static const char *const names[] = {
@@ -47,6 +54,7 @@ void output_finish(struct output *o)
     for (size_t i = 0; i < OUTPUT_LISTS; i++)
         buf_free(&o->lists[i]);
     buf_free(&o->row);
+    buf_free(&o->terminal.cells);
 }
 
 static void add_item(struct output *o, enum output_list list, struct str text)
@@ -208,7 +216,7 @@ static void end_cell(struct output *o)
     o->at = 0;
     if (o->json) {
         jw_end_object(&o->w);
-    } else if (!o->hidden) {
+    } else if (!o->hidden && !output_is_terminal(o)) {
         printf("%.*s\n", STR_ARG(buf_str(&o->row)));
         buf_clear(&o->row);
     }
@@ -227,7 +235,7 @@ static void begin_table(struct output *o, const char *json, const struct column 
 void output_table(struct output *o, const char *json, const struct column *columns, size_t count)
 {
     begin_table(o, json, columns, count, false);
-    for (size_t i = 0; !o->json && i < count; i++) {
+    for (size_t i = 0; !o->json && !output_is_terminal(o) && i < count; i++) {
         add_text_cell(o, str_from(columns[i].title));
         end_cell(o);
     }
@@ -246,12 +254,18 @@ static void put_cell(struct output *o, const struct cell *c)
         text = str_make(number, fmt_i64(number, c->value.number));
     else if (c->value.kind == JW_IS_DOUBLE && snprintf(number, sizeof number, "%.*f", c->digits, c->value.real) > 0)
         text = str_from(number);
+    if (output_is_terminal(o) && !o->hidden) {
+        terminal_add_cell(&o->terminal, &o->columns[o->at], c, text);
+        return;
+    }
     if (!o->json) {
         add_text_cell(o, text);
         return;
     }
     if (o->at == 0)
         jw_begin_object(&o->w);
+    if (o->columns[o->at].json == NULL)
+        return;
     jw_key(&o->w, str_from(o->columns[o->at].json));
     if (c->value.kind == JW_IS_DOUBLE)
         jw_double(&o->w, c->value.real);
@@ -273,5 +287,7 @@ int output_table_end(struct output *o)
 {
     if (o->json)
         jw_end_array(&o->w);
+    else if (output_is_terminal(o))
+        terminal_print_table(&o->terminal, o->columns, o->column_count);
     return 0;
 }

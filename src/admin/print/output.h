@@ -1,11 +1,13 @@
 /*
  * Prints the results of a command: tables, fields and lines as text, or all of it as one JSON object. Text is written
  * to stdout immediately, JSON at the end. Values may come from clients, so their control characters, line ends
- * included, are printed as \xNN. Not thread-safe.
+ * included, are printed as \xNN. Scripts read the text, so the plain commands look different only in a terminal
+ * (terminal.h). Not thread-safe.
  */
 #ifndef CROCKET_ADMIN_OUTPUT_H
 #define CROCKET_ADMIN_OUTPUT_H
 
+#include "admin/print/terminal.h"
 #include "base/json/json.h"
 
 /* Lists in the JSON object to which a command adds while it runs: notes, changed servers, and found messages. */
@@ -20,16 +22,26 @@ struct output {
     size_t column_count, at;
     bool hidden; /* set by output_rows: the table's cells are printed only in JSON */
     struct buf row;
+    struct terminal terminal;
 };
 
 /* A column of a table. */
 struct column {
-    const char *title; /* title in text output, "#Broker Name"; NULL: the column exists only in JSON */
-    const char *json;  /* name of the JSON member, "brokerName" */
-    int width;         /* width in characters; negative: left-aligned */
+    const char *title;   /* title in text output, "#Broker Name"; NULL: none */
+    const char *json;    /* name of the JSON member, "brokerName"; NULL: none */
+    int width;           /* width in characters; negative: left-aligned */
+    unsigned look;       /* in a terminal: AS_BYTES and the like */
+    const char *heading; /* in a terminal; NULL: the title without its # */
 };
+#define NOT_IN_TERMINAL "-" /* as a heading */
 
 void output_begin(struct output *o, bool json);
+/* The same for a plain command. In a terminal, a table is printed only at its end. */
+void output_begin_plain(struct output *o, bool json);
+static inline bool output_is_terminal(const struct output *o)
+{
+    return o->terminal.width > 0;
+}
 void output_finish(struct output *o); /* prints the end of the output, and frees its memory */
 
 /* Prints a line of text about a change; with --json, adds it to "messages". Returns 0, so that a command can return the

@@ -35,20 +35,23 @@ static void print_topic(struct view *v, struct str topic)
         output_cells(o, CELL_UNKNOWN(o), CELL_UNKNOWN(o), CELL_UNKNOWN(o));
     else
         output_cells(o, CELL(view_retention(v, &t.config)), CELL_FLAG(o, t.ordered), CELL_FLAG(o, t.paused));
-    output_cells(o, bytes_cell(o, failed ? -1 : s.bytes), bytes_cell(o, failed ? -1 : s.last_hour_bytes));
+    output_cells(o, bytes_cell(o, failed ? -1 : s.bytes), bytes_cell(o, failed ? -1 : s.last_hour_bytes),
+                 CELL_MS(failed ? 0 : s.updated_ms));
 }
 
 static int print_topics(struct view *v, struct err *err)
 {
+    /* Brokers count the last 24 hours only since their start, so a terminal shows the last message instead. */
     static const struct column columns[] = {{"#Topic", "topic", -40},
                                             {"#Queues", "queueCount", 7},
-                                            {"#Messages", "messageCount", 14},
-                                            {"#Last 24 h", "putMessages24Hours", 12},
+                                            {"#Messages", "messageCount", 14, AS_COUNT},
+                                            {"#Last 24 h", "putMessages24Hours", 12, 0, NOT_IN_TERMINAL},
                                             {"#Retention", "retention", -10},
-                                            {"#Ordered", "ordered", -8},
-                                            {"#Paused", "paused", -7},
-                                            {"#Bytes", "storedBytes", 14},
-                                            {"#Bytes Last Hour", "storedBytesLastHour", 16}};
+                                            {"#Ordered", "ordered", -8, IS_RARE},
+                                            {"#Paused", "paused", -7, IS_RARE | IS_BAD},
+                                            {"#Bytes", "storedBytes", 14, AS_BYTES, "Size"},
+                                            {"#Bytes Last Hour", "storedBytesLastHour", 16, 0, NOT_IN_TERMINAL},
+                                            {NULL, NULL, -1, AS_AGE, "Last message"}};
     struct output *o = &v->out;
     struct str *topics;
     size_t n;
@@ -79,7 +82,7 @@ static void print_topics_of(struct output *o, struct rmq_client *c, const struct
         jw_str(&w, topics[i]);
     }
     jw_end_array(&w);
-    output_cells(o, CELL_JSON(need_text(o->json ? &json : &text)));
+    output_cells(o, o->json ? CELL_JSON(need_text(&json)) : CELL(need_text(&text)));
     buf_free(&text);
     buf_free(&json);
 }
@@ -101,9 +104,12 @@ static struct group_config_wrapper read_groups(struct rmq_client *c)
 
 static int print_groups(struct view *v, struct err *err)
 {
-    static const struct column columns[] = {{"#Group", "group", -40}, {"#Members", "clientCount", 8},
-                                            {"#Lag", "lag", 14},      {"#Topics", "topics", -20},
-                                            {NULL, "rate", 0},        {NULL, "paused", 0}};
+    static const struct column columns[] = {{"#Group", "group", -40},
+                                            {"#Members", "clientCount", 8},
+                                            {"#Lag", "lag", 14, AS_COUNT},
+                                            {"#Topics", "topics", -20},
+                                            {NULL, "rate", 1, IS_RARE, "Rate limit"},
+                                            {NULL, "paused", -1, IS_RARE | IS_BAD, "Paused"}};
     struct output *o = &v->out;
     struct rmq_client *c = &v->client;
     struct str *groups;
@@ -127,6 +133,8 @@ static int print_groups(struct view *v, struct err *err)
     output_table_end(o);
     if (n == 0)
         output_text(o, "No groups yet: a group is created when its first consumer connects.\n");
+    if (output_is_terminal(o))
+        return 0;
     for (const struct group_config *g = all.groups; g && g < all.groups + all.group_count; g++) {
         const struct str rate = view_rate(v, group_attribute(g, STR_LIT("consume.rate")));
         if (rate.len)
@@ -143,7 +151,8 @@ int cmd_topics(int argc, char **argv)
 {
     static const struct view_command command = {
         "crocket topics [OPTIONS]",
-        "Lists the topics with their queues, stored messages, messages of the last 24 hours, main settings, and size.\n"
+        "Lists the topics with their queues, stored messages, main settings, and size.\n"
+        "In a pipe, \"Last 24 h\" has the messages of that time, or since the broker's start if that is later.\n"
         "\"crocket topic TOPIC\" shows one of them.",
         print_topics};
     return view_run(&command, argc, argv);

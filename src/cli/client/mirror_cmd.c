@@ -208,10 +208,10 @@ static void print_topics(struct output *o, const struct mirror_audit_result *r)
 {
     static const struct column columns[] = {{"#Topic", "topic", -40},
                                             {"#Copied", "copied", -7},
-                                            {"#Messages behind", "messagesBehind", 16},
+                                            {"#Messages behind", "messagesBehind", 16, AS_COUNT},
                                             {"#Seconds behind", "secondsBehind", 15},
                                             {"#Waiting", "waitingInFormerHome", 8},
-                                            {"#Trouble", "trouble", -1}};
+                                            {"#Trouble", "trouble", -1, IS_RARE | IS_BAD}};
     output_table(o, "topics", columns, sizeof columns / sizeof columns[0]);
     for (int back = 0; back < 2; back++)
         for (size_t i = 0; i < r->ways[back].count; i++) {
@@ -250,7 +250,7 @@ static int print_status(const struct args *a, const struct mirror_conf *conf, st
     const struct mirror_audit_result *r = mirror_audit_result(audit);
     bool empty = r->ways[0].count + r->ways[1].count == 0, incomplete = r->incomplete;
     if (!empty || !incomplete) {
-        output_begin(&out, args_has(a, "json"));
+        output_begin_plain(&out, args_has(a, "json"));
         print_topics(&out, r);
         print_findings(&out, r);
         if (empty)

@@ -39,13 +39,13 @@ enum { ORDERS = sizeof orders / sizeof orders[0] };
 static void print_brokers(struct output *o, const struct top_data *d)
 {
     static const struct column columns[] = {{"#Broker", "brokerName", -24},
-                                            {"#BID", "brokerId", 4},
-                                            {"#Addr", "brokerAddr", -22},
+                                            {"#BID", "brokerId", 4, 0, "Id"},
+                                            {"#Addr", "brokerAddr", -22, 0, "Address"},
                                             {"#In/s", "inTps", 10},
                                             {"#Out/s", "outTps", 10},
                                             {"#Disk %", "diskPercent", 7},
-                                            {"#Behind (bytes)", "behindBytes", 15},
-                                            {"#State", "state", -8}};
+                                            {"#Behind (bytes)", "behindBytes", 15, AS_BYTES, "Behind"},
+                                            {"#State", "state", -8, IS_BAD}};
     output_table(o, "brokers", columns, sizeof columns / sizeof columns[0]);
     for (size_t i = 0; i < d->broker_count; i++) {
         const struct top_broker *b = &d->brokers[i];
@@ -96,10 +96,10 @@ static void print_copies(struct output *o, struct top_data *d, size_t at_most)
 {
     static const struct column columns[] = {{"#Mirrored", "topic", -48},
                                             {"#Seconds behind", "secondsBehind", 15},
-                                            {"#Messages behind", "messagesBehind", 16},
+                                            {"#Messages behind", "messagesBehind", 16, AS_COUNT},
                                             {"#Here", "here", -5},
                                             {"#Audit", "audit", -7},
-                                            {"#Problem", "trouble", -1}};
+                                            {"#Problem", "trouble", -1, IS_RARE | IS_BAD}};
     if (d->copy_count == 0)
         return;
     qsort(d->copies, d->copy_count, sizeof *d->copies, by_age);
@@ -116,9 +116,9 @@ static void print_copies(struct output *o, struct top_data *d, size_t at_most)
 static void print_all(struct output *o, struct top_data *d, const struct order *order, size_t topics, size_t groups)
 {
     static const struct column topic_columns[] = {
-        {"#Topic", "topic", -48}, {"#In/s", "inTps", 12}, {"#Lag", "lag", 14}};
+        {"#Topic", "topic", -48}, {"#In/s", "inTps", 12}, {"#Lag", "lag", 14, AS_COUNT}};
     static const struct column group_columns[] = {
-        {"#Group", "group", -48}, {"#Out/s", "outTps", 12}, {"#Lag", "lag", 14}};
+        {"#Group", "group", -48}, {"#Out/s", "outTps", 12}, {"#Lag", "lag", 14, AS_COUNT}};
     print_brokers(o, d);
     print_copies(o, d, topics < LIVE_COPIES || topics == ONCE ? topics : LIVE_COPIES);
     print_items(o, d, "topics", topic_columns, d->topics, d->topic_count, order, topics);
@@ -128,7 +128,7 @@ static void print_all(struct output *o, struct top_data *d, const struct order *
 static void print_once(struct top_data *d, const struct order *order, bool json)
 {
     struct output o;
-    output_begin(&o, json);
+    output_begin_plain(&o, json);
     print_all(&o, d, order, json ? 0 : ONCE, json ? 0 : ONCE);
     output_finish(&o);
 }
@@ -144,6 +144,8 @@ static void draw(struct top_data *d, const struct order *order, const char *trou
     double in = 0, out = 0;
     int room = screen_rows() - (int)d->broker_count - LINES_BETWEEN - 2 - (d->copy_count ? LIVE_COPIES + 2 : 0);
     size_t each = room > 4 ? (size_t)room / 2 : 2;
+    output_begin_plain(&o, false);  /* while standard output is still the terminal */
+    o.terminal.has_colours = false; /* watch_mark would escape them */
     if (capture_begin(&capture, IGNORED))
         return;
     for (size_t i = 0; i < d->broker_count; i++) {
@@ -152,7 +154,6 @@ static void draw(struct top_data *d, const struct order *order, const char *trou
     }
     printf("%s  in %.1f/s  out %.1f/s  by %s: r rate, l lag, n name, q quits  %s\n\n", time_text(clock_wall_ms(), time),
            in, out, order->name, trouble);
-    output_begin(&o, false);
     print_all(&o, d, order, each, each);
     output_finish(&o);
     capture_end(&capture, &page);

@@ -10,7 +10,7 @@
 #include "client/admin/topic.h"
 #include "model/topic_retention.h"
 
-enum { QUEUES_SHOWN = 32 };
+enum { QUEUES_SHOWN = 32, LOSS = AS_COUNT | IS_RARE | IS_BAD };
 
 static const char *access_text(int32_t perm)
 {
@@ -37,7 +37,7 @@ static void attributes_cell(struct output *o, const struct topic_config *t)
 }
 
 /* The text leaves out what is as usual. */
-static void print_summary(struct view *v, const struct rmq_topic_overview *t)
+static void print_main_settings(struct view *v, const struct rmq_topic_overview *t)
 {
     if (v->out.json || topic_retention_ms(&t->config) > 0)
         output_str(&v->out, "Retention:", "retention", view_retention(v, &t->config));
@@ -49,14 +49,14 @@ static void print_summary(struct view *v, const struct rmq_topic_overview *t)
 
 static int print_configuration(struct view *v, const struct rmq_brokers *brokers, struct err *err)
 {
-    static const struct column columns[] = {{"#Broker Name", "brokerName", -24},
-                                            {"#Addr", "brokerAddr", -22},
+    static const struct column columns[] = {{"#Broker Name", "brokerName", -24, 0, "Broker"},
+                                            {"#Addr", "brokerAddr", -22, 0, "Address"},
                                             {"#Read Queues", "readQueueNums", 12},
                                             {"#Write Queues", "writeQueueNums", 13},
                                             {"#Access", "access", -11},
                                             {NULL, "perm", 0},
                                             {NULL, "order", 0},
-                                            {"#Attributes", "attributes", -30}};
+                                            {"#Attributes", "attributes", -30, 0, NOT_IN_TERMINAL}};
     struct rmq_topic_overview all;
     struct topic_config t;
     output_table(&v->out, "brokers", columns, 8);
@@ -69,9 +69,11 @@ static int print_configuration(struct view *v, const struct rmq_brokers *brokers
         attributes_cell(&v->out, &t);
     }
     output_table_end(&v->out);
+    if (output_is_terminal(&v->out))
+        return 0;
     if (rmq_topic_overview(&v->client, brokers, v->name, &all, err))
         return -1;
-    print_summary(v, &all);
+    print_main_settings(v, &all);
     return 0;
 }
 
@@ -83,18 +85,18 @@ static void print_bytes(struct output *o, const char *title, const char *json, i
         output_str(o, title, json, STR_LIT("unknown"));
 }
 
-static int print_queues(struct view *v, const struct rmq_brokers *brokers, struct err *err)
+static void print_queues(struct view *v, const struct rmq_topic_stats *stats)
 {
-    static const struct column columns[] = {{"#Broker Name", "brokerName", -24}, {"#QID", "queueId", 5},
-                                            {"#Min Offset", "minOffset", 20},    {"#Max Offset", "maxOffset", 20},
-                                            {"#Last Stored", "lastStored", -23}, {NULL, "lastUpdateTimestamp", 0}};
-    struct rmq_topic_stats stats;
-    if (rmq_topic_stats(&v->client, brokers, v->name, &stats, err))
-        return -1;
+    static const struct column columns[] = {{"#Broker Name", "brokerName", -24, 0, "Broker"},
+                                            {"#QID", "queueId", 5, 0, "Queue"},
+                                            {"#Min Offset", "minOffset", 20, 0, "First offset"},
+                                            {"#Max Offset", "maxOffset", 20, 0, "Next offset"},
+                                            {"#Last Stored", "lastStored", -23, 0, NOT_IN_TERMINAL},
+                                            {NULL, "lastUpdateTimestamp", -1, AS_AGE, "Last message"}};
     output_text(&v->out, "\n");
     output_table(&v->out, "queues", columns, 6);
-    for (size_t i = 0; i < stats.count; i++) {
-        const struct rmq_queue_range *q = &stats.queues[i];
+    for (size_t i = 0; i < stats->count; i++) {
+        const struct rmq_queue_range *q = &stats->queues[i];
         char time[TIME_TEXT];
         if (i >= QUEUES_SHOWN && !v->out.json)
             continue;
@@ -102,14 +104,17 @@ static int print_queues(struct view *v, const struct rmq_brokers *brokers, struc
                      CELL(q->updated_ms > 0 ? time_text_ms(q->updated_ms, time) : "never"), CELL_MS(q->updated_ms));
     }
     output_table_end(&v->out);
-    if (stats.count > QUEUES_SHOWN)
-        output_text(&v->out, "... and %zu more: crocket admin topicStatus -t %.*s\n", stats.count - QUEUES_SHOWN,
+    if (stats->count > QUEUES_SHOWN)
+        output_text(&v->out, "... and %zu more: crocket admin topicStatus -t %.*s\n", stats->count - QUEUES_SHOWN,
                     STR_ARG(v->name));
+}
+
+static void print_size(struct view *v, const struct rmq_topic_stats *stats)
+{
     output_text(&v->out, "\n");
-    output_i64(&v->out, "Messages stored:", "messageCount", stats.stored);
-    print_bytes(&v->out, "Bytes stored, about:", "storedBytes", stats.bytes);
-    print_bytes(&v->out, "Of these in the last hour:", "storedBytesLastHour", stats.last_hour_bytes);
-    return 0;
+    output_i64(&v->out, "Messages stored:", "messageCount", stats->stored);
+    print_bytes(&v->out, "Bytes stored, about:", "storedBytes", stats->bytes);
+    print_bytes(&v->out, "Of these in the last hour:", "storedBytesLastHour", stats->last_hour_bytes);
 }
 
 static void print_load(struct view *v, const struct rmq_brokers *brokers)
@@ -124,17 +129,17 @@ static void print_load(struct view *v, const struct rmq_brokers *brokers)
 
 static int print_consumers(struct view *v, struct err *err)
 {
-    static const struct column columns[] = {{"#Consumer Group", "consumerGroup", -40},
-                                            {"#Clients", "clientCount", 8},
-                                            {"#Lag", "lag", 12},
-                                            {"#TPS", "consumeTps", 10},
-                                            {"#Consumed Up To", "lastTime", -19},
-                                            {NULL, "lastTimestamp", 0},
-                                            {"#In Work", "inWork", 9},
-                                            {"#Expired", "expired", 9},
-                                            {"#Retries *", "groupRetries", 10},
-                                            {"#Dead Letters *", "groupDeadLetters", 15},
-                                            {"#Discarded", "discarded", 11}};
+    static const struct column columns[] = {{"#Consumer Group", "consumerGroup", -40, 0, "Group"},
+                                            {"#Clients", "clientCount", 8, 0, "Members"},
+                                            {"#Lag", "lag", 12, AS_COUNT},
+                                            {"#TPS", "consumeTps", 10, 0, "Out/s"},
+                                            {"#Consumed Up To", "lastTime", -19, 0, NOT_IN_TERMINAL},
+                                            {NULL, "lastTimestamp", -1, AS_AGE, "Read up to"},
+                                            {"#In Work", "inWork", 9, AS_COUNT | IS_RARE, "In flight"},
+                                            {"#Expired", "expired", 9, LOSS},
+                                            {"#Retries *", "groupRetries", 10, AS_COUNT | IS_RARE},
+                                            {"#Dead Letters *", "groupDeadLetters", 15, LOSS, "Dead *"},
+                                            {"#Discarded", "discarded", 11, LOSS}};
     struct str *groups;
     size_t count;
     if (rmq_topic_groups(&v->client, v->name, &groups, &count, err))
@@ -142,7 +147,7 @@ static int print_consumers(struct view *v, struct err *err)
     output_text(&v->out, count ? "\n" : "\nNo consumer group.\n");
     if (count == 0 && !v->out.json)
         return 0;
-    bool is_incomplete = false;
+    bool is_incomplete = false, has_footnote = !output_is_terminal(&v->out);
     output_table(&v->out, "consumers", columns, sizeof columns / sizeof columns[0]);
     for (size_t i = 0; i < count; i++) {
         struct rmq_progress p;
@@ -157,6 +162,7 @@ static int print_consumers(struct view *v, struct err *err)
         if (rmq_group_balance(&v->client, groups[i], v->name, &b, &ignored))
             b = (struct rmq_balance){0};
         is_incomplete |= b.topic.is_incomplete;
+        has_footnote |= b.group.retries || b.group.dead;
         for (size_t j = 0; j < p.count; j++)
             last = p.queues[j].consumed_ms > last ? p.queues[j].consumed_ms : last;
         output_cells(&v->out, CELL(groups[i]), CELL(c.clients.count),
@@ -165,7 +171,9 @@ static int print_consumers(struct view *v, struct err *err)
                      CELL(b.topic.expired), CELL(b.group.retries), CELL(b.group.dead), CELL(b.topic.discarded));
     }
     int rc = output_table_end(&v->out);
-    output_text(&v->out, "* of the group in all its topics\n");
+    if (has_footnote)
+        output_text(&v->out, "* of the group in all its topics%s\n",
+                    output_is_terminal(&v->out) ? ": retries, and dead letters" : "");
     if (v->out.json)
         jw_kbool(&v->out.w, "discardsIncomplete", is_incomplete);
     if (is_incomplete)
@@ -175,12 +183,49 @@ static int print_consumers(struct view *v, struct err *err)
     return rc;
 }
 
+static void show_summary(struct view *v, const struct rmq_brokers *brokers, const struct rmq_topic_stats *stats)
+{
+    char text[AMOUNT_TEXT];
+    terminal_print_title(&v->out.terminal, "Topic", v->name);
+    terminal_print_field("messages", "%s", amount_text((double)stats->stored, AMOUNT_COUNT, text));
+    if (stats->bytes >= 0)
+        terminal_print_field("size", "%s", amount_text((double)stats->bytes, AMOUNT_BYTES, text));
+    if (stats->last_hour_bytes >= 0)
+        terminal_print_field("last hour", "%s", amount_text((double)stats->last_hour_bytes, AMOUNT_BYTES, text));
+    terminal_print_field("last message", "%s", stats->updated_ms > 0 ? terminal_age(stats->updated_ms, text) : "never");
+    terminal_print_field("rate", "%.1f/s in the last minute",
+                         rmq_rate_of(&v->client, brokers, "TOPIC_PUT_NUMS", v->name).tps);
+}
+
+/* A terminal gets the most wanted parts first. */
+static int show_topic(struct view *v, const struct rmq_brokers *brokers, struct err *err)
+{
+    struct rmq_topic_stats stats;
+    if (rmq_topic_stats(&v->client, brokers, v->name, &stats, err))
+        return -1;
+    show_summary(v, brokers, &stats);
+    const struct view_master *m = view_brokers(v, PLAN_TOPIC, *brokers, err);
+    if (m)
+        view_show_settings(v, PLAN_TOPIC, &m->words);
+    if (print_consumers(v, err))
+        return -1;
+    print_queues(v, &stats);
+    output_text(&v->out, "\n");
+    return print_configuration(v, brokers, err);
+}
+
 static int print_topic(struct view *v, struct err *err)
 {
     struct rmq_brokers brokers;
-    if (rmq_topic_brokers(&v->client, v->name, &brokers, err) || print_configuration(v, &brokers, err) ||
-        print_queues(v, &brokers, err))
+    struct rmq_topic_stats stats;
+    if (rmq_topic_brokers(&v->client, v->name, &brokers, err))
         return -1;
+    if (output_is_terminal(&v->out))
+        return show_topic(v, &brokers, err);
+    if (print_configuration(v, &brokers, err) || rmq_topic_stats(&v->client, &brokers, v->name, &stats, err))
+        return -1;
+    print_queues(v, &stats);
+    print_size(v, &stats);
     print_load(v, &brokers);
     return print_consumers(v, err);
 }

@@ -10,7 +10,8 @@
 /* A user that only some masters have is listed, too. */
 static int print_users(struct view *v, struct err *err)
 {
-    static const struct column columns[] = {{"#User", "user", -40}, {"#Type", "type", -6}, {"#Paused", "paused", -7}};
+    static const struct column columns[] = {
+        {"#User", "user", -40}, {"#Type", "type", -6}, {"#Paused", "paused", -7, IS_BAD}};
     struct rmq_brokers masters;
     struct user_info *all = NULL, *some;
     size_t n = 0, more;

@@ -33,7 +33,7 @@ int view_run(const struct view_command *command, int argc, char **argv)
     v.cluster = command->takes_cluster ? args_get(&args, "cluster") : NULL;
     if (tls_option_use(&args, &err) || rmq_init_tool(&v.client, args_get(&args, "namesrvAddr"), TIMEOUT_MS, &err))
         return cmd_fail(&err);
-    output_begin(&v.out, args_has(&args, "json"));
+    output_begin_plain(&v.out, args_has(&args, "json"));
     if (v.kind && v.out.json)
         output_str(&v.out, "", v.kind, v.name);
     int rc = command->print(&v, &err);
@@ -115,12 +115,9 @@ static void compare(struct view *v, const struct view_master *first, const struc
     }
 }
 
-const struct view_master *view_masters(struct view *v, enum plan_kind kind, struct err *err)
+const struct view_master *view_brokers(struct view *v, enum plan_kind kind, struct rmq_brokers masters, struct err *err)
 {
-    struct rmq_brokers masters;
     const struct view_master *first = NULL;
-    if (rmq_masters(&v->client, v->cluster, &masters, err))
-        return NULL;
     struct view_master *all = need(arena_calloc(&v->client.arena, masters.count * sizeof *all));
     err_fill(err, ENOENT, "there is no %s %.*s; \"crocket %ss\" lists them", v->kind, STR_ARG(v->name), v->kind);
     for (size_t i = 0; i < masters.count; i++) {
@@ -134,4 +131,31 @@ const struct view_master *view_masters(struct view *v, enum plan_kind kind, stru
     for (size_t i = 0; first && i < masters.count; i++)
         compare(v, first, &all[i]);
     return first;
+}
+
+const struct view_master *view_masters(struct view *v, enum plan_kind kind, struct err *err)
+{
+    struct rmq_brokers masters;
+    return rmq_masters(&v->client, v->cluster, &masters, err) ? NULL : view_brokers(v, kind, masters, err);
+}
+
+void view_show_settings(struct view *v, enum plan_kind kind, const struct kv_table *words)
+{
+    enum { MAIN_WORDS = 3 };
+    const struct vocabulary *all = vocabularies[kind];
+    output_text(&v->out, "\n");
+    terminal_print_title(&v->out.terminal, "Settings", STR_NULL);
+    for (size_t i = 0; i < all->count; i++) {
+        const struct word *word = &all->words[i];
+        const struct str value = kv_table_get(words, str_from(word->name));
+        if (value.len == 0 && i >= MAIN_WORDS)
+            continue;
+        if (word->read == word_read_bool)
+            terminal_print_field(word->name, "%s", value.len ? "yes" : "no");
+        else
+            terminal_print_field(word->name, "%.*s", STR_ARG(value.len ? value : str_from(word->unnamed)));
+    }
+    SETTINGS_EACH(x, words)
+        if (*x->key.ptr == WORD_RAW)
+            terminal_print_field("attribute", "%.*s=%.*s", STR_ARG(str_skip(x->key, 1)), STR_ARG(x->value));
 }

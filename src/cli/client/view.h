@@ -40,5 +40,9 @@ struct view_master {
 /* Reads v->name at all masters, and returns the first that has it; NULL with err. Prints a line for each difference from
  * that one, and for each master that fails. */
 const struct view_master *view_masters(struct view *v, enum plan_kind kind, struct err *err);
+const struct view_master *view_brokers(struct view *v, enum plan_kind kind, struct rmq_brokers masters,
+                                       struct err *err);
+/* For a terminal: prints the main settings of a topic or group and those that are set, by the names of their options. */
+void view_show_settings(struct view *v, enum plan_kind kind, const struct kv_table *words);
 
 #endif

@@ -23,7 +23,8 @@ enum { OPTIONS = sizeof options / sizeof options[0] };
 
 static void print_groups(struct output *o, const struct rmq_where *w)
 {
-    static const struct column columns[] = {{"#Group", "group", -32}, {"#State", "state", -40}};
+    static const struct column columns[] = {
+        {"#Group", "group", -32}, {"#State", "state", -40}, {NULL, NULL, -1, IS_RARE, "Last failure"}};
     if (w->groups_unknown)
         output_text(o, "  it is unknown which groups read it: %s\n", w->groups_unknown);
     else if (w->place == PLACE_QUEUE && w->group_count == 0)
@@ -31,11 +32,12 @@ static void print_groups(struct output *o, const struct rmq_where *w)
     if (w->group_count == 0)
         return;
     output_text(o, "\n");
-    output_table(o, "groups", columns, 2);
+    output_table(o, "groups", columns, sizeof columns / sizeof columns[0]);
     for (size_t i = 0; i < w->group_count; i++) {
         char text[WHERE_TEXT];
-        output_cells(o, CELL(w->groups[i].group), CELL(where_state_text(&w->groups[i], text)));
-        if (w->groups[i].failure.len)
+        output_cells(o, CELL(w->groups[i].group), CELL(where_state_text(&w->groups[i], text)),
+                     CELL(w->groups[i].failure));
+        if (w->groups[i].failure.len && !output_is_terminal(o))
             output_text(o, "  last failure: %.*s\n", STR_ARG(w->groups[i].failure));
     }
     output_table_end(o);
@@ -101,7 +103,7 @@ static void print_text(struct output *o, const struct rmq_wheres *all)
 static void print(const struct rmq_wheres *all, bool json)
 {
     struct output out;
-    output_begin(&out, json);
+    output_begin_plain(&out, json);
     (json ? print_json : print_text)(&out, all);
     output_finish(&out);
 }

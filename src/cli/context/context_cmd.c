@@ -103,7 +103,7 @@ static int list(const struct contexts *all, bool json)
         {"#", "current", -1}, {"#Name", "name", -20},        {"#Name Servers", "namesrvAddr", -40},
         {"#TLS", "tls", -5},  {"#Keys", "credentials", -20}, {"#Protected", "protected", -5}};
     struct output o;
-    output_begin(&o, json);
+    output_begin_plain(&o, json);
     output_table(&o, "contexts", columns, sizeof columns / sizeof columns[0]);
     for (size_t i = 0; i < all->count; i++) {
         const struct context *c = &all->items[i];

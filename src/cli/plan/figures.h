@@ -5,8 +5,8 @@
 #ifndef CROCKET_CLI_PLAN_FIGURES_H
 #define CROCKET_CLI_PLAN_FIGURES_H
 
+#include "admin/print/amount.h"
 #include "base/conf/args.h"
-#include "cli/plan/amount.h"
 
 enum figure {
     MESSAGES, /* messages per second at the peak */

@@ -1,4 +1,4 @@
-#include "cli/plan/amount.h"
+#include "admin/print/amount.h"
 
 #include <math.h>
 #include <stdio.h>

@@ -2,8 +2,8 @@
  * Parses and formats amounts as people write them: "5M", "5,000,000", "1.4 trillion", "1KiB", "3 days", "10 Gbit/s",
  * "30 %". Thread-safe.
  */
-#ifndef CROCKET_CLI_PLAN_AMOUNT_H
-#define CROCKET_CLI_PLAN_AMOUNT_H
+#ifndef CROCKET_ADMIN_AMOUNT_H
+#define CROCKET_ADMIN_AMOUNT_H
 
 #include "base/err.h"
 #include "base/str.h"
