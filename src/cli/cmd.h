@@ -18,6 +18,7 @@ struct subcommand {
     /* What makes it purge or delete, separated by commas: its own name, commands of it, or options ("--prune"). That needs
      * the confirmation of a protected context however its servers are named. */
     const char *deletes;
+    const char *heading; /* in --help, above it and those that follow */
 };
 
 int cmd_server(int argc, char **argv);  /* runs all subcommands that are servers, except mqproxy */

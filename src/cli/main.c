@@ -24,53 +24,57 @@ static const char admin_deletes[] =
     "deleteExpiredCommitLog,cleanExpiredCQ,cleanUnusedTopic,--purge,--delete";
 
 static const struct subcommand subcommands[] = {
-    {"server", cmd_server, "run a name server and a broker in one process (default)"},
-    {"namesrv", cmd_server, "run a name server; takes the options of mqnamesrv"},
-    {"broker", cmd_server, "run a broker; takes the options of mqbroker"},
-    {"container", cmd_server, "run several brokers in one process; takes the options of mqbrokercontainer"},
-    {"proxy", cmd_server, "run a gRPC proxy for a cluster"},
-    {"store", cmd_store, "check, read or repair a store directory"},
-    {"controller", cmd_server, "run a controller, which elects the masters of replicated brokers"},
-    {"admin", admin_main, "administer a cluster with the commands and options of mqadmin", .is_client = true,
-     .deletes = admin_deletes},
-    {"health", cmd_health, "check that servers are healthy", .is_client = true},
-    {"doctor", cmd_doctor, "find out why a cluster does not work, and how to fix it", .is_client = true},
-    {"migrate", cmd_migrate, "migrate a running cluster from Apache RocketMQ to Crocket, or back", .is_client = true},
-    {"mirror", cmd_mirror, "keep topics of one cluster in another one, or move clients there"},
+    {"server", cmd_server, "run a name server and a broker in one process (default)", .heading = "get started"},
     {"send", cmd_send, "send messages from files, standard input or the command line", .is_client = true},
     {"tail", cmd_tail, "print the messages of a topic as they arrive", .is_client = true},
-    {"replay", cmd_replay, "send the stored messages of a topic to another one", .is_client = true},
     {"consume", cmd_consume, "consume the messages of a topic as a member of a group", .is_client = true,
      .asks_at_once = true},
-    {"topics", cmd_topics, "list the topics", .is_client = true},
-    {"groups", cmd_groups, "list the consumer groups and their lag", .is_client = true},
-    {"users", cmd_users, "list the users", .is_client = true},
+    {"topics", cmd_topics, "list the topics", .is_client = true, .heading = "look around"},
     {"topic", cmd_topic, "show a topic: queues, load, consumers and their lag", .is_client = true},
+    {"groups", cmd_groups, "list the consumer groups and their lag", .is_client = true},
     {"group", cmd_group, "show a consumer group: settings, members, lag and dead letters", .is_client = true},
+    {"users", cmd_users, "list the users", .is_client = true},
     {"user", cmd_user, "show a user and its permissions, without its secret", .is_client = true},
     {"where", cmd_where, "show where a message is, and what groups have done with it", .is_client = true},
-    {"create", admin_plain_main, "create a topic, a consumer group or a user", .is_client = true},
+    {"top", cmd_top, "show brokers and the busiest topics and groups, live", .is_client = true},
+    {"history", cmd_history, "show what happened in a cluster: messages, lag and events over time", .is_client = true},
+    {"create", admin_plain_main, "create a topic, a consumer group or a user", .is_client = true,
+     .heading = "change topics, groups and users"},
     {"set", admin_plain_main, "change a topic (retention, queues), a group (rate, retries) or a user",
      .is_client = true},
     {"delete", admin_plain_main, "delete a topic, a consumer group or a user", .is_client = true, .deletes = "delete"},
     {"pause", admin_plain_main, "pause a consumer group, sends to a topic, or a user", .is_client = true},
     {"resume", admin_plain_main, "end such a pause", .is_client = true},
-    {"reset", admin_plain_main, "let a consumer group read messages again, or skip them", .is_client = true},
-    {"skip", admin_plain_main, "make the message that blocks a queue a dead letter", .is_client = true},
-    {"resend", admin_plain_main, "send the dead letters of a consumer group back to it", .is_client = true},
-    {"purge", admin_plain_main, "discard the messages of a topic", .is_client = true, .deletes = "purge"},
-    {"restore", admin_plain_main, "bring a deleted topic back from the trash", .is_client = true},
     {"export", admin_export_main, "print topics, groups and users as YAML, to keep them in git", .is_client = true},
     {"apply", admin_apply_main, "make topics, groups and users as such a file describes them", .is_client = true,
      .deletes = "--prune"},
-    {"top", cmd_top, "show brokers and the busiest topics and groups, live", .is_client = true},
-    {"history", cmd_history, "show what happened in a cluster: messages, lag and events over time", .is_client = true},
-    {"bench", cmd_bench, "measure throughput and latency", .is_client = true, .asks_at_once = true},
-    {"plan", cmd_plan, "estimate how many machines a load needs"},
+    {"reset", admin_plain_main, "let a consumer group read messages again, or skip them", .is_client = true,
+     .heading = "read again, skip or discard messages"},
+    {"skip", admin_plain_main, "make the message that blocks a queue a dead letter", .is_client = true},
+    {"resend", admin_plain_main, "send the dead letters of a consumer group back to it", .is_client = true},
+    {"replay", cmd_replay, "send the stored messages of a topic to another one", .is_client = true},
+    {"purge", admin_plain_main, "discard the messages of a topic", .is_client = true, .deletes = "purge"},
+    {"restore", admin_plain_main, "bring a deleted topic back from the trash", .is_client = true},
+    {"doctor", cmd_doctor, "find out why a cluster does not work, and how to fix it", .is_client = true,
+     .heading = "operate a cluster"},
+    {"health", cmd_health, "check that servers are healthy", .is_client = true},
+    {"admin", admin_main, "administer a cluster with the commands and options of mqadmin", .is_client = true,
+     .deletes = admin_deletes},
     {"context", cmd_context, "save the addresses and keys of clusters under names"},
     {"cert", cmd_cert, "create certificates for TLS"},
+    {"store", cmd_store, "check, read or repair a store directory"},
+    {"mirror", cmd_mirror, "keep topics of one cluster in another one, or move clients there"},
+    {"migrate", cmd_migrate, "migrate a running cluster from Apache RocketMQ to Crocket, or back", .is_client = true},
+    {"bench", cmd_bench, "measure throughput and latency", .is_client = true, .asks_at_once = true},
+    {"plan", cmd_plan, "estimate how many machines a load needs"},
+    {"namesrv", cmd_server, "run a name server; takes the options of mqnamesrv", .heading = "run one role alone"},
+    {"broker", cmd_server, "run a broker; takes the options of mqbroker"},
+    {"controller", cmd_server, "run a controller, which elects the masters of replicated brokers"},
+    {"proxy", cmd_server, "run a gRPC proxy for a cluster"},
+    {"container", cmd_server, "run several brokers in one process; takes the options of mqbrokercontainer"},
+    {"help", help, "explain a subcommand or show a page of the manual: crocket help send",
+     .heading = "about this program"},
     {"completion", completion, "print a script for shell completion"},
-    {"help", help, "explain a subcommand or show a page of the manual: crocket help send"},
     {"version", version, "print version and commit; --libraries lists what is linked in"},
 };
 enum { SUBCOMMANDS = sizeof subcommands / sizeof subcommands[0] };
@@ -130,8 +134,9 @@ static int fail_unknown(int argc, char **argv)
         return cmd_wrongf("%s is a command of crocket admin: write crocket admin %s", name, name);
     for (size_t i = 0; similar == NULL && i < SUBCOMMANDS; i++)
         str_most_similar(str_from(name), subcommands[i].name, &least, &similar);
-    return cmd_wrongf("unknown subcommand \"%s\"%s%s; crocket --help lists the subcommands", name,
-                      similar ? "; did you mean " : "", similar ? similar : "");
+    if (similar)
+        return cmd_wrongf("unknown subcommand \"%s\". Did you mean \"%s\"?", name, similar);
+    return cmd_wrongf("unknown subcommand \"%s\"; crocket --help lists them", name);
 }
 
 static bool is_one_of(const char *word, const char *a, const char *b, const char *c)
@@ -192,16 +197,18 @@ static int help(int argc, char **argv)
     }
     struct buf pages = {0};
     printf("crocket %s: Apache RocketMQ's name server, broker and tools in one program\n\n"
-           "usage: crocket [SUBCOMMAND] [OPTIONS]\n\nsubcommands:\n",
+           "usage: crocket [SUBCOMMAND] [OPTIONS]\n",
            CROCKET_VERSION);
-    for (size_t i = 0; i < SUBCOMMANDS; i++)
+    for (size_t i = 0; i < SUBCOMMANDS; i++) {
+        if (subcommands[i].heading)
+            printf("\n%s:\n", subcommands[i].heading);
         printf("  %-12s %s\n", subcommands[i].name, subcommands[i].about);
+    }
     printf("\npages of the manual:\n");
     manual_list(&pages);
     cmd_print(&pages);
-    printf(
-        "\n\"crocket help PAGE\" shows a page, \"crocket SUBCOMMAND --help\" explains a subcommand, \"crocket --version\" prints the version.\n"
-        "Exit codes: 0 done, 1 failed, 2 wrong option or value.\n");
+    printf("\n\"crocket help PAGE\" shows a page, and \"crocket SUBCOMMAND --help\" explains a subcommand.\n"
+           "Exit codes: 0 done, 1 failed, 2 wrong option or value.\n");
     return 0;
 }
 

@@ -70,7 +70,7 @@ struct str manual_similar(const char *word)
     unsigned least = SIMILAR_NOT;
     while (next_page(&rest, &name, &page)) {
         unsigned edits = str_edits(str_from(word), name);
-        if (edits < least) {
+        if (edits < least && edits * 2 <= strlen(word)) {
             least = edits;
             best = name;
         }
@@ -94,21 +94,27 @@ static bool page_through(struct str text)
     return pclose(f) != 127 << 8;
 }
 
-/* Returns the page that has the text of a former page, whose name scripts and older servers still use, or else the name. */
+/* Returns the page for a subject that people look for, or for a former page, whose name scripts and older servers still use;
+ * otherwise the name. */
 static struct str present_name(struct str name)
 {
     static const struct {
-        const char *former, *present;
-    } merged[] = {
-        {"consume-rate", "consumer-groups"}, {"deleted-data", "retention"},
-        {"deployments", "consumer-groups"},  {"discards", "retention"},
-        {"floating-addresses", "cluster"},   {"gateway", "grpc"},
-        {"lanes", "consumer-groups"},        {"librocketmq", "migration"},
-        {"programs", "migration"},           {"settings", "cluster"},
+        const char *page, *others;
+    } pages[] = {
+        {"access", "acl,auth,permissions"},
+        {"cluster", "failover,floating-addresses,peers,settings"},
+        {"configuration", "config"},
+        {"consumer-groups", "consume-rate,dead-letters,deployments,dlq,lanes,retries,retry"},
+        {"grpc", "gateway"},
+        {"migration", "librocketmq,programs"},
+        {"monitoring", "alerts,lag,metrics,prometheus"},
+        {"retention", "deleted-data,discards,trash"},
+        {"security", "certificates,ssl,tls"},
     };
-    for (size_t i = 0; i < sizeof merged / sizeof merged[0]; i++)
-        if (str_ieq(name, str_from(merged[i].former)))
-            return str_from(merged[i].present);
+    for (size_t i = 0; i < sizeof pages / sizeof pages[0]; i++)
+        for (struct str rest = str_from(pages[i].others), other; str_item(&rest, ',', &other);)
+            if (str_ieq(name, other))
+                return str_from(pages[i].page);
     return name;
 }
 

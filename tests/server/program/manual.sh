@@ -18,9 +18,14 @@ parts=$(printf '%s\n' "$list" | sed -n 's/^ \([A-Z]\)/\1/p' | tr '\n' ,)
 [ "$parts" = 'Learn,Build applications,Operate,Look up,' ] || wrong "the parts of the manual are $parts: does docs/README.md list each page?"
 [ "$("$crocket" help docs/cluster.md)" = "$("$crocket" help cluster)" ] || wrong 'the path of a page shows another page'
 for merged in consume-rate:consumer-groups deleted-data:retention deployments:consumer-groups discards:retention floating-addresses:cluster \
-    gateway:grpc lanes:consumer-groups librocketmq:migration programs:migration settings:cluster; do
-    [ "$("$crocket" help "${merged%:*}")" = "$("$crocket" help "${merged#*:}")" ] || wrong "the former page ${merged%:*} does not lead to ${merged#*:}"
+    gateway:grpc lanes:consumer-groups librocketmq:migration programs:migration settings:cluster tls:security DLQ:consumer-groups; do
+    [ "$("$crocket" help "${merged%:*}")" = "$("$crocket" help "${merged#*:}")" ] || wrong "the name ${merged%:*} does not lead to ${merged#*:}"
 done
+
+# The subcommands are grouped by task, and the everyday ones come first.
+[ "$(printf '%s\n' "$list" | sed -n '/^get started:$/,/^$/s/^  \([a-z]*\) .*/\1/p' | paste -sd ' ')" = 'server send tail consume' ] || wrong 'the help begins otherwise'
+printf '%s\n' "$list" | grep '.\{101\}' && wrong 'these lines of the help are too wide'
+"$crocket" help xyz 2>&1 | grep -i 'did you mean' && wrong 'a word that resembles nothing gets a suggestion'
 
 # A subcommand with this name comes first.
 "$crocket" help send | grep -q '^usage: crocket send' || wrong 'crocket help send does not explain the subcommand'

@@ -9,7 +9,7 @@ means() {
     said=$("$crocket" $(echo "$1" | tr + ' ') 2>&1 </dev/null)
     status=$?
     case "$status $said" in
-    "2 "*"; did you mean $2; "*) return ;;
+    "2 "*"; did you mean $2; "* | "2 "*". Did you mean \"$2\"?") return ;;
     esac
     echo "crocket $1, exit code $status: $said"
     failed=1
