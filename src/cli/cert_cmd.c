@@ -272,7 +272,8 @@ static int issue(struct cert_folder *f, const struct args *a, struct err *err)
     if (strcmp(name, "ca") == 0)
         return err_set(err, ARGS_WRONG, "\"ca\" is the name of the authority: choose another one with --name");
     /* Keep the key, so that certificate and key always match when a server reads them. */
-    if (exists(f, name, ".pem") && read_cert(f, name, &old, err))
+    const bool replaces = exists(f, name, ".pem");
+    if (replaces && read_cert(f, name, &old, err))
         return -1;
     const struct cert_wish wish = {.use = server ? CERT_SERVER : CERT_CLIENT,
                                    .name = name,
@@ -289,10 +290,12 @@ static int issue(struct cert_folder *f, const struct args *a, struct err *err)
     cert_days_left(&made, until);
     cert_free(&made);
     if (rc == 0) {
-        printf("created %s/%s.pem, valid until %s", f->path, name, until);
+        printf("%s %s/%s.pem, valid until %s", replaces ? "replaced" : "created", f->path, name, until);
         for (size_t i = 0; i < wish.host_count; i++)
             printf("%s%s", i ? ", " : ", for ", hosts[i]);
         printf("\n");
+        if (replaces && server)
+            printf("It is valid only for these hosts. For several machines, list all, or give each its own --name.\n");
         tell_use(f, name, server, &settings);
     }
     buf_free(&settings);

@@ -14,6 +14,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #define DEFAULT_FILE "/etc/rocketmq/tls.properties"
 
@@ -124,6 +125,19 @@ int tls_conf_set(struct tls_conf *c, struct str key, struct str value, struct er
 
 /* ---- the file tls.properties ---- */
 
+/* The paths in a folder of certificates are wrong after it has been moved. So a file that is missing is looked for beside the
+ * settings. */
+static struct str path_or_beside(struct arena *a, const char *settings, struct str value)
+{
+    const char *path = arena_strz(a, value), *slash = strrchr(settings, '/');
+    if (path == NULL || *path == '\0' || access(path, F_OK) == 0 || errno != ENOENT)
+        return value;
+    const char *name = strrchr(path, '/');
+    const char *beside =
+        arena_printf(a, "%.*s%s", slash ? (int)(slash + 1 - settings) : 0, settings, name ? name + 1 : path);
+    return beside && access(beside, F_OK) == 0 ? str_from(beside) : value;
+}
+
 static int take_file(struct tls_conf *c, const char *path, struct str text, struct err *err)
 {
     struct arena arena = {0};
@@ -136,7 +150,10 @@ static int take_file(struct tls_conf *c, const char *path, struct str text, stru
         struct str key = str_trim(p.items[i].key);
         if (!str_starts(key, STR_LIT("tls.")) || str_eqz(key, "tls.config.file"))
             continue;
-        rc = tls_conf_set(c, key, str_trim(p.items[i].value), &why);
+        struct str value = str_trim(p.items[i].value);
+        if (str_starts(key, STR_LIT("tls.client.")) && str_ends(key, STR_LIT("Path")))
+            value = path_or_beside(&arena, path, value);
+        rc = tls_conf_set(c, key, value, &why);
         if (rc)
             err_set(err, ENOTSUP, "%s, line %zu: %s", path, p.items[i].line, why.text);
     }

@@ -32,4 +32,10 @@ says 1 'a server that takes only TLS does: connect with --tls-config FILE' healt
 says 1 'name yours with --tls-config FILE' health --tls
 says 1 'crocket doctor --tls-config FILE' doctor
 says 0 broker health --tls-config "$dir/certs/admin.properties"
+
+# A client's files work in another folder. The server keeps its own.
+"$crocket" cert client --dir "$dir/certs" alice >/dev/null && mkdir "$dir/moved" && mv "$dir"/certs/alice* "$dir/moved" || exit 1
+says 0 broker health --tls-config "$dir/moved/alice.properties"
+rm "$dir/moved/alice.pem"
+says 1 "$dir/certs/alice.pem" health --tls-config "$dir/moved/alice.properties"
 exit $failed

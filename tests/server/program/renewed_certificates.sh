@@ -14,14 +14,16 @@ fail() {
     failed=1
 }
 
-"$crocket" cert server --dir "$certs" --name server 127.0.0.1 >/dev/null || exit 1
+"$crocket" cert server --dir "$certs" --name server 127.0.0.1 >"$dir/out" || exit 1
+grep -q '^created .*/server.pem' "$dir/out" || fail "a new one is not called created: $(cat "$dir/out")"
 
 # ---- who can read them ----
 owner=$(id -u)
 [ "$owner" != 0 ] || owner=65534
 chown "$owner" "$certs"/server* && chmod 640 "$certs"/server* || exit 1
 "$crocket" cert renew --dir "$certs" >/dev/null || fail 'they cannot be renewed'
-"$crocket" cert server --dir "$certs" --name server 127.0.0.1 127.0.0.2 >/dev/null || fail 'it cannot be made again'
+"$crocket" cert server --dir "$certs" --name server 127.0.0.1 127.0.0.2 >"$dir/out" || fail 'it cannot be made again'
+grep -q '^replaced .*/server.pem' "$dir/out" || fail "it is not called replaced: $(cat "$dir/out")"
 for file in server.pem server-key.pem server.properties; do
     seen=$(stat -c '%u %a' "$certs/$file")
     [ "$seen" = "$owner 640" ] || fail "$file: owner and mode are $seen, not $owner 640"
