@@ -115,7 +115,7 @@ static int explain_missing(struct rmq_client *client, struct str what, struct er
     if (r == NULL)
         return err_set(
             err, ENOENT,
-            "no message has the key or id %.*s in the index of a running broker: it was never stored there, its topic was deleted, or it has expired%s",
+            "no message has the key or id %.*s in the index of a running broker: it was never stored there, its topic was deleted, or it has expired%s. Only keys of --key can be found, not those of --order",
             STR_ARG(what), findings ? ". Or it was lost: crocket admin listDiscards --findings" : "");
     struct buf record = {0}, safe = {0};
     discard_record_describe(r, &record);

@@ -21,7 +21,7 @@ static const struct arg_option options[] = {
     {"n", "namesrvAddr", "ADDRS", false, "name servers (default $NAMESRV_ADDR, else 127.0.0.1:9876)"},
     {"m", "message", "TEXT", false, "send this text; may be repeated"},
     {NULL, "whole", NULL, false, "send each FILE as one message, not as one message per line"},
-    {NULL, "key", "KEYS", false, "keys for finding the messages, separated by spaces"},
+    {NULL, "key", "KEYS", false, "search keys, separated by spaces; --order chooses the queue"},
     {NULL, "tag", "TAG", false, "tag of the messages"},
     {NULL, "property", "NAME=VALUE", false, "user property; may be repeated"},
     {NULL, "order", "KEY", false, "messages with the same key go to the same queue, in order"},
@@ -164,6 +164,9 @@ static int begin_lines(struct send_input *input, struct str line, const char *na
         fputs(
             "crocket: warning: each line of JSON becomes a body; add --json to send the messages that they describe\n",
             stderr);
+    if (str_eqz(str_trim(line), "{") || str_eqz(str_trim(line), "["))
+        fputs("crocket: warning: each line of this JSON becomes a message; --whole sends the document as one\n",
+              stderr);
     if (!input->is_exported) {
         warn_of_encoding(line, name);
         return 0;
@@ -240,6 +243,9 @@ static int send_file(struct send_input *input, const char *name, bool whole, str
 {
     bool is_stdin = strcmp(name, "-") == 0;
     int fd = is_stdin ? STDIN_FILENO : open(name, O_RDONLY | O_CLOEXEC);
+    if (fd < 0 && errno == ENOENT)
+        return err_set(err, ENOENT, "there is no file %s. To send a text: crocket send %s -m TEXT", name,
+                       input->sender->topic);
     if (fd < 0)
         return err_sys(err, errno, "cannot open %s", name);
     if (!whole && isatty(fd))
@@ -262,6 +268,18 @@ static int send_all(struct send_input *input, struct err *err)
         if (send_file(input, a->plain[i], args_has(a, "whole"), err))
             return -1;
     return any ? 0 : send_file(input, "-", args_has(a, "whole"), err);
+}
+
+/* In Kafka, the key chooses the partition. */
+static void warn_of_key(const struct send_input *input)
+{
+    const struct sender *s = input->sender;
+    if (args_has(input->args, "key") && str_is_null(s->draft.set[RMQ_ORDER]) && sender_waiting_text(s) == NULL &&
+        s->sent > 1 && s->queue_count > 1)
+        fputs(
+            "crocket: warning: --key is only for searches, so these messages went to different queues; --order KEY keeps "
+            "them in order\n",
+            stderr);
 }
 
 /* Prints a summary and returns the exit code. */
@@ -290,6 +308,7 @@ int cmd_send(int argc, char **argv)
         "Sends each line of the files, or of standard input, as a message; with -m, the given texts.\n"
         "Prints id, status and broker:queue:offset of each message. The exit code is 0 when all were stored as safely\n"
         "as the broker is configured for, otherwise 1.\n"
+        "A delayed or transactional message gets its offset later: in a pipe, its line has the place where it waits.\n"
         "With --json, input that tail --json or store export wrote is sent with its bodies, tags, keys and properties.",
         true, options, OPTIONS, argc, argv);
     if (code != CMD_GO_ON)
@@ -298,6 +317,7 @@ int cmd_send(int argc, char **argv)
         return cmd_wrongf("send needs a topic: crocket send TOPIC -m \"text\"");
     s.quiet = args_has(&args, "quiet");
     s.json = args_has(&args, "json");
+    s.is_terminal = isatty(STDOUT_FILENO);
     s.topic = args.plain[0];
     s.address = args_get(&args, "address");
     s.broker = args_get(&args, "broker");
@@ -314,6 +334,7 @@ int cmd_send(int argc, char **argv)
         fprintf(stderr, "crocket: up to %" PRIu64 " messages %s stored twice, with the same message id\n",
                 input.exported.resender.duplicates, rc ? "after that line are stored already, or" : "are");
     if (rc == 0) {
+        warn_of_key(&input);
         rc = judge(&input);
         if (s.sent && s.address == NULL)
             sender_wait_for_route(&s);

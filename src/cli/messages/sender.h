@@ -16,7 +16,7 @@ struct sender {
     const char *address, *broker; /* send only to this broker; NULL: to all */
     int64_t queue;                /* send only to queues with this id; -1: to all */
     bool by_key;                  /* also list queues without a master, so that each key keeps its queue */
-    bool quiet, json;
+    bool quiet, json, is_terminal;
     struct rmq_queue *queues;
     size_t queue_count, next;
     int64_t route_ms;      /* when the queues were found */
@@ -25,6 +25,8 @@ struct sender {
     char status[32];       /* status of the last message that was stored with fewer guarantees */
 };
 
+/* Returns what becomes of the draft's messages if they do not enter their queue at once, such as "delayed"; otherwise NULL. */
+const char *sender_waiting_text(const struct sender *s);
 int sender_find_queues(struct sender *s, struct err *err);
 /* Sends these texts in their order, except empty ones. Many of them share requests. */
 int sender_send(struct sender *s, const struct str *texts, size_t n, struct err *err);

@@ -262,6 +262,8 @@ static int fail_syntax(const yaml_parser_t *parser, const char *path, struct str
         why = "a conflict of a merge is not resolved";
     else if (str_find(line, STR_LIT("*")) >= 0 && str_find(str_from(why), STR_LIT("alphabetic")) >= 0)
         why = "a value that begins with * needs quotes";
+    else if (str_find(str_from(why), STR_LIT("cannot start any token")) >= 0)
+        why = "a name or value begins with %, @ or `: put it in quotes";
     return err_set(err, EINVAL, "%s, line %zu: %s", path, number + 1, why);
 }
 

@@ -36,6 +36,20 @@ static void report(const struct config_reading *r, const struct property *p, con
     fprintf(stderr, "crocket: %s, line %zu: %s: %s\n", r->path, p->line, result, why);
 }
 
+void config_warn_of_path(struct str key, struct str value)
+{
+    static const char *const words[] = {"Path", "File", "Home", "--data"};
+    bool is_path = false;
+    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
+        is_path |= str_find(key, str_from(words[i])) >= 0;
+    if (is_path &&
+        (str_starts(value, STR_LIT("~")) || str_starts(value, STR_LIT("$")) || str_find(value, STR_LIT("${")) >= 0))
+        fprintf(
+            stderr,
+            "crocket: warning: %.*s=%.*s is taken literally: ~ and variables are not expanded. Write the full path\n",
+            STR_ARG(key), STR_ARG(value));
+}
+
 /* Warns of quotes around a value and of comments after it. As in Java, they are part of the value, which few users
  * expect. */
 static void report_unusual(const struct config_reading *r, const struct property *p)
@@ -102,6 +116,7 @@ static int take_property(const struct config_reading *r, const struct property *
         if (why.text[0])
             fprintf(stderr, "crocket: %s, line %zu: %s\n", r->path, p->line, why.text);
         report_unusual(r, p);
+        config_warn_of_path(p->key, p->value);
         if (is_located)
             buf_printf(&r->server->understood, "%s\n", line.key->name);
         return 0;

@@ -43,6 +43,8 @@ int config_file_read(const char *path, config_set *set, void *arg, unsigned *ski
 int config_file_of_server(struct server_conf *c, const struct args *args, const char *path, struct err *err);
 /* Returns -1 with the reason why the file cannot be read. */
 int config_file_fail(const char *path, int code, struct err *err);
+/* Warns of a path that only a shell would expand. A server may have its data there already, so the meaning stays. */
+void config_warn_of_path(struct str key, struct str value);
 
 /* ---- understood.c: values with a unit or a comment ---- */
 
