@@ -12,6 +12,7 @@
 #include "admin/admin_int.h"
 #include "admin/preview/dry_run.h"
 #include "admin/print/screen.h"
+#include "client/plain_error.h"
 #include "client/tls_option.h"
 #include "os/thread.h"
 
@@ -86,10 +87,11 @@ int admin_print_help(const struct admin_command *c)
 }
 
 /* Reports the error and returns the exit code. Unless command is NULL, the text contains "command failed", which scripts
- * look for because Java's tool always exits with 0. secret: that of struct admin. */
+ * look for because Java's tool always exits with 0; plain commands use the user's words instead. secret: that of struct admin. */
 static int fail(const char *command, bool json, const char *secret, const struct err *err)
 {
     struct buf out = {0};
+    char plain[PLAIN_ERROR];
     if (json) {
         struct jw w = jw_to(&out);
         jw_begin_object(&w);
@@ -106,7 +108,7 @@ static int fail(const char *command, bool json, const char *secret, const struct
     fputs("crocket: ", stderr);
     if (command)
         fprintf(stderr, "%.100s command failed: ", command);
-    safe_print_lines(stderr, str_from(err->text));
+    safe_print_lines(stderr, str_from(command ? err->text : rmq_plain_error(err->text, plain)));
     fputc('\n', stderr);
     if (*secret)
         fputs("crocket: brokers may have the generated secret already; name it with --secret when you go on\n", stderr);

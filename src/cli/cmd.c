@@ -1,7 +1,10 @@
 #include "cli/cmd.h"
 
+#include "admin/plain/words.h"
 #include "admin/print/safe_text.h"
 #include "base/need.h"
+#include "client/plain_error.h"
+#include "message/topic_names.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -44,21 +47,32 @@ int cmd_options(struct args *a, const char *usage, const char *text, bool words,
                : CMD_GO_ON;
 }
 
+int cmd_check_name(struct str name, struct err *err)
+{
+    if (name.len == 0 || name.len > DERIVED_NAME_MAX)
+        return err_set(err, ARGS_WRONG, "the name of a topic or group is %s", name.len ? "too long" : "empty");
+    return words_check_name(name, err);
+}
+
 static void complain(const char *fmt, va_list ap) __attribute__((format(printf, 1, 0)));
 static void complain(const char *fmt, va_list ap)
 {
-    char *text;
+    char *text, plain[PLAIN_ERROR];
     need_ok(vasprintf(&text, fmt, ap) >= 0);
     fflush(stdout);
     fputs("crocket: ", stderr);
-    safe_print_lines(stderr, str_from(text));
+    safe_print_lines(stderr, str_from(rmq_plain_error(text, plain)));
     free(text);
     fputc('\n', stderr);
 }
 
 int cmd_fail(const struct err *err)
 {
-    return err->code == ARGS_WRONG ? cmd_wrongf("%s", err->text) : cmd_failf("%s", err->text);
+    if (err->code == ARGS_WRONG)
+        return cmd_wrongf("%s", err->text);
+    if (err->code == ERR_RESP(TOPIC_NOT_EXIST))
+        return cmd_failf("%s; \"crocket topics\" lists the topics", err->text);
+    return cmd_failf("%s", err->text);
 }
 
 int cmd_failf(const char *fmt, ...)

@@ -56,7 +56,9 @@ void cmd_print(struct buf *out);
 enum { CMD_GO_ON = -1 };
 int cmd_options(struct args *a, const char *usage, const char *text, bool words, const struct arg_option *options,
                 size_t count, int argc, char **argv);
-/* Prints "crocket: text" to stderr. Returns the exit code: 2 for wrong options, otherwise 1. */
+/* Fails with ARGS_WRONG if no topic or group can have this name. */
+int cmd_check_name(struct str name, struct err *err);
+/* Prints "crocket: text" to stderr, with a refusal in the user's words. Returns the exit code: 2 for wrong options, otherwise 1. */
 int cmd_fail(const struct err *err);
 /* Print a formatted error. cmd_wrongf is for wrong arguments and returns 2; cmd_failf returns 1. */
 int cmd_wrongf(const char *fmt, ...) __attribute__((format(printf, 1, 2)));

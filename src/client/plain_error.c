@@ -9,6 +9,8 @@ enum { PARTS = 4 };
 
 #define SIGN_IN   "ROCKETMQ_ACCESS_KEY and ROCKETMQ_SECRET_KEY"
 #define NO_POLICY "no matched policies. Needed: "
+#define NO_GROUP                                                                                                       \
+    "user $1 has no permission to use group $2 from $3. An administrator can allow it: crocket set user $1 --group $2"
 
 /* The first row that fits counts. In a remark, * stands for a word; $1 is the first of them, and $t that one as a time
  * in ms. What follows the remark stays. */
@@ -19,8 +21,8 @@ static const struct {
      "user $1 has no permission to send to topic $2 from $3. An administrator can allow it: crocket set user $1 --produce $2"},
     {"User:* has no permission to access Topic:* from *, " NO_POLICY "Sub",
      "user $1 has no permission to read topic $2 from $3. An administrator can allow it: crocket set user $1 --consume $2"},
-    {"User:* has no permission to access Group:* from *, " NO_POLICY "Sub",
-     "user $1 has no permission to use group $2 from $3. An administrator can allow it: crocket set user $1 --group $2"},
+    {"User:* has no permission to access Group:* from *, " NO_POLICY "Sub or Get", NO_GROUP},
+    {"User:* has no permission to access Group:* from *, " NO_POLICY "Sub", NO_GROUP},
     {"User:* has no permission to access * from *, no matched policies.",
      "user $1 has no permission for $2 from $3. Ask an administrator."},
     {"User:* has no permission to access * from *, the decision is deny.",

@@ -87,7 +87,7 @@ const struct word *word_find(const struct vocabulary *v, struct str name)
 int words_check_name(struct str name, struct err *err)
 {
     return name_has_others(name)
-               ? err_set(err, ARGS_WRONG, "\"%.*s\" is no name: use letters, digits, _ and -", STR_ARG(name))
+               ? err_set(err, ARGS_WRONG, "invalid name \"%.*s\": use only letters, digits, _ and -", STR_ARG(name))
                : 0;
 }
 

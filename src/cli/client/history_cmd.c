@@ -5,6 +5,7 @@
 #include "admin/print/time_text.h"
 #include "cli/cmd.h"
 #include "client/admin/history/history.h"
+#include "client/plain_error.h"
 #include "client/tls_option.h"
 #include "os/clock.h"
 
@@ -122,7 +123,7 @@ static void print_text(struct rmq_client *c, const struct history_data *d, bool 
     }
     if (d->no_events) {
         printf("No events: ");
-        history_text_print(str_from(d->no_events));
+        history_text_print(str_from(rmq_plain_error(d->no_events, (char[PLAIN_ERROR]){0})));
         printf("\n");
     } else {
         history_text_events(c, &d->events, values ? EVENTS_SHOWN : SIZE_MAX);

@@ -20,7 +20,7 @@ static int print_users(struct view *v, struct err *err)
     for (const struct rmq_broker *b = masters.items; b < masters.items + masters.count; b++) {
         if (rmq_users(&v->client, b->address, STR_NULL, &some, &more, err)) {
             if (all || b + 1 < masters.items + masters.count)
-                output_line(&v->out, "%.*s could not be asked: %s", STR_ARG(b->name), err->text);
+                output_line(&v->out, "%.*s could not be asked: %s", STR_ARG(b->name), view_reason(v, err));
             continue;
         }
         size_t known = n;

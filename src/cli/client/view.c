@@ -2,6 +2,7 @@
 
 #include "admin/admin.h"
 #include "cli/cmd.h"
+#include "client/plain_error.h"
 #include "client/tls_option.h"
 #include "model/retention.h"
 
@@ -100,10 +101,15 @@ static void print_differences(struct view *v, const struct view_master *a, const
     }
 }
 
+const char *view_reason(struct view *v, const struct err *why)
+{
+    return v->out.json ? why->text : rmq_plain_error(why->text, need(arena_alloc(&v->client.arena, PLAIN_ERROR)));
+}
+
 static void compare(struct view *v, const struct view_master *first, const struct view_master *m)
 {
     if (m->failed) {
-        output_line(&v->out, "%.*s could not be asked: %s", STR_ARG(m->broker.name), m->why.text);
+        output_line(&v->out, "%.*s could not be asked: %s", STR_ARG(m->broker.name), view_reason(v, &m->why));
     } else if (!m->has) {
         output_line(&v->out, "Masters differ: %.*s lacks this %s", STR_ARG(m->broker.name), v->kind);
     } else {

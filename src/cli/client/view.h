@@ -28,6 +28,9 @@ void view_flag(struct view *v, const char *title, const char *json, bool value);
 struct str view_retention(struct view *v, const struct topic_config *t);
 struct str view_rate(struct view *v, struct str rate);
 
+/* Returns the text of an error for a line of the output: in the user's words, except in JSON. */
+const char *view_reason(struct view *v, const struct err *why);
+
 /* What one master has of a group or user. */
 struct view_master {
     struct rmq_broker broker;

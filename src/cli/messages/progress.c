@@ -2,6 +2,7 @@
 
 #include "admin/print/safe_text.h"
 #include "base/need.h"
+#include "client/plain_error.h"
 #include "os/clock.h"
 
 #include <inttypes.h>
@@ -51,11 +52,13 @@ void progress_end(void)
 void progress_note(const char *fmt, ...)
 {
     struct buf text = {0};
+    char plain[PLAIN_ERROR];
     va_list ap;
     va_start(ap, fmt);
     safe_vformat(&text, fmt, ap);
     va_end(ap);
     remove_bar();
-    fprintf(stderr, "crocket: %.*s\n", STR_ARG(need_text(&text)));
+    buf_add_byte(&text, '\0');
+    fprintf(stderr, "crocket: %s\n", rmq_plain_error(need_text(&text).ptr, plain));
     buf_free(&text);
 }

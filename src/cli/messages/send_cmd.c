@@ -5,6 +5,7 @@
 #include "cli/cmd.h"
 #include "cli/messages/exported.h"
 #include "cli/messages/send_exported.h"
+#include "client/failure.h"
 #include "client/tls_option.h"
 #include "message/delay_level.h"
 
@@ -326,6 +327,9 @@ int cmd_send(int argc, char **argv)
              rmq_init_tool(&s.client, args_get(&args, "namesrvAddr"), TIMEOUT_MS, &err) ||
              read_message(&s, &args, &err) || args_i64(&args, "queue", 0, INT32_MAX, &s.queue, &err) ||
              sender_find_queues(&s, &err) || send_all(&input, &err);
+    /* The broker's refusal does not have the name, and scripts know the exit code 1 for it. */
+    if (rc && rmq_failure_of(&err) == RMQ_REFUSED && cmd_check_name(str_from(s.topic), &err))
+        err.code = EINVAL;
     if (rc)
         rc = cmd_fail(&err);
     if (rc && s.sent)

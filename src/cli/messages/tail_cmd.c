@@ -2,7 +2,6 @@
 #include "admin/option_rules.h"
 #include "admin/print/message_text.h"
 #include "admin/print/time_text.h"
-#include "broker/topic/topic_manager.h"
 #include "cli/cmd.h"
 #include "cli/messages/range_options.h"
 #include "cli/messages/tail_format.h"
@@ -87,9 +86,8 @@ static int read_options(struct tail_printer *f, struct topic_reader *r, struct e
 {
     const struct args *a = f->args;
     const char *from = args_get(a, "from"), *format = args_get(a, "format");
-    const char *why = name_illegal(r->topic, 255);
-    if (why)
-        return err_set(err, ARGS_WRONG, "\"%.*s\" cannot be a topic: it %s", STR_ARG(r->topic), why);
+    if (cmd_check_name(r->topic, err))
+        return -1;
     if (args_has(a, "sql") && args_has(a, "tag"))
         return err_set(err, ARGS_WRONG, "tail takes --tag or --sql, not both: in SQL the tag is the property TAGS");
     if (args_has(a, "last") && (args_has(a, "from-beginning") || from))

@@ -194,8 +194,8 @@ def users():
     assert permissions("--consume pri* --from 10.0.0.0/8 --revoke-group billing") == kept | {"Topic:pri*": ("Sub,Get", "10.0.0.0/8")}
     assert permissions("--produce pri*") == kept | {"Topic:pri*": ("Pub,Get", "10.0.0.0/8")}
     refused("set user shop --revoke-topic prices", 1, "no permission for Topic:prices")
-    refused("set user shop --topic orders.eu", 2, '"orders.eu" is no name')
-    refused("set user shop --group *billing", 2, '"*billing" is no name')
+    refused("set user shop --topic orders.eu", 2, 'invalid name "orders.eu"')
+    refused("set user shop --group *billing", 2, 'invalid name "*billing"')
 
     assert "second" not in crocket("set user shop --secret - --keep-old 1d", input="second\n").stdout
     assert works("send orders -m e", env=shop) and works("send orders -m f", env=keys("shop", "second"))
@@ -391,7 +391,7 @@ def mistakes():
         "reset group fifo --topic orders": "--to",
         "set topic orders --retention off": "default",
         "create topic x --attribute foo=1 --dry-run": "no attribute foo",
-        "create topic a.b --dry-run": "no name",
+        "create topic a.b --dry-run": 'invalid name "a.b"',
         "create group x --handover-limit 5m --dry-run": "1s to 60s",
         "create group x --lane-idle off": "default",
         "create group x --handover fast": "calm",

@@ -139,7 +139,7 @@ def mistakes():
         "  a: {attributes: {colour: red}}": "no attribute colour",
         "  a: {type: lite}": "enableLmq",
         "  a: queues:3": "space after its colon",
-        "  a.b: {}": "is no name",
+        "  a.b: {}": 'invalid name "a.b"',
         f"  {'a' * 128}: {{}}": "at most 127",
         "  first: {}": "line 2, too",
         "  mails: {compact: true}": "unchangeable",

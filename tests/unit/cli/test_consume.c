@@ -92,7 +92,7 @@ static void mistakes_say_what_to_do(void **state)
         {"consume", "needs one topic", 2},
         {"consume a b -g G", "needs one topic", 2},
         {"consume orders", "crocket consume orders -g GROUP", 2},
-        {"consume orders -g a_b", "\"a b\" cannot be a group", 2},
+        {"consume orders -g a_b", "invalid name \"a b\"", 2},
         {"consume orders -g G --max-attempts 2", "add --fail", 2},
         {"consume orders -g G --timeout soon", "not a length of time", 2},
         {"consume orders -g G -n 127.0.0.1:1", "127.0.0.1:1", 1},

@@ -239,7 +239,7 @@ static void mistakes_end_with_one_line_and_a_code(void **state)
         {cmd_send, "send hello /nonexistent/file", "/nonexistent/file"},
         {cmd_send, "send hello -m x -n 127.0.0.1:1", "127.0.0.1:1"},
         {cmd_tail, "tail", "one topic", 2},
-        {cmd_tail, "tail my_topic", "\"my topic\" cannot be a topic", 2},
+        {cmd_tail, "tail my_topic", "invalid name \"my topic\"", 2},
         {cmd_tail, "tail hello --from 2026-13-45#25:61:61", "not a time", 2},
         {cmd_tail, "tail hello --format %y", "%y", 2},
         {cmd_tail, "tail nosuch --end", "nosuch"},
