@@ -2,6 +2,7 @@
 #include "client/plain_error.h"
 
 #include "base/str.h"
+#include "wire/remoting/command.h"
 
 #include <stdio.h>
 
@@ -18,9 +19,9 @@ static const struct {
     const char *remark, *plain;
 } rows[] = {
     {"User:* has no permission to access Topic:* from *, " NO_POLICY "Pub",
-     "user $1 has no permission to send to topic $2 from $3. An administrator can allow it: crocket set user $1 --produce $2"},
+     "user $1 has no permission to send to topic $2 from $3. An administrator can allow it: crocket set user $1 --produce $2 (or --topic $2, if it also consumes)"},
     {"User:* has no permission to access Topic:* from *, " NO_POLICY "Sub",
-     "user $1 has no permission to read topic $2 from $3. An administrator can allow it: crocket set user $1 --consume $2"},
+     "user $1 has no permission to read topic $2 from $3. An administrator can allow it: crocket set user $1 --consume $2 (or --topic $2, if it also sends)"},
     {"User:* has no permission to access Group:* from *, " NO_POLICY "Sub or Get", NO_GROUP},
     {"User:* has no permission to access Group:* from *, " NO_POLICY "Sub", NO_GROUP},
     {"User:* has no permission to access * from *, no matched policies.",
@@ -29,8 +30,8 @@ static const struct {
      "user $1 has no permission for $2 from $3: a rule denies it. Ask an administrator."},
     {"username cannot be null. Sign in with " SIGN_IN, "this cluster requires a login. Sign in with " SIGN_IN},
     {"username cannot be null.", "this cluster requires a login. Sign in with " SIGN_IN},
-    {"check signature failed.", "the secret is wrong: check ROCKETMQ_SECRET_KEY"},
-    {"User:* is not found.", "there is no user $1: check ROCKETMQ_ACCESS_KEY"},
+    {"check signature failed.", "the secret is wrong: check ROCKETMQ_SECRET_KEY, or the keys of your context"},
+    {"User:* is not found.", "there is no user $1: check ROCKETMQ_ACCESS_KEY, or the keys of your context"},
     {"User:* is disabled.", "user $1 is paused. An administrator can end that: crocket resume user $1"},
     {"The specified * contains illegal characters, allowing only ^[%|a-zA-Z0-9_-]+$",
      "invalid $1 name: use only letters, digits, _ and -"},
@@ -41,13 +42,14 @@ static const struct {
     {"subscription group no permission, *", "group $1 is paused"},
     {"the topic[*] sending message is forbidden", "topic $1 is paused. To end that: crocket resume topic $1"},
     {"Sending message to topic[*] is forbidden.", "topic $1 belongs to the broker: send to another one"},
+    {REM_AT_RISK_TEXT, REM_AT_RISK_TEXT ". It may be stored, so consumers may then get it twice"},
     {"Required message key is missing", "a message for a compacted topic needs a key"},
     {"the message is illegal, maybe msg body or properties length not matched. msg body length limit *B, msg properties "
      "length limit 32KB.",
-     "the message is too large: the limit is $1 bytes (maxMessageSize), and 32 KiB for its properties"},
+     "the message is too large or malformed: the limit is $1 bytes (maxMessageSize), and 32 KiB for its properties"},
     {"timer message illegal, the delay time should not be bigger than the max delay *ms; or if set del msg, the delay "
      "time should be bigger than the current time",
-     "the delay is longer than the maximum of $t (timerMaxDelaySec)"},
+     "the delay is invalid, or longer than the maximum of $t (timerMaxDelaySec)"},
     {"The broker does not support consumer to filter message by SQL92 (enablePropertyFilter=false)",
      "SQL filters are off: start the server with --set enablePropertyFilter=true"},
     {"parse the consumer's subscription failed", "invalid filter"},
@@ -137,12 +139,13 @@ const char *rmq_plain_error(const char *text, char out[PLAIN_ERROR])
     const char *rest = add_plain(plain, remark), *server = verb;
     while (server > text && server[-1] != ' ')
         server--;
-    /* Any server would give a known remark, so its address goes, unless that is part of a longer subject. */
+    /* An error does not always mean that the server has refused: a send may be stored all the same.
+     * Any server would give a known remark, so its address goes, unless that is part of a longer subject. */
     const bool is_subject = server == text || (server - text > 1 && server[-2] == ':');
     if (rest && is_subject)
         snprintf(out, PLAIN_ERROR, "%.*s", (int)(server - text), text);
     else
-        snprintf(out, PLAIN_ERROR, "%.*s refuses: ", (int)(verb - text), text);
+        snprintf(out, PLAIN_ERROR, "%.*s responds: ", (int)(verb - text), text);
     add(out, str_from(plain));
     add_rest(out, rest ? rest : remark);
     return out;

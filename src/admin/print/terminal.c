@@ -149,8 +149,10 @@ static void measure(struct table_layout *l)
     }
 }
 
+/* Wraps the widest text columns until the table fits. A table that cannot fit keeps its cells whole. */
 static void narrow(struct table_layout *l)
 {
+    const struct table_layout whole = *l;
     for (;;) {
         size_t total = 0, *widest = NULL;
         for (size_t i = 0; i < l->count; i++) {
@@ -158,8 +160,12 @@ static void narrow(struct table_layout *l)
             if (l->columns[i].width < 0 && l->widths[i] > (widest ? *widest : NARROWEST))
                 widest = &l->widths[i];
         }
-        if (widest == NULL || total <= l->terminal->width + GAP)
+        if (total <= l->terminal->width + GAP)
             return;
+        if (widest == NULL) {
+            *l = whole;
+            return;
+        }
         --*widest;
     }
 }

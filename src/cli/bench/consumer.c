@@ -162,8 +162,8 @@ static void break_conn(struct consumer *c, struct consumer_conn *k, const char *
 
 void consumer_refused(struct consumer *c, const struct consumer_queue *q, const char *what, const struct rem_command *r)
 {
-    bench_note_error(c->run, "a %s of queue %d was answered %d: %.*s", what, q->spec.queue, r->code,
-                     STR_ARG(r->remark));
+    bench_note_error(c->run, "a %s of queue %d failed: broker answered with code %d: %.*s", what, q->spec.queue,
+                     r->code, STR_ARG(r->remark));
     c->errors++;
 }
 

@@ -225,7 +225,7 @@ static bool is_taken(struct bench_producer *p, struct producer_conn *c, const st
     if (rem_is_stored(r->code))
         return !p->run->options->transaction || commit_half_message(p, c, r);
     p->errors++;
-    bench_note_error(p->run, "a send was answered %d: %.*s", r->code, STR_ARG(r->remark));
+    bench_note_error(p->run, "a send failed: broker answered with code %d: %.*s", r->code, STR_ARG(r->remark));
     return false;
 }
 

@@ -1,6 +1,7 @@
 /* Controls the phases of a benchmark, and prints its results. */
 #include "cli/bench/bench.h"
 
+#include "client/plain_error.h"
 #include "os/clock.h"
 
 #include <inttypes.h>
@@ -242,6 +243,7 @@ void bench_print(const struct bench_options *o, const struct bench_run *run, con
                per_million(r->own_cpu_seconds, r->messages));
     }
     fflush(stdout);
+    char plain[PLAIN_ERROR];
     if (run->first_error[0])
-        fprintf(stderr, "crocket: first error of the run: %s\n", run->first_error);
+        fprintf(stderr, "crocket: first error of the run: %s\n", rmq_plain_error(run->first_error, plain));
 }

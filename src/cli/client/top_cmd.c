@@ -146,6 +146,8 @@ static void draw(struct top_data *d, const struct order *order, const char *trou
     size_t each = room > 4 ? (size_t)room / 2 : 2;
     output_begin_plain(&o, false);  /* while standard output is still the terminal */
     o.terminal.has_colours = false; /* watch_mark would escape them */
+    if (o.terminal.width > 1)
+        o.terminal.width--; /* screen_draw erases the rest of each line, which includes a last column that is filled */
     if (capture_begin(&capture, IGNORED))
         return;
     for (size_t i = 0; i < d->broker_count; i++) {

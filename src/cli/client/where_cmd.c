@@ -6,6 +6,7 @@
 #include "cli/cmd.h"
 #include "client/admin/where.h"
 #include "client/admin/where_discards.h"
+#include "client/plain_error.h"
 #include "client/tls_option.h"
 
 #include <errno.h>
@@ -21,12 +22,19 @@ static const struct arg_option options[] = {
 };
 enum { OPTIONS = sizeof options / sizeof options[0] };
 
+/* A pipe keeps the released text of a refusal. */
+static const char *for_reader(const struct output *o, const char *text, char out[PLAIN_ERROR])
+{
+    return output_is_terminal(o) ? rmq_plain_error(text, out) : text;
+}
+
 static void print_groups(struct output *o, const struct rmq_where *w)
 {
     static const struct column columns[] = {
         {"#Group", "group", -32}, {"#State", "state", -40}, {NULL, NULL, -1, IS_RARE, "Last failure"}};
+    char plain[PLAIN_ERROR];
     if (w->groups_unknown)
-        output_text(o, "  it is unknown which groups read it: %s\n", w->groups_unknown);
+        output_text(o, "  it is unknown which groups read it: %s\n", for_reader(o, w->groups_unknown, plain));
     else if (w->place == PLACE_QUEUE && w->group_count == 0)
         output_text(o, "  no consumer group subscribes to its topic, or has an offset there\n");
     if (w->group_count == 0)
@@ -35,7 +43,7 @@ static void print_groups(struct output *o, const struct rmq_where *w)
     output_table(o, "groups", columns, sizeof columns / sizeof columns[0]);
     for (size_t i = 0; i < w->group_count; i++) {
         char text[WHERE_TEXT];
-        output_cells(o, CELL(w->groups[i].group), CELL(where_state_text(&w->groups[i], text)),
+        output_cells(o, CELL(w->groups[i].group), CELL(for_reader(o, where_state_text(&w->groups[i], text), plain)),
                      CELL(w->groups[i].failure));
         if (w->groups[i].failure.len && !output_is_terminal(o))
             output_text(o, "  last failure: %.*s\n", STR_ARG(w->groups[i].failure));
@@ -96,8 +104,11 @@ static void print_text(struct output *o, const struct rmq_wheres *all)
             "\nMore messages may have this key: at most %d are shown of each broker and topic. Ask for one by its id.\n",
             RMQ_WHERE_MAX);
     output_lines(o, all->gap_count ? STR_LIT("\n") : STR_NULL);
-    for (size_t i = 0; i < all->gap_count; i++)
-        output_text(o, "The result may be incomplete: %.*s\n", STR_ARG(all->gaps[i]));
+    for (size_t i = 0; i < all->gap_count; i++) {
+        char gap[PLAIN_ERROR], plain[PLAIN_ERROR];
+        snprintf(gap, sizeof gap, "%.*s", STR_ARG(all->gaps[i]));
+        output_text(o, "The result may be incomplete: %s\n", for_reader(o, gap, plain));
+    }
 }
 
 static void print(const struct rmq_wheres *all, bool json)

@@ -146,6 +146,21 @@ static const char *message_option(const struct args *a)
     return NULL;
 }
 
+/* Warns if the input begins with JSON that goes on in the next line. */
+static void warn_of_document(struct str text)
+{
+    if (str_starts(text, STR_LIT("\xEF\xBB\xBF")))
+        text = str_skip(text, 3);
+    text = str_trim(text);
+    if (text.len == 0 || (text.ptr[0] != '{' && text.ptr[0] != '['))
+        return;
+    const struct str line = str_trim(first_line(text));
+    const char last = line.ptr[line.len - 1];
+    if (last == '{' || last == '[' || last == ',')
+        fputs("crocket: warning: each line of this JSON becomes a message; --whole sends the document as one\n",
+              stderr);
+}
+
 /* Decides by its first line whether a file has bodies or whole messages. */
 static int begin_lines(struct send_input *input, struct str line, const char *name, struct err *err)
 {
@@ -165,9 +180,6 @@ static int begin_lines(struct send_input *input, struct str line, const char *na
         fputs(
             "crocket: warning: each line of JSON becomes a body; add --json to send the messages that they describe\n",
             stderr);
-    if (str_eqz(str_trim(line), "{") || str_eqz(str_trim(line), "["))
-        fputs("crocket: warning: each line of this JSON becomes a message; --whole sends the document as one\n",
-              stderr);
     if (!input->is_exported) {
         warn_of_encoding(line, name);
         return 0;
@@ -228,8 +240,10 @@ static int send_from(struct send_input *input, int fd, const char *name, bool wh
             rc = err_sys(err, errno, "cannot read %s", name);
         if (whole || rc || (n > 0 && memchr(in.data + in.len - n, '\n', (size_t)n) == NULL))
             continue;
-        if (first)
+        if (first) {
+            warn_of_document(buf_str(&in));
             rc = begin_lines(input, first_line(buf_str(&in)), name, err);
+        }
         first = false;
         if (rc == 0)
             rc = send_lines(input, &in, n == 0, err);
@@ -328,12 +342,14 @@ int cmd_send(int argc, char **argv)
              read_message(&s, &args, &err) || args_i64(&args, "queue", 0, INT32_MAX, &s.queue, &err) ||
              sender_find_queues(&s, &err) || send_all(&input, &err);
     /* The broker's refusal does not have the name, and scripts know the exit code 1 for it. */
-    if (rc && rmq_failure_of(&err) == RMQ_REFUSED && cmd_check_name(str_from(s.topic), &err))
+    const bool is_refused = rc && (rmq_failure_of(&err) == RMQ_REFUSED || rmq_failure_of(&err) == RMQ_FORBIDDEN);
+    if (is_refused && cmd_check_name(str_from(s.topic), &err))
         err.code = EINVAL;
     if (rc)
         rc = cmd_fail(&err);
     if (rc && s.sent)
-        fprintf(stderr, "crocket: %" PRIu64 " messages were sent before the error\n", s.sent);
+        fprintf(stderr, "crocket: %" PRIu64 " %s sent before the error\n", s.sent,
+                s.sent == 1 ? "message was" : "messages were");
     if (input.exported.resender.duplicates)
         fprintf(stderr, "crocket: up to %" PRIu64 " messages %s stored twice, with the same message id\n",
                 input.exported.resender.duplicates, rc ? "after that line are stored already, or" : "are");

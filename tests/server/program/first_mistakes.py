@@ -5,7 +5,7 @@ import re
 import shlex
 from pathlib import Path
 
-from harness.servers import crocket, exits, servers
+from harness.servers import crocket, exits, screen, servers
 from harness.users import USERS, environment, secret_of
 
 TABLE = Path(__file__).resolve().parents[2] / "harness/data/first-mistakes.tsv"
@@ -48,6 +48,11 @@ assert len(rows) >= 30
 # A consumer keeps trying, and says why it gets nothing.
 said = crocket("consume orders -g billing --timeout 2s", env=WHO["shop"]).stderr
 assert "crocket set user shop --group billing" in said and "code" not in said, said
+
+# The search meets topics of the broker that an application's user may not read.
+crocket("send orders -m x --key k", env=WHO["shop"])
+shown = screen("where k -t orders", **{key: value for key, value in WHO["shop"].items() if key.startswith("ROCKETMQ_")})
+assert "has no permission" in shown and "code" not in shown, shown
 
 # Scripts match the server's own words.
 exits(1, "answered with code 16: User:shop has no permission to access", "admin topicStatus -t payments", env=WHO["shop"])

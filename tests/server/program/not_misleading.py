@@ -27,7 +27,8 @@ crocket("create topic orders")
 
 DOCUMENT = '{\n  "order": 17\n}\n'
 assert warns("--whole", "send orders", input=DOCUMENT).count("SEND_OK") == 3
-warns("--whole", "send orders", input="[\n1\n]\n")
+for shape in "[\n1\n]\n", '[{\n"a": 1\n}]\n', '{ "a": 1,\n"b": 2 }\n', "\n" + DOCUMENT, "\ufeff" + DOCUMENT:
+    warns("--whole", "send orders", input=shape)
 is_silent("send orders --whole", input=DOCUMENT)
 is_silent("send orders", input='{"order": 17}\n{"order": 18}\n')
 
@@ -47,7 +48,7 @@ for options, result in {
     "--transaction rollback": "rolled back: nobody will receive it",
     "--transaction unknown": "its transaction is open",
 }.items():
-    assert re.fullmatch(rf"\w+  {result}\n", screen(f"send orders -m x {options}")), options
+    assert re.fullmatch(rf"\w+  SEND_OK  {result}\n", screen(f"send orders -m x {options}")), options
     assert re.fullmatch(r"\w+  SEND_OK  \S+:\d+:\d+\n", crocket(f"send orders -m x {options}").stdout), options
 assert re.fullmatch(r"\w+  SEND_OK  \S+:\d+:\d+\n", screen("send orders -m x"))
 

@@ -59,6 +59,7 @@ crocket(f"create topic {LONG}")
 for columns in 100, 80:
     rows = shows("topics", columns=columns).splitlines()
     assert "".join(row.split()[0] for row in rows[1:-1]) == LONG, rows
+assert LONG in screen("topics", columns=40)
 
 # Users' text stays text, and wide characters keep the columns straight.
 for name, keys in ("one", "\x1b[31m"), ("two", "密钥"):
