@@ -35,6 +35,15 @@ paths:
                 required: [nameServers, brokers]
                 properties:
                   nameServers: {type: string}
+                  away:
+                    type: array
+                    description: Brokers that the name servers remember, and that do not run
+                    items:
+                      required: [name, address, stopped]
+                      properties:
+                        name: {type: string}
+                        address: {type: string}
+                        stopped: {type: boolean, description: "It was shut down cleanly, or has been dead for days"}
                   mirrored:
                     type: array
                     description: Topics that are in two regions
@@ -82,16 +91,11 @@ paths:
                 required: [well, findings]
                 properties:
                   well: {type: boolean, description: No finding is a problem}
-                  findings:
+                  findings: {type: array, items: {$ref: "#/components/schemas/Finding"}}
+                  machines:
                     type: array
-                    items:
-                      required: [kind, name, text, mend, words]
-                      properties:
-                        kind: {type: string, enum: [problem, note]}
-                        name: {type: string, description: 'Its name in docs/troubles.md, such as "disk-refuses"'}
-                        text: {type: string}
-                        mend: {type: string, description: What to do}
-                        words: {type: array, items: {type: string}, description: 'The values in the text: names, addresses, numbers'}
+                    description: One finding for each machine that is down. It sums up the findings with the same `machine`
+                    items: {$ref: "#/components/schemas/Finding"}
   /api/history:
     get:
       summary: Values over time
@@ -1392,6 +1396,15 @@ components:
               total: {type: integer, description: "Topics that can move, when all are asked for"}
               rest: {type: integer, description: "When none of the last topics is on a drained broker: what it still has for consumers, such as retries and delayed messages"}
   schemas:
+    Finding:
+      required: [kind, name, text, mend, words]
+      properties:
+        kind: {type: string, enum: [problem, note]}
+        name: {type: string, description: 'Its name in docs/troubles.md, such as "disk-refuses"'}
+        text: {type: string}
+        mend: {type: string, description: What to do}
+        words: {type: array, items: {type: string}, description: 'The values in the text: names, addresses, numbers'}
+        machine: {type: string, description: 'The machine that is down, if that is the cause'}
     Attributes:
       description: 'Such as expire.after or consume.rate. In a request "" removes one, and those that are absent stay'
       type: object

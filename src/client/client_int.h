@@ -84,6 +84,9 @@ int rmq_note_members(struct rmq_client *c, struct err *err);
 
 /* Returns the name servers to ask: for an impatient client those that answer soon, otherwise all. */
 const char *rmq_answering_namesrvs(struct rmq_client *c);
+/* For a pool: checks that several clients share, on any threads. Returns NULL if out of memory. */
+struct probe *rmq_probe_new_shared(int64_t timeout_ms);
+void rmq_probe_share(struct rmq_client *c, struct probe *p); /* makes a new client impatient */
 void rmq_probe_end(struct probe *p);
 
 /* ---- answer.c: helpers to read the JSON of answers ---- */

@@ -9,6 +9,7 @@
 #include "client/peers.h"
 
 #include "base/map_value.h"
+#include "client/client_int.h"
 #include "client/sync_client.h"
 #include "os/clock.h"
 #include "wire/remoting/signature.h"
@@ -23,6 +24,7 @@ struct peers {
     int64_t timeout_ms;
     const _Atomic int64_t *cluster_id;
     struct brokers *brokers;
+    struct probe *probe; /* NULL: the clients are not impatient */
     pthread_mutex_t lock;
     struct map silent; /* server -> int64_t: until which monotonic time */
     struct peer *idle;
@@ -39,6 +41,16 @@ struct peers *peers_new(int64_t timeout_ms)
     }
     p->timeout_ms = timeout_ms;
     pthread_mutex_init(&p->lock, NULL);
+    return p;
+}
+
+struct peers *peers_new_impatient(int64_t timeout_ms)
+{
+    struct peers *p = peers_new(timeout_ms);
+    if (p && (p->probe = rmq_probe_new_shared(timeout_ms)) == NULL) {
+        peers_free(p);
+        return NULL;
+    }
     return p;
 }
 
@@ -67,6 +79,7 @@ void peers_free(struct peers *p)
         next = peer->next;
         free_peer(peer);
     }
+    rmq_probe_end(p->probe);
     brokers_free(p->brokers);
     map_free(&p->silent, free);
     pthread_mutex_destroy(&p->lock);
@@ -103,6 +116,8 @@ static struct peer *take_peer(struct peers *p, const char *namesrv, const struct
         err_set(err, ENOMEM, "out of memory for asking another server");
         return NULL;
     }
+    if (p->probe && peer->client.probe == NULL)
+        rmq_probe_share(&peer->client, p->probe);
     atomic_fetch_add(&p->lent, 1);
     peer->client.namesrv = namesrv;
     peer->client.cluster_id = p->cluster_id;

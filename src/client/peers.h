@@ -22,7 +22,9 @@ struct peer {
 };
 
 struct peers *peers_new(int64_t timeout_ms); /* timeout_ms limits each connect and each answer. NULL: out of memory */
-void peers_free(struct peers *p);            /* all clients must have been returned before */
+/* The same, for callers whom a person waits for: the clients are impatient (client.h), and share what they find out. */
+struct peers *peers_new_impatient(int64_t timeout_ms);
+void peers_free(struct peers *p); /* all clients must have been returned before */
 /* Makes servers of other clusters refuse the requests. Call before the first client is lent; *id may change later. */
 void peers_keep_to_cluster(struct peers *p, const _Atomic int64_t *id);
 struct brokers *peers_brokers(const struct peers *p); /* returns the table of brokers */

@@ -2,7 +2,7 @@
  * Checks which servers answer. When a client learns of several servers, one thread for each sends a simple request, all
  * in parallel. The client continues, and waits for a check only before it sends a request to that server. So a silent
  * machine costs one timeout, however many requests the client has, and none if it is not used. Hanging threads are not
- * waited for; late answers still count.
+ * waited for; late answers still count. The clients of a pool share their checks.
  *
  * A check cannot tell a silent server from one whose workers are busy for a moment. That costs a reading tool a part of
  * its output, but would end a change halfway. So a client that waits out failovers uses checks only to choose a name server.
@@ -19,10 +19,13 @@ enum {
     PROBED_MAX = 128,
     /* Time limit once other servers have answered: more than 1 s, after which a lost packet is sent again. */
     ENOUGH_MS = 1300,
-    FIRST_MS = 100, /* time limit for the other name servers, once one has answered */
+    /* Time limit for the other name servers once one has answered, and for a server that was silent at its last check. */
+    FIRST_MS = 100,
     /* A server may take this many times longer than the others, if the machine is busy or the network is slow. */
     SLOWER = 5,
     AGAIN_MS = 5000,
+    SHARED_AGAIN_MS = 1000, /* a pool lives long: for so long its callers may wait for a server that has just failed */
+    UNUSED_MS = 60000,
 };
 
 struct probed {
@@ -31,11 +34,12 @@ struct probed {
     int64_t asked_ms; /* time of the last check; 0: not checked yet */
     /* Refuses: the server refuses connections, so requests fail at once and need no check. */
     bool asking, answers, refuses;
+    bool was_silent; /* at the last check that has ended */
 };
 
 struct probe {
-    atomic_size_t users; /* references of the client and of the threads; the last one frees the struct */
-    int64_t timeout_ms;
+    atomic_size_t users; /* references of the clients and of the threads; the last one frees the struct */
+    int64_t timeout_ms, again_ms;
     pthread_mutex_t lock; /* protects all members below */
     pthread_cond_t news;
     int64_t took_ms; /* latency of the last answer that was in time; -1: none yet */
@@ -93,8 +97,9 @@ static void ask_one(void *arg)
         p->took_ms = took;
     one->answers = error == 0;
     one->refuses = error && error != ETIMEDOUT && error != EHOSTUNREACH;
+    one->was_silent = error && !one->refuses;
     one->asking = false;
-    pthread_cond_signal(&p->news);
+    pthread_cond_broadcast(&p->news);
     pthread_mutex_unlock(&p->lock);
     release_probe(p);
 }
@@ -103,7 +108,7 @@ static void ask_one(void *arg)
 static void ask(struct probed *one)
 {
     int64_t now = clock_mono_ms();
-    if (one->asking || (one->asked_ms && now - one->asked_ms < AGAIN_MS))
+    if (one->asking || (one->asked_ms && now - one->asked_ms < one->probe->again_ms))
         return;
     one->asked_ms = now;
     one->asking = true;
@@ -118,7 +123,7 @@ static void ask(struct probed *one)
 
 /* ---- table of servers ---- */
 
-static struct probe *new_probe(const struct rmq_client *c)
+static struct probe *new_probe(int64_t timeout_ms, int64_t again_ms)
 {
     struct probe *p = calloc(1, sizeof *p);
     if (p == NULL)
@@ -126,9 +131,22 @@ static struct probe *new_probe(const struct rmq_client *c)
     atomic_init(&p->users, 1);
     pthread_mutex_init(&p->lock, NULL);
     pthread_cond_init(&p->news, NULL);
-    p->timeout_ms = c->timeout_ms;
+    p->timeout_ms = timeout_ms;
+    p->again_ms = again_ms;
     p->took_ms = -1;
     return p;
+}
+
+struct probe *rmq_probe_new_shared(int64_t timeout_ms)
+{
+    return new_probe(timeout_ms, SHARED_AGAIN_MS);
+}
+
+void rmq_probe_share(struct rmq_client *c, struct probe *p)
+{
+    atomic_fetch_add(&p->users, 1);
+    c->probe = p;
+    c->impatient = true;
 }
 
 static struct probed *find_server(struct probe *p, struct str address)
@@ -139,15 +157,25 @@ static struct probed *find_server(struct probe *p, struct str address)
     return NULL;
 }
 
+/* Returns an entry for another server, or NULL. Addresses come and go while a pool lives. */
+static struct probed *find_room(struct probe *p)
+{
+    if (p->count < PROBED_MAX)
+        return &p->at[p->count++];
+    for (struct probed *one = p->at; one < p->at + p->count; one++)
+        if (!one->asking && one->asked_ms && clock_mono_ms() - one->asked_ms > UNUSED_MS)
+            return one;
+    return NULL;
+}
+
 /* Returns the entry of a server, and adds it if necessary. Returns NULL if the table is full; requests to such a server
  * wait as usual. */
 static struct probed *find_or_add(struct probe *p, struct str address)
 {
     struct probed *one = find_server(p, address);
-    if (one || address.len == 0 || address.len >= sizeof one->address || p->count == PROBED_MAX)
+    if (one || address.len == 0 || address.len >= sizeof one->address || (one = find_room(p)) == NULL)
         return one;
-    one = &p->at[p->count++];
-    one->probe = p;
+    *one = (struct probed){.probe = p};
     memcpy(one->address, address.ptr, address.len);
     return one;
 }
@@ -156,7 +184,7 @@ static void probe_servers(struct rmq_client *c, struct str servers)
 {
     struct probed *first = NULL, *one;
     struct str address;
-    if (!c->impatient || (c->probe == NULL && (c->probe = new_probe(c)) == NULL))
+    if (!c->impatient || (c->probe == NULL && (c->probe = new_probe(c->timeout_ms, AGAIN_MS)) == NULL))
         return;
     pthread_mutex_lock(&c->probe->lock);
     while (str_split(&servers, ';', &address)) {
@@ -198,8 +226,10 @@ bool rmq_is_silent(const struct rmq_client *c, const char *address)
     if (p == NULL || c->failover)
         return false;
     pthread_mutex_lock(&p->lock);
-    const struct probed *one = find_server(p, str_from(address));
-    while (one && wait_for(p, one, ENOUGH_MS))
+    struct probed *one = find_server(p, str_from(address));
+    if (one && one->was_silent) /* it may be back */
+        ask(one);
+    while (one && wait_for(p, one, one->was_silent ? FIRST_MS : ENOUGH_MS))
         ;
     bool silent = one && one->asked_ms && !one->answers && !one->refuses;
     pthread_mutex_unlock(&p->lock);

@@ -35,6 +35,14 @@ export interface Cluster {
   nameServers: string;
   brokers: Broker[];
   mirrored: Mirrored[];
+  away: Away[];
+}
+
+/** A broker that does not run. */
+export interface Away {
+  name: string;
+  address: string;
+  stopped: boolean;
 }
 
 export interface Page<T> {
@@ -352,10 +360,21 @@ export interface Plan {
   rest?: number;
 }
 
-/** What is wrong, the worst first. */
+export interface Finding {
+  kind: "problem" | "note";
+  name: string;
+  text: string;
+  mend: string;
+  words: string[];
+  /** The machine that is down, if that is the cause. */
+  machine?: string;
+}
+
+/** What is wrong, the worst first. Each of `machines` sums up the findings of its machine. */
 export interface Health {
   well: boolean;
-  findings: { kind: "problem" | "note"; name: string; text: string; mend: string; words: string[] }[];
+  findings: Finding[];
+  machines: Finding[];
 }
 
 /** perSecond is only for charts: the server counts per minute. */

@@ -1,7 +1,7 @@
 /** Whether the cluster is healthy, by the rules of "crocket doctor". */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import type { Health } from "./api";
+import type { Finding, Health } from "./api";
 import { count } from "./format";
 import { Advice, link, useAnswer } from "./parts";
 import { findingTexts, groupOf } from "./sentences";
@@ -9,7 +9,7 @@ import { t } from "./words";
 
 const AGAIN_MS = 15_000;
 
-function Finding(props: { of: Health["findings"][number] }): JSX.Element {
+function Told(props: { of: Finding }): JSX.Element {
   const [text, mend] = findingTexts(props.of);
   const name = groupOf(props.of);
   return (
@@ -21,17 +21,31 @@ function Finding(props: { of: Health["findings"][number] }): JSX.Element {
   );
 }
 
+/** The findings that a machine which is down has caused. */
+function Caused(props: { by: Finding; all: Finding[] }): JSX.Element | null {
+  const caused = props.all.filter((one) => one.machine === props.by.machine);
+  if (props.by.machine === undefined) return null;
+  return (
+    <details>
+      <summary>{t("Details")}: {count(caused.length)}</summary>
+      <ul>{caused.map((one) => <li><Told of={one} /></li>)}</ul>
+    </details>
+  );
+}
+
 function Findings(props: { health: Health }): JSX.Element {
   const [open, setOpen] = useState(false);
-  const { well, findings } = props.health;
-  const [worst, ...others] = well ? [undefined, ...findings] : findings;
+  const { well, findings, machines } = props.health;
+  const faults = [...machines, ...findings.filter((one) => one.machine === undefined)];
+  const [worst, ...others] = well ? [undefined, ...faults] : faults;
   return (
     <div class="health" data-kind={worst?.kind ?? "well"}>
-      <p role="status">{worst === undefined ? <><strong>{t("Healthy")}</strong><span class="soft">{t("No problem found in name servers, brokers or consumer groups")}</span></> : <Finding of={worst} />}</p>
+      <p role="status">{worst === undefined ? <><strong>{t("Healthy")}</strong><span class="soft">{t("No problem found in name servers, brokers or consumer groups")}</span></> : <Told of={worst} />}</p>
       {others.length > 0 && (
         <button aria-expanded={open} onClick={() => setOpen(!open)}>{t(well ? "Notes" : "More findings")}: {count(others.length)}</button>
       )}
-      {open && <ul>{others.map((one) => one && <li><Finding of={one} /></li>)}</ul>}
+      {worst !== undefined && <Caused by={worst} all={findings} />}
+      {open && <ul>{others.map((one) => one && <li><Told of={one} /><Caused by={one} all={findings} /></li>)}</ul>}
     </div>
   );
 }

@@ -1,5 +1,5 @@
 /** The server's sentences in Chinese: events and troubles from the server's tables, and reasons by their patterns. What is missing stays English. */
-import type { Happening, Health } from "./api";
+import type { Finding, Happening } from "./api";
 import { time } from "./format";
 import table from "./history.def";
 import listed from "./troubles.def";
@@ -16,7 +16,7 @@ for (const [, name = "", text = "", mend = ""] of listed.matchAll(/^TROUBLE\(\w+
 /** Which value of a trouble names a consumer group. */
 const groupPlaces = new Map([...listed.matchAll(/^TROUBLE\(\w+, *"(.*?)".*\n.*?(?<!replica |producer of the )group \{(\d)\}/gm)].map(([, name, place]) => [name, Number(place)]));
 
-export function groupOf(finding: Health["findings"][number]): string | undefined {
+export function groupOf(finding: Finding): string | undefined {
   return finding.words[groupPlaces.get(finding.name) ?? -1];
 }
 
@@ -92,7 +92,7 @@ export function eventTexts(event: Happening): [text: string, mend: string] {
 }
 
 /** What "crocket doctor" has found, and what to do. */
-export function findingTexts(finding: Health["findings"][number]): [text: string, mend: string] {
+export function findingTexts(finding: Finding): [text: string, mend: string] {
   const chinese = currentLanguage() === "en" ? undefined : troubles[finding.name];
   return chinese === undefined ? [finding.text, finding.mend] : [fill(chinese[0], finding.words), fill(chinese[1], finding.words)];
 }

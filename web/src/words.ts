@@ -420,6 +420,10 @@ const chinese: Record<string, string> = {
   "Older items, which crocket admin listTrash shows": "更早的项目，可用 crocket admin listTrash 查看",
   "The topic comes back with its messages, and its groups continue where they were": "主题及其消息将恢复，各消费组从原来的位点继续",
   "The messages are stored again. Consumers may get some of them twice": "这些消息将被重新存储，消费者可能重复收到其中一部分",
+  "Details": "详情",
+  "stopped": "已停止",
+  "down": "宕机",
+  "up": "正常",
 };
 
 /** The titles of attributes. */

@@ -18,21 +18,54 @@ static const struct arg_option options[] = {
 };
 enum { OPTIONS = sizeof options / sizeof options[0] };
 
+static const char *kind_of(const struct finding *f)
+{
+    return trouble_info[f->trouble].kind == FINDING_NOTE ? "note" : "PROBLEM";
+}
+
+static void print_json(struct output *out, const char *name, const struct finding *all, size_t count)
+{
+    static const struct column columns[] = {
+        {NULL, "kind", 0}, {NULL, "text", 0}, {NULL, "mend", 0}, {NULL, "name", 0}, {NULL, "machine", 0}};
+    output_rows(out, name, columns, 5);
+    for (const struct finding *f = all; f < all + count; f++)
+        output_cells(out, CELL(kind_of(f)), CELL(f->text), CELL(f->mend), CELL(trouble_info[f->trouble].name),
+                     CELL(f->machine));
+    output_table_end(out);
+}
+
+static void print_finding(struct output *out, const struct finding *f)
+{
+    output_text(out, "%-8s %.*s\n         %.*s\n", kind_of(f), STR_ARG(f->text), STR_ARG(f->mend));
+}
+
+/* The machine's advice covers its findings, except for failures. */
+static void print_machine(struct output *out, const struct finding *machine, const struct findings *found)
+{
+    print_finding(out, machine);
+    for (const struct finding *f = found->items; f < found->items + found->count; f++) {
+        if (!str_eq(f->machine, machine->machine))
+            continue;
+        output_text(out, "         - %.*s\n", STR_ARG(f->text));
+        if (trouble_info[f->trouble].kind == FINDING_FAILURE)
+            output_text(out, "           %.*s\n", STR_ARG(f->mend));
+    }
+}
+
 /* Prints the findings, and returns the number of problems. */
 static size_t print(struct output *out, const struct findings *found)
 {
-    static const struct column columns[] = {{NULL, "kind", 0}, {NULL, "text", 0}, {NULL, "mend", 0}, {NULL, "name", 0}};
     size_t problems = 0;
-    output_rows(out, "findings", columns, 4);
-    for (size_t i = 0; i < found->count; i++) {
-        const struct finding *f = &found->items[i];
-        const struct trouble_info *trouble = &trouble_info[f->trouble];
-        const char *kind = trouble->kind == FINDING_NOTE ? "note" : "PROBLEM";
-        problems += trouble->kind != FINDING_NOTE;
-        output_cells(out, CELL(kind), CELL(f->text), CELL(f->mend), CELL(trouble->name));
-        output_text(out, "%-8s %.*s\n         %.*s\n", kind, STR_ARG(f->text), STR_ARG(f->mend));
+    print_json(out, "findings", found->items, found->count);
+    if (found->machine_count)
+        print_json(out, "machines", found->machines, found->machine_count);
+    for (size_t i = 0; i < found->machine_count; i++)
+        print_machine(out, &found->machines[i], found);
+    for (const struct finding *f = found->items; f < found->items + found->count; f++) {
+        problems += trouble_info[f->trouble].kind != FINDING_NOTE;
+        if (str_is_null(f->machine))
+            print_finding(out, f);
     }
-    output_table_end(out);
     if (found->count == 0)
         output_text(out, "Nothing found: name servers, brokers and groups are healthy.\n");
     return problems;

@@ -9,6 +9,7 @@ static const char introduction[] =
     "\n"
     "`crocket doctor` and the [console](console.md) check a cluster and report these findings, each with its fix.\n"
     "`crocket doctor --json` and `/api/health` also return their names, which never change.\n"
+    "If a machine is down, one finding says what that means, and its other findings stand beneath it. JSON has it in `machines`.\n"
     "\n"
     "A finding appears within 60 s and fires the [alert](monitoring.md#prometheus) `RocketMQTrouble`, unless its entry gives\n"
     "another time or alert. Some also leave an event in `crocket history`. A server that was stopped cleanly has 45 s to return.\n";

@@ -115,10 +115,10 @@ const listed = (/** @type {object[]} */ items) => ({ items, total: items.length,
 /** @type {Record<string, (given: URLSearchParams) => object>} */
 const answers = {
   session: () => ({ administrator: true, changes: true, needed: false }),
-  health: () => ({ well: true, findings: [] }),
+  health: () => ({ well: true, findings: [], machines: [] }),
   history: past,
   events: (given) => ({ items: events.filter((one) => (given.get("group") ?? one.words[0]) === one.words[0] && one.at >= Number(given.get("from")) && one.at < Number(given.get("to"))), silent: [] }),
-  cluster: () => ({ nameServers: "10.0.0.1:9876;10.0.0.2:9876;10.0.0.3:9876", brokers, mirrored: [] }),
+  cluster: () => ({ nameServers: "10.0.0.1:9876;10.0.0.2:9876;10.0.0.3:9876", brokers, mirrored: [], away: [] }),
   topics: () => listed([]),
   topic: () => ({ name: "orders", in: 612, bytes: 412e9, bytesLastHour: 590e6, retention: 30 * 24 * HOUR, attributes: {}, queues: [], routes: [], groups: ["billing", "mail", "search"] }),
   flow: () => ({ producers: [{ address: "10.0.0.9:1", group: "shop", client: "10.0.0.9@1" }, { address: "10.0.0.8:1", group: "shop", client: "10.0.0.8@1" }], in: 612, groups: ["billing", "mail", "warehouse"].map((name) => groups.find((one) => one.name === name)) }),

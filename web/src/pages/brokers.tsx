@@ -1,14 +1,14 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import type { Broker, Cluster, Effect, Replicas, Waiting } from "../api";
+import type { Away, Broker, Cluster, Effect, Replicas, Waiting } from "../api";
 import { Dialog, Form, mayChange } from "../change";
 import { bytes, count, percent, rate, time } from "../format";
 import { ofGroup } from "../events";
 import { History, type Wanted } from "../history";
-import { Filter, grouped, link, Loaded, sum, Table, useAnswer, type Place } from "../parts";
+import { Filter, grouped, link, Loaded, sum, Table, useAnswer, type Column, type Place } from "../parts";
 import { t } from "../words";
 
-function hostOf(broker: Broker): string {
+function hostOf(broker: Broker | Away): string {
   return broker.address.replace(/:\d+$/, "");
 }
 
@@ -55,24 +55,54 @@ function joined(brokers: Broker[], member: "in" | "out" | "disk" | "since" | "ol
   return values.length === 0 ? undefined : join(...values);
 }
 
-/** A row for each host, with the masters and replicas that run there. */
-export function Machines(props: { brokers: Broker[] }): JSX.Element {
+interface Machine {
+  host: string;
+  brokers: Broker[];
+  away: Away[];
+}
+
+function machinesOf({ brokers, away }: Cluster): Machine[] {
   const order = (a: string, b: string): number => a.localeCompare(b, undefined, { numeric: true });
+  return [...new Set([...brokers, ...away].map(hostOf))].sort(order).map((host) => ({
+    host,
+    brokers: brokers.filter((b) => hostOf(b) === host).sort((a, b) => order(a.name, b.name)),
+    away: away.filter((b) => hostOf(b) === host),
+  }));
+}
+
+function State(props: { of: Machine }): JSX.Element {
+  const { brokers, away } = props.of;
+  if (brokers.length === 0 && away.every((b) => b.stopped)) return <span class="badge paused">{t("stopped")}</span>;
+  if (brokers.every((b) => b.error !== undefined)) return <span class="badge down">{t("down")}</span>;
+  const missing = [...away.filter((b) => !b.stopped), ...brokers.filter((b) => b.error !== undefined)];
+  if (missing.length > 0) return <span class="bad wrap">{t("down")}: {missing.map((b) => b.name).join(", ")}</span>;
+  const unwell = brokers.find((b) => b.health !== undefined && b.health !== "healthy")?.health;
+  return unwell === undefined ? <span class="good">{t("up")}</span> : <Verdict name={unwell} />;
+}
+
+/** A row for each host, with the masters and replicas that run there. brief: for half of a page. */
+export function Machines(props: { cluster: Cluster; brief?: boolean }): JSX.Element {
   const total = (...values: number[]): number => sum(values, (n) => n);
+  const unlessBrief = (...columns: Column<Machine>[]): Column<Machine>[] => (props.brief ? [] : columns);
   return (
     <Table
       name={t("Machines")}
-      items={grouped([...props.brokers].sort((a, b) => order(hostOf(a), hostOf(b)) || order(a.name, b.name)), hostOf)}
+      items={machinesOf(props.cluster)}
       columns={[
-        { title: t("Machine"), cell: ([first]) => hostOf(first) },
-        { title: t("Master of"), cell: (all) => <BrokerLinks brokers={all.filter((b) => b.id === 0)} /> },
-        { title: t("Replica of"), cell: (all) => <BrokerLinks brokers={all.filter((b) => b.id !== 0)} /> },
-        { title: t("Version"), cell: (all) => <Versions brokers={all} /> },
-        { title: t("In/s"), number: true, cell: (all) => rate(joined(all, "in", total)) },
-        { title: t("Fetched/s"), number: true, cell: (all) => rate(joined(all, "out", total)) },
-        { title: t("Disk"), number: true, cell: (all) => percent(joined(all, "disk", Math.max)) },
-        { title: t("Running since"), cell: (all) => time(joined(all, "since", Math.min)) },
-        { title: t("Oldest message"), cell: (all) => time(joined(all, "oldest", Math.min)) },
+        { title: t("Machine"), cell: (m) => m.host },
+        { title: t("State"), cell: (m) => <State of={m} /> },
+        { title: t("Master of"), cell: (m) => <BrokerLinks brokers={m.brokers.filter((b) => b.id === 0)} /> },
+        ...unlessBrief(
+          { title: t("Replica of"), cell: (m) => <BrokerLinks brokers={m.brokers.filter((b) => b.id !== 0)} /> },
+          { title: t("Version"), cell: (m) => <Versions brokers={m.brokers} /> },
+        ),
+        { title: t("In/s"), number: true, cell: (m) => rate(joined(m.brokers, "in", total)) },
+        ...unlessBrief({ title: t("Fetched/s"), number: true, cell: (m) => rate(joined(m.brokers, "out", total)) }),
+        { title: t("Disk"), number: true, cell: (m) => percent(joined(m.brokers, "disk", Math.max)) },
+        ...unlessBrief(
+          { title: t("Running since"), cell: (m) => time(joined(m.brokers, "since", Math.min)) },
+          { title: t("Oldest message"), cell: (m) => time(joined(m.brokers, "oldest", Math.min)) },
+        ),
       ]}
     />
   );
@@ -109,7 +139,7 @@ export function Brokers(): JSX.Element {
         {(cluster) => (
           <>
             <p class="soft">{t("Name servers")}: {cluster.nameServers}</p>
-            <Machines brokers={cluster.brokers} />
+            <Machines cluster={cluster} />
           </>
         )}
       </Loaded>

@@ -70,7 +70,7 @@ export function Overview(): JSX.Element {
               <Tile title={t("Highest disk usage")}>{percent(Math.max(0, ...cluster.brokers.map((b) => b.disk ?? 0)))}</Tile>
             </dl>
             <h2>{t("Machines")}</h2>
-            <Machines brokers={cluster.brokers} />
+            <Machines cluster={cluster} />
             {cluster.mirrored.length > 0 && <Copies topics={cluster.mirrored} />}
           </>
         )}

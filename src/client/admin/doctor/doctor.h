@@ -13,11 +13,14 @@ struct finding {
     struct str text;
     struct str mend;                  /* what the operator can do about it */
     struct str words[TROUBLE_VALUES]; /* values of both texts, for their translation; null strings behind the last */
+    struct str machine;               /* host of the machine that is down, if that is the cause; otherwise null */
 };
 
 struct findings {
     struct finding *items; /* failures, problems, their possible symptoms, notes; each in the order of the checks */
     size_t count;
+    struct finding *machines; /* one for each machine that is down. It sums up the items with the same `machine` */
+    size_t machine_count;
     struct str refused; /* reason why brokers refuse this user, so that their state is unknown; null if they answer */
 };
 

@@ -197,10 +197,7 @@ void doctor_finds_ignored(struct doctor *d, struct str name, const char *address
 void doctor_checks_settings(struct doctor *d)
 {
     struct settings_check c = {d};
-    const char *namesrv = d->client.namesrv;
-    for (size_t i = d->namesrvs.count; i-- > 0;)
-        namesrv = d->namesrvs.items[i].err.code ? namesrv : d->namesrvs.items[i].address;
-    if (rmq_init(&c.client, namesrv, TABLE_MS, IGNORED)) {
+    if (rmq_init(&c.client, d->client.namesrv, TABLE_MS, IGNORED)) {
         d->no_memory = true;
         return;
     }

@@ -117,6 +117,13 @@ void api_list(struct api *a, struct api_item *items, size_t n, void (*write)(str
 
 /* ---- addresses of brokers ---- */
 
+int api_queues(struct api *a, struct str topic, struct rmq_queue **queues, size_t *n)
+{
+    struct rmq_brokers probed;
+    (void)rmq_topic_brokers(a->client, topic, &probed, IGNORED);
+    return rmq_queues(a->client, topic, TOPIC_PERM_READ, queues, n, &a->err);
+}
+
 const char *api_broker(struct api *a, struct str name, int64_t id)
 {
     struct cluster_info info;

@@ -68,6 +68,9 @@ void api_list(struct api *a, struct api_item *items, size_t n, void (*write)(str
 
 /* ---- brokers: pages send their names, never an address ---- */
 
+/* Returns the queues of a topic for reading. Requests for those of a silent broker fail at once. */
+int api_queues(struct api *a, struct str topic, struct rmq_queue **queues, size_t *n);
+
 /* Returns the address of the broker with this name and id (0: the master). On failure returns NULL and sets a->err. */
 const char *api_broker(struct api *a, struct str name, int64_t id);
 

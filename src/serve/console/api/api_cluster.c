@@ -1,6 +1,7 @@
 /* The brokers of the cluster, with their rates and disk usage, and how far their copies of another region's topics are behind. */
 #include "client/admin/broker.h"
 #include "client/admin/mirror_lag.h"
+#include "client/members.h"
 #include "serve/console/api/api.h"
 
 static void write_state(struct jw *w, const struct kv_table *t)
@@ -31,6 +32,22 @@ static bool write_broker(struct api *a, const struct broker_data *b, const struc
         jw_kstr(w, "error", str_from(err.text));
     jw_end_object(w);
     return answers;
+}
+
+/* Routes no longer have the brokers of a machine that is down, but name servers remember them. */
+static void write_away(struct api *a)
+{
+    struct rmq_members m;
+    if (rmq_members(a->client, NULL, &m, IGNORED))
+        m.count = 0;
+    jw_karray(&a->out, "away");
+    for (size_t i = 0; i < m.count; i++)
+        for (const struct rmq_member *r = m.groups[i].replicas; r < m.groups[i].replicas + m.groups[i].replica_count;
+             r++)
+            if (r->presence != RMQ_PRESENT)
+                jw_object(&a->out, JW("name", m.groups[i].name), JW("address", r->address),
+                          JW_BOOL("stopped", r->presence == RMQ_SHUT_DOWN));
+    jw_end_array(&a->out);
 }
 
 static void write_if_known(struct jw *w, const char *name, bool known, int64_t value)
@@ -73,5 +90,6 @@ int api_cluster(struct api *a)
     for (size_t i = 0; i < n; i++)
         write_mirrored(&a->out, &lags[i]);
     jw_end_array(&a->out);
+    write_away(a);
     return 0;
 }

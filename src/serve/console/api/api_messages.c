@@ -132,7 +132,7 @@ static int newest_of(struct message_search *s, struct str topic)
     struct err err;
     size_t n;
     int64_t begin = clock_mono_ms();
-    if (rmq_queues(s->a->client, topic, TOPIC_PERM_READ, &queues, &n, &s->a->err))
+    if (api_queues(s->a, topic, &queues, &n))
         return -1;
     jw_karray(&s->a->out, "errors");
     if (n == 0) /* dead-letter topics made by RocketMQ before 4.9.2 do not permit reading */

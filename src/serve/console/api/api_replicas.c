@@ -125,6 +125,7 @@ int api_replicas(struct api *a)
             rmq_broker_config(a->client, all[i].address, &config, IGNORED) == 0)
             controllers = rmq_config_value(config, "controllerAddr");
     }
+    rmq_probe(a->client, controllers);
     const struct rmq_copies *known = ask_controllers(a, controllers, name);
     jw_members(&a->out, JW("name", name), JW("cluster", b->cluster));
     write_replicas(a, all, b->addr_count, known);

@@ -79,7 +79,7 @@ int api_tail(struct api *a)
     struct rmq_queue *queues;
     size_t n, failed = 0;
     int64_t *at;
-    if (str_is_null(topic) || rmq_queues(a->client, topic, TOPIC_PERM_READ, &queues, &n, &a->err))
+    if (str_is_null(topic) || api_queues(a, topic, &queues, &n))
         return -1;
     at = arena_alloc(&a->client->arena, (n + 1) * sizeof *at);
     errors = arena_alloc(&a->client->arena, (n + 1) * sizeof *errors);

@@ -157,6 +157,7 @@ static int write_brokers(struct api *a, struct str topic, const struct topic_rou
     struct rmq_topic_stats sum = {0};
     if (failed == NULL || answered->items == NULL)
         return err_set(&a->err, ENOMEM, "out of memory");
+    (void)rmq_cluster(a->client, &(struct cluster_info){0}, IGNORED); /* probes the brokers */
     jw_karray(&a->out, "queues");
     for (size_t i = 0; i < route->queue_count; i++) {
         struct str name = route->queues[i].broker_name;

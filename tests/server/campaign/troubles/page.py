@@ -27,6 +27,9 @@ OTHERS = """
 
 # The other rows of troubles.def.
 NOT_TRIED = {
+    "machine-down": "it sums up other findings (`tests/server/program/machine_down.py`)",
+    "machine-down-spare": "it sums up other findings (`tests/server/program/machine_down.py`)",
+    "machine-down-errors": "it sums up other findings (`tests/server/program/machine_down.py`)",
     "rate-limited": "no fault: an operator has set it (`tests/e2e/rate/proof.py`)",
     "window-full": "no fault: an operator has set it (`tests/unit/client/test_doctor.c`)",
     "consumer-crashes": "takes a consumer that is restarted (`tests/server/program/crash_loop.py`)",
