@@ -78,4 +78,4 @@ for tool in "doctor", "top --once":
 for user in "admin", "shop":
     run(*CURL, "-c", user, "-H", "Content-Type: application/json", "-d", json.dumps(dict(name=user, secret=secret_of(user))), f"{API}/login")
 health_says(WELL, "admin")
-health_says('"error":".*User:shop has no permission', "shop")
+health_says('"error":"user shop has no permission for Cluster', "shop")

@@ -1,5 +1,7 @@
 #include "serve/console/api/api.h"
 
+#include "client/plain_error.h"
+
 #include <errno.h>
 #include <stdlib.h>
 #include <strings.h>
@@ -46,6 +48,12 @@ struct str api_given(struct api *a, const char *name)
 bool api_is_preview(const struct api *a)
 {
     return json_bool(a->given, "preview", false);
+}
+
+struct str api_error(struct api *a, const struct err *err)
+{
+    char plain[PLAIN_ERROR];
+    return arena_str(&a->client->arena, str_from(rmq_plain_error(err->text, plain)));
 }
 
 /* ---- filtering, sorting and paging lists ---- */

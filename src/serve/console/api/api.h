@@ -49,6 +49,9 @@ struct str api_given(struct api *a, const char *name);
 /* Returns whether the request's body has "preview": true. Then a->client sends no changes to the servers. */
 bool api_is_preview(const struct api *a);
 
+/* Returns the text of an error for a page, in the user's words. It is allocated in the client's arena. */
+struct str api_error(struct api *a, const struct err *err);
+
 /* ---- lists: ?q=TEXT&sort=-COLUMN&page=0&size=25 ---- */
 
 /*

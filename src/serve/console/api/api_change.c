@@ -17,7 +17,7 @@ void api_change(struct api *a, struct str where, const char *what, struct str fr
     jw_begin_object(w);
     jw_members(w, JW("where", where), JW("what", what), JW("from", from), JW("to", to));
     if (failed)
-        jw_kstr(w, "error", str_from(failed->text));
+        jw_kstr(w, "error", api_error(a, failed));
     jw_end_object(w);
 }
 

@@ -29,7 +29,7 @@ static bool write_broker(struct api *a, const struct broker_data *b, const struc
     if (answers)
         write_state(w, &state);
     else
-        jw_kstr(w, "error", str_from(err.text));
+        jw_kstr(w, "error", api_error(a, &err));
     jw_end_object(w);
     return answers;
 }

@@ -92,7 +92,7 @@ static void write_groups(struct api *a, struct str topic)
         jw_begin_object(&a->out);
         jw_kstr(&a->out, "name", groups[i]);
         if (rmq_group_lag(a->client, groups[i], topic, &p, &err)) {
-            jw_kstr(&a->out, "error", str_from(err.text));
+            jw_kstr(&a->out, "error", api_error(a, &err));
         } else {
             api_write_progress(&a->out, &p);
         }

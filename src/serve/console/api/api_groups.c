@@ -120,7 +120,7 @@ static void write_members(struct api *a, const struct group_settings *s, struct 
     if (begun)
         api_write_progress(w, &g.progress);
     else
-        jw_kstr(w, "note", str_from(err.text));
+        jw_kstr(w, "note", api_error(a, &err));
     write_topics(a, &g.progress);
 }
 
@@ -265,7 +265,7 @@ int api_group(struct api *a)
     if (begun)
         api_write_progress(&a->out, &g.progress);
     else
-        jw_kstr(&a->out, "note", str_from(err.text));
+        jw_kstr(&a->out, "note", api_error(a, &err));
     write_clients(&a->out, &g.consumers.clients);
     write_subscriptions(&a->out, &g.consumers);
     write_queues(a, &g.progress);

@@ -59,7 +59,7 @@ int api_holders(struct api *a)
         if (clock_mono_ms() > end)
             jw_kstr(&a->out, "error", STR_LIT("not asked: the other clients took too long"));
         else if (ask(a, &brokers, group, consumers.clients.items[i].client_id, &info, &err))
-            jw_kstr(&a->out, "error", str_from(err.text));
+            jw_kstr(&a->out, "error", api_error(a, &err));
         else
             write_held(a, &info);
         jw_end_object(&a->out);

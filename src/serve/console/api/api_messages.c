@@ -140,7 +140,7 @@ static int newest_of(struct message_search *s, struct str topic)
     for (size_t i = 0; i < n; i++) {
         s->end = begin + PATIENCE_MS * (int64_t)(i + 1) / (int64_t)n;
         if (search_queue(s, &queues[i], &err))
-            jw_str(&s->a->out, str_from(err.text));
+            jw_str(&s->a->out, api_error(s->a, &err));
     }
     jw_end_array(&s->a->out);
     return 0;

@@ -55,7 +55,7 @@ static void write_replicas(struct api *a, const struct shown_replica *all, size_
         jw_members(w, JW("id", all[i].at->id), JW("address", all[i].at->addr),
                    JW_BOOL("master", all[i].at->id == ROUTE_MASTER_ID));
         if (all[i].end < 0)
-            jw_kstr(w, "error", str_from(all[i].err.text));
+            jw_kstr(w, "error", api_error(a, &all[i].err));
         else
             jw_ki64(w, "end", all[i].end);
         if (all[i].end >= 0 && all[0].end >= 0 && all[0].at->id == ROUTE_MASTER_ID)
@@ -86,7 +86,7 @@ static void write_controllers(struct api *a, struct str list)
         jw_begin_object(w);
         jw_kstr(w, "address", one);
         if (rmq_controllers(a->client, arena_strz(&a->client->arena, one), &c, &err))
-            jw_kstr(w, "error", str_from(err.text));
+            jw_kstr(w, "error", api_error(a, &err));
         else
             jw_kstr(w, "leader", c.leader_address);
         jw_end_object(w);

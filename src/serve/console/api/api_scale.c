@@ -50,7 +50,7 @@ static void write_item(struct api *a, const struct api_item *item)
     struct err err;
     jw_begin_object(&a->out);
     if (rmq_scale_look(a->client, item->name, &s, &err)) {
-        jw_members(&a->out, JW("topic", item->name), JW("error", err.text));
+        jw_members(&a->out, JW("topic", item->name), JW("error", api_error(a, &err)));
     } else
         write_carriers(&a->out, &s, false);
     jw_end_object(&a->out);
@@ -116,7 +116,7 @@ static size_t write_topics(struct api *a, const struct planned *all, size_t n)
         write_carriers(w, &all[i].s, true);
         jw_kbool(w, "changes", !all[i].s.is_static && rmq_scale_changes(&all[i].s));
         if (all[i].failed)
-            jw_kstr(w, "error", str_from(all[i].err.text));
+            jw_kstr(w, "error", api_error(a, &all[i].err));
         jw_end_object(w);
         shown++;
     }

@@ -90,7 +90,7 @@ int api_tail(struct api *a)
     for (size_t i = 0; i < n; i++) {
         struct err err;
         if (read_queue(&t, &queues[i], &at[i], &err))
-            errors[failed++] = arena_str(&a->client->arena, str_from(err.text));
+            errors[failed++] = api_error(a, &err);
     }
     jw_end_array(&a->out);
     body_write_texts(&a->out, "errors", errors, failed);

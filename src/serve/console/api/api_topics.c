@@ -87,7 +87,7 @@ static void write_topic(struct api *a, const struct api_item *item)
     jw_kstr(w, "name", item->name);
     if (rmq_topic_brokers(a->client, item->name, &brokers, &err) ||
         rmq_topic_stats(a->client, &brokers, item->name, &s, &err))
-        jw_kstr(w, "error", str_from(err.text));
+        jw_kstr(w, "error", api_error(a, &err));
     else
         write_stats(w, &s);
     if (rmq_topic_overview(a->client, &brokers, item->name, &t, &err) == 0) {
@@ -128,8 +128,9 @@ static void write_queues(struct jw *w, const struct rmq_topic_stats *s)
 }
 
 /* Writes the routes that clients get: each broker with its addresses, queues and permission. */
-static void write_routes(struct jw *w, const struct topic_route *route, const struct err *failed)
+static void write_routes(struct api *a, const struct topic_route *route, const struct err *failed)
 {
+    struct jw *w = &a->out;
     jw_karray(w, "routes");
     for (size_t i = 0; i < route->queue_count; i++) {
         const struct queue_data *q = &route->queues[i];
@@ -142,7 +143,7 @@ static void write_routes(struct jw *w, const struct topic_route *route, const st
             jw_str(w, b->addrs[j].addr);
         jw_end_array(w);
         if (failed[i].text[0])
-            jw_kstr(w, "error", str_from(failed[i].text));
+            jw_kstr(w, "error", api_error(a, &failed[i]));
         jw_end_object(w);
     }
     jw_end_array(w);
@@ -179,7 +180,7 @@ static int write_brokers(struct api *a, struct str topic, const struct topic_rou
     jw_kdouble(&a->out, "in", sum.put_tps);
     if (answered->count == route->queue_count)
         write_size(&a->out, &sum);
-    write_routes(&a->out, route, failed);
+    write_routes(a, route, failed);
     return 0;
 }
 

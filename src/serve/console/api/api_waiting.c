@@ -28,7 +28,7 @@ int api_waiting(struct api *a)
         jw_begin_object(&a->out);
         jw_kstr(&a->out, "name", b->name);
         if (rmq_waiting(a->client, b->address, &at, &err))
-            jw_kstr(&a->out, "error", str_from(err.text));
+            jw_kstr(&a->out, "error", api_error(a, &err));
         else
             write_waiting(&a->out, &at);
         jw_end_object(&a->out);
