@@ -15,7 +15,7 @@ info:
     With `"skipMissing": true`, and in a preview, it succeeds, and the member `missed` names those servers.
 
     A server with users requires a login: `POST /api/login` returns a cookie that all other calls must send. Requests without
-    permission are refused with status 403.
+    permission are refused with status 403. Lists have only the topics and groups that the user may look at.
 
     With `"preview": true` a change is not made, and the answer shows its effect. Times are milliseconds since 1970. Members may be
     added, but are never renamed or removed.
@@ -78,6 +78,18 @@ paths:
                         oldest: {type: integer, description: Store time of its oldest message}
                         health: {type: string, description: 'The verdict on its health; see monitoring.md'}
                         failed: {type: integer, description: Messages refused since its start}
+  /api/rights:
+    get:
+      summary: Which pages are of use to the user
+      responses:
+        "200":
+          description: The user's rights
+          content:
+            application/json:
+              schema:
+                required: [cluster]
+                properties:
+                  cluster: {type: boolean, description: "The user may look at the cluster: its brokers, health and history"}
   /api/health:
     get:
       summary: What keeps the cluster from working, as crocket doctor finds it
@@ -442,6 +454,7 @@ paths:
                 properties:
                   name: {type: string}
                   dead: {type: integer}
+                  deadUnknown: {type: boolean, description: As in /api/groups}
                   lag: {type: integer}
                   out: {$ref: "#/components/schemas/Fetched"}
                   acked: {$ref: "#/components/schemas/Acked"}
@@ -604,6 +617,7 @@ paths:
                 properties:
                   items: {type: array, items: {$ref: "#/components/schemas/Message"}}
                   errors: {type: array, description: Errors of queues that could not be read, items: {type: string}}
+                  forbidden: {type: boolean, description: The user may not read the messages}
                   searchedTo: {type: integer, description: "The search took too long. It is complete back to this time; continue with to="}
   /api/message/body:
     get:
@@ -639,6 +653,7 @@ paths:
                 properties:
                   items: {type: array, items: {$ref: "#/components/schemas/Message"}}
                   errors: {type: array, items: {type: string}}
+                  forbidden: {type: boolean, description: The user may not read the messages}
                   skipped: {type: integer, description: "Messages left out because there were too many"}
                   at: {type: string}
   /api/trace:
@@ -1447,6 +1462,7 @@ components:
         name: {type: string}
         clients: {type: integer}
         dead: {type: integer, description: Dead letters that have not been resent}
+        deadUnknown: {type: boolean, description: "They cannot be counted, as for a user who may not look at them; dead is 0"}
         lag: {type: integer, description: Messages not yet consumed}
         out: {$ref: "#/components/schemas/Fetched"}
         acked: {$ref: "#/components/schemas/Acked"}

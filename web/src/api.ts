@@ -145,6 +145,7 @@ export interface GroupItem extends Progress, Modes {
   name: string;
   clients: number;
   dead: number;
+  deadUnknown?: boolean;
   topics: string[];
   note?: string;
   rateLimit?: string;
@@ -167,6 +168,7 @@ export interface GroupQueue {
 export interface Group extends Progress {
   name: string;
   dead: number;
+  deadUnknown?: boolean;
   note?: string;
   clients: { id: string; address: string; language: string; version: string; properties?: Record<string, string> }[];
   subscriptions: { topic: string; expression: string; type: string }[];
@@ -239,6 +241,8 @@ export interface Message {
 export interface Messages {
   items: Message[];
   errors?: string[];
+  /** The user may read none of the queues. */
+  forbidden?: boolean;
   searchedTo?: number;
 }
 
@@ -250,6 +254,7 @@ export interface Resent {
 export interface Tail {
   items: Message[];
   errors: string[];
+  forbidden?: boolean;
   skipped: number;
   at: string;
 }
@@ -413,6 +418,9 @@ export function query(parameters: Parameters): string {
   return given.length === 0 ? "" : "?" + given.map(([name, value]) => `${name}=${encodeURIComponent(String(value))}`).join("&");
 }
 
+/** The user lacks a permission. That is no fault. */
+export class Forbidden extends Error {}
+
 /** Throws the server's error text, which says what to do. */
 async function read<T>(answer: Response): Promise<T> {
   const body = await answer.text();
@@ -422,9 +430,8 @@ async function read<T>(answer: Response): Promise<T> {
   } catch {
     throw new Error(body.trim() || answer.statusText);
   }
-  if (!answer.ok) {
-    throw new Error(value.error ?? answer.statusText);
-  }
+  if (answer.status === 403) throw new Forbidden(value.error ?? answer.statusText);
+  if (!answer.ok) throw new Error(value.error ?? answer.statusText);
   return value;
 }
 

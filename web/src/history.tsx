@@ -7,6 +7,7 @@ import { Marks, Timeline } from "./events";
 import { measure, moment } from "./format";
 import { Table, useAnswer } from "./parts";
 import { around, Picker, sinceWeekBefore, useRange, type Range } from "./range";
+import { seesCluster } from "./session";
 import { t } from "./words";
 
 const AGAIN_MS = 15_000;
@@ -54,8 +55,20 @@ function usePast(wanted: Wanted, subject: string, from: number, to: number): { v
   return { value: useMemo(() => value && inWantedUnits(value, wanted), [value]), error };
 }
 
-/** subject: the name of a broker, topic or group; empty: all. group, concerns: which events are shown. */
-export function History(props: { wanted: Wanted; subject?: string; group?: string; concerns?: (event: Happening) => boolean }): JSX.Element {
+interface HistoryOf {
+  wanted: Wanted;
+  /** The name of a broker, topic or group; empty: all. */
+  subject?: string;
+  /** These two choose the events. */
+  group?: string;
+  concerns?: (event: Happening) => boolean;
+}
+
+export function History(props: HistoryOf): JSX.Element | null {
+  return seesCluster() ? <Charts {...props} /> : null;
+}
+
+function Charts(props: HistoryOf): JSX.Element {
   const { wanted, subject = "" } = props;
   const [range, go] = useRange();
   const [at, point] = useState<number | undefined>();

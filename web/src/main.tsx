@@ -15,47 +15,65 @@ import { TopicPage, Topics } from "./pages/topics";
 import { TrashPage } from "./pages/trash";
 import { Users } from "./pages/users";
 import { link, type Place } from "./parts";
-import { logOut, type Session } from "./session";
+import { logOut, seesCluster, type Session } from "./session";
 import { choose, currentLanguage, t } from "./words";
 
 interface PageRow {
-  section: string;
+  /** The page whose tab is marked. */
+  tab: string;
   show: (place: Place, given: (name: string) => string) => JSX.Element;
 }
 
 const pages: Record<string, PageRow> = {
-  overview: { section: "overview", show: () => <Overview /> },
-  topics: { section: "topics", show: (place) => <Topics place={place} /> },
-  topic: { section: "topics", show: (_, given) => <TopicPage key={given("name")} name={given("name")} /> },
-  groups: { section: "groups", show: (place) => <Groups place={place} /> },
-  group: { section: "groups", show: (_, given) => <GroupPage key={given("name")} name={given("name")} /> },
-  messages: { section: "messages", show: (place) => <Messages place={place} /> },
-  tail: { section: "messages", show: (place) => <TailPage place={place} /> },
-  dead: { section: "dead", show: (_, given) => <DeadLetters key={given("group")} group={given("group")} to={given("to")} /> },
-  discards: { section: "discards", show: (_, given) => <DiscardsPage topic={given("topic")} group={given("group")} /> },
-  trash: { section: "trash", show: () => <TrashPage /> },
-  brokers: { section: "brokers", show: (place) => <Brokers key={place.page} /> },
-  broker: { section: "brokers", show: (place) => <BrokerPage place={place} /> },
-  scaling: { section: "scaling", show: (place) => <Scaling place={place} /> },
-  help: { section: "help", show: (place) => <Help place={place} /> },
-  users: { section: "users", show: () => <Users /> },
+  overview: { tab: "overview", show: () => <Overview /> },
+  topics: { tab: "topics", show: (place) => <Topics place={place} /> },
+  topic: { tab: "topics", show: (_, given) => <TopicPage key={given("name")} name={given("name")} /> },
+  groups: { tab: "groups", show: (place) => <Groups place={place} /> },
+  group: { tab: "groups", show: (_, given) => <GroupPage key={given("name")} name={given("name")} /> },
+  messages: { tab: "messages", show: (place) => <Messages place={place} /> },
+  tail: { tab: "tail", show: (place) => <TailPage place={place} /> },
+  dead: { tab: "dead", show: (_, given) => <DeadLetters key={given("group")} group={given("group")} to={given("to")} /> },
+  discards: { tab: "discards", show: (_, given) => <DiscardsPage topic={given("topic")} group={given("group")} /> },
+  trash: { tab: "trash", show: () => <TrashPage /> },
+  brokers: { tab: "brokers", show: (place) => <Brokers key={place.page} /> },
+  broker: { tab: "brokers", show: (place) => <BrokerPage place={place} /> },
+  scaling: { tab: "scaling", show: (place) => <Scaling place={place} /> },
+  help: { tab: "help", show: (place) => <Help place={place} /> },
+  users: { tab: "users", show: () => <Users /> },
 };
 
-const sections: [page: string, title: string][] = [
-  ["overview", "Overview"],
-  ["topics", "Topics"],
-  ["groups", "Groups"],
-  ["messages", "Messages"],
-  ["dead", "Dead letters"],
-  ["discards", "Discards"],
-  ["trash", "Trash"],
-  ["brokers", "Brokers"],
-  ["scaling", "Scaling"],
-  ["help", "Help"],
-];
+interface Tab {
+  page: string;
+  title: string;
+  /** Whether it is of use to this user. Its address works all the same. */
+  shown?: (session: Session) => boolean;
+}
 
-/** Only for administrators, on servers with users. */
-const users: typeof sections = [["users", "Users"]];
+/** The entries of the navigation. Each leads to its first tab. */
+const sections: { title: string; tabs: Tab[] }[] = [
+  { title: "Overview", tabs: [{ page: "overview", title: "Overview" }] },
+  { title: "Topics", tabs: [{ page: "topics", title: "Topics" }] },
+  { title: "Groups", tabs: [{ page: "groups", title: "Groups" }] },
+  {
+    title: "Messages",
+    tabs: [
+      { page: "messages", title: "Messages" },
+      { page: "tail", title: "Live messages" },
+      { page: "dead", title: "Dead letters" },
+      { page: "discards", title: "Discards", shown: seesCluster },
+    ],
+  },
+  {
+    title: "Cluster",
+    tabs: [
+      { page: "brokers", title: "Brokers", shown: seesCluster },
+      { page: "scaling", title: "Scaling", shown: seesCluster },
+      { page: "trash", title: "Trash", shown: (session) => session.administrator },
+      { page: "users", title: "Users", shown: (session) => session.administrator && session.needed },
+    ],
+  },
+  { title: "Help", tabs: [{ page: "help", title: "Help" }] },
+];
 
 function useHash(): string {
   const [hash, setHash] = useState(location.hash);
@@ -97,15 +115,19 @@ function useArrival(page: string, section: string, subject: string): void {
 }
 
 function Console(props: { session: Session }): JSX.Element {
-  const { name: user, administrator, needed } = props.session;
+  const { name: user } = props.session;
   const [language, setLanguage] = useState(currentLanguage());
   const [name = "", query = ""] = useHash().replace(/^#\/?/, "").split("?");
   useSearchKey();
   const page = pages[name] === undefined ? "overview" : name;
-  const { section, show } = pages[page] as PageRow;
+  const { tab, show } = pages[page] as PageRow;
   const given = new URLSearchParams(query);
   const other = language === "en" ? "zh" : "en";
-  const title = [...sections, ...users].find(([to]) => to === section)?.[1] ?? "";
+  const section = sections.find(({ tabs }) => tabs.some((one) => one.page === tab));
+  const title = section?.tabs.find((one) => one.page === tab)?.title ?? "";
+  const usable = (tabs: Tab[] = []): Tab[] => tabs.filter((one) => one.shown?.(props.session) ?? true);
+  const tabs = usable(section?.tabs);
+  const topic = given.get("topic") ?? ""; // it stays when the user changes to another tab
   useArrival(page, t(title), given.get("name") ?? given.get("group") ?? given.get("topic") ?? "");
   return (
     <>
@@ -115,11 +137,16 @@ function Console(props: { session: Session }): JSX.Element {
       <header>
         <strong>Crocket</strong>
         <nav aria-label={t("Sections")}>
-          {[...sections, ...(administrator && needed ? users : [])].filter(([to]) => administrator || to !== "trash").map(([to, title]) => <a href={link(to)} aria-current={to === section ? "page" : undefined}>{t(title)}</a>)}
+          {sections.map((one) => usable(one.tabs).slice(0, 1).map((first) => <a href={link(first.page)} aria-current={one === section ? "true" : undefined}>{t(one.title)}</a>))}
         </nav>
         <button lang={other} onClick={() => { choose(other); setLanguage(other); }}>{other === "zh" ? "中文" : "English"}</button>
         {user !== undefined && <button onClick={() => void logOut()}>{t("Log out")} {user}</button>}
       </header>
+      {tabs.length > 1 && (
+        <nav class="tabs" aria-label={t(section?.title ?? "")}>
+          {tabs.map((one) => <a href={link(one.page, { topic })} aria-current={one.page === tab ? "page" : undefined}>{t(one.title)}</a>)}
+        </nav>
+      )}
       <main id="content" tabIndex={-1}>
         {show({ page, given }, (parameter) => given.get(parameter) ?? "")}
       </main>

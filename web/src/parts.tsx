@@ -1,7 +1,7 @@
 /** Components shared by the pages. */
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { get, query, type Page, type Parameters } from "./api";
+import { Forbidden, get, query, type Page, type Parameters } from "./api";
 import { count, share } from "./format";
 import { t } from "./words";
 
@@ -13,6 +13,7 @@ const LINKS = 3;
 export interface Answer<T> {
   value?: T;
   error?: string;
+  forbidden?: boolean;
 }
 
 /**
@@ -33,7 +34,7 @@ export function useAnswer<T>(call: string, parameters: Parameters, againMs = AGA
           const value = await get<T>(call, parameters);
           if (mine === turn) setAnswer({ value });
         } catch (error) {
-          if (mine === turn) setAnswer((last) => ({ ...last, error: (error as Error).message }));
+          if (mine === turn) setAnswer((last) => ({ ...last, error: (error as Error).message, forbidden: error instanceof Forbidden }));
         }
       }
       if (mine === turn && againMs > 0) timer = window.setTimeout(ask, againMs);
@@ -74,9 +75,22 @@ export function Advice(props: { text: string }): JSX.Element {
   return <span class="advice">{props.text.split(COMMAND).map((part, i) => (i % 2 === 1 ? <code>{part}</code> : part))}</span>;
 }
 
+/** Stands for what the user may not see. */
+export function Withheld(props: { why?: string }): JSX.Element {
+  return <details class="withheld"><summary>{t("Your permissions do not include this")}</summary><Advice text={props.why ?? ""} /></details>;
+}
+
+/** The errors of a topic's queues, which are often the same. */
+export function Errors(props: { of: { errors?: string[]; forbidden?: boolean } }): JSX.Element {
+  const { errors = [], forbidden } = props.of;
+  if (forbidden) return <Withheld why={errors[0]} />;
+  return <>{[...new Set(errors)].map((text) => <p class="alarm" role="alert">{text}</p>)}</>;
+}
+
 /** Shows an answer. An error does not hide the previous answer. */
 export function Loaded<T>(props: { answer: Answer<T>; children: (value: T) => ComponentChildren }): JSX.Element {
-  const { value, error } = props.answer;
+  const { value, error, forbidden } = props.answer;
+  if (forbidden) return <Withheld why={error} />;
   return (
     <>
       {error !== undefined && <p class="alarm" role="alert">{error}</p>}

@@ -1,5 +1,5 @@
 /** The user who has logged in; src/serve/console/sessions.h describes the calls. */
-import { post } from "./api";
+import { get, post } from "./api";
 
 export interface Session {
   name?: string;
@@ -16,6 +16,18 @@ export async function currentSession(): Promise<Session | undefined> {
   if (answer.status === 401) return undefined;
   if (!answer.ok) throw new Error(answer.statusText);
   return (await answer.json()) as Session;
+}
+
+let looksAtCluster = true;
+
+/** A team's user may not. Pages then leave out machines, health and history. */
+export function seesCluster(): boolean {
+  return looksAtCluster;
+}
+
+export async function readRights(session: Session): Promise<void> {
+  if (session.administrator || !session.needed) return;
+  looksAtCluster = (await get<{ cluster: boolean }>("rights").catch(() => ({ cluster: true }))).cluster;
 }
 
 export async function logOut(): Promise<void> {

@@ -3,6 +3,7 @@ import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { get, type Past } from "./api";
 import { Line, type Point } from "./chart";
+import { seesCluster } from "./session";
 
 const HOUR = 3_600_000;
 const POINTS = 60;
@@ -29,7 +30,7 @@ export function Trend(props: { series: string; subject?: string; value?: number;
     const to = Date.now();
     let shown = true;
     inTurn(async () => {
-      if (!shown) return;
+      if (!shown || !seesCluster()) return;
       const past = await get<Past>("history", { series, subject, from: to - HOUR, to, points: POINTS });
       setPoints((own) => [...pointsOf(past).filter(({ at }) => at < to), ...own]);
     });

@@ -424,6 +424,10 @@ const chinese: Record<string, string> = {
   "stopped": "已停止",
   "down": "宕机",
   "up": "正常",
+  "Your permissions do not include this": "您的权限不包含此项",
+  "Show all": "查看全部",
+  "Largest lags": "堆积最多的消费组",
+  "Cluster": "集群",
 };
 
 /** The titles of attributes. */

@@ -65,10 +65,13 @@ void pull_found(struct pull_op *op, const struct get_result *get)
     r.ranges = get->ranges;
     r.range_count = get->n_ranges;
     pull_note(op, r.next_offset);
-    if (!group_is_of_tools(op->group)) /* dashboards show this total as messages consumed */
-        stats_add(op->read.bl->gets, r.count);
-    stats_add(op->got_nums, r.count);
-    stats_add(op->got_size, r.bytes);
+    const bool of_tools = group_is_of_tools(op->group);
+    if (of_tools || !op->peeks) { /* a group whose name a tool borrows has fetched nothing */
+        if (!of_tools)            /* dashboards show this total as messages consumed */
+            stats_add(op->read.bl->gets, r.count);
+        stats_add(op->got_nums, r.count);
+        stats_add(op->got_size, r.bytes);
+    }
     finish_pull(op, &r);
 }
 

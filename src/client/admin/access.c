@@ -207,3 +207,18 @@ int rmq_acls(struct rmq_client *c, const char *address, struct str subject_filte
             return rmq_no_memory(err);
     return 0;
 }
+
+int rmq_check_permission(struct rmq_client *c, const char *address, const char *action, const char *type,
+                         const struct str *names, size_t n, struct err *err)
+{
+    struct buf body = {0};
+    struct jw w = jw_to(&body);
+    jw_begin_array(&w);
+    for (size_t i = 0; i < n; i++)
+        jw_object(&w, JW("action", action), JW("type", type), JW("name", names[i]));
+    jw_end_array(&w);
+    int rc = buf_ok(&body) ? rmq_ask(c, address, REQUEST_BODY(REQ_CHECK_PERMISSIONS, buf_str(&body)), NULL, err)
+                           : rmq_no_memory(err);
+    buf_free(&body);
+    return rc;
+}

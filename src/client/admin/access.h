@@ -29,4 +29,9 @@ int rmq_acl(struct rmq_client *c, const char *address, struct str subject, struc
 int rmq_acls(struct rmq_client *c, const char *address, struct str subject_filter, struct str resource_filter,
              struct acl_info **out, size_t *count, struct err *err);
 
+/* Fails unless the client's own user has a permission, such as "Get" for "Topic", for each of the names. Only Crocket's
+ * brokers can tell. */
+int rmq_check_permission(struct rmq_client *c, const char *address, const char *action, const char *type,
+                         const struct str *names, size_t n, struct err *err);
+
 #endif

@@ -14,8 +14,6 @@
 
 enum { WALK_BATCH = 32 };
 
-static const char tools_group[] = "TOOLS_CONSUMER";
-
 /* ---- offsets ---- */
 
 static int ask_offset(struct rmq_client *c, const struct rmq_queue *q, const struct request *rq, int64_t *out,
@@ -86,17 +84,19 @@ int rmq_pull_for(struct rmq_client *c, const char *address, const struct pull_re
                         err);
 }
 
-static struct pull_req header_of(const struct rmq_queue *q, const struct rmq_pull *p)
+static struct pull_req header_of(const struct rmq_client *c, const struct rmq_queue *q, const struct rmq_pull *p)
 {
+    const bool borrows = p->group == NULL && c->peeks_as;
+    const char *group = borrows ? c->peeks_as : p->group;
     return (struct pull_req){
-        .consumer_group = str_from(p->group ? p->group : tools_group),
+        .consumer_group = str_from(group ? group : RMQ_TOOLS_GROUP),
         .topic = q->topic,
         .queue_id = q->id,
         .queue_offset = p->offset,
         .max_msg_nums = p->max_messages,
         .max_msg_bytes = INT32_MAX,
         .sys_flag = PULL_SUBSCRIPTION | (p->suspend_ms ? PULL_SUSPEND : 0) | (p->committed > 0 ? PULL_COMMIT : 0) |
-                    (p->peeks ? PULL_PEEK : 0),
+                    (p->peeks || borrows ? PULL_PEEK : 0),
         .commit_offset = p->committed,
         .suspend_timeout = p->suspend_ms,
         .subscription = str_from(p->expression ? p->expression : "*"),
@@ -120,7 +120,7 @@ static int read_pulled(const struct rem_command *answer, const char *address, st
 int rmq_pull(struct rmq_client *c, const struct rmq_queue *q, const struct rmq_pull *p, struct rmq_pulled *out,
              struct err *err)
 {
-    const struct pull_req header = header_of(q, p);
+    const struct pull_req header = header_of(c, q, p);
     const struct request rq = {REQ_PULL_MESSAGE, &pull_req_schema, &header, STR_NULL};
     struct rem_command answer;
     return rmq_exchange(c, q->address, &rq, &answer, err) ? -1 : read_pulled(&answer, q->address, out, err);
@@ -137,7 +137,7 @@ bool rmq_next_message(struct str *rest, struct msg_view *v)
 int rmq_pull_begin(struct rmq_client *c, const struct rmq_queue *q, const struct rmq_pull *p, int32_t *ticket,
                    struct err *err)
 {
-    const struct pull_req header = header_of(q, p);
+    const struct pull_req header = header_of(c, q, p);
     const struct request rq = {REQ_PULL_MESSAGE, &pull_req_schema, &header, STR_NULL};
     return rmq_post(c, q->address, &rq, ticket, err);
 }

@@ -27,6 +27,8 @@ int rmq_begin_time(struct rmq_client *c, const struct rmq_queue *q, int64_t *out
 
 /* ---- one pull ---- */
 
+#define RMQ_TOOLS_GROUP "TOOLS_CONSUMER"
+
 struct rmq_pull {
     const char *group;      /* consumer group; NULL: the group of the tools */
     const char *expression; /* filter expression; NULL: all messages */

@@ -34,6 +34,8 @@ const texts = (page, selector) => () => page.$$eval(selector, (all) => all.map((
 /** @param {Page} page */
 async function machines(page) {
   await page.goto(`${url}/#/overview`);
+  await becomes(table(page, "Machines", "Machine", "State"), [1, 2, 3].map((n) => [`127.0.0.${n}`, "up"]));
+  await page.goto(`${url}/#/brokers`);
   await becomes(table(page, "Machines", "Machine", "Version"), [1, 2, 3].map((n) => [`127.0.0.${n}`, `Crocket ${version}`]));
   for (const row of await table(page, "Machines", "Master of", "Replica of")()) assert.deepStrictEqual(row.join().match(/broker-./g)?.sort(), ["broker-a", "broker-b", "broker-c"]);
 }

@@ -5,7 +5,7 @@ import { post, type GroupItem, type Message, type Messages, type Page, type Rese
 import { Form, mayChange } from "../change";
 import { count } from "../format";
 import { older, One } from "../message";
-import { link, Loaded, Name, Table, useAnswer } from "../parts";
+import { Errors, link, Loaded, Name, Table, useAnswer } from "../parts";
 import { t } from "../words";
 
 const SHOWN = 200;
@@ -111,9 +111,9 @@ function Of(props: { group: string; to: string }): JSX.Element {
   const answer = useAnswer<Messages>("messages", { topic: `%DLQ%${props.group}`, size: SHOWN, to: props.to }, 0);
   return (
     <Loaded answer={answer}>
-      {({ items, errors = [] }) => (
+      {({ items, errors = [], forbidden }) => (
         <>
-          {errors.map((text) => <p class="alarm" role="alert">{text}</p>)}
+          <Errors of={{ errors, forbidden }} />
           {items.length === 0 ? errors.length === 0 && <p class="soft">{t("This group has no dead letters")}</p> : <Letters group={props.group} items={items} />}
           {items.length === SHOWN && <p><a href={link("dead", { group: props.group, to: older(items) })}>{t("More messages")}</a></p>}
         </>

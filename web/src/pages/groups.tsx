@@ -1,14 +1,17 @@
 import type { JSX } from "preact";
-import type { Balance, Effect, Group, GroupItem, GroupQueue, GroupSettings, Holders, Progress } from "../api";
+import type { Balance, Effect, Group, GroupItem, GroupQueue, GroupSettings, Holders, Page, Progress } from "../api";
 import { Blocked } from "../blocked";
 import { Change } from "../change";
 import { count, rate, rateLimit, since, time } from "../format";
 import { History, type Wanted } from "../history";
 import { link, Links, List, Loaded, Name, Table, Tile, useAnswer, type Place } from "../parts";
+import { seesCluster } from "../session";
 import { Badges } from "../settings";
 import { Trend } from "../trend";
 import { heldBy, t } from "../words";
 import { ControlChanges, ControlFacts, Lanes, memberState } from "./controls";
+
+const FURTHEST = 5;
 
 function Lag(props: { of: Progress }): JSX.Element {
   return <>{props.of.growing === true && <small class="growing">{t("growing")}</small>} {count(props.of.lag)}</>;
@@ -29,7 +32,8 @@ function GroupName(props: { of: Row }): JSX.Element {
 }
 
 function DeadLink(props: { of: Group | GroupItem }): JSX.Element {
-  const { name, dead } = props.of;
+  const { name, dead, deadUnknown } = props.of;
+  if (deadUnknown) return <>–</>;
   return dead > 0 ? <a href={link("dead", { group: name })}>{count(dead)}</a> : <>0</>;
 }
 
@@ -67,6 +71,28 @@ export function Groups(props: { place: Place }): JSX.Element {
         ]}
       />
     </>
+  );
+}
+
+/** The groups that are furthest behind. */
+export function Lags(): JSX.Element {
+  const answer = useAnswer<Page<GroupItem>>("groups", { sort: "-lag", size: FURTHEST });
+  return (
+    <Loaded answer={answer}>
+      {({ items }) => (
+        <Table
+          name={t("Groups")}
+          none={t("No groups yet. A group appears when its first consumer connects")}
+          items={items}
+          columns={[
+            { title: t("Consumer group"), cell: (i) => <GroupName of={i} /> },
+            { title: t("Lag"), number: true, cell: (i) => <Lag of={i} /> },
+            { title: t("Clients"), number: true, cell: (i) => count(i.clients) },
+            { title: t("Dead letters"), number: true, cell: (i) => <DeadLink of={i} /> },
+          ]}
+        />
+      )}
+    </Loaded>
   );
 }
 
@@ -216,7 +242,7 @@ export function GroupPage(props: { name: string }): JSX.Element {
           <>
             {group.note !== undefined && <p class={group.queues.length > 0 ? "note" : "remark"}>{group.note}</p>}
             {group.clients.length === 0 && <p class={isStalled(group) ? "note" : "remark"}>{t("No client of this group is connected")}</p>}
-            <p class="links"><a href={link("discards", { group: group.name })}>{t("Discards")}</a></p>
+            {seesCluster() && <p class="links"><a href={link("discards", { group: group.name })}>{t("Discards")}</a></p>}
             <Blocked group={group} />
             <Summary group={group} />
             {group.balance !== undefined && <Open name={group.name} balance={group.balance} />}

@@ -2,7 +2,7 @@ import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { post, whenSessionEnds } from "../api";
 import { allowChanges, Dialog } from "../change";
-import { currentSession, type Session } from "../session";
+import { currentSession, readRights, type Session } from "../session";
 import { t } from "../words";
 
 function Login(props: { name?: string; done: (session: Session) => void }): JSX.Element {
@@ -34,7 +34,8 @@ export function Gate(props: { children: (session: Session) => ComponentChildren 
   const [session, setSession] = useState<Session | undefined>();
   const [state, setState] = useState<"asking" | "closed" | "open" | "ended">("asking");
   const waiting = useRef<(() => void)[]>([]);
-  const open = (found: Session | undefined): void => {
+  const open = async (found: Session | undefined): Promise<void> => {
+    if (found !== undefined) await readRights(found);
     allowChanges(found?.changes ?? true);
     setSession(found);
     setState(found === undefined ? "closed" : "open");
@@ -52,7 +53,7 @@ export function Gate(props: { children: (session: Session) => ComponentChildren 
     }));
   }, []);
   if (state === "asking") return <></>;
-  if (session === undefined) return <main id="content" tabIndex={-1}><h1 class="login">Crocket</h1><Login done={open} /></main>;
+  if (session === undefined) return <main id="content" tabIndex={-1}><h1 class="login">Crocket</h1><Login done={(found) => void open(found)} /></main>;
   return (
     <>
       {props.children(session)}

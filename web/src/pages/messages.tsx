@@ -2,7 +2,7 @@ import type { JSX } from "preact";
 import type { Messages as Found } from "../api";
 import { fieldOfTime, time, timeOfField } from "../format";
 import { older, One } from "../message";
-import { link, Loaded, TopicInput, useAnswer, type Place } from "../parts";
+import { Errors, link, Loaded, TopicInput, useAnswer, type Place } from "../parts";
 import { t } from "../words";
 
 const TEXTS = ["topic", "id", "key", "tag", "text", "broker", "queue", "offset"] as const;
@@ -63,8 +63,8 @@ function Results(props: { place: Place }): JSX.Element {
         const next = further(props.place, found);
         return (
           <>
-            {(found.errors ?? []).map((text) => <p class="alarm" role="alert">{text}</p>)}
-            {found.items.length === 0 && <p class="soft" role="status">{t("No messages found")}</p>}
+            <Errors of={found} />
+            {found.items.length === 0 && !found.forbidden && <p class="soft" role="status">{t("No messages found")}</p>}
             {found.items.map((m) => <One key={m.offsetId} message={m} open={found.items.length === 1} />)}
             {found.searchedTo !== undefined && <p class="note" role="status">{t("Searched back to")} {time(found.searchedTo)}</p>}
             {next !== undefined && <p><a href={next}>{found.searchedTo !== undefined ? t("Continue") : t("More messages")}</a></p>}
@@ -81,12 +81,7 @@ export function Messages(props: { place: Place }): JSX.Element {
     <>
       <h1>{t("Messages")}</h1>
       <Search place={props.place} />
-      {topic === "" ? <p class="soft">{t("Choose a topic")}</p> : (
-        <>
-          <p><a href={link("tail", { topic })}>{t("Live messages")}</a></p>
-          <Results place={props.place} />
-        </>
-      )}
+      {topic === "" ? <p class="soft">{t("Choose a topic")}</p> : <Results place={props.place} />}
     </>
   );
 }

@@ -1,12 +1,15 @@
-import type { JSX } from "preact";
+import type { ComponentChildren, JSX } from "preact";
 import type { Cluster, Mirrored } from "../api";
 import { count, percent, rate } from "../format";
 import { HealthLine } from "../health";
 import { History, type Wanted } from "../history";
 import { link, Loaded, Name, sum, Table, Tile, useAnswer } from "../parts";
+import { seesCluster } from "../session";
 import { Trend } from "../trend";
 import { t } from "../words";
 import { Machines } from "./brokers";
+import { Lags } from "./groups";
+import { FirstTopics } from "./topics";
 
 const wanted: Wanted = [
   ["broker.in", "Messages in", "perSecond"],
@@ -53,28 +56,57 @@ function Copies(props: { topics: Mirrored[] }): JSX.Element {
   );
 }
 
-export function Overview(): JSX.Element {
+function Half(props: { title: string; to: string; children: ComponentChildren }): JSX.Element {
+  return <section><h2>{props.title} <a href={props.to}>{t("Show all")}</a></h2>{props.children}</section>;
+}
+
+function LargestLags(): JSX.Element {
+  return <Half title={t("Largest lags")} to={link("groups", { sort: "-lag" })}><Lags /></Half>;
+}
+
+function Totals(props: { cluster: Cluster }): JSX.Element {
+  const { cluster } = props;
+  return (
+    <dl class="tiles">
+      <Rate title={t("Messages in, per second")} of="in" cluster={cluster} />
+      <Rate title={t("Messages fetched, per second")} of="out" cluster={cluster} />
+      <Tile title={t("Messages in today, since the last start")}>{count(sum(cluster.brokers, (b) => b.inToday))}</Tile>
+      <Tile title={t("Highest disk usage")}>{percent(Math.max(0, ...cluster.brokers.map((b) => b.disk ?? 0)))}</Tile>
+    </dl>
+  );
+}
+
+function OfCluster(): JSX.Element {
   const answer = useAnswer<Cluster>("cluster", {});
+  const cluster = answer.value;
+  return (
+    <>
+      <HealthLine />
+      {cluster !== undefined && <Totals cluster={cluster} />}
+      <div class="halves">
+        <Half title={t("Machines")} to={link("brokers")}><Loaded answer={answer}>{(value) => <Machines brief cluster={value} />}</Loaded></Half>
+        <LargestLags />
+      </div>
+      <History wanted={wanted} />
+      {cluster !== undefined && cluster.mirrored.length > 0 && <Copies topics={cluster.mirrored} />}
+    </>
+  );
+}
+
+function OfTeam(): JSX.Element {
+  return (
+    <div class="halves">
+      <Half title={t("Topics")} to={link("topics")}><FirstTopics /></Half>
+      <LargestLags />
+    </div>
+  );
+}
+
+export function Overview(): JSX.Element {
   return (
     <>
       <h1>{t("Overview")}</h1>
-      <HealthLine />
-      <History wanted={wanted} />
-      <Loaded answer={answer}>
-        {(cluster) => (
-          <>
-            <dl class="tiles">
-              <Rate title={t("Messages in, per second")} of="in" cluster={cluster} />
-              <Rate title={t("Messages fetched, per second")} of="out" cluster={cluster} />
-              <Tile title={t("Messages in today, since the last start")}>{count(sum(cluster.brokers, (b) => b.inToday))}</Tile>
-              <Tile title={t("Highest disk usage")}>{percent(Math.max(0, ...cluster.brokers.map((b) => b.disk ?? 0)))}</Tile>
-            </dl>
-            <h2>{t("Machines")}</h2>
-            <Machines cluster={cluster} />
-            {cluster.mirrored.length > 0 && <Copies topics={cluster.mirrored} />}
-          </>
-        )}
-      </Loaded>
+      {seesCluster() ? <OfCluster /> : <OfTeam />}
     </>
   );
 }

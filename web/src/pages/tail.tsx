@@ -4,7 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 import { get, type Message, type Tail } from "../api";
 import { count } from "../format";
 import { One } from "../message";
-import { link, TopicInput, type Place } from "../parts";
+import { Errors, link, TopicInput, type Place } from "../parts";
 import { t } from "../words";
 
 const EVERY_MS = 1000;
@@ -15,6 +15,7 @@ interface State {
   seen: number;
   skipped: number;
   errors: string[];
+  forbidden?: boolean;
 }
 
 const nothing: State = { items: [], seen: 0, skipped: 0, errors: [] };
@@ -26,6 +27,7 @@ function add(state: State, more: Tail): State {
     seen: state.seen + items.length,
     skipped: state.skipped + more.skipped,
     errors: more.errors,
+    forbidden: more.forbidden,
   };
 }
 
@@ -44,7 +46,7 @@ function useTail(given: URLSearchParams, running: boolean): State {
         at = more.at;
         if (!ended) setState((last) => add(last, more));
       } catch (error) {
-        if (!ended) setState((last) => ({ ...last, errors: [(error as Error).message] }));
+        if (!ended) setState((last) => ({ ...last, errors: [(error as Error).message], forbidden: false }));
       }
       if (!ended) timer = window.setTimeout(ask, EVERY_MS);
     };
@@ -60,7 +62,8 @@ function useTail(given: URLSearchParams, running: boolean): State {
 export function TailPage(props: { place: Place }): JSX.Element {
   const { given } = props.place;
   const [running, setRunning] = useState(!matchMedia("(prefers-reduced-motion: reduce)").matches);
-  const { items, seen, skipped, errors } = useTail(given, running);
+  const state = useTail(given, running);
+  const { items, seen, skipped } = state;
   const fields: [string, string][] = [["tag", "Tag"], ["key", "Key"], ["text", "Text in the body"]];
   return (
     <>
@@ -79,7 +82,7 @@ export function TailPage(props: { place: Place }): JSX.Element {
         <button>{t("Search")}</button>
         <button type="button" onClick={() => setRunning(!running)}>{running ? t("Pause") : t("Continue")}</button>
       </form>
-      {errors.map((text) => <p class="alarm" role="alert">{text}</p>)}
+      <Errors of={state} />
       {!given.get("topic") ? <p class="soft">{t("Choose a topic")}</p> : (
         <p role="status">{count(seen)} {t("received")}{skipped > 0 && <strong>, {count(skipped)} {t("skipped because of the high rate")}</strong>}{!running && `, ${t("paused")}`}</p>
       )}

@@ -1,16 +1,26 @@
 import type { JSX } from "preact";
-import type { Effect, Parameters, Topic, TopicItem } from "../api";
+import type { Effect, Page, Parameters, Topic, TopicItem } from "../api";
 import { Change, type Field } from "../change";
 import { concerns } from "../events";
 import { count, permission, permissions, rate, time } from "../format";
 import { FlowPicture } from "../flow";
 import { History, type Wanted } from "../history";
-import { link, List, Loaded, Name, Table, useAnswer, type Place } from "../parts";
+import { link, List, Loaded, Name, Table, useAnswer, type Column, type Place } from "../parts";
 import { growth, RetentionChange, RetentionFacts, RetentionText, size } from "../retention";
 import { Badges, Pause } from "../settings";
 import { t } from "../words";
 
 const orderedField = (checked = false): Field => ({ name: "ordered", title: t("Ordered: each key keeps its queue"), checked });
+
+function mainColumns(): Column<TopicItem>[] {
+  return [
+    { title: t("Name"), sort: "name", cell: (i) => <><a href={link("topic", { name: i.name })}><Name text={i.name} /></a><Badges of={i} /></> },
+    { title: t("Messages"), number: true, cell: (i) => i.error ?? count(i.messages) },
+    { title: t("Size"), number: true, cell: (i) => size(i.bytes) },
+    { title: t("Last hour"), number: true, cell: (i) => growth(i.bytesLastHour) },
+    { title: t("In/s"), number: true, cell: (i) => rate(i.in) },
+  ];
+}
 
 export function Topics(props: { place: Place }): JSX.Element {
   return (
@@ -33,11 +43,7 @@ export function Topics(props: { place: Place }): JSX.Element {
         place={props.place}
         none={t("No topics yet. Producers create theirs with their first message")}
         columns={[
-          { title: t("Name"), sort: "name", cell: (i) => <><a href={link("topic", { name: i.name })}><Name text={i.name} /></a><Badges of={i} /></> },
-          { title: t("Messages"), number: true, cell: (i) => i.error ?? count(i.messages) },
-          { title: t("Size"), number: true, cell: (i) => size(i.bytes) },
-          { title: t("Last hour"), number: true, cell: (i) => growth(i.bytesLastHour) },
-          { title: t("In/s"), number: true, cell: (i) => rate(i.in) },
+          ...mainColumns(),
           { title: t("Queues"), number: true, sort: "queues", cell: (i) => count(i.queues) },
           { title: t("Retention"), cell: (i) => <RetentionText of={i} /> },
           { title: t("Permission"), cell: (i) => (i.perm === undefined ? "–" : permission(i.perm)) },
@@ -47,6 +53,14 @@ export function Topics(props: { place: Place }): JSX.Element {
       />
     </>
   );
+}
+
+const FIRST = 10;
+
+/** The first topics, for the overview of a team. */
+export function FirstTopics(): JSX.Element {
+  const answer = useAnswer<Page<TopicItem>>("topics", { size: FIRST });
+  return <Loaded answer={answer}>{({ items }) => <Table name={t("Topics")} items={items} columns={mainColumns()} />}</Loaded>;
 }
 
 /** Reads lines such as "colour=red". The server refuses a name without a value. */

@@ -128,6 +128,7 @@ void api_list(struct api *a, struct api_item *items, size_t n, void (*write)(str
 int api_queues(struct api *a, struct str topic, struct rmq_queue **queues, size_t *n)
 {
     struct rmq_brokers probed;
+    api_choose_reader(a);
     (void)rmq_topic_brokers(a->client, topic, &probed, IGNORED);
     return rmq_queues(a->client, topic, TOPIC_PERM_READ, queues, n, &a->err);
 }

@@ -23,7 +23,9 @@ struct rmq_progress;
  * instead. */
 struct api {
     struct rmq_client *client;
-    struct str user; /* the logged-in user; null: no login is needed */
+    struct str user;            /* the logged-in user; null: no login is needed */
+    bool is_limited;            /* the brokers have users, and this one is no administrator */
+    struct rmq_brokers masters; /* which api_rights.c asks; empty until then */
     struct health_watch *health;
     const struct http_request *request;
     const struct json *given; /* JSON body of a request that changes something */
@@ -69,6 +71,14 @@ bool api_sorted_by(struct api *a, const char *column);
 /* Writes {"items":[..],"total":N,"matched":N,"page":0,"size":25}; `write` writes an item. */
 void api_list(struct api *a, struct api_item *items, size_t n, void (*write)(struct api *a, const struct api_item *i));
 
+/* ---- what a limited user may see (api_rights.c) ---- */
+
+/* Return the sorted names of the topics or groups that the user may look at, without those of the system. */
+int api_own_topics(struct api *a, struct str **names, size_t *n);
+int api_own_groups(struct api *a, struct str **names, size_t *n);
+/* Call it before pulls. They are made as a group of the user, if the user may not use that of the tools. */
+void api_choose_reader(struct api *a);
+
 /* ---- brokers: pages send their names, never an address ---- */
 
 /* Returns the queues of a topic for reading. Requests for those of a silent broker fail at once. */
@@ -87,6 +97,7 @@ enum api_effect {
 /* Table of the API's calls: X(path, function, effect). */
 #define API_CALLS(X)                                                                                                   \
     X("/api/cluster", api_cluster, API_READS)                                                                          \
+    X("/api/rights", api_rights, API_READS)                                                                            \
     X("/api/health", api_health, API_READS)                                                                            \
     X("/api/history", api_history, API_READS)                                                                          \
     X("/api/events", api_events, API_READS)                                                                            \

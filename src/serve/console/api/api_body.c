@@ -34,6 +34,7 @@ static bool find_in_queue(struct api *a, struct str topic, struct str id, struct
         .topic = topic, .broker_name = api_param(a, "broker"), .id = (int32_t)api_number(a, "queue", 0, 0, INT32_MAX)};
     int64_t offset = api_number(a, "offset", -1, 0, INT64_MAX - 1);
     const struct rmq_walk walk = {.queue = &q, .from = offset, .to = offset + 1, .fn = take_if_wanted, .arg = &w};
+    api_choose_reader(a);
     return offset >= 0 && q.broker_name.len && (q.address = rmq_broker_address(a->client, q.broker_name, IGNORED)) &&
            rmq_walk(a->client, &walk, IGNORED) == 0 && w.found;
 }

@@ -34,7 +34,7 @@ static void find_senders(struct api *a, struct str topic, struct senders *s)
 {
     struct rmq_queue *queues;
     size_t n;
-    if (rmq_queues(a->client, topic, TOPIC_PERM_READ, &queues, &n, IGNORED))
+    if (api_queues(a, topic, &queues, &n))
         return;
     for (size_t i = 0; i < n && i < QUEUES_MAX && s->n < SENDERS_MAX; i++) {
         struct rmq_walk w = {.queue = &queues[i], .fn = note_sender, .arg = s};
@@ -89,9 +89,12 @@ static void write_groups(struct api *a, struct str topic)
     jw_karray(&a->out, "groups");
     for (size_t i = 0; i < n && i < GROUPS_MAX; i++) {
         struct rmq_progress p;
+        int rc = rmq_group_lag(a->client, groups[i], topic, &p, &err);
+        if (rc && rmq_failure_of(&err) == RMQ_FORBIDDEN)
+            continue;
         jw_begin_object(&a->out);
         jw_kstr(&a->out, "name", groups[i]);
-        if (rmq_group_lag(a->client, groups[i], topic, &p, &err)) {
+        if (rc) {
             jw_kstr(&a->out, "error", api_error(a, &err));
         } else {
             api_write_progress(&a->out, &p);

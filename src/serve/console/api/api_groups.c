@@ -16,10 +16,12 @@ enum {
     GROUPS_ASKED = 200 /* most groups whose dead letters are counted */
 };
 
-static int64_t dead_letters(struct api *a, struct str group)
+static void write_dead_letters(struct api *a, struct str group)
 {
     int64_t n = rmq_count_dead_letters(a->client, group, false);
-    return n < 0 ? 0 : n;
+    jw_ki64(&a->out, "dead", n < 0 ? 0 : n);
+    if (n < 0)
+        jw_kbool(&a->out, "deadUnknown", true);
 }
 
 /* Adds the lag that one broker reports for each group. Groups without offsets on this broker have no lag there. */
@@ -44,24 +46,36 @@ static void add_dead(struct api *a, struct api_item *items, size_t n)
         struct str group = dead_letter_group(topics[i]);
         struct api_item *item = group.len ? bsearch(&group, items, n, sizeof *items, str_order) : NULL;
         if (item) {
-            item->by = dead_letters(a, group);
+            item->by = rmq_count_dead_letters(a->client, group, false);
             asked++;
         }
     }
 }
 
+/* One request to each broker is enough, unless the user may not look at the cluster. */
+static void add_lags(struct api *a, const struct rmq_brokers *masters, struct api_item *items, size_t n)
+{
+    struct rmq_broker_progress all;
+    struct rmq_progress one;
+    struct err err = {0};
+    for (size_t i = 0; i < masters->count; i++)
+        if (rmq_broker_progress(a->client, masters->items[i].address, false, &all, &err) == 0)
+            add_lag(items, n, &all);
+    for (size_t i = 0; err.code == ERR_RESP(NO_PERMISSION) && i < n; i++)
+        if (rmq_group_lag(a->client, items[i].name, STR_NULL, &one, IGNORED) == 0)
+            items[i].by = rmq_progress_lag(&one).messages;
+}
+
 static int all_groups(struct api *a, struct api_item **out, size_t *n)
 {
     struct rmq_brokers masters;
-    struct rmq_broker_progress p;
     struct str *names;
-    if (rmq_masters(a->client, NULL, &masters, &a->err) || rmq_user_groups(a->client, &names, n, &a->err))
+    if (rmq_masters(a->client, NULL, &masters, &a->err) || api_own_groups(a, &names, n))
         return -1;
     if ((*out = api_items(a, names, *n)) == NULL)
         return -1;
-    for (size_t i = 0; api_sorted_by(a, "lag") && i < masters.count; i++)
-        if (rmq_broker_progress(a->client, masters.items[i].address, false, &p, IGNORED) == 0)
-            add_lag(*out, *n, &p);
+    if (api_sorted_by(a, "lag"))
+        add_lags(a, &masters, *out, *n);
     if (api_sorted_by(a, "dead"))
         add_dead(a, *out, *n);
     return 0;
@@ -112,9 +126,9 @@ static void write_members(struct api *a, const struct group_settings *s, struct 
     struct rmq_group_overview g;
     struct err err;
     bool begun = rmq_group_overview(a->client, name, &g, &err) == 0;
-    jw_members(w, JW("name", name), JW("clients", (int64_t)g.consumers.clients.count),
-               JW("dead", dead_letters(a, name)), JW("rateLimit", attribute_of(s, name, "consume.rate")),
-               JW("laneOf", attribute_of(s, name, LANE_OF)));
+    jw_members(w, JW("name", name), JW("clients", (int64_t)g.consumers.clients.count));
+    write_dead_letters(a, name);
+    jw_members(w, JW("rateLimit", attribute_of(s, name, "consume.rate")), JW("laneOf", attribute_of(s, name, LANE_OF)));
     if (config)
         jw_members(w, JW_BOOL("paused", !config->consume_enable), JW_BOOL("ordered", config->consume_orderly));
     if (begun)
@@ -261,13 +275,15 @@ int api_group(struct api *a)
     if (str_is_null(group))
         return -1;
     bool begun = rmq_group_overview(a->client, group, &g, &err) == 0;
-    jw_members(&a->out, JW("name", group), JW("dead", dead_letters(a, group)));
+    jw_kstr(&a->out, "name", group);
+    write_dead_letters(a, group);
     if (begun)
         api_write_progress(&a->out, &g.progress);
     else
         jw_kstr(&a->out, "note", api_error(a, &err));
     write_clients(&a->out, &g.consumers.clients);
     write_subscriptions(&a->out, &g.consumers);
+    api_choose_reader(a);
     write_queues(a, &g.progress);
     if (rmq_group_balance(a->client, group, STR_NULL, &balance, IGNORED) == 0) {
         jw_key(&a->out, STR_LIT("balance"));

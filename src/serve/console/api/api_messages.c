@@ -131,6 +131,7 @@ static int newest_of(struct message_search *s, struct str topic)
     struct rmq_queue *queues;
     struct err err;
     size_t n;
+    bool is_forbidden = false;
     int64_t begin = clock_mono_ms();
     if (api_queues(s->a, topic, &queues, &n))
         return -1;
@@ -139,10 +140,14 @@ static int newest_of(struct message_search *s, struct str topic)
         jw_str(&s->a->out, STR_LIT("No queue of this topic can be read. Allow reading on the page of the topic."));
     for (size_t i = 0; i < n; i++) {
         s->end = begin + PATIENCE_MS * (int64_t)(i + 1) / (int64_t)n;
-        if (search_queue(s, &queues[i], &err))
-            jw_str(&s->a->out, api_error(s->a, &err));
+        if (search_queue(s, &queues[i], &err) == 0)
+            continue;
+        jw_str(&s->a->out, api_error(s->a, &err));
+        is_forbidden |= rmq_has_remark(&err, REMARK_LACKS_PERMISSION);
     }
     jw_end_array(&s->a->out);
+    if (is_forbidden)
+        jw_kbool(&s->a->out, "forbidden", true);
     return 0;
 }
 
@@ -164,6 +169,7 @@ static int from_offset(struct api *a, struct str topic, int64_t offset, int64_t 
     struct rmq_walk w = {.queue = &q, .from = offset, .to = INT64_MAX, .fn = write_next, .arg = &s};
     if (str_is_null(q.broker_name) || (q.address = rmq_broker_address(a->client, q.broker_name, &a->err)) == NULL)
         return -1;
+    api_choose_reader(a);
     jw_karray(&a->out, "items");
     int r = rmq_walk(a->client, &w, &a->err);
     jw_end_array(&a->out);

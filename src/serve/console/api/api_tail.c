@@ -78,6 +78,7 @@ int api_tail(struct api *a)
     struct tail t = {a, api_wish(a), 0, 0};
     struct rmq_queue *queues;
     size_t n, failed = 0;
+    bool is_forbidden = false;
     int64_t *at;
     if (str_is_null(topic) || api_queues(a, topic, &queues, &n))
         return -1;
@@ -89,11 +90,15 @@ int api_tail(struct api *a)
     jw_karray(&a->out, "items");
     for (size_t i = 0; i < n; i++) {
         struct err err;
-        if (read_queue(&t, &queues[i], &at[i], &err))
-            errors[failed++] = api_error(a, &err);
+        if (read_queue(&t, &queues[i], &at[i], &err) == 0)
+            continue;
+        errors[failed++] = api_error(a, &err);
+        is_forbidden |= rmq_has_remark(&err, REMARK_LACKS_PERMISSION);
     }
     jw_end_array(&a->out);
     body_write_texts(&a->out, "errors", errors, failed);
+    if (is_forbidden)
+        jw_kbool(&a->out, "forbidden", true);
     jw_ki64(&a->out, "skipped", t.skipped);
     write_places(&a->out, at, n);
     return 0;

@@ -102,7 +102,7 @@ int api_topics(struct api *a)
 {
     struct str *names;
     size_t n;
-    if (rmq_user_topics(a->client, &names, &n, &a->err))
+    if (api_own_topics(a, &names, &n))
         return -1;
     struct api_item *topics = api_items(a, names, n);
     if (topics == NULL)

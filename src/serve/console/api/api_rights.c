@@ -1,0 +1,111 @@
+/*
+ * What a user with limited permissions gets. Lists leave out what a broker says that the user may not look at. That only spares
+ * the user errors: the brokers still check each request.
+ */
+#include "client/admin/access.h"
+#include "client/admin/group.h"
+#include "client/admin/topic.h"
+#include "client/message/pull.h"
+#include "model/lane.h"
+#include "serve/console/api/api.h"
+
+#include <stdlib.h>
+
+/* Returns whether the user lacks the permission for one of the names; false if no broker can tell. */
+static bool lacks(struct api *a, const char *action, const char *type, const struct str *names, size_t n)
+{
+    struct err err;
+    if (!a->is_limited || (a->masters.count == 0 && rmq_masters(a->client, NULL, &a->masters, &err)))
+        return false;
+    for (size_t i = 0; i < a->masters.count; i++) {
+        if (rmq_check_permission(a->client, a->masters.items[i].address, action, type, names, n, &err) == 0)
+            return false;
+        if (!rmq_is_lost(&err))
+            return rmq_has_remark(&err, REMARK_LACKS_PERMISSION);
+    }
+    return false;
+}
+
+static void keep_allowed(struct api *a, const char *action, const char *type, struct str *names, size_t *n)
+{
+    size_t kept = 0;
+    if (!lacks(a, action, type, names, *n))
+        return;
+    for (size_t i = 0; i < *n; i++)
+        if (!lacks(a, action, type, &names[i], 1))
+            names[kept++] = names[i];
+    *n = kept;
+}
+
+static bool may_not_list(struct api *a, const char *type)
+{
+    return a->err.code == ERR_RESP(NO_PERMISSION) && lacks(a, "List", type, &(struct str){0}, 1);
+}
+
+/* If only the broker refuses, the names are those of the name server, which tells them to everybody. */
+int api_own_topics(struct api *a, struct str **names, size_t *n)
+{
+    *n = 0;
+    if (rmq_user_topics(a->client, names, n, &a->err) && !may_not_list(a, "Topic"))
+        return -1;
+    keep_allowed(a, "Get", "Topic", *names, n);
+    return 0;
+}
+
+static int find_groups_of_own_topics(struct api *a, struct str **names, size_t *n)
+{
+    struct rmq_brokers brokers;
+    struct str *topics;
+    size_t count;
+    *names = NULL;
+    *n = 0;
+    if (api_own_topics(a, &topics, &count))
+        return -1;
+    for (size_t i = 0; i < count; i++) {
+        if (rmq_topic_brokers(a->client, topics[i], &brokers, IGNORED))
+            continue;
+        for (size_t k = 0; k < brokers.count; k++)
+            (void)rmq_add_topic_groups(a->client, brokers.items[k].address, topics[i], names, n, IGNORED);
+    }
+    if (*n)
+        qsort(*names, *n, sizeof **names, str_order);
+    return 0;
+}
+
+int api_own_groups(struct api *a, struct str **names, size_t *n)
+{
+    if (rmq_user_groups(a->client, names, n, &a->err) &&
+        (!may_not_list(a, "Group") || find_groups_of_own_topics(a, names, n)))
+        return -1;
+    keep_allowed(a, "Get", "Group", *names, n);
+    return 0;
+}
+
+/* A paused group gets no messages, and a lane only some. */
+static bool reads_everything(struct api *a, struct str group)
+{
+    const struct group_config *g = NULL;
+    for (size_t i = 0; g == NULL && i < a->masters.count; i++)
+        (void)rmq_find_own_group(a->client, a->masters.items[i].address, group, &g, IGNORED);
+    return g && g->consume_enable && group_attribute(g, STR_LIT(LANE_OF)).len == 0;
+}
+
+void api_choose_reader(struct api *a)
+{
+    const struct str tools = STR_LIT(RMQ_TOOLS_GROUP);
+    struct str *groups;
+    size_t n;
+    if (!lacks(a, "Sub", "Group", &tools, 1) || api_own_groups(a, &groups, &n))
+        return;
+    keep_allowed(a, "Sub", "Group", groups, &n);
+    while (n > 1 && !reads_everything(a, groups[n - 1]))
+        n--;
+    if (n)
+        a->client->peeks_as = arena_strz(&a->client->arena, groups[n - 1]);
+}
+
+int api_rights(struct api *a)
+{
+    jw_kbool(&a->out, "cluster", !lacks(a, "Get", "Cluster", &(struct str){0}, 1));
+    return 0;
+}
