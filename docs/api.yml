@@ -269,7 +269,7 @@ paths:
       summary: Topics, without system topics
       parameters:
         - {$ref: "#/components/parameters/q"}
-        - {name: sort, in: query, description: "name or queues; a leading - reverses the order", schema: {type: string, default: name}, example: -queues}
+        - {name: sort, in: query, description: "name, queues, messages, bytes, bytesLastHour, in or updated; a leading - reverses the order", schema: {type: string, default: name}, example: -queues}
         - {$ref: "#/components/parameters/page"}
         - {$ref: "#/components/parameters/size"}
       responses:
@@ -420,7 +420,7 @@ paths:
       summary: Consumer groups
       parameters:
         - {$ref: "#/components/parameters/q"}
-        - {name: sort, in: query, description: "name, lag or dead; a leading - reverses the order", schema: {type: string, default: name}, example: -lag}
+        - {name: sort, in: query, description: "name, lag, dead, out, acked or clients; a leading - reverses the order", schema: {type: string, default: name}, example: -lag}
         - {name: lanes, in: query, description: "nested: lanes are members of their base groups, not items, and count for their place in the order", schema: {type: string, enum: [nested]}, example: nested}
         - {$ref: "#/components/parameters/page"}
         - {$ref: "#/components/parameters/size"}
@@ -601,6 +601,7 @@ paths:
         - {$ref: "#/components/parameters/key"}
         - {$ref: "#/components/parameters/tag"}
         - {$ref: "#/components/parameters/text"}
+        - {$ref: "#/components/parameters/field"}
         - {name: from, in: query, description: Stored at this time or later, schema: {type: integer}, example: 1}
         - {name: to, in: query, description: Stored before this time, schema: {type: integer}}
         - {name: broker, in: query, description: Together with queue and offset, schema: {type: string}}
@@ -643,6 +644,7 @@ paths:
         - {$ref: "#/components/parameters/key"}
         - {$ref: "#/components/parameters/tag"}
         - {$ref: "#/components/parameters/text"}
+        - {$ref: "#/components/parameters/field"}
       responses:
         "200":
           description: Messages since `at`
@@ -1325,6 +1327,7 @@ components:
     size: {name: size, in: query, schema: {type: integer, default: 25, maximum: 200}}
     key: {name: key, in: query, description: One of its KEYS, schema: {type: string}}
     tag: {name: tag, in: query, description: "A tag, or several: a || b", schema: {type: string}}
+    field: {name: field, in: query, description: "A value in a JSON body, such as customer.id=17; without = any value", schema: {type: string}}
     text: {name: text, in: query, description: Part of the body, schema: {type: string}}
   responses:
     Session:

@@ -241,7 +241,7 @@ export interface Message {
 export interface Messages {
   items: Message[];
   errors?: string[];
-  /** The user may read none of the queues. */
+  /** The user may not read the messages. */
   forbidden?: boolean;
   searchedTo?: number;
 }

@@ -8,6 +8,8 @@ type View = "JSON" | "Text" | "Hex";
 
 const TOKENS = /"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s{}[\],:"]+/g;
 const DEEPEST = 50;
+const COLOURED_LETTERS = 100_000; // more would make the page slow
+const COLOURED = /("(?:[^"\\]|\\.)*":?|[^\s{}[\],:"]+)/;
 const PREVIEW_LETTERS = 200;
 const PREVIEW_BYTES = 24;
 
@@ -35,6 +37,17 @@ function parsed(text = ""): string | undefined {
   } catch {
     return undefined;
   }
+}
+
+function kindOf(token: string): string {
+  if (token.endsWith(":")) return "json-name";
+  return token.startsWith('"') ? "json-text" : "json-value";
+}
+
+function Coloured(props: { json: string }): JSX.Element {
+  const { json } = props;
+  if (json.length > COLOURED_LETTERS) return <>{json}</>;
+  return <>{json.split(COLOURED).map((part, i) => (i % 2 === 1 ? <span class={kindOf(part)}>{part}</span> : part))}</>;
 }
 
 function bytesOf(m: Message): Uint8Array {
@@ -66,6 +79,17 @@ function hex(bytes: Uint8Array): string {
   return lines.join("\n");
 }
 
+/** The body in the view that fits it, without buttons. */
+export function PlainBody(props: { message: Message }): JSX.Element {
+  const m = props.message;
+  const json = parsed(m.text);
+  return (
+    <pre class={json === undefined ? "letters" : undefined} tabIndex={0} role="region" aria-label={`${t("Body")} ${m.offsetId}`}>
+      {json === undefined ? (m.text ?? preview(m)) : <Coloured json={json} />}
+    </pre>
+  );
+}
+
 export function Body(props: { message: Message }): JSX.Element {
   const m = props.message;
   const json = parsed(m.text);
@@ -81,7 +105,7 @@ export function Body(props: { message: Message }): JSX.Element {
         <button onClick={() => void navigator.clipboard.writeText(text).then(() => setCopied(true))}>{copied ? t("Copied") : t("Copy")}</button>
         <a class="button" download href={`/api/message/body${query({ topic: m.topic, id: m.offsetId, broker: m.broker, queue: m.queue, offset: m.offset })}`}>{t("Download")}</a>
       </p>
-      <pre class={view === "Text" ? "letters" : view === "Hex" ? "hex" : undefined} tabIndex={0} role="region" aria-label={`${t("Body")} ${m.offsetId}`}>{text}</pre>
+      <pre class={view === "Text" ? "letters" : view === "Hex" ? "hex" : undefined} tabIndex={0} role="region" aria-label={`${t("Body")} ${m.offsetId}`}>{view === "JSON" ? <Coloured json={text} /> : text}</pre>
     </>
   );
 }

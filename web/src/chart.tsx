@@ -45,14 +45,16 @@ function x(frame: Frame, at: number): number {
   return (at - frame.from) / (frame.to - frame.from);
 }
 
-/** A path for each stretch without a gap. A value lasts until the next one begins. */
+/** A path for each stretch without a gap. Only a single value is drawn out to its step: at the end of a line that would look as if it levelled off. */
 function stretches(frame: Frame, { from, step, values }: Course): string[] {
   const all: string[] = [];
   const place = (i: number, value: number): string => ` ${(WIDTH * x(frame, from + i * step)).toFixed(1)},${(HEIGHT * (1 - value / frame.top)).toFixed(1)}`;
   values.forEach((value, i) => {
     if (value === null) return;
-    if ((values[i - 1] ?? null) === null) all.push("M");
-    all[all.length - 1] += place(i, value) + ((values[i + 1] ?? null) === null ? place(i + 1, value) : "");
+    const begins = (values[i - 1] ?? null) === null;
+    const ends = (values[i + 1] ?? null) === null;
+    if (begins) all.push("M");
+    all[all.length - 1] += begins && ends ? place(i, value) + place(i + 1, value) : place(i + 0.5, value);
   });
   return all;
 }
@@ -100,6 +102,8 @@ export interface ChartOf {
   course: Course;
   /** The same a week earlier, moved to this week. */
   before: Course;
+  /** The present value, if the page shows it elsewhere, too. The history is up to a minute older. */
+  now?: number;
   /** The moment under the pointer, in any of the charts. */
   at?: number;
   point: (at?: number) => void;
@@ -113,7 +117,7 @@ function valueAt({ from, step, values }: Course, at: number | undefined): number
 /** The values at the chosen moment, else the newest and the highest. */
 function Caption(props: ChartOf): JSX.Element {
   const { unit, course, before, at } = props;
-  const known = course.values.filter((v) => v !== null);
+  const known = [...course.values, props.now ?? null].filter((v) => v !== null);
   const earlier = valueAt(before, at);
   return (
     <figcaption>

@@ -62,6 +62,8 @@ interface HistoryOf {
   /** These two choose the events. */
   group?: string;
   concerns?: (event: Happening) => boolean;
+  /** Present values by series, in the units of the charts. */
+  now?: Record<string, number | undefined>;
 }
 
 export function History(props: HistoryOf): JSX.Element | null {
@@ -90,7 +92,7 @@ function Charts(props: HistoryOf): JSX.Element {
           const now = course(past.value, name, range);
           return (
             <Chart
-              title={t(title)} unit={unit} course={now} before={course(before, name, range, week)} at={at} point={point}
+              title={t(title)} unit={unit} course={now} before={course(before, name, range, week)} at={at} point={point} now={range.live ? props.now?.[name] : undefined}
               marks={<Marks events={events} show={show} from={now.from} to={now.from + now.step * now.values.length} />}
             />
           );

@@ -2,10 +2,10 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
 import { get, type Group, type Message, type Messages, type Topic, type Trace, type Where } from "./api";
-import { Body, preview } from "./body";
+import { Body, PlainBody, preview } from "./body";
 import { Form } from "./change";
 import { bytes, count, time } from "./format";
-import { Loaded, Table, useAnswer } from "./parts";
+import { Errors, link, Loaded, Table, useAnswer } from "./parts";
 import { heldBy, t } from "./words";
 
 /** The end time for the next, older page. Further messages may have been stored in the same millisecond as the last one. */
@@ -170,6 +170,46 @@ function Details(props: { message: Message; children?: ComponentChildren }): JSX
   );
 }
 
+function KeyAndTag(props: { message: Message }): JSX.Element {
+  const m = props.message;
+  return (
+    <>
+      {m.properties["KEYS"] !== undefined && <span class="cut"><span class="soft">{t("Key")}:</span> <bdi>{m.properties["KEYS"]}</bdi></span>}
+      {m.properties["TAGS"] !== undefined && <span class="cut"><span class="soft">{t("Tag")}:</span> <bdi>{m.properties["TAGS"]}</bdi></span>}
+    </>
+  );
+}
+
+const LATEST = 3;
+
+/** The newest messages of a topic, with their bodies. Nothing for a user who may not read them. */
+export function Latest(props: { topic: string }): JSX.Element | null {
+  const { topic } = props;
+  const answer = useAnswer<Messages>("messages", { topic, size: LATEST }, 15_000);
+  if (answer.forbidden || answer.value?.forbidden) return null;
+  return (
+    <>
+      <h2>{t("Latest messages")}</h2>
+      <Loaded answer={answer}>
+        {(found) => (
+          <>
+            {found.items.length === 0 && <p class="soft">{found.errors?.[0] ?? t("No messages found")}</p>}
+            {found.items.length > 0 && <Errors of={found} />}
+            <ul class="latest">
+              {found.items.map((m) => (
+                <li key={m.offsetId}>
+                  <p><a href={link("messages", { topic, broker: m.broker, queue: m.queue, offset: m.offset, size: 1 })}>{time(m.stored)}</a><KeyAndTag message={m} /></p>
+                  <PlainBody message={m} />
+                </li>
+              ))}
+            </ul>
+          </>
+        )}
+      </Loaded>
+    </>
+  );
+}
+
 export function One(props: { message: Message; open?: boolean; note?: ComponentChildren; children?: ComponentChildren }): JSX.Element {
   const m = props.message;
   const [open, setOpen] = useState(props.open ?? false);
@@ -177,12 +217,11 @@ export function One(props: { message: Message; open?: boolean; note?: ComponentC
     <details class="message" open={open} onToggle={(event) => setOpen(event.currentTarget.open)}>
       <summary>
         <span>{time(m.stored)}</span>
-        {m.properties["KEYS"] !== undefined && <span class="cut"><span class="soft">{t("Key")}:</span> <bdi>{m.properties["KEYS"]}</bdi></span>}
-        {m.properties["TAGS"] !== undefined && <span class="cut"><span class="soft">{t("Tag")}:</span> <bdi>{m.properties["TAGS"]}</bdi></span>}
+        <KeyAndTag message={m} />
         {m.topic.startsWith("%DLQ%") && m.attempts > 0 && <span><span class="soft">{t("Attempts")}:</span> {count(m.attempts)}</span>}
-        {m.properties[FAILURE] !== undefined && <span class="cut" title={m.properties[FAILURE]}><span class="soft">{t("Last failure")}:</span> <bdi>{m.properties[FAILURE]}</bdi></span>}
         <span class="size">{bytes(m.size)}{m.text === undefined && ` · ${t("binary")}`}</span>
         <span class="soft">{m.broker} · {t("Queue")} {m.queue} · {t("Offset")} {count(m.offset)}</span>
+        {m.properties[FAILURE] !== undefined && <span class="reason"><span class="soft">{t("Last failure")}:</span> <bdi>{m.properties[FAILURE]}</bdi></span>}
         {!open && <span class="snippet letters">{preview(m)}</span>}
         {props.note}
       </summary>

@@ -156,6 +156,8 @@ export interface Column<T> {
   number?: boolean;
   /** The server sorts by this member. */
   sort?: string;
+  /** The table sorts by this value. */
+  by?: (item: T) => number | string | undefined;
 }
 
 /** The state of a list is part of the page's address, so that links and "back" work. */
@@ -168,18 +170,29 @@ function move(place: Place, changes: Parameters): string {
   return link(place.page, { ...Object.fromEntries(place.given), range: undefined, ...changes }); // charts put theirs back
 }
 
-function Head<T>(props: { column: Column<T>; place?: Place }): JSX.Element {
-  const { title, number, sort } = props.column;
-  const by = props.place?.given.get("sort") ?? "name";
-  const sorted = by === sort ? "ascending" : by === `-${sort}` ? "descending" : undefined;
-  const next = sorted === undefined && number ? `-${sort}` : sorted === "ascending" ? `-${sort}` : sort;
-  return (
-    <th scope="col" class={number ? "number" : undefined} aria-sort={sorted}>
-      {props.place && sort ? (
-        <a href={move(props.place, { sort: next, page: undefined })}>{title}{sorted && <span aria-hidden="true"> {sorted === "ascending" ? "▲" : "▼"}</span>}</a>
-      ) : title}
-    </th>
-  );
+/** An order is the key of a column, with "-" before it for descending. choose: changes that of a table which has all its rows. */
+function Head<T>(props: { column: Column<T>; order: string; place?: Place; choose: (order: string) => void }): JSX.Element {
+  const { column: { title, number, sort, by }, order, place } = props;
+  const key = sort ?? title;
+  const sorted = ({ [key]: "ascending", [`-${key}`]: "descending" } as const)[order];
+  const next = sorted === "ascending" || (sorted === undefined && number) ? `-${key}` : key;
+  const text = <>{title}{sorted && <span aria-hidden="true"> {sorted === "ascending" ? "▲" : "▼"}</span>}</>;
+  let content = text;
+  if (place && sort) content = <a href={move(place, { sort: next, page: undefined })}>{text}</a>;
+  if (by) content = <button onClick={() => props.choose(next)}>{text}</button>;
+  return <th scope="col" class={number ? "number" : undefined} aria-sort={sorted}>{content}</th>;
+}
+
+/** Rows without a value come last. */
+function inOrder<T>(items: T[], columns: Column<T>[], order: string): T[] {
+  const by = columns.find(({ title }) => order === title || order === `-${title}`)?.by;
+  if (by === undefined) return items;
+  const sign = order.startsWith("-") ? -1 : 1;
+  return [...items].sort((first, second) => {
+    const [a, b] = [by(first), by(second)];
+    if (a === undefined || b === undefined) return Number(a === undefined) - Number(b === undefined);
+    return sign * (typeof a === "number" ? a - Number(b) : a.localeCompare(String(b), undefined, { numeric: true }));
+  });
 }
 
 /** Where a table lacks room, long texts take several lines, and a time goes below its date. */
@@ -192,15 +205,17 @@ function wrapped(content: ComponentChildren): ComponentChildren {
 
 /** none: what to say instead of an empty table. cards: on a phone each row is a card, so that nothing lies beyond the edge. */
 export function Table<T>(props: { name: string; columns: Column<T>[]; items: T[]; place?: Place; none?: string; cards?: boolean }): JSX.Element {
+  const [chosen, choose] = useState("");
+  const order = props.place ? (props.place.given.get("sort") ?? "name") : chosen;
   if (props.items.length === 0) return <p class="soft">{props.none ?? t("no data")}</p>;
   return (
     <div class={props.cards ? "scroll cards" : "scroll"} role="region" aria-label={props.name} tabIndex={0}>
       <table aria-label={props.name}>
         <thead>
-          <tr>{props.columns.map((c) => <Head column={c} place={props.place} />)}</tr>
+          <tr>{props.columns.map((c) => <Head column={c} order={order} place={props.place} choose={choose} />)}</tr>
         </thead>
         <tbody>
-          {props.items.map((item) => (
+          {inOrder(props.items, props.columns, chosen).map((item) => (
             <tr>{props.columns.map((c) => <td class={c.number ? "number" : undefined} data-title={c.title}>{wrapped(c.cell(item))}</td>)}</tr>
           ))}
         </tbody>

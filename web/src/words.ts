@@ -27,7 +27,7 @@ const chinese: Record<string, string> = {
   "Close": "关闭",
   "Configuration": "配置",
   "Connected clients": "在线客户端",
-  "Reset to a time": "从指定时间重新消费",
+  "Reset offsets": "重置消费位点",
   "Consume again": "重新消费一次",
   "Consumer group": "消费组",
   "Controllers": "Controller",
@@ -428,6 +428,11 @@ const chinese: Record<string, string> = {
   "Show all": "查看全部",
   "Largest lags": "堆积最多的消费组",
   "Cluster": "集群",
+  "Consume from": "消费起点",
+  "This time": "指定时间",
+  "The start": "最早的消息",
+  "All messages": "全部消息",
+  "JSON field": "JSON 字段",
 };
 
 /** The titles of attributes. */

@@ -40,6 +40,40 @@ async function machines(page) {
   for (const row of await table(page, "Machines", "Master of", "Replica of")()) assert.deepStrictEqual(row.join().match(/broker-./g)?.sort(), ["broker-a", "broker-b", "broker-c"]);
 }
 
+/** On a laptop nobody has to scroll for machines and lag. @param {Page} page */
+async function overviewBeginsWithTheMainThings(page) {
+  await page.goto(`${url}/#/overview`);
+  await becomes(async () => (await table(page, "Groups", "Lag")()).length, 4);
+  for (const name of ["Machines", "Groups"]) assert.ok(await page.$eval(`table[aria-label=${name}]`, (one) => one.getBoundingClientRect().bottom < 680), name);
+  assert.deepStrictEqual(await texts(page, "header nav a")(), ["Overview", "Topics", "Groups", "Messages", "Cluster", "Help"]);
+}
+
+/** Some tables are sorted by the server, the others by the page. @param {Page} page */
+async function sorts(page) {
+  await page.goto(`${url}/#/brokers`);
+  await page.waitForSelector("td[data-title=Version]");
+  for (const order of [[1, 2, 3], [3, 2, 1]]) {
+    await (await page.waitForSelector("::-p-xpath(//th/button[starts-with(., 'Machine')])"))?.click();
+    await page.waitForSelector(`th[aria-sort=${order[0] === 1 ? "ascending" : "descending"}]`);
+    await becomes(table(page, "Machines", "Machine"), order.map((n) => [`127.0.0.${n}`]));
+  }
+  await page.goto(`${url}/#/topics`);
+  await (await page.waitForSelector("::-p-xpath(//th/a[.='Size'])"))?.click();
+  await (await page.waitForSelector("th[aria-sort=descending] a"))?.click();
+  await becomes(table(page, "Topics", "Name"), [["reused"], ["prices"], ["orders"]]);
+}
+
+/** Tile and chart then have the same lag, though the history does not have it yet. @param {Page} page */
+async function resetsToTheStart(page) {
+  await page.goto(`${url}/#/group?name=late`);
+  await (await page.waitForSelector("::-p-xpath(//summary[.='Reset offsets'])"))?.click();
+  await page.select(".change[open] select[name=from]", "start");
+  await page.$eval(".change[open] input[name=time]", (field) => (field.value = "2999-01-01T00:00"));
+  await page.click(".change[open] form button");
+  await (await page.waitForSelector(".preview button"))?.click();
+  await becomes(async () => (await texts(page, ".tile:first-child dd, .chart:first-child strong")()).map((one) => one.trim()), ["7", "7"]);
+}
+
 /** @param {Page} page */
 async function topics(page) {
   await page.goto(`${url}/#/topics`);
@@ -77,7 +111,8 @@ async function deadLetter(page) {
   await page.goto(`${url}/#/dead`);
   await (await page.waitForSelector("td a[href='#/dead?group=mail']", { timeout: PATIENCE_MS }))?.click();
   await page.waitForSelector("details.message");
-  assert.match((await texts(page, "details.message > summary")()).join(), /Attempts: 2Last failure: cannot read it/);
+  assert.match((await texts(page, "details.message > summary")()).join(), /Attempts: 2.*Last failure: cannot read it/);
+  assert.ok(await page.$eval(".reason", (one) => one.clientWidth > 1000), "the reason has the whole row");
 }
 
 /** @param {Page} page */
@@ -160,7 +195,7 @@ async function main() {
     page.on("pageerror", (error) => assert.fail(String(error)));
     await page.setViewport({ width: 1366, height: 768 });
     await page.setBypassCSP(true); // for axe-core
-    for (const part of [machines, topics, groups, healthyGroup, deadLetter, discards, looksRight, hasRoomForLargeNumbers, trash]) await part(page);
+    for (const part of [machines, topics, groups, overviewBeginsWithTheMainThings, sorts, healthyGroup, deadLetter, discards, looksRight, hasRoomForLargeNumbers, resetsToTheStart, trash]) await part(page);
   } finally {
     await browser.close();
   }

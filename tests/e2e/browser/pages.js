@@ -57,6 +57,10 @@ async function looksRight(page) {
 async function showsNumbersWhole(page) {
   await page.goto(`${url}/#/messages?topic=${long}&key=number`);
   for (const text of shown) await says(page, text, "pre");
+  assert.deepStrictEqual(await page.$$eval("pre .json-value", (all) => all.map((one) => one.textContent)), ["9007199254740993", "12.50"]);
+  await page.goto(`${url}/#/topic?name=${long}`);
+  await says(page, "<img src=x onerror=alert(1)>", ".latest");
+  assert.ok(await page.$eval("header nav", (one) => one.clientHeight < 40), "the navigation takes several rows");
 }
 
 /** Each page has a title for the browser's history, and keys go on at its beginning. @param {Page} page */

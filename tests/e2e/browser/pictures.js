@@ -122,10 +122,10 @@ const answers = {
   topics: () => listed([]),
   topic: () => ({ name: "orders", in: 612, bytes: 412e9, bytesLastHour: 590e6, retention: 30 * 24 * HOUR, attributes: {}, queues: [], routes: [], groups: ["billing", "mail", "search"] }),
   flow: () => ({ producers: [{ address: "10.0.0.9:1", group: "shop", client: "10.0.0.9@1" }, { address: "10.0.0.8:1", group: "shop", client: "10.0.0.8@1" }], in: 612, groups: ["billing", "mail", "warehouse"].map((name) => groups.find((one) => one.name === name)) }),
-  groups: () => listed(groups),
+  groups: (given) => listed(groups.slice(0, Number(given.get("size") ?? 25))),
   group: () => ({ ...groups[4], clients: [{ id: "10.0.0.7@billing", address: "10.0.0.7:40112", language: "JAVA", version: "V5_3_3" }], subscriptions: [{ topic: "orders", expression: "*", type: "TAG" }], queues: [] }),
   "group/holders": () => ({ clients: [] }),
-  messages: () => ({ items: [...messages, binary] }),
+  messages: (given) => ({ items: [...messages, binary].slice(0, Number(given.get("size") ?? 50)) }),
   "topics/carriers": () => listed([carried("customers-of-the-northern-branch-2026", 8, 0, 0), carried("invoices", 4, 4, 0), carried("orders", 8, 4, 4), carried("payments", 0, 4, 4)]),
 };
 
@@ -141,10 +141,10 @@ const move = {
 
 /** @type {{ name: string, place: string, height: number, width?: number, theme?: string, act?: (page: Page) => Promise<void> }[]} */
 const pictures = [
-  { name: "overview", place: "overview", width: 1240, height: 882 },
+  { name: "overview", place: "overview", width: 1240, height: 858 },
   { name: "phone", place: "groups?sort=-lag", width: 390, height: 720, theme: "dark" },
   { name: "groups", place: "groups?sort=-lag", width: 1240, height: 556 },
-  { name: "topic", place: "topic?name=orders", height: 824 },
+  { name: "topic", place: "topic?name=orders", height: 822 },
   { name: "messages", place: "messages?topic=payments", height: 760, theme: "dark", act: async (page) => { await (await page.waitForSelector("main > details:nth-of-type(4) summary"))?.click(); } },
   { name: "scaling", place: "scaling", height: 820 },
   {

@@ -1,6 +1,6 @@
 # The console of three machines with an application at work: its pages show what the brokers know. Sourced by run.sh.
 
-costs console_cluster 60 45
+costs console_cluster 130 90
 
 console_cluster_admin() { "$CROCKET" admin "$@" -c DefaultCluster -n "$NAMESRV"; }
 
@@ -18,6 +18,26 @@ console_cluster_setup() {
         "$CROCKET" admin skipAccumulatedMessage -n "$NAMESRV" -g late -t prices &&
         console_cluster_admin deleteTopic -t mistake && console_cluster_admin deleteTopic -t reused &&
         console_cluster_admin updateTopic -t reused -r 2 -w 2
+}
+
+console_team_setup() (
+    local topic
+    export ROCKETMQ_ACCESS_KEY=admin ROCKETMQ_SECRET_KEY=a-long-secret NAMESRV_ADDR=127.0.0.1:$NAMESRV_PORT
+    cat >"$E2E_WORK/teams.yml" <<'END'
+topics: {shop-orders: {}, bank-loans: {}, "%DLQ%shop-billing": {}}
+groups: {shop-billing: {start: {shop-orders: start}}, bank-audit: {start: {shop-orders: start}}}
+users: {shop: {secret-env: SHOP_SECRET, topic: ["shop-*", "%DLQ%shop-*"], group: ["shop-*"]}}
+END
+    SHOP_SECRET=its-long-secret "$CROCKET" apply -f "$E2E_WORK/teams.yml" || exit
+    for topic in shop-orders bank-loans %DLQ%shop-billing; do "$CROCKET" send $topic -q -m '{"order":17}' || exit; done
+)
+
+console_of_team() {
+    local dir=$E2E_WORK/team
+    CROCKET_ADMIN=admin:a-long-secret console_server "$dir"
+    step 'console: two teams' console_team_setup &&
+        console_browses "its pages show a team's user its own, and no error" bad_day team ${CROCKET_E2E_PICTURES:+"$CROCKET_E2E_PICTURES"}
+    step 'console: the server ends well' server_stop crocket "$dir"
 }
 
 part_console_cluster() {
@@ -42,5 +62,8 @@ part_console_cluster() {
         "$("$CROCKET" version | awk 'NR == 1 { print $2 }')" ${CROCKET_E2E_PICTURES:+"$CROCKET_E2E_PICTURES"}
     kill $shop
     forget_pid $shop
-    for i in 0 1 2; do machine_end $i TERM; done
+    machine_end 2 KILL
+    console_browses 'its pages work while a machine is dead, and say so once' bad_day down ${CROCKET_E2E_PICTURES:+"$CROCKET_E2E_PICTURES"}
+    for i in 0 1; do machine_end $i TERM; done
+    console_of_team
 }

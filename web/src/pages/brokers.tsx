@@ -49,8 +49,10 @@ function Versions(props: { brokers: Broker[] }): JSX.Element {
   return <>{versions.map(([b]) => (b.crocketVersion === undefined ? <div title={t("Apache RocketMQ, or Crocket before 0.3.0")}>{b.version}</div> : <div>Crocket {b.crocketVersion}</div>))}</>;
 }
 
+type Figure = "in" | "out" | "disk" | "since" | "oldest";
+
 /** Joins what the brokers of a machine say. undefined: none has answered. */
-function joined(brokers: Broker[], member: "in" | "out" | "disk" | "since" | "oldest", join: (...values: number[]) => number): number | undefined {
+function joined(brokers: Broker[], member: Figure, join: (...values: number[]) => number): number | undefined {
   const values = brokers.flatMap((b) => b[member] ?? []).filter((n) => member !== "oldest" || n > 0);
   return values.length === 0 ? undefined : join(...values);
 }
@@ -83,25 +85,29 @@ function State(props: { of: Machine }): JSX.Element {
 /** A row for each host, with the masters and replicas that run there. brief: for half of a page. */
 export function Machines(props: { cluster: Cluster; brief?: boolean }): JSX.Element {
   const total = (...values: number[]): number => sum(values, (n) => n);
+  const ofAll = (member: Figure, join: (...values: number[]) => number, format: (n?: number) => string): Pick<Column<Machine>, "by" | "cell"> => ({
+    by: (m) => joined(m.brokers, member, join),
+    cell: (m) => format(joined(m.brokers, member, join)),
+  });
   const unlessBrief = (...columns: Column<Machine>[]): Column<Machine>[] => (props.brief ? [] : columns);
   return (
     <Table
       name={t("Machines")}
       items={machinesOf(props.cluster)}
       columns={[
-        { title: t("Machine"), cell: (m) => m.host },
+        { title: t("Machine"), by: (m) => m.host, cell: (m) => m.host },
         { title: t("State"), cell: (m) => <State of={m} /> },
         { title: t("Master of"), cell: (m) => <BrokerLinks brokers={m.brokers.filter((b) => b.id === 0)} /> },
         ...unlessBrief(
           { title: t("Replica of"), cell: (m) => <BrokerLinks brokers={m.brokers.filter((b) => b.id !== 0)} /> },
           { title: t("Version"), cell: (m) => <Versions brokers={m.brokers} /> },
         ),
-        { title: t("In/s"), number: true, cell: (m) => rate(joined(m.brokers, "in", total)) },
-        ...unlessBrief({ title: t("Fetched/s"), number: true, cell: (m) => rate(joined(m.brokers, "out", total)) }),
-        { title: t("Disk"), number: true, cell: (m) => percent(joined(m.brokers, "disk", Math.max)) },
+        { title: t("In/s"), number: true, ...ofAll("in", total, rate) },
+        ...unlessBrief({ title: t("Fetched/s"), number: true, ...ofAll("out", total, rate) }),
+        { title: t("Disk"), number: true, ...ofAll("disk", Math.max, percent) },
         ...unlessBrief(
-          { title: t("Running since"), cell: (m) => time(joined(m.brokers, "since", Math.min)) },
-          { title: t("Oldest message"), cell: (m) => time(joined(m.brokers, "oldest", Math.min)) },
+          { title: t("Running since"), ...ofAll("since", Math.min, time) },
+          { title: t("Oldest message"), ...ofAll("oldest", Math.min, time) },
         ),
       ]}
     />

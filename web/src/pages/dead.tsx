@@ -98,8 +98,8 @@ function Having(): JSX.Element {
           none={t("No group has dead letters")}
           items={items.filter((g) => g.dead > 0)}
           columns={[
-            { title: t("Consumer group"), cell: (g) => <a href={link("dead", { group: g.name })}><Name text={g.name} /></a> },
-            { title: t("Dead letters"), number: true, cell: (g) => count(g.dead) },
+            { title: t("Consumer group"), by: (g) => g.name, cell: (g) => <a href={link("dead", { group: g.name })}><Name text={g.name} /></a> },
+            { title: t("Dead letters"), number: true, by: (g) => g.dead, cell: (g) => count(g.dead) },
           ]}
         />
       )}

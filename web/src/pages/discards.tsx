@@ -3,6 +3,7 @@ import type { JSX } from "preact";
 import type { Discard, Discards } from "../api";
 import { count, time } from "../format";
 import { grouped, link, Loaded, Name, sum, Table, useAnswer, type Column } from "../parts";
+import { seesCluster } from "../session";
 import { t } from "../words";
 
 const AGAIN_MS = 15_000;
@@ -60,12 +61,12 @@ function Journal(props: { of: Discards }): JSX.Element {
         none={t("No message was discarded")}
         items={all}
         columns={[
-          { title: t("Topic"), cell: ([r]) => <Subject page="topic" name={r.topic} /> },
-          { title: t("Consumer group"), cell: ([r]) => <Subject page="group" name={r.group} /> },
-          { title: t("Messages"), number: true, cell: (records) => (records.some((r) => r.count > 0) ? count(sum(records, (r) => r.count)) : t("unknown")) },
+          { title: t("Topic"), by: ([r]) => r.topic, cell: ([r]) => <Subject page="topic" name={r.topic} /> },
+          { title: t("Consumer group"), by: ([r]) => r.group, cell: ([r]) => <Subject page="group" name={r.group} /> },
+          { title: t("Messages"), number: true, by: (records) => sum(records, (r) => r.count), cell: (records) => (records.some((r) => r.count > 0) ? count(sum(records, (r) => r.count)) : t("unknown")) },
           ...(all.some(([r]) => r.finding || r.state !== "open") ? [state] : []),
           { title: t("Reason"), cell: (records) => <Reason records={records} /> },
-          { title: t("Last time"), cell: ([r]) => time(r.time) },
+          { title: t("Last time"), by: ([r]) => r.time, cell: ([r]) => time(r.time) },
         ]}
       />
       {older > 0 && <p class="soft">{t("Older records, which crocket admin listDiscards shows")}: {count(older)}</p>}
@@ -78,7 +79,7 @@ export function DiscardsPage(props: { topic: string; group: string }): JSX.Eleme
   const answer = useAnswer<Discards>("discards", { topic, group }, AGAIN_MS);
   return (
     <>
-      {topic + group !== "" && <p><a href={link("discards")}>{t("All discards")}</a></p>}
+      {topic + group !== "" && seesCluster() && <p><a href={link("discards")}>{t("All discards")}</a></p>}
       <h1>{t("Discards")}{topic && <> · <Subject page="topic" name={topic} /></>}{group && <> · <Subject page="group" name={group} /></>}</h1>
       <p class="soft">{t("Messages that brokers have passed without delivering them, and why")}</p>
       <Loaded answer={answer}>{(value) => <Journal of={value} />}</Loaded>

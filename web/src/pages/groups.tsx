@@ -63,10 +63,10 @@ export function Groups(props: { place: Place }): JSX.Element {
           { title: t("Topics"), cell: (i) => <Links page="topic" names={i.topics} /> },
           { title: t("Lag"), number: true, sort: "lag", cell: (i) => <Lag of={i} /> },
           { title: t("Trend"), cell: (i) => <Trend key={i.name} series="group.lag" subject={i.name} value={i.lag} turn={i} /> },
-          { title: t("Fetched/s"), number: true, cell: (i) => rate(i.out) },
-          { title: t("Acked/s"), number: true, cell: (i) => rate(i.acked) },
+          { title: t("Fetched/s"), number: true, sort: "out", cell: (i) => rate(i.out) },
+          { title: t("Acked/s"), number: true, sort: "acked", cell: (i) => rate(i.acked) },
           { title: t("Rate limit"), number: true, cell: (i) => rateLimit(i.rateLimit ?? "–") },
-          { title: t("Clients"), number: true, cell: (i) => count(i.clients) },
+          { title: t("Clients"), number: true, sort: "clients", cell: (i) => count(i.clients) },
           { title: t("Dead letters"), number: true, sort: "dead", cell: (i) => <DeadLink of={i} /> },
         ]}
       />
@@ -109,11 +109,15 @@ function Changes(props: { group: Group; settings?: GroupSettings }): JSX.Element
     <div class="changes">
       {topics.length > 0 && (
         <Change<Effect>
-          title={t("Reset to a time")}
+          title={t("Reset offsets")}
           call="group/reset"
           fixed={{ group: props.group.name }}
-          fields={[{ name: "topic", title: t("Topic"), choices: topics }, { name: "time", title: t("Time"), time: true }]}
-          prepare={(given) => ({ ...given, time: given["time"] === undefined ? undefined : new Date(String(given["time"])).getTime() })}
+          fields={[
+            { name: "topic", title: t("Topic"), choices: topics },
+            { name: "from", title: t("Consume from"), choices: [["time", t("This time")], ["start", t("The start")]] },
+            { name: "time", title: t("Time"), time: true },
+          ]}
+          prepare={({ from, time: at, ...given }) => ({ ...given, time: from === "start" ? 0 : new Date(String(at)).getTime() })}
           preview
           done={moved}
         />
@@ -163,16 +167,16 @@ function Queues(props: { queues: GroupQueue[]; holders: Holders["clients"] }): J
         none={t("has not consumed yet")}
         items={[...props.queues].sort((a, b) => b.lag - a.lag)}
         columns={[
-          { title: t("Topic"), cell: (q) => <Name text={q.topic} /> },
-          { title: t("Queue"), number: true, cell: (q) => q.id },
-          { title: t("Lag"), number: true, cell: (q) => count(q.lag) },
-          { title: t("Broker"), cell: (q) => q.broker },
-          { title: t("Lag age"), cell: (q) => (q.lag > 0 ? since(q.unreadSince) : "–") },
-          { title: t("Client"), cell: (q) => <span class="wrap">{holder(q)?.client ?? "–"}</span> },
+          { title: t("Topic"), by: (q) => q.topic, cell: (q) => <Name text={q.topic} /> },
+          { title: t("Queue"), number: true, by: (q) => q.id, cell: (q) => q.id },
+          { title: t("Lag"), number: true, by: (q) => q.lag, cell: (q) => count(q.lag) },
+          { title: t("Broker"), by: (q) => q.broker, cell: (q) => q.broker },
+          { title: t("Lag age"), by: (q) => q.unreadSince, cell: (q) => (q.lag > 0 ? since(q.unreadSince) : "–") },
+          { title: t("Client"), by: (q) => holder(q)?.client, cell: (q) => <span class="wrap">{holder(q)?.client ?? "–"}</span> },
           { title: t("Last pull"), cell: (q) => time(holder(q)?.asked) },
           { title: t("Committed"), number: true, cell: (q) => count(q.consumed) },
           { title: t("End offset"), number: true, cell: (q) => count(q.end) },
-          { title: t("Last consumed"), cell: (q) => time(q.consumedTime) },
+          { title: t("Last consumed"), by: (q) => q.consumedTime, cell: (q) => time(q.consumedTime) },
         ]}
       />
     </>
@@ -248,7 +252,7 @@ export function GroupPage(props: { name: string }): JSX.Element {
             {group.balance !== undefined && <Open name={group.name} balance={group.balance} />}
             {settings !== undefined && <ControlFacts of={settings} />}
             <Changes group={group} settings={settings} />
-            <History wanted={wanted} subject={group.name} group={group.name} />
+            <History wanted={wanted} subject={group.name} group={group.name} now={{ "group.lag": group.lag, "group.out": group.out, "group.acked": group.acked }} />
             <Lanes lanes={settings?.lanes ?? []} />
             <h2>{t("Queues")}</h2>
             <Queues queues={group.queues} holders={holders} />
@@ -258,9 +262,9 @@ export function GroupPage(props: { name: string }): JSX.Element {
               none={t("No client of this group is connected")}
               items={[...group.clients].sort((a, b) => a.id.localeCompare(b.id, undefined, { numeric: true }))}
               columns={[
-                { title: t("Name"), cell: (c) => <Name text={c.id} /> },
+                { title: t("Name"), by: (c) => c.id, cell: (c) => <Name text={c.id} /> },
                 ...(settings?.retired.length ? [{ title: t("State"), cell: (c: Group["clients"][number]) => memberState(settings, c.id) }] : []),
-                { title: t("Address"), cell: (c) => c.address },
+                { title: t("Address"), by: (c) => c.address, cell: (c) => c.address },
                 { title: t("Language"), cell: (c) => told(c.id)?.language ?? languages[c.language] ?? c.language },
                 { title: t("Version"), cell: (c) => (told(c.id) ? `Crocket ${told(c.id)?.crocketVersion}` : c.version) },
                 ...(group.clients.some((c) => c.properties !== undefined)

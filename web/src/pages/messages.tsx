@@ -5,7 +5,7 @@ import { older, One } from "../message";
 import { Errors, link, Loaded, TopicInput, useAnswer, type Place } from "../parts";
 import { t } from "../words";
 
-const TEXTS = ["topic", "id", "key", "tag", "text", "broker", "queue", "offset"] as const;
+const TEXTS = ["topic", "id", "key", "tag", "field", "text", "broker", "queue", "offset"] as const;
 const TIMES = ["from", "to"] as const;
 
 function Search(props: { place: Place }): JSX.Element {
@@ -29,6 +29,7 @@ function Search(props: { place: Place }): JSX.Element {
       <label>{t("Message id")}<input name="id" defaultValue={of("id")} /></label>
       <label>{t("Key")}<input name="key" defaultValue={of("key")} /></label>
       <label>{t("Tag")}<input name="tag" defaultValue={of("tag")} /></label>
+      <label>{t("JSON field")}<input name="field" defaultValue={of("field")} placeholder="customer.id=17" /></label>
       <button>{t("Search")}</button>
       <details class="more" open={more}>
         <summary>{t("By text, time or offset")}</summary>

@@ -9,7 +9,7 @@ import { Trend } from "../trend";
 import { t } from "../words";
 import { Machines } from "./brokers";
 import { Lags } from "./groups";
-import { FirstTopics } from "./topics";
+import { BusiestTopics } from "./topics";
 
 const wanted: Wanted = [
   ["broker.in", "Messages in", "perSecond"],
@@ -87,7 +87,7 @@ function OfCluster(): JSX.Element {
         <Half title={t("Machines")} to={link("brokers")}><Loaded answer={answer}>{(value) => <Machines brief cluster={value} />}</Loaded></Half>
         <LargestLags />
       </div>
-      <History wanted={wanted} />
+      <History wanted={wanted} now={cluster && { "broker.in": sum(cluster.brokers, (b) => b.in), "broker.out": sum(cluster.brokers, (b) => b.out) }} />
       {cluster !== undefined && cluster.mirrored.length > 0 && <Copies topics={cluster.mirrored} />}
     </>
   );
@@ -96,7 +96,7 @@ function OfCluster(): JSX.Element {
 function OfTeam(): JSX.Element {
   return (
     <div class="halves">
-      <Half title={t("Topics")} to={link("topics")}><FirstTopics /></Half>
+      <Half title={t("Topics")} to={link("topics")}><BusiestTopics /></Half>
       <LargestLags />
     </div>
   );

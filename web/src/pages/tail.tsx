@@ -64,7 +64,7 @@ export function TailPage(props: { place: Place }): JSX.Element {
   const [running, setRunning] = useState(!matchMedia("(prefers-reduced-motion: reduce)").matches);
   const state = useTail(given, running);
   const { items, seen, skipped } = state;
-  const fields: [string, string][] = [["tag", "Tag"], ["key", "Key"], ["text", "Text in the body"]];
+  const fields: [string, string][] = [["tag", "Tag"], ["key", "Key"], ["text", "Text in the body"], ["field", "JSON field"]];
   return (
     <>
       <h1>{t("Live messages")}</h1>

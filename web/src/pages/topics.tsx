@@ -5,6 +5,7 @@ import { concerns } from "../events";
 import { count, permission, permissions, rate, time } from "../format";
 import { FlowPicture } from "../flow";
 import { History, type Wanted } from "../history";
+import { Latest } from "../message";
 import { link, List, Loaded, Name, Table, useAnswer, type Column, type Place } from "../parts";
 import { growth, RetentionChange, RetentionFacts, RetentionText, size } from "../retention";
 import { Badges, Pause } from "../settings";
@@ -15,10 +16,10 @@ const orderedField = (checked = false): Field => ({ name: "ordered", title: t("O
 function mainColumns(): Column<TopicItem>[] {
   return [
     { title: t("Name"), sort: "name", cell: (i) => <><a href={link("topic", { name: i.name })}><Name text={i.name} /></a><Badges of={i} /></> },
-    { title: t("Messages"), number: true, cell: (i) => i.error ?? count(i.messages) },
-    { title: t("Size"), number: true, cell: (i) => size(i.bytes) },
-    { title: t("Last hour"), number: true, cell: (i) => growth(i.bytesLastHour) },
-    { title: t("In/s"), number: true, cell: (i) => rate(i.in) },
+    { title: t("Messages"), number: true, sort: "messages", cell: (i) => i.error ?? count(i.messages) },
+    { title: t("Size"), number: true, sort: "bytes", cell: (i) => size(i.bytes) },
+    { title: t("Last hour"), number: true, sort: "bytesLastHour", cell: (i) => growth(i.bytesLastHour) },
+    { title: t("In/s"), number: true, sort: "in", cell: (i) => rate(i.in) },
   ];
 }
 
@@ -48,18 +49,18 @@ export function Topics(props: { place: Place }): JSX.Element {
           { title: t("Retention"), cell: (i) => <RetentionText of={i} /> },
           { title: t("Permission"), cell: (i) => (i.perm === undefined ? "–" : permission(i.perm)) },
           { title: t("Type"), cell: (i) => i.type ?? "NORMAL" },
-          { title: t("Last message"), cell: (i) => time(i.updated) },
+          { title: t("Last message"), sort: "updated", cell: (i) => time(i.updated) },
         ]}
       />
     </>
   );
 }
 
-const FIRST = 10;
+const BUSIEST = 10;
 
-/** The first topics, for the overview of a team. */
-export function FirstTopics(): JSX.Element {
-  const answer = useAnswer<Page<TopicItem>>("topics", { size: FIRST });
+/** The busiest topics, for the overview of a team. */
+export function BusiestTopics(): JSX.Element {
+  const answer = useAnswer<Page<TopicItem>>("topics", { sort: "-in", size: BUSIEST });
   return <Loaded answer={answer}>{({ items }) => <Table name={t("Topics")} items={items} columns={mainColumns()} />}</Loaded>;
 }
 
@@ -155,12 +156,13 @@ export function TopicPage(props: { name: string }): JSX.Element {
         {(topic) => (
           <>
             <p class="links">
-              <a href={link("messages", { topic: topic.name })}>{t("Latest messages")}</a>
+              <a href={link("messages", { topic: topic.name })}>{t("All messages")}</a>
               <a href={link("tail", { topic: topic.name })}>{t("Live messages")}</a>
               <a href={link("discards", { topic: topic.name })}>{t("Discards")}</a>
             </p>
             <RetentionFacts topic={topic} />
             <Changes topic={topic} />
+            <Latest topic={topic.name} />
             <History wanted={wanted} subject={topic.name} concerns={(event) => concerns(event, [topic.name, ...topic.groups], topic.routes.map((r) => r.broker))} />
             <h2>{t("Producers and consumers")}</h2>
             <FlowPicture topic={topic.name} />
@@ -181,12 +183,12 @@ export function TopicPage(props: { name: string }): JSX.Element {
               name={t("Queues")}
               items={topic.queues}
               columns={[
-                { title: t("Broker"), cell: (q) => q.broker },
-                { title: t("Queue"), number: true, cell: (q) => q.id },
-                { title: t("Messages"), number: true, cell: (q) => <a href={link("messages", { topic: topic.name, broker: q.broker, queue: q.id, offset: q.begin })}>{count(q.end - q.begin)}</a> },
+                { title: t("Broker"), by: (q) => q.broker, cell: (q) => q.broker },
+                { title: t("Queue"), number: true, by: (q) => q.id, cell: (q) => q.id },
+                { title: t("Messages"), number: true, by: (q) => q.end - q.begin, cell: (q) => <a href={link("messages", { topic: topic.name, broker: q.broker, queue: q.id, offset: q.begin })}>{count(q.end - q.begin)}</a> },
                 { title: t("Start offset"), number: true, cell: (q) => count(q.begin) },
                 { title: t("End offset"), number: true, cell: (q) => count(q.end) },
-                { title: t("Last message"), cell: (q) => time(q.updated) },
+                { title: t("Last message"), by: (q) => q.updated, cell: (q) => time(q.updated) },
               ]}
             />
           </>

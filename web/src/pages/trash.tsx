@@ -92,9 +92,9 @@ export function TrashPage(): JSX.Element {
                 none={t("The trash is empty")}
                 items={rows(trash)}
                 columns={[
-                  { title: t("Name"), cell: (row) => <Name text={titleOf(row)} /> },
+                  { title: t("Name"), by: titleOf, cell: (row) => <Name text={titleOf(row)} /> },
                   { title: t("Brokers"), cell: (row) => <span class="wrap">{row.map((item) => item.where).join(", ")}</span> },
-                  { title: t("Deleted at"), cell: ([item]) => time(item.time) },
+                  { title: t("Deleted at"), by: ([item]) => item.time, cell: ([item]) => time(item.time) },
                   { title: t("Kept until"), cell: (row) => time(Math.min(...row.map((item) => item.until))) },
                   { title: t("Actions"), cell: action },
                 ]}

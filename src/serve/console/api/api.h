@@ -68,6 +68,10 @@ struct api_item {
 };
 struct api_item *api_items(struct api *a, const struct str *names, size_t n); /* NULL with a->err */
 bool api_sorted_by(struct api *a, const char *column);
+static inline int64_t api_rate_order(double per_second) /* a rate as the value `by` */
+{
+    return (int64_t)(per_second * 1000);
+}
 /* Writes {"items":[..],"total":N,"matched":N,"page":0,"size":25}; `write` writes an item. */
 void api_list(struct api *a, struct api_item *items, size_t n, void (*write)(struct api *a, const struct api_item *i));
 
@@ -173,10 +177,11 @@ bool api_is_text(struct str body); /* UTF-8 without control characters */
 /* Writes how fast a group consumes: "lag", "out", "growing" and, if all brokers measure it, "acked". */
 void api_write_progress(struct jw *w, const struct rmq_progress *p);
 
-/* Filter for messages, from the URL parameters ?tag=, ?key= and ?text= (a part of the uncompressed body). */
+/* Filter for messages, from the URL parameters ?tag=, ?key=, ?text= (a part of the uncompressed body) and ?field=
+ * (customer.id=17: a value in a JSON body; without "=" any value). */
 struct api_wish {
     const char *tag; /* tags, separated by "||"; NULL: any tag */
-    struct str key, text;
+    struct str key, text, field;
 };
 struct api_wish api_wish(struct api *a);
 bool api_is_wanted(const struct api_wish *wish, const struct msg *m);

@@ -66,6 +66,19 @@ static void add_lags(struct api *a, const struct rmq_brokers *masters, struct ap
             items[i].by = rmq_progress_lag(&one).messages;
 }
 
+/* Sets the values of a column that only each group itself has, if the list is sorted by one. */
+static void add_details(struct api *a, struct api_item *items, size_t n)
+{
+    static const char *const columns[] = {"out", "acked", "clients"};
+    struct rmq_group_overview g;
+    for (size_t k = 0; k < sizeof columns / sizeof columns[0]; k++)
+        for (size_t i = 0; i < n && api_sorted_by(a, columns[k]); i++) {
+            (void)rmq_group_overview(a->client, items[i].name, &g, IGNORED); /* a part may be known */
+            items[i].by = (int64_t[]){api_rate_order(g.progress.tps), api_rate_order(g.progress.trend.ack_tps),
+                                      (int64_t)g.consumers.clients.count}[k];
+        }
+}
+
 static int all_groups(struct api *a, struct api_item **out, size_t *n)
 {
     struct rmq_brokers masters;
@@ -78,6 +91,7 @@ static int all_groups(struct api *a, struct api_item **out, size_t *n)
         add_lags(a, &masters, *out, *n);
     if (api_sorted_by(a, "dead"))
         add_dead(a, *out, *n);
+    add_details(a, *out, *n);
     return 0;
 }
 

@@ -103,7 +103,7 @@ static void stop_at(struct message_search *s, const struct rmq_queue *q, int64_t
 
 static int search_queue(struct message_search *s, const struct rmq_queue *q, struct err *err)
 {
-    bool filtered = s->wish.tag || s->wish.key.len || s->wish.text.len;
+    bool filtered = s->wish.tag || s->wish.key.len || s->wish.text.len || s->wish.field.len;
     int64_t first, end, step = filtered ? STEP : (int64_t)s->most;
     if (range_of(s, q, &first, &end, err))
         return -1;

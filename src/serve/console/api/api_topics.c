@@ -61,6 +61,20 @@ static void add_queues(struct api *a, struct api_item *items, size_t n)
     }
 }
 
+/* Sets the values of a column that only the statistics of each topic have, if the list is sorted by one. */
+static void add_stats(struct api *a, struct api_item *items, size_t n)
+{
+    static const char *const columns[] = {"messages", "bytes", "bytesLastHour", "in", "updated"};
+    struct rmq_brokers brokers;
+    struct rmq_topic_stats s;
+    for (size_t k = 0; k < sizeof columns / sizeof columns[0]; k++)
+        for (size_t i = 0; i < n && api_sorted_by(a, columns[k]); i++)
+            if (rmq_topic_brokers(a->client, items[i].name, &brokers, IGNORED) == 0 &&
+                rmq_topic_stats(a->client, &brokers, items[i].name, &s, IGNORED) == 0)
+                items[i].by =
+                    (int64_t[]){s.stored, s.bytes, s.last_hour_bytes, api_rate_order(s.put_tps), s.updated_ms}[k];
+}
+
 static void write_size(struct jw *w, const struct rmq_topic_stats *s)
 {
     if (s->bytes >= 0)
@@ -112,6 +126,7 @@ int api_topics(struct api *a)
         topics[i].shared = defaults;
     if (api_sorted_by(a, "queues"))
         add_queues(a, topics, n);
+    add_stats(a, topics, n);
     api_list(a, topics, n, write_topic);
     return 0;
 }
