@@ -44,7 +44,7 @@ will_say(r'^crocket_health\{.*verdict="disk-full".* 1$', at_console(first, "/met
 will_say(rf'"address":"{first.address}:10911"[^}}]*"health":"disk-full"', at_console(second, "/api/broker?name=broker-a"))
 will_say("^health +: disk-full", f"admin brokerStatus -b {first.address}:10911")
 will_say("# status 503", page(f"http://{first.address}:8080/ready"))
-until(lambda: named() == ["disk-full"], 90, "one finding for the machine, whose master has moved")
+until(lambda: named() == ["disk-full", "disk-other-files"], 90, "one problem for the machine, whose master has moved, and its cause")
 says(f"machine {first.address} is full: its brokers cannot write to {disks[0].folder}$", "doctor", 30)
 says(f"{first.address}:109.1 of broker-. is not healthy: its disk is full", "admin rollingRestart --restart false -t 1", 30)
 assert first.address not in output("admin switchMaster -b broker-c")  # the next one by its priority
