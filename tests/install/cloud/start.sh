@@ -371,6 +371,7 @@ sleep 5
 must 'a machine is lost' lose 2
 sleep 10
 must 'another one takes its place' replace
+must 'it reports its start' all_report 60 "${addresses[1]}"
 kill "${pids[9]}" && wait "${pids[9]}" 2>/dev/null
 unset 'pids[9]'
 must 'nothing that was acknowledged is lost' nothing_is_lost
@@ -378,7 +379,6 @@ must 'the controllers forget the lost machine' on 1 'crocket admin cleanGoneBrok
 must 'the doctor finds nothing again' on 1 'crocket doctor >/tmp/doctor; cat /tmp/doctor; grep -q "^Nothing found" /tmp/doctor'
 
 must 'an ordered topic for the shard' on 1 'crocket create topic ordered --ordered'
-rm -f "$dir/reports" # that of the new machine
 keep_sending 'growing ' >"$dir/sending" 2>&1 &
 pids[9]=$!
 for i in 4 5 6; do
