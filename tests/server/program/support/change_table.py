@@ -132,6 +132,9 @@ ROWS = [
 # Changes that only Java's brokers make; those of this test refuse them.
 ONLY_JAVA = {"updateColdDataFlowCtrGroupConfig", "removeColdDataFlowCtrGroupConfig", "setCommitLogReadAheadMode", "switchTimerEngine"}
 
+# Changes that need the machines of a shard; shards.py and shard_guards.py try them.
+WITH_SHARDS = {"addShard", "removeShard"}
+
 # Commands that change nothing on which servers have to agree.
 OTHERS = {
     "they only read": """
@@ -144,5 +147,5 @@ OTHERS = {
     "they send messages": "checkMsgSendRT clusterRT sendMessage sendMsgStatus",
     "they concern connected clients": "retireConsumer triggerLiteDispatch",
     "they are for one process": "addBroker removeBroker resetMasterFlushOffset",
-    "they change roles or members": "addMachine addShard cleanBrokerMetadata cleanGoneBrokers electMaster removeMachine removeShard rollingRestart switchMaster",
+    "they change roles or members": "addMachine cleanBrokerMetadata cleanGoneBrokers electMaster removeMachine rollingRestart switchMaster",
 }
