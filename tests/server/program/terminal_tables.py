@@ -35,7 +35,7 @@ topic = shows(
     "topic orders",
     r"\ATopic orders\n  messages +1,234$",
     r"^Settings\n  queues +2\n  retention +30d\n  ordered +no\n\n",
-    r"^GROUP  MEMBERS +LAG  OUT/S  READ UP TO$",
+    r"^GROUP  MEMBERS +LAG +OUT/S  READ UP TO$",
     r"^BROKER +QUEUE  FIRST OFFSET  NEXT OFFSET  LAST MESSAGE$",
 )
 assert "reserve" not in topic, topic
