@@ -1,6 +1,7 @@
 /*
  * Sums up the findings of "crocket doctor" for each machine that is down. A machine is down if it has a controller, none of
- * its servers responds, and the other controllers do not hear its replicas either.
+ * its servers responds, and the other controllers do not hear its replicas either. Most controllers have to respond,
+ * since otherwise the asker may be the one that is cut off.
  */
 #include "client/admin/doctor/doctor_int.h"
 #include "client/route.h"
@@ -33,7 +34,7 @@ static bool is_reached(const struct looks *all, struct str host)
 static bool is_down(const struct doctor *d, struct str controller)
 {
     const struct str host = address_host(controller);
-    bool others_respond = false;
+    size_t responding = 0;
     if (is_reached(&d->namesrvs, host) || is_reached(&d->brokers, host) || is_reached(&d->controllers, host) ||
         doctor_restarts(d, controller))
         return false;
@@ -42,8 +43,8 @@ static bool is_down(const struct doctor *d, struct str controller)
             if (r->alive && r->in_sync && str_eq(address_host(r->address), host))
                 return false;
     for (size_t i = 0; i < d->controllers.count; i++)
-        others_respond |= d->controllers.items[i].err.code == 0;
-    return others_respond;
+        responding += d->controllers.items[i].err.code == 0;
+    return responding * 2 > d->controllers.count;
 }
 
 /* Returns whether a word of the text is the host, or an address on it. */
@@ -63,9 +64,11 @@ static bool follows_from(const struct finding *f, struct str host)
     return false;
 }
 
+/* Returns TROUBLES if the findings leave open whether the cluster accepts messages. */
 static enum trouble_id meaning(const struct doctor *d)
 {
     enum trouble_id found = TROUBLE_MACHINE_DOWN_SPARE;
+    bool may_refuse = false;
     for (const struct look *l = d->brokers.items; l < d->brokers.items + d->brokers.count; l++)
         if (l->id == ROUTE_MASTER_ID && l->err.code) /* the failover has not happened yet */
             return TROUBLE_MACHINE_DOWN_ERRORS;
@@ -74,14 +77,16 @@ static enum trouble_id meaning(const struct doctor *d)
             return TROUBLE_MACHINE_DOWN_ERRORS;
         if (f->trouble == TROUBLE_NO_REDUNDANCY || f->trouble == TROUBLE_NO_LEADER)
             found = TROUBLE_MACHINE_DOWN;
+        may_refuse |= f->trouble == TROUBLE_ONLY_DELIVERS || f->trouble == TROUBLE_WRITES_WIPED ||
+                      f->trouble == TROUBLE_REPLICAS_JOINING;
     }
-    return found;
+    return may_refuse ? TROUBLES : found;
 }
 
-static void sum_up(struct doctor *d, struct str host)
+static void sum_up(struct doctor *d, enum trouble_id trouble, struct str host)
 {
     struct findings *all = &d->found;
-    struct finding summary = doctor_finding(d, meaning(d), JW_LIST(OF(host)));
+    struct finding summary = doctor_finding(d, trouble, JW_LIST(OF(host)));
     bool has_any = false;
     summary.machine = summary.words[0];
     for (struct finding *f = all->items; f < all->items + all->count; f++)
@@ -95,9 +100,10 @@ static void sum_up(struct doctor *d, struct str host)
 
 void doctor_sums_up(struct doctor *d)
 {
+    const enum trouble_id trouble = meaning(d);
     d->found.machines = arena_calloc(d->arena, (d->controllers.count + 1) * sizeof *d->found.machines);
     d->no_memory |= d->found.machines == NULL;
-    for (size_t i = 0; !d->no_memory && i < d->controllers.count; i++)
+    for (size_t i = 0; trouble != TROUBLES && !d->no_memory && i < d->controllers.count; i++)
         if (is_down(d, str_from(d->controllers.items[i].address)))
-            sum_up(d, address_host(str_from(d->controllers.items[i].address)));
+            sum_up(d, trouble, address_host(str_from(d->controllers.items[i].address)));
 }
