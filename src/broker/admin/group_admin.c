@@ -171,12 +171,13 @@ bool groups_remove(struct broker *b, const struct caller *c, const struct str *n
     return positions_are_kept(b, no);
 }
 
-bool group_config_get(struct broker *b, const struct caller *c, struct str name, struct arena *a,
+bool group_config_get(struct broker *b, const struct caller *c, struct str name, bool may_create, struct arena *a,
                       struct group_config **out, struct refusal *no)
 {
     if (!caller_may(c, MAY_GET, RESOURCE_GROUP, name, no))
         return false;
-    *out = group_find(b->groups, name) ? group_config_of(b->groups, name, a) : NULL;
+    const struct group *g = may_create ? group_find(b->groups, name) : group_known(b->groups, name);
+    *out = g ? group_config_of(b->groups, name, a) : NULL;
     return *out || refuse(no, REFUSED_SUBSCRIPTION_GROUP_NOT_EXIST, "No group in this broker%s",
                           group_is_lane(b->groups, name) ? ": " LANE_WAS_DELETED : "");
 }

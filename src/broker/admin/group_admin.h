@@ -23,7 +23,7 @@ bool groups_remove(struct broker *b, const struct caller *c, const struct str *n
 
 /* Returns a copy of a group's settings in the arena. Creates the group if automatic creation is on, as a consumer's
  * request does. */
-bool group_config_get(struct broker *b, const struct caller *c, struct str name, struct arena *a,
+bool group_config_get(struct broker *b, const struct caller *c, struct str name, bool may_create, struct arena *a,
                       struct group_config **out, struct refusal *no);
 bool groups_list(struct broker *b, const struct caller *c, struct arena *a, struct group_config_wrapper *out,
                  struct refusal *no);

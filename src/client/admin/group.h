@@ -23,9 +23,13 @@ int rmq_group_configs(struct rmq_client *c, const char *address, struct group_co
 /* Sets *out to NULL if the broker lacks the group, or on a failure. Never creates it. */
 int rmq_find_group(struct rmq_client *c, const char *address, struct str group, const struct group_config **out,
                    struct err *err);
-/* The same, also for users who may not list groups. For those it requests the group by name, at which brokers create it. */
+/* The same, also for users who may not list groups. For those it requests the group by name, at which Java's
+ * and older brokers create it. */
 int rmq_find_own_group(struct rmq_client *c, const char *address, struct str group, const struct group_config **out,
                        struct err *err);
+/* The same before a change. For such users, brokers create the group as they do for a consumer. */
+int rmq_use_own_group(struct rmq_client *c, const char *address, struct str group, const struct group_config **out,
+                      struct err *err);
 /* Returns only the names of the groups, unsorted. */
 int rmq_group_names(struct rmq_client *c, const char *address, struct str **out, size_t *count, struct err *err);
 /* Returns the sorted names of all groups except system groups, from all masters that answer. */

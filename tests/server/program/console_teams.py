@@ -77,3 +77,12 @@ assert [group["out"] for group in get("admin", "groups")["items"]] == [0, 0, 0]
 assert [printed(f"group {name}") for name in ("shop-paused", "shop-billing")] == before, "reading has changed a group"
 
 assert re.fullmatch("user app has no permission for .* Ask an administrator.*", post("app", "topic/create", name="new")["error"])
+
+# Reading borrows a group, and must not bring a deleted one back.
+for group in "shop-billing", "shop-paused":
+    crocket(f"delete group {group}")
+for user in "app", "shop-ci":
+    assert bodies(user, "shop-orders") is None
+    get(user, "flow?topic=shop-orders")
+    assert listed(user, "groups") == []
+assert [group["name"] for group in get("admin", "groups")["items"]] == ["bank-audit"]

@@ -788,7 +788,7 @@ static void dead_letters_are_not_deleted_with_their_lane(void **state)
     assert_string_equal(handed_over(), "b ");
     struct arena a = {0};
     struct group_config *config;
-    expect_refused(group_config_get(bare.b, &bare_caller, STR_LIT("blue"), &a, &config, &no), LANE_WAS_DELETED);
+    expect_refused(group_config_get(bare.b, &bare_caller, STR_LIT("blue"), true, &a, &config, &no), LANE_WAS_DELETED);
     arena_free(&a);
 }
 

@@ -52,6 +52,17 @@ int api_own_topics(struct api *a, struct str **names, size_t *n)
     return 0;
 }
 
+/* A deleted group may leave its offsets behind. */
+static bool is_deleted(struct api *a, struct str group)
+{
+    for (size_t i = 0; i < a->masters.count; i++) {
+        const struct group_config *g = NULL;
+        if (rmq_find_own_group(a->client, a->masters.items[i].address, group, &g, IGNORED) || g)
+            return false;
+    }
+    return true;
+}
+
 static int find_groups_of_own_topics(struct api *a, struct str **names, size_t *n)
 {
     struct rmq_brokers brokers;
@@ -67,6 +78,11 @@ static int find_groups_of_own_topics(struct api *a, struct str **names, size_t *
         for (size_t k = 0; k < brokers.count; k++)
             (void)rmq_add_topic_groups(a->client, brokers.items[k].address, topics[i], names, n, IGNORED);
     }
+    size_t kept = 0;
+    for (size_t i = 0; i < *n; i++)
+        if (!is_deleted(a, (*names)[i]))
+            (*names)[kept++] = (*names)[i];
+    *n = kept;
     if (*n)
         qsort(*names, *n, sizeof **names, str_order);
     return 0;
@@ -81,13 +97,20 @@ int api_own_groups(struct api *a, struct str **names, size_t *n)
     return 0;
 }
 
-/* A paused group gets no messages, and a lane only some. */
-static bool reads_everything(struct api *a, struct str group)
+/* A read creates its group on a broker that lacks it. A paused group gets no messages, and a lane only some. */
+static bool can_be_borrowed(struct api *a, struct str group)
 {
-    const struct group_config *g = NULL;
-    for (size_t i = 0; g == NULL && i < a->masters.count; i++)
-        (void)rmq_find_own_group(a->client, a->masters.items[i].address, group, &g, IGNORED);
-    return g && g->consume_enable && group_attribute(g, STR_LIT(LANE_OF)).len == 0;
+    bool is_found = false;
+    for (size_t i = 0; i < a->masters.count; i++) {
+        const struct group_config *g = NULL;
+        struct err err;
+        if (rmq_find_own_group(a->client, a->masters.items[i].address, group, &g, &err) && rmq_is_lost(&err))
+            continue;
+        if (g == NULL || !g->consume_enable || group_attribute(g, STR_LIT(LANE_OF)).len)
+            return false;
+        is_found = true;
+    }
+    return is_found;
 }
 
 void api_choose_reader(struct api *a)
@@ -98,7 +121,7 @@ void api_choose_reader(struct api *a)
     if (!lacks(a, "Sub", "Group", &tools, 1) || api_own_groups(a, &groups, &n))
         return;
     keep_allowed(a, "Sub", "Group", groups, &n);
-    while (n > 1 && !reads_everything(a, groups[n - 1]))
+    while (n > 0 && !can_be_borrowed(a, groups[n - 1]))
         n--;
     if (n)
         a->client->peeks_as = arena_strz(&a->client->arena, groups[n - 1]);

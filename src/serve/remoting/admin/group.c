@@ -107,7 +107,8 @@ static bool get_group(struct rem_request *rq, const void *header, struct jw *w, 
 {
     const struct group_req *h = header;
     struct group_config *group;
-    if (!group_config_get(face_of(rq)->broker, CALLER(rq), h->group, rq->arena, &group, no))
+    const bool may_create = !str_eqz(h->only_existing, "true");
+    if (!group_config_get(face_of(rq)->broker, CALLER(rq), h->group, may_create, rq->arena, &group, no))
         return false;
     group_config_write(w, group);
     return true;
