@@ -106,6 +106,7 @@ export function Form<T>(props: Wish<T>): JSX.Element {
 function Open<T>(props: Wish<T>): JSX.Element {
   const [said, setSaid] = useState<{ text: ComponentChildren; bad: boolean; warnings?: string[] } | undefined>();
   const outcome = useRef<HTMLParagraphElement>(null);
+  const form = useRef<HTMLFormElement>(null);
   useLayoutEffect(() => {
     if (document.activeElement === document.body) outcome.current?.focus(); // the button that was pressed has gone
   }, [said]);
@@ -130,7 +131,9 @@ function Open<T>(props: Wish<T>): JSX.Element {
       setWould(undefined);
       setSaid({ text: bad ? [...new Set(failed.map((c) => `${c.where}: ${c.error}`))].join("\n") : props.done(answer), bad, warnings });
       askAgain();
-      if (!bad) props.then?.();
+      if (bad) return;
+      if ("secret" in given) form.current?.reset(); // it must not stay on the screen
+      props.then?.();
     });
   const submit = (event: Event): void => {
     event.preventDefault();
@@ -147,7 +150,7 @@ function Open<T>(props: Wish<T>): JSX.Element {
   };
   return (
     <div>
-      <form onSubmit={submit} hidden={would !== undefined}>
+      <form ref={form} onSubmit={submit} hidden={would !== undefined}>
         {props.about !== undefined && <p class="about">{props.about}</p>}
         {props.fields.map((field) => (
           <label class={field.long ? "long" : undefined}>

@@ -14,7 +14,7 @@ import { TailPage } from "./pages/tail";
 import { TopicPage, Topics } from "./pages/topics";
 import { TrashPage } from "./pages/trash";
 import { Users } from "./pages/users";
-import { link, type Place } from "./parts";
+import { link, Withheld, type Place } from "./parts";
 import { logOut, seesCluster, type Session } from "./session";
 import { choose, currentLanguage, t } from "./words";
 
@@ -127,6 +127,7 @@ function Console(props: { session: Session }): JSX.Element {
   const title = section?.tabs.find((one) => one.page === tab)?.title ?? "";
   const usable = (tabs: Tab[] = []): Tab[] => tabs.filter((one) => one.shown?.(props.session) ?? true);
   const tabs = usable(section?.tabs);
+  const isWithheld = !seesCluster() && (tab === "brokers" || tab === "scaling");
   const topic = given.get("topic") ?? ""; // it stays when the user changes to another tab
   useArrival(page, t(title), given.get("name") ?? given.get("group") ?? given.get("topic") ?? "");
   return (
@@ -148,7 +149,7 @@ function Console(props: { session: Session }): JSX.Element {
         </nav>
       )}
       <main id="content" tabIndex={-1}>
-        {show({ page, given }, (parameter) => given.get(parameter) ?? "")}
+        {isWithheld ? <Withheld /> : show({ page, given }, (parameter) => given.get(parameter) ?? "")}
       </main>
     </>
   );

@@ -51,6 +51,10 @@ async function asTeam(page) {
   assert.strictEqual((await texts(page, "details.message")).length, 1);
   await open(page, "messages?topic=bank-loans");
   assert.deepStrictEqual(await texts(page, ".withheld summary, details.message"), ["Your permissions do not include this"]);
+  for (const place of ["brokers", "broker?name=broker-a", "scaling"]) {
+    await open(page, place);
+    assert.deepStrictEqual(await texts(page, ".withheld summary, main table"), ["Your permissions do not include this"], place);
+  }
   return ["overview", "topics", "topic?name=shop-orders", "groups", "group?name=shop-billing", "messages?topic=shop-orders", "messages?topic=bank-loans", "tail?topic=shop-orders", "dead",
     "dead?group=shop-billing", "discards?topic=shop-orders", "help"];
 }

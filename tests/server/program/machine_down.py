@@ -79,6 +79,7 @@ suspend(servers[1])
 time.sleep(1)  # for so long the console relies on its last check
 open_all_pages()  # before the failover
 tells_of_the_machine("server-hangs")
+assert not any(broker["stopped"] for broker in get("cluster")["away"])
 servers[1].send_signal(signal.SIGCONT)
 await_in_sync()
 until(lambda: not away(), 90, "the machine is back in the console")
@@ -92,7 +93,9 @@ log_in()
 until(lambda: set(away()) == {"127.0.0.1"}, 90, "a console that has started later lists the machine, too")
 
 servers[3].crash()
-exits(1, r"^PROBLEM +Machine 127.0.0.3 is down, and clients get errors\n(.*\n)*PROBLEM +only 1 of the cluster's 3 machines", "doctor", 90)
+# A machine that is cut off sees the same, so nobody is blamed.
+assert "is down" not in exits(1, r"^PROBLEM +only 1 of the cluster's 3 machines", "doctor", 90)
+log_in()
 
 servers.stop()
 os.mkdir("five")
@@ -100,6 +103,8 @@ os.chdir("five")
 start_cluster(5, **KEYS)
 servers[5].crash()
 exits(1, "^PROBLEM +Machine 127.0.0.5 is down. The cluster still accepts messages$", "doctor", 90)
+crocket("admin updateBrokerConfig -c DefaultCluster -k brokerPermission -v 4 --skip-missing")
+assert "still accepts" not in exits(1, "accepts none", "doctor", 90)
 if slow:
     print("missed:", "; ".join(slow))
     sys.exit(MISSED)

@@ -96,10 +96,10 @@ function Having(): JSX.Element {
         <Table
           name={t("Groups")}
           none={t("No group has dead letters")}
-          items={items.filter((g) => g.dead > 0)}
+          items={items.filter((g) => g.dead > 0 || g.deadUnknown === true)}
           columns={[
             { title: t("Consumer group"), by: (g) => g.name, cell: (g) => <a href={link("dead", { group: g.name })}><Name text={g.name} /></a> },
-            { title: t("Dead letters"), number: true, by: (g) => g.dead, cell: (g) => count(g.dead) },
+            { title: t("Dead letters"), number: true, by: (g) => g.dead, cell: (g) => (g.deadUnknown ? "–" : count(g.dead)) },
           ]}
         />
       )}

@@ -27,7 +27,7 @@ function One(props: { user: User }): JSX.Element {
       <summary>
         <strong>{user.name}</strong>
         <span class="soft">
-          {user.administrator ? t("administrator") : `${user.policies.length} ${t("permissions")}`}
+          {user.administrator ? t("administrator") : `${t("permissions")}: ${user.policies.length}`}
           {!user.enabled && ` · ${t("locked")}`}
         </span>
       </summary>

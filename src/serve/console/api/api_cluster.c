@@ -34,6 +34,12 @@ static bool write_broker(struct api *a, const struct broker_data *b, const struc
     return answers;
 }
 
+/* Name servers also list a master that was replaced as shut down, but without an id. */
+static bool is_stopped(const struct rmq_member *r)
+{
+    return r->presence == RMQ_SHUT_DOWN && r->id >= 0;
+}
+
 /* Routes no longer have the brokers of a machine that is down, but name servers remember them. */
 static void write_away(struct api *a)
 {
@@ -46,7 +52,7 @@ static void write_away(struct api *a)
              r++)
             if (r->presence != RMQ_PRESENT)
                 jw_object(&a->out, JW("name", m.groups[i].name), JW("address", r->address),
-                          JW_BOOL("stopped", r->presence == RMQ_SHUT_DOWN));
+                          JW_BOOL("stopped", is_stopped(r)));
     jw_end_array(&a->out);
 }
 
