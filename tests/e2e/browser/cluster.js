@@ -58,8 +58,8 @@ async function sorts(page) {
     await becomes(table(page, "Machines", "Machine"), order.map((n) => [`127.0.0.${n}`]));
   }
   await page.goto(`${url}/#/topics`);
-  await (await page.waitForSelector("::-p-xpath(//th/a[.='Size'])"))?.click();
-  await (await page.waitForSelector("th[aria-sort=descending] a"))?.click();
+  await page.locator("::-p-xpath(//th/a[.='Size'])").click();
+  await page.locator("::-p-xpath(//th[@aria-sort='descending']/a[starts-with(., 'Size')])").click(); // the table is drawn anew meanwhile
   await becomes(table(page, "Topics", "Name"), [["reused"], ["prices"], ["orders"]]);
 }
 
