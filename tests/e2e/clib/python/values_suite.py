@@ -224,7 +224,8 @@ def test_mypy_finds_wrong_settings(tmp_path):
 @pytest.mark.parametrize("name", ["Client", "Producer", "Consumer"])
 def test_aio_has_everything(name):
     plain, asynchronous = getattr(crocket, name), getattr(aio, name)
-    for member in {member for member in dir(plain) if not member.startswith("_")} - {"submit"}:  # a task is its future
+    without_waiting = {"submit", "produce"}  # they block when too much is in flight; in asyncio, a task of send() does that job
+    for member in {member for member in dir(plain) if not member.startswith("_")} - without_waiting:
         one, other = getattr(plain, member), getattr(asynchronous, member)
         if callable(one):
             assert set(inspect.signature(one).parameters) <= set(inspect.signature(other).parameters)
