@@ -299,8 +299,10 @@ struct message_traits message_traits(const crocket_message *m)
 {
     struct message_traits t = {.are_harmless = true};
     for (const char *at = m->properties.data, *end = at + m->properties.len; at < end;) {
-        struct str name = str_from(at), value = str_from(at + name.len + 1);
-        at = value.ptr + value.len + 1;
+        const struct str name = str_make(at, strlen(at));
+        at += name.len + 1;
+        const struct str value = str_make(at, strlen(at));
+        at += value.len + 1;
         if (str_eq(name, STR_LIT(CROCKET_KEYS))) {
             t.has_keys = !str_blank(value);
         } else if (str_eq(name, STR_LIT(CROCKET_SHARDING_KEY))) {
