@@ -73,4 +73,6 @@ says("^#Topic {36}#Queues {7}#Messages {4}#Last 24 h  #Retention  #Ordered  #Pau
 says(r"^orders +2 +1234 +\d+  30d +no +yes +\d+ +\d+$", "topics")
 says("^#Broker Name +#QID +#Min Offset +#Max Offset  #Last Stored$", "topic orders")
 assert screen("topics --json").startswith('{"topics":[{"topic":')
-assert screen("admin topicStatus -t orders") == crocket("admin topicStatus -t orders").stdout
+STATUS = "admin topicStatus -t orders"
+in_terminal, piped = (re.sub(r"(?<=Put TPS: ).*", "", text) for text in (screen(STATUS), crocket(STATUS).stdout))  # the rate changes
+assert in_terminal == piped, (in_terminal, piped)
