@@ -66,11 +66,17 @@ static struct served_op *op_slot(struct rem_server *s, int32_t code)
 
 static int start_pool(struct rem_server *s, enum rem_lane lane, struct err *err)
 {
-    static const char *const names[REM_LANES] = {
-        [REM_LANE_WORKER] = "rem-worker", [REM_LANE_REPLICAS] = "rem-replicas", [REM_LANE_MIRROR] = "rem-mirror"};
-    if (names[lane] == NULL || s->pools[lane])
+    static const struct {
+        const char *name;
+        bool has_one_thread;
+    } pools[REM_LANES] = {[REM_LANE_WORKER] = {"rem-worker", false},
+                          [REM_LANE_REPLICAS] = {"rem-replicas", false},
+                          [REM_LANE_MIRROR] = {"rem-mirror", true},
+                          [REM_LANE_DIGEST] = {"rem-digest", true}};
+    if (pools[lane].name == NULL || s->pools[lane])
         return 0;
-    s->pools[lane] = workers_new(names[lane], lane == REM_LANE_MIRROR ? 1 : s->conf.workers, WORKER_QUEUE_MAX, err);
+    unsigned threads = pools[lane].has_one_thread ? 1 : s->conf.workers;
+    s->pools[lane] = workers_new(pools[lane].name, threads, WORKER_QUEUE_MAX, err);
     return s->pools[lane] ? 0 : -1;
 }
 

@@ -31,6 +31,9 @@ enum rem_lane {
     REM_LANE_REPLICAS,
     /* On one further worker, for what a switch of regions needs while recalls wait for it on all of those. */
     REM_LANE_MIRROR,
+    /* On one further worker, for comparisons of replicas. They wait until a checkpoint has ended, and replicas repeat a
+     * request that has timed out, so with a slow disk they would occupy all other workers. */
+    REM_LANE_DIGEST,
     /* On a worker, ahead of the requests that wait for one. For what replicas ask while they copy tables: behind many
      * changes they would be too late to confirm any of them. */
     REM_LANE_URGENT,

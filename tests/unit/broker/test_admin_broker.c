@@ -1,4 +1,6 @@
 #include "base/conf/properties.h"
+#include "store/queue/consumequeue_int.h"
+#include "store/store_int.h"
 
 #include "unit/broker/one_broker.h"
 #include <stdatomic.h>
@@ -263,6 +265,23 @@ static void test_every_code_has_an_answer(void **state)
     assert_true(str_eqz(c->answer.remark, " request type 77777 not supported"));
 }
 
+/* On a slow disk a checkpoint holds the lock of the queues for seconds, and replicas repeat their comparisons. */
+static void test_waiting_comparisons_leave_the_workers_free(void **state)
+{
+    enum { COMPARISONS = 20 };
+    pthread_mutex_t *checkpoint = &f.b->store->queues->work;
+    pthread_mutex_lock(checkpoint);
+    for (int i = 0; i < COMPARISONS; i++)
+        client_send(c, REQ_GET_DIGEST, STR_NULL,
+                    (const char *const[]){"logBegin", "0", "logEnd", "0", "dueAfter", "0", NULL});
+    assert_int_equal(ASK_PLAIN(c, REQ_GET_BROKER_RUNTIME_INFO), RESP_SUCCESS);
+    pthread_mutex_unlock(checkpoint);
+    for (int i = 0; i < COMPARISONS; i++) {
+        client_receive(c);
+        assert_int_equal(c->answer.code, RESP_SUCCESS);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -275,6 +294,7 @@ int main(void)
         cmocka_unit_test(test_runtime_info),
         cmocka_unit_test(test_view_stats),
         cmocka_unit_test(test_cleaning_and_exports),
+        cmocka_unit_test(test_waiting_comparisons_leave_the_workers_free),
         cmocka_unit_test(test_every_code_has_an_answer),
     };
     return cmocka_run_group_tests(tests, setup_default, teardown);

@@ -62,7 +62,7 @@ static void handle_retained(struct rem_request *rq, const void *header)
 }
 
 static const struct rem_op rows[] = {
-    {REM_CODE(GET_DIGEST), FACE_WRITE(write_digest), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
+    {REM_CODE(GET_DIGEST), FACE_WRITE(write_digest), .lane = REM_LANE_DIGEST, .operation = OP_QUEUES},
     {REM_CODE(GET_DIGEST_QUEUES), FACE_WRITE(write_queues), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
     {REM_CODE(GET_RECORD_HEAD), FACE_WRITE(write_record_head), .lane = REM_LANE_URGENT},
     {REM_CODE(REPORT_DIGEST_RESULT), .fn = handle_report, .lane = REM_LANE_WORKER},
