@@ -5,7 +5,7 @@ from collections.abc import Callable
 
 from harness.cluster import MACHINES, Cluster, Machine, Setup, run, until
 
-from .trial import Kind
+from .trial import DEFAULTS, Kind
 
 HANGS_MS = 20000  # for each flush: long enough to hang, and short enough for the last one to end soon after the repair
 
@@ -15,7 +15,6 @@ def small_disks(cluster: Cluster) -> None:
         machine.disk.make_in_memory("400m")
 
 
-DEFAULTS = Setup(("slowMasterStepsAside=true",))  # which the scenario turns off for other kinds
 NO_ROOM = ("disk-will-fill", "RocketMQDiskWillFill", "disk-other-files")  # for the next log file
 SMALL_DISK = Setup(prepare=lambda cluster: cluster[1].disk.make_in_memory("400m"))
 

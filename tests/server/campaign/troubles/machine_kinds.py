@@ -4,7 +4,7 @@ import signal
 
 from harness.cluster import Cluster, address
 
-from .trial import Kind
+from .trial import DEFAULTS, Kind
 
 MACHINE_AWAY = ("RocketMQBrokerAway", "RocketMQReplicaMissing")  # the alerts of each machine that does not answer
 
@@ -95,6 +95,7 @@ KINDS = (
         "network card",
         lambda cluster: cluster[1].limit_speed(None),
         also=("copies-slow", "replica-lacks", "RocketMQReplicaMissing"),
+        setup=DEFAULTS,
     ),
     Kind(
         "wrong-cluster-name",

@@ -22,6 +22,7 @@ ENDS_S = 120
 PAUSE_S = 2
 LATE = "only after"  # in what is wrong with a face that was right, but late
 CONSEQUENCES = ("no-redundancy",)  # right beside any trouble that takes a machine out
+DEFAULTS = Setup(("slowMasterStepsAside=true",))  # the long jobs turn it off for kinds without this setup
 
 
 class Kind(NamedTuple):
