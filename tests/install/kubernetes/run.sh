@@ -15,10 +15,10 @@ release=$(realpath -m "${CROCKET_RELEASE:-$CHECKOUT/build/releases/$(grep -om 1 
 work=$CHECKOUT/build/kubernetes
 
 # The longest ones begin first.
-PARTS='dead_node shards upgrade wrong_config maintenance secure_shards secure install chart'
+PARTS='dead_node shards enable_tls upgrade wrong_config maintenance secure_shards secure install chart'
 declare -A WORKERS_OF=([chart]=0 [install]=1 [secure]=1 [shards]=1 [secure_shards]=1 [wrong_config]=1)
 declare -A VOLUMES_OF=([shards]=9)
-declare -A CLIENTS_OF=([upgrade]='java5 go-sdk' [install]=java5 [shards]=java5 [maintenance]='java5 go-sdk' [dead_node]='java5 java-sdk go-sdk python-sdk node')
+declare -A CLIENTS_OF=([upgrade]='java5 go-sdk' [enable_tls]='java5 go-sdk' [install]=java5 [shards]=java5 [maintenance]='java5 go-sdk' [dead_node]='java5 java-sdk go-sdk python-sdk node')
 
 # prepare PART: what needs the network, or is shared by the parts.
 prepare() {
