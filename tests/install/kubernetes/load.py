@@ -21,8 +21,8 @@ STEADY = 25  # sends in a row: enough to have gone to every queue of a topic
 class Client:
     """Has a topic of its own, and sends the next message when the last one has its result."""
 
-    def __init__(self, row: str, suffix: str = "", host: str = SERVICE, port: int = 0) -> None:
-        self.row, self.name, self.host, self.port = row, row + suffix, host, port
+    def __init__(self, row: str, suffix: str = "", hosts: Sequence[str] = (SERVICE,), port: int = 0) -> None:
+        self.row, self.name, self.hosts, self.port = row, row + suffix, hosts, port
         self.results: list[tuple[float, bool]] = []  # by the number of the message: when it ended, and whether it was acknowledged
         self.applications: list[Application] = []  # one for each start
         for what in "topic {}-plain", "topic {}-ordered --ordered", "group {}-ordered --ordered":
@@ -32,7 +32,7 @@ class Client:
     def start(self) -> None:
         environment = os.environ | {"ROCKETMQ_ACCESS_KEY": USER, "ROCKETMQ_SECRET_KEY": SECRET}
         folder = os.path.abspath(f"{self.name}.{len(self.applications) + 1}")
-        self.applications.append(Application(self.row, self.name, [self.host], folder, environment, 0, self.port))
+        self.applications.append(Application(self.row, self.name, self.hosts, folder, environment, 0, self.port))
         self.applications[-1].await_ready()
 
     def start_sending(self) -> None:

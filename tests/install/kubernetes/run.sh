@@ -58,7 +58,7 @@ say "$("$CROCKET" --version | head -n 1), $(kubelet --version), Helm $(helm vers
 for part in $parts; do
     [ "$(jobs -rp | wc -l)" -lt "${AT_ONCE:-$(nproc)}" ] || wait -n
     (trap - INT && run_part "$part") & # or it would ignore Ctrl-C
-    [ "$part" != dead_node ] || wait # its ten clients would starve another part
+    [ "$part" != dead_node ] || wait # its eleven clients would starve another part
 done
 wait
 for part in $parts; do

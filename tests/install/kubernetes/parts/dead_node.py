@@ -9,11 +9,12 @@ from pathlib import Path
 
 from harness.cluster import ROOT
 
-from ..cluster import await_ready, check_in_sync, install, kubectl, masters, node_of, patch, pods, shell
+from ..cluster import MACHINES, await_ready, check_in_sync, install, kubectl, masters, node_of, patch, pods, shell
 from ..load import Client, Load
 from ..results import check, note
 
-PROXY = "rocketmq-proxy.shop"
+PROXY = ["rocketmq-proxy.shop"]
+PODS = [f"{machine}.rocketmq.shop" for machine in MACHINES]
 # These keep a silent connection until TCP gives up, and through a proxy they have no other.
 PATIENT_SDKS = ("go-sdk", "python-sdk", "node")
 DEAD_S = 150  # Kubernetes needs about 50 s of them to take the node's pods out of the services
@@ -37,14 +38,16 @@ def control(action, node):
 
 
 def test():
-    # This measures, so its four nodes and ten clients must weigh more than one process. The group is that of confine.sh.
+    # This measures, so its four nodes and eleven clients must weigh more than one process. The group is that of confine.sh.
     Path("/sys/fs/cgroup/cpu/cpu.shares").write_text("4096")
     install("--wait --set proxy.pods=2")
     node, other = map(node_of, pods("proxy").values())
     assert node != other, "both proxies are on one node"
     (machine,) = (name for name, pod in pods().items() if node_of(pod) == node)
     with services_lead_to(node):
-        recovering = [Client(row) for row in ("java5", "java-sdk", *PATIENT_SDKS)]
+        # Go's push consumers ask only the configured address for their queues. Through the service, only its producer recovers.
+        go = Client("go-sdk")
+        recovering = [go, Client("go-sdk", "-pods", PODS), *map(Client, ("java5", "java-sdk", "python-sdk", "node"))]
         recovering += Client("java5", "-proxy", PROXY, 8080), Client("java-sdk", "-proxy", PROXY)
         stuck = [Client(row, "-proxy", PROXY) for row in PATIENT_SDKS]
         load = Load(recovering + stuck)
@@ -58,9 +61,9 @@ def test():
     load.report(f"dead for {DEAD_S} s", died)
     for client in recovering:
         check(f"{client.name} has recovered while the node is dead", client.is_steady(time.monotonic() - 15))
-    for client in stuck:
+    for client in *stuck, go:
         client.kill()
-    for client in stuck:
+    for client in *stuck, go:
         client.start()
         client.start_sending()
     load.await_steady()
