@@ -170,6 +170,11 @@ void broker_server_health(struct broker_server *s, struct health_report *out)
     member_read_health(&s->member, out);
 }
 
+const char *broker_server_name(const struct broker_server *s)
+{
+    return __atomic_load_n(&s->options.conf->brokerName, __ATOMIC_ACQUIRE);
+}
+
 const char *broker_server_address(const struct broker_server *s)
 {
     return s->address;

@@ -25,6 +25,7 @@ void broker_server_close(struct broker_server *s);
 void broker_server_health(struct broker_server *s, struct health_report *out);
 
 const char *broker_server_address(const struct broker_server *s); /* address for clients, host:port */
+const char *broker_server_name(const struct broker_server *s);    /* any thread; the controllers may replace the name */
 uint16_t broker_server_port(const struct broker_server *s);
 uint16_t broker_server_http_port(const struct broker_server *s); /* returns 0 if it is off */
 uint16_t broker_server_grpc_port(const struct broker_server *s); /* returns 0 if the gRPC port is not open */
