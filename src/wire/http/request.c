@@ -293,6 +293,17 @@ static ptrdiff_t check_chunks(struct str bytes, size_t body_max, struct http_pro
     return 0;
 }
 
+/* Takes a line with a size from chunks that have been checked. The search for its end is bounded, because sanitizers
+ * check all the bytes that a search is given. */
+static size_t take_chunk_size(struct str *rest)
+{
+    struct str near = str_make(rest->ptr, rest->len < CHUNK_LINE_MAX ? rest->len : CHUNK_LINE_MAX);
+    struct str line = next_line(&near);
+    size_t size;
+    *rest = str_skip(*rest, line.len + 2);
+    return read_chunk_size(line, &size) ? size : 0;
+}
+
 void http_body_join(struct http_request *r)
 {
     if (!r->is_chunked)
@@ -301,7 +312,7 @@ void http_body_join(struct http_request *r)
     char *to = (char *)(uintptr_t)r->body.ptr;
     r->body.len = 0;
     r->is_chunked = false;
-    for (size_t size; read_chunk_size(next_line(&rest), &size) && size; rest = str_skip(rest, size + 2)) {
+    for (size_t size; (size = take_chunk_size(&rest)) > 0; rest = str_skip(rest, size + 2)) {
         memmove(to + r->body.len, rest.ptr, size);
         r->body.len += size;
     }
