@@ -84,6 +84,7 @@ static bool locks(const char *client, int32_t queue_id)
 static void the_next_master_takes_over_queue_locks(void **state)
 {
     enum { QUEUES = 30000 };
+    clock_hold(true); /* with a sanitizer, the first locks would expire before the last ones are checked */
     for (int32_t id = 0; id < QUEUES; id++)
         assert_true(locks("one\n\"", id));
     clock_forward(40000);
@@ -94,6 +95,7 @@ static void the_next_master_takes_over_queue_locks(void **state)
     clock_forward(20001);
     assert_false(locks("two", 0));
     assert_true(locks("two", 1));
+    clock_hold(false);
 }
 
 static void damaged_leases_are_refused(void **state)
