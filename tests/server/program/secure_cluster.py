@@ -30,6 +30,7 @@ SHELL = """cd; [ ! -e .terminal ] || . ./.terminal
 trap '{ export -p; umask -p; echo "cd $PWD"; } >~/.terminal' EXIT
 """
 REPORTS = {name: value for name, value in os.environ.items() if name == "CROCKET_CRASH_LOG" or name.endswith("SAN_OPTIONS")}
+REPORTS["TSAN_OPTIONS"] = REPORTS.get("TSAN_OPTIONS", "") + " suppressions=/tsan.supp"  # the machines do not see the checkout
 ENVIRONMENT = REPORTS | dict(HOME="/home/user", TERM="xterm", NO_COLOR="1", PATH=f"/stand_ins:{sys.base_prefix}/bin:/usr/bin:/usr/sbin")
 CURL = "curl -fsS --http1.1 --cacert certs/ca.pem"
 CLOSED = r"curl: \((35|52|55|56)\)"  # by the server, without a response
@@ -73,6 +74,7 @@ class Machine:
         (self.root / "etc/fstab").write_text("")
         shutil.rmtree(self.root / "etc/crocket", ignore_errors=True)
         shutil.copytree(Path(__file__).parent / "support/stand_ins", self.root / "stand_ins")
+        put(TOP / "tests/tsan.supp", self.root / "tsan.supp")
         reports = [os.path.dirname(REPORTS["CROCKET_CRASH_LOG"])] if "CROCKET_CRASH_LOG" in REPORTS else []
         for folder in "/proc", sys.base_prefix, *reports:
             if not os.path.exists(f"{self.root}{folder}"):

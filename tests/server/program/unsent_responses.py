@@ -13,7 +13,7 @@ from harness.protocols import frames, http2, http_api, now_ms
 from harness.protocols.grpc import NO_MESSAGE, OK, duration
 from harness.protocols.http2 import field
 from harness.protocols.remoting import POLLING_TIMEOUT, POP, PULL, RETRY_AT_ONCE, SEND
-from harness.servers import NAMES, crocket, servers, will_say
+from harness.servers import CROCKET, NAMES, crocket, servers, will_say
 
 MEMORY, PATIENCE_S, HOUR_MS = 128 << 20, 120, 3600000
 QUEUES, MESSAGES, SIZE = 2, 64, 8000  # of the topic "small"
@@ -21,6 +21,7 @@ LARGE_QUEUES, LARGE_SIZE = 16, 200000
 STALLED, REQUESTS = dict(broker=5, proxy=3, replica=3), 200  # connections, and the requests of each for 256 KB
 BROKER, REPLICA, PROXY = "127.0.0.1:10911", "127.0.0.1:10931", "127.0.0.1:8090"
 GROUPS = Path("/sys/fs/cgroup")
+COPIES = 3 if "__tsan_init" in run("nm", "-D", CROCKET).stdout else 1  # ThreadSanitizer keeps two more bytes for each byte
 
 
 def limit_memory(file, text):
@@ -30,7 +31,7 @@ def limit_memory(file, text):
 
 
 def private_memory(server):
-    return int(re.search(r"RssAnon:\s*(\d+)", Path(f"/proc/{servers[server].pid}/status").read_text())[1]) << 10
+    return int(re.search(r"RssAnon:\s*(\d+)", Path(f"/proc/{servers[server].pid}/status").read_text())[1]) * 1024 // COPIES
 
 
 def send(connection, topic, queue, body):
