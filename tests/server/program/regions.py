@@ -3,7 +3,7 @@ messages that the other one lacks."""
 
 import time
 
-from harness.regions import east, mirror, status, west
+from harness.regions import await_copied, east, mirror, status, west
 from harness.servers import crocket, page, says, servers, will_say
 
 east.start()
@@ -12,7 +12,7 @@ east.send(1, 100)
 east.gets(1, 100)
 east.send(101, 150)
 mirror()
-will_say("^orders +forward +0 ", status)
+await_copied()
 says('"brokerName":"east"', f"admin topicRoute -n {west} -t orders")
 will_say("^readers ", f"groups -n {west}")
 will_say("^orders +0.0 +0", f"top -n {west} --once")

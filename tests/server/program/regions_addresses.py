@@ -3,8 +3,8 @@
 import os
 
 from harness.machines import run
-from harness.regions import east, mirror, status, west
-from harness.servers import crocket, says, will_say
+from harness.regions import await_copied, east, mirror, west
+from harness.servers import crocket, says
 from harness.users import USERS, environment, secret_of
 
 SEND = f"bench produce -n {east} --broker 127.0.0.2:10911 -t orders --count 1 --json"
@@ -20,7 +20,7 @@ for region in east, west:
     crocket(f"admin createUser -n {region} -c DefaultCluster -u shop -p", secret_of("shop"))
     region.admin("createAcl -c DefaultCluster -s User:shop -r Topic:orders -a Pub -d Allow -i 127.0.0.9")
 mirror("--topics orders --standby")
-will_say("^orders +forward +0 ", status)
+await_copied()
 west.switch()
 says('"messages":1,.*"errors":0', SEND, env=environment("shop"))
 west.admin("updateAcl -c DefaultCluster -s User:shop -r Topic:orders -a Pub -d Allow -i 127.0.0.1")

@@ -8,15 +8,15 @@ from concurrent.futures import ThreadPoolExecutor
 from harness.machines import until
 from harness.protocols.grpc import Grpc
 from harness.protocols.remoting import Remoting
-from harness.regions import east, mirror, status, west
-from harness.servers import crocket, will_say
+from harness.regions import await_copied, east, mirror, west
+from harness.servers import crocket
 
 TOPIC = "orders"
 for one in east, west:
     one.start(enableTopicMessageTypeCheck="false", transactionTimeOut=600000)
 east.topic(TOPIC)
 mirror()
-will_say("^orders +forward +0 ", status)
+await_copied()
 first_broker = Remoting(str(east)).writer(TOPIC)
 sent = {}
 stops = False

@@ -5,7 +5,7 @@ import signal
 import time
 
 from harness.machines import suspend
-from harness.regions import east, mirror, status, west
+from harness.regions import await_copied, east, mirror, status, west
 from harness.servers import says, servers, will_say
 
 
@@ -13,7 +13,7 @@ def sleeping_mirror(number):
     """Starts a mirror, which will not look at the topics again for 10 s, and stops it once it has copied this message to west."""
     east.send(number, number)
     mirror()
-    will_say("^orders +forward +0 ", status)
+    await_copied()
     suspend(servers["mirror"])
 
 
