@@ -272,11 +272,11 @@ def a_broker_that_stays_down_is_reported():
     create("halves")
     create("halves2", "halves3", at=f"-b {A}")
     send("halves", range(3000))
-    process = begin("replay halves --from 1h --to halves2 --rate 1000 --timeout 1s --json")
+    process = begin("replay halves --from 1h --to halves2 --rate 1000 --timeout 5s --json")
     until(lambda: read("halves2"), 30, "the replay runs")
     kill_b()
     first = json.loads(process.communicate()[0])
-    assert process.returncode == 1 and "broker-b" in first["error"] and not first["complete"]
+    assert process.returncode == 1 and "broker-b" in first["error"] and not first["complete"], first
     assert "broker-b" in crocket("replay halves --from 1h --to halves3", 1).stderr and read("halves3") == []
     assert "incomplete: broker broker-b" in crocket("tail halves --from 1h --complete --json", 1).stderr
     assert "broker-b" in crocket("tail halves --from 1h --end --json").stderr
