@@ -1235,6 +1235,26 @@ static void the_revive_thread_need_not_parse_what_was_just_written(void **state)
     arena_free(&a);
 }
 
+/* A failover can cut the retry off the log. The next master must then find the checkpoint again. */
+static void progress_waits_until_replicas_have_the_retry(void **state)
+{
+    struct broker *b = bare.b;
+    struct str log = b->pop->revive_topic->name;
+    put_letters("a");
+    int32_t id = pop_now(1, 60000).revive_queue;
+    int64_t checkpoint = cq_next(store_queue(b->store, log, id, false)) - 1, end = store_log_end(b->store);
+    int64_t copied = atomic_exchange(&b->copied, end);
+    clock_forward(70000);
+    pop_revive_step(b->revive);
+    assert_true(store_log_end(b->store) > end && store_wait_flushed(b->store, store_log_end(b->store)));
+    pop_revive_step(b->revive);
+    assert_true(offset_query(b->offsets, STR_LIT(REVIVE_GROUP), log, id) < checkpoint);
+
+    atomic_store(&b->copied, copied);
+    AWAIT(offset_query(b->offsets, STR_LIT(REVIVE_GROUP), log, id) >= checkpoint);
+    assert_true(offset_query(b->offsets, STR_LIT(REVIVE_GROUP), log, id) >= checkpoint);
+}
+
 static struct popper pop_one_in_order(bool gone)
 {
     struct popper p = popper(1, 3600000, 0);
@@ -1333,6 +1353,7 @@ int main(void)
         TEST(a_failed_write_fails_each_acknowledgement),
         cmocka_unit_test(each_acknowledgement_waits_for_a_synchronous_flush),
         TEST(the_revive_thread_need_not_parse_what_was_just_written),
+        TEST(progress_waits_until_replicas_have_the_retry),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
