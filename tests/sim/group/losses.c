@@ -59,7 +59,20 @@ void deposed_master_is_elected_again(void)
     sim_run(2 * KINDS_WAIT_MS * MS);
     cut_off(deposed);
     start_missing();
+    for (int i = 0; requests_master() == deposed; i++, sim_run(MS))
+        CHECK(i < 20000, "no other master is elected");
+    const struct machine *next = requests_master();
+    /* The next master must die at once, or it would deliver those messages itself. */
+    EACH_BROKER(m)
+        if (m != deposed)
+            machine_kill(m);
+    mend_lines();
     sim_run(8000 * MS);
+    /* Without the next master, the deposed one has a chance to be elected. */
+    EACH_BROKER(m)
+        if (m != deposed && m != next)
+            machine_start(m);
+    sim_run(20000 * MS);
 }
 
 /* What it acknowledged meanwhile, such as a recall, was unknown to the next master. */

@@ -2,6 +2,7 @@
 #include "broker/client/client_face.h"
 #include "broker/client/clients.h"
 #include "broker/counts/own_troubles.h"
+#include "broker/offset/consumer_offset.h"
 #include "broker/transaction/transaction_int.h"
 #include "message/transaction.h"
 #include "store/replica.h"
@@ -155,6 +156,27 @@ static void a_decision_succeeds_once_the_replicas_have_it(void **state)
     atomic_store(&bare.b->copied, copied);
     expect_stands(e, TRANSACTION_COMMIT);
     assert_int_equal(bare_count("T", 0), 1);
+}
+
+static int64_t finished_halves(void)
+{
+    transactions_check_step(bare.b->transactions);
+    return offset_query(bare.b->offsets, STR_LIT(TRANSACTION_GROUP), STR_LIT(TRANSACTION_HALF_TOPIC), 0);
+}
+
+/* A failover can cut the commit off the log. The next master must then find the half message again. */
+static void progress_waits_until_replicas_have_the_decision(void **state)
+{
+    struct transaction_end e = begin("yes", "");
+    int64_t behind_half = store_log_end(bare.b->store);
+    assert_true(end(e, TRANSACTION_COMMIT));
+    int64_t copied = atomic_exchange(&bare.b->copied, behind_half);
+    clock_forward(1000);
+    transaction_check_all(bare.b->transactions);
+    assert_true(store_wait_flushed(bare.b->store, store_log_end(bare.b->store)));
+    assert_int_equal(finished_halves(), 0);
+    atomic_store(&bare.b->copied, copied);
+    assert_int_equal(finished_halves(), 1);
 }
 
 static void a_decision_about_another_id_is_refused(void **state)
@@ -344,6 +366,7 @@ int main(void)
         TEST(a_decision_takes_back_that_it_was_given_up),
         TEST(one_id_and_millisecond_can_have_several),
         TEST(a_oneway_rollback_stands),
+        TEST(progress_waits_until_replicas_have_the_decision),
         TEST(a_search_does_not_delay_a_hand_over),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
