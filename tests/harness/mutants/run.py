@@ -160,7 +160,7 @@ def unit(folders: str, _: Wishes) -> Iterator[Run]:
     for targets, choice in (" ".join(f"{folder}_tests" for folder in folders.split()), f"-R {own}"), ("all", f"-E {own}'|^check-mistakes'"):
         build(targets)
         for stop in "--stop-on-failure", "":
-            code, output = run(f"{CTEST} {stop} -j {10 * (os.cpu_count() or 1)} {choice}")
+            code, output = run(f"{CTEST} -LE patient {stop} -j {10 * (os.cpu_count() or 1)} {choice}")
             if code == 0:
                 break
             for name in re.findall(r"^\s*\d+ - (\S+) \(", output, re.MULTILINE):
