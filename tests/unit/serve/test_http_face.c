@@ -293,9 +293,9 @@ static void a_new_group_begins_at_all_brokers(void **state)
         int64_t got = 0;
         assert_int_equal(json_get(t.json, "messages")->count, 1);
         for (int i = 0; i < 6; i++)
-            store(i % 2, "Aged", "0", "", STR_LIT("1"));
+            store(i % 2, "Aged", "0", "", str_from(TEXT("%d", server + 1)));
         for (; m; m = receive(server, "Aged", group)) {
-            got += json_i64(m, "body", -1);
+            got += json_i64(m, "body", -1) == server + 1; /* in doubt, a group also gets slightly older messages */
             assert_int_equal(json_i64(m, "attempt", 0), 1);
             ask(server, 204, TEXT("DELETE /topics/Aged/messages?consumer=new%d", server), JSON, handles(m));
         }
