@@ -1,6 +1,6 @@
 """Reads and writes tests/jobs.txt, for "./dev test --long". The standard input is what "ctest --show-only=json-v1" prints.
 
-    jobs.py choose ROUND LEFT NAME...             the oldest of these jobs that fill ROUND seconds; none may take more than LEFT
+    jobs.py choose ROUND LEFT NAME...             the oldest of these jobs that fill ROUND seconds, or the LEFT seconds if they are fewer
     jobs.py record COMMIT ENDED NOTES NAME...     notes how these jobs have ended, by the files of results.sh. COMMIT "-": only their durations
     jobs.py overdue NAME...                       those of these jobs that are overdue, the oldest first
 """
@@ -72,7 +72,8 @@ def choose(names: list[str], bookings: dict[str, Booking], round_s: int, left_s:
     booked_s = 0.0
     for name in oldest_first(names, read_table()):
         booking = bookings[name]
-        if booking.seconds > left_s:
+        # The time of one round is enough for any job. Otherwise one run on a busy machine could cost a job all its later turns.
+        if min(booking.seconds, round_s) > left_s:
             continue
         booked_s += booking.seconds * booking.share
         if chosen and booked_s > min(round_s, left_s):

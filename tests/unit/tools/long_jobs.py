@@ -32,6 +32,7 @@ def record(commit, ended, notes="", failed=()):
 assert jobs("choose", 900, 900, *SECONDS).split() == ["huge", "new", "old", "recent"]
 assert jobs("choose", 900, 250, *SECONDS).split() == ["new", "old"], "what does not fit into the time waits"
 assert jobs("choose", 300, 900, *SECONDS).split() == ["huge"], "a job that is longer than a round gets its turn too"
+assert jobs("choose", 300, 400, *SECONDS).split() == ["huge"], "so does a job that once took longer than the whole run"
 assert jobs("choose", 900, 50, *SECONDS).split() == []
 
 rows = record("-", "old 1 7 3\n")
@@ -52,4 +53,4 @@ assert [line.split()[0] for line in late] == ["huge", "old"] and summary.startsw
 
 record("ddd", "", failed=["recent"])
 assert "has failed; it last passed at bbb" in jobs("overdue", "recent"), "a failure makes a job overdue"
-assert jobs("choose", 200, 200, *SECONDS).split() == ["recent", "old"]
+assert jobs("choose", 900, 200, *SECONDS).split() == ["recent", "old"]
