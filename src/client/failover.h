@@ -4,7 +4,7 @@
  *
  * - rmq_cluster, and so rmq_masters, waits while a group has no master;
  * - a request that meets a change of master is sent again, to the new master, and so are the later ones for that group;
- * - a slow server gets the whole timeout, even if the client is `impatient`.
+ * - a slow server gets the whole timeout, even if the client is `impatient`; a name server gets it only once.
  *
  * The client gives a group up after RMQ_FAILOVER_MS. From then on it waits for that one no more, and for others only
  * briefly. It does not wait at all for a group with fixed roles, or without a running replica. Memory, errors and threads

@@ -5,7 +5,8 @@
  * waited for; late answers still count. The clients of a pool share their checks.
  *
  * A check cannot tell a silent server from one whose workers are busy for a moment. That costs a reading tool a part of
- * its output, but would end a change halfway. So a client that waits out failovers uses checks only to choose a name server.
+ * its output, but would end a change halfway. So a client that waits out failovers uses checks only for name servers: to
+ * choose one, and to leave out one that has been silent for the whole timeout.
  */
 #include "client/client_int.h"
 
@@ -223,10 +224,12 @@ static bool wait_for(struct probe *p, const struct probed *one, int64_t least_ms
 bool rmq_is_silent(const struct rmq_client *c, const char *address)
 {
     struct probe *p = c->probe;
-    if (p == NULL || c->failover)
+    if (p == NULL || (c->failover && !str_has_item(str_from(c->namesrv), ';', str_from(address))))
         return false;
     pthread_mutex_lock(&p->lock);
     struct probed *one = find_server(p, str_from(address));
+    if (one && c->failover && !one->was_silent)
+        one = NULL;
     if (one && one->was_silent) /* it may be back */
         ask(one);
     while (one && wait_for(p, one, one->was_silent ? FIRST_MS : ENOUGH_MS))

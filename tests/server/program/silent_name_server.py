@@ -1,0 +1,37 @@
+"""While a machine hangs, a change waits for its name server only once, however many requests the change has for it."""
+# label: patient
+
+import os
+import signal
+import sys
+import time
+
+from harness.isolation import MISSED
+from harness.machines import suspend, until
+from harness.peers import await_in_sync, name_servers, start_cluster
+from harness.servers import crocket, servers
+
+TIMEOUT_S = 10  # of the commands, for each request
+CHANGES = "delete topic orders --yes", "admin deleteSubGroup -c DefaultCluster -g mail -r true"
+slow = []
+
+os.environ["NAMESRV_ADDR"] = ";".join(name_servers())
+start_cluster()
+for command in "create topic orders --ordered", "create topic stays", "create group mail":
+    crocket(command)
+
+suspend(servers[1])
+until(lambda: "is down" in crocket("doctor", check=False).stdout, 90, "the others have taken over")
+for command in CHANGES:
+    began = time.monotonic()
+    assert "from their peers when they are back" in crocket(command).stderr
+    if (took := time.monotonic() - began) > 1.9 * TIMEOUT_S:
+        slow.append(f"{command} takes {took:.1f} s")
+
+servers[1].send_signal(signal.SIGCONT)
+await_in_sync()
+for address in name_servers():
+    until(lambda: {"orders", "stays"} & set(crocket(f"admin topicList -n {address}").stdout.split()) == {"stays"}, 90, f"{address} has the change")
+if slow:
+    print("missed:", "; ".join(slow))
+    sys.exit(MISSED)
