@@ -165,6 +165,16 @@ bool producer_of_client(struct producer_manager *m, struct str client_id, const 
     return found;
 }
 
+/* Returns the client's last connection, if it can stand for c. A gRPC client has two after a failover. Java's can block a
+ * thread on each of them while it responds to a check, and on two cores no thread is then left to wake them. */
+static const struct consumer_client *last_connection(const struct producer_manager *m, const struct client_group *g,
+                                                     const struct consumer_client *c, const struct producer_need *need)
+{
+    const struct client_ref *ref = map_get(&m->clients, c->client_id);
+    const struct consumer_client *last = ref ? client_group_find(g, ref->conn) : NULL;
+    return last && has_needed(last, need) ? last : c;
+}
+
 bool producer_pick(struct producer_manager *m, struct str group, const struct producer_need *need,
                    struct client_ref *out)
 {
@@ -175,8 +185,10 @@ bool producer_pick(struct producer_manager *m, struct str group, const struct pr
     for (size_t i = 0; g && !found && i < g->count; i++) {
         const struct consumer_client *c = &g->clients[(first + i) % g->count];
         found = has_needed(c, need);
-        if (found)
+        if (found) {
+            c = last_connection(m, g, c, need);
             *out = (struct client_ref){c->conn, c->face};
+        }
     }
     pthread_mutex_unlock(&m->lock);
     return found;

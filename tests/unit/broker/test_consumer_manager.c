@@ -652,6 +652,26 @@ static void test_producers(void **state)
     assert_false(producer_pick(p, STR_LIT("Q"), NULL, &ref));
 }
 
+static void assert_all_checks_go_to(const char *group, unsigned slot)
+{
+    struct client_ref ref;
+    for (int i = 0; i < 4; i++) {
+        assert_true(producer_pick(p, str_from(group), NULL, &ref));
+        assert_int_equal(ref.conn.slot, slot);
+    }
+}
+
+static void test_producer_gets_checks_on_one_connection(void **state)
+{
+    produce("P", "c1", 1);
+    produce("Q", "c1", 1);
+    produce("P", "c1", 2);
+    assert_all_checks_go_to("P", 2);
+    assert_all_checks_go_to("Q", 1);
+    producer_conn_closed(p, conn(2));
+    assert_all_checks_go_to("P", 1);
+}
+
 /* A client that came back on a new connection is not forgotten when the old one closes. */
 static void test_producer_reconnects(void **state)
 {
@@ -762,6 +782,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_many_members, start, finish),
         cmocka_unit_test_setup_teardown(test_groups_of_topic, start, finish),
         cmocka_unit_test_setup_teardown(test_producers, start, finish),
+        cmocka_unit_test_setup_teardown(test_producer_gets_checks_on_one_connection, start, finish),
         cmocka_unit_test_setup_teardown(test_producer_reconnects, start, finish),
         cmocka_unit_test_setup_teardown(test_producer_expiry, start, finish),
         cmocka_unit_test_setup_teardown(test_producer_expires_in_one_group, start, finish),
