@@ -65,6 +65,17 @@ static bool cover(uintptr_t page)
     return syscall(SYS_mmap, page, page_size, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1L, 0L) != -1;
 }
 
+/* Leaves the signal to the handler that it had before. A fault repeats by itself. */
+static void pass_on(siginfo_t *info, void *context)
+{
+    const bool was_sent = info->si_code <= 0;
+    sigaction(SIGBUS, &previous, NULL);
+    if (was_sent && previous.sa_flags & SA_SIGINFO)
+        previous.sa_sigaction(SIGBUS, info, context); /* a new signal would not name the sender */
+    else if (was_sent)
+        raise(SIGBUS);
+}
+
 static void on_fault(int signal, siginfo_t *info, void *context)
 {
     int saved = errno;
@@ -74,11 +85,8 @@ static void on_fault(int signal, siginfo_t *info, void *context)
         covered = cover((uintptr_t)info->si_addr & ~(page_size - 1));
         unlock();
     }
-    if (!covered) {
-        sigaction(SIGBUS, &previous, NULL);
-        if (info->si_code <= 0) /* sent by a process; a fault repeats by itself */
-            raise(SIGBUS);
-    }
+    if (!covered)
+        pass_on(info, context);
     errno = saved;
 }
 

@@ -25,8 +25,7 @@ def report_in(text, number):
     report = text[text.rindex("crocket ", 0, text.index(" ends by ")) :]
     for line in f"ends by {number.name}", f"version: {VERSION}", f"build id: {BUILD_ID}":
         assert line + "\n" in report, (line, report)
-    # The store's handler of SIGBUS sees the signal first, and raises it again.
-    assert number == signal.SIGBUS or f"sent by process {os.getpid()}\n" in report, report
+    assert f"sent by process {os.getpid()}\n" in report, report
     return report
 
 
