@@ -32,7 +32,7 @@ run_and_count() {
     done
     bad=$(say "$chosen" | grep -vxF "$(cut -d' ' -f1 "$ended")")
     count "$(awk -v before="$ended_before" 'NR > before { n += $2 } END { print n + 0 }' "$ended")" "$(say "$bad" | grep -c .)" tests
-    [ -z "$bad" ] || again '^\[ +(ERROR|LINE|FAILED) +\]|: error: |^(ERROR|WARNING|SUMMARY|judge|missed|\w+Error): | ends by SIG|^seed |^ *FAIL|WRONG' "$ctest_log"
+    [ -z "$bad" ] || again "$FAILURE_LINES" "$ctest_log"
     for name in $bad; do say "FAIL  $name: its output is in $ctest_log"; done >>"$failures"
 }
 

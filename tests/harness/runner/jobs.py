@@ -42,8 +42,14 @@ class Booking:
 
 
 def read_table() -> dict[str, Row]:
-    lines = (line.split() for line in TABLE.read_text().splitlines() if line and not line.startswith("#"))
-    return {name: Row(int(seconds), int(used), commit, passed) for name, seconds, used, commit, passed in lines}
+    rows = {}
+    for number, line in enumerate(TABLE.read_text().splitlines(), 1):
+        match line.split():
+            case [name, seconds, used, commit, passed] if seconds.isdecimal() and used.isdecimal():
+                rows[name] = Row(int(seconds), int(used), commit, passed)
+            case [first, *_] if not first.startswith("#"):
+                sys.exit(f"line {number} of tests/jobs.txt is not a job: {line}\nAfter a conflict in a merge, keep each job's row with the later time.")
+    return rows
 
 
 def write_table(rows: dict[str, Row]) -> None:

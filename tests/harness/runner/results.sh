@@ -74,6 +74,9 @@ run_test() {
     noting logged "$test_log" steady tests/harness/runner/judge "$test_name" "$@"
 }
 
+# The lines of a test's output that say why it has failed.
+FAILURE_LINES='^\[ +(ERROR|LINE|FAILED) +\]|: error: |^(ERROR|WARNING|SUMMARY|dev|e2e|judge|missed|\w+Error): | ends by SIG|^seed |^ *FAIL|WRONG'
+
 # count_test NAME LOG COMMAND...: runs and counts a test that is not one of ctest.
 count_test() {
     run_test "$@"
@@ -81,7 +84,7 @@ count_test() {
     0 | 77) count "$(awk 'END { print $(NF - 2) }' "$ended")" 0 "$1" ;;
     *)
         count 0 1 "$1"
-        again '^FAIL|WRONG|^(dev|e2e|missed|judge): | ends by SIG' "$2"
+        again "$FAILURE_LINES" "$2"
         ;;
     esac
 }

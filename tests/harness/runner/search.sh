@@ -95,6 +95,7 @@ search_seeds() {
     case "$search $1" in
     *' --minutes') new_seeds "$2" ;;
     'store --seed') SIM_SEED=$2 steady "$program" ;;
+    *' --seed') steady "$program" "$@" && say "seed $2 has passed" ;;
     *' -'*) steady "$program" "$@" ;;
     *) run_seeds "$1" "${2:-1}" ;;
     esac

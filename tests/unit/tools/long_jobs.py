@@ -54,3 +54,7 @@ assert [line.split()[0] for line in late] == ["huge", "old"] and summary.startsw
 record("ddd", "", failed=["recent"])
 assert "has failed; it last passed at bbb" in jobs("overdue", "recent"), "a failure makes a job overdue"
 assert jobs("choose", 900, 200, *SECONDS).split() == ["recent", "old"]
+
+TABLE.write_text("old 1 1 - -\n<<<<<<< HEAD\n")
+refused = subprocess.run([sys.executable, "tests/harness/runner/jobs.py", "overdue", "old"], input=json.dumps(CTEST), capture_output=True, text=True)
+assert refused.returncode == 1 and refused.stderr.startswith("line 2 of tests/jobs.txt is not a job"), refused.stderr
