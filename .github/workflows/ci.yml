@@ -44,13 +44,16 @@ jobs:
           git cat-file -e "$BASE^{commit}" || BASE=
           sudo env PATH="$PATH" XDG_CACHE_HOME="$PWD/build/cache" CHANGED_SINCE="$BASE" .ci/run
 
-      # Each night goes on where the last one stopped.
-      - uses: actions/cache/restore@v4
+      # Each night goes on where the last one stopped, until somebody commits a new table.
+      - id: jobs
+        uses: actions/cache/restore@v4
         if: env.IS_CHANGE != 'true'
         with:
-          path: tests/jobs.txt
-          key: jobs-${{ github.run_id }}
-          restore-keys: jobs-
+          path: |
+            tests/jobs.txt
+            tests/server/campaign/MATRIX.md
+          key: jobs-${{ hashFiles('tests/jobs.txt') }}-${{ github.run_id }}
+          restore-keys: jobs-${{ hashFiles('tests/jobs.txt') }}-
 
       - name: Run the long tests
         if: env.IS_CHANGE != 'true'
@@ -65,8 +68,10 @@ jobs:
       - uses: actions/cache/save@v4
         if: always() && env.IS_CHANGE != 'true'
         with:
-          path: tests/jobs.txt
-          key: jobs-${{ github.run_id }}
+          path: |
+            tests/jobs.txt
+            tests/server/campaign/MATRIX.md
+          key: ${{ steps.jobs.outputs.cache-primary-key }}
 
       - uses: actions/upload-artifact@v4
         if: failure() || env.IS_CHANGE != 'true'
