@@ -44,11 +44,13 @@ class Booking:
 def read_table() -> dict[str, Row]:
     rows = {}
     for number, line in enumerate(TABLE.read_text().splitlines(), 1):
-        match line.split():
-            case [name, seconds, used, commit, passed] if seconds.isdecimal() and used.isdecimal():
-                rows[name] = Row(int(seconds), int(used), commit, passed)
-            case [first, *_] if not first.startswith("#"):
-                sys.exit(f"line {number} of tests/jobs.txt is not a job: {line}\nAfter a conflict in a merge, keep each job's row with the later time.")
+        if not line or line.startswith("#"):
+            continue
+        try:
+            name, seconds, used, commit, passed = line.split()
+            rows[name] = Row(int(seconds), int(used), commit, passed)
+        except ValueError:
+            sys.exit(f"line {number} of tests/jobs.txt is not a job: {line}\nAfter a conflict in a merge, keep each job's row with the later time.")
     return rows
 
 

@@ -5,6 +5,7 @@ import os
 import signal
 import sys
 import time
+from functools import partial
 
 from harness.isolation import MISSED
 from harness.machines import suspend, until
@@ -14,6 +15,12 @@ from harness.servers import crocket, servers
 TIMEOUT_S = 10  # of the commands, for each request
 CHANGES = "delete topic orders --yes", "admin deleteSubGroup -c DefaultCluster -g mail -r true"
 slow = []
+
+
+def has_the_deletion(name_server):
+    topics = crocket(f"admin topicList -n {name_server}").stdout.split()
+    return "stays" in topics and "orders" not in topics
+
 
 os.environ["NAMESRV_ADDR"] = ";".join(name_servers())
 start_cluster()
@@ -31,7 +38,7 @@ for command in CHANGES:
 servers[1].send_signal(signal.SIGCONT)
 await_in_sync()
 for address in name_servers():
-    until(lambda: {"orders", "stays"} & set(crocket(f"admin topicList -n {address}").stdout.split()) == {"stays"}, 90, f"{address} has the change")
+    until(partial(has_the_deletion, address), 90, f"{address} has the change")
 if slow:
     print("missed:", "; ".join(slow))
     sys.exit(MISSED)
