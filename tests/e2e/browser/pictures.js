@@ -1,5 +1,5 @@
 // @ts-check
-// Makes the pictures of docs/console.md: the console's pages with the answers of a made-up cluster, always at the same time. No server is needed, but pngquant.
+// Makes the pictures of docs/console.md: the console's pages with the answers of a made-up cluster, always at the same time. No server is needed, but pngquant and a Chinese font.
 //
 //   NODE_PATH=build/e2e/browser/node_modules node tests/e2e/browser/pictures.js build/web/dist docs/pictures
 "use strict";
@@ -139,9 +139,10 @@ const move = {
 
 /** @typedef {import("puppeteer-core").Page} Page */
 
-/** @type {{ name: string, place: string, height: number, width?: number, theme?: string, act?: (page: Page) => Promise<void> }[]} */
+/** @type {{ name: string, place: string, height: number, width?: number, theme?: string, language?: string, act?: (page: Page) => Promise<void> }[]} */
 const pictures = [
   { name: "overview", place: "overview", width: 1240, height: 858 },
+  { name: "overview-zh", place: "overview", width: 1240, height: 858, language: "zh" },
   { name: "phone", place: "groups?sort=-lag", width: 390, height: 720, theme: "dark" },
   { name: "groups", place: "groups?sort=-lag", width: 1240, height: 556 },
   { name: "topic", place: "topic?name=orders", height: 822 },
@@ -171,20 +172,21 @@ function answer(request) {
 async function main() {
   const browser = await launch({ executablePath: "/usr/bin/chromium", args: ["--no-sandbox"], env: { ...process.env, TZ: "UTC" }, protocolTimeout: 60_000 });
   try {
-    for (const { name, place, height, width = 1100, theme = "light", act } of pictures) {
+    for (const { name, place, height, width = 1100, theme = "light", language = "en", act } of pictures) {
       const page = await browser.newPage();
       page.on("request", (request) => void answer(request));
       await page.setRequestInterception(true);
       await page.setViewport({ width, height });
       await page.emulateMediaFeatures([{ name: "prefers-color-scheme", value: theme }]);
       await page.evaluateOnNewDocument(
-        (time, moves) => {
+        (time, moves, chosen) => {
           Date.now = () => time;
-          localStorage.setItem("language", "en");
+          localStorage.setItem("language", chosen);
           sessionStorage.setItem("moves", moves);
         },
         now,
         JSON.stringify([move]),
+        language,
       );
       await page.goto(`http://localhost/#/${place}`);
       await page.waitForFunction(() => !document.body.innerText.includes("loading") && document.querySelectorAll(".plot").length === document.querySelectorAll(".area").length);
