@@ -399,9 +399,9 @@ def popped_flood(run: Run) -> None:
     run.start(FLOOD, "popped", "audit")
     run.write(1, popped=4)
     run.take("popped", lambda: client.receive("popped", "g-popped", WAIT_S))
-    for step in range(100):
-        if step == 50:
-            run.pace = Pace(files_per_s=WAITING_FILES_PER_S)
+    # Brokers store the popped messages of the next 15 s of deletions anew. At the usual pace those are 60 % of the disk.
+    run.pace = Pace(files_per_s=WAITING_FILES_PER_S)
+    for _ in range(100):
         run.write(0.012 * DISK, clicks=25, audit=1)
         while patiently(lambda: list(client.receive(FLOOD, "stuck", 7200))):
             pass
