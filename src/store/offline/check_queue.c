@@ -139,9 +139,20 @@ static bool is_nowhere(const struct check_queue *q)
     return q->files.n == 0 && q->files.shared == NULL;
 }
 
+/* Reports a queue offset that no queue can reach. Sums with it would overflow. */
+static bool is_too_large(struct check *c, const char *name, int64_t offset, int64_t queue_offset)
+{
+    if (queue_offset <= INT64_MAX / 2)
+        return false;
+    check_problem(c, "commit log", name, offset, "queue offset %" PRId64 " is damaged", queue_offset);
+    return true;
+}
+
 static void check_numbering(struct check *c, struct check_queue *q, const struct msg_view *v, const char *name,
                             int64_t offset)
 {
+    if (is_too_large(c, name, offset, v->m.queue_offset))
+        return;
     /* A queue without files may begin at 0 again: its topic was deleted and created again, perhaps several times. */
     bool made_again = v->m.queue_offset == 0 && is_nowhere(q);
     if (q->next >= 0 && v->m.queue_offset > q->next && are_blank(c, q, q->next, v->m.queue_offset))
@@ -195,6 +206,8 @@ static void check_batch(struct check *c, struct check_queue *q, const struct msg
     int64_t base = v->m.queue_offset;
     int32_t messages = 1;
     msg_inner_batch(v->m.properties, &base, &messages);
+    if (is_too_large(c, name, offset, base))
+        return;
     while (q->at < q->files.end && read_entry(c, q, q->at, &e) && e.physical_offset < offset)
         q->at++;
     if (q->next >= 0 && base != q->next)
