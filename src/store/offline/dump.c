@@ -31,7 +31,7 @@ static bool pass_damage(struct clog_cursor *scan, bool expected, const struct st
     return more;
 }
 
-/* Passes messages of one log, with queue offsets less than `below`, to the sink. Returns their number. */
+/* Passes messages of one log, with queue offsets less than `below` (INT64_MAX: any), to the sink. Returns their number. */
 static int64_t dump(struct clog_files *log, const struct store_dump_filter *filter, int64_t below,
                     const struct store_dump_sink *sink, struct err *err)
 {
@@ -54,7 +54,7 @@ static int64_t dump(struct clog_files *log, const struct store_dump_filter *filt
                 n = err_sys(err, -error, "cannot read the commit log at offset %" PRId64, scan.pos);
             break;
         }
-        if (v.m.queue_offset < below && store_dump_matches(filter, &v)) {
+        if ((v.m.queue_offset < below || below == INT64_MAX) && store_dump_matches(filter, &v)) {
             sink->message(sink->arg, &v, offset);
             n++;
         }
