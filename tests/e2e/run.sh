@@ -79,7 +79,7 @@
 # CROCKET_E2E_QUICK=yes: each part in its short form, if it has one. CROCKET_E2E_TEST=Class#method runs only that of the JUnit suites.
 # CROCKET_E2E_PORT_BASE moves the ports. CROCKET_E2E_PART_SECONDS:
 # the most a part may take, 1400 unless set. CROCKET_E2E_KILL_CYCLES: see parts/kill.sh. CROCKET_E2E_KEEP=yes leaves the store directories behind.
-# CROCKET_E2E_PAGES: only these pages in the part manual.
+# CROCKET_E2E_PAGES: only these pages in the long form of the part manual.
 # Exit code 75: requests timed out or measurements were off, and nothing else failed.
 set -u
 

@@ -14,4 +14,4 @@ manual_pages() {
     done
 }
 part_manual() { manual_pages "$1" all; }
-quick_manual() { manual_pages "$1" quick; }
+quick_manual() { CROCKET_E2E_PAGES='' manual_pages "$1" quick; } # "--changed" names the long pages for the same run
