@@ -22,7 +22,7 @@ import org.apache.rocketmq.common.message.MessageExt;
  * <p>topic= group= console=PORT
  */
 public final class ConsoleClient {
-    private static final int PATIENCE_S = 30;
+    private static final int PATIENCE_S = 60; // as in DeadLetter
 
     private final String port;
     private final BlockingQueue<MessageExt> consumed = new LinkedBlockingQueue<>();

@@ -21,7 +21,8 @@ import org.apache.rocketmq.common.message.MessageExt;
  * <p>topic= group= console=PORT or admin=CROCKET
  */
 public final class DeadLetter {
-    private static final int PATIENCE_S = 30;
+    /** A new group that misses its retry topic at the start finds it in one rebalance and reads it from the next, 20 s apart. */
+    private static final int PATIENCE_S = 60;
 
     private DeadLetter() {
     }
