@@ -10,11 +10,18 @@ from functools import partial
 from harness.isolation import MISSED
 from harness.machines import suspend, until
 from harness.peers import await_in_sync, name_servers, start_cluster
+from harness.protocols.remoting import Remoting
 from harness.servers import crocket, servers
 
 TIMEOUT_S = 10  # of the commands, for each request
 CHANGES = "delete topic orders --yes", "admin deleteSubGroup -c DefaultCluster -g mail -r true"
 slow = []
+
+
+def others_are_masters():
+    clients = [Remoting(address) for address in name_servers()[1:]]
+    masters = [address for client in clients for address in client.masters().values()]
+    return len(masters) == 6 and not any(address.startswith("127.0.0.1:") for address in masters)
 
 
 def has_the_deletion(name_server):
@@ -28,7 +35,7 @@ for command in "create topic orders --ordered", "create topic stays", "create gr
     crocket(command)
 
 suspend(servers[1])
-until(lambda: "is down" in crocket("doctor", check=False).stdout, 90, "the others have taken over")
+until(others_are_masters, 90, "the others have taken over")  # a master that hangs costs timeouts of its own
 for command in CHANGES:
     began = time.monotonic()
     assert "from their peers when they are back" in crocket(command).stderr
