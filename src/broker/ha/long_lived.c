@@ -8,9 +8,9 @@
 #include "broker/broker_int.h"
 #include "broker/counts/own_troubles.h"
 #include "broker/discard/discard_consumers.h"
+#include "broker/ha/claims.h"
 #include "broker/ha/trash_needs.h"
 #include "broker/ha/undeletes.h"
-#include "broker/ha/unread.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/topic/topic_manager.h"
 #include "message/topic_names.h"
@@ -195,10 +195,27 @@ static void fails(void *arg, const char *why)
     own_trouble(arg, TROUBLE_RETAINED_FAILS, why);
 }
 
+struct read_listener {
+    retained_read_offset_fn *fn;
+    void *arg;
+};
+
+static void pass_claim(void *arg, const struct claim *c)
+{
+    const struct read_listener *l = arg;
+    if (c->kind == CLAIM_HOLDS)
+        l->fn(l->arg, c->q, c->offset);
+}
+
+static enum read_offsets each_read(void *broker, retained_read_offset_fn *fn, void *arg)
+{
+    return claims_each(broker, STR_NULL, pass_claim, &(struct read_listener){fn, arg});
+}
+
 int long_lived_open(struct broker *b, struct err *err)
 {
     const struct retained_host host = {b,     keep_ms,     outlives_log,      each_deleted, forced_out,
-                                       fails, is_internal, unread_each_queue, is_promised};
+                                       fails, is_internal, each_read, is_promised};
     char path[FS_PATH_SIZE];
     struct fs_stat st;
     int r = file_path(b, path);

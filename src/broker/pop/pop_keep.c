@@ -135,7 +135,7 @@ static bool is_flood(const struct pop_revive *r, const struct pop_key *k)
 }
 
 /* A group that works through a backlog always has new pops in the oldest file. They are copied like the others, but a disk
- * that lacks room does not wait for that. Unless their topic floods, they also count as unread (ha/unread.h). */
+ * that lacks room does not wait for that. Unless their topic floods, they also count as unread (ha/claims.h). */
 static bool holds_its_file(const struct pop_revive *r, const struct open_checkpoint *o)
 {
     if (!store_retention_is_urgent(r->b->store))

@@ -2,7 +2,7 @@
  * damage, retention and a full disk. */
 #include "broker/counts/own_troubles.h"
 #include "broker/ha/replicas.h"
-#include "broker/ha/unread.h"
+#include "broker/ha/claims.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/pop/pop_cut.h"
 #include "broker/pop/pop_int.h"
@@ -710,16 +710,16 @@ static void test_pops_go_on_while_sends_are_refused(void **state)
     expect_body(RETRIES, 0, "popped");
 }
 
-static void note_read(void *lowest, const struct cq *q, int64_t offset)
+static void note_read(void *lowest, const struct claim *claim)
 {
-    if (str_eqz(cq_topic(q), "P") && offset < *(int64_t *)lowest)
-        *(int64_t *)lowest = offset;
+    if (claim->kind == CLAIM_HOLDS && claim->offset < *(int64_t *)lowest)
+        *(int64_t *)lowest = claim->offset;
 }
 
 static int64_t read_below(void)
 {
     int64_t lowest = INT64_MAX;
-    assert_int_equal(unread_each_queue(f.b, note_read, &lowest), OFFSETS_KNOWN);
+    assert_int_equal(claims_each(f.b, STR_LIT("P"), note_read, &lowest), OFFSETS_KNOWN);
     return lowest;
 }
 

@@ -1,4 +1,4 @@
-#include "broker/ha/unread.h"
+#include "broker/ha/claims.h"
 
 #include "base/javahash.h"
 #include "base/minmax.h"
@@ -13,7 +13,8 @@ enum { AT_ONCE = 256 };
 
 struct read_search {
     struct broker *b;
-    retained_read_offset_fn *fn;
+    struct str topic;
+    claim_fn *fn;
     void *arg;
     struct store_window window;
     struct arena arena;
@@ -33,7 +34,7 @@ static void add_queue(void *arg, struct cq *q)
             continue;
         int64_t offset = offset_query(u->b->offsets, groups[i], cq_topic(q), cq_id(q));
         /* An offset beyond the end is not of these messages. */
-        u->fn(u->arg, q, offset < 0 || offset > cq_next(q) ? 0 : offset);
+        u->fn(u->arg, &(struct claim){q, groups[i], offset < 0 || offset > cq_next(q) ? 0 : offset, CLAIM_HOLDS});
     }
 }
 
@@ -48,8 +49,8 @@ static void add_pop(struct read_search *u, enum read_verdict found, const struct
     if (type != POP_RECORD_CHECKPOINT || r.checkpoint.count == 0 || k->elsewhere)
         return;
     const struct cq *q = store_queue(u->b->store, k->topic, k->queue_id, false);
-    if (q)
-        u->fn(u->arg, q, k->start_offset);
+    if (q && (u->topic.ptr == NULL || str_eq(u->topic, k->topic)))
+        u->fn(u->arg, &(struct claim){q, k->group, k->start_offset, CLAIM_HOLDS});
 }
 
 static void add_pops(void *arg, struct cq *q)
@@ -72,10 +73,9 @@ static void add_pops(void *arg, struct cq *q)
     }
 }
 
-enum read_offsets unread_each_queue(void *broker, retained_read_offset_fn *fn, void *arg)
+enum read_offsets claims_each(struct broker *b, struct str topic, claim_fn *fn, void *arg)
 {
-    struct broker *b = broker;
-    struct read_search u = {b, fn, arg};
+    struct read_search u = {b, topic, fn, arg};
     const struct topic *revive = b->pop ? b->pop->revive_topic : NULL;
     if (revive == NULL)
         return OFFSETS_UNKNOWN;
@@ -84,7 +84,10 @@ enum read_offsets unread_each_queue(void *broker, retained_read_offset_fn *fn, v
     if (!broker_leads(b) && !offset_were_copied(b->offsets))
         return OFFSETS_ASSUMED;
     /* In this order: a pop that has moved an offset has its record by now. */
-    store_each_queue(b->store, add_queue, &u);
+    if (topic.ptr)
+        store_each_queue_of(b->store, topic, add_queue, &u);
+    else
+        store_each_queue(b->store, add_queue, &u);
     store_each_queue_of(b->store, revive->name, add_pops, &u);
     store_window_free(&u.window);
     arena_free(&u.arena);
