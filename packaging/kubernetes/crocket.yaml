@@ -6,7 +6,7 @@ metadata:
   labels:
     app.kubernetes.io/name: crocket
     app.kubernetes.io/instance: rocketmq
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
 spec:
   maxUnavailable: 1
   selector:
@@ -23,7 +23,7 @@ metadata:
   labels:
     app.kubernetes.io/name: crocket
     app.kubernetes.io/instance: rocketmq
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
   annotations:
     crocket/copies-files: "true"
 data:
@@ -63,7 +63,7 @@ metadata:
   labels:
     app.kubernetes.io/name: crocket
     app.kubernetes.io/instance: rocketmq
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -82,7 +82,7 @@ metadata:
   labels:
     app.kubernetes.io/name: crocket
     app.kubernetes.io/instance: rocketmq
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
 spec:
   selector:
     app.kubernetes.io/name: crocket
@@ -100,7 +100,7 @@ metadata:
   labels:
     app.kubernetes.io/name: crocket
     app.kubernetes.io/instance: rocketmq
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
 spec:
   replicas: 3
   serviceName: rocketmq
@@ -115,7 +115,7 @@ spec:
       labels:
         app.kubernetes.io/name: crocket
         app.kubernetes.io/instance: rocketmq
-        app.kubernetes.io/version: "0.6.0"
+        app.kubernetes.io/version: "0.7.0"
         app.kubernetes.io/component: machine
       annotations:
         checksum/config: e1adb89ff0ed00053729d72788adc38dbe0c71aa2f0b85cfa3d7dd2f193dc61e

@@ -1,4 +1,4 @@
-"""A cluster of the newest release, with users and verified certificates, is upgraded, grows by a shard, and shrinks again."""
+"""A cluster of 0.5.0, which knows no shards, with users and verified certificates, is upgraded, grows by a shard, and shrinks again."""
 # label: patient
 
 from pathlib import Path
@@ -8,7 +8,7 @@ from harness.servers import START_S, crocket, exits, output, release, servers
 from server.program.support import shard_machines as machines
 from server.program.support.shard_machines import FIRST, shards_of
 
-OLDER, TWO = release("CROCKET_OLDER"), (4, 5, 6)
+OLDER, TWO = release("CROCKET_0_5_0"), (4, 5, 6)
 TLS = "--tls-config crocket-certs/ops.properties"
 ADD = f"admin addShard -m {address(4)}:9876 -w 1 {TLS}"
 
