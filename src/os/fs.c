@@ -131,6 +131,12 @@ int fs_all_zero(const struct fs *fs, int fd, int64_t at, int64_t end)
     return r == INT64_MIN ? 1 : r < 0 ? (int)r : 0;
 }
 
+int64_t fs_nonzero_begin(const struct fs *fs, int fd, int64_t at, int64_t end)
+{
+    int64_t r = find_nonzero(fs, fd, at, end, false);
+    return r == INT64_MIN ? end : r;
+}
+
 int64_t fs_nonzero_end(const struct fs *fs, int fd, int64_t at, int64_t end)
 {
     int64_t r = find_nonzero(fs, fd, at, end, true);
@@ -205,7 +211,9 @@ static int replace_file(const struct fs *fs, const char *path, const void *data,
     int r = fs_write_all(fs, fd, data, n, 0);
     if (r == 0)
         r = fs->datasync(fs, fd);
-    fs->close(fs, fd);
+    int closed = fs->close(fs, fd);
+    if (r == 0)
+        r = closed;
     if (r == 0 && keep == KEEP_OLD && (r = fs->rename(fs, path, bak)) == -ENOENT)
         r = 0;
     if (r == 0)

@@ -42,7 +42,8 @@ struct fs {
     void *ctx; /* data of the implementation */
 
     int (*open)(const struct fs *fs, const char *path, int flags); /* returns a descriptor */
-    void (*close)(const struct fs *fs, int fd);
+    /* Frees the descriptor even if it fails. A file system for a network or a bucket may report a write error only here. */
+    int (*close)(const struct fs *fs, int fd);
 
     /* Reads n bytes. The result is short only at the end of the file. */
     ssize_t (*pread)(const struct fs *fs, int fd, void *buf, size_t n, int64_t at);
@@ -52,7 +53,8 @@ struct fs {
     ssize_t (*pwrite)(const struct fs *fs, int fd, const void *buf, size_t n, int64_t at);
     ssize_t (*pwritev)(const struct fs *fs, int fd, const struct iovec *iov, int n_iov, int64_t at);
 
-    /* Never retry after a failure: the kernel may have dropped the dirty pages. */
+    /* Never retry after a failure: the kernel may have dropped the dirty pages. It reports a write error once for each
+     * `open`, to the first sync of any range, so threads that depend on the result must not share a descriptor. */
     int (*datasync)(const struct fs *fs, int fd);
     /* Writes the range to the disk, as far as its blocks were allocated before. A later datasync or sync_dir flushes
      * the disk's own cache. The cost depends on the range only, however much of the file is dirty. */
@@ -67,6 +69,8 @@ struct fs {
     int (*zero)(const struct fs *fs, int fd, int64_t at, int64_t n);
     /* Returns the first position >= `at` that may hold something other than zero, or the file size if there is none. */
     int64_t (*next_data)(const struct fs *fs, int fd, int64_t at);
+    /* Returns whether each write takes new blocks, even where the file has been written before. False if unknown. */
+    bool (*copies_on_write)(const struct fs *fs, int fd);
     /* Hint: start reading the range into memory. */
     void (*readahead)(const struct fs *fs, int fd, int64_t at, int64_t n);
     /* Hint: this descriptor is read at random; do not read ahead. */
@@ -124,6 +128,8 @@ int64_t fs_block_size(void);
 ssize_t fs_read_until_bad(const struct fs *fs, int fd, void *buf, size_t n, int64_t at);
 /* Returns 1 if all bytes of [at, end) are zero, else 0. Skips holes and unwritten space without reading. */
 int fs_all_zero(const struct fs *fs, int fd, int64_t at, int64_t end);
+/* Returns the position of the first non-zero byte of [at, end), or `end` if all are zero. */
+int64_t fs_nonzero_begin(const struct fs *fs, int fd, int64_t at, int64_t end);
 /* Returns the position after the last non-zero byte of [at, end), or `at` if all are zero. */
 int64_t fs_nonzero_end(const struct fs *fs, int fd, int64_t at, int64_t end);
 /* Makes the directory and its parents. Returns 0 also if it exists. */

@@ -4,7 +4,8 @@
  *
  * The model is harsher than real file systems: a data sync makes a file's bytes and size durable but not its name.
  * Names become durable by sync_dir; a crash keeps any prefix of the name changes that were not synced. As in Linux, what a
- * failed sync has not written stays readable, and no later sync writes it unless it is written again.
+ * failed sync has not written stays readable, and no later sync writes it unless it is written again. Each descriptor
+ * that had the file open then gets the error once, in its next sync of any range.
  *
  * Whoever made it frees it; maps stay readable until fs_sim_free or the next crash. One thread at a time.
  */

@@ -135,19 +135,21 @@ static int sim_open(const struct fs *fs, const char *path, int flags)
     for (int fd = 0; fd < FDS; fd++) {
         if (sim->fds[fd] == NULL) {
             sim->fds[fd] = n;
+            sim->reported[fd] = n->write_errors;
             return fd;
         }
     }
     return -EMFILE;
 }
 
-static void sim_close(const struct fs *fs, int fd)
+static int sim_close(const struct fs *fs, int fd)
 {
     struct fs_sim *sim = fs_sim_of(fs);
     if (fd < 0 || fd >= FDS || sim->fds[fd] == NULL)
-        return;
+        return -EBADF;
     sim->fds[fd]->locked = false; /* only the lock file is ever locked, and it is opened once */
     sim->fds[fd] = NULL;
+    return 0;
 }
 
 static ssize_t sim_pread(const struct fs *fs, int fd, void *buf, size_t n, int64_t at)
@@ -297,14 +299,26 @@ static void make_durable(struct node *n)
 
 static void fail_sync(struct fs_sim *sim, struct node *n)
 {
+    bool forgets = false;
     fs_sim_settle(sim, n);
     for (int64_t at = 0; at < n->size; at += SECTOR) {
-        if (memcmp(n->data + at, n->durable + at, SECTOR) == 0)
+        if (is_forgotten(n, at) || memcmp(n->data + at, n->durable + at, SECTOR) == 0)
             continue;
         if (n->forgotten == NULL)
             n->forgotten = fs_sim_must(calloc(FILE_MAX / SECTOR, sizeof *n->forgotten));
-        n->forgotten[at / SECTOR] = true;
+        n->forgotten[at / SECTOR] = forgets = true;
     }
+    n->write_errors += forgets;
+}
+
+/* Returns the result of a sync: its own error, or one that a sync of another descriptor has met since the last one. */
+static int end_sync(struct fs_sim *sim, int fd, int error)
+{
+    bool is_news = sim->reported[fd] != sim->fds[fd]->write_errors;
+    sim->reported[fd] = sim->fds[fd]->write_errors;
+    if (error)
+        return error;
+    return is_news ? -EIO : fs_sim_sync_takes_time(sim);
 }
 
 static int sim_datasync(const struct fs *fs, int fd)
@@ -321,7 +335,7 @@ static int sim_datasync(const struct fs *fs, int fd)
         fail_sync(sim, n);
     else
         make_durable(n);
-    return error ? error : fs_sim_sync_takes_time(sim);
+    return end_sync(sim, fd, error);
 }
 
 static int sim_sync_range(const struct fs *fs, int fd, int64_t at, int64_t n)
@@ -334,13 +348,13 @@ static int sim_sync_range(const struct fs *fs, int fd, int64_t at, int64_t n)
     int error = fs_sim_fault(sim, FS_SIM_SYNC);
     if (error) {
         fail_sync(sim, node);
-        return error;
+        return end_sync(sim, fd, error);
     }
     int64_t from = at - at % PAGE, to = at + n;
     if (to > node->durable_size)
         to = node->durable_size;
     write_range(node, from, to);
-    return fs_sim_sync_takes_time(sim);
+    return end_sync(sim, fd, 0);
 }
 
 static int sim_sync_all(const struct fs *fs, int fd)
@@ -434,6 +448,11 @@ static int64_t sim_next_data(const struct fs *fs, int fd, int64_t at)
     return at < end ? at : n->size;
 }
 
+static bool sim_copies_on_write(const struct fs *fs, int fd)
+{
+    return false;
+}
+
 static void sim_hint(const struct fs *fs, int fd, int64_t at, int64_t n)
 {
 }
@@ -490,6 +509,7 @@ void fs_sim_files_into(struct fs *table)
     table->truncate = sim_truncate;
     table->zero = sim_zero;
     table->next_data = sim_next_data;
+    table->copies_on_write = sim_copies_on_write;
     table->readahead = sim_hint;
     table->scattered = sim_scattered;
     table->dontneed = sim_dontneed;

@@ -24,6 +24,7 @@ struct node {
     int64_t written_end;           /* from there on both have only zeros */
     /* For each sector: a failed sync did not write it, and it counts as clean all the same. NULL: there is none. */
     bool *forgotten;
+    uint64_t write_errors; /* failed syncs that have left sectors of this file unwritten */
     int64_t size, durable_size, allocated, mtime;
     struct node *next; /* all nodes ever, newest first */
 };
@@ -55,6 +56,7 @@ struct fs_sim {
     size_t n_changes, cap_changes;
     struct node *nodes;
     struct node *fds[FDS];
+    uint64_t reported[FDS]; /* the file's write_errors when the descriptor was opened or last synced */
     int64_t space, now;
     uint64_t count, off_at;
     bool off;
