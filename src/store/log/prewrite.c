@@ -29,7 +29,7 @@ static int zero_chunk(struct commitlog *log, struct log_segment *seg, int64_t at
 /* Writes some chunks of zeros and syncs them. If the flusher syncs at the same time, its sync has to write the zeros,
  * too, and senders wait longer. That is rare while each sync is for one small message. If syncs are larger
  * (PREWRITE_APART), each chunk is written to the disk at once, so that few zeros are left for the flusher's sync. */
-static int prewrite_step(struct commitlog *log, struct log_segment *seg, int64_t at, int64_t to)
+static int prewrite_step(struct commitlog *log, struct log_segment *seg, int sync_fd, int64_t at, int64_t to)
 {
     int64_t end = at + PREWRITE_STEP < to ? at + PREWRITE_STEP : to, begun = at;
     bool apart = atomic_load_explicit(&log->sync_bytes, memory_order_relaxed) > PREWRITE_APART;
@@ -38,14 +38,14 @@ static int prewrite_step(struct commitlog *log, struct log_segment *seg, int64_t
         int64_t n = end - at < PREWRITE_CHUNK ? end - at : PREWRITE_CHUNK;
         r = zero_chunk(log, seg, at, n);
         if (r == 0 && apart)
-            e = log->fs->sync_range(log->fs, seg->fd, at, n);
+            e = log->fs->sync_range(log->fs, sync_fd, at, n);
         if (r == 0)
             at += n;
     }
     if (at == begun)
         return r;
     if (e == 0)
-        e = log->fs->datasync(log->fs, seg->fd);
+        e = log->fs->datasync(log->fs, sync_fd);
     if (e)
         atomic_store_explicit(&log->sync_error, e, memory_order_release);
     atomic_store_explicit(&seg->zeroed, at, memory_order_release);
@@ -58,8 +58,14 @@ void clog_prewrite_segment(struct commitlog *log, struct log_segment *seg, int64
     int64_t at = seg->zeroed;
     if (at < used)
         at = (used / PREWRITE_CHUNK + 2) * PREWRITE_CHUNK;
+    if (at >= to)
+        return;
+    int sync_fd = seg_open_for_sync(seg);
+    if (sync_fd < 0)
+        return;
     /* The loop ends early if appends have reached the range, or if there is no room for zeros in a file system that
      * does not preallocate. Appends are then slower, but correct. */
-    while (at < to && prewrite_step(log, seg, at, to) == 0)
+    while (at < to && prewrite_step(log, seg, sync_fd, at, to) == 0)
         at = seg->zeroed;
+    log->fs->close(log->fs, sync_fd);
 }

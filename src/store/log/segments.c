@@ -96,6 +96,13 @@ int clog_segment_open(struct commitlog *log, struct clog_dir *dir, int64_t base,
     return 0;
 }
 
+int seg_open_for_sync(const struct log_segment *seg)
+{
+    char path[FS_PATH_SIZE];
+    int r = clog_segment_path(seg->dir, seg->base, path);
+    return r ? r : seg->log->fs->open(seg->log->fs, path, FS_WRITE);
+}
+
 /* ---- closing unused files ---- */
 
 /* Returns whether the file may be closed. It stays open while it is pinned or has unsynced writes of this process,
@@ -183,15 +190,16 @@ int clog_wipe_torn(struct commitlog *log)
         return r;
     /* No record is appended while torn_to is set, so neither the end of the log nor its last segment changes. */
     struct log_segment *seg = clog_tail(log);
+    int sync_fd = seg_open_for_sync(seg);
+    if (sync_fd < 0)
+        return sync_fd;
     r = log->fs->zero(log->fs, seg->fd, log->written - seg->base, to - log->written);
+    /* Synced, because the torn data may be durable already: after a power failure it would be there again. */
+    if (r == 0 && (r = log->fs->datasync(log->fs, sync_fd)) != 0)
+        atomic_store_explicit(&log->sync_error, r, memory_order_release);
+    log->fs->close(log->fs, sync_fd);
     if (r)
         return r;
-    /* Synced, because the torn data may be durable already: after a power failure it would be there again. */
-    r = log->fs->datasync(log->fs, seg->fd);
-    if (r) {
-        atomic_store_explicit(&log->sync_error, r, memory_order_release);
-        return r;
-    }
     atomic_store_explicit(&log->problem, 0, memory_order_relaxed);
     atomic_store_explicit(&log->torn_to, 0, memory_order_release);
     return 0;

@@ -94,9 +94,12 @@ static bool write_record(struct store *s, int64_t offset, const struct buf *reco
     struct log_segment *seg = clog_pin(s->log, offset, true, NULL);
     if (seg == NULL)
         return false;
-    bool written = offset + (int64_t)record->len <= seg->base + seg->size &&
+    int sync_fd = seg_open_for_sync(seg);
+    bool written = sync_fd >= 0 && offset + (int64_t)record->len <= seg->base + seg->size &&
                    fs->pwrite(fs, seg->fd, record->data, record->len, offset - seg->base) == (ssize_t)record->len;
-    int r = written ? fs->datasync(fs, seg->fd) : 0;
+    int r = written ? fs->datasync(fs, sync_fd) : 0;
+    if (sync_fd >= 0)
+        fs->close(fs, sync_fd);
     seg_release(seg);
     if (r)
         store_die_of(s, "a restored message could not be synced");
