@@ -193,10 +193,13 @@ static bool resync_in(struct clog_cursor *c, const struct clog_file *f, int64_t 
 {
     int64_t end = f->base + f->size;
     int64_t at = from;
+    bool skips = true; /* after an error every piece is read, which counts the blocks that cannot be */
     for (ssize_t have; (have = next_piece(c, &at, f, used)) > 0;) {
         const uint8_t *p = c->buf + (at - c->buf_at);
         if (is_zero(p, (size_t)have)) {
-            at += have - 7;
+            int64_t data = skips ? clog_files_skip_zeros(c->files, f, at + have) : -1;
+            skips = data >= 0;
+            at = (skips ? data : at + have) - 7; /* a record begins with its size, whose first bytes may be zero */
             continue;
         }
         *used = true;

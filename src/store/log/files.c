@@ -139,20 +139,34 @@ const struct clog_file *clog_files_find(const struct clog_files *l, int64_t offs
     return i < l->n && l->files[i].base <= offset ? &l->files[i] : NULL;
 }
 
+/* Makes file number i the open one. Returns 0 or a negative errno value. */
+static int open_file(struct clog_files *l, size_t i)
+{
+    if (l->fd >= 0 && l->open == i)
+        return 0;
+    if (l->fd >= 0)
+        l->fs->close(l->fs, l->fd);
+    l->open = i;
+    l->fd = l->fs->open(l->fs, l->files[i].path, FS_READ);
+    return l->fd < 0 ? l->fd : 0;
+}
+
+int64_t clog_files_skip_zeros(struct clog_files *l, const struct clog_file *f, int64_t offset)
+{
+    int r = open_file(l, (size_t)(f - l->files));
+    int64_t at = r ? r : fs_nonzero_begin(l->fs, l->fd, offset - f->base, f->size);
+    return at < 0 ? at : f->base + at;
+}
+
 ssize_t clog_files_read(struct clog_files *l, int64_t offset, void *buf, size_t n)
 {
     size_t i = find_file(l, offset);
     if (i == l->n || l->files[i].base > offset)
         return 0;
     const struct clog_file *f = &l->files[i];
-    if (l->fd < 0 || l->open != i) {
-        if (l->fd >= 0)
-            l->fs->close(l->fs, l->fd);
-        l->open = i;
-        l->fd = l->fs->open(l->fs, f->path, FS_READ);
-        if (l->fd < 0)
-            return l->fd;
-    }
+    int r = open_file(l, i);
+    if (r)
+        return r;
     int64_t rest = f->base + f->size - offset;
     return fs_read_until_bad(l->fs, l->fd, buf, (int64_t)n < rest ? n : (size_t)rest, offset - f->base);
 }

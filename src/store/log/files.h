@@ -35,5 +35,8 @@ int64_t clog_files_min(const struct clog_files *l);
 int64_t clog_files_end(const struct clog_files *l);
 /* Reads up to n bytes, but not beyond the end of a file or into a block that cannot be read; 0: there is no file. */
 ssize_t clog_files_read(struct clog_files *l, int64_t offset, void *buf, size_t n);
+/* Returns the log offset of the file's first byte from `offset` on that is not zero, the end of the file if there is
+ * none, or a negative errno value. Holes are not read. */
+int64_t clog_files_skip_zeros(struct clog_files *l, const struct clog_file *f, int64_t offset);
 
 #endif
