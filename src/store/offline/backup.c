@@ -135,10 +135,18 @@ static int copy_file(struct backup *b, const char *from, const char *to, bool st
     e = out < 0 ? out : copy_bytes(b, in, out, st.size, steady);
     if (in >= 0)
         fs->close(fs, in);
-    if (out >= 0)
-        fs->close(fs, out);
-    b->report->files += e == 0;
-    return e ? (fail(b, e, from), e) : 0;
+    if (e) {
+        if (out >= 0)
+            fs->close(fs, out);
+        fail(b, e, from);
+        return e;
+    }
+    if ((e = new_dir_close_file(fs, out)) != 0) {
+        err_sys(b->err, -e, "cannot write %s", to);
+        return -EIO; /* never -ENOENT, which would pass for a removed original */
+    }
+    b->report->files++;
+    return 0;
 }
 
 /* ---- copying folders ---- */

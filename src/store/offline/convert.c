@@ -59,8 +59,7 @@ static int end_file(struct convert *c)
 {
     if (c->fd < 0)
         return 0;
-    int r = flush(c), e = r ? 0 : c->fs->datasync(c->fs, c->fd);
-    c->fs->close(c->fs, c->fd);
+    int r = flush(c), e = new_dir_close_file(c->fs, c->fd);
     c->fd = -1;
     return e ? fail(c, e, "write to", c->to) : r;
 }

@@ -19,6 +19,12 @@ int new_dir_begin(const struct fs *fs, const char *name, char out[FS_PATH_SIZE],
     return e ? err_sys(err, -e, "cannot create %s", name) : 0;
 }
 
+int new_dir_close_file(const struct fs *fs, int fd)
+{
+    int synced = fs->datasync(fs, fd), closed = fs->close(fs, fd);
+    return synced ? synced : closed;
+}
+
 int new_dir_end(const struct fs *fs, const char *name, struct err *err)
 {
     char unfinished[FS_PATH_SIZE];

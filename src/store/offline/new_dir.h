@@ -10,6 +10,9 @@
 
 /* Creates NAME.unfinished; out: its path. -1 with err: that failed, or NAME or NAME.unfinished exists. */
 int new_dir_begin(const struct fs *fs, const char *name, char out[FS_PATH_SIZE], struct err *err);
+/* Syncs and closes a file of the directory. A file system for a bucket uploads it only then, and new_dir_end would not
+ * learn of a failure. Returns 0 or the first error. */
+int new_dir_close_file(const struct fs *fs, int fd);
 /* Makes the directory durable with all its files, and renames it to NAME. */
 int new_dir_end(const struct fs *fs, const char *name, struct err *err);
 

@@ -25,5 +25,11 @@ manual = (Path(__file__).resolve().parents[3] / "docs/backup.md").read_text()
 restore = re.findall(r"```sh\n(.*?)```", manual, re.S)[1]
 run("sh", "-ec", restore.replace("/var/lib/crocket", "data").replace("/backup/", "").replace("crocket:", "0:0"))
 assert os.path.isdir("data/lost+found") and not os.path.exists("data/.newer")
+
+# A data directory that is a symbolic link: the owner of the files changes, not that of the link.
+os.symlink("data", "link")
+commands = restore.replace("/var/lib/crocket", "link").replace("/backup/", "").replace("crocket:", "-v 0:0")
+run("sh", "-ec", f"exec >changed\n{commands}")
+assert os.path.islink("link") and "link/commitlog/00000000000000000000" in Path("changed").read_text()
 servers.start("server", "server --data data", inside=AS_USER, **SMALL)
 assert len(output("tail orders --from-beginning --end").splitlines()) == 5

@@ -490,6 +490,56 @@ static void refuses_what_is_not_a_store(void **state)
     assert_int_equal(err.code, EEXIST);
 }
 
+/* A mounted bucket, which reports a failed upload of the first log file in only one of the two calls. */
+static struct {
+    int fd, sync_error, close_error;
+} bucket;
+
+static int bucket_open(const struct fs *fs, const char *path, int flags)
+{
+    int fd = fs_real()->open(fs, path, flags);
+    if (strstr(path, ".unfinished/commitlog/00000000000000000000"))
+        bucket.fd = fd;
+    return fd;
+}
+
+static int bucket_sync(const struct fs *fs, int fd)
+{
+    return fd == bucket.fd ? bucket.sync_error : fs_real()->datasync(fs, fd);
+}
+
+static int bucket_close(const struct fs *fs, int fd)
+{
+    int r = fs_real()->close(fs, fd);
+    if (fd != bucket.fd)
+        return r;
+    bucket.fd = -1;
+    return bucket.close_error;
+}
+
+static void a_failed_upload_fails_the_backup(void **state)
+{
+    static const int errors[][2] = {{-EIO, 0}, {0, -EIO}, {0, -ENOENT}};
+    struct test *t = *state;
+    const struct backup_options o = {.from = t->f.dir.path, .to = t->to};
+    struct fs fs = *fs_real();
+    fs.open = bucket_open;
+    fs.datasync = bucket_sync;
+    fs.close = bucket_close;
+    fixture_open(&t->f, false);
+    assert_int_equal(fixture_put(&t->f, "T", 0, 0, NULL), PUT_OK);
+    for (size_t i = 0; i < sizeof errors / sizeof errors[0]; i++) {
+        struct backup_report r;
+        struct err err = {0};
+        bucket.fd = -1;
+        bucket.sync_error = errors[i][0];
+        bucket.close_error = errors[i][1];
+        assert_int_equal(store_backup(&fs, &o, &r, &err), -1);
+        assert_non_null(strstr(err.text, "cannot write"));
+        assert_false(fs_exists(fs_real(), t->to));
+    }
+}
+
 int main(void)
 {
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -503,6 +553,7 @@ int main(void)
         T(copy_of_a_machine_begins_a_new_cluster),
         T(the_home_of_a_former_single_server_gets_a_folder),
         T(commit_logs_elsewhere_are_copied_too),
+        T(a_failed_upload_fails_the_backup),
         T(refuses_what_is_not_a_store),
         T(refuses_a_store_whose_log_is_elsewhere),
         T(files_of_a_compacted_queue_belong_together),
