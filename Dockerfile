@@ -16,7 +16,7 @@ COPY --from=build --chown=3000:3000 /owned /
 ENV PATH=/usr/local/bin:/usr/bin:/bin JAVA_HOME=/opt/java/openjdk ROCKETMQ_VERSION=5.3.3 ROCKETMQ_HOME=/home/rocketmq/rocketmq-5.3.3
 USER 3000:3000
 WORKDIR /home/rocketmq/rocketmq-5.3.3/bin
-VOLUME /var/lib/crocket
+VOLUME /var/lib/crocket /home/rocketmq/store
 EXPOSE 9876 9878 10909 10911 10912 8080 8081
 HEALTHCHECK --interval=10s --start-period=60s CMD ["./healthcheck.sh"]
 # Clients are told the address given by --advertise, which they must be able to reach: docker run IMAGE --advertise ADDR

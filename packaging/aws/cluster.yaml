@@ -237,7 +237,7 @@ Resources:
         MetadataOptions: {HttpTokens: required}
         BlockDeviceMappings:
           - DeviceName: /dev/sdf
-            Ebs: {VolumeType: gp3, VolumeSize: !Ref DiskSize, Encrypted: true, DeleteOnTermination: true}
+            Ebs: {VolumeType: gp3, VolumeSize: !Ref DiskSize, Encrypted: true, DeleteOnTermination: false}
         # Runs once, as root, at the first start. Its output is in /var/log/cloud-init-output.log.
         UserData:
           Fn::Base64: !Sub |

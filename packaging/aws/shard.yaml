@@ -1,6 +1,6 @@
 # A further shard for the cluster of cluster.yaml: three machines in its subnets and its security group. docs/aws.md has the commands.
 #
-# Creating the stack adds the shard. Deleting it deletes the shard's messages, so run "crocket admin removeShard" first.
+# Creating the stack adds the shard. Deleting it takes the shard's messages out of the cluster, so run "crocket admin removeShard" first.
 AWSTemplateFormatVersion: '2010-09-09'
 Description: Crocket, a further shard of three machines
 
@@ -113,7 +113,7 @@ Resources:
         MetadataOptions: {HttpTokens: required}
         BlockDeviceMappings:
           - DeviceName: /dev/sdf
-            Ebs: {VolumeType: gp3, VolumeSize: !Ref DiskSize, Encrypted: true, DeleteOnTermination: true}
+            Ebs: {VolumeType: gp3, VolumeSize: !Ref DiskSize, Encrypted: true, DeleteOnTermination: false}
         # The script of cluster.yaml, but for the server's options and the end. tests/install/cloud/stack.py compares the two.
         UserData:
           Fn::Base64: !Sub

@@ -214,8 +214,8 @@ static enum read_offsets each_read(void *broker, retained_read_offset_fn *fn, vo
 
 int long_lived_open(struct broker *b, struct err *err)
 {
-    const struct retained_host host = {b,     keep_ms,     outlives_log,      each_deleted, forced_out,
-                                       fails, is_internal, each_read, is_promised};
+    const struct retained_host host = {b,     keep_ms,     outlives_log, each_deleted, forced_out,
+                                       fails, is_internal, each_read,    is_promised};
     char path[FS_PATH_SIZE];
     struct fs_stat st;
     int r = file_path(b, path);

@@ -1,8 +1,8 @@
 /* Delayed, half and popped messages arrive, or the discard journal says why not: after a cut of the log, a lowered limit,
  * damage, retention and a full disk. */
 #include "broker/counts/own_troubles.h"
-#include "broker/ha/replicas.h"
 #include "broker/ha/claims.h"
+#include "broker/ha/replicas.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/pop/pop_cut.h"
 #include "broker/pop/pop_int.h"

@@ -25,7 +25,7 @@ MEANING = {
     "ENV": ("Env", lambda text: sorted(text.split())),
     "USER": ("User", str),
     "WORKDIR": ("WorkingDir", str),
-    "VOLUME": ("Volumes", lambda text: {text: {}}),
+    "VOLUME": ("Volumes", lambda text: {path: {} for path in text.split()}),
     "EXPOSE": ("ExposedPorts", lambda text: {f"{port}/tcp": {} for port in text.split()}),
     "HEALTHCHECK": ("Healthcheck", health_check),
     "ENTRYPOINT": ("Entrypoint", json.loads),
