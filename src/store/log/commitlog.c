@@ -10,6 +10,7 @@
 
 #include "base/array.h"
 #include "base/bytes.h"
+#include "base/minmax.h"
 #include "store/log/commitlog_int.h"
 
 enum { NEXT_WAIT_MS = 5000 };
@@ -225,7 +226,8 @@ static void meet_prewriter(struct commitlog *log, const struct log_segment *seg,
         sched_yield();
     }
     int64_t zeroed = atomic_load_explicit(&seg->zeroed, memory_order_relaxed);
-    if (zeroed - (end - seg->base) < PREWRITE_WINDOW / 2 && zeroed < seg->size && log->need_fn)
+    if (zeroed - (end - seg->base) < PREWRITE_WINDOW / 2 && zeroed < seg->size && log->need_fn &&
+        clog_syncs_are_small(log))
         log->need_fn(log->need_arg);
 }
 
@@ -325,6 +327,15 @@ void clog_drop_next(struct commitlog *log)
     seg_release(atomic_exchange(&log->next, NULL));
 }
 
+static void note_sync_size(struct commitlog *log, int64_t bytes)
+{
+    /* One huge sync, as after a stall, must not stop the zeros. */
+    int64_t counted = min_i64(bytes, (int64_t)PREWRITE_UNTIL * SYNCS_AVERAGED / 2);
+    int64_t usual = atomic_load_explicit(&log->usual_sync_bytes, memory_order_relaxed);
+    atomic_store_explicit(&log->usual_sync_bytes, usual + (counted - usual) / SYNCS_AVERAGED, memory_order_relaxed);
+    atomic_store_explicit(&log->sync_bytes, bytes, memory_order_relaxed);
+}
+
 int clog_sync(struct commitlog *log, int64_t target)
 {
     int64_t from = clog_flushed(log);
@@ -333,7 +344,7 @@ int clog_sync(struct commitlog *log, int64_t target)
     assert(target <= clog_max(log));
     if (earlier)
         return earlier;
-    atomic_store_explicit(&log->sync_bytes, target - from, memory_order_relaxed);
+    note_sync_size(log, target - from);
     while (from < target) {
         struct log_segment *seg;
         int r = pin_open(log, from, &seg);

@@ -40,8 +40,9 @@ struct commitlog {
     atomic_int prepare_error; /* error of creating the next segment; 0: none */
 
     bool prewrite;
-    _Atomic int64_t sync_bytes; /* bytes covered by the flusher's last sync */
-    atomic_int sync_error;      /* error of a sync outside clog_sync, which reports it; 0: none */
+    _Atomic int64_t sync_bytes;       /* bytes covered by the flusher's last sync */
+    _Atomic int64_t usual_sync_bytes; /* the same, averaged over about SYNCS_AVERAGED syncs */
+    atomic_int sync_error;            /* error of a sync outside clog_sync, which reports it; 0: none */
     /* The appender and the prewriter avoid each other without a lock: each announces what it is about to write, then
      * checks the other's announcement. Both are log offsets. */
     _Atomic int64_t append_to; /* end of the current or last append */
@@ -71,6 +72,9 @@ enum {
     PREWRITE_STEP = 4 << 20,    /* bytes of zeros written between two syncs */
     /* If the flusher's syncs cover more bytes than this, each chunk of zeros is written to the disk at once. */
     PREWRITE_APART = 2 << 10,
+    /* If they usually cover this many, writing each byte twice costs more than recording the blocks. */
+    PREWRITE_UNTIL = 64 << 10,
+    SYNCS_AVERAGED = 32,
     PRELOAD_WINDOW = 8 << 20, /* size of the range ahead of the append position that is brought into memory */
     PRELOAD_MS = 50,          /* that is done while appends fill half of it in this time: from 80 MiB/s on */
     PRELOAD_WAITS = 4,        /* and so many of them have had to wait for another one */
@@ -78,7 +82,12 @@ enum {
     PRELOAD_APPEND = 8 << 10,
 };
 
-/* Fills the next PREWRITE_WINDOW bytes of the segment's file with zeros. used: append position in the file. */
+static inline bool clog_syncs_are_small(const struct commitlog *log)
+{
+    return atomic_load_explicit(&log->usual_sync_bytes, memory_order_relaxed) < PREWRITE_UNTIL;
+}
+
+/* Fills the next PREWRITE_WINDOW bytes of the segment's file with zeros, if that pays. used: append position in the file. */
 void clog_prewrite_segment(struct commitlog *log, struct log_segment *seg, int64_t used);
 
 /* Wakes the preparer each time that a fast log has used half of the window. end: of an append to the segment. */

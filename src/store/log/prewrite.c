@@ -1,7 +1,8 @@
 /*
  * Prewriting: fills blocks ahead of the append position with zeros, for synchronous flush. A sync that only writes data
  * takes half as long as one that also records newly used blocks, so writing zeros makes the file system record the
- * blocks in advance.
+ * blocks in advance. The price is that the disk writes each byte twice, so there are no zeros while syncs are large, or
+ * on a file system that takes new blocks for each write.
  */
 #include <errno.h>
 
@@ -58,14 +59,18 @@ void clog_prewrite_segment(struct commitlog *log, struct log_segment *seg, int64
     int64_t at = seg->zeroed;
     if (at < used)
         at = (used / PREWRITE_CHUNK + 2) * PREWRITE_CHUNK;
-    if (at >= to)
+    if (at >= to || !clog_syncs_are_small(log))
         return;
+    if (log->fs->copies_on_write(log->fs, seg->fd)) {
+        seg->zeroed = seg->size; /* so that appends do not ask again */
+        return;
+    }
     int sync_fd = seg_open_for_sync(seg);
     if (sync_fd < 0)
         return;
     /* The loop ends early if appends have reached the range, or if there is no room for zeros in a file system that
      * does not preallocate. Appends are then slower, but correct. */
-    while (at < to && prewrite_step(log, seg, sync_fd, at, to) == 0)
+    while (at < to && clog_syncs_are_small(log) && prewrite_step(log, seg, sync_fd, at, to) == 0)
         at = seg->zeroed;
     log->fs->close(log->fs, sync_fd);
 }

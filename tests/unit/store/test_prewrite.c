@@ -9,11 +9,20 @@
 
 enum { SEGMENT = 4 << 20, BIG_SEGMENT = 128 << 20, PIECE_MAX = 60000 };
 
+static struct fs disk; /* the real one, but as if it wrote in place */
+
+static bool writes_in_place(const struct fs *fs, int fd)
+{
+    return false;
+}
+
 static struct commitlog *open_log(const struct tmpdir *dir, int64_t segment_size)
 {
     struct commitlog *log;
     struct err err = {0};
-    if (clog_open(&log, fs_real(), dir->path, NULL, segment_size, 100, &err) || clog_set_end(log, 0, 0, false, &err))
+    disk = *fs_real();
+    disk.copies_on_write = writes_in_place;
+    if (clog_open(&log, &disk, dir->path, NULL, segment_size, 100, &err) || clog_set_end(log, 0, 0, false, &err))
         fail_msg("%s", err.text);
     clog_prewrite(log);
     return log;
@@ -79,6 +88,54 @@ static void the_end_of_a_segment_is_the_end(void **state)
     tmpdir_remove(&dir);
 }
 
+static void sync_pieces(struct commitlog *log, int syncs, int pieces, size_t n)
+{
+    for (int i = 0; i < syncs; i++) {
+        for (int k = 0; k < pieces; k++)
+            append(log, n);
+        assert_int_equal(clog_sync(log, clog_max(log)), 0);
+    }
+    assert_int_equal(clog_prepare(log), 0);
+}
+
+static void there_are_none_while_syncs_are_large(void **state)
+{
+    struct tmpdir dir;
+    tmpdir_make(&dir);
+    struct commitlog *log = open_log(&dir, BIG_SEGMENT);
+    sync_pieces(log, SYNCS_AVERAGED, 3, PIECE_MAX);
+    assert_int_equal(clog_tail(log)->zeroed, 0);
+    sync_pieces(log, 2 * SYNCS_AVERAGED, 1, 1000);
+    assert_true(ahead(log) >= PREWRITE_WINDOW);
+    sync_pieces(log, 1, 100, PIECE_MAX);
+    assert_true(ahead(log) >= PREWRITE_WINDOW);
+    clog_close(log);
+    tmpdir_remove(&dir);
+}
+
+static bool copies_on_write(const struct fs *fs, int fd)
+{
+    return true;
+}
+
+static ssize_t no_zeros(const struct fs *fs, int fd, const void *buf, size_t n, int64_t at)
+{
+    fail();
+    return -EIO;
+}
+
+static void there_are_none_where_each_write_takes_new_blocks(void **state)
+{
+    struct tmpdir dir;
+    tmpdir_make(&dir);
+    struct commitlog *log = open_log(&dir, SEGMENT);
+    disk.copies_on_write = copies_on_write;
+    disk.pwrite = no_zeros;
+    sync_pieces(log, 1, 1, 1000);
+    clog_close(log);
+    tmpdir_remove(&dir);
+}
+
 /* ---- appender, flusher and preparer side by side ---- */
 
 static atomic_bool done;
@@ -138,6 +195,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(they_stay_ahead),
         cmocka_unit_test(the_end_of_a_segment_is_the_end),
+        cmocka_unit_test(there_are_none_while_syncs_are_large),
+        cmocka_unit_test(there_are_none_where_each_write_takes_new_blocks),
         cmocka_unit_test(what_is_appended_stays),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
