@@ -51,6 +51,8 @@ enum {
     TABLES_MS = 2,  /* how soon the replication thread notices copied tables, for which an administrator may wait */
     DIAL_MS = 3000,
     RECEIVE = 1024 * 1024,
+    RECEIVED_LITTLE = 16 * 1024, /* a smaller read has emptied the socket */
+    UNSYNCED_MAX = 64 << 20,     /* with more than this, the replica waits for its disk before it reads on */
 };
 
 struct ha_replica {
@@ -106,12 +108,19 @@ static bool report(struct ha_replica *r, struct stream *s, int64_t offset)
     return say(r, s, bytes, ha_report_size(r->epochs));
 }
 
+/* Returns whether more of the log has arrived, which the next sync should cover too. received: size of the last read. */
+static bool reads_on(struct ha_replica *r, struct stream *s, size_t received)
+{
+    return received >= RECEIVED_LITTLE && store_log_end(r->store) - store_flushed(r->store) < UNSYNCED_MAX &&
+           net_stream_wait(&s->net, 0);
+}
+
 /* Reports the end of this replica's log to the master. The master considers reported messages safe, so with synchronous
- * flush they have to be on the disk first. */
-static bool report_progress(struct ha_replica *r, struct stream *s)
+ * flush only what is on the disk counts. The replica waits for the disk when it has stored all that has arrived. */
+static bool report_progress(struct ha_replica *r, struct stream *s, size_t received)
 {
     int64_t end = store_log_end(r->store);
-    if (store_sync_flush(r->store) && !store_wait_flushed(r->store, end))
+    if (store_sync_flush(r->store) && (reads_on(r, s, received) || !store_wait_flushed(r->store, end)))
         end = store_flushed(r->store);
     return end == s->reported || report(r, s, end);
 }
@@ -278,7 +287,7 @@ static bool receive(struct ha_replica *r, struct stream *s, struct err *err)
     atomic_store(&r->heard_ms, clock_mono_ms());
     if (!take_pieces(r, s, err))
         return false;
-    return (report_progress(r, s) && beat(r, s)) || err_set(err, EPIPE, "the master is gone") == 0;
+    return (report_progress(r, s, (size_t)n) && beat(r, s)) || err_set(err, EPIPE, "the master is gone") == 0;
 }
 
 /* ---- comparing both logs, under a controller ---- */

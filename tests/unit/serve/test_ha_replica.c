@@ -75,10 +75,12 @@ static int stop(void **state)
 /* ---- the disk ---- */
 
 static atomic_bool disk_hangs;
+static atomic_int disk_jolts; /* each ends the syncs that hang at that moment */
 
 int fdatasync(int fd)
 {
-    while (atomic_load(&disk_hangs))
+    int jolts = atomic_load(&disk_jolts);
+    while (atomic_load(&disk_hangs) && jolts == atomic_load(&disk_jolts))
         usleep(1000);
     return fsync(fd);
 }
@@ -422,6 +424,72 @@ static void stores_records_that_are_split_among_pieces(void **state)
     close(listener);
 }
 
+static int start_with_patient_sync_flush(void **state)
+{
+    peers = peers_new(1000);
+    bare_start((const char *const[]){"enableControllerMode", "true", "flushDiskType", "SYNC_FLUSH", "syncFlushTimeout",
+                                     "600000", "mappedFileSizeCommitLog", "8388608", NULL});
+    bare_topic("T");
+    return 0;
+}
+
+static int stop_with_working_disk(void **state)
+{
+    atomic_store(&disk_hangs, false);
+    return stop(state);
+}
+
+enum { LARGE_BODY = 50000 };
+
+/* Sends record number n as one piece. Returns the end of the record, or -1 if the socket has no room for all of it. */
+static int64_t offer_record(int fd, int64_t n)
+{
+    static uint8_t body[LARGE_BODY], piece[HA_CHUNK + LARGE_BODY + 200];
+    struct msg m = {
+        .topic = STR_LIT("T"), .body = str_make(body, sizeof body), .born_host.addr_len = 4, .store_host.addr_len = 4};
+    int64_t size = (int64_t)msg_record_size(&m);
+    ha_chunk_write(piece, true, &(struct ha_chunk){n * size, (uint32_t)size, {1, 0}, 0});
+    msg_encode(piece + HA_CHUNK, &m);
+    msg_patch(piece + HA_CHUNK, n, n * size, clock_wall_ms());
+    ssize_t sent = send(fd, piece, (size_t)(HA_CHUNK + size), MSG_NOSIGNAL | MSG_DONTWAIT);
+    return sent == HA_CHUNK + size ? (n + 1) * size : -1;
+}
+
+static void stores_all_that_has_arrived_before_it_waits_for_its_disk(void **state)
+{
+    const struct ha_replica_events events = {
+        .begin_at = begin_at, .cut_at = cut_at, .may_follow = may_follow, .lost = lost};
+    const struct ha_epoch epochs[] = {{1, 0}};
+    struct err err;
+    char address[32];
+    int listener = listen_here(address);
+    assert_int_equal(ha_replica_start(&r, bare.b, peers, &events, &err), 0);
+    ha_replica_master(r, str_from(address), STR_LIT(""));
+    int fd = greet(listener, 0, epochs, 1);
+    int64_t first = offer_record(fd, 0);
+    while (next_report(fd) < first)
+        continue;
+    atomic_store(&disk_hangs, true);
+    int64_t second = offer_record(fd, 1), end = second;
+    AWAIT(store_flushing_ms(bare.b->store) > 50);
+    for (int64_t n = 2, next; n < 100 && (next = offer_record(fd, n)) > 0; n++)
+        end = next;
+    atomic_fetch_add(&disk_jolts, 1);
+    AWAIT(store_log_end(bare.b->store) == end);
+    assert_int_equal(store_log_end(bare.b->store), end);
+    struct pollfd reports = {.fd = fd, .events = POLLIN};
+    while (poll(&reports, 1, 0) == 1)
+        assert_true(next_report(fd) <= second);
+    atomic_store(&disk_hangs, false);
+    for (int64_t said = 0; said != end;) {
+        said = next_report(fd);
+        assert_in_range(said, first, end);
+    }
+    end_replica();
+    close(fd);
+    close(listener);
+}
+
 /* The master gives up a replica that is silent. */
 static void reports_while_heartbeats_come_without_a_pause(void **state)
 {
@@ -456,6 +524,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(does_not_count_on_a_disk_that_hangs, start_with_sync_flush, stop),
         cmocka_unit_test_setup_teardown(takes_over_from_a_master_that_does_not_answer, start, stop),
         cmocka_unit_test_setup_teardown(stores_records_that_are_split_among_pieces, start_with_short_times, stop),
+        cmocka_unit_test_setup_teardown(stores_all_that_has_arrived_before_it_waits_for_its_disk,
+                                        start_with_patient_sync_flush, stop_with_working_disk),
         cmocka_unit_test_setup_teardown(reports_while_heartbeats_come_without_a_pause, start_with_short_times, stop),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
