@@ -18,7 +18,7 @@ static void request_piece(struct prefetch *p, const struct log_segment *seg, str
     int64_t at = piece.from - seg->base, n = piece.to - piece.from;
     if (store_is_resident(s, seg, at, (size_t)n))
         return;
-    if (p->begun - p->ended == (store_sync_flush(s) ? 1 : PREFETCH_REQUESTS))
+    if (p->begun - p->ended == PREFETCH_REQUESTS)
         wait_for_oldest(p);
     p->requests[p->begun++ % PREFETCH_REQUESTS] = piece;
     store_note_disk_read(s, piece.from, piece.to);

@@ -12,7 +12,7 @@ enum {
     PREFETCH_PIECE = 128 << 10,
     /* A disk with 3,000 IOPS and 125 MB/s transfers this many bytes in the time of one request. */
     PREFETCH_REQUEST_COST = 40 << 10,
-    PREFETCH_REQUESTS = 4, /* in flight for each thread that reads; one where sends wait for the disk */
+    PREFETCH_REQUESTS = 4, /* in flight for each thread that reads */
 };
 
 /* Start with `s` and zeros. */

@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "os/clock.h"
+#include "unit/patience.h"
 
 enum { BUSY_MS = 60, STALL_MS = 1500, SOON_MS = 1200 };
 
@@ -38,6 +39,7 @@ static void make(struct fixture *f, int flush)
     f->fs = &slow_fs;
     f->conf.osPageCacheBusyTimeOutMills = BUSY_MS;
     f->conf.flushDiskType = flush;
+    f->conf.syncFlushTimeout = PATIENCE_MS;
     fixture_open(f, true);
 }
 
@@ -104,6 +106,7 @@ static void a_stalled_sync_refuses_senders_that_would_wait_for_it(void **state)
     struct fixture f;
     make(&f, FLUSH_SYNC);
     assert_int_equal(fixture_put(&f, "T", 0, 0, NULL), PUT_OK);
+    f.s->conf.syncFlushTimeout = 2 * BUSY_MS;
     __atomic_store_n(&stall_sync, 1, __ATOMIC_RELEASE);
     assert_int_equal(commit_one(&f, 1), PUT_OK); /* its sender waits */
     int64_t begin = clock_mono_ms();
@@ -116,8 +119,23 @@ static void a_stalled_sync_refuses_senders_that_would_wait_for_it(void **state)
     __atomic_store_n(&stall_sync, 0, __ATOMIC_RELEASE);
     while (store_busy(f.s))
         nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
-    assert_int_equal(fixture_put(&f, "T", 0, 2, NULL), PUT_OK);
+    assert_int_equal(commit_one(&f, 2), PUT_OK);
+    AWAIT(store_wait_flushed(f.s, store_log_end(f.s)));
+    AWAIT(cq_max(store_queue(f.s, STR_LIT("T"), 0, false)) == 3);
     fixture_expect(&f, "T", 0, 0, 3);
+    fixture_free(&f);
+}
+
+static void a_stall_that_senders_can_wait_out_refuses_nobody(void **state)
+{
+    struct fixture f;
+    make(&f, FLUSH_SYNC);
+    assert_int_equal(fixture_put(&f, "T", 0, 0, NULL), PUT_OK);
+    __atomic_store_n(&stall_sync, 1, __ATOMIC_RELEASE);
+    assert_int_equal(commit_one(&f, 1), PUT_OK);
+    AWAIT(store_flushing_ms(f.s) > 2 * BUSY_MS);
+    __atomic_store_n(&stall_sync, 0, __ATOMIC_RELEASE);
+    assert_int_equal(fixture_put(&f, "T", 0, 2, NULL), PUT_OK);
     fixture_free(&f);
 }
 
@@ -126,6 +144,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_stalled_append_refuses_the_others_early),
         cmocka_unit_test(a_stalled_sync_refuses_senders_that_would_wait_for_it),
+        cmocka_unit_test(a_stall_that_senders_can_wait_out_refuses_nobody),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
