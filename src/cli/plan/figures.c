@@ -41,6 +41,8 @@ const struct figure_row figure_rows[FIGURES] = {
                 300, "messages with a key, a tag and short names"},
     [SENT] = {NULL, NULL, "sentExtraBytes", "sent with each body by producers", AMOUNT_BYTES, 0, 0, 400,
               "a request of the Remoting protocol for each message"},
+    [WRITTEN] = {NULL, NULL, "writtenPerStoredByte", "written to a disk for each stored byte", AMOUNT_COUNT, 0, 0, 1,
+                 ""},
     [DISK_FULL] = {NULL, NULL, "diskUsed", "how full a disk gets", AMOUNT_PART, 0, 0, 0.75,
                    "the broker's default, diskMaxUsedSpaceRatio"},
     [ZONE_LOST_USE] = {NULL, NULL, "usedAfterLoss", "used at most while a zone is lost", AMOUNT_PART, 0, 0, 0.9,

@@ -30,6 +30,7 @@ enum figure {
     LATENCY,   /* latency of a send to an idle broker */
     STORED,    /* bytes added to the body on the disk, and on the way to replicas and consumers */
     SENT,      /* bytes added to the body in a producer's request */
+    WRITTEN,   /* bytes that a disk writes for each stored byte */
     DISK_FULL,
     ZONE_LOST_USE,
     QUEUES_MOST, /* maximum number of queues on one machine */

@@ -60,7 +60,7 @@ static double load_of(const struct figures *f, enum machine_limit l, double copi
     case BY_NETWORK_OUT:
         return messages * 8 * (copies - 1 + groups) * stored;
     case BY_DISK_WRITES:
-        return messages * copies * stored;
+        return messages * copies * stored * get(f, WRITTEN);
     case BY_DISK_SPACE:
         return get(f, PER_DAY) / 86400 * get(f, RETENTION) * copies * stored;
     case BY_APPEND_LOCK: /* each log has its own lock, so a master that moves adds nothing to the log of another one */
@@ -144,9 +144,26 @@ static void choose_machines(struct sizing *s, struct figures *f)
     figures_end(f);
 }
 
+/* Each sync of a log writes its last page again. While syncs are small, zeros are also written ahead of the log
+ * (store/log/prewrite.c). The size of a sync follows from the machines that the load would need without all that. */
+static void count_written(struct figures *f)
+{
+    enum { SYNCS_A_SECOND = 1000, PAGE = 4096, ZEROS_UNTIL = 64 << 10 };
+    struct figures trial = *f;
+    struct sizing s = {0};
+    trial.all[WRITTEN].value = 1;
+    choose_machines(&s, &trial);
+    double messages = fmax(1, get(&trial, MESSAGES) / s.machines / SYNCS_A_SECOND);
+    double bytes = messages * (get(f, SIZE) + get(f, STORED));
+    bool has_zeros = bytes < ZEROS_UNTIL;
+    figure_set(f, WRITTEN, 1 + has_zeros + PAGE / bytes, FIGURE_COMPUTED, "computed: a sync each millisecond%s",
+               has_zeros ? ", and zeros ahead of the log" : "");
+}
+
 void sizing_make(struct sizing *s, struct figures *f)
 {
     *s = (struct sizing){0};
+    count_written(f);
     choose_machines(s, f);
     double zones = get(f, ZONES);
     s->shards = has_shards(f) && fmod(s->machines, get(f, COPIES)) == 0 ? s->machines / get(f, COPIES) : 0;

@@ -128,7 +128,7 @@ static void the_scarcest_limit_decides(void **state)
         double machines;
     } rows[] = {
         {CORES, 1, BY_PROCESSOR, 12},                     /* 1M x 6 us = 6 cores, half used */
-        {DISK_SPEED, 1324e6 / 3, BY_DISK_WRITES, 6},      /* 1M x (1024 + 300) bytes */
+        {DISK_SPEED, 1324e6 / 3, BY_DISK_WRITES, 7},      /* 1M x (1024 + 300) bytes, and a page for each sync */
         {NETWORK, 1424e6 * 8, BY_NETWORK_IN, 2},          /* 1M x (1024 + 400) */
         {DISK, 1324e6 * 259200 / 0.75, BY_DISK_SPACE, 1}, /* which needs no headroom */
         {LOCK_TIME, 2, BY_APPEND_LOCK, 4},                /* 500,000 a second, half used, with any number of cores */
@@ -141,6 +141,25 @@ static void the_scarcest_limit_decides(void **state)
         sizing_make(&s, &f);
         assert_int_equal(s.decides, rows[i].decides);
         assert_int_equal((int)s.machines, (int)rows[i].machines);
+    }
+}
+
+static void small_syncs_write_more_than_they_store(void **state)
+{
+    static const struct {
+        double messages, written; /* a second */
+    } rows[] = {
+        {100, 100 * (2 * 1324 + 4096)},
+        {10000, 10000 * 2 * 1324 + 1000 * 4096},
+        {100000, 100000 * 1324 + 1000 * 4096},
+    };
+    struct figures f;
+    struct sizing s;
+    for (size_t i = 0; i < ROWS(rows); i++) {
+        begin(&f, 1, 1);
+        f.all[MESSAGES].value = rows[i].messages;
+        sizing_make(&s, &f);
+        assert_true(fabs(s.limits[BY_DISK_WRITES].used - rows[i].written) < 1);
     }
 }
 
@@ -313,6 +332,7 @@ int main(void)
         cmocka_unit_test(other_amounts_are_refused_with_an_example),
         cmocka_unit_test(amounts_are_printed_with_their_unit),
         cmocka_unit_test(the_scarcest_limit_decides),
+        cmocka_unit_test(small_syncs_write_more_than_they_store),
         cmocka_unit_test(consumers_and_replicas_fill_the_way_out),
         cmocka_unit_test(without_a_zone_the_others_carry_everything),
         cmocka_unit_test(a_lost_zone_fills_other_logs_only_without_replicas),
