@@ -16,7 +16,7 @@ set_source_files_properties(sources.c PROPERTIES COMPILE_DEFINITIONS "CROCKET_SO
 # runs. The target MODULE_test_X, built on request, has that test alone.
 find_library(CMOCKA cmocka REQUIRED)
 # Tests with a program of their own: they replace functions (the clock, mostly), link other sources or read their own program.
-set(OWN_PROGRAM broker_test_clock broker_test_moved_queues broker_test_no_memory broker_test_static_topic cli_test_output_texts sdk_test_librocketmq
+set(OWN_PROGRAM broker_test_clock broker_test_moved_queues broker_test_no_memory broker_test_static_topic cli_test_output_texts cli_test_store_import sdk_test_librocketmq
                 sdk_test_even_load sdk_test_order sdk_test_what_if serve_test_grpc_face serve_test_ha_replica serve_test_no_memory serve_test_proxy_metadata
                 serve_test_renewal service_test_lite service_test_old_store service_test_positions store_test_store
                 base_test_pages sdk_test_packs_under_faults sdk_test_pops_in_flight store_test_read_faults)

@@ -33,6 +33,7 @@ int store_tool_conf(const struct args *a, const char *dir, struct store_conf *ou
         out->mappedFileSizeCommitLog = (int32_t)size;
     if (queue)
         out->mappedFileSizeConsumeQueue = (int32_t)queue;
+    out->flushDiskType = FLUSH_ASYNC; /* a tool acknowledges nothing before store_close, which syncs */
     keep_all(out);
     return 0;
 }

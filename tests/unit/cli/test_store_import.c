@@ -107,6 +107,26 @@ static void a_check_of_nothing_fails(void **state)
 
 #define LINE "{\"topic\":\"T\",\"queueId\":0," HOSTS ",\"properties\":{},\"body\":\"x\"}\n"
 
+static _Atomic int syncs;
+
+int fdatasync(int fd)
+{
+    syncs++;
+    return fsync(fd);
+}
+
+static void messages_are_synced_together(void **state)
+{
+    enum { MESSAGES = 1000, SIZE = sizeof LINE - 1 };
+    static char lines[MESSAGES * SIZE + 1];
+    for (size_t i = 0; i < MESSAGES; i++)
+        memcpy(lines + i * SIZE, LINE, SIZE);
+    syncs = 0;
+    assert_int_equal(tool("import", "many", lines), 0);
+    has("\"imported\":1000,");
+    assert_in_range(syncs, 1, MESSAGES / 10);
+}
+
 static void a_member_of_a_group_refuses_an_import(void **state)
 {
     mkdir(path("member"), 0777);
@@ -193,6 +213,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_export_comes_back),
         cmocka_unit_test(a_bad_line_is_named),
+        cmocka_unit_test(messages_are_synced_together),
         cmocka_unit_test(a_check_of_nothing_fails),
         cmocka_unit_test(a_member_of_a_group_refuses_an_import),
         cmocka_unit_test(tools_take_the_directory_of_a_machine),
