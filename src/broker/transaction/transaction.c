@@ -21,6 +21,7 @@ struct topic *transaction_redirect(struct broker *b, struct msg *m, bool begins,
         {MSG_PROP_TRANSACTION_ID, sizeof MSG_PROP_TRANSACTION_ID - 1},
         {MSG_PROP_PREPARED_OFFSET, sizeof MSG_PROP_PREPARED_OFFSET - 1},
         {TRANSACTION_FIRST_STORED, sizeof TRANSACTION_FIRST_STORED - 1},
+        {TRANSACTION_LAST_CHECK, sizeof TRANSACTION_LAST_CHECK - 1},
         {TRANSACTION_SERIAL, sizeof TRANSACTION_SERIAL - 1},
     };
     struct topic *t = topic_find(b->topics, STR_LIT(TRANSACTION_HALF_TOPIC));
@@ -172,6 +173,8 @@ static void stop_threads(struct transactions *t, int64_t patience_ms)
         return;
     commit_progress(t, patience_ms);
     own_trouble_is_over(t->b, TROUBLE_TRANSACTIONS_UNASKED);
+    own_trouble_is_over(t->b, TROUBLE_TRANSACTIONS_UNDECIDED);
+    atomic_store(&t->stalled, 0);
 }
 
 void transactions_stop(struct transactions *t)

@@ -11,6 +11,7 @@
 #include "broker/access/caller.h"
 #include "message/message.h"
 #include "message/topic_names.h"
+#include "message/transaction.h"
 
 struct broker;
 struct broker_loop;
@@ -43,11 +44,18 @@ struct transaction_recheck {
     int64_t checked; /* half messages that were put back */
     int64_t lost;    /* those that have expired or are damaged */
     int64_t left;    /* those that this call has not reached */
+    int64_t stalled; /* open transactions that waited for their hourly check */
 };
 /* Makes the broker ask again about the given-up half messages for which this was not done yet, at most a few thousand in
- * one call. May block. */
+ * one call. Its next search also asks about those that wait for their hourly check. May block. */
 bool transactions_check_again(struct broker *b, const struct caller *c, struct transaction_recheck *out,
                               struct refusal *no);
+
+typedef void transaction_listed_fn(void *arg, const struct open_transaction *t);
+/* Calls fn for at most a thousand open transactions, and sets *more if there are others. topic, id: only those that have
+ * it; empty: all. May block. */
+bool transactions_list(struct broker *b, const struct caller *c, struct str topic, struct str id,
+                       transaction_listed_fn *fn, void *arg, bool *more, struct refusal *no);
 
 /* Calls fn with the number of undecided half messages of each topic, under a lock. */
 void transactions_each_half(struct transactions *t, void (*fn)(void *arg, struct str topic, int64_t count), void *arg);

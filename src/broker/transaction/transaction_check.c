@@ -8,6 +8,7 @@
  *
  * A question has the message's body, so it goes only to a producer that may send to its topic. Only questions that reach
  * a producer count. While no such producer of its group is connected, a half message is stored again and never given up.
+ * The same holds between the rare checks of a stalled transaction.
  * Those copies have a budget. When it is used up, the search *holds*: its offsets stay at that half message, and behind it
  * the search only asks. transaction_progress.c keeps how far the searches have come.
  */
@@ -38,6 +39,13 @@ enum {
     UNASKED_FINDING_MS = 600000, /* age from which such a half message is a finding */
 };
 
+/* Open transactions that a finding reports. */
+struct open_halves {
+    unsigned count;
+    int64_t age_ms;  /* of the oldest */
+    char group[256]; /* of the oldest */
+};
+
 struct half_search {
     struct transactions *t;
     struct broker *b;
@@ -55,9 +63,9 @@ struct half_search {
     size_t open_count, open_cap;
     struct buf record, props;
     unsigned asked, put_back, discarded, handed_over;
-    unsigned unasked;                      /* half messages for which no producer was connected */
-    int64_t unasked_bytes, unasked_age_ms; /* their size, and the age of the oldest */
-    char unasked_group[256];               /* of the oldest */
+    struct open_halves unasked; /* no producer was connected */
+    struct open_halves stalled; /* many checks have not decided them */
+    int64_t unasked_bytes;      /* of the half messages that wait for a producer or for their next check */
     int64_t
         below;  /* only half messages below this log offset are stored again, and nobody is asked; 0: a full search */
     bool holds; /* a half message has stayed in its place, so the offsets do not pass it */
@@ -138,7 +146,8 @@ static struct transaction_outcome outcome_of(const struct half_search *s, enum t
                                              const struct msg *half)
 {
     struct transaction_outcome o = transaction_recent(s->t, transaction_number(half));
-    if (transaction_is_decided(o) || (verdict == TRANSACTION_IMMUNE && half->physical_offset >= o.log_end))
+    bool is_only_copied = verdict == TRANSACTION_IMMUNE || verdict == TRANSACTION_PAUSED;
+    if (transaction_is_decided(o) || (is_only_copied && half->physical_offset >= o.log_end))
         return o;
     return transaction_find(s->t, half, o.log_end > s->log_end ? o.log_end : s->log_end, &s->t->check);
 }
@@ -274,13 +283,28 @@ static const struct client_ref *pick_producer(struct broker *b, const struct msg
     return producer_pick(b->producers, group_of(half), &need, to) && to->face ? to : NULL;
 }
 
-static bool keep_unasked(struct half_search *s, const struct msg_view *v)
+static void count_open(const struct half_search *s, struct open_halves *all, const struct msg *half)
 {
-    int64_t age = s->begin - transaction_first_stored(&v->m);
-    if (s->unasked++ == 0 || age > s->unasked_age_ms) {
-        snprintf(s->unasked_group, sizeof s->unasked_group, "%.*s", STR_ARG(group_of(&v->m)));
-        s->unasked_age_ms = age;
-    }
+    int64_t age = s->begin - transaction_first_stored(half);
+    if (all->count++ > 0 && age <= all->age_ms)
+        return;
+    struct str group = group_of(half).len ? group_of(half) : STR_LIT("(none)");
+    snprintf(all->group, sizeof all->group, "%.*s", STR_ARG(group));
+    all->age_ms = age;
+}
+
+static void count_if_stalled(struct half_search *s, const struct msg *half)
+{
+    if (transaction_stalls(&s->rules, transaction_check_times(half)))
+        count_open(s, &s->stalled, half);
+}
+
+/* Keeps a half message whose check is not due, or would reach no producer. */
+static bool keep_unasked(struct half_search *s, enum transaction_verdict verdict, const struct msg_view *v)
+{
+    if (verdict == TRANSACTION_ASK)
+        count_open(s, &s->unasked, &v->m);
+    count_if_stalled(s, &v->m);
     s->unasked_bytes += v->size;
     if (s->t->copy_budget < 0) {
         note_finished(s, v->m.queue_offset);
@@ -295,8 +319,8 @@ static bool put_back_and_ask(struct half_search *s, const struct msg_view *v, co
 {
     struct put_result r;
     struct msg m = v->m;
-    int64_t times = (int64_t)transaction_check_times(&m) + 1;
-    enum put_status status = transaction_put_back(s->b, &m, &s->props, MSG_PROP_CHECK_TIMES, times, &r);
+    count_if_stalled(s, &m);
+    enum put_status status = transaction_put_checked(s->b, &s->rules, &m, &s->props, &r);
     if (status != PUT_OK)
         return pass_if_refused(s, v, status);
     end_copy(s, &v->m);
@@ -366,9 +390,10 @@ static bool act(struct half_search *s, enum transaction_verdict verdict, struct 
         return pass(s, v, DISCARD_FORCED, DISCARD_WAITING_FLOOD);
     if (verdict == TRANSACTION_IMMUNE)
         return carry(s, v);
-    if (verdict == TRANSACTION_DISCARD || group_of(&v->m).len == 0) /* without a group nobody can ever decide */
+    /* Without a group no check ever counts, so a limit of checks would never be reached. */
+    if (verdict == TRANSACTION_DISCARD || (group_of(&v->m).len == 0 && s->rules.check_max != TRANSACTION_NO_CHECK_MAX))
         return give_up(s, v);
-    return to ? put_back_and_ask(s, v, to) : keep_unasked(s, v);
+    return to ? put_back_and_ask(s, v, to) : keep_unasked(s, verdict, v);
 }
 
 /* Handles one half message. Returns false if the search has to end before it. */
@@ -398,7 +423,7 @@ static bool look_at(struct half_search *s, int64_t offset)
         struct client_ref producer;
         const struct client_ref *to = verdict == TRANSACTION_ASK ? pick_producer(s->b, &v.m, &producer) : NULL;
         if (s->holds && to == NULL)
-            return verdict != TRANSACTION_ASK || keep_unasked(s, &v);
+            return (verdict != TRANSACTION_ASK && verdict != TRANSACTION_PAUSED) || keep_unasked(s, verdict, &v);
         struct transaction_outcome o = outcome_of(s, verdict, &v.m);
         if (!transaction_is_decided(o))
             return o.state == TRANSACTION_OPEN && act(s, verdict, &v, to);
@@ -501,15 +526,17 @@ static void renew_budget(struct transactions *t)
 static void report(const struct half_search *s)
 {
     s->t->unasked_bytes = s->unasked_bytes;
-    own_trouble(s->b, TROUBLE_TRANSACTIONS_UNASKED, s->unasked_age_ms >= UNASKED_FINDING_MS ? s->unasked_group : NULL);
+    own_trouble(s->b, TROUBLE_TRANSACTIONS_UNASKED, s->unasked.age_ms >= UNASKED_FINDING_MS ? s->unasked.group : NULL);
+    atomic_store(&s->t->stalled, s->stalled.count);
+    own_trouble(s->b, TROUBLE_TRANSACTIONS_UNDECIDED, s->stalled.count ? s->stalled.group : NULL);
     if (s->asked || s->discarded)
         LOG(LOG_INFO, "broker", "asked producers about %u undecided half messages; gave up on %u; %u still have time",
             s->asked, s->discarded, s->put_back);
-    if (s->unasked)
+    if (s->unasked.count)
         LOG_LIMITED(
             LOG_WARN, "broker",
             "%u undecided half messages wait: no producer of their group, such as %s, is connected that could be asked and may send to their topic",
-            s->unasked, s->unasked_group);
+            s->unasked.count, s->unasked.group);
     if (s->handed_over)
         LOG(LOG_INFO, "broker", "gave %u undecided half messages to another master, which asks their producers",
             s->handed_over);
@@ -530,7 +557,11 @@ static void search(struct transactions *t, int64_t below)
                            ? (int64_t)b->store_conf->fileReservedTime * 3600000 + s.begin - now
                            : INT64_MAX,
         .check_max = b->conf->transactionCheckMax,
+        .pause_ms = b->conf->transactionCheckInterval * TRANSACTION_PAUSE_INTERVALS,
+        .recheck_ms = atomic_load(&t->recheck_ms),
     };
+    if (s.rules.recheck_ms > s.begin + CLOCK_BACK_MS) /* the clock was set back, and no pause would count */
+        s.rules.recheck_ms = 0;
     pthread_mutex_lock(&t->searching);
     if (below == 0)
         renew_budget(t);

@@ -3,16 +3,20 @@
 #include "broker/loop/put.h"
 #include "broker/topic/topic_manager.h"
 #include "broker/transaction/transaction_int.h"
+#include "os/clock.h"
 #include <stdlib.h>
 
 static enum put_status put_in(struct broker *b, struct topic *t, struct msg *m, struct buf *props, const char *name,
-                              int64_t value, struct put_result *r)
+                              int64_t value, bool begins_pause, struct put_result *r)
 {
-    const struct str replaced[] = {str_from(name), STR_LIT(TRANSACTION_FIRST_STORED)}, own = m->properties;
+    const struct str own = m->properties;
+    const struct str replaced[] = {str_from(name), STR_LIT(TRANSACTION_FIRST_STORED), STR_LIT(TRANSACTION_LAST_CHECK)};
     buf_clear(props);
-    msg_properties_without(props, own, replaced, 2);
+    msg_properties_without(props, own, replaced, begins_pause ? 3 : 2);
     msg_property_add_i64(props, replaced[0], value);
     msg_property_add_i64(props, replaced[1], transaction_first_stored(m));
+    if (begins_pause)
+        msg_property_add_i64(props, replaced[2], clock_wall_ms());
     if (t == NULL || !buf_ok(props))
         return PUT_UNKNOWN_ERROR;
     m->properties = buf_str(props);
@@ -28,7 +32,15 @@ static enum put_status put_in(struct broker *b, struct topic *t, struct msg *m, 
 enum put_status transaction_put_back(struct broker *b, struct msg *m, struct buf *props, const char *name,
                                      int64_t value, struct put_result *r)
 {
-    return put_in(b, topic_find(b->topics, STR_LIT(TRANSACTION_HALF_TOPIC)), m, props, name, value, r);
+    return put_in(b, topic_find(b->topics, STR_LIT(TRANSACTION_HALF_TOPIC)), m, props, name, value, false, r);
+}
+
+enum put_status transaction_put_checked(struct broker *b, const struct transaction_rules *rules, struct msg *m,
+                                        struct buf *props, struct put_result *r)
+{
+    int64_t checks = (int64_t)transaction_check_times(m) + 1;
+    return put_in(b, topic_find(b->topics, STR_LIT(TRANSACTION_HALF_TOPIC)), m, props, MSG_PROP_CHECK_TIMES, checks,
+                  transaction_stalls(rules, checks), r);
 }
 
 enum put_status transaction_put_given_up(struct broker *b, const struct msg *half, struct buf *props)
@@ -37,7 +49,7 @@ enum put_status transaction_put_given_up(struct broker *b, const struct msg *hal
     struct put_result r;
     struct msg m = *half;
     struct topic *t = topic_ensure(b->topics, STR_LIT(TRANSACTION_DISCARD_TOPIC), 1, PERM_READ | PERM_WRITE, 0, &err);
-    return put_in(b, t, &m, props, MSG_PROP_PREPARED_OFFSET, half->queue_offset, &r);
+    return put_in(b, t, &m, props, MSG_PROP_PREPARED_OFFSET, half->queue_offset, false, &r);
 }
 
 void transaction_recovered(struct broker *b, const struct msg *given_up)

@@ -52,7 +52,7 @@ static bool may_end(const struct caller *c, const struct transaction_end *e, con
         return refuse(no, REFUSED_SYSTEM_ERROR, TRANSACTION_NOT_FOUND ": the one at this offset is not %.*s",
                       STR_ARG(e->message_id));
     struct str group = msg_property(half->m.properties, STR_LIT(MSG_PROP_PGROUP));
-    if (str_is_null(group) || !str_eq(group, e->producer_group))
+    if (!str_eq(group, e->producer_group))
         return refuse(no, REFUSED_SYSTEM_ERROR, "The producer group wrong");
     return half->m.queue_offset == e->queue_offset ||
            refuse(no, REFUSED_SYSTEM_ERROR, "The transaction state table offset wrong");

@@ -49,16 +49,25 @@ bool transaction_op_next(struct str *rest, int64_t *half_offset);
 
 /* ---- transaction_judge.c: what to do with an undecided half message ---- */
 
+enum {
+    TRANSACTION_NO_CHECK_MAX = INT32_MAX, /* the default of transactionCheckMax: no transaction is given up */
+    TRANSACTION_QUICK_CHECKS = 15,        /* with that default, so many checks come in one search after the other... */
+    TRANSACTION_PAUSE_INTERVALS = 120,    /* ...and later ones after so many times transactionCheckInterval: an hour */
+};
+
 struct transaction_rules {
     int64_t timeout_ms;
     int64_t reserved_ms; /* how long the log is kept, in ms */
     int32_t check_max;
+    int64_t pause_ms;   /* between the checks of a stalled transaction */
+    int64_t recheck_ms; /* an operator has ended the pauses that began until this time */
 };
 
 enum transaction_verdict {
     TRANSACTION_LATER, /* do nothing yet: the half message is too young, and so are all after it */
     /* its producer has asked for more time: store the half message again at the end of the half queue */
     TRANSACTION_IMMUNE,
+    TRANSACTION_PAUSED,  /* it is stalled, and its next check is not due */
     TRANSACTION_ASK,     /* ask a producer whether to commit or roll back */
     TRANSACTION_DISCARD, /* give the half message up: producers were asked often enough */
 };
@@ -66,6 +75,8 @@ enum transaction_verdict {
 /* Decides what to do with an undecided half message. begin: time when the current search for such messages began. */
 enum transaction_verdict transaction_judge(const struct transaction_rules *rules, const struct msg *half, int64_t now,
                                            int64_t begin);
+/* Returns whether a transaction that is still open after so many checks is *stalled*: it is kept, but checked rarely. */
+bool transaction_stalls(const struct transaction_rules *rules, int64_t checks);
 /* Returns when this broker first stored the half message. Its born time is no measure: that is the producer's clock. */
 int64_t transaction_first_stored(const struct msg *half);
 /* Returns the queue offset by which the producer knows a half message that was stored again without a question. */
@@ -142,6 +153,9 @@ enum read_verdict transaction_find_record(struct broker *b, const struct msg *ha
  * new properties are stored in props, and m refers to them. May block. */
 enum put_status transaction_put_back(struct broker *b, struct msg *m, struct buf *props, const char *name,
                                      int64_t value, struct put_result *r);
+/* The same for a check, which the copy counts. If the transaction stalls with it, the copy also has its time. */
+enum put_status transaction_put_checked(struct broker *b, const struct transaction_rules *rules, struct msg *m,
+                                        struct buf *props, struct put_result *r);
 /* Stores a half message in TRANS_CHECK_MAX_TIME_TOPIC. The copy names the queue offset that the discard journal has. */
 enum put_status transaction_put_given_up(struct broker *b, const struct msg *half, struct buf *props);
 /* Tells the discard journal that a copy in TRANS_CHECK_MAX_TIME_TOPIC is no longer lost. */
@@ -205,9 +219,11 @@ struct transactions {
     /* monotonic times when the op thread writes op messages and saves `half`; used only by that thread */
     int64_t next_op, next_save;
     int64_t last_check; /* monotonic time when the last search ended; used only by the check thread */
-    /* Bytes of half messages without a producer: those that the last search has found, and those that may be stored
+    /* Bytes of half messages that wait without a check: those that the last search has found, and those that may be stored
      * again now. Protected by `searching`. */
     int64_t unasked_bytes, copy_budget;
+    _Atomic int64_t stalled;    /* number of stalled transactions in the last search */
+    _Atomic int64_t recheck_ms; /* when an operator last asked for checks; 0: never */
     _Atomic int64_t anew_below; /* request of transactions_store_anew; 0: none */
     pthread_mutex_t searching;  /* held during a search */
     struct transaction_progress progress;

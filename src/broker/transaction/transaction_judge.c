@@ -40,6 +40,18 @@ int64_t transaction_immunity_ms(struct str seconds, int64_t timeout_ms)
     return ms < timeout_ms ? timeout_ms : ms;
 }
 
+bool transaction_stalls(const struct transaction_rules *rules, int64_t checks)
+{
+    return rules->check_max == TRANSACTION_NO_CHECK_MAX && checks >= TRANSACTION_QUICK_CHECKS;
+}
+
+/* A check is due if the time of the last one is unknown, or lies in the future because the clock was set back. */
+static bool is_paused(const struct transaction_rules *rules, const struct msg *half, int64_t now)
+{
+    int64_t last = number_of(msg_property(half->properties, STR_LIT(TRANSACTION_LAST_CHECK)));
+    return last > rules->recheck_ms && last <= now + CLOCK_BACK_MS && now - last < rules->pause_ms;
+}
+
 enum transaction_verdict transaction_judge(const struct transaction_rules *rules, const struct msg *half, int64_t now,
                                            int64_t begin)
 {
@@ -50,6 +62,8 @@ enum transaction_verdict transaction_judge(const struct transaction_rules *rules
      * back, and the half messages after this one must not wait for it. */
     if (half->store_time >= begin && half->store_time <= now + CLOCK_BACK_MS)
         return TRANSACTION_LATER;
+    if (transaction_stalls(rules, transaction_check_times(half)))
+        return is_paused(rules, half, now) ? TRANSACTION_PAUSED : TRANSACTION_ASK;
     if (transaction_check_times(half) >= rules->check_max)
         return TRANSACTION_DISCARD;
     /* Age ends any immunity. It never gives a half message up, because a wrong clock can make a new one look old. */

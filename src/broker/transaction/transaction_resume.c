@@ -7,6 +7,7 @@
 #include "broker/offset/consumer_offset.h"
 #include "broker/saved/confirmed.h"
 #include "broker/transaction/transaction_int.h"
+#include "os/clock.h"
 
 enum { RECHECK_MAX = 4096, RECHECK_MS = 1000 /* limits of one request */ };
 
@@ -115,6 +116,8 @@ bool transactions_check_again(struct broker *b, const struct caller *c, struct t
         return false;
     if (broker_is_slave(b))
         return refuse(no, REFUSED_SLAVE_NOT_AVAILABLE, "this broker is a slave: ask its master");
+    atomic_store(&b->transactions->recheck_ms, clock_wall_ms());
+    out->stalled = atomic_load(&b->transactions->stalled);
     struct cq *q = transaction_queue(b, TRANSACTION_DISCARD_TOPIC);
     pthread_mutex_lock(&b->transactions->rechecking);
     bool ok = q == NULL || check_again(b, q, out, no);

@@ -48,7 +48,7 @@ static const char *const defaults[][2] = {
     {"set", "timerPrecisionMs=100"},
     {"set", "transactionTimeOut=1000"},
     {"set", "transactionCheckInterval=1000"},
-    {"set", "transactionCheckMax=450"}, /* as long in all as with the usual interval */
+    {"set", "transactionCheckMax=1000000000"}, /* never reached, but unlike the default it keeps checks frequent */
 };
 
 static bool is_listed(const char *list, const char *name)

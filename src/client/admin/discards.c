@@ -49,6 +49,7 @@ int rmq_recheck_transactions(struct rmq_client *c, const char *address, struct r
         const struct json *done = json_parse(&c->arena, response.body, NULL); /* a dry run has no body */
         out->checked += json_i64(done, "checked", 0);
         out->lost += json_i64(done, "lost", 0);
+        out->stalled = json_i64(done, "stalled", 0); /* each request meets these again */
         before = left;
         left = json_i64(done, "left", 0);
         if (left >= before) /* the broker gives transactions up as fast as they are put back */

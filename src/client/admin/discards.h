@@ -21,8 +21,9 @@ int rmq_acknowledge_discards(struct rmq_client *c, const char *address, int64_t 
                              int64_t *count, struct err *err);
 struct rmq_recheck {
     int64_t checked, lost; /* given-up half messages that were put back; that have expired or are damaged */
+    int64_t stalled;       /* open transactions that waited for their hourly check */
 };
-/* Has a master ask producers again about all transactions that it has given up. */
+/* Has a master ask producers again about all transactions that it has given up, or checks only hourly. */
 int rmq_recheck_transactions(struct rmq_client *c, const char *address, struct rmq_recheck *out, struct err *err);
 struct rmq_redelivery {
     int64_t stored, unreadable, refused; /* see broker/admin/redeliver.h */

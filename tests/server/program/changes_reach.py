@@ -20,7 +20,7 @@ from harness import peers
 from harness.machines import until
 from harness.protocols import Refused, now_ms
 from harness.servers import CROCKET, crocket, servers
-from server.program.support.change_table import ONLY_JAVA, OTHERS, ROWS, SEND, WITH_SHARDS, Server
+from server.program.support.change_table import ONLY_JAVA, OTHERS, ROWS, SEND, WITH_SHARDS, WITH_TRANSACTIONS, Server
 
 CLUSTER_INFO, SEND_MESSAGE = 106, 310
 WAIT_S = 120
@@ -117,7 +117,7 @@ def prepared(situation, value, rows=ROWS):
 
 def each_command_has_a_row():
     commands = set(re.findall(r"^  (\w+) ", admin("help").stdout, re.M))
-    changing, others = {row.line.split()[0] for row in ROWS} | ONLY_JAVA | WITH_SHARDS, set(" ".join(OTHERS.values()).split())
+    changing, others = {row.line.split()[0] for row in ROWS} | ONLY_JAVA | WITH_SHARDS | WITH_TRANSACTIONS, set(" ".join(OTHERS.values()).split())
     assert commands == changing | others, f"change_table.py and the command table differ in {commands ^ (changing | others)}"
     declared = {name for name in commands if "--skip-missing" in admin(f"help {name}").stdout}
     assert declared == changing, f"change_table.py and .changes in the command table differ in {declared ^ changing}"

@@ -632,14 +632,119 @@ static void next_interval(void)
     transactions_check_step(f.b->transactions);
 }
 
+static void make_steps_by_hand(void)
+{
+    repeater_stop(&f.b->transactions->check);
+    repeater_free(&f.b->transactions->check);
+    repeater_init(&f.b->transactions->check);
+}
+
+static bool take_checks(void *checks, const struct msg_view *half)
+{
+    *(int *)checks = transaction_check_times(&half->m);
+    return true;
+}
+
+/* Returns how often the newest open transaction was checked; -1: none is open. */
+static int checks_so_far(void)
+{
+    int checks = -1;
+    AWAIT(transactions_each_open(f.b->transactions, take_checks, &checks));
+    return checks;
+}
+
+static void search_after(int64_t ms)
+{
+    much_later(ms);
+    heartbeat(c, "client", "CG", "D");
+    search();
+}
+
+static void test_no_transaction_is_given_up_by_default(void **state)
+{
+    enum { MINUTE_MS = 60000 };
+    struct str key = STR_LIT("transactionCheckMax");
+    f.conf.transactionCheckMax = (int32_t)conf_find(&broker_conf_table, key)->def;
+    make_steps_by_hand();
+    f.conf.transactionCheckInterval = 30000;
+    send_half("key", "", "half");
+    for (int i = 1; i <= 15; i++) {
+        assert_false(own_trouble_lasts(f.b, TROUBLE_TRANSACTIONS_UNDECIDED));
+        search_after(30000);
+        assert_int_equal(checks_so_far(), i);
+    }
+    search_after(30000);
+    assert_true(own_trouble_lasts(f.b, TROUBLE_TRANSACTIONS_UNDECIDED));
+    assert_false(own_trouble_lasts(f.b, TROUBLE_TRANSACTIONS_UNASKED));
+
+    /* Neither a restart nor the expiry of its log file changes when the next check is due. */
+    restart();
+    expire_below(fill_log_file(), true);
+    make_steps_by_hand();
+    search_after(50 * MINUTE_MS);
+    assert_int_equal(checks_so_far(), 15);
+    search_after(10 * MINUTE_MS);
+    assert_int_equal(checks_so_far(), 16);
+    search_after(59 * MINUTE_MS);
+    assert_int_equal(checks_so_far(), 16);
+    search_after(MINUTE_MS);
+    assert_true(own_trouble_lasts(f.b, TROUBLE_TRANSACTIONS_UNDECIDED));
+    assert_int_equal(commit(await_question()), RESP_SUCCESS);
+    expect_body("H", 0, "half");
+    search_after(30000);
+    assert_false(own_trouble_lasts(f.b, TROUBLE_TRANSACTIONS_UNDECIDED));
+    expect_no_loss();
+}
+
+/* Their copies obey the budget, and those that stay in their place are checked all the same. */
+static void test_stalled_transactions_are_copied_rarely(void **state)
+{
+    enum { STALLED = 40 };
+    static char body[100000];
+    memset(body, 'x', sizeof body - 1);
+    f.conf.transactionCheckMax = TRANSACTION_NO_CHECK_MAX;
+    make_steps_by_hand();
+    f.conf.transactionCheckInterval = 10000;
+    for (int i = 0; i < STALLED; i++)
+        send_message(c, "H", "0", "TRAN_MSG\1true\2PGROUP\1PG\2TRANSACTION_CHECK_TIMES\00114\2", body);
+    for (int i = 0; i < 4; i++)
+        search_after(10000);
+    assert_in_range(count(TRANSACTION_HALF_TOPIC, 0), 2 * STALLED, 2 * STALLED + STALLED / 2);
+    assert_int_equal(f.b->transactions->stalled, STALLED);
+    int64_t before = count(TRANSACTION_HALF_TOPIC, 0);
+    search_after(10000 * TRANSACTION_PAUSE_INTERVALS);
+    assert_int_equal(count(TRANSACTION_HALF_TOPIC, 0), before + STALLED);
+    assert_int_equal(open_halves(), STALLED);
+    expect_no_loss();
+}
+
+static void test_a_half_message_without_a_group_waits_for_an_operator(void **state)
+{
+    char queue_offset[24], log_offset[24];
+    f.conf.transactionCheckMax = TRANSACTION_NO_CHECK_MAX;
+    send_message(c, "H", "0", "TRAN_MSG\1true\2UNIQ_KEY\1key\2", "half");
+    search();
+    assert_int_equal(ASK(c, REQ_GET_OPEN_TRANSACTIONS, "msgId", "key"), RESP_SUCCESS);
+    int listed = 0;
+    JSON_EACH(open, json_get(c->json, "transactions")) {
+        snprintf(queue_offset, sizeof queue_offset, "%lld", (long long)json_i64(open, "queueOffset", -1));
+        snprintf(log_offset, sizeof log_offset, "%lld", (long long)json_i64(open, "commitLogOffset", -1));
+        listed++;
+    }
+    assert_int_equal(listed, 1);
+    assert_int_equal(ASK(c, REQ_END_TRANSACTION, "producerGroup", "", "tranStateTableOffset", queue_offset,
+                         "commitLogOffset", log_offset, "commitOrRollback", "8", "msgId", "key"),
+                     RESP_SUCCESS);
+    expect_body("H", 0, "half");
+    expect_no_loss();
+}
+
 static void test_a_departed_producer_delays_nobody(void **state)
 {
     enum { LEFT = 40 };
     static char body[100000];
     memset(body, 'x', sizeof body - 1);
-    repeater_stop(&f.b->transactions->check);
-    repeater_free(&f.b->transactions->check);
-    repeater_init(&f.b->transactions->check); /* the test makes its steps */
+    make_steps_by_hand();
     f.conf.transactionCheckInterval = 10000;
     f.conf.transactionCheckMax = 15;
     for (int i = 0; i < LEFT; i++)
@@ -796,6 +901,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_given_up_and_checked_again, setup, teardown),
         cmocka_unit_test_setup_teardown(test_retention_stores_anew, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_departed_producer_delays_nobody, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_no_transaction_is_given_up_by_default, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_stalled_transactions_are_copied_rarely, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_half_message_without_a_group_waits_for_an_operator, setup, teardown),
         cmocka_unit_test_setup_teardown(test_early_deletion_keeps_what_waits, setup, teardown),
         cmocka_unit_test_setup_teardown(test_pops_go_on_while_sends_are_refused, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_message_in_flight_is_unread, setup, teardown),

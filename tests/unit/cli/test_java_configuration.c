@@ -66,6 +66,12 @@ static bool is_limit_of_pulls(struct str key)
     return str_starts(key, STR_LIT("maxTransferCountOnMessage")) || str_eqz(key, "maxTransferBytesOnMessageInDisk");
 }
 
+/* By default no transaction is given up here. None of the files sets this key. */
+static bool is_limit_of_checks(struct str key)
+{
+    return str_eqz(key, "transactionCheckMax");
+}
+
 /* Each key that Java's server shows has the same value; other_here: those that differ, and why. */
 static void compare(const char *name, const struct properties *java, const char *const (*other_here)[2])
 {
@@ -77,7 +83,8 @@ static void compare(const char *name, const struct properties *java, const char 
         const char *const(*other)[2] = other_here;
         while ((*other)[0] && !str_eqz(key, (*other)[0]))
             other++;
-        if ((*other)[0] == NULL && !is_limit_of_pulls(key) && !str_eq(value, properties_get(java, key)))
+        if ((*other)[0] == NULL && !is_limit_of_pulls(key) && !is_limit_of_checks(key) &&
+            !str_eq(value, properties_get(java, key)))
             fail_msg("%s: %.*s is \"%.*s\" here and \"%.*s\" in Java", name, STR_ARG(key), STR_ARG(value),
                      STR_ARG(properties_get(java, key)));
     }

@@ -75,7 +75,29 @@ static bool handle_recheck(struct rem_request *rq, const void *header, struct jw
     struct transaction_recheck done;
     if (!transactions_check_again(face_of(rq)->broker, CALLER(rq), &done, no))
         return false;
-    jw_object(w, JW("checked", done.checked), JW("lost", done.lost), JW("left", done.left));
+    jw_object(w, JW("checked", done.checked), JW("lost", done.lost), JW("left", done.left),
+              JW("stalled", done.stalled));
+    return true;
+}
+
+static void write_open(void *w, const struct open_transaction *t)
+{
+    jw_object(w, JW("id", t->id), JW("topic", t->topic), JW("producerGroup", t->producer_group), JW("keys", t->keys),
+              JW("since", t->since_ms), JW("checks", t->checks), JW("commitLogOffset", t->physical_offset),
+              JW("queueOffset", t->queue_offset));
+}
+
+static bool handle_list_open(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
+{
+    const struct resume_check_req *h = header;
+    bool more;
+    jw_begin_object(w);
+    jw_karray(w, "transactions");
+    if (!transactions_list(face_of(rq)->broker, CALLER(rq), h->topic, h->msg_id, write_open, w, &more, no))
+        return false;
+    jw_end_array(w);
+    jw_kbool(w, "more", more);
+    jw_end_object(w);
     return true;
 }
 
@@ -130,5 +152,6 @@ static const struct rem_op rows[] = {
     {REM_CODE(RESUME_CHECK_HALF_MESSAGE), FACE_WRITE(handle_resume_check), .lane = REM_LANE_WORKER,
      .operation = OP_QUEUES},
     {REM_CODE(RECHECK_TRANSACTIONS), FACE_WRITE(handle_recheck), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
+    {REM_CODE(GET_OPEN_TRANSACTIONS), FACE_WRITE(handle_list_open), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
 };
 const struct face_rows stored_rows = {rows, sizeof rows / sizeof rows[0]};

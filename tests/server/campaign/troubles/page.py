@@ -96,6 +96,7 @@ NOT_TRIED = {
     "table-incomplete": "takes a table that is damaged in a part (`tests/unit/broker/test_failing_files.c`)",
     "handover-off": "takes a group with `handover=calm` (`tests/unit/broker/test_handover.c`)",
     "consumer-retired": "an operator has set it so (`tests/unit/broker/test_handover.c`)",
+    "transactions-undecided": "takes 15 checks without a decision (`tests/server/program/undecided_transactions.py`)",
     "transactions-unasked": "takes ten minutes without a producer (`tests/unit/broker/test_undelivered.c`)",
 }
 

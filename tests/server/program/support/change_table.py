@@ -132,6 +132,9 @@ ROWS = [
 # Changes that only Java's brokers make; those of this test refuse them.
 ONLY_JAVA = {"updateColdDataFlowCtrGroupConfig", "removeColdDataFlowCtrGroupConfig", "setCommitLogReadAheadMode", "switchTimerEngine"}
 
+# Changes that need an open transaction; undecided_transactions.py tries them.
+WITH_TRANSACTIONS = {"commitTransaction", "rollbackTransaction"}
+
 # Changes that need the machines of a shard; shards.py and shard_guards.py try them.
 WITH_SHARDS = {"addShard", "removeShard"}
 
@@ -142,7 +145,7 @@ OTHERS = {
         consumerStatus dumpCompactionLog exportConfigs exportMetadata exportMetrics exportPopRecord getAcl getBrokerConfig getBrokerEpoch
         getBrokerLiteInfo getColdDataFlowCtrInfo getConsumerConfig getControllerConfig getControllerMetaData getLiteClientInfo getLiteGroupInfo
         getLiteTopicInfo getNamesrvConfig getParentTopicInfo getSyncStateSet getUser haStatus laneStatus listAcl listDiscards listTrash listUser
-        printMsg printMsgByQueue producer producerConnection queryCq queryMsgById queryMsgByKey queryMsgByOffset queryMsgByUniqueKey
+        listTransactions printMsg printMsgByQueue producer producerConnection queryCq queryMsgById queryMsgByKey queryMsgByOffset queryMsgByUniqueKey
         queryMsgTraceById rocksDBConfigToJson shardList startMonitoring statsAll topicClusterList topicList topicRoute topicStatus""",
     "they send messages": "checkMsgSendRT clusterRT sendMessage sendMsgStatus",
     "they concern connected clients": "retireConsumer triggerLiteDispatch",
