@@ -414,6 +414,7 @@ paths:
                         acked: {$ref: "#/components/schemas/Acked"}
                         growing: {$ref: "#/components/schemas/Growing"}
                         blockedQueues: {$ref: "#/components/schemas/BlockedQueues"}
+                        overdueBytes: {$ref: "#/components/schemas/OverdueBytes"}
                         error: {type: string}
   /api/groups:
     get:
@@ -460,6 +461,7 @@ paths:
                   acked: {$ref: "#/components/schemas/Acked"}
                   growing: {$ref: "#/components/schemas/Growing"}
                   blockedQueues: {$ref: "#/components/schemas/BlockedQueues"}
+                  overdueBytes: {$ref: "#/components/schemas/OverdueBytes"}
                   note: {type: string}
                   clients:
                     type: array
@@ -1387,6 +1389,7 @@ components:
               delayed: {type: integer, description: Delayed messages that a purge leaves}
               again: {type: integer, description: Messages that are consumed again}
               skipped: {type: integer, description: Messages that are not consumed}
+              unread: {type: integer, description: Unread messages that a deleted group gives up}
               queues: {type: integer, description: Queues that are reset}
               note: {type: string, description: When the change takes effect}
     Moved:
@@ -1471,6 +1474,7 @@ components:
         acked: {$ref: "#/components/schemas/Acked"}
         growing: {$ref: "#/components/schemas/Growing"}
         blockedQueues: {$ref: "#/components/schemas/BlockedQueues"}
+        overdueBytes: {$ref: "#/components/schemas/OverdueBytes"}
         topics: {type: array, items: {type: string}}
         note: {type: string, description: Reason for a missing lag}
         rateLimit: {type: string, description: Its attribute consume.rate}
@@ -1489,6 +1493,7 @@ components:
     GroupOrdered: {type: boolean, description: Its gRPC consumers get FIFO topics in order}
     Fetched: {type: number, description: "Messages delivered to consumers per second, over the last minute"}
     Acked: {type: number, description: "Messages acknowledged per second, over the last minute. Absent if a broker does not measure it"}
+    OverdueBytes: {type: integer, description: "Estimated size of the unread messages that are older than fileReservedTime; absent if there are none"}
     BlockedQueues: {type: integer, description: Queues that a message has blocked for a minute or more}
     Growing: {type: boolean, description: "The lag keeps growing, by the rule of the finding lag-grows"}
     ScaleStep: {type: string, enum: [open, switch], description: "open: consumers can read the new queues, and nothing else changes. Absent: both at once"}

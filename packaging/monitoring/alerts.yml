@@ -25,7 +25,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $value }} messages wait for {{ $labels.consumer_group }}, which has no consumer"
-          description: "Start its consumers, or delete the group if nobody needs it: crocket admin deleteSubGroup -g {{ $labels.consumer_group }}"
+          description: "Start its consumers, or delete the group if nobody needs it: crocket delete group {{ $labels.consumer_group }}"
+      - alert: RocketMQMessagesOverdue
+        expr: sum by (cluster, consumer_group, topic) (max by (cluster, node_id, consumer_group, topic) (crocket_consumer_overdue_bytes)) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.consumer_group }} holds {{ $value | humanize1024 }}B of {{ $labels.topic }} beyond fileReservedTime"
+          description: "They stay until the group reads them or is deleted, and can get the topic refused. crocket doctor says what to do"
       # The first dead letter of a group begins a series, which has no increase. A series is also new when Prometheus has just begun to ask its broker.
       - alert: RocketMQDeadLetters
         expr: >-
@@ -91,7 +98,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.consumer_group }} does not get {{ $value }} messages of {{ $labels.topic }}: {{ $labels.reason }}"
-          description: "Start consumers before messages expire, or keep them for longer (fileReservedTime). crocket doctor says what to do about skipped ones"
+          description: "crocket doctor says why, and what to do"
       - alert: RocketMQMessagesLost
         expr: max by (cluster, node_id, reason) (crocket_unacknowledged_discards) > 0
         labels: { severity: critical }
@@ -107,14 +114,14 @@ groups:
           description: "Give the topic as many queues to read as to write: crocket set topic TOPIC --queues NUMBER"
       # One broker of each disk makes the forecast. It has already waited for the load to last, so the alert does not wait again.
       - alert: RocketMQDiskWillFill
-        expr: max by (cluster, node_id, instance) (crocket_trouble{trouble="disk-will-fill"}) > 0
+        expr: max by (cluster, node_id, instance, trouble) (crocket_trouble{trouble=~"topic-will-be-refused|disk-will-fill"}) > 0
         labels: { severity: critical }
         annotations:
           summary: >-
-            {{ range printf "crocket_trouble{instance='%s', node_id='%s', trouble='disk-will-fill'}" $labels.instance $labels.node_id | query
+            {{ range printf "crocket_trouble{instance='%s', node_id='%s', trouble='%s'}" $labels.instance $labels.node_id $labels.trouble | query
             }}{{ .Labels.text }}{{ end }}
           description: >-
-            {{ range printf "crocket_trouble{instance='%s', node_id='%s', trouble='disk-will-fill'}" $labels.instance $labels.node_id | query
+            {{ range printf "crocket_trouble{instance='%s', node_id='%s', trouble='%s'}" $labels.instance $labels.node_id $labels.trouble | query
             }}{{ .Labels.mend }}{{ end }}
       # Early deletion brings the usage below the limit again within seconds.
       - alert: RocketMQDiskFills
@@ -122,7 +129,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The disk of {{ $labels.node_id }} is {{ $value | humanizePercentage }} full"
-          description: "Old messages are deleted early, the read ones first, and above diskSpaceWarningLevelRatio new ones are refused. Add disk space; crocket doctor says what takes it"
+          description: "Read messages are deleted early, and above diskSpaceWarningLevelRatio new ones are refused. Add disk space; crocket doctor says what takes it"
       - alert: RocketMQReplicaBehind
         expr: crocket_replica_behind_bytes > 268435456
         for: 5m
@@ -148,7 +155,7 @@ groups:
       # What a broker itself knows, in the words of crocket doctor: why it does not copy its master, or does not reach its controllers. Its text may
       # change while the trouble lasts, so it is read when the alert is sent.
       - alert: RocketMQTrouble
-        expr: max by (cluster, node_id, instance, trouble) (crocket_trouble{trouble!~"discarded-.*|disk-will-fill"}) > 0
+        expr: max by (cluster, node_id, instance, trouble) (crocket_trouble{trouble!~"discarded-.*|topic-will-be-refused|disk-will-fill"}) > 0
         for: 30s
         labels: { severity: warning }
         annotations:

@@ -133,6 +133,8 @@ export interface Progress {
   acked?: number;
   growing?: boolean;
   blockedQueues?: number;
+  /** Of unread messages that are older than fileReservedTime. */
+  overdueBytes?: number;
 }
 
 export interface Flow {
@@ -328,6 +330,7 @@ export interface Effect {
   messages?: number;
   again?: number;
   skipped?: number;
+  unread?: number;
   retries?: number;
   delayed?: number;
   becomesLane?: boolean;

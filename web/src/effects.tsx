@@ -46,6 +46,7 @@ export function Effects(props: { effect: Effect }): JSX.Element {
     ["Messages to delete", e.messages],
     ["Messages to consume again", e.again],
     ["Messages to skip", e.skipped],
+    ["Unread messages that it gives up", e.unread],
     ["Retries that stay", e.retries],
     ["Delayed messages that stay", e.delayed],
     ["Connected clients", e.clients],

@@ -45,6 +45,7 @@ int plain_change(struct plain *p, const struct kv_table *wanted, enum plan_reach
 /* The same for "pause" and "resume", with their result. */
 int plain_pause(struct plain *p, enum plan_reach reach, struct err *err);
 
+int plain_delete_group(struct admin *a, struct err *err);       /* group_delete.c */
 const char *plain_new_secret(struct admin *a, struct err *err); /* user.c; NULL: with err */
 
 /* Prints the first line of the output, such as "created topic orders". Returns 0. */

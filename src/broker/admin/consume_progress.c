@@ -13,7 +13,6 @@
 #include "broker/counts/stats.h"
 #include "broker/counts/trends.h"
 #include "broker/group/subscription_group.h"
-#include "broker/ha/long_lived.h"
 #include "broker/loop/read_hold.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/offset/queue_offset.h"
@@ -40,13 +39,14 @@ static struct queue_progress queue_progress(struct broker *b, struct str group, 
                                             struct str blocker_id, struct arena *a)
 {
     const struct group_position p = group_position_now(b, group, queue.topic, queue.id);
+    const struct topic *t = topic_settings(b->topics, queue.topic);
     int64_t ms = p.at.consumed > 0 ? queue_message_time(b, queue.topic, queue.id, p.at.consumed - 1) : 0;
     return (struct queue_progress){
         .queue = queue,
         .at = p.at,
         .expired = p.expired,
         .consumed_ms = ms > 0 ? ms : 0,
-        .reserved_ms = long_lived_ms(b, queue.topic),
+        .reserved_ms = t && t->retention_ms > 0 ? t->retention_ms : 0,
         .waits_ms = waits_ms(b, queue.topic, queue.id, p.oldest),
         .of_static =
             topic_mapping_of(b->topics, queue.topic) && offset_query(b->offsets, group, queue.topic, queue.id) < 0,

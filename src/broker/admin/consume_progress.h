@@ -26,7 +26,7 @@ struct queue_progress {
      * again. */
     int64_t expired;
     int64_t consumed_ms; /* store time of the last consumed message; 0: none, or unknown */
-    int64_t reserved_ms; /* long_lived_ms of the topic */
+    int64_t reserved_ms; /* the topic's own retention, after which unread messages expire; 0: none */
     int64_t waits_ms;    /* age of the oldest message that the group has not consumed; 0: none */
     /* The queue belongs to a static topic, and the group has no offset in it, but may have consumed earlier segments on
      * other brokers. */

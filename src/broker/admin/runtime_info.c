@@ -5,6 +5,7 @@
  */
 #include "broker/admin/broker_admin.h"
 
+#include "base/size_text.h"
 #include "broker/broker_int.h"
 #include "broker/client/sdk_drain.h"
 #include "broker/counts/health.h"
@@ -35,21 +36,6 @@ static void put_info(struct jw *w, const char *key, const char *fmt, ...)
     vsnprintf(text, sizeof text, fmt, ap);
     va_end(ap);
     jw_kstr(w, key, str_from(text));
-}
-
-/* Formats a size, such as "1.5 GiB". */
-static const char *human(int64_t bytes, char out[32])
-{
-    static const char units[] = "KMGTPE";
-    double v = (double)bytes;
-    int unit = -1;
-    for (; v >= 1024 && unit < 5; unit++)
-        v /= 1024;
-    if (unit < 0)
-        snprintf(out, 32, "%" PRId64 " B", bytes);
-    else
-        snprintf(out, 32, "%.1f %ciB", v, units[unit]);
-    return out;
 }
 
 static void put_times(struct jw *w, const struct broker *b, int64_t now)
@@ -120,11 +106,11 @@ static void put_store(struct jw *w, struct broker *b, const struct store_stats *
     put_info(w, "consumeQueueDiskRatio", "%.4f", st->queue_disk_ratio);
     put_info(w, "commitLogMinOffset", "%" PRId64, st->log_min);
     put_info(w, "commitLogMaxOffset", "%" PRId64, st->log_max);
-    put_info(w, "commitLogDirCapacity", "Total : %s, Free : %s.", human(st->disk_total, one),
-             human(st->disk_free, two));
+    put_info(w, "commitLogDirCapacity", "Total : %s, Free : %s.", size_text(st->disk_total, one),
+             size_text(st->disk_free, two));
     put_info(w, "commitLogDiskFreeBytes", "%" PRId64, st->disk_free);
-    put_info(w, "remainHowManyDataToFlush", "%s", human(st->log_max - st->flushed, one));
-    put_info(w, "remainHowManyDataToCommit", "%s", human(0, one));
+    put_info(w, "remainHowManyDataToFlush", "%s", size_text(st->log_max - st->flushed, one));
+    put_info(w, "remainHowManyDataToCommit", "%s", size_text(0, one));
     put_info(w, "remainTransientStoreBufferNumbs", "%d", INT32_MAX);
     put_info(w, "dispatchBehindBytes", "%" PRId64, st->log_max - st->dispatched);
     put_info(w, "pageCacheLockTimeMills", "%" PRId64, st->put_lock_held_ms);

@@ -7,9 +7,8 @@ enum { RUNS = 4, RUN = 32, HOUR_MS = 3600000, CACHED_MS = 60000, READ_MS = 100 }
 
 static const struct topic_size unknown = {-1, -1};
 
-/* Estimates the size of the messages in [first, end) from some runs of entries, spread over the part that the commit log
- * has. Short ranges are read as a whole. Returns -1 if no entry can be read. */
-static int64_t bytes_of(struct store *s, struct cq *q, int64_t first, int64_t end)
+/* Reads some runs of entries, spread over the part that the commit log has. Short ranges are read as a whole. */
+int64_t queue_size(struct store *s, struct cq *q, int64_t first, int64_t end)
 {
     struct store_entry entries[RUN];
     int64_t bytes = 0, messages = 0, local = cq_log_min(q), from = local > first ? local : first;
@@ -56,7 +55,7 @@ static struct topic_size measure(struct broker *b, struct topic *t, bool beyond_
         if (q == NULL || (!beyond_log && cq_log_min(q) >= end))
             continue;
         int64_t first = cq_min(q), hour = hour_begins(b->store, q, first, end);
-        int64_t bytes = bytes_of(b->store, q, first, end), recent = bytes_of(b->store, q, hour, end);
+        int64_t bytes = queue_size(b->store, q, first, end), recent = queue_size(b->store, q, hour, end);
         if (bytes < 0 || recent < 0)
             return unknown;
         size.bytes += bytes > recent ? bytes : recent;

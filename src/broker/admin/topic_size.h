@@ -5,11 +5,15 @@
 #include "broker/topic/topic_manager.h"
 
 struct broker;
+struct cq;
+struct store;
 
 struct topic_size {
     int64_t bytes, last_hour; /* stored, and of these in the last hour; both -1: unknown */
 };
 
+/* Estimates the size of the messages in [first, end). Returns -1 if no entry can be read. */
+int64_t queue_size(struct store *s, struct cq *q, int64_t first, int64_t end);
 struct topic_size topic_size(struct broker *b, struct topic *t);
 /* Scales the last result to the present number of messages. may_read: renews one that is older than a minute. */
 struct topic_size topic_size_cached(struct broker *b, struct topic *t, bool may_read);

@@ -1,6 +1,8 @@
 #include "broker/life/disk_forecast.h"
 
 #include "base/map_value.h"
+#include "base/size_text.h"
+#include "broker/admin/backlogs.h"
 #include "broker/admin/purge.h"
 #include "broker/admin/topic_size.h"
 #include "broker/broker_int.h"
@@ -16,7 +18,14 @@
 #include <assert.h>
 #include <stdlib.h>
 
-enum { FILES_A_STEP = 64, SAMPLES = 64, SAMPLE_EVERY_MS = 10000, TOPICS_NAMED = 3, LARGE_PERCENT = 10 };
+enum {
+    FILES_A_STEP = 64,
+    SAMPLES = 64,
+    SAMPLE_EVERY_MS = 10000,
+    TOPICS_NAMED = 3,
+    LARGE_PERCENT = 10,
+    PILES_MAX = 200
+};
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* guards the list, and the logs in it */
 static struct disk_forecast *all;
@@ -133,12 +142,10 @@ static uint64_t device_of(const char *dir)
     return dir && fs_real()->stat(fs_real(), dir, &st) == 0 ? st.device : 0;
 }
 
-/* Returns the bytes until messages are deleted early, or else refused. */
-static int64_t room_of(const struct disk_forecast *f)
+/* Returns the bytes until the folders of the log are used to this limit. */
+static int64_t room_of(const struct disk_forecast *f, double limit)
 {
-    const struct store_conf *c = f->b->store_conf;
-    double used, limit = c->cleanFileForciblyEnable ? disk_limit_oldest(c->diskSpaceCleanForciblyRatio)
-                                                    : disk_limit_refuses(c->diskSpaceWarningLevelRatio);
+    double used;
     int64_t room = 0, total, usable;
     const char *dir;
     for (size_t i = 0; (dir = store_log_dir(f->b->store, i, &used)); i++)
@@ -154,6 +161,77 @@ static void set_trouble(struct disk_forecast *f, enum trouble_id trouble, bool l
     own_trouble(f->b, trouble, lasts && buf_ok(text) ? buf_str(text).ptr : NULL);
     buf_free(text);
 }
+
+static void add_time(struct buf *text, int64_t minutes)
+{
+    if (minutes < 120)
+        buf_printf(text, "within %d min", (int)max_i64(minutes, 1));
+    else if (minutes < 72 * 60)
+        buf_printf(text, "within %d h", (int)(minutes / 60));
+    else
+        buf_printf(text, "within %d d", (int)(minutes / 60 / 24));
+}
+
+/* ---- which topic will be refused ---- */
+
+/* The piles of all brokers on a disk. */
+struct piles {
+    struct arena arena;
+    struct pile items[PILES_MAX];
+    size_t count;
+    int64_t bytes;
+};
+
+static void add_pile(void *arg, const struct pile *p)
+{
+    struct piles *sums = arg;
+    struct pile *sum = sums->items;
+    sums->bytes += p->bytes;
+    while (sum < sums->items + sums->count && !str_eq(sum->topic, p->topic))
+        sum++;
+    if (sum == sums->items + PILES_MAX)
+        return;
+    if (sum == sums->items + sums->count)
+        sums->items[sums->count++] = (struct pile){arena_str(&sums->arena, p->topic)};
+    sum->bytes += p->bytes;
+    sum->unread += p->unread;
+    sum->rate += p->rate;
+    sum->expected += p->expected;
+    sum->has_retention |= p->has_retention;
+    sum->unread_grows |= p->unread_grows;
+    if (str_eq(sum->group, p->group)) {
+        sum->group_bytes += p->group_bytes;
+    } else if (p->group_bytes > sum->group_bytes) {
+        sum->group = arena_str(&sums->arena, p->group);
+        sum->group_bytes = p->group_bytes;
+    }
+}
+
+static void report_refusal(struct disk_forecast *f)
+{
+    struct piles sums = {0};
+    struct buf text = {0};
+    char size[SIZE_TEXT];
+    int64_t room = room_of(f, disk_limit_oldest(f->b->store_conf->diskSpaceCleanForciblyRatio)), ms = 0;
+    for (const struct disk_forecast *other = all; other; other = other->next)
+        if (other->device == f->device)
+            room += other->bytes - backlogs_each_pile(other->b->backlogs, add_pile, &sums);
+    const struct pile *p = pile_refused_first(sums.items, sums.count, room - sums.bytes, &ms);
+    if (p) {
+        buf_printf(&text, "topic %.*s ", STR_ARG(p->topic));
+        add_time(&text, ms / 60000);
+        if (p->has_retention && p->unread < p->bytes / 2)
+            buf_printf(&text, "; its retention keeps %s", size_text(p->bytes, size));
+        else if (p->group.len)
+            buf_printf(&text, "; group %.*s holds most of it: %s", STR_ARG(p->group), size_text(p->group_bytes, size));
+        else
+            buf_printf(&text, "; no group reads its %s", size_text(p->unread, size));
+    }
+    set_trouble(f, TROUBLE_TOPIC_WILL_BE_REFUSED, p != NULL, &text);
+    arena_free(&sums.arena);
+}
+
+/* ---- when the whole disk is full ---- */
 
 /* minutes: until the limit is reached; 0: that is not expected. */
 static void report_causes(struct disk_forecast *f, const struct log_growth *logs, int64_t now, int minutes,
@@ -176,7 +254,8 @@ static void report_causes(struct disk_forecast *f, const struct log_growth *logs
     bool purge_helps = name_largest(&purgeable, total, &text) && others == 0;
     set_trouble(f, TROUBLE_DISK_LARGE_TOPICS, purge_helps, &text);
 
-    buf_printf(&text, "within %d %s; growing: ", minutes < 120 ? minutes : minutes / 60, minutes < 120 ? "min" : "h");
+    add_time(&text, minutes);
+    buf_printf(&text, "; growing: ");
     (void)sample_logs(logs, now, GROWTH_PRESENT_MS, &growing);
     (void)name_largest(&growing, 0, &text);
     buf_printf(&text, "; largest: ");
@@ -189,8 +268,8 @@ static void report(struct disk_forecast *f, int64_t now)
     const struct store_conf *c = f->b->store_conf;
     const struct disk_forecast *reporter = NULL;
     struct log_growth *logs = NULL;
-    /* An early deletion loses nothing that tiered storage has. */
-    bool forecasts = f->b->tier == NULL || !c->cleanFileForciblyEnable;
+    /* Read messages that may go early harm nobody, however fast they come. */
+    bool forecasts = !c->cleanFileForciblyEnable;
     for (struct disk_forecast *other = all; other; other = other->next) {
         if (other->device != f->device)
             continue;
@@ -203,7 +282,11 @@ static void report(struct disk_forecast *f, int64_t now)
     int64_t total = 0, usable = 0;
     bool reports = reporter == f && fs_real()->space(fs_real(), first_folder(f->b), &total, &usable) == 0;
     bool is_above = reports && disk_is_above(total, usable, disk_limit_oldest(c->diskSpaceCleanForciblyRatio));
-    int64_t room = reports ? room_of(f) : 0;
+    int64_t room = reports ? room_of(f, disk_limit_refuses(c->diskSpaceWarningLevelRatio)) : 0;
+    if (reports)
+        report_refusal(f);
+    else
+        own_trouble_is_over(f->b, TROUBLE_TOPIC_WILL_BE_REFUSED);
     if (is_above || (reports && log_growth_fills(logs, now, room))) {
         if (!clock_due(clock_mono_ms(), &f->next_sample_ms, SAMPLE_EVERY_MS))
             return;

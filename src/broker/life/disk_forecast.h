@@ -1,4 +1,7 @@
-/* Reports that a disk will fill, and what takes its space. One broker does so for all in the process that share its disk. */
+/*
+ * Reports which topic a disk will refuse, and what takes its space. Where read messages must not go early, it also reports that
+ * the whole disk will fill. One broker does so for all in the process that share its disk.
+ */
 #ifndef CROCKET_BROKER_LIFE_DISK_FORECAST_H
 #define CROCKET_BROKER_LIFE_DISK_FORECAST_H
 

@@ -1,6 +1,7 @@
 #include "broker/life/services.h"
 
 #include "base/log.h"
+#include "broker/admin/backlogs.h"
 #include "broker/admin/blocked_queue.h"
 #include "broker/admin/emptied_queues.h"
 #include "broker/discard/discards.h"
@@ -62,6 +63,7 @@
     /* Once, so that a copy of the directory has the id as soon as the broker is ready. */ \
     TASK(TASKS_HOUSEKEEPING, ((void)log_identity_refresh(b), 0), (void)0) \
     TASK(TASKS_READING_LOG, emptied_queues_start(b->emptied, err), emptied_queues_stop(b->emptied)) \
+    TASK(TASKS_HOUSEKEEPING, backlogs_start(b->backlogs, err), backlogs_stop(b->backlogs)) \
     TASK(TASKS_HOUSEKEEPING, background_start(b, err), background_stop(b)) \
     TASK(TASKS_SERVING, broker_history_start(b->history, err), broker_history_stop(b->history, b->comes_again))
 /* clang-format on */

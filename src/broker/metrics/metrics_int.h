@@ -60,6 +60,7 @@ void exporter_runtime(struct metrics *m);
 void metrics_incoming(struct metrics *m); /* messages stored */
 void metrics_sizes(struct metrics *m);    /* their sizes */
 void metrics_stored(struct metrics *m);   /* sizes of topics */
+void metrics_overdue(struct metrics *m);  /* what groups hold beyond fileReservedTime */
 void metrics_outgoing(struct metrics *m); /* messages delivered */
 void metrics_clients(struct metrics *m);  /* connected clients */
 enum { METRICS_LAG_PARTS = 6 };

@@ -9,8 +9,7 @@
 
 static pthread_mutex_t marking = PTHREAD_MUTEX_INITIALIZER; /* keeps runs from overlapping */
 
-/* Also lists the runs that have become empty. */
-static struct resent_run *list_runs(struct broker *b, struct str topic, struct arena *a, size_t *n)
+struct resent_run *resent_runs_of(struct broker *b, struct str topic, struct arena *a, size_t *n)
 {
     struct str *names;
     offset_runs_of(b->offsets, topic, a, &names, n);
@@ -32,7 +31,7 @@ bool resent_runs(struct broker *b, const struct caller *c, struct str group, str
 {
     char name[RETRY_TOPIC_SIZE];
     return caller_may(c, MAY_SUB | MAY_GET, RESOURCE_GROUP, group, no) &&
-           ((*runs = list_runs(b, dead_letter_topic_name(name, group), a, n)) ||
+           ((*runs = resent_runs_of(b, dead_letter_topic_name(name, group), a, n)) ||
             refuse(no, REFUSED_SYSTEM_ERROR, "out of memory for the dead letters of group %.*s", STR_ARG(group)));
 }
 
@@ -52,7 +51,7 @@ bool resent_mark(struct broker *b, const struct caller *c, struct str group, int
     struct str run =
         str_make(own, (size_t)snprintf(own, sizeof own, OFFSET_RUN_PREFIX "%d_%lld", queue_id, (long long)offset));
     pthread_mutex_lock(&marking);
-    const struct resent_run *runs = list_runs(b, topic, a, &n);
+    const struct resent_run *runs = resent_runs_of(b, topic, a, &n);
     for (const struct resent_run *r = runs; r && r < runs + n; r++) {
         if (r->from >= r->to) {
             offset_delete(b->offsets, r->name, topic);

@@ -16,6 +16,8 @@ struct resent_run {
     int32_t queue_id;
     int64_t from, to; /* of the letters that are still stored */
 };
+/* Also lists the runs that have become empty. Returns NULL if out of memory. */
+struct resent_run *resent_runs_of(struct broker *b, struct str topic, struct arena *a, size_t *n);
 bool resent_runs(struct broker *b, const struct caller *c, struct str group, struct arena *a, struct resent_run **runs,
                  size_t *n, struct refusal *no);
 bool resent_mark(struct broker *b, const struct caller *c, struct str group, int32_t queue_id, int64_t offset,

@@ -109,7 +109,8 @@ static int print_groups(struct view *v, struct err *err)
                                             {"#Lag", "lag", 14, AS_COUNT},
                                             {"#Topics", "topics", -20},
                                             {NULL, "rate", 1, IS_RARE, "Rate limit"},
-                                            {NULL, "paused", -1, IS_RARE | IS_BAD, "Paused"}};
+                                            {NULL, "paused", -1, IS_RARE | IS_BAD, "Paused"},
+                                            {NULL, "overdueBytes", 1, AS_BYTES | IS_RARE | IS_BAD, "Overdue"}};
     struct output *o = &v->out;
     struct rmq_client *c = &v->client;
     struct str *groups;
@@ -117,6 +118,7 @@ static int print_groups(struct view *v, struct err *err)
     if (rmq_user_groups(c, &groups, &n, err))
         return -1;
     const struct group_config_wrapper all = read_groups(c);
+    int64_t *overdue = need(arena_calloc(&c->arena, (n + 1) * sizeof *overdue));
     output_table(o, "groups", columns, sizeof columns / sizeof columns[0]);
     for (size_t i = 0; i < n; i++) {
         const struct group_config *config =
@@ -128,7 +130,9 @@ static int print_groups(struct view *v, struct err *err)
                      begun ? CELL(rmq_progress_lag(&g.progress).messages) : CELL_UNKNOWN(o));
         print_topics_of(o, c, &g.progress);
         output_cells(o, rate.len ? CELL(rate) : CELL_UNKNOWN(o),
-                     config ? CELL_BOOL(!config->consume_enable) : CELL_UNKNOWN(o));
+                     config ? CELL_BOOL(!config->consume_enable) : CELL_UNKNOWN(o),
+                     begun ? CELL(g.progress.overdue_bytes) : CELL_UNKNOWN(o));
+        overdue[i] = g.progress.overdue_bytes;
     }
     output_table_end(o);
     if (n == 0)
@@ -142,6 +146,9 @@ static int print_groups(struct view *v, struct err *err)
         if (!g->consume_enable)
             output_text(o, "Paused: %.*s\n", STR_ARG(g->name));
     }
+    for (size_t i = 0; i < n; i++)
+        if (overdue[i])
+            output_text(o, "Overdue bytes of %.*s: %lld\n", STR_ARG(groups[i]), (long long)overdue[i]);
     return 0;
 }
 
@@ -163,7 +170,8 @@ int cmd_groups(int argc, char **argv)
     static const struct view_command command = {
         "crocket groups [OPTIONS]",
         "Lists the consumer groups with their connected members, their lag and their topics.\n"
-        "The lag is the number of messages that a group has not consumed yet. \"crocket group GROUP\" shows one group.",
+        "The lag is the number of messages that a group has not consumed yet. Those older than fileReservedTime are overdue:\n"
+        "they stay on the disk until the group reads them or is deleted. \"crocket group GROUP\" shows one group.",
         print_groups};
     return view_run(&command, argc, argv);
 }

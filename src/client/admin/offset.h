@@ -7,6 +7,7 @@
 #include "model/blocker.h"
 #include "model/lag.h"
 #include "model/lag_trend.h"
+#include "model/overdue.h"
 
 struct rmq_queue_progress {
     struct message_queue queue;
@@ -14,7 +15,7 @@ struct rmq_queue_progress {
     struct lag_counts lag;
     int64_t consumed_ms; /* when the last consumed message was stored; 0: unknown */
     int64_t expired;     /* unconsumed messages that were deleted; 0 also from Java's brokers */
-    int64_t reserved_ms; /* retention of the topic, if messages wait and it is longer than that of the log; else 0 */
+    int64_t reserved_ms; /* the topic's own retention, if messages wait; otherwise 0 */
     int64_t waits_ms;    /* age of the oldest message not consumed; 0: there is none, or the broker is Java's */
     struct blocker blocker;
 };
@@ -24,7 +25,8 @@ struct rmq_progress {
     size_t count;
     double tps; /* messages delivered per second */
     struct lag_trend trend;
-    bool lacks_trend; /* from rmq_group_lag: a broker does not measure it, so `trend` is incomplete */
+    bool lacks_trend;      /* from rmq_group_lag: a broker does not measure it, so `trend` is incomplete */
+    int64_t overdue_bytes; /* from rmq_group_lag for all topics: of its unread messages beyond fileReservedTime */
     /* From rmq_group_lag in a standby: the group's topics whose home is another region, and a broker there, or NULL. */
     struct str *elsewhere;
     size_t elsewhere_count;
@@ -81,6 +83,8 @@ struct rmq_broker_progress {
     size_t unread_count;
     struct rmq_dead_letters *dead; /* Java's brokers do not report these either */
     size_t dead_count;
+    struct overdue *overdue; /* nor these */
+    size_t overdue_count;
     struct rmq_progress *groups; /* a group occurs once for each of its topics */
     size_t count;
     size_t

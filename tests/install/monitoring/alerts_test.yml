@@ -57,6 +57,7 @@ tests:
       - { series: 'crocket_refusing_messages{cluster="c", node_id="a", cause="the disk is full"}', values: "1x30" }
       - { series: 'crocket_consumer_missed_messages{cluster="c", consumer_group="g", topic="t", reason="expired"}', values: "3x30" }
       - { series: 'crocket_unread_queue_messages{cluster="c", topic="t"}', values: "3x30" }
+      - { series: 'crocket_consumer_overdue_bytes{cluster="c", node_id="a", consumer_group="g", topic="t"}', values: "3x30" }
       - { series: 'crocket_unacknowledged_discards{cluster="c", node_id="a", reason="damaged"}', values: "1x30" }
       - { series: 'crocket_trouble{cluster="c", node_id="a", trouble="discarded-damaged", text="what", mend="do"}', values: "1x30" }
       - { series: 'crocket_disk_used_ratio{cluster="c", node_id="a"}', values: "0.95x30" }
@@ -83,6 +84,7 @@ tests:
           - { labels: '{alertname="RocketMQMessagesMissed"}', value: 1 }
           - { labels: '{alertname="RocketMQMessagesLost"}', value: 1 }
           - { labels: '{alertname="RocketMQQueuesUnread"}', value: 1 }
+          - { labels: '{alertname="RocketMQMessagesOverdue"}', value: 1 }
           - { labels: '{alertname="RocketMQDiskFills"}', value: 1 }
           - { labels: '{alertname="RocketMQReplicaBehind"}', value: 1 }
           - { labels: '{alertname="RocketMQReplicaMissing"}', value: 1 }
@@ -94,14 +96,14 @@ tests:
   - name: a flood is named at once, and a disk that passes its limit for a moment
     interval: 1m
     input_series:
-      - { series: 'crocket_trouble{cluster="c", node_id="a", instance="a:5557", trouble="disk-will-fill", text="clicks", mend="do"}', values: "_x5 1x9" }
+      - { series: 'crocket_trouble{cluster="c", node_id="a", instance="a:5557", trouble="topic-will-be-refused", text="clicks", mend="do"}', values: "_x5 1x9" }
       - { series: 'crocket_disk_used_ratio{cluster="c", node_id="a"}', values: "0.84x9 0.86 0.84x4" }
     alert_rule_test:
       - { eval_time: 4m, alertname: RocketMQDiskWillFill }
       - eval_time: 5m
         alertname: RocketMQDiskWillFill
         exp_alerts:
-          - exp_labels: { severity: critical, cluster: c, node_id: a, instance: "a:5557" }
+          - exp_labels: { severity: critical, cluster: c, node_id: a, instance: "a:5557", trouble: topic-will-be-refused }
             exp_annotations: { summary: clicks, description: do }
       - { eval_time: 9m, alertname: RocketMQTrouble }
       - { eval_time: 9m, alertname: RocketMQDiskFills }

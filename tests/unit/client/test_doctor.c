@@ -290,8 +290,8 @@ static void what_a_group_will_not_get_is_told(void **state)
                  "{'brokerOffset':9,'consumerOffset':14}}}]}]}"}};
     assert_string_equal(
         DOCTOR(answers),
-        "1 3 messages expired before the consumer group late consumed them: Start its consumers in time, or keep messages for "
-        "longer (fileReservedTime)\n"
+        "1 3 messages expired before the consumer group late consumed them: Start its consumers, which continue at the "
+        "oldest message that is left. Or delete the group: crocket delete group late\n"
         "1 the consumer group early will miss the next 5 messages of topic T: its offset is past the end of a queue: Reset the "
         "group to the end, which also skips the unread messages of the other queues: crocket reset group early --topic T --to end\n");
 }
@@ -314,10 +314,8 @@ static void the_age_of_the_oldest_message_counts(void **state)
     static const struct canned_answer young[] = {ALIVE, ONE_GROUP(",'waitsMs':500000", "")},
                                       old[] = {ALIVE, ONE_GROUP(",'waitsMs':700000", "")},
                                       behind[] = {ALIVE, ONE_GROUP(",'waitsMs':7200000", ""), CONSUMERS},
-                                      expiring[] = {ALIVE,
-                                                    ONE_GROUP(",'waitsMs':7200000", ""),
-                                                    CONSUMERS,
-                                                    {REQ_GET_BROKER_CONFIG, .body = "fileReservedTime=2\n"}};
+                                      expiring[] = {ALIVE, ONE_GROUP(",'waitsMs':7200000,'reservedMs':7200000", ""),
+                                                    CONSUMERS};
     assert_string_equal(DOCTOR(young), "");
     DOCTOR(old);
     assert_non_null(strstr(said, "the consumer group shop is 5 messages behind, and has no connected consumer"));
@@ -326,11 +324,9 @@ static void the_age_of_the_oldest_message_counts(void **state)
     assert_non_null(strstr(said, "consumerStatus -g shop"));
     DOCTOR(expiring);
     assert_non_null(strstr(said, "1 messages that the consumer group shop has not consumed expire in 0 s"));
-    static const struct canned_answer long_lived[] = {ALIVE,
-                                                      ONE_GROUP(",'waitsMs':7200000,'reservedMs':360000000", ""),
-                                                      CONSUMERS,
-                                                      {REQ_GET_BROKER_CONFIG, .body = "fileReservedTime=2\n"}};
-    DOCTOR(long_lived);
+    static const struct canned_answer kept_until_read[] = {
+        ALIVE, ONE_GROUP(",'waitsMs':7200000", ""), CONSUMERS, {REQ_GET_BROKER_CONFIG, .body = "fileReservedTime=2\n"}};
+    DOCTOR(kept_until_read);
     assert_null(strstr(said, "expire in"));
 }
 
@@ -421,6 +417,33 @@ static void new_dead_letters_are_told(void **state)
     assert_non_null(strstr(said, "2 3 messages of consumer group shop became dead letters in the last hour"));
 }
 
+#define OVERDUE(group, kind) "{'group':'" group "','topic':'T','kind':" kind ",'messages':2,'bytes':2048},"
+
+static void lapsed_groups_are_named_and_a_mirror_is_no_group_to_delete(void **state)
+{
+    static const struct canned_answer answers[] = {
+        ALIVE, ONE_GROUP("", ",'overdue':[" OVERDUE("trial", "2") OVERDUE("old", "2")
+                                 OVERDUE("CID_RMQ_SYS_MIRROR_TO_W", "0") "{'kind':9}]")};
+    DOCTOR(answers);
+    assert_non_null(strstr(said, "nothing is kept for them until they read again: old, trial"));
+    assert_non_null(strstr(said, "the mirror CID_RMQ_SYS_MIRROR_TO_W holds 2.0 KiB"));
+    assert_null(strstr(said, "delete group CID"));
+}
+
+static void only_random_names_are_summed_up(void **state)
+{
+    static const struct canned_answer answers[] = {
+        ALIVE, ONE_GROUP("", ",'overdue':[" OVERDUE("shop-mail", "0") OVERDUE("shop-audit", "0")
+                                 OVERDUE("shop-tax", "0") OVERDUE("shop-stock", "0") OVERDUE("shop-v2", "0")
+                                     OVERDUE("job10231", "0") OVERDUE("job10232", "0") OVERDUE("job99107", "0")
+                                         OVERDUE("job4711", "0") OVERDUE("job5a5a", "0") "{'kind':9}]")};
+    DOCTOR(answers);
+    assert_non_null(strstr(said, "5 consumer groups with names like job* have no members"));
+    assert_null(strstr(said, "group job"));
+    assert_null(strstr(said, "shop-*"));
+    assert_non_null(strstr(said, "the consumer group shop-tax holds 2.0 KiB"));
+}
+
 static void a_broker_that_cannot_open_its_ports_says_why(void **state)
 {
     static const struct canned_answer closed[] = {
@@ -508,7 +531,7 @@ static void a_disk_that_gets_full_is_told_by_what_the_broker_does(void **state)
         {"0.74", "a=b\n", ""},
         {"0.76", "a=b\n", "2 the disk of broker alive at HERE is 76 % full: it deletes expired messages at any hour"},
         {"0.86", "a=b\n",
-         "2 the disk of broker alive at HERE is 86 % full: it deletes messages before fileReservedTime"},
+         "2 the disk of broker alive at HERE is 86 % full: it deletes read messages before fileReservedTime"},
         {"0.91", "a=b\n", "0 the disk of broker alive at HERE is 91 % full: it refuses messages"},
         {"0.86", "diskSpaceWarningLevelRatio=80\n",
          "0 the disk of broker alive at HERE is 86 % full: it refuses messages"},
@@ -679,6 +702,8 @@ int main(void)
         cmocka_unit_test(a_lag_that_comes_from_a_limit_is_a_note),
         cmocka_unit_test(a_limit_without_a_lag_is_no_finding),
         cmocka_unit_test(new_dead_letters_are_told),
+        cmocka_unit_test(lapsed_groups_are_named_and_a_mirror_is_no_group_to_delete),
+        cmocka_unit_test(only_random_names_are_summed_up),
         cmocka_unit_test(a_broker_that_cannot_open_its_ports_says_why),
         cmocka_unit_test(controllers_that_have_lost_their_state_are_told),
         cmocka_unit_test(a_replaced_disk_is_one_line),

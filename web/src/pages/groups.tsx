@@ -2,7 +2,7 @@ import type { JSX } from "preact";
 import type { Balance, Effect, Group, GroupItem, GroupQueue, GroupSettings, Holders, Page, Progress } from "../api";
 import { Blocked } from "../blocked";
 import { Change } from "../change";
-import { count, rate, rateLimit, since, time } from "../format";
+import { bytes, count, rate, rateLimit, since, time } from "../format";
 import { History, type Wanted } from "../history";
 import { link, Links, List, Loaded, Name, Table, Tile, useAnswer, type Place } from "../parts";
 import { seesCluster } from "../session";
@@ -14,7 +14,13 @@ import { ControlChanges, ControlFacts, Lanes, memberState } from "./controls";
 const FURTHEST = 5;
 
 function Lag(props: { of: Progress }): JSX.Element {
-  return <>{props.of.growing === true && <small class="growing">{t("growing")}</small>} {count(props.of.lag)}</>;
+  const { growing, overdueBytes, lag } = props.of;
+  return (
+    <>
+      {overdueBytes !== undefined && <><small class="growing">{t("overdue")}: {bytes(overdueBytes)}</small> </>}
+      {growing === true && <small class="growing">{t("growing")}</small>} {count(lag)}
+    </>
+  );
 }
 
 /** A row of the list. nested: it is a lane below its base group. */
@@ -247,6 +253,7 @@ export function GroupPage(props: { name: string }): JSX.Element {
             {group.note !== undefined && <p class={group.queues.length > 0 ? "note" : "remark"}>{group.note}</p>}
             {group.clients.length === 0 && <p class={isStalled(group) ? "note" : "remark"}>{t("No client of this group is connected")}</p>}
             {seesCluster() && <p class="links"><a href={link("discards", { group: group.name })}>{t("Discards")}</a></p>}
+            {group.overdueBytes !== undefined && <p class="note">{t("Overdue messages are older than fileReservedTime. They stay on the disk until this group reads them or is deleted")}</p>}
             <Blocked group={group} />
             <Summary group={group} />
             {group.balance !== undefined && <Open name={group.name} balance={group.balance} />}

@@ -113,6 +113,7 @@ bool doctor_has_own_trouble(const struct look *l)
                  !str_eqz(l->state.pairs[i].key, TROUBLE_KEY "messages-hidden") &&
                  !str_eqz(l->state.pairs[i].key, TROUBLE_KEY "users-off") &&
                  !str_eqz(l->state.pairs[i].key, TROUBLE_KEY "disk-will-fill") &&
+                 !str_eqz(l->state.pairs[i].key, TROUBLE_KEY "topic-will-be-refused") &&
                  !str_eqz(l->state.pairs[i].key, TROUBLE_KEY "disk-other-files") &&
                  !str_eqz(l->state.pairs[i].key, TROUBLE_KEY "disk-large-topics") &&
                  !str_eqz(l->state.pairs[i].key, TROUBLE_KEY "value-ignored") &&

@@ -15,7 +15,6 @@ enum {
     ASKED_MAX = 200,  /* maximum number of groups to check: each needs requests to the masters */
     LONG_MS = 600000, /* a message that has waited for so long is reported */
     BEHIND = 1000,    /* smallest lag to report if the broker does not say how long messages wait, as Java's */
-    RESERVED_H = 72,  /* default of fileReservedTime */
     BLOCKED_MAX = 8,  /* blocked queues to report for one group */
 };
 
@@ -131,14 +130,13 @@ static void check_group(struct doctor *d, struct str group, const struct group_l
         doctor_finds(d, TROUBLE_CONSUMERS_BEHIND, OF(group), OF(lag), OF(doctor_age(age, all->waits_ms)));
 }
 
-/* Adds a queue of a broker that keeps its log for log_ms. */
-static void add_queue(struct group_lag *all, const struct rmq_queue_progress *q, int64_t log_ms)
+/* Only a retention of the topic's own lets unread messages expire. */
+static void add_queue(struct group_lag *all, const struct rmq_queue_progress *q)
 {
-    int64_t reserved_ms = q->reserved_ms > 0 ? q->reserved_ms : log_ms;
-    int64_t left_ms = reserved_ms - q->waits_ms;
+    int64_t left_ms = q->reserved_ms - q->waits_ms;
     all->waits_ms = q->waits_ms > all->waits_ms ? q->waits_ms : all->waits_ms;
     left_ms = left_ms > 0 ? left_ms : 0;
-    if (q->waits_ms && left_ms < reserved_ms / 4 && left_ms < all->expires_ms)
+    if (q->waits_ms && left_ms < q->reserved_ms / 4 && left_ms < all->expires_ms)
         all->expires_ms = left_ms;
     all->expired += q->expired;
     all->behind += q->lag.messages - q->expired;
@@ -164,28 +162,20 @@ static struct group_lag *entry_of(struct doctor *d, struct map *lags, struct str
     return lag;
 }
 
-static int64_t reserved_ms(const struct look *l)
-{
-    int64_t hours = RESERVED_H;
-    str_to_i64(rmq_config_value(l->config, "fileReservedTime"), &hours);
-    return hours * 3600000;
-}
-
-static void add_progress(struct group_lag *lag, const struct rmq_progress *p, int64_t log_ms)
+static void add_progress(struct group_lag *lag, const struct rmq_progress *p)
 {
     if (lag)
         lag_trend_add(&lag->trend, &p->trend);
     for (size_t q = 0; lag && q < p->count; q++)
-        add_queue(lag, &p->queues[q], log_ms);
+        add_queue(lag, &p->queues[q]);
 }
 
 /* A group of which a broker has only offsets counts if another broker has the group. Otherwise it was deleted. */
 static void add_unconfigured(const struct look *l, const struct map *lags)
 {
     const struct rmq_broker_progress *all = &l->progress;
-    int64_t reserved = reserved_ms(l);
     for (size_t k = all->count; k < all->count + all->unconfigured_count; k++)
-        add_progress(map_get(lags, all->groups[k].group), &all->groups[k], reserved);
+        add_progress(map_get(lags, all->groups[k].group), &all->groups[k]);
 }
 
 /* Adds up the lag of each group. Every broker reports a group once for each of its topics. */
@@ -193,9 +183,8 @@ static void add_up(struct doctor *d, struct map *lags)
 {
     for (size_t i = 0; i < d->brokers.count; i++) {
         const struct look *l = &d->brokers.items[i];
-        int64_t reserved = reserved_ms(l);
         for (size_t k = 0; k < l->progress.count; k++)
-            add_progress(entry_of(d, lags, l->progress.groups[k].group), &l->progress.groups[k], reserved);
+            add_progress(entry_of(d, lags, l->progress.groups[k].group), &l->progress.groups[k]);
         for (size_t k = 0; k < l->progress.dead_count; k++) {
             struct group_lag *lag = entry_of(d, lags, l->progress.dead[k].group);
             if (lag)
@@ -234,9 +223,13 @@ static void check_retry_policies(struct doctor *d)
 
 void doctor_checks_groups(struct doctor *d)
 {
-    struct map lags = {0};
+    struct map lags = {0}, summed_up = {0};
     check_retry_policies(d);
     add_up(d, &lags);
+    doctor_checks_overdue(d, &summed_up);
+    for (struct map_slot *s = NULL; (s = map_next(&summed_up, s));)
+        (void)map_del(&lags, s->key);
+    map_free(&summed_up, NULL);
     struct map_slot *all = map_sorted(&lags);
     d->no_memory |= lags.count && all == NULL;
     if (all)

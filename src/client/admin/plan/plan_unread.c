@@ -56,6 +56,11 @@ static void warn_of_topic(struct plan *p)
             "it got messages in the last 5 minutes. Stop its producers first: they may create it again, without its settings");
 }
 
+int64_t plan_unread_of_group(const struct plan *p, struct str topic)
+{
+    return count_unread(p, str_from(p->name), topic);
+}
+
 void plan_warn_of_unread(struct plan *p)
 {
     const struct str name = str_from(p->name);

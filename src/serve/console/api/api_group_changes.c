@@ -88,6 +88,9 @@ int api_delete_group(struct api *a)
         }
     api_changes_end(a);
     api_concerned(a, &group, 1);
+    int64_t unread = plan_unread_of_group(&plan, STR_NULL);
+    if (unread >= 0)
+        jw_ki64(&a->out, "unread", unread);
     int rc = plans_run(&plan, 1, &a->err);
     api_write_warnings(a, &plan);
     return rc;

@@ -105,6 +105,8 @@ void api_write_progress(struct jw *w, const struct rmq_progress *p)
     for (size_t i = 0; i < p->count; i++)
         blocked += p->queues[i].blocker.ms >= BLOCKED_MS;
     jw_ki64(w, "blockedQueues", blocked);
+    if (p->overdue_bytes)
+        jw_ki64(w, "overdueBytes", p->overdue_bytes);
 }
 
 static void write_topics(struct api *a, const struct rmq_progress *p)

@@ -1,5 +1,6 @@
 /* Requests about the progress of consumer groups (offsets, lag, times of the last consumed messages) and about messages
  * that wait for their delivery. */
+#include "broker/admin/backlogs.h"
 #include "broker/admin/balance.h"
 #include "broker/admin/consume_progress.h"
 #include "broker/admin/unread_queues.h"
@@ -66,6 +67,24 @@ static bool write_balance(struct rem_request *rq, const struct consume_stats_req
     return true;
 }
 
+/* group null: of all groups. */
+static bool write_overdue(struct rem_request *rq, struct str group, struct jw *w, struct refusal *no)
+{
+    size_t n;
+    const struct overdue *all = backlogs_overdue(face_of(rq)->broker, group, rq->arena, &n);
+    if (all == NULL)
+        return refuse(no, REFUSED_SYSTEM_ERROR, "out of memory for the overdue messages");
+    if (n == 0)
+        return true;
+    jw_karray(w, "overdue");
+    for (size_t i = 0; i < n; i++)
+        jw_object(w, JW("group", all[i].group), JW("topic", all[i].topic), JW("kind", (int64_t)all[i].kind),
+                  JW("messages", all[i].messages), JW("bytes", all[i].bytes), JW("oldest", all[i].oldest_ms),
+                  JW("members", all[i].members));
+    jw_end_array(w);
+    return true;
+}
+
 static bool handle_progress(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
 {
     const struct consume_stats_req *h = header;
@@ -101,6 +120,8 @@ static bool handle_progress(struct rem_request *rq, const void *header, struct j
             jw_str(w, g.elsewhere[i]);
         jw_end_array(w);
     }
+    if (h->whole_lag && args.topics == NULL && !write_overdue(rq, h->consumer_group, w, no))
+        return false;
     return !h->balance || write_balance(rq, h, w, no);
 }
 
@@ -205,7 +226,7 @@ static bool handle_all_progress(struct rem_request *rq, const void *header, stru
     jw_end_array(w);
     jw_members(w, JW("totalDiff", total.messages), JW("totalInflightDiff", total.in_flight));
     return h->is_order || (write_unconfigured(rq, h->only_behind, w, no) && write_unread(b, rq->arena, w, no) &&
-                           write_dead_letters(b, rq->arena, w, no));
+                           write_dead_letters(b, rq->arena, w, no) && write_overdue(rq, STR_NULL, w, no));
 }
 
 /* ---- times of consumed messages ---- */

@@ -15,7 +15,7 @@ def small_disks(cluster: Cluster) -> None:
         machine.disk.make_in_memory("400m")
 
 
-NO_ROOM = ("disk-will-fill", "RocketMQDiskWillFill", "disk-other-files")  # for the next log file
+NO_ROOM = ("topic-will-be-refused", "disk-will-fill", "RocketMQDiskWillFill", "disk-other-files")  # for the next log file
 SMALL_DISK = Setup(prepare=lambda cluster: cluster[1].disk.make_in_memory("400m"))
 
 

@@ -93,6 +93,7 @@ def mend_pinned_lists(cluster: Cluster) -> None:
 
 
 def leave_long_ago(cluster: Cluster) -> None:
+    cluster.tool("set", "topic", "orders", "--retention", "1h")
     leave(cluster)
     time.sleep(5)  # for messages that the group has not consumed
     cluster.pass_time(50 * 60)
@@ -215,7 +216,7 @@ KINDS = (
     ),
     Kind(
         "messages-expire",
-        "the last consumer of a group ended 50 minutes ago, and messages are kept for an hour",
+        "the last consumer of a group ended 50 minutes ago, and the topic has a retention of an hour",
         ("messages-expire",),
         leave_long_ago,
         "Start its consumers in time",
@@ -225,11 +226,11 @@ KINDS = (
         lasts_s=LONG_S,
     ),
     Kind(
-        "messages-expired",
-        "the last consumer of a group has ended, and its messages expire",
-        ("messages-expired",),
+        "messages-overdue",
+        "the last consumer of a group has ended, and the log files with its messages expire",
+        ("messages-overdue",),
         let_expire,
-        "Start its consumers in time",
+        "Start its consumers",
         return_in_time,
         also=("no-consumer", "lag-grows-no-consumer", "RocketMQNobodyConsumes", "RocketMQConsumersBehind", "RocketMQClockOff"),
         setup=Setup(("fileReservedTime=1",)),
