@@ -10,12 +10,6 @@
 
 struct broker;
 
-enum replica_room {
-    NO_REPLICA_HAS_ROOM,
-    A_REPLICA_HAS_ROOM, /* it is in sync, and its disk is below diskMaxUsedSpaceRatio */
-    REPLICA_ROOM_UNKNOWN,
-};
-
 struct broker_replication {
     void *arg;
     /* These implement the functions of broker.h with the same names. */
@@ -27,8 +21,6 @@ struct broker_replication {
     void (*verify_soon)(void *arg);
     /* Fetches a damaged message from another replica (store_events.other_copy), and blocks. */
     enum read_verdict (*other_copy)(void *arg, int64_t offset, uint8_t *out, size_t size);
-    /* Asks the replicas in sync how full their disks are, and blocks. */
-    enum replica_room (*replica_room)(void *arg);
 };
 
 void broker_set_replication(struct broker *b, const struct broker_replication *r); /* once, before broker_start */

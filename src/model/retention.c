@@ -19,21 +19,27 @@ struct retention_terms retention_terms_of(const struct topic_config *c)
                                     str_starts(c->name, STR_LIT("%DLQ%"))};
 }
 
-int64_t retention_promised_ms(struct retention_terms t, const struct retention_defaults *d)
+int64_t retention_own_ms(struct retention_terms t, const struct retention_defaults *d)
 {
     if (t.own_ms >= 0)
         return t.own_ms;
-    if (d->is_tiered && t.tier_hours >= 0)
-        return hours_in_ms(t.tier_hours);
-    return t.has_dead_letters && d->keeps_dead_letters ? RETENTION_DEAD_LETTER_MS : 0;
+    return d->is_tiered && t.tier_hours >= 0 ? hours_in_ms(t.tier_hours) : -1;
+}
+
+int64_t retention_promised_ms(struct retention_terms t, const struct retention_defaults *d)
+{
+    int64_t own_ms = retention_own_ms(t, d);
+    if (own_ms >= 0)
+        return own_ms;
+    return t.has_dead_letters ? RETENTION_FOR_EVER : 0;
 }
 
 int64_t retention_kept_ms(struct retention_terms t, const struct retention_defaults *d)
 {
     if (t.own_ms >= 0)
         return t.own_ms;
-    int64_t in_tier = d->is_tiered && t.tier_hours < 0 ? hours_in_ms(d->tier_hours) : 0;
-    return longer(retention_promised_ms(t, d), longer(in_tier, d->log_ms));
+    int64_t in_tier = d->is_tiered ? hours_in_ms(t.tier_hours < 0 ? d->tier_hours : t.tier_hours) : 0;
+    return longer(in_tier, d->log_ms);
 }
 
 int64_t retention_cutoff(int64_t kept_ms, int64_t now_ms)

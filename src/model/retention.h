@@ -1,6 +1,7 @@
 /*
- * The rule that decides whether a message may go, for brokers and tools: retention_kept_ms says for how long a topic keeps
- * its messages, and retention_may_go whether that time has passed. model/topic_retention.h has the attributes.
+ * The times of retention, for brokers and tools: retention_kept_ms says for how long a topic keeps its read messages, and
+ * retention_may_go whether that time has passed. Unread messages stay beyond it, unless the topic has a time of its own
+ * (docs/adr/0033). model/topic_retention.h has the attributes.
  *
  * Thread-safe.
  */
@@ -9,8 +10,7 @@
 
 #include "model/topic_retention.h"
 
-#define RETENTION_FOR_EVER       (INT64_MAX / 2) /* also for a time that is unknown; it can be added to a time */
-#define RETENTION_DEAD_LETTER_MS (INT64_C(14) * 24 * 3600 * 1000)
+#define RETENTION_FOR_EVER (INT64_MAX / 2) /* also for a time that is unknown; it can be added to a time */
 
 /* What a topic's name and attributes say. */
 struct retention_terms {
@@ -21,17 +21,18 @@ struct retention_terms {
 
 /* What a broker does for topics without a time of their own. */
 struct retention_defaults {
-    int64_t log_ms;          /* fileReservedTime */
-    bool is_tiered;          /* tieredStoreEnable */
-    int64_t tier_hours;      /* tieredStoreFileReservedTime */
-    bool keeps_dead_letters; /* for RETENTION_DEAD_LETTER_MS; false in a store that an older release created */
+    int64_t log_ms;     /* fileReservedTime */
+    bool is_tiered;     /* tieredStoreEnable */
+    int64_t tier_hours; /* tieredStoreFileReservedTime */
 };
 
 struct retention_terms retention_terms_of(const struct topic_config *c);
-/* Returns for how long a broker delivers the messages of a topic, wherever it stores them. */
+/* Returns the time that the topic has of its own, after which its messages go whether they are read or not; -1: none. */
+int64_t retention_own_ms(struct retention_terms t, const struct retention_defaults *d);
+/* Returns for how long a broker delivers the read messages of a topic, wherever it stores them. */
 int64_t retention_kept_ms(struct retention_terms t, const struct retention_defaults *d);
-/* Returns the part of that which the topic itself asks for, consumed or not: its own time, or that of dead letters.
- * 0: only the broker's defaults keep its messages. */
+/* Returns what the topic itself asks for, whatever its groups have read: its own time, or RETENTION_FOR_EVER for dead letters,
+ * which stay until they are resent or purged. 0: only the broker's defaults keep its read messages. */
 int64_t retention_promised_ms(struct retention_terms t, const struct retention_defaults *d);
 
 /* Returns the store time before which messages may go. A negative kept_ms is for ever, too. */

@@ -1,5 +1,6 @@
 #include "store/census.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/array.h"
@@ -13,6 +14,8 @@
 
 enum {
     COARSE = 8,
+    FINE_SAMPLES = 50,       /* the newest ones */
+    ORIGIN_SAMPLES = 8,      /* of the copies of a queue of retries or dead letters */
     WAITS_MS = 60000,        /* for how long a half message or the copy of a popped one is taken to wait */
     ANEW_PARTS = 70,         /* of the disk: what one log may have twice, because it was stored anew ahead of time */
     HIDDEN_LEAST_PARTS = 32, /* of the log */
@@ -21,24 +24,42 @@ enum {
 
 struct log_sample {
     int64_t offset, time;
-    uint64_t topic;                     /* hash; for a message that waits, of the topic for which it does */
+    char topic[DERIVED_NAME_MAX + 1];   /* for which it counts: that of its producer */
     const struct cq *queue, *read_from; /* they differ for a message of a lite topic */
     int64_t queue_offset, read_offset;
     int64_t due_ms; /* for a message that waits; otherwise 0 */
-    bool is_copy;   /* the broker has stored it anew */
     /* As of the last census. */
     bool is_in_closed_file;
-    bool is_cleared; /* it is not due, but the broker has stored it anew or discarded it */
+    bool is_cleared; /* it is not due, but the broker has stored it anew */
     enum stored_as state;
 };
 
 /* ---- sampling ---- */
 
+/* Returns the topic from which a retry or dead letter came, and otherwise `topic`, in which the message is or will be. */
+static struct str origin_of(struct store *s, struct str topic, struct str properties)
+{
+    if (!topic_is_derived(topic))
+        return topic;
+    struct str origin = msg_property(properties, STR_LIT(MSG_PROP_RETRY_TOPIC));
+    if (origin.len)
+        return origin;
+    for (struct str group = STR_NULL; retry_topic_next_split(topic, &group, &origin) != POP_NORMAL;)
+        if (store_queue(s, origin, 0, false))
+            return origin;
+    return topic;
+}
+
+static void count_for(struct log_sample *x, struct store *s, struct str topic, struct str properties)
+{
+    snprintf(x->topic, sizeof x->topic, "%.*s", STR_ARG(origin_of(s, topic, properties)));
+}
+
 static struct log_sample sample_of(struct store *s, const struct msg *m)
 {
     const struct cq *q = store_queue(s, m->topic, m->queue_id, false);
-    struct log_sample out = {m->physical_offset, m->store_time,  str_hash(m->topic), q, q,
-                             m->queue_offset,    m->queue_offset};
+    struct log_sample out = {m->physical_offset, m->store_time, "", q, q, m->queue_offset, m->queue_offset};
+    count_for(&out, s, m->topic, m->properties);
     struct msg_multi multi;
     struct str light, parent, name;
     int64_t offset;
@@ -52,19 +73,16 @@ static struct log_sample sample_of(struct store *s, const struct msg *m)
     struct msg_view popped;
     if (str_starts(m->topic, STR_LIT(REVIVE_LOG_PREFIX)) &&
         msg_decode((const uint8_t *)m->body.ptr, m->body.len, &popped) == MSG_OK) {
-        out.topic = str_hash(popped.m.topic);
+        count_for(&out, s, popped.m.topic, popped.m.properties);
         out.due_ms = m->store_time + WAITS_MS;
-        out.is_copy = true;
     }
     if (!topic_holds_waiting(m->topic))
         return out;
     int64_t delay = store_delay_of(s, m->topic, m->properties);
-    out.topic = str_hash(msg_property(m->properties, STR_LIT(MSG_PROP_REAL_TOPIC)));
+    count_for(&out, s, msg_property(m->properties, STR_LIT(MSG_PROP_REAL_TOPIC)), m->properties);
     out.due_ms = m->store_time + (delay < 0 ? WAITS_MS : delay);
     if (str_eqz(m->topic, TIMER_TOPIC))
         (void)str_to_i64(msg_property(m->properties, STR_LIT(MSG_PROP_TIMER_OUT_MS)), &out.due_ms);
-    out.is_copy = msg_property(m->properties, STR_LIT(MSG_PROP_TIMER_ROLL_TIMES)).len ||
-                  msg_property(m->properties, STR_LIT(MSG_PROP_PREPARED_OFFSET)).len;
     return out;
 }
 
@@ -80,7 +98,7 @@ static void sample_log(struct log_samples *l, struct store *s, int64_t disk_size
         /* Equal distances could always hit the same message of a pattern. */
         uint64_t jitter = ((uint64_t)l->next * UINT64_C(0x9E3779B97F4A7C15) >> 24) % (uint64_t)l->stride;
         /* Old files are not in memory, and the disk is busy: there one read stands for several samples. */
-        if (end - l->next > l->stride * CENSUS_NEWEST && l->n % COARSE) {
+        if (end - l->next > l->stride * FINE_SAMPLES && l->n % COARSE) {
             l->items[l->n] = l->items[l->n - 1];
             l->n++;
         } else if (store_record_around(s, l->next + (int64_t)jitter, &record, &v)) {
@@ -96,37 +114,86 @@ static void sample_log(struct log_samples *l, struct store *s, int64_t disk_size
 
 /* ---- counting ---- */
 
-struct holding *census_find(const struct map *topics, uint64_t hash)
+/* The copies of a queue of retries or dead letters that are still owed. */
+struct failed_copies {
+    const struct cq *q;
+    int64_t from, to, bytes;
+};
+
+struct counting {
+    struct census *census;
+    struct store *store;
+    int64_t stride;
+    struct map sampled; /* the topics that the samples have met */
+    struct map failed;  /* address of a queue -> struct failed_copies */
+};
+
+/* Returns NULL when out of memory, and the census then counts as missing. */
+static struct holding *holding_of(struct counting *c, struct str topic)
 {
-    return map_get(topics, str_make(&hash, sizeof hash));
+    struct holding *t = map_value(&c->census->topics, topic, sizeof *t);
+    if (t == NULL)
+        c->census->offsets = OFFSETS_UNKNOWN;
+    return t;
 }
 
 /* is_closed: the bytes can be deleted. */
-static void add(struct census *c, uint64_t topic, enum stored_as state, int64_t bytes, int64_t time, bool is_closed)
+static void add(struct counting *c, struct str topic, enum stored_as state, int64_t bytes, bool is_closed)
 {
     if (state == STORED_SPARE) {
-        c->spare += is_closed ? bytes : 0;
+        c->census->spare += is_closed ? bytes : 0;
         return;
     }
-    struct holding *t = map_value(&c->topics, str_make(&topic, sizeof topic), sizeof *t);
-    if (t == NULL) {
-        c->offsets = OFFSETS_UNKNOWN;
+    struct holding *t = holding_of(c, topic);
+    if (t == NULL)
         return;
+    if (state == STORED_UNREAD) {
+        t->unread += bytes;
+    } else if (state == STORED_WAITING) {
+        t->waiting += bytes;
+    } else if (state == STORED_PROMISED) {
+        t->promised += bytes;
+    } else {
+        t->read += bytes;
+        t->freeable += is_closed ? bytes : 0;
     }
-    t->stored += bytes;
-    if (state == STORED_READ) {
-        t->read += is_closed ? bytes : 0;
-        return;
-    }
-    t->held += bytes;
-    t->backlog += state == STORED_UNREAD ? bytes : 0;
-    t->waiting += state == STORED_WAITING ? bytes : 0;
-    t->byte_ms += (double)bytes * (double)max_i64(c->now_ms - time, 0);
 }
 
-static void add_copies(void *census, struct str topic, enum stored_as state, int64_t bytes, int64_t time)
+static void add_failed(struct counting *c, struct str origin, int64_t bytes)
 {
-    add(census, str_hash(topic), state, bytes, time, true);
+    struct holding *t = holding_of(c, origin);
+    if (t)
+        t->failed += bytes;
+}
+
+static void add_copies(void *counting, const struct kept_copies *k)
+{
+    struct counting *c = counting;
+    bool has_failed = k->state == STORED_UNREAD && topic_is_derived(k->topic);
+    const struct cq *q = has_failed ? store_queue(c->store, k->topic, k->queue_id, false) : NULL;
+    struct failed_copies *f = q ? map_value(&c->failed, str_make(&q, sizeof(const struct cq *)), sizeof *f) : NULL;
+    if (f)
+        *f = (struct failed_copies){q, f->q ? min_i64(f->from, k->from) : k->from, max_i64(f->to, k->to),
+                                    f->bytes + k->bytes};
+    else
+        add(c, k->topic, k->state, k->bytes, true);
+}
+
+/* A part does not say from which topics its retries and dead letters came, so some of them are read. That is left out for
+ * queues that are too small to matter. */
+static void add_failed_copies(struct counting *c, const struct failed_copies *f)
+{
+    struct cq *q = store_queue(c->store, cq_topic(f->q), cq_id(f->q), false);
+    struct buf record = {0};
+    for (int i = 0; i < ORIGIN_SAMPLES; i++) {
+        struct msg_view v;
+        int64_t offset = f->from + (f->to - f->from) * i / ORIGIN_SAMPLES;
+        buf_clear(&record);
+        bool is_read = f->bytes >= c->stride && store_read_message(c->store, q, offset, &record, &v) == READ_FOUND;
+        add_failed(c, is_read ? origin_of(c->store, v.m.topic, v.m.properties) : cq_topic(q),
+                   f->bytes / ORIGIN_SAMPLES);
+    }
+    buf_free(&record);
 }
 
 static bool is_hidden(struct store *s, const struct log_sample *x)
@@ -142,74 +209,73 @@ static enum stored_as state_of(struct store *s, const struct log_sample *x, int6
         return STORED_SPARE;
     if (x->due_ms)
         return x->due_ms > now_ms && !x->is_cleared ? STORED_WAITING : STORED_SPARE;
-    return k && x->read_from ? k->state_of(k->arg, x->read_from, x->read_offset) : STORED_SPARE;
+    return k && x->read_from ? k->state_of(k->arg, x->read_from, x->read_offset, x->time) : STORED_SPARE;
 }
-
-struct unsampled {
-    struct census *census;
-    const struct map *sampled;
-    int64_t stride;
-};
 
 /* Thousands of topics that the samples miss must not all count as small. */
 static void add_unsampled(void *arg, struct cq *q)
 {
-    const struct unsampled *u = arg;
+    struct counting *c = arg;
     struct store_entry last = {.size = USUAL_RECORD};
-    uint64_t hash = str_hash(cq_topic(q));
     int64_t entries = cq_end(q) - cq_first(q);
-    if (entries <= 0 || msg_is_lmq(cq_topic(q)) || map_get(u->sampled, str_make(&hash, sizeof hash)))
+    if (entries <= 0 || msg_is_lmq(cq_topic(q)) || map_get(&c->sampled, cq_topic(q)))
         return;
     (void)cq_read(q, cq_end(q) - 1, &last, 1, false);
-    add(u->census, hash, STORED_READ, min_i64(entries * max_i64(last.size, 0), u->stride), 0, false);
+    add(c, cq_topic(q), STORED_READ, min_i64(entries * max_i64(last.size, 0), c->stride), false);
+}
+
+static void add_sample(struct counting *c, struct log_sample *x)
+{
+    const struct str topic = str_from(x->topic);
+    if (x->state == STORED_UNREAD && topic_is_derived(cq_topic(x->queue)))
+        add_failed(c, topic, c->stride);
+    else
+        add(c, topic, x->state, c->stride, x->is_in_closed_file);
+    if (x->offset >= clog_min(c->store->log))
+        (void)map_put(&c->sampled, topic, x, NULL);
 }
 
 void census_take(struct census *c, struct log_samples *l, struct store *s, int64_t disk_size)
 {
     const struct store_keeper *k = s->cleaner.keeper;
-    struct map sampled = {0};
     int closed = 0, hidden = 0;
     sample_log(l, s, disk_size);
-    int64_t end = clog_max(s->log), open_file = end - end % clog_segment_size(s->log);
+    struct counting counting = {c, s, l->stride};
+    int64_t now_ms = s->fs->now_ms(s->fs), end = clog_max(s->log), open_file = end - end % clog_segment_size(s->log);
     int64_t cleared = s->cleaner.cleared - s->cleaner.cleared % clog_segment_size(s->log);
-    *c = (struct census){.now_ms = s->fs->now_ms(s->fs), .offsets = k ? k->update_offsets(k->arg) : OFFSETS_KNOWN};
-    for (size_t i = l->n; i-- > 0;) {
+    *c = (struct census){.offsets = k ? k->update_offsets(k->arg) : OFFSETS_KNOWN};
+    for (size_t i = 0; i < l->n; i++) {
         struct log_sample *x = &l->items[i];
         x->is_in_closed_file = x->offset >= clog_min(s->log) && x->offset < open_file;
-        x->is_cleared = x->due_ms > c->now_ms && x->offset < cleared;
-        x->state = state_of(s, x, c->now_ms);
-        add(c, x->topic, x->state, l->stride, x->time, x->is_in_closed_file);
-        if (x->offset >= clog_min(s->log))
-            (void)map_put(&sampled, str_make(&x->topic, sizeof x->topic), x, NULL);
+        x->is_cleared = x->due_ms > now_ms && x->offset < cleared;
+        x->state = state_of(s, x, now_ms);
+        add_sample(&counting, x);
         closed += x->is_in_closed_file;
         hidden += x->is_in_closed_file && is_hidden(s, x);
-        if (!x->is_copy && x->time > c->now_ms - ROOM_NEWEST_MS && c->n_newest < CENSUS_NEWEST)
-            c->newest[c->n_newest++] = (struct new_sample){x->time, l->stride, x->topic};
     }
     c->has_hidden = hidden * HIDDEN_LEAST_PARTS > closed;
     if (k) {
-        store_each_queue(s, add_unsampled, &(struct unsampled){c, &sampled, l->stride});
-        k->each_copy(k->arg, add_copies, c);
+        store_each_queue(s, add_unsampled, &counting);
+        k->each_copy(k->arg, add_copies, &counting);
     }
-    map_free(&sampled, NULL);
+    for (struct map_slot *slot = NULL; (slot = map_next(&counting.failed, slot));)
+        add_failed_copies(&counting, slot->value);
+    map_free(&counting.sampled, NULL);
+    map_free(&counting.failed, free);
 }
 
 /* ---- what a verdict means for the log ---- */
 
-static bool goes_with_its_file(const struct log_sample *x, const struct map *judged, unsigned keep, bool discards)
+static bool goes_with_its_file(const struct log_sample *x, const struct map *judged, bool keeps_small)
 {
-    const struct holding *t = census_find(judged, x->topic);
-    if (x->state == STORED_WAITING || x->is_cleared)
-        return discards && t && t->loses_waiting;
-    if (x->state == STORED_SPARE || t == NULL)
-        return x->state == STORED_SPARE;
-    if (t->pays && keep & KEEP_NO_PAYER)
-        return true;
-    return x->state == STORED_READ && !(t->is_small && keep & KEEP_SMALL);
+    if (x->state != STORED_READ)
+        return x->state == STORED_SPARE && !x->is_cleared;
+    const struct holding *t = map_get(judged, str_from(x->topic));
+    return t && !(t->is_small && keeps_small);
 }
 
 /* What was stored anew does not count as freed, or storing anew would be a reason to go on with it. */
-struct log_prospect census_prospect(const struct log_samples *l, const struct map *judged, unsigned keep, bool discards)
+struct log_prospect census_prospect(const struct log_samples *l, const struct map *judged, bool keeps_small)
 {
     struct log_prospect p = {.clear_limit = INT64_MAX};
     int closed = 0, freed = 0, anew = 0;
@@ -218,7 +284,7 @@ struct log_prospect census_prospect(const struct log_samples *l, const struct ma
             continue;
         closed++;
         p.has_cleared |= x->is_cleared;
-        if (goes_with_its_file(x, judged, keep, discards))
+        if (goes_with_its_file(x, judged, keeps_small))
             freed++;
         else if ((x->state == STORED_WAITING || x->is_cleared) && anew++ == CENSUS_SAMPLES / ANEW_PARTS)
             p.clear_limit = x->offset;

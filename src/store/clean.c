@@ -3,6 +3,7 @@
 #include "base/minmax.h"
 #include "base/str.h"
 #include "model/disk_limits.h"
+#include "store/room_rule.h"
 
 /* Parts of the disk. */
 #define OVERRUN         0.04 /* brokers that begin their files together pass both limits before one file can be deleted */
@@ -72,6 +73,30 @@ bool clean_is_expired(const struct clean_rules *rules, const struct clean_state 
     if (clean_lacks_room(rules, state) || state->log_ratio < 0 || state->queue_ratio < 0)
         return true;
     return state->share_ratio > 0 ? state->share_ratio > used : is_above(state, used);
+}
+
+/* Each store has an open log file and the next one, whose space cannot be freed whatever they contain. Where read messages
+ * never go early, the limit is that at which all sends are refused. */
+int64_t clean_capacity(const struct clean_rules *rules, const struct clean_state *state)
+{
+    double limit =
+        rules->may_force ? disk_limit_oldest(rules->forcibly_percent) : disk_limit_refuses(rules->warning_percent);
+    return (int64_t)((double)state->size * limit) - state->foreign - 2 * state->stores * state->file_size;
+}
+
+int64_t clean_share_capacity(const struct clean_rules *rules, const struct clean_state *state)
+{
+    return (int64_t)((double)state->share * rules->share_forcibly);
+}
+
+bool clean_may_refuse(const struct clean_rules *rules, const struct clean_state *state)
+{
+    if (state->size <= 0)
+        return false;
+    int64_t in_share = (int64_t)((double)state->share * state->share_ratio);
+    if (state->share && room_may_refuse(in_share + state->coming, clean_share_capacity(rules, state)))
+        return true;
+    return state->replica_is_full || room_may_refuse(state->stored + state->coming, clean_capacity(rules, state));
 }
 
 int64_t clean_soon_needed(const struct clean_rules *rules, const struct clean_state *state)

@@ -16,7 +16,7 @@ struct clean_rules {
     const char *delete_when; /* hours of the day at which expired files are deleted, separated by ';' */
     int64_t reserved_hours;
     int max_used_percent, forcibly_percent, warning_percent;
-    bool may_force;        /* cleanFileForciblyEnable: messages may be deleted regardless of their age */
+    bool may_force;        /* cleanFileForciblyEnable: read messages may be deleted before they expire */
     int files_max;         /* maximum number of files deleted in one round of cleaning */
     int pause_ms;          /* pause in ms between two removals */
     double share_forcibly; /* used part of the broker's share, 0 to 1, above which it lacks room */
@@ -34,12 +34,17 @@ struct clean_state {
     int64_t total, usable; /* bytes of the log's disk */
     int64_t file_size;     /* of a log file */
     int64_t size;          /* of the disks of all its folders */
+    int64_t foreign;       /* used on those disks, but not by log files or copies */
+    int64_t stored;        /* by the messages of all stores on the disk */
+    int64_t stores;        /* on the disk */
+    int64_t share;         /* the broker's share of `size`; 0: it has none */
     int64_t other_bytes;   /* used on the log's disk, but not by log files or copies */
     int64_t unreleased;    /* bytes that were deleted, and that the disk does not show as free */
     int64_t coming;        /* bytes that its logs will take in the next seconds */
     bool no_room;          /* the next commit log file could not be created */
     bool is_futile;        /* so much is unreleased that deleting frees no space */
     bool is_tight;         /* after one more file, the copies of another one might not fit */
+    bool replica_is_full;  /* a replica of a store on the disk has told its room */
     bool is_exact;         /* the ratios show a deletion at once */
 };
 
@@ -51,8 +56,13 @@ bool clean_is_hour(const char *delete_when, int hour);
 bool clean_is_expired(const struct clean_rules *rules, const struct clean_state *state, int64_t mtime);
 bool clean_disk_lacks_room(const struct clean_rules *rules, const struct clean_state *state);
 bool clean_lacks_room(const struct clean_rules *rules, const struct clean_state *state); /* the disk, or the share */
-/* Returns whether the disk, or the share, is so full that held messages (room_rule.h) may go for a new log file. */
+/* Returns whether the disk, or the share, is so full that small topics give up their read messages for a new log file. */
 bool clean_may_force(const struct clean_rules *rules, const struct clean_state *state);
+/* These return the bytes that protected messages may take of the disk, and of the broker's share (room_rule.h). */
+int64_t clean_capacity(const struct clean_rules *rules, const struct clean_state *state);
+int64_t clean_share_capacity(const struct clean_rules *rules, const struct clean_state *state);
+/* Returns whether so much is stored that a topic may have to be refused in the next seconds. */
+bool clean_may_refuse(const struct clean_rules *rules, const struct clean_state *state);
 /* Returns how many bytes have to be freed in the next seconds, as the logs grow. */
 int64_t clean_soon_needed(const struct clean_rules *rules, const struct clean_state *state);
 /* Returns whether messages have to be refused. makes_room: cleaning is about to free some space. */

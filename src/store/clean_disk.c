@@ -11,7 +11,7 @@
 enum {
     TURN_MS = 10000,    /* for how long the others wait for a store whose turn it is */
     RELEASE_MS = 10000, /* for how long readers or the file system may hold the space of a deleted file */
-    /* If the space is not released, held messages stay for so long, and for twice as long after each further try. */
+    /* If the space is not released, small topics keep their messages for so long, and for twice as long after each further try. */
     FIRST_PAUSE_MS = 60000,
 };
 
@@ -70,7 +70,8 @@ int clean_disk_join(struct store *s, struct err *err)
         free(m);
         return err_sys(err, ENOMEM, "cannot open the store");
     }
-    *m = (struct disk_member){.disk = d, .store = s, .seen_end = clog_max(s->log), .offer.source = ROOM_NONE};
+    *m = (struct disk_member){
+        .disk = d, .store = s, .room = ROOM_UNLIMITED, .seen_end = clog_max(s->log), .offer.source = ROOM_NONE};
     s->cleaner.member = m;
     s->cleaner.prepared_in = m->seen_end / clog_segment_size(s->log);
     set_member(m, true);
@@ -133,9 +134,11 @@ void clean_disk_need_room(struct store *s)
 
 /* Sums over the stores of a disk, in bytes. */
 struct disk_sums {
-    int64_t closed_files, files, copies;
+    int64_t closed_files, files, logs, copies;
     int64_t coming;     /* the files that will be created within AHEAD_MS */
     uint64_t deletions; /* as in struct shared_disk */
+    int64_t stores;
+    bool has_replica_room;
 };
 
 static struct disk_sums sums_of(const struct store *of)
@@ -150,6 +153,9 @@ static struct disk_sums sums_of(const struct store *of)
         sums.coming += (clog_max(s->log) % size + m->growth) / size * size;
         sums.copies += k ? k->bytes : 0;
         sums.files += (int64_t)clog_files(s->log) * size;
+        sums.logs += clog_max(s->log) - clog_min(s->log);
+        sums.stores++;
+        sums.has_replica_room |= clean_disk_replica_room(m) != ROOM_UNLIMITED;
     }
     pthread_mutex_unlock(&d->lock);
     return sums;
@@ -159,10 +165,11 @@ bool clean_disk_is_due(struct store *s)
 {
     struct disk_member *m = s->cleaner.member;
     int64_t now = clock_mono_ms(), end = clog_max(s->log), left_ms = max_i64(AHEAD_MS - (now - m->seen_ms), 0);
+    bool is_first = m->seen_ms == 0; /* the disk may have been full before the start */
     m->growth = m->growth * left_ms / AHEAD_MS + max_i64(end - max_i64(m->seen_end, clog_min(s->log)), 0);
     m->seen_end = end;
     m->seen_ms = now;
-    return atomic_exchange(&m->is_due, false) || sums_of(s).coming > 0;
+    return atomic_exchange(&m->is_due, false) || is_first || sums_of(s).coming > 0;
 }
 
 bool clean_disk_lacks_next_file(struct store *s)
@@ -181,11 +188,12 @@ bool clean_disk_lacks_next_file(struct store *s)
 }
 
 /* Measures the commit log folder with the lowest usage, by which Java's rules also decide: a full folder gets no new file
- * while another one has room. Returns the size of all folders' disks. */
+ * while another one has room. Returns the bytes that are used on the disks of all folders. */
 static int64_t measure_log(struct store *s, int forcibly_percent, struct clean_state *state)
 {
     const struct clog_dirs *dirs = clog_dirs(s->log);
-    int64_t all = 0;
+    int64_t used = 0;
+    state->size = 0;
     state->log_ratio = -1;
     for (size_t i = 0; i < dirs->count; i++) {
         struct clog_dir *dir = &dirs->items[i];
@@ -195,14 +203,15 @@ static int64_t measure_log(struct store *s, int forcibly_percent, struct clean_s
         double ratio = s->fs->space(s->fs, dir->path, &total, &usable) ? -1 : clean_ratio(total, usable);
         clog_dir_set_full(dir, ratio > disk_limit_oldest(forcibly_percent));
         clog_dir_set_failed(dir, false); /* files may be created in this folder again */
-        all += ratio < 0 ? 0 : total;
+        state->size += ratio < 0 ? 0 : total;
+        used += ratio < 0 ? 0 : total - usable;
         if (ratio >= 0 && (state->log_ratio < 0 || ratio < state->log_ratio)) {
             state->log_ratio = ratio;
             state->total = total;
             state->usable = usable;
         }
     }
-    return all;
+    return used;
 }
 
 static bool has_one_disk(const struct store *s)
@@ -248,7 +257,7 @@ void clean_disk_measure(struct store *s, const struct clean_rules *rules, struct
     const struct disk_sums sums = sums_of(s);
     int64_t shares = s->conf.replicasPerDiskPartition;
     state->file_size = clog_segment_size(s->log);
-    state->size = measure_log(s, rules->forcibly_percent, state);
+    int64_t used = measure_log(s, rules->forcibly_percent, state);
     state->no_room = clean_disk_lacks_next_file(s);
     state->coming = sums.coming;
     state->other_bytes = state->total - state->usable - sums.files - sums.copies;
@@ -257,23 +266,27 @@ void clean_disk_measure(struct store *s, const struct clean_rules *rules, struct
     /* Space that is not released yet counts as free, or the next file would go for nothing. */
     if (follow_release(s, &sums, state) && state->is_exact && state->unreleased) {
         usable = min_i64(usable + state->unreleased, state->total);
+        used = state->total - usable;
         state->log_ratio = clean_ratio(state->total, usable);
         state->no_room &= !disk_fits_log_file(state->total, usable, state->file_size);
     }
+    state->foreign = max_i64(used - sums.files - sums.copies, 0);
+    state->stored = sums.logs + sums.copies;
+    state->stores = sums.stores;
+    state->replica_is_full = sums.has_replica_room;
     state->is_tight = k && state->is_exact && usable < 2 * state->file_size;
     state->queue_ratio = state->is_exact ? state->log_ratio : clean_disk_ratio(s->fs, s->conf.storePathRootDir);
     int64_t own = clog_max(s->log) - clog_min(s->log) + (k ? k->bytes : 0);
-    state->share_ratio = shares > 1 && state->size > 0 ? (double)own * (double)shares / (double)state->size : 0;
+    state->share = shares > 1 ? state->size / shares : 0;
+    state->share_ratio = state->share ? (double)own / (double)state->share : 0;
 }
 
-int store_room_for_copy(struct store *s, int64_t size, int64_t unread)
+int store_room_for_copy(struct store *s, int64_t size)
 {
     int64_t total, usable;
     bool may_force = s->conf.cleanFileForciblyEnable;
     clean_disk_wake(s);
     if (s->fs->space(s->fs, s->conf.storePathRootDir, &total, &usable) || sums_of(s).closed_files < size)
-        return -ENOSPC;
-    if (unread && may_force && s->cleaner.member->kept_backlog + unread > total / ROOM_QUARTER)
         return -ENOSPC;
     if (usable > size && clean_ratio(total, usable - size) < disk_limit_refuses(s->conf.diskSpaceWarningLevelRatio))
         return 0;
@@ -293,16 +306,14 @@ static bool has_to_wait(const struct disk_member *own, struct disk_member *other
 {
     int64_t now = clock_mono_ms(), order = compare_offers(&other->offer, &own->offer);
     bool goes_before = order ? order < 0 : other->lacks_since < own->lacks_since;
-    /* Before a topic that does not flood loses messages, all stores have looked again for something better. */
-    bool is_costly = own->offer.is_costly;
-    if (other->offered_at >= (is_costly ? own->changed_at : own->lacks_since) && !goes_before)
+    if (other->offered_at >= own->lacks_since && !goes_before)
         return false;
     if (other->turn_ms == 0) {
         other->turn_ms = now;
         other->turn_ratio = ratio;
     }
     /* A store that waits for its broker, or copies a file, must not let the disk run full. */
-    return is_costly || (now - other->turn_ms < TURN_MS && ratio < other->turn_ratio + TURN_GROWTH);
+    return now - other->turn_ms < TURN_MS && ratio < other->turn_ratio + TURN_GROWTH;
 }
 
 bool clean_disk_offer(struct store *s, const struct clean_state *state, const struct room_offer *offer)
@@ -313,7 +324,7 @@ bool clean_disk_offer(struct store *s, const struct clean_state *state, const st
     bool is_turn = offer != NULL, is_new = offer && own->lacks_since == 0;
     uint64_t before = own->offered_at;
     own->offered_at = ++d->offers;
-    if (is_new || compare_offers(&own->offer, &next) || own->offer.is_costly != next.is_costly)
+    if (is_new || compare_offers(&own->offer, &next))
         own->changed_at = d->offers;
     own->offer = next;
     if (is_new || offer == NULL)

@@ -9,12 +9,10 @@
 #include "base/err.h"
 #include "store/clean.h"
 #include "store/retention.h"
-#include "store/room_rule.h"
 
 struct room_offer {
     enum room_source source;
-    int64_t time;   /* of the file or part */
-    bool is_costly; /* a topic that does not flood loses held messages */
+    int64_t time; /* of the file or part */
 };
 
 /* What the rule means for one store. */
@@ -37,9 +35,11 @@ bool clean_disk_is_due(struct store *s);
 bool clean_disk_lacks_next_file(struct store *s); /* for lack of space, and not because the disk is broken */
 /* Sets the members of *state that are about space. */
 void clean_disk_measure(struct store *s, const struct clean_rules *rules, struct clean_state *state);
-/* Counts what the store has, and judges the disk. is_forced: held messages may be deleted now. */
+/* Counts what the store has, judges the disk, and tells the broker whom to refuse. is_forced: the read messages of small
+ * topics may be deleted now. */
 struct disk_verdict clean_disk_judge(struct store *s, const struct clean_rules *rules, const struct clean_state *state,
                                      bool is_forced);
+void clean_disk_acquit(struct store *s); /* the disk is too empty to be judged, so nobody is refused */
 /* Publishes what the store would delete; NULL: it does not lack room. Returns whether it is its turn. */
 bool clean_disk_offer(struct store *s, const struct clean_state *state, const struct room_offer *offer);
 /* Records the deletion of so many bytes. state: as measured before it. */

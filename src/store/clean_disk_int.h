@@ -1,4 +1,4 @@
-/* Shared by clean_disk.c and clean_payers.c. */
+/* Shared by clean_disk.c and clean_judge.c. */
 #ifndef CROCKET_STORE_CLEAN_DISK_INT_H
 #define CROCKET_STORE_CLEAN_DISK_INT_H
 
@@ -31,18 +31,20 @@ struct disk_member {
     struct store *store;
     atomic_bool is_due;
     struct census census;
-    int64_t census_ms;
-    struct map judged;            /* all topics of the disk, as in a census, with the results of its last verdict */
-    _Atomic int64_t kept_backlog; /* of that verdict */
-    atomic_bool has_payer;        /* likewise */
-    struct log_samples samples;   /* only for its own thread, like seen_end */
+    struct map judged;    /* all topics of the disk, as in a census, with the results of its last verdict */
+    _Atomic int64_t room; /* store_room */
+    _Atomic int64_t replica_room, replica_room_until; /* store_note_replica_room; the time is monotonic */
+    bool has_judged;                                  /* only for its own thread, like the next two */
+    struct log_samples samples;
     int64_t seen_end;
-    _Atomic int64_t seen_ms; /* 0: its cleaner has not started */
-    _Atomic int64_t growth;  /* of the log, in about AHEAD_MS */
+    int64_t seen_ms;        /* 0: its cleaner has not started */
+    _Atomic int64_t growth; /* of the log, in about AHEAD_MS */
     struct room_offer offer;
     uint64_t offered_at, changed_at, lacks_since; /* values of shared_disk.offers; lacks_since 0: it has room */
     int64_t turn_ms;                              /* since when others have waited for it; 0: they do not */
     double turn_ratio;
 };
+
+int64_t clean_disk_replica_room(const struct disk_member *m); /* ROOM_UNLIMITED: no replica has told it lately */
 
 #endif

@@ -78,7 +78,8 @@ static bool is_dispensable(struct store *s, const char *path)
     if (s->older == NULL || s->older->safe_end(s->older->arg) >= end)
         return true;
     if (s->cleaner.kept_end != end)
-        LOG(LOG_WARN, "store", "keeping the expired commit log file %s: it is not in tiered storage yet", path);
+        LOG(LOG_WARN, "store", "keeping the expired commit log file %s: it is not in tiered storage yet%s", path,
+            s->conf.enableLmq ? ", or has unread messages of lite topics, which only the log serves" : "");
     s->cleaner.kept_end = end;
     return false;
 }
@@ -104,10 +105,11 @@ static int remove_first(struct store *s, enum retention_cause cause, unsigned ke
     else if (cause == RETENTION_EXPIRED)
         LOG(LOG_INFO, "store", "deleted the expired commit log file %s", path);
     else
-        LOG(LOG_WARN, "store", "deleted the commit log file %s before its time: the disk is full", path);
+        LOG(LOG_WARN, "store", "deleted the commit log file %s before its time: the disk is full. Unread messages stay",
+            path);
     /* The log may have given the file up even if it could not be removed. */
-    if (clog_min(s->log) > from && s->cleaner.deleted)
-        s->cleaner.deleted(s->cleaner.arg, from, end, cause);
+    if (clog_min(s->log) > from && s->cleaner.events.deleted)
+        s->cleaner.events.deleted(s->cleaner.events.arg, from, end, cause);
     repeater_wake(&s->threads[STORE_PREPARER]); /* it closes the file, and may create the next one */
     trim_front(s);
     return r > 0 || r == -ENOENT ? 0 : -EIO;
@@ -128,7 +130,7 @@ static bool nothing_waits(struct cleaning_round *r)
     struct store *s = r->s;
     struct cleaner *c = &s->cleaner;
     int64_t end = first_end(s);
-    if (c->deleted == NULL || end <= max_i64(r->needed_from, c->cleared))
+    if (c->events.deleted == NULL || end <= max_i64(r->needed_from, c->cleared))
         return true;
     if (r->answered && c->held_end != end) {
         LOG(LOG_INFO, "store",
@@ -145,17 +147,13 @@ static bool nothing_waits(struct cleaning_round *r)
 static int remove_for_room(struct cleaning_round *r, bool is_expired, const struct disk_verdict *v)
 {
     struct store *s = r->s;
-    if (!nothing_waits(r)) {
-        /* Tiered storage has the waiting messages too, though only for its own retention. */
-        bool is_tiered = s->older && s->cleaner.keeper == NULL;
-        bool hurries = v->rule.waiting_pays || clean_is_full(&r->rules, &r->state, false);
-        return is_tiered && r->rules.may_force && hurries ? remove_first(s, RETENTION_FORCED, 0) : -EAGAIN;
-    }
+    if (!nothing_waits(r))
+        return -EAGAIN;
     if (!is_expired)
-        return remove_first(s, RETENTION_EARLY, r->rules.may_force ? v->keep : KEEP_TRASH | KEEP_ALL);
+        return remove_first(s, RETENTION_EARLY, r->rules.may_force ? v->keep : KEEP_EARLY | KEEP_TRASH | KEEP_ALL);
     int e = remove_first(s, RETENTION_EXPIRED, KEEP_TRASH);
     /* The trash is emptied only when its own disk fills. The log may be on another one, or have only a share of it. */
-    return e == -EBUSY && r->rules.may_force ? remove_first(s, RETENTION_FORCED, 0) : e;
+    return e == -EBUSY && r->rules.may_force ? remove_first(s, RETENTION_EXPIRED, 0) : e;
 }
 
 /* ---- what goes next ---- */
@@ -172,20 +170,15 @@ static bool log_may_go(const struct cleaning_round *r, const struct disk_verdict
 static struct room_offer offer_of(const struct cleaning_round *r, const struct disk_verdict *v, int64_t mtime)
 {
     const struct store_keeper *k = r->s->cleaner.keeper;
-    bool pays = v->keep & KEEP_NO_PAYER, is_costly = pays && !v->rule.flood_pays;
     /* Copies on another disk than the log give it no room. */
     bool helps = r->state.queue_ratio > disk_limit_oldest(r->rules.forcibly_percent) || r->state.is_exact;
-    bool evicts = k && r->rules.may_force && helps;
     if (mtime >= 0 && clean_is_expired(&r->rules, &r->state, mtime))
         return (struct room_offer){ROOM_EXPIRED_FILE, mtime};
-    int64_t time = evicts ? k->oldest_copies(k->arg, ROOM_READ_COPIES, v->keep) : -1;
+    int64_t time = k && helps ? k->oldest_copies(k->arg, v->keep) : -1;
     if (time >= 0)
         return (struct room_offer){ROOM_READ_COPIES, time};
-    time = evicts && pays ? k->oldest_copies(k->arg, ROOM_PAYER_COPIES, v->keep) : -1;
-    if (time >= 0)
-        return (struct room_offer){ROOM_PAYER_COPIES, time, is_costly};
     if (mtime >= 0 && log_may_go(r, v, v->log_gives))
-        return (struct room_offer){ROOM_LOG_FILE, mtime, is_costly};
+        return (struct room_offer){ROOM_LOG_FILE, mtime};
     return (struct room_offer){ROOM_NONE};
 }
 
@@ -197,8 +190,8 @@ static bool make_room(struct cleaning_round *r, const struct disk_verdict *v, in
     bool is_shared = clean_disk_lacks_room(&r->rules, &r->state); /* otherwise only its own share is full */
     if (!clean_disk_offer(s, &r->state, is_shared ? &offer : NULL) && is_shared)
         return false;
-    if (offer.source == ROOM_READ_COPIES || offer.source == ROOM_PAYER_COPIES)
-        return k->evict(k->arg, offer.source, v->keep);
+    if (offer.source == ROOM_READ_COPIES)
+        return k->evict(k->arg, v->keep);
     if (offer.source != ROOM_NONE) {
         int e = remove_for_room(r, offer.source == ROOM_EXPIRED_FILE, v);
         r->has_no_space = e == -ENOSPC;
@@ -222,11 +215,12 @@ static bool delete_next(struct cleaning_round *r)
     bool is_expired = mtime >= 0 && clean_is_expired(&r->rules, &r->state, mtime);
     bool is_forced = clean_may_force(&r->rules, &r->state) && (r->needs != c->needs_met || r->state.no_room);
     struct disk_verdict v = {0};
-    if (c->is_urgent) {
+    if (c->is_counted)
         v = clean_disk_judge(s, &r->rules, &r->state, is_forced);
-        if (mtime >= 0 && (is_expired || log_may_go(r, &v, v.log_would_give)))
-            ask_ahead(r, &v);
-    }
+    else
+        clean_disk_acquit(s);
+    if (c->is_urgent && mtime >= 0 && (is_expired || log_may_go(r, &v, v.log_would_give)))
+        ask_ahead(r, &v);
     if (!lacks_room || v.rule.is_exhausted)
         c->needs_met = r->needs;
     if (lacks_room) {
@@ -237,7 +231,7 @@ static bool delete_next(struct cleaning_round *r)
     }
     (void)clean_disk_offer(s, &r->state, NULL);
     return is_expired && (r->is_regular || r->answered) && nothing_waits(r) &&
-           remove_first(s, RETENTION_EXPIRED, KEEP_TRASH) == 0;
+           remove_first(s, RETENTION_EXPIRED, KEEP_TRASH | KEEP_UNCLAIMED) == 0;
 }
 
 /* ---- a round ---- */
@@ -302,6 +296,10 @@ static void measure(struct cleaning_round *r)
     clean_disk_measure(r->s, &r->rules, &r->state);
     r->state.was_full = atomic_load(&r->s->flags) & STORE_DISK_FULL;
     c->is_urgent = clean_lacks_room(&r->rules, &r->state) || clean_soon_needed(&r->rules, &r->state) > 0;
+    bool was_counted = c->is_counted;
+    c->is_counted = c->is_urgent || clean_may_refuse(&r->rules, &r->state);
+    if (c->is_counted && !was_counted) /* a verdict needs the counts of all stores on the disk */
+        clean_disk_wake(r->s);
     c->cleared = c->is_urgent ? max_i64(c->cleared, r->needed_from) : 0;
 }
 
@@ -447,7 +445,7 @@ void clean_step(struct store *s)
     int64_t answer = atomic_exchange(&s->cleaner.answer, 0);
     struct cleaning_round r = {s, .is_regular = interval_is_over(s), .answered = answer > 0, .needed_from = answer - 1};
     bool writes_fail = clog_problem(s->log) || s->flags & (STORE_QUEUE_ERROR | STORE_INDEX_ERROR);
-    bool is_watched = clean_disk_is_due(s) || s->cleaner.is_urgent || writes_fail;
+    bool is_watched = clean_disk_is_due(s) || s->cleaner.is_counted || writes_fail;
     if (!is_watched && !r.is_regular && !r.answered)
         return;
     r.rules = rules_now(s, &when);
@@ -466,10 +464,9 @@ void store_set_keeper(struct store *s, const struct store_keeper *keeper)
     s->cleaner.keeper = keeper;
 }
 
-void store_retention_attach(struct store *s, retention_deleted_fn *deleted, void *arg)
+void store_retention_attach(struct store *s, const struct retention_events *events)
 {
-    s->cleaner.deleted = deleted;
-    s->cleaner.arg = arg;
+    s->cleaner.events = *events;
 }
 
 int64_t store_retention_question(struct store *s)

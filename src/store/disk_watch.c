@@ -105,8 +105,7 @@ int64_t disk_probe_step(struct store *s)
         return INT64_MAX;
     /* Unless the log grows fast, the cleaner looks only every 10 s. So a master moves before it refuses sends. */
     double used = used_ratio(s), limit = disk_limit_refuses(s->conf.diskSpaceWarningLevelRatio);
-    /* A replica that would have to discard waiting messages as the master must not become it. */
-    w->is_nearly_full = used > limit - NEARLY_FULL_MARGIN || store_wants_discards(s);
+    w->is_nearly_full = used > limit - NEARLY_FULL_MARGIN;
     w->is_full = used > limit && !s->cleaner.is_urgent; /* then it looks all the time, and may be making room */
     if (!w->has_probed) {                               /* this thread starts late if queues are rebuilt first */
         w->synced_ms = clock_mono_ms();

@@ -7,55 +7,60 @@
 #define CROCKET_STORE_RETENTION_H
 
 #include "base/str.h"
+#include "store/room_rule.h"
 
 struct cq;
 struct store;
 
 enum retention_cause {
     RETENTION_EXPIRED,
-    RETENTION_EARLY,  /* the disk is full. Nothing waited in the file, and the keeper has reported what is lost */
-    RETENTION_FORCED, /* the disk is full, and it is not known what is lost */
-    RETENTION_LOST,   /* another program has deleted the file */
+    RETENTION_EARLY, /* the disk is full */
+    RETENTION_LOST,  /* another program has deleted the file */
 };
 
-/* Called on the cleaner's thread when the log file [from, to) is given up. Must not block. */
-typedef void retention_deleted_fn(void *arg, int64_t from, int64_t to, enum retention_cause cause);
+struct refused_topic {
+    struct str name;
+    const struct holding *has;
+};
 
-/* ---- who pays for a full disk (room_rule.h), as of the last time that it lacked room ---- */
+/* Called on the cleaner's thread. */
+struct retention_events {
+    void *arg;
+    /* The log file [from, to) is given up. Must not block. */
+    void (*deleted)(void *arg, int64_t from, int64_t to, enum retention_cause cause);
+    /* Sends to these topics, and to no others, have to be refused from now on (room_rule.h). May be NULL. */
+    void (*refuses)(void *arg, const struct refused_topic *topics, size_t n);
+};
 
-/* Returns whether the topic would lose its oldest held messages if a new log file needed room. */
-bool store_topic_pays(struct store *s, struct str topic);
-bool store_has_payer(struct store *s); /* returns whether that is so for any topic */
+/* ---- room, as of the last census ---- */
+
+/* Returns the bytes that are left for protected messages, which may be less than 0. ROOM_UNLIMITED: the disk is too empty to
+ * refuse any topic, or it is not known what is read. */
+int64_t store_room(struct store *s);
+/* Takes the store_room of a replica in sync. The least one counts for some seconds. */
+void store_note_replica_room(struct store *s, int64_t room);
 bool store_topic_is_small(struct store *s, struct str topic);
-/* Returns whether the topic is losing its oldest held messages now. */
-bool store_loses_to_flood(struct store *s, struct str topic);
-/* Returns whether the messages that wait for this topic are discarded now instead of being stored anew. */
-bool store_floods_with_waiting(struct store *s, struct str topic);
-/* Returns whether waiting messages have to go to make room. Discarding them is a loss on all replicas, so it begins only
- * with store_allow_discards, which counts for some seconds. */
-bool store_wants_discards(struct store *s);
-void store_allow_discards(struct store *s);
 /* Returns 0 if cleaning can make up for a copy of this size without deleting other copies; -EBUSY if it has to make room
- * first; otherwise -ENOSPC. unread: the part that would add to the backlog. */
-int store_room_for_copy(struct store *s, int64_t size, int64_t unread);
+ * first; otherwise -ENOSPC. */
+int store_room_for_copy(struct store *s, int64_t size);
 
 /* ---- the keeper ---- */
 
-/* What is kept of a log file, besides long-lived topics. */
+/* What is kept of a log file, besides the protected messages. */
 enum keep_flag {
-    KEEP_TRASH = 1,     /* deleted long-lived topics that may come back */
-    KEEP_HELD = 2,      /* and all losses are reported */
-    KEEP_SMALL = 4,     /* the read messages of small topics */
-    KEEP_ALL = 8,       /* whatever a client can still read */
-    KEEP_NO_PAYER = 16, /* leave out the topics that pay */
+    KEEP_TRASH = 1,     /* deleted topics that may come back */
+    KEEP_UNCLAIMED = 2, /* messages that nobody has read and no group is owed */
+    KEEP_EARLY = 4,     /* those too: the file has not expired, so they are protected */
+    KEEP_SMALL = 8,     /* the read messages of small topics */
+    KEEP_ALL = 16,      /* whatever a client can still read */
 };
 
-/* What a message counts as on a full disk. Those from STORED_UNREAD on are held. */
+/* What a message counts as on a full disk. Those from STORED_PROMISED on are protected. */
 enum stored_as {
-    STORED_SPARE, /* no client can read it */
-    STORED_READ,  /* it outlives its log file only if its topic is small */
+    STORED_SPARE,    /* no client can read it, or its time is over and no group is owed it */
+    STORED_READ,     /* it outlives a log file that goes early only if its topic is small */
+    STORED_PROMISED, /* read, but within its topic's retention */
     STORED_UNREAD,
-    STORED_PROMISED, /* by its topic's retention, or as a dead letter */
     STORED_WAITING,
 };
 
@@ -70,13 +75,20 @@ enum read_offsets {
 enum room_source {
     ROOM_EXPIRED_FILE,
     ROOM_READ_COPIES,
-    ROOM_PAYER_COPIES,
     ROOM_LOG_FILE,
     ROOM_NONE,
 };
 
-/* time: the mean store time of the bytes. */
-typedef void keeper_copies_fn(void *arg, struct str topic, enum stored_as state, int64_t bytes, int64_t time);
+/* The copies of a queue in one part. */
+struct kept_copies {
+    struct str topic;
+    int32_t queue_id;
+    int64_t from, to; /* queue offsets */
+    int64_t bytes;
+    enum stored_as state;
+};
+
+typedef void keeper_copies_fn(void *arg, const struct kept_copies *copies);
 
 /* Keeps messages that outlive their log file on the same disk (tier/retained.h). Called on the cleaner's thread. `flags` are
  * bits of enum keep_flag. */
@@ -89,13 +101,13 @@ struct store_keeper {
     void (*tend)(void *arg, bool now);
     /* The functions below go by the offsets that this one has found. */
     enum read_offsets (*update_offsets)(void *arg);
-    enum stored_as (*state_of)(void *arg, const struct cq *q, int64_t offset); /* for a message in the log */
+    /* For a message in the log, with its store time. */
+    enum stored_as (*state_of)(void *arg, const struct cq *q, int64_t offset, int64_t time);
     void (*each_copy)(void *arg, keeper_copies_fn *fn, void *fn_arg);
-    /* Returns the store time of the oldest part with such copies; -1: there is none. */
-    int64_t (*oldest_copies)(void *arg, enum room_source which, unsigned flags);
-    bool (*evict)(void *arg, enum room_source which,
-                  unsigned flags); /* deletes them from that part; false: it could not */
-    _Atomic int64_t bytes;         /* of its copies */
+    /* Returns the store time of the oldest part with copies that are not protected; -1: there is none. */
+    int64_t (*oldest_copies)(void *arg, unsigned flags);
+    bool (*evict)(void *arg, unsigned flags); /* deletes them from that part; false: it could not */
+    _Atomic int64_t bytes;                    /* of its copies */
 };
 
 /* Call before store_start. The keeper must exist until store_close has returned. */
@@ -104,7 +116,7 @@ void store_set_keeper(struct store *s, const struct store_keeper *keeper);
 /* ---- waiting messages ---- */
 
 /* From now on a file is deleted only after store_retention_answer. Call before store_start. */
-void store_retention_attach(struct store *s, retention_deleted_fn *deleted, void *arg);
+void store_retention_attach(struct store *s, const struct retention_events *events);
 /* Takes the question: returns the end of the files that are kept until there is an answer; 0: there is none. */
 int64_t store_retention_question(struct store *s);
 /* Returns whether the disk lacks room, or will in some seconds. An answer counts for as long as that lasts; otherwise for

@@ -50,7 +50,7 @@ void retained_purge(struct retained *r)
 void retained_refresh(struct retained *r)
 {
     if (atomic_load(&r->is_active))
-        (void)tier_refresh(r->t);
+        tier_refresh(r->t);
 }
 
 int64_t retained_unwanted_bytes(struct retained *r)
@@ -86,9 +86,8 @@ static void expire(struct retained *r, bool now)
         return;
     if (t->expire_from == 0)
         t->expire_from = -1;
-    if (now)
-        r->read_until_ms = 0;
-    (void)tier_refresh(t);
+    (void)retained_new_marks(r);
+    tier_age_by_marks(t);
     while (more && clock_mono_ms() - began < EXPIRE_FOR_MS)
         if ((more = tier_expire(t, &err)) < 0)
             LOG_LIMITED(LOG_ERROR, "tier", "cannot delete expired messages: %s; trying again later", err.text);
@@ -152,7 +151,7 @@ static enum read_offsets update_offsets(void *arg)
 {
     struct retained *r = arg;
     pthread_mutex_lock(&r->changing);
-    enum read_offsets offsets = retained_update_read(r);
+    enum read_offsets offsets = retained_recent_marks(r);
     pthread_mutex_unlock(&r->changing);
     return offsets;
 }
@@ -167,26 +166,26 @@ static void each_copy(void *arg, keeper_copies_fn *fn, void *fn_arg)
         for (const struct part_queue *row = p->footer.queues; row < p->footer.queues + p->footer.n_queues; row++) {
             bool is_live = catalogue_is_live(c, &(struct row){p, row});
             if (p->to <= store_log_begin(r->t->store) && (is_live || r->t->purging))
-                fn(fn_arg, row->topic, is_live ? retained_state_of_row(r, row) : STORED_SPARE, row->size,
-                   row->marks[0].time / 2 + row->last_time / 2);
+                fn(fn_arg, &(struct kept_copies){row->topic, row->id, row->first, row->next, row->size,
+                                                 is_live ? retained_state_of_row(r, row) : STORED_SPARE});
         }
     pthread_mutex_unlock(&r->changing);
 }
 
-static int64_t oldest_copies(void *arg, enum room_source which, unsigned flags)
+static int64_t oldest_copies(void *arg, unsigned flags)
 {
     struct retained *r = arg;
     pthread_mutex_lock(&r->changing);
-    int64_t time = retained_oldest_copies(r, which, flags);
+    int64_t time = retained_oldest_copies(r, flags);
     pthread_mutex_unlock(&r->changing);
     return time;
 }
 
-static bool evict(void *arg, enum room_source which, unsigned flags)
+static bool evict(void *arg, unsigned flags)
 {
     struct retained *r = arg;
     pthread_mutex_lock(&r->changing);
-    bool done = retained_evict(r, which, flags);
+    bool done = retained_evict(r, flags);
     retained_look(r); /* removes the part that was written again */
     retained_report(r);
     pthread_mutex_unlock(&r->changing);
@@ -234,6 +233,7 @@ static int load(struct retained *r, struct err *err)
     retained_look(r);
     if (set_aside(t, err))
         return -1;
+    tier_age_by_marks(t);
     if (!store_rebuilding(t->store)) /* while queues are rebuilt, they only seem to be empty */
         retained_rebuilt(r);
     retained_report(r); /* the first round of cleaning is a minute away */
@@ -245,12 +245,6 @@ static bool is_master(void *arg)
     return false; /* nobody else writes to the folder, so there are no duties of a master */
 }
 
-static int64_t keep_ms(void *arg, struct str topic)
-{
-    const struct retained *r = arg;
-    return r->host.keep_ms(r->host.arg, topic);
-}
-
 struct retained *retained_open(struct store *s, const struct store_conf *conf, const struct fs *fs,
                                const struct retained_host *host, int64_t memory, struct err *err)
 {
@@ -260,9 +254,14 @@ struct retained *retained_open(struct store *s, const struct store_conf *conf, c
         return err_set(err, ENOMEM, "out of memory") ? NULL : r;
     *r = (struct retained){
         .host = *host, .keeper = {r, keep, tend, update_offsets, retained_state_of, each_copy, oldest_copies, evict}};
-    pthread_mutex_init(&r->read_lock, NULL);
     pthread_mutex_init(&r->changing, NULL);
-    r->t = tier_make(&place, &(struct tier_host){r, is_master, keep_ms}, fs, r, err);
+    const struct tier_host of_parts = {host->arg,
+                                       is_master,
+                                       host->keep_ms,
+                                       .each_claim = host->each_claim,
+                                       .is_known = host->is_known,
+                                       .expires_unread = host->expires_unread};
+    r->t = tier_make(&place, &of_parts, fs, r, err);
     if (r->t) {
         r->t->store = s;
         r->t->knows_all = true;
@@ -290,8 +289,6 @@ void retained_free(struct retained *r)
     if (r == NULL)
         return;
     tier_free(r->t);
-    map_free(&r->read, free);
-    pthread_mutex_destroy(&r->read_lock);
     pthread_mutex_destroy(&r->changing);
     free(r);
 }

@@ -1,7 +1,7 @@
 /*
  * Retained messages: those that outlive their commit log file on a broker without tiered storage (docs/adr/0010). Just
- * before a file is deleted, each replica writes the records of such topics as parts (part.h) to STORE/retained/log.
- * They are read like those in a bucket. A file that goes before its time also leaves its held messages there
+ * before a file is deleted, each replica writes the records that have to stay as parts (part.h) to STORE/retained/log.
+ * They are read like those in a bucket. Those are the unread messages, and those within their topic's own retention
  * (docs/adr/0033).
  *
  * There is no thread: the store's cleaning does the work (struct store_keeper). Until the first part there is no folder
@@ -15,31 +15,27 @@
 
 #include "base/buf.h"
 #include "store/read/tier_hook.h"
-#include "store/retention.h"
+#include "tier/tier.h"
 
 #define RETAINED_FOLDER "retained"
 
 struct retained;
 
 typedef void retained_deleted_fn(void *arg, struct str topic, int64_t from, int64_t to);
-/* If it is called several times for a queue, the lowest offset counts. */
-typedef void retained_read_offset_fn(void *arg, const struct cq *q, int64_t offset);
 
 /* Callbacks to the broker. Thread-safe. */
 struct retained_host {
     void *arg;
-    int64_t (*keep_ms)(void *arg, struct str topic); /* how long messages in parts stay; -1: unknown, so they do */
-    bool (*outlives_log)(void *arg, struct str topic);
+    /* These four are as in struct tier_host. */
+    int64_t (*keep_ms)(void *arg, struct str topic);
+    enum read_offsets (*each_claim)(void *arg, tier_claim_fn *fn, void *fn_arg);
+    bool (*is_known)(void *arg, struct str topic);
+    bool (*expires_unread)(void *arg, struct str topic);
+    bool (*is_promised)(void *arg, struct str topic); /* its read messages are protected for keep_ms, too */
+    bool (*is_internal)(void *arg, struct str topic); /* no client reads it */
     /* Calls fn for each deleted topic that outlives the log and may still come back, with the log range of its messages. */
     void (*each_deleted)(void *arg, retained_deleted_fn *fn, void *fn_arg);
-    void (*forced_out)(void *arg, const struct cq *q, int64_t from,
-                       int64_t to);                   /* these offsets were deleted for room */
-    void (*fails)(void *arg, const char *why);        /* NULL: all is well */
-    bool (*is_internal)(void *arg, struct str topic); /* no client reads it */
-    /* Calls fn with the offset of each queue below which all groups are done. May block. */
-    enum read_offsets (*each_read)(void *arg, retained_read_offset_fn *fn, void *fn_arg);
-    /* Returns whether the topic holds its read messages too. Unlike outlives_log, that stays when fileReservedTime grows. */
-    bool (*is_promised)(void *arg, struct str topic);
+    void (*fails)(void *arg, const char *why); /* NULL: all is well */
 };
 
 /* memory: bytes for messages that are being read. Returns NULL with err. */
@@ -88,7 +84,7 @@ void retained_on_damage(struct retained *r, retained_copy_fn *fn, void *arg); /*
 /* Reads exactly n bytes of another replica's part. */
 typedef int retained_read_fn(void *arg, struct str name, int64_t at, void *to, size_t n, struct err *err);
 /* Copies the listed parts that this store lacks and can no longer write itself. Returns their number, or -1 with err;
- * ENOSPC: the disk is too full for them. */
+ * ENOSPC: the disk is too full for them, and they are read; EDQUOT: it is too full for unread ones, which stay awaited. */
 int retained_fetch(struct retained *r, struct str list, retained_read_fn *read, void *arg, struct err *err);
 /* From the start of a copy to its end, also over restarts, readers in front of the log wait instead of skipping. */
 bool retained_is_awaited(const struct retained *r);

@@ -6,7 +6,6 @@
 #include "tier/retained_int.h"
 
 #include "base/log.h"
-#include "model/retention.h"
 #include "store/age_clock.h"
 #include "store/queue/floor.h"
 #include "store/replica.h"
@@ -83,11 +82,11 @@ static int fill_gap(struct tier *t, const struct retained_file *f, int64_t from,
 static bool is_adopted(struct tier *t, const struct part_queue *q)
 {
     const struct cq *queue = store_queue(t->store, q->topic, q->id, false);
-    int64_t keep = t->host.keep_ms(t->host.arg, q->topic), now, floor = queue ? cq_floor(queue) : 0;
+    int64_t now, floor = queue ? cq_floor(queue) : 0;
     int64_t at = q->first > floor ? q->first : floor;
     struct row r;
     if (q->last_time <= catalogue_deleted_at(t->catalogue, q->topic) ||
-        (store_age_now(t->store, &now) && retention_may_go(keep, part_queue_expiry_time(q), now)))
+        (store_age_now(t->store, &now) && read_marks_let_go(t, q, now)))
         return true;
     for (bool goes_on = true; goes_on && at < q->next && catalogue_find(t->catalogue, q->topic, q->id, at, &r);) {
         goes_on = r.queue->first <= at;

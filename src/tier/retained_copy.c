@@ -3,7 +3,6 @@
 
 #include "base/log.h"
 #include "base/map_value.h"
-#include "model/retention.h"
 #include "store/trash.h"
 #include "tier/piece_check.h"
 
@@ -287,7 +286,7 @@ static int read_footer(const struct fetching *f, int64_t size, struct part_foote
 
 /* What another replica's part would add here, in bytes. */
 struct part_gain {
-    int64_t all, unread, of_payers;
+    int64_t all, of_protected, unread;
 };
 
 /* Replicas choose their copies each for itself, so a part takes the place of the own one only if it has all of its held
@@ -304,14 +303,12 @@ static struct part_gain gain_of(struct retained *r, struct part *own, const stru
     for (const struct part_queue *row = theirs->queues; row < theirs->queues + theirs->n_queues; row++) {
         if (retained_has_row(r, own ? &own->footer : &(struct part_footer){0}, row))
             continue;
-        int64_t keep_ms = r->host.keep_ms(r->host.arg, row->topic);
-        if (own && retention_may_go(keep_ms, part_queue_expiry_time(row), t->fs->now_ms(t->fs)))
+        if (own && read_marks_let_go(t, row, t->fs->now_ms(t->fs)))
             continue;
         gain.all += row->size;
-        if (store_topic_pays(t->store, row->topic))
-            gain.of_payers += row->size;
-        else if (retained_state_of_row(r, row) == STORED_UNREAD)
-            gain.unread += row->size;
+        enum stored_as state = retained_state_of_row(r, row);
+        gain.of_protected += state >= STORED_PROMISED ? row->size : 0;
+        gain.unread += state == STORED_UNREAD ? row->size : 0;
     }
     return gain;
 }
@@ -330,9 +327,13 @@ static int is_wanted(struct retained *r, const struct fetching *f, struct part *
         return -1;
     const struct part_gain gain = gain_of(r, own, &theirs);
     part_footer_free(&theirs);
-    if (gain.all == (lacks_room ? gain.of_payers : 0))
+    if ((lacks_room ? gain.of_protected : gain.all) == 0)
         return 0;
-    int e = lacks_room ? store_room_for_copy(r->t->store, size, gain.unread) : 0;
+    int e = lacks_room ? store_room_for_copy(r->t->store, size) : 0;
+    if (e == -ENOSPC && gain.unread) { /* as a master, this broker would move their groups past them */
+        set_awaited(r, true);
+        return err_set(err, EDQUOT, "this disk is too full for unread messages");
+    }
     return e ? err_set(err, -e, "this disk is too full") : 1;
 }
 
@@ -392,7 +393,7 @@ int retained_fetch(struct retained *r, struct str list, retained_read_fn *read, 
     pthread_mutex_lock(&r->changing);
     if (has_parts) {
         result = retained_activate(r, err);
-        (void)retained_update_read(r);
+        (void)retained_recent_marks(r);
     }
     pthread_mutex_unlock(&r->changing);
     if (result || !atomic_load(&r->is_active))

@@ -1,90 +1,68 @@
-/* Finds which messages a topic holds on a full disk. No file says why a copy was made: copies expire like all messages, and
- * whether they are read matters only when room is lacking. */
+/* Finds which messages are protected. No file says why a copy was made: that follows from the read marks and the topic. */
 #include "tier/retained_int.h"
 
-#include "base/map_value.h"
 #include "base/minmax.h"
+#include "model/retention.h"
 #include "os/clock.h"
-#include "store/deletion.h"
+#include "store/age_clock.h"
 #include "store/queue/consumequeue.h"
 
-#include <stdlib.h>
+enum { READ_RECENT_MS = 1000, HOUR_MS = 3600 * 1000 };
 
-enum { READ_RECENT_MS = 1000 };
-
-struct lowest_offsets {
-    struct map lowest;
-    bool no_memory;
-};
-
-static void add_offset(void *arg, const struct cq *q, int64_t offset)
+enum read_offsets retained_new_marks(struct retained *r)
 {
-    struct lowest_offsets *all = arg;
-    size_t before = all->lowest.count;
-    int64_t *lowest = map_value(&all->lowest, retained_read_key(&q), sizeof *lowest);
-    all->no_memory |= lowest == NULL;
-    if (lowest)
-        *lowest = all->lowest.count > before ? offset : min_i64(*lowest, offset);
-}
-
-enum read_offsets retained_update_read(struct retained *r)
-{
-    struct lowest_offsets all = {0};
-    if (clock_mono_ms() < r->read_until_ms)
-        return r->offsets;
-    int64_t last_deletion = store_last_deletion(r->t->store);
-    r->offsets = r->host.each_read(r->host.arg, add_offset, &all);
-    if (r->offsets == OFFSETS_UNKNOWN || all.no_memory || !light_update_read(r->t, &all.lowest)) {
-        r->offsets = OFFSETS_UNKNOWN;
-        map_clear(&all.lowest, free); /* so nothing counts as read */
-    }
-    pthread_mutex_lock(&r->read_lock);
-    struct map before = r->read;
-    r->read = all.lowest;
-    r->read_deletion = last_deletion;
-    pthread_mutex_unlock(&r->read_lock);
-    map_free(&before, free);
+    r->offsets = read_marks_update(r->t);
     r->read_until_ms = r->offsets == OFFSETS_UNKNOWN ? 0 : clock_mono_ms() + READ_RECENT_MS;
     return r->offsets;
 }
 
-int64_t retained_read_below(struct retained *r, const struct cq *q)
+enum read_offsets retained_recent_marks(struct retained *r)
 {
-    int64_t deleted_at = store_deleted_at(r->t->store, cq_topic(q));
-    pthread_mutex_lock(&r->read_lock);
-    const int64_t *lowest = map_get(&r->read, retained_read_key(&q));
-    int64_t offset = lowest && deleted_at <= r->read_deletion ? *lowest : 0;
-    pthread_mutex_unlock(&r->read_lock);
-    return offset;
+    return clock_mono_ms() < r->read_until_ms ? r->offsets : retained_new_marks(r);
 }
 
-static enum stored_as state_of(const struct retained *r, struct str topic, bool is_read)
+static bool is_older_than_log(const struct tier *t, int64_t time)
+{
+    int64_t now;
+    return store_age_now(t->store, &now) &&
+           retention_may_go((int64_t)t->conf.store->fileReservedTime * HOUR_MS, time, now);
+}
+
+static enum stored_as state_of(struct retained *r, struct str topic, struct read_mark mark, int64_t offset,
+                               int64_t time)
 {
     const struct retained_host *h = &r->host;
     if (h->is_internal(h->arg, topic))
         return STORED_SPARE;
+    if (offset >= mark.owed_from)
+        return STORED_UNREAD;
     if (h->is_promised(h->arg, topic))
         return STORED_PROMISED;
-    return is_read ? STORED_READ : STORED_UNREAD;
+    if (is_older_than_log(r->t, time))
+        return STORED_SPARE;
+    if (offset >= mark.read_below) /* the first group of the topic may still come */
+        return STORED_UNREAD;
+    return r->t->conf.store->cleanFileForciblyEnable ? STORED_READ : STORED_PROMISED;
 }
 
-enum stored_as retained_state_of(void *retained, const struct cq *q, int64_t offset)
+enum stored_as retained_state_of(void *retained, const struct cq *q, int64_t offset, int64_t time)
 {
+    struct retained *r = retained;
     if (cq_compacted(q)) /* its messages have a log of their own */
         return STORED_SPARE;
-    return state_of(retained, cq_topic(q), offset < retained_read_below(retained, q));
+    return state_of(r, cq_topic(q), read_mark_of(r->t, q), offset, time);
 }
 
 enum stored_as retained_state_of_row(struct retained *r, const struct part_queue *row)
 {
     const struct cq *q = store_queue(r->t->store, row->topic, row->id, false);
-    return state_of(r, row->topic, q && row->next <= retained_read_below(r, q));
+    return state_of(r, row->topic, read_mark_of(r->t, q), row->next - 1, part_queue_expiry_time(row));
 }
 
 int64_t retained_held_from(struct retained *r, const struct cq *q)
 {
-    bool may_go = r->t->conf.store->cleanFileForciblyEnable && state_of(r, cq_topic(q), true) == STORED_READ;
-    return max_i64(cq_purged(q), may_go ? retained_read_below(r, q) : 0);
+    bool may_go = r->t->conf.store->cleanFileForciblyEnable && !r->host.is_promised(r->host.arg, cq_topic(q));
+    return max_i64(cq_purged(q), may_go ? read_mark_of(r->t, q).read_below : 0);
 }
 
 int64_t retained_purged_below(void *tier, struct str topic, int32_t id)

@@ -16,14 +16,11 @@ struct retained {
     retained_copy_fn *other_copy; /* NULL: there are no replicas */
     void *copy_arg;
     atomic_bool is_active;     /* the folder exists, and the store has the hook */
-    pthread_mutex_t read_lock; /* guards the next two; taken last */
-    struct map read;           /* address of a queue -> int64_t, from retained_host.each_read */
-    int64_t read_deletion;     /* store_last_deletion at that time */
     pthread_mutex_t changing;  /* held while parts are added or removed; guards the members below */
     struct err not_saved;      /* why the oldest log file has no parts; code 0: it has not failed */
     struct err not_listed;     /* why the folder could not be compared with the catalogue */
-    int64_t read_until_ms;     /* monotonic time until which `read` is recent enough */
-    enum read_offsets offsets; /* what `read` is worth */
+    int64_t read_until_ms;     /* monotonic time until which the read marks are recent enough for a census */
+    enum read_offsets offsets; /* what they are worth */
     int64_t evict_from_ms;     /* until this monotonic time nothing is evicted, since that has failed */
 };
 
@@ -37,19 +34,16 @@ int retained_save(struct retained *r, int64_t from, int64_t to, unsigned keep, s
 /* Returns the size of a part's file; -1: it cannot be found. */
 int64_t retained_size_of(const struct retained *r, const struct part *p);
 
-/* ---- retained_held.c: which messages a topic holds (store/room_rule.h) ---- */
+/* ---- retained_held.c: which messages are protected (store/room_rule.h) ---- */
 
-static inline struct str retained_read_key(const struct cq *const *q)
-{
-    return str_make(q, sizeof(const struct cq *));
-}
-
-/* Asks how far the queues are read. Call with `changing` held. */
-enum read_offsets retained_update_read(struct retained *r);
-int64_t retained_read_below(struct retained *r, const struct cq *q);
-enum stored_as retained_state_of(void *retained, const struct cq *q, int64_t offset); /* for struct store_keeper */
+/* Asks how far the queues are read, unless that is known from the last second. Call with `changing` held. */
+enum read_offsets retained_recent_marks(struct retained *r);
+enum read_offsets retained_new_marks(struct retained *r); /* asks in any case, as before every deletion */
+/* For struct store_keeper. */
+enum stored_as retained_state_of(void *retained, const struct cq *q, int64_t offset, int64_t time);
 enum stored_as retained_state_of_row(struct retained *r, const struct part_queue *row);
-int64_t retained_held_from(struct retained *r, const struct cq *q);      /* returns the offset of the first held copy */
+int64_t retained_held_from(struct retained *r,
+                           const struct cq *q); /* returns the offset of the first copy that is wanted */
 int64_t retained_purged_below(void *tier, struct str topic, int32_t id); /* for struct catalogue_rules */
 /* Returns whether all of a part's messages are live or purged, so that it needs no grace period. */
 bool retained_has_nothing_to_restore(struct tier *t, struct part *p);
@@ -60,16 +54,16 @@ bool retained_has_row(struct retained *r, const struct part_footer *f, const str
 
 struct log_range;
 /* Makes a light queue's unread messages in a log file count as unread in their parents. False: they cannot be read now. */
-bool light_mark_parents(struct retained *r, struct cq *q, const struct log_range *file, unsigned keep);
-/* Does the same for the parts, and gives an offset to parents that are read only as lite topics. False: out of memory. */
-bool light_update_read(struct tier *t, struct map *read);
+bool light_mark_parents(struct retained *r, struct cq *q, const struct log_range *file);
+/* Does the same for the parts, and raises the marks of parents that are read only as lite topics. False: out of memory. */
+bool light_update_marks(struct tier *t, struct map *marks);
 int light_load(void *tier, struct part *p, size_t footer_size, struct err *err); /* for struct catalogue_rules */
 /* Returns the offset of a light queue's next wanted message that has no copy. */
 int64_t light_kept_end(struct tier *t, const struct cq *q, int64_t from);
 
 /* ---- retained_evict.c: as in struct store_keeper; call with `changing` held ---- */
 
-int64_t retained_oldest_copies(struct retained *r, enum room_source which, unsigned flags);
-bool retained_evict(struct retained *r, enum room_source which, unsigned flags);
+int64_t retained_oldest_copies(struct retained *r, unsigned flags);
+bool retained_evict(struct retained *r, unsigned flags);
 
 #endif

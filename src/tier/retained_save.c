@@ -27,13 +27,15 @@ enum {
      * replicas, so that one's part can take the place of another's. */
     RANGE = 128 << 20,
     AT_ONCE = 256,
+    HOUR_MS = 3600 * 1000,
     FREE_PARTS = 200, /* one of so many parts of the disk stays free for tables and controllers, up to FREE_MAX */
     FREE_MAX = 64 << 20,
 };
 
 struct saved_queue {
     struct cq *q;
-    int64_t next; /* queue offset of the first message that is not in a part yet; INT64_MAX: its messages are lost */
+    int64_t from; /* queue offset from which on its messages are kept; INT64_MAX: none are */
+    int64_t next; /* that of the first one that is not in a part yet */
 };
 
 struct deleted_topic {
@@ -58,6 +60,19 @@ struct file_saving {
     uint64_t bytes; /* of its records */
 };
 
+/* Returns the queue offset from which on the read marks want a queue's messages of this file. */
+static int64_t unread_from(const struct file_saving *v, const struct cq *q)
+{
+    const struct read_mark mark = read_mark_of(v->r->t, q);
+    return v->keep & (KEEP_UNCLAIMED | KEEP_EARLY) ? mark.read_below : mark.owed_from;
+}
+
+static bool outlives_file(const struct file_saving *v, struct str topic)
+{
+    int64_t kept_ms = v->r->host.keep_ms(v->r->host.arg, topic);
+    return kept_ms < 0 || kept_ms > (int64_t)v->r->t->conf.store->fileReservedTime * HOUR_MS;
+}
+
 /* Returns the queue offset from which on a queue's messages are kept; INT64_MAX: none are. */
 static int64_t kept_from(const struct file_saving *v, struct cq *q)
 {
@@ -66,42 +81,44 @@ static int64_t kept_from(const struct file_saving *v, struct cq *q)
     struct row row;
     if (msg_is_lmq(topic)) /* its records are copied with their parents */
         return INT64_MAX;
-    /* A queue that has retained messages goes on, also if its topic is missing from the table: it would get a hole. */
+    /* A queue that has retained messages goes on: it would get a hole. */
     if (catalogue_find(r->t->catalogue, topic, cq_id(q), 0, &row)) {
         part_release(row.part);
         return 0;
     }
-    if (v->keep & KEEP_NO_PAYER && store_topic_pays(v->store, topic))
-        return INT64_MAX;
-    if (!(v->keep & (KEEP_HELD | KEEP_ALL)))
-        return r->host.outlives_log(r->host.arg, topic) ? 0 : INT64_MAX;
-    enum stored_as state = retained_state_of(r, q, 0);
-    if (state == STORED_SPARE)
-        return INT64_MAX;
-    if (state == STORED_PROMISED || v->keep & KEEP_ALL ||
-        (v->keep & KEEP_SMALL && store_topic_is_small(v->store, topic)))
+    if (r->host.is_promised(r->host.arg, topic) && (v->keep & KEEP_EARLY || outlives_file(v, topic)))
         return 0;
-    return retained_read_below(r, q);
+    if (v->keep & KEEP_ALL || (v->keep & KEEP_SMALL && store_topic_is_small(v->store, topic)))
+        return 0;
+    return unread_from(v, q);
 }
 
 static void mark_parents(void *arg, struct cq *q)
 {
     struct file_saving *v = arg;
     if (msg_is_lmq(cq_topic(q)) && !v->is_unknown)
-        v->is_unknown = !light_mark_parents(v->r, q, &(struct log_range){v->file, v->end}, v->keep);
+        v->is_unknown = !light_mark_parents(v->r, q, &(struct log_range){v->file, v->end});
+}
+
+/* Asks which messages of the file are unread. While the disk has room, a replica that was away waits for its master's
+ * offsets instead of copying everything. */
+static int find_unread(struct file_saving *v, struct err *err)
+{
+    enum read_offsets offsets = retained_new_marks(v->r);
+    v->is_unknown = offsets == OFFSETS_UNKNOWN || (offsets == OFFSETS_ASSUMED && v->keep & KEEP_UNCLAIMED);
+    if (v->r->t->conf.store->enableLmq)
+        store_each_queue(v->store, mark_parents, v);
+    return v->is_unknown ? err_set(err, EAGAIN, "it is not known yet which of its messages are unread") : 0;
 }
 
 static void choose_queue(void *arg, struct cq *q)
 {
     struct file_saving *v = arg;
-    if (cq_last_end(q) <= v->file || cq_compacted(q))
+    if (cq_last_end(q) <= v->file || cq_compacted(q) || v->r->host.is_internal(v->r->host.arg, cq_topic(q)))
         return;
     int64_t from = kept_from(v, q);
-    if (from == INT64_MAX &&
-        (!(v->keep & (KEEP_HELD | KEEP_ALL)) || v->r->host.is_internal(v->r->host.arg, cq_topic(q))))
-        return;
     if (ARRAY_ROOM(v->queues, &v->cap, v->n + 1))
-        v->queues[v->n++] = (struct saved_queue){q, from};
+        v->queues[v->n++] = (struct saved_queue){q, from, from};
     else
         v->no_memory = true;
 }
@@ -310,26 +327,38 @@ static bool lost_a_queue(const struct file_saving *v, int64_t last_deletion)
     return false;
 }
 
-/* Reports the messages of the queues that are not kept. With KEEP_ALL there must be none. */
-static int report_losses(const struct file_saving *v, struct err *err)
+/* Fails if the file has an unread message of the queue that no part has. */
+static int check_queue(const struct file_saving *v, const struct saved_queue *s, struct err *err)
 {
-    for (size_t i = 0; i < v->n; i++) {
-        struct cq *q = v->queues[i].q;
-        struct cq_bounds in = {0};
-        int e = v->queues[i].next == INT64_MAX ? cq_bounds_in(q, &(struct log_range){v->file, v->end}, &in) : 0;
-        if (e)
-            return err_sys(err, -e, "cannot read a queue of topic %.*s", STR_ARG(cq_topic(q)));
-        if (msg_is_lmq(cq_topic(q)))
-            in.begin = light_kept_end(v->r->t, q, in.begin);
-        if (max_i64(in.begin, cq_floor(q)) >= in.end)
-            continue;
-        if (v->keep & KEEP_ALL)
-            return err_set(err, ENOTSUP,
-                           "messages of the light message queue %.*s cannot be copied; delete it to make room",
-                           STR_ARG(cq_topic(q)));
-        v->r->host.forced_out(v->r->host.arg, q, in.begin, in.end);
-    }
-    return 0;
+    struct cq *q = s->q;
+    struct cq_bounds in;
+    int64_t wanted = max_i64(v->keep & KEEP_ALL ? 0 : unread_from(v, q), cq_floor(q));
+    if (wanted >= s->from || wanted >= cq_next(q))
+        return 0;
+    int e = cq_bounds_in(q, &(struct log_range){v->file, v->end}, &in);
+    if (e)
+        return err_sys(err, -e, "cannot read a queue of topic %.*s", STR_ARG(cq_topic(q)));
+    wanted = max_i64(wanted, in.begin);
+    if (wanted >= min_i64(in.end, s->from))
+        return 0;
+    if (!msg_is_lmq(cq_topic(q)))
+        return err_set(err, EAGAIN, "messages of topic %.*s in it have just become unread", STR_ARG(cq_topic(q)));
+    if (light_kept_end(v->r->t, q, wanted) >= in.end)
+        return 0;
+    return err_set(
+        err, ENOTSUP,
+        "unread messages of the light message queue %.*s have no parent topic, and cannot be copied; consume "
+        "or delete them",
+        STR_ARG(cq_topic(q)));
+}
+
+/* A group may have been reset or created while the file was copied, which takes seconds. */
+static int check_copies(struct file_saving *v, struct err *err)
+{
+    int r = find_unread(v, err);
+    for (size_t i = 0; r == 0 && i < v->n; i++)
+        r = check_queue(v, &v->queues[i], err);
+    return r;
 }
 
 /* Brokers that have each copied half a file would wait for each other's space. */
@@ -346,10 +375,8 @@ int retained_save(struct retained *r, int64_t from, int64_t to, unsigned keep, s
 {
     struct file_saving v = {.r = r, .store = r->t->store, .file = from, .end = to, .keep = keep, .searched = from};
     int64_t last_deletion = store_last_deletion(v.store);
-    if (keep & KEEP_HELD && !(v.is_unknown = retained_update_read(r) == OFFSETS_UNKNOWN))
-        store_each_queue(v.store, mark_parents, &v);
-    if (v.is_unknown)
-        return err_set(err, EAGAIN, "it is not known yet which of its messages are unread");
+    if (find_unread(&v, err))
+        return -1;
     if (keep & KEEP_TRASH)
         r->host.each_deleted(r->host.arg, choose_deleted, &v);
     store_each_queue(v.store, choose_queue, &v);
@@ -364,8 +391,8 @@ int retained_save(struct retained *r, int64_t from, int64_t to, unsigned keep, s
         (void)tier_save_deleted(r->t);
     }
     if (result == 0)
-        result = report_losses(&v, err);
-    if (result && err->code == ENOSPC && keep & (KEEP_HELD | KEEP_ALL))
+        result = check_copies(&v, err);
+    if (result && err->code == ENOSPC)
         remove_parts_from(r->t, from);
     free(v.queues);
     free(v.misplaced.at);

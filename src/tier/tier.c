@@ -2,6 +2,7 @@
 #include "tier/tier_int.h"
 
 #include "base/log.h"
+#include "base/minmax.h"
 #include "message/multi_dispatch.h"
 #include "os/clock.h"
 #include "store/age_clock.h"
@@ -20,6 +21,7 @@
 enum {
     /* Time between comparisons with the names in the bucket, to find parts saved by another broker of the group. */
     LOOK_EVERY_MS = 60000,
+    LIGHT_EVERY_MS = 10000,
     EXPIRE_EVERY_MS = 600000,
     STEP_MS = 1000,
     PAUSE_MS = 1000, /* pause after a failure; doubled each time, up to PAUSE_MAX_MS */
@@ -41,12 +43,23 @@ void tier_name(const struct tier *t, const char *folder, const char *name, char 
     (void)fs_path(out, "%s/%s/%s", t->prefix, folder, name);
 }
 
-bool tier_refresh(struct tier *t)
+void tier_refresh(struct tier *t)
 {
     int64_t now;
-    bool is_sure = store_age_now(t->store, &now);
-    catalogue_refresh(t->catalogue, is_sure ? now : 0);
-    return is_sure;
+    catalogue_refresh(t->catalogue, store_age_now(t->store, &now) ? min_i64(t->aged_ms, now) : 0);
+}
+
+void tier_age_by_marks(struct tier *t)
+{
+    int64_t now;
+    t->aged_ms = store_age_now(t->store, &now) ? now : 0;
+    tier_refresh(t);
+}
+
+void tier_age(struct tier *t)
+{
+    (void)read_marks_update(t);
+    tier_age_by_marks(t);
 }
 
 void tier_set_knows_all(struct tier *t, bool knows)
@@ -161,7 +174,7 @@ static void begin_round(struct tier *t, bool is_master)
         tell_failure(t, "save the keys of compaction topics", &err);
     if (is_master && tier_expire_tables(t, &err))
         tell_failure(t, "delete former tables", &err);
-    (void)tier_refresh(t);
+    tier_age(t);
     t->expire_from = -1;
 }
 
@@ -210,6 +223,10 @@ static int step(struct tier *t, struct err *err)
         t->tables_saved_end = INT64_MAX;
     }
     t->was_master = is_master;
+    if (t->conf.store->enableLmq && clock_due(now, &t->light_ms, LIGHT_EVERY_MS)) {
+        (void)read_marks_update(t);
+        t->light_from = read_marks_light_from(t);
+    }
     (void)tier_save_deleted(t);
     if (!t->knows_deleted && tier_learn_deleted(t, err))
         return -1;
@@ -220,7 +237,7 @@ static int step(struct tier *t, struct err *err)
         if (tier_look(t, err))
             return -1;
         if (!is_master) /* the slave may have new queues: tell the store where they begin in tiered storage */
-            (void)tier_refresh(t);
+            tier_refresh(t);
     }
     catalogue_write(t->catalogue);
     struct err why;
@@ -261,9 +278,9 @@ static int64_t keep_ms(void *arg, struct str topic)
 
 static int64_t needed_from(void *arg, struct str topic, int32_t id)
 {
-    const struct tier *t = arg;
+    struct tier *t = arg;
     bool compacted = t->host.is_compacted && t->host.is_compacted(t->host.arg, topic);
-    return compacted ? snapshots_end(t->snapshots, topic, id) : INT64_MAX;
+    return compacted ? snapshots_end(t->snapshots, topic, id) : read_marks_kept_from(t, topic, id);
 }
 
 static int64_t oldest_other(void *arg)
@@ -327,7 +344,9 @@ struct tier *tier_make(const struct tier_conf *conf, const struct tier_host *hos
     *t = (struct tier){.conf = *conf, .host = *host, .fs = fs, .retained = retained, .safe_end = -1, .save_again = -1};
     t->tables_saved_end = INT64_MAX;
     t->older = tier_hook(t);
+    t->light_from = conf->store->enableLmq ? 0 : INT64_MAX;
     pthread_mutex_init(&t->lock, NULL);
+    pthread_mutex_init(&t->read.lock, NULL);
     repeater_init(&t->thread);
     const struct catalogue_rules rules = {t,
                                           keep_ms,
@@ -397,7 +416,7 @@ static void begin_queue_of(void *arg, struct str topic, int32_t id, int64_t end)
 void tier_begin_queues(struct tier *t, struct str topic)
 {
     catalogue_ends(t->catalogue, store_log_begin(t->store), begin_queue_of, &(struct queue_beginning){t, topic});
-    (void)tier_refresh(t);
+    tier_refresh(t);
     atomic_store(&t->snapshots_are_old, true);
     if (t->host.is_master(t->host.arg))
         snapshots_await(t);
@@ -445,7 +464,7 @@ void tier_attach(struct tier *t, struct store *s)
     tier_repeat_deletions(t);
     if (!store_rebuilding(s)) /* while queues are rebuilt, they only seem to be empty */
         tier_rebuilt(t);
-    (void)tier_refresh(t);
+    tier_age_by_marks(t);
     store_set_tier_hook(s, &t->older);
 }
 
@@ -487,7 +506,9 @@ void tier_free(struct tier *t)
     buf_free(&t->ends);
     buf_free(&t->tables);
     bucket_free(t->bucket);
+    map_free(&t->read.marks, free);
     pthread_mutex_destroy(&t->lock);
+    pthread_mutex_destroy(&t->read.lock);
     free(t->prefix);
     free(t->dir);
     free(t->config);

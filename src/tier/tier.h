@@ -20,6 +20,7 @@
 #include "base/err.h"
 #include "base/str.h"
 #include "store/log_ids.h"
+#include "store/retention.h"
 #include "store/store_conf.h"
 
 struct fs;
@@ -38,13 +39,20 @@ struct tier_conf {
     int64_t memory;                       /* bytes for pieces in memory */
 };
 
+/* A claim on the messages of a queue from an offset on. One that holds nothing says that those below it were read. */
+typedef void tier_claim_fn(void *arg, const struct cq *q, int64_t offset, bool holds);
+
 /* Callbacks to the broker. Thread-safe. */
 struct tier_host {
     void *arg;
     bool (*is_master)(void *arg);
-    int64_t (*keep_ms)(void *arg, struct str topic);   /* how long messages of the topic are kept; -1: forever */
+    int64_t (*keep_ms)(void *arg, struct str topic);   /* how long its read messages are kept; -1: forever */
     bool (*is_compacted)(void *arg, struct str topic); /* NULL: no topic is */
     struct log_ids (*ids)(void *arg);                  /* not called before tier_start, nor for retained messages */
+    enum read_offsets (*each_claim)(void *arg, tier_claim_fn *fn, void *fn_arg); /* may block */
+    bool (*is_known)(void *arg, struct str topic); /* so a topic without claims has no groups */
+    /* Returns whether the topic's messages go when their time is over, even if they are unread. */
+    bool (*expires_unread)(void *arg, struct str topic);
 };
 
 struct tier *tier_new(const struct tier_conf *conf, const struct tier_host *host, const struct fs *fs, struct err *err);
@@ -64,9 +72,8 @@ void tier_promote(struct tier *t);
 int tier_start(struct tier *t, struct err *err);
 /* Makes the saving thread of a master delete everything that is in its grace period. Thread-safe. */
 void tier_purge(struct tier *t);
-/* Hides the messages whose time is over, and shows those whose time has become longer. False: nothing expires now,
- * because the clock may be wrong. */
-bool tier_refresh(struct tier *t);
+/* Shows the messages again whose time has become longer. */
+void tier_refresh(struct tier *t);
 void tier_stop(struct tier *t);
 /* Frees pieces in memory; call it after the loops have ended, before the store is closed. */
 void tier_close(struct tier *t);

@@ -9,6 +9,7 @@
 #include "store/read/tier_hook.h"
 #include "tier/bucket.h"
 #include "tier/catalogue.h"
+#include "tier/read_marks.h"
 #include "tier/tier.h"
 
 struct pieces;
@@ -36,6 +37,9 @@ struct tier {
     atomic_bool incomplete; /* parts are still to come from elsewhere: knows_all stays false */
     atomic_bool adopts;     /* the store has a folder of retained messages, though this is tiered storage */
     atomic_bool purges;     /* an operator has ended the grace period of everything that is unused now */
+    struct read_marks read;
+    _Atomic int64_t aged_ms;    /* the time of the last tier_age; 0: nothing expires */
+    _Atomic int64_t light_from; /* a bucket has no light message queues, so the log stays from this offset on */
     struct snapshots *snapshots;
     atomic_bool snapshots_are_old; /* they have to be listed again: the master has changed, or a topic has come back */
     pthread_mutex_t lock;          /* protects the members up to `promotions` */
@@ -54,6 +58,7 @@ struct tier {
     int64_t looked_ms;    /* monotonic time of the last comparison with the names in the bucket */
     int64_t saved_ms;     /* monotonic time when the open file of the log was last saved */
     int64_t expired_ms;   /* monotonic time when retention was last applied */
+    int64_t light_ms;     /* monotonic time for clock_due, of light_from */
     int64_t save_again;   /* log offset of a part that has vanished from the bucket; -1: none */
     struct map unused;    /* objects in their grace period (grace.c) */
     bool purging;         /* the present round of retention ignores the grace period */
@@ -73,6 +78,10 @@ struct tier {
 /* Creates a tier without reading anything. retained: NULL for tiered storage. */
 struct tier *tier_make(const struct tier_conf *conf, const struct tier_host *host, const struct fs *fs,
                        struct retained *retained, struct err *err);
+/* Asks what is read, and hides the messages that have expired by now. Time passes only here, together with new marks, so that
+ * a reset is never judged by older ones. Call on the thread that deletes parts. */
+void tier_age(struct tier *t);
+void tier_age_by_marks(struct tier *t);       /* the same with marks that are new, or without any */
 void tier_repeat_deletions(struct tier *t);   /* tells the catalogue of all deletions that the store knows */
 void tier_repeat_revocations(struct tier *t); /* only of those that were taken back */
 /* Takes the text of another broker's CATALOGUE_DELETED, and brings back the topics whose revocation this one has missed.

@@ -141,8 +141,8 @@ static void put_tier(struct jw *w, const struct broker *b)
         put_info(w, "tieredStoreLeftBytes", "%" PRId64, b->left_in_tier);
     if (b->retained && retained_bytes(b->retained))
         put_info(w, "retainedBytes", "%" PRId64, retained_bytes(b->retained));
-    if (long_lived_dead_letter_hours(b))
-        put_info(w, "deadLetterReservedTime", "%" PRId64, long_lived_dead_letter_hours(b));
+    /* The commands of the previous release protect dead letters only on brokers that have this. */
+    put_info(w, "deadLetterReservedTime", "%d", INT32_MAX);
     if (b->tier == NULL)
         return;
     tier_stats(b->tier, &st);

@@ -17,11 +17,6 @@ void health_note_cut_off(struct broker *b, bool is_cut_off)
     b->health.is_cut_off = is_cut_off;
 }
 
-void health_note_yields(struct broker *b, bool yields)
-{
-    b->health.yields = yields;
-}
-
 void health_note_unsaved(struct broker *b, const struct err *why)
 {
     struct health_notes *n = &b->health;
@@ -53,7 +48,7 @@ static enum health verdict_on(const struct broker *b, const struct disk_facts *d
     if (disk->is_overdue)
         return HEALTH_DISK_HANGS;
     /* Writes can fail for lack of room before the cleaner's next round finds the disk full. */
-    if (disk->is_full || b->health.yields || (disk->is_nearly_full && (disk->fails || is_unsaved)))
+    if (disk->is_full || (disk->is_nearly_full && (disk->fails || is_unsaved)))
         return HEALTH_DISK_FULL;
     if (disk->fails)
         return HEALTH_DISK_UNWRITABLE;

@@ -21,8 +21,6 @@ bool broker_disk_hangs(const struct broker *b);
 void health_note_in_sync(struct broker *b, bool is_in_sync);
 /* Notes whether this broker has not heard from a leader of the controllers for longer than an election takes. */
 void health_note_cut_off(struct broker *b, bool is_cut_off);
-/* Notes whether this master would have to discard waiting messages that a replica has room for. Its disk then counts as full. */
-void health_note_yields(struct broker *b, bool yields);
 /* Notes that a table could not be saved; why NULL: all of them have been saved. */
 void health_note_unsaved(struct broker *b, const struct err *why);
 bool health_has_unsaved(const struct broker *b);

@@ -201,32 +201,6 @@ void discard_before_commit(struct broker *b, struct str group, struct str topic,
         discard_note(b, &d);
 }
 
-void discard_for_room(struct broker *b, const struct cq *q, int64_t from, int64_t to, bool is_promised)
-{
-    struct discard all = {DISCARD_FORCED,
-                          DISCARD_PLAIN,
-                          cq_topic(q),
-                          cq_id(q),
-                          max_i64(from, cq_floor(q)),
-                          to,
-                          .detail = STR_LIT(DISK_WAS_FULL)};
-    struct arena a = {0};
-    struct str *groups;
-    size_t n, missed = 0;
-    offset_groups_of(b->offsets, all.topic, &a, &groups, &n);
-    for (size_t i = 0; groups && i < n; i++) {
-        struct discard d = all;
-        d.group = groups[i];
-        d.from = max_i64(d.from, offset_query(b->offsets, d.group, d.topic, d.queue_id));
-        missed += d.from < to;
-        if (d.from < to)
-            discard_note(b, &d);
-    }
-    if (all.from < to && missed == 0 && (groups == NULL || n == 0 || is_promised))
-        discard_note(b, &all);
-    arena_free(&a);
-}
-
 /* ---- operators ---- */
 
 void discard_reset(struct broker *b, struct str group, struct str topic, int32_t queue_id, int64_t offset)

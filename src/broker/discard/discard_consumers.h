@@ -26,10 +26,6 @@ bool discard_log_expired_before(struct broker *b, int64_t time_ms);
 void discard_before_commit(struct broker *b, struct str group, struct str topic, int32_t queue_id, const struct cq *q,
                            int64_t offset);
 
-/* Records messages that are deleted for room, for each group that has not read them. is_promised: they are a loss even if all
- * have. Not on an event loop. */
-void discard_for_room(struct broker *b, const struct cq *q, int64_t from, int64_t to, bool is_promised);
-
 /* ---- operators; not on an event loop ---- */
 
 /* Records what it means that an operator sets a group's offset: the messages up to a later offset are skipped, and those

@@ -27,7 +27,6 @@ struct digest {
     uint64_t tables[DIGEST_TABLES];
     struct log_promise promise;
     int64_t retained;   /* retained_digest */
-    int dead_letters;   /* 1: it keeps dead letters longer than the log; 0: it does not; -1: an older release */
     bool sums_contents; /* it can be asked for log_contents; false: an older release */
     bool master;        /* the broker is the master */
     bool follows;       /* the broker is a replica that copies its master's log */

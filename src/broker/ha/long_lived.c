@@ -1,64 +1,19 @@
 #include "broker/ha/long_lived.h"
 
 #include <assert.h>
-#include <errno.h>
 
-#include "base/log.h"
-#include "base/minmax.h"
 #include "broker/broker_int.h"
 #include "broker/counts/own_troubles.h"
-#include "broker/discard/discard_consumers.h"
 #include "broker/ha/claims.h"
 #include "broker/ha/trash_needs.h"
 #include "broker/ha/undeletes.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/topic/topic_manager.h"
+#include "message/multi_dispatch.h"
 #include "message/topic_names.h"
 #include "tier/retained.h"
-#include "tier/tier.h"
 
-enum { HOUR_MS = 3600 * 1000, USUAL_LOG_MS = 72 * HOUR_MS, READ_MEMORY = 64 << 20 };
-
-/* ---- dead letters ---- */
-
-/* The file is empty for NEW_STORE, and missing for OLD_STORE. */
-enum { OLD_STORE, NEW_STORE, NEW_GROUP /* another member has been heard that is new, too */ };
-
-static int file_path(const struct broker *b, char out[FS_PATH_SIZE])
-{
-    return fs_path(out, "%s/keepDeadLetters", b->config_dir);
-}
-
-int64_t long_lived_dead_letter_hours(const struct broker *b)
-{
-    return atomic_load(&b->dead_letters) == OLD_STORE ? 0 : RETENTION_DEAD_LETTER_MS / HOUR_MS;
-}
-
-void long_lived_heard(struct broker *b, bool is_master, int dead_letters)
-{
-    int own = atomic_load(&b->dead_letters);
-    if (dead_letters > 0 && (is_master || own == NEW_STORE))
-        atomic_store(&b->dead_letters, NEW_GROUP);
-    /* A master of an older release does not make a new group old: that is a downgrade. */
-    else if (is_master && (dead_letters == 0 || own == NEW_STORE))
-        atomic_store(&b->dead_letters, OLD_STORE);
-}
-
-void long_lived_save(struct broker *b)
-{
-    char path[FS_PATH_SIZE];
-    int now = atomic_load(&b->dead_letters);
-    if (now == atomic_load(&b->dead_letters_saved))
-        return;
-    int r = file_path(b, path);
-    if (r == 0)
-        r = now == OLD_STORE ? fs_remove_tree(fs_real(), path)
-                             : fs_replace(fs_real(), path, "group\n", now == NEW_GROUP ? 6 : 0);
-    if (r)
-        LOG_LIMITED(LOG_WARN, "broker", "cannot write %s: %s; trying again", path, strerror(-r));
-    else
-        atomic_store(&b->dead_letters_saved, now);
-}
+enum { HOUR_MS = 3600 * 1000, READ_MEMORY = 64 << 20 };
 
 /* ---- for how long a topic keeps its messages ---- */
 
@@ -70,7 +25,7 @@ static int64_t longer(int64_t a, int64_t b)
 struct retention_defaults long_lived_defaults(const struct broker *b)
 {
     return (struct retention_defaults){(int64_t)b->store_conf->fileReservedTime * HOUR_MS, b->conf->tieredStoreEnable,
-                                       b->conf->tieredStoreFileReservedTime, long_lived_dead_letter_hours(b) > 0};
+                                       b->conf->tieredStoreFileReservedTime};
 }
 
 static struct retention_terms terms_of(const struct topic *t)
@@ -137,33 +92,73 @@ int64_t long_lived_ms(const struct broker *b, struct str topic)
     return ms > d.log_ms ? ms : 0;
 }
 
+static bool has_own_time(const struct broker *b, struct str topic)
+{
+    const struct topic *t = topic_settings(b->topics, topic);
+    const struct retention_defaults d = long_lived_defaults(b);
+    return t && retention_own_ms(terms_of(t), &d) >= 0;
+}
+
+int64_t long_lived_ms_in_trash(const struct broker *b, struct str topic)
+{
+    return has_own_time(b, topic) ? long_lived_ms(b, topic) : RETENTION_FOR_EVER;
+}
+
 void long_lived_refresh(struct broker *b)
 {
     if (b->tier)
-        (void)tier_refresh(b->tier);
+        tier_refresh(b->tier);
     if (b->retained)
         retained_refresh(b->retained);
 }
 
-/* ---- struct retained_host ---- */
+/* ---- struct tier_host and struct retained_host ---- */
+
+static bool is_internal(void *arg, struct str topic)
+{
+    return str_starts(topic, STR_LIT(SYSTEM_TOPIC_PREFIX)) || topic_holds_waiting(topic) ||
+           str_eqz(topic, TRANSACTION_OP_TOPIC);
+}
+
+struct claim_listener {
+    tier_claim_fn *fn;
+    void *arg;
+};
+
+static void pass_claim(void *listener, const struct claim *c)
+{
+    const struct claim_listener *l = listener;
+    if (c->kind != CLAIM_LAPSED)
+        l->fn(l->arg, c->q, c->offset, c->kind == CLAIM_HOLDS);
+}
+
+enum read_offsets long_lived_each_claim(void *broker, tier_claim_fn *fn, void *arg)
+{
+    return claims_each(broker, STR_NULL, pass_claim, &(struct claim_listener){fn, arg});
+}
+
+bool long_lived_is_known(void *broker, struct str topic)
+{
+    const struct broker *b = broker;
+    return topic_settings(b->topics, topic) != NULL || msg_is_lmq(topic);
+}
+
+/* What waits in an internal topic is stored anew before its log file goes, so nobody needs the old record. */
+bool long_lived_expires_unread(void *broker, struct str topic)
+{
+    return is_internal(broker, topic) || has_own_time(broker, topic);
+}
 
 static int64_t keep_ms(void *arg, struct str topic)
 {
-    struct retention_defaults d = without_tier(arg);
-    d.keeps_dead_letters = true; /* also in an old store: another replica has promised it for those in parts */
+    const struct retention_defaults d = without_tier(arg);
     return long_lived_kept_ms(arg, topic, &d);
 }
 
-static bool outlives_log(void *arg, struct str topic)
-{
-    return long_lived_ms(arg, topic) > 0;
-}
-
-/* The default of fileReservedTime is the most that a topic has to ask for, so raising the key takes nothing away. */
 static bool is_promised(void *arg, struct str topic)
 {
-    int64_t own_ms = long_lived_kept_ms(arg, topic, &(struct retention_defaults){.keeps_dead_letters = true});
-    return own_ms > 0 && own_ms >= min_i64(long_lived_defaults(arg).log_ms, USUAL_LOG_MS);
+    return long_lived_is_known(arg, topic) && !msg_is_lmq(topic) &&
+           long_lived_kept_ms(arg, topic, &(struct retention_defaults){0}) > 0;
 }
 
 static void each_deleted(void *arg, retained_deleted_fn *fn, void *fn_arg)
@@ -174,55 +169,22 @@ static void each_deleted(void *arg, retained_deleted_fn *fn, void *fn_arg)
     trash_needs_each(trash, b->store, fn, fn_arg);
 }
 
-/* Other replicas may still have the messages, and a master reads them from one that has room. A consumer that misses them
- * after all is recorded then. */
-static void forced_out(void *arg, const struct cq *q, int64_t from, int64_t to)
-{
-    struct broker *b = arg;
-    bool promised = is_promised(b, cq_topic(q));
-    if (broker_leads(b) && (promised || b->replica_room != A_REPLICA_HAS_ROOM))
-        discard_for_room(b, q, from, to, promised);
-}
-
-static bool is_internal(void *arg, struct str topic)
-{
-    return str_starts(topic, STR_LIT(SYSTEM_TOPIC_PREFIX)) || topic_holds_waiting(topic) ||
-           str_eqz(topic, TRANSACTION_OP_TOPIC);
-}
-
 static void fails(void *arg, const char *why)
 {
     own_trouble(arg, TROUBLE_RETAINED_FAILS, why);
 }
 
-struct read_listener {
-    retained_read_offset_fn *fn;
-    void *arg;
-};
-
-static void pass_claim(void *arg, const struct claim *c)
-{
-    const struct read_listener *l = arg;
-    if (c->kind == CLAIM_HOLDS)
-        l->fn(l->arg, c->q, c->offset);
-}
-
-static enum read_offsets each_read(void *broker, retained_read_offset_fn *fn, void *arg)
-{
-    return claims_each(broker, STR_NULL, pass_claim, &(struct read_listener){fn, arg});
-}
-
 int long_lived_open(struct broker *b, struct err *err)
 {
-    const struct retained_host host = {b,     keep_ms,     outlives_log, each_deleted, forced_out,
-                                       fails, is_internal, each_read,    is_promised};
-    char path[FS_PATH_SIZE];
-    struct fs_stat st;
-    int r = file_path(b, path);
-    if (r || ((r = fs_real()->stat(fs_real(), path, &st)) && r != -ENOENT))
-        return err_sys(err, -r, "cannot read %s/keepDeadLetters", b->config_dir);
-    b->dead_letters_saved = r ? OLD_STORE : st.size ? NEW_GROUP : NEW_STORE;
-    b->dead_letters = r && store_log_end(b->store) == 0 ? NEW_STORE : atomic_load(&b->dead_letters_saved);
+    const struct retained_host host = {b,
+                                       keep_ms,
+                                       long_lived_each_claim,
+                                       long_lived_is_known,
+                                       long_lived_expires_unread,
+                                       is_promised,
+                                       is_internal,
+                                       each_deleted,
+                                       fails};
     if (b->tier)
         return 0;
     b->retained = retained_open(b->store, b->store_conf, fs_real(), &host, READ_MEMORY, err);

@@ -61,6 +61,12 @@ bool oldest_waiting_clear(struct broker *b, const struct caller *c, int64_t belo
     return true;
 }
 
+void oldest_waiting_note_room(struct broker *b, const struct caller *c, int64_t room)
+{
+    if (room != ROOM_UNLIMITED && broker_is_master(b) && caller_has(c, MAY_UPDATE, RESOURCE_SERVER, STR_NULL))
+        store_note_replica_room(b->store, room);
+}
+
 int64_t oldest_waiting_to_clear(struct broker *b)
 {
     return atomic_exchange(&b->oldest_waiting->to_clear, 0);

@@ -20,6 +20,8 @@ bool oldest_waiting_get(struct broker *b, const struct caller *c, int64_t *offse
 /* Has what waits below this log offset stored anew, for a replica that lacks room. Returns whether the caller may ask for
  * that. */
 bool oldest_waiting_clear(struct broker *b, const struct caller *c, int64_t below);
+/* Takes the room of a replica in sync (store_room), which comes with the same request. */
+void oldest_waiting_note_room(struct broker *b, const struct caller *c, int64_t room);
 int64_t oldest_waiting_to_clear(struct broker *b); /* takes the highest such offset; 0: there is none */
 /* Returns whether a replica has asked since the last call. */
 bool oldest_waiting_is_wanted(struct broker *b);

@@ -119,7 +119,7 @@ static bool try_to_describe(struct broker *b, struct str topic, char **out)
             jw_key(&w, STR_LIT("mapping"));
             topic_queue_mapping_detail_write(&w, mapping, true);
         }
-        jw_ki64(&w, "keptMs", long_lived_ms(b, topic));
+        jw_ki64(&w, "keptMs", long_lived_ms_in_trash(b, topic));
         tables_describe(b, &a, topic, &w);
         offset_groups_of(b->offsets, topic, &a, &groups, &n);
         write_offsets(b, topic, groups, n, &w);

@@ -15,7 +15,7 @@
 #include "store/trash.h"
 
 /* In an item: {"config":{TopicConfig},"mapping":{TopicQueueMappingDetail},"offsets":{"GROUP":{"0":7}},"starts":{"GROUP":MS},
- * "keptMs":long_lived_ms} */
+ * "keptMs":long_lived_ms_in_trash} */
 #define TOPIC_FILE "topic.json"
 
 struct broker;

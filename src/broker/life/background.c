@@ -20,7 +20,6 @@
 #include "broker/ha/copying.h"
 #include "broker/ha/deletions.h"
 #include "broker/ha/log_identity.h"
-#include "broker/ha/long_lived.h"
 #include "broker/ha/table_origins.h"
 #include "broker/life/disk_forecast.h"
 #include "broker/life/grants.h"
@@ -170,7 +169,6 @@ void background_step(struct background *bg)
     grants_read_masters(b);
     grants_step(b);
     retention_step(b);
-    long_lived_save(b);
     table_origins_save(b, false);
     (void)log_identity_refresh(b);
     lite_step(b->lite);

@@ -282,7 +282,7 @@ static void follow_extensions(struct floors *f)
     const struct retention_defaults d = long_lived_defaults(f->b);
     uint64_t extensions = topic_limits_extensions();
     bool is_longer = !f->has_followed || extensions != f->extensions || d.log_ms > f->defaults.log_ms ||
-                     d.tier_hours > f->defaults.tier_hours || d.keeps_dead_letters > f->defaults.keeps_dead_letters;
+                     d.tier_hours > f->defaults.tier_hours;
     f->extensions = extensions;
     f->defaults = d;
     f->has_followed = true;

@@ -3,16 +3,15 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "base/log.h"
 #include "base/minmax.h"
 #include "broker/broker_int.h"
-#include "broker/counts/health.h"
 #include "broker/counts/own_troubles.h"
 #include "broker/discard/discard.h"
 #include "broker/ha/oldest_waiting.h"
 #include "broker/loop/waiting.h"
 #include "broker/pop/pop_revive.h"
 #include "broker/schedule/schedule.h"
+#include "broker/send/refused_topics.h"
 #include "broker/timer/timer.h"
 #include "broker/transaction/transaction.h"
 #include "store/age_clock.h"
@@ -33,14 +32,13 @@ static const struct {
 
 static void on_deleted(void *arg, int64_t from, int64_t to, enum retention_cause cause)
 {
-    /* A record with DISCARD_EXPIRED proves that nothing waited in the files. Their unread messages get records of their own. */
+    /* A record with DISCARD_EXPIRED proves that nothing waited in the files. */
     static const struct {
         enum discard_reason reason;
         const char *detail;
     } causes[] = {
         [RETENTION_EXPIRED] = {DISCARD_EXPIRED, "commit log files older than fileReservedTime"},
         [RETENTION_EARLY] = {DISCARD_EXPIRED, DISCARD_FILES_EARLY},
-        [RETENTION_FORCED] = {DISCARD_FORCED, "commit log files deleted on a full disk (cleanFileForciblyEnable)"},
         [RETENTION_LOST] = {DISCARD_FORCED, "commit log files deleted by another program"},
     };
     discard_note(arg, &(struct discard){.reason = causes[cause].reason,
@@ -51,7 +49,7 @@ static void on_deleted(void *arg, int64_t from, int64_t to, enum retention_cause
 
 void retention_attach(struct broker *b)
 {
-    store_retention_attach(b->store, on_deleted, b);
+    store_retention_attach(b->store, &(struct retention_events){b, on_deleted, refused_topics_set});
 }
 
 /* Returns the log offset below which nothing waits, and has what waits below `below` stored anew. */
@@ -76,27 +74,9 @@ static void report_pause(struct broker *b)
     own_trouble(b, TROUBLE_CLOCK_JUMPED, pause.left_ms > 0 ? hours : NULL);
 }
 
-/* Waiting messages that a master discards are lost on all replicas. So it steps aside for a replica that has room. */
-static void decide_on_discards(struct broker *b)
-{
-    bool asks = broker_is_master(b) && b->replication && store_has_payer(b->store);
-    enum replica_room room = asks ? b->replication->replica_room(b->replication->arg) : NO_REPLICA_HAS_ROOM;
-    bool is_wanted = broker_is_master(b) && (asks || b->replication == NULL) && store_wants_discards(b->store);
-    b->replica_room = room;
-    health_note_yields(b, is_wanted && room == A_REPLICA_HAS_ROOM);
-    if (is_wanted && room == A_REPLICA_HAS_ROOM)
-        LOG_LIMITED(LOG_WARN, "broker",
-                    "waiting messages fill the disk of %s. They are kept, because a replica has room for them. "
-                    "Controllers make that replica the master; without controllers, free some space on this disk",
-                    b->conf->brokerName);
-    else if (is_wanted && room == NO_REPLICA_HAS_ROOM)
-        store_allow_discards(b->store);
-}
-
 void retention_step(struct broker *b)
 {
     report_pause(b);
-    decide_on_discards(b);
     if (broker_is_slave(b)) /* its master answers: serve/ha/table_copy_retention.c */
         return;
     int64_t below = store_retention_question(b->store);

@@ -57,7 +57,14 @@ int tiered_open(struct broker *b, struct err *err)
         .save_every_ms = &c->tieredStoreGroupCommitTimeout,
         .memory = c->tieredStoreReadMemory,
     };
-    const struct tier_host host = {b, is_master, keep_ms, is_compacted, ids};
+    const struct tier_host host = {b,
+                                   is_master,
+                                   keep_ms,
+                                   is_compacted,
+                                   ids,
+                                   long_lived_each_claim,
+                                   long_lived_is_known,
+                                   long_lived_expires_unread};
     if (!c->tieredStoreEnable)
         return 0;
     b->tier = tier_new(&conf, &host, fs_real(), err);

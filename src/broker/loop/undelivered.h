@@ -6,8 +6,6 @@
 #include "store/store.h"
 #include <assert.h>
 
-#define DISCARD_WAITING_FLOOD "waiting messages of their topic filled the disk (cleanFileForciblyEnable)"
-
 enum { DISCARD_AGAIN_MS = 10 /* pause before discard_pass is called again */ };
 
 /* Names the messages [from, to) of a queue. The caller adds the reason. */

@@ -1,7 +1,7 @@
 /*
  * What retention asks those who keep messages waiting in the log: delay levels, timers, transactions and pops. Each of
  * them has a row with these two functions in life/retention.c. A commit log file is deleted only when
- * nothing waits in it. Messages that are themselves a flood (store_floods_with_waiting) are discarded, not stored anew.
+ * nothing waits in it.
  *
  * Both are called on the background thread of a master, about once a second while a file is kept, and seldom
  * otherwise. They may read the disk, but must not wait for replicas.

@@ -20,8 +20,7 @@ enum {
     REWRITE_SPAN = 100000,
     REWRITE_AHEAD_MS = 30000, /* a checkpoint that is due sooner than this is not stored again */
     NEW_MS = 5000,
-    FLOOD_PARTS = 10, /* of a queue's messages */
-    WORK_MS = 500,    /* how long retention waits for the revive thread, and then holds it up */
+    WORK_MS = 500, /* how long retention waits for the revive thread, and then holds it up */
 };
 
 static void note_place(void *arg, void *user, const struct put_result *res)
@@ -123,24 +122,13 @@ static int64_t messages_from(const struct pop_revive *r, struct open_checkpoint 
     return kept_from(o->messages);
 }
 
-/* Returns whether so much of a flood is in flight that copies of it would make no room. The messages then go with their
- * file, and the journal has those that are not acknowledged in time. */
-static bool is_flood(const struct pop_revive *r, const struct pop_key *k)
-{
-    if (!store_loses_to_flood(r->b->store, k->topic))
-        return false;
-    const struct pop_queue *popped = pop_table_queue(r->b->pop->table, k->topic, k->group, k->queue_id);
-    const struct cq *q = store_queue(r->b->store, k->topic, k->queue_id, false);
-    return popped && q && popped->logged * FLOOD_PARTS > cq_max(q) - cq_min(q);
-}
-
 /* A group that works through a backlog always has new pops in the oldest file. They are copied like the others, but a disk
- * that lacks room does not wait for that. Unless their topic floods, they also count as unread (ha/claims.h). */
+ * that lacks room does not wait for that. They also count as unread (ha/claims.h). */
 static bool holds_its_file(const struct pop_revive *r, const struct open_checkpoint *o)
 {
     if (!store_retention_is_urgent(r->b->store))
         return true;
-    return clock_wall_ms() - o->c.key.pop_time >= NEW_MS && !is_flood(r, &o->c.key);
+    return clock_wall_ms() - o->c.key.pop_time >= NEW_MS;
 }
 
 static bool begin_work(struct pop_revive *r)
@@ -177,7 +165,7 @@ static void keep(struct pop_revive *r, struct open_checkpoint *o, int64_t below)
     int64_t copies[POP_MAX_MESSAGES];
     bool copied = false;
     o->messages.kind = NEED_UNKNOWN; /* some may have been acknowledged since */
-    for (uint32_t i = 0, n = is_flood(r, &o->c.key) ? 0 : o->c.count; i < n; i++) {
+    for (uint32_t i = 0; i < o->c.count; i++) {
         struct msg_view v;
         struct msg m;
         copies[i] = o->copies ? o->copies[i] : -1;
@@ -208,7 +196,7 @@ void pop_revive_store_anew(struct broker *b, int64_t below)
     bool settled = progress_is_confirmed(b, r->kept_end) && store_confirmed(b->store) >= r->kept_end;
     for (struct map_slot *i = NULL; settled && clock_mono_ms() <= until && (i = map_next(&r->open.by_key, i));) {
         struct open_checkpoint *o = i->value;
-        bool stays = o->log_offset >= below && (messages_from(r, o) >= below || is_flood(r, &o->c.key));
+        bool stays = o->log_offset >= below && messages_from(r, o) >= below;
         if (stays || ends_deleted(r, o))
             continue;
         keep(r, o, below);

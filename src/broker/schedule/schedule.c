@@ -204,8 +204,6 @@ static enum added add_message(struct level_turn *t, const struct store_entry *e,
         return pass_read(t, offset, &view, DISCARD_REFUSED, invalid);
     if (store_deleted_at(b->store, m.topic) > e->physical_offset)
         return pass_read(t, offset, &view, DISCARD_DELETED, NULL);
-    if (waits_until && store_floods_with_waiting(b->store, m.topic))
-        return pass_read(t, offset, &view, DISCARD_FORCED, DISCARD_WAITING_FLOOD);
     if (t->examines)
         return ADDED;
     *to = store_queue(b->store, m.topic, m.queue_id, true);

@@ -8,6 +8,7 @@
 
 #include "base/javahash.h"
 #include "broker/lite/lite.h"
+#include "broker/send/refused_topics.h"
 #include "broker/topic/queue_owner.h"
 #include "message/multi_dispatch.h"
 
@@ -230,7 +231,7 @@ bool send_start(struct broker_loop *bl, const struct caller *c, const struct sen
     };
     struct topic *t = broker_loop_topic(bl, a->topic);
     if (!send_check_broker(bl->broker, t, no) || !queue_owner(bl->broker, t, &query, &op->at, no) ||
-        (t = send_check_topic(bl->broker, t, a, no)) == NULL)
+        (t = send_check_topic(bl->broker, t, a, no)) == NULL || !refused_topics_admit(bl->broker->refused, t->name, no))
         return false;
     return __builtin_expect(op->at.is_mapped, 0) ? send_to_place(bl, c, a, t, op, no)
                                                  : send_to_queue(bl, c, a, t, a->queue.id, op, no);

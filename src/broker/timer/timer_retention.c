@@ -216,11 +216,11 @@ static bool match_some(struct timer *t)
     return true;
 }
 
-static void discard_waiting(struct timer *t, const struct timer_message *m, bool is_deleted)
+static void discard_deleted(struct timer *t, const struct timer_message *m)
 {
     struct discard d = undelivered_range(DISCARD_TIMED, timer_queue(t), m->v.m.queue_offset, m->v.m.queue_offset + 1);
-    d.reason = is_deleted ? DISCARD_DELETED : DISCARD_FORCED;
-    d.detail = str_from(is_deleted ? "its topic was deleted" : DISCARD_WAITING_FLOOD);
+    d.reason = DISCARD_DELETED;
+    d.detail = STR_LIT("its topic was deleted");
     undelivered_describe(&d, &m->v);
     discard_note(t->b, &d);
 }
@@ -241,10 +241,8 @@ static bool renew(struct timer *t, const struct twin *old, size_t index)
     bool is_deleted = is_valid && timer_topic_was_deleted(t, &m), is_urgent = store_retention_is_urgent(t->b->store);
     if (is_urgent && found == READ_DAMAGED)
         return true;
-    /* A recall of a flood stays: its message may have been stored anew before. */
-    if (is_urgent && is_valid &&
-        (is_deleted || (m.delete_key.len == 0 && store_floods_with_waiting(t->b->store, m.real_topic)))) {
-        discard_waiting(t, &m, is_deleted);
+    if (is_urgent && is_deleted) {
+        discard_deleted(t, &m);
         return true;
     }
     found_at(s, old->physical_offset);

@@ -386,8 +386,6 @@ static bool act(struct half_search *s, enum transaction_verdict verdict, struct 
         return s->holds || pass(s, v, DISCARD_DELETED, "undecided when its topic was deleted");
     if (s->acts)
         return hand_over(s, &v->m);
-    if (s->below && store_floods_with_waiting(s->b->store, topic))
-        return pass(s, v, DISCARD_FORCED, DISCARD_WAITING_FLOOD);
     if (verdict == TRANSACTION_IMMUNE)
         return carry(s, v);
     /* Without a group no check ever counts, so a limit of checks would never be reached. */

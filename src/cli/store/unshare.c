@@ -30,15 +30,16 @@ static int check_folder(const char *dir, struct err *err)
     return count ? err_set(err, ENOTSUP, "%s has retained messages whose log file is gone" GOING_BACK, dir) : 0;
 }
 
-static bool outlives_log(const struct topic_config *t, const struct retention_defaults *d)
+static bool outlives_log(const struct topic_config *t)
 {
-    return retention_promised_ms(retention_terms_of(t), d) > USUAL_LOG_HOURS * INT64_C(3600000);
+    return retention_promised_ms(retention_terms_of(t), &(struct retention_defaults){0}) >
+           USUAL_LOG_HOURS * INT64_C(3600000);
 }
 
 static int check_topics(const struct topic_config_wrapper *all, struct err *err)
 {
     for (size_t i = 0; i < all->topic_count; i++)
-        if (outlives_log(&all->topics[i], &(struct retention_defaults){0}))
+        if (topic_retention_ms(&all->topics[i]) >= 0 && outlives_log(&all->topics[i]))
             return err_set(err, ENOTSUP, "topic %.*s retains messages for more than %d hours" GOING_BACK,
                            STR_ARG(all->topics[i].name), USUAL_LOG_HOURS);
     return 0;
@@ -68,19 +69,14 @@ static int load_topics(struct arena *a, const char *dir, struct topic_config_wra
                : err_set(err, EINVAL, "%s has no table of topics: start and stop the broker once", dir);
 }
 
-/* The store is not started and keeps its shared files, so that a refusal changes nothing. In a store without the file
- * keepDeadLetters, dead letters expire with the log anyway (broker/ha/long_lived.c). */
-static int check_dead_letters(struct store_conf *conf, const char *dir, const struct topic_config_wrapper *all,
-                              struct err *err)
+/* The store is not started and keeps its shared files, so that a refusal changes nothing. */
+static int check_dead_letters(struct store_conf *conf, const struct topic_config_wrapper *all, struct err *err)
 {
-    char path[FS_PATH_SIZE];
-    const struct retention_defaults d = {.keeps_dead_letters = fs_path(path, "%s/config/keepDeadLetters", dir) == 0 &&
-                                                               fs_exists(fs_real(), path)};
     struct store *s = NULL;
     int r = 0;
     conf->sharedQueuesFrom = INT32_MAX;
     for (const struct topic_config *t = all->topics; r == 0 && t && t < all->topics + all->topic_count; t++) {
-        if (!outlives_log(t, &d))
+        if (!outlives_log(t))
             continue;
         if (s == NULL && store_open(&s, conf, fs_real(), NULL, err))
             return -1;
@@ -135,7 +131,7 @@ int store_tool_unshare(const struct args *a, const char *dir)
     int r = configure(a, dir, &conf, &err);
     if (r == 0 && !args_has(a, DISCARD_RETAINED))
         r = check_folder(dir, &err) || load_topics(&arena, dir, &topics, &err) || check_topics(&topics, &err) ||
-            check_dead_letters(&conf, dir, &topics, &err);
+            check_dead_letters(&conf, &topics, &err);
     conf.sharedQueuesFrom = -1;
     if (r == 0)
         r = store_open(&s, &conf, fs_real(), NULL, &err);

@@ -43,12 +43,11 @@ int rmq_restore_cut(struct rmq_client *c, const char *holder, const char *master
 int rmq_resume_retention(struct rmq_client *c, const char *address, bool *paused, struct err *err);
 struct rmq_oldest_waiting {
     int64_t offset, log_end;
-    bool clears; /* the master stores anew what waits below clear_below; older ones and Java's do not */
 };
 /* Gets the log offset below which a master needs nothing, or -1 if it has to be asked again. That holds for a replica with
- * the log up to *log_end. A master that cannot tell needs all of its log. */
-int rmq_oldest_waiting(struct rmq_client *c, const char *master, int64_t clear_below, struct rmq_oldest_waiting *out,
-                       struct err *err);
+ * the log up to *log_end. A master that cannot tell needs all of its log. room: that of the replica's disk, or INT64_MAX. */
+int rmq_oldest_waiting(struct rmq_client *c, const char *master, int64_t clear_below, int64_t room,
+                       struct rmq_oldest_waiting *out, struct err *err);
 
 struct rmq_emptied_queue {
     struct str topic;

@@ -124,8 +124,6 @@ int64_t role_check_lease(struct broker_server *s);
 /* Lets another broker of the group become master before this process ends. */
 void role_leave(struct broker_server *s);
 
-enum replica_room ask_replica_room(void *server); /* replica_room.c: for struct broker_replication */
-
 /* fetch_record.c: for store_events.other_copy. */
 enum read_verdict fetch_record(void *server, int64_t offset, uint8_t *out, size_t size);
 /* For compacted_source.read. */

@@ -169,8 +169,7 @@ static int open_ports(struct broker_server *s, struct err *err)
                                                  .master_returns = acting_master_returns,
                                                  .role_changed = look_for_master,
                                                  .verify_soon = verify_soon,
-                                                 .other_copy = fetch_record,
-                                                 .replica_room = ask_replica_room};
+                                                 .other_copy = fetch_record};
     broker_set_replication(s->broker, &s->replication);
     s->compacted_source = (struct compacted_source){s, fetch_compacted};
     store_set_compacted_source(broker_store(s->broker), &s->compacted_source);

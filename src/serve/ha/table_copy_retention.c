@@ -1,5 +1,7 @@
-/* Asks the master whether it still needs the oldest log files of this replica (broker/ha/oldest_waiting.h). */
+/* Asks the master whether it still needs the oldest log files of this replica (broker/ha/oldest_waiting.h), and
+ * tells it how much room this disk has left: the smallest disk in sync decides when a topic is refused. */
 #include "base/minmax.h"
+#include "broker/counts/health.h"
 #include "client/admin/trash.h"
 #include "os/clock.h"
 #include "serve/ha/table_copy_int.h"
@@ -40,6 +42,13 @@ static int64_t unneeded_below(struct table_copy *c, const struct rmq_oldest_wait
     return wheel_has_passed(c) ? min_i64(e->unneeded_below, w->offset) : -1;
 }
 
+static int64_t room_in_sync(struct broker *b)
+{
+    struct health_report health;
+    broker_health(b, &health);
+    return health.verdict == HEALTH_OK ? store_room(broker_store(b)) : ROOM_UNLIMITED;
+}
+
 int table_copy_retention(struct table_copy *c, struct rmq_client *client, const char *master, struct err *err)
 {
     struct store *s = broker_store(c->broker);
@@ -49,14 +58,13 @@ int table_copy_retention(struct table_copy *c, struct rmq_client *client, const 
     bool is_urgent = store_retention_is_urgent(s);
     e->file_end = question > 0 ? question : e->file_end;
     /* Without a question nothing is to be stored anew, but the store wants to know what has stopped waiting. */
-    if (e->file_end == 0 && !is_urgent)
+    bool asks = e->file_end || is_urgent;
+    int64_t room = room_in_sync(c->broker);
+    if (!asks && room == ROOM_UNLIMITED)
         return 0;
-    if (rmq_oldest_waiting(client, master, is_urgent ? e->file_end : 0, &w, err))
+    if (rmq_oldest_waiting(client, master, is_urgent ? e->file_end : 0, room, &w, err))
         return -1;
-    /* Such a master would keep the file for days. It has the messages, and this disk must not run full. */
-    bool is_forced =
-        is_urgent && e->file_end && !w.clears && broker_store_configuration(c->broker)->cleanFileForciblyEnable;
-    int64_t offset = is_forced ? e->file_end : unneeded_below(c, &w);
+    int64_t offset = asks ? unneeded_below(c, &w) : -1;
     if (offset < 0)
         return 0;
     store_retention_answer(s, offset);

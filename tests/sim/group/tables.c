@@ -39,7 +39,7 @@ struct question {
     int32_t code;
     struct str group, topic; /* of a commit; the topic is also the name of a table */
     int32_t queue_id;
-    int64_t offset, cluster_id;
+    int64_t offset, cluster_id, room;
     bool answered, good;
     bool closed; /* the machine runs, but its broker does not */
     struct buf text;
@@ -134,7 +134,8 @@ static bool serve_data(struct broker *b, struct question *q, struct refusal *no)
     case REQ_GET_MAX_OFFSET:
         return offset_answer(b, &replica, &end, &q->offset, no);
     case REQ_GET_OLDEST_WAITING:
-        q->page.more = oldest_waiting_clear(b, &replica, q->offset);
+        (void)oldest_waiting_clear(b, &replica, q->offset);
+        oldest_waiting_note_room(b, &replica, q->room);
         return oldest_waiting_get(b, &replica, &q->offset, &q->page.log_end, no);
     case REQ_GET_LEASES:
         if (!leases_read(b, &replica, atoll(q->since), &q->text, &q->offset, no))
@@ -321,13 +322,14 @@ int __wrap_rmq_written_offset(struct rmq_client *c, const struct rmq_queue *of, 
     return r;
 }
 
-int __wrap_rmq_oldest_waiting(struct rmq_client *c, const char *master, int64_t clear_below,
+int __wrap_rmq_oldest_waiting(struct rmq_client *c, const char *master, int64_t clear_below, int64_t room,
                               struct rmq_oldest_waiting *out, struct err *err)
 {
     struct question *q = question(REQ_GET_OLDEST_WAITING);
     q->offset = clear_below;
+    q->room = room;
     int r = ask(c, master, q, err);
-    *out = (struct rmq_oldest_waiting){q->offset, q->page.log_end, q->page.more};
+    *out = (struct rmq_oldest_waiting){q->offset, q->page.log_end};
     return r;
 }
 

@@ -11,8 +11,8 @@
 
 static void test_times(void **state)
 {
-    const struct retention_defaults plain = {72 * HOUR, .keeps_dead_letters = true}, old = {72 * HOUR};
-    const struct retention_defaults tiered = {72 * HOUR, true, 100, true};
+    const struct retention_defaults plain = {72 * HOUR};
+    const struct retention_defaults tiered = {72 * HOUR, true, 100};
     const struct {
         const char *name, *reserve, *applied, *expire;
         const struct retention_defaults *broker;
@@ -27,9 +27,8 @@ static void test_times(void **state)
         {"orders", "", "", "", &tiered, 100 * HOUR, 0},
         {"orders", "0", "0", "", &tiered, 72 * HOUR, 0},
         {"orders", "9223372036854775807", "", "", &tiered, RETENTION_FOR_EVER, RETENTION_FOR_EVER},
-        {"%DLQ%shop", "", "", "", &plain, 336 * HOUR, 336 * HOUR},
-        {"%DLQ%shop", "", "", "", &tiered, 336 * HOUR, 336 * HOUR},
-        {"%DLQ%shop", "", "", "", &old, 72 * HOUR, 0},
+        {"%DLQ%shop", "", "", "", &plain, 72 * HOUR, RETENTION_FOR_EVER},
+        {"%DLQ%shop", "", "", "", &tiered, 100 * HOUR, RETENTION_FOR_EVER},
         {"%DLQ%shop", "1", "1", "", &plain, HOUR, HOUR},
     };
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {

@@ -873,7 +873,7 @@ static void evict_read_copies(void)
     const struct store_keeper *k = &bare.b->retained->keeper;
     tend_copies();
     assert_int_equal(k->update_offsets(k->arg), OFFSETS_KNOWN);
-    (void)k->evict(k->arg, ROOM_READ_COPIES, KEEP_HELD);
+    (void)k->evict(k->arg, KEEP_EARLY);
 }
 
 static void unread_messages_outlive_an_early_deletion(void **state)
@@ -885,7 +885,7 @@ static void unread_messages_outlive_an_early_deletion(void **state)
     elsewhere.args.queue.id = 1;
     bare_expect_sent(&elsewhere);
     send_to("a", "a2");
-    delete_early(KEEP_HELD);
+    delete_early(KEEP_EARLY);
     bare_close();
     bare_open();
     struct popper p = read_from_start("a", "a0 a1 a2 ");
@@ -919,18 +919,18 @@ static void copies_of_an_expired_lite_topic_stay_deleted(void **state)
     bare_put(bare_topic("Unread"), "keeps the part", "");
     bare_put(bare_topic("Unread"), "from being rewritten", "");
     bare_put(bare_topic("Unread"), "without the lite topic", "");
-    delete_early(KEEP_HELD);
+    delete_early(KEEP_EARLY);
     passed += 30 * 60000;
     assert_true(survives_expiry());
     passed += 31 * 60000;
     assert_false(survives_expiry());
-    delete_early(KEEP_HELD);
+    delete_early(KEEP_EARLY);
     bare_close();
     bare_open();
     assert_null(store_queue(bare.b->store, STR_LIT("%LMQ%$T$a"), MSG_LMQ_QUEUE_ID, false));
     passed += 1000;
     send_to("a", "new");
-    delete_early(KEEP_HELD);
+    delete_early(KEEP_EARLY);
     read_from_start("a", "new ");
 }
 
@@ -944,7 +944,7 @@ static void copies_come_back_with_their_parent(void **state)
     size_t n;
     prepare();
     send_to("a", "a0");
-    delete_early(KEEP_HELD);
+    delete_early(KEEP_EARLY);
     assert_true(topics_remove(bare.b, &bare_caller, &STR_LIT("T"), 1, &no));
     tend_copies();
     retained_rebuilt(bare.b->retained);

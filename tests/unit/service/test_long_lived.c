@@ -8,6 +8,7 @@
 #include "broker/admin/topic_deletion.h"
 #include "broker/admin/trash_admin.h"
 #include "broker/broker_int.h"
+#include "broker/group/subscription_group.h"
 #include "broker/ha/trash_copies.h"
 #include "broker/offset/consumer_offset.h"
 #include "store/deletion.h"
@@ -30,7 +31,6 @@ static int setup(void **state)
 
 static void restart(void)
 {
-    long_lived_save(bare.b);
     bare_close();
     bare_open();
 }
@@ -53,6 +53,17 @@ static void put(const char *topic)
         bare_put(bare_topic(topic), topic, "");
 }
 
+static void read_to(const char *group, const char *topic, int64_t offset)
+{
+    assert_non_null(group_find(bare.b->groups, str_from(group)));
+    offset_commit(bare.b->offsets, str_from(group), str_from(topic), 0, offset);
+}
+
+static void read_all(const char *group, const char *topic)
+{
+    read_to(group, topic, cq_next(store_queue(bare.b->store, str_from(topic), 0, true)));
+}
+
 /* Returns the log offset in front of which the messages so far are. */
 static int64_t fill(void)
 {
@@ -61,6 +72,7 @@ static int64_t fill(void)
     memset(body, 'x', sizeof body - 1);
     for (int i = 0; i < 4; i++)
         bare_put(bare_topic("Filler"), body, "");
+    read_all("reader", "Filler");
     return end;
 }
 
@@ -106,6 +118,8 @@ static void only_an_applied_time_counts(void **state)
     make_topic("Before", "100", NULL);
     put("Audit");
     put("Before");
+    read_all("reader", "Audit");
+    read_all("reader", "Before");
     put("%DLQ%shop");
     restart();
     expire_log();
@@ -113,39 +127,6 @@ static void only_an_applied_time_counts(void **state)
     assert_int_equal(first_of("%DLQ%shop").count, MESSAGES);
     assert_int_equal(first_of("Before").gap.why, READ_EXPIRED);
     assert_int_equal(long_lived_ms(bare.b, STR_LIT("Audit")), 100L * HOUR_MS);
-    assert_int_equal(long_lived_ms(bare.b, STR_LIT("%DLQ%shop")), 14L * 24 * HOUR_MS);
-}
-
-static void dead_letters_of_an_old_store_go_with_the_log(void **state)
-{
-    char path[FS_PATH_SIZE];
-    put("%DLQ%shop");
-    long_lived_save(bare.b);
-    bare_close();
-    assert_int_equal(fs_path(path, "%s/config/keepDeadLetters", bare.dir.path), 0);
-    assert_int_equal(unlink(path), 0);
-    bare_open();
-    expire_log();
-    assert_int_equal(first_of("%DLQ%shop").gap.why, READ_EXPIRED);
-}
-
-static void a_replica_is_as_old_as_its_group(void **state)
-{
-    enum { OLDER_RELEASE = -1, OLD, NEW };
-    static const struct {
-        bool is_master;
-        int says;
-        bool keeps;
-    } steps[] = {
-        {false, OLD, true}, {true, OLDER_RELEASE, false}, {false, NEW, false},
-        {true, NEW, true},  {true, OLDER_RELEASE, true},  {true, OLD, false},
-    };
-    put("T");
-    for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
-        long_lived_heard(bare.b, steps[i].is_master, steps[i].says);
-        restart();
-        assert_int_equal(long_lived_dead_letter_hours(bare.b) > 0, steps[i].keeps);
-    }
 }
 
 /* Returns how many messages a consumer gets until there is a hole or the end. */
@@ -189,7 +170,7 @@ static void restore(const char *topic, const char *as)
     buf_free(&response);
 }
 
-static void retries_live_as_long_as_their_topic(void **state)
+static void read_retries_live_as_long_as_their_topic(void **state)
 {
     static const char *const kept[] = {"%RETRY%pulls", "%RETRY%my_pops_Audit", "%RETRY%pops+Audit"};
     static const char *const gone[] = {"%RETRY%others", "%RETRY%pops_Plain"};
@@ -202,6 +183,11 @@ static void retries_live_as_long_as_their_topic(void **state)
         put(kept[i]);
     for (size_t i = 0; i < 2; i++)
         put(gone[i]);
+    read_all("pulls", kept[0]);
+    read_all("my_pops", kept[1]);
+    read_all("pops", kept[2]);
+    read_all("others", gone[0]);
+    read_all("pops", gone[1]);
     expire_log();
     restart();
     for (size_t i = 0; i < 3; i++)
@@ -225,12 +211,42 @@ static bool is_hidden(const char *topic)
     return cq_stored_min(store_queue(bare.b->store, str_from(topic), 0, true)) == MESSAGES;
 }
 
+static void only_read_messages_expire_unless_the_topic_has_a_retention(void **state)
+{
+    put("Orders");
+    put("Nobody");
+    read_to("slow", "Orders", 2);
+    read_all("quick", "Orders");
+    expire_log();
+    restart();
+    assert_int_equal(first_of("Orders").gap.to, 2);
+    assert_int_equal(read_at("Orders", 2).count, MESSAGES - 2);
+    assert_int_equal(readable("Nobody"), MESSAGES);
+    read_all("slow", "Orders");
+    TURN_UNTIL(is_hidden("Orders"));
+    assert_true(is_hidden("Orders"));
+    set_time("Nobody", "+expire.after", "1");
+    TURN_UNTIL(is_hidden("Nobody"));
+    assert_true(is_hidden("Nobody"));
+}
+
+static void unread_messages_come_back_from_the_trash(void **state)
+{
+    put("Orders");
+    read_to("slow", "Orders", 0);
+    delete_topic("Orders");
+    expire_log();
+    restore("Orders", "");
+    assert_int_equal(readable("Orders"), MESSAGES);
+}
+
 /* The first read after the change may have to wait, but is not told that the messages have expired. */
 static void a_longer_time_acts_at_once(void **state)
 {
     set_time("Audit", "+reserve.time", "100");
     put("Audit");
     put("%RETRY%pops_Audit");
+    read_all("pops", "%RETRY%pops_Audit");
     expire_log();
     put("Audit");
     set_time("Audit", "+expire.after", "1");
@@ -260,7 +276,6 @@ static void the_log_expires_and_the_trash_loses_nothing(void **state)
     assert_int_equal(readable("Audit") + readable("%DLQ%shop"), 0);
     restore("%DLQ%shop", "Copy");
     assert_int_equal(readable("Copy"), MESSAGES);
-    assert_int_equal(long_lived_ms(bare.b, STR_LIT("Copy")), 14L * 24 * HOUR_MS);
     restore("%DLQ%shop", "");
     restore("Audit", "");
     restart();
@@ -371,7 +386,6 @@ static void become_new_replica(void)
 {
     static const char *const lost[] = {TRASH_FOLDER, RETAINED_FOLDER, "config/deletions", "consumequeue"};
     char path[FS_PATH_SIZE];
-    long_lived_save(bare.b);
     bare_close();
     for (size_t i = 0; i < sizeof lost / sizeof lost[0]; i++)
         assert_true(fs_path(path, "%s/%s", bare.dir.path, lost[i]) == 0 && fs_remove_tree(fs_real(), path) == 0);
@@ -528,7 +542,6 @@ static void a_replica_learns_of_restores_before_a_later_deletion(void **state)
     miss_restores(2, true);
 }
 
-/* The second topic of the name does not outlive the log. */
 static void delete_audit_twice(void)
 {
     fill_audit();
@@ -544,9 +557,9 @@ static void a_restore_leaves_an_earlier_deletion_in_effect(void **state)
 {
     delete_audit_twice();
     restore("Audit", "");
-    assert_int_equal(readable("Audit"), 0);
+    assert_int_equal(readable("Audit"), MESSAGES);
     restart();
-    assert_int_equal(readable("Audit"), 0);
+    assert_int_equal(readable("Audit"), MESSAGES);
     restore("Audit", "Copy");
     assert_int_equal(readable("Copy"), MESSAGES);
 }
@@ -557,7 +570,10 @@ static void an_earlier_deletion_of_a_name_is_not_copied(void **state)
     export_all("Audit");
     become_new_replica();
     fetch_all();
-    assert_int_equal(store_deleted_at(bare.b->store, STR_LIT("Audit")), -1);
+    restore("Audit", "");
+    assert_int_equal(readable("Audit"), MESSAGES);
+    assert_int_equal(long_lived_ms(bare.b, STR_LIT("Audit")), 0);
+    assert_string_equal(item_of("Audit").id, "");
 }
 
 static void a_revoked_or_emptied_item_is_not_copied(void **state)
@@ -684,9 +700,9 @@ static void expect_copy_of_all_messages(void)
         put("Audit");
         expire_log();
         put("Audit");
-        if (i == 0) /* or the log would wait for it in the next round */
-            make_topic("Audit", "-1", "-1");
         assert_true(topics_delete(bare.b, &STR_LIT("Audit"), 1, &no));
+        if (i == 0) /* a file with both topics would wait for the trash */
+            fill();
     }
     make_topic("Audit", "100", "100");
     put("Audit");
@@ -721,9 +737,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(only_an_applied_time_counts, setup, bare_teardown),
-        cmocka_unit_test_setup_teardown(dead_letters_of_an_old_store_go_with_the_log, setup, bare_teardown),
-        cmocka_unit_test_setup_teardown(a_replica_is_as_old_as_its_group, setup, bare_teardown),
-        cmocka_unit_test_setup_teardown(retries_live_as_long_as_their_topic, setup, bare_teardown),
+        cmocka_unit_test_setup_teardown(read_retries_live_as_long_as_their_topic, setup, bare_teardown),
+        cmocka_unit_test_setup_teardown(only_read_messages_expire_unless_the_topic_has_a_retention, setup,
+                                        bare_teardown),
+        cmocka_unit_test_setup_teardown(unread_messages_come_back_from_the_trash, setup, bare_teardown),
         cmocka_unit_test_setup_teardown(a_longer_time_acts_at_once, setup, bare_teardown),
         cmocka_unit_test_setup_teardown(the_log_expires_and_the_trash_loses_nothing, setup, bare_teardown),
         cmocka_unit_test_setup_teardown(nothing_is_saved_for_an_emptied_trash, setup, bare_teardown),

@@ -1,6 +1,6 @@
 /*
- * Runs room_judge on a model of a disk with one log, exact sizes, and copies that take no time. Sizes are percent of the
- * disk, and times are hours.
+ * Runs room_judge on a model of a broker's disks: one log, exact sizes, and copies that take time. Sizes are percent of the
+ * master's disk, and times are hours. Each situation says which topics may be refused, and which have to be.
  */
 #include "store/room_rule.h"
 
@@ -11,286 +11,339 @@
 
 #include <cmocka.h>
 
-enum { LIMIT = 85, REFUSES = 90, RESERVED_HOURS = 72, LOADS = 5, TOPICS = 128, PIECES = 60000, FOR_EVER = 100000 };
-enum { PERCENT = 10000000, HOUR_MS = 3600000 }; /* in the units of room_judge */
-#define FILE_SIZE 0.5
+enum { LIMIT = 85, FULL = 90, OVERRUN = 94, RESERVED = 72, DAY = 24, COPY = 20, FILE_SIZE = 1 };
+enum { LOADS = 4, TOPICS = 32, GROUPS = 2, PIECES = 200000, NEVER = 1000000, PERCENT = 10000000 };
+
+enum group_kind { NO_GROUP, COMMITS, BROADCASTS, LAPSED };
+
+struct group {
+    enum group_kind kind;
+    int away_from, away_to;
+    int begins, deleted; /* 0: it always exists */
+    double speed;        /* hours of the topic for each hour; 0: any */
+    bool is_forgotten;   /* nobody waits for its messages */
+};
+
+enum outcome { GOES_ON, IS_REFUSED, MAY_BE_REFUSED /* a known limit of the rule */ };
 
 struct load {
-    double rate; /* percent an hour, from `from` to `to` */
-    int from, to;
-    int read_until; /* what is sent before this hour gets read */
-    int keep;       /* a longer retention */
-    bool may_lose;
-    int topics; /* so many have this load; 0: one */
+    double rate; /* percent an hour */
+    struct group groups[GROUPS];
+    enum outcome outcome;
+    int from, to; /* to 0: it never ends */
+    int keep;     /* a retention of its own */
+    int delay;
+    bool fails;     /* each message also becomes a dead letter */
+    bool is_system; /* it counts as read */
+    int topics;     /* so many have this load; 0: one */
 };
 
 struct situation {
     const char *name;
-    struct load loads[LOADS];
     int hours;
-    double other, other_grows_to; /* files of other programs; they grow by 8 % an hour from hour 10 on */
-    bool refuses;
+    struct load loads[LOADS];
+    int other;   /* what another program's files grow to, by 8 % an hour */
+    int replica; /* size of the replicas' disks; 0: there are none */
 };
 
 struct piece {
     double time, size;
     int topic, file; /* file -1: it is a copy */
+    bool is_dead_letter;
 };
 
+enum state { GONE, UNCLAIMED, READ, PROMISED, OWED };
+
+static struct topic {
+    const struct load *load;
+    struct holding has;
+    double at[GROUPS], missed, refused;
+} topics[TOPICS];
+
 static struct disk {
-    const struct load *loads[TOPICS];
-    struct holding topics[TOPICS];
-    double lost[TOPICS];
-    int n_topics;
+    int size, n, first_file, last_file;
+    double in_last_file, copies, budget, other;
     struct piece pieces[PIECES];
-    int n, first_file, last_file;
-    double now, other, in_last_file;
-} d;
+} disks[2];
 
-static bool is_held(const struct piece *p)
-{
-    const struct load *l = d.loads[p->topic];
-    return d.now - p->time < l->keep || (p->time >= l->read_until && d.now - p->time < RESERVED_HOURS);
-}
+static int n_topics;
+static double now;
 
-static double used(void)
-{
-    double sum = (d.last_file - d.first_file + 1) * FILE_SIZE + d.other;
-    for (int i = 0; i < d.n; i++)
-        sum += d.pieces[i].file < 0 ? d.pieces[i].size : 0;
-    return sum;
-}
-
-static struct room_verdict judge(void)
-{
-    struct holding *all[TOPICS];
-    double newest_left = 100.0 / ROOM_NEWEST_PARTS;
-    for (int i = 0; i < d.n_topics; i++)
-        *(all[i] = &d.topics[i]) = (struct holding){0};
-    for (int i = d.n; i-- > 0;) {
-        const struct piece *p = &d.pieces[i];
-        struct holding *t = &d.topics[p->topic];
-        int64_t size = (int64_t)(p->size * PERCENT), held = is_held(p) ? size : 0;
-        t->stored += size;
-        t->held += held;
-        t->backlog += d.loads[p->topic]->keep ? 0 : held;
-        t->read += p->file == d.last_file ? 0 : size - held;
-        t->byte_ms += (double)held * (d.now - p->time) * HOUR_MS;
-        t->newest += newest_left > 0 && (d.now - p->time) * HOUR_MS <= ROOM_NEWEST_MS ? size : 0;
-        newest_left -= p->size;
-    }
-    return room_judge(all, (size_t)d.n_topics, 0, (int64_t)100 * PERCENT);
-}
-
-static void lose(struct piece *p)
-{
-    d.lost[p->topic] += is_held(p) ? p->size : 0;
-    p->size = 0;
-}
-
-/* Leaves out what is deleted, and copies that have expired. */
-static void tidy(void)
-{
-    int n = 0;
-    for (int i = 0; i < d.n; i++)
-        if (d.pieces[i].size > 0 && (d.pieces[i].file >= 0 || is_held(&d.pieces[i])))
-            d.pieces[n++] = d.pieces[i];
-    d.n = n;
-}
-
-static void delete_file(bool is_early)
-{
-    for (struct piece *p = d.pieces; p < d.pieces + d.n; p++) {
-        if (p->file != d.first_file)
-            continue;
-        p->file = -1;
-        if (is_early && d.topics[p->topic].pays)
-            lose(p);
-    }
-    d.first_file++;
-    tidy();
-}
-
-/* Deletes the payers' oldest copies, about a file of them. */
-static bool evict(void)
-{
-    double freed = 0;
-    for (struct piece *p = d.pieces; p < d.pieces + d.n && freed < FILE_SIZE; p++)
-        if (p->file < 0 && d.topics[p->topic].pays) {
-            freed += p->size;
-            lose(p);
-        }
-    tidy();
-    return freed > 0;
-}
-
-static void make_room(void)
-{
-    while (used() > LIMIT) {
-        const struct room_verdict v = judge();
-        if (evict())
-            continue;
-        if (d.first_file == d.last_file || v.is_exhausted)
-            return;
-        delete_file(true);
-    }
-}
-
-static bool first_file_has_expired(void)
-{
-    for (int i = 0; i < d.n; i++)
-        if (d.pieces[i].file == d.first_file && d.now - d.pieces[i].time <= RESERVED_HOURS)
-            return false;
-    return d.first_file < d.last_file;
-}
-
-static double smaller(double a, double b)
+static double least(double a, double b)
 {
     return a < b ? a : b;
 }
 
-static double rate_at(const struct load *l, double hour)
+static enum state state_of(const struct piece *p)
 {
-    return hour >= l->from && hour < l->to ? l->rate : 0;
+    const struct topic *t = &topics[p->topic];
+    const struct load *l = t->load;
+    bool is_read = l->is_system;
+    if (l->keep && now - p->time >= l->keep)
+        return GONE;
+    if (p->is_dead_letter || now - p->time < l->delay)
+        return OWED;
+    for (int i = 0; i < GROUPS; i++) {
+        const struct group *g = &l->groups[i];
+        bool holds = g->kind == COMMITS && now >= g->begins && (g->deleted == 0 || now < g->deleted);
+        if (holds && t->at[i] < p->time)
+            return OWED;
+        is_read |= holds || (g->kind == BROADCASTS && t->at[i] >= p->time);
+    }
+    if (l->keep)
+        return PROMISED;
+    if (is_read)
+        return now - p->time < RESERVED ? READ : GONE;
+    return now - p->time < RESERVED + l->delay ? OWED : UNCLAIMED;
 }
 
-/* Lets time pass until a file is full or the hour ends. Returns false if the sends were refused. */
-static bool step(const struct situation *s)
+static double used(const struct disk *d)
 {
-    double began = d.now, rate = 0;
-    for (int i = 0; i < d.n_topics; i++)
-        rate += rate_at(d.loads[i], began);
-    double hours = smaller(rate > 0 ? FILE_SIZE / rate : 1, (int)began + 1 - began);
-    d.now += hours;
-    d.other = s->other + smaller(s->other_grows_to, d.now > 10 ? (d.now - 10) * 8 : 0);
-    while (first_file_has_expired())
-        delete_file(false);
-    tidy();
-    if (d.in_last_file + rate * hours > FILE_SIZE * 1.001) {
-        make_room();
-        if (used() + FILE_SIZE > REFUSES)
-            return false;
-        d.last_file++;
-        d.in_last_file = 0;
+    return ((d->last_file - d->first_file + 1) * FILE_SIZE + d->copies) * 100 / d->size + d->other;
+}
+
+static void drop(struct disk *d, struct piece *p)
+{
+    struct topic *t = &topics[p->topic];
+    bool is_wanted = p->is_dead_letter;
+    for (int i = 0; i < GROUPS; i++)
+        is_wanted |= t->load->groups[i].kind && !t->load->groups[i].is_forgotten && t->at[i] < p->time;
+    if (is_wanted && d == disks && (t->load->keep == 0 || now - p->time < t->load->keep))
+        t->missed += p->size;
+    d->copies -= p->file < 0 ? p->size : 0;
+    p->size = 0;
+}
+
+static bool stays(const struct piece *p, enum state from, bool keeps_small)
+{
+    enum state state = state_of(p);
+    return state >= from || (state == READ && keeps_small && topics[p->topic].has.is_small);
+}
+
+/* Returns false if the copies of the oldest file have not had their time yet. */
+static bool drop_file(struct disk *d, enum state from, bool keeps_small)
+{
+    double kept = 0;
+    for (const struct piece *p = d->pieces; p < d->pieces + d->n && p->file <= d->first_file; p++)
+        kept += p->file >= 0 && stays(p, from, keeps_small) ? p->size : 0;
+    if (kept > d->budget)
+        return false;
+    for (struct piece *p = d->pieces; p < d->pieces + d->n && p->file <= d->first_file; p++) {
+        if (p->file >= 0 && !stays(p, from, keeps_small))
+            drop(d, p);
+        p->file = -1;
     }
-    d.in_last_file += rate * hours;
-    assert_true(d.n + d.n_topics <= PIECES);
-    for (int i = 0; i < d.n_topics; i++)
-        if (rate_at(d.loads[i], began) > 0)
-            d.pieces[d.n++] = (struct piece){d.now, rate_at(d.loads[i], began) * hours, i, d.last_file};
+    d->budget -= kept;
+    d->copies += kept;
+    d->first_file++;
     return true;
 }
 
-static void has_its_outcome(void **state)
+static bool first_file_has_expired(const struct disk *d)
+{
+    for (const struct piece *p = d->pieces; p < d->pieces + d->n && p->file <= d->first_file; p++)
+        if (p->file >= 0 && now - p->time <= RESERVED)
+            return false;
+    return d->first_file < d->last_file;
+}
+
+/* Returns whether it is still making room. */
+static bool make_room(struct disk *d, bool keeps_small)
+{
+    while (used(d) > LIMIT) {
+        double in_log = 0;
+        for (struct piece *p = d->pieces; p < d->pieces + d->n && p->file < d->last_file && used(d) > LIMIT; p++) {
+            if (stays(p, PROMISED, keeps_small))
+                continue;
+            if (p->file < 0)
+                drop(d, p);
+            in_log += p->size;
+        }
+        if (used(d) <= LIMIT || in_log < FILE_SIZE / 2.0)
+            return false;
+        if (!drop_file(d, PROMISED, keeps_small))
+            return true;
+    }
+    return false;
+}
+
+/* Returns whether the disk refuses all sends. */
+static bool clean(struct disk *d)
+{
+    while (first_file_has_expired(d) && drop_file(d, UNCLAIMED, false))
+        continue;
+    for (struct piece *p = d->pieces; p < d->pieces + d->n && p->file < 0; p++)
+        if (state_of(p) == GONE)
+            drop(d, p);
+    bool makes_room = make_room(d, true) || make_room(d, false);
+    int n = 0;
+    for (int i = 0; i < d->n; i++)
+        if (d->pieces[i].size > 0)
+            d->pieces[n++] = d->pieces[i];
+    d->n = n;
+    return used(d) > (makes_room ? OVERRUN : FULL);
+}
+
+/* Sets the results in the topics, and returns the disk's room. */
+static int64_t judge(const struct disk *d, int64_t other_room)
+{
+    struct holding *all[TOPICS];
+    struct room_disk disk = {(int64_t)d->size * PERCENT, (int64_t)((LIMIT - d->other) * d->size / 100 * PERCENT), 0,
+                             other_room};
+    for (int i = 0; i < n_topics; i++)
+        *(all[i] = &topics[i].has) = (struct holding){0};
+    for (const struct piece *p = d->pieces; p < d->pieces + d->n; p++) {
+        struct holding *t = &topics[p->topic].has;
+        int64_t *sums[] = {&disk.spare, &disk.spare, &t->read, &t->promised, &t->unread};
+        if (p->is_dead_letter)
+            sums[OWED] = &t->failed;
+        else if (now - p->time < topics[p->topic].load->delay)
+            sums[OWED] = &t->waiting;
+        *sums[state_of(p)] += (int64_t)(p->size * PERCENT);
+        t->freeable = t->read;
+    }
+    return room_judge(all, (size_t)n_topics, &disk).room;
+}
+
+static double rate_of(const struct load *l)
+{
+    return now >= l->from && (l->to == 0 || now < l->to) ? l->rate : 0;
+}
+
+static void append(struct disk *d, double total, double step)
+{
+    if (d->in_last_file + total * step > FILE_SIZE * 1.001) {
+        d->last_file++;
+        d->in_last_file = 0;
+    }
+    d->in_last_file += total * step;
+    d->budget = least(d->budget, FILE_SIZE) + COPY * step;
+    for (int i = 0; i < n_topics; i++) {
+        double size = topics[i].has.is_refused ? 0 : rate_of(topics[i].load) * step;
+        for (int copy = 0; size > 0 && copy <= topics[i].load->fails; copy++) {
+            assert_true(d->n < PIECES);
+            d->pieces[d->n++] = (struct piece){now + step, size, i, d->last_file, copy};
+        }
+    }
+}
+
+static void consume(struct topic *t, double step)
+{
+    for (int i = 0; i < GROUPS; i++) {
+        const struct group *g = &t->load->groups[i];
+        if (now >= g->begins && (now < g->away_from || now >= g->away_to))
+            t->at[i] = least(now + step - t->load->delay, g->speed > 0 ? t->at[i] + g->speed * step : NEVER);
+    }
+}
+
+static void take_step(const struct situation *s)
+{
+    disks[0].other = least(s->other, 8 * now);
+    bool is_full = clean(&disks[0]) | (s->replica && clean(&disks[1])), any = false;
+    int64_t of_replica = s->replica ? judge(&disks[1], ROOM_UNLIMITED) : ROOM_UNLIMITED;
+    double room = least((double)judge(&disks[0], of_replica), (double)of_replica) / PERCENT, total = 1e-9;
+    for (struct topic *t = topics; t < topics + n_topics; t++) {
+        any |= t->has.is_refused |= is_full;
+        total += t->has.is_refused ? 0 : rate_of(t->load) * (1 + t->load->fails);
+    }
+    double bytes = least(FILE_SIZE, room > 0.8 ? room / ROOM_FACTOR : 0.1);
+    double step = least(least(bytes / total, any ? 0.25 : 2), (int)(now / 2) * 2 + 2 - now);
+    for (int i = 0; i <= (s->replica > 0); i++)
+        append(&disks[i], total, step);
+    for (struct topic *t = topics; t < topics + n_topics; t++) {
+        t->refused += t->has.is_refused ? rate_of(t->load) * step : 0;
+        consume(t, step);
+    }
+    now += step;
+}
+
+static void run(void **state)
 {
     const struct situation *s = *state;
-    bool refused = false, must_lose = false, has_lost = false;
-    memset(&d, 0, sizeof d);
+    memset(disks, 0, sizeof disks);
+    disks[0].size = 100;
+    disks[1].size = s->replica;
+    now = n_topics = 0;
     for (const struct load *l = s->loads; l < s->loads + LOADS && l->rate > 0; l++)
         for (int i = 0; i == 0 || i < l->topics; i++)
-            d.loads[d.n_topics++] = l;
-    while (d.now < s->hours)
-        refused |= !step(s);
-    for (int i = 0; i < d.n_topics; i++) {
-        if (d.lost[i] > 0 && !d.loads[i]->may_lose)
-            fail_msg("topic %d has lost %.2f %% of the disk", i, d.lost[i]);
-        must_lose |= d.loads[i]->may_lose;
-        has_lost |= d.lost[i] > 0;
+            topics[n_topics++] = (struct topic){l};
+    while (now < s->hours)
+        take_step(s);
+    for (const struct topic *t = topics; t < topics + n_topics; t++) {
+        if (t->missed > 1e-6)
+            fail_msg("a group of topic %d has missed %.2f %% of the disk", (int)(t - topics), t->missed);
+        if (t->load->outcome != MAY_BE_REFUSED && (t->refused > 1e-6) != (t->load->outcome == IS_REFUSED))
+            fail_msg("%.2f %% of the disk were refused to topic %d", t->refused, (int)(t - topics));
     }
-    assert_int_equal(refused, s->refuses);
-    assert_int_equal(has_lost, must_lose); /* or the situation has not filled the disk */
 }
 
 /* clang-format off */
-#define QUIET                {0.02, 0, FOR_EVER}
-#define UNREAD_FLOOD(at)     {50, at, (at) + 3, .may_lose = true}
-#define READ_FLOOD(at)       {50, at, (at) + 3, FOR_EVER}
-#define WEEK_FLOOD(at)       {50, at, (at) + 3, .keep = 168, .may_lose = true}
-#define SLOW(percent, hours) {(double)(percent) / (hours), 0, FOR_EVER, FOR_EVER, hours}
+#define RUNS             {COMMITS}
+#define AWAY(from, to)   {COMMITS, from, to}
+#define SHOP(rate)       {rate, {RUNS}}
+#define QUIET            {0.01, {AWAY(0, NEVER)}}
+#define FLOOD(at, group) 50, {group}, IS_REFUSED, at, at + 6
+#define ARCHIVE(percent) percent / 168.0, {RUNS}, .keep = 168
 
 static struct situation situations[] = {
-    {"an unread flood", {QUIET, UNREAD_FLOOD(10)}, 14},
-    {"a flood that is read", {QUIET, READ_FLOOD(10)}, 14},
-    {"a flood with a retention of 7 days", {QUIET, WEEK_FLOOD(10)}, 14},
-    {"two unread floods", {QUIET, UNREAD_FLOOD(10), {40, 10, 13, .may_lose = true}}, 14},
-    {"30 days at 50 %, an unread flood", {QUIET, SLOW(50, 720), UNREAD_FLOOD(730)}, 734},
-    {"30 days at 70 %, an unread flood", {QUIET, SLOW(70, 720), UNREAD_FLOOD(730)}, 734},
-    {"7 days at 70 %, an unread flood", {QUIET, SLOW(70, 168), UNREAD_FLOOD(170)}, 174},
-    {"7 days at 70 %, a flood that is read", {QUIET, SLOW(70, 168), READ_FLOOD(170)}, 174},
-    {"7 days at 50 %, a flood with 7 days", {QUIET, SLOW(50, 168), WEEK_FLOOD(170)}, 174},
-    {"a flood with 7 days ends at 74 %, then a backlog of 14 %",
-     {{37, 0, 2, .keep = 168, .may_lose = true}, {1, 2, 26, FOR_EVER}, {0.6, 2, 26}}, 26},
-    {"eight equal topics, one backlog of 16 %", {{0.5, 0, FOR_EVER, 30}, {0.5, 0, FOR_EVER, FOR_EVER, .topics = 7}}, 62},
-    {"100 equal topics that nobody reads", {{0.04, 0, FOR_EVER, .may_lose = true, .topics = 100}}, 25},
-    {"a disk too small for three long retentions", {QUIET, {0.25, 0, FOR_EVER, FOR_EVER, 168, true, 3}}, 140},
-    {"other files at 60 %, an unread flood", {QUIET, UNREAD_FLOOD(10)}, 14, 60},
-    {"other files at 78 %, an unread flood", {QUIET, UNREAD_FLOOD(10)}, 14, 78},
-    {"a file grows to 93 %, nobody sends", {{1, 0, 10}, {0.5, 0, 10, FOR_EVER, 720}}, 30, 0, 78},
-    {"a file grows to 93 % beside ordinary traffic",
-     {{1, 0, FOR_EVER, FOR_EVER}, {0.4, 0, FOR_EVER}, {0.2, 0, FOR_EVER, FOR_EVER, 720}}, 30, 0, 80, true},
-    {"a laptop at 87 %, nobody reads", {{0.1, 0, FOR_EVER}}, 40, 87, 0, true},
-    {"a file grows to 93 % beside a single slow backlog", {{0.5, 0, FOR_EVER}}, 40, 0, 80, true},
+    {"one of two groups is down for five days", 150, {SHOP(0.5), {0.2, {RUNS, AWAY(10, 130)}}}},
+    {"one of two groups reads once in 35 days", 36 * DAY, {SHOP(0.2), {0.02, {RUNS, AWAY(2, 35 * DAY)}}}},
+    {"the disk is too small for 72 hours, and a flood is read at once", 80, {SHOP(3), QUIET, {50, {RUNS}, GOES_ON, 40, 46}}},
+    {"an unread flood is drained a day later", 130, {SHOP(0.5), QUIET, {FLOOD(80, AWAY(80, 104))}}},
+    {"two unread floods", 40, {SHOP(0.5), QUIET, {FLOOD(10, AWAY(10, NEVER)), .topics = 2}}},
+    {"a consumer is too slow for ever", 120, {SHOP(0.5), QUIET, {2, {{COMMITS, .speed = 0.5}}, IS_REFUSED}}},
+    {"30 equal topics lose their consumers", 24, {SHOP(0.5), {0.2, {AWAY(0, NEVER)}, IS_REFUSED, .topics = 30}}},
+    {"a flood has a delay of a week", 30, {SHOP(0.5), QUIET, {FLOOD(10, RUNS), .delay = 168}}},
+    {"every message becomes a dead letter", 60, {SHOP(0.5), QUIET, {2, {RUNS}, IS_REFUSED, .fails = true}}},
+    {"dead letters are looked at after a month", 30 * DAY, {SHOP(0.2), {0.1, {RUNS}, .to = 2, .fails = true}}},
+    {"a retention takes 70 %, then comes an unread flood", 200, {SHOP(0.1), {ARCHIVE(70)}, {FLOOD(170, AWAY(170, NEVER))}}},
+    {"a retention of 6 hours, and no consumer", 60, {SHOP(0.5), {5, {AWAY(0, NEVER)}, .keep = 6}}},
+    {"the first consumer comes on the fifth day", 120, {SHOP(0.5), {0.05, {{COMMITS, .begins = 110}}}}},
+    {"the first consumer comes after two days, on a disk at its limit", 60, {SHOP(4), {0.1, {{COMMITS, .begins = 48}}}}},
+    {"events to which nobody ever subscribes, and traces", 20 * DAY, {SHOP(0.2), {0.3}, {0.3, .is_system = true}}},
+    {"a busy topic has only broadcasting consumers", 60, {SHOP(0.5), {3, {{BROADCASTS}}}}},
+    {"a broadcasting consumer is away during a flood", 40, {{0.02, {RUNS, {BROADCASTS, 8, 30}}}, {FLOOD(10, AWAY(10, NEVER))}}},
+    {"a forgotten group is deleted after the warning", 200,
+     {SHOP(0.2), {0.6, {RUNS, {COMMITS, 2, NEVER, .deleted = 100, .is_forgotten = true}}}}},
+    {"an upgrade finds a group that stopped a year ago", 200, {SHOP(0.2), {0.6, {RUNS, {LAPSED, 0, NEVER, .is_forgotten = true}}}}},
+    {"another program takes 80 % of the disk", 50, {SHOP(0.5), QUIET, {FLOOD(30, AWAY(30, NEVER))}}, .other = 80},
+    {"a read flood has seven days of retention", 40, {SHOP(0.5), {FLOOD(10, RUNS), .keep = 168}}},
+    {"the replicas have disks of half the size", 30, {SHOP(0.2), QUIET, {FLOOD(10, AWAY(10, NEVER))}}, .replica = 50},
+    /* The limits of the rule: nothing is lost, but somebody is refused who would not be in an ideal world. */
+    {"a forgotten group stays, and nobody acts", 200,
+     {SHOP(0.2), {0.6, {RUNS, {COMMITS, 2, NEVER, .is_forgotten = true}}, MAY_BE_REFUSED}}},
+    {"a read flood with a retention, beside 50 % of such", 200,
+     {{0.1, {RUNS}, MAY_BE_REFUSED}, {ARCHIVE(50), .outcome = MAY_BE_REFUSED}, {FLOOD(170, RUNS), .keep = 168}}},
+    {"an unread flood, while the others write a quarter of what the disk can copy", 40,
+     {{5, {RUNS}, MAY_BE_REFUSED}, {FLOOD(20, AWAY(20, NEVER))}}},
 };
 /* clang-format on */
 
-/* ---- single verdicts, on a disk of 1,000 bytes ---- */
-
-static struct room_verdict judge_all(struct holding *topics, size_t n)
+static bool is_refused(struct holding own, struct holding other)
 {
-    struct holding *all[TOPICS];
-    for (size_t i = 0; i < n; i++)
-        all[i] = &topics[i];
-    return room_judge(all, n, 0, 1000);
+    struct holding *all[] = {&own, &other};
+    (void)room_judge(all, 2, &(struct room_disk){1000, 850, 0, ROOM_UNLIMITED});
+    return own.is_refused;
 }
 
-static void the_smallest_topics_keep_their_read_messages(void **state)
+/* These figures stand in the manual. */
+static void the_limits_are_as_documented(void **state)
 {
-    struct holding t[] = {{30, .read = 30}, {28, .read = 28}, {10, .read = 10}, {25, .read = 25}, {20, 20, 20}};
-    assert_true(judge_all(t, 5).keeps_small);
-    assert_true(!t[0].is_small && !t[1].is_small && t[2].is_small && t[3].is_small);
-}
-
-static void only_a_flood_pays_before_small_topics(void **state)
-{
-    struct holding t[] = {{20, .read = 20}, {800, 800, 800, .newest = 50}};
-    assert_true(judge_all(t, 2).keeps_small && t[1].pays);
-    t[1].newest = 0;
-    assert_true(!judge_all(t, 2).keeps_small && t[1].pays);
-    t[1].backlog = 0;
-    assert_true(!judge_all(t, 2).keeps_small && !t[1].pays);
-}
-
-static void small_topics_keep_what_would_make_no_room(void **state)
-{
-    struct holding t[] = {{2, .read = 2}, {40, 40, 40}};
-    assert_true(judge_all(t, 2).keeps_small && judge_all(t, 2).is_exhausted);
-}
-
-static void waiting_messages_go_only_if_they_are_most_of_the_payer(void **state)
-{
-    struct holding t[] = {{800, 800, 400, 400, .newest = 50}, {40, 40, 0, 40}};
-    assert_true(!judge_all(t, 2).waiting_pays && t[0].pays);
-    t[0] = (struct holding){800, 800, 100, 700, .newest = 50};
-    assert_true(judge_all(t, 2).waiting_pays && t[0].loses_waiting && !t[1].loses_waiting);
-}
-
-static void messages_that_wait_are_no_backlog(void **state)
-{
-    struct holding t[] = {{400, 400, 0, 400}, {450, .read = 450}};
-    assert_false(judge_all(t, 2).someone_pays);
+    assert_false(is_refused((struct holding){.unread = 755}, (struct holding){.read = 90}));
+    assert_true(is_refused((struct holding){.unread = 756}, (struct holding){0}));
+    assert_false(is_refused((struct holding){.unread = 400}, (struct holding){.unread = 400}));
+    assert_true(is_refused((struct holding){.unread = 401}, (struct holding){.unread = 400}));
+    assert_false(is_refused((struct holding){.unread = 2}, (struct holding){.unread = 880}));
+    assert_true(is_refused((struct holding){.unread = 3}, (struct holding){.unread = 880}));
+    assert_false(room_may_refuse(755, 850));
+    assert_true(room_may_refuse(756, 850));
 }
 
 int main(void)
 {
-    enum { SINGLE = 5, SITUATIONS = sizeof situations / sizeof situations[0] };
-    struct CMUnitTest tests[SINGLE + SITUATIONS] = {
-        cmocka_unit_test(the_smallest_topics_keep_their_read_messages),
-        cmocka_unit_test(only_a_flood_pays_before_small_topics),
-        cmocka_unit_test(small_topics_keep_what_would_make_no_room),
-        cmocka_unit_test(waiting_messages_go_only_if_they_are_most_of_the_payer),
-        cmocka_unit_test(messages_that_wait_are_no_backlog),
-    };
-    for (int i = 0; i < SITUATIONS; i++)
-        tests[SINGLE + i] = (struct CMUnitTest){situations[i].name, has_its_outcome, .initial_state = &situations[i]};
+    enum { N = sizeof situations / sizeof situations[0] };
+    struct CMUnitTest tests[N + 1] = {cmocka_unit_test(the_limits_are_as_documented)};
+    for (size_t i = 0; i < N; i++)
+        tests[i + 1] = (struct CMUnitTest){situations[i].name, run, .initial_state = &situations[i]};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

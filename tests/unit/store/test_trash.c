@@ -266,7 +266,7 @@ static void count(void *arg, int64_t from, int64_t to, enum retention_cause caus
 static void a_file_stays_while_something_waits_in_it(void **state)
 {
     struct test *t = *state;
-    store_retention_attach(t->f.s, count, t);
+    store_retention_attach(t->f.s, &(struct retention_events){t, count});
     clock_forward(100 * HOUR);
     clean(t);
     assert_int_equal(clog_min(t->f.s->log), 0);
@@ -275,13 +275,13 @@ static void a_file_stays_while_something_waits_in_it(void **state)
     clean_step(t->f.s);
     assert_int_equal(clog_min(t->f.s->log), FIXTURE_SEGMENT);
     assert_int_equal(store_retention_question(t->f.s), 2 * FIXTURE_SEGMENT);
-    assert_true(t->deleted[RETENTION_EXPIRED] == 1 && t->deleted[RETENTION_FORCED] == 0);
+    assert_true(t->deleted[RETENTION_EXPIRED] == 1 && t->deleted[RETENTION_EARLY] == 0);
     used_percent = 88;
     clean(t);
     assert_int_equal(clog_min(t->f.s->log), FIXTURE_SEGMENT);
     store_retention_answer(t->f.s, INT64_MAX);
     clean_step(t->f.s);
-    assert_true(clog_segments(t->f.s->log) == 1 && t->deleted[RETENTION_FORCED] == 0);
+    assert_true(clog_segments(t->f.s->log) == 1 && t->deleted[RETENTION_LOST] == 0);
 }
 
 int main(void)

@@ -1,5 +1,5 @@
 /* A flood fills a simulated disk, which two stores share. Topics whose names begin with L are long-lived, and those
- * that begin with A are read as they come. */
+ * that begin with A are read as they come. Those with N have no group, and the groups of the others have stopped. */
 #include <errno.h>
 
 #include "message/topic_names.h"
@@ -19,22 +19,22 @@ struct member {
     struct retained *r;
     int64_t read; /* offset up to which the topic Read is consumed */
     enum read_offsets offsets;
-    int64_t lost[128]; /* by the last letter of the topic */
+    char refused[64]; /* a letter for each topic: the last one of its name */
+    bool resets;      /* the group of Read goes back to 0 as soon as there are copies */
 };
 
 static struct fs_sim *disk;
 static struct member a, b;
 static int64_t now_ms, pause_ms;
-static bool log_lives_as_long; /* fileReservedTime has been raised to the retention of the long-lived topics */
 
 static bool is_promised(void *arg, struct str topic)
 {
     return topic.ptr[0] == 'L';
 }
 
-static bool outlives_log(void *arg, struct str topic)
+static bool is_known(void *arg, struct str topic)
 {
-    return is_promised(arg, topic) && !log_lives_as_long;
+    return true;
 }
 
 static int64_t keep_ms(void *arg, struct str topic)
@@ -46,9 +46,12 @@ static void each_deleted(void *arg, retained_deleted_fn *fn, void *fn_arg)
 {
 }
 
-static void forced_out(void *arg, const struct cq *q, int64_t from, int64_t to)
+static void note_refusals(void *arg, const struct refused_topic *topics, size_t n)
 {
-    ((struct member *)arg)->lost[cq_topic(q).ptr[cq_topic(q).len - 1] & 127] += to - from;
+    struct member *m = arg;
+    memset(m->refused, 0, sizeof m->refused);
+    for (size_t i = 0; i < n && i + 1 < sizeof m->refused; i++)
+        m->refused[i] = topics[i].name.ptr[topics[i].name.len - 1];
 }
 
 static void fails(void *arg, const char *why)
@@ -66,36 +69,41 @@ static struct cq *queue(struct member *m, const char *topic)
 }
 
 struct reading {
-    retained_read_offset_fn *fn;
+    const struct member *m;
+    tier_claim_fn *fn;
     void *arg;
 };
 
-static void read_to_the_end(void *arg, struct cq *q)
+static void claim(void *arg, struct cq *q)
 {
     const struct reading *r = arg;
     if (cq_topic(q).ptr[0] == 'A' || str_eqz(cq_topic(q), "LA"))
-        r->fn(r->arg, q, cq_max(q));
+        r->fn(r->arg, q, cq_max(q), true);
+    else if (str_eqz(cq_topic(q), "Read"))
+        r->fn(r->arg, q, r->m->read, true);
+    else if (cq_topic(q).ptr[0] != 'N' && !str_eqz(cq_topic(q), "P"))
+        r->fn(r->arg, q, 0, true);
 }
 
-static enum read_offsets each_read(void *arg, retained_read_offset_fn *fn, void *fn_arg)
+static enum read_offsets each_claim(void *arg, tier_claim_fn *fn, void *fn_arg)
 {
     struct member *m = arg;
-    if (m->offsets == OFFSETS_ASSUMED)
-        return m->offsets;
-    fn(fn_arg, queue(m, "Read"), m->read);
-    store_each_queue(m->f.s, read_to_the_end, &(struct reading){fn, fn_arg});
+    if (m->resets && catalogue_count(m->r->t->catalogue))
+        m->read = 0;
+    store_each_queue(m->f.s, claim, &(struct reading){m, fn, fn_arg});
     return m->offsets;
 }
 
 static void open_member(struct member *m)
 {
-    const struct retained_host host = {m,     keep_ms,     outlives_log, each_deleted, forced_out,
-                                       fails, is_internal, each_read,    is_promised};
+    const struct retained_host host = {m,           keep_ms,     each_claim,   is_known, is_promised,
+                                       is_promised, is_internal, each_deleted, fails};
     struct err err = {0};
     fixture_open(&m->f, false);
     m->r = retained_open(m->f.s, &m->f.conf, m->f.fs, &host, 1 << 20, &err);
     if (m->r == NULL || store_mark_running(m->f.s, &err))
         fail_msg("%s", err.text);
+    store_retention_attach(m->f.s, &(struct retention_events){m, .refuses = note_refusals});
 }
 
 static void close_member(struct member *m)
@@ -121,7 +129,6 @@ static int setup(void **state)
     log_set_fd(-1); /* the full disk is meant */
     disk = fs_sim_new(1);
     pause_ms = 1;
-    log_lives_as_long = false;
     fs_sim_clock(disk, now_ms = 1700000000000);
     fs_sim_space(disk, (int64_t)FILES * FIXTURE_SEGMENT);
     make_member(&a, "/a");
@@ -182,6 +189,19 @@ static void fill(struct member *m, const char *topic, int files, const char *bes
     }
 }
 
+/* Sends to a topic, as a broker lets it, until that is refused. Returns the files that it has filled. */
+static int flood(struct member *m, const char *topic, const char *beside)
+{
+    int files = 0;
+    for (; strchr(m->refused, topic[strlen(topic) - 1]) == NULL; files++) {
+        assert_true(files < FILES);
+        fill(m, topic, 1, beside);
+        if (usage() > 70)
+            clean();
+    }
+    return files;
+}
+
 /* Reads the queue from its first message to its end, and returns where it begins. */
 static int64_t begin_of(struct member *m, const char *topic)
 {
@@ -197,17 +217,17 @@ static int64_t begin_of(struct member *m, const char *topic)
 
 static void the_oldest_file_of_any_store_goes_and_no_more(void **state)
 {
-    fill(&b, "F", 6, NULL);
+    fill(&b, "A", 6, NULL);
     while (clog_min(b.f.s->log) < 5L * FIXTURE_SEGMENT) {
         assert_int_equal(clog_min(a.f.s->log), 0);
-        fill(&a, "F", 1, NULL);
+        fill(&a, "A", 1, NULL);
     }
     for (int i = 0; i < 40; i++) {
-        fill(i % 2 ? &a : &b, "F", 1, NULL);
+        fill(i % 2 ? &a : &b, "A", 1, NULL);
         assert_in_range(usage(), 83, 85);
     }
     assert_in_range(clog_segments(a.f.s->log), clog_segments(b.f.s->log) - 2, clog_segments(b.f.s->log) + 2);
-    assert_int_equal(a.lost['F'], begin_of(&a, "F"));
+    assert_string_equal(a.refused, "");
 }
 
 static int (*really_unlink)(const struct fs *fs, const char *path);
@@ -235,43 +255,140 @@ static void space_that_is_released_late_is_not_freed_twice(void **state)
 {
     snapshot(true);
     while (clog_min(a.f.s->log) == 0)
-        fill(&a, "F", 1, NULL);
+        fill(&a, "A", 1, NULL);
     snapshot(false);
     assert_in_range(usage(), 84, 85);
 }
 
-/* The quiet topic is all that its store has. */
-static void only_the_flood_loses_unread_messages(void **state)
+/* Of 50 files, 42.5 are the limit, and the two stores cannot free four. One topic may fill eight ninths of the rest. */
+static void an_unread_flood_is_refused_and_loses_nothing(void **state)
 {
-    fill(&b, "Q", 5, NULL);
-    fill(&a, "F", FILES, "Q");
+    assert_in_range(flood(&a, "F", NULL), 34, 36);
+    assert_string_equal(a.refused, "F");
+    assert_string_equal(b.refused, "F");
     close_member(&a);
+    a.refused[0] = '\0';
     open_member(&a);
-    fill(&a, "F", FILES, "Q");
-    assert_true(cq_log_min(queue(&a, "Q")) > 0 && begin_of(&a, "F") > 0);
-    assert_int_equal(retained_bytes(b.r), 0); /* copying that log would make no room */
-    assert_int_equal(begin_of(&a, "Q") + begin_of(&b, "Q") + a.lost['Q'] + b.lost['Q'], 0);
+    clean_step(a.f.s);
+    assert_string_equal(a.refused, "F");
+    fill(&a, "A", FILES, NULL);
+    assert_string_equal(a.refused, "F");
+    assert_true(cq_log_min(queue(&a, "F")) == cq_max(queue(&a, "F")) && begin_of(&a, "F") == 0);
 }
 
-static void a_topic_that_goes_on_after_a_flood_is_not_blamed(void **state)
+static void sends_resume_as_the_backlog_drains(void **state)
 {
-    fill(&a, "F", FILES, "Q");
-    close_member(&a);
-    close_member(&b);
-    open_member(&a);
-    open_member(&b);
-    fill(&a, "Q", 9, NULL);
-    assert_int_equal(begin_of(&a, "Q"), 0);
-    assert_in_range(usage(), 80, 85);
+    fill(&b, "Q", 2, NULL);
+    flood(&a, "Read", "Q");
+    assert_string_equal(a.refused, "d");
+    a.read = 3 * PER_FILE;
+    clean();
+    assert_string_equal(a.refused, "");
+    assert_in_range(flood(&a, "Read", "Q"), 1, 4);
+    assert_true(begin_of(&a, "Read") <= a.read && begin_of(&a, "Q") + begin_of(&b, "Q") == 0);
 }
 
-static void a_flood_that_has_ended_pays_for_a_slow_topic(void **state)
+static void read_messages_go_before_a_topic_is_refused(void **state)
 {
-    fill(&a, "LF", FILES, "LS");
-    pause_ms = HOUR / PER_FILE;
-    fill(&a, "LS", 12, NULL);
-    assert_int_equal(begin_of(&a, "LS"), 0);
-    assert_int_equal(begin_of(&a, "LF"), a.lost['F']);
+    fill(&a, "A", FILES, NULL);
+    assert_in_range(flood(&b, "F", NULL), 33, 36);
+    assert_int_equal(begin_of(&b, "F"), 0);
+}
+
+static void a_retention_counts_only_when_no_room_is_left(void **state)
+{
+    assert_in_range(flood(&a, "LA", NULL), 38, 40);
+    assert_int_equal(begin_of(&a, "LA"), 0);
+}
+
+static void the_room_of_a_replica_counts_for_some_seconds(void **state)
+{
+    fill(&a, "F", 9, "Q");
+    clean();
+    assert_true(store_room(a.f.s) == ROOM_UNLIMITED);
+    store_note_replica_room(a.f.s, FIXTURE_SEGMENT / 2);
+    store_note_replica_room(a.f.s, 10L * FIXTURE_SEGMENT);
+    clean();
+    assert_string_equal(a.refused, "F");
+    assert_string_equal(b.refused, "");
+    clock_forward(6000);
+    clean();
+    assert_string_equal(a.refused, "");
+}
+
+static void dead_letters_count_for_their_topic_also_as_copies(void **state)
+{
+    static const char body[BODY - 100];
+    for (int i = 0; i < 37 * PER_FILE; i++) {
+        struct store_msg msg =
+            fixture_msg(a.f.s, "%DLQ%g", 0, str_make(body, sizeof body), STR_LIT("RETRY_TOPIC\1F\2"));
+        assert_int_equal(store_put(a.f.s, &msg, NULL), PUT_OK);
+        clean_member(&a);
+    }
+    assert_string_equal(a.refused, "F");
+    fill(&a, "A", FILES, NULL);
+    assert_int_equal(cq_log_min(queue(&a, "%DLQ%g")), cq_max(queue(&a, "%DLQ%g")));
+    assert_string_equal(a.refused, "F");
+}
+
+static void hours_later(int hours)
+{
+    clock_forward((int64_t)hours * HOUR);
+    fs_sim_clock(disk, now_ms += (int64_t)hours * HOUR);
+    clean();
+}
+
+static void only_read_messages_expire(void **state)
+{
+    a.f.conf.deleteGraceHours = 0;
+    a.read = 20;
+    fill(&a, "Read", 2, "Q");
+    fill(&a, "A", 2, NULL);
+    hours_later(73);
+    assert_true(cq_log_min(queue(&a, "Read")) == 30 && begin_of(&a, "A") > 0);
+    assert_true(begin_of(&a, "Read") == 20 && begin_of(&a, "Q") == 0);
+    a.read = 30;
+    a.offsets = OFFSETS_ASSUMED;
+    hours_later(500);
+    close_member(&a);
+    open_member(&a);
+    assert_int_equal(begin_of(&a, "Read"), 20);
+    a.offsets = OFFSETS_KNOWN;
+    clean();
+    assert_true(begin_of(&a, "Read") == 30 && begin_of(&a, "Q") == 0);
+}
+
+static void a_file_waits_until_it_is_known_what_is_read(void **state)
+{
+    fill(&a, "A", 3, NULL);
+    a.offsets = OFFSETS_UNKNOWN;
+    hours_later(73);
+    a.offsets = OFFSETS_ASSUMED;
+    clean();
+    assert_int_equal(clog_min(a.f.s->log) + retained_bytes(a.r), 0);
+    a.offsets = OFFSETS_KNOWN;
+    clean();
+    assert_true(clog_min(a.f.s->log) > 0 && retained_bytes(a.r) == 0);
+}
+
+static void a_reset_during_the_copy_keeps_its_messages(void **state)
+{
+    fill(&a, "Read", 2, "Q");
+    a.read = cq_max(queue(&a, "Read"));
+    a.resets = true;
+    hours_later(73);
+    assert_true(clog_min(a.f.s->log) > 0 && begin_of(&a, "Read") == 0);
+}
+
+static void messages_without_a_group_stay_while_there_is_room(void **state)
+{
+    fill(&a, "N", 5, NULL);
+    fill(&a, "A", FILES, NULL);
+    assert_int_equal(begin_of(&a, "N"), 0);
+    hours_later(500);
+    assert_int_equal(begin_of(&a, "N"), 0);
+    fill(&a, "A", 36, NULL);
+    assert_true(begin_of(&a, "N") > 0 && cq_log_min(queue(&a, "A")) <= FILES * PER_FILE);
 }
 
 /* A file of another program brings the disk to that usage; 0: it is emptied. */
@@ -294,70 +411,39 @@ static void keep_sending(struct member *m, const char *topic)
         clean();
 }
 
-static void read_copies_go_when_room_is_lacking_or_they_expire(void **state)
+static void read_copies_go_when_room_is_lacking(void **state)
 {
     a.read = 20;
     fill(&a, "Read", 6, NULL);
-    fill(&a, "F", FILES, NULL);
+    fill(&a, "A", FILES, NULL);
     assert_int_equal(begin_of(&a, "Read"), 20);
     a.read = 3 * PER_FILE + 1;
     clean();
     assert_int_equal(begin_of(&a, "Read"), 20);
     a.offsets = OFFSETS_UNKNOWN;
-    int64_t lost = a.lost['F'];
-    fill(&a, "F", 1, NULL);
-    assert_true(begin_of(&a, "Read") == 20 && a.lost['F'] == lost);
+    fill(&a, "A", 1, NULL);
+    assert_int_equal(begin_of(&a, "Read"), 20);
     a.offsets = OFFSETS_KNOWN;
-    fill(&a, "F", 3, NULL);
+    fill(&a, "A", 3, NULL);
     assert_int_equal(begin_of(&a, "Read"), 3 * PER_FILE);
-    a.f.conf.deleteGraceHours = 0;
-    clock_forward(73L * HOUR);
-    fs_sim_clock(disk, now_ms += 73L * HOUR);
-    clean();
-    assert_int_equal(retained_bytes(a.r) + a.lost['d'], 0);
 }
 
-static void a_running_flood_pays_before_a_large_backlog(void **state)
-{
-    fill(&a, "B", 16, "Q");
-    fill(&a, "F", 2 * FILES, NULL);
-    assert_int_equal(begin_of(&a, "B") + begin_of(&a, "Q"), 0);
-}
-
-static void the_largest_backlog_pays_beyond_a_quarter(void **state)
-{
-    fill(&b, "Q", 4, NULL);
-    fill(&a, "B", 16, "Q");
-    fill(&a, "A", 2 * FILES, NULL);
-    assert_int_equal(begin_of(&a, "Q") + begin_of(&b, "Q"), 0);
-    assert_int_equal(begin_of(&a, "B"), a.lost['B']);
-    assert_in_range(cq_max(queue(&a, "B")) - a.lost['B'], 6 * PER_FILE, 8 * PER_FILE); /* Q has five files */
-}
-
-static void a_store_without_offsets_costs_the_others_nothing(void **state)
+static void a_store_without_offsets_deletes_nothing(void **state)
 {
     b.offsets = OFFSETS_ASSUMED;
     fill(&a, "B", 10, NULL);
     fill(&b, "A1", 8, NULL);
     fill(&a, "A2", 2 * FILES, NULL);
-    assert_int_equal(begin_of(&a, "B"), 0);
+    assert_int_equal(begin_of(&a, "B") + begin_of(&b, "A1"), 0);
+    assert_true(a.refused[0] == '\0' && store_room(b.f.s) == ROOM_UNLIMITED);
 }
 
-static void small_topics_keep_their_read_messages_in_a_flood(void **state)
+static void small_topics_keep_their_read_messages_longest(void **state)
 {
     fill(&a, "A-small", 1, NULL);
-    fill(&a, "A-large", 3, NULL);
-    fill(&a, "F", 2 * FILES, NULL);
+    fill(&a, "A-large", 2 * FILES, NULL);
     assert_true(begin_of(&a, "A-small") == 0 && cq_log_min(queue(&a, "A-small")) == PER_FILE);
-    assert_true(begin_of(&a, "A-large") >= PER_FILE);
-}
-
-static void read_copies_go_before_a_backlog_pays(void **state)
-{
-    fill(&a, "A-small", 1, NULL);
-    fill(&a, "F", FILES, NULL);
-    assert_int_equal(begin_of(&a, "A-small"), 0);
-    fill(&a, "A-large", 2, NULL); /* the flood has ended */
+    fill(&a, "F", 39, NULL);
     assert_int_equal(begin_of(&a, "A-small"), PER_FILE);
 }
 
@@ -379,7 +465,7 @@ static void thousands_of_small_topics_are_not_all_copied(void **state)
 static void a_longer_life_of_the_log_does_not_give_up_promised_messages(void **state)
 {
     fill(&a, "LA", 5, NULL);
-    log_lives_as_long = true;
+    a.f.conf.fileReservedTime = 1000;
     fill(&a, "A", FILES, "LA");
     assert_int_equal(begin_of(&a, "LA"), 0);
 }
@@ -410,66 +496,36 @@ static void a_tiny_topic_is_not_given_up_for_nothing(void **state)
     assert_int_equal(begin_of(&a, "A-tiny"), 0);
 }
 
-static void a_flood_pays_only_when_a_new_file_needs_room(void **state)
+static void unread_messages_stay_when_everybody_is_refused(void **state)
 {
     fill(&a, "F", 20, "Q");
-    clean();
     other_file(93);
-    clean();
-    assert_int_equal(put(&a, "F", false), PUT_SERVICE_NOT_AVAILABLE);
-    clean();
-    assert_int_equal(begin_of(&a, "F"), 0);
     keep_sending(&a, "F");
-    assert_true(usage() <= 87 && begin_of(&a, "F") > 0 && begin_of(&a, "Q") == 0);
+    clean();
+    keep_sending(&a, "F");
+    assert_int_equal(put(&a, "A", false), PUT_SERVICE_NOT_AVAILABLE);
+    assert_int_equal(begin_of(&a, "F") + begin_of(&a, "Q"), 0);
 }
 
-static void held_messages_stay_when_deleting_frees_nothing(void **state)
-{
-    fill(&a, "F", 36, NULL);
-    snapshot(true);
-    for (int i = 0; i < 200; i++) {
-        (void)put(&a, "F", false);
-        clean_member(&a);
-        clean_member(&b);
-        clock_forward(250);
-    }
-    assert_int_equal(put(&a, "F", false), PUT_SERVICE_NOT_AVAILABLE);
-    assert_in_range(a.lost['F'], PER_FILE, 3 * PER_FILE);
-    snapshot(false);
-    keep_sending(&a, "F");
-    fill(&a, "F", 5, NULL);
-}
-
-static void a_flood_stays_within_the_share_of_its_store(void **state)
+static void a_flood_is_refused_within_the_share_of_its_store(void **state)
 {
     a.f.s->conf.replicasPerDiskPartition = 2;
-    for (int i = 0; i < FILES; i++) {
+    while (a.refused[0] == '\0') {
         fill(&a, "F", 1, "Q");
         clean();
     }
-    assert_true(usage() < 55 && begin_of(&a, "Q") == 0);
+    assert_string_equal(a.refused, "F");
+    assert_true(usage() < 50 && begin_of(&a, "F") + begin_of(&a, "Q") == 0);
 }
 
 static void a_small_disk_is_cleaned_while_a_copy_still_fits(void **state)
 {
     fs_sim_space(disk, 12L * FIXTURE_SEGMENT - FIXTURE_SEGMENT / 16);
     for (int i = 0; i < 20 * PER_FILE; i++) {
-        assert_int_equal(put(&a, i < 2 * PER_FILE ? "Q" : "F", false), PUT_OK);
+        assert_int_equal(put(&a, i < 2 * PER_FILE ? "Q" : "A", false), PUT_OK);
         clean();
     }
-    assert_true(begin_of(&a, "Q") == 0 && retained_bytes(a.r) > FIXTURE_SEGMENT);
-}
-
-static void a_slow_long_lived_topic_outlasts_a_long_lived_flood(void **state)
-{
-    a.f.s->conf.fileReservedTime = 0;
-    fill(&a, "LS", 22, "LF");
-    clean();
-    a.f.s->conf.fileReservedTime = 72;
-    fill(&a, "LF", FILES, "Q");
-    assert_int_equal(begin_of(&a, "LS") + begin_of(&a, "Q"), 0);
-    assert_int_equal(begin_of(&a, "LF"), cq_log_min(queue(&a, "LF")));
-    assert_int_equal(a.lost['F'], cq_log_min(queue(&a, "LF")));
+    assert_true(begin_of(&a, "Q") == 0 && retained_bytes(a.r) > FIXTURE_SEGMENT && a.refused[0] == '\0');
 }
 
 static void fill_without_force(void)
@@ -492,7 +548,7 @@ static void without_force_a_purge_makes_room(void **state)
     assert_true(store_floor_update(a.f.s, queue(&a, "F"), &purge, true));
     clean();
     fill(&a, "Q", 5, NULL);
-    assert_int_equal(begin_of(&a, "Read") + begin_of(&a, "Q") + a.lost['F'], 0);
+    assert_int_equal(begin_of(&a, "Read") + begin_of(&a, "Q"), 0);
 }
 
 static void ignore_deletion(void *arg, int64_t from, int64_t to, enum retention_cause cause)
@@ -509,11 +565,12 @@ static void use_reserve(void)
 
 static void own_records_use_the_reserve_but_not_all_of_it(void **state)
 {
-    store_retention_attach(a.f.s, ignore_deletion, NULL);
+    store_retention_attach(a.f.s, &(struct retention_events){.deleted = ignore_deletion});
+    fill(&a, "A", 20, NULL);
     fill_without_force();
     use_reserve();
     assert_in_range(usage(), 93, 94);
-    a.f.s->conf.fileReservedTime = 0;
+    a.f.conf.fileReservedTime = a.f.s->conf.fileReservedTime = 0;
     use_reserve();
     assert_in_range(usage(), 96, 97);
     store_retention_answer(a.f.s, INT64_MAX);
@@ -525,36 +582,36 @@ static void own_records_use_the_reserve_but_not_all_of_it(void **state)
 static void the_log_never_takes_the_last_of_the_disk(void **state)
 {
     fill(&a, "Q", 2, NULL);
-    while (put(&a, "F", false) == PUT_OK)
+    while (put(&a, "A", false) == PUT_OK)
         continue;
     assert_in_range(usage(), 96, 97);
     clean();
-    assert_int_equal(put(&a, "F", false), PUT_OK);
+    assert_int_equal(put(&a, "A", false), PUT_OK);
     assert_int_equal(begin_of(&a, "Q"), 0);
 }
 
 static void without_space_for_its_copies_a_file_stays(void **state)
 {
     fill(&a, "Q", 2, NULL);
-    fill(&a, "F", 30, NULL);
+    fill(&a, "A", 30, NULL);
     fs_sim_space(disk, fs_sim_used(disk) + FIXTURE_SEGMENT / 2);
     clean();
     clock_forward(11000);
-    keep_sending(&a, "F");
+    keep_sending(&a, "A");
     assert_int_equal(clog_min(a.f.s->log), 0);
     fs_sim_space(disk, fs_sim_used(disk) + 2L * FIXTURE_SEGMENT);
-    keep_sending(&a, "F");
+    keep_sending(&a, "A");
     assert_true(begin_of(&a, "Q") == 0 && usage() <= 89);
 }
 
 static void the_broker_is_asked_before_room_is_lacking(void **state)
 {
-    store_retention_attach(a.f.s, ignore_deletion, NULL);
-    fill(&a, "F", 36, NULL);
+    store_retention_attach(a.f.s, &(struct retention_events){.deleted = ignore_deletion});
+    fill(&a, "A", 36, NULL);
     clean();
     assert_true(usage() <= 85 && store_retention_question(a.f.s) > FIXTURE_SEGMENT);
     store_retention_answer(a.f.s, 20L * FIXTURE_SEGMENT);
-    fill(&a, "F", 15, NULL);
+    fill(&a, "A", 15, NULL);
     assert_in_range(usage(), 83, 85);
 }
 
@@ -563,7 +620,7 @@ static void storing_anew_is_no_reason_to_store_more_anew(void **state)
     static const char body[BODY - 100];
     char properties[100];
     snprintf(properties, sizeof properties, "REAL_TOPIC\1F\2TIMER_OUT_MS\1%lld\2", (long long)now_ms + HOUR);
-    store_retention_attach(a.f.s, ignore_deletion, NULL);
+    store_retention_attach(a.f.s, &(struct retention_events){.deleted = ignore_deletion});
     while (usage() < 80) {
         struct store_msg msg = fixture_msg(a.f.s, TIMER_TOPIC, 0, str_make(body, sizeof body), str_from(properties));
         assert_int_equal(store_put(a.f.s, &msg, NULL), PUT_OK);
@@ -608,7 +665,7 @@ static void a_part_is_replaced_only_by_one_with_all_its_held_messages(void **sta
     assert_true(store_floor_update(a.f.s, queue(&a, "B"), &hides, true));
     assert_true(store_floor_update(b.f.s, queue(&b, "Read"), &hides, true));
     for (int i = 0; i < FILES; i++)
-        fill(i % 2 ? &a : &b, "F", 1, NULL);
+        fill(i % 2 ? &a : &b, "A", 1, NULL);
     assert_int_equal(fetch(&a, &b) + fetch(&b, &a), 0);
     assert_int_equal(begin_of(&a, "Read") + begin_of(&b, "B"), 0);
     a.read = 1;
@@ -619,6 +676,20 @@ static void a_part_is_replaced_only_by_one_with_all_its_held_messages(void **sta
     assert_int_equal(retained_export(b.r, STR_NULL, 0, 0, &list, &err), 0);
     assert_true(str_starts(buf_str(&list), STR_LIT("0 ")));
     buf_free(&list);
+}
+
+static void a_replica_without_room_for_unread_messages_does_not_skip_them(void **state)
+{
+    struct err err;
+    fill(&a, "Q", 2, NULL);
+    hours_later(73);
+    close_member(&b);
+    assert_int_equal(store_begin_at(&b.f.conf, b.f.fs, clog_min(a.f.s->log), &err), 0);
+    open_member(&b);
+    other_file(89);
+    assert_true(fetch(&b, &a) < 0 && retained_is_awaited(b.r));
+    other_file(0);
+    assert_true(fetch(&b, &a) > 0 && !retained_is_awaited(b.r));
 }
 
 /* ---- light message queues ---- */
@@ -638,16 +709,16 @@ static void a_light_queue_keeps_the_copies_of_a_parent_that_is_read(void **state
     a.read = 5;
     dispatch("Read", "%LMQ%x,%LMQ%y,%LMQ%x", 5);
     fill(&a, "Gone", 1, NULL);
-    fill(&a, "F", FILES, NULL);
+    fill(&a, "A", FILES, NULL);
     assert_true(store_delete_topic(a.f.s, STR_LIT("Gone")));
     retained_purge(a.r);
     clean(); /* rewrites the part */
     assert_in_range(retained_bytes(a.r), 1, BODY);
     assert_int_equal(cq_log_min(queue(&a, "%LMQ%x")), 5);
-    assert_int_equal(begin_of(&a, "%LMQ%x") + begin_of(&a, "%LMQ%y") + a.lost['x'] + a.lost['y'], 0);
+    assert_int_equal(begin_of(&a, "%LMQ%x") + begin_of(&a, "%LMQ%y"), 0);
     assert_true(store_delete_topic(a.f.s, STR_LIT("%LMQ%x")) && store_delete_topic(a.f.s, STR_LIT("%LMQ%y")));
-    fill(&a, "A", 3, NULL); /* the flood ends, so read copies go */
-    assert_int_equal(retained_bytes(a.r), 0);
+    fill(&a, "F", 39, NULL); /* so even small topics give up their read copies */
+    assert_int_equal(cq_min(queue(&a, "Read")), 5);
     for (int hours = 0; hours <= 73; hours += 73) {
         clock_forward((int64_t)hours * HOUR);
         fs_sim_clock(disk, now_ms += (int64_t)hours * HOUR + 1);
@@ -683,7 +754,7 @@ static void a_new_replica_gets_lite_topics_but_not_deleted_ones(void **state)
     dispatch("P", "%LMQ%$P$y,%LMQ%$P$z", 3);
     assert_true(store_delete_topic(a.f.s, STR_LIT("%LMQ%$P$y")) && store_delete_topic(a.f.s, STR_LIT("%LMQ%$P$z")));
     dispatch("P", "%LMQ%$P$z", 1);
-    fill(&a, "F", FILES, NULL);
+    fill(&a, "A", FILES, NULL);
     fs_sim_space(disk, 1 << 30);
     close_member(&b);
     assert_int_equal(store_begin_at(&b.f.conf, b.f.fs, clog_min(a.f.s->log), &err), 0);
@@ -702,10 +773,10 @@ static void a_new_replica_gets_lite_topics_but_not_deleted_ones(void **state)
 
 static void a_message_without_a_lite_topic_stays_unread(void **state)
 {
-    fill(&a, "F", 2, "P");
-    fill(&a, "F", 1, NULL);
+    fill(&a, "A", 2, "P");
+    fill(&a, "A", 1, NULL);
     dispatch("P", "%LMQ%$P$x", 1);
-    fill(&a, "F", FILES, NULL);
+    fill(&a, "A", FILES, NULL);
     assert_true(store_delete_topic(a.f.s, STR_LIT("%LMQ%$P$x")));
     clean();
     assert_int_equal(begin_of(&a, "P"), 0);
@@ -715,7 +786,7 @@ static void a_lite_topic_waits_for_a_missing_part(void **state)
 {
     char path[FS_PATH_SIZE];
     dispatch("P", "%LMQ%$P$x", 1);
-    fill(&a, "F", FILES, NULL);
+    fill(&a, "A", FILES, NULL);
     struct part *p = catalogue_next_log(a.r->t->catalogue, 0);
     assert_int_equal(fs_path(path, "/a/retained/log/%s", p->name), 0);
     part_release(p);
@@ -735,24 +806,26 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(the_oldest_file_of_any_store_goes_and_no_more),
         TEST(space_that_is_released_late_is_not_freed_twice),
-        TEST(only_the_flood_loses_unread_messages),
-        TEST(a_topic_that_goes_on_after_a_flood_is_not_blamed),
-        TEST(a_flood_that_has_ended_pays_for_a_slow_topic),
-        TEST(read_copies_go_when_room_is_lacking_or_they_expire),
-        TEST(a_running_flood_pays_before_a_large_backlog),
-        TEST(the_largest_backlog_pays_beyond_a_quarter),
-        TEST(a_store_without_offsets_costs_the_others_nothing),
-        TEST(small_topics_keep_their_read_messages_in_a_flood),
-        TEST(read_copies_go_before_a_backlog_pays),
+        TEST(an_unread_flood_is_refused_and_loses_nothing),
+        TEST(sends_resume_as_the_backlog_drains),
+        TEST(read_messages_go_before_a_topic_is_refused),
+        TEST(a_retention_counts_only_when_no_room_is_left),
+        TEST(the_room_of_a_replica_counts_for_some_seconds),
+        TEST(dead_letters_count_for_their_topic_also_as_copies),
+        TEST(only_read_messages_expire),
+        TEST(a_file_waits_until_it_is_known_what_is_read),
+        TEST(a_reset_during_the_copy_keeps_its_messages),
+        TEST(messages_without_a_group_stay_while_there_is_room),
+        TEST(read_copies_go_when_room_is_lacking),
+        TEST(a_store_without_offsets_deletes_nothing),
+        TEST(small_topics_keep_their_read_messages_longest),
         TEST(thousands_of_small_topics_are_not_all_copied),
         TEST(a_longer_life_of_the_log_does_not_give_up_promised_messages),
         TEST(other_files_cost_no_held_message_of_a_small_store),
         TEST(a_tiny_topic_is_not_given_up_for_nothing),
-        TEST(a_flood_pays_only_when_a_new_file_needs_room),
-        TEST(held_messages_stay_when_deleting_frees_nothing),
-        TEST(a_flood_stays_within_the_share_of_its_store),
+        TEST(unread_messages_stay_when_everybody_is_refused),
+        TEST(a_flood_is_refused_within_the_share_of_its_store),
         TEST(a_small_disk_is_cleaned_while_a_copy_still_fits),
-        TEST(a_slow_long_lived_topic_outlasts_a_long_lived_flood),
         TEST(without_force_a_purge_makes_room),
         TEST(own_records_use_the_reserve_but_not_all_of_it),
         TEST(the_log_never_takes_the_last_of_the_disk),
@@ -760,6 +833,7 @@ int main(void)
         TEST(the_broker_is_asked_before_room_is_lacking),
         TEST(storing_anew_is_no_reason_to_store_more_anew),
         TEST(a_part_is_replaced_only_by_one_with_all_its_held_messages),
+        TEST(a_replica_without_room_for_unread_messages_does_not_skip_them),
         TEST(a_light_queue_keeps_the_copies_of_a_parent_that_is_read),
         TEST(a_new_replica_gets_lite_topics_but_not_deleted_ones),
         TEST(a_message_without_a_lite_topic_stays_unread),

@@ -23,7 +23,6 @@ struct kept {
     int64_t trashed; /* log offset of the deletion of L, while that is in the trash; 0: it is not */
     bool is_silent;
     struct kept *others[2]; /* the replicas that are asked for damaged messages */
-    int forced;
     char problem[512];
 };
 
@@ -32,9 +31,14 @@ static int64_t keep_ms(void *arg, struct str topic)
     return ((struct kept *)arg)->keep_ms;
 }
 
-static bool outlives_log(void *arg, struct str topic)
+static bool has_retention(void *arg, struct str topic)
 {
     return topic.ptr[0] == 'L' && ((struct kept *)arg)->keep_ms > 0;
+}
+
+static bool always(void *arg, struct str topic)
+{
+    return true;
 }
 
 static void each_deleted(void *arg, retained_deleted_fn *fn, void *fn_arg)
@@ -44,18 +48,16 @@ static void each_deleted(void *arg, retained_deleted_fn *fn, void *fn_arg)
         fn(fn_arg, STR_LIT("L"), 0, k->trashed);
 }
 
-static void forced_out(void *arg, const struct cq *q, int64_t from, int64_t to)
-{
-    ((struct kept *)arg)->forced++;
-}
-
 static bool is_internal(void *arg, struct str topic)
 {
     return topic.ptr[0] != 'L';
 }
 
-static enum read_offsets each_read(void *arg, retained_read_offset_fn *fn, void *fn_arg)
+static enum read_offsets each_claim(void *arg, tier_claim_fn *fn, void *fn_arg)
 {
+    const struct cq *q = store_queue(((struct kept *)arg)->f.s, STR_LIT("L"), 0, false);
+    if (q)
+        fn(fn_arg, q, cq_next(q), true);
     return OFFSETS_KNOWN;
 }
 
@@ -71,8 +73,8 @@ static void on_fatal(void *arg, const char *text)
 
 static void open_kept(struct kept *k)
 {
-    const struct retained_host host = {k,     keep_ms,     outlives_log, each_deleted, forced_out,
-                                       fails, is_internal, each_read,    outlives_log};
+    const struct retained_host host = {k,           keep_ms,      each_claim, always, always, has_retention,
+                                       is_internal, each_deleted, fails};
     struct err err = {0};
     fixture_open(&k->f, false);
     k->r = retained_open(k->f.s, &k->f.conf, k->f.fs, &host, 1 << 20, &err);
@@ -295,7 +297,6 @@ static void parts_expire_and_holes_are_no_damage(void **state)
     assert_int_equal(cq_min(queue(&k, "L")), 300);
     assert_int_equal(retained_bytes(k.r), 0);
     assert_false(fs_exists(k.f.fs, path));
-    assert_int_equal(k.forced, 0);
     end(&k);
 }
 
@@ -399,18 +400,11 @@ static void a_full_disk_takes_the_log_first(void **state)
         clean(&k);
         assert_true(clog_segments(k.f.s->log) < files);
     }
-    assert_int_equal(k.forced, 0);
     fixture_expect(&k.f, "L", 0, 0, 610);
     fs_sim_space(k.disk, fs_sim_used(k.disk) * 100 / 95);
-    k.f.s->conf.cleanFileForciblyEnable = false;
     clean_disk_need_room(k.f.s);
     clean(&k);
-    assert_int_equal(k.forced, 0);
-    k.f.s->conf.cleanFileForciblyEnable = true;
-    clean_disk_need_room(k.f.s);
-    clean(&k);
-    assert_true(k.forced > 0 && cq_min(queue(&k, "L")) > 0 && cq_min(queue(&k, "L")) < 600);
-    fixture_expect(&k.f, "L", 0, cq_min(queue(&k, "L")), 610);
+    fixture_expect(&k.f, "L", 0, 0, 610);
     end(&k);
 }
 

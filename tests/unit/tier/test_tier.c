@@ -559,6 +559,28 @@ static void topics_expire_at_their_own_times(void **state)
     fixture_expect(&x->f, "Orders", 0, cq_min(queue(x, "Orders", 0)), MESSAGES);
 }
 
+static void unread_messages_outlive_the_time_of_the_bucket(void **state)
+{
+    struct tiered *x = *state;
+    int64_t owed_from = 0;
+    x->owed_from = &owed_from;
+    x->offsets = OFFSETS_KNOWN;
+    fill(x);
+    x->keep_ms = x->orders_keep_ms = 0;
+    tier_age(x->t);
+    expire(x);
+    assert_true(cq_min(queue(x, "T", 0)) > 0);
+    fixture_expect(&x->f, "Orders", 0, 0, MESSAGES);
+    owed_from = MESSAGES;
+    x->offsets = OFFSETS_ASSUMED;
+    tier_age(x->t);
+    assert_int_equal(cq_min(queue(x, "Orders", 0)), 0);
+    x->offsets = OFFSETS_KNOWN;
+    tier_age(x->t);
+    assert_true(cq_min(queue(x, "Orders", 0)) > 0);
+    x->owed_from = NULL;
+}
+
 static void a_deleted_topic_does_not_come_back(void **state)
 {
     struct tiered *x = *state;
@@ -841,7 +863,8 @@ static void a_wrong_clock_deletes_nothing(void **state)
         }
         part_release(p);
     }
-    assert_true(tier_refresh(x->t));
+    tier_age(x->t);
+    assert_true(x->t->aged_ms > 0);
     assert_int_equal(cq_min(queue(x, "T", 0)), 0);
 }
 
@@ -872,6 +895,7 @@ int main(void)
         TEST(a_damaged_part_does_not_hold_up_the_others),
         TEST(footers_can_be_written_later),
         TEST(topics_expire_at_their_own_times),
+        TEST(unread_messages_outlive_the_time_of_the_bucket),
         TEST(a_deleted_topic_does_not_come_back),
         TEST(brokers_do_not_mix_their_messages),
         TEST(a_slave_reads_too_and_can_become_master),

@@ -14,6 +14,8 @@ struct tiered {
     bool slave;
     struct log_ids ids;
     int64_t keep_ms, orders_keep_ms; /* -1: for ever */
+    const int64_t *owed_from;        /* of a group in Orders; NULL: there is none */
+    enum read_offsets offsets;
 };
 
 static inline bool tiered_is_master(void *arg)
@@ -39,9 +41,29 @@ static inline struct log_ids tiered_ids(void *arg)
     return ((struct tiered *)arg)->ids;
 }
 
+static inline enum read_offsets tiered_each_claim(void *arg, tier_claim_fn *fn, void *fn_arg)
+{
+    const struct tiered *x = arg;
+    if (x->owed_from)
+        fn(fn_arg, store_queue(x->f.s, STR_LIT("Orders"), 0, true), *x->owed_from, true);
+    return x->offsets;
+}
+
+static inline bool tiered_is_known(void *arg, struct str topic)
+{
+    return true;
+}
+
+/* As if each topic had a retention of its own, except Orders while it has a group. */
+static inline bool tiered_expires_unread(void *arg, struct str topic)
+{
+    return !((struct tiered *)arg)->owed_from || !str_eqz(topic, "Orders");
+}
+
 static inline void tiered_open(struct tiered *x)
 {
-    const struct tier_host host = {x, tiered_is_master, tiered_keep_ms, tiered_is_compacted, tiered_ids};
+    const struct tier_host host = {x,          tiered_is_master,  tiered_keep_ms,  tiered_is_compacted,
+                                   tiered_ids, tiered_each_claim, tiered_is_known, tiered_expires_unread};
     struct err err = {0};
     x->conf = (struct tier_conf){.cluster = "C",
                                  .broker = "b",

@@ -15,29 +15,26 @@
 static const struct retention_defaults *read_defaults(struct api *a, struct retention_defaults *out)
 {
     struct rmq_brokers masters;
-    struct kv_table state;
     struct str config;
     int32_t hours, tier_hours = 0;
     if (rmq_masters(a->client, NULL, &masters, IGNORED) ||
         rmq_broker_config(a->client, masters.items[0].address, &config, IGNORED) ||
-        rmq_runtime_info(a->client, masters.items[0].address, &state, IGNORED) ||
         !str_to_i32(rmq_config_value(config, "fileReservedTime"), &hours))
         return NULL;
     bool is_tiered = str_eqz(rmq_config_value(config, "tieredStoreEnable"), "true") &&
                      str_to_i32(rmq_config_value(config, "tieredStoreFileReservedTime"), &tier_hours);
-    *out = (struct retention_defaults){hours * INT64_C(3600000), is_tiered, tier_hours,
-                                       kv_table_i64(&state, "deadLetterReservedTime") > 0};
+    *out = (struct retention_defaults){hours * INT64_C(3600000), is_tiered, tier_hours};
     return out;
 }
 
-/* Compaction and lite topics have no such default, and retries live as long as the topics that they come from. */
+/* Compaction and lite topics have no such default, nor have retries and dead letters. */
 static void write_retention(struct jw *w, const struct topic_config *c, const struct retention_defaults *defaults)
 {
     struct retention_terms terms = retention_terms_of(c);
     if (terms.own_ms >= 0)
         jw_ki64(w, "retention", terms.own_ms);
     terms.own_ms = -1;
-    if (defaults && !topic_floor_obstacle(c) && !topic_is_retry(c->name))
+    if (defaults && !topic_floor_obstacle(c) && !topic_is_derived(c->name))
         jw_ki64(w, "defaultRetention", retention_kept_ms(terms, defaults));
 }
 

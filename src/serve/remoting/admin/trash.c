@@ -14,6 +14,7 @@ static bool handle_oldest_waiting(struct rem_request *rq, const void *header, st
     if (!oldest_waiting_get(face_of(rq)->broker, CALLER(rq), &offset, &log_end, no))
         return false;
     bool clears = oldest_waiting_clear(face_of(rq)->broker, CALLER(rq), h->clear_below);
+    oldest_waiting_note_room(face_of(rq)->broker, CALLER(rq), h->room);
     jw_object(w, JW("offset", offset), JW("logEnd", log_end), JW_BOOL("clears", clears));
     return true;
 }

@@ -1,0 +1,215 @@
+#include "broker/send/refused_topics.h"
+
+#include "base/log.h"
+#include "base/map_value.h"
+#include "base/minmax.h"
+#include "broker/broker_int.h"
+#include "broker/counts/own_troubles.h"
+#include "broker/ha/claims.h"
+#include "message/topic_names.h"
+#include "os/thread.h"
+
+#include <stdlib.h>
+
+struct refused_topics *refused_topics_new(void)
+{
+    struct refused_topics *r = calloc(1, sizeof *r);
+    if (r)
+        rwlock_init(&r->lock);
+    return r;
+}
+
+void refused_topics_free(struct refused_topics *r)
+{
+    if (r == NULL)
+        return;
+    map_free(&r->texts, free);
+    pthread_rwlock_destroy(&r->lock);
+    free(r);
+}
+
+/* The code is that of a full disk, after which all clients try another broker. */
+bool refused_topics_check(struct refused_topics *r, struct str topic, struct refusal *no)
+{
+    pthread_rwlock_rdlock(&r->lock);
+    const char *text = map_get(&r->texts, topic);
+    bool admits = text == NULL || refuse(no, REFUSED_SERVICE_NOT_AVAILABLE, "%s", text);
+    pthread_rwlock_unlock(&r->lock);
+    return admits;
+}
+
+/* ---- who holds most ---- */
+
+/* The messages that one group holds. */
+struct holder {
+    int64_t unread, retries, dead_letters;
+};
+
+struct holder_search {
+    struct map topics; /* refused topic -> struct map: group -> struct holder */
+    struct map failed; /* group -> struct holder: its retries and dead letters, of whichever topics */
+};
+
+static void free_groups(void *groups)
+{
+    map_free(groups, free);
+    free(groups);
+}
+
+/* A group is missing if memory is short, which only makes the text less exact. */
+static void add_claim(void *search, const struct claim *c)
+{
+    struct holder_search *s = search;
+    const struct str topic = cq_topic(c->q);
+    struct map *groups = topic_is_derived(topic) ? &s->failed : map_get(&s->topics, topic);
+    struct holder *h = groups && c->kind == CLAIM_HOLDS && c->group.len ? map_value(groups, c->group, sizeof *h) : NULL;
+    if (h == NULL)
+        return;
+    int64_t messages = max_i64(cq_max(c->q) - max_i64(c->offset, cq_min(c->q)), 0);
+    if (topic_is_dead_letter(topic))
+        h->dead_letters += messages;
+    else if (topic_is_retry(topic))
+        h->retries += messages;
+    else
+        h->unread += messages;
+}
+
+/* Returns the group of a topic that has most unread messages there; the null string if none has any. */
+static struct str most_unread(const struct map *groups)
+{
+    struct str name = STR_NULL;
+    int64_t most = 0;
+    for (struct map_slot *slot = NULL; groups && (slot = map_next(groups, slot));) {
+        const struct holder *h = slot->value;
+        if (h->unread > most) {
+            most = h->unread;
+            name = slot->key;
+        }
+    }
+    return name;
+}
+
+/* Returns the group of a topic that has most retries and dead letters, and those in *out. */
+static struct str most_failed(const struct holder_search *s, const struct map *groups, struct holder *out)
+{
+    struct str name = STR_NULL;
+    for (struct map_slot *slot = NULL; groups && (slot = map_next(groups, slot));) {
+        const struct holder *h = map_get(&s->failed, slot->key);
+        if (h && h->retries + h->dead_letters > out->retries + out->dead_letters) {
+            *out = *h;
+            name = slot->key;
+        }
+    }
+    return name;
+}
+
+/* ---- texts ---- */
+
+static void explain_unread(struct buf *out, struct str topic, struct str group)
+{
+    if (group.len)
+        buf_printf(out,
+                   "its unread messages fill the disk, and group %.*s holds most of them. Run that group's consumers "
+                   "or, if it no longer needs the topic: crocket delete group %.*s --topic %.*s",
+                   STR_ARG(group), STR_ARG(group), STR_ARG(topic));
+    else
+        buf_printf(
+            out,
+            "its unread messages fill the disk. Start a consumer or, if nobody needs them: crocket purge topic %.*s",
+            STR_ARG(topic));
+}
+
+static void explain_failed(struct buf *out, struct str group, const struct holder *h)
+{
+    if (group.len == 0)
+        buf_printf(out, "its retries and dead letters fill the disk. To find their group: crocket groups");
+    else if (h->dead_letters >= h->retries)
+        buf_printf(out,
+                   "the dead letters of group %.*s fill the disk. Resend them or, if nobody needs them: crocket purge "
+                   "topic "
+                   "%s%.*s",
+                   STR_ARG(group), DEAD_LETTER_PREFIX, STR_ARG(group));
+    else
+        buf_printf(out, "the retries of group %.*s fill the disk. Find out why its consumers fail: crocket group %.*s",
+                   STR_ARG(group), STR_ARG(group));
+}
+
+/* Names the largest part of what the topic has. */
+static void explain(struct buf *out, const struct refused_topic *t, const struct holder_search *s)
+{
+    const struct holding *has = t->has;
+    const struct map *groups = map_get(&s->topics, t->name);
+    struct holder failed = {0};
+    int64_t largest = max_i64(max_i64(has->unread, has->waiting), max_i64(has->failed, has->promised));
+    buf_printf(out, "topic %.*s is refused: ", STR_ARG(t->name));
+    if (has->unread == largest) {
+        explain_unread(out, t->name, most_unread(groups));
+    } else if (has->failed == largest) {
+        const struct str group = most_failed(s, groups, &failed);
+        explain_failed(out, group, &failed);
+    } else if (has->waiting == largest) {
+        buf_printf(out, "its messages that wait for a delay, a commit or an acknowledgement fill the disk. Wait until "
+                        "they are delivered, or enlarge the disk");
+    } else {
+        buf_printf(
+            out,
+            "the messages within its retention fill the disk. Enlarge the disk, or shorten that time: crocket set "
+            "topic %.*s --retention TIME",
+            STR_ARG(t->name));
+    }
+}
+
+/* Sends to the topics of a group are the way in which its consumers make progress. */
+static bool may_be_refused(struct str topic)
+{
+    return !topic_is_derived(topic) && !str_starts(topic, STR_LIT(SYSTEM_TOPIC_PREFIX));
+}
+
+/* Makes the texts of all topics. Returns that of the largest one; NULL: there is none. */
+static const char *explain_all(struct broker *b, const struct refused_topic *topics, size_t n, struct map *texts)
+{
+    struct holder_search s = {0};
+    struct buf text = {0};
+    const char *of_largest = NULL;
+    int64_t largest = 0;
+    for (size_t i = 0; i < n; i++)
+        (void)map_value(&s.topics, topics[i].name, sizeof(struct map));
+    if (n)
+        (void)claims_each(b, STR_NULL, add_claim, &s);
+    for (const struct refused_topic *t = topics; n && t < topics + n; t++) {
+        buf_clear(&text);
+        explain(&text, t, &s);
+        char *own = may_be_refused(t->name) && buf_ok(&text) ? str_dupz(buf_str(&text)) : NULL;
+        if (own == NULL || !map_put(texts, t->name, own, NULL)) {
+            free(own);
+        } else if (holding_protected(t->has) > largest) {
+            largest = holding_protected(t->has);
+            of_largest = own;
+        }
+    }
+    buf_free(&text);
+    map_free(&s.topics, free_groups);
+    map_free(&s.failed, free);
+    return of_largest;
+}
+
+/* Replicas keep the list too, so that a new master refuses at once. Only the master reports it. */
+void refused_topics_set(void *broker, const struct refused_topic *topics, size_t n)
+{
+    struct broker *b = broker;
+    struct refused_topics *r = b->refused;
+    struct map texts = {0};
+    if (n == 0 && !r->any)
+        return;
+    const char *of_largest = explain_all(b, topics, n, &texts);
+    bool reports = of_largest && broker_is_master(b);
+    own_trouble(b, TROUBLE_TOPIC_REFUSED, reports ? of_largest : NULL);
+    if (reports)
+        LOG_LIMITED(LOG_ERROR, "broker", "%s", of_largest);
+    pthread_rwlock_wrlock(&r->lock);
+    struct map before = r->texts;
+    r->texts = texts;
+    r->any = texts.count > 0;
+    pthread_rwlock_unlock(&r->lock);
+    map_free(&before, free);
+}
