@@ -2,6 +2,7 @@
 
 import os
 import time
+from functools import partial
 
 from harness.machines import until
 from harness.peers import await_in_sync, master_of, start_cluster, start_machine
@@ -45,7 +46,7 @@ crocket("admin updateBrokerConfig -c DefaultCluster -k transactionCheckInterval 
 crocket(f"admin updateTopic -b {master_of('broker-a')} -t orders -r 1 -w 1")
 client = Remoting(os.environ["NAMESRV_ADDR"])
 for key in KEYS:
-    patiently(lambda: client.send("orders", key, half=True, key=key))
+    patiently(partial(client.send, "orders", key, half=True, key=key))
 until(lambda: stay_silent() >= 0 and min(checks().values()) >= 15, START_S, "each transaction is checked 15 times")
 crocket(SLOW)
 before = checks()

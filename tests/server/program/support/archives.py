@@ -2,6 +2,7 @@
 
 import os
 import time
+from functools import partial
 from pathlib import Path
 
 from harness.machines import until
@@ -54,7 +55,7 @@ def fill(client, now_ms):
     """now_ms: returns the time of the servers."""
     for topic, options in TOPICS.items():
         crocket(f"admin updateTopic {CLUSTER} -t {topic} -r 1 -w 1 {options}")
-        until(lambda: client.brokers(topic), START_S, f"{topic} has a route")
+        until(partial(client.brokers, topic), START_S, f"{topic} has a route")
     for group, options in dict(billing="-r 3 -o true", paused="-s false", workers="", retrying="", dying="").items():
         crocket(f"admin updateSubGroup {CLUSTER} -g {group} {options}")
     crocket(f"admin setConsumeMode {CLUSTER} -t jobs -g workers -m POP -q 4")
@@ -125,7 +126,7 @@ def check_messages(client):
     assert [message.handle[1]["properties"]["TAGS"] for message in orders] == [f"tag{number % 2}" for number in range(len(ORDERS))]
     assert bodies(client.consume("orders", "billing")) == ORDERS[READ:]
     for number in 0, len(ORDERS) - 1:
-        arrive([ORDERS[number]], lambda: client.find("orders", f"order-{number}"), "a message is found by its key")
+        arrive([ORDERS[number]], partial(client.find, "orders", f"order-{number}"), "a message is found by its key")
     assert bodies(stored("batches")) == ["first", "second", "third"]
     assert bodies(stored("accounts")) == [f"entry {number}" for number in range(6)]
     assert bodies(stored("prices"))[-2:] == ["price 4", "price 5"]
