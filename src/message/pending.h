@@ -31,6 +31,8 @@ enum pending_answer {
 };
 
 enum { PENDING_DUE_QUEUE = 65535 }; /* MIRROR_DUE_QUEUE */
+/* The mirror reads as this group, followed by the name of the cluster to which it copies. */
+#define MIRROR_GROUP_PREFIX "CID_RMQ_SYS_MIRROR_TO_"
 /* Its offsets say up to where MIRROR_DUE_QUEUE is dealt with. */
 #define MIRROR_LATE_GROUP "CID_RMQ_SYS_MIRROR_LATE"
 

@@ -3,6 +3,7 @@
 
 #include "base/array.h"
 #include "base/need.h"
+#include "message/pending.h"
 #include "os/clock.h"
 #include <stdio.h>
 #include <stdlib.h>
@@ -122,7 +123,7 @@ int mirror_pair_init(struct mirror_pair *p, const struct mirror_conf *conf, cons
     *p = (struct mirror_pair){.conf = conf};
     p->from_side = copy_side(&p->names, from);
     p->to_side = copy_side(&p->names, to);
-    snprintf(p->group, sizeof p->group, "CID_RMQ_SYS_MIRROR_TO_%.*s", STR_ARG(to->cluster));
+    snprintf(p->group, sizeof p->group, MIRROR_GROUP_PREFIX "%.*s", STR_ARG(to->cluster));
     return rmq_init(&p->pulls, p->from_side.namesrv.ptr, MIRROR_TIMEOUT_MS, err) ||
                    rmq_init(&p->source, p->from_side.namesrv.ptr, MIRROR_TIMEOUT_MS, err) ||
                    rmq_init(&p->target, p->to_side.namesrv.ptr, MIRROR_TIMEOUT_MS, err)

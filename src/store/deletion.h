@@ -21,7 +21,7 @@ struct store;
 enum deletion_kind {
     DELETION_TOPIC,
     DELETION_LITE_PARENT, /* a topic with all its lite topics */
-    DELETION_GROUP,       /* a consumer group with its offsets */
+    DELETION_GROUP,       /* a consumer group with its offsets; only those of one topic: store_subscription_name */
     DELETION_REVOKED,     /* takes back the last deletion of a topic */
 };
 
@@ -72,6 +72,12 @@ bool store_adopt_deletion(struct store *s, const struct store_deletion *d, int64
  * known at least as long as the log has messages in front of them. No I/O. */
 int64_t store_deleted_at(struct store *s, struct str topic);
 int64_t store_group_deleted_at(struct store *s, struct str group);
+/* Likewise for a group's offsets in a topic, whether they were deleted alone or with the group. */
+int64_t store_subscription_deleted_at(struct store *s, struct str group, struct str topic);
+/* Returns the name under which they are deleted alone, "GROUP+TOPIC"; null if it is too long for a record. Older releases
+ * take it for a group that they do not have. */
+enum { SUBSCRIPTION_NAME_SIZE = 256 };
+struct str store_subscription_name(char out[SUBSCRIPTION_NAME_SIZE], struct str group, struct str topic);
 /* Returns the log offset of the last deletion of a topic in front of this offset, or -1. */
 int64_t store_deleted_before(struct store *s, struct str topic, int64_t offset);
 /* Returns whether deleting the topic would remove messages: in the log, in a compaction log or in tiered storage. May

@@ -225,6 +225,22 @@ int64_t store_group_deleted_at(struct store *s, struct str group)
     return offset;
 }
 
+struct str store_subscription_name(char out[SUBSCRIPTION_NAME_SIZE], struct str group, struct str topic)
+{
+    struct str name = str_pair(out, SUBSCRIPTION_NAME_SIZE, group, '+', topic);
+    return store_topic_ok(name) ? name : STR_NULL;
+}
+
+int64_t store_subscription_deleted_at(struct store *s, struct str group, struct str topic)
+{
+    char text[SUBSCRIPTION_NAME_SIZE];
+    if (atomic_load(&s->deletions->newest) < 0)
+        return -1;
+    struct str name = store_subscription_name(text, group, topic);
+    int64_t whole = store_group_deleted_at(s, group), alone = str_is_null(name) ? -1 : store_group_deleted_at(s, name);
+    return alone > whole ? alone : whole;
+}
+
 int64_t store_last_deletion(struct store *s)
 {
     return atomic_load(&s->deletions->last);

@@ -191,6 +191,7 @@ static const struct change_row {
     {REQ_RESTORE_TOPIC, "restore", "deleted topic", "id"},
     {REQ_STORE_CUT_MESSAGES, "store", "messages of the cut end", "id", .brief = true},
     {REQ_RETIRE_CONSUMER, "change", "retirement of consumer", "clientId"},
+    {REQ_DELETE_GROUP_FROM_TOPIC, "delete", "offsets of group", "group"},
     {REQ_SET_FIRST_OFFSETS, "set", "start of group", "group"},
     {REQ_SKIP_BLOCKER, "skip", "message", "msgId"},
     {REQ_MARK_RESENT, "mark", "dead letter of group", "consumerGroup", .brief = true},

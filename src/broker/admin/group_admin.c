@@ -20,9 +20,10 @@
 #include "broker/lane/lanes.h"
 #include "broker/lite/lite.h"
 #include "broker/loop/handover.h"
-#include "broker/offset/consumer_offset.h"
+#include "broker/offset/offset_holdings.h"
 #include "broker/pop/pop_revive.h"
 #include "broker/topic/topic_manager.h"
+#include "message/topic_names.h"
 #include "model/attributes.h"
 #include "model/lane.h"
 #include "os/clock.h"
@@ -135,7 +136,7 @@ static bool record_deletion(struct broker *b, struct str group, struct refusal *
 {
     struct err err;
     pop_revive_hold(b->revive);
-    bool done = pop_retries_delete(b, group, no) && discard_group_unread(b, group, no) &&
+    bool done = pop_retries_delete(b, group, STR_NULL, no) && discard_group_unread(b, group, STR_NULL, no) &&
                 (store_delete(b->store, DELETION_GROUP, &group, 1, &err) == 0 ||
                  refuse(no, REFUSED_SYSTEM_BUSY, "group %.*s is not deleted: %s", STR_ARG(group), err.text));
     pop_revive_release(b->revive);
@@ -156,12 +157,15 @@ bool groups_remove(struct broker *b, const struct caller *c, const struct str *n
         struct arena a = {0};
         bool lite = !str_is_null(group_lite_topic(b->groups, names[i], &a));
         arena_free(&a);
-        bool drops = (!group_is_lane(b->groups, names[i]) || lane_delete(b, names[i])) && (with_offsets || lite);
+        bool is_done = !group_is_lane(b->groups, names[i]) || lane_delete(b, names[i]);
+        bool drops = is_done && (with_offsets || lite);
         if (drops && broker_is_master(b) && !record_deletion(b, names[i], no))
             return false;
         group_delete(b->groups, names[i]);
         if (drops) /* consumers may have committed offsets meanwhile */
             offset_delete_group(b->offsets, names[i]);
+        else if (is_done && broker_is_master(b) && name_illegal(names[i], GROUP_NAME_MAX) == NULL)
+            offset_set_mark(b->offsets, MARK_DELETED, STR_NULL, names[i], clock_wall_ms());
         stats_forget(b->stats, names[i]);
         if (!tables_delete(b, STR_NULL, names[i], no))
             return false;
@@ -169,6 +173,51 @@ bool groups_remove(struct broker *b, const struct caller *c, const struct str *n
     /* Offsets are saved, too: if the deleted ones came back after a crash, a new group of the same name would skip its
      * first messages. */
     return positions_are_kept(b, no);
+}
+
+static bool may_leave_topic(struct broker *b, struct str group, struct str topic, struct refusal *no)
+{
+    struct arena a = {0};
+    const struct group *g = group_known(b->groups, group);
+    bool is_lite = !str_is_null(group_lite_topic(b->groups, group, &a));
+    arena_free(&a);
+    if (!broker_is_master(b))
+        return refuse(no, REFUSED_SYSTEM_ERROR, "Can not delete offset in slave broker: ask its master");
+    if (name_illegal(group, GROUP_NAME_MAX) || name_illegal(topic, TOPIC_NAME_MAX))
+        return refuse(no, REFUSED_INVALID_PARAMETER, "'%.*s' and '%.*s' are not the names of a group and a topic",
+                      STR_ARG(group), STR_ARG(topic));
+    if (topic_is_derived(topic) || topic_is_system(b->topics, topic))
+        return refuse(
+            no, REFUSED_INVALID_PARAMETER,
+            "%.*s is a system topic, or has retries or dead letters: name a topic to which group %.*s subscribes",
+            STR_ARG(topic), STR_ARG(group));
+    if (is_lite || group_is_lane(b->groups, group) ||
+        (g && atomic_load(&g->in_lanes) && lanes_hold(b, group, topic) > 0))
+        return refuse(
+            no, REFUSED_ILLEGAL_OPERATION,
+            "group %.*s reads lite topics, is a lane, or has a lane with messages of topic %.*s: delete that whole group",
+            STR_ARG(group), STR_ARG(topic));
+    return true;
+}
+
+bool group_leave_topic(struct broker *b, const struct caller *c, struct str group, struct str topic, struct refusal *no)
+{
+    char text[SUBSCRIPTION_NAME_SIZE];
+    struct err err;
+    if (!caller_may(c, MAY_DELETE, RESOURCE_GROUP, group, no) || !may_leave_topic(b, group, topic, no))
+        return false;
+    const struct str name = store_subscription_name(text, group, topic);
+    if (str_is_null(name))
+        return refuse(no, REFUSED_INVALID_PARAMETER,
+                      "the names of group %.*s and its topic are too long to record: delete the whole group",
+                      STR_ARG(group));
+    pop_revive_hold(b->revive);
+    bool done = pop_retries_delete(b, group, topic, no) && discard_group_unread(b, group, topic, no) &&
+                (store_delete(b->store, DELETION_GROUP, &name, 1, &err) == 0 ||
+                 refuse(no, REFUSED_SYSTEM_BUSY, "group %.*s keeps its offsets in topic %.*s: %s", STR_ARG(group),
+                        STR_ARG(topic), err.text));
+    pop_revive_release(b->revive);
+    return done && positions_are_kept(b, no);
 }
 
 bool group_config_get(struct broker *b, const struct caller *c, struct str name, bool may_create, struct arena *a,

@@ -17,9 +17,13 @@ bool group_update(struct broker *b, const struct caller *c, const struct group_c
 /* As groups_update, for settings of other brokers, which are no decisions of an administrator (group_decisions.h). */
 bool groups_take(struct broker *b, const struct caller *c, const struct group_config *configs, size_t n,
                  struct refusal *no);
-/* Deletes groups. An unknown group is not an error. */
+/* Deletes groups. An unknown group is not an error. Offsets that stay hold no messages until the group exists again. */
 bool groups_remove(struct broker *b, const struct caller *c, const struct str *names, size_t n, bool with_offsets,
                    struct refusal *no);
+/* Ends a group's claim on one topic: deletes its offsets there, its pops in flight, and the retries of its pops. Those of
+ * its pulls share a topic with all its others, and stay. That it has no offsets there is not an error. */
+bool group_leave_topic(struct broker *b, const struct caller *c, struct str group, struct str topic,
+                       struct refusal *no);
 
 /* Returns a copy of a group's settings in the arena. Creates the group if automatic creation is on, as a consumer's
  * request does. */

@@ -262,9 +262,9 @@ static bool takes_offsets(struct broker *b, const struct topic *t, struct str gr
 }
 
 /* The broker with that start time has missed the deletion then. In doubt the group has begun again. */
-static bool is_deleted_since(struct broker *b, const struct group_start *s)
+static bool is_deleted_since(struct broker *b, struct str topic, const struct group_start *s)
 {
-    int64_t at = store_group_deleted_at(b->store, s->group);
+    int64_t at = store_subscription_deleted_at(b->store, s->group, topic);
     struct buf record = {0};
     struct msg_view v;
     bool is_deleted = at >= 0 && store_read(b->store, at, &record, &v) == READ_FOUND && v.m.store_time > s->ms;
@@ -278,7 +278,7 @@ static bool begin_late(struct broker *b, const struct topic *t, const struct gro
 {
     bool is_added = atomic_load(&t->arrival) != TOPIC_WAS_HERE;
     bool any = offset_start_time(b->offsets, s->group, t->name) == 0;
-    if (!is_added && is_deleted_since(b, s))
+    if (!is_added && is_deleted_since(b, t->name, s))
         return false;
     offset_note_start(b->offsets, s->group, t->name, s->ms);
     for (int32_t id = 0; takes_offsets(b, t, s->group) && id < queues_of(t->read_queues, t->write_queues); id++) {
@@ -300,7 +300,7 @@ static bool take_starts(struct broker *b, struct topic *t, const struct topic_st
 {
     bool any = false;
     for (const struct group_start *s = found->starts; s; s = s->next)
-        any |= store_group_deleted_at(b->store, s->group) <= deletion && begin_late(b, t, s);
+        any |= store_subscription_deleted_at(b->store, s->group, t->name) <= deletion && begin_late(b, t, s);
     if (found->config == NULL || !atomic_compare_exchange_strong(&t->arrival, &(int){TOPIC_INHERITS}, TOPIC_ADDED))
         return any;
     topic_inherit_late(b, found->config);

@@ -171,7 +171,7 @@ bool topics_delete(struct broker *b, const struct str *names, size_t n, struct r
     return ok;
 }
 
-bool pop_retries_delete(struct broker *b, struct str group, struct refusal *no)
+bool pop_retries_delete(struct broker *b, struct str group, struct str only, struct refusal *no)
 {
     struct deletion_order o = {.b = b};
     struct str *topics;
@@ -179,6 +179,6 @@ bool pop_retries_delete(struct broker *b, struct str group, struct refusal *no)
     offset_topics_of(b->offsets, group, &o.arena, &topics, &n);
     bool ok = topics != NULL;
     for (size_t i = 0; ok && i < n && b->conf->clearRetryTopicWhenDeleteTopic; i++)
-        ok = add_retry_topics(&o, topics[i], group);
+        ok = (!str_is_null(only) && !str_eq(only, topics[i])) || add_retry_topics(&o, topics[i], group);
     return carry_out(&o, ok, no);
 }

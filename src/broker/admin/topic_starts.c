@@ -6,6 +6,7 @@
 #include "broker/group/subscription_group.h"
 #include "broker/ha/kept.h"
 #include "broker/offset/consumer_offset.h"
+#include "broker/offset/offset_holdings.h"
 #include "broker/topic/topic_manager.h"
 #include "os/clock.h"
 
@@ -35,7 +36,13 @@ void topic_starts_write(struct broker *b, struct arena *a, struct str topic, con
             write_modes(b, a, topic, w);
         if (str_is_null(group))
             offset_groups_of(b->offsets, topic, a, &groups, &n);
-        offset_write_starts(b->offsets, topic, groups, n, w);
+        /* On a broker that has not seen its deletion, a deleted group would hold messages again. One that is asked for
+         * by name is reading there. */
+        size_t kept = 0;
+        for (size_t i = 0; i < n; i++)
+            if (!str_is_null(group) || !offset_group_is_deleted(b->offsets, b->groups, groups[i]))
+                groups[kept++] = groups[i];
+        offset_write_starts(b->offsets, topic, groups, kept, w);
     }
     jw_end_object(w);
 }

@@ -321,18 +321,19 @@ bool discard_topic_unread(struct broker *b, struct str topic, struct refusal *no
               : refuse(no, REFUSED_SYSTEM_ERROR, "out of memory for the offsets of topic %.*s", STR_ARG(topic));
 }
 
-bool discard_group_unread(struct broker *b, struct str group, struct refusal *no)
+bool discard_group_unread(struct broker *b, struct str group, struct str only, struct refusal *no)
 {
     struct arena a = {0};
     struct str *topics;
     size_t n;
+    const struct str detail =
+        str_from(str_is_null(only) ? "the group was deleted" : "the group was deleted from this topic");
     offset_topics_of(b->offsets, group, &a, &topics, &n);
     bool ok = topics != NULL;
     for (size_t i = 0; ok && i < n; i++)
-        ok = note_rest_of_group(b, (struct discard){.reason = DISCARD_DELETED,
-                                                    .topic = topics[i],
-                                                    .group = group,
-                                                    .detail = STR_LIT("the group was deleted")});
+        if (str_is_null(only) || str_eq(only, topics[i]))
+            ok = note_rest_of_group(
+                b, (struct discard){.reason = DISCARD_DELETED, .topic = topics[i], .group = group, .detail = detail});
     arena_free(&a);
     return ok ? discard_order_is_kept(b, no)
               : refuse(no, REFUSED_SYSTEM_ERROR, "out of memory for the offsets of group %.*s", STR_ARG(group));

@@ -42,9 +42,10 @@ MUST_USE bool discard_unread(struct broker *b, struct str topic, enum discard_re
 /* Makes the ranges of an order one record for each topic and reason, durably. They reach the replicas with the changed
  * table, before the operator gets the response. */
 MUST_USE bool discard_order_is_kept(struct broker *b, struct refusal *no);
-/* Record, durably, what groups have not consumed of a topic, or a group of its topics. Call before the deletion. */
+/* Record, durably, what groups have not consumed of a topic, or a group of its topics (only: of that one; null: of all).
+ * Call before the deletion. */
 MUST_USE bool discard_topic_unread(struct broker *b, struct str topic, struct refusal *no);
-MUST_USE bool discard_group_unread(struct broker *b, struct str group, struct refusal *no);
+MUST_USE bool discard_group_unread(struct broker *b, struct str group, struct str only, struct refusal *no);
 
 /* ---- accounting; not on an event loop ---- */
 

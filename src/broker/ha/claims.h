@@ -1,7 +1,13 @@
 /*
  * Finds who is owed the messages of each queue, in every role. A message stays until no claim holds it (decision 33), so in
- * doubt a claim begins earlier. A group without an offset in a queue of its topic has read nothing there. A pop moves the
- * offset at once, so its messages are unread until the revive log is finished with them.
+ * doubt a claim begins earlier. These hold messages:
+ *
+ *  - A group, a lane or the mirror, from its offset. In a queue without one, a group holds what was stored since its start.
+ *  - A pop in flight. It moves the offset at once, so its messages are unread until the revive log is finished with them.
+ *  - The group of a retry topic, even without an offset, and that of dead letters until they are resent.
+ *
+ * System groups, deleted groups and consumers that never commit hold nothing, and system topics count as read. A replica
+ * knows the claims only while it hears from its master (claim_sources.h).
  *
  * Threads: any that may block.
  */
@@ -11,6 +17,7 @@
 #include "store/retention.h"
 
 struct broker;
+struct offset_holding;
 
 enum claim_kind {
     CLAIM_HOLDS,   /* the messages from the offset on stay */
@@ -31,5 +38,11 @@ typedef void claim_fn(void *arg, const struct claim *c);
 /* Calls fn for the claims on a topic, or on all topics if that is null. Unless the result is OFFSETS_KNOWN, claims may be
  * missing, and every message counts as unread. */
 enum read_offsets claims_each(struct broker *b, struct str topic, claim_fn *fn, void *arg);
+
+/* Returns whether a group has a consumer for the topic, or has pulled it since this broker's start. */
+bool claims_group_reads(struct broker *b, const struct offset_holding *h);
+
+/* The detail of the discard journal's record for a group that has lapsed. */
+#define CLAIM_LAPSED_DETAIL "the group holds no messages until it reads again"
 
 #endif

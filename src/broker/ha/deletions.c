@@ -38,7 +38,11 @@ void deletion_applied(struct broker *b, const struct store_deletion *d)
     }
     stats_forget(b->stats, d->name);
     if (d->kind == DELETION_GROUP) {
-        offset_delete_group(b->offsets, d->name);
+        struct str topic = d->name, group;
+        if (str_split(&topic, '+', &group) && topic.len)
+            offset_delete(b->offsets, group, topic);
+        else
+            offset_delete_group(b->offsets, d->name);
         return;
     }
     topic_emptied(b->topics, d->name);

@@ -51,7 +51,7 @@ static bool is_deleted_since(struct store *s, const struct json *item, int64_t l
 {
     struct str group = json_str(item, json_get(item, "deleted") ? "deleted" : "name"), topic;
     return msg_split_topic_group(group, &topic, &group) &&
-           (store_deleted_at(s, topic) >= log_offset || store_group_deleted_at(s, group) >= log_offset);
+           (store_deleted_at(s, topic) >= log_offset || store_subscription_deleted_at(s, group, topic) >= log_offset);
 }
 
 /* Offsets from before a deletion would come back, and skip messages of the next incarnation. */

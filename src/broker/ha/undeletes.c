@@ -7,6 +7,7 @@
 #include "base/map.h"
 #include "broker/broker_int.h"
 #include "broker/discard/discard.h"
+#include "broker/group/subscription_group.h"
 #include "broker/ha/digest.h"
 #include "broker/ha/long_lived.h"
 #include "broker/ha/tables.h"
@@ -295,14 +296,22 @@ int undeletes_adopt_item(struct broker *b, const struct store_deletion *d, int64
 
 /* ---- bringing topics back ---- */
 
+/* A group that was deleted with its offsets while the topic was in the trash must not hold its messages again. */
+static bool group_has_left(struct broker *b, const struct trash_item *item, struct str group, struct str topic)
+{
+    return store_subscription_deleted_at(b->store, group, topic) > item->label.log_offset &&
+           group_known(b->groups, group) == NULL;
+}
+
 /* Running consumers were told to begin at 0 when the topic was deleted, so they have to be told again. */
-static void restore_offsets(struct broker *b, struct str topic, const struct json *offsets)
+static void restore_offsets(struct broker *b, const struct trash_item *item, struct str topic,
+                            const struct json *offsets)
 {
     JSON_EACH(group, offsets)
         JSON_EACH(queue, group) {
             int64_t id = json_int(queue->key, -1), offset = json_int(queue, -1);
             struct cq *q = id >= 0 && id < TOPIC_MAX_QUEUES ? store_borrow_queue(b->store, topic, (int32_t)id) : NULL;
-            if (q && offset >= 0)
+            if (q && offset >= 0 && !group_has_left(b, item, json_text(group->key), topic))
                 offset_reset(b->offsets, json_text(group->key), topic, cq_id(q),
                              offset < cq_max(q) ? offset : cq_max(q));
         }
@@ -329,19 +338,20 @@ static int restore_lite_offsets(struct broker *b, const struct trash_item *item,
     JSON_EACH(one, all) {
         const struct cq *q = store_queue(b->store, json_str(one, "queue"), MSG_LMQ_QUEUE_ID, false);
         if (q && cq_max(q) > 0)
-            restore_offsets(b, cq_topic(q), json_get(one, "offsets"));
+            restore_offsets(b, item, cq_topic(q), json_get(one, "offsets"));
     }
     return r ? err_sys(err, -r, "cannot read %s in the trash", item->id) : 0;
 }
 
-static int restore_topic(struct broker *b, struct arena *a, const struct topic_config *config, const struct json *kept,
-                         struct err *err)
+static int restore_topic(struct broker *b, const struct trash_item *item, struct arena *a,
+                         const struct topic_config *config, const struct json *kept, struct err *err)
 {
     struct topic_queue_mapping mapping;
     const struct json *segments = json_get(kept, "mapping");
-    restore_offsets(b, config->name, json_get(kept, "offsets"));
+    restore_offsets(b, item, config->name, json_get(kept, "offsets"));
     JSON_EACH(start, json_get(kept, "starts"))
-        offset_note_start(b->offsets, json_text(start->key), config->name, json_int(start, 0));
+        if (!group_has_left(b, item, json_text(start->key), config->name))
+            offset_note_start(b->offsets, json_text(start->key), config->name, json_int(start, 0));
     if (topic_messages_of(config) == TOPIC_LITE)
         store_each_queue(b->store, note_lite_topic, &(struct lite_parent){b, config->name});
     if (segments && topic_queue_mapping_read(a, segments, &mapping) &&
@@ -403,7 +413,7 @@ static int bring_back(struct broker *b, struct undelete *p, const struct trash_i
     if (known && topic_find(b->topics, topic) == NULL && !stays_deleted(b, item)) {
         if (broker_is_slave(b))
             return 1;
-        if (restore_lite_offsets(b, item, a, err) || restore_topic(b, a, &config, kept, err))
+        if (restore_lite_offsets(b, item, a, err) || restore_topic(b, item, a, &config, kept, err))
             return -1;
     }
     int64_t missing = item && p->has_failed && broker_is_master(b) ? b->undeletes->restore_waiting(b, &item->label) : 0;

@@ -21,6 +21,7 @@
 #include "broker/ha/deletions.h"
 #include "broker/ha/log_identity.h"
 #include "broker/ha/table_origins.h"
+#include "broker/life/claim_upkeep.h"
 #include "broker/life/disk_forecast.h"
 #include "broker/life/grants.h"
 #include "broker/life/retention.h"
@@ -48,6 +49,7 @@ struct background {
     struct broker *b;
     struct repeater repeater;
     struct disk_forecast forecast;
+    struct claim_upkeep claims;
     int64_t next_persist, next_expire; /* monotonic times when offsets are saved and silent clients are removed next */
     int64_t next_limits;               /* and when limits of offsets expire next */
     int64_t apart;                     /* difference between wall clock and monotonic clock */
@@ -166,6 +168,7 @@ void background_step(struct background *bg)
     sdk_drain_expire(b, now);
     access_refresh_trusted(b->access);
     expire_limits(bg, now);
+    claim_upkeep_step(&bg->claims, b);
     grants_read_masters(b);
     grants_step(b);
     retention_step(b);
@@ -199,6 +202,7 @@ void background_stop(struct broker *b)
     if (b->background == NULL)
         return;
     repeater_free(&b->background->repeater);
+    claim_upkeep_end(&b->background->claims);
     disk_forecast_end(&b->background->forecast);
     free(b->background);
     b->background = NULL;

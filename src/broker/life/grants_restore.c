@@ -143,7 +143,7 @@ static bool restore_pop(const struct grant_replay *r, const struct newest_entry 
     if (r->for_replica && n->log_offset < b->grants->read_end) /* consumers may have changed it here since */
         return true;
     if (store_deleted_at(b->store, topic) >= popped_at ||
-        store_group_deleted_at(b->store, json_str(line, "group")) >= popped_at)
+        store_subscription_deleted_at(b->store, json_str(line, "group"), topic) >= popped_at)
         return true;
     restore_offset(r, n, line, topic, (int32_t)json_i64(line, "queue", MSG_LMQ_QUEUE_ID));
     if (n->version < r->head.grants_since)

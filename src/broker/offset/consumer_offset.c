@@ -162,7 +162,7 @@ void offset_unlock(const struct offset_locked *at)
 
 /* ---- setting and reading one offset ---- */
 
-enum which { COMMITTED, FIRST, COPIED, ADVANCED, PULLED };
+enum which { COMMITTED, FIRST, COPIED, ADVANCED, RAISED, PULLED };
 
 static int64_t *member(struct offset_queue *q, enum which which)
 {
@@ -176,6 +176,8 @@ static bool stays(const struct offset_manager *m, const struct offset_entry *e, 
 {
     if (which == FIRST)
         return q->committed != NONE;
+    if (which == RAISED)
+        return q->committed >= offset;
     if (which == ADVANCED)
         return e->by_operator || q->committed >= offset || offset_reset_forbids(q, offset);
     if (which != COPIED || e->by_operator || offset_reset_forbids(q, q->committed))
@@ -205,7 +207,7 @@ static bool set_committed(struct offset_manager *m, struct shard *s, struct offs
     return true;
 }
 
-/* Sets one offset, of the kind `which`, and *old to its previous value. Returns false if nothing has changed. */
+/* Sets a committed offset by the rule `which`, and *old to its previous value. Returns false if nothing has changed. */
 static bool set(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, enum which which,
                 int64_t offset, int64_t *old)
 {
@@ -221,14 +223,8 @@ static bool set(struct offset_manager *m, struct str group, struct str topic, in
         q = NULL;
     }
     if (q) {
-        *old = *member(q, which);
-        if (which == PULLED)
-            e->pulled_ms = clock_mono_ms();
-        if (which == PULLED && q->pulled <= q->committed)
-            q->moved_ms = e->pulled_ms;
-        if (member(q, which) != &q->committed)
-            *member(q, which) = offset;
-        else if (!set_committed(m, s, e, q, which, offset))
+        *old = q->committed;
+        if (!set_committed(m, s, e, q, which, offset))
             q = NULL;
     }
     offset_unlock(&at);
@@ -301,6 +297,13 @@ void offset_advance(struct offset_manager *m, struct str group, struct str topic
         offset_count_commit(m);
 }
 
+void offset_raise(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t offset)
+{
+    int64_t old;
+    if (set(m, group, topic, queue_id, RAISED, offset, &old))
+        offset_count_commit(m);
+}
+
 void offset_note_operator(struct offset_manager *m, struct str group, struct str topic)
 {
     struct offset_entry *e;
@@ -350,10 +353,20 @@ bool offset_was_pulled_lately(struct offset_manager *m, struct str group, struct
     return last && clock_mono_ms() - last < within_ms;
 }
 
-void offset_commit_pull(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t offset)
+int64_t offset_commit_pull(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id,
+                           int64_t offset)
 {
-    int64_t old;
-    set(m, group, topic, queue_id, PULLED, offset, &old);
+    const struct offset_locked at = offset_lock_queue(m, group, topic, queue_id, true);
+    struct offset_queue *q = at.queue;
+    int64_t committed = q ? q->committed : NONE;
+    if (q) {
+        at.entry->pulled_ms = clock_mono_ms();
+        if (q->pulled <= q->committed)
+            q->moved_ms = at.entry->pulled_ms;
+        q->pulled = offset;
+    }
+    offset_unlock(&at);
+    return committed;
 }
 
 int64_t offset_query_pull(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id)

@@ -33,8 +33,10 @@ int64_t offset_query(struct offset_manager *m, struct str group, struct str topi
 /* Commits an offset. As in Java it may be lower than the previous one, which is logged. Returns whether it is the group's
  * first one in this queue. */
 bool offset_commit(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t offset);
-/* Sets the offset of the group's next pull, which can be ahead of the committed one. It is kept in memory only. */
-void offset_commit_pull(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t offset);
+/* Sets the offset of the group's next pull, which can be ahead of the committed one. It is kept in memory only.
+ * Returns the committed offset. */
+int64_t offset_commit_pull(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id,
+                           int64_t offset);
 int64_t offset_query_pull(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id);
 
 struct offset_standstill {
@@ -146,7 +148,7 @@ void offset_each_row(struct offset_manager *m, bool (*fn)(void *arg, const struc
 /* Lists the topics for which a group has offsets, or the groups that have offsets for a topic: copies in the arena. */
 void offset_topics_of(struct offset_manager *m, struct str group, struct arena *a, struct str **names, size_t *n);
 void offset_groups_of(struct offset_manager *m, struct str topic, struct arena *a, struct str **names, size_t *n);
-/* Offsets under such names are no group's, and only this function lists them (send/resent.h). */
+/* Offsets under such names are no group's, and only this function lists them (offset_holdings.h). */
 #define OFFSET_RUN_PREFIX "CID_RMQ_SYS_RESENT_"
 void offset_runs_of(struct offset_manager *m, struct str topic, struct arena *a, struct str **names, size_t *n);
 void offset_clone(struct offset_manager *m, struct str src_group, struct str dest_group, struct str topic);

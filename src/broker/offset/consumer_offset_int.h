@@ -171,6 +171,8 @@ struct offset_locked {
 struct offset_locked offset_lock_queue(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id,
                                        bool create);
 void offset_unlock(const struct offset_locked *at);
+/* Commits an offset unless that would move it back. */
+void offset_raise(struct offset_manager *m, struct str group, struct str topic, int32_t queue_id, int64_t offset);
 /* Marks the table as changed, so that it is saved, and now and then advances its data version. */
 void offset_count_commit(struct offset_manager *m);
 

@@ -181,7 +181,7 @@ static struct start_lookup *lookup_of(struct broker *b, struct str group, struct
         return NULL;
     struct start_lookup *l = map_get(&s->lookups, key);
     if (l && (l->done_ms == 0 || (store_deleted_at(b->store, topic) <= l->found.deletion &&
-                                  store_group_deleted_at(b->store, group) <= l->found.deletion)))
+                                  store_subscription_deleted_at(b->store, group, topic) <= l->found.deletion)))
         return l;
     if (l)
         forget(s, l);

@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "broker/offset/consumer_offset_int.h"
+#include "broker/offset/offset_holdings.h"
 #include "os/clock.h"
 
 /* Programs that keep their own offsets may never obey, and Java's broker tells them only once. */
@@ -238,19 +239,21 @@ struct setting_back {
     bool any; /* an offset was changed */
 };
 
-static void set_back_queue(struct setting_back *b, struct offset_locked at, int64_t end)
+static void set_back_queue(struct setting_back *b, struct offset_locked at, int64_t end, bool is_group)
 {
     struct offset_queue *q = at.queue;
-    if ((q->reset_kind == RESET_NONE || q->reset_kind == RESET_REPLAY) && b->lost)
+    if ((q->reset_kind == RESET_NONE || q->reset_kind == RESET_REPLAY) && b->lost && is_group)
         set_reset(b->m, at, (struct pending_reset){RESET_LIMIT, end});
     else if (q->reset_kind != RESET_NONE && q->reset_offset > end)
         set_reset(b->m, at, (struct pending_reset){q->reset_kind, end});
     if (q->committed <= end)
         return;
-    LOG_LIMITED(LOG_WARN, "broker",
-                "group %.*s had consumed topic %.*s queue %d up to %lld, but the queue ends at %lld: continuing there",
-                STR_ARG(offset_entry_group(at.entry)), STR_ARG(offset_entry_topic(at.entry)), q->queue_id,
-                (long long)q->committed, (long long)end);
+    if (is_group)
+        LOG_LIMITED(
+            LOG_WARN, "broker",
+            "group %.*s had consumed topic %.*s queue %d up to %lld, but the queue ends at %lld: continuing there",
+            STR_ARG(offset_entry_group(at.entry)), STR_ARG(offset_entry_topic(at.entry)), q->queue_id,
+            (long long)q->committed, (long long)end);
     q->committed = end;
     change_order_add(&at.shard->order, &at.entry->mark);
     b->any = true;
@@ -259,10 +262,13 @@ static void set_back_queue(struct setting_back *b, struct offset_locked at, int6
 static void set_back_entry(void *arg, struct shard *s, struct offset_entry *e)
 {
     struct setting_back *b = arg;
+    const enum offset_mark mark = offset_mark_of(offset_entry_group(e), &(struct str){0});
+    if (mark >= MARK_LAPSED) /* their numbers are no offsets */
+        return;
     for (struct offset_queue *q = e->queues; q < e->queues + e->count; q++) {
         int64_t end = q->committed != NONE ? b->end(b->arg, offset_entry_topic(e), q->queue_id) : NONE;
         if (end != NONE)
-            set_back_queue(b, (struct offset_locked){s, e, q}, end);
+            set_back_queue(b, (struct offset_locked){s, e, q}, end, mark == MARK_NONE);
     }
 }
 

@@ -14,6 +14,8 @@ static void copy_entry(void *arg, struct shard *s, struct offset_entry *e)
 {
     struct rows_copy *c = arg;
     struct offset_row *row = &c->rows[c->n];
+    if (str_starts(offset_entry_group(e), STR_LIT(OFFSET_RUN_PREFIX)))
+        return;
     if (e->walk == c->walk || !offset_entry_has_committed(e))
         return; /* an entry that has changed since the last part comes again */
     e->walk = c->walk;

@@ -7,6 +7,7 @@
 #include "broker/group/consume_check.h"
 #include "broker/group/subscription_group.h"
 #include "broker/offset/consumer_offset.h"
+#include "broker/offset/offset_holdings.h"
 #include "broker/offset/queue_offset.h"
 #include "broker/pull/pull_int.h"
 #include "broker/topic/topic_manager.h"
@@ -51,10 +52,24 @@ static struct pull_result result_of(const struct pull_op *op, enum pull_status s
     };
 }
 
+/* Only a master notes it, since replicas report no marks. In the other topics the mark would decide nothing. */
+static void note_fetched(const struct pull_op *op, int64_t next)
+{
+    struct broker *b = op->read.bl->broker;
+    const struct topic *t = op->topic;
+    if (broker_is_master(b) && !t->system && !t->dlq && offset_has_start_time(t->name) &&
+        !group_is_system(op->group->name))
+        offset_note_fetched(b->offsets, t->name, cq_id(op->queue), next);
+}
+
 void pull_note(const struct pull_op *op, int64_t next)
 {
-    if (!op->peeks)
+    if (op->peeks)
+        return;
+    int64_t committed =
         offset_commit_pull(op->read.bl->broker->offsets, op->group->name, op->topic->name, cq_id(op->queue), next);
+    if (__builtin_expect(committed < 0 || next - committed > UNCOMMITTED_MESSAGES, 0) && next > op->first_offset)
+        note_fetched(op, next);
 }
 
 void pull_found(struct pull_op *op, const struct get_result *get)

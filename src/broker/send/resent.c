@@ -2,7 +2,7 @@
 
 #include "broker/broker_int.h"
 #include "broker/ha/kept.h"
-#include "broker/offset/consumer_offset.h"
+#include "broker/offset/offset_holdings.h"
 #include "broker/offset/queue_offset.h"
 #include "message/topic_names.h"
 #include <stdio.h>
@@ -16,8 +16,8 @@ struct resent_run *resent_runs_of(struct broker *b, struct str topic, struct are
     struct resent_run *runs = names ? arena_calloc(a, (*n + 1) * sizeof *runs) : NULL;
     for (size_t i = 0; runs && i < *n; i++) {
         struct resent_run *r = &runs[i];
-        struct str from = str_skip(r->name = names[i], sizeof OFFSET_RUN_PREFIX - 1), queue;
-        if (!str_split(&from, '_', &queue) || !str_to_i32(queue, &r->queue_id) || !str_to_i64(from, &r->from))
+        r->name = names[i];
+        if (!offset_run_begin(r->name, &r->queue_id, &r->from))
             continue;
         int64_t min = queue_min_offset(b, topic, r->queue_id);
         r->from = r->from > min ? r->from : min;

@@ -13,6 +13,9 @@ int rmq_update_groups(struct rmq_client *c, const char *address, struct str conf
 int rmq_update_many_groups(struct rmq_client *c, const char *address, const struct group_config *groups, size_t n,
                            struct err *err);
 int rmq_delete_group(struct rmq_client *c, const char *address, struct str group, bool with_offsets, struct err *err);
+/* Deletes the group's offsets in one topic, with its pops in flight and their retries. Java's broker and 0.6.0 lack that. */
+int rmq_delete_group_from_topic(struct rmq_client *c, const char *address, struct str group, struct str topic,
+                                struct err *err);
 
 /* Returns the group's configuration: each member as text, and all as JSON. */
 int rmq_group_config(struct rmq_client *c, const char *address, struct str group, struct kv_table *out,

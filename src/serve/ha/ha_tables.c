@@ -224,6 +224,9 @@ static void copy_tables(struct ha_tables *t, const struct copy_task *k, bool rea
             end_first(t, k->first);
         apply_pages(t, k->master);
     }
+    if (reads && !t->reading.has_failed && table_copy_preview(&t->copy, client, k->master, &err))
+        LOG_LIMITED(LOG_WARN, "ha", "keeping all messages: cannot ask %s how far they are read: %s", k->master,
+                    err.text);
     bool responds = !t->reading.has_failed ||
                     (!rmq_is_lost(&t->reading.err) && atomic_load(&t->copy.master_log) == MASTER_LOG_CONTINUES);
     if (reads && responds && table_copy_retention(&t->copy, client, k->master, &err))

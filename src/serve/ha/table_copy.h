@@ -109,6 +109,9 @@ int table_copy_progress(struct table_copy *c, struct rmq_client *client, const c
 /* Applies the held pages that the log has reached. First gives the master the offsets that consumers have committed only
  * to this broker. */
 int table_copy_apply(struct table_copy *c, struct rmq_client *client, const char *master, struct err *err);
+/* While pages wait for the log, gets a preview of the master's offsets if claims need one (broker/ha/claim_sources.h). Call
+ * after a copy that has succeeded. */
+int table_copy_preview(struct table_copy *c, struct rmq_client *client, const char *master, struct err *err);
 /* Returns whether this log begins behind older messages, and must stay empty until table_copy_ends has succeeded. */
 bool table_copy_lacks_ends(const struct table_copy *c);
 /* Lets the queues of those messages continue where they do at the master, durably. Call after table_copy_settings, as

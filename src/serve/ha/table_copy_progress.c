@@ -1,6 +1,7 @@
 /* Asks the master for its consumer offsets, the progress of its delay levels and timers, and its leases. */
 #include "serve/ha/table_copy_int.h"
 
+#include "broker/ha/claim_sources.h"
 #include "broker/life/leases.h"
 #include "os/clock.h"
 #include "store/store.h"
@@ -79,6 +80,21 @@ int table_copy_progress(struct table_copy *c, struct rmq_client *client, const c
     c->has_more = r == 0 && p.offsets.more;
     c->keeps_up &= r <= 0;
     return r < 0 ? -1 : 0;
+}
+
+int table_copy_preview(struct table_copy *c, struct rmq_client *client, const char *master, struct err *err)
+{
+    struct str text;
+    int64_t asked_ms = clock_mono_ms();
+    pthread_mutex_lock(&c->taking);
+    bool is_behind = !list_empty(&c->held);
+    pthread_mutex_unlock(&c->taking);
+    if (!is_behind || atomic_load(&c->ahead) || !claims_want_preview(c->broker))
+        return 0;
+    rmq_forget(client);
+    if (rmq_table(client, master, REQ_GET_ALL_CONSUMER_OFFSET, &text, err))
+        return -1;
+    return claims_take_preview(c->broker, text, asked_ms, err);
 }
 
 /* This log does not grow any more, so a page that it has not reached is of no use. */

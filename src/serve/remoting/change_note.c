@@ -39,6 +39,7 @@ static const struct noted_change changes[] = {
     {REQ_GIVE_UP_SHARD, "shard", "shard", NULL, NULL, "given up"},
     {REQ_UPDATE_AND_CREATE_SUBSCRIPTIONGROUP_LIST, "group", "groupName", "groupConfigList", NULL, "created or changed"},
     {REQ_DELETE_SUBSCRIPTIONGROUP, "group", "groupName", NULL, NULL, "deleted"},
+    {REQ_DELETE_GROUP_FROM_TOPIC, "group", "group", NULL, "topic", "deleted from a topic"},
     {REQ_DELETE_SUBSCRIPTION_GROUP_LIST, "group", NULL, "groupNameList", NULL, "deleted"},
     {REQ_INVOKE_BROKER_TO_RESET_OFFSET, "group", "group", NULL, "topic,queueId,offset,timestamp", "offsets reset"},
     {REQ_SET_FIRST_OFFSETS, "group", "group", NULL, "topic,timestamp", "start set"},

@@ -836,8 +836,21 @@ static void test_a_message_in_flight_is_unread(void **state)
     assert_int_equal(read_below(), 0);
     much_later(302000);
     AWAIT(read_below() == 1);
-    offset_commit(f.b->offsets, STR_LIT("Other"), STR_LIT("P"), 7, 0); /* it has none in this queue */
+    offset_note_start(f.b->offsets, STR_LIT("Other"), STR_LIT("P"), 1); /* it has no offset in this queue */
     assert_int_equal(read_below(), 0);
+}
+
+static void test_pops_in_flight_end_when_their_group_leaves_the_topic(void **state)
+{
+    send_message(c, "P", "0", "", "popped");
+    assert_int_equal(pop("300000"), RESP_SUCCESS);
+    assert_int_equal(ASK(c, REQ_DELETE_GROUP_FROM_TOPIC, "group", "G", "topic", "P"), RESP_SUCCESS);
+    assert_int_equal(read_below(), INT64_MAX);
+    restart();
+    assert_int_equal(read_below(), INT64_MAX);
+    much_later(302000);
+    AWAIT(pop_revive_oldest_waiting(f.b) >= store_log_end(f.b->store));
+    assert_null(store_queue(f.b->store, STR_LIT(RETRIES), 0, false));
 }
 
 /* As when another program deletes the file. */
@@ -907,6 +920,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_early_deletion_keeps_what_waits, setup, teardown),
         cmocka_unit_test_setup_teardown(test_pops_go_on_while_sends_are_refused, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_message_in_flight_is_unread, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_pops_in_flight_end_when_their_group_leaves_the_topic, setup, teardown),
         cmocka_unit_test_setup_teardown(test_forced_deletion_is_recorded, setup, teardown),
         cmocka_unit_test_setup_teardown(test_pop_from_a_file_that_is_being_deleted, setup, teardown),
     };

@@ -1,8 +1,12 @@
 /* A slave's copy of its master's tables, between two brokers that speak over sockets. */
 #include "broker/access/users.h"
+#include "broker/admin/group_admin.h"
 #include "broker/group/group_decisions.h"
 #include "broker/group/request_mode.h"
 #include "broker/group/subscription_group.h"
+#include "broker/ha/claim_sources.h"
+#include "broker/ha/claims.h"
+#include "broker/life/background.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/offset/offsets.h"
 #include "broker/saved/change_page.h"
@@ -13,6 +17,7 @@
 #include "store/replica.h"
 
 #include "unit/broker/broker_fixture.h"
+#include "unit/broker/pretend_role.h"
 #include "unit/moving_clock.h"
 
 #include <errno.h>
@@ -59,7 +64,7 @@ static bool copy_progress(void)
 {
     bool whole;
     do {
-        const struct copy_id id = {.connection = atomic_load(&copy.connection)};
+        const struct copy_id id = {.connection = atomic_load(&copy.connection), .has_settings = true};
         if (table_copy_progress(&copy, &client, address, id, INT64_MAX, &whole, &err) ||
             table_copy_apply(&copy, &client, address, &err))
             fail_msg("%s", err.text);
@@ -479,6 +484,61 @@ static void test_a_late_page_lacks_only_what_was_deleted(void **state)
     assert_int_equal(offset(&slave, other), 5);
 }
 
+static void note_claim(void *held, const struct claim *c)
+{
+    if (c->kind == CLAIM_HOLDS)
+        *(int64_t *)held = c->offset;
+}
+
+/* Returns -1 if the slave does not know the claims. */
+static int64_t held_on_slave(void)
+{
+    int64_t held = INT64_MAX;
+    return claims_each(slave.b, T, note_claim, &held) == OFFSETS_KNOWN ? held : -1;
+}
+
+/* As when it lacks room for the log. */
+static void test_a_slave_that_stays_behind_learns_what_is_read(void **state)
+{
+    send_one();
+    assert_int_equal(offset_at(hold_offset(0)), 0);
+    background_stop(slave.b);
+    pretend_role(slave.b, ROLE_SLAVE);
+    assert_int_equal(held_on_slave(), 0);
+    hold_offset(3);
+    clock_forward(CLAIMS_FRESH_MS);
+    assert_int_equal(held_on_slave(), -1);
+    assert_int_equal(table_copy_preview(&copy, &client, address, &err), 0);
+    assert_int_equal(held_on_slave(), 2); /* the end of its own queue */
+    assert_int_equal(offset(&slave, T), 0);
+    clock_forward(CLAIMS_FRESH_MS);
+    assert_int_equal(held_on_slave(), -1);
+    pretend_role(slave.b, ROLE_ASYNC_MASTER);
+}
+
+static void test_marks_are_copied_with_the_offsets(void **state)
+{
+    assert_int_equal(offset_at(hold_offset(0)), 0);
+    assert_non_null(group_find(master.b->groups, G));
+    copy_all();
+    assert_int_equal(held_on_slave(), 0);
+    assert_true(groups_remove(master.b, &own, &G, 1, false, &no));
+    copy_all();
+    assert_int_equal(offset(&slave, T), 0);
+    assert_int_equal(held_on_slave(), INT64_MAX);
+}
+
+static void test_a_group_leaves_a_topic_with_the_log(void **state)
+{
+    const struct str other = STR_LIT("other");
+    commit(&master, other, 5);
+    assert_int_equal(offset_at(hold_offset(1)), 1);
+    hold_offset(2);
+    assert_true(group_leave_topic(master.b, &own, G, T, &no));
+    assert_int_equal(offset_at(store_log_end(master.b->store)), -1);
+    assert_int_equal(offset(&slave, other), 5);
+}
+
 /* Does what store_take does after it has appended the record. */
 static void *delete_late(void *unused)
 {
@@ -582,6 +642,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_deletion_does_not_remove_the_offsets_that_follow_it, start, stop),
         cmocka_unit_test_setup_teardown(test_each_page_is_applied_with_its_log_however_late, start, stop),
         cmocka_unit_test_setup_teardown(test_whole_tables_are_held_like_pages, start, stop),
+        cmocka_unit_test_setup_teardown(test_a_slave_that_stays_behind_learns_what_is_read, start, stop),
+        cmocka_unit_test_setup_teardown(test_a_group_leaves_a_topic_with_the_log, start, stop),
+        cmocka_unit_test_setup_teardown(test_marks_are_copied_with_the_offsets, start, stop),
         cmocka_unit_test_setup_teardown(test_a_late_page_lacks_only_what_was_deleted, start, stop),
         cmocka_unit_test_setup_teardown(test_pages_of_a_former_connection_are_asked_for_again, start, stop),
         cmocka_unit_test_setup_teardown(test_a_new_master_has_the_pages_that_its_log_has_reached, start, stop),

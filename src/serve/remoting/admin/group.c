@@ -83,6 +83,12 @@ static bool delete_groups(struct rem_request *rq, const void *header, struct jw 
     return groups_remove(face_of(rq)->broker, CALLER(rq), names, n, json_bool(body, "cleanOffset", false), no);
 }
 
+static bool delete_from_topic(struct rem_request *rq, const void *header, struct jw *w, struct refusal *no)
+{
+    const struct topic_group_req *h = header;
+    return group_leave_topic(face_of(rq)->broker, CALLER(rq), h->group, h->topic, no);
+}
+
 static void all_group_config(struct rem_request *rq, const void *header)
 {
     const struct all_group_config_req *h = header;
@@ -150,6 +156,7 @@ static const struct rem_op rows[] = {
     {REM_CODE(UPDATE_AND_CREATE_SUBSCRIPTIONGROUP), FACE_WRITE(create_group), .lane = REM_LANE_WORKER},
     {REM_CODE(GET_ALL_SUBSCRIPTIONGROUP_CONFIG), .fn = all_group_config, .lane = REM_LANE_WORKER},
     {REM_CODE(DELETE_SUBSCRIPTIONGROUP), FACE_WRITE(delete_group), .lane = REM_LANE_WORKER},
+    {REM_CODE(DELETE_GROUP_FROM_TOPIC), FACE_WRITE(delete_from_topic), .lane = REM_LANE_WORKER, .operation = OP_QUEUES},
     {REM_CODE(DELETE_SUBSCRIPTION_GROUP_LIST), FACE_WRITE(delete_groups), .lane = REM_LANE_WORKER},
     {REM_CODE(UPDATE_AND_CREATE_SUBSCRIPTIONGROUP_LIST), FACE_WRITE(create_groups), .lane = REM_LANE_WORKER},
     {REM_CODE(GET_SUBSCRIPTIONGROUP_CONFIG), FACE_WRITE(get_group), .lane = REM_LANE_WORKER},

@@ -12,9 +12,12 @@ class Case(Kind):
     others = "a new group that pops begins at the end"
     without = {"java-sdk": others}
 
+    def delete(self, address):
+        self.admin.ask(address, DELETE_GROUP, dict(groupName=self.group, cleanOffset=True))
+
     def begin(self):
         self.take_all(self.delivered)
         self.client.close()  # a consumer that goes on has its offsets in memory
         for address in self.homes():
-            self.admin.ask(address, DELETE_GROUP, dict(groupName=self.group, cleanOffset=True))
+            self.delete(address)
         patiently(self.create_group)  # without its offsets, so it gets all messages again
