@@ -498,13 +498,14 @@ paths:
                         consumedTime: {type: integer, description: Store time of the last consumed message}
                         unreadSince: {type: integer, description: Store time of the oldest message not yet consumed}
                         blocked:
-                          description: The message that an ordered consumer has not got past for a minute
+                          description: The message that a consumer has not got past for a minute
                           required: [id, offset, consumer, ms]
                           properties:
                             id: {type: string}
                             offset: {type: integer}
                             consumer: {type: string}
                             ms: {type: integer}
+                            wantedBy: {type: string, description: "The members that subscribe to it, if the consumer's filter rejects it"}
                   balance:
                     type: object
                     description: Where the messages of all its topics are

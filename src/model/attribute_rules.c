@@ -1,6 +1,7 @@
 /* The attributes that topics and groups can have, and their allowed values. */
 #include "model/attribute_copy.h"
 #include "model/attributes.h"
+#include "model/hold.h"
 #include "model/lane.h"
 #include "model/mirrored.h"
 #include "model/queue_places.h"
@@ -38,6 +39,7 @@ const struct attribute_rules topic_attribute_rules = {"topic", of_topics, sizeof
 
 static const char *const lite_models[] = {"Shared", "Exclusive", NULL};
 static const char *const handovers[] = {"calm", NULL};
+static const char *const filter_conflicts[] = {"skip", NULL};
 
 static const struct attribute_rule of_groups[] = {
     {.name = LANE_OF, .kind = ATTRIBUTE_TEXT}, /* checked in broker/lane/lane_check.c */
@@ -56,6 +58,7 @@ static const struct attribute_rule of_groups[] = {
     {.name = "handover", .values = handovers},
     {.name = "handover.limit", .kind = ATTRIBUTE_NUMBER, .min = 1, .max = HANDOVER_MAX_S},
     {.name = "consume.rate", .kind = ATTRIBUTE_TEXT}, /* checked in broker/admin/group_limits.c */
+    {.name = FILTER_CONFLICT, .values = filter_conflicts},
     {.name = "consume.window", .kind = ATTRIBUTE_NUMBER, .min = 1, .max = CONSUME_WINDOW_MAX},
     {.name = RETRY_BOUND_TIMES, .kind = ATTRIBUTE_NUMBER, .max = INT32_MAX},
     {.name = RETRY_BOUND_DELAYS, .kind = ATTRIBUTE_TEXT},

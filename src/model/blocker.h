@@ -16,6 +16,8 @@ struct blocker {
     struct str id;
     struct str consumer; /* client id. A pop names no client, so there it lists those that may have the message */
     bool is_repeated;    /* no consumer stays with it: they fetch it again and again */
+    /* The consumer's filter rejects the message, and these members' filters accept it. Empty: it has another cause. */
+    struct str wanted_by;
 };
 
 #endif

@@ -4,14 +4,19 @@
 
 #include "base/str.h"
 
-/* The rules apply in this order. If several hold a group back, the last one is reported. */
-enum hold_reason { HOLD_NONE, HOLD_HANDOVER, HOLD_WINDOW, HOLD_RATE, HOLD_REASONS };
+/* With the value "skip", a member passes messages that only other members' filters accept. */
+#define FILTER_CONFLICT "consume.filter.conflict"
 
-/* Returns the name of the attribute that turns the rule on; null for HOLD_NONE. */
+/* The rules apply in this order. If several hold a group back, the last one is reported. */
+enum hold_reason { HOLD_NONE, HOLD_FILTERS, HOLD_HANDOVER, HOLD_WINDOW, HOLD_RATE, HOLD_REASONS };
+
+/* Returns the name of the attribute that turns the rule on or off; null for HOLD_NONE. */
 static inline struct str hold_name(enum hold_reason reason)
 {
-    static const char *const names[HOLD_REASONS] = {
-        [HOLD_HANDOVER] = "handover", [HOLD_WINDOW] = "consume.window", [HOLD_RATE] = "consume.rate"};
+    static const char *const names[HOLD_REASONS] = {[HOLD_FILTERS] = FILTER_CONFLICT,
+                                                    [HOLD_HANDOVER] = "handover",
+                                                    [HOLD_WINDOW] = "consume.window",
+                                                    [HOLD_RATE] = "consume.rate"};
     return names[reason] ? str_from(names[reason]) : STR_NULL;
 }
 

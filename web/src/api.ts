@@ -156,7 +156,7 @@ export interface GroupItem extends Progress, Modes {
 }
 
 export interface GroupQueue {
-  blocked?: { id: string; offset: number; consumer: string; ms: number };
+  blocked?: { id: string; offset: number; consumer: string; ms: number; wantedBy?: string };
   topic: string;
   broker: string;
   id: number;

@@ -19,6 +19,7 @@ export function Blocked(props: { group: Group }): JSX.Element {
             {" · "}{t("Topic")}: <Name text={topic} /> · {t("Queue")}: {broker}:{id} · {t("Offset")}: {count(blocked.offset)}
             {" · "}{t("Client")}: {blocked.consumer} · {exactDuration(blocked.ms - (blocked.ms % MINUTE))}
           </p>
+          {blocked.wantedBy && <p class="wrap">{t("This client's filter rejects the message, which waits for")}: {blocked.wantedBy}</p>}
           <Form
             title={t("Make it a dead letter")}
             call="group/skip"

@@ -247,6 +247,7 @@ const chinese: Record<string, string> = {
   "Resend once more": "再次重新投递",
   "This dead letter has been resent. The group would get it another time": "该死信已重新投递过，消费组将再收到一次",
   "A message blocks a queue": "一条消息阻塞了队列",
+  "This client's filter rejects the message, which waits for": "该客户端的过滤条件不接受这条消息，消息正在等待",
   "Make it a dead letter": "将其转为死信",
   "It is a dead letter now": "已转为死信",
   "Scaling": "扩缩容",
@@ -354,6 +355,8 @@ const chinese: Record<string, string> = {
   "Change retention": "修改保留时间",
   "Held back by the rate limit": "因限速而等待",
   "Held back by the window": "因消费窗口已满而等待",
+  "Held back because the members' filters differ": "因消费者的过滤条件不一致而等待",
+  "If the members' filters differ": "过滤条件不一致时",
   "Held back by a hand-over": "因队列交接而等待",
   "In another lane": "由其他泳道消费",
   "In its lanes": "在其泳道中",
@@ -444,6 +447,7 @@ export const settings: Record<string, string> = {
   "expire.after": "Retention",
   "consume.rate": "Rate limit",
   "consume.window": "Window (messages per queue)",
+  "consume.filter.conflict": "If the members' filters differ",
   "handover": "Hand-over",
   "handover.limit": "Longest hand-over (seconds)",
   "lane.of": "Lane of",
@@ -456,6 +460,7 @@ export const settings: Record<string, string> = {
 const holds: Record<string, string> = {
   "consume.rate": "Held back by the rate limit",
   "consume.window": "Held back by the window",
+  "consume.filter.conflict": "Held back because the members' filters differ",
   "handover": "Held back by a hand-over",
 };
 

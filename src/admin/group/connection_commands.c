@@ -69,7 +69,7 @@ static int consumer_connection(struct admin *a, struct err *err)
     output_str(&a->out, "MessageModel:", "messageModel", c.message_model);
     output_str(&a->out, "ConsumeFromWhere:", "consumeFromWhere", c.consume_from_where);
     if (c.differing.len)
-        output_text(&a->out, "\nThe consumers have different subscriptions, so each misses messages: %.*s\n",
+        output_text(&a->out, "\nThe consumers have different subscriptions, so messages are held up or missed: %.*s\n",
                     STR_ARG(c.differing));
     if (c.same_id.len)
         output_text(

@@ -3,12 +3,14 @@
 
 #include "base/time_read.h"
 #include "model/attributes.h"
+#include "model/hold.h"
 #include "model/lane.h"
 #include "model/retry_rule.h"
 
 const char group_attribute_help[] =
     "attributes:\n"
     "  consume.rate, consume.window       --rate, --window\n"
+    "  consume.filter.conflict            --filter-conflict\n"
     "  handover, handover.limit           --handover, --handover-limit\n"
     "  lane.of, lane.percent, lane.idle   --lane-of, --lane-percent, --lane-idle\n"
     "  lane.property, lane.value          --lane-match\n"
@@ -86,6 +88,13 @@ static const char *read_handover(struct wording *w, const struct word *word, con
     return word_is_off(text) || strcmp(text, "calm") == 0 ? NULL : "it must be calm or off";
 }
 
+static const char *read_conflict(struct wording *w, const struct word *word, const char *text)
+{
+    bool waits = strcmp(text, "wait") == 0;
+    word_put(w, FILTER_CONFLICT, waits ? NULL : text);
+    return waits || strcmp(text, "skip") == 0 ? NULL : "it must be wait or skip";
+}
+
 static const char *read_base(struct wording *w, const struct word *word, const char *text)
 {
     word_put(w, LANE_OF, text);
@@ -117,6 +126,7 @@ static const struct word words[] = {
     {"ordered", {SET_ORDERLY}, word_read_bool, word_write_true, "false"},
     {"handover", {"handover"}, read_handover, word_write_value, "off"},
     {"handover-limit", {"handover.limit"}, word_read_number, word_write_value, "default", 1, HANDOVER_MAX_S},
+    {"filter-conflict", {FILTER_CONFLICT}, read_conflict, word_write_value, "wait"},
     {"lane-of", {LANE_OF}, read_base, word_write_value, ""},
     {"lane-match", {LANE_PROPERTY, LANE_VALUE}, read_match, write_match, "off"},
     {"lane-percent", {LANE_PERCENT}, word_read_number, word_write_value, "off", 0, 100},

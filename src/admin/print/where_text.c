@@ -46,7 +46,9 @@ static const char *unread_text(const struct rmq_where_group *g, char out[WHERE_T
     char soon[96] = "";
     if (g->tps >= 0.1)
         snprintf(soon, sizeof soon, ", about %.0f s", (double)g->before / g->tps);
-    if (g->held_by)
+    if (g->held_by == HOLD_FILTERS)
+        snprintf(soon + strlen(soon), sizeof soon - strlen(soon), "; held back while the members' filters differ");
+    else if (g->held_by)
         snprintf(soon + strlen(soon), sizeof soon - strlen(soon), "; held back by the group's %s",
                  hold_name(g->held_by).ptr);
     const char *are = g->before == 1 ? "message is" : "messages are";

@@ -6,6 +6,7 @@
 #include "broker/broker_int.h"
 #include "broker/client/consumer_manager.h"
 #include "broker/client/lock_manager.h"
+#include "broker/client/member_filters.h"
 #include "broker/group/consume_check.h"
 #include "broker/ha/kept.h"
 #include "broker/lane/lanes.h"
@@ -136,15 +137,41 @@ static void look_past_reset(struct queue_head *h)
         h->at = (struct offset_standstill){BLOCKER_LEAST_MS, reset.offset, .pulled = -1};
 }
 
+static void set_id(struct queue_head *h)
+{
+    char id[MSG_ID_MAX];
+    const struct msg *m = &h->v.m;
+    struct str unique = msg_property(m->properties, STR_LIT(MSG_PROP_UNIQ_KEY));
+    h->is.id =
+        arena_str(h->a, unique.len ? unique : str_make(id, msg_id_format(id, &m->store_host, m->physical_offset)));
+}
+
+/* Finds a message that waits for another member. Only here the broker itself holds the queue up. */
+static bool find_conflict(struct queue_head *h)
+{
+    const struct blocker is =
+        filter_waits_blocker(h->b->member_filters, group_known(h->b->groups, h->group), h->q, h->a);
+    if (is.ms < BLOCKER_LEAST_MS || !read_at(h, is.offset))
+        return false;
+    h->is = is;
+    h->next = is.offset + 1;
+    set_id(h);
+    if (h->named.len == 0 || str_eq(h->named, h->is.id))
+        return true;
+    h->is = (struct blocker){0};
+    return false;
+}
+
 /* The caller frees h->record. */
 static bool find_blocker(struct queue_head *h)
 {
     struct broker *b = h->b;
-    char id[MSG_ID_MAX];
     int64_t held_ms;
     if (h->q == NULL || !broker_is_master(b) || topic_mapping_of(b->topics, cq_topic(h->q)))
         return false;
     h->at = offset_standstill(b->offsets, h->group, cq_topic(h->q), cq_id(h->q));
+    if (find_conflict(h))
+        return true;
     if (h->named.len)
         look_past_reset(h);
     h->at.ms = min_i64(h->at.ms, clock_mono_ms() - atomic_load(&b->master_since_ms));
@@ -156,9 +183,7 @@ static bool find_blocker(struct queue_head *h)
     if (!(holder.len || popped.next == 0 ? find_pulled(h, holder, held_ms) : find_popped(h, popped)))
         return false;
     const struct msg *m = &h->v.m;
-    struct str unique = msg_property(m->properties, STR_LIT(MSG_PROP_UNIQ_KEY));
-    h->is.id =
-        arena_str(h->a, unique.len ? unique : str_make(id, msg_id_format(id, &m->store_host, m->physical_offset)));
+    set_id(h);
     if (h->named.len && !str_eq(h->named, h->is.id))
         return false;
     h->is.ms = min_i64(h->is.ms, clock_wall_ms() - m->store_time);
@@ -189,6 +214,11 @@ static void deliver_again(void *head, struct str topic, int32_t queue_id, bool i
 static bool skip(struct queue_head *h, struct refusal *no)
 {
     struct broker *b = h->b;
+    if (h->is.wanted_by.len && (h->at.committed != h->is.offset || (h->v.m.sys_flag & MSG_FLAG_INNER_BATCH)))
+        return refuse(no, REFUSED_SYSTEM_ERROR,
+                      "nothing is skipped: group %.*s would also pass other messages than %.*s, which it has not "
+                      "committed. Give its members the same subscription",
+                      STR_ARG(h->group), STR_ARG(h->is.id));
     const char *reason = arena_printf(h->a, "skipped by an operator, after it had blocked its queue for %lld s",
                                       (long long)h->is.ms / 1000);
     if (!send_dead_letter(b, h->group, &h->v.m, str_from(reason), no))

@@ -1,6 +1,7 @@
 /*
  * Queues whose consumers do not get past one message. They tell the broker nothing, so this is derived: the offset stands
  * still, and either the queue has a lock or an ordered pop, or consumers keep beginning there, as after a crash.
+ * A queue also waits at a message that only another member accepts (client/member_filters.h).
  * The functions may block, unless they say otherwise.
  */
 #ifndef CROCKET_BROKER_ADMIN_BLOCKED_QUEUE_H

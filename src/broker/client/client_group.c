@@ -206,6 +206,8 @@ static void remove_client(struct client_group *g, struct consumer_client *c)
     *c = g->clients[--g->count];
     g->version++;
     conns_remove(g->conns, conn, g);
+    if (g->conns->on_left)
+        g->conns->on_left(g->conns->arg, g->name, conn);
     if (c < g->clients + g->count)
         place_of(g, c->conn)->at = (size_t)(c - g->clients);
 }

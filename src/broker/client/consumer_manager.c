@@ -132,6 +132,13 @@ void consumer_on_gone(struct consumer_manager *m, void (*fn)(void *arg, struct s
     m->on_gone = fn;
 }
 
+void consumer_on_left(struct consumer_manager *m, void (*fn)(void *arg, struct str group, struct net_ref conn),
+                      void *arg)
+{
+    m->conns.arg = arg;
+    m->conns.on_left = fn;
+}
+
 /* ---- the subscriptions of a topic ---- */
 
 static bool join_topic(struct consumer_manager *m, struct subscription *s, struct str group)

@@ -63,6 +63,10 @@ void consumer_tell_on(struct consumer_manager *m, struct net_loop *loop);
 /* Sets the function that is called with each group whose last connection is closed, under the manager's lock. */
 void consumer_on_gone(struct consumer_manager *m, void (*fn)(void *arg, struct str group), void *arg);
 
+/* Sets the function that is called with each connection that leaves a group, under the manager's lock. */
+void consumer_on_left(struct consumer_manager *m, void (*fn)(void *arg, struct str group, struct net_ref conn),
+                      void *arg);
+
 /* Returns whether the group has consumers. info->from_where is static text. */
 bool consumer_group_live(struct consumer_manager *m, struct str group, struct consumer_group_info *info);
 /* Returns a group's subscription to a topic with a reference, which the caller releases. Returns NULL if the group or

@@ -45,6 +45,8 @@ _Atomic int64_t *consumer_drain_end(struct consumer_manager *m); /* monotonic; 0
 /* Index: connection -> groups that contain it. */
 struct client_conns {
     struct map map;
+    void (*on_left)(void *arg, struct str group, struct net_ref conn); /* may be NULL */
+    void *arg;
 };
 
 struct conn_group {

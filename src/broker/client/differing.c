@@ -27,7 +27,7 @@ __attribute__((format(printf, 4, 5))) static void note(struct differing *d, cons
     free(d->text);
     d->text = strdup(text);
     LOG(LOG_WARN, "broker",
-        "the consumers of group %.*s have different subscriptions, so each misses messages: %s. Use a group for each "
+        "the consumers of group %.*s have different subscriptions, so messages are held up or missed: %s. Use a group for each "
         "subscription",
         STR_ARG(g->name), text);
 }

@@ -1,6 +1,6 @@
 /*
- * Detection of different subscriptions within a group. Its members share the messages of a topic, so each member misses
- * some of the messages that it wants. This is the most common mistake with groups, and there is no other sign of it.
+ * Detection of different subscriptions within a group. Its members share the messages of a topic, so messages wait for
+ * a member that wants them (member_filters.h). This is the most common mistake with groups, and is reported at once.
  * Call all functions with the lock of the consumer manager held.
  */
 #ifndef CROCKET_BROKER_CLIENT_DIFFERING_H

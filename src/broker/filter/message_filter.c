@@ -11,6 +11,7 @@
 #include "broker/broker_int.h"
 #include "message/topic_names.h"
 #include <errno.h>
+#include <stdlib.h>
 
 enum { STEPS_AT_A_TIME = 30000 }; /* evaluation steps in one read of a queue; they take less than a millisecond */
 
@@ -77,8 +78,15 @@ void message_filter_take(struct message_filter *f, struct broker *b, struct subs
     }
 }
 
+void message_filter_copy(struct message_filter *to, const struct message_filter *from)
+{
+    *to = (struct message_filter){.subscription = from->subscription ? subscription_retain(from->subscription) : NULL,
+                                  .data = from->data ? consumer_filter_retain(from->data) : NULL};
+}
+
 void message_filter_done(struct message_filter *f)
 {
+    filter_set_release(f->others);
     subscription_release(f->subscription);
     consumer_filter_release(f->data);
     *f = (struct message_filter){0};
@@ -135,6 +143,76 @@ enum filter_verdict message_filter_wants(const struct message_filter *f, const s
     return f->of_topic ? of_retry(f, record) : by_expression(f->data, record);
 }
 
+/* ---- the filters of other members ---- */
+
+static struct filter_set unknown_set = {.refs = 1};
+
+struct filter_set *filter_set_new(size_t room)
+{
+    struct filter_set *s = calloc(1, sizeof *s + room * sizeof s->items[0]);
+    if (s)
+        atomic_init(&s->refs, 1);
+    return s;
+}
+
+struct filter_set *filter_set_unknown(void)
+{
+    return &unknown_set;
+}
+
+struct filter_set *filter_set_retain(struct filter_set *s)
+{
+    atomic_fetch_add_explicit(&s->refs, 1, memory_order_relaxed);
+    return s;
+}
+
+void filter_set_release(struct filter_set *s)
+{
+    if (s == NULL || atomic_fetch_sub_explicit(&s->refs, 1, memory_order_acq_rel) > 1 || s == &unknown_set)
+        return;
+    for (size_t i = 0; i < s->count; i++) {
+        subscription_release(s->items[i].subscription);
+        consumer_filter_release(s->items[i].data);
+    }
+    free(s);
+}
+
+enum filter_verdict message_filter_accepts(const struct message_filter *f, const struct store_entry *e,
+                                           const struct msg_view *record)
+{
+    enum filter_verdict v = message_filter_wants(f, e, record);
+    if (v != FILTER_YES || message_filter_wants_all(f) || !message_filter_is_tag(f))
+        return v;
+    if (record == NULL)
+        return FILTER_NEED_RECORD;
+    return msg_tag_wanted(f->subscription->expression, record->m.properties) ? FILTER_YES : FILTER_NO;
+}
+
+/* Decides on a message that f rejects: FILTER_LATER if another member accepts it. */
+static enum filter_verdict by_others(struct message_filter *f, const struct store_entry *e,
+                                     const struct msg_view *record)
+{
+    bool is_wanted = f->others == &unknown_set, needs_record = false;
+    for (size_t i = 0; i < f->others->count && !is_wanted; i++) {
+        const struct message_filter *other = &f->others->items[i];
+        enum filter_verdict v = message_filter_accepts(other, e, record);
+        f->steps += record && other->data && other->data->sql ? sql_steps(other->data->sql) : 1;
+        is_wanted = v == FILTER_YES;
+        needs_record |= v == FILTER_NEED_RECORD;
+    }
+    f->met_wanted |= is_wanted;
+    if (is_wanted)
+        return FILTER_LATER;
+    return needs_record ? FILTER_NEED_RECORD : FILTER_NO;
+}
+
+static enum filter_verdict among_others(struct message_filter *f, const struct store_entry *e,
+                                        const struct msg_view *record)
+{
+    enum filter_verdict v = message_filter_accepts(f, e, record);
+    return v == FILTER_NO ? by_others(f, e, record) : v;
+}
+
 /* ---- records that hold a whole batch ---- */
 
 enum batch_selection { SELECTS_NONE, SELECTS_SOME, SELECTS_ALL };
@@ -148,13 +226,16 @@ static enum batch_selection select_in_batch(struct message_filter *f, const stru
     /* An expression such as "n IS NULL" is true for the record, although its messages have the property. */
     if ((is_by_tag || is_unreadable) && message_filter_wants(f, e, record) == FILTER_YES)
         return SELECTS_ALL;
-    if (is_by_tag && msg_tags_code(record->m.properties))
+    if (is_by_tag && msg_tags_code(record->m.properties)) {
+        if (f->others)
+            (void)by_others(f, e, record);
         return SELECTS_NONE;
+    }
     struct msg_view one = *record;
     struct msg_batch_entry inner;
     struct str rest = record->m.body;
     struct buf both = {0};
-    while (!is_unreadable && (all || !any) && msg_batch_next(&rest, &inner, &is_unreadable)) {
+    while (!is_unreadable && (all || !any || f->others) && msg_batch_next(&rest, &inner, &is_unreadable)) {
         buf_clear(&both);
         buf_add_str(&both, inner.properties);
         if (inner.properties.len && inner.properties.ptr[inner.properties.len - 1] != '\2')
@@ -163,7 +244,8 @@ static enum batch_selection select_in_batch(struct message_filter *f, const stru
         is_unreadable |= !buf_ok(&both);
         one.m.properties = buf_str(&both);
         const struct store_entry entry = {.tags_code = msg_tags_code(inner.properties)};
-        bool is_wanted = message_filter_wants(f, &entry, &one) == FILTER_YES;
+        bool is_wanted =
+            (f->others ? among_others(f, &entry, &one) : message_filter_wants(f, &entry, &one)) == FILTER_YES;
         any |= is_wanted;
         all &= is_wanted;
         f->steps += f->data && f->data->sql ? sql_steps(f->data->sql) : 1;
@@ -179,6 +261,8 @@ static enum filter_verdict of_batch(struct message_filter *f, const struct store
                                     const struct msg_view *record)
 {
     enum batch_selection selected = select_in_batch(f, e, record);
+    if (f->met_wanted)
+        return FILTER_LATER;
     if (selected == SELECTS_NONE)
         return FILTER_NO;
     if (f->batches == BATCHES_UNPACKED && (selected == SELECTS_ALL || message_filter_is_tag(f)))
@@ -214,5 +298,7 @@ enum filter_verdict message_filter_fn(void *arg, const struct store_entry *e, co
         return FILTER_NEED_RECORD;
     if (f->batches != BATCHES_NONE && (record->m.sys_flag & MSG_FLAG_INNER_BATCH))
         return of_batch(f, e, record);
+    if (__builtin_expect(f->others != NULL, 0))
+        return among_others(f, e, record);
     return message_filter_wants(f, e, record);
 }

@@ -28,7 +28,23 @@ struct message_filter {
     /* A batch topic stores a batch as one record, which only Remoting pulls can deliver. */
     enum { BATCHES_NONE, BATCHES_UNPACKED, BATCHES_REFUSED } batches;
     bool met_batch; /* a read has stopped at a batch that it must neither deliver nor skip */
+    /* The filters of the group's running members, while they differ (client/member_filters.h); otherwise NULL. */
+    struct filter_set *others;
+    bool met_wanted; /* a read has stopped at a message that this filter rejects and one of those accepts */
 };
+
+/* Filters that do not change any more; reference-counted. */
+struct filter_set {
+    atomic_int refs;
+    size_t count;
+    struct message_filter items[];
+};
+
+struct filter_set *filter_set_new(size_t room); /* returns an empty set; NULL if out of memory */
+/* Returns a set that accepts all messages, in place of one for which there was no memory. */
+struct filter_set *filter_set_unknown(void);
+struct filter_set *filter_set_retain(struct filter_set *s);
+void filter_set_release(struct filter_set *s); /* s may be NULL */
 
 /* Refuses an expression of this type because enablePropertyFilter is false. Always returns false. */
 bool message_filter_off(struct str type, struct refusal *no);
@@ -38,6 +54,8 @@ int message_filter_parse(struct message_filter *f, struct broker *b, struct str 
 /* Uses a subscription known from heartbeats and takes over its reference. f->data stays NULL if it is an SQL92
  * subscription without a filter. */
 void message_filter_take(struct message_filter *f, struct broker *b, struct subscription *s, struct str group);
+/* Makes *to a filter with the same subscription, and references of its own. */
+void message_filter_copy(struct message_filter *to, const struct message_filter *from);
 void message_filter_done(struct message_filter *f);
 
 /* Says why a read has stopped with met_batch. Always returns false. */
@@ -58,6 +76,9 @@ static inline bool message_filter_wants_all(const struct message_filter *f)
  * record. */
 enum filter_verdict message_filter_wants(const struct message_filter *f, const struct store_entry *e,
                                          const struct msg_view *record);
+/* The same, but tags are compared as a client does it, not only by their hash codes. */
+enum filter_verdict message_filter_accepts(const struct message_filter *f, const struct store_entry *e,
+                                           const struct msg_view *record);
 /* Checks a message for store_get (store_filter_fn); arg is the filter. */
 enum filter_verdict message_filter_fn(void *arg, const struct store_entry *e, const struct msg_view *record);
 

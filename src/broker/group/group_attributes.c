@@ -64,6 +64,7 @@ static void take_limits(struct group *g, const struct group_config *c)
     int32_t limit = number(a, "handover.limit", HANDOVER_S);
     bool calm = str_eqz(attribute_of(a, "handover"), "calm");
     atomic_store(&g->handover_limit_ms, !calm ? 0 : 1000 * (limit > 0 && limit <= HANDOVER_MAX_S ? limit : HANDOVER_S));
+    atomic_store(&g->skips_conflicts, str_eqz(attribute_of(a, FILTER_CONFLICT), "skip"));
     group_set_hold(g, HOLD_HANDOVER, calm);
     group_set_hold(g, HOLD_RATE, atomic_load(&g->rate) > 0 && !group_is_system(c->name));
     group_set_hold(g, HOLD_WINDOW, window > 0 && !group_is_system(c->name));

@@ -36,6 +36,8 @@ struct group {
     atomic_int window;                     /* consume.window; 0: no limit */
     atomic_uint holds;                     /* a bit for each enum hold_reason whose rule is on (loop/read_hold.h) */
     _Atomic int64_t held_ms[HOLD_REASONS]; /* when each rule last held a read back */
+    atomic_bool skips_conflicts;           /* consume.filter.conflict=skip */
+    unsigned differing_topics;             /* belongs to client/member_filters.c */
     atomic_uint start_records;             /* number of its entries in loop/start_records.c */
     /* Its retry policy counts for consumers that pull; or does not, because it was set before that was so. */
     atomic_bool policy_for_pulls, policy_is_old;

@@ -11,6 +11,7 @@
 #include "broker/admin/mirror_lags.h"
 #include "broker/broker_int.h"
 #include "broker/client/consumer_manager.h"
+#include "broker/client/member_filters.h"
 #include "broker/client/sdk_drain.h"
 #include "broker/counts/health.h"
 #include "broker/counts/own_troubles.h"
@@ -165,6 +166,8 @@ void background_step(struct background *bg)
         if (consumer_filters_persist(b->filters, b->conf->filterDataCleanTimeSpan, &err) < 0)
             LOG_LIMITED(LOG_ERROR, "broker", "%s", err.text);
     }
+    member_filters_expire(b->member_filters);
+    filter_record_save(b->member_filters);
     sdk_drain_expire(b, now);
     access_refresh_trusted(b->access);
     expire_limits(bg, now);

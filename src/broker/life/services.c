@@ -4,6 +4,7 @@
 #include "broker/admin/backlogs.h"
 #include "broker/admin/blocked_queue.h"
 #include "broker/admin/emptied_queues.h"
+#include "broker/client/member_filters.h"
 #include "broker/discard/discards.h"
 #include "broker/ha/deletions.h"
 #include "broker/ha/digest.h"
@@ -124,6 +125,7 @@ int services_load(struct broker *b, unsigned which, struct err *err)
         load_replica(b);
     if (which & SERVICES_OF_LEADER)
         atomic_store(&b->master_since_ms, clock_mono_ms());
+    filter_record_load(b->member_filters);
 #define LOAD(member, runs_on, start, stop, free, create, load, ...) || (RUNS(member, runs_on) && (load) < 0)
     return false SERVICES(LOAD) ? -1 : 0;
 }

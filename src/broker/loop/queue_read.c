@@ -113,7 +113,8 @@ static void warm(struct work *w)
 {
     struct queue_read *q = LIST_ENTRY(w, struct queue_read, work);
     /* the filter needs the messages, not only the entries of the consume queue */
-    bool records = q->filter.data != NULL || q->lane || (q->filter.batches && message_filter_of(&q->filter));
+    bool records =
+        q->filter.data != NULL || q->filter.others || q->lane || (q->filter.batches && message_filter_of(&q->filter));
     struct store *store = q->bl->broker->store;
     struct store_span ahead =
         store_warm(store, q->queue, q->offset, records ? FILTER_COUNT : q->max_count,
@@ -184,11 +185,14 @@ void queue_read(struct queue_read *q, struct cq *from, int64_t offset, uint32_t 
         return;
     if (__builtin_expect(q->tries >= COLD_TRIES, 0) && max_count > STORE_GET_FEW)
         max_count = STORE_GET_FEW; /* the loop may have to wait for each */
-    if (__builtin_expect((atomic_load_explicit(&q->group->holds, memory_order_relaxed) | (uintptr_t)q->lane) == 0, 1)) {
+    uintptr_t rules =
+        atomic_load_explicit(&q->group->holds, memory_order_relaxed) | (uintptr_t)q->lane | (uintptr_t)q->filter.others;
+    if (__builtin_expect(rules == 0, 1)) {
         read_store(q, from, offset, max_count, out);
     } else if (read_hold_check(q, from, offset, &max_count, out)) {
         (q->lane ? read_lane : read_store)(q, from, offset, max_count, out);
         read_hold_done(q, from, offset, out);
+        read_hold_for_others(q, from, offset, out);
     }
     q->max_bytes = max_bytes;
 }

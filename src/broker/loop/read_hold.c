@@ -1,5 +1,6 @@
 #include "broker/loop/read_hold.h"
 
+#include "broker/client/member_filters.h"
 #include "broker/lane_records/lane_read.h"
 #include "broker/loop/broker_loop.h"
 #include "broker/loop/consume_rate.h"
@@ -7,7 +8,7 @@
 #include "broker/loop/handover.h"
 #include "broker/loop/wait_list.h"
 
-enum { LATELY_MS = 3000 };
+enum { LATELY_MS = 3000, OTHERS_AGAIN_MS = 250 };
 
 static const struct {
     hold_rule *check;
@@ -66,8 +67,11 @@ bool read_hold_check(struct queue_read *q, struct cq *from, int64_t offset, uint
 {
     struct hold_verdict v = {*count};
     q->hold.rules = q->peeks ? 0 : atomic_load(&q->group->holds);
+    q->filter.met_wanted = false;
+    if (!q->peeks && message_filter_of(&q->filter))
+        member_filters_guard(q->bl->broker->member_filters, q->group, q->topic, &q->filter);
     for (enum hold_reason reason = HOLD_NONE + 1; reason < HOLD_REASONS && v.count; reason++) {
-        if (q->hold.rules >> reason & 1)
+        if ((q->hold.rules >> reason & 1) && rules[reason].check)
             rules[reason].check(q, from, offset, &v);
         if (v.count == 0)
             note_hold(q, reason, &v);
@@ -106,6 +110,22 @@ void read_hold_done(struct queue_read *q, struct cq *from, int64_t offset, const
     q->hold.has_read |= r->status == GET_FOUND || r->status == GET_COLD;
     if (r->status == GET_COLD)
         q->hold.reasons = 0;
+}
+
+void read_hold_for_others(struct queue_read *q, struct cq *from, int64_t offset, struct get_result *r)
+{
+    if (!(q->hold.rules >> HOLD_FILTERS & 1))
+        return;
+    filter_waits_note(q->bl->broker->member_filters,
+                      &(struct guarded_read){q->group, q->topic, from, q->conn, &q->filter, r->next_offset});
+    if (!q->filter.met_wanted || r->status == GET_FOUND || r->next_offset > offset)
+        return;
+    if (q->is_pull) {
+        r->status = GET_COLD;
+        note_hold(q, HOLD_FILTERS, &(struct hold_verdict){.again_ms = OTHERS_AGAIN_MS});
+    } else {
+        atomic_store_explicit(&q->group->held_ms[HOLD_FILTERS], clock_mono_ms(), memory_order_relaxed);
+    }
 }
 
 int64_t read_end_of_messages(int64_t offset, const struct get_result *r)

@@ -28,6 +28,9 @@ bool read_hold_check(struct queue_read *q, struct cq *from, int64_t offset, uint
 /* The same for q->max_bytes and the budget. */
 bool read_hold_check_room(struct queue_read *q, struct cq *from, int64_t offset, struct get_result *out);
 void read_hold_done(struct queue_read *q, struct cq *from, int64_t offset, const struct get_result *r);
+/* Holds a pull back that has stopped at once, at a message for another member (client/member_filters.h). A pop goes on with
+ * its other queues, and then waits as for any message that it cannot take. */
+void read_hold_for_others(struct queue_read *q, struct cq *from, int64_t offset, struct get_result *r);
 
 /* Returns the offset after the last message that a read has found. A filter may have passed later ones. */
 int64_t read_end_of_messages(int64_t offset, const struct get_result *r);

@@ -1,13 +1,15 @@
 /* Checks of pops, notifications and polling_info, in the order of the Java broker's checks. */
 #include "broker/pop/pop_int.h"
 
+#include "base/minmax.h"
+#include "broker/client/member_filters.h"
 #include "broker/group/consume_check.h"
 #include "broker/group/subscription_group.h"
 #include "broker/lane_records/lane_read.h"
 #include "os/clock.h"
 #include <stdlib.h>
 
-enum { TOO_LATE_MS = 500 };
+enum { TOO_LATE_MS = 500, NEXT_POP_MS = 5000, WAIT_MAX_MS = 600000 };
 
 struct pop_group *pop_check(struct broker *b, struct topic *t, const struct pop_args *a, const char *doing,
                             struct refusal *no)
@@ -49,11 +51,27 @@ static bool begin_pop(struct broker_loop *bl, const struct pop_args *a, int64_t 
         return false;
     op->topic = t;
     op->group = g;
+    op->read.topic = t->name;
     op->read.group = atomic_load(&g->config);
     op->queue_id = a->queue_id < 0 ? -1 : a->queue_id;
     op->init_mode = a->init_mode;
     op->order = a->order;
     return true;
+}
+
+/* Tells the group that a member with this filter is running. While all pops have the same, that is done once a second. */
+static void note_filter(const struct caller *c, const struct pop_args *a, const struct pop_op *op)
+{
+    const struct subscription *s = op->read.filter.subscription;
+    int64_t wait_ms = min_i64(a->poll_ms, WAIT_MAX_MS) + NEXT_POP_MS;
+    int64_t until_s = (net_loop_now_ms(op->bl->loop) + max_i64(wait_ms, FILTER_MISSING_MS)) / 1000 + 1;
+    uint32_t hash = s ? (uint32_t)str_hash(s->expression) : 0;
+    uint64_t noted = atomic_load_explicit(&op->group->noted_filter, memory_order_relaxed);
+    if (noted >> 32 == hash && (uint32_t)noted >= (uint32_t)until_s)
+        return;
+    member_filters_note_pop(op->bl->broker->member_filters, op->read.group, op->topic->name,
+                            s ? s->expression : STR_LIT("*"), s ? s->type : STR_NULL, c, until_s * 1000);
+    atomic_store(&op->group->noted_filter, (uint64_t)hash << 32 | (uint32_t)until_s);
 }
 
 /* Parses the filter expression of the request. Returns false if it is invalid: op can then be used again. */
@@ -93,6 +111,7 @@ bool pop_start(struct broker_loop *bl, const struct caller *c, const struct pop_
     if ((a->unless_pulled && !pop_check_not_pulled(b, a, no)) || !begin_pop(bl, a, born, op, no) ||
         !filter(b, a, op, no))
         return false;
+    note_filter(c, a, op);
     pop_run(op);
     return true;
 }
@@ -107,6 +126,8 @@ bool pop_notify(struct broker_loop *bl, const struct caller *c, const struct pop
         return false;
     if (bl->broker->conf->useMessageFilterForNotification && !filter(bl->broker, a, op, no))
         return false;
+    if (bl->broker->conf->useMessageFilterForNotification && a->expression.len)
+        note_filter(c, a, op);
     op->notice = true;
     pop_run(op);
     return true;

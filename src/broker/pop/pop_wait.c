@@ -9,6 +9,7 @@
  *   after POP_AGAIN_MS, if there were messages that it could not take;
  *   shortly before its consumer stops waiting.
  */
+#include "broker/client/member_filters.h"
 #include "broker/lite/lite.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/pop/pop_int.h"
@@ -48,11 +49,30 @@ void pop_watch(struct pop_op *p, struct pop_queue *pq, struct cq *q, int64_t end
         arrival_wake(q);
 }
 
+/* While the members differ, a pop gets nothing from behind a message that it has to leave to another one. */
+static bool wants_next(struct broker *b, struct pop_op *p, struct cq *q, int64_t start)
+{
+    struct message_filter *f = &p->read.filter;
+    struct get_result r;
+    f->met_wanted = false;
+    store_get(b->store, q, start, 1, 1, message_filter_fn, f, false, &r);
+    store_release(b->store, &r);
+    if (!f->met_wanted || r.status == GET_FOUND)
+        return r.status != GET_NO_MATCHED_MESSAGE || r.next_offset < r.max_offset;
+    filter_waits_note(b->member_filters,
+                      &(struct guarded_read){p->read.group, p->read.topic, q, p->read.conn, f, r.next_offset});
+    pop_again_soon(p);
+    return false;
+}
+
 /* Returns whether the notification's filter selects any message from `start` on. The filter is not checked for retry
  * topics, whose messages have passed it before, nor if there are too many messages or they are not in memory: the
  * result is then true. */
-static bool wants_any(struct broker *b, const struct pop_op *p, const struct pop_group *g, struct cq *q, int64_t start)
+static bool wants_any(struct broker *b, struct pop_op *p, const struct pop_group *g, struct cq *q, int64_t start)
 {
+    member_filters_guard(b->member_filters, p->read.group, p->read.topic, &p->read.filter);
+    if (p->read.filter.others && !message_filter_wants_all(&p->read.filter))
+        return wants_next(b, p, q, start);
     struct message_filter filter = p->read.filter;
     struct get_result r;
     if (g->kind != POP_NORMAL || message_filter_wants_all(&filter) ||

@@ -112,6 +112,7 @@ struct pull_op {
     /* other brokers wait until this group has committed its offset here, so the client should pull again soon */
     bool commits;
     bool peeks, commits_late; /* as in pull_args */
+    bool has_groups_filter;   /* it reads with the subscription that the group has stored, or without one */
     bool needs_master;        /* this replica must not serve it */
 };
 
@@ -122,9 +123,9 @@ int64_t pull_segment_wait(const struct pull_segment *s, int64_t wait_ms);
 /* Converts the offsets in the result from those of the segment to those of the whole queue. */
 void pull_of_whole_queue(const struct pull_segment *s, struct pull_result *r);
 
-/* Returns the group's subscription to the topic, which this broker knows from heartbeats. Returns false if there is
+/* Returns the subscription of the member on this connection, which this broker knows from heartbeats. Returns false if there is
  * none, or if out of memory. */
-bool pull_subscription(struct broker *b, struct str group, struct str topic, struct arena *a,
+bool pull_subscription(struct broker *b, struct net_ref conn, struct str group, struct str topic, struct arena *a,
                        struct subscription_data *out);
 
 /* Starts a pull. Returns true if done() is or will be called, and false if refused: op can then be used again. With

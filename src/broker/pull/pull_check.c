@@ -2,6 +2,7 @@
 #include "broker/access/rebuilding.h"
 #include "broker/client/consumer_manager.h"
 #include "broker/client/last_stop.h"
+#include "broker/client/member_filters.h"
 #include "broker/counts/stats.h"
 #include "broker/group/consume_check.h"
 #include "broker/group/subscription_group.h"
@@ -133,13 +134,41 @@ static bool check_version(struct message_filter *f, int64_t version, struct str 
            refuse(no, REFUSED_FILTER_DATA_NOT_LATEST, "the consumer's consumer filter data not latest");
 }
 
-/* Finds the filter in the group's subscription, which this broker knows from heartbeats. */
-static bool known_filter(struct broker *b, const struct pull_args *a, const struct topic *t, struct message_filter *out,
-                         struct refusal *no)
+/* Who pulls, and which filter was found for the pull. */
+struct puller {
+    const struct group *group;
+    struct net_ref conn;
+    bool has_groups_filter;
+};
+
+/* While the members differ, a pull gets nothing until its own filter is known: the client would drop the messages with other
+ * tags, and commit past them. */
+static bool check_own(enum own_filter own, const struct pull_args *a, struct refusal *no)
+{
+    if (own == OWN_FILTER_UNKNOWN)
+        return refuse(no, REFUSED_SUBSCRIPTION_NOT_EXIST,
+                      "the consumer's subscription not exist: the members of group %.*s have different filters, and "
+                      "this one has sent no heartbeat with its own yet",
+                      STR_ARG(a->group));
+    if (own == OWN_FILTER_OUTDATED)
+        return refuse(no, REFUSED_SUBSCRIPTION_NOT_LATEST,
+                      "the consumer's subscription not latest: a heartbeat with the new one is on its way");
+    return true;
+}
+
+/* Finds the filter that this broker knows from heartbeats. */
+static bool known_filter(struct broker *b, struct puller *by, const struct pull_args *a, const struct topic *t,
+                         struct message_filter *out, struct refusal *no)
 {
     bool known;
     if (!check_group(b, a, t, &known, no))
         return false;
+    if (__builtin_expect(group_guards_filters(by->group), 0) && !a->peeks) {
+        enum own_filter own = member_filter_of(b->member_filters, by->group, t->name, by->conn, a->sub_version, out);
+        if (own != OWN_FILTER_NOT_NEEDED)
+            return check_own(own, a, no);
+    }
+    by->has_groups_filter = !a->peeks;
     if (!known) {
         *out = (struct message_filter){0};
         return true;
@@ -156,10 +185,10 @@ static bool known_filter(struct broker *b, const struct pull_args *a, const stru
     return false;
 }
 
-static bool find_filter(struct broker *b, const struct pull_args *a, const struct topic *t, struct message_filter *out,
-                        struct refusal *no)
+static bool find_filter(struct broker *b, struct puller *by, const struct pull_args *a, const struct topic *t,
+                        struct message_filter *out, struct refusal *no)
 {
-    if (!(a->has_expression ? parse_filter(b, a, t, out, no) : known_filter(b, a, t, out, no)))
+    if (!(a->has_expression ? parse_filter(b, a, t, out, no) : known_filter(b, by, a, t, out, no)))
         return false;
     if (message_filter_is_tag(out) || b->conf->enablePropertyFilter)
         return true;
@@ -168,10 +197,18 @@ static bool find_filter(struct broker *b, const struct pull_args *a, const struc
     return false;
 }
 
-bool pull_subscription(struct broker *b, struct str group, struct str topic, struct arena *a,
+bool pull_subscription(struct broker *b, struct net_ref conn, struct str group, struct str topic, struct arena *a,
                        struct subscription_data *out)
 {
+    struct message_filter f = {0};
     bool known;
+    enum own_filter own = member_filter_of(b->member_filters, group_known(b->groups, group), topic, conn, 0, &f);
+    if (own != OWN_FILTER_NOT_NEEDED) {
+        *out = (struct subscription_data){.topic = topic, .expression = STR_LIT("*"), .type = STR_LIT("TAG")};
+        known = own == OWN_FILTER_FOUND && (f.subscription == NULL || subscription_copy(f.subscription, a, out));
+        message_filter_done(&f);
+        return known;
+    }
     struct subscription *s = consumer_subscription(b->consumers, group, topic, &known);
     bool copied = s && subscription_copy(s, a, out);
     subscription_release(s);
@@ -222,7 +259,8 @@ static bool check_owner(const struct broker *b, struct topic *t, const struct pu
     return true;
 }
 
-bool pull_check(struct broker_loop *bl, const struct pull_args *a, struct pull_op *op, struct refusal *no)
+bool pull_check(struct broker_loop *bl, struct net_ref conn, const struct pull_args *a, struct pull_op *op,
+                struct refusal *no)
 {
     struct broker *b = bl->broker;
     struct message_filter filter;
@@ -236,9 +274,10 @@ bool pull_check(struct broker_loop *bl, const struct pull_args *a, struct pull_o
     struct topic *t = broker_loop_topic(bl, a->topic);
     if (!consume_check_topic(t, a->topic, no) || !check_readable(t, no) || !check_owner(b, t, &a, &there, &segment, no))
         return false;
+    struct puller by = {g, conn};
     bool due = topic_is_due_queue(t, a->queue.id) && group_is_system(a->group); /* only a mirror reads it */
     if (!(due || consume_check_queue(t, a->queue.id, REFUSED_INVALID_PARAMETER, no)) ||
-        !find_filter(b, a, t, &filter, no))
+        !find_filter(b, &by, a, t, &filter, no))
         return false;
     struct cq *q = due ? store_queue(b->store, t->name, a->queue.id, true) : topic_queue(b->topics, t, a->queue.id);
     if (q == NULL) {
@@ -254,6 +293,7 @@ bool pull_check(struct broker_loop *bl, const struct pull_args *a, struct pull_o
             {
                 .bl = bl,
                 .group = g,
+                .topic = t->name,
                 .is_pull = true,
                 .peeks = a->peeks,
                 .filter = filter,
@@ -270,6 +310,7 @@ bool pull_check(struct broker_loop *bl, const struct pull_args *a, struct pull_o
         .group_sys_flag = atomic_load_explicit(&g->sys_flag, memory_order_relaxed),
         .hold_ms = hold_time(b, a),
         .commits_late = a->commits_late,
+        .has_groups_filter = by.has_groups_filter,
         .peeks = a->peeks,
     };
     count_for(op, b->stats, g);

@@ -7,7 +7,8 @@
 
 /* pull_check.c: checks the pull and sets all members of op except `face`. Returns false if refused: there is then
  * nothing to free. */
-bool pull_check(struct broker_loop *bl, const struct pull_args *a, struct pull_op *op, struct refusal *no);
+bool pull_check(struct broker_loop *bl, struct net_ref conn, const struct pull_args *a, struct pull_op *op,
+                struct refusal *no);
 
 /* pull_begin.c: sets the pull back if it would skip messages that its group is owed. Returns true if that is not known yet:
  * the pull has then ended, and the client repeats it. */

@@ -3,9 +3,11 @@
 #define CROCKET_CLI_MIGRATE_MIGRATE_H
 
 #include "admin/print/output.h"
+#include "base/json/json.h"
+#include "base/map.h"
 #include "cli/migrate/fleet.h"
 
-/* ---- differences.c, topics.c, going_back.c: report what a migration changes, and what prevents it ---- */
+/* ---- differences.c, topics.c, subscriptions.c, going_back.c: report what a migration changes, and what prevents it ---- */
 
 struct migrate_findings {
     struct output *out;
@@ -31,6 +33,11 @@ void find_differences(struct migrate_findings *f, const struct fleet *fleet);
 void find_controllers(struct migrate_findings *f, struct rmq_client *c, const struct fleet *fleet);
 /* Reports topics and connected consumers that the replacement of a master affects. */
 void find_topics(struct migrate_findings *f, struct rmq_client *c, const struct fleet *fleet);
+/* Reports groups whose members have different subscriptions. */
+void find_subscriptions(struct migrate_findings *f, struct rmq_client *c, const struct fleet *fleet);
+/* Adds the subscriptions in a member's ConsumerRunningInfo to those of its group; the map points into it. Returns false if
+ * one differs from an earlier member's. */
+bool subscriptions_add(struct map *by_topic, const struct json *running_info);
 /* Reports masters that producers still avoid after an interrupted replacement. */
 void find_avoided(struct migrate_findings *f, struct rmq_client *c, const struct fleet *fleet);
 /* Reports masters that lost their users (accounts) when they were replaced. */

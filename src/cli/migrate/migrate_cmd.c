@@ -115,6 +115,7 @@ static int tell_differences(struct migration *m)
     find_users(&found, &m->client, &m->fleet);
     if (m->fleet.changed < m->fleet.count)
         find_topics(&found, &m->client, &m->fleet);
+    find_subscriptions(&found, &m->client, &m->fleet);
     if (m->aim.back)
         find_losses(&found, &m->client, &m->fleet, args_has(&m->args, DISCARD_RETAINED));
     output_table_end(&m->out);

@@ -149,7 +149,7 @@ bool relay_for_handover(struct backend *be, struct broker *b, struct rem_request
     if (__builtin_expect(!handover_is_masters(b, group), 1) || is_forwarded(rq) ||
         !backend_goes_to_master(be, REM_FORWARDED_IF_ANSWERED))
         return false;
-    if (str_is_null(topic) || !pull_subscription(b, group, topic, rq->arena, &wanted))
+    if (str_is_null(topic) || !pull_subscription(b, rq->ref, group, topic, rq->arena, &wanted))
         wanted = (struct subscription_data){0};
     if (!face_refused(rq, sender_may(rq, REM_FORWARDED_IF_ANSWERED, &no), &no))
         relay(be, rq, NULL, wanted.type, wanted.expression);

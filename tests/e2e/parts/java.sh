@@ -19,6 +19,7 @@ java_suite() {
     server_start "$kind" "$dir" transactionCheckInterval=2000 transactionTimeOut=2000 transactionOpBatchInterval=500 || { fail "$name the server starts"; return; }
     java_tests "$name suite of rocketmq-client" "$dir.log" '!SqlFilterTest' # the part filter has it
     [ "$kind" = oracle ] || java_tests "$name a group changes between pops and pulls" "$dir-modes.log" ChangeOfMode
+    [ "$kind" = oracle ] || java_tests "$name a deployment changes a subscription" "$dir-tags.log" ChangeOfTags
     # One release shows it.
     [ "$kind" != oracle ] && [ "$ROCKETMQ_VERSION" != "$ROCKETMQ_NEWEST" ] || java_tests "$name binary headers" "$dir-binary.log" \
         SyncSendTest,AsyncSendTest,BatchSendTest,PullConsumerTest,PushConcurrentTest -Drocketmq.serialize.type=ROCKETMQ
@@ -36,7 +37,7 @@ JAVA_QUICK='SyncSendTest#answersWith*,SyncSendTest#firstSend*,AsyncSendTest#ever
 TimerTest#comesWhen*,TimerTest#whatIsTakenBack*,TransactionTest#commit*,TransactionTest#undecided*,RequestReplyTest#requester*
 RetryAndDeadLetterTest#afterTheLast*,RetryAndDeadLetterTest#delayLevels*
 PushConcurrentTest#members*,PushOrderlyTest#keeps*,BroadcastTest#every*,PullConsumerTest#results*,LitePullTest#subscribes*,PopTest#pushConsumerIn*,PopTest#anUnack*,ChangeOfMode#aPush*
-TagFilterTest#alternatives*,SqlFilterTest#pushConsumers*,OffsetsTest#resetWhileTheGroupIsOnline,QueryTest#findsBy*,AdminTest#oneMessage*,AdminTest#consumeStats*
+TagFilterTest#alternatives*,ChangeOfTags#aDeploymentAdds*,SqlFilterTest#pushConsumers*,OffsetsTest#resetWhileTheGroupIsOnline,QueryTest#findsBy*,AdminTest#oneMessage*,AdminTest#consumeStats*
 NewestFeatures#urgent*,NewestFeatures#liteTopicsCome*,LightQueues#oneMessage*,BatchTopicTest#pushConsumer*,CompactionTest#readFrom*'
 
 java_quick() {

@@ -199,9 +199,26 @@ static void a_master_gets_the_users_of_its_slave(void **state)
     assert_non_null(strstr(said, "crocket admin copyUser -n 'ns:9876' -f 192.0.2.2:1 -t 192.0.2.3:1"));
 }
 
+#define MEMBER(topic, filter) STR_LIT("{\"subscriptionSet\":[{\"topic\":\"" topic "\",\"subString\":\"" filter "\"}]}")
+
+static void members_are_compared_by_what_they_select(void **state)
+{
+    struct arena a = {0};
+    struct map group = {0};
+    assert_true(subscriptions_add(&group, json_parse(&a, MEMBER("T", "a || b"), NULL)));
+    assert_true(subscriptions_add(&group, json_parse(&a, MEMBER("T", "b||a"), NULL)));
+    assert_true(subscriptions_add(&group, json_parse(&a, MEMBER("U", "*"), NULL)));
+    assert_true(subscriptions_add(&group, json_parse(&a, MEMBER("U", ""), NULL)));
+    assert_false(subscriptions_add(&group, json_parse(&a, MEMBER("T", "a"), NULL)));
+    assert_false(subscriptions_add(&group, json_parse(&a, MEMBER("U", "a"), NULL)));
+    map_free(&group, NULL);
+    arena_free(&a);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(members_are_compared_by_what_they_select),
         cmocka_unit_test(defaults_are_not_worth_a_word),
         cmocka_unit_test(a_missing_part_stops_the_change),
         cmocka_unit_test(a_setting_without_effect_is_told_once),

@@ -629,9 +629,10 @@ static void consumers_with_different_subscriptions(void **state)
         {REQ_GET_CONSUMER_CONNECTION_LIST,
          .body =
              "{'connectionSet':[],'subscriptionTable':{},'subscriptionsDiffer':'topic T: a by client 1, b by client 2'}"}};
-    assert_string_equal(DOCTOR(differ),
-                        "1 the consumers of group shop have different subscriptions, so each misses messages: topic T: "
-                        "a by client 1, b by client 2: Use a separate consumer group for each subscription\n");
+    assert_string_equal(
+        DOCTOR(differ),
+        "1 the consumers of group shop have different subscriptions, so messages are held up or missed: topic T: "
+        "a by client 1, b by client 2: Use a separate consumer group for each subscription\n");
 }
 
 /* Its brokers have unregistered a moment ago. */

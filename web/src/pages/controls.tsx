@@ -71,7 +71,7 @@ export function ControlFacts(props: { of: GroupSettings }): JSX.Element {
     <>
       {base !== undefined && <p class="wrap">{t("Lane of")} <a href={link("group", { name: base })}><Name text={base} /></a>: {rule(attributes)}</p>}
       <Facts
-        names={["consume.rate", "consume.window", "handover", "handover.limit"]}
+        names={["consume.rate", "consume.window", "consume.filter.conflict", "handover", "handover.limit"]}
         now={rate === undefined ? attributes : { ...attributes, "consume.rate": rateLimit(rate) }}
         more={retryPolicy && [[t("Retry delays (seconds)"), describedPolicy(retryPolicy) + (retryPolicyForPulls ? "" : ` (${t("not for consumers that pull")})`)]]}
       />

@@ -82,6 +82,11 @@ static bool report_blocked(struct doctor *d, struct str group, const struct grou
         const struct message_queue *q = &all->blocked[i]->queue;
         const struct blocker *m = &all->blocked[i]->blocker;
         const char *queue = arena_printf(&d->client.arena, "%.*s:%d", STR_ARG(q->broker_name), q->id);
+        if (m->wanted_by.len) {
+            doctor_finds(d, TROUBLE_FILTERS_BLOCK, OF(group), OF(q->topic), OF(queue), OF(m->offset), OF(m->consumer),
+                         OF(m->wanted_by), OF(doctor_age(age, m->ms)));
+            continue;
+        }
         doctor_finds(d, m->is_repeated ? TROUBLE_CONSUMER_CRASHES : TROUBLE_QUEUE_BLOCKED, OF(group), OF(q->topic),
                      OF(queue), OF(m->id), OF(m->offset), OF(m->consumer), OF(doctor_age(age, m->ms)));
     }

@@ -274,7 +274,7 @@ static void write_queues(struct api *a, const struct rmq_progress *p)
         if (q->blocker.ms >= BLOCKED_MS) {
             jw_key(w, STR_LIT("blocked"));
             jw_object(w, JW("id", q->blocker.id), JW("offset", q->blocker.offset), JW("consumer", q->blocker.consumer),
-                      JW("ms", q->blocker.ms));
+                      JW("ms", q->blocker.ms), JW("wantedBy", q->blocker.wanted_by));
         }
         jw_ki64(w, "consumedTime", q->consumed_ms);
         jw_end_object(w);

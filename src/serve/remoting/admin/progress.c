@@ -45,6 +45,8 @@ static void write_queues(struct jw *w, const struct topic_progress *t, bool only
             jw_members(w, JW("blockedMs", q->blocker.ms), JW("blockedAt", q->blocker.offset),
                        JW("blockedBy", q->blocker.id), JW("blockedConsumer", q->blocker.consumer),
                        JW_BOOL("blockerRepeats", q->blocker.is_repeated));
+        if (q->blocker.wanted_by.len)
+            jw_kstr(w, "blockerWantedBy", q->blocker.wanted_by);
         jw_end_object(w);
     }
 }

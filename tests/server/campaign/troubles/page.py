@@ -100,6 +100,7 @@ NOT_TRIED = {
     "reads-fail": "takes reads that keep failing on a broker that works otherwise (`tests/unit/broker/test_unreadable.c`)",
     "reads-wait": "takes due messages that stay unflushed or unconfirmed (`tests/unit/broker/test_unreadable.c`)",
     "table-incomplete": "takes a table that is damaged in a part (`tests/unit/broker/test_failing_files.c`)",
+    "queue-blocked-by-filters": "takes members that differ for a minute (`tests/server/program/differing_filters.py`)",
     "handover-off": "takes a group with `handover=calm` (`tests/unit/broker/test_handover.c`)",
     "consumer-retired": "an operator has set it so (`tests/unit/broker/test_handover.c`)",
     "transactions-undecided": "takes 15 checks without a decision (`tests/server/program/undecided_transactions.py`)",
