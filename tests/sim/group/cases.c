@@ -1,4 +1,5 @@
 /* Days that once ended badly, here or elsewhere: each is lived through with some seeds. */
+#include "backlogs.h"
 #include "days.h"
 #include "elections.h"
 #include "first_reads.h"
@@ -822,6 +823,7 @@ const struct group_case group_cases[] = {
      .every_kind = true},
     {"log_expires_while_replicas_lack_the_progress", false, 2, log_expires_while_replicas_lack_the_progress,
      .every_kind = true},
+    {"backlogs_outlive_expiry_and_full_disks", true, 2, backlogs_outlive_expiry_and_full_disks, .every_kind = true},
     {"new_replica_fails_when_it_has_the_log", false, 2, new_replica_fails_when_it_has_the_log, .every_kind = true},
     {"machine_is_replaced_after_the_log_has_expired", false, 2, machine_is_replaced_after_the_log_has_expired,
      .every_kind = true},

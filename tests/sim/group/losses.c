@@ -161,7 +161,7 @@ enum { IDLE_MESSAGES = 3 };
 static void fill_idle_queue(void *unused)
 {
     struct sent sent = {.queue_offset = -1};
-    while (!request_topic("idle", &(struct topic_settings){0}))
+    while (!request_topic("idle", &(struct topic_settings){"+reserve.time", "1"}))
         fibre_wait(NULL, sim_now() + 100 * MS);
     while (sent.queue_offset < IDLE_MESSAGES - 1)
         if (!request_send("idle", STR_LIT("old"), "", false, &sent))

@@ -887,8 +887,8 @@ static void test_pop_from_a_file_that_is_being_deleted(void **state)
     expire_below(end, false);
     restart();
     much_later(302000);
-    expect_discarded(DISCARD_EXPIRED, DISCARD_POPPED, 1);
-    assert_int_equal(discarded(f.b, DISCARD_FORCED, DISCARD_POPPED), 0);
+    expect_body(RETRIES, 0, "popped");
+    expect_no_loss();
 }
 
 int main(void)
