@@ -7,9 +7,12 @@
 #include "broker/counts/own_troubles.h"
 #include "broker/ha/claims.h"
 #include "message/topic_names.h"
+#include "os/clock.h"
 #include "os/thread.h"
 
 #include <stdlib.h>
+
+enum { LOG_EVERY_MS = 60000 }; /* a refusal can last for days, and the server's log may be on the full disk */
 
 struct refused_topics *refused_topics_new(void)
 {
@@ -204,8 +207,10 @@ void refused_topics_set(void *broker, const struct refused_topic *topics, size_t
     const char *of_largest = explain_all(b, topics, n, &texts);
     bool reports = of_largest && broker_is_master(b);
     own_trouble(b, TROUBLE_TOPIC_REFUSED, reports ? of_largest : NULL);
-    if (reports)
-        LOG_LIMITED(LOG_ERROR, "broker", "%s", of_largest);
+    if (reports && clock_mono_ms() >= r->next_log_ms) {
+        LOG(LOG_ERROR, "broker", "%s", of_largest);
+        r->next_log_ms = clock_mono_ms() + LOG_EVERY_MS;
+    }
     pthread_rwlock_wrlock(&r->lock);
     struct map before = r->texts;
     r->texts = texts;

@@ -17,7 +17,8 @@
 struct refused_topics {
     atomic_bool any;
     pthread_rwlock_t lock;
-    struct map texts; /* topic -> char * */
+    struct map texts;    /* topic -> char * */
+    int64_t next_log_ms; /* only for refused_topics_set */
 };
 
 struct refused_topics *refused_topics_new(void);
