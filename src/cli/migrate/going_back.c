@@ -73,6 +73,19 @@ static int check_topics(struct migrate_findings *f, struct rmq_client *c, const 
     return 0;
 }
 
+/* The folder has the old unread messages of any topic, and does not say why it has a message. */
+static void check_folder(struct migrate_findings *f, const struct look *master, bool discards)
+{
+    int64_t bytes = kv_table_i64(&master->state, "retainedBytes");
+    if (bytes > 0)
+        finding(f, !discards,
+                discards ? "Given up by --" DISCARD_RETAINED
+                         : "Let the groups read their old messages (crocket groups). Then add --" DISCARD_RETAINED,
+                "%.*s has %lld bytes of messages whose log file is gone, and which may be unread. Java's broker "
+                "skips them",
+                STR_ARG(master->name), (long long)bytes);
+}
+
 static int check_groups(struct migrate_findings *f, struct rmq_client *c, const struct look *master, struct err *err)
 {
     struct group_config_wrapper all;
@@ -110,10 +123,14 @@ void find_losses(struct migrate_findings *f, struct rmq_client *c, const struct 
 {
     struct err why;
     check_peers(f, c, fleet);
-    for (const struct fleet_server *s = fleet->servers; s < fleet->servers + fleet->count; s++)
-        if (is_own_master(s) && (check_topics(f, c, s->look, discards, &why) || check_groups(f, c, s->look, &why)))
+    for (const struct fleet_server *s = fleet->servers; s < fleet->servers + fleet->count; s++) {
+        if (!is_own_master(s))
+            continue;
+        check_folder(f, s->look, discards);
+        if (check_topics(f, c, s->look, discards, &why) || check_groups(f, c, s->look, &why))
             finding(f, true, "Repeat the command", "it is unknown whether %.*s has retained messages or lanes: %s",
                     STR_ARG(s->look->name), why.text);
+    }
 }
 
 int give_up_retained(struct rmq_client *c, const struct fleet *fleet, struct err *err)

@@ -46,7 +46,7 @@ static void stop_sharing(struct step *t, const struct fleet_server *s, struct st
         snprintf(options, sizeof options, " --commitlog '%.*s'", STR_ARG(log));
     if (!str_blank(size) && !str_eqz(size, "6000000"))
         snprintf(options + strlen(options), sizeof options - strlen(options), " --queue-size %.*s", STR_ARG(size));
-    /* A step is printed only if nothing is promised any more, but the folder "retained" may still have files. */
+    /* A step is printed only if its master retains nothing that is wanted, but a slave may still have such files. */
     if (t->discards_retained || kv_table_i64(&s->look->state, "retainedBytes") > 0)
         snprintf(options + strlen(options), sizeof options - strlen(options), " --" DISCARD_RETAINED);
     command(t, on, " &&", "{ [ ! -e '%.*s/sharedqueues' ] || crocket store unshare%s '%.*s'; }", STR_ARG(data), options,

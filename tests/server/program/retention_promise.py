@@ -65,7 +65,7 @@ def ordered_and_static_topics_keep_it_too():
 
 
 def drain_ends_with_a_deleted_topic_and_keeps_dead_letters():
-    assert "topic %DLQ%reader until" in said("admin drain broker-a --dry-run")
+    assert "1 messages of topic %DLQ%reader" in said("admin drain broker-a --dry-run")
     command = [CROCKET, *"admin drain broker-a -t unread -w 0 --finish".split()]
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as drain:
         next(line for line in drain.stdout if "delete the topic" in line)
@@ -98,9 +98,9 @@ def going_back_keeps_the_promise():
     until(log_has_expired, 60, "the first log file expires")
     crocket(f"admin updateSubGroup -b {B} -g billing --attributes +consume.rate=5")
     crocket(f"admin updateSubGroup -b {B} -g blue --attributes +lane.of=billing,+lane.percent=5")
-    assert all(word in stops() for word in ("audit", "%DLQ%reader", "blue")), stops()
+    assert all(word in stops() for word in ("audit", "%DLQ%reader", "blue", "may be unread")), stops()
     assert "ignores consume.rate" in said("migrate --back", 1)
-    assert "audit" not in stops(OPTION) and "blue" in stops(OPTION)
+    assert "audit" not in stops(OPTION) and "unread" not in stops(OPTION) and "blue" in stops(OPTION)
     crocket("admin deleteSubGroup -c DefaultCluster -g blue --yes")
     said(f"migrate --back {OPTION}")
     assert given_up("audit") == 3
