@@ -71,7 +71,7 @@ endfunction()
 set(FAULTS cluster --built ${CMAKE_BINARY_DIR} --results=) # its clients have the sanitizer, too
 scenario_test(campaign/kinds "cluster;quick" ${CROCKET} matrix master-dies:cluster)
 scenario_test(campaign/faults cluster ${CROCKET} ${FAULTS} --fault kill --fault isolate --cycles 2 --longest-ms 2000)
-scenario_test(campaign/floods cluster ${CROCKET} floods failover)
+scenario_test(campaign/floods cluster ${CROCKET} floods failover weeks-later)
 scenario_test(campaign/matrix "cluster;core" ${RELEASE} matrix full-stop:cluster rolling-restart:cluster master-dies:acting-slave)
 scenario_test(campaign/clients "cluster;core" ${RELEASE} clients dies --rows java4,java5,spring,go,java-sdk,go-sdk,python-sdk,node,python,http) # Rust compiles for minutes
 scenario_test(releases/upgrade "releases;core" ${RELEASE} matrix --at-once 2 upgrade downgrade)

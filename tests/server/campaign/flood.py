@@ -11,6 +11,7 @@ from harness.protocols.remoting import NOT_FOUND, OFFSET_MOVED, PULL, RETRY_AT_O
 FILE = 4 << 20
 DISK = 50 * FILE  # the chart's default volume
 FILES_PER_S = 2  # more than a real disk writes
+BEHIND_FILES_PER_S = 0.25  # of a topic behind a backlog, which has to be copied before anything is freed
 MAX_OFFSET = 30
 
 
@@ -36,6 +37,10 @@ def log_start(machine: Machine, group: str) -> int:
 
 def is_full_disk(failure: Exception) -> bool:
     return "the disk is full" in str(failure)
+
+
+def is_refusal_of(topic: str, failure: Exception) -> bool:
+    return f"topic {topic} is refused" in str(failure)
 
 
 def put(client: Remoting, broker: Broker, topic: str, body: bytes, **properties: object) -> None:

@@ -3,6 +3,7 @@ queues without messages continue. A replica gets back a queue that it has lost. 
 promises. That is a finding; as master it reads them from the former master, and its consumers wait while that one is away.
 """
 
+import re
 import shutil
 from pathlib import Path
 
@@ -39,6 +40,7 @@ create_topic("table", "-c DefaultCluster -a +cleanup.policy=COMPACTION")
 for key in range(12):
     crocket(f"send table --key {key} -m {key}")
 topic_with("quiet", lines(1, 30))
+crocket("consume quiet -g reads --count 30 --timeout 60s")
 topic_with("audit", lines(1, 25), "-a +reserve.time=8760")
 topic_with("%DLQ%shop", lines(1, 25))
 topic_with("filler", lines(1, 50, 50000))
@@ -54,7 +56,7 @@ says("^b +0 +30 +30", "admin topicStatus -t quiet")
 assert has_all("audit")
 assert has_all("%DLQ%shop")
 
-# A group of two new brokers, of which the second loses a queue, and then keeps nothing.
+# A group of two new brokers, of which the second loses a queue, and then keeps nothing that is read.
 second.end()
 crocket(f"admin cleanBrokerMetadata -a {CONTROLLER} -bn b -c DefaultCluster -l")
 third = start(3)
@@ -71,6 +73,9 @@ until(Path("data4/consumequeue/lost").is_dir, 90, "the queue is back")
 await_in_sync(2, "b")
 topic_with("bills", lines(1, 25), "-a +reserve.time=8760")
 topic_with("orders", lines(1, 50, 50000))
+crocket("consume orders -g fast --count 50 --timeout 60s")
+offsets = Path("data4/config/consumerOffset.json")
+until(lambda: offsets.exists() and re.search(r'"orders@fast":\s*{\s*"?0"?:\s*50', offsets.read_text()), 90, "the replica knows that they are read")
 expire(4)
 will_say('"replica-log-shorter"', "doctor --json")
 third.end()

@@ -1,4 +1,4 @@
-"""In a flood a small topic keeps its read messages. A consumer with offsets of its own that misses those of a larger topic counts as a loss."""
+"""In a flood that is read, a small topic keeps its read messages. A consumer with offsets of its own that misses those of a larger topic counts as a loss."""
 
 import glob
 import json
@@ -41,7 +41,7 @@ for name in "prices", "orders", "clicks":
     crocket(f"create topic {name} --queues 1")
 send_and_read("prices", 800)
 send_and_read("orders", 8000)
-until(lambda: send("clicks", 1000) or min(glob.glob("data/commitlog/0*")) > f"data/commitlog/{3 << 20:020}", 120, "files go early", every=0.1)
+until(lambda: send_and_read("clicks", 1000) or min(glob.glob("data/commitlog/0*")) > f"data/commitlog/{3 << 20:020}", 120, "files go early", every=0.1)
 
 assert next_offset_of_cache("prices") == 2
 until(lambda: next_offset_of_cache("orders") > 2, 30, "the consumer is moved")

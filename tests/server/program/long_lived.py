@@ -3,6 +3,7 @@ and a bucket that is added later."""
 # label: patient
 
 import os
+import re
 import shutil
 from pathlib import Path
 
@@ -26,6 +27,7 @@ for name in "orders", "ord_purged", "short":
     east.topic(name, "-a +reserve.time=8760" * (name != "short"))
     east.send(1, 20, name)
 east.send(21, 21, options="--key old")
+east.gets(1, 20, "short", "early")
 expire(east)
 says("^0 different", east.stored("short"))
 says("^21 different, 21 in all", east.stored())
@@ -48,7 +50,8 @@ east.send(21, 25, "ord_purged")
 expire(east)
 
 crocket("store backup east backup")
-says("^retained +46 messages", lambda: crocket("store check backup").stdout)
+retained = re.search(r"^retained +(\d+) messages", crocket("store check backup").stdout, re.M)
+assert int(retained[1]) >= 46  # the others are those of the filler, which nobody has read
 run("cp", "-a", "backup", "damaged")
 part = min(file for file in Path("damaged/retained/log").rglob("*") if file.is_file())
 with part.open("r+b") as file:

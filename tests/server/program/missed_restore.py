@@ -31,6 +31,7 @@ await_in_sync(2, "b")
 for topic in "orders", "filler":
     create_topic(topic)
 crocket("send orders -q", input=lines(1, 20))
+crocket("consume orders -g shop --count 20 --timeout 60s")
 crocket("delete topic orders --yes")
 deletions = Path("data2/config/deletions")
 until(lambda: deletions.exists() and b"orders" in deletions.read_bytes(), 90, "the replica knows the deletion")

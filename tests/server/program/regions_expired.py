@@ -1,9 +1,13 @@
-"""Messages expire in the home before they are mirrored, and in the copy before they are consumed. A server deletes nothing in its first minute."""
+"""The log expires in the home before it is mirrored, and in the copy before it is consumed. That loses messages only with a topic's own
+retention, and the audit finds those. A server deletes nothing in its first minute.
+"""
 # label: patient
 
+from pathlib import Path
 
+from harness.machines import until
 from harness.regions import await_copied, east, mirror, status, west
-from harness.servers import lines, says, servers, will_say
+from harness.servers import crocket, lines, says, servers, will_say
 
 east.start()
 west.start(fileReservedTime=0, cleanResourceInterval=1000, mappedFileSizeCommitLog=1 << 20, deleteWhen=";".join(lines(0, 23, 2).split()))
@@ -25,8 +29,16 @@ mirror("--topics resets")  # without --standby, which would send the reader to e
 will_say("^8 different, 8 in all", west.stored("resets"))
 servers["mirror"].end()
 
-west.send(101, 120, "ord_gone")  # all of these expire, so no later message leads the mirror past them
+west.send(101, 120, "ord_gone")  # all of these will expire, so no later message leads the mirror past them
+west.gets(1, 20, "ord_hole")
+last = max(Path("west/commitlog").glob("0*"))
 west.send(1, 800, "ord_hole", width=4000)
+west.gets(1, 800, "ord_hole")
+until(lambda: not last.exists(), 120, "the log expires")
+assert "hole:" not in (text := status()) and "unread:" not in text, text
+
+for topic in "ord_hole", "ord_gone", "orders":
+    crocket(f"set topic {topic} --retention 1s -n {west}")
 will_say("^hole:ord_hole: the copy lacks [0-9]+ messages", status)
 will_say("^hole:ord_gone: the copy lacks 20 messages", status)
 will_say("^unread:orders: broker west has deleted the copies of [0-9]+ messages that group readers", status)

@@ -424,7 +424,7 @@ def acting_slave(east, west):
 
 
 def expiring_standby(east, west):
-    """Copies and recalls outlast their log files, and are still recognized. A server deletes nothing in its first minute."""
+    """Copies, recalls and what comes due in an outage outlast their log files. A server deletes nothing in its first minute."""
     west.end(signal.SIGTERM)
     shutil.rmtree("west")
     hours = ";".join(f"{hour:02}" for hour in range(24))
@@ -446,6 +446,10 @@ def expiring_standby(east, west):
     east.recall(later[1])
     mirror()
     east.end()
+    until(lambda: west.end_of("orders", DUE_QUEUE) >= 2, 90, "the messages come due during the outage")
+    last = max(Path("west/commitlog").glob("0*"))
+    west.send_all("filler", *["x" * 100000] * 25)
+    until(lambda: not last.exists(), 85, "that log file is deleted too")
     west.switch("--force --yes")
     gets(reader(west, "orders"), ["timed", "level"], "what has waited", then_s=2)
 

@@ -351,6 +351,7 @@ def expired_messages_are_reported():
     create("old", at=f"-b {B}", options="-r 1 -w 1")
     create("old2", "old3", at=f"-b {A}")
     send("old", (f"{n:01000}" for n in range(4000)))
+    crocket("consume old -g first --count 4000 --timeout 60s")  # only read messages expire
     process = begin("replay old --from-beginning --to old2 --rate 200 --json")
     until(lambda: read("old2"), 30, "the replay runs")
     suspend(process)

@@ -10,7 +10,7 @@ MAX_OFFSET = 30
 class Case(retry.Case):
     group_settings = dict(retryMaxTimes=0)  # the SDK cannot name a dead letter
     waits = False
-    outlives_log = True  # 14 days in a new store
+    outlives_log = True  # until they are resent or purged
     ends_as = "deadLetter"
 
     def begin(self):

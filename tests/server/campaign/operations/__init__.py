@@ -240,6 +240,7 @@ def expire_log(trial):
         patiently(lambda: admin.send("filler", "x" * 200000))
 
     def is_expired():
+        trial.cluster.tool("admin", "emptyTrash", check=False)  # it holds the file in which a deleted topic's name was used again
         for machine in trial.servers():
             for path in sorted(glob.glob(f"{machine.data}/**/commitlog/*", recursive=True)):
                 with contextlib.suppress(FileNotFoundError):

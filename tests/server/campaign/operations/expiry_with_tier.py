@@ -1,6 +1,5 @@
 """the log expires, with tiered storage; then a machine is replaced and becomes master"""
 
-from ..ledger import Must
 from . import EXPIRES, TIER, Operation, expire_log, replace
 
 
@@ -8,12 +7,9 @@ class Row(Operation):
     is_planned = False
     seconds = 20
     settings = TIER + EXPIRES
-    limit = "lite topics are not copied to tiered storage"
+    left_out = ("lite",)
+    limit = "lite topics are not copied to tiered storage, so their unread messages keep the log from expiring"
 
     def run(self, trial):
         expire_log(trial)
         replace(trial, trial.servers()[-1])
-
-    def excuse(self, kind, case):
-        for promise in case.ledger.promises.values() if kind == "lite" else ():
-            promise.must = Must.NOTHING

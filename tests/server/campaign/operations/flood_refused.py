@@ -1,6 +1,4 @@
-"""a flood fills the disk with `cleanFileForciblyEnable=false`: sends are refused until it is purged"""
-
-import time
+"""a flood fills the disk with `cleanFileForciblyEnable=false`: it is refused until it is purged"""
 
 from harness.cluster import until
 from harness.protocols import patiently
@@ -8,22 +6,10 @@ from harness.protocols import patiently
 from ..flood import stored
 from . import flood, runtime
 
-MIN_OFFSET = 31
-FULL_S = 12  # messages come due meanwhile
-
 
 class Row(flood.Row):
-    seconds = 40
     settings = ("cleanFileForciblyEnable=false",)
     drops_consumed = False
-    limit = ""
-    findings = ("disk-will-fill",)
-
-    def fill(self, trial):
-        """The master may move to a replica that has a little room left."""
-        for pause in (FULL_S, 0):
-            assert self.flood(trial, self.disk), "no send is refused"
-            time.sleep(pause)
 
     def overflow(self, trial):
         admin = trial.remoting()
@@ -32,12 +18,13 @@ class Row(flood.Row):
         until(lambda: patiently(lambda: list(admin.consume("consumed", "reader"))), 60, "a message is consumed")
         end = runtime(trial, "commitLogMaxOffset")
         self.fill(trial)
-        first = patiently(lambda: admin.at(admin.writer("flood"), MIN_OFFSET, dict(topic="flood", queueId=0)))[1]["offset"]
-        assert first == "0", f"the flood has lost {first} messages"
+        missing = self.unread["flood"] - set(stored(admin, patiently(lambda: admin.writer("flood")), "flood"))
+        assert not missing, f"the flood has lost {len(missing)} messages"
 
         trial.cluster.tool("purge", "topic", "flood")
-        until(lambda: min(self.starts(trial)) > end and not self.flood(trial, 1), 120, "the purge makes room")
+        until(lambda: not self.flood(trial, 1), 120, "the purge makes room")
         trial.wait_until_whole()
-        refusal = self.flood(trial, self.disk // 4)
+        refusal = self.flood(trial, self.disk // 3)
         assert not refusal, f"after the purge a send is refused: {refusal}"
+        assert min(self.starts(trial)) > end, "the files of the pending messages are still there"
         assert stored(admin, patiently(lambda: admin.writer("consumed")), "consumed"), "a consumed message is gone before its time"

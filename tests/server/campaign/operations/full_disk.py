@@ -9,7 +9,7 @@ class Row(Operation):
     topologies = (PEERS, SINGLE)
     seconds = 14
     needs_disks = True
-    settings = ("cleanFileForciblyEnable=false",)
+    drops_consumed = True
 
     def run(self, trial):
         disk = trial.master().disk

@@ -1,4 +1,4 @@
-"""one topic fills the small disks of three machines, and only that topic loses messages
+"""one topic fills the small disks of three machines, only that topic is refused, and no message is lost
 
 Each case has a cluster of its own, with default settings apart from the sizes of files. With --older those with the previous release are among them.
 """
@@ -18,10 +18,10 @@ from pathlib import Path
 
 from harness.cluster import MACHINES, START_S, Cluster, Machine, Setup, until
 from harness.isolation import Aborted, isolated
-from harness.protocols import FAILURES, Refused, now_ms, patiently
+from harness.protocols import FAILURES, Refused, patiently
 from harness.protocols.remoting import Broker, Remoting
 
-from ..flood import DISK, FILE, Pace, is_full_disk, log_files, log_start, put, stored
+from ..flood import BEHIND_FILES_PER_S, DISK, FILE, Pace, is_full_disk, is_refusal_of, log_files, log_start, put, stored
 from ..operations import SMALL_FILES
 from . import chosen_of, conclude, report
 
@@ -33,7 +33,9 @@ LOWEST_PERCENT = 75  # 85, less a file of each broker and a margin
 WAIT_S, WAIT_LEVEL = 540, 13  # longer than a flood, and a step of the clock that brokers accept
 WAITING_FILES_PER_S = 0.5  # storing messages anew takes seconds, however small the files are
 COMPARE_S = 15  # for a replica to fetch retained messages from a new master
-FLOOD = "clicks"
+FLOOD = "clicks"  # its group has stopped
+BUSY = "views"  # its group keeps up
+READ_EVERY = 24  # messages
 
 
 class Run:
@@ -47,6 +49,8 @@ class Run:
         self.masters: dict[str, Broker] = {}
         self.sent: dict[tuple[str, str], list[str]] = defaultdict(list)  # by topic and replica group
         self.properties: dict[str, dict[str, int]] = defaultdict(dict)  # by topic
+        self.read: dict[str, set[str]] = {BUSY: set()}  # by the topics whose groups keep up
+        self.refusals: list[str] = []  # of the flood
         self.seconds: list[float] = []  # of each send, with its retries
         self.failures: Counter[str] = Counter()
         self.usage: dict[int, list[float]] = defaultdict(list)  # of each disk, since it was nearly full
@@ -69,7 +73,7 @@ class Run:
                 machine.disk.make_in_memory(f"{size >> 20}m")
             machine.start()
         self.await_replicas()
-        for topic in topics:
+        for topic in (BUSY, *topics):
             self.cluster.tool("create", "topic", *topic.split(), "--queues", "1")
 
     def await_replicas(self) -> None:
@@ -104,14 +108,19 @@ class Run:
     # ---- producers and consumers ----
 
     def send(self, topic: str, group: str) -> None:
+        """Only a message of the flood is given up, when that topic is refused."""
+
         def attempt() -> None:
             number = next(self.numbers)
             body = f"<message {number}>"
             try:
                 put(self.client, self.master(group), topic, body.encode().ljust(BODY), UNIQ_KEY=f"{number:032}", **self.properties[topic])
             except FAILURES as failure:
+                if topic == FLOOD and is_refusal_of(FLOOD, failure):
+                    self.refusals.append(str(failure))
+                    return
                 self.masters = {}
-                self.failures["full" if is_full_disk(failure) else "other"] += 1
+                self.failures["full" if is_full_disk(failure) or is_refusal_of(topic, failure) else "other"] += 1
                 raise
             self.sent[topic, group].append(body)
 
@@ -120,15 +129,23 @@ class Run:
         self.seconds.append(time.monotonic() - began)
 
     def write(self, size: float, **shares: int) -> None:
-        """Sends so many bytes, evenly to all replica groups. shares: the messages of each topic in a round."""
+        """Offers so many bytes, evenly to all replica groups. shares: the messages of each topic in a round."""
         turns = [(topic, group) for topic, share in shares.items() for _ in range(share) for group in GROUPS]
         for _ in range(-int(-size // (BODY * len(turns)))):
-            for topic, group in turns:
+            for number, (topic, group) in enumerate(turns):
                 self.pace.wait(BODY)
                 self.send(topic, group)
+                if number % READ_EVERY == 0:
+                    self.keep_up(self.read.keys() & shares)
             for machine in self.machines:
                 if (percent := machine.disk.percent()) > NEARLY_FULL_PERCENT or self.usage[machine.number]:
                     self.usage[machine.number].append(percent)
+
+    def keep_up(self, topics: Iterable[str]) -> None:
+        for topic in topics:
+            with contextlib.suppress(*FAILURES):
+                while [self.read[topic].add(message.body.rstrip()) for message in self.client.consume(topic, f"g-{topic}")]:
+                    pass
 
     def take(self, topic: str, take: Callable[[], Iterable], taken: Iterable[str] = ()) -> None:
         """Repeats the call of a consumer until it has got all messages of the topic."""
@@ -176,14 +193,30 @@ class Run:
             time.sleep(2 if missing else 0)
         self.expect(self.wrong or not missing, f"{group} of machine {machine.number} has no copy of {len(missing)} messages")
 
-    def check(self, *whole: str, at: Iterable[int] = MACHINES, losing: Iterable[str] = (FLOOD,)) -> Counter[str]:
+    def check(self, *whole: str, at: Iterable[int] = MACHINES, losing: Iterable[str] = (BUSY,)) -> Counter[str]:
         """As the master, each of these machines has the topics whole, and the newest messages of the losing ones. Returns what is left."""
+        for topic, read in self.read.items():
+            self.take(topic, lambda topic=topic, read=read: (read.add(one.body.rstrip()) or one for one in self.client.consume(topic, f"g-{topic}")), read)
         left: Counter[str] = Counter()
         for number, group in itertools.product(at, GROUPS):
             broker = self.make_master(self.cluster[number], group)
             left.update({topic: self.check_queue(broker, topic, topic not in whole) for topic in (*whole, *losing)})
             self.check_files(self.cluster[number], group, whole)
         return left
+
+    def check_refusals(self, *words: str) -> None:
+        """The flood has been refused, in the end with these words."""
+        last = self.refusals[-1] if self.refusals else "nothing"
+        self.expect(self.refusals and all(word in last for word in words), f"the flood is refused with {last}")
+
+    def await_flood(self, is_refused: bool) -> None:
+        def has_turned(group: str) -> bool:
+            before = len(self.refusals)
+            self.send(FLOOD, group)
+            return (len(self.refusals) > before) == is_refused
+
+        for group in GROUPS:
+            until(lambda group=group: has_turned(group), START_S, f"{group} {'refuses' if is_refused else 'accepts'} the flood", every=0.5)
 
     def check_disks(self, *full: int, restarted: int = 0) -> None:
         """These machines, or all, have deleted files of each broker, in time and no more than needed."""
@@ -198,78 +231,109 @@ class Run:
         usage = list(itertools.chain(*self.usage.values()))
         low, high, times = min(usage, default=0), max(usage, default=0), sorted(self.seconds)
         self.expect(low >= LOWEST_PERCENT, f"a disk was emptied to {low:.0f} %")
-        self.expect(not self.failures["full"], f"{self.failures['full']} sends were refused for a full disk")
+        self.expect(not self.failures["full"], f"{self.failures['full']} sends of healthy topics were refused")
         p50, p99 = (times[len(times) * percent // 100] * 1000 for percent in (50, 99))
-        self.say(f"{len(times)} sends, p50 {p50:.1f} ms, p99 {p99:.1f} ms, longest {times[-1]:.2f} s, {self.failures.total()} retries; disks at {low:.0f} to {high:.0f} %")
+        self.say(f"{len(times)} sends, p50 {p50:.1f} ms, p99 {p99:.1f} ms, longest {times[-1]:.2f} s, {self.failures.total()} retries, {len(self.refusals)} refusals of the flood; disks at {low:.0f} to {high:.0f} %")
 
 
 def twice_over(run: Run) -> None:
-    """The unread messages take 23 % of a disk: five whole files without a group, and half of the other traffic."""
-    run.start(FLOOD, "archive", "orders", "audit", "payments")
+    """The flood is read. The unread messages take 23 % of a disk: five whole files without a group, and half of the other traffic."""
+    run.start("archive", "orders", "audit", "payments")
     for _ in range(6 * FILE // BODY):  # the first file also has other records
         run.send("archive", GROUPS[0])
     run.write(1, archive=1)
     run.stop_group("orders")
-    read: list[str] = []
+    run.read["payments"] = set()
     for step in range(40):
         if step == 25:
             run.cluster[1].kill()
         if step == 27:
             run.cluster[1].start()
-        run.write(2 * DISK / 0.9 / 40, clicks=36, orders=1, audit=1, payments=2)
-        patiently(lambda: read.extend(message.body.rstrip() for message in run.client.consume("payments", "billing")))
+        run.write(2 * DISK / 0.9 / 40, views=36, orders=1, audit=1, payments=2)
     run.await_replicas()
-    run.take("payments", lambda: run.client.consume("payments", "billing"), taken=read)
     run.check_disks(restarted=1)
-    run.check("archive", "orders", "audit", losing=(FLOOD, "payments"))
+    run.check("archive", "orders", "audit", losing=(BUSY, "payments"))
 
 
-def flood_once(run: Run, **more: int) -> None:
+def write_behind(run: Run, *full: int) -> None:
+    """The healthy topic goes on until these machines, or all, have had to delete files with the backlog."""
+    run.pace = Pace(files_per_s=BEHIND_FILES_PER_S)
+    machines = [run.cluster[number] for number in full or MACHINES]
+    for _ in range(DISK // FILE):
+        run.write(FILE, views=8)
+        if all(log_start(machine, group) >= DISK // 10 for machine in machines for group in GROUPS):
+            break
+    run.write(FILE, views=8)
+
+
+def flood_unread(run: Run, *full: int) -> None:
+    """The flood is refused at about 60 % of a disk."""
     run.stop_group("orders")
-    run.write(1.1 * DISK, clicks=18, orders=1, audit=1, **more)
+    run.stop_group(FLOOD)
+    run.write(0.8 * DISK, clicks=38, orders=1, audit=1)
+    run.check_refusals(f"crocket delete group g-{FLOOD} --topic {FLOOD}")
+    write_behind(run, *full)
+
+
+def flood_read(run: Run, **more: int) -> None:
+    """Most of the traffic is read, so nothing is refused."""
+    run.stop_group("orders")
+    run.stop_group(FLOOD)
+    run.write(1.1 * DISK, views=16, clicks=2, orders=1, audit=1, **more)
+    run.expect(not run.refusals, f"a small backlog is refused: {run.refusals[:1]}")
+
+
+def read_flood(run: Run) -> None:
+    """Its group gets every message that was acknowledged, and then sends resume."""
+    run.take(FLOOD, lambda: run.client.consume(FLOOD, f"g-{FLOOD}"))
+    run.await_flood(is_refused=False)
 
 
 def failover(run: Run) -> None:
     run.start(FLOOD, "orders", "audit")
-    flood_once(run)
+    flood_unread(run)
     run.check_disks()
     run.await_replicas()
     run.cluster[1].kill()
+    run.await_flood(is_refused=True)
     run.take("orders", lambda: run.client.consume("orders", "g-orders"))
-    run.check("audit", at=(2, 3))
+    run.check("audit", FLOOD, at=(2, 3))
+    read_flood(run)
 
 
 def full_replica(run: Run) -> None:
-    """Only machine 3 fills. The others lose nothing, even after it was their master."""
+    """Only machine 3 has a small disk, and it has no master. The masters refuse the flood for it, so that it stays in sync."""
     run.start(FLOOD, "orders", "audit", large=(1, 2))
     run.make_master(run.cluster[1], GROUPS[2])
-    flood_once(run)
+    flood_unread(run, 3)
     run.check_disks(3)
-    run.check("orders", "audit", at=(3,))
+    run.expect(run.cluster.is_whole(), "a replica is not in sync")
+    run.check("orders", "audit", FLOOD, at=(3,))
     time.sleep(COMPARE_S)
-    run.check("orders", "audit", FLOOD, at=(1, 2), losing=())
+    run.check("orders", "audit", FLOOD, at=(1, 2))
+    read_flood(run)
 
 
 def master_reads_replicas(run: Run) -> None:
-    """Only machine 1 fills. Its master serves the flood from the replicas, and reports no loss."""
+    """Only machine 1 fills. Its master serves the read messages that it has deleted from the replicas, and reports no loss."""
     run.start(FLOOD, "orders", "audit", large=(2, 3))
-    flood_once(run)
+    flood_read(run)
     run.check_disks(1)
-    run.take(FLOOD, lambda: run.client.consume(FLOOD, "g-clicks"))
-    run.expect("forced" not in run.cluster.tool("admin", "listDiscards", "-c", "DefaultCluster", "-t", FLOOD).stdout, "a loss is reported")
+    run.take(BUSY, lambda: run.client.consume(BUSY, "replays"))
+    run.expect("forced" not in run.cluster.tool("admin", "listDiscards", "-c", "DefaultCluster", "-t", BUSY).stdout, "a loss is reported")
 
 
 def machine_away(run: Run) -> None:
     """A machine with a full disk misses more than it has room for, and then more than the logs of the others still have."""
     run.start(FLOOD, "orders", "audit")
-    flood_once(run)
+    flood_read(run)
     for missed in (0.3, 0.9):
         run.await_replicas()
         run.cluster[3].kill()
-        run.write(missed * DISK, clicks=58, orders=1, audit=1)
+        run.write(missed * DISK, views=58, orders=1, audit=1)
         run.cluster[3].start()
-        run.write(0.1 * DISK, clicks=58, orders=1, audit=1)
-        run.check("orders", "audit", at=(3,))
+        run.write(0.1 * DISK, views=58, orders=1, audit=1)
+        run.check("orders", "audit", FLOOD, at=(3,))
     del run.usage[3]  # it has begun again
     run.check_disks(1, 2)
 
@@ -277,27 +341,31 @@ def machine_away(run: Run) -> None:
 def new_replicas(run: Run) -> None:
     """All machines get an empty disk in turn."""
     run.start(FLOOD, "orders", "audit")
-    flood_once(run)
+    flood_unread(run)
     run.check_disks()
     for machine in run.machines:
         run.await_replicas()
         former = {replica for replica in run.cluster.in_sync() if replica[2] == machine.address}
         machine.lose_data()
         until(lambda former=former: (now := run.cluster.in_sync()) and not now & former, START_S, "its former brokers leave the in-sync sets")
-        run.check("orders", "audit", at=(machine.number,))
+        run.check("orders", "audit", FLOOD, at=(machine.number,))
+    read_flood(run)
 
 
 def long_retention(run: Run, has_expired: bool) -> None:
-    """The flood has a retention of its own. The slow topic is the largest on the disk; it is in the log, or already in `retained`."""
+    """The flood has a retention of its own. So has a large topic that is read, which is in the log, or already in `retained`."""
     run.start(f"{FLOOD} --retention 7d", "ledger --retention 30d", "orders", "jobs")
     dead_letters = run.make_dead_letters("jobs")
-    run.write(0.38 * DISK, ledger=1)
+    run.read["ledger"] = set()
+    run.write(0.25 * DISK, ledger=8)
     if has_expired:
         expire_logs(run)
     run.stop_group("orders")
-    run.write(1.2 * DISK, clicks=60, orders=2, ledger=1)
+    run.write(0.55 * DISK, clicks=60, orders=1, ledger=1)
+    run.check_refusals()
+    write_behind(run)
     run.check_disks()
-    run.check("ledger", "orders", dead_letters)
+    run.check("ledger", "orders", FLOOD, dead_letters)
 
 
 def expire_logs(run: Run) -> None:
@@ -310,6 +378,26 @@ def expire_logs(run: Run) -> None:
 def clean_now(run: Run) -> None:
     for machine, port in itertools.product(run.machines, (10911, 10921, 10931)):
         machine.admin("deleteExpiredCommitLog", "-b", f"{machine.address}:{port}")
+
+
+def weeks_later(run: Run) -> None:
+    """The disks are nearly empty. After 20 days only the messages that were read have expired, and no dead letter."""
+    run.start("orders", "audit", "jobs")
+    dead_letters = run.make_dead_letters("jobs")
+    run.stop_group("orders")
+    run.write(10 * FILE, views=30, orders=1, audit=1)
+    run.keep_up([BUSY])
+    run.cluster.pass_time(20 * 86400)
+
+    def has_expired() -> bool:
+        run.cluster.tool("admin", "resumeRetention", check=False)
+        clean_now(run)
+        return all(log_start(machine, group) >= 2 * FILE for machine in run.machines for group in GROUPS)
+
+    until(has_expired, START_S, "the logs expire", every=1)
+    left = run.check("orders", "audit", dead_letters, at=(2,))
+    run.expect(left[BUSY] < len(run.read[BUSY]) / 2, f"{left[BUSY]} of {len(run.read[BUSY])} read messages have not expired")
+    run.take("orders", lambda: run.client.consume("orders", "g-orders"))
 
 
 def move_timer_wheels(run: Run) -> None:
@@ -326,7 +414,7 @@ def move_timer_wheels(run: Run) -> None:
 
 
 def waiting(run: Run, **delay: int) -> None:
-    """Other topics have timed and delayed messages, retries and pops that wait longer than the flood lasts. delay: of the flood."""
+    """Other topics have timed and delayed messages, retries and pops that wait longer than the flood lasts. It is read, or has a delay."""
     client = run.client
     run.start(FLOOD, "timed", "delayed", "retried", "popped")
     run.properties.update(clicks=delay, timed=dict(TIMER_DELAY_SEC=WAIT_S), delayed=dict(DELAY=WAIT_LEVEL))
@@ -334,13 +422,19 @@ def waiting(run: Run, **delay: int) -> None:
     move_timer_wheels(run)
     run.take("popped", lambda: client.receive("popped", "g-popped", WAIT_S))
     run.take("retried", lambda: (client.send_back(one, "g-retried", WAIT_LEVEL) or one for one in client.consume("retried", "g-retried")))
-    run.write(0.6 * DISK, clicks=60, timed=1, delayed=1)
-    run.pace = Pace(files_per_s=WAITING_FILES_PER_S)
-    run.write(1.1 * DISK, clicks=60, timed=1, delayed=1)  # what is stored anew reaches the oldest file again
+    if delay:
+        run.write(0.8 * DISK, clicks=60, timed=1, delayed=1)
+        run.check_refusals("wait for a delay")
+        write_behind(run)
+    else:
+        run.write(0.6 * DISK, views=60, timed=1, delayed=1)
+        run.pace = Pace(files_per_s=WAITING_FILES_PER_S)
+        run.write(1.1 * DISK, views=60, timed=1, delayed=1)  # what is stored anew reaches the oldest file again
     run.check_disks()
     run.await_replicas()
     run.cluster[1].kill()
     run.cluster.pass_time(WAIT_S)
+    run.take(FLOOD, lambda: client.consume(FLOOD, f"g-{FLOOD}"))
     run.take("timed", lambda: client.consume("timed", "g-timed"))
     run.take("delayed", lambda: client.consume("delayed", "g-delayed"))
     run.take("retried", lambda: client.retries("retried", "g-retried"))
@@ -348,15 +442,13 @@ def waiting(run: Run, **delay: int) -> None:
 
 
 def full_master(run: Run) -> None:
-    """Delayed messages flood the disk of machine 1, which has all masters. The replicas have room, so none is discarded."""
+    """Delayed messages flood the disk of machine 1, which has all masters. They are refused although the replicas have room."""
     run.start(FLOOD, large=(2, 3))
     run.properties.update(clicks=dict(DELAY=WAIT_LEVEL))
-    run.write(0.6 * DISK, clicks=1)
     for group in GROUPS:
         run.make_master(run.cluster[1], group)
-    run.pace = Pace(files_per_s=WAITING_FILES_PER_S)
-    run.write(0.3 * DISK, clicks=1)
-    run.expect("a replica has room" in Path(run.cluster[1].log).read_text(), "no master of machine 1 has stepped aside")
+    run.write(0.9 * DISK, clicks=1)
+    run.check_refusals("wait for a delay")
     run.expect(not run.failures["full"], f"{run.failures['full']} sends were refused for a full disk")
     written = sum(len(log_files(run.cluster[2], group)) for group in GROUPS) * FILE
     run.expect(written < 1.2 * DISK, f"the messages were stored anew, so a large disk has {written / DISK:.1f} times a small one")
@@ -365,8 +457,8 @@ def full_master(run: Run) -> None:
 
 
 def other_files(run: Run) -> None:
-    """Another program fills all disks. Sends are refused until it leaves a little room, and nothing held is lost."""
-    run.start("orders", "audit", "ledger --retention 30d", "jobs")
+    """Another program fills all disks. All sends are refused until it leaves a little room, large topics until it is gone. Nothing is lost."""
+    run.start("orders", "audit", "ledger --retention 30d", "jobs", "quiet")
     dead_letters = run.make_dead_letters("jobs")
     run.stop_group("orders")
     run.write(0.15 * DISK, orders=1, audit=1, ledger=1)
@@ -378,7 +470,7 @@ def other_files(run: Run) -> None:
 
     def is_refused() -> bool:
         try:
-            put(run.client, run.master(GROUPS[0]), "jobs", b"probe")
+            put(run.client, run.master(GROUPS[0]), "quiet", b"probe")
         except FAILURES as failure:
             run.masters = {}
             return is_full_disk(failure)
@@ -389,8 +481,11 @@ def other_files(run: Run) -> None:
         until(is_refused, 2 * START_S, "a send is refused")
         time.sleep(0.1)
     fill(87)
-    run.write(1, orders=1)
+    run.write(1, quiet=1)
     run.check("orders", "audit", "ledger", dead_letters, losing=())
+    for machine in run.machines:
+        os.remove(f"{machine.data}/other-program.log")
+    run.write(1, orders=1, audit=1, ledger=1)
 
 
 def popped_flood(run: Run) -> None:
@@ -401,12 +496,14 @@ def popped_flood(run: Run) -> None:
     run.take("popped", lambda: client.receive("popped", "g-popped", WAIT_S))
     # Brokers store the popped messages of the next 15 s of deletions anew. At the usual pace those are 60 % of the disk.
     run.pace = Pace(files_per_s=WAITING_FILES_PER_S)
-    for _ in range(100):
+    for _ in range(70):
         run.write(0.012 * DISK, clicks=25, audit=1)
         while patiently(lambda: list(client.receive(FLOOD, "stuck", 7200))):
             pass
+    run.check_refusals()
+    write_behind(run)
     run.check_disks()
-    run.check("audit", at=(2,))
+    run.check("audit", FLOOD, at=(2,))
     run.cluster.pass_time(WAIT_S)
     run.take("popped", lambda: client.receive("popped", "g-popped", WAIT_S, ahead_s=WAIT_S))
 
@@ -415,18 +512,18 @@ def mixed(run: Run) -> None:
     """Machine 3 has the previous release. Its retained parts may lack some messages, and must not replace those of the others."""
     run.cluster[3].crocket = run.options.older
     run.start(FLOOD, "orders", "audit", "ledger --retention 30d")
-    flood_once(run, ledger=1)
-    until(lambda: all(log_start(run.cluster[3], group) for group in GROUPS) or run.write(FILE, clicks=1), 3 * START_S, "all delete files")
+    flood_read(run, ledger=1)
+    until(lambda: all(log_start(run.cluster[3], group) for group in GROUPS) or run.write(FILE, views=8), 3 * START_S, "all delete files")
     run.check("ledger", at=(3,), losing=())
     time.sleep(COMPARE_S)
-    run.check("ledger", "orders", "audit", at=(1, 2))
+    run.check("ledger", "orders", "audit", FLOOD, at=(1, 2))
 
 
 def way_back(run: Run) -> None:
     """The previous release keeps what it would have kept itself. The output says what becomes of the other copies."""
     run.start(FLOOD, "orders", "audit", "jobs", "ledger --retention 30d")
     dead_letters = run.make_dead_letters("jobs")
-    flood_once(run, ledger=1)
+    flood_read(run, ledger=1)
     run.check("orders", "audit", at=(1,))
     sent = sum(len(run.sent["audit", group]) for group in GROUPS)
     for release, crocket in (("the previous release", run.options.older), ("this release again", run.options.crocket)):
@@ -447,8 +544,9 @@ CASES: dict[str, Callable[[Run], None]] = {
     "new-replicas": new_replicas,
     "long-retention": lambda run: long_retention(run, has_expired=False),
     "long-retained": lambda run: long_retention(run, has_expired=True),
+    "weeks-later": weeks_later,
     "waiting": waiting,
-    "timed-flood": lambda run: waiting(run, TIMER_DELIVER_MS=now_ms() + 86400_000),
+    "timed-flood": lambda run: waiting(run, TIMER_DELAY_SEC=WAIT_S),
     "delayed-flood": lambda run: waiting(run, DELAY=WAIT_LEVEL),
     "full-master": full_master,
     "other-files": other_files,

@@ -1,10 +1,15 @@
 """Disks that are full, slow or hang, and tiered storage that fails."""
 
+import itertools
 import os
 from collections.abc import Callable
 
 from harness.cluster import MACHINES, Cluster, Machine, Setup, run, until
+from harness.protocols import Refused, patiently
+from harness.protocols.remoting import Remoting
 
+from ..flood import DISK, Pace, is_refusal_of, put
+from ..operations import SMALL_FILES
 from .trial import DEFAULTS, Kind
 
 HANGS_MS = 20000  # for each flush: long enough to hang, and short enough for the last one to end soon after the repair
@@ -66,6 +71,28 @@ def free_disk(cluster: Cluster) -> None:
     cluster[1].disk.free()
 
 
+def flood(cluster: Cluster) -> None:
+    """A group stops after its first message, and the producer goes on until it is refused."""
+    cluster.tool("create", "topic", "clicks")
+    cluster.tool("send", "clicks", "-m", "first")
+    cluster.tool("consume", "clicks", "-g", "stats", "--count", "1", "--timeout", "60s")
+    client, size = Remoting(cluster.name_servers), 1 << 18
+    brokers, pace = patiently(lambda: client.brokers("clicks")), Pace()
+    for broker in itertools.islice(itertools.cycle(brokers), DISK // size):
+        pace.wait(size)
+        try:
+            put(client, broker, "clicks", bytes(size))
+        except Refused as refusal:
+            assert is_refusal_of("clicks", refusal), refusal
+            return
+    raise AssertionError("the flood is not refused")
+
+
+def disks_for_flood(cluster: Cluster) -> None:
+    for machine in cluster.machines.values():
+        machine.disk.make_in_memory(f"{DISK >> 20}m")
+
+
 def mount_tier(cluster: Cluster) -> None:
     os.makedirs("/run/tier", exist_ok=True)
     run("mount", "-t", "tmpfs", "-o", "size=50m", "tmpfs", "/run/tier")
@@ -112,6 +139,16 @@ KINDS = (
         free_all,
         also=(*NO_ROOM, "disk-full", "RocketMQDiskFills", "RocketMQCannotWrite", "RocketMQReplicaMissing"),  # masters may move to the last one that fills
         setup=DEFAULTS._replace(prepare=small_disks),
+    ),
+    Kind(
+        "topic-refused",
+        "the unread messages of one topic fill the disks",
+        ("topic-refused",),
+        flood,
+        "Do that, or enlarge the disk",
+        lambda cluster: cluster.tool("purge", "topic", "clicks"),
+        also=("topic-will-be-refused", "disk-will-fill", "RocketMQDiskWillFill", "disk-large-topics", "disk-deletes-expired"),
+        setup=Setup(SMALL_FILES, prepare=disks_for_flood),
     ),
     Kind(
         "disk-hangs",

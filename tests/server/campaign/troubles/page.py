@@ -55,7 +55,7 @@ NOT_TRIED = {
     "lane-waits": "takes a closed lane whose base group has no consumer (`tests/unit/service/test_lanes.c`)",
     "tier-off": "takes a log that only tiered storage has",
     "discarded-damaged": "takes a message that is damaged on all replicas (`tests/server/program/discards.py`)",
-    "discarded-forced": "takes a full disk with several files of the log",
+    "discarded-forced": "takes a full disk, and a consumer without offsets (`tests/server/program/early_deletion.py`)",
     "discarded-given-up": "takes a producer that answers 15 checks without a decision",
     "discarded-late-commit": "takes a producer that commits what it has rolled back (`tests/server/campaign/kinds/transaction.py`)",
     "discarded-refused": "takes a waiting message whose properties cannot be stored again",
