@@ -240,12 +240,12 @@ def expire_log(trial):
         patiently(lambda: admin.send("filler", "x" * 200000))
 
     def is_expired():
-        trial.cluster.tool("admin", "emptyTrash", check=False)  # it holds the file in which a deleted topic's name was used again
         for machine in trial.servers():
             for path in sorted(glob.glob(f"{machine.data}/**/commitlog/*", recursive=True)):
                 with contextlib.suppress(FileNotFoundError):
                     os.utime(path, (0, time.time() - 7200))
-            machine.admin("deleteExpiredCommitLog", "-b", f"{machine.address}:{master.split(':')[1]}")
+            for command in "emptyTrash", "deleteExpiredCommitLog":  # the trash holds a file in which a deleted topic's name was used again
+                machine.admin(command, "-b", f"{machine.address}:{master.split(':')[1]}")
         time.sleep(1)
         return runtime(trial, "commitLogMinOffset") > end
 

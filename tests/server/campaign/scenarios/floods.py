@@ -26,6 +26,7 @@ from ..operations import SMALL_FILES
 from . import chosen_of, conclude, report
 
 GROUPS = ("broker-a", "broker-b", "broker-c")
+PORTS = (10911, 10921, 10931)
 SETTINGS = (*SMALL_FILES, f"mappedFileSizeCommitLog={FILE}", "slowMasterStepsAside=false")  # other tests share the processors
 BODY = FILE // 128
 NEARLY_FULL_PERCENT = 80
@@ -376,7 +377,7 @@ def expire_logs(run: Run) -> None:
 
 
 def clean_now(run: Run) -> None:
-    for machine, port in itertools.product(run.machines, (10911, 10921, 10931)):
+    for machine, port in itertools.product(run.machines, PORTS):
         machine.admin("deleteExpiredCommitLog", "-b", f"{machine.address}:{port}")
 
 
@@ -390,7 +391,8 @@ def weeks_later(run: Run) -> None:
     run.cluster.pass_time(20 * 86400)
 
     def has_expired() -> bool:
-        run.cluster.tool("admin", "resumeRetention", check=False)
+        for machine, port in itertools.product(run.machines, PORTS):
+            machine.admin("resumeRetention", "-b", f"{machine.address}:{port}")
         clean_now(run)
         return all(log_start(machine, group) >= 2 * FILE for machine in run.machines for group in GROUPS)
 
