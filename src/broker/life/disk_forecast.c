@@ -13,6 +13,7 @@
 #include "os/fs.h"
 #include "store/around.h"
 #include "store/deletion.h"
+#include "store/retention.h"
 #include "tier/retained.h"
 
 #include <assert.h>
@@ -216,7 +217,9 @@ static void report_refusal(struct disk_forecast *f)
     for (const struct disk_forecast *other = all; other; other = other->next)
         if (other->device == f->device)
             room += other->bytes - backlogs_each_pile(other->b->backlogs, add_pile, &sums);
-    const struct pile *p = pile_refused_first(sums.items, sums.count, room - sums.bytes, &ms);
+    /* On a fuller disk the store has counted, also the waiting messages and the replicas' disks. */
+    room = min_i64(room - sums.bytes, store_room(f->b->store));
+    const struct pile *p = pile_refused_first(sums.items, sums.count, room, &ms);
     if (p) {
         buf_printf(&text, "topic %.*s ", STR_ARG(p->topic));
         add_time(&text, ms / 60000);

@@ -8,7 +8,7 @@ static const struct arg_option options[] = {
     {NULL, "messages", "N", false, "messages a second at the peak, like 5M"},
     {NULL, "per-day", "N", false, "messages a day, like 1.4T; decides the disk space"},
     {NULL, "size", "BYTES", false, "body of a message, on average (default 1K)"},
-    {NULL, "retention", "TIME", false, "how long messages are kept (default 3d)"},
+    {NULL, "retention", "TIME", false, "how long read messages are kept (default 3d)"},
     {NULL, "copies", "N", false, "replicas of each message, including the master's (default 3)"},
     {NULL, "zones", "N", false, "zones that hold the replicas; one may fail (default 3)"},
     {NULL, "groups", "N", false, "consumer groups that read each message (default 1)"},
