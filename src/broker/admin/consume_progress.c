@@ -15,6 +15,7 @@
 #include "broker/group/subscription_group.h"
 #include "broker/loop/read_hold.h"
 #include "broker/offset/consumer_offset.h"
+#include "broker/offset/offset_holdings.h"
 #include "broker/offset/queue_offset.h"
 #include "broker/topic/topic_manager.h"
 #include "message/multi_dispatch.h"
@@ -235,6 +236,7 @@ bool consume_progress(struct broker *b, const struct caller *c, const struct pro
 {
     struct measuring m = {.b = b, .a = a, .out = out, .blocker_id = args->blocker_id};
     *out = (struct group_progress){.group = args->group, .has_trends = trends_are_known(stats_trends(b->stats))};
+    out->is_deleted = offset_group_is_deleted(b->offsets, b->groups, args->group);
     for (size_t i = 0; args->topics && i < args->topic_count; i++)
         if (!caller_may(c, MAY_GET, RESOURCE_TOPIC, args->topics[i], no))
             return false;

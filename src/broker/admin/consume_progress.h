@@ -49,6 +49,7 @@ struct group_progress {
     struct str *elsewhere; /* topics of the group that are left out, because their home is another region */
     size_t elsewhere_count;
     bool has_trends;
+    bool is_deleted; /* its offsets have stayed, but hold no messages */
 };
 
 /* Selects the topics of a query. topics NULL: all topics for which the group has offsets. Topics that the group's

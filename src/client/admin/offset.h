@@ -25,6 +25,7 @@ struct rmq_progress {
     size_t count;
     double tps; /* messages delivered per second */
     struct lag_trend trend;
+    bool is_deleted;       /* from rmq_progress_at: the broker knows that, so the offsets hold no messages */
     bool lacks_trend;      /* from rmq_group_lag: a broker does not measure it, so `trend` is incomplete */
     int64_t overdue_bytes; /* from rmq_group_lag for all topics: of its unread messages beyond fileReservedTime */
     /* From rmq_group_lag in a standby: the group's topics whose home is another region, and a broker there, or NULL. */

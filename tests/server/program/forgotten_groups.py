@@ -4,11 +4,12 @@ import contextlib
 import json
 import os
 import re
+from pathlib import Path
 
 from harness.machines import until
 from harness.peers import start_cluster
 from harness.protocols.remoting import Remoting
-from harness.servers import crocket, exits, lines, output, page, printed, says, screen
+from harness.servers import crocket, exits, lines, output, page, printed, says, screen, servers
 
 PODS = [f"cache-v2-{suffix}" for suffix in ("x7k2p", "bcdfg", "9qq4z", "m2m8n", "77f0a", "t5vwx")]
 
@@ -64,11 +65,12 @@ with contextlib.closing(Remoting(os.environ["NAMESRV_ADDR"])) as member:
     assert {found["text"].split()[3] for found in findings("messages-overdue")} == {"billing", "cache-v2-live1"}
     (summary,) = findings("groups-abandoned")
     assert summary["text"].startswith("6 consumer groups with names like cache-v2-* have no members")
+    says("temporaryGroups", "doctor")
     command = re.search(r"crocket (delete group '.*' --idle) --dry-run", output("doctor"))[1].replace("'", "")
     preview = crocket(f"{command} --dry-run")
     assert set(re.findall(r"delete group (\S+)", preview.stdout)) == set(PODS) and f"group {PODS[0]} gives up 9 unread messages" in preview.stderr
     assert set(PODS) <= holders()
-    assert "group cache-v2-live1 stays: it has members" in crocket(f"{command} --with-offsets").stderr
+    assert "group cache-v2-live1 stays: it has members" in crocket(command).stderr
     assert {row["group"] for row in printed("groups")["groups"]} == {"billing", "shop", "cache-v2-live1"}
     until(lambda: not findings("groups-abandoned"), 60, "the finding ends")
     exits(1, "no group matches", "delete group nobody-* --idle")
@@ -81,8 +83,33 @@ client.join("orders", "shop")
 crocket("resend group shop")
 until(lambda: not findings("dead-letters-overdue"), 60, "they are resent")
 
+print("a service has dropped one subscription")
+with contextlib.closing(Remoting(os.environ["NAMESRV_ADDR"])) as member:
+    member.join("refunds", "billing")
+    exits(1, "subscribe to topic refunds", "delete group billing --topic refunds")
+    assert "group billing gives up 60 unread messages" in crocket("delete group billing --topic orders --dry-run").stderr
+    assert metric("crocket_consumer_overdue_bytes", '"billing".*"orders"') > 0
+    assert "group billing gives up 60 unread messages" in crocket("delete group billing --topic orders").stderr
+until(lambda: 300000 < printed("group billing")["overdueBytes"] < 320000, 60, "billing holds only the refunds")
+exits(1, "", "delete group billing --topic nothing")
+
 print("a deletion first says what it gives up")
-assert console("group/delete", '{"name": "billing", "preview": true}')["unread"] == 120
-assert "group billing gives up 120 unread messages" in crocket("delete group billing --dry-run").stderr
-assert "group billing gives up 120 unread messages" in crocket("delete group billing --with-offsets").stderr
+assert console("group/delete", '{"name": "billing", "preview": true}')["unread"] == 60
+assert "group billing gives up 60 unread messages" in crocket("delete group billing --dry-run").stderr
+assert "group billing gives up 60 unread messages" in crocket("delete group billing").stderr
 until(lambda: metric("crocket_consumer_overdue_bytes", '"billing"') == 0, 60, "no broker holds anything for it")
+exits(1, "there is no group", "delete group billing")
+
+print("offsets without a group, as older releases leave them")
+servers.stop()
+os.environ["NAMESRV_ADDR"] = "127.0.0.1:9876"
+server = servers.start("single", "server --data single", fileReservedTime=0)
+send("refunds", 30)
+server.end()
+Path("single/config/consumerOffset.json").write_text('{"offsetTable":{"refunds@gone":{0:0},"refunds@left-1a2b":{0:0}}}')
+servers.start("single", "server --data single", fileReservedTime=0)
+until(lambda: len(re.findall("group (gone|left-1a2b) holds", output("doctor"))) == 2, 60, "they hold messages")
+assert "gone" not in output("groups")
+crocket("delete group gone")
+says("deleted group left-1a2b", "delete group left-* --idle")
+until(lambda: not findings("messages-overdue"), 60, "they hold nothing")

@@ -7,10 +7,10 @@ import time
 
 from harness.machines import run, until
 from harness.protocols.remoting import Remoting
-from harness.servers import crocket, lines, page, says, servers
+from harness.servers import crocket, lines, page, printed, says, servers
 
 MB = 1 << 20
-KEYS = dict(mappedFileSizeCommitLog=MB, mappedFileSizeTimerLog=MB, mappedFileSizeConsumeQueue=60000, maxHashSlotNum=1000, maxIndexNum=10000)
+KEYS = dict(deleteCommitLogFilesInterval=0, mappedFileSizeCommitLog=MB, mappedFileSizeTimerLog=MB, mappedFileSizeConsumeQueue=60000, maxHashSlotNum=1000, maxIndexNum=10000)
 
 
 def warnings():
@@ -62,5 +62,11 @@ run("mount", "-o", "remount,size=110m", "disk")
 flood("clicks", ["shop"])
 warns_while_sending("clicks", r"will refuse topic clicks within \d+ min; group reports holds most of it: 4\d\.\d MiB")
 says(r'^crocket_trouble.*crocket delete group.*topic clicks within.*"topic-will-be-refused"', page("127.0.0.1:8080/metrics"), 10)
-crocket("delete group reports --with-offsets")
+crocket("delete group reports --topic clicks")
 until(lambda: not warnings(), 15, "the deletion ends the warning")
+
+print("unread messages still count when the log has expired")
+send("clicks", 10)
+crocket("admin updateBrokerConfig -c DefaultCluster -k fileReservedTime -v 0")
+until(lambda: crocket("admin deleteExpiredCommitLog -c DefaultCluster") and len(os.listdir("disk/data/commitlog")) < 5, 90, "the log expires")
+until(lambda: 9 * MB < printed("group shop")["overdueBytes"] < 11 * MB, 30, "the retained messages are overdue")

@@ -4,6 +4,7 @@
  */
 #include "base/size_text.h"
 #include "client/admin/doctor/doctor_int.h"
+#include "message/pending.h"
 #include "os/clock.h"
 
 #include <ctype.h>
@@ -59,7 +60,7 @@ static void add_up(struct doctor *d, enum overdue_kind kind, struct map *groups)
 
 static bool is_mirror(struct str group)
 {
-    return str_starts(group, STR_LIT("CID_RMQ_SYS_MIRROR_"));
+    return str_starts(group, STR_LIT(MIRROR_GROUP_PREFIX)) || str_eqz(group, MIRROR_LATE_GROUP);
 }
 
 /* ---- random names ---- */

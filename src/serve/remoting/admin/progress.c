@@ -110,6 +110,8 @@ static bool handle_progress(struct rem_request *rq, const void *header, struct j
         lag_trend_add(&trend, &g.topics[i].trend);
     }
     jw_kdouble(w, "consumeTps", tps);
+    if (g.is_deleted)
+        jw_kbool(w, "groupIsDeleted", true);
     if (h->whole_lag && g.has_trends)
         lag_trend_write(w, &trend);
     jw_kobject(w, "offsetTable");
