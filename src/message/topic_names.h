@@ -2,7 +2,7 @@
  * Names of system topics, and of the topics that derive from a group:
  *
  *   %RETRY%GROUP         retries of its pulls, from all topics
- *   %RETRY%GROUP_TOPIC   retries of its pops of one topic; %RETRY%GROUP+TOPIC with enableRetryTopicV2
+ *   %RETRY%GROUP+TOPIC   retries of its pops of one topic; %RETRY%GROUP_TOPIC without enableRetryTopicV2
  *   %DLQ%GROUP           its dead letters
  *
  * Groups and topics may have a '_' in their names, so the first two forms are ambiguous. Thread-safe.

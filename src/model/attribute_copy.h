@@ -13,6 +13,7 @@
  * them, except that they can remove LOCAL_UNASKED. */
 #define ATTRIBUTE_LOCAL "local."
 #define LOCAL_UNASKED   "local.unasked" /* set by older releases: broker/topic/topic_unasked.h */
+#define LOCAL_UNREAD    "local.unread"  /* broker/topic/topic_unread.h */
 
 /* Returns whether an attribute of a topic describes one broker, and so is never copied. Groups have none such. */
 bool attribute_is_local(struct str name);

@@ -27,6 +27,7 @@ static const struct attribute_rule of_topics[] = {
     {.name = EXPIRE_AFTER, .kind = ATTRIBUTE_NUMBER, .min = 1, .max = INT32_MAX},
     {.name = LOCAL_PURGED, .kind = ATTRIBUTE_TEXT},
     {.name = LOCAL_UNASKED, .kind = ATTRIBUTE_TEXT},
+    {.name = LOCAL_UNREAD, .kind = ATTRIBUTE_TEXT},
     {.name = QUEUE_PLACES, .kind = ATTRIBUTE_TEXT},
     {.name = MOVE_STEP, .kind = ATTRIBUTE_TEXT},
     {.name = LEAVING_SINCE, .kind = ATTRIBUTE_NUMBER, .min = 0, .max = INT64_MAX},

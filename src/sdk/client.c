@@ -127,6 +127,7 @@ bool crocket_set(crocket_client *c, const char *name, const char *value, const c
     pthread_mutex_lock(&c->lock);
     int rc = tls ? tls_conf_set(&c->tls, str_from(name), str_from(value), &err)
                  : conf_set(&client_conf_table, &c->conf, str_from(name), str_from(value), &err);
+    c->conf.names_start |= rc == 0 && str_eqz(str_from(name), "consumeFromWhere");
     pthread_mutex_unlock(&c->lock);
     if (rc == 0)
         return error_give(out, NULL);
@@ -183,6 +184,7 @@ static bool attach(crocket_client *c, struct client_part *p, const char *group, 
     p->group = strdup(group);
     if (p->group == NULL || conf_copy(&client_conf_table, &p->conf, &c->conf, &err))
         return fail(out, CROCKET_NO_MEMORY, TEMPORARY, "out of memory for group %s", group);
+    p->conf.names_start = c->conf.names_start;
     p->share = c->driven ? cores_keep(c->share) : cores_take(&c->conf, &c->tls, p->consumes ? group : NULL, false, out);
     if (p->share) {
         p->core = p->share->core;

@@ -12,6 +12,7 @@ enum compress_type { COMPRESS_ZLIB, COMPRESS_LZ4, COMPRESS_ZSTD };
 struct client_conf {
 #define CONF_KEYS "sdk/client_conf.def"
 #include "base/conf/conf_members.h"
+    bool names_start; /* the application has set consumeFromWhere, if only to its default */
 };
 
 extern const struct conf_table client_conf_table;

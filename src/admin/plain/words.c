@@ -86,6 +86,9 @@ const struct word *word_find(const struct vocabulary *v, struct str name)
 /* Brokers check the length. */
 int words_check_name(struct str name, struct err *err)
 {
+    struct str group, popped;
+    if (retry_topic_split_v2(name, &group, &popped) && !name_has_others(group) && !name_has_others(popped))
+        return 0;
     return name_has_others(name)
                ? err_set(err, ARGS_WRONG, "invalid name \"%.*s\": use only letters, digits, _ and -", STR_ARG(name))
                : 0;

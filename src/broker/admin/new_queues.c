@@ -1,6 +1,7 @@
 #include "broker/admin/new_queues.h"
 
 #include "base/log.h"
+#include "base/minmax.h"
 #include "broker/admin/topic_inherit.h"
 #include "broker/broker_int.h"
 #include "broker/group/subscription_group.h"
@@ -10,16 +11,26 @@
 #include "broker/offset/queue_offset.h"
 #include "broker/topic/topic_floor.h"
 #include "broker/topic/topic_unasked.h"
+#include "broker/topic/topic_unread.h"
 #include "model/attribute_copy.h"
 #include "model/mirrored.h"
 #include "model/queue_places.h"
 #include "store/deletion.h"
 #include <stdlib.h>
 
-enum { BATCH = 256, PAUSE_MIN_MS = 1000, PAUSE_MAX_MS = 30000, IDLE_MS = 600000 };
+enum { BATCH = 256, PAUSE_MIN_MS = 1000, PAUSE_MAX_MS = 30000, IDLE_MS = 600000, REPLICAS_MS = 20 };
 enum { NONE_WAIT, ASK_AGAIN };
 
+/* Topics that are about to lose the mark of topic_unread.h. */
+struct read_topics {
+    const struct topic *topics[BATCH];
+    size_t count;
+    bool is_kept;    /* their start times are saved */
+    int64_t version; /* of the tables that have these */
+};
+
 struct new_topics {
+    struct read_topics read; /* only for new_topics_step */
     pthread_mutex_t lock;
     struct topic *due; /* list by next_unsure */
     /* start_inquiry.members when the unsure topics that are not due were asked for; or NONE_WAIT, or ASK_AGAIN */
@@ -220,6 +231,9 @@ bool new_topics_begin(struct broker *b, struct arena *a, struct topic_config *ch
         }
         if (q->topics[i].config)
             topic_inherit(b, a, added[i], q->topics[i].config);
+        if (!q->topics[i].is_read && topic_may_be_unread(b->topics, added[i]->name) &&
+            !store_topic_holds_messages(b->store, added[i]->name))
+            topic_unread_add(a, added[i]);
     }
     return arena_ok(a);
 }
@@ -301,6 +315,8 @@ static bool take_starts(struct broker *b, struct topic *t, const struct topic_st
     bool any = false;
     for (const struct group_start *s = found->starts; s; s = s->next)
         any |= store_subscription_deleted_at(b->store, s->group, t->name) <= deletion && begin_late(b, t, s);
+    if (found->is_read)
+        group_start_settle(b, STR_NULL, t, CLAIM_LATER);
     if (found->config == NULL || !atomic_compare_exchange_strong(&t->arrival, &(int){TOPIC_INHERITS}, TOPIC_ADDED))
         return any;
     topic_inherit_late(b, found->config);
@@ -374,7 +390,7 @@ static void check_members(struct broker *b)
         make_all_due(b, false);
 }
 
-int64_t new_topics_step(struct broker *b)
+static int64_t ask_step(struct broker *b)
 {
     struct new_topics *all = b->new_topics;
     struct topic *topics[BATCH];
@@ -392,4 +408,42 @@ int64_t new_topics_step(struct broker *b)
         return rest;
     check_members(b);
     return 0;
+}
+
+/* ---- topics that have been read for the first time ---- */
+
+/* The start time of a first group is on the disk and on the replicas before its topic loses the mark there. A former
+ * master goes by the marks of its successor. Returns the ms until the next call. */
+static int64_t read_step(struct broker *b)
+{
+    struct read_topics *r = &b->new_topics->read;
+    if (r->count == 0) {
+        r->count = topics_take_read(b->topics, r->topics, BATCH);
+        r->is_kept = false;
+    }
+    if (r->count == 0)
+        return IDLE_MS;
+    if (broker_is_master(b) && !r->is_kept) {
+        r->is_kept = broker_keep_all(b, &(struct err){0}) == 0;
+        if (!r->is_kept)
+            return PAUSE_MIN_MS;
+        r->version = replicas_tables_changed(b->replicas);
+    }
+    if (broker_is_master(b) && r->version && !replicas_have_tables(b->replicas, r->version))
+        return REPLICAS_MS;
+    for (size_t i = 0; i < r->count; i++) {
+        if (broker_is_master(b))
+            topic_unread_remove(b->topics, r->topics[i]);
+        else
+            topic_unread_restore(r->topics[i]);
+    }
+    r->count = 0;
+    replicas_tables_changed(b->replicas);
+    return 0;
+}
+
+int64_t new_topics_step(struct broker *b)
+{
+    int64_t read_ms = read_step(b);
+    return min_i64(read_ms, ask_step(b));
 }

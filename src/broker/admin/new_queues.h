@@ -33,7 +33,7 @@ void new_topic_changed(struct topic *t, const struct topic_config *change);
 void new_topic_created(void *broker, struct topic *t);
 /* Makes all topics unsure: groups may have begun while this broker was not the master. */
 void new_topics_ask_all(struct broker *b);
-/* Asks for some unsure topics. Returns the ms until the next call. One thread. */
+/* Asks for some unsure topics, or saves that some have been read. Returns the ms until the next call. One thread. */
 int64_t new_topics_step(struct broker *b);
 
 #endif

@@ -229,6 +229,7 @@ bool offsets_set_first(struct broker *b, const struct caller *c, const struct re
     int64_t *offsets = arena_calloc(a, ((size_t)n + 1) * sizeof *offsets);
     if (offsets == NULL)
         return refuse(no, REFUSED_SYSTEM_ERROR, "out of memory for %d queues", n);
+    group_start_claim(b, args->group, t, CLAIM_LATER);
     for (int32_t id = 0; id < n; id++) {
         const struct cq *q = store_queue(b->store, args->topic, id, false);
         if (q == NULL)

@@ -52,7 +52,8 @@ static bool check_system(struct broker *b, struct str name, struct refusal *no)
 static bool check_update(struct broker *b, const struct topic_config *t, struct refusal *no)
 {
     const char *why = name_illegal(t->name, topic_name_max(t->name));
-    if (why)
+    /* Only a broker may create %RETRY%GROUP+TOPIC, but an administrator may change it. */
+    if (why && !(pop_kind_of(t->name) == POP_RETRY_V2 && topic_find(b->topics, t->name)))
         return refuse(no, REFUSED_INVALID_PARAMETER, "The specified topic %s [%.*s]", why, STR_ARG(t->name));
     if (!check_system(b, t->name, no))
         return false;

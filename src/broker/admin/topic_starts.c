@@ -6,8 +6,10 @@
 #include "broker/group/subscription_group.h"
 #include "broker/ha/kept.h"
 #include "broker/offset/consumer_offset.h"
+#include "broker/offset/group_start.h"
 #include "broker/offset/offset_holdings.h"
 #include "broker/topic/topic_manager.h"
+#include "broker/topic/topic_unread.h"
 #include "os/clock.h"
 
 enum { IN_FLIGHT_MS = 60000 }; /* by so much an age may be outdated when it arrives, as after a failover */
@@ -21,6 +23,15 @@ static void write_modes(struct broker *b, struct arena *a, struct str topic, str
     jw_end_array(w);
 }
 
+void topic_starts_settle(struct broker *b, const struct caller *c, struct str topic, const struct json *request)
+{
+    const struct json *is_first = json_get(request, "first");
+    const struct str group = json_str(request, "group");
+    const struct topic *t = is_first ? topic_find(b->topics, topic) : NULL;
+    if (t && !name_illegal(group, GROUP_NAME_MAX) && caller_has(c, MAY_UPDATE, RESOURCE_CLUSTER, STR_NULL))
+        group_start_settle(b, group, t, json_bool(request, "first", false) ? CLAIM_FIRST : CLAIM_LATER);
+}
+
 void topic_starts_write(struct broker *b, struct arena *a, struct str topic, const struct json *request, struct jw *w)
 {
     const struct topic *t = topic_find(b->topics, topic);
@@ -32,6 +43,7 @@ void topic_starts_write(struct broker *b, struct arena *a, struct str topic, con
         jw_key(w, STR_LIT("config"));
         topic_config_write(w, &config);
         jw_kbool(w, "unsure", atomic_load(&t->unsure_ms) != 0);
+        jw_kbool(w, "unread", topic_is_unread(t)); /* before the start times: group_start_settle */
         if (json_bool(request, "modes", false))
             write_modes(b, a, topic, w);
         if (str_is_null(group))

@@ -8,6 +8,8 @@
 struct broker;
 struct caller;
 
+/* Settles the claim of a group to be the topic's first, if the request has one and is another broker's. */
+void topic_starts_settle(struct broker *b, const struct caller *c, struct str topic, const struct json *request);
 /* Appends one topic of the response to this request (client/admin/group_starts.h). */
 void topic_starts_write(struct broker *b, struct arena *a, struct str topic, const struct json *request, struct jw *w);
 /* ages: {"GROUP":MS}, for how long each has been reading the topic. May block. */

@@ -9,6 +9,7 @@
 
 #include "base/log.h"
 #include "broker/broker_int.h"
+#include "message/shared_retries.h"
 #include "message/topic_names.h"
 #include <errno.h>
 #include <stdlib.h>
@@ -283,6 +284,19 @@ bool message_filter_refuse_batch(const struct message_filter *f, struct str grou
     return false;
 }
 
+static enum filter_verdict of_shared_retry(struct message_filter *f, const struct store_entry *e,
+                                           const struct msg_view *record)
+{
+    enum filter_verdict v = f->others ? among_others(f, e, record) : message_filter_wants(f, e, record);
+    if (v != FILTER_YES)
+        return v;
+    if (record == NULL)
+        return FILTER_NEED_RECORD;
+    if (f->retries == RETRIES_OF_POPS ? retry_is_of_pulls(&record->m, f->popped) : retry_is_of_pops(&record->m))
+        return FILTER_NO;
+    return FILTER_YES;
+}
+
 /* Evaluates the filter for store_get. The number of evaluation steps in one read is limited, because other connections
  * wait meanwhile; so a long expression gets fewer messages at a time than a short one. */
 enum filter_verdict message_filter_fn(void *arg, const struct store_entry *e, const struct msg_view *record)
@@ -298,6 +312,8 @@ enum filter_verdict message_filter_fn(void *arg, const struct store_entry *e, co
         return FILTER_NEED_RECORD;
     if (f->batches != BATCHES_NONE && (record->m.sys_flag & MSG_FLAG_INNER_BATCH))
         return of_batch(f, e, record);
+    if (f->retries != RETRIES_ALL)
+        return of_shared_retry(f, e, record);
     if (__builtin_expect(f->others != NULL, 0))
         return among_others(f, e, record);
     return message_filter_wants(f, e, record);

@@ -28,6 +28,9 @@ struct message_filter {
     /* A batch topic stores a batch as one record, which only Remoting pulls can deliver. */
     enum { BATCHES_NONE, BATCHES_UNPACKED, BATCHES_REFUSED } batches;
     bool met_batch; /* a read has stopped at a batch that it must neither deliver nor skip */
+    /* In a retry topic that two groups may share, the other one's records are left out (message/shared_retries.h). */
+    enum { RETRIES_ALL, RETRIES_OF_PULLS, RETRIES_OF_POPS } retries;
+    struct str popped; /* the topic of those pops */
     /* The filters of the group's running members, while they differ (client/member_filters.h); otherwise NULL. */
     struct filter_set *others;
     bool met_wanted; /* a read has stopped at a message that this filter rejects and one of those accepts */
@@ -85,7 +88,9 @@ enum filter_verdict message_filter_fn(void *arg, const struct store_entry *e, co
 /* Returns the function to pass to store_get; NULL: all messages are wanted. */
 static inline store_filter_fn message_filter_of(const struct message_filter *f)
 {
-    return message_filter_wants_all(f) && f->batches != BATCHES_REFUSED ? NULL : message_filter_fn;
+    return message_filter_wants_all(f) && f->batches != BATCHES_REFUSED && f->retries == RETRIES_ALL
+               ? NULL
+               : message_filter_fn;
 }
 
 #endif

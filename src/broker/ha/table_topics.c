@@ -6,6 +6,7 @@
 #include "broker/offset/queue_offset.h"
 #include "broker/saved/saved_table.h"
 #include "broker/topic/topic_manager.h"
+#include "broker/topic/topic_unread.h"
 #include <errno.h>
 
 static struct saved_table *saved(const struct broker *b)
@@ -89,7 +90,7 @@ static void take_config(struct broker *b, struct arena *a, const struct json *co
     if (read && str_blank(c->name))
         c->name = name;
     t->names[t->n++] = read ? c->name : name;
-    t->n_changed += read && (!topic_config_of(b->topics, c->name, a, &own) || !topic_config_eq(&own, c));
+    t->n_changed += read && (!topic_config_with_unread(b->topics, c->name, a, &own) || !topic_config_eq(&own, c));
 }
 
 static int take_end(struct broker *b, const struct taken_topics *t, struct err *err)

@@ -15,6 +15,7 @@
 #include "broker/offset/consumer_offset.h"
 #include "broker/offset/queue_offset.h"
 #include "broker/topic/topic_manager.h"
+#include "broker/topic/topic_unread.h"
 #include "message/multi_dispatch.h"
 #include "os/repeater.h"
 #include "os/thread.h"
@@ -112,7 +113,7 @@ static bool try_to_describe(struct broker *b, struct str topic, char **out)
     struct str *groups;
     size_t n = 0;
     const struct topic_queue_mapping *mapping = topic_mapping_of(b->topics, topic);
-    if (topic_config_of(b->topics, topic, &a, &config)) {
+    if (topic_config_with_unread(b->topics, topic, &a, &config)) {
         jw_begin_object(&w);
         jw_key(&w, STR_LIT("config"));
         topic_config_write(&w, &config);

@@ -16,6 +16,7 @@
 #include "broker/lane_records/lane_read.h"
 #include "broker/mirror/pending_int.h"
 #include "broker/offset/consumer_offset.h"
+#include "broker/offset/group_start.h"
 #include "broker/offset/offsets.h"
 #include "broker/pop/pop_in_flight.h"
 #include "broker/pop/pop_int.h"
@@ -355,6 +356,7 @@ static bool set_one(struct broker *b, const struct caller *c, const struct mirro
     if (*kept || (group_is_lane(b->groups, p->group) && lane_has_messages(b->lanes, p->group, p->topic)) ||
         (p->if_new && now >= 0))
         return true;
+    group_start_claim(b, p->group, t, CLAIM_LATER);
     /* A reset that no consumer has fetched, from the time when this was the home, would count after the next switch. */
     offset_drop_reset(b->offsets, p->group, p->topic, p->queue_id);
     if (role == MIRROR_COPY && !p->may_go_back) {

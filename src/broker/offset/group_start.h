@@ -3,6 +3,10 @@
  * topic, on whichever broker (decision 28). Each broker keeps that time with the group's offsets, and asks the others for
  * theirs when it needs it.
  *
+ * The first group of an unread topic (topic/topic_unread.h) gets the earliest time, and so all messages. A broker gives
+ * that time away once, when the topic ends to be unread there. A group that begins ends that state on all brokers before
+ * it looks at their times, so they all come to the same result for it.
+ *
  * Threads: any.
  */
 #ifndef CROCKET_BROKER_OFFSET_GROUP_START_H
@@ -14,6 +18,7 @@
 
 struct broker;
 struct cq;
+struct topic;
 
 /* ---- asking other brokers; times are by this broker's wall clock ---- */
 
@@ -37,14 +42,23 @@ struct topic_starts {
     size_t mode_count;
     struct str *brokers; /* that have responded, and have the topic */
     size_t broker_count;
+    bool is_unread, is_read; /* on at least one of them */
+};
+
+/* What a group that begins means for a topic that is unread. */
+enum first_claim {
+    CLAIM_NONE,  /* the topic stays unread */
+    CLAIM_FIRST, /* the group gets all its messages */
+    CLAIM_LATER, /* no group does: this one has a start of its own, or the topic has been read elsewhere */
 };
 
 struct start_inquiry {
     struct topic_starts *topics; /* without any, only the name server is asked */
     size_t count;
-    struct str group;  /* null: all groups */
-    bool is_for_added; /* the topics have just been added here: one of many brokers may respond for all */
-    int64_t away_ms;   /* brokers that have been away for longer do not count */
+    struct str group;       /* null: all groups */
+    bool is_for_added;      /* the topics have just been added here: one of many brokers may respond for all */
+    int64_t away_ms;        /* brokers that have been away for longer do not count */
+    enum first_claim claim; /* of the group, which the brokers settle before they respond */
     /* Results: */
     int64_t gap_ms;   /* since when a server is missing; 0: none is */
     struct err gap;   /* which one, and why */
@@ -62,6 +76,18 @@ void group_starts_ask(struct broker *b, struct arena *a, struct start_inquiry *q
 void group_starts_doubt_refusal(struct start_inquiry *q);
 /* Returns for how long a missing broker counts: its groups get as long to start as they would have to read a message. */
 int64_t group_starts_timeout_ms(const struct broker *b);
+
+/* ---- the first group of a topic; these do not block ---- */
+
+/* Call when a group reads or commits, and before asking for its first offset. Cheap unless the topic is unread. The first
+ * call for a group counts. t may be NULL. */
+void group_start_claim(struct broker *b, struct str group, const struct topic *t, enum first_claim claim);
+/* Ends the unread state of the topic on this broker, unless it has ended. */
+void group_start_settle(struct broker *b, struct str group, const struct topic *t, enum first_claim claim);
+/* Returns whether the group is known to be owed all messages, as a first group or after a reset to the start. */
+bool group_start_is_oldest(struct broker *b, struct str group, struct str topic);
+/* Returns whether the group's consumers do not say where they would begin, and obey when their first pull is set back. */
+bool group_start_is_unsaid(struct broker *b, struct str group, struct str topic);
 
 /* ---- first offsets ---- */
 

@@ -28,7 +28,7 @@ bool offset_answer(struct broker *b, const struct caller *c, const struct offset
         [OFFSET_WRITTEN] = QUEUE_WRITTEN,     [OFFSET_TIME_FIRST] = QUEUE_TIME_FIRST,
         [OFFSET_TIME_LAST] = QUEUE_TIME_LAST,
     };
-    const struct offset_place p = {q->group, q->topic, q->queue_id, q->may_choose_any};
+    const struct offset_place p = {q->group, q->topic, q->queue_id, q->may_choose_any, q->wish};
     *answer = 0;
     if (q->what == OFFSET_CONSUMED)
         return consumer_offset_get(b, c, &p, q->zero_if_new, answer, no);
@@ -36,6 +36,8 @@ bool offset_answer(struct broker *b, const struct caller *c, const struct offset
         return consumer_offset_update(b, c, &p, q->number, no);
     if (q->what == OFFSET_BEGIN_TIME)
         return queue_begin_time(b, c, q->topic, q->queue_id, answer, no);
+    if (q->what == OFFSET_TIME_FIRST)
+        consumer_offset_note_search(b, c, q->topic, q->queue_id);
     return queue_offset_get(b, c, q->topic, q->queue_id, places[q->what], q->number, answer, no);
 }
 

@@ -7,6 +7,7 @@
 #define CROCKET_BROKER_OFFSET_LOGIC_OFFSET_H
 
 #include "broker/access/caller.h"
+#include "broker/offset/offsets.h"
 #include "model/topic_queue_mapping.h"
 
 struct broker;
@@ -29,7 +30,8 @@ struct offset_question {
     int32_t queue_id;
     int64_t number;
     bool zero_if_new;    /* for OFFSET_CONSUMED: argument of consumer_offset_get */
-    bool may_choose_any; /* as in offset_place */
+    bool may_choose_any; /* this and the next as in offset_place */
+    enum start_wish wish;
 };
 
 /* Asks another broker for an offset in its own queue q->queue_id. */

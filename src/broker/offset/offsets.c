@@ -24,6 +24,23 @@ static bool takes_owed(struct broker *b, const struct offset_place *p)
     return !b->conf->useServerSideResetOffset;
 }
 
+static enum first_claim claim_of(struct broker *b, const struct offset_place *p)
+{
+    struct consumer_group_info info;
+    if (p->wish != WISH_UNSAID)
+        return p->wish == WISH_NAMED ? CLAIM_LATER : CLAIM_FIRST;
+    if (consumer_group_live(b->consumers, p->group, &info) && str_eqz(info.from_where, "CONSUME_FROM_TIMESTAMP"))
+        return CLAIM_LATER;
+    return CLAIM_FIRST;
+}
+
+/* Returns whether the consumer of a first group may have a start time, which shows only if it is left to choose. */
+static bool may_have_time(struct broker *b, const struct offset_place *p)
+{
+    return p->wish == WISH_UNSAID && !p->may_choose_any && group_start_is_oldest(b, p->group, p->topic) &&
+           group_start_is_unsaid(b, p->group, p->topic);
+}
+
 /* Returns where a group without an offset begins, START_PENDING, or START_ANYWHERE if the consumer may choose. If it had to
  * find the end of an empty queue itself, it would miss the messages stored until then. */
 static int64_t first_offset(struct broker *b, const struct offset_place *p)
@@ -34,10 +51,13 @@ static int64_t first_offset(struct broker *b, const struct offset_place *p)
     if (t == NULL || p->queue_id >= t->read_queues)
         return START_ANYWHERE;
     offset_note_asked(b->offsets, p->group, p->topic, p->queue_id);
+    group_start_claim(b, p->group, t, claim_of(b, p));
     if (q == NULL || min == end || queue_is_young(b, q))
         return min;
     int64_t owed = group_start_offset(b, p->group, q);
-    if (owed <= min || owed == START_ANYWHERE || takes_owed(b, p))
+    if (owed == START_PENDING || owed == START_ANYWHERE || takes_owed(b, p))
+        return owed;
+    if (owed <= min && !may_have_time(b, p))
         return owed;
     if (b->conf->useServerSideResetOffset)
         offset_limit_first(b->offsets, p->group, p->topic, p->queue_id, owed);
@@ -66,6 +86,32 @@ bool consumer_offset_get(struct broker *b, const struct caller *c, const struct 
         return refuse(no, REFUSED_SYSTEM_BUSY, "other brokers may know the group") || owned_by(no, OWNER_SEGMENTS);
     return *offset != START_ANYWHERE ||
            refuse(no, REFUSED_QUERY_NOT_FOUND, "Not found, V3_0_6_SNAPSHOT maybe this group consumer boot first");
+}
+
+static bool is_member(struct broker *b, const struct caller *c, struct str group, struct arena *a)
+{
+    struct consumer_client *members;
+    size_t n;
+    consumer_clients(b->consumers, group, a, &members, &n);
+    for (size_t i = 0; i < n; i++)
+        if (net_ref_eq(members[i].conn, c->conn))
+            return true;
+    return false;
+}
+
+void consumer_offset_note_search(struct broker *b, const struct caller *c, struct str topic, int32_t queue_id)
+{
+    struct arena a = {0};
+    struct str *groups;
+    size_t n;
+    if (!offset_any_reset(b->offsets))
+        return;
+    offset_groups_of(b->offsets, topic, &a, &groups, &n);
+    for (size_t i = 0; i < n; i++)
+        if (offset_query(b->offsets, groups[i], topic, queue_id) < 0 && group_start_is_oldest(b, groups[i], topic) &&
+            is_member(b, c, groups[i], &a))
+            offset_drop_reset(b->offsets, groups[i], topic, queue_id);
+    arena_free(&a);
 }
 
 static bool may_commit(struct broker *b, const struct caller *c, const struct offset_place *p, int64_t offset,
@@ -100,6 +146,7 @@ bool consumer_offset_update(struct broker *b, const struct caller *c, const stru
     struct cq *q = store_queue(b->store, p->topic, p->queue_id, false);
     if (lane_ignores_commit(b, p->group, q, offset))
         return true;
+    group_start_claim(b, p->group, topic_find(b->topics, p->topic), CLAIM_LATER);
     discard_before_commit(b, p->group, p->topic, p->queue_id, q, offset);
     offset_commit(b->offsets, p->group, p->topic, p->queue_id, offset);
     if (b->epochs && broker_is_slave(b)) /* it may have had this offset since it was master */

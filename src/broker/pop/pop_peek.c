@@ -3,6 +3,7 @@
 #include "broker/group/consume_check.h"
 #include "broker/offset/consumer_offset.h"
 #include "broker/pop/pop_int.h"
+#include "broker/pop/retry_owner.h"
 #include "os/host.h"
 #include "os/mapping.h"
 
@@ -80,8 +81,12 @@ static void peek_topic(struct peek *p, struct topic *t, struct pop_group *g, uin
 
 static void peek_retries(struct peek *p, struct pop_group *g, uint32_t first)
 {
-    struct pop_group *retry = g->retry[p->b->conf->enableRetryTopicV2 ? POP_RETRY_V2 : POP_RETRY_V1];
-    peek_topic(p, topic_find(p->b->topics, retry->topic), retry, first);
+    for (enum pop_kind kind = POP_RETRY_V1; kind <= POP_RETRY_V2; kind++) {
+        struct pop_group *retry = g->retry[kind];
+        /* A peek has no filter that would leave out the other group's retries. */
+        if (!p->b->conf->enableRetryTopicV2 || !retry_is_shared(p->b, retry->topic, g->group))
+            peek_topic(p, topic_find(p->b->topics, retry->topic), retry, first);
+    }
 }
 
 static void peek(struct peek *p, struct topic *t, struct pop_group *g, int32_t queue_id)

@@ -14,6 +14,7 @@
 #include "broker/saved/confirmed.h"
 #include "broker/topic/topic_manager.h"
 #include "message/pending.h"
+#include "message/shared_retries.h"
 #include "model/mirrored.h"
 #include "os/clock.h"
 #include "store/deletion.h"
@@ -110,6 +111,14 @@ static bool add_copy(struct retry_mover *m, struct former_queue *f, int64_t at, 
     return false;
 }
 
+static bool is_of_other_group(const struct retry_mover *m, const struct former_queue *f, const struct msg *message)
+{
+    struct str group = f->group->name;
+    if (str_is_null(f->topic))
+        return memchr(group.ptr, '_', group.len) && retry_is_of_pops(message);
+    return retry_is_of_pulls(message, f->topic) && retry_is_shared(m->b, cq_topic(f->queue), group);
+}
+
 /* Returns the offset behind what was copied or discarded; `at` if that has to wait. */
 static int64_t take_message(struct retry_mover *m, struct former_queue *f, int64_t at)
 {
@@ -124,7 +133,7 @@ static int64_t take_message(struct retry_mover *m, struct former_queue *f, int64
         const struct read_gap gap = {found, at, first > at ? first : at + 1, -1};
         return discard_pass_gap(m->b, f->group->name, q, &gap) ? gap.to : at;
     }
-    if (!add_copy(m, f, at, &v))
+    if (!is_of_other_group(m, f, &v.m) && !add_copy(m, f, at, &v))
         return at;
     m->messages++;
     m->bytes += v.size;

@@ -14,7 +14,8 @@
 #include "message/pop_handle.h"
 
 /* Where a group without an offset in a queue begins: at its first message or at its end. */
-enum { POP_FROM_MIN = 0, POP_FROM_MAX = 1 };
+/* With POP_FROM_NAMED_MAX, which only Crocket's clients send, a topic's first group begins at the end, too. */
+enum { POP_FROM_MIN = 0, POP_FROM_MAX = 1, POP_FROM_NAMED_MAX = 2 };
 
 enum { POP_EARLY_MS = 50 /* the answer is sent this long before the consumer stops waiting */ };
 
@@ -31,7 +32,7 @@ struct pop_args {
     /* The members below, except client_id, are ignored for notifications. */
     int32_t max_count;
     int64_t invisible_ms; /* time in which the consumer has to acknowledge the messages */
-    int32_t init_mode;    /* where a new group begins: POP_FROM_MIN or POP_FROM_MAX */
+    int32_t init_mode;    /* where a new group begins: a value POP_FROM_... */
     bool unless_pulled;   /* refuse if the group has consumers that pull */
     struct str client_id; /* for lite topics: id of the client, whose subscriptions say which lite topics to pop */
 };

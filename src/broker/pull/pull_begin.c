@@ -58,6 +58,7 @@ void pull_commit(const struct pull_op *op, int64_t offset)
     if (atomic_load_explicit(&op->group->is_lane, memory_order_relaxed) &&
         lane_ignores_commit(bl->broker, op->group->name, op->queue, offset))
         return;
+    group_start_claim(bl->broker, op->group->name, op->topic, CLAIM_LATER);
     bool was_first = offset_commit(bl->broker->offsets, op->group->name, op->topic->name, cq_id(op->queue), offset);
     if (was_first && offset_has_start_time(op->topic->name) && !group_is_system(op->group->name))
         pop_log_first_pull(bl, op->read.group, op->queue, offset);

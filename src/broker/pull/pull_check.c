@@ -286,6 +286,8 @@ bool pull_check(struct broker_loop *bl, struct net_ref conn, const struct pull_a
     }
     if (t->batch)
         filter.batches = a->cannot_unpack ? BATCHES_REFUSED : BATCHES_UNPACKED;
+    if (t->retry && retry_topic_is_of_pulls(t->name, g->name) && memchr(g->name.ptr, '_', g->name.len))
+        filter.retries = RETRIES_OF_PULLS;
     segment.face = op->face;
     *op = (struct pull_op){
         .face = segment.at ? &pull_segment_face : op->face,

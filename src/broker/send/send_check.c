@@ -21,12 +21,20 @@ bool send_check_broker(const struct broker *b, const struct topic *t, struct ref
     return true;
 }
 
+/* A dead letter is resent to %RETRY%GROUP+TOPIC, which need not exist yet. */
+static bool is_retry_of_pops(struct broker *b, struct str name)
+{
+    struct str group, popped;
+    return b->conf->enableRetryTopicV2 && retry_topic_split_v2(name, &group, &popped) &&
+           !name_illegal(group, GROUP_NAME_MAX) && name.len <= topic_name_max(name) && topic_find(b->topics, popped);
+}
+
 struct topic *send_check_topic(struct broker *b, struct topic *t, const struct send_args *a, struct refusal *no)
 {
     if (t && !t->system)
         return t;
     const char *why = name_illegal(a->topic, topic_name_max(a->topic));
-    if (why) {
+    if (why && !is_retry_of_pops(b, a->topic)) {
         refuse(no, REFUSED_INVALID_PARAMETER, "The specified topic %s [%.*s]", why, STR_ARG(a->topic));
         return NULL;
     }

@@ -4,12 +4,13 @@
  */
 #include "base/list.h"
 #include "broker/topic/topic_manager_int.h"
+#include "broker/topic/topic_unread.h"
 #include <stdlib.h>
 
 /* Topics listed, and places of the order of changes looked at, while the lock is held. */
 enum { STEP = 64, LOOKS = 4096 };
 
-static bool copy_config(struct arena *a, const struct topic_config *from, struct topic_config *to)
+static bool copy_config(struct arena *a, const struct topic_config *from, bool with_unread, struct topic_config *to)
 {
     *to = *from;
     to->name = arena_str(a, from->name);
@@ -19,21 +20,34 @@ static bool copy_config(struct arena *a, const struct topic_config *from, struct
         if (attributes == NULL)
             return false;
     }
+    to->attribute_count = 0;
     for (size_t i = 0; i < from->attribute_count; i++) {
-        attributes[i].key = arena_str(a, from->attributes[i].key);
-        attributes[i].value = arena_str(a, from->attributes[i].value);
+        const struct kv_pair *p = &from->attributes[i];
+        if (with_unread || !str_eqz(p->key, LOCAL_UNREAD))
+            attributes[to->attribute_count++] = (struct kv_pair){arena_str(a, p->key), arena_str(a, p->value)};
     }
     to->attributes = attributes;
     return to->name.ptr != NULL;
 }
 
-bool topic_config_of(struct topic_manager *m, struct str name, struct arena *a, struct topic_config *out)
+static bool config_of(struct topic_manager *m, struct str name, bool with_unread, struct arena *a,
+                      struct topic_config *out)
 {
     pthread_rwlock_rdlock(&m->file.lock);
     struct topic_entry *e = topic_entry_find(m, name);
-    bool found = e && copy_config(a, e->config, out);
+    bool found = e && copy_config(a, e->config, with_unread, out);
     pthread_rwlock_unlock(&m->file.lock);
     return found;
+}
+
+bool topic_config_of(struct topic_manager *m, struct str name, struct arena *a, struct topic_config *out)
+{
+    return config_of(m, name, false, a, out);
+}
+
+bool topic_config_with_unread(struct topic_manager *m, struct str name, struct arena *a, struct topic_config *out)
+{
+    return config_of(m, name, true, a, out);
 }
 
 /* ---- lists ---- */
@@ -71,7 +85,7 @@ static void add_topic(struct topic_list_now *l, const struct topic_entry *e)
     if (l->names)
         l->names[l->count++] = e->t.name;
     else
-        l->count += copy_config(l->arena, e->config, &l->configs[l->count]);
+        l->count += copy_config(l->arena, e->config, false, &l->configs[l->count]);
 }
 
 static bool add_some(struct topic_manager *m, struct topic_list_now *l, uint64_t *at)

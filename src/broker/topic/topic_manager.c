@@ -15,6 +15,7 @@
 
 #include "base/log.h"
 #include "broker/counts/stats.h"
+#include "broker/topic/topic_unread.h"
 #include "model/route.h"
 #include "os/thread.h"
 #include "store/store.h"
@@ -272,6 +273,7 @@ struct topic_entry *topic_entry_set(struct topic_manager *m, const struct topic_
     atomic_store(&e->t.lite_minutes, topic_lite_minutes(c));
     atomic_store(&e->t.reserve_hours, topic_reserve_hours(c));
     topic_limits_set(m, e, c);
+    topic_unread_set(e, c);
     /* Never NULL in between: event loops read it without a lock, and would accept messages for queues that have moved. */
     atomic_store(&e->t.places, places);
     atomic_store(&e->t.mirror_epoch, mirror_epoch_number(c));
@@ -299,6 +301,7 @@ void topic_entry_delete(struct topic_manager *m, struct topic_entry *e)
 {
     topic_mirror_set(m, &e->t, MIRROR_NONE);
     topic_limits_set(m, e, NULL);
+    topic_unread_set(e, NULL);
     atomic_store(&e->t.unsure_ms, 0);
     atomic_store(&e->t.deleted, true);
     change_order_delete(&m->file.order, &e->mark, e->t.name);
@@ -485,7 +488,11 @@ void topic_manager_on_created(struct topic_manager *m, void (*fn)(void *arg, str
 
 struct topic_entry *topic_entry_auto_create(struct topic_manager *m, const struct topic_config *c)
 {
-    struct topic_entry *e = topic_entry_set(m, c);
+    static const struct kv_pair unread = {STR_LIT(LOCAL_UNREAD), STR_LIT("true")};
+    struct topic_config marked = *c;
+    marked.attributes = &unread;
+    marked.attribute_count = 1;
+    struct topic_entry *e = topic_entry_set(m, topic_may_be_unread(m, c->name) ? &marked : c);
     if (e == NULL)
         return NULL;
     topic_changed(m, e->config, STR_NULL);

@@ -15,6 +15,12 @@
 
 enum { RETRY_BUCKETS = 4096 };
 
+enum topic_reading {
+    TOPIC_READ,
+    TOPIC_UNREAD,
+    TOPIC_JUST_READ, /* it still has the attribute LOCAL_UNREAD */
+};
+
 /* A topic with the members that only the manager uses. The entry of a deleted topic stays and is reused for the next
  * topic with that name. */
 struct topic_entry {
@@ -27,6 +33,9 @@ struct topic_entry {
     struct topic_entry *next_retry;   /* the same */
     struct topic_entry *next_outdated;
     struct topic_entry *next_due;
+    struct topic_entry *next_just_read;
+    atomic_int reading; /* a value of enum topic_reading */
+    bool is_in_just_read;
     bool has_due;        /* it is in the list `with_due` */
     struct list doubted; /* place in the manager's list; next is NULL if it has none */
     uint32_t listed;     /* number of the last list that has the topic; protected by `listing` */
@@ -43,6 +52,7 @@ struct topic_manager {
     struct kept_mapping *former_mappings;
     pthread_mutex_t queue_lock;            /* held while the list of a topic's consume queues is changed */
     struct topic_entry *outdated;          /* list of the outdated topics; protected by queue_lock */
+    struct topic_entry *just_read;         /* list of topics_take_read; protected by queue_lock */
     _Atomic(struct topic_entry *) limited; /* list of topic_next_limited */
     struct list doubted;                   /* topics of topic_doubt; protected by file.lock */
     struct map entries;                    /* name -> struct topic_entry */
@@ -74,7 +84,7 @@ struct topic_manager {
 struct topic_entry *topic_entry_set(struct topic_manager *m, const struct topic_config *c);
 /* Call once for the entry of a retry topic, with the write lock held. */
 void topic_index_retry(struct topic_manager *m, struct topic_entry *e);
-/* As topic_entry_set and topic_changed, for a new topic that no administrator has asked for. */
+/* As topic_entry_set and topic_changed, for a new topic that no administrator has asked for. c has no attributes. */
 struct topic_entry *topic_entry_auto_create(struct topic_manager *m, const struct topic_config *c);
 /* Finds the entry of a topic. Returns NULL if there is none or the topic is deleted. Call with the lock held. */
 struct topic_entry *topic_entry_find(const struct topic_manager *m, struct str name);
@@ -127,6 +137,9 @@ void topics_mirrored_free(struct topic_manager *m);
  * without it. */
 void topic_limits_set(struct topic_manager *m, struct topic_entry *e, const struct topic_config *c);
 void topic_floors_doubt(struct topic_manager *m, const struct topic *t);
+
+/* topic_unread.c. Call with the write lock held (c NULL: the topic is deleted). */
+void topic_unread_set(struct topic_entry *e, const struct topic_config *c);
 
 /* A value of topic.places, which is freed only with the manager (topic_attributes.c). */
 struct kept_places {

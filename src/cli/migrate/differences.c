@@ -30,6 +30,9 @@ static const struct known_difference {
      "Copy them: crocket help migration, Users",
      "Java's broker does not read the users and policies that are kept here",
      "Copy them: crocket help migration, Users"},
+    {"enableRetryTopicV2", "true", false, NULL, NULL,
+     "Java's broker delivers the waiting retries of pops only with this setting, which is not its default",
+     "Put it into the broker's file. Before RocketMQ 5.2, set it to false here and let those retries end first"},
     {"aclEnable", "true", false, "the files with accounts are used as they are, if the broker finds them",
      "Set rocketmqHome or ROCKETMQ_HOME to the folder above conf/plain_acl.yml", NULL, NULL},
 };

@@ -13,6 +13,8 @@ const struct json *rmq_group_starts(struct rmq_client *c, const char *address, c
         jw_kstr(&w, "group", q->group);
     if (q->with_modes)
         jw_kbool(&w, "modes", true);
+    if (q->begins)
+        jw_kbool(&w, "first", q->is_first);
     jw_karray(&w, "topics");
     for (size_t i = 0; i < q->count; i++)
         jw_str(&w, q->topics[i]);

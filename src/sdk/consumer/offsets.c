@@ -142,7 +142,8 @@ static void ask_saved(struct process_queue *q, call_fn *done)
     call_server(&q->calls, q->server,
                 QUESTION_OF(q->queue, REQ_QUERY_CONSUMER_OFFSET, query_consumer_offset_req, .logical = true,
                             .consumer_group = k->data.group, .topic = str_from(q->queue->topic),
-                            .queue_id = q->queue->id, .set_zero_if_not_found = true),
+                            .queue_id = q->queue->id, .set_zero_if_not_found = true,
+                            .start = str_from(k->part.conf.names_start ? "named" : "default")),
                 k->part.conf.mqClientApiTimeout, done, q);
 }
 

@@ -253,6 +253,15 @@ static struct pop_source *copy_source(const struct process_queue *q, struct serv
     return copy;
 }
 
+/* Java's brokers and older releases take every mode but the first for the end of the queue. */
+static int32_t init_mode_of(const struct client_conf *conf)
+{
+    enum { FROM_MIN, FROM_MAX, FROM_NAMED_MAX };
+    if (conf->consumeFromWhere == CONSUME_FROM_FIRST)
+        return FROM_MIN;
+    return conf->names_start ? FROM_NAMED_MAX : FROM_MAX;
+}
+
 static void send_pop(struct process_queue *q, int64_t wait_ms, call_fn *answered, call_fn *late)
 {
     const struct client_conf *conf = &q->k->part.conf;
@@ -262,8 +271,7 @@ static void send_pop(struct process_queue *q, int64_t wait_ms, call_fn *answered
                    QUESTION_OF(q->queue, REQ_POP_MESSAGE, pop_req, .consumer_group = q->k->data.group,
                                .topic = str_from(q->queue->topic), .queue_id = q->queue->id,
                                .max_msg_nums = pop_size(q), .invisible_time = conf->popInvisibleTime,
-                               .poll_time = wait_ms, .born_time = clock_wall_ms(),
-                               .init_mode = conf->consumeFromWhere == CONSUME_FROM_FIRST ? 0 : 1,
+                               .poll_time = wait_ms, .born_time = clock_wall_ms(), .init_mode = init_mode_of(conf),
                                .exp_type = q->topic->data.type, .exp = q->topic->data.expression),
                    ANSWER_MS, answered, q, late, copy_source(q, q->server));
 }

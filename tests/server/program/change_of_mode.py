@@ -9,7 +9,7 @@ from harness.protocols.remoting import Remoting
 from harness.servers import crocket, servers
 
 NAMES = name_servers()
-KEYS = dict(maxHashSlotNum=1000, maxIndexNum=100000, enableRetryTopicV2="true")
+KEYS = dict(maxHashSlotNum=1000, maxIndexNum=100000)
 BODIES = {f"order-{i}" for i in range(12)}
 http = Http(lambda: ["127.0.0.3:8282"])
 

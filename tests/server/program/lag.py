@@ -156,10 +156,10 @@ def pop_retries():
     broker = create("retries")
     consumer, _ = connect_consumer(8081, "consumer", "retries", "retries")
     pop(broker, "retries", STORED, invisible_ms=1000)
-    until(lambda: "%RETRY%retries_retries" in crocket("admin topicList").stdout, 60, "retries")
+    until(lambda: "%RETRY%retries+retries" in crocket("admin topicList").stdout, 60, "retries")
     expect("retries", "pop retries, consumer connected", STORED)
     crocket("admin updateSubGroup -c DefaultCluster -g copy")
-    crocket("admin cloneGroupOffset -s retries -d copy -t %RETRY%retries_retries")
+    crocket("admin cloneGroupOffset -s retries -d copy -t %RETRY%retries+retries")
     assert progress("-g copy") == STORED, "cloneGroupOffset has left out the retries"
     crocket("admin deleteSubGroup -c DefaultCluster -g copy -r true --yes")
     consumer.call("NotifyClientTermination", {1: {2: "retries"}})

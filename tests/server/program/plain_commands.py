@@ -309,6 +309,7 @@ def group_with_a_member():
 
 
 def groups_share_a_retry_topic():
+    crocket("admin updateBrokerConfig -c DefaultCluster -k enableRetryTopicV2 -v false")
     crocket("create topic carts --queues 1")
     await_routes("carts", 1)
     for group in "shop", "shop_carts", "shop_own":
@@ -323,6 +324,7 @@ def groups_share_a_retry_topic():
     until(lambda: "%RETRY%shop_own" in crocket("admin topicList").stdout, 60, "the group has a retry topic")
     warns("delete group shop_own", "")
     until(lambda: "%RETRY%shop_own" not in crocket("admin topicList").stdout, 60, "its retry topic is deleted")
+    crocket("admin updateBrokerConfig -c DefaultCluster -k enableRetryTopicV2 -v true")
 
 
 def two_deletions():

@@ -137,7 +137,7 @@ class Region(Remoting):
             if handle is None:
                 start = next(part.split()[2] for part in h["startOffsetInfo"].split(";") if part.startswith("0 "))
                 handle = f"{start} {h['popTime']} {h['invisibleTime']} {h['reviveQid']} 0 {self.name} 0 {record['offset']}"
-            stored_in = topic if handle.split()[4] == "0" else f"%RETRY%{group}_{topic}"
+            stored_in = topic if handle.split()[4] == "0" else f"%RETRY%{group}+{topic}"
             which = dict(consumerGroup=group, topic=stored_in, queueId=0, extraInfo=handle, offset=record["offset"])
             if not keep(record["body"]):
                 self.at(self.broker, ACK, which)
@@ -281,7 +281,7 @@ def forced(east, west):
     east.pop("orders_popped", "retrying", 1, keep=lambda body: body == "e")
     before = east.send("orders", "before", at_ms=now_ms() + 1000).body
     gets(reader(east, "orders"), [before], "a timed message")
-    until(lambda: east.offset("%RETRY%retrying_orders_popped", "retrying") is not None, 20, "a retry")
+    until(lambda: east.offset("%RETRY%retrying+orders_popped", "retrying") is not None, 20, "a retry")
     time.sleep(3)
     until(lambda: west.offset("orders", "readers") == 1 and west.offset("orders_popped", "retrying"), 20, "the offsets are handed over")
     until(lambda: west.offset("orders", "CID_RMQ_SYS_MIRROR_LATE", DUE_QUEUE) == 1, 20, "the standby drops what the home has delivered")
@@ -683,7 +683,7 @@ def retry_finished_elsewhere(east, west):
     east.pop("orders", "popping", 4, keep=lambda body: body == "b")
     west.switch()
     gets(lambda: west.pop("orders", "popping", 60), ["b"], "the pop in flight")
-    until(lambda: east.end_of("%RETRY%popping_orders", 0) == 1, 20, "the former home has its own retry")
+    until(lambda: east.end_of("%RETRY%popping+orders", 0) == 1, 20, "the former home has its own retry")
     east.switch()
     gets(lambda: east.pop("orders", "popping", 60), [], "nothing", then_s=1)
 

@@ -63,12 +63,12 @@ def a_resend_leaves_the_retries_in_the_trash():
     until(lambda: not http.take("jobs", "worker", invisible=1) and stored("%DLQ%worker") == ["dead"], 60, "there is a dead letter")
     client.send("jobs", "retried", key="retried")
     until(lambda: bool(http.take("jobs", "worker", invisible=1)), 30, "another message is popped")
-    until(lambda: "retried" in stored("%RETRY%worker_jobs"), 30, "its retry waits")
+    until(lambda: "retried" in stored("%RETRY%worker+jobs"), 30, "its retry waits")
     delete("jobs")
     refused = crocket("admin resendDeadLetters -g worker --purge", check=False)
     assert refused.returncode == 1 and "restore or create it first" in refused.stderr, refused
     crocket("admin restoreTrash -t jobs")
-    until(lambda: "retried" in stored("%RETRY%worker_jobs"), 30, "the retry is back")
+    until(lambda: "retried" in stored("%RETRY%worker+jobs"), 30, "the retry is back")
     assert stored("%DLQ%worker") == ["dead"]
     until(lambda: bool(list(http.consume("jobs", "worker"))), 30, "the group gets it")
     until(lambda: "consumed" in crocket("where retried -t jobs").stdout, 15, "where knows that no retry is lost")

@@ -97,6 +97,7 @@ for topic in "sent", "added":
 
 # After the purge, consumers choose where they begin.
 begin("away")
+receive("a", "away", "consumer=shop")  # so that the others are later groups
 add_and_send("away")
 crocket("admin purgeTopic -t away")
 send("away")

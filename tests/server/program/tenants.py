@@ -34,7 +34,7 @@ def test():
     sweep.console(CONSOLE)
     controls_end()
     cases.undecided_transactions(bank, judge, sdks)
-    derived = [f"%RETRY%{shop.group}", f"%RETRY%{shop.group}_{shop.topic}", f"%DLQ%{shop.group}", shop.light, shop.lite]
+    derived = [f"%RETRY%{shop.group}", f"%RETRY%{shop.group}+{shop.topic}", f"%DLQ%{shop.group}", shop.light, shop.lite]
     judge.search("in the end", [shop.topic, shop.chats, *derived])
     servers.check()
     return sweep.count, judge.failures

@@ -136,7 +136,7 @@ def own_retries(shop, bank, judge):
     (status,) = Grpc(PORTS["master"][1], "own").call("ForwardMessageToDeadLetterQueue", {1: {2: group}, 2: {2: topic}, 3: handle})
     if http2.field(status, 1, 1) != 20000:
         judge.fail("the retry of a pop", f"cannot become a dead letter: {status}")
-    own.ask(ACK, {"consumerGroup": group, "topic": f"%RETRY%{group}_{topic}", "queueId": 0, "extraInfo": handle, "offset": 0})
+    own.ask(ACK, {"consumerGroup": group, "topic": f"%RETRY%{group}+{topic}", "queueId": 0, "extraInfo": handle, "offset": 0})
 
 
 CASES = (

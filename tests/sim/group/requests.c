@@ -481,7 +481,8 @@ static struct request *ack_of(const struct request *pop, const struct pop_result
                               uint32_t i)
 {
     char retries[80];
-    snprintf(retries, sizeof retries, "%%RETRY%%%s_%s", pop->group.ptr, pop->topic.ptr);
+    snprintf(retries, sizeof retries, "%%RETRY%%%s%c%s", pop->group.ptr, f->kind == POP_RETRY_V2 ? '+' : '_',
+             pop->topic.ptr);
     struct request *r = request(pop->group.ptr, f->kind == POP_NORMAL ? pop->topic.ptr : retries);
     r->popped = (struct popped_message){
         {r->topic, r->group, STR_LIT("broker-a"), f->queue_id, f->start_offset, result->pop_time},

@@ -242,7 +242,7 @@ static void test_pops_in_flight_are_not_revived(void **state)
     clock_forward(70000);
     AWAIT(discarded(f.b, DISCARD_EXPIRED, DISCARD_POPPED) == 2);
     assert_int_equal(discarded(f.b, DISCARD_EXPIRED, DISCARD_POPPED), 2);
-    assert_int_equal(count("%RETRY%G_T", 0), 0);
+    assert_int_equal(count("%RETRY%G+T", 0), 0);
 }
 
 static void test_a_purge_leaves_the_retry_of_a_pop(void **state)
@@ -258,9 +258,9 @@ static void test_a_purge_leaves_the_retry_of_a_pop(void **state)
     purge();
     assert_int_equal(json_i64(c->json, "retries", -1), 1);
     clock_forward(70000);
-    AWAIT(discarded(f.b, DISCARD_EXPIRED, DISCARD_POPPED) == 2 && count("%RETRY%G_T", 0) == 1);
+    AWAIT(discarded(f.b, DISCARD_EXPIRED, DISCARD_POPPED) == 2 && count("%RETRY%G+T", 0) == 1);
     assert_int_equal(discarded(f.b, DISCARD_EXPIRED, DISCARD_POPPED), 2);
-    assert_int_equal(count("%RETRY%G_T", 0), 1);
+    assert_int_equal(count("%RETRY%G+T", 0), 1);
 }
 
 static void test_a_purged_message_does_not_block_an_ordered_queue(void **state)
@@ -300,7 +300,7 @@ static void test_what_came_due_in_the_trash_comes_back(void **state)
     assert_int_equal(ASK(c, REQ_RESTORE_TOPIC, "id", items[0].id), RESP_SUCCESS);
     assert_int_equal(json_i64(c->json, "discarded", -1), 0);
     free(items);
-    assert_true(count("%RETRY%G_T", 0) >= 2); /* twice, if the pops were not passed yet */
+    assert_true(count("%RETRY%G+T", 0) >= 2); /* twice, if the pops were not passed yet */
     clock_forward(11000);
     AWAIT(count("T", 0) == 4);
     assert_int_equal(count("T", 0), 4);

@@ -149,13 +149,13 @@ static void test_comes_back(void **state)
     assert_true(str_eqz(v.m.topic, "T"));
     assert_true(str_starts(msg_property(v.m.properties, STR_LIT("POP_CK")), STR_LIT("0 ")));
     assert_false(str_is_null(msg_property(v.m.properties, STR_LIT("1ST_POP_TIME"))));
-    expect_field(c, "msgOffsetInfo", "1 0 0");
+    expect_field(c, "msgOffsetInfo", "2 0 0");
     /* and a second time, then acknowledged for good */
     assert_int_equal(pop_again("T", "G", "2", "300", 300), RESP_SUCCESS);
     assert_int_equal(messages(c, &v), 1);
     assert_int_equal(v.m.reconsume_times, 2);
-    handle_of(handle, sizeof handle, "1", "1", "1");
-    assert_int_equal(ack("%RETRY%G_T", "G", "0", "1", handle), RESP_SUCCESS);
+    handle_of(handle, sizeof handle, "2", "1", "1");
+    assert_int_equal(ack("%RETRY%G+T", "G", "0", "1", handle), RESP_SUCCESS);
     clock_forward(2500);
     assert_int_equal(pop("T", "G", "2", "300", "200"), RESP_POLLING_TIMEOUT);
 }
@@ -343,10 +343,11 @@ static int setup_old_queues(void **state)
     return 0;
 }
 
+/* With this mode the topic's first group begins at the end, too. */
 static int32_t pop_from_end(const char *topic, const char *order)
 {
     return ASK(c, REQ_POP_MESSAGE, "consumerGroup", "G", "topic", topic, "queueId", "-1", "maxMsgNums", "8",
-               "invisibleTime", "60000", "pollTime", "0", "bornTime", "0", "initMode", "1", "order", order, "attemptId",
+               "invisibleTime", "60000", "pollTime", "0", "bornTime", "0", "initMode", "2", "order", order, "attemptId",
                "a");
 }
 

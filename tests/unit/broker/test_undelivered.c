@@ -115,7 +115,7 @@ static int32_t pop(const char *invisible_ms)
                "TAG", "order", "false");
 }
 
-#define RETRIES "%RETRY%G_P"
+#define RETRIES "%RETRY%G+P"
 
 static void expect_body(const char *topic, int64_t offset, const char *body)
 {

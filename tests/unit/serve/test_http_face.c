@@ -285,6 +285,7 @@ static void a_new_group_begins_at_all_brokers(void **state)
 {
     set_young_queues(false);
     create("Aged", A, "1");
+    assert_null(receive(A, "Aged", "first"));
     for (int server = A; server <= PROXY; server++) {
         const char *group = TEXT("new%d&order=%s", server, server == B ? "true" : "false");
         for (int i = 0; i < 4; i++)

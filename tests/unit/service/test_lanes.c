@@ -435,7 +435,7 @@ static void pulled_messages_reach_a_base_group_that_pops(void **state)
     AWAIT(bare_count("%RETRY%blue", 0) == 1);
     size_t length = 0;
     AWAIT((length += strlen(pop_for("base", 9000))) >= strlen("failed unread "));
-    assert_int_equal(bare_count("%RETRY%base_T", 0), 2);
+    assert_int_equal(bare_count("%RETRY%base+T", 0), 2);
 }
 
 static void a_base_group_that_pulled_may_come_back_with_pops(void **state)
@@ -474,14 +474,14 @@ static void what_was_handed_over_follows_a_change_between_pulls_and_pops(void **
     AWAIT(*pop_for("base", 20));
     assert_string_equal(got.bodies, "b ");
     pass_seconds(22);
-    AWAIT(bare_count("%RETRY%base_T", 0) == 2);
+    AWAIT(bare_count("%RETRY%base+T", 0) == 2);
     AWAIT(offset_of("base", "%RETRY%base") == 1); /* until the copy is confirmed, a pull gets the original */
     start_base();
     AWAIT((clock_forward(10), *handed_over()));
     assert_string_equal(got.bodies, "b ");
     assert_string_equal(got.retry_topic, "T");
     assert_int_equal(bare_count("%RETRY%base", 0), 2);
-    AWAIT(offset_of("base", "%RETRY%base_T") == 2);
+    AWAIT(offset_of("base", "%RETRY%base+T") == 2);
     assert_string_equal(pop_for("base", 9000), "");
 }
 
@@ -550,7 +550,7 @@ static void a_narrower_subscription_does_not_pass_retries(void **state)
     assert_string_equal(pop_for("blue", 20), "a ");
     assert_string_equal(consume("base"), "");
     pass_seconds(22);
-    AWAIT(bare_count("%RETRY%blue_T", 0) == 1);
+    AWAIT(bare_count("%RETRY%blue+T", 0) == 1);
     assert_string_equal(pop_tags("blue", 20, "B"), "");
     settle();
     assert_string_equal(handed_over(), "a ");

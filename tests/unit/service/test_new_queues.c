@@ -87,16 +87,23 @@ static bool update(struct str topic, const char *key, const char *value)
 }
 
 /* Messages 1 to 3 are 3 to 1 hours old. The purge makes the queue one in which new consumers choose where they begin. */
-static void add_topic(void)
+static void fill_topic(void)
 {
     struct purge_counts counts;
-    assert_true(update(T, NULL, NULL));
     bare_put(bare_topic("T"), "purged", "");
     assert_true(topic_purge(bare.b, &bare_caller, &(struct purge_order){.topic = T}, false, &counts, &no));
     for (int i = 0; i < 3; i++) {
         bare_put(bare_topic("T"), "kept", "");
         pass(HOUR_MS);
     }
+}
+
+/* The topic has had its first group. */
+static void add_topic(void)
+{
+    assert_true(update(T, NULL, NULL));
+    group_start_settle(bare.b, STR_NULL, bare_topic("T"), CLAIM_LATER);
+    fill_topic();
 }
 
 static int setup(void **state)
@@ -143,6 +150,21 @@ static void a_group_gets_what_was_stored_since_it_began_elsewhere(void **state)
     other.shop.ms = 0;
     assert_true(groups_remove(bare.b, &bare_caller, &SHOP, 1, true, &no));
     assert_int_equal(begin_of("shop", 4), 4);
+}
+
+static void the_first_group_gets_all_messages_also_while_a_broker_is_missing(void **state)
+{
+    assert_true(update(T, NULL, NULL));
+    fill_topic();
+    restart();
+    other.left_ms = ago(1);
+    assert_int_equal(begin_of("first", 4), 1);
+    other.left_ms = 0;
+    pass(MINUTE_MS);
+    restart();
+    pass(MINUTE_MS);
+    assert_int_equal(begin_of("later", 4), 4);
+    assert_int_equal(begin_of("first", 4), 1);
 }
 
 struct lite_pull {
@@ -426,6 +448,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_group_gets_what_was_stored_since_it_began_elsewhere),
+        TEST(the_first_group_gets_all_messages_also_while_a_broker_is_missing),
         TEST(a_first_pull_is_set_back_after_a_restart_too),
         TEST(the_first_offset_of_a_pull_comes_from_the_log),
         TEST(a_lite_consumer_begins_in_a_queue_that_was_never_written),

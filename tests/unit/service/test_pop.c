@@ -178,10 +178,11 @@ static void ack_two(struct broker_loop *bl, void *arg)
 /* The message at `offset` of the pop's first queue. */
 static struct acker acker(const struct popper *p, int64_t offset)
 {
+    static const char *const topics[] = {"T", "%RETRY%G_T", "%RETRY%G+T"};
     return (struct acker){.m = {
                               .key =
                                   {
-                                      .topic = p->first.kind == POP_NORMAL ? STR_LIT("T") : STR_LIT("%RETRY%G_T"),
+                                      .topic = str_from(topics[p->first.kind]),
                                       .group = STR_LIT("G"),
                                       .broker_name = str_from(bare.conf.brokerName),
                                       .queue_id = p->first.queue_id,
@@ -310,7 +311,7 @@ static void what_is_not_acknowledged_comes_back(void **state)
     expect_done(&others, ack_two);
     struct popper again = pop_later();
     assert_string_equal(again.bodies, "two ");
-    assert_int_equal(again.first.kind, POP_RETRY_V1);
+    assert_int_equal(again.first.kind, POP_RETRY_V2);
     struct acker last = acker(&again, again.offset);
     expect_done(&last, ack);
 }
@@ -939,10 +940,10 @@ static void expect_retries_by_priority(const char *retries)
 
 static void a_retry_keeps_its_priority(void **state)
 {
-    expect_retries_by_priority("%RETRY%G_T");
-    bare_stop();
-    bare_start((const char *const[]){"enableRetryTopicV2", "true", NULL});
     expect_retries_by_priority("%RETRY%G+T");
+    bare_stop();
+    bare_start((const char *const[]){"enableRetryTopicV2", "false", NULL});
+    expect_retries_by_priority("%RETRY%G_T");
 }
 
 static void a_pop_takes_nothing_after_its_consumer_has_signed_off(void **state)

@@ -3,6 +3,7 @@
 #include "broker/admin/unread_queues.h"
 #include "broker/client/clients.h"
 #include "broker/offset/consumer_offset.h"
+#include "broker/offset/group_start.h"
 #include "broker/offset/offsets.h"
 #include "broker/pull/pull.h"
 #include "store/queue/consumequeue.h"
@@ -191,6 +192,8 @@ static void a_new_queue_is_still_new_after_a_restart(void **state)
     bare_close();
     is_small = true; /* the store reads it once */
     bare_open();
+    group_start_settle(bare.b, STR_NULL, bare_topic("T"), CLAIM_LATER); /* a first group would begin at 0 anyway */
+    group_start_settle(bare.b, STR_NULL, bare_topic("Old"), CLAIM_LATER);
     int64_t young = begin_of(T), old = begin_of(STR_LIT("Old"));
     is_small = false;
     assert_int_equal(young, 0);

@@ -172,6 +172,7 @@ static void restart(void)
 
 static void messages_in_flight_reach_those_who_pull(void **state)
 {
+    bare.conf.enableRetryTopicV2 = false;
     leave_in_flight("T", "first");
     settle();
     bare.conf.enableRetryTopicV2 = true;
@@ -238,6 +239,18 @@ static void the_retries_of_a_group_with_a_longer_name_stay(void **state)
     pull("T");
     settle();
     assert_int_equal(bare_count(RETRIES, 0), 0);
+}
+
+static void only_its_own_retries_move_out_of_a_shared_topic(void **state)
+{
+    assert_non_null(group_find(bare.b->groups, STR_LIT("G_T")));
+    bare_put(bare_topic("%RETRY%G_T"), "of G_T", "RETRY_TOPIC\1U\2");
+    bare_put(bare_topic("%RETRY%G_T"), "own", "1ST_POP_TIME\0011\2");
+    offset_commit(bare.b->offsets, G, STR_LIT("%RETRY%G_T"), 0, 0);
+    join("T");
+    pull("T");
+    settle();
+    assert_string_equal(pull(RETRIES), "own:0:T ");
 }
 
 /* As after a switch of regions, which hands retries over to a broker where the group has never popped. */
@@ -311,7 +324,7 @@ static void what_was_moved_moves_back(void **state)
     bare_topic("T");
     POP("T");
     settle();
-    assert_int_equal(bare_count("%RETRY%G_U", 0), 1);
+    assert_int_equal(bare_count("%RETRY%G+U", 0), 1);
     join("U");
     settle();
     assert_string_equal(pull(RETRIES), "m:1:U ");
@@ -365,6 +378,7 @@ int main(void)
         TEST(retries_stay_with_those_who_still_pop),
         TEST(members_that_read_no_retries_are_a_finding),
         TEST(the_retries_of_a_group_with_a_longer_name_stay),
+        TEST(only_its_own_retries_move_out_of_a_shared_topic),
         TEST(retries_without_an_offset_move_too),
         TEST(an_ordered_group_goes_on_with_what_was_in_flight),
         TEST(retries_reach_the_pops_of_their_topic),

@@ -211,8 +211,10 @@ static bool write_group_starts(struct rem_request *rq, const void *header, struc
         return false;
     jw_ki64(w, "now", clock_wall_ms());
     jw_karray(w, "topics");
-    JSON_EACH(topic, json_get(body, "topics"))
+    JSON_EACH(topic, json_get(body, "topics")) {
+        topic_starts_settle(face_of(rq)->broker, CALLER(rq), json_text(topic), body);
         topic_starts_write(face_of(rq)->broker, rq->arena, json_text(topic), body, w);
+    }
     jw_end_array(w);
     return arena_ok(rq->arena) || refuse(no, REFUSED_SYSTEM_ERROR, "out of memory for the groups of the topics");
 }

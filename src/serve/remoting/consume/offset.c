@@ -42,6 +42,13 @@ static void answer_offset(struct rem_request *rq, const struct offset_question *
 
 /* ---- offsets of consumer groups ---- */
 
+static enum start_wish wish_of(struct str start)
+{
+    if (str_eqz(start, "named"))
+        return WISH_NAMED;
+    return str_eqz(start, "default") ? WISH_DEFAULT : WISH_UNSAID;
+}
+
 static void handle_query(struct rem_request *rq, const void *header)
 {
     const struct query_consumer_offset_req *h = header;
@@ -49,7 +56,8 @@ static void handle_query(struct rem_request *rq, const void *header)
                                       .group = h->consumer_group,
                                       .topic = h->topic,
                                       .queue_id = h->queue_id,
-                                      .zero_if_new = h->set_zero_if_not_found};
+                                      .zero_if_new = h->set_zero_if_not_found,
+                                      .wish = wish_of(h->start)};
     answer_offset(rq, &q, h->logical);
 }
 

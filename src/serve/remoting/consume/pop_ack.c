@@ -58,6 +58,15 @@ static void refuse_ack(struct rem_pop_ack *a, const struct refusal *no)
     free(a);
 }
 
+/* Java's clients before 5.2 do not know %RETRY%GROUP+TOPIC, and name the popped topic for its messages. */
+static struct str topic_of(struct rem_request *rq, const struct ack_req *h, const struct pop_handle *handle)
+{
+    char name[RETRY_TOPIC_SIZE];
+    if (handle->kind != POP_RETRY_V2 || topic_is_retry(h->topic))
+        return h->topic;
+    return arena_str(rq->arena, retry_topic_name(name, h->consumer_group, h->topic, POP_RETRY_V2));
+}
+
 /* Finds a popped message by the receipt handle in the request. end: the offset after the last message of the queue is
  * valid, too. If the handle is not valid, answers the request with an error, and returns false. */
 static bool read_message(struct rem_request *rq, struct broker_loop *bl, const struct ack_req *h, bool end,
@@ -68,7 +77,7 @@ static bool read_message(struct rem_request *rq, struct broker_loop *bl, const s
         *out = (struct popped_message){
             .key =
                 {
-                    .topic = h->topic,
+                    .topic = topic_of(rq, h, &handle),
                     .group = h->consumer_group,
                     .broker_name = handle.broker_name,
                     .queue_id = h->queue_id,

@@ -88,7 +88,7 @@ class Kind:
         patiently(self.create_topic)
         patiently(self.create_group)
         patiently(lambda: self.admin.writer(self.topic))
-        patiently(self.collect)  # a group that pops begins at the end of the queue
+        patiently(self.collect)  # on older releases a group that pops begins at the end of the queue
 
     def bodies(self, sort):
         return [f"{self.topic} {sort} {number}" for number in range(COUNT)]

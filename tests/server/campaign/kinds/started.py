@@ -9,7 +9,7 @@ COMMIT = 15
 
 
 class Case(purged.Case):
-    """The group has an offset only in another queue than that of the messages. After the purge a new group would begin at the end."""
+    """The group has an offset only in another queue than that of the messages. After the purge a later group would begin at the end."""
 
     protocols = (*GRPC, *HTTP)
     others = "their consumers begin with the first message in any case; `program/stopped_groups`"

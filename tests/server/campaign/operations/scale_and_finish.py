@@ -6,14 +6,14 @@ from harness.protocols import patiently
 
 from . import Operation, long_lived_cases
 
-STAYING = ("compaction", "popped", "lite", "key", "started")  # kept for good, or never acknowledged by a group of the topic
+STAYING = ("compaction", "popped", "lite", "key", "started", "first-group")  # kept for good, or never acknowledged by a group of the topic
 
 
 class Row(Operation):
     seconds = 50  # after the time for which a drained topic stays in any case
     is_random = False
     has_traffic = False  # the consumers use the connections
-    limit = "the topics of compaction, lite, look-up, pop in flight and a stopped group are not moved here; the tools say nothing of consumed messages once their topic has left the broker; a long-lived topic leaves only with `--discard-retained`, and the discard journal has its messages then"
+    limit = "the topics of compaction, lite, look-up, pop in flight, a stopped group and a first group are not moved here; the tools say nothing of consumed messages once their topic has left the broker; a long-lived topic leaves only with `--discard-retained`, and the discard journal has its messages then"
 
     def command(self, trial, case):
         return "admin", "scale", case.topic, "--brokers", "broker-b,broker-c", "-w", "0", "--finish"

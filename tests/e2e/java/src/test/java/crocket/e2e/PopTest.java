@@ -149,11 +149,11 @@ class PopTest extends ClientTest {
             assertTrue(left.remove(text(message.getBody())));
             assertEquals(1, message.getReconsumeTimes());
             assertEquals(topic, message.getTopic());
-            assertEquals("1", ExtraInfoUtil.getRetry(ExtraInfoUtil.split(PopRequests.handle(message))));
+            assertEquals(hasNewRetryTopics() ? "2" : "1", ExtraInfoUtil.getRetry(ExtraInfoUtil.split(PopRequests.handle(message))));
             pops.ack(topic, group, message);
         }
         pops.expectNothing(topic, group, 4_000);
-        assertNotNull(admin().examineTopicConfig(pops.broker, "%RETRY%" + group + "_" + topic));
+        assertNotNull(admin().examineTopicConfig(pops.broker, retryTopic(topic, group)));
     }
 
     @Test
@@ -343,7 +343,7 @@ class PopTest extends ClientTest {
         // What was not acknowledged is seen where it waits to be given again.
         eventually("the message in the retry topic", () -> peek(topic, group, 8).size() == 2);
         for (MessageExt message : peek(topic, group, 8)) {
-            assertEquals(text(message.getBody()).equals("m-1") ? "%RETRY%" + group + "_" + topic : topic, message.getTopic());
+            assertEquals(text(message.getBody()).equals("m-1") ? retryTopic(topic, group) : topic, message.getTopic());
         }
         assertEquals(List.of("m-1", "m-2"), sorted(bodies(pops.popAll(topic, group, 2, 60_000))));
         assertEquals(List.of(), peek(topic, group, 8));
@@ -392,5 +392,14 @@ class PopTest extends ClientTest {
         }
         queues.sort(null);
         return queues;
+    }
+
+    /** Crocket has this setting on by default, and Java's broker off. */
+    private boolean hasNewRetryTopics() throws Exception {
+        return Boolean.parseBoolean(admin().getBrokerConfig(brokerAddress()).getProperty("enableRetryTopicV2"));
+    }
+
+    private String retryTopic(String topic, String group) throws Exception {
+        return "%RETRY%" + group + (hasNewRetryTopics() ? "+" : "_") + topic;
     }
 }
