@@ -25,7 +25,7 @@ struct filter_wait {
 static const char *somebody_with(const struct member_filter *f)
 {
     if (f && !list_empty(&f->holdings))
-        return LIST_ENTRY(f->holdings.next, struct holding, node)->member->client_id;
+        return LIST_ENTRY(f->holdings.next, struct held_filter, node)->member->client_id;
     return f && f->last_by[0] ? f->last_by : "?";
 }
 
@@ -42,7 +42,7 @@ static void note_stop(struct member_filters *m, const struct topic_filters *t, c
     struct filter_wait *w = map_value(&m->waits, str_make(key, sizeof *key), sizeof *w);
     if (w == NULL)
         return;
-    const struct group_member *member = member_at(m, r->group, r->conn);
+    const struct filter_member *member = member_at(m, r->group, r->conn);
     w->seen_ms = clock_mono_ms();
     if (w->since_ms == 0 || w->offset != r->next_offset)
         w->since_ms = w->seen_ms;

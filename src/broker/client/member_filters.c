@@ -54,7 +54,7 @@ static void free_topic(void *topic)
 
 static void free_member(void *member)
 {
-    free(((struct group_member *)member)->client_id);
+    free(((struct filter_member *)member)->client_id);
     free(member);
 }
 
@@ -88,7 +88,7 @@ static struct str member_key(char key[KEY_MAX], struct str group, struct net_ref
     return str_pair(key, KEY_MAX, str_make(&conn, sizeof conn), '\0', group);
 }
 
-const struct group_member *member_at(const struct member_filters *m, const struct group *g, struct net_ref conn)
+const struct filter_member *member_at(const struct member_filters *m, const struct group *g, struct net_ref conn)
 {
     char key[KEY_MAX];
     return map_get(&m->members, member_key(key, g->name, conn));
@@ -262,7 +262,7 @@ void member_filters_note_pop(struct member_filters *m, struct group *g, struct s
     pthread_mutex_unlock(&m->lock);
 }
 
-static void hold(struct member_filters *m, struct group *g, struct group_member *member,
+static void hold(struct member_filters *m, struct group *g, struct filter_member *member,
                  const struct subscription_data *s)
 {
     struct topic_filters *t = s->topic.len && !topic_is_retry(s->topic) ? get_topic(m, g, s->topic) : NULL;
@@ -275,16 +275,16 @@ static void hold(struct member_filters *m, struct group *g, struct group_member 
         judge(m, t);
         return;
     }
-    struct holding *h = &member->holdings[member->count++];
-    *h = (struct holding){.filter = f, .member = member, .version = s->version};
+    struct held_filter *h = &member->holdings[member->count++];
+    *h = (struct held_filter){.filter = f, .member = member, .version = s->version};
     list_add_tail(&f->holdings, &h->node);
     f->remoting += !member->is_sdk;
 }
 
 /* may_run: only the member's connection is known to have ended. */
-static void release_member(struct member_filters *m, struct group_member *member, bool may_run)
+static void release_member(struct member_filters *m, struct filter_member *member, bool may_run)
 {
-    for (struct holding *h = member->holdings; h < member->holdings + member->count; h++) {
+    for (struct held_filter *h = member->holdings; h < member->holdings + member->count; h++) {
         struct member_filter *f = h->filter;
         list_del(&h->node);
         f->remoting -= !member->is_sdk;
@@ -303,7 +303,7 @@ void member_filters_put(struct member_filters *m, struct group *g, const struct 
     char key[KEY_MAX];
     bool is_exempt = data->model == MODEL_BROADCASTING || group_is_system(g->name) || atomic_load(&g->is_lane);
     size_t n = is_exempt ? 0 : data->sub_count;
-    struct group_member *member = calloc(1, sizeof *member + n * sizeof member->holdings[0]);
+    struct filter_member *member = calloc(1, sizeof *member + n * sizeof member->holdings[0]);
     void *before = NULL;
     if (member == NULL) /* the next heartbeat tries again */
         return;
@@ -337,7 +337,7 @@ void member_filters_leave(struct member_filters *m, struct str group, struct net
 {
     char key[KEY_MAX];
     pthread_mutex_lock(&m->lock);
-    struct group_member *member = map_del(&m->members, member_key(key, group, conn));
+    struct filter_member *member = map_del(&m->members, member_key(key, group, conn));
     if (member)
         release_member(m, member, !has_signed_off);
     pthread_mutex_unlock(&m->lock);
@@ -368,11 +368,11 @@ void member_filters_expire(struct member_filters *m)
 
 /* ---- reading ---- */
 
-static enum own_filter find_own(const struct topic_filters *t, const struct group_member *member, int64_t version,
+static enum own_filter find_own(const struct topic_filters *t, const struct filter_member *member, int64_t version,
                                 struct message_filter *out)
 {
     for (size_t i = 0; member && i < member->count; i++) {
-        const struct holding *h = &member->holdings[i];
+        const struct held_filter *h = &member->holdings[i];
         if (h->filter->of != t)
             continue;
         if (h->version < version)

@@ -30,25 +30,25 @@ struct member_filter {
 };
 
 /* One subscription in a member's heartbeat. */
-struct holding {
+struct held_filter {
     struct list node;
     struct member_filter *filter;
-    const struct group_member *member;
+    const struct filter_member *member;
     int64_t version;
 };
 
-struct group_member {
+struct filter_member {
     char *client_id;
     bool is_sdk;
     size_t count;
-    struct holding holdings[];
+    struct held_filter holdings[];
 };
 
 struct member_filters {
     struct broker *b;
     pthread_mutex_t lock;
     struct map topics;  /* group and topic -> struct topic_filters */
-    struct map members; /* group and connection -> struct group_member */
+    struct map members; /* group and connection -> struct filter_member */
     struct map waits;   /* group and queue -> struct filter_wait */
     struct list differing, agreed;
     uint64_t changes, saved_changes; /* of the filters that differ */
@@ -57,7 +57,7 @@ struct member_filters {
 
 /* Returns NULL if the filters agree. */
 struct topic_filters *differing_filters(const struct member_filters *m, const struct group *g, struct str topic);
-const struct group_member *member_at(const struct member_filters *m, const struct group *g, struct net_ref conn);
+const struct filter_member *member_at(const struct member_filters *m, const struct group *g, struct net_ref conn);
 /* Returns the entry that selects the same messages as f; NULL: there is none. */
 struct member_filter *same_filter_in(const struct topic_filters *t, const struct message_filter *f);
 /* Lets a filter count until this time. by: for last_by. */

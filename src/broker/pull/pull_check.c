@@ -135,7 +135,7 @@ static bool check_version(struct message_filter *f, int64_t version, struct str 
 }
 
 /* Who pulls, and which filter was found for the pull. */
-struct puller {
+struct pull_origin {
     const struct group *group;
     struct net_ref conn;
     bool has_groups_filter;
@@ -157,7 +157,7 @@ static bool check_own(enum own_filter own, const struct pull_args *a, struct ref
 }
 
 /* Finds the filter that this broker knows from heartbeats. */
-static bool known_filter(struct broker *b, struct puller *by, const struct pull_args *a, const struct topic *t,
+static bool known_filter(struct broker *b, struct pull_origin *by, const struct pull_args *a, const struct topic *t,
                          struct message_filter *out, struct refusal *no)
 {
     bool known;
@@ -185,7 +185,7 @@ static bool known_filter(struct broker *b, struct puller *by, const struct pull_
     return false;
 }
 
-static bool find_filter(struct broker *b, struct puller *by, const struct pull_args *a, const struct topic *t,
+static bool find_filter(struct broker *b, struct pull_origin *by, const struct pull_args *a, const struct topic *t,
                         struct message_filter *out, struct refusal *no)
 {
     if (!(a->has_expression ? parse_filter(b, a, t, out, no) : known_filter(b, by, a, t, out, no)))
@@ -274,7 +274,7 @@ bool pull_check(struct broker_loop *bl, struct net_ref conn, const struct pull_a
     struct topic *t = broker_loop_topic(bl, a->topic);
     if (!consume_check_topic(t, a->topic, no) || !check_readable(t, no) || !check_owner(b, t, &a, &there, &segment, no))
         return false;
-    struct puller by = {g, conn};
+    struct pull_origin by = {g, conn};
     bool due = topic_is_due_queue(t, a->queue.id) && group_is_system(a->group); /* only a mirror reads it */
     if (!(due || consume_check_queue(t, a->queue.id, REFUSED_INVALID_PARAMETER, no)) ||
         !find_filter(b, &by, a, t, &filter, no))
