@@ -132,7 +132,7 @@ CROCKET_API crocket_message *crocket_message_keep(crocket_message *message);
 #define CROCKET_DELIVER_AT_MS "TIMER_DELIVER_MS"   /* time of delivery, in ms since 1970 */
 #define CROCKET_PRIORITY      "_SYS_MSG_PRIORITY_" /* priority, in topics of type PRIORITY */
 #define CROCKET_LITE_TOPIC    "__LITE_TOPIC"       /* name of the lite topic, in topics of type LITE; keeps its order */
-#define CROCKET_WAIT_STORED   "WAIT"               /* "false": sending does not wait for disk and replicas */
+#define CROCKET_WAIT_STORED   "WAIT"               /* ignored by Crocket; "false": RocketMQ does not wait */
 /* Set a property. Return false if its name or value is not allowed, or when out of memory. Sending the message then
  * fails with the reason. */
 CROCKET_API bool crocket_message_set(crocket_message *message, const char *name, const char *value);
@@ -179,8 +179,8 @@ CROCKET_API const char *crocket_message_offset_id(const crocket_message *message
 /* Returns the handle for crocket_recall; NULL if the message is not delayed, or if its broker has
  * recallMessageEnable=false. A broker of Java gives a handle in that case too, and refuses the recall. */
 CROCKET_API const char *crocket_message_recall_handle(const crocket_message *message);
-/* How safely a message was stored when the broker confirmed it. Writing to disk and copying to replicas continue
- * afterwards. */
+/* How safely a message was stored when the broker responded. With any status but CROCKET_SEND_OK the send fails, and
+ * its error is unsure, unless the broker has failUnconfirmedSends=false. */
 enum crocket_status {
     CROCKET_SEND_OK,
     CROCKET_FLUSH_DISK_TIMEOUT,  /* stored, but not on disk yet */

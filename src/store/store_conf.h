@@ -14,6 +14,8 @@ enum store_role { ROLE_ASYNC_MASTER, ROLE_SYNC_MASTER, ROLE_SLAVE };
 struct store_conf {
 #define CONF_KEYS "store/store_conf.def"
 #include "base/conf/conf_members.h"
+    /* Under controllers, and nobody has set minInSyncReplicas: it follows the number of the group's replicas. */
+    conf_bool follows_group_size;
 };
 
 extern const struct conf_table store_conf_table;

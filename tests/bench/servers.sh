@@ -12,7 +12,8 @@ kind_name() {
 }
 
 # The shipped size of files, and brokers that do not refuse sends because the generator takes their cores.
-bench_settings="mappedFileSizeCommitLog=1073741824 waitTimeMillsInSendQueue=5000"
+# Both flush asynchronously, as RocketMQ does by default, unless a work says otherwise.
+bench_settings="flushDiskType=ASYNC_FLUSH mappedFileSizeCommitLog=1073741824 waitTimeMillsInSendQueue=5000"
 
 # bench_java LOG MAIN ARGS...: a JVM with the options of the shipped start scripts and 4 GiB of heap.
 bench_java() {

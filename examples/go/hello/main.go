@@ -40,9 +40,6 @@ func main() {
 	message := primitive.NewMessage("go-hello", []byte("Hello, world"))
 	result, err := p.SendSync(context.Background(), message)
 	must(err)
-	if result.Status != primitive.SendOK {
-		log.Fatal("the message is not confirmed: send it again")
-	}
 	fmt.Println("sent", result.MsgID)
 
 	c, err := rocketmq.NewPushConsumer(

@@ -46,12 +46,6 @@ int64_t master_lease_left_ms(const struct master_lease *l)
     return l->applies ? max_i64(l->until_ms, l->begun_ms) + GRACE_MS - clock_mono_ms() : GRACE_MS;
 }
 
-bool master_lease_confirmed_since(const struct broker *b, int64_t ms)
-{
-    const struct master_lease *l = b->lease;
-    return l && master_lease_holds(b) && l->until_ms - master_lease_ms(l) > ms;
-}
-
 bool master_lease_holds(const struct broker *b)
 {
     const struct master_lease *l = b->lease;

@@ -37,8 +37,6 @@ void master_lease_begin(struct master_lease *l, int32_t epoch, int32_t set_epoch
 /* Returns in how many ms the master has to step down, unless the lease is renewed. */
 int64_t master_lease_left_ms(const struct master_lease *l);
 
-bool master_lease_confirmed_since(const struct broker *b, int64_t ms);
-
 /* Both are true without controllers. */
 bool master_lease_holds(const struct broker *b);
 bool master_grants_locks(const struct broker *b, struct refusal *no);

@@ -42,7 +42,7 @@ static bool store_again(struct redelivery *r, const struct msg_view *v)
     put.m.store_host = r->b->store_host;
     put.tags_code = e.tags_code;
     put.batch_messages = v->m.sys_flag & MSG_FLAG_INNER_BATCH ? e.messages : 0;
-    enum put_status status = store_put(s, &put, NULL);
+    enum put_status status = store_put_unsynced(s, &put, NULL); /* note_recovered waits */
     r->out->stored += status == PUT_OK;
     return status == PUT_OK || put_refuse(r->b, status, r->no);
 }

@@ -11,6 +11,7 @@
 #include "base/conf/conf_line.h"
 #include "base/log.h"
 #include "base/map.h"
+#include "base/minmax.h"
 #include "broker/broker_int.h"
 #include "broker/ha/replicas.h"
 #include "broker/topic/topic_manager.h"
@@ -195,6 +196,8 @@ static int set(struct broker *b, const struct property *p, struct buf *note, str
     } else if (conf_set(t, t == &store_conf_table ? (void *)b->store_conf : b->conf, p->key, p->value, err) < 0) {
         return -1;
     }
+    if (strcmp(k->name, "minInSyncReplicas") == 0)
+        b->store_conf->follows_group_size = false;
     conf_apply(k, b);
     if (t == &store_conf_table) /* whose keys cannot name a function of the broker */
         replicas_recount(b->replicas);
@@ -281,6 +284,24 @@ void config_take_settings(struct broker_options *o, struct broker *b)
         settings_apply(o->settings, take_open, b);
     else
         settings_apply(o->settings, take_closed, o);
+}
+
+/* ---- the default that depends on the replica group ---- */
+
+void config_follow_group_size(struct store_conf *c, struct broker *b, int64_t replicas)
+{
+    int32_t least = replicas < 3 ? 1 : (int32_t)(min_i64(replicas, REPLICAS_MAX) / 2 + 1);
+    if (!c->follows_group_size || c->minInSyncReplicas == least)
+        return;
+    pthread_mutex_lock(&lock);
+    if (c->follows_group_size) { /* an administrator may have set it meanwhile */
+        LOG(LOG_INFO, "broker", "minInSyncReplicas is %d now, because the replica group has %lld replicas", least,
+            (long long)replicas);
+        c->minInSyncReplicas = least;
+    }
+    pthread_mutex_unlock(&lock);
+    if (b)
+        replicas_recount(b->replicas);
 }
 
 /* ---- printing ---- */

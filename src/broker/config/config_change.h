@@ -12,6 +12,7 @@
 
 struct broker;
 struct broker_options;
+struct store_conf;
 
 /* Appends all keys as key=value lines. *version: number of changes so far. */
 bool config_print(struct broker *b, const struct caller *c, struct buf *out, struct data_version *version,
@@ -27,6 +28,10 @@ bool config_change(struct broker *b, const struct caller *c, struct str text, bo
 bool config_spreads(struct str key);
 /* Takes the keys that were set for the cluster on other brokers. b is NULL while the broker is closed. */
 void config_take_settings(struct broker_options *o, struct broker *b);
+
+/* Sets minInSyncReplicas to a majority of the replicas, or to 1 for fewer than three, unless an operator has set it. The
+ * value is not saved. b is NULL while the broker is closed. */
+void config_follow_group_size(struct store_conf *c, struct broker *b, int64_t replicas);
 
 /* Returns whether the key's value must not appear in logs or in the history. Even HTTP headers for a metrics collector
  * can contain a token. */

@@ -227,7 +227,9 @@ bool replicas_enough(const struct replicas *rs, struct refusal *no)
 bool replicas_can_copy(const struct replicas *rs, struct refusal *no)
 {
     const struct broker *b = rs->b;
-    if (replicas_have(rs) >= 0 || !b->conf->enableSlaveActingMaster || b->epochs)
+    bool lacks_slaves = b->epochs == NULL && replicas_have(rs) < 0;
+    bool would_fail = b->conf->failUnconfirmedSends && (lacks_slaves || replicas_are_fewer_than_wanted(rs));
+    if (!would_fail && !(lacks_slaves && b->conf->enableSlaveActingMaster))
         return true;
     unsigned there = atomic_load(&rs->in_sync);
     return refuse(no, REFUSED_SYSTEM_ERROR, "the number of in-sync replicas is not enough: %u of %zu (inSyncReplicas)",
@@ -459,6 +461,16 @@ int64_t replicas_known_or_usual(const struct replicas *rs)
 {
     int64_t known = replicas_known(rs);
     return known ? known : atomic_load(&rs->usual);
+}
+
+int64_t replicas_learners(struct replicas *rs)
+{
+    int64_t count = 0;
+    pthread_mutex_lock(&rs->lock);
+    for (const struct replica *r = rs->first; r; r = r->next)
+        count += r->learner;
+    pthread_mutex_unlock(&rs->lock);
+    return count;
 }
 
 void replicas_write_status(struct replicas *rs, struct jw *w)

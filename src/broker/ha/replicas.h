@@ -97,8 +97,9 @@ bool replicas_may_have_more(const struct replicas *rs);
 int64_t replicas_promised(struct replicas *rs);
 /* Checks before a message is stored whether at least minInSyncReplicas copies of the log are in sync. Cheap. */
 bool replicas_enough(const struct replicas *rs, struct refusal *no);
-/* Checks before a message is stored whose sender waits for copies. With enableSlaveActingMaster it is refused if there are
- * too few slaves to make them, as by Java's broker, so that the producer tries another group. Cheap. */
+/* Checks before a message is stored whose sender waits for copies, whether inSyncReplicas are there to make them. A send
+ * that would fail anyway is refused, so that its retries store no duplicates. With enableSlaveActingMaster that is so even
+ * without failUnconfirmedSends, as in Java's broker. Cheap. */
 bool replicas_can_copy(const struct replicas *rs, struct refusal *no);
 
 /* ---- tables: topics, groups, users, offsets and whatever else replicas copy in addition to the log ---- */
@@ -166,6 +167,7 @@ int64_t replicas_known(const struct replicas *rs); /* returns 0 if that is not k
 /* Sets the most that have been in sync. That is a guess for alerts, and no evidence that a replica is gone. */
 void replicas_set_usual(struct replicas *rs, int64_t count);
 int64_t replicas_known_or_usual(const struct replicas *rs);
+int64_t replicas_learners(struct replicas *rs); /* the connected replicas that never join the in-sync set */
 /* Writes the members "haConnectionInfo", "inSyncSlaveNums" and "tablesVersion" of HARuntimeInfo. */
 void replicas_write_status(struct replicas *rs, struct jw *w);
 

@@ -6,6 +6,7 @@
  */
 #include "broker/loop/broker_loop.h"
 
+#include "base/minmax.h"
 #include "broker/counts/send_counts.h"
 #include "broker/counts/stats.h"
 #include "broker/loop/overload.h"
@@ -94,22 +95,24 @@ void broker_loops_settle(struct broker *b)
 
 /* ---- messages parked until they are durable ---- */
 
-/* Returns the maximum time for which a message may be parked. It is the same for all, which keeps the list sorted by
- * deadline. */
-static int32_t patience(const struct broker *b)
+/* Returns when the message's wait ends, which depends on whether it still waits for the disk. The list is in the order of
+ * the log, so its first message is the first one on the disk. */
+static int64_t deadline_of(const struct broker *b, const struct loop_put *p, int64_t flushed)
 {
-    return store_sync_flush(b->store) ? b->store_conf->syncFlushTimeout : b->store_conf->slaveTimeout;
+    bool waits_for_disk = store_sync_flush(b->store) && flushed < p->end_offset;
+    return p->parked_ms + (waits_for_disk ? b->store_conf->syncFlushTimeout : b->store_conf->slaveTimeout);
 }
 
 void broker_loop_park(struct broker_loop *bl, struct loop_put *p, int64_t end_offset)
 {
+    const struct store_conf *c = bl->broker->store_conf;
     p->next = NULL;
     p->end_offset = end_offset;
-    p->deadline_ms = net_loop_now_ms(bl->loop) + patience(bl->broker);
+    p->parked_ms = net_loop_now_ms(bl->loop);
     *bl->parked_last = p;
     bl->parked_last = &p->next;
     if (atomic_fetch_add(&bl->parked_count, 1) == 0)
-        net_timer_set(bl->loop, &bl->park_timer, patience(bl->broker));
+        net_timer_set(bl->loop, &bl->park_timer, min_i64(c->syncFlushTimeout, c->slaveTimeout));
     /* A flush that ended before parked_count was increased has not woken this loop. */
     if (broker_safe_end(bl->broker) >= end_offset)
         broker_loop_flushed(bl);
@@ -117,10 +120,11 @@ void broker_loop_park(struct broker_loop *bl, struct loop_put *p, int64_t end_of
 
 static void release_parked(struct broker_loop *bl)
 {
+    int64_t flushed = store_flushed(bl->broker->store); /* first, or a sync in between would look like a late replica */
     int64_t safe = broker_safe_end(bl->broker), now = clock_mono_ms();
     struct loop_put *p;
     bl->answered_ns = 0;
-    while ((p = bl->parked_first) && (p->end_offset <= safe || p->deadline_ms <= now)) {
+    while ((p = bl->parked_first) && (p->end_offset <= safe || deadline_of(bl->broker, p, flushed) <= now)) {
         bl->parked_first = p->next;
         if (bl->parked_first == NULL)
             bl->parked_last = &bl->parked_first;
@@ -128,7 +132,7 @@ static void release_parked(struct broker_loop *bl)
         p->durable(bl, p, p->end_offset <= safe);
     }
     if (p)
-        net_timer_set(bl->loop, &bl->park_timer, p->deadline_ms - now);
+        net_timer_set(bl->loop, &bl->park_timer, deadline_of(bl->broker, p, flushed) - now);
     else
         net_timer_cancel(bl->loop, &bl->park_timer);
 }

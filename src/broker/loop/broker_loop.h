@@ -75,8 +75,8 @@ static inline bool broker_promises(const struct broker *b)
 void broker_loop_flushed(struct broker_loop *bl);
 /* The same for the flusher, which may run the loop's round itself. It must hold no lock, as a round can append. */
 void broker_loop_flushed_near(struct broker_loop *bl);
-/* Parks p until the log is durable up to end_offset, or until syncFlushTimeout (without synchronous flush:
- * slaveTimeout) has passed. */
+/* Parks p until the log is durable up to end_offset. It waits for the disk at most syncFlushTimeout, and for replicas at
+ * most slaveTimeout, both from now. */
 void broker_loop_park(struct broker_loop *bl, struct loop_put *p, int64_t end_offset);
 
 #endif

@@ -18,7 +18,7 @@ struct loop_put {
     void (*done)(struct broker_loop *bl, struct loop_put *p, const struct put_result *r);
     /* Called for a parked message once it is durable, or with safe = false after a timeout. */
     void (*durable)(struct broker_loop *bl, struct loop_put *p, bool safe);
-    int64_t end_offset, deadline_ms;
+    int64_t end_offset, parked_ms;
 };
 
 struct broker_loop *broker_loop_of(struct broker *b, struct net_loop *loop);

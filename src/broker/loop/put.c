@@ -19,7 +19,9 @@ void put_count_dead_letter(struct broker *b, const struct topic *t, struct str o
     stats_add(stats_item_of(b->stats, STATS_DLQ_PUT_NUMS, origin, dead_letter_group(t->name)), 1);
 }
 
-static enum put_status put_one(struct broker *b, struct topic *t, const struct msg *m, bool accepted,
+typedef enum put_status put_fn(struct store *s, const struct store_msg *m, struct put_result *r);
+
+static enum put_status put_one(put_fn *append, struct broker *b, struct topic *t, const struct msg *m, bool accepted,
                                struct put_result *r)
 {
     struct store_msg put = {.m = *m, .queue = topic_queue(b->topics, t, m->queue_id), .accepted = accepted};
@@ -27,7 +29,7 @@ static enum put_status put_one(struct broker *b, struct topic *t, const struct m
         return PUT_UNKNOWN_ERROR;
     put.m.topic = t->name;
     put.tags_code = msg_tags_code(m->properties);
-    enum put_status status = store_put(b->store, &put, r);
+    enum put_status status = append(b->store, &put, r);
     if (status == PUT_OK)
         topic_count_put(b->stats, t, r->count, r->bytes);
     return status;
@@ -35,12 +37,17 @@ static enum put_status put_one(struct broker *b, struct topic *t, const struct m
 
 enum put_status broker_put(struct broker *b, struct topic *t, struct msg *m, struct put_result *r)
 {
-    return put_one(b, t, m, false, r);
+    return put_one(store_put, b, t, m, false, r);
 }
 
 enum put_status broker_put_again(struct broker *b, struct topic *t, const struct msg *m, struct put_result *r)
 {
-    return put_one(b, t, m, true, r);
+    return put_one(store_put, b, t, m, true, r);
+}
+
+enum put_status broker_put_again_unsynced(struct broker *b, struct topic *t, const struct msg *m, struct put_result *r)
+{
+    return put_one(store_put_unsynced, b, t, m, true, r);
 }
 
 bool put_refuse(const struct broker *b, enum put_status status, struct refusal *no)

@@ -18,6 +18,8 @@ struct topic;
 enum put_status broker_put(struct broker *b, struct topic *t, struct msg *m, struct put_result *r);
 /* Like broker_put, for a message that the broker has accepted before (store_msg.accepted). */
 enum put_status broker_put_again(struct broker *b, struct topic *t, const struct msg *m, struct put_result *r);
+/* The same, but it does not wait for the disk. The caller's progress counts only once it is confirmed (saved/confirmed.h). */
+enum put_status broker_put_again_unsynced(struct broker *b, struct topic *t, const struct msg *m, struct put_result *r);
 
 /* Returns the topic that a retry or dead letter was first sent to; `otherwise` if it names none that exists. */
 struct topic *put_origin(struct broker *b, struct topic *otherwise, struct str properties);

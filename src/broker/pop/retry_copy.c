@@ -21,7 +21,6 @@ struct cq *retry_queue_of(struct broker *b, struct str group, struct str topic, 
 enum put_status retry_copy_add(struct broker *b, struct put_batch *batch, const struct msg *m, struct str origin,
                                struct cq *to)
 {
-    /* With WAIT=false the copy would count as acknowledged to a producer, and a failover that cuts it as a loss. */
     static const struct str dropped[] = {STR_LIT(MSG_PROP_RETRY_TOPIC), STR_LIT(MSG_PROP_DELAY), STR_LIT(MSG_PROP_WAIT),
                                          STR_LIT(MSG_PROP_MULTI_DISPATCH), STR_LIT(MSG_PROP_MULTI_OFFSET)};
     struct store_msg put = {*m, to, msg_tags_code(m->properties), .accepted = true};

@@ -36,10 +36,6 @@ __attribute__((flatten)) void send_look(struct str text, struct send_seen *s)
             if (str_eqz(name, MSG_PROP_UNIQ_KEY))
                 s->uniq_key = value;
             break;
-        case 'W':
-            if (str_eqz(name, MSG_PROP_WAIT))
-                s->wait = value;
-            break;
         case 'D':
             if (str_eqz(name, MSG_PROP_DELAY))
                 s->delay = value;
@@ -186,6 +182,7 @@ static bool send_one(struct broker_loop *bl, const struct caller *c, const struc
     if (a->body.len == 0)
         return refuse(no, REFUSED_SYSTEM_ERROR, "the message to topic %.*s has no body", STR_ARG(a->topic));
     send_look(a->properties, &s);
+    s.is_one_way = a->is_one_way;
     if (!send_check_key(t, &s, no) || !send_check_delay_level(t, &s, no))
         return false;
     if (s.priority.len && !send_has_places(t))

@@ -44,6 +44,7 @@ struct send_args {
     bool is_from_other_region; /* forwarded by the former primary region of a mirrored topic */
     /* The frontend itself forwards the request to the master or to the new broker of a queue, with its signature. */
     bool is_relayed_by_caller;
+    bool is_one_way; /* nobody reads the result, so it waits for neither the disk nor the replicas */
 };
 
 /* Result of a send. Its pointers are valid during done() only. */

@@ -9,7 +9,8 @@
 
 /* Properties of a message that matter for sending it, as views into the properties. */
 struct send_seen {
-    struct str tags, keys, uniq_key, wait, delay, priority, lite_topic;
+    struct str tags, keys, uniq_key, delay, priority, lite_topic;
+    bool is_one_way; /* from the send's arguments */
     bool transaction, timer, drop, inner, sharding, dispatch;
 };
 

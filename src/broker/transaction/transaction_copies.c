@@ -22,11 +22,11 @@ static enum put_status put_in(struct broker *b, struct topic *t, struct msg *m, 
     m->properties = buf_str(props);
     m->queue_id = 0;
     m->topic = t->name;
-    enum put_status status = broker_put_again(b, t, m, r);
+    enum put_status status = broker_put_again_unsynced(b, t, m, r);
     if (status != PUT_PROPERTIES_SIZE_EXCEEDED)
         return status;
     m->properties = own;
-    return broker_put_again(b, t, m, r);
+    return broker_put_again_unsynced(b, t, m, r);
 }
 
 enum put_status transaction_put_back(struct broker *b, struct msg *m, struct buf *props, const char *name,

@@ -1,5 +1,5 @@
 /*
- * Brokers report every key of their configuration, and Java's defaults are Crocket's, too. So the operator has set each
+ * Brokers report every key of their configuration, and Java's defaults are nearly all Crocket's, too. So the operator has set each
  * key whose value is not the default. The tables of keys tell which ones have no effect in Crocket and which exist only
  * in Crocket. Keys that need more explanation have rules below.
  */
@@ -35,6 +35,10 @@ static const struct known_difference {
      "Put it into the broker's file. Before RocketMQ 5.2, set it to false here and let those retries end first"},
     {"aclEnable", "true", false, "the files with accounts are used as they are, if the broker finds them",
      "Set rocketmqHome or ROCKETMQ_HOME to the folder above conf/plain_acl.yml", NULL, NULL},
+    {"flushDiskType", "ASYNC_FLUSH", false,
+     "a power failure can lose acknowledged messages. Here that is so only if the broker's file has this line",
+     "Remove the line, so that each send waits for the disk. To keep Java's speed and risk, keep or add it", NULL,
+     NULL},
 };
 
 /* ---- reporting findings ---- */

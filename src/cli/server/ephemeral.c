@@ -38,6 +38,7 @@ static const char *const defaults[][2] = {
     {"console-port", "0"},
     {"set", "brokerName=broker-a"},
     {"set", "eventLoops=1"},
+    {"set", "flushDiskType=ASYNC_FLUSH"},       /* no message outlives the process anyway */
     {"set", "mappedFileSizeCommitLog=8388608"}, /* has room for the largest message */
     {"set", "mappedFileSizeConsumeQueue=200000"},
     {"set", "mappedFileSizeTimerLog=1048576"},

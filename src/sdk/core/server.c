@@ -91,8 +91,8 @@ void server_ask(struct server *s, const struct question *q, int64_t timeout_ms, 
 {
     struct rem_call call;
     const char *why = begin_call(s, q, done == NULL, &call);
-    if (why == NULL && rem_is_send(q->code) && timeout_ms <= SEND_SHORT_TIMEOUT_MS)
-        call.flags |= SEND_SHORT_TIMEOUT;
+    if (why == NULL && rem_is_send(q->code))
+        call.flags |= SEND_FAILS_AT_RISK;
     if (why == NULL)
         rem_call_send(&call, q->body, timeout_ms, done, arg);
     else if (done)

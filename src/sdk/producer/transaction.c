@@ -136,10 +136,13 @@ bool crocket_send_half(crocket_producer *p, crocket_message *m, const crocket_er
         s->sys_flag |= MSG_FLAG_TRANSACTION_PREPARED;
         s->once = true; /* if a second copy was stored, it would be committed, too, when the broker asks about it */
     }
-    if (producer_send(p, s, err))
-        return m->status == CROCKET_SEND_OK || refuse_to_begin(p, m, err);
-    close_transaction(&p->open, m);
-    return false;
+    m->status = CROCKET_SEND_OK; /* another one then comes from this send, whether or not that fails */
+    bool is_sent = producer_send(p, s, err);
+    if (m->status != CROCKET_SEND_OK)
+        return refuse_to_begin(p, m, err);
+    if (!is_sent)
+        close_transaction(&p->open, m);
+    return is_sent;
 }
 
 /* ---- results of transactions ---- */

@@ -63,7 +63,7 @@ static void sent(struct forwarded *f, const struct forward_result *r)
         result.transaction_id = h.transaction_id;
         result.batch_id = h.batch_uniq_id;
         result.recall_handle = h.recall_handle;
-        result.is_at_risk = rem_is_at_risk(r->response);
+        result.is_at_risk = rem_is_unconfirmed(r->response);
     }
     s->op->done(bl, s->op, &result);
 }

@@ -29,14 +29,14 @@ struct member {
      * check. */
     int64_t flushes, flushed_us, flushed_ms;
     int32_t flush_mean_ms;
-    const struct store_conf *conf;
+    struct store_conf *conf;
     /* Not guarded by the lock. */
     _Atomic int64_t stalled_ms;     /* monotonic time since which the open broker does not replicate; 0: it does */
     _Atomic int64_t unreachable_id; /* for struct replication_report */
     struct master_lease lease;
 };
 
-void member_init(struct member *m, const struct store_conf *conf);
+void member_init(struct member *m, struct store_conf *conf);
 void member_free(struct member *m);
 /* Notes whether a store that has just opened may have lost the end of its log. */
 void member_check_store(struct member *m, const struct store *s);
@@ -52,6 +52,9 @@ void member_log(struct member *m, struct rmq_heartbeat *out);
 void member_health(struct member *m, bool is_member, bool is_cut_off, struct health_report *out);
 /* The same for other readers than heartbeats, and also with fixed roles. */
 void member_read_health(struct member *m, struct health_report *out);
+
+/* Takes the number of brokers that the controllers have registered for the group, for the default of minInSyncReplicas. */
+void member_group_size(struct member *m, int64_t count);
 
 /* Notes whether the broker replicates from a master. */
 void member_replicates(struct member *m, bool yes);

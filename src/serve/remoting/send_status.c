@@ -1,7 +1,6 @@
 #include "serve/remoting/send_status.h"
 
 #include "model/client_library.h"
-#include "os/clock.h"
 #include "serve/backend/forward.h"
 #include "wire/remoting/send_flags.h"
 
@@ -12,17 +11,14 @@ struct producer_traits producer_traits_of(const struct rem_command *request)
     /* All releases of Crocket name themselves so. RocketMQ's client for C++ reports 4.6.0. */
     bool is_crocket = request->language == REM_LANG_CPP && request->version == ROCKETMQ_VERSION;
     if (is_crocket || (request->flag & FORWARDED_FLAG))
-        return (struct producer_traits){false, request->flag & (SEND_FAILS_AT_RISK | SEND_SHORT_TIMEOUT)};
+        return (struct producer_traits){false, request->flag & SEND_FAILS_AT_RISK};
     return (struct producer_traits){true, SEND_FAILS_AT_RISK};
 }
 
-bool at_risk_mark(struct rem_frame *response, const struct rem_token *t, struct producer_traits producer)
+bool status_mark(struct rem_frame *response, bool is_at_risk, struct producer_traits producer)
 {
-    bool timed_out = (producer.flags & SEND_SHORT_TIMEOUT) && clock_mono_ms() - t->since_ms >= SEND_SHORT_TIMEOUT_MS;
-    rem_frame_bool(response, REM_AT_RISK, true);
-    if (timed_out)
-        rem_frame_bool(response, SEND_TIMED_OUT, true);
-    return !timed_out && !(producer.flags & SEND_FAILS_AT_RISK);
+    rem_frame_bool(response, is_at_risk ? REM_AT_RISK : SEND_KEEPS_STATUS, true);
+    return !is_at_risk || !(producer.flags & SEND_FAILS_AT_RISK);
 }
 
 void at_risk_refuse(const struct rem_token *t)
@@ -34,7 +30,7 @@ void at_risk_refuse(const struct rem_token *t)
 
 void face_pass_response(const struct rem_token *t, struct producer_traits producer, const struct rem_command *response)
 {
-    if (producer.gets_error && rem_is_at_risk(response))
+    if (producer.gets_error && rem_is_unconfirmed(response))
         at_risk_refuse(t);
     else
         rem_token_pass(t, response);

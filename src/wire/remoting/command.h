@@ -64,9 +64,10 @@ bool rem_decode_binary_header(const uint8_t *data, size_t len, struct rem_comman
 /* Returns the value of a header field; null when absent. */
 struct str rem_ext(const struct rem_command *c, const char *key);
 
-/* Header field in the response to a send whose message is stored, but can be removed by an election. */
-#define REM_AT_RISK      "atRisk"
-#define REM_AT_RISK_TEXT "too few replicas have confirmed the message in time, so a failover can lose it: send it again"
+/* Header field in the response to a send whose message is stored, but not confirmed by the disk or the replicas. */
+#define REM_AT_RISK "atRisk"
+#define REM_AT_RISK_TEXT                                                                                               \
+    "the disk or the replicas have not confirmed the message in time, so it can still be lost: send it again"
 static inline bool rem_is_at_risk(const struct rem_command *response)
 {
     return response->code != RESP_SUCCESS && rem_ext(response, REM_AT_RISK).len;

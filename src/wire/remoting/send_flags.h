@@ -3,6 +3,7 @@
 #define CROCKET_WIRE_REMOTING_SEND_FLAGS_H
 
 #include "wire/remoting/codes.h"
+#include "wire/remoting/command.h"
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -11,13 +12,16 @@ static inline bool rem_is_send(int32_t code)
     return code == REQ_SEND_MESSAGE || code == REQ_SEND_MESSAGE_V2 || code == REQ_SEND_BATCH_MESSAGE;
 }
 
-enum {
-    SEND_FAILS_AT_RISK = 1 << 10, /* the server that forwards it turns REM_AT_RISK into an error */
-    SEND_SHORT_TIMEOUT = 1 << 11, /* the producer waits for SEND_SHORT_TIMEOUT_MS at most */
-    SEND_SHORT_TIMEOUT_MS = 3000,
-};
+enum { SEND_FAILS_AT_RISK = 1 << 10 }; /* the client, or the server that forwards it, turns REM_AT_RISK into an error */
 
-/* Header field beside REM_AT_RISK: that time is over. The producer reports a timeout, even if its own timer is later. */
-#define SEND_TIMED_OUT "timedOut"
+/* Header field in a response with a status: failUnconfirmedSends is false, so the application gets that status. */
+#define SEND_KEEPS_STATUS "keepsStatus"
+
+/* Returns whether a response says that the message is stored, and yet the send has to fail. That includes the statuses of
+ * RocketMQ's broker. */
+static inline bool rem_is_unconfirmed(const struct rem_command *response)
+{
+    return rem_send_status(response->code) > 0 && rem_ext(response, SEND_KEEPS_STATUS).len == 0;
+}
 
 #endif

@@ -24,7 +24,8 @@ INVISIBLE_S = 30
 CREATE_TOPIC, CREATE_GROUP = 17, 200
 COMMIT_WAIT_SUBSCRIBE = 1 | 2 | 4  # flags of a pull
 # One event loop on any machine, and files that are quickly made in memory.
-SETTINGS = dict(brokerName=BROKER, eventLoops=1, mappedFileSizeCommitLog=64 << 20, maxHashSlotNum=50000, maxIndexNum=200000)
+# Without syncs, since a sync serves as many messages as happen to have arrived.
+SETTINGS = dict(brokerName=BROKER, flushDiskType="ASYNC_FLUSH", eventLoops=1, mappedFileSizeCommitLog=64 << 20, maxHashSlotNum=50000, maxIndexNum=200000)
 
 
 class Wrong(Exception):

@@ -10,7 +10,7 @@ import host
 import page_cache
 import works
 from clients import Client, Jvm, Program, combined, figures_of, seconds_of
-from systems import Crocket, Floor, JetStream, Kafka, Remoting, RocketMQ, SecureCrocket, Setup, System
+from systems import Crocket, DefaultCrocket, Floor, JetStream, Kafka, Remoting, RocketMQ, SecureCrocket, Setup, System
 from works import BACKLOG, BATCH, DISK, E2E, FILL, GROUPS, HANDLER, IDLE, LOOP, MANY, ONE, POP, REQUESTS, START, STREAM, SYNC, Arguments, Figures, Stage, Work
 
 LEAST_FROM_DISK = 0.9  # bytes for each byte of a body
@@ -115,10 +115,12 @@ def comparisons(setup: Setup) -> list[list[Contender]]:
     libcrocket = Program(setup.programs / "rate")
     unlimited = (works.WINDOW, works.SMALL, works.KEYS, works.SHARDS)
     tuned = Contender("kafka-tuned", kafka, kafka.client, unlimited, warm_seconds=4, arguments=lambda: {**kafka.address(), "batch.size": 256 << 10})
+    default = Contender("default", DefaultCrocket(setup), libcrocket, (works.WINDOW, MANY))
     if setup.replicas == 1:
         common: tuple[Work, ...] = (START, ONE, MANY, BATCH, SYNC, BACKLOG)
         peers = [
             Contender("crocket", crocket, libcrocket, (*common, *unlimited)),
+            default,
             Contender("python", crocket, python_client(setup, "crocket_rate.py"), (works.PRODUCE, STREAM, BACKLOG, LOOP, HANDLER)),
             Contender("jetstream", jetstream, jetstream.client, common),
             Contender("nats-py", jetstream, python_client(setup, "nats_rate.py"), (STREAM, BACKLOG)),
@@ -136,6 +138,7 @@ def comparisons(setup: Setup) -> list[list[Contender]]:
     return [
         [
             Contender("crocket", crocket, libcrocket, (*common, *unlimited, REQUESTS)),
+            default,
             Contender("grpc", crocket, Program(setup.programs / "grpc_rate"), (REQUESTS,), arguments=crocket.grpc_address),
             Contender("java-client", crocket, java_clients, (ONE, MANY, BACKLOG), warm_seconds=45),
             Contender("java-batch", crocket, java_clients, (MANY,), warm_seconds=10, arguments=lambda: {**crocket.address(), "autoBatch": "true"}),

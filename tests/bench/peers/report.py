@@ -20,15 +20,15 @@ PYTHON = ("python", "confluent-kafka")
 # What the manual shows, and so what a run measures without --all; by replicas.
 MANUAL: dict[int, Rows] = {
     3: {
-        "window": (*BOTH, "kafka-tuned"),
-        "many": (*BOTH, "jetstream", "java-client", "java-batch"),
+        "window": (*BOTH, "kafka-tuned", "default"),
+        "many": (*BOTH, "jetstream", "java-client", "java-batch", "default"),
         "backlog": (*BOTH, "java-client"),
         **dict.fromkeys(("small", "keys", "shards", "far", "e2e", "disk", "pop", "far-pop"), BOTH),
     },
     1: {
         "start": (*BOTH, "jetstream", "rocketmq"),
-        "window": (*BOTH, "kafka-tuned"),
-        "many": (*BOTH, "generator", "rocketmq"),
+        "window": (*BOTH, "kafka-tuned", "default"),
+        "many": (*BOTH, "default", "generator", "rocketmq"),
         "sync": BOTH,
         "produce": PYTHON,
         "stream": PYTHON,
@@ -38,9 +38,9 @@ MANUAL: dict[int, Rows] = {
 }
 # The rows of README.md: what it says, the replicas, the work, and the contenders of Crocket and of the other broker.
 HEADLINES = (
-    ("Sending with each client's default settings", 3, "window", *BOTH),
-    ("Sending with Crocket's defaults, and Kafka tuned for large batches", 3, "window", "crocket", "kafka-tuned"),
-    ("Sending 128 messages at a time, each in its own request", 1, "many", "generator", "rocketmq"),
+    ("Sending with `ASYNC_FLUSH`, and each client's default settings", 3, "window", *BOTH),
+    ("Sending with `ASYNC_FLUSH`, and Kafka tuned for large batches", 3, "window", "crocket", "kafka-tuned"),
+    ("Sending with `ASYNC_FLUSH`, 128 messages at a time, each in its own request", 1, "many", "generator", "rocketmq"),
     ("Reading a low-volume topic from disk (1 % of the traffic; calculated for a cloud disk)", 1, "hundredth", *BOTH),
 )
 
@@ -51,6 +51,7 @@ NAMES = {
     "kafka": "Kafka",
     "kafka-tuned": "Kafka, large batches",
     "rocketmq": "RocketMQ",
+    "default": "Crocket, default `SYNC_FLUSH`",
     "secure": "Crocket, TLS and users",
     "java-client": "Crocket, Java client",
     "java-batch": "Crocket, Java client with `autoBatch`",
@@ -64,6 +65,7 @@ NAMES = {
 # Those that have Crocket's servers and are compared with other brokers.
 CLIENTS = {
     "crocket": "libcrocket",
+    "default": "`SYNC_FLUSH`",
     "generator": "`crocket bench`",
     "python": "Python",
     **{name: NAMES[name].removeprefix("Crocket, ") for name in ("java-client", "java-batch", "java-sdk")},
@@ -292,6 +294,9 @@ AIMS: dict[int, list[tuple[str, str, str, Optional[str], float]]] = {
     3: [
         ("window", "rate", "crocket", "kafka", 1.5),
         ("many", "rate", "crocket", "kafka", 5),
+        ("window", "rate", "default", "kafka", 3.5),
+        ("window", "rate", "default", "kafka-tuned", 1),
+        ("many", "rate", "default", "kafka", 2),
         ("many", "rate", "java-client", "kafka", 2),
         ("many", "rate", "java-batch", "kafka", 2),
         ("e2e", "p99", "crocket", "kafka", 5),

@@ -179,7 +179,8 @@ class Crocket(Remoting):
     GRPC_ABOVE_BROKER = 40
 
     def settings(self) -> list[str]:
-        return [*self.setup.settings, *(["flushDiskType=SYNC_FLUSH"] if self.synchronous_flush else [])]
+        """Unless a work is about syncs, the other brokers do not sync before they acknowledge. So neither does this one."""
+        return [*([] if self.synchronous_flush else ["flushDiskType=ASYNC_FLUSH"]), *self.setup.settings]
 
     def launch(self) -> None:
         settings = [word for setting in self.settings() for word in ("--set", setting)]
@@ -211,6 +212,15 @@ class Crocket(Remoting):
     def grpc_address(self) -> Arguments:
         masters = (master.split(":") for master in self.masters)
         return {"address": ",".join(f"{ip}:{int(port) + self.GRPC_ABOVE_BROKER}" for ip, port in masters)}
+
+
+class DefaultCrocket(Crocket):
+    """Has the default flush: each message is on the disk before it is acknowledged."""
+
+    name = "crocket-default"
+
+    def settings(self) -> list[str]:
+        return [*self.setup.settings]
 
 
 class SecureCrocket(Crocket):

@@ -53,15 +53,14 @@ static void become_server(const struct server *s, int log)
     int n = 0;
     snprintf(port, sizeof port, "%d", s->port);
     snprintf(namesrv, sizeof namesrv, "%d", s->port - 1);
-    const char *fixed[] = {s->executable,    "server",
-                           "--data",         s->data,
-                           "--listen",       "127.0.0.1",
-                           "--advertise",    "127.0.0.1",
-                           "--namesrv-port", namesrv,
-                           "--broker-port",  port,
-                           "--set",          s->sync_flush ? "flushDiskType=SYNC_FLUSH" : "flushDiskType=ASYNC_FLUSH"};
+    const char *fixed[] = {s->executable, "server",    "--data",         s->data, "--listen",      "127.0.0.1",
+                           "--advertise", "127.0.0.1", "--namesrv-port", namesrv, "--broker-port", port};
     for (size_t i = 0; i < sizeof fixed / sizeof fixed[0]; i++)
         argv[n++] = (char *)(uintptr_t)fixed[i];
+    if (!s->sync_flush) { /* otherwise the default is under test */
+        argv[n++] = (char *)(uintptr_t) "--set";
+        argv[n++] = (char *)(uintptr_t) "flushDiskType=ASYNC_FLUSH";
+    }
     for (size_t i = 0; s->settings[i] && n < ARGS - 3; i++) {
         argv[n++] = (char *)(uintptr_t) "--set";
         argv[n++] = (char *)(uintptr_t)s->settings[i];

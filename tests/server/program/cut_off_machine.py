@@ -30,10 +30,10 @@ def ordered_pop_is_refused(host):
     frames.Connection(f"{host}:10911").ask(POP, dict(how, order="true"), good=(BUSY,))
 
 
-def send_without_waiting(host):
-    """Once the lease has ended it gets no SEND_OK, but the master still stores it."""
+def send_with_wait_false(host):
+    """Spring's starter up to 2.2.1 sets that property on every message."""
     fields = dict(a="shop", b="orders", c="TBW102", d=1, e=0, f=0, g=now_ms(), h=0, i="WAIT\x01false\x02", j=0)
-    frames.Connection(f"{host}:10911", 30).ask(SEND, fields, b"not awaited", good=(0, ERROR))
+    frames.Connection(f"{host}:10911", 30).ask(SEND, fields, b"not awaited", good=(ERROR,))
 
 
 def pull(host):
@@ -87,7 +87,7 @@ until(lambda: succeeds(Remoting(names(alone)).send, "orders", "old"), 30, "the m
 until(all_are_in_sync, 60, "all replicas are in sync")
 
 route_between("add", alone, others)
-send_without_waiting(alone.address)
+send_with_wait_false(alone.address)
 until(lambda: succeeds(Remoting(names(*others)).send, "orders", "new"), 60, "another master takes a message")
 until(lambda: not succeeds(lock, alone.address, "first"), 60, "the lease ends")
 ordered_pop_is_refused(alone.address)
@@ -113,8 +113,7 @@ route_between("del", alone, others)
 until(all_are_in_sync, 90, "the machine joins again")
 until(lambda: tail(alone) == (0, {"old", "new"}), 60, "its name server knows the master again")
 until(lambda: offset_request(f"{others[0].address}:10911", COMMITTED)["offset"] == "1", 60, "the new master has the commit")
-discards = f"admin listDiscards -n {names(*others)}"
-until(lambda: "cut off in a failover" in crocket(discards, check=False).stdout, 60, "the journal has the message that was cut")
+assert "cut off in a failover" not in crocket(f"admin listDiscards -n {names(*others)}").stdout, "its producer has got an error"
 
 # Another cluster may share the name server, but not the names of its replica groups.
 register("broker-a", good=(INVALID_REQUEST,))

@@ -1,14 +1,10 @@
-"""The start screen says whether users and TLS are on, and doctor notes the settings with which a failover can lose messages."""
-
-import re
-from pathlib import Path
+"""The start screen says whether users and TLS are on. Controllers are safe by default, and doctor notes the settings that can lose messages."""
 
 from harness.brokers import CONTROLLER, ELECTED, await_in_sync, start_broker, start_controller, start_name_server
 from harness.servers import crocket, exits, servers, will_say
 from harness.users import USERS
 
-RECIPE = re.search(r"```properties\n(.*?)```", (Path(__file__).resolve().parents[3] / "docs/replicas.md").read_text(), re.S)[1]
-BROKERS = "127.0.0.1:10911", "127.0.0.1:10921"
+BROKERS = "127.0.0.1:10911", "127.0.0.1:10921", "127.0.0.1:10931"
 
 
 def screen(users, tls, **keys):
@@ -27,6 +23,12 @@ def start_screen():
     screen("on$", "on$", **USERS, **certificate, **{"tls.server.mode": "enforcing", "tls.enable": "true"})
 
 
+def flush():
+    servers.start("one", "server --data one", mappedFileSizeCommitLog=1 << 20, flushDiskType="ASYNC_FLUSH")
+    exits(0, "a power failure can lose acknowledged messages, because .* has flushDiskType=ASYNC_FLUSH", "doctor", 30)
+    servers.stop()
+
+
 def change(key, value, brokers=BROKERS):
     for broker in brokers:
         crocket(f"admin updateBrokerConfig -b {broker} -k {key} -v {value}")
@@ -43,11 +45,23 @@ def failover():
     start_broker("first", "pair", **ELECTED)
     start_broker("second", "pair", 10921, **ELECTED)
     await_in_sync(2, "pair")
-    notes("allAckInSyncStateSet=false")
-    for key, value in (line.split("=") for line in RECIPE.splitlines()):
-        if key not in ELECTED:
-            change(key, value)
+    notes("minInSyncReplicas=1")
+    crocket("create topic orders")
+    servers["second"].crash()
+    will_say("SEND_OK", "send orders -m lamp")  # a group of two goes on
+    start_broker("second", "pair", 10921, **ELECTED)
+    start_broker("third", "pair", 10931, **ELECTED)
+    await_in_sync(3, "pair")
     will_say("^Nothing found", "doctor")
+    for name in "second", "third":
+        servers[name].crash()
+    will_say("in-sync replicas is not enough: 1 of 2", "admin sendMessage -t orders -p book")
+    start_broker("second", "pair", 10921, **ELECTED)
+    start_broker("third", "pair", 10931, **ELECTED)
+    await_in_sync(3, "pair")
+    change("allAckInSyncStateSet", "false", BROKERS[1:])
+    notes("allAckInSyncStateSet=false")
+    change("allAckInSyncStateSet", "true")
     change("minInSyncReplicas", 1, BROKERS[1:])
     notes("minInSyncReplicas=1")
     change("minInSyncReplicas", 2)
@@ -56,4 +70,5 @@ def failover():
 
 
 start_screen()
+flush()
 failover()

@@ -29,11 +29,11 @@ def is_refused(reason):
 
 machines.begin(6)
 machines.start_all(FIRST)
-machines.start_all(TWO, "two", flushDiskType="SYNC_FLUSH")
+machines.start_all(TWO, "two", flushDiskType="ASYNC_FLUSH")
 crocket("health --wait")
 crocket("create topic orders --queues 1")
 crocket("create topic moved --queues 2 --ordered")
-is_refused("flushDiskType=SYNC_FLUSH")
+is_refused("flushDiskType=ASYNC_FLUSH")
 machines.stop_all(TWO)
 machines.start_all(TWO, "two", join=(1, 2))
 is_refused("runs with --join")

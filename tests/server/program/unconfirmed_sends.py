@@ -18,7 +18,7 @@ JAVA, CPP, CROCKET = ("JAVA", 479), ("CPP", 333), ("CPP", 479)
 
 def start(port):
     options = f"broker -n {NAMES} --data {port} --advertise 127.0.0.1 --broker-port {port} --grpc-port {port + GRPC} --http-port {port + HTTP}"
-    group = dict(brokerName="broker-a", enableControllerMode="true", controllerAddr=CONTROLLER, allAckInSyncStateSet="true", minInSyncReplicas=2)
+    group = dict(brokerName="broker-a", enableControllerMode="true", controllerAddr=CONTROLLER)
     # Replicas that hang stay in the in-sync set, as they do at a master that cannot reach the controllers.
     times = dict(slaveTimeout=300, haMaxTimeSlaveNotCatchup=600000, haHousekeepingInterval=600000, controllerHeartBeatTimeoutMills=60000)
     servers.start(port, options, mappedFileSizeCommitLog=1 << 20, **group, **times)
@@ -94,7 +94,7 @@ for port in master, PROXY:
     assert send(port, JAVA, flags=HALF, TRAN_MSG="true", PGROUP="shop", UNIQ_KEY=f"A{port}") == ERROR
     says("50402", lambda port=port: send_with_grpc(port))
     assert Json(f"127.0.0.1:{port + HTTP}", 60).call("POST", target("orders"), [{"body": "lamp"}]).status >= 500
-says("a failover can lose it", "admin sendMessage -t orders -p lamp")
+says("it can still be lost", "admin sendMessage -t orders -p lamp")
 fail_over(master)
 assert "cut off in a failover" not in output("admin listDiscards"), "every producer has got an error"
 

@@ -70,6 +70,7 @@ static inline struct cq *queue(const char *topic, int32_t id)
 /* Messages that a queue has had. */
 static inline int64_t count(const char *topic, int32_t id)
 {
+    store_wait_flushed(f.b->store, store_log_end(f.b->store)); /* a message is visible once it is on the disk */
     struct cq *q = queue(topic, id);
     return q ? cq_max(q) : 0;
 }

@@ -44,7 +44,7 @@ static void test_get_config(void **state)
 {
     assert_true(str_eqz(config_value("brokerName"), "broker-a"));
     assert_true(str_eqz(config_value("mappedFileSizeCommitLog"), "1048576"));
-    assert_true(str_eqz(config_value("flushDiskType"), "ASYNC_FLUSH"));
+    assert_true(str_eqz(config_value("flushDiskType"), "SYNC_FLUSH"));
     assert_true(str_is_null(config_value("noSuchKey")));
 }
 

@@ -290,7 +290,9 @@ static void test_pop_whose_checkpoint_is_cut(void **state)
     send_message(c, "P", "0", "", "second");
     int64_t end = slave_stalls();
     for (int i = 0; i < 4; i++) /* the checkpoint is in another log file than the cut */
-        send_message(c, "D", "0", "WAIT\1false\2", large);
+        assert_int_equal(ASK_BODY(c, REQ_SEND_MESSAGE_V2, large, "a", "PG", "b", "D", "c", "TBW102", "d", "4", "e", "0",
+                                  "f", "0", "g", "1", "h", "0"),
+                         RESP_FLUSH_SLAVE_TIMEOUT);
     assert_int_equal(pop("200000"), RESP_SUCCESS);
     end_unconfirmed(end);
     run_broker();

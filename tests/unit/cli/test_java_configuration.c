@@ -91,6 +91,7 @@ static void compare(const char *name, const struct properties *java, const char 
 }
 
 static const char *const broker_differs[][2] = {
+    {"flushDiskType", "an acknowledged message is on the disk"},
     {"rocketmqHome", "nothing is installed there"},
     {"timerMaxDelaySec", "40 days, as the clouds allow"},
     {"maxLiteSubscriptionCount", "very many sessions have more; here the limit follows the memory"},
@@ -99,6 +100,8 @@ static const char *const broker_differs[][2] = {
     {NULL, NULL},
 };
 static const char *const controlled_differs[][2] = {
+    {"flushDiskType", "an acknowledged message is on the disk"},
+    {"allAckInSyncStateSet", "a failover keeps every acknowledged message"},
     {"rocketmqHome", "nothing is installed there"},
     {"timerMaxDelaySec", "40 days, as the clouds allow"},
     {"maxLiteSubscriptionCount", "very many sessions have more; here the limit follows the memory"},
@@ -121,6 +124,7 @@ static const char *const comments_differs[][2] = {
 };
 
 static const char *const dledger_differs[][2] = {
+    {"flushDiskType", "an acknowledged message is on the disk"},
     {"rocketmqHome", "nothing is installed there"},
     {"timerMaxDelaySec", "40 days, as the clouds allow"},
     {"maxLiteSubscriptionCount", "very many sessions have more; here the limit follows the memory"},

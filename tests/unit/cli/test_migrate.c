@@ -81,6 +81,14 @@ static void defaults_are_not_worth_a_word(void **state)
     assert_string_equal(found(large, large, false, said), "0/0");
 }
 
+static void asynchronous_flush_is_told_with_its_risk(void **state)
+{
+    char said[6000];
+    assert_string_equal(found("flushDiskType=SYNC_FLUSH\n", "flushDiskType=SYNC_FLUSH\n", false, said), "0/0");
+    assert_string_equal(found("flushDiskType=ASYNC_FLUSH\n", "flushDiskType=ASYNC_FLUSH\n", false, said), "0/1");
+    assert_non_null(strstr(said, "a power failure can lose"));
+}
+
 static void a_missing_part_stops_the_change(void **state)
 {
     char said[6000];
@@ -220,6 +228,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(members_are_compared_by_what_they_select),
         cmocka_unit_test(defaults_are_not_worth_a_word),
+        cmocka_unit_test(asynchronous_flush_is_told_with_its_risk),
         cmocka_unit_test(a_missing_part_stops_the_change),
         cmocka_unit_test(a_setting_without_effect_is_told_once),
         cmocka_unit_test(java_does_not_know_our_own_keys),

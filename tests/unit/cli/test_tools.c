@@ -16,7 +16,7 @@ static void the_start_screen_tells_what_runs(void **state)
     has(screen, namesrv);
     has(screen, broker);
     has(screen, "b1 in DefaultCluster");
-    has(screen, "ASYNC_FLUSH");
+    has(screen, " SYNC_FLUSH");
     has(screen, " send -n ");
     has(screen, dir);
     has(screen, "The Name Server boot success.");

@@ -68,12 +68,28 @@ static void count_warnings(void *count, enum crocket_level level, const char *te
     atomic_fetch_add((atomic_int *)count, strstr(text, "a failover can lose it") != NULL);
 }
 
-static void a_message_without_its_replicas_is_a_warning(void **state)
+static void an_unconfirmed_send_fails(void **state)
+{
+    static const int32_t statuses[] = {RESP_FLUSH_DISK_TIMEOUT, RESP_FLUSH_SLAVE_TIMEOUT, RESP_SLAVE_NOT_AVAILABLE};
+    crocket_message *m = crocket_message_new("T", "hello", 5);
+    at_a[0] = at_b[0] = (struct canned_answer){REQ_SEND_MESSAGE_V2, .fields = PLACE};
+    begin(b.address);
+    make_producer();
+    for (size_t i = 0; i < sizeof statuses / sizeof statuses[0]; i++) {
+        at_a[0].response = at_b[0].response = statuses[i];
+        assert_false(crocket_send(producer, m, &err));
+        assert_true(crocket_error_is_temporary(err) && crocket_error_is_unsure(err));
+        assert_non_null(strstr(crocket_error_text(err), "may be stored"));
+    }
+    crocket_message_free(m);
+}
+
+static void a_status_that_the_broker_wants_is_a_warning(void **state)
 {
     static atomic_int warnings;
     crocket_message *m = crocket_message_new("T", "hello", 5);
-    at_a[0] = at_b[0] =
-        (struct canned_answer){REQ_SEND_MESSAGE_V2, .response = RESP_FLUSH_SLAVE_TIMEOUT, .fields = PLACE};
+    at_a[0] = at_b[0] = (struct canned_answer){REQ_SEND_MESSAGE_V2, .response = RESP_FLUSH_SLAVE_TIMEOUT,
+                                               .fields = PLACE " keepsStatus=true"};
     begin(b.address);
     make_producer();
     crocket_log(CROCKET_WARN, count_warnings, &warnings);
@@ -99,13 +115,13 @@ static void a_message_at_risk_goes_elsewhere_unless_it_has_a_queue(void **state)
         assert_int_equal(crocket_message_status(m), CROCKET_SEND_OK);
     }
     crocket_message_set_queue(m, crocket_queue_of("T", "a", 0));
-    assert_true(crocket_send(producer, m, &err));
+    assert_false(crocket_send(producer, m, &err));
     assert_int_equal(crocket_message_status(m), CROCKET_FLUSH_SLAVE_TIMEOUT);
     crocket_message_free(m);
     assert_int_equal(count(&b, "310 a=shop"), 8);
 }
 
-static void a_message_at_risk_keeps_its_status_if_the_retry_fails(void **state)
+static void a_message_at_risk_stays_unsure_if_the_retry_fails(void **state)
 {
     crocket_message *m = crocket_message_new("T", "hello", 5);
     at_a[0] = at_risk;
@@ -114,26 +130,10 @@ static void a_message_at_risk_keeps_its_status_if_the_retry_fails(void **state)
     at_a[1] = at_b[1] = (struct canned_answer){REQ_SEND_MESSAGE_V2, .response = RESP_MESSAGE_ILLEGAL, .remark = "no"};
     begin(b.address);
     make_producer();
-    assert_true(crocket_send(producer, m, &err));
-    assert_int_equal(crocket_message_status(m), CROCKET_FLUSH_SLAVE_TIMEOUT);
-    crocket_message_free(m);
-    assert_true(count(&a, "310 a=shop") + count(&b, "310 a=shop") > 1);
-}
-
-/* The master reports no loss of such a message. */
-static void a_status_after_the_timeout_is_no_result(void **state)
-{
-    crocket_message *m = crocket_message_new("T", "hello", 5);
-    at_a[0] = at_risk;
-    at_a[0].fields = PLACE " atRisk=true timedOut=true";
-    at_a[0].times = 1;
-    at_a[1] = (struct canned_answer){REQ_SEND_MESSAGE_V2, .response = RESP_MESSAGE_ILLEGAL, .remark = "no"};
-    begin(b.address);
-    make_producer();
-    crocket_message_set_queue(m, crocket_queue_of("T", "a", 0));
     assert_false(crocket_send(producer, m, &err));
     assert_true(crocket_error_is_unsure(err));
     crocket_message_free(m);
+    assert_true(count(&a, "310 a=shop") + count(&b, "310 a=shop") > 1);
 }
 
 static void a_refusal_leads_to_another_broker(void **state)
@@ -727,10 +727,10 @@ int main(void)
         TEST(a_sent_message_knows_its_place),
         TEST(a_forwarded_message_knows_its_place_and_keeps_its_chosen_queue),
         TEST(a_handle_that_its_broker_refuses_is_none),
-        TEST(a_message_without_its_replicas_is_a_warning),
+        TEST(an_unconfirmed_send_fails),
+        TEST(a_status_that_the_broker_wants_is_a_warning),
         TEST(a_message_at_risk_goes_elsewhere_unless_it_has_a_queue),
-        TEST(a_message_at_risk_keeps_its_status_if_the_retry_fails),
-        TEST(a_status_after_the_timeout_is_no_result),
+        TEST(a_message_at_risk_stays_unsure_if_the_retry_fails),
         TEST(a_refusal_leads_to_another_broker),
         TEST(sends_that_were_tried_are_reported_together),
         TEST(a_tried_message_lives_until_it_is_reported),

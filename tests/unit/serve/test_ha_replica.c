@@ -273,6 +273,7 @@ static void turn_slave_without_power(void)
     assert_int_equal(fs_replace(fs_real(), path, of_another_boot, sizeof of_another_boot - 1), 0);
     bare.store_conf.brokerRole = ROLE_SLAVE;
     bare.store_conf.minInSyncReplicas = 2;
+    bare.store_conf.flushDiskType = FLUSH_ASYNC;
     bare_open();
 }
 

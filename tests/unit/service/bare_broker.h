@@ -51,7 +51,13 @@ static inline void bare_close(void)
 
 static inline void bare_start(const char *const *settings)
 {
+    bool chooses_flush = false;
+    for (const char *const *key = settings; key && *key; key += 2)
+        chooses_flush |= strcmp(*key, "flushDiskType") == 0;
     broker_settings_make(&bare.dir, &bare.conf, &bare.store_conf, settings);
+    /* Tests turn the loop by hand, and look at the results of a round at once. The flusher's thread would race with that. */
+    if (!chooses_flush)
+        bare.store_conf.flushDiskType = FLUSH_ASYNC;
     bare_open();
 }
 

@@ -89,6 +89,7 @@ static void rounds_are_counted(void **state)
 
 static void a_refusal_has_its_cause(void **state)
 {
+    bare.conf.failUnconfirmedSends = false;
     assert_true(look("crocket_refusing_messages").value == 0);
     bare.store_conf.minInSyncReplicas = 2;
     struct wanted w = look("crocket_refusing_messages");

@@ -38,6 +38,7 @@ static void a_send_waits_for_a_copy(void **state)
 {
     struct replica r;
     struct sender alone = sender("alone", ""), s = sender("copied", ""), late = sender("late", "");
+    bare.conf.failUnconfirmedSends = false;
     on_loop(bare_send_start, &alone);
     TURN_UNTIL(alone.done);
     assert_int_equal(alone.refused, REFUSED_SLAVE_NOT_AVAILABLE);
@@ -106,6 +107,7 @@ static void expect_stored_with(enum refusal_code code)
 
 static void another_number_of_copies_counts_while_no_slave_reports(void **state)
 {
+    bare.conf.failUnconfirmedSends = false;
     configure("inSyncReplicas=1");
     expect_stored_with(REFUSED_NOT);
     configure("inSyncReplicas=2");
@@ -115,7 +117,9 @@ static void another_number_of_copies_counts_while_no_slave_reports(void **state)
 static void where_slaves_may_act_sends_are_refused_that_cannot_be_copied(void **state)
 {
     struct replica r;
-    struct sender s = sender("x", ""), hasty = sender("x", "WAIT\1false\2");
+    struct sender s = sender("x", ""), hasty = sender("x", "");
+    hasty.args.is_one_way = true;
+    bare.conf.failUnconfirmedSends = false;
     int64_t end = store_log_end(bare.b->store);
     bare.conf.enableSlaveActingMaster = true;
     join(&r, REPLICA_NO_ID, end);

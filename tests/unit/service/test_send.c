@@ -115,19 +115,6 @@ static void a_batch_becomes_messages(void **state)
     buf_free(&body);
 }
 
-static void messages_of_a_batch_show_that_it_has_not_waited_for_replicas(void **state)
-{
-    struct buf body = {0}, record = {0};
-    struct sender s = sender("", "WAIT\1false");
-    msg_batch_add(&body, 0, STR_LIT("x"), STR_LIT("WAIT\1true"));
-    s.args.batch = true;
-    s.args.body = buf_str(&body);
-    bare_expect_sent(&s);
-    assert_true(str_eqz(msg_property(bare_stored("T", 0, 0, &record).properties, STR_LIT("WAIT")), "false"));
-    buf_free(&record);
-    buf_free(&body);
-}
-
 /* Consumers that drop repeated ids would drop all but one of them otherwise. */
 static void messages_of_a_batch_have_their_own_properties(void **state)
 {
@@ -449,7 +436,6 @@ int main(void)
         TEST(a_message_is_stored_as_it_was_sent),
         TEST(copies_are_stored_once),
         TEST(a_batch_becomes_messages),
-        TEST(messages_of_a_batch_show_that_it_has_not_waited_for_replicas),
         TEST(messages_of_a_batch_have_their_own_properties),
         TEST(messages_of_a_batch_are_stamped_as_single_ones),
         TEST(properties_of_a_batch_belong_to_each_message),

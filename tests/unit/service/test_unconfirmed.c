@@ -1,12 +1,12 @@
-/* Which sends fail under controllers when replicas do not confirm them, and which keep their status. */
-#include "broker/access/master_lease.h"
+/* A send succeeds only when the disk and the replicas have confirmed it, whatever the message and the setup. */
+#include "broker/config/config_change.h"
 #include "broker/ha/replicas.h"
-#include "broker/ha/unconfirmed.h"
 
 #include "unit/service/bare_send.h"
 
-static const int64_t ids[] = {1, 2, 3, 4, 5};
-static struct replica others[4];
+static const int64_t ids[] = {1, 2, 3};
+static struct replica others[2];
+static bool is_at_risk, was_on_disk; /* at the last result */
 
 static void ignore(struct replica *r)
 {
@@ -14,89 +14,165 @@ static void ignore(struct replica *r)
 
 static int setup(void **state)
 {
-    bare_start((const char *const[]){"enableControllerMode", "true", "slaveTimeout", "600000", NULL});
+    bare_start((const char *const[]){"enableControllerMode", "true", "allAckInSyncStateSet", "true", "flushDiskType",
+                                     "SYNC_FLUSH", NULL});
     bare_topic("T");
     bare_send("first", "");
-    for (size_t i = 0; i < 4; i++) {
+    for (size_t i = 0; i < 2; i++) {
         others[i] = (struct replica){.id = ids[i + 1], .grown = ignore};
         replica_join(bare.b->replicas, &others[i]);
     }
+    replicas_set_members(bare.b->replicas, 1, ids, 3);
     return 0;
 }
 
 static int teardown(void **state)
 {
-    for (size_t i = 0; i < 4; i++)
+    for (size_t i = 0; i < 2; i++)
         replica_leave(bare.b->replicas, &others[i]);
     return bare_teardown(state);
 }
 
-/* When the lease was last confirmed, in ms after the send came. It has waited for WAIT_MS. */
-enum { BEFORE = -1, EARLY = 5, LATE = 59000, WAIT_MS = 60000 };
-
-static void a_send_fails_unless_merely_a_replica_is_missing(void **state)
+static void note_result(struct broker_loop *bl, struct send_op *op, const struct send_result *r)
 {
-    static const struct {
-        size_t members, sure, copies;
-        int32_t least, confirmed;
-        bool fails;
-    } cases[] = {
-        {3, 3, 2, 2, LATE, false},   {5, 5, 2, 2, LATE, false},  {2, 2, 1, 1, LATE, false},
-        {2, 2, 2, 1, BEFORE, false}, /* whoever is elected has it */
-        {3, 3, 2, 2, BEFORE, true},  /* the replica that lacks it can be elected, although a majority has it */
-        {5, 5, 4, 3, BEFORE, true},  {3, 3, 2, 1, BEFORE, true}, {2, 2, 1, 1, BEFORE, true},
-        {3, 3, 2, 2, EARLY, true}, /* it was on its way to that replica when the link was cut */
-        {3, 3, 1, 2, LATE, true},    {5, 5, 2, 3, LATE, true},   {1, 1, 1, 1, LATE, true},
-        {2, 2, 3, 3, LATE, true}, /* a copy outside the in-sync set does not count */
-        {3, 2, 3, 3, LATE, true}, /* while the controllers' set is too small, brokers outside it can be elected */
-    };
-    static struct master_lease lease = {&bare.conf, &bare.store_conf};
-    int64_t end = store_log_end(bare.b->store), came_ms = clock_mono_ms() - WAIT_MS;
-    bare.conf.controllerHeartBeatTimeoutMills = 10 * WAIT_MS;
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        bare.store_conf.minInSyncReplicas = cases[i].least;
-        replicas_await_members(bare.b->replicas, 1, ids, cases[i].members, cases[i].sure);
-        for (size_t k = 0; k < 4; k++)
-            replica_has(bare.b->replicas, &others[k], k + 1 < cases[i].copies ? end : 0);
-        lease.until_ms = came_ms + cases[i].confirmed + master_lease_ms(&lease);
-        bare.b->lease = &lease;
-        if (unconfirmed_is_at_risk(bare.b, end, came_ms) != cases[i].fails)
-            fail_msg("case %zu", i);
-        bare.b->lease = NULL;
-    }
-    bare.conf.failUnconfirmedSends = false;
-    assert_false(unconfirmed_is_at_risk(bare.b, end, came_ms));
+    is_at_risk = r->is_at_risk;
+    was_on_disk = store_flushed(bare.b->store) == store_log_end(bare.b->store);
+    bare_sent(bl, op, r);
 }
 
-static void with_fewer_replicas_than_wanted_a_send_waits_for_the_rest(void **state)
+static void start_noted(struct broker_loop *bl, void *arg)
 {
-    struct sender s = sender("x", "");
-    bare.store_conf.inSyncReplicas = 3;
-    replicas_set_members(bare.b->replicas, 1, ids, 2);
-    on_loop(bare_send_start, &s);
+    struct sender *s = arg;
+    s->op.done = note_result;
+    s->started = send_start(bl, &bare_caller, &s->args, &s->op, &s->no);
+}
+
+static void start(struct sender *s)
+{
+    on_loop(start_noted, s);
+}
+
+static void expect_result(struct sender *s, enum refusal_code code, bool fails)
+{
+    TURN_UNTIL(s->done);
+    assert_int_equal(s->done, 1);
+    assert_int_equal(s->refused, code);
+    assert_int_equal(is_at_risk, fails);
+    send_op_free(&s->op);
+}
+
+static void copy_to(size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        replica_has(bare.b->replicas, &others[i], store_log_end(bare.b->store));
+}
+
+static void a_message_with_wait_false_waits_for_the_replicas(void **state)
+{
+    struct sender s = sender("x", "WAIT\1false\2");
+    start(&s);
+    TURN_UNTIL(store_flushed(bare.b->store) == store_log_end(bare.b->store));
     bare_turn();
     assert_int_equal(s.done, 0);
-    int64_t end = store_log_end(bare.b->store);
-    replica_has(bare.b->replicas, &others[0], end);
-    TURN_UNTIL(s.done);
-    assert_int_equal(s.refused, REFUSED_SLAVE_NOT_AVAILABLE);
-    assert_false(unconfirmed_is_at_risk(bare.b, end, 0));
+    copy_to(2);
+    expect_result(&s, REFUSED_NOT, false);
+}
+
+static void a_message_with_wait_false_waits_for_the_disk(void **state)
+{
+    bare_start((const char *const[]){"flushDiskType", "SYNC_FLUSH", NULL});
+    bare_topic("T");
+    for (int i = 0; i < 20; i++) {
+        struct sender s = sender("x", "WAIT\1false\2");
+        start(&s);
+        expect_result(&s, REFUSED_NOT, false);
+        assert_true(was_on_disk);
+    }
+    bare_stop();
+}
+
+static void a_one_way_send_waits_for_nothing(void **state)
+{
+    struct sender s = sender("x", "");
+    s.args.is_one_way = true;
+    start(&s);
+    expect_result(&s, REFUSED_NOT, false);
+}
+
+static void a_send_fails_even_if_only_one_replica_is_late(void **state)
+{
+    bare.store_conf.slaveTimeout = 300;
+    bare.store_conf.syncFlushTimeout = 600000; /* does not count for a message that is on the disk */
+    for (int fails = 0; fails < 2; fails++) {
+        struct sender s = sender("x", "");
+        bare.conf.failUnconfirmedSends = fails;
+        start(&s);
+        bare_turn();
+        copy_to(1);
+        expect_result(&s, REFUSED_FLUSH_SLAVE_TIMEOUT, fails);
+    }
+}
+
+static void expect_refused_before_it_is_stored(const char *text)
+{
+    struct sender s = sender("x", "");
+    start(&s);
+    assert_false(s.started);
+    assert_non_null(strstr(s.no.text, text));
     send_op_free(&s.op);
 }
 
-static void fixed_roles_keep_their_statuses(void **state)
+static void with_fewer_replicas_than_wanted_a_send_is_refused_or_waits_for_the_rest(void **state)
+{
+    struct sender s = sender("x", "");
+    bare.store_conf.allAckInSyncStateSet = false;
+    bare.store_conf.inSyncReplicas = 3;
+    replicas_set_members(bare.b->replicas, 1, ids, 2);
+    expect_refused_before_it_is_stored("not enough: 2 of 3");
+    bare.conf.failUnconfirmedSends = false;
+    start(&s);
+    bare_turn();
+    assert_int_equal(s.done, 0);
+    copy_to(1);
+    expect_result(&s, REFUSED_SLAVE_NOT_AVAILABLE, false);
+}
+
+static void with_fixed_roles_a_send_without_its_slave_is_refused(void **state)
 {
     bare_start((const char *const[]){"brokerRole", "SYNC_MASTER", "inSyncReplicas", "2", NULL});
-    assert_false(unconfirmed_is_at_risk(bare.b, 1, 0));
+    bare_topic("T");
+    expect_refused_before_it_is_stored("not enough: 1 of 2");
     bare_stop();
+}
+
+static void a_majority_has_to_acknowledge_from_three_replicas_on(void **state)
+{
+    static const int32_t least[] = {[1] = 1, [2] = 1, [3] = 2, [4] = 3, [5] = 3};
+    struct buf note = {0};
+    struct refusal no;
+    bare.store_conf.follows_group_size = true;
+    for (int64_t replicas = 5; replicas > 0; replicas--) {
+        config_follow_group_size(&bare.store_conf, bare.b, replicas);
+        assert_int_equal(bare.store_conf.minInSyncReplicas, least[replicas]);
+    }
+    assert_true(asprintf(&bare.b->config_path, "%s/broker.conf", bare.dir.path) > 0);
+    assert_true(config_change(bare.b, &bare_caller, STR_LIT("minInSyncReplicas=1"), false, &note, &no));
+    config_follow_group_size(&bare.store_conf, bare.b, 3);
+    assert_int_equal(bare.store_conf.minInSyncReplicas, 1);
+    buf_free(&note);
 }
 
 int main(void)
 {
+#define IN_GROUP(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_send_fails_unless_merely_a_replica_is_missing, setup, teardown),
-        cmocka_unit_test_setup_teardown(with_fewer_replicas_than_wanted_a_send_waits_for_the_rest, setup, teardown),
-        cmocka_unit_test(fixed_roles_keep_their_statuses),
+        IN_GROUP(a_message_with_wait_false_waits_for_the_replicas),
+        cmocka_unit_test(a_message_with_wait_false_waits_for_the_disk),
+        IN_GROUP(a_one_way_send_waits_for_nothing),
+        IN_GROUP(a_send_fails_even_if_only_one_replica_is_late),
+        IN_GROUP(with_fewer_replicas_than_wanted_a_send_is_refused_or_waits_for_the_rest),
+        cmocka_unit_test(with_fixed_roles_a_send_without_its_slave_is_refused),
+        IN_GROUP(a_majority_has_to_acknowledge_from_three_replicas_on),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

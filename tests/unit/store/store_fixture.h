@@ -29,6 +29,7 @@ static inline void fixture_conf(struct store_conf *conf, const char *dir)
     struct err err;
     assert_int_equal(conf_defaults(&store_conf_table, conf, &err), 0);
     conf->storePathRootDir = strdup(dir);
+    conf->flushDiskType = FLUSH_ASYNC; /* these tests decide themselves when the log is synced, and read it before */
     conf->mappedFileSizeCommitLog = FIXTURE_SEGMENT;
     conf->mappedFileSizeConsumeQueue = 200 * 20;
     conf->maxHashSlotNum = 1000;

@@ -172,6 +172,17 @@ int server_conf_check_parts(const struct server_conf *c, struct err *err)
     return rc;
 }
 
+/* Makes a failover keep every acknowledged message, unless the operator has chosen otherwise. --peers and DLedger know
+ * their number of replicas, and have defaults of their own (cluster_group). */
+static void acknowledge_safely(struct server_conf *c)
+{
+    if (c->machines.count || c->broker.enableDLegerCommitLog)
+        return;
+    if (!server_conf_was_set(c, "allAckInSyncStateSet"))
+        c->store.allAckInSyncStateSet = true;
+    c->store.follows_group_size = c->store.allAckInSyncStateSet && !server_conf_was_set(c, "minInSyncReplicas");
+}
+
 /* Checks brokerId: 0 for a master, above 0 for a slave; with controllers, they assign the id. */
 int server_conf_check_number(struct server_conf *c, struct err *err)
 {
@@ -181,6 +192,7 @@ int server_conf_check_number(struct server_conf *c, struct err *err)
     if (c->broker.enableControllerMode) {
         c->broker.brokerId = 0;
         c->broker.enableSlaveActingMaster = false; /* the controllers make another broker the master */
+        acknowledge_safely(c);
         return str_blank(str_from(c->broker.controllerAddr))
                    ? err_set(err, EINVAL,
                              "enableControllerMode=true needs controllerAddr: host:port of the controllers")

@@ -17,7 +17,7 @@
 /* A higher value of these keys, or true, neither loses a message nor refuses a client. */
 static const char harmless_if_raised[] =
     "fileReservedTime,tieredStoreFileReservedTime,deleteGraceHours,diskMaxUsedSpaceRatio,diskSpaceWarningLevelRatio,"
-    "flushDiskType,syncFlushTimeout,maxMessageSize,timerMaxDelaySec,transactionCheckMax,waitTimeMillsInSendQueue,"
+    "syncFlushTimeout,maxMessageSize,timerMaxDelaySec,transactionCheckMax,waitTimeMillsInSendQueue,"
     "osPageCacheBusyTimeOutMills,defaultTopicQueueNums,workerThreads,autoCreateTopicEnable,autoCreateSubscriptionGroup,"
     "clusterTopicEnable,brokerTopicEnable,longPollingEnable,litePullMessageEnable,slaveReadEnable,enablePropertyFilter,"
     "filterSupportRetry,recallMessageEnable,messageIndexEnable,timerWheelEnable,traceOn,traceTopicEnable,historyEnable";

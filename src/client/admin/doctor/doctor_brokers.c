@@ -207,6 +207,16 @@ static void check_failover(struct doctor *d, struct str group)
             return;
 }
 
+/* Reports only the first such broker, since all of them usually have the same settings. */
+static void check_flush(struct doctor *d)
+{
+    for (const struct look *l = d->brokers.items; l < d->brokers.items + d->brokers.count; l++)
+        if (str_eqz(rmq_config_value(l->config, "flushDiskType"), "ASYNC_FLUSH")) {
+            doctor_finds(d, TROUBLE_FLUSH_UNSAFE, OF(l->address));
+            return;
+        }
+}
+
 void doctor_checks_brokers(struct doctor *d)
 {
     for (size_t i = 0; i < d->info->broker_count; i++) {
@@ -219,4 +229,5 @@ void doctor_checks_brokers(struct doctor *d)
     }
     for (size_t i = 0; i < d->brokers.count; i++)
         check_broker(d, &d->brokers.items[i]);
+    check_flush(d);
 }

@@ -83,8 +83,8 @@ static void send_done(struct broker_loop *bl, struct send_op *op, const struct s
         at_risk_refuse(&s->token);
     } else if (rem_token_begin(&s->token, &f, r->refusal ? code_of_refusal(r->refusal->code) : RESP_SUCCESS)) {
         rem_frame_fields(&f, send_fields(s->home, s->broker));
-        bool is_seen = !r->is_at_risk || at_risk_mark(&f, &s->token, s->producer);
-        if (r->log_end && is_seen)
+        bool is_unconfirmed = r->refusal && r->message_ids.len;
+        if (is_unconfirmed && status_mark(&f, r->is_at_risk, s->producer) && r->log_end)
             unconfirmed_note_status(s->broker, r->log_end);
         if (r->message_ids.len)
             write_result(&f, r, s->broker);
@@ -180,6 +180,7 @@ static void handle_send(struct rem_request *rq, const void *header)
     if (s == NULL)
         return;
     args.is_relayed_by_caller = true;
+    args.is_one_way = rq->cmd->flag & REM_FLAG_ONEWAY;
     args.stays_here = is_forwarded(rq);
     args.is_from_other_region = rq->cmd->flag & OTHER_REGION_FLAG;
     if (__builtin_expect(args.stays_here, 0))

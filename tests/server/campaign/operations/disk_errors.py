@@ -1,4 +1,4 @@
-"""the master's disk fails all reads and syncs for a while, with SYNC_FLUSH"""
+"""the master's disk fails all reads and syncs for a while"""
 
 import time
 

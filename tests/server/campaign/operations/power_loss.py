@@ -1,4 +1,4 @@
-"""all machines lose power, with SYNC_FLUSH"""
+"""all machines lose power"""
 
 import time
 
@@ -8,7 +8,6 @@ from . import PEERS, SINGLE, Operation, start_all, stop_all
 class Row(Operation):
     is_planned = False
     topologies = (PEERS, SINGLE)
-    settings = ("flushDiskType=SYNC_FLUSH",)
     needs_disks = True
     findings = ("discarded-damaged",)  # unsynced records can be intact behind a torn one
 

@@ -1,10 +1,11 @@
-"""all machines lose power, with the default flush, five seconds after the last send"""
+"""all machines lose power, with ASYNC_FLUSH, five seconds after the last send"""
 
 from . import power_loss
 
 
 class Row(power_loss.Row):
-    settings = ()
+    settings = ("flushDiskType=ASYNC_FLUSH",)
+    findings = (*power_loss.Row.findings, "flush-unsafe")
     is_random = False
     has_traffic = False
     limit = "the messages of the last 0.5 s may be lost"

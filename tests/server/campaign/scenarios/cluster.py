@@ -81,7 +81,7 @@ class Load:
 
 class Campaign(Peers):
     def __init__(self, options):
-        settings = () if options.defaults else (*SETTINGS, f"flushDiskType={'ASYNC' if options.is_async else 'SYNC'}_FLUSH")
+        settings = () if options.defaults else (*SETTINGS, *["flushDiskType=ASYNC_FLUSH"] * options.is_async)
         super().__init__(options, OPERATORS, *settings, *options.set)
         self.wishes, self.dice = options, random.Random(options.seed)
         self.lacks = {SYNC} if options.is_async else set()

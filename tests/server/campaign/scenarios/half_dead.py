@@ -77,7 +77,7 @@ def part_name(text):
 def add_options(parser):
     parser.add_argument("parts", nargs="*", type=part_name, metavar="PART", help="disk, card or processor (default: one after the other)")
     parser.add_argument("--off", action="store_true", help="with slowMasterStepsAside=false; then sends have to stay slow")
-    parser.add_argument("--sync", action="store_true", help="with SYNC_FLUSH (default: the default settings)")
+    parser.add_argument("--async", dest="is_async", action="store_true", help="with ASYNC_FLUSH (default: the default settings)")
     parser.add_argument("--short", action="store_true", help="watches 15 s only, and does not wait for the master's return")
     parser.add_argument("--sends", metavar="FILE", help="also writes each send there, and keeps the machines' logs")
 
@@ -155,7 +155,7 @@ def watch(cluster, options, name):
 
 
 def run_inside(options, name):
-    cluster = Peers(options, *["flushDiskType=SYNC_FLUSH"] * options.sync, *["slowMasterStepsAside=false"] * options.off)
+    cluster = Peers(options, *["flushDiskType=ASYNC_FLUSH"] * options.is_async, *["slowMasterStepsAside=false"] * options.off)
     try:
         return watch(cluster, options, name)
     except BROKEN as failure:

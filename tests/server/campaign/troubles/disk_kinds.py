@@ -100,7 +100,7 @@ def mount_tier(cluster: Cluster) -> None:
 
 TIER = Setup(("tieredStoreEnable=true", "tieredStoreFilePath=/run/tier", "tieredStoreGroupCommitTimeout=500"), prepare=mount_tier)
 
-SLOW = Setup(("slowMasterStepsAside=true", "flushDiskType=SYNC_FLUSH"))
+SLOW = Setup(("slowMasterStepsAside=true",))
 
 
 def slow_card(cluster: Cluster) -> None:

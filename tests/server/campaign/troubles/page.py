@@ -73,6 +73,7 @@ NOT_TRIED = {
     "replica-stuck": "for causes that no other row has",
     "replica-lacks": "passes by itself",
     "replicas-joining": "lasts for seconds after a start (`tests/unit/client/test_doctor.c`)",
+    "flush-unsafe": "no fault: an operator has set it (`tests/server/program/safe_settings.py`)",
     "failover-unsafe": "no fault: an operator has set it (`tests/server/program/safe_settings.py`)",
     "replica-differs": "passes by itself when the repair is done",
     "replica-contents": "takes a change of a log that no checksum covers (`tests/server/program/damaged_records.py`)",

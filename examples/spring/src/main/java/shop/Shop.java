@@ -46,8 +46,7 @@ class Signups {
     @Autowired RocketMQTemplate mq;
 
     void send(String user) {
-        var status = mq.syncSend("spring-signup", user).getSendStatus();
-        if (status != SendStatus.SEND_OK) throw new MessagingException("not confirmed: " + status);
+        mq.syncSend("spring-signup", user);
     }
 }
 
@@ -70,9 +69,8 @@ class Orders {
     void send(Step step) throws InterruptedException {
         for (int attempt = 1; ; attempt++) {
             try {
-                var status = mq.syncSendOrderly("spring-order", step, step.order()).getSendStatus();
-                if (status == SendStatus.SEND_OK) return;
-                throw new MessagingException("not confirmed: " + status);
+                mq.syncSendOrderly("spring-order", step, step.order());
+                return;
             } catch (MessagingException failure) {
                 if (attempt == 30) throw failure;
                 Thread.sleep(1000);
