@@ -17,7 +17,7 @@ def start(disks, program):
     for number, disk in disks.items():
         if number in servers:
             servers.pop(number).end()
-        start_disk(disk, number, tuple(disks), program=program).wait_until_ready()
+        start_disk(disk, number, tuple(disks), program=program, flushDiskType="SYNC_FLUSH").wait_until_ready()
 
 
 def stop():

@@ -37,7 +37,7 @@ for name, start in ("west", west.start), ("mirror", mirror):
     there_and_back(OLDER)
     there_and_back(CROCKET)
 will_say("^orders +0.0 +0 +copy +passes", f"top -n {west} --once")
-says("^Nothing found", f"doctor -n {east}")
+says(r"^Nothing found|\Anote +a power failure.*\n.*\n\Z", f"doctor -n {east}")  # 0.6.0 does not wait for the disk
 servers["east"].end()
 east.start()
 there_and_back(OLDER)

@@ -24,7 +24,7 @@ def start_screen():
 
 
 def flush():
-    servers.start("one", "server --data one", mappedFileSizeCommitLog=1 << 20, flushDiskType="ASYNC_FLUSH")
+    servers.start("fast", "server --data fast", mappedFileSizeCommitLog=1 << 20, flushDiskType="ASYNC_FLUSH")
     exits(0, "a power failure can lose acknowledged messages, because .* has flushDiskType=ASYNC_FLUSH", "doctor", 30)
     servers.stop()
 

@@ -5,7 +5,6 @@ from . import power_loss
 
 class Row(power_loss.Row):
     settings = ("flushDiskType=ASYNC_FLUSH",)
-    findings = (*power_loss.Row.findings, "flush-unsafe")
     is_random = False
     has_traffic = False
     limit = "the messages of the last 0.5 s may be lost"
