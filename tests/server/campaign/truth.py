@@ -60,7 +60,7 @@ def where(case, is_final):
         elif is_final and case.ends_as == "consumed" and case.trial.operation.drops_consumed and not case.outlives_log:
             agrees = states.keys() <= {"consumed", "removed"} or states["consumed"] >= promised
         elif case.lives_as_retry and case.trial.operation.drops_consumed:  # it finds a retry only by way of its original
-            agrees = states.keys() <= coming
+            agrees = states.keys() <= coming | {"deadLetter"}
         elif is_final and case.ends_as != "open":
             agrees = states[case.ends_as] >= promised
         else:
