@@ -120,7 +120,7 @@ struct failed_copies {
     int64_t from, to, bytes;
 };
 
-struct counting {
+struct census_count {
     struct census *census;
     struct store *store;
     int64_t stride;
@@ -129,7 +129,7 @@ struct counting {
 };
 
 /* Returns NULL when out of memory, and the census then counts as missing. */
-static struct holding *holding_of(struct counting *c, struct str topic)
+static struct holding *holding_of(struct census_count *c, struct str topic)
 {
     struct holding *t = map_value(&c->census->topics, topic, sizeof *t);
     if (t == NULL)
@@ -138,7 +138,7 @@ static struct holding *holding_of(struct counting *c, struct str topic)
 }
 
 /* is_closed: the bytes can be deleted. */
-static void add(struct counting *c, struct str topic, enum stored_as state, int64_t bytes, bool is_closed)
+static void add(struct census_count *c, struct str topic, enum stored_as state, int64_t bytes, bool is_closed)
 {
     if (state == STORED_SPARE) {
         c->census->spare += is_closed ? bytes : 0;
@@ -159,7 +159,7 @@ static void add(struct counting *c, struct str topic, enum stored_as state, int6
     }
 }
 
-static void add_failed(struct counting *c, struct str origin, int64_t bytes)
+static void add_failed(struct census_count *c, struct str origin, int64_t bytes)
 {
     struct holding *t = holding_of(c, origin);
     if (t)
@@ -168,7 +168,7 @@ static void add_failed(struct counting *c, struct str origin, int64_t bytes)
 
 static void add_copies(void *counting, const struct kept_copies *k)
 {
-    struct counting *c = counting;
+    struct census_count *c = counting;
     bool has_failed = k->state == STORED_UNREAD && topic_is_derived(k->topic);
     const struct cq *q = has_failed ? store_queue(c->store, k->topic, k->queue_id, false) : NULL;
     struct failed_copies *f = q ? map_value(&c->failed, str_make(&q, sizeof(const struct cq *)), sizeof *f) : NULL;
@@ -181,7 +181,7 @@ static void add_copies(void *counting, const struct kept_copies *k)
 
 /* A part does not say from which topics its retries and dead letters came, so some of them are read. That is left out for
  * queues that are too small to matter. */
-static void add_failed_copies(struct counting *c, const struct failed_copies *f)
+static void add_failed_copies(struct census_count *c, const struct failed_copies *f)
 {
     struct cq *q = store_queue(c->store, cq_topic(f->q), cq_id(f->q), false);
     struct buf record = {0};
@@ -215,7 +215,7 @@ static enum stored_as state_of(struct store *s, const struct log_sample *x, int6
 /* Thousands of topics that the samples miss must not all count as small. */
 static void add_unsampled(void *arg, struct cq *q)
 {
-    struct counting *c = arg;
+    struct census_count *c = arg;
     struct store_entry last = {.size = USUAL_RECORD};
     int64_t entries = cq_end(q) - cq_first(q);
     if (entries <= 0 || msg_is_lmq(cq_topic(q)) || map_get(&c->sampled, cq_topic(q)))
@@ -224,7 +224,7 @@ static void add_unsampled(void *arg, struct cq *q)
     add(c, cq_topic(q), STORED_READ, min_i64(entries * max_i64(last.size, 0), c->stride), false);
 }
 
-static void add_sample(struct counting *c, struct log_sample *x)
+static void add_sample(struct census_count *c, struct log_sample *x)
 {
     const struct str topic = str_from(x->topic);
     if (x->state == STORED_UNREAD && topic_is_derived(cq_topic(x->queue)))
@@ -240,7 +240,7 @@ void census_take(struct census *c, struct log_samples *l, struct store *s, int64
     const struct store_keeper *k = s->cleaner.keeper;
     int closed = 0, hidden = 0;
     sample_log(l, s, disk_size);
-    struct counting counting = {c, s, l->stride};
+    struct census_count counting = {c, s, l->stride};
     int64_t now_ms = s->fs->now_ms(s->fs), end = clog_max(s->log), open_file = end - end % clog_segment_size(s->log);
     int64_t cleared = s->cleaner.cleared - s->cleaner.cleared % clog_segment_size(s->log);
     *c = (struct census){.offsets = k ? k->update_offsets(k->arg) : OFFSETS_KNOWN};

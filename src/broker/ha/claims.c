@@ -28,8 +28,8 @@ struct holder {
     int64_t since_ms; /* in a queue without its offset it is owed the messages since then; 0: all */
 };
 
-struct resent {
-    struct resent *next;
+struct resent_range {
+    struct resent_range *next;
     int32_t queue_id;
     int64_t from, to;
 };
@@ -42,7 +42,7 @@ struct topic_claims {
     const struct topic *t;
     struct holder *holders;
     const struct offset_holding *fetched, *late;
-    struct resent *resent;
+    struct resent_range *resent;
 };
 
 struct claim_search {
@@ -111,7 +111,7 @@ static void add_holder(struct claim_search *u, struct topic_claims *c, const str
 
 static void add_resent(struct claim_search *u, struct topic_claims *c, const struct offset_holding *h)
 {
-    struct resent *r = arena_alloc(&u->arena, sizeof *r);
+    struct resent_range *r = arena_alloc(&u->arena, sizeof *r);
     const struct held_queue *q =
         r && offset_run_begin(h->group, &r->queue_id, &r->from) ? holding_queue(h, r->queue_id) : NULL;
     if (q == NULL)
@@ -173,7 +173,7 @@ static int64_t first_not_resent(const struct topic_claims *c, const struct cq *q
     int64_t at = cq_min(q);
     for (bool moved = true; moved;) {
         moved = false;
-        for (const struct resent *r = c->resent; r; r = r->next)
+        for (const struct resent_range *r = c->resent; r; r = r->next)
             if (r->queue_id == cq_id(q) && r->from <= at && at < r->to) {
                 at = r->to;
                 moved = true;

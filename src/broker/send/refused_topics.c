@@ -44,13 +44,13 @@ bool refused_topics_check(struct refused_topics *r, struct str topic, struct ref
 /* ---- who holds most ---- */
 
 /* The messages that one group holds. */
-struct holder {
+struct held_messages {
     int64_t unread, retries, dead_letters;
 };
 
 struct holder_search {
-    struct map topics; /* refused topic -> struct map: group -> struct holder */
-    struct map failed; /* group -> struct holder: its retries and dead letters, of whichever topics */
+    struct map topics; /* refused topic -> struct map: group -> struct held_messages */
+    struct map failed; /* group -> struct held_messages: its retries and dead letters, of whichever topics */
 };
 
 static void free_groups(void *groups)
@@ -65,7 +65,8 @@ static void add_claim(void *search, const struct claim *c)
     struct holder_search *s = search;
     const struct str topic = cq_topic(c->q);
     struct map *groups = topic_is_derived(topic) ? &s->failed : map_get(&s->topics, topic);
-    struct holder *h = groups && c->kind == CLAIM_HOLDS && c->group.len ? map_value(groups, c->group, sizeof *h) : NULL;
+    struct held_messages *h =
+        groups && c->kind == CLAIM_HOLDS && c->group.len ? map_value(groups, c->group, sizeof *h) : NULL;
     if (h == NULL)
         return;
     int64_t messages = max_i64(cq_max(c->q) - max_i64(c->offset, cq_min(c->q)), 0);
@@ -83,7 +84,7 @@ static struct str most_unread(const struct map *groups)
     struct str name = STR_NULL;
     int64_t most = 0;
     for (struct map_slot *slot = NULL; groups && (slot = map_next(groups, slot));) {
-        const struct holder *h = slot->value;
+        const struct held_messages *h = slot->value;
         if (h->unread > most) {
             most = h->unread;
             name = slot->key;
@@ -93,11 +94,11 @@ static struct str most_unread(const struct map *groups)
 }
 
 /* Returns the group of a topic that has most retries and dead letters, and those in *out. */
-static struct str most_failed(const struct holder_search *s, const struct map *groups, struct holder *out)
+static struct str most_failed(const struct holder_search *s, const struct map *groups, struct held_messages *out)
 {
     struct str name = STR_NULL;
     for (struct map_slot *slot = NULL; groups && (slot = map_next(groups, slot));) {
-        const struct holder *h = map_get(&s->failed, slot->key);
+        const struct held_messages *h = map_get(&s->failed, slot->key);
         if (h && h->retries + h->dead_letters > out->retries + out->dead_letters) {
             *out = *h;
             name = slot->key;
@@ -122,7 +123,7 @@ static void explain_unread(struct buf *out, struct str topic, struct str group)
             STR_ARG(topic));
 }
 
-static void explain_failed(struct buf *out, struct str group, const struct holder *h)
+static void explain_failed(struct buf *out, struct str group, const struct held_messages *h)
 {
     if (group.len == 0)
         buf_printf(out, "its retries and dead letters fill the disk. To find their group: crocket groups");
@@ -142,7 +143,7 @@ static void explain(struct buf *out, const struct refused_topic *t, const struct
 {
     const struct holding *has = t->has;
     const struct map *groups = map_get(&s->topics, t->name);
-    struct holder failed = {0};
+    struct held_messages failed = {0};
     int64_t largest = max_i64(max_i64(has->unread, has->waiting), max_i64(has->failed, has->promised));
     buf_printf(out, "topic %.*s is refused: ", STR_ARG(t->name));
     if (has->unread == largest) {
